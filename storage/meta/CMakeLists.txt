@@ -5,4 +5,4 @@ skep_room(storage_meta
           sqlite/migration_steps.cc sqlite/migrations.cc sqlite/sqlite_error.cc sqlite/sqlite_store.cc
           sqlite/state_reader.cc sqlite/unit_writer.cc
   PUBLIC skep::storage_base skep::storage_fs skep::storage_model SQLite::SQLite3
-  PRIVATE fmt::fmt nlohmann_json::nlohmann_json)
+  PRIVATE absl::flat_hash_set fmt::fmt nlohmann_json::nlohmann_json)

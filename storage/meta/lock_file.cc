@@ -40,9 +40,9 @@ absl::Status HeldByAnother(const std::string& path) {
   const std::string since = ValueOf(text, "since=");
   return MakeError(
       ErrorReason::kStoreBusy,
-      fmt::format("the data directory of {} is in use by process {} since {}; stop that "
-                  "one or give another data directory",
-                  Printable(path),
+      fmt::format("the data directory {} is in use by process {} since {}; stop that one or give "
+                  "another data directory",
+                  Printable(DirectoryOf(path)),
                   pid,
                   since),
       {{"path", path}, {"pid", pid}, {"since", since}});

@@ -2,7 +2,8 @@
 
 #include <algorithm>
 #include <string_view>
-#include <unordered_set>
+
+#include <absl/container/flat_hash_set.h>
 
 namespace skep::meta {
 namespace {
@@ -187,7 +188,7 @@ class BackwardWalk {
   }
 
   const StoredIds& stored_;
-  std::unordered_set<Key, KeyHash> later_;
+  absl::flat_hash_set<Key, KeyHash> later_;
   bool any_table_dropped_ = false;
   CommitSeq forgotten_{INT64_MIN};
 };

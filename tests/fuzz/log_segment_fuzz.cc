@@ -49,7 +49,8 @@ int FuzzLogSegment(const uint8_t* data, size_t size) {
   int64_t end = meta::kSegmentHeaderSize;
   CommitSeq last;
   for (const meta::ScannedRecord& record : *records) {
-    SKEP_CHECK(record.header.seq > record.header.before);
+    SKEP_CHECK(record.header.seq > record.header.before ||
+               (record.header.ends_segment() && record.body.empty()));
     SKEP_CHECK(&record == &records->front() || record.header.before == last);
     SKEP_CHECK(record.body.data() == file.data() + end + meta::kRecordHeaderSize);
     last = record.header.seq;

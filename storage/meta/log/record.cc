@@ -115,6 +115,17 @@ uint32_t HeaderCrc(std::string_view header, uint64_t salt) {
   return Crc32c(header.substr(8, kRecordHeaderSize - 8), Crc32c(salt_bytes));
 }
 
+void PutHeader(std::string& bytes, const RecordHeader& header, uint64_t salt) {
+  PutNumber(bytes, 0, kMagic);
+  PutNumber(bytes, 8, header.body_length);
+  PutNumber(bytes, 12, header.body_crc);
+  PutNumber(bytes, 16, header.effects);
+  PutNumber(bytes, 20, uint32_t{0});
+  PutNumber(bytes, 24, static_cast<uint64_t>(header.before.value()));
+  PutNumber(bytes, 32, static_cast<uint64_t>(header.seq.value()));
+  PutNumber(bytes, 4, HeaderCrc(bytes, salt));
+}
+
 absl::Status Unstorable(std::string_view why) {
   return MakeError(ErrorReason::kInternal, fmt::format("cannot store a unit {}", why));
 }
@@ -164,15 +175,18 @@ absl::Status RecordWriter::Encode(const Effects& effects) {
 
 std::string_view RecordWriter::Seal(uint64_t salt, CommitSeq before) {
   header_.before = before;
-  PutNumber(bytes_, 0, kMagic);
-  PutNumber(bytes_, 8, header_.body_length);
-  PutNumber(bytes_, 12, header_.body_crc);
-  PutNumber(bytes_, 16, header_.effects);
-  PutNumber(bytes_, 20, uint32_t{0});
-  PutNumber(bytes_, 24, static_cast<uint64_t>(header_.before.value()));
-  PutNumber(bytes_, 32, static_cast<uint64_t>(header_.seq.value()));
-  PutNumber(bytes_, 4, HeaderCrc(bytes_, salt));
+  PutHeader(bytes_, header_, salt);
   return bytes_;
+}
+
+std::string EndOfSegment(uint64_t salt, CommitSeq last) {
+  RecordHeader header;
+  header.body_crc = Crc32c({});
+  header.before = last;
+  header.seq = last;
+  std::string bytes(kEndOfSegmentSize, '\0');
+  PutHeader(bytes, header, salt);
+  return bytes;
 }
 
 std::optional<RecordHeader> ReadRecordHeader(std::string_view bytes, uint64_t salt) {
@@ -187,7 +201,9 @@ std::optional<RecordHeader> ReadRecordHeader(std::string_view bytes, uint64_t sa
   header.reserved = GetNumber<uint32_t>(bytes, 20);
   header.before = CommitSeq(static_cast<int64_t>(GetNumber<uint64_t>(bytes, 24)));
   header.seq = CommitSeq(static_cast<int64_t>(GetNumber<uint64_t>(bytes, 32)));
-  if (header.body_length > kMaxRecordBody || header.seq <= header.before) return std::nullopt;
+  if (header.body_length > kMaxRecordBody || header.seq < header.before) return std::nullopt;
+  const bool empty = header.body_length == 0 && header.effects == 0;
+  if (header.ends_segment() && !empty) return std::nullopt;
   return header;
 }
 

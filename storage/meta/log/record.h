@@ -24,6 +24,9 @@ namespace skep::meta {
 //   32  i64  sequence of the unit
 //   40       body: of each effect its tag (one byte) and its fields (field_io.h, columns.h)
 //
+// A record with nothing in it whose sequence is that of the unit before is no unit: it ends its
+// segment and says that the log goes on in the next one, which was there before.
+//
 // The salt ties a record to one life of its file: what an earlier life left there, or what a client
 // put into a text, is never taken for a record.
 inline constexpr int64_t kRecordHeaderSize = 40;
@@ -37,6 +40,8 @@ struct RecordHeader {
   uint32_t reserved = 0;
   CommitSeq before;
   CommitSeq seq;
+
+  bool ends_segment() const { return seq == before; }
 
   // Of the whole record.
   int64_t size() const {
@@ -61,6 +66,10 @@ class RecordWriter {
   RecordHeader header_;
   std::string bytes_;
 };
+
+// The record that ends a segment behind unit `last`.
+std::string EndOfSegment(uint64_t salt, CommitSeq last);
+inline constexpr int64_t kEndOfSegmentSize = kRecordHeaderSize;
 
 // The header at the front of `bytes`; nothing if there is none of this salt, or if its numbers make
 // no sense.

@@ -4,6 +4,7 @@
 #include <memory>
 #include <optional>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include <fmt/format.h>
@@ -46,6 +47,17 @@ absl::Status LogIsMissing(const std::string& store_path) {
                   Printable(store_path),
                   Printable(mark)),
       {{"path", mark}});
+}
+
+absl::Status SegmentIsMissing(const std::string& store_path, uint64_t number) {
+  const std::string path = SegmentPath(store_path, number);
+  return MakeError(
+      ErrorReason::kCorruptStore,
+      fmt::format("{} is missing, and with it the newest units of the store; bring it back, or "
+                  "remove {} to go on without them",
+                  Printable(path),
+                  Printable(OpenMarkPath(store_path))),
+      {{"path", path}});
 }
 
 absl::Status DoesNotFollow(const std::string& path, const RecordHeader& header, CommitSeq last) {
@@ -121,6 +133,44 @@ class Replay {
   int64_t units_ = 0;
 };
 
+// What a segment says of those around it.
+struct Link {
+  uint64_t number = 0;
+  bool first = false;  // of its log
+  bool empty = true;
+  bool goes_on = false;  // in the next one
+};
+
+// Every unit was in some segment when the log was last written. A later segment with records shows
+// by its sequences whether something is missing before it; this is about the rest. While the mark
+// says that the log is open, the oldest segment with units in use has records or is the first one
+// (SegmentLog::Release), and one that is ended has a successor (SegmentLog::Switch).
+absl::Status CheckLinks(fs::FileSystem& fs,
+                        const std::string& store_path,
+                        std::vector<Link> links) {
+  const absl::Status marked = fs.Stat(OpenMarkPath(store_path)).status();
+  if (absl::IsNotFound(marked))
+    return absl::OkStatus();  // it was being removed: all is in the tables
+  SKEP_RETURN_IF_ERROR(marked);
+  // A log begins when all before it is in the tables.
+  const auto first =
+      std::find_if(links.rbegin(), links.rend(), [](const Link& link) { return link.first; });
+  if (first != links.rend()) links.erase(links.begin(), std::prev(first.base()));
+  if (!links.empty() && links.front().empty && !links.front().first) {
+    return SegmentIsMissing(store_path, links.front().number - 1);
+  }
+  bool records_behind = false;
+  for (size_t i = links.size(); i-- > 0;) {
+    const Link& link = links[i];
+    const bool followed = i + 1 < links.size() && links[i + 1].number == link.number + 1;
+    if (link.goes_on && !followed && !records_behind) {
+      return SegmentIsMissing(store_path, link.number + 1);
+    }
+    records_behind |= !link.empty;
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 absl::Status CheckSegments(fs::FileSystem& fs, const std::string& store_path) {
@@ -146,7 +196,7 @@ absl::StatusOr<uint64_t> RecoverLog(fs::FileSystem& fs,
   SKEP_ASSIGN_OR_RETURN(const uint64_t store_id, tables.StoreId());
   SKEP_ASSIGN_OR_RETURN(const CommitSeq sequence, tables.Sequence());
   Replay replay(tables, sequence);
-  uint64_t highest = 0;
+  std::vector<Link> links;
   for (const SegmentFile& segment : segments) {
     const absl::StatusOr<std::string> bytes = ReadFront(fs, segment.path, INT64_MAX);
     if (!bytes.ok()) return StoreError(bytes.status());
@@ -154,6 +204,10 @@ absl::StatusOr<uint64_t> RecoverLog(fs::FileSystem& fs,
     if (header.store_id != store_id) return OfAnotherStore(segment.path);
     SKEP_ASSIGN_OR_RETURN(const std::vector<ScannedRecord> records,
                           ScanSegment(*bytes, header, segment.path));
+    links.push_back({segment.number,
+                     header.first,
+                     records.empty(),
+                     !records.empty() && records.back().header.ends_segment()});
     for (const ScannedRecord& record : records) {
       SKEP_RETURN_IF_ERROR(replay.Take(record, segment.path));
     }
@@ -163,8 +217,9 @@ absl::StatusOr<uint64_t> RecoverLog(fs::FileSystem& fs,
                      header,
                      records,
                      records.empty() ? replay.last() : records.back().header.seq);
-    highest = segment.number;
   }
+  const uint64_t highest = links.empty() ? 0 : links.back().number;
+  SKEP_RETURN_IF_ERROR(CheckLinks(fs, store_path, std::move(links)));
   if (replay.units() > 0) {
     Log(LogLevel::kInfo,
         "store.log_replayed",

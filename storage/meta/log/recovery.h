@@ -22,8 +22,9 @@ absl::Status CheckSegments(fs::FileSystem& fs, const std::string& store_path);
 // there on return, whether its sync had failed before or not. Removes nothing, so it can be
 // interrupted and repeated. Answers the highest number of a segment, 0 if there is none.
 //
-// Errors: kCorruptStore for a log that does not go on where the tables end, for one of
-// another store, for a damaged unit that is not the last; kStoreFull; those of the tables.
+// Errors: kCorruptStore for a log that does not go on where the tables end, for one that
+// lacks a segment, for one of another store, for a damaged unit that is not the last; kStoreFull;
+// those of the tables.
 absl::StatusOr<uint64_t> RecoverLog(fs::FileSystem& fs,
                                     const std::string& store_path,
                                     SqliteStore& tables);

@@ -79,6 +79,7 @@ std::string EncodeSegmentHeader(const SegmentHeader& header) {
   PutNumber(bytes, 32, header.salt);
   PutNumber(bytes, 40, header.length);
   PutNumber(bytes, 48, uint32_t{header.used_before ? 1u : 0u});
+  PutNumber(bytes, 52, uint32_t{header.first ? 1u : 0u});
   PutNumber(bytes, kCrcAt, Crc32c(std::string_view(bytes).substr(0, kCrcAt)));
   return bytes;
 }
@@ -87,12 +88,10 @@ absl::StatusOr<SegmentHeader> DecodeSegmentHeader(std::string_view bytes, const 
   if (bytes.size() < kSegmentHeaderSize || !bytes.starts_with(kMagic)) {
     return Damaged(path, 0, "no header of a log");
   }
-  // The place of the version is for ever, the rest of the header is this version's.
-  const auto format = GetNumber<uint32_t>(bytes, 8);
   if (GetNumber<uint32_t>(bytes, kCrcAt) != Crc32c(bytes.substr(0, kCrcAt))) {
-    return format == kLogFormat ? Damaged(path, 0, "a damaged header")
-                                : OfAnotherProgram(path, "log format", format, kLogFormat);
+    return Damaged(path, 0, "a damaged header");
   }
+  const auto format = GetNumber<uint32_t>(bytes, 8);
   if (format != kLogFormat) return OfAnotherProgram(path, "log format", format, kLogFormat);
   const auto schema = GetNumber<uint32_t>(bytes, 12);
   if (schema != kRecordSchema)
@@ -101,7 +100,8 @@ absl::StatusOr<SegmentHeader> DecodeSegmentHeader(std::string_view bytes, const 
                        GetNumber<uint64_t>(bytes, 24),
                        GetNumber<uint64_t>(bytes, 32),
                        GetNumber<uint64_t>(bytes, 40),
-                       GetNumber<uint32_t>(bytes, 48) != 0};
+                       GetNumber<uint32_t>(bytes, 48) != 0,
+                       GetNumber<uint32_t>(bytes, 52) != 0};
 }
 
 absl::StatusOr<std::vector<ScannedRecord>> ScanSegment(std::string_view bytes,

@@ -15,7 +15,7 @@ namespace skep::meta {
 
 // The format that this program writes and reads: of the files, and of the rows in the records (the
 // schema of the tables).
-inline constexpr uint32_t kLogFormat = 3;
+inline constexpr uint32_t kLogFormat = 4;
 inline constexpr uint32_t kRecordSchema = 5;
 
 // One file of the log: a header, then records without gaps, then zeros or what an earlier life of
@@ -29,8 +29,11 @@ inline constexpr uint32_t kRecordSchema = 5;
 //   32  u64  salt of its records, another one for each life of the file
 //   40  u64  length of the file, which never changes
 //   48  u32  1 if the file had an earlier life
-//   52       zeros
+//   52  u32  1 if it is the first of a log: no other was ever before it
+//   56       zeros
 //   60  u32  CRC-32C of bytes 0 to 59
+//
+// Magic, format and checksum keep their places in every format.
 inline constexpr int64_t kSegmentHeaderSize = 64;
 
 struct SegmentHeader {
@@ -39,6 +42,7 @@ struct SegmentHeader {
   uint64_t salt = 0;
   uint64_t length = 0;
   bool used_before = false;
+  bool first = false;
 };
 
 std::string EncodeSegmentHeader(const SegmentHeader& header);

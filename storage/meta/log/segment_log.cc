@@ -33,7 +33,13 @@ absl::StatusOr<std::unique_ptr<SegmentLog>> SegmentLog::Create(const Ports& port
 }
 
 SegmentHeader SegmentLog::HeaderOf(uint64_t number, int64_t length) {
-  return {options_.store_id, number, random_.NextUint64(), static_cast<uint64_t>(length), false};
+  SegmentHeader header;
+  header.store_id = options_.store_id;
+  header.number = number;
+  header.salt = random_.NextUint64();
+  header.length = static_cast<uint64_t>(length);
+  header.first = number == options_.first_number;
+  return header;
 }
 
 // Under another name until it is whole, so that a segment that is found is one.
@@ -93,7 +99,7 @@ absl::Status SegmentLog::Append(RecordWriter& record) {
                                  record.header().seq.value(),
                                  last_.value()));
   }
-  if (writing_->file->size() - writing_end_ < record.size()) {
+  if (writing_->file->size() - writing_end_ < record.size() + kEndOfSegmentSize) {
     SKEP_RETURN_IF_ERROR(Switch(record.size()));
   }
   const std::string_view bytes = record.Seal(writing_->header.salt, last_);
@@ -123,17 +129,17 @@ absl::Status SegmentLog::GiveUp(const absl::Status& cause) {
 
 absl::Status SegmentLog::Switch(int64_t record_size) {
   absl::MutexLock making(&making_);
-  const int64_t needed = kSegmentHeaderSize + record_size;
+  const int64_t needed = kSegmentHeaderSize + record_size + kEndOfSegmentSize;
+  const uint64_t number = writing_->header.number + 1;
+  const int64_t size = std::min(options_.largest_bytes, 4 * writing_->file->size());
   std::unique_ptr<Segment> made;
-  uint64_t number = writing_->header.number + 1;
-  int64_t size = std::min(options_.largest_bytes, 4 * writing_->file->size());
   {
     absl::MutexLock lock(&mutex_);
-    if (next_ && next_->file->size() >= needed) {
-      made = std::move(next_);
-    } else if (next_) {
-      number = next_->header.number + 1;  // the unit is too long for what was made beforehand
-    }
+    made = std::move(next_);
+  }
+  if (made && made->file->size() < needed) {  // too short for the unit: nothing was put into it
+    SKEP_RETURN_IF_ERROR(StoreError(fs_.RemoveFile(made->path)));
+    made.reset();
   }
   if (!made) {
     absl::StatusOr<std::unique_ptr<Segment>> segment = Make(number, std::max(size, needed));
@@ -145,8 +151,20 @@ absl::Status SegmentLog::Switch(int64_t record_size) {
     SKEP_RETURN_IF_ERROR(segment.status());
     made = *std::move(segment);
   }
+  // From here on the log is not whole without the next segment, so it is there first.
+  const std::string end = EndOfSegment(writing_->header.salt, last_);
+  absl::Status ended = writing_->file->WriteAt(writing_end_, end);
+  if (ended.ok()) {
+    ended = writing_->file->SyncData();
+    if (!ended.ok()) return GiveUp(ended);
+  } else if (ended = StoreError(ended); ReasonOf(ended) != ErrorReason::kStoreFull) {
+    return GiveUp(ended);
+  }
   absl::MutexLock lock(&mutex_);
-  if (next_) segments_.push_back(std::move(next_));
+  if (!ended.ok()) {
+    next_ = std::move(made);
+    return ended;
+  }
   writing_ = made.get();
   writing_end_ = kSegmentHeaderSize;
   segments_.push_back(std::move(made));

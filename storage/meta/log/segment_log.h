@@ -89,7 +89,7 @@ class SegmentLog {
     SegmentHeader header;
     std::string path;
     std::unique_ptr<fs::InPlaceFile> file;
-    int64_t end = kSegmentHeaderSize;  // of the records; guarded by mutex_
+    int64_t end = kSegmentHeaderSize;  // of the units; guarded by mutex_
   };
 
   SegmentLog(const Ports& ports, const Options& options)

@@ -34,7 +34,7 @@ TEST(LockFile, SaysWhoHoldsItSinceWhen) {
   EXPECT_THAT(refused, HasReason(ErrorReason::kStoreBusy));
   EXPECT_EQ(MetadataOf(refused)["pid"], pid);
   EXPECT_EQ(MetadataOf(refused)["since"], FormatRfc3339(kStart));
-  EXPECT_THAT(refused, HasMessage(AllOf(HasSubstr(pid), HasSubstr(dir / "skep.lock"))));
+  EXPECT_THAT(refused, HasMessage(AllOf(HasSubstr(pid), HasSubstr(dir.path()))));
 }
 
 TEST(LockFile, HoldsWithoutItsFileToo) {

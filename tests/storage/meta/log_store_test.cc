@@ -442,11 +442,12 @@ TEST_F(LogRecovery, DamageBeforeTheEndStopsTheStart) {
   const auto records = ScanSegment(bytes, *DecodeSegmentHeader(bytes, ""), "");
   ASSERT_THAT(records, IsOk());
   // The last unit of a segment that another one follows.
-  bytes[static_cast<size_t>(records->back().body.data() - bytes.data())] ^= 1;
+  ASSERT_TRUE(records->back().header.ends_segment());
+  bytes[static_cast<size_t>((records->end() - 2)->body.data() - bytes.data())] ^= 1;
   Write(Segment(1), bytes);
   const absl::Status status = Load().status();
   EXPECT_THAT(status, HasReason(ErrorReason::kCorruptStore));
-  EXPECT_EQ(MetadataOf(status)["path"], Segment(2));
+  EXPECT_EQ(MetadataOf(status)["path"], Segment(1));
   EXPECT_THAT(Load(), HasReason(ErrorReason::kCorruptStore));  // and again
 }
 
@@ -550,6 +551,7 @@ TEST_F(LogRecovery, ALogOfAnotherVersionStopsTheStartBeforeTheTablesAreTouched) 
   const std::string before = Read(killed_ / "skep.db");
   std::string bytes = Read(Segment(2));
   PutNumber(bytes, 8, kLogFormat + 1);
+  PutNumber(bytes, 60, Crc32c(std::string_view(bytes).substr(0, 60)));
   Write(Segment(2), bytes);
   EXPECT_THAT(Load(), HasReason(ErrorReason::kNotSupported));
   EXPECT_EQ(Read(killed_ / "skep.db"), before);

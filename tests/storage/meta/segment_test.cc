@@ -229,10 +229,10 @@ TEST(SegmentHeader, OfAnotherVersionNamesTheWayOut) {
     EXPECT_THAT(status, HasMessage(HasSubstr("start the program that wrote it")));
     EXPECT_EQ(MetadataOf(status)["what"], c.what);
   }
-  // A later format may lay the header out otherwise.
-  std::string other = good;
-  PutNumber(other, 8, uint32_t{9});
-  EXPECT_THAT(DecodeSegmentHeader(other, "/d/f"), HasReason(ErrorReason::kNotSupported));
+  // A version that rotted is no other version.
+  std::string rotted = good;
+  PutNumber(rotted, 8, uint32_t{9});
+  EXPECT_THAT(DecodeSegmentHeader(rotted, "/d/f"), HasReason(ErrorReason::kCorruptStore));
 }
 
 TEST(SegmentHeader, IsWholeOrRefused) {
@@ -249,11 +249,13 @@ TEST(SegmentHeader, IsWholeOrRefused) {
   EXPECT_EQ(header->number, kHeader.number);
   EXPECT_EQ(header->salt, kHeader.salt);
   EXPECT_EQ(header->length, 0u);
-  SegmentHeader other{1, 2, 3, 4096, true};
+  SegmentHeader other{1, 2, 3, 4096, true, true};
   const auto again = DecodeSegmentHeader(EncodeSegmentHeader(other), "/d/f");
   ASSERT_THAT(again, IsOk());
   EXPECT_EQ(again->length, 4096u);
   EXPECT_TRUE(again->used_before);
+  EXPECT_TRUE(again->first);
+  EXPECT_FALSE(header->first);
 }
 
 TEST(Segment, FilesAreFoundByNumber) {
