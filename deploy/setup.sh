@@ -47,5 +47,28 @@ install_arrow() {
   echo "$pin" > "$deps/pyarrow.pin"
 }
 
+# What tests compare ORC files with. Without it they say that they were skipped.
+install_oracle() {
+  local deps="$root/build/deps" pin
+  pin="$(cksum < "$root/deploy/pyorc.txt")"
+  [[ -f "$deps/pyorc.pin" && "$(cat "$deps/pyorc.pin")" == "$pin" ]] && return 0
+  say "fetching pyorc, which the tests read our files with (deploy/pyorc.txt)"
+  local work
+  work="$(mktemp -d)"
+  if ! python3 -m pip download --quiet --disable-pip-version-check --require-hashes -r "$root/deploy/pyorc.txt" \
+    --no-deps --only-binary=:all: --python-version 311 --implementation cp --abi cp311 \
+    --platform manylinux_2_28_x86_64 -d "$work" >&2; then
+    rm -rf "$work"
+    say "no pyorc: the test orc_pyorc will be skipped"
+    return 0
+  fi
+  rm -rf "$deps/pyorc"
+  mkdir -p "$deps/pyorc"
+  unzip -q -o "$work"/pyorc-*.whl -d "$deps/pyorc"
+  rm -rf "$work"
+  echo "$pin" > "$deps/pyorc.pin"
+}
+
 install_packages
 install_arrow
+install_oracle

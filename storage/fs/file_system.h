@@ -47,6 +47,9 @@ class WritableFile {
   virtual absl::Status Append(std::string_view bytes) = 0;
   virtual int64_t size() const = 0;
   virtual absl::Status Sync() = 0;
+  // From now on the destructor leaves the file as it is, closed or not: others rely on what was
+  // synced.
+  virtual void KeepUnclosed() = 0;
   // Syncs, closes and keeps the file.
   virtual absl::Status Close() = 0;
 };

@@ -80,8 +80,10 @@ class PosixWritableFile final : public WritableFile {
     return absl::OkStatus();
   }
 
+  void KeepUnclosed() override { kept_ = true; }
+
   absl::Status Close() override {
-    if (kept_) return absl::OkStatus();
+    if (closed_) return absl::OkStatus();
     SKEP_RETURN_IF_ERROR(Sync());
     // The bytes are on disk, but a network filesystem may still report a refusal here.
     if (::close(fd_.get()) != 0 && errno != EINTR) {
@@ -90,7 +92,7 @@ class PosixWritableFile final : public WritableFile {
       return failure;
     }
     fd_.Release();
-    kept_ = true;
+    kept_ = closed_ = true;
     return absl::OkStatus();
   }
 
@@ -138,6 +140,7 @@ class PosixWritableFile final : public WritableFile {
   std::string buffer_;
   int64_t size_ = 0;
   bool kept_ = false;
+  bool closed_ = false;
   absl::Status failure_;
 };
 

@@ -1,12 +1,12 @@
-add_library(skep_fuzz STATIC log_record_fuzz.cc log_segment_fuzz.cc orc_fuzz.cc)
-target_link_libraries(skep_fuzz PUBLIC skep::storage_meta PRIVATE skep_options skep::storage_format)
+add_library(skep_fuzz STATIC log_record_fuzz.cc log_segment_fuzz.cc orc_fuzz.cc ../storage/format/made_file.cc)
+target_link_libraries(skep_fuzz PUBLIC skep::storage_meta PRIVATE skep_options skep::storage_format skep::orc_proto)
 skep_test(fuzz_test
   SOURCES corpus.cc fuzz_test.cc
   DEPS skep_fuzz)
 target_compile_definitions(fuzz_test PRIVATE SKEP_FUZZ_CORPUS="${CMAKE_CURRENT_SOURCE_DIR}/corpus")
 
 add_executable(make_fuzz_corpus EXCLUDE_FROM_ALL make_corpus.cc orc_corpus.cc ../storage/format/random_rows.cc)
-target_link_libraries(make_fuzz_corpus PRIVATE skep_options skep::testing skep::storage_format skep_fuzz)
+target_link_libraries(make_fuzz_corpus PRIVATE skep_options skep::testing skep::storage_format skep::orc_proto skep_fuzz)
 
 # With libFuzzer the same entries, led by coverage: fuzz_<entry> DIR. Its runtime is a package of its own, so it is asked
 # for.
@@ -35,24 +35,20 @@ if(SKEP_HAS_LIBFUZZER AND NOT SKEP_SANITIZE)
     file(MAKE_DIRECTORY "${CMAKE_CURRENT_BINARY_DIR}/${name}")
     set_tests_properties(fuzz_${name} PROPERTIES LABELS fuzz TIMEOUT 300)
   endforeach()
-  get_target_property(orc_sources skep_storage_format SOURCES)
-  list(FILTER orc_sources INCLUDE REGEX "^orc/")
-  list(TRANSFORM orc_sources PREPEND "${CMAKE_SOURCE_DIR}/storage/format/")
-  add_library(fuzzed_orc OBJECT orc_fuzz.cc ${orc_sources})
-  target_compile_options(fuzzed_orc PRIVATE ${instrumented})
-  target_link_libraries(fuzzed_orc PRIVATE skep_options skep::storage_format skep::orc_proto absl::time
-                                           PkgConfig::libdeflate PkgConfig::zstd PkgConfig::lz4 Snappy::snappy ZLIB::ZLIB
-                                           fmt::fmt)
-  foreach(entry OrcFile OrcStripeFooter OrcIntegers OrcBytes)
+  get_target_property(format_sources skep_storage_format SOURCES)
+  list(TRANSFORM format_sources PREPEND "${CMAKE_SOURCE_DIR}/storage/format/")
+  get_target_property(format_libraries skep_storage_format LINK_LIBRARIES)
+  add_library(fuzzed_format OBJECT orc_fuzz.cc ../storage/format/made_file.cc ${format_sources})
+  target_compile_options(fuzzed_format PRIVATE ${instrumented})
+  target_link_libraries(fuzzed_format PUBLIC ${format_libraries} skep_options)
+  foreach(entry OrcFile OrcTail OrcColumn OrcStripeFooter OrcIntegers OrcBytes)
     string(REGEX REPLACE "([a-z])([A-Z])" "\\1_\\2" name ${entry})
     string(TOLOWER ${name} name)
-    add_executable(fuzz_${name} libfuzzer_main.cc $<TARGET_OBJECTS:fuzzed_orc>)
+    add_executable(fuzz_${name} libfuzzer_main.cc)
     target_compile_definitions(fuzz_${name} PRIVATE SKEP_FUZZ_ENTRY=Fuzz${entry})
     target_compile_options(fuzz_${name} PRIVATE ${instrumented})
     target_link_options(fuzz_${name} PRIVATE -fsanitize=fuzzer,address,undefined)
-    target_link_libraries(fuzz_${name} PRIVATE skep_options skep::storage_format skep::orc_proto absl::time
-                                               PkgConfig::libdeflate PkgConfig::zstd PkgConfig::lz4 Snappy::snappy
-                                               ZLIB::ZLIB fmt::fmt)
+    target_link_libraries(fuzz_${name} PRIVATE fuzzed_format)
     add_test(NAME fuzz_${name}
              COMMAND fuzz_${name} -runs=20000 -max_len=16384 -rss_limit_mb=2048 "${CMAKE_CURRENT_BINARY_DIR}/${name}"
                      "${CMAKE_CURRENT_SOURCE_DIR}/corpus/${name}")

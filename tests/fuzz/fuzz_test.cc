@@ -36,6 +36,8 @@ void RunShortly(const std::string& name, Entry entry, int rounds = kRounds) {
 TEST(Fuzz, LogRecords) { RunShortly("log_record", FuzzLogRecord); }
 TEST(Fuzz, LogSegments) { RunShortly("log_segment", FuzzLogSegment); }
 TEST(Fuzz, OrcFiles) { RunShortly("orc_file", FuzzOrcFile, kRounds / 5); }
+TEST(Fuzz, OrcTails) { RunShortly("orc_tail", FuzzOrcTail); }
+TEST(Fuzz, OrcColumns) { RunShortly("orc_column", FuzzOrcColumn); }
 TEST(Fuzz, OrcStripeFooters) { RunShortly("orc_stripe_footer", FuzzOrcStripeFooter); }
 TEST(Fuzz, OrcIntegers) { RunShortly("orc_integers", FuzzOrcIntegers); }
 TEST(Fuzz, OrcBytes) { RunShortly("orc_bytes", FuzzOrcBytes); }

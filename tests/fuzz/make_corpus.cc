@@ -79,6 +79,9 @@ void MakeSegments(const std::filesystem::path& dir) {
   const Segment whole = MakeSegment(false);
   Save(dir / "whole", FileInput(whole));
   Save(dir / "nothing", FileInput({whole.header, {}}));
+  Segment ended = whole;
+  ended.records.push_back(meta::EndOfSegment(kSalt, CommitSeq(4)));
+  Save(dir / "ended", FileInput(ended));
   Segment torn = whole;
   torn.records.back().resize(torn.records.back().size() / 2);
   Save(dir / "torn", FileInput(torn));

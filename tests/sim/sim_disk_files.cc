@@ -61,7 +61,7 @@ class Writer final : public fs::WritableFile {
       : disk_(disk), path_(std::move(path)), file_(std::move(file)) {}
   ~Writer() override {
     // A machine that stands still removes nothing.
-    if (!closed_ && disk_.on()) disk_.Unlink(path_);
+    if (!kept_ && disk_.on()) disk_.Unlink(path_);
   }
   absl::Status Append(std::string_view bytes) override {
     SKEP_RETURN_IF_ERROR(broken_);
@@ -73,9 +73,10 @@ class Writer final : public fs::WritableFile {
     SKEP_RETURN_IF_ERROR(broken_);
     return broken_ = disk_.Sync(*file_, path_);
   }
+  void KeepUnclosed() override { kept_ = true; }
   absl::Status Close() override {
     SKEP_RETURN_IF_ERROR(Sync());
-    closed_ = true;
+    kept_ = true;
     return absl::OkStatus();
   }
 
@@ -83,7 +84,7 @@ class Writer final : public fs::WritableFile {
   SimDisk& disk_;
   const std::string path_;
   const SimDisk::FilePtr file_;
-  bool closed_ = false;
+  bool kept_ = false;
   absl::Status broken_;
 };
 

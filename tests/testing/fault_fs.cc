@@ -21,7 +21,7 @@ class FaultFile final : public fs::WritableFile {
       : owner_(owner), file_(std::move(file)), path_(std::move(path)) {}
   ~FaultFile() override {
     absl::MutexLock lock(&owner_.mutex_);
-    if (owner_.writers_.erase(this) != 0) {
+    if (owner_.writers_.erase(this) != 0 && !kept_) {
       auto& pending = owner_.pending_;
       pending.erase(std::remove_if(pending.begin(),
                                    pending.end(),
@@ -45,6 +45,10 @@ class FaultFile final : public fs::WritableFile {
     SKEP_RETURN_IF_ERROR(Keep(file_->Sync()));
     synced_ = content_.size();
     return absl::OkStatus();
+  }
+  void KeepUnclosed() override {
+    file_->KeepUnclosed();
+    kept_ = true;
   }
   absl::Status Close() override {
     absl::MutexLock lock(&owner_.mutex_);
@@ -75,6 +79,7 @@ class FaultFile final : public fs::WritableFile {
   FaultFs& owner_;
   std::unique_ptr<fs::WritableFile> file_;
   std::string path_;
+  bool kept_ = false;
   std::string content_;
   size_t synced_ = 0;
   absl::Status failure_;

@@ -12,6 +12,7 @@
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/format/orc/acid_schema.h"
+#include "storage/format/orc/stripe_copy.h"
 #include "storage/format/orc/types.h"
 #include "storage/format/retype.h"
 #include "storage/format/vocabulary.h"
@@ -115,7 +116,11 @@ absl::Status AcidFile::Append(const Batch& batch) {
     const uint64_t before = stripe_.size();
     SKEP_RETURN_IF_ERROR(AppendPart(batch, from, count));
     const uint64_t after = stripe_.size();
-    bytes_per_row_ = (after > before ? after - before : 0) / static_cast<uint64_t>(count) + 1;
+    // What is held grows in leaps, and a column gives back with its dictionary: the average of the
+    // stripe counts as well, and the estimate falls slowly.
+    const uint64_t grown = (after > before ? after - before : 0) / static_cast<uint64_t>(count);
+    bytes_per_row_ =
+        std::max({grown, after / stripe_.rows(), bytes_per_row_ - bytes_per_row_ / 8}) + 1;
     from += count;
     if (after >= share_.bytes() || stripe_.rows() >= kMostRowsInStripe)
       SKEP_RETURN_IF_ERROR(EndStripe());
@@ -220,6 +225,45 @@ absl::Status AcidFile::EndStripe() {
   tail_.stripe_statistics.push_back(std::move(stripe.statistics));
   key_index_.push_back(last_in_stripe_);
   return absl::OkStatus();
+}
+
+absl::Status AcidFile::CheckCopy(const Reader& source, size_t stripe) const {
+  return orc::CheckCopy(source, stripe, tail_, path_);
+}
+
+absl::Status AcidFile::CopyStripe(Reader& source, size_t stripe) {
+  constexpr uint64_t kPiece = 1 << 20;
+  SKEP_RETURN_IF_ERROR(EndStripe());
+  SKEP_RETURN_IF_ERROR(TakeKeys(source, stripe));
+  if (offset_ == 0) SKEP_RETURN_IF_ERROR(Write(kMagic));
+  Stripe copied = source.tail().stripes[stripe];
+  const uint64_t begin = copied.offset, end = begin + copied.length();
+  copied.offset = offset_;
+  std::string piece;
+  for (uint64_t at = begin; at < end; at += piece.size()) {
+    piece.resize(static_cast<size_t>(std::min(kPiece, end - at)));
+    SKEP_RETURN_IF_ERROR(source.file().ReadAt(
+        static_cast<int64_t>(at), static_cast<int64_t>(piece.size()), piece.data()));
+    SKEP_RETURN_IF_ERROR(Write(piece));
+  }
+  tail_.stripes.push_back(copied);
+  tail_.stripe_statistics.push_back(StatisticsOf(source.tail(), stripe));
+  key_index_.push_back(last_in_stripe_);
+  rows_ += static_cast<int64_t>(copied.rows);
+  return absl::OkStatus();
+}
+
+absl::Status AcidFile::TakeKeys(Reader& source, size_t stripe) {
+  SKEP_ASSIGN_OR_RETURN(
+      const std::unique_ptr<BatchStream> stream,
+      source.Read({.columns = std::vector<std::string>(), .stripes = std::vector<size_t>{stripe}}));
+  Batch batch;
+  while (true) {
+    SKEP_ASSIGN_OR_RETURN(const bool more, stream->Next(&batch));
+    if (!more) return absl::OkStatus();
+    SKEP_RETURN_IF_ERROR(events_.Check(batch, path_));
+    last_in_stripe_ = {batch.original_write_id.back(), batch.bucket.back(), batch.row_id.back()};
+  }
 }
 
 absl::Status AcidFile::WriteTail() {

@@ -30,6 +30,9 @@ class AcidFile {
   // Errors as AcidWriter::Append.
   absl::Status Append(const Batch& batch);
   absl::Status EndStripe();
+  // As AcidWriter::CopyStripe. Precondition of the second: the first was OK.
+  absl::Status CheckCopy(const Reader& source, size_t stripe) const;
+  absl::Status CopyStripe(Reader& source, size_t stripe);
   // Ends the stripe and writes a tail for all there is. More may follow.
   absl::Status WriteTail();
 
@@ -44,6 +47,7 @@ class AcidFile {
  private:
   absl::Status CheckShape(const Batch& batch) const;
   absl::Status AppendPart(const Batch& batch, int64_t from, int64_t count);
+  absl::Status TakeKeys(Reader& source, size_t stripe);
   absl::Status AppendRow(const Batch& batch, int64_t from, int64_t count);
   absl::Status AtColumn(const absl::Status& status,
                         const Batch& batch,

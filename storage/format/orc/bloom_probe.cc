@@ -47,6 +47,8 @@ bool BloomFilterCounts(const StripeSource& source,
   if (WroteBadFilters(tail)) return false;
   switch (type.kind) {
     case TypeKind::kTinyint:
+      // ORC's C++ writer hashes what it has just overwritten with the bytes that it stores.
+      return bounded && tail.writer != kCpp;
     case TypeKind::kSmallint:
     case TypeKind::kInt:
       return bounded;  // RL-8: a wider value is read narrowed

@@ -14,11 +14,14 @@ namespace skep::orc {
 namespace {
 
 constexpr size_t kHeaderBytes = 3;
-constexpr size_t kReadAhead = 256 << 10;
+// Stored bytes are read a block at a time, within these bounds.
+constexpr size_t kLeastReadAhead = 16 << 10, kMostReadAhead = 256 << 10;
 // What a decoding step leaves unread in front of new bytes is less than a run: buffers that have
 // room for it need not grow again.
 constexpr size_t kRest = 8 << 10;
 constexpr uint64_t kBestDeflate = 1032;
+// So many stored bytes are read to where they are wanted, past the window.
+constexpr size_t kWorthOwnRead = 64 << 10;
 
 }  // namespace
 
@@ -53,8 +56,12 @@ absl::Status ByteStream::NeedInput(size_t count) {
   if (have >= count) return absl::OkStatus();
   const size_t missing = count - have;
   if (missing > spec_.length - fetched_) return Bad("a stream ends inside of a chunk");
-  const auto take = static_cast<size_t>(
-      std::min<uint64_t>(spec_.length - fetched_, std::max(missing, kReadAhead)));
+  // With what is left of the last piece no more than a block, which a chunk does not exceed.
+  const size_t piece = compressed()
+                           ? std::clamp<size_t>(spec_.block_size, kLeastReadAhead, kMostReadAhead)
+                           : kMostReadAhead;
+  const auto take = static_cast<size_t>(std::min<uint64_t>(
+      spec_.length - fetched_, std::max(missing, piece - std::min(piece, have))));
   if (input_capacity_ < have + take + kSlack) {
     input_capacity_ = have + take + kSlack + kRest;
     auto larger = std::make_unique_for_overwrite<uint8_t[]>(input_capacity_);
@@ -160,6 +167,17 @@ absl::Status ByteStream::Fill(size_t count) {
 
 absl::Status ByteStream::Read(uint8_t* out, size_t count) {
   while (count > 0) {
+    if (!compressed() && spec_.loaded == nullptr && available() == 0 && count >= kWorthOwnRead) {
+      // What the read-ahead may hold of them is given up.
+      const uint64_t here = Tell().offset;
+      if (count > spec_.length - here) return Bad("a stream ends early");
+      SKEP_RETURN_IF_ERROR(spec_.file->ReadAt(
+          static_cast<int64_t>(spec_.offset + here), static_cast<int64_t>(count), out));
+      fetched_ = here + count;
+      input_at_ = input_end_ = input_.get();
+      SetWindow(input_at_, 0);
+      return absl::OkStatus();
+    }
     SKEP_RETURN_IF_ERROR(Need(1));
     const size_t take = std::min(count, available());
     std::memcpy(out, at_, take);

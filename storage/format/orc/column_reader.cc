@@ -14,7 +14,7 @@ namespace skep::orc {
 
 ColumnReader::ColumnReader(StripeSource& source, const PlanNode& node)
     : source_(&source),
-      node_(node),
+      node_{node.column, node.type, node.name, {}},
       type_(format::ArrowTypeOf(node.type)),
       has_present_(source.StreamLength(node.column, StreamKind::kPresent) > 0),
       present_(source.Open(node, StreamKind::kPresent)) {}

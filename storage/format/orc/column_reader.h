@@ -92,7 +92,7 @@ class ColumnReader {
 
  private:
   StripeSource* source_;
-  PlanNode node_;
+  const PlanNode node_;  // without its children, who have readers of their own
   std::shared_ptr<arrow::DataType> type_;
   bool has_present_;
   BitDecoder present_;

@@ -13,15 +13,18 @@ uint128_t Magnitude(int128_t value) {
   return value < 0 ? 0 - static_cast<uint128_t>(value) : static_cast<uint128_t>(value);
 }
 
-constexpr uint128_t kLimit = [] {
-  uint128_t limit = 1;
-  for (int i = 0; i < kMostDigits; ++i) limit *= 10;
-  return limit;
-}();
-
 }  // namespace
 
-bool FitsDecimal(int128_t unscaled) { return Magnitude(unscaled) < kLimit; }
+int128_t LargestDecimal(int32_t digits) {
+  int128_t largest = 0;
+  for (int32_t i = 0; i < digits; ++i) largest = largest * 10 + 9;
+  return largest;
+}
+
+bool FitsDecimal(int128_t unscaled) {
+  static const int128_t kLargest = LargestDecimal(kMostDigits);
+  return unscaled >= -kLargest && unscaled <= kLargest;
+}
 
 std::string PlainDecimal(std::string digits, int32_t scale) {
   const bool negative = digits.starts_with('-');

@@ -6,6 +6,7 @@
 #include "storage/base/status_macros.h"
 #include "storage/format/orc/decimal_text.h"
 #include "storage/format/orc/scalar_writers.h"
+#include "storage/model/errors.h"
 
 namespace skep::orc {
 
@@ -39,6 +40,7 @@ class DecimalWriter final : public ColumnWriter {
   DecimalWriter(const ColumnContext& context, const HiveType& type, uint32_t column)
       : ColumnWriter(context, column),
         scale_(type.scale),
+        most_(LargestDecimal(type.precision)),
         data_(context.compressor, context.block_size),
         scales_(context.compressor, context.block_size, Signedness::kSigned, context.packing) {
     EnableBloom();
@@ -65,6 +67,10 @@ class DecimalWriter final : public ColumnWriter {
       }
       data_.Append(bytes.data(), static_cast<size_t>(end - bytes.data()));
       at += part;
+    }
+    if (minimum_ < -most_ || maximum_ > most_) {
+      return MakeError(ErrorReason::kValueOutOfRange,
+                       "a decimal of more digits than its column has");
     }
     return absl::OkStatus();
   }
@@ -99,6 +105,7 @@ class DecimalWriter final : public ColumnWriter {
   static constexpr size_t kMostBytes = 19;
 
   const int32_t scale_;
+  const int128_t most_;
   OutStream data_;
   IntEncoder scales_;
   int128_t minimum_ = 0, maximum_ = 0;

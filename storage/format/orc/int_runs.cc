@@ -28,7 +28,7 @@ struct Shape {
   uint32_t bits = 0;  // of the widest value as stored
   int64_t minimum = 0, maximum = 0;
   size_t breaks = 0;           // where a difference is another than the one before
-  bool monotone = false;       // with a first difference that shows the direction
+  bool monotone = false;       // and not all equal
   uint32_t later_bits = 0;     // of the widest difference from the second on
   bool has_distances = false;  // maximum - minimum fits 63 bits
 };
@@ -103,7 +103,7 @@ Shape Encoder::Look(const int64_t* values, size_t count) const {
   shape.minimum = low;
   shape.maximum = high;
   shape.has_distances = Distance(low, high) >> 63 == 0;
-  shape.monotone = count > 1 && (rises || falls) && shape.has_distances && values[1] != values[0];
+  shape.monotone = rises != falls && shape.has_distances;
   shape.later_bits = Bits(later);
   return shape;
 }
@@ -187,9 +187,17 @@ void Encoder::Segment(const int64_t* values, size_t count) {
 void Encoder::Cheapest(const int64_t* values, size_t count, const Shape& shape) {
   const PackedWidth width = WidthFor(shape.bits, packing_);
   const size_t direct = 2 + PackedBytes(count, width.bits);
-  if (shape.monotone && count > kMinRepeat && DeltaBytes(values, count, shape) < direct) {
-    Delta(values, count, DeltaWidth(shape.later_bits));
-    return;
+  if (shape.monotone) {
+    // The first difference has to show the direction: values before it are a run of their own.
+    size_t equal = 0;
+    while (values[equal] == values[equal + 1]) ++equal;
+    const size_t apart = equal == 0 ? 0 : 2 + PackedBytes(std::min(equal, kMinRepeat), width.bits);
+    const size_t rest = count - equal;
+    if (rest > kMinRepeat && apart + DeltaBytes(values + equal, rest, shape) < direct) {
+      if (equal > 0) Arithmetic(values[0], 0, equal);
+      Delta(values + equal, rest, DeltaWidth(shape.later_bits));
+      return;
+    }
   }
   if (count > 16 && Patched(values, count, shape, direct)) return;
   Direct(values, count, width);

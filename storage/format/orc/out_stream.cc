@@ -7,7 +7,8 @@ namespace skep::orc {
 
 namespace {
 
-constexpr size_t kPartBytes = 512 << 10;
+constexpr size_t kPartBytes = 32 << 10;
+constexpr size_t kFirstBlockBytes = 512;
 
 }  // namespace
 
@@ -20,15 +21,22 @@ void OutStream::Append(const void* bytes, size_t count) {
   }
   while (count > 0) {
     const size_t part = std::min(count, block_size_ - block_.size());
-    block_.append(from, part);
+    Grow(block_.size() + part);
+    block_.insert(block_.end(), from, from + part);
     from += part;
     count -= part;
     if (block_.size() == block_size_) EndBlock();
   }
 }
 
+void OutStream::Grow(size_t count) {
+  if (count <= block_.capacity()) return;
+  block_.reserve(std::min(block_size_, std::max(kFirstBlockBytes, count + count / 4)));
+}
+
 void OutStream::EndBlock() {
-  if (absl::Status status = compressor_->Append(block_, &part_); !status.ok()) failure_ = status;
+  const std::string_view block(block_.data(), block_.size());
+  if (absl::Status status = compressor_->Append(block, &part_); !status.ok()) failure_ = status;
   block_.clear();
   EndPart();
 }
@@ -65,10 +73,10 @@ absl::Status OutStream::Finish() {
 
 void OutStream::Clear() {
   // What one stripe needed the next one needs too, but a writer between stripes should be small.
-  full_ = {};
+  std::vector<std::string>().swap(full_);  // an assignment of {} would keep the capacity
   full_length_ = 0;
   std::string().swap(part_);
-  block_.clear();
+  std::vector<char>().swap(block_);
   failure_ = absl::OkStatus();
 }
 

@@ -37,17 +37,20 @@ class OutStream {
   uint64_t length() const { return full_length_ + part_.size(); }
   std::string ToString() const;
 
-  // Bytes held, as an estimate of what the finished stream takes.
-  uint64_t size() const { return length() + block_.size(); }
+  // Bytes held; about what the finished stream takes, before the last block is compressed.
+  uint64_t size() const { return length() + block_.capacity(); }
   void Clear();  // for the next stripe
 
  private:
+  void Grow(size_t count);
   void EndBlock();
   void EndPart();
 
   BlockCompressor* compressor_;
   const size_t block_size_;
-  std::string block_;  // not compressed yet; unused without compression
+  // Not compressed yet; unused without compression. It grows by quarters: of hundreds of streams
+  // each has half a block.
+  std::vector<char> block_;
   // In parts, because one string that grows to many megabytes would take twice as much.
   std::vector<std::string> full_;
   uint64_t full_length_ = 0;

@@ -13,16 +13,20 @@ namespace skep::orc {
 
 namespace {
 
+// Each column keeps its own copy of what stands above it: of long names the end is enough.
 std::string ChildName(const TypeNode& node, const std::string& name, size_t child) {
+  constexpr size_t kMostAbove = 200;
+  const std::string above =
+      name.size() <= kMostAbove ? name : "…" + name.substr(name.size() - kMostAbove);
   switch (node.type.kind) {
     case TypeKind::kStruct:
-      return name + "." + AsciiLower(node.field_names[child]);
+      return above + "." + AsciiLower(node.field_names[child]);
     case TypeKind::kMap:
-      return name + (child == 0 ? ".key" : ".value");
+      return above + (child == 0 ? ".key" : ".value");
     case TypeKind::kUnion:
-      return name + ".f" + std::to_string(child);
+      return above + ".f" + std::to_string(child);
     default:
-      return name + ".element";
+      return above + ".element";
   }
 }
 

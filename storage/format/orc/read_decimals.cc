@@ -43,6 +43,28 @@ uint64_t Gather(uint64_t bytes) {
   return (bytes & 0x000000000fffffffU) | (bytes & 0x0fffffff00000000U) >> 4;
 }
 
+// The bits of up to eight bytes of a varint. Reads a word.
+uint64_t BitsOf(const uint8_t* bytes, size_t count) {
+  uint64_t word = 0;
+  std::memcpy(&word, bytes, sizeof(word));
+  const size_t others = 8 * (sizeof(word) - count);
+  return Gather(word << others >> others);
+}
+
+// Which of the next 64 bytes end a varint: bit i for byte i.
+uint64_t StopsIn(const uint8_t* bytes) {
+  constexpr uint64_t kLowBits = 0x0101010101010101U;
+  // Moves bit 8i to bit 56 + i.
+  constexpr uint64_t kTogether = 0x0102040810204080U;
+  uint64_t stops = 0;
+  for (size_t i = 0; i < 8; ++i) {
+    uint64_t word = 0;
+    std::memcpy(&word, bytes + 8 * i, sizeof(word));
+    stops |= ((~word >> 7 & kLowBits) * kTogether >> 56) << (8 * i);
+  }
+  return stops;
+}
+
 class DecimalReader final : public ColumnReader {
  public:
   DecimalReader(StripeSource& source, const PlanNode& node)
@@ -75,6 +97,7 @@ class DecimalReader final : public ColumnReader {
     for (int64_t i = 0; others != 0 && i < slots.count; ++i) {
       SKEP_RETURN_IF_ERROR(Rescale(scratch_[static_cast<size_t>(i)], out + i));
     }
+    SKEP_RETURN_IF_ERROR(CheckDigits(out, slots.count));
     if (slots.valid != nullptr) Spread(out, slots.length, slots.bits(), slots.count);
     return Array(slots, {std::move(buffer)});
   }
@@ -102,29 +125,38 @@ class DecimalReader final : public ColumnReader {
   }
 
  private:
+  // Finds the ends of many values at once: then no value waits for the end of the one before it.
   absl::Status ReadVarints(Int128* out, int64_t count) {
     static_assert(ByteStream::kSlack >= sizeof(uint64_t));
+    constexpr size_t kAtOnce = 64;
     Int128* const end = out + count;
     while (out < end) {
-      SKEP_RETURN_IF_ERROR(values_.Want(kMostVarint));
-      const uint8_t* at = values_.data();
-      const uint8_t* const last = at + values_.available();
-      if (at == last) return values_.Bad("a stream ends early");
-      // Most values end within eight bytes: one load finds the end and holds all bits.
-      for (; out < end && last - at >= 8; ++out) {
-        uint64_t word = 0;
-        std::memcpy(&word, at, sizeof(word));
-        const uint64_t stops = ~word & 0x8080808080808080U;
-        if (stops == 0) break;
-        const auto bits = static_cast<uint32_t>(std::countr_zero(stops)) + 1;
-        const uint64_t value = Gather(bits == 64 ? word : word & ((uint64_t{1} << bits) - 1));
-        *out = static_cast<int64_t>((value >> 1) ^ (~(value & 1) + 1));
-        at += bits / 8;
+      SKEP_RETURN_IF_ERROR(values_.Want(kAtOnce));
+      const uint8_t* const at = values_.data();
+      uint64_t stops = values_.available() < kAtOnce ? 0 : StopsIn(at);
+      if (stops == 0) SKEP_RETURN_IF_ERROR(ReadVarint(out++));
+      size_t begin = 0;
+      for (; stops != 0 && out < end; stops &= stops - 1, ++out) {
+        const size_t next = static_cast<size_t>(std::countr_zero(stops)) + 1;
+        const size_t length = next - begin;
+        if (length <= 8) [[likely]] {
+          const uint64_t value = BitsOf(at + begin, length);
+          *out = static_cast<int64_t>((value >> 1) ^ (~(value & 1) + 1));
+        } else if (length < kMostVarint) {  // 126 bits are 38 digits at most
+          Unsigned128 value = BitsOf(at + begin, 8);
+          for (size_t done = 8; done < length; done += 8) {
+            value |= static_cast<Unsigned128>(
+                         BitsOf(at + begin + done, std::min<size_t>(length - done, 8)))
+                     << (7 * done);
+          }
+          *out = Unzigzag128(value);
+        } else {
+          break;
+        }
+        begin = next;
       }
-      values_.Advance(static_cast<size_t>(at - values_.data()));
-      if (out == end) break;
-      SKEP_RETURN_IF_ERROR(values_.Want(kMostVarint));
-      SKEP_RETURN_IF_ERROR(ReadVarint(out++));
+      values_.Advance(begin);
+      if (stops != 0 && out < end) SKEP_RETURN_IF_ERROR(ReadVarint(out++));
     }
     return absl::OkStatus();
   }
@@ -144,6 +176,17 @@ class DecimalReader final : public ColumnReader {
       }
     }
     return most < kMostVarint ? values_.Bad("a stream ends early") : Refuse(kTooLong);
+  }
+
+  // Hive shows null for a value that its column has no room for.
+  absl::Status CheckDigits(const Int128* values, int64_t count) const {
+    const auto most =
+        static_cast<Unsigned128>(kPowers[static_cast<size_t>(node().type.precision)]) - 1;
+    bool beyond = false;
+    for (int64_t i = 0; i < count; ++i)
+      beyond |= static_cast<Unsigned128>(values[i]) + most > 2 * most;
+    return beyond ? Refuse("a decimal of more digits than " + node().type.ToString() + " has")
+                  : absl::OkStatus();
   }
 
   absl::Status Rescale(int64_t scale, Int128* value) const {

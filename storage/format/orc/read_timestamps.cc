@@ -108,25 +108,30 @@ class TimestampReader final : public ColumnReader {
   // to Convert to say how.
   bool ConvertAll(int64_t count, int64_t* us, int16_t* sub) const {
     const int64_t least =
-        is_hybrid_ ? format::kGregorianStart * format::kMicrosPerDay : format::kMinWallMicros;
+        (is_hybrid_ ? format::kGregorianStart * format::kMicrosPerDay : format::kMinWallMicros) /
+        format::kMicrosPerSecond;
+    const int64_t most = format::kMaxWallMicros / format::kMicrosPerSecond;
+    const int64_t* const seconds = stored_.data();
+    const int64_t* const codes = codes_.data();
+    uint64_t any_code = 0;
     bool unusual = false;
     for (int64_t i = 0; i < count; ++i) {
-      const int64_t code = codes_[static_cast<size_t>(i)];
-      const int64_t seconds = stored_[static_cast<size_t>(i)];
-      const uint64_t digits = static_cast<uint64_t>(code) >> 3;
-      const uint64_t nanos = digits * kPowers[code & 7];
-      unusual |= digits >= kNanosPerSecond || nanos >= kNanosPerSecond;
-      unusual |= seconds < -kMostSeconds || seconds > kMostSeconds;
+      const auto code = static_cast<uint64_t>(codes[i]);
+      any_code |= code;
+      const uint64_t nanos = (code >> 3) * kPowers[code & 7];
+      const uint64_t instant = static_cast<uint64_t>(seconds[i]) + static_cast<uint64_t>(base_);
+      const bool is_cut =
+          static_cast<int64_t>(instant) < 0 && static_cast<int64_t>(nanos) >= least_cut_;
+      const auto floor = static_cast<int64_t>(instant - (is_cut ? 1 : 0));
+      unusual |= nanos >= kNanosPerSecond || floor < least || floor > most;
       const auto fraction = static_cast<uint32_t>(nanos);
       const uint32_t micros = fraction / 1000;
-      const uint64_t instant =
-          static_cast<uint64_t>(seconds) + static_cast<uint64_t>(base_) -
-          (seconds < -base_ && static_cast<int64_t>(nanos) >= least_cut_ ? 1 : 0);
-      us[i] = static_cast<int64_t>(instant * format::kMicrosPerSecond + micros);
+      us[i] =
+          static_cast<int64_t>(static_cast<uint64_t>(floor) * format::kMicrosPerSecond + micros);
       sub[i] = static_cast<int16_t>(fraction - micros * 1000);
-      unusual |= us[i] < least || us[i] > format::kMaxWallMicros;
     }
-    return !unusual;
+    // A larger code might have wrapped to usual nanoseconds.
+    return !unusual && any_code >> 33 == 0;
   }
 
   // From stored seconds and the code of the fraction. TY-15, TY-16: seconds before the epoch were

@@ -132,7 +132,9 @@ class Stream final : public BatchStream {
         stripes_(std::move(stripes)),
         options_(std::move(options)),
         counters_(counters) {
-    options_.batch_rows = std::max<int64_t>(1, options_.batch_rows);
+    // 4 MiB of system columns, spelt out.
+    constexpr int64_t kMostRows = 1 << 17;
+    options_.batch_rows = std::clamp<int64_t>(options_.batch_rows, 1, kMostRows);
   }
 
   absl::StatusOr<bool> Next(Batch* batch) override {
@@ -187,11 +189,12 @@ class Stream final : public BatchStream {
 
   bool StripeMayMatch(size_t index) const {
     const Tail& tail = file_->tail;
-    if (options_.predicate == nullptr || index >= tail.stripe_statistics.size()) return true;
+    if (options_.predicate == nullptr || tail.stripe_statistics.empty()) return true;
+    const std::vector<ColumnStatistics> columns = tail.stripe_statistics.Of(index);
     return Ranges(*file_,
                   StatisticsLevel::kStripe,
                   tail.stripes[index].rows,
-                  [&](uint32_t column) { return At(tail.stripe_statistics[index], column); })
+                  [&](uint32_t column) { return At(columns, column); })
         .MayMatch(*options_.predicate);
   }
 
@@ -344,6 +347,7 @@ class FileReader final : public Reader {
 
   const std::string& path() const override { return file_->file->path(); }
   const Tail& tail() const override { return file_->tail; }
+  const fs::RandomAccessFile& file() const override { return *file_->file; }
   bool is_acid() const override { return file_->is_acid; }
   const std::vector<Column>& columns() const override { return columns_; }
 

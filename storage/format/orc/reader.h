@@ -132,6 +132,7 @@ class Reader {
 
   virtual const std::string& path() const = 0;
   virtual const Tail& tail() const = 0;
+  virtual const fs::RandomAccessFile& file() const = 0;
   virtual bool is_acid() const = 0;
   // The table's columns in this file: the fields of `row`, or of the root of a non-ACID file. A
   // root that is no struct is one column `value`.

@@ -1,6 +1,7 @@
 #include "storage/format/orc/rle.h"
 
 #include <algorithm>
+#include <array>
 #include <bit>
 #include <cstring>
 
@@ -131,7 +132,7 @@ void IntDecoder::Save(Place* place) const {
   place->is_linear = is_linear_;
   place->value = value_;
   place->step = step_;
-  if (!is_linear_) std::copy_n(literals_.data() + next_, left_, place->literals.data());
+  if (!is_linear_ && left_ > 0) std::copy_n(literals_.from(next_), left_, place->literals.data());
 }
 
 absl::Status IntDecoder::Restore(const Place& place) {
@@ -141,7 +142,7 @@ absl::Status IntDecoder::Restore(const Place& place) {
   value_ = place.value;
   step_ = place.step;
   next_ = 0;
-  if (!is_linear_) std::copy_n(place.literals.data(), left_, literals_.data());
+  if (!is_linear_ && left_ > 0) std::copy_n(place.literals.from(0), left_, literals_.data());
   return absl::OkStatus();
 }
 
@@ -150,7 +151,7 @@ int64_t* IntDecoder::Target(size_t count, int64_t* direct, size_t room) {
 }
 
 size_t IntDecoder::Keep(size_t count, const int64_t* target) {
-  if (target != literals_.data()) return count;
+  if (!literals_.Owns(target)) return count;
   is_linear_ = false;
   next_ = 0;
   left_ = count;

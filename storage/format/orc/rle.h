@@ -4,9 +4,9 @@
 // time, straight into the caller's memory where they fit. All are confined to one thread; all
 // errors are kCorruptFile naming file, column and offset.
 
-#include <array>
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <utility>
 
 #include <absl/status/status.h>
@@ -23,6 +23,25 @@ struct IntRun {
   size_t count = 0;
   int64_t first = 0;
   int64_t step = 0;
+};
+
+// Literals that a run has left over. Their memory is taken with the first of them: most columns of
+// wide files, and all whose values are constants, never have one.
+class IntLiterals {
+ public:
+  static constexpr size_t kMost = 512;
+
+  int64_t* data() {
+    if (values_ == nullptr) [[unlikely]]
+      values_ = std::make_unique_for_overwrite<int64_t[]>(kMost);
+    return values_.get();
+  }
+  bool Owns(const int64_t* values) const { return values_ != nullptr && values == values_.get(); }
+  const int64_t* from(size_t at) const { return values_.get() + at; }
+  int64_t operator[](size_t at) const { return values_[at]; }
+
+ private:
+  std::unique_ptr<int64_t[]> values_;
 };
 
 // Integer runs, version 1 (RL-5) or 2 (RL-6, RL-7); arithmetic wraps at 64 bits.
@@ -51,14 +70,12 @@ class IntDecoder {
     size_t left = 0;
     bool is_linear = false;
     int64_t value = 0, step = 0;
-    std::array<int64_t, 512> literals;  // the first `left`
+    IntLiterals literals;  // the first `left`
   };
   void Save(Place* place) const;
   absl::Status Restore(const Place& place);
 
  private:
-  static constexpr size_t kMaxRun = 512;
-
   // Reads the next run's header and values: into `direct` if it is literal and not longer than
   // `room`, else kept. Returns how many values went into `direct`.
   absl::StatusOr<size_t> OpenRun(int64_t* direct, size_t room);
@@ -84,7 +101,7 @@ class IntDecoder {
   int64_t value_ = 0;
   int64_t step_ = 0;
   size_t next_ = 0;
-  std::array<int64_t, kMaxRun> literals_;
+  IntLiterals literals_;
 };
 
 extern template absl::Status IntDecoder::Next(int8_t*, size_t);

@@ -15,37 +15,33 @@ namespace {
 
 constexpr uint64_t kMaxIndexBytes = 64 << 20;
 
-// A whole stream of the index that holds a message with `groups` entries, its field 1. False where
-// it does not.
-bool ReadEntries(const StripeSource& source,
-                 const PlanNode& node,
-                 StreamKind kind,
-                 size_t groups,
-                 std::string* bytes) {
+// A whole stream of the index. nullopt where there is none that can be what it should be.
+template <class Message>
+std::optional<Message> ReadIndex(StripeSource& source, const PlanNode& node, StreamKind kind) {
   const uint64_t length = source.StreamLength(node.column, kind);
-  if (length == 0 || length > kMaxIndexBytes) return false;
+  if (length == 0 || length > kMaxIndexBytes) return std::nullopt;
   ByteStream stream = source.Open(node, kind);
+  std::string bytes;
   while (true) {
-    if (!stream.Want(1).ok()) return false;
+    if (!stream.Want(1).ok()) return std::nullopt;
     if (stream.available() == 0) break;
-    if (bytes->size() + stream.available() > kMaxIndexBytes) return false;
-    bytes->append(reinterpret_cast<const char*>(stream.data()), stream.available());
+    if (bytes.size() + stream.available() > kMaxIndexBytes) return std::nullopt;
+    bytes.append(reinterpret_cast<const char*>(stream.data()), stream.available());
     stream.Advance(stream.available());
   }
-  const absl::StatusOr<FieldCounts> counts = CountFields(*bytes);
-  return counts.ok() && counts->Of(1) == groups;
+  absl::StatusOr<Message> message = ParseWithin<Message>(bytes, &source.index_memory());
+  if (!message.ok()) return std::nullopt;
+  return *std::move(message);
 }
 
-bool ReadOne(const StripeSource& source,
+bool ReadOne(StripeSource& source,
              const PlanNode& node,
              size_t groups,
              std::vector<RowGroup>* out) {
-  std::string bytes;
-  if (!ReadEntries(source, node, StreamKind::kRowIndex, groups, &bytes)) return false;
-  proto::RowIndex index;
-  if (!index.ParseFromString(bytes)) return false;
+  const auto index = ReadIndex<proto::RowIndex>(source, node, StreamKind::kRowIndex);
+  if (!index || static_cast<size_t>(index->entry_size()) != groups) return false;
   out->reserve(groups);
-  for (const proto::RowIndexEntry& entry : index.entry()) {
+  for (const proto::RowIndexEntry& entry : index->entry()) {
     RowGroup& group = out->emplace_back();
     group.positions.assign(entry.positions().begin(), entry.positions().end());
     if (entry.has_statistics()) group.statistics = FromProto(entry.statistics());
@@ -55,11 +51,8 @@ bool ReadOne(const StripeSource& source,
 
 }  // namespace
 
-bool ReadIndexes(const StripeSource& source,
-                 const PlanNode& node,
-                 bool below,
-                 size_t groups,
-                 StripeIndexes* indexes) {
+bool ReadIndexes(
+    StripeSource& source, const PlanNode& node, bool below, size_t groups, StripeIndexes* indexes) {
   if (!indexes->contains(node.column)) {
     std::vector<RowGroup> read;
     if (!ReadOne(source, node, groups, &read)) return false;
@@ -71,18 +64,14 @@ bool ReadIndexes(const StripeSource& source,
          });
 }
 
-std::vector<BloomFilter> ReadBloomFilters(const StripeSource& source,
+std::vector<BloomFilter> ReadBloomFilters(StripeSource& source,
                                           const PlanNode& node,
                                           size_t groups) {
-  std::string bytes;
-  proto::BloomFilterIndex index;
-  if (!ReadEntries(source, node, StreamKind::kBloomFilterUtf8, groups, &bytes) ||
-      !index.ParseFromString(bytes)) {
-    return {};
-  }
+  auto index = ReadIndex<proto::BloomFilterIndex>(source, node, StreamKind::kBloomFilterUtf8);
+  if (!index || static_cast<size_t>(index->bloom_filter_size()) != groups) return {};
   std::vector<BloomFilter> filters;
   filters.reserve(groups);
-  for (proto::BloomFilter& entry : *index.mutable_bloom_filter()) {
+  for (proto::BloomFilter& entry : *index->mutable_bloom_filter()) {
     std::optional<BloomFilter> filter =
         BloomFilter::Of(entry.hash_functions(), std::move(*entry.mutable_utf8_bitset()));
     if (!filter) return {};

@@ -58,15 +58,12 @@ class PositionCursor {
 
 // Reads the index of `node`'s column, and with `below` of those under it too. False where one is
 // absent, damaged or has not `groups` entries: the stripe is then read without.
-bool ReadIndexes(const StripeSource& source,
-                 const PlanNode& node,
-                 bool below,
-                 size_t groups,
-                 StripeIndexes* indexes);
+bool ReadIndexes(
+    StripeSource& source, const PlanNode& node, bool below, size_t groups, StripeIndexes* indexes);
 
 // The bloom filters of `node`'s column, one for each of `groups` row groups; nothing where they are
 // absent or damaged, or of the kind that hashed text in the writer's own character set (RI-9).
-std::vector<BloomFilter> ReadBloomFilters(const StripeSource& source,
+std::vector<BloomFilter> ReadBloomFilters(StripeSource& source,
                                           const PlanNode& node,
                                           size_t groups);
 

@@ -1,5 +1,9 @@
 #include "storage/format/orc/statistics.h"
 
+#include <utility>
+
+#include "storage/format/orc/wire_scan.h"
+
 namespace skep::orc {
 
 namespace {
@@ -59,8 +63,58 @@ ColumnStatistics FromProto(const proto::ColumnStatistics& from) {
   if (from.has_bucket_statistics() && from.bucket_statistics().count_size() == 1) {
     to.true_count = from.bucket_statistics().count(0);
   }
+  if (from.has_collection_statistics()) {
+    const proto::CollectionStatistics& children = from.collection_statistics();
+    if (children.has_minimum_children()) to.fewest_children = children.minimum_children();
+    if (children.has_maximum_children()) to.most_children = children.maximum_children();
+    if (children.has_total_children()) to.all_children = children.total_children();
+  }
+  if (from.has_bytes_on_disk()) to.bytes_on_disk = from.bytes_on_disk();
   from.SerializeToString(&to.raw);
   return to;
+}
+
+StripeStatistics::StripeStatistics(std::string metadata, size_t stripes, size_t columns)
+    : metadata_(std::move(metadata)) {
+  constexpr uint32_t kOfStripes = 1, kOfColumns = 1;  // the fields of Metadata, StripeStatistics
+  const auto has_columns = [&](std::string_view stripe) {
+    FieldReader fields(stripe);
+    FieldReader::Field field;
+    size_t found = 0;
+    while (true) {
+      const absl::StatusOr<bool> more = fields.Next(&field);
+      if (!more.ok()) return false;
+      if (!*more) return found == columns;
+      if (field.number == kOfColumns) ++found;
+    }
+  };
+  FieldReader fields(metadata_);
+  FieldReader::Field field;
+  std::vector<Part> parts;
+  while (true) {
+    const absl::StatusOr<bool> more = fields.Next(&field);
+    if (!more.ok()) return;
+    if (!*more) break;
+    if (field.number != kOfStripes) continue;
+    if (parts.size() == stripes || !has_columns(field.bytes)) return;
+    parts.push_back(
+        {static_cast<size_t>(field.bytes.data() - metadata_.data()), field.bytes.size()});
+  }
+  if (parts.size() == stripes) parts_ = std::move(parts);
+}
+
+std::vector<ColumnStatistics> StripeStatistics::Of(size_t stripe) const {
+  std::vector<ColumnStatistics> columns;
+  if (stripe >= parts_.size()) return columns;
+  const std::string_view bytes =
+      std::string_view(metadata_).substr(parts_[stripe].begin, parts_[stripe].length);
+  size_t memory = MemoryFor(bytes.size());
+  const auto statistics = ParseWithin<proto::StripeStatistics>(bytes, &memory);
+  if (!statistics.ok()) return columns;
+  columns.reserve(static_cast<size_t>(statistics->column_statistics_size()));
+  for (const proto::ColumnStatistics& column : statistics->column_statistics())
+    columns.push_back(FromProto(column));
+  return columns;
 }
 
 }  // namespace skep::orc

@@ -19,14 +19,20 @@ void WidenBounds(const Message& from, Message* into) {
   if (!into->has_maximum() || from.maximum() > into->maximum()) into->set_maximum(from.maximum());
 }
 
-void MergeInts(const proto::IntegerStatistics& from, proto::IntegerStatistics* into) {
-  WidenBounds(from, into);
+// Given up on overflow, and where one side has given up.
+template <class Message>
+void AddSums(const Message& from, Message* into) {
   int64_t sum = 0;
   if (from.has_sum() && into->has_sum() && !__builtin_add_overflow(from.sum(), into->sum(), &sum)) {
     into->set_sum(sum);
   } else {
     into->clear_sum();
   }
+}
+
+void MergeInts(const proto::IntegerStatistics& from, proto::IntegerStatistics* into) {
+  WidenBounds(from, into);
+  AddSums(from, into);
 }
 
 void MergeDoubles(const proto::DoubleStatistics& from, proto::DoubleStatistics* into) {
@@ -68,7 +74,7 @@ void MergeUpper(const proto::StringStatistics& from, proto::StringStatistics* in
 void MergeStrings(const proto::StringStatistics& from, proto::StringStatistics* into) {
   MergeLower(from, into);
   MergeUpper(from, into);
-  into->set_sum(into->sum() + from.sum());
+  AddSums(from, into);
 }
 
 struct ScaledDecimal {
@@ -160,6 +166,29 @@ bool HasTypedStatistics(const proto::ColumnStatistics& statistics) {
          statistics.has_collection_statistics();
 }
 
+template <class Message>
+bool HasBounds(const Message& message) {
+  return message.has_minimum() && message.has_maximum();
+}
+
+// Of values that are there. A message without bounds says to Java that all are null.
+bool SaysWhatItShould(const proto::ColumnStatistics& statistics) {
+  if (statistics.has_string_statistics()) {
+    const proto::StringStatistics& text = statistics.string_statistics();
+    return (text.has_minimum() || text.has_lower_bound()) &&
+           (text.has_maximum() || text.has_upper_bound());
+  }
+  if (statistics.has_timestamp_statistics()) {
+    const proto::TimestampStatistics& times = statistics.timestamp_statistics();
+    return times.has_minimum_utc() && times.has_maximum_utc();
+  }
+  if (statistics.has_int_statistics()) return HasBounds(statistics.int_statistics());
+  if (statistics.has_double_statistics()) return HasBounds(statistics.double_statistics());
+  if (statistics.has_decimal_statistics()) return HasBounds(statistics.decimal_statistics());
+  if (statistics.has_date_statistics()) return HasBounds(statistics.date_statistics());
+  return true;
+}
+
 void DropTyped(proto::ColumnStatistics* statistics) {
   statistics->clear_int_statistics();
   statistics->clear_double_statistics();
@@ -191,8 +220,7 @@ void MergeTyped(const proto::ColumnStatistics& from, proto::ColumnStatistics* in
   } else if (from.has_date_statistics() && into->has_date_statistics()) {
     WidenBounds(from.date_statistics(), into->mutable_date_statistics());
   } else if (from.has_binary_statistics() && into->has_binary_statistics()) {
-    into->mutable_binary_statistics()->set_sum(into->binary_statistics().sum() +
-                                               from.binary_statistics().sum());
+    AddSums(from.binary_statistics(), into->mutable_binary_statistics());
   } else if (from.has_timestamp_statistics() && into->has_timestamp_statistics()) {
     MergeTimestamps(from.timestamp_statistics(), into->mutable_timestamp_statistics());
   } else if (from.has_collection_statistics() && into->has_collection_statistics()) {
@@ -211,6 +239,9 @@ void Merge(const proto::ColumnStatistics& from, proto::ColumnStatistics* into) {
   const uint64_t bytes = into->bytes_on_disk() + from.bytes_on_disk();
   if (ours == 0 && theirs > 0) {
     *into = from;
+    if (!SaysWhatItShould(from)) DropTyped(into);
+  } else if (theirs > 0 && !(SaysWhatItShould(from) && SaysWhatItShould(*into))) {
+    DropTyped(into);
   } else if (theirs > 0 && (HasTypedStatistics(from) || HasTypedStatistics(*into))) {
     MergeTyped(from, into);
   }

@@ -6,6 +6,7 @@
 #include "storage/format/orc/chunks.h"
 #include "storage/format/orc/errors.h"
 #include "storage/format/orc/orc.pb.h"
+#include "storage/format/orc/wire_scan.h"
 #include "storage/model/errors.h"
 
 namespace skep::orc {
@@ -15,6 +16,8 @@ namespace {
 // More streams than any writer makes for a column; keeps a hostile footer small.
 constexpr size_t kMaxFooterBytes = 64 << 20;
 constexpr uint64_t kMaxFooterLength = 1 << 28;
+constexpr size_t kLeastMemory = 16 << 20;
+constexpr uint32_t kEncryptedIndex = 9, kEncryptedData = 10;  // kinds of streams
 
 absl::StatusOr<proto::StripeFooter> ReadFooter(const fs::RandomAccessFile& file,
                                                const Tail& tail,
@@ -32,10 +35,9 @@ absl::StatusOr<proto::StripeFooter> ReadFooter(const fs::RandomAccessFile& file,
   const absl::StatusOr<std::string> bytes =
       DecodeSection(tail.compression, tail.block_size, section, limit);
   if (!bytes.ok()) return AtFile(Annotate(bytes.status(), "stripe footer"), file.path(), at);
-  proto::StripeFooter footer;
-  if (!footer.ParseFromString(*bytes)) {
-    return CorruptFile(file.path(), "stripe footer does not parse", at);
-  }
+  size_t memory = kLeastMemory + MemoryFor(section.size());
+  absl::StatusOr<proto::StripeFooter> footer = ParseWithin<proto::StripeFooter>(*bytes, &memory);
+  if (!footer.ok()) return AtFile(Annotate(footer.status(), "stripe footer"), file.path(), at);
   return footer;
 }
 
@@ -70,6 +72,8 @@ absl::StatusOr<StripeLayout> ReadStripeLayout(const fs::RandomAccessFile& file,
           "stream " + std::to_string(layout.streams.size()) + " reaches behind its stripe",
           offset);
     }
+    if (stream.kind() == kEncryptedIndex || stream.kind() == kEncryptedData)
+      return UnsupportedFile(file.path(), "column encryption");
     layout.streams.push_back(
         {static_cast<StreamKind>(stream.kind()), stream.column(), offset, stream.length()});
     offset += stream.length();

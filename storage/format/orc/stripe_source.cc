@@ -4,6 +4,7 @@
 
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/format/orc/wire_scan.h"
 #include "storage/model/errors.h"
 
 namespace skep::orc {
@@ -13,9 +14,14 @@ StripeSource::StripeSource(const fs::RandomAccessFile& file,
                            StripeLayout layout,
                            Calendar calendar)
     : file_(&file), tail_(&tail), layout_(std::move(layout)), calendar_(calendar) {
+  constexpr size_t kLeastIndexMemory = 16 << 20;
+  uint64_t index_bytes = 0;
   for (size_t i = 0; i < layout_.streams.size(); ++i) {
-    streams_.emplace(KeyOf(layout_.streams[i].column, layout_.streams[i].kind), i);
+    const StreamRange& stream = layout_.streams[i];
+    streams_.emplace(KeyOf(stream.column, stream.kind), i);
+    if (stream.kind >= StreamKind::kRowIndex) index_bytes += stream.length;
   }
+  index_memory_ = kLeastIndexMemory + MemoryFor(index_bytes);
 }
 
 bool StripeSource::Lists(uint32_t column, StreamKind kind) const {

@@ -57,6 +57,8 @@ class StripeSource {
   Calendar calendar() const { return calendar_; }
   const Encoding& encoding(uint32_t column) const { return layout_.encodings[column]; }
   ReadBudget& budget() { return budget_; }
+  // What the indexes of all columns together may still take.
+  size_t& index_memory() { return index_memory_; }
 
   // The stripe footer lists the stream, though perhaps without bytes.
   bool Lists(uint32_t column, StreamKind kind) const;
@@ -82,6 +84,7 @@ class StripeSource {
   std::shared_ptr<const std::string> loaded_;
   uint64_t loaded_at_ = 0;
   ReadBudget budget_;
+  size_t index_memory_;
 };
 
 }  // namespace skep::orc

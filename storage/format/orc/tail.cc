@@ -25,12 +25,12 @@ constexpr uint64_t kDefaultBlock = 256 << 10;
 constexpr uint64_t kMaxBlock = 1 << 23;
 constexpr uint64_t kMaxSection = std::numeric_limits<int32_t>::max();
 constexpr uint64_t kMaxStripeRows = std::numeric_limits<int32_t>::max();
-// A damaged or hostile footer must not make us allocate: what one may hold, decompressed.
+// A damaged or hostile footer must not make us allocate: what one may hold, decompressed, and what
+// may be made of it beside what its length in the file is good for.
 constexpr size_t kMaxDecoded = 256 << 20;
-constexpr size_t kMaxColumns = 1 << 17;
-constexpr size_t kMaxStripes = 1 << 20;
-constexpr size_t kMaxUserMetadata = 1 << 16;
-constexpr size_t kMaxStripeStatistics = 1 << 19;
+constexpr size_t kLeastMemory = 16 << 20;
+// However well it is compressed, a column takes some bytes of the footer; so many are had for none.
+constexpr uint64_t kColumnsForNothing = 1024;
 
 constexpr std::array<std::string_view, 6> kCompressionNames{
     "none", "zlib", "snappy", "lzo", "lz4", "zstd"};
@@ -134,17 +134,6 @@ absl::Status TakePostScript(const fs::RandomAccessFile& file,
   return absl::OkStatus();
 }
 
-absl::Status CheckCounts(std::string_view footer, uint64_t file_length) {
-  const absl::StatusOr<FieldCounts> counts = CountFields(footer);
-  if (!counts.ok()) return counts.status();
-  if (counts->Of(4) > kMaxColumns || counts->Of(7) > kMaxColumns ||
-      counts->Of(5) > kMaxUserMetadata ||
-      counts->Of(3) > std::min<uint64_t>(kMaxStripes, file_length)) {
-    return MakeError(ErrorReason::kCorruptFile, "footer holds more entries than a file can have");
-  }
-  return absl::OkStatus();
-}
-
 absl::Status TakeStripes(const std::string& path,
                          const proto::Footer& footer,
                          uint64_t body,
@@ -174,6 +163,7 @@ absl::Status TakeStripes(const std::string& path,
   return absl::OkStatus();
 }
 
+// What is most likely to be right comes first: ReadTailAsFar shows it although the rest is damaged.
 absl::Status TakeFooter(const std::string& path,
                         const proto::Footer& footer,
                         uint64_t body,
@@ -187,49 +177,36 @@ absl::Status TakeFooter(const std::string& path,
     out->calendar = static_cast<Calendar>(footer.calendar());
   }
   out->encrypted = footer.has_encryption();
-  SKEP_RETURN_IF_ERROR(TakeStripes(path, footer, body, out));
-  if (out->encrypted) return UnsupportedFile(path, "column encryption");
-  if (out->rows > static_cast<uint64_t>(std::numeric_limits<int64_t>::max())) {
-    return CorruptFile(path, "footer of " + std::to_string(out->rows) + " rows", body);
-  }
-  absl::StatusOr<std::vector<TypeNode>> types = ParseTypes(footer);
-  if (!types.ok()) return AtFile(types.status(), path, body);
-  if (types->empty()) return CorruptFile(path, "footer without types", body);
-  out->types = *std::move(types);
-  out->root = TreeOf(out->types, 0);
   for (const proto::UserMetadataItem& item : footer.metadata()) {
     out->user_metadata[item.name()] = item.value();
+  }
+  absl::StatusOr<std::vector<TypeNode>> types = ParseTypes(footer);
+  if (types.ok() && !types->empty()) {
+    out->types = *types;
+    out->root = TreeOf(out->types, 0);
   }
   if (footer.statistics_size() == static_cast<int>(out->types.size())) {
     for (const proto::ColumnStatistics& statistics : footer.statistics()) {
       out->file_statistics.push_back(FromProto(statistics));
     }
   }
+  SKEP_RETURN_IF_ERROR(TakeStripes(path, footer, body, out));
+  if (out->encrypted) return UnsupportedFile(path, "column encryption");
+  if (out->rows > static_cast<uint64_t>(std::numeric_limits<int64_t>::max())) {
+    return CorruptFile(path, "footer of " + std::to_string(out->rows) + " rows", body);
+  }
+  if (!types.ok()) return AtFile(types.status(), path, body);
+  if (types->empty()) return CorruptFile(path, "footer without types", body);
   return absl::OkStatus();
 }
 
-// Statistics help to skip, nothing more: damage here means that there are none.
 void TakeStripeStatistics(std::string_view section, Tail* out) {
-  if (section.empty() || out->stripes.size() * out->types.size() > kMaxStripeStatistics) return;
-  const absl::StatusOr<std::string> bytes =
+  if (section.empty() || out->stripes.empty()) return;
+  absl::StatusOr<std::string> bytes =
       DecodeSection(out->compression, out->block_size, section, DecodedLimit(section.size()));
   if (!bytes.ok()) return;
-  const absl::StatusOr<FieldCounts> counts = CountFields(*bytes, 1);
-  if (!counts.ok() || counts->Of(1) != out->stripes.size() ||
-      counts->inner != out->stripes.size() * out->types.size()) {
-    return;
-  }
-  proto::Metadata metadata;
-  if (!metadata.ParseFromString(*bytes)) return;
-  std::vector<std::vector<ColumnStatistics>> all;
-  for (const proto::StripeStatistics& stripe : metadata.stripe_statistics()) {
-    if (stripe.column_statistics_size() != static_cast<int>(out->types.size())) return;
-    std::vector<ColumnStatistics>& columns = all.emplace_back();
-    for (const proto::ColumnStatistics& statistics : stripe.column_statistics()) {
-      columns.push_back(FromProto(statistics));
-    }
-  }
-  out->stripe_statistics = std::move(all);
+  out->stripe_statistics =
+      StripeStatistics(*std::move(bytes), out->stripes.size(), out->types.size());
 }
 
 }  // namespace
@@ -258,6 +235,12 @@ Calendar Tail::EffectiveCalendar() const {
 }
 
 absl::StatusOr<Tail> ReadTail(const fs::RandomAccessFile& file, int64_t length) {
+  Tail out;
+  SKEP_RETURN_IF_ERROR(ReadTailAsFar(file, length, &out));
+  return out;
+}
+
+absl::Status ReadTailAsFar(const fs::RandomAccessFile& file, int64_t length, Tail* tail_out) {
   const std::string& path = file.path();
   if (length < 0 || length > file.size()) {
     return CorruptFile(path,
@@ -265,10 +248,10 @@ absl::StatusOr<Tail> ReadTail(const fs::RandomAccessFile& file, int64_t length) 
                            std::to_string(file.size()) + " are there",
                        static_cast<uint64_t>(file.size()));
   }
-  Tail out;
+  Tail& out = *tail_out;
   out.file_length = static_cast<uint64_t>(length);
   out.root.kind = TypeKind::kStruct;
-  if (length == 0) return out;  // a valid empty file without a schema
+  if (length == 0) return absl::OkStatus();  // a valid empty file without a schema
 
   Sections tail;
   tail.length = out.file_length;
@@ -293,14 +276,18 @@ absl::StatusOr<Tail> ReadTail(const fs::RandomAccessFile& file, int64_t length) 
                                                           tail.Slice(footer_at, ps.footer_length()),
                                                           DecodedLimit(ps.footer_length()));
   if (!bytes.ok()) return AtFile(Annotate(bytes.status(), "footer"), path, footer_at);
-  if (absl::Status counts = CheckCounts(*bytes, out.file_length); !counts.ok()) {
-    return AtFile(counts, path, footer_at);
+  size_t memory = kLeastMemory + MemoryFor(ps.footer_length());
+  const absl::StatusOr<proto::Footer> footer = ParseWithin<proto::Footer>(*bytes, &memory);
+  if (!footer.ok()) return AtFile(Annotate(footer.status(), "footer"), path, footer_at);
+  if (static_cast<uint64_t>(footer->types_size()) > kColumnsForNothing + ps.footer_length()) {
+    return CorruptFile(path,
+                       "footer of " + std::to_string(ps.footer_length()) + " bytes with " +
+                           std::to_string(footer->types_size()) + " columns",
+                       footer_at);
   }
-  proto::Footer footer;
-  if (!footer.ParseFromString(*bytes)) return CorruptFile(path, "footer does not parse", footer_at);
-  SKEP_RETURN_IF_ERROR(TakeFooter(path, footer, body, &out));
+  SKEP_RETURN_IF_ERROR(TakeFooter(path, *footer, body, &out));
   TakeStripeStatistics(tail.Slice(metadata_at, ps.metadata_length()), &out);
-  return out;
+  return absl::OkStatus();
 }
 
 }  // namespace skep::orc

@@ -55,7 +55,30 @@ struct ColumnStatistics {
   std::optional<int64_t> timestamp_min_utc_ms, timestamp_max_utc_ms;
   std::optional<std::string> decimal_min, decimal_max, decimal_sum;
   std::optional<uint64_t> true_count;
+  std::optional<uint64_t> fewest_children, most_children, all_children;  // of lists and maps
+  std::optional<uint64_t> bytes_on_disk;                                 // of its data streams
   std::string raw;  // the serialised message as found: copied where statistics are carried over
+};
+
+// Statistics of the stripes. They stay as the file has them until somebody asks: spelt out, those
+// of many stripes and columns take more memory than all else that is known of a file. Immutable.
+class StripeStatistics {
+ public:
+  StripeStatistics() = default;  // of a file without any
+  // `metadata` is the section, decompressed. Nothing is there where it does not fit the stripes and
+  // columns: statistics help to skip, and damage to them means that there are none.
+  StripeStatistics(std::string metadata, size_t stripes, size_t columns);
+
+  bool empty() const { return parts_.empty(); }
+  // By column id; empty where the stripe has none.
+  std::vector<ColumnStatistics> Of(size_t stripe) const;
+
+ private:
+  struct Part {
+    size_t begin = 0, length = 0;
+  };
+  std::string metadata_;
+  std::vector<Part> parts_;  // by stripe
 };
 
 struct Tail {
@@ -76,8 +99,7 @@ struct Tail {
   HiveType root;  // the tree of `types` as a HiveType
   std::map<std::string, std::string> user_metadata;
   std::vector<ColumnStatistics> file_statistics;  // by column id; may be empty
-  std::vector<std::vector<ColumnStatistics>>
-      stripe_statistics;  // by stripe, column id; may be empty
+  StripeStatistics stripe_statistics;
 
   bool StatisticsTrusted() const { return row_index_stride.value_or(0) > 0; }
   // design: without the field, Java files with writer version ≤ 6 are hybrid, all others proleptic.
@@ -88,6 +110,9 @@ struct Tail {
 // logical length). Every length and count is checked against the file before it is believed.
 // Errors: kCorruptFile with path and offset; kNotSupported (lzo, encrypted columns) by name.
 absl::StatusOr<Tail> ReadTail(const fs::RandomAccessFile& file, int64_t length);
+// The same for those who look at a damaged file: on an error `tail`, empty before, holds what could
+// be read of it, and nothing of that was checked against what could not.
+absl::Status ReadTailAsFar(const fs::RandomAccessFile& file, int64_t length, Tail* tail);
 
 // The writer's zone of a stripe ("" = none written), from its stripe footer.
 absl::StatusOr<std::string> ReadStripeWriterZone(const fs::RandomAccessFile& file,

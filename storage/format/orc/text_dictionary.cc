@@ -16,26 +16,45 @@ uint64_t Mix(uint64_t a, uint64_t b) {
   return static_cast<uint64_t>(product) ^ static_cast<uint64_t>(product >> 64);
 }
 
-uint64_t LoadUpTo8(const char* at, size_t count) {
+uint64_t Load8(const char* at) {
   uint64_t word = 0;
-  std::memcpy(&word, at, count);
+  std::memcpy(&word, at, sizeof(word));
   return word;
-}
-
-uint64_t Hash(std::string_view text) {
-  constexpr uint64_t kOdd = 0x9e3779b97f4a7c15, kOther = 0xe7037ed1a0b428db;
-  uint64_t hash = text.size() * kOdd;
-  const char* at = text.data();
-  size_t left = text.size();
-  for (; left >= 8; at += 8, left -= 8) hash = Mix(hash ^ LoadUpTo8(at, 8), kOdd);
-  if (left > 0) hash = Mix(hash ^ LoadUpTo8(at, left), kOther);
-  return Mix(hash ^ kOther, kOdd);
 }
 
 }  // namespace
 
-uint32_t TextDictionary::Add(std::string_view text) {
-  const uint64_t hash = Hash(text);
+uint64_t TextDictionary::Hash(std::string_view text) {
+  constexpr uint64_t kOdd = 0x9e3779b97f4a7c15, kOther = 0xe7037ed1a0b428db;
+  uint64_t hash = text.size() * kOdd;
+  const char* const end = text.data() + text.size();
+  uint64_t last = 0;
+  if (text.size() >= 8) {
+    for (const char* at = text.data(); end - at > 8; at += 8) hash = Mix(hash ^ Load8(at), kOdd);
+    last = Load8(end - 8);
+  } else {
+    for (const char byte : text) last = last << 8 | static_cast<uint8_t>(byte);
+  }
+  return Mix(Mix(hash ^ last, kOther) ^ kOther, kOdd);
+}
+
+// Each step reads what the one before it has asked for.
+void TextDictionary::Fetch(std::span<const uint64_t> hashes) const {
+  const size_t mask = slots_.size() - 1;
+  for (const uint64_t hash : hashes) __builtin_prefetch(&slots_[hash & mask]);
+  for (const uint64_t hash : hashes) {
+    const uint32_t slot = slots_[hash & mask];
+    if (slot == 0) continue;
+    __builtin_prefetch(&hashes_[slot - 1]);
+    __builtin_prefetch(&ends_[slot - 1]);
+  }
+  for (const uint64_t hash : hashes) {
+    const uint32_t slot = slots_[hash & mask];
+    if (slot != 0) __builtin_prefetch(At(slot - 1).data());
+  }
+}
+
+uint32_t TextDictionary::Add(std::string_view text, uint64_t hash) {
   const size_t mask = slots_.size() - 1;
   size_t slot = hash & mask;
   for (; slots_[slot] != 0; slot = (slot + 1) & mask) {
@@ -75,8 +94,8 @@ std::vector<uint32_t> TextDictionary::Sorted() const {
 
 void TextDictionary::Clear() {
   std::string().swap(bytes_);
-  ends_ = {};
-  hashes_ = {};
+  std::vector<uint64_t>().swap(ends_);  // frees, as an assignment of {} would not
+  std::vector<uint64_t>().swap(hashes_);
   slots_.assign(kFirstSlots, 0);
   slots_.shrink_to_fit();
 }

@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -15,8 +16,13 @@ class TextDictionary {
  public:
   TextDictionary() { Clear(); }
 
-  // The number of the text: entries count from 0 in the order of their first appearance.
-  uint32_t Add(std::string_view text);
+  static uint64_t Hash(std::string_view text);
+  // Brings what Add will look at for these hashes into the cache. A large dictionary is not there,
+  // and Add alone would wait for it text by text.
+  void Fetch(std::span<const uint64_t> hashes) const;
+  // The number of the text: entries count from 0 in the order of their first appearance. `hash` is
+  // Hash(text).
+  uint32_t Add(std::string_view text, uint64_t hash);
 
   size_t size() const { return ends_.size(); }
   std::string_view At(uint32_t entry) const {

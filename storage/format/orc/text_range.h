@@ -29,7 +29,7 @@ class TextRange {
  public:
   void Add(std::string_view text) {
     total_ += static_cast<int64_t>(text.size());
-    const uint64_t prefix = Prefix(text);
+    const Prefix prefix = PrefixOf(text);
     if (prefix < low_prefix_ || (prefix == low_prefix_ && (!any_ || text < low_)))
       SetLow(text, prefix);
     if (prefix > high_prefix_ || (prefix == high_prefix_ && (!any_ || text > high_)))
@@ -39,28 +39,38 @@ class TextRange {
   void Take(proto::ColumnStatistics* out);  // starts anew
 
  private:
-  // The first eight bytes as a number that compares like them.
-  static uint64_t Prefix(std::string_view text) {
+  using Prefix = unsigned __int128;
+
+  // The first sixteen bytes as a number that compares like them: texts of a column often begin
+  // alike.
+  static Prefix PrefixOf(std::string_view text) {
+    return static_cast<Prefix>(WordAt(text, 0)) << 64 | WordAt(text, 8);
+  }
+  // Eight bytes, zeros for those behind the end.
+  static uint64_t WordAt(std::string_view text, size_t at) {
     uint64_t word = 0;
+    if (text.size() <= at) return 0;
+    const size_t left = text.size() - at;
     if (text.size() >= sizeof(word)) {
-      __builtin_memcpy(&word, text.data(), sizeof(word));
-      return __builtin_bswap64(word);
+      const size_t missing = left < sizeof(word) ? sizeof(word) - left : 0;
+      __builtin_memcpy(&word, text.data() + at - missing, sizeof(word));
+      return __builtin_bswap64(word) << (8 * missing);
     }
     for (const char byte : text) word = word << 8 | static_cast<uint8_t>(byte);
-    return text.empty() ? 0 : word << (8 * (sizeof(word) - text.size()));
+    return word << (8 * (sizeof(word) - left));
   }
-  void SetLow(std::string_view text, uint64_t prefix) {
+  void SetLow(std::string_view text, Prefix prefix) {
     low_ = text;
     low_prefix_ = prefix;
   }
-  void SetHigh(std::string_view text, uint64_t prefix) {
+  void SetHigh(std::string_view text, Prefix prefix) {
     high_ = text;
     high_prefix_ = prefix;
   }
 
   bool any_ = false;
   std::string low_, high_;
-  uint64_t low_prefix_ = ~uint64_t{0}, high_prefix_ = 0;
+  Prefix low_prefix_ = ~Prefix{0}, high_prefix_ = 0;
   int64_t total_ = 0;
 };
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <cstdint>
+#include <span>
 
 #include "storage/base/status_macros.h"
 #include "storage/format/orc/scalar_writers.h"
@@ -54,11 +55,20 @@ class TextWriter final : public ColumnWriter {
       for (int64_t i = 0; i < count; ++i) bloom_->AddBytes(text(i));
     }
     int64_t at = 0;
+    std::array<uint64_t, 64> hashes;
     for (; at < count && !direct_; ++at) {
-      if (at > 0 && text(at) == text(at - 1)) {
+      // Many at once: a large dictionary does not lie in the cache.
+      const size_t ahead = static_cast<size_t>(at) % hashes.size();
+      if (ahead == 0) {
+        const size_t now = std::min(hashes.size(), static_cast<size_t>(count - at));
+        for (size_t i = 0; i < now; ++i)
+          hashes[i] = TextDictionary::Hash(text(at + static_cast<int64_t>(i)));
+        dictionary_.Fetch(std::span(hashes).first(now));
+      }
+      if (ahead > 0 && hashes[ahead] == hashes[ahead - 1] && text(at) == text(at - 1)) {
         indexes_.push_back(indexes_.back());
       } else {
-        indexes_.push_back(dictionary_.Add(text(at)));
+        indexes_.push_back(dictionary_.Add(text(at), hashes[ahead]));
       }
       if (indexes_.size() == next_look_ ||
           dictionary_.bytes().size() > context_.most_dictionary_bytes) {
@@ -232,11 +242,12 @@ class TextWriter final : public ColumnWriter {
         [&](Positions* out) { indexes_out_.AddPosition(out); });
     entries_ = order.size();
     rows_in_stripe_ = indexes_.size();
+    ForgetDictionary();
   }
 
   void ForgetDictionary() {
     dictionary_.Clear();
-    indexes_ = {};
+    std::vector<uint32_t>().swap(indexes_);  // frees, as an assignment of {} would not
     group_starts_.clear();
   }
 

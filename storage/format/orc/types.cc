@@ -14,6 +14,8 @@ namespace skep::orc {
 namespace {
 
 constexpr size_t kMaxDepth = 64;
+// Readers keep a column's type with each column above it: so many columns, counted once a level.
+constexpr size_t kMaxLevels = 1 << 17;
 constexpr uint32_t kMaxPrecision = 38;
 // Hive 0.11 and 0.12 wrote decimals without a precision (TY-25).
 constexpr int32_t kBareDecimalScale = 18;
@@ -96,15 +98,19 @@ absl::Status CheckArity(const TypeNode& node, uint32_t column) {
   return fits ? absl::OkStatus() : Bad(column, "wrong number of children");
 }
 
-// The list must be one tree in preorder. Returns the number after the last node of the subtree.
+// The list must be one tree in preorder. Returns the number after the last node of the subtree;
+// adds the levels of its nodes.
 absl::StatusOr<uint32_t> CheckPreorder(const std::vector<TypeNode>& types,
                                        uint32_t column,
-                                       size_t depth) {
+                                       size_t depth,
+                                       size_t* levels) {
   if (depth > kMaxDepth) return Bad(column, "nested more than 64 deep");
+  *levels += depth + 1;
+  if (*levels > kMaxLevels) return Bad(column, "too many columns, or too many deeply nested ones");
   uint32_t next = column + 1;
   for (const uint32_t child : types[column].subtypes) {
     if (child != next || child >= types.size()) return Bad(column, "children are not in preorder");
-    SKEP_ASSIGN_OR_RETURN(next, CheckPreorder(types, child, depth + 1));
+    SKEP_ASSIGN_OR_RETURN(next, CheckPreorder(types, child, depth + 1, levels));
   }
   return next;
 }
@@ -149,7 +155,8 @@ absl::StatusOr<std::vector<TypeNode>> ParseTypes(const proto::Footer& footer) {
     types.push_back(std::move(node));
   }
   if (types.empty()) return types;
-  SKEP_ASSIGN_OR_RETURN(const uint32_t end, CheckPreorder(types, 0, 0));
+  size_t levels = 0;
+  SKEP_ASSIGN_OR_RETURN(const uint32_t end, CheckPreorder(types, 0, 0, &levels));
   if (end != types.size()) return Bad(end, "belongs to no parent");
   return types;
 }

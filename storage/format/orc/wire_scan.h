@@ -1,29 +1,59 @@
 #pragma once
 
-// A look at protobuf bytes without building messages: how many entries of each field a message
-// holds, so that a hostile count is refused before anything is allocated for it.
+// Protobuf messages of files that nobody vouches for. Two bytes can ask for an object of hundreds,
+// and compressed they cost nothing: what parsing would take is counted before it is done.
 
 #include <cstddef>
 #include <cstdint>
-#include <map>
 #include <string_view>
 
+#include <absl/status/status.h>
 #include <absl/status/statusor.h>
+#include <google/protobuf/descriptor.h>
+
+#include "storage/base/status_macros.h"
 
 namespace skep::orc {
 
-struct FieldCounts {
-  std::map<uint32_t, size_t> fields;  // by field number
-  size_t inner = 0;  // entries of field 1 within all submessages of the field asked for
+// The fields of a message one after another, without building it.
+class FieldReader {
+ public:
+  explicit FieldReader(std::string_view message) : rest_(message) {}
 
-  size_t Of(uint32_t field) const {
-    const auto at = fields.find(field);
-    return at == fields.end() ? 0 : at->second;
-  }
+  struct Field {
+    uint32_t number = 0;
+    bool has_bytes = false;  // a string, a submessage or packed numbers
+    std::string_view bytes;
+  };
+  // False at the end. Errors: kCorruptFile where the bytes are no message.
+  absl::StatusOr<bool> Next(Field* field);
+
+ private:
+  std::string_view rest_;
 };
 
-// Counts the top-level fields; with `nested` ≠ 0 also field 1 of that field's submessages.
-// Errors: kCorruptFile where the bytes are no message.
-absl::StatusOr<FieldCounts> CountFields(std::string_view message, uint32_t nested = 0);
+// Memory that may be taken for messages which lie in `stored` bytes of a file: more than any
+// writer's need, and in proportion to what the file has.
+constexpr size_t MemoryFor(uint64_t stored) {
+  constexpr uint64_t kOfEach = 512, kMost = 1 << 30;
+  return static_cast<size_t>(stored > kMost / kOfEach ? kMost : stored * kOfEach);
+}
+
+// Takes out of `memory` what `bytes` would take as `type` and in our own plain form. Errors:
+// kCorruptFile where they are no message, or hold more than there is memory for.
+absl::Status TakeMemory(const google::protobuf::Descriptor& type,
+                        std::string_view bytes,
+                        size_t* memory);
+absl::Status MalformedMessage();
+
+// Errors as TakeMemory.
+template <class Message>
+absl::StatusOr<Message> ParseWithin(std::string_view bytes, size_t* memory) {
+  SKEP_RETURN_IF_ERROR(TakeMemory(*Message::descriptor(), bytes, memory));
+  Message message;
+  if (!message.ParseFromArray(bytes.data(), static_cast<int>(bytes.size())))
+    return MalformedMessage();
+  return message;
+}
 
 }  // namespace skep::orc

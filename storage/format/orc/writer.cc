@@ -62,6 +62,10 @@ class Writer final : public AcidWriter {
   absl::Status EndStripe() override {
     return fuse_.Guard([&] { return content_.EndStripe(); });
   }
+  absl::Status CopyStripe(Reader& source, size_t stripe) override {
+    SKEP_RETURN_IF_ERROR(content_.CheckCopy(source, stripe));
+    return fuse_.Guard([&] { return content_.CopyStripe(source, stripe); });
+  }
   absl::StatusOr<FileSummary> Close() override {
     SKEP_RETURN_IF_ERROR(fuse_.Guard([&] { return Finish(); }));
     fuse_.Blow(Closed(path_));
@@ -86,6 +90,80 @@ class Writer final : public AcidWriter {
   bool closed_ = false, renamed_ = false;
 };
 
+// Lengths in a side file: 8 bytes each, big-endian.
+std::string LengthEntry(int64_t length) {
+  std::string out;
+  for (int shift = 56; shift >= 0; shift -= 8)
+    out.push_back(static_cast<char>(static_cast<uint64_t>(length) >> shift & 0xff));
+  return out;
+}
+
+class StreamingWriter final : public StreamingAcidWriter {
+ public:
+  StreamingWriter(fs::FileSystem& fs,
+                  std::string path,
+                  std::string side_path,
+                  std::unique_ptr<fs::WritableFile> file,
+                  std::unique_ptr<fs::WritableFile> side,
+                  const std::vector<Column>& columns,
+                  const WriterOptions& options)
+      : fs_(fs),
+        path_(std::move(path)),
+        side_path_(std::move(side_path)),
+        side_(std::move(side)),
+        content_(std::move(file), path_, columns, options) {}
+
+  absl::Status Append(const Batch& batch) override {
+    return fuse_.Guard([&] { return content_.Append(batch); });
+  }
+  absl::Status EndStripe() override {
+    return fuse_.Guard([&] { return content_.EndStripe(); });
+  }
+  absl::Status CopyStripe(Reader& source, size_t stripe) override {
+    SKEP_RETURN_IF_ERROR(content_.CheckCopy(source, stripe));
+    return fuse_.Guard([&] { return content_.CopyStripe(source, stripe); });
+  }
+  absl::StatusOr<int64_t> Flush() override {
+    SKEP_RETURN_IF_ERROR(fuse_.Guard([&] { return FlushNews(); }));
+    return flushed_;
+  }
+  absl::StatusOr<FileSummary> Close() override {
+    SKEP_RETURN_IF_ERROR(fuse_.Guard([&] { return Finish(); }));
+    fuse_.Blow(Closed(path_));
+    return content_.summary();
+  }
+
+ private:
+  absl::Status FlushNews() {
+    if (!content_.has_news()) return absl::OkStatus();
+    SKEP_RETURN_IF_ERROR(content_.WriteTail());
+    SKEP_RETURN_IF_ERROR(content_.file().Sync());
+    // Transactions are going to rely on what is flushed, whatever becomes of this writer.
+    content_.file().KeepUnclosed();
+    side_->KeepUnclosed();
+    SKEP_RETURN_IF_ERROR(side_->Append(LengthEntry(content_.bytes())));
+    SKEP_RETURN_IF_ERROR(side_->Sync());
+    flushed_ = content_.bytes();
+    return absl::OkStatus();
+  }
+
+  absl::Status Finish() {
+    // A tail at the very end, for those who do not know of side files.
+    if (content_.has_news()) SKEP_RETURN_IF_ERROR(content_.WriteTail());
+    SKEP_RETURN_IF_ERROR(content_.file().Close());  // syncs
+    SKEP_RETURN_IF_ERROR(side_->Close());
+    SKEP_RETURN_IF_ERROR(fs_.RemoveFile(side_path_));
+    return fs_.SyncDirectory(fs::ParentPath(path_));
+  }
+
+  fs::FileSystem& fs_;
+  const std::string path_, side_path_;
+  std::unique_ptr<fs::WritableFile> side_;
+  AcidFile content_;
+  Fuse fuse_;
+  int64_t flushed_ = 0;
+};
+
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<AcidWriter>> CreateAcidWriter(fs::FileSystem& fs,
@@ -99,6 +177,23 @@ absl::StatusOr<std::unique_ptr<AcidWriter>> CreateAcidWriter(fs::FileSystem& fs,
   SKEP_ASSIGN_OR_RETURN(std::unique_ptr<fs::WritableFile> file, fs.Create(temporary));
   return std::unique_ptr<AcidWriter>(
       new Writer(fs, path, temporary, std::move(file), columns, options));
+}
+
+absl::StatusOr<std::unique_ptr<StreamingAcidWriter>> CreateStreamingAcidWriter(
+    fs::FileSystem& fs,
+    const std::string& path,
+    const std::string& side_path,
+    const std::vector<Column>& columns,
+    const WriterOptions& options) {
+  // The side file first: without it the data file would count as it is, and it has no tail yet.
+  SKEP_ASSIGN_OR_RETURN(std::unique_ptr<fs::WritableFile> side, fs.Create(side_path));
+  SKEP_RETURN_IF_ERROR(side->Append(LengthEntry(0)));
+  SKEP_RETURN_IF_ERROR(side->Sync());
+  SKEP_RETURN_IF_ERROR(fs.SyncDirectory(fs::ParentPath(path)));
+  SKEP_ASSIGN_OR_RETURN(std::unique_ptr<fs::WritableFile> file, fs.Create(path));
+  SKEP_RETURN_IF_ERROR(fs.SyncDirectory(fs::ParentPath(path)));
+  return std::unique_ptr<StreamingAcidWriter>(
+      new StreamingWriter(fs, path, side_path, std::move(file), std::move(side), columns, options));
 }
 
 }  // namespace skep::orc

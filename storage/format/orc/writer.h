@@ -36,6 +36,9 @@ struct WriterOptions {
 // kInvalidRequest naming the property.
 absl::StatusOr<WriterOptions> WriterOptionsOf(const Properties& properties);
 
+// Of a file that stripes of `tail`'s file can be copied into.
+WriterOptions WriterOptionsLike(const Tail& tail);
+
 struct FileSummary {
   int64_t rows = 0;
   int64_t bytes = 0;
@@ -64,6 +67,13 @@ class AcidWriter {
   virtual absl::Status Append(const Batch& batch) = 0;
   // The next event begins a stripe. Without events since the last one: nothing.
   virtual absl::Status EndStripe() = 0;
+  // Ends the stripe and makes a stripe of another ACID file the next one: its bytes and statistics
+  // as they are, its keys read once, for the key index and the order of events. Nothing else of it
+  // is decoded. Memory: a batch.
+  //
+  // Errors: kNotSupported saying why the stripe cannot be part of this file (stripe_copy.h):
+  // nothing was written then, and its events can be appended instead. As Append and Reader::Read.
+  virtual absl::Status CopyStripe(Reader& source, size_t stripe) = 0;
   virtual absl::StatusOr<FileSummary> Close() = 0;
 };
 
@@ -71,5 +81,26 @@ absl::StatusOr<std::unique_ptr<AcidWriter>> CreateAcidWriter(fs::FileSystem& fs,
                                                              const std::string& path,
                                                              const std::vector<Column>& columns,
                                                              const WriterOptions& options);
+
+// A file that several transactions append to, each seeing what was flushed before it commits (T-3,
+// H-9). It has its own name from the beginning; the side file beside it says how much of it counts,
+// and goes away at Close. What was flushed stays, also if the writer is destroyed without Close;
+// without a flush both files go then.
+class StreamingAcidWriter : public AcidWriter {
+ public:
+  // Ends the stripe, writes a tail behind it, syncs, and then adds the file's length to the side
+  // file, synced too: on return what was appended is durable and readable up to the length that is
+  // returned. Without events since the last flush that is the last length.
+  virtual absl::StatusOr<int64_t> Flush() = 0;
+};
+
+// `side_path` is acid::FlushLengthFileName's. Both files are made, the side file with length 0, and
+// their names are durable.
+absl::StatusOr<std::unique_ptr<StreamingAcidWriter>> CreateStreamingAcidWriter(
+    fs::FileSystem& fs,
+    const std::string& path,
+    const std::string& side_path,
+    const std::vector<Column>& columns,
+    const WriterOptions& options);
 
 }  // namespace skep::orc

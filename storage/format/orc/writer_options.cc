@@ -21,8 +21,8 @@ void Set(const Properties& properties,
 }
 
 void SetBloomFilters(const Properties& properties, WriterOptions* options) {
-  for (const std::string_view name :
-       SplitText(PropertyIgnoreCase(properties, "orc.bloom.filter.columns"), ',')) {
+  const std::string names = PropertyIgnoreCase(properties, "orc.bloom.filter.columns");
+  for (const std::string_view name : SplitText(names, ',')) {
     if (!TrimBlanks(name).empty()) options->bloom_columns.push_back(AsciiLower(TrimBlanks(name)));
   }
   const std::string text = PropertyIgnoreCase(properties, "orc.bloom.filter.fpp");
@@ -55,6 +55,15 @@ absl::StatusOr<WriterOptions> WriterOptionsOf(const Properties& properties) {
     options.row_index_stride = static_cast<uint32_t>(v);
   });
   SetBloomFilters(properties, &options);
+  return options;
+}
+
+WriterOptions WriterOptionsLike(const Tail& tail) {
+  WriterOptions options;
+  options.compression = tail.compression;
+  if (tail.compression != Compression::kNone) options.block_size = tail.block_size;
+  options.row_index_stride = tail.row_index_stride.value_or(0);
+  options.calendar = tail.EffectiveCalendar();
   return options;
 }
 

@@ -15,6 +15,7 @@ class CountingFile final : public fs::WritableFile {
   }
   int64_t size() const override { return static_cast<int64_t>(bytes_->size()); }
   absl::Status Sync() override { return absl::OkStatus(); }
+  void KeepUnclosed() override {}
   absl::Status Close() override { return absl::OkStatus(); }
 
  private:

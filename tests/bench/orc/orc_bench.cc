@@ -9,7 +9,6 @@
 #include <cstring>
 #include <functional>
 #include <memory>
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -20,30 +19,13 @@
 
 #include "storage/base/check.h"
 #include "storage/format/orc/byte_stream.h"
-#include "storage/format/orc/reader.h"
 #include "storage/format/orc/stripe.h"
 #include "tests/bench/orc/bench_rows.h"
+#include "tests/bench/orc/our_codec.h"
 #include "tests/bench/rpc/figure.h"
 
 namespace skep::bench {
 namespace {
-
-// A view: what is measured copies what it reads, as from a file in the cache.
-class MemoryFile final : public fs::RandomAccessFile {
- public:
-  explicit MemoryFile(const std::string& bytes) : bytes_(bytes) {}
-  int64_t size() const override { return static_cast<int64_t>(bytes_.size()); }
-  const std::string& path() const override { return path_; }
-  absl::Status ReadAt(int64_t offset, int64_t length, void* out) const override {
-    SKEP_CHECK(offset >= 0 && length <= size() - offset);
-    std::memcpy(out, bytes_.data() + offset, static_cast<size_t>(length));
-    return absl::OkStatus();
-  }
-
- private:
-  const std::string& bytes_;
-  std::string path_ = "/in-memory";
-};
 
 // Of this process on its core: all that is measured is one thread in memory, and the machine is
 // used by others.
@@ -65,8 +47,6 @@ T Must(arrow::Result<T> result) {
   return *std::move(result);
 }
 
-using Columns = std::optional<std::vector<std::string>>;
-
 int64_t ReadByArrow(const std::string& bytes, const std::vector<std::string>& columns) {
   auto file = std::make_shared<arrow::io::BufferReader>(std::make_shared<arrow::Buffer>(
       reinterpret_cast<const uint8_t*>(bytes.data()), static_cast<int64_t>(bytes.size())));
@@ -80,24 +60,6 @@ int64_t ReadByArrow(const std::string& bytes, const std::vector<std::string>& co
     SKEP_CHECK(batches->ReadNext(&batch).ok());
     if (batch == nullptr) return rows;
     rows += batch->num_rows();
-  }
-}
-
-int64_t ReadByUs(const std::string& bytes, const Columns& columns, bool as_runs) {
-  const auto reader = orc::OpenReader(std::make_unique<MemoryFile>(bytes), {});
-  SKEP_CHECK(reader.ok());
-  orc::ReadOptions options;
-  options.columns = columns;
-  options.acid_runs = as_runs;
-  const auto stream = (*reader)->Read(options);
-  SKEP_CHECK(stream.ok());
-  static orc::Batch batch;  // recycled
-  int64_t rows = 0;
-  while (true) {
-    const absl::StatusOr<bool> more = (*stream)->Next(&batch);
-    SKEP_CHECK(more.ok());
-    if (!*more) return rows;
-    rows += batch.length;
   }
 }
 
@@ -172,7 +134,7 @@ std::vector<Figure> Run(int64_t rows, int rounds) {
   const auto acid = AcidRows(rows);
   for (const Codec& codec : kCodecs) {
     const std::string bytes = WrittenByArrow(*acid, codec.type);
-    SKEP_CHECK(ReadByUs(bytes, {}, false) == rows);
+    SKEP_CHECK(ReadByUs(bytes, {}) == rows);
     std::vector<double> bare;
     for (int i = 0; i < rounds; ++i) {
       bare.push_back(MillisecondsOf([&] { Decompress(bytes); }));
@@ -181,34 +143,38 @@ std::vector<Figure> Run(int64_t rows, int rounds) {
         AtLeast(std::string("read the ACID schema, ") + codec.name, codec.floor, codec.goal),
         rounds,
         [&] { ReadByArrow(bytes, {}); },
-        [&] { ReadByUs(bytes, {}, false); },
+        [&] { ReadByUs(bytes, {}); },
         ", " + Milliseconds("decompression alone", Median(bare))));
     Print(figures.back());
     if (codec.type != arrow::Compression::GZIP) continue;
     const std::vector<std::string> five{
         "operation", "originalTransaction", "bucket", "rowId", "currentTransaction"};
-    const Columns none = std::vector<std::string>();
     for (const bool as_runs : {false, true}) {
+      orc::ReadOptions none;
+      none.columns.emplace();
+      none.acid_runs = as_runs;
       figures.push_back(Ratio(
           AtLeast(as_runs ? "the five ACID columns as runs, zlib" : "the five ACID columns, zlib",
                   as_runs ? 10 : 3,
                   as_runs ? 20 : 5),
           rounds,
           [&] { ReadByArrow(bytes, five); },
-          [&] { ReadByUs(bytes, none, as_runs); },
+          [&] { ReadByUs(bytes, none); },
           ""));
       Print(figures.back());
     }
   }
   const std::string ten = WrittenByArrow(*TenColumns(rows), arrow::Compression::ZSTD);
+  orc::ReadOptions one_column;
+  one_column.columns = {"c4"};
   Figure one = Ratio(
       Figure{.name = "one of ten bigint columns ÷ all ten",
              .bound = Figure::Bound::kAtMost,
              .floor = 0.25,
              .goal = 0.13},
       rounds,
-      [&] { ReadByUs(ten, std::vector<std::string>{"c4"}, false); },
-      [&] { ReadByUs(ten, {}, false); },
+      [&] { ReadByUs(ten, one_column); },
+      [&] { ReadByUs(ten, {}); },
       "");
   figures.push_back(std::move(one));
   Print(figures.back());

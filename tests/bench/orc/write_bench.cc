@@ -17,9 +17,8 @@
 
 #include "storage/base/check.h"
 #include "storage/format/orc/block_compressor.h"
-#include "storage/format/orc/writer.h"
-#include "tests/bench/orc/counting_fs.h"
 #include "tests/bench/orc/event_batches.h"
+#include "tests/bench/orc/our_codec.h"
 
 namespace skep::bench {
 namespace {
@@ -27,7 +26,6 @@ namespace {
 namespace adapters = arrow::adapters::orc;
 
 constexpr int64_t kBatchRows = 65536;
-constexpr uint64_t kBlock = 256 << 10;
 
 // Of this process on its core: both writers are one thread and touch no disk, and the machine is
 // used by others.
@@ -70,13 +68,7 @@ constexpr Line kLines[] = {
 
 double WriteOurs(const std::vector<orc::Batch>& batches, orc::Compression codec, CountingFs* fs) {
   const double start = CpuMilliseconds();
-  orc::WriterOptions options;
-  options.compression = codec;
-  options.block_size = kBlock;
-  auto writer = orc::CreateAcidWriter(*fs, "/f", EventColumns(), options);
-  SKEP_CHECK(writer.ok());
-  for (const orc::Batch& batch : batches) SKEP_CHECK((*writer)->Append(batch).ok());
-  SKEP_CHECK((*writer)->Close().ok());
+  WriteByUs(batches, codec, fs);
   return CpuMilliseconds() - start;
 }
 

@@ -74,6 +74,15 @@ absl::StatusOr<std::unique_ptr<orc::Reader>> OpenOrc(const std::string& path,
   return orc::OpenReader(std::move(file), options);
 }
 
+std::optional<int64_t> FlushedLength(const std::string& path) {
+  const std::string lengths = ReadFile(path + "_flush_length");
+  if (lengths.size() < 8) return std::nullopt;
+  uint64_t length = 0;
+  for (size_t i = lengths.size() / 8 * 8 - 8; i < lengths.size() / 8 * 8; ++i)
+    length = length << 8 | static_cast<uint8_t>(lengths[i]);
+  return static_cast<int64_t>(length);
+}
+
 absl::StatusOr<std::vector<FileRow>> ReadRows(orc::Reader& reader,
                                               const orc::ReadOptions& options,
                                               size_t limit) {

@@ -30,6 +30,8 @@ std::vector<std::string> FilesBelow(const std::string& dir);
 
 absl::StatusOr<std::unique_ptr<orc::Reader>> OpenOrc(const std::string& path,
                                                      const orc::ReaderOptions& options = {});
+// The last length in the side file of a streaming file (H-9); nullopt where there is none.
+std::optional<int64_t> FlushedLength(const std::string& path);
 
 struct FileRow {
   int32_t operation = 0;

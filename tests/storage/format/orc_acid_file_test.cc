@@ -170,17 +170,9 @@ TEST(AcidFiles, OfHiveHoldWhatHiveReads) {
     }
     for (const auto& [file, lines] : by_file) {
       SCOPED_TRACE(dir + "table/" + file);
-      std::string path = dir + "table/" + file;
-      ReaderOptions reader_options;
-      const std::string lengths = skep::testing::ReadFile(path + "_flush_length");
-      if (lengths.size() >= 8) {
-        uint64_t length = 0;
-        for (size_t i = lengths.size() / 8 * 8 - 8; i < lengths.size() / 8 * 8; ++i) {
-          length = length << 8 | static_cast<uint8_t>(lengths[i]);
-        }
-        reader_options.logical_length = static_cast<int64_t>(length);
-      }
-      SKEP_ASSERT_OK_AND_ASSIGN(const auto reader, OpenOrc(path, reader_options));
+      const std::string path = dir + "table/" + file;
+      SKEP_ASSERT_OK_AND_ASSIGN(
+          const auto reader, OpenOrc(path, {.logical_length = skep::testing::FlushedLength(path)}));
       if (!reader->is_acid()) continue;  // originals and loaded files: row ids come from elsewhere
       SKEP_ASSERT_OK_AND_ASSIGN(const std::vector<FileRow> rows, ReadRows(*reader));
       std::map<std::tuple<int64_t, int32_t, int64_t>, const FileRow*> by_id;

@@ -174,6 +174,8 @@ TEST(BloomFilters, AreAskedOnlyWhereTheWriterHashedAsTheReaderDoes) {
       {"an int that may be cut", "int", 0, "", "", true, false, false},
       {"an int", "int", 0, "", "", true, true, true},
       {"a bigint", "bigint", 0, "", "", true, false, true},
+      {"a tinyint", "tinyint", 0, "", "", true, true, true},
+      {"a tinyint of C++", "tinyint", 1, "2.3.1", "", true, true, false},
       {"local times", "timestamp", 0, "", "Asia/Tokyo", true, true, false},
       {"times of an unknown kind", "timestamp", 0, "", "UTC", false, true, false},
       {"times", "timestamp", 0, "", "UTC", true, true, true},

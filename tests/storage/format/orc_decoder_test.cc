@@ -10,6 +10,7 @@
 #include "storage/format/orc/rle.h"
 #include "storage/format/orc/spread.h"
 #include "tests/storage/format/bytes_file.h"
+#include "tests/storage/format/hex.h"
 #include "tests/storage/format/slow_rle.h"
 #include "tests/testing/status_matchers.h"
 
@@ -17,24 +18,13 @@ namespace skep::orc {
 namespace {
 
 using ::skep::testing::BytesFile;
+using ::skep::testing::FromHex;
 using ::skep::testing::HasMessage;
 using ::skep::testing::HasReason;
 using ::skep::testing::IsOk;
 using ::skep::testing::SlowIntegers;
 using ::skep::testing::SlowResult;
 using ::testing::HasSubstr;
-
-std::string Hex(std::string_view text) {
-  std::string bytes;
-  std::string digits;
-  for (const char c : text) {
-    if (c != ' ') digits += c;
-  }
-  for (size_t i = 0; i + 1 < digits.size(); i += 2) {
-    bytes.push_back(static_cast<char>(std::stoi(digits.substr(i, 2), nullptr, 16)));
-  }
-  return bytes;
-}
 
 // A stream of `bytes`, framed in stored chunks of `block` bytes where that is not zero.
 struct Streamed {
@@ -125,7 +115,7 @@ TEST(IntDecoder, DecodesTheWorkedExamples) {
   for (const IntegerCase& c : IntegerCases()) {
     for (const size_t block : {0, 1, 3, 1000}) {
       SCOPED_TRACE(std::string(c.name) + ", blocks of " + std::to_string(block));
-      const Streamed stream(Hex(c.bytes), block);
+      const Streamed stream(FromHex(c.bytes), block);
       IntDecoder decoder(stream.Open(), c.version2, c.signedness);
       std::vector<int64_t> values(c.values.size());
       ASSERT_THAT(decoder.Next(values.data(), values.size()), IsOk());
@@ -137,7 +127,7 @@ TEST(IntDecoder, DecodesTheWorkedExamples) {
 
 TEST(IntDecoder, NarrowsToTheLowBits) {
   // 65535 and 32768 as 16-bit columns of some writers (RL-8).
-  const Streamed stream(Hex("60 01 ff ff 40 00 00"));
+  const Streamed stream(FromHex("60 01 ff ff 40 00 00"));
   IntDecoder decoder(stream.Open(), true, Signedness::kSigned);
   std::array<int16_t, 2> values{};
   ASSERT_THAT(decoder.Next(values.data(), values.size()), IsOk());
@@ -157,7 +147,7 @@ TEST(IntDecoder, RefusesWhatNoWriterMakes) {
   };
   for (const auto& [bytes, message] : kCases) {
     SCOPED_TRACE(bytes);
-    const Streamed stream(Hex(bytes));
+    const Streamed stream(FromHex(bytes));
     IntDecoder decoder(stream.Open(), true, Signedness::kUnsigned);
     int64_t value = 0;
     const absl::Status status = decoder.Next(&value, 1);
@@ -248,7 +238,7 @@ TEST(UnpackBits, TakesEveryWidthAndCount) {
 }
 
 TEST(ByteDecoder, DecodesRunsAndLiterals) {
-  const Streamed stream(Hex("61 00 fe 44 45 00 01 fe ff 02"), 2);
+  const Streamed stream(FromHex("61 00 fe 44 45 00 01 fe ff 02"), 2);
   ByteDecoder decoder(stream.Open());
   std::vector<uint8_t> values(107);
   ASSERT_THAT(decoder.Next(values.data(), 50), IsOk());
@@ -268,7 +258,7 @@ TEST(BitDecoder, DeliversArrowsOrderInAnyPieces) {
   for (uint8_t& byte : packed) byte = static_cast<uint8_t>(random());
   std::string bytes(1, static_cast<char>(256 - 16));
   bytes.append(packed.begin(), packed.end());
-  bytes += Hex("11 a5");
+  bytes += FromHex("11 a5");
   packed.resize(36, 0xa5);
   const auto bit_at = [&](size_t i) { return (packed[i / 8] >> (7 - i % 8) & 1) != 0; };
   for (uint64_t seed = 0; seed < 300; ++seed) {
@@ -311,10 +301,21 @@ TEST(BitDecoder, DeliversArrowsOrderInAnyPieces) {
 }
 
 TEST(ByteStream, SeeksWhereverATellPointed) {
-  std::string bytes(5000, '\0');
-  for (size_t i = 0; i < bytes.size(); ++i) bytes[i] = static_cast<char>(i * 7 + i / 256);
-  for (const size_t block : {0, 1, 100, 4999, 6000}) {
-    SCOPED_TRACE(block);
+  constexpr size_t kMost = 1 << 20;
+  std::string all(kMost, '\0');
+  for (size_t i = 0; i < all.size(); ++i) all[i] = static_cast<char>(i * 7 + i / 256 + i / 65536);
+  struct Case {
+    size_t size, block, most_at_once;
+  };
+  for (const auto& [size, block, most_at_once] : {Case{5000, 0, 200},
+                                                  Case{5000, 1, 200},
+                                                  Case{5000, 100, 200},
+                                                  Case{5000, 4999, 200},
+                                                  Case{5000, 6000, 200},
+                                                  Case{kMost, 0, 200'000},
+                                                  Case{kMost, 100'000, 200'000}}) {
+    SCOPED_TRACE(std::to_string(size) + " in " + std::to_string(block));
+    const std::string bytes = all.substr(0, size);
     const Streamed framed(bytes, block);
     ByteStream stream = framed.Open();
     std::mt19937_64 random(block + 1);
@@ -328,7 +329,7 @@ TEST(ByteStream, SeeksWhereverATellPointed) {
         at = where;
         continue;
       }
-      const size_t count = std::min<size_t>(bytes.size() - at, 1 + random() % 200);
+      const size_t count = std::min<size_t>(bytes.size() - at, 1 + random() % most_at_once);
       if (random() % 2 == 0) {
         ASSERT_THAT(stream.Need(count), IsOk());
         ASSERT_EQ(std::string(reinterpret_cast<const char*>(stream.data()), count),

@@ -1,30 +1,42 @@
 // Files of Arrow's writer, with random schemas and values that are awkward for encoders, read by
-// ours. What Arrow's writer gets wrong (children of null structs, slices, old timestamps) is kept
-// out of what it is given.
+// ours; files of our writer, read by ours and by Arrow's.
 
-#include <cmath>
-#include <limits>
+#include <filesystem>
 #include <random>
 
 #include <arrow/adapters/orc/adapter.h>
 #include <arrow/array.h>
-#include <arrow/builder.h>
 #include <arrow/io/memory.h>
 #include <arrow/record_batch.h>
 #include <arrow/table.h>
-#include <arrow/util/decimal.h>
+#include <arrow/util/compression.h>
 
 #include "storage/base/check.h"
 #include "storage/format/orc/reader.h"
+#include "storage/format/orc/writer.h"
 #include "storage/format/vocabulary.h"
+#include "storage/fs/posix_file_system.h"
+#include "tests/storage/format/awkward_values.h"
 #include "tests/storage/format/bytes_file.h"
+#include "tests/storage/format/fixtures.h"
+#include "tests/storage/format/insert_events.h"
+#include "tests/storage/format/plain_rows.h"
+#include "tests/storage/format/random_predicates.h"
 #include "tests/testing/status_matchers.h"
+#include "tests/testing/temp_dir.h"
 
 namespace skep::orc {
 namespace {
 
+using ::skep::testing::Below;
 using ::skep::testing::BytesFile;
+using ::skep::testing::Inserts;
 using ::skep::testing::IsOk;
+using ::skep::testing::Passing;
+using ::skep::testing::PlainRows;
+using ::skep::testing::Pruning;
+using ::skep::testing::RandomPredicates;
+using ::skep::testing::TempDir;
 using Random = std::mt19937_64;
 
 void Must(const arrow::Status& status) {
@@ -33,251 +45,9 @@ void Must(const arrow::Status& status) {
 }
 template <class T>
 T Must(arrow::Result<T> result) {
+  EXPECT_TRUE(result.ok()) << result.status().ToString();
   SKEP_CHECK(result.ok());
   return *std::move(result);
-}
-
-int64_t Below(Random& random, int64_t bound) {
-  return static_cast<int64_t>(random() % static_cast<uint64_t>(bound));
-}
-
-// Integers as writers meet them: one distribution for a column, so that runs, near-runs, outliers
-// for patched base and extremes all come up.
-class Integers {
- public:
-  Integers(Random& random, int bits)
-      : random_(random), bits_(bits), shape_(Below(random, 8)), last_(Draw()) {
-    step_ = Below(random, 5) - 2;
-  }
-
-  int64_t Next() {
-    switch (shape_) {
-      case 0:  // one value
-        break;
-      case 1:  // counting
-        last_ = Narrow(static_cast<uint64_t>(last_) + static_cast<uint64_t>(step_));
-        break;
-      case 2:  // counting, with jumps
-        last_ = Below(random_, 20) == 0
-                    ? Draw()
-                    : Narrow(static_cast<uint64_t>(last_) + static_cast<uint64_t>(step_));
-        break;
-      case 3:  // small, with outliers
-        last_ = Below(random_, 40) == 0 ? Draw() : Below(random_, 100);
-        break;
-      case 4:  // runs
-        if (Below(random_, 9) == 0) last_ = Draw();
-        break;
-      case 5:  // extremes
-        last_ = Below(random_, 2) == 0 ? Lowest() : Highest();
-        break;
-      case 6:  // ascending by different steps
-        last_ = Narrow(static_cast<uint64_t>(last_) + random_() % 1000);
-        break;
-      default:
-        last_ = Draw();
-    }
-    return last_;
-  }
-
- private:
-  int64_t Lowest() const { return bits_ == 64 ? INT64_MIN : -(int64_t{1} << (bits_ - 1)); }
-  int64_t Highest() const { return bits_ == 64 ? INT64_MAX : (int64_t{1} << (bits_ - 1)) - 1; }
-  int64_t Narrow(uint64_t value) const {
-    return static_cast<int64_t>(value << (64 - bits_)) >> (64 - bits_);
-  }
-  int64_t Draw() { return Narrow(random_() >> (64 - 1 - Below(random_, bits_))); }
-
-  Random& random_;
-  int bits_;
-  int64_t shape_;
-  int64_t step_ = 0;
-  int64_t last_;
-};
-
-std::shared_ptr<arrow::DataType> RandomType(Random& random, int depth) {
-  switch (Below(random, depth > 0 ? 14 : 11)) {
-    case 0:
-      return arrow::boolean();
-    case 1:
-      return arrow::int8();
-    case 2:
-      return arrow::int16();
-    case 3:
-      return arrow::int32();
-    case 4:
-      return arrow::int64();
-    case 5:
-      return arrow::float32();
-    case 6:
-      return arrow::float64();
-    case 7:
-      return arrow::utf8();
-    case 8:
-      return arrow::binary();
-    case 9:
-      return arrow::date32();
-    case 10: {
-      const auto precision = static_cast<int32_t>(1 + Below(random, 38));
-      return arrow::decimal128(precision, static_cast<int32_t>(Below(random, precision + 1)));
-    }
-    case 11:
-      return arrow::list(RandomType(random, depth - 1));
-    case 12:
-      return arrow::map(arrow::int32(), RandomType(random, depth - 1));
-    default: {
-      arrow::FieldVector fields;
-      for (int64_t i = Below(random, 3); i >= 0; --i) {
-        fields.push_back(arrow::field("f" + std::to_string(i), RandomType(random, depth - 1)));
-      }
-      return arrow::struct_(std::move(fields));
-    }
-  }
-}
-
-// Values of one column. Children of null structs are null (the writer's fault W1).
-class Values {
- public:
-  Values(Random& random, const arrow::DataType& type)
-      : random_(random),
-        nulls_(Below(random, 4)),
-        integers_(random,
-                  type.id() == arrow::Type::INT8    ? 8
-                  : type.id() == arrow::Type::INT16 ? 16
-                  : type.id() == arrow::Type::INT64 ? 64
-                                                    : 32),
-        distinct_(1 + Below(random, 60)),
-        length_(Below(random, 3) == 0 ? 2000 : 12) {
-    if (type.id() == arrow::Type::MAP) {
-      const auto& map = static_cast<const arrow::MapType&>(type);
-      children_.emplace_back(random, *map.key_type());
-      children_.back().nulls_ = 0;
-      children_.emplace_back(random, *map.item_type());
-    } else {
-      for (const auto& field : type.fields()) children_.emplace_back(random, *field->type());
-    }
-  }
-
-  void Append(arrow::ArrayBuilder* builder) {
-    const bool null = nulls_ == 1   ? Below(random_, 5) == 0
-                      : nulls_ == 2 ? Below(random_, 500) == 0
-                                    : nulls_ == 3 && Below(random_, 40) != 0;
-    if (null) return AppendNull(builder);
-    switch (builder->type()->id()) {
-      case arrow::Type::BOOL:
-        return Must(As<arrow::BooleanBuilder>(builder)->Append(Below(random_, 3) == 0));
-      case arrow::Type::INT8:
-        return Must(As<arrow::Int8Builder>(builder)->Append(static_cast<int8_t>(integers_.Next())));
-      case arrow::Type::INT16:
-        return Must(
-            As<arrow::Int16Builder>(builder)->Append(static_cast<int16_t>(integers_.Next())));
-      case arrow::Type::INT32:
-        return Must(
-            As<arrow::Int32Builder>(builder)->Append(static_cast<int32_t>(integers_.Next())));
-      case arrow::Type::INT64:
-        return Must(As<arrow::Int64Builder>(builder)->Append(integers_.Next()));
-      case arrow::Type::DATE32:
-        return Must(As<arrow::Date32Builder>(builder)->Append(
-            static_cast<int32_t>(Below(random_, 3'600'000) - 700'000)));
-      case arrow::Type::FLOAT:
-        return Must(As<arrow::FloatBuilder>(builder)->Append(static_cast<float>(Real())));
-      case arrow::Type::DOUBLE:
-        return Must(As<arrow::DoubleBuilder>(builder)->Append(Real()));
-      case arrow::Type::STRING:
-      case arrow::Type::BINARY:
-        return Must(As<arrow::BinaryBuilder>(builder)->Append(Text()));
-      case arrow::Type::DECIMAL128:
-        return Must(As<arrow::Decimal128Builder>(builder)->Append(Decimal(*builder->type())));
-      default:
-        return AppendNested(builder);
-    }
-  }
-
- private:
-  template <class Builder>
-  static Builder* As(arrow::ArrayBuilder* builder) {
-    return static_cast<Builder*>(builder);
-  }
-
-  static void AppendNull(arrow::ArrayBuilder* builder) {
-    if (builder->type()->id() != arrow::Type::STRUCT) return Must(builder->AppendNull());
-    auto* structs = As<arrow::StructBuilder>(builder);
-    Must(structs->Append(false));
-    for (int i = 0; i < structs->num_fields(); ++i) AppendNull(structs->field_builder(i));
-  }
-
-  void AppendNested(arrow::ArrayBuilder* builder) {
-    if (auto* structs = dynamic_cast<arrow::StructBuilder*>(builder)) {
-      Must(structs->Append());
-      for (int i = 0; i < structs->num_fields(); ++i) {
-        children_[static_cast<size_t>(i)].Append(structs->field_builder(i));
-      }
-      return;
-    }
-    const int64_t count = Below(random_, 10) == 0 ? Below(random_, 30) : Below(random_, 3);
-    if (auto* maps = dynamic_cast<arrow::MapBuilder*>(builder)) {
-      Must(maps->Append());
-      for (int64_t i = 0; i < count; ++i) {
-        children_[0].Append(maps->key_builder());
-        children_[1].Append(maps->item_builder());
-      }
-      return;
-    }
-    auto* lists = As<arrow::ListBuilder>(builder);
-    Must(lists->Append());
-    for (int64_t i = 0; i < count; ++i) children_[0].Append(lists->value_builder());
-  }
-
-  double Real() {
-    switch (Below(random_, 12)) {
-      case 0:
-        return -0.0;
-      case 1:
-        return std::numeric_limits<double>::quiet_NaN();
-      case 2:
-        return std::numeric_limits<double>::infinity();
-      default:
-        return std::ldexp(static_cast<double>(static_cast<int64_t>(random_())),
-                          static_cast<int>(Below(random_, 80)) - 80);
-    }
-  }
-
-  std::string Text() {
-    if (Below(random_, 8) == 0) return "";
-    Random word(static_cast<uint64_t>(Below(random_, distinct_)));
-    std::string text(static_cast<size_t>(Below(word, length_)), '\0');
-    for (char& c : text) c = static_cast<char>(' ' + Below(word, 90));
-    return text;
-  }
-
-  arrow::Decimal128 Decimal(const arrow::DataType& type) {
-    const auto& decimal = static_cast<const arrow::Decimal128Type&>(type);
-    const auto digits = 1 + Below(random_, decimal.precision());
-    std::string text = Below(random_, 2) == 0 ? "-" : "";
-    for (int64_t i = 0; i < digits; ++i) text += static_cast<char>('0' + Below(random_, 10));
-    return Must(arrow::Decimal128::FromString(text));
-  }
-
-  Random& random_;
-  int64_t nulls_;  // none, some, few, most
-  Integers integers_;
-  int64_t distinct_;
-  int64_t length_;
-  std::vector<Values> children_;
-};
-
-std::shared_ptr<arrow::RecordBatch> RandomRows(Random& random, int64_t rows) {
-  arrow::FieldVector fields;
-  arrow::ArrayVector columns;
-  for (int64_t c = Below(random, 4); c >= 0; --c) {
-    const auto type = RandomType(random, 2);
-    fields.push_back(arrow::field("c" + std::to_string(c), type));
-    const std::unique_ptr<arrow::ArrayBuilder> builder = Must(arrow::MakeBuilder(type));
-    Values values(random, *type);
-    for (int64_t i = 0; i < rows; ++i) values.Append(builder.get());
-    columns.push_back(Must(builder->Finish()));
-  }
-  return arrow::RecordBatch::Make(arrow::schema(std::move(fields)), rows, std::move(columns));
 }
 
 std::string WrittenByArrow(Random& random, const arrow::RecordBatch& rows) {
@@ -332,18 +102,131 @@ void ExpectSameRows(Random& random, Reader& reader, const arrow::RecordBatch& ex
   ASSERT_EQ(at, end);
 }
 
+// What the file says of its values excludes none that a predicate passes.
+void ExpectPruningLosesNothing(Random& random, Reader& reader, const arrow::RecordBatch& expected) {
+  if (expected.num_rows() == 0) return;
+  RandomPredicates predicates(expected, reader.columns(), random);
+  for (int i = 0; i < 2 && !predicates.empty(); ++i) {
+    const format::Predicate predicate = predicates.Next(1);
+    const auto bound = format::BoundPredicate::Bind(predicate, reader.columns());
+    if (!bound.ok()) continue;  // an infinite literal
+    ReadCounters counters;
+    SKEP_ASSERT_OK_AND_ASSIGN(const auto all, Passing(reader, *bound, Pruning::kOff, &counters));
+    SKEP_ASSERT_OK_AND_ASSIGN(const auto some, Passing(reader, *bound, Pruning::kOn, &counters));
+    ASSERT_EQ(some, all) << skep::testing::TextOf(predicate);
+  }
+}
+
 TEST(Differential, FilesOfArrowsWriterReadAsGiven) {
   constexpr uint64_t kSeeds = 2000;
   for (uint64_t seed = 1; seed <= kSeeds; ++seed) {
     SCOPED_TRACE(seed);
     Random random(seed);
     const int64_t rows = seed % 50 == 0 ? Below(random, 6000) : Below(random, 400);
-    const auto expected = RandomRows(random, rows);
+    const auto expected = PlainRows(random, rows);
     const std::string bytes = WrittenByArrow(random, *expected);
     SKEP_ASSERT_OK_AND_ASSIGN(const auto reader,
                               OpenReader(std::make_unique<BytesFile>(bytes), {}));
     ASSERT_EQ(reader->columns().size(), static_cast<size_t>(expected->num_columns()));
     for (int i = 0; i < 2; ++i) ExpectSameRows(random, *reader, *expected);
+    ExpectPruningLosesNothing(random, *reader, *expected);
+    if (::testing::Test::HasFatalFailure()) return;
+  }
+}
+
+// In one or two batches, perhaps with a stripe's end between them.
+std::string WrittenByUs(Random& random,
+                        const std::string& path,
+                        const std::vector<Column>& columns,
+                        const std::shared_ptr<arrow::RecordBatch>& rows) {
+  constexpr Compression kCodecs[] = {Compression::kNone,
+                                     Compression::kZlib,
+                                     Compression::kSnappy,
+                                     Compression::kLz4,
+                                     Compression::kZstd};
+  WriterOptions options;
+  options.compression = kCodecs[Below(random, 5)];
+  options.block_size = 1ULL << (10 + Below(random, 9));
+  options.stripe_size = static_cast<uint64_t>(1 + Below(random, 40000));
+  options.row_index_stride =
+      static_cast<uint32_t>(Below(random, 3) == 0 ? 0 : 1 + Below(random, 400));
+  for (const Column& column : columns) {
+    if (Below(random, 3) == 0) options.bloom_columns.push_back(column.name);
+  }
+  fs::PosixFileSystem fs;
+  const auto writer = CreateAcidWriter(fs, path, columns, options);
+  EXPECT_THAT(writer, IsOk());
+  const int64_t cut = Below(random, rows->num_rows() + 1);
+  EXPECT_THAT((*writer)->Append(Inserts(rows->Slice(0, cut), 0)), IsOk());
+  if (Below(random, 2) == 0) {
+    EXPECT_THAT((*writer)->EndStripe(), IsOk());
+  }
+  EXPECT_THAT((*writer)->Append(Inserts(rows->Slice(cut), cut)), IsOk());
+  EXPECT_THAT((*writer)->Close(), IsOk());
+  return skep::testing::ReadFile(path);
+}
+
+// The adapter's answer for the fields of `row`, from a random row on.
+void ExpectArrowReads(Random& random,
+                      const std::string& bytes,
+                      const std::vector<Column>& columns,
+                      const arrow::RecordBatch& expected) {
+  const auto reader = Must(arrow::adapters::orc::ORCFileReader::Open(
+      std::make_shared<arrow::io::BufferReader>(arrow::Buffer::FromString(bytes)),
+      arrow::default_memory_pool()));
+  ASSERT_EQ(reader->NumberOfRows(), expected.num_rows());
+  if (expected.num_rows() == 0) return;
+  int64_t at = 0;
+  std::string got, want;
+  for (int64_t stripe = 0; stripe < reader->NumberOfStripes(); ++stripe) {
+    const auto batch = Must(reader->ReadStripe(stripe));
+    ASSERT_EQ(batch->num_columns(), 6);
+    const auto& row = static_cast<const arrow::StructArray&>(*batch->column(5));
+    for (int64_t i = 0; i < batch->num_rows(); ++i, ++at) {
+      ASSERT_EQ(static_cast<const arrow::Int64Array&>(*batch->column(3)).Value(i), at);
+      for (int c = 0; c < expected.num_columns(); ++c) {
+        const HiveType& type = columns[static_cast<size_t>(c)].type;
+        got.clear();
+        want.clear();
+        format::AppendJson(*row.field(c), i, type, &got);
+        format::AppendJson(*expected.column(c), at, type, &want);
+        ASSERT_EQ(got, want) << "row " << at << ", column " << c << " " << type.ToString();
+      }
+    }
+  }
+  ASSERT_EQ(at, expected.num_rows());
+  // A seek goes by the row index. The library's own fault: it throws where it skips nothing but
+  // empty texts right after one.
+  const int64_t from = Below(random, expected.num_rows());
+  const auto sought = [&]() -> arrow::Result<std::shared_ptr<arrow::RecordBatch>> {
+    ARROW_RETURN_NOT_OK(reader->Seek(from));
+    ARROW_ASSIGN_OR_RAISE(const auto batches, reader->NextStripeReader(1));
+    return batches->Next();
+  }();
+  if (sought.status().message().find("lastBuffer_ is null") != std::string::npos) return;
+  ASSERT_TRUE(sought.ok()) << sought.status().ToString();
+  ASSERT_EQ(static_cast<const arrow::Int64Array&>(*(*sought)->column(3)).Value(0), from);
+}
+
+TEST(Differential, FilesOfOursReadAsGivenByUsAndByArrow) {
+  constexpr uint64_t kSeeds = 2000;
+  const TempDir dir = TempDir::InMemory();
+  for (uint64_t seed = 1; seed <= kSeeds; ++seed) {
+    SCOPED_TRACE(seed);
+    Random random(seed);
+    const int64_t rows = seed % 50 == 0 ? Below(random, 6000) : Below(random, 400);
+    const auto expected = PlainRows(random, rows);
+    std::vector<Column> columns;
+    for (const auto& field : expected->schema()->fields())
+      columns.push_back({field->name(), *format::HiveTypeOf(*field->type()), ""});
+    const std::string bytes = WrittenByUs(random, dir / std::to_string(seed), columns, expected);
+    SKEP_ASSERT_OK_AND_ASSIGN(const auto reader,
+                              OpenReader(std::make_unique<BytesFile>(bytes), {}));
+    ASSERT_EQ(reader->columns(), columns);
+    for (int i = 0; i < 2; ++i) ExpectSameRows(random, *reader, *expected);
+    ExpectPruningLosesNothing(random, *reader, *expected);
+    ExpectArrowReads(random, bytes, columns, *expected);
+    std::filesystem::remove(dir / std::to_string(seed));
     if (::testing::Test::HasFatalFailure()) return;
   }
 }

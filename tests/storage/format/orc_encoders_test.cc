@@ -69,6 +69,9 @@ TEST(IntEncoder, WritesTheExamplesOfTheFormat) {
       {"direct", {23713, 43806, 57005, 48879}, u, "5e035ca1ab1edeadbeef"},
       {"growing", {2, 3, 5, 7, 11, 13, 17, 19, 23, 29}, u, "c609020222424246"},
       {"falling", {100, 98, 95, 91, 90, 80}, s, "c605c80103341a"},
+      // The first difference shows the direction: equal values before it are a run of their own.
+      {"growing after a pause", {7, 7, 7, 8, 8, 9, 10, 10, 11, 11}, s, "4601eec2070e021440"},
+      {"falling after a pause", {9, 9, 9, 9, 7, 7, 4, 4, 4}, s, "0012c205120330"},
       {"a fixed difference", {1, 2, 3, 4, 5}, s, "c0040202"},
       {"a long constant", Of(7, 11), s, "c00a0e00"},
       {"two zeros", {0, 0}, s, "400100"}};

@@ -2,7 +2,10 @@
 // pieces, its rows are those of the whole.
 
 #include <algorithm>
+#include <filesystem>
+#include <map>
 #include <random>
+#include <thread>
 
 #include <arrow/array.h>
 #include <arrow/record_batch.h>
@@ -18,8 +21,12 @@ namespace {
 
 using ::skep::testing::FilesBelow;
 using ::skep::testing::Fixture;
+using ::skep::testing::FlushedLength;
+using ::skep::testing::HasMessage;
 using ::skep::testing::IsOk;
 using ::skep::testing::OpenOrc;
+using ::skep::testing::ReadFile;
+using ::testing::HasSubstr;
 
 constexpr int64_t kMostRows = 12000;
 
@@ -204,29 +211,99 @@ class Modes {
   std::mt19937_64 random_;
 };
 
+// Files that are refused, whole, with a word of the reason.
+const std::map<std::string, std::string>& Refused() {
+  static const std::map<std::string, std::string> kRefused{
+      {"version1999.orc", "version 19.99"},
+      {"missing_length_stream_in_string_dict.orc", "ends early"},
+      {"stripe_footer_bad_column_encodings.orc", "stripe footer"}};
+  return kRefused;
+}
+
+std::vector<std::string> AllOrcFiles() {
+  std::vector<std::string> files;
+  for (const char* dir : {"orc", "acid", "hive-written"}) {
+    for (std::string& file : FilesBelow(Fixture(dir))) {
+      if (ReadFile(file).starts_with("ORC")) files.push_back(std::move(file));
+    }
+  }
+  return files;
+}
+
 TEST(ReadingModes, GiveTheRowsOfTheWhole) {
   SKEP_REQUIRE_FIXTURES();
-  std::vector<std::string> files;
-  for (const char* dir : {"orc", "acid"}) {
-    for (std::string& file : FilesBelow(Fixture(dir))) files.push_back(std::move(file));
-  }
-  // Of Hive's own tables one in five: they are many, and alike.
-  size_t n = 0;
-  for (std::string& file : FilesBelow(Fixture("hive-written"))) {
-    if (file.find("/table/") != std::string::npos && n++ % 5 == 0) files.push_back(std::move(file));
-  }
-  size_t checked = 0;
-  for (const std::string& file : files) {
+  size_t checked = 0, refused = 0;
+  for (const std::string& file : AllOrcFiles()) {
     SCOPED_TRACE(file);
-    const auto reader = OpenOrc(file);
-    if (!reader.ok() || (*reader)->tail().types.empty()) continue;  // other tests say which and why
-    absl::StatusOr<std::vector<TextRow>> whole =
-        ReadTexts(**reader, {.rows = RowRange{0, kMostRows}});
-    if (!whole.ok()) continue;
-    Modes(**reader, *std::move(whole), ++checked).CheckAll();
+    const auto read = [&]() -> absl::Status {
+      SKEP_ASSIGN_OR_RETURN(const auto reader,
+                            OpenOrc(file, {.logical_length = FlushedLength(file)}));
+      SKEP_ASSIGN_OR_RETURN(std::vector<TextRow> whole,
+                            ReadTexts(*reader, {.rows = RowRange{0, kMostRows}}));
+      Modes(*reader, std::move(whole), ++checked).CheckAll();
+      return absl::OkStatus();
+    };
+    const auto expected = Refused().find(std::filesystem::path(file).filename().string());
+    if (expected == Refused().end()) {
+      ASSERT_THAT(read(), IsOk());
+    } else {
+      ASSERT_THAT(read(), HasMessage(HasSubstr(expected->second)));
+      ++refused;
+    }
     if (::testing::Test::HasFatalFailure()) return;
   }
-  EXPECT_GT(checked, 100U);
+  EXPECT_EQ(refused, Refused().size());
+  EXPECT_GT(checked, 400U);
+}
+
+// 1 920 800 rows in 46 KB: what they add up to is known.
+TEST(Reader, ReadsTheLargestFixture) {
+  SKEP_REQUIRE_FIXTURES();
+  SKEP_ASSERT_OK_AND_ASSIGN(const auto reader, OpenOrc(Fixture("orc/apache-orc/demo-12-zlib.orc")));
+  const std::map<std::string, int64_t> expected{{"_col0", 1844737280400},
+                                                {"_col4", 10084200000},
+                                                {"_col6", 5762400},
+                                                {"_col7", 5762400},
+                                                {"_col8", 5762400}};
+  std::map<std::string, int64_t> sums;
+  SKEP_ASSERT_OK_AND_ASSIGN(const auto stream, reader->Read({}));
+  Batch batch;
+  while (true) {
+    SKEP_ASSERT_OK_AND_ASSIGN(const bool more, stream->Next(&batch));
+    if (!more) break;
+    for (const auto& [name, sum] : expected) {
+      const auto column = batch.rows->GetColumnByName(name);
+      const auto& values = static_cast<const arrow::Int32Array&>(*column);
+      for (int64_t i = 0; i < batch.length; ++i) sums[name] += values.Value(i);
+    }
+  }
+  EXPECT_EQ(sums, expected);
+}
+
+// Each stripe by a thread of its own, all of one reader.
+TEST(Reader, GivesItsStripesToManyThreads) {
+  SKEP_REQUIRE_FIXTURES();
+  for (const char* const name : {"acid/nation-25k-deletes/delta_0000002_0000002_0000/bucket_00000",
+                                 "acid/alltypes-original/000000_0"}) {
+    SKEP_ASSERT_OK_AND_ASSIGN(const auto reader, OpenOrc(Fixture(name)));
+    SKEP_ASSERT_OK_AND_ASSIGN(const std::vector<TextRow> whole, ReadTexts(*reader, {}));
+    std::vector<absl::StatusOr<std::vector<TextRow>>> parts(reader->tail().stripes.size());
+    std::vector<std::thread> threads;
+    for (size_t i = 0; i < parts.size(); ++i) {
+      threads.emplace_back([&reader, &parts, i] {
+        ReadOptions options;
+        options.stripes = {i};
+        parts[i] = ReadTexts(*reader, options);
+      });
+    }
+    for (std::thread& thread : threads) thread.join();
+    std::vector<TextRow> together;
+    for (const auto& part : parts) {
+      ASSERT_THAT(part, IsOk());
+      together.insert(together.end(), part->begin(), part->end());
+    }
+    EXPECT_TRUE(together == whole) << name;
+  }
 }
 
 TEST(Reader, ReadsPathsIntoStructs) {

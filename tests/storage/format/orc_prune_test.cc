@@ -3,18 +3,14 @@
 
 #include <limits>
 #include <random>
-#include <set>
 
-#include <arrow/array.h>
 #include <arrow/record_batch.h>
-#include <nlohmann/json.hpp>
 
-#include "storage/base/status_macros.h"
 #include "storage/format/orc/prune.h"
 #include "storage/format/orc/reader.h"
 #include "storage/format/predicate.h"
-#include "storage/format/vocabulary.h"
 #include "tests/storage/format/fixtures.h"
+#include "tests/storage/format/random_predicates.h"
 #include "tests/testing/status_matchers.h"
 
 namespace skep::orc {
@@ -27,6 +23,9 @@ using format::PredicateOp;
 using ::skep::testing::FilesBelow;
 using ::skep::testing::Fixture;
 using ::skep::testing::OpenOrc;
+using ::skep::testing::Passing;
+using ::skep::testing::Pruning;
+using ::skep::testing::RandomPredicates;
 
 constexpr uint32_t kJava = 0, kCpp = 1, kTrino = 4;
 
@@ -315,100 +314,7 @@ TEST(MayMatch, KnowsThreeValuesAndBloomFilters) {
   }
 }
 
-// Positions of the rows that pass.
-absl::StatusOr<std::vector<int64_t>> Passing(Reader& reader,
-                                             const BoundPredicate& predicate,
-                                             bool skip,
-                                             ReadCounters* counters) {
-  ReadOptions options;
-  options.columns = predicate.columns();
-  options.batch_rows = 3000;
-  if (skip) options.predicate = &predicate;
-  SKEP_ASSIGN_OR_RETURN(const auto stream, reader.Read(options));
-  std::vector<int64_t> positions;
-  while (true) {
-    SKEP_ASSIGN_OR_RETURN(const auto batch, stream->Next());
-    if (batch == nullptr) break;
-    SKEP_ASSIGN_OR_RETURN(const auto passes, predicate.Evaluate(*batch->rows));
-    for (int64_t i = 0; i < batch->length; ++i) {
-      if (passes->Value(i)) positions.push_back(batch->first_row + i);
-    }
-  }
-  *counters = stream->counters();
-  return positions;
-}
-
-// Values of the file as literals: those at the edges of statistics are the likely mistakes.
-class Literals {
- public:
-  Literals(const arrow::RecordBatch& rows, const std::vector<Column>& columns, uint64_t seed)
-      : random_(seed) {
-    for (size_t c = 0; c < columns.size(); ++c) {
-      std::vector<std::string> texts;
-      for (int64_t i = 0; i < std::min<int64_t>(rows.num_rows(), 400); ++i) {
-        std::string text;
-        format::AppendJson(
-            *rows.column(static_cast<int>(c)), (i * 37) % rows.num_rows(), columns[c].type, &text);
-        const auto value = nlohmann::json::parse(text, nullptr, false);
-        if (value.is_null() || value.is_discarded()) continue;
-        texts.push_back(value.is_string() ? value.get<std::string>() : text);
-      }
-      const Predicate probe{.op = PredicateOp::kEq,
-                            .column = columns[c].name,
-                            .literals = texts.empty() ? std::vector<std::string>{"0"}
-                                                      : std::vector<std::string>{texts[0]},
-                            .children = {}};
-      if (!texts.empty() && BoundPredicate::Bind(probe, columns).ok()) {
-        columns_.push_back(columns[c].name);
-        texts_.push_back(std::move(texts));
-      }
-    }
-  }
-
-  bool empty() const { return columns_.empty(); }
-
-  Predicate Random(int depth) {
-    if (depth > 0 && Below(2) == 0) {
-      Predicate predicate;
-      predicate.op = Below(5) == 0 ? PredicateOp::kNot
-                                   : (Below(2) == 0 ? PredicateOp::kAnd : PredicateOp::kOr);
-      predicate.children.push_back(Random(depth - 1));
-      if (predicate.op != PredicateOp::kNot) predicate.children.push_back(Random(depth - 1));
-      return predicate;
-    }
-    constexpr PredicateOp kOps[] = {PredicateOp::kEq,
-                                    PredicateOp::kNotEq,
-                                    PredicateOp::kLt,
-                                    PredicateOp::kLe,
-                                    PredicateOp::kGt,
-                                    PredicateOp::kGe,
-                                    PredicateOp::kIn,
-                                    PredicateOp::kBetween,
-                                    PredicateOp::kIsNull,
-                                    PredicateOp::kNullSafeEq};
-    Predicate leaf;
-    leaf.op = kOps[Below(std::size(kOps))];
-    const size_t column = Below(columns_.size());
-    leaf.column = columns_[column];
-    const size_t literals = leaf.op == PredicateOp::kIsNull ? 0
-                            : leaf.op == PredicateOp::kBetween
-                                ? 2
-                                : (leaf.op == PredicateOp::kIn ? 1 + Below(4) : 1);
-    for (size_t i = 0; i < literals; ++i) {
-      leaf.literals.push_back(texts_[column][Below(texts_[column].size())]);
-    }
-    return leaf;
-  }
-
- private:
-  size_t Below(size_t bound) { return random_() % bound; }
-
-  std::mt19937_64 random_;
-  std::vector<std::string> columns_;
-  std::vector<std::vector<std::string>> texts_;
-};
-
-TEST(Pruning, NeverLosesARow) {
+TEST(PrunedReads, NeverLosesARow) {
   SKEP_REQUIRE_FIXTURES();
   std::vector<std::string> files = FilesBelow(Fixture("orc"));
   for (std::string& file : FilesBelow(Fixture("acid"))) files.push_back(std::move(file));
@@ -421,14 +327,16 @@ TEST(Pruning, NeverLosesARow) {
     if (!stream.ok()) continue;
     const auto first = (*stream)->Next();
     if (!first.ok() || *first == nullptr) continue;
-    Literals literals(*(*first)->rows, (*reader)->columns(), tried);
-    for (int i = 0; i < 12 && !literals.empty(); ++i) {
-      const auto bound = BoundPredicate::Bind(literals.Random(2), (*reader)->columns());
+    std::mt19937_64 random(static_cast<uint64_t>(tried));
+    RandomPredicates predicates(*(*first)->rows, (*reader)->columns(), random);
+    for (int i = 0; i < 12 && !predicates.empty(); ++i) {
+      const auto bound = BoundPredicate::Bind(predicates.Next(2), (*reader)->columns());
       if (!bound.ok()) continue;  // an infinite literal, a text that the type does not take back
       ReadCounters counters;
-      const auto all = Passing(**reader, *bound, false, &counters);
+      const auto all = Passing(**reader, *bound, Pruning::kOff, &counters);
       if (!all.ok()) continue;
-      SKEP_ASSERT_OK_AND_ASSIGN(const auto some, Passing(**reader, *bound, true, &counters));
+      SKEP_ASSERT_OK_AND_ASSIGN(const auto some,
+                                Passing(**reader, *bound, Pruning::kOn, &counters));
       ASSERT_EQ(some, *all) << "predicate " << i;
       skipped += counters.stripes_skipped;
       groups += counters.groups_skipped;
@@ -440,7 +348,7 @@ TEST(Pruning, NeverLosesARow) {
   EXPECT_GT(groups, 20);
 }
 
-TEST(Pruning, SkipsRowGroupsOfAnAcidFile) {
+TEST(PrunedReads, SkipsRowGroupsOfAnAcidFile) {
   SKEP_REQUIRE_FIXTURES();
   SKEP_ASSERT_OK_AND_ASSIGN(
       const auto reader,

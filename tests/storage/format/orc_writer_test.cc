@@ -6,6 +6,7 @@
 #include <arrow/builder.h>
 #include <arrow/io/file.h>
 #include <arrow/record_batch.h>
+#include <arrow/util/decimal.h>
 
 #include "storage/base/status_macros.h"
 #include "storage/format/orc/writer.h"
@@ -147,7 +148,7 @@ TEST(AcidWriter, KeepsManySmallFilesOfRandomTypes) {
                               Compression::kSnappy,
                               Compression::kLz4,
                               Compression::kZstd};
-  for (uint64_t seed = 1000; seed < 1300; ++seed) {
+  for (uint64_t seed = 1000; seed < 2000; ++seed) {
     SCOPED_TRACE("seed " + std::to_string(seed));
     std::mt19937_64 random(seed);
     WriterOptions options;
@@ -210,8 +211,9 @@ TEST(AcidWriter, WritesHivesMetadataOnceEach) {
   EXPECT_EQ(tail.compression, Compression::kZlib);
   EXPECT_EQ(tail.writer_version, 6U);
   EXPECT_EQ(tail.row_index_stride, 10000U);
-  ASSERT_EQ(tail.stripe_statistics.size(), 1U);
-  for (const auto* columns : {&tail.file_statistics, &tail.stripe_statistics[0]}) {
+  const std::vector<ColumnStatistics> stripe = tail.stripe_statistics.Of(0);
+  ASSERT_EQ(stripe.size(), tail.types.size());
+  for (const auto* columns : {&tail.file_statistics, &stripe}) {
     EXPECT_EQ((*columns)[4].int_min, 0);
     EXPECT_EQ((*columns)[4].int_max, 1);
     EXPECT_EQ((*columns)[7].string_min, "a");
@@ -348,6 +350,23 @@ TEST(AcidWriter, RefusesInstantsThatOrcCannotStore) {
     } else {
       EXPECT_THAT(written, HasReason(ErrorReason::kValueOutOfRange));
       EXPECT_THAT(written, HasMessage(HasSubstr("column t, row 4")));
+    }
+  }
+}
+
+TEST(AcidWriter, RefusesDecimalsThatTheirColumnHasNoRoomFor) {
+  for (const auto& [unscaled, stored] : {std::pair(999, true), {-999, true}, {1000, false}}) {
+    TempDir dir;
+    arrow::Decimal128Builder builder(arrow::decimal128(3, 2));
+    ASSERT_TRUE(builder.Append(arrow::Decimal128(unscaled)).ok());
+    const auto rows = arrow::RecordBatch::Make(
+        arrow::schema({arrow::field("d", arrow::decimal128(3, 2))}), 1, {*builder.Finish()});
+    const auto written = WriteBatches(dir / "bucket_00000", Of("d decimal(3,2)"), {}, {rows});
+    if (stored) {
+      EXPECT_THAT(written, IsOk());
+    } else {
+      EXPECT_THAT(written, HasReason(ErrorReason::kValueOutOfRange));
+      EXPECT_THAT(written, HasMessage(HasSubstr("column d, row 0")));
     }
   }
 }

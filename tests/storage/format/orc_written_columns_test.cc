@@ -231,7 +231,7 @@ TEST(WrittenStatistics, AreThoseOfTheRowsAtEveryLevel) {
       int64_t row = 0;
       for (size_t s = 0; s < written.tail.stripes.size(); ++s) {
         const auto stripe_rows = static_cast<int64_t>(written.tail.stripes[s].rows);
-        ExpectStatistics(parse(written.tail.stripe_statistics[s][id]),
+        ExpectStatistics(parse(written.tail.stripe_statistics.Of(s)[id]),
                          columns[c].type,
                          *column->Slice(row, stripe_rows));
         SKEP_ASSERT_OK_AND_ASSIGN(const auto index,

@@ -13,6 +13,7 @@
 #include "storage/format/temporal.h"
 #include "storage/format/timestamp_type.h"
 #include "storage/format/vocabulary.h"
+#include "tests/storage/format/awkward_values.h"
 
 namespace skep::testing {
 
@@ -21,10 +22,6 @@ namespace {
 using format::WallTime;
 using Random = std::mt19937_64;
 using ArrayPtr = std::shared_ptr<arrow::Array>;
-
-int64_t Below(Random& random, int64_t bound) {
-  return static_cast<int64_t>(random() % static_cast<uint64_t>(bound));
-}
 
 void Must(const arrow::Status& status) { SKEP_CHECK(status.ok()); }
 
@@ -104,7 +101,7 @@ std::string RandomText(Random& random, int64_t characters) {
 std::string TextOf(Random& random, const HiveType& type) {
   if (type.kind == TypeKind::kChar) return RandomText(random, type.length);
   if (type.kind == TypeKind::kVarchar) return RandomText(random, Below(random, type.length + 1));
-  std::string out = RandomText(random, Below(random, 20));
+  std::string out = RandomText(random, Below(random, Below(random, 200) == 0 ? 3000 : 20));
   if (type.kind == TypeKind::kBinary && Below(random, 2) == 0) out += std::string("\0\xff\xfe", 3);
   if (type.kind == TypeKind::kString && Below(random, 50) == 0) out += std::string("\0x", 2);
   return out;
@@ -140,7 +137,7 @@ WallTime RandomTime(Random& random) {
 }
 
 template <class Builder, class Make>
-ArrayPtr Filled(Builder builder, int64_t length, const Make& make) {
+ArrayPtr Filled(Builder builder, int64_t length, Make make) {
   for (int64_t i = 0; i < length; ++i) Must(builder.Append(make()));
   return Must(builder.Finish());
 }
@@ -160,11 +157,11 @@ ArrayPtr RandomTimes(Random& random, int64_t length) {
 }
 
 ArrayPtr RandomScalars(Random& random, const HiveType& type, int64_t length) {
-  // Runs of one value and ranges of different width, as encodings like them.
-  const int shift = static_cast<int>(Below(random, 64));
   const auto integer = [&](auto zero) {
     using T = decltype(zero);
-    return [&random, shift] { return static_cast<T>(static_cast<int64_t>(random()) >> shift); };
+    return [integers = Integers(random, 8 * static_cast<int>(sizeof(T)))]() mutable {
+      return static_cast<T>(integers.Next());
+    };
   };
   switch (type.kind) {
     case TypeKind::kBoolean:
@@ -184,8 +181,10 @@ ArrayPtr RandomScalars(Random& random, const HiveType& type, int64_t length) {
       });
     case TypeKind::kDouble:
       return Filled(arrow::DoubleBuilder(), length, [&] {
-        return Below(random, 20) == 0 ? -std::numeric_limits<double>::infinity()
-                                      : static_cast<double>(Below(random, 100000)) / 7;
+        const int64_t odd = Below(random, 30);
+        return odd == 0   ? -std::numeric_limits<double>::infinity()
+               : odd == 1 ? -0.0
+                          : static_cast<double>(Below(random, 100000)) / 7;
       });
     case TypeKind::kBinary:
       return Filled(arrow::BinaryBuilder(), length, [&] { return TextOf(random, type); });

@@ -70,6 +70,7 @@ class RecordingFs::File final : public fs::WritableFile {
     owner_.Note("sync", path_);
     return base_->Sync();
   }
+  void KeepUnclosed() override { base_->KeepUnclosed(); }
   absl::Status Close() override {
     owner_.Note("close", path_);
     return base_->Close();

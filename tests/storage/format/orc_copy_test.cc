@@ -1,0 +1,229 @@
+// Stripes that move from file to file as bytes.
+
+#include <filesystem>
+#include <random>
+
+#include <arrow/adapters/orc/adapter.h>
+#include <arrow/builder.h>
+#include <arrow/io/file.h>
+#include <arrow/record_batch.h>
+
+#include "storage/format/orc/stripe.h"
+#include "storage/format/orc/writer.h"
+#include "storage/fs/posix_file_system.h"
+#include "tests/storage/format/fixtures.h"
+#include "tests/storage/format/insert_events.h"
+#include "tests/storage/format/random_rows.h"
+#include "tests/testing/status_matchers.h"
+#include "tests/testing/temp_dir.h"
+
+namespace skep::orc {
+namespace {
+
+using ::skep::testing::FileRow;
+using ::skep::testing::Inserts;
+using ::skep::testing::IsOk;
+using ::skep::testing::OpenOrc;
+using ::skep::testing::RandomBatch;
+using ::skep::testing::ReadRows;
+using ::skep::testing::TempDir;
+
+std::vector<Column> Of(const char* text) { return *ParseColumns(text); }
+
+std::shared_ptr<arrow::RecordBatch> Numbers(int64_t first, int64_t count) {
+  arrow::Int64Builder builder;
+  for (int64_t i = 0; i < count; ++i) EXPECT_TRUE(builder.Append(first + i).ok());
+  return arrow::RecordBatch::Make(
+      arrow::schema({arrow::field("n", arrow::int64())}), count, {*builder.Finish()});
+}
+
+// One stripe a batch.
+void Write(const std::string& path,
+           const std::vector<Column>& columns,
+           const WriterOptions& options,
+           const std::vector<std::shared_ptr<arrow::RecordBatch>>& stripes,
+           int64_t first_row_id = 0) {
+  fs::PosixFileSystem fs;
+  SKEP_ASSERT_OK_AND_ASSIGN(const auto writer, CreateAcidWriter(fs, path, columns, options));
+  for (const auto& rows : stripes) {
+    ASSERT_THAT(writer->Append(Inserts(rows, first_row_id)), IsOk());
+    ASSERT_THAT(writer->EndStripe(), IsOk());
+    first_row_id += rows->num_rows();
+  }
+  ASSERT_THAT(writer->Close(), IsOk());
+}
+
+std::unique_ptr<AcidWriter> Open(const std::string& path,
+                                 const std::vector<Column>& columns,
+                                 const WriterOptions& options) {
+  static auto* const fs = new fs::PosixFileSystem;
+  auto writer = CreateAcidWriter(*fs, path, columns, options);
+  EXPECT_THAT(writer, IsOk());
+  return *std::move(writer);
+}
+
+absl::StatusOr<FileSummary> CopyAll(Reader& source, const std::string& path) {
+  const auto writer = Open(path, source.columns(), WriterOptionsLike(source.tail()));
+  for (size_t i = 0; i < source.tail().stripes.size(); ++i) {
+    if (absl::Status status = writer->CopyStripe(source, i); !status.ok()) return status;
+  }
+  return writer->Close();
+}
+
+std::string StripeBytes(const std::string& path, const Stripe& stripe) {
+  return skep::testing::ReadFile(path).substr(stripe.offset, stripe.length());
+}
+
+void ExpectSameRows(const std::vector<FileRow>& got, const std::vector<FileRow>& want) {
+  ASSERT_EQ(got.size(), want.size());
+  for (size_t i = 0; i < got.size(); ++i) {
+    ASSERT_EQ(got[i].row, want[i].row) << i;
+    ASSERT_EQ(std::tuple(got[i].original, got[i].bucket, got[i].row_id, got[i].current),
+              std::tuple(want[i].original, want[i].bucket, want[i].row_id, want[i].current))
+        << i;
+  }
+}
+
+// The strongest thing to say: what is copied whole is the file itself, with tail, statistics and
+// key index.
+TEST(CopyStripe, MakesTheSameFileOfAFileOfOurs) {
+  std::mt19937_64 random(11);
+  const std::vector<Column> columns = skep::testing::AllKinds();
+  for (const Compression compression :
+       {Compression::kNone, Compression::kZlib, Compression::kZstd}) {
+    SCOPED_TRACE(CompressionName(compression));
+    TempDir dir;
+    WriterOptions options;
+    options.compression = compression;
+    options.block_size = 4 << 10;
+    options.row_index_stride = 100;
+    options.bloom_columns = {columns[3].name};
+    Write(dir / "a",
+          columns,
+          options,
+          {RandomBatch(random, columns, 700),
+           RandomBatch(random, columns, 1),
+           RandomBatch(random, columns, 300)});
+    SKEP_ASSERT_OK_AND_ASSIGN(const auto source, OpenOrc(dir / "a"));
+    SKEP_ASSERT_OK_AND_ASSIGN(const FileSummary summary, CopyAll(*source, dir / "b"));
+    EXPECT_EQ(summary.rows, 1001);
+    EXPECT_EQ(summary.stats, (AcidStats{1001, 0, 0}));
+    EXPECT_EQ(skep::testing::ReadFile(dir / "b"), skep::testing::ReadFile(dir / "a"));
+  }
+}
+
+// Stripes of two files around rows that are encoded; the index must hold at other offsets, which
+// seeks show, in our reader and in Arrow's.
+TEST(CopyStripe, JoinsStripesOfSeveralFilesWithNewRows) {
+  TempDir dir;
+  const std::vector<Column> columns = Of("n bigint");
+  WriterOptions options;
+  options.row_index_stride = 50;
+  Write(dir / "a", columns, options, {Numbers(0, 120), Numbers(120, 80)});
+  Write(dir / "b", columns, options, {Numbers(210, 90), Numbers(300, 200)}, 210);
+  SKEP_ASSERT_OK_AND_ASSIGN(const auto a, OpenOrc(dir / "a"));
+  SKEP_ASSERT_OK_AND_ASSIGN(const auto b, OpenOrc(dir / "b"));
+  const auto writer = Open(dir / "c", columns, options);
+  ASSERT_THAT(writer->CopyStripe(*a, 0), IsOk());
+  ASSERT_THAT(writer->CopyStripe(*a, 1), IsOk());
+  ASSERT_THAT(writer->Append(Inserts(Numbers(200, 10), 200)), IsOk());
+  ASSERT_THAT(writer->CopyStripe(*b, 1), IsOk());
+  SKEP_ASSERT_OK_AND_ASSIGN(const FileSummary summary, writer->Close());
+  EXPECT_EQ(summary.rows, 410);
+  EXPECT_EQ(summary.stats, (AcidStats{410, 0, 0}));
+
+  SKEP_ASSERT_OK_AND_ASSIGN(const auto c, OpenOrc(dir / "c"));
+  const Tail& tail = c->tail();
+  ASSERT_EQ(tail.stripes.size(), 4U);
+  EXPECT_EQ(StripeBytes(dir / "c", tail.stripes[0]), StripeBytes(dir / "a", a->tail().stripes[0]));
+  EXPECT_EQ(StripeBytes(dir / "c", tail.stripes[1]), StripeBytes(dir / "a", a->tail().stripes[1]));
+  EXPECT_EQ(StripeBytes(dir / "c", tail.stripes[3]), StripeBytes(dir / "b", b->tail().stripes[1]));
+  SKEP_ASSERT_OK_AND_ASSIGN(const StripeLayout there, ReadStripeLayout(c->file(), tail, 3));
+  SKEP_ASSERT_OK_AND_ASSIGN(const StripeLayout here, ReadStripeLayout(b->file(), b->tail(), 1));
+  ASSERT_EQ(there.streams.size(), here.streams.size());
+  for (size_t i = 0; i < here.streams.size(); ++i) {
+    EXPECT_EQ(there.streams[i].offset - tail.stripes[3].offset,
+              here.streams[i].offset - b->tail().stripes[1].offset);
+    EXPECT_EQ(there.streams[i].length, here.streams[i].length);
+  }
+  EXPECT_EQ(
+      KeyIndexOf(tail),
+      (std::vector<AcidKey>{
+          {7, 536870912, 119}, {7, 536870912, 199}, {7, 536870912, 209}, {7, 536870912, 499}}));
+  EXPECT_EQ(tail.file_statistics[7].values, 410U);
+  EXPECT_EQ(tail.file_statistics[7].int_min, 0);
+  EXPECT_EQ(tail.file_statistics[7].int_max, 499);
+  EXPECT_EQ(tail.file_statistics[7].int_sum, 209 * 210 / 2 + (300 + 499) * 100);
+
+  const auto value_at = [](int64_t row) { return row < 210 ? row : row + 90; };
+  for (const RowRange range :
+       {RowRange{0, 410}, RowRange{60, 61}, RowRange{199, 211}, {333, 410}}) {
+    SKEP_ASSERT_OK_AND_ASSIGN(const auto rows, ReadRows(*c, {.rows = range}));
+    ASSERT_EQ(static_cast<int64_t>(rows.size()), range.end - range.begin);
+    for (int64_t i = range.begin; i < range.end; ++i) {
+      const FileRow& row = rows[static_cast<size_t>(i - range.begin)];
+      ASSERT_EQ(row.row["n"], value_at(i));
+      ASSERT_EQ(row.row_id, value_at(i));
+    }
+  }
+  const auto file = *arrow::io::ReadableFile::Open(dir / "c");
+  const auto arrows =
+      *arrow::adapters::orc::ORCFileReader::Open(file, arrow::default_memory_pool());
+  EXPECT_EQ(arrows->NumberOfRows(), 410);
+  for (const int64_t from : {0, 55, 199, 205, 210, 355, 409}) {
+    ASSERT_TRUE(arrows->Seek(from).ok());
+    const auto batch = *(*arrows->NextStripeReader(30))->Next();
+    const auto& row = static_cast<const arrow::StructArray&>(*batch->column(5));
+    for (int64_t i = 0; i < batch->num_rows(); ++i)
+      ASSERT_EQ(static_cast<const arrow::Int64Array&>(*row.field(0)).Value(i), value_at(from + i));
+  }
+}
+
+TEST(CopyStripe, CopiesDeleteEvents) {
+  TempDir dir;
+  const std::vector<Column> columns = Of("s string");
+  {
+    const auto writer = Open(dir / "a", columns, {});
+    Batch batch;
+    batch.length = 2;
+    batch.operation = {2, 2};
+    batch.original_write_id = {1, 5};
+    batch.bucket = {536870912, 536870912};
+    batch.row_id = {9, 0};
+    batch.current_write_id = {6, 6};
+    ASSERT_THAT(writer->Append(batch), IsOk());
+    ASSERT_THAT(writer->Close(), IsOk());
+  }
+  SKEP_ASSERT_OK_AND_ASSIGN(const auto source, OpenOrc(dir / "a"));
+  SKEP_ASSERT_OK_AND_ASSIGN(const FileSummary summary, CopyAll(*source, dir / "b"));
+  EXPECT_EQ(summary.stats, (AcidStats{0, 0, 2}));
+  EXPECT_EQ(skep::testing::ReadFile(dir / "b"), skep::testing::ReadFile(dir / "a"));
+}
+
+TEST(CopyStripe, CopiesStripesOfHive) {
+  SKEP_REQUIRE_FIXTURES();
+  for (const char* name : {"acid/nation-25k-deletes/delta_0000002_0000002_0000/bucket_00000",
+                           "hive-written/4.1.0/a-unbucketed/table/delta_0000001_0000001_0000/"
+                           "bucket_00000_0"}) {
+    SCOPED_TRACE(name);
+    TempDir dir;
+    SKEP_ASSERT_OK_AND_ASSIGN(const auto source, OpenOrc(skep::testing::Fixture(name)));
+    SKEP_ASSERT_OK_AND_ASSIGN(const FileSummary summary, CopyAll(*source, dir / "b"));
+    EXPECT_EQ(summary.rows, static_cast<int64_t>(source->tail().rows));
+    SKEP_ASSERT_OK_AND_ASSIGN(const auto copy, OpenOrc(dir / "b"));
+    SKEP_ASSERT_OK_AND_ASSIGN(const auto before, ReadRows(*source));
+    SKEP_ASSERT_OK_AND_ASSIGN(const auto after, ReadRows(*copy));
+    ExpectSameRows(after, before);
+    EXPECT_EQ(KeyIndexOf(copy->tail()), KeyIndexOf(source->tail()));
+    EXPECT_EQ(AcidStatsOf(copy->tail()), AcidStatsOf(source->tail()));
+    const size_t row = static_cast<size_t>(summary.rows / 2);
+    SKEP_ASSERT_OK_AND_ASSIGN(
+        const auto one,
+        ReadRows(*copy, {.rows = RowRange{summary.rows / 2, summary.rows / 2 + 1}}));
+    ASSERT_EQ(one.size(), 1U);
+    EXPECT_EQ(one[0].row, before[row].row);
+  }
+}
+
+}  // namespace
+}  // namespace skep::orc
