@@ -1,5 +1,6 @@
 #pragma once
 
+#include <concepts>
 #include <cstdint>
 #include <optional>
 #include <span>
@@ -19,7 +20,11 @@ std::optional<double> ParseDouble(std::string_view text);
 std::string AsciiLower(std::string_view text);
 bool AsciiEqualsIgnoreCase(std::string_view a, std::string_view b);
 
+// The parts point into `text`, so a temporary string is not taken: it would be gone before a loop
+// over its parts begins.
 std::vector<std::string_view> SplitText(std::string_view text, char separator);
+void SplitText(std::same_as<std::string> auto&& text, char separator) = delete;
+
 std::string JoinText(std::span<const std::string> parts, std::string_view separator);
 std::string_view TrimBlanks(std::string_view text);
 

@@ -3,6 +3,7 @@
 
 #include "tests/e2e/bad_input.h"
 
+#include <algorithm>
 #include <filesystem>
 #include <fstream>
 
@@ -219,10 +220,10 @@ TEST_F(BadFiles, DamageAfterTheRegistration) {
   EXPECT_THAT(compact.out + compact.err, HasSubstr(file_));
   EXPECT_EQ(ListTree(In("copy")), before) << "a failed compaction leaves nothing and takes nothing";
   Write(In("copy") + file_, good);
-  EXPECT_EQ(SplitText(Read("d.copy"), '\n').size(), 6u);
+  EXPECT_EQ(std::ranges::count(Read("d.copy"), '\n'), 5);
   const Finished again = daemon_.Tool({"compact", "d.copy", "--type", "major", "--wait"});
   EXPECT_EQ(again.exit_code, 0) << again.out << again.err;
-  EXPECT_EQ(SplitText(Read("d.copy"), '\n').size(), 6u);
+  EXPECT_EQ(std::ranges::count(Read("d.copy"), '\n'), 5);
   ASSERT_EQ(daemon_.Tool({"drop", "table", "d.copy", "--yes"}).exit_code, 0);
 }
 

@@ -4,6 +4,7 @@
 #include <sys/mount.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstring>
 #include <filesystem>
@@ -110,12 +111,12 @@ TEST_F(BadStorage, AWarehouseThatIsFullDuringAWrite) {
     EXPECT_THAT(written, HasMessage(HasSubstr("free space")));
   }
   EXPECT_THAT(Insert({"e", "t"}, "", 2000), HasReason(ErrorReason::kStorageUnwritable));
-  const auto rows = [&] { return SplitText(Read("e.t"), '\n').size() - 1; };
-  EXPECT_EQ(rows(), 2000u * acknowledged) << "what was refused is not there, the rest is";
+  const auto rows = [&] { return std::ranges::count(Read("e.t"), '\n'); };
+  EXPECT_EQ(rows(), 2000 * acknowledged) << "what was refused is not there, the rest is";
   warehouse_.Empty();
   EXPECT_THAT(Insert({"e", "t"}, "", 2000), IsOk());
   ExpectCompacts("e.t");
-  EXPECT_EQ(rows(), 2000u * (acknowledged + 1));
+  EXPECT_EQ(rows(), 2000 * (acknowledged + 1));
 }
 
 TEST_F(BadStorage, AWarehouseThatIsFullDuringACompaction) {
