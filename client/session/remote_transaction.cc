@@ -301,15 +301,33 @@ absl::StatusOr<LockGrant> RemoteTransaction::Freshen(LockGrant grant) {
   return grant;
 }
 
-absl::Status RemoteTransaction::RefreshSnapshot() {
+absl::StatusOr<CommitSeq> RemoteTransaction::SnapshotInPlaceOf(CommitSeq known) {
   v1::GetSnapshotRequest request;
   request.set_txn_id(id().value());
   request.set_refresh(true);
-  request.set_snapshot_seq(snapshot().value());
+  request.set_snapshot_seq(known.value());
   SKEP_ASSIGN_OR_RETURN(v1::GetSnapshotResponse answer, Call(std::move(request)));
+  return CommitSeq(answer.snapshot_seq());
+}
+
+absl::Status RemoteTransaction::RefreshSnapshot() {
+  bool in_doubt = false;
+  {
+    absl::MutexLock lock(&mutex_);
+    in_doubt = refresh_in_doubt_;
+  }
+  absl::StatusOr<CommitSeq> fresh = SnapshotInPlaceOf(snapshot());
+  // The server may take this call for the repeat of the one without an answer, and tell what that
+  // one took: a snapshot of then, older than the lock that is held now.
+  if (fresh.ok() && in_doubt) fresh = SnapshotInPlaceOf(*fresh);
   absl::MutexLock lock(&mutex_);
+  if (!fresh.ok()) {
+    if (ReasonOf(fresh.status()) != ErrorReason::kOperationNotAllowed) refresh_in_doubt_ = true;
+    return fresh.status();
+  }
+  refresh_in_doubt_ = false;
   // What was derived from the old snapshot is void.
-  snapshot_ = CommitSeq(answer.snapshot_seq());
+  snapshot_ = *fresh;
   tables_.clear();
   lists_.clear();
   txns_.reset();

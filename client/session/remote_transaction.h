@@ -103,6 +103,7 @@ class RemoteTransaction final : public TransactionCore {
   absl::Status CommitOnce(MonoTime deadline);
   absl::Status SettleCommit(absl::Status lost);
   absl::StatusOr<LockGrant> Freshen(LockGrant grant);
+  absl::StatusOr<CommitSeq> SnapshotInPlaceOf(CommitSeq known);
   absl::StatusOr<LockGrant> LockForWrite(const TableInfo& table, WriteOp op);
   absl::StatusOr<WriteId> AllocateWriteId(const TableName& name);
 
@@ -115,6 +116,7 @@ class RemoteTransaction final : public TransactionCore {
   Phase phase_ ABSL_GUARDED_BY(mutex_) = Phase::kOpen;
   absl::Status final_ ABSL_GUARDED_BY(mutex_);
   CommitSeq snapshot_ ABSL_GUARDED_BY(mutex_);
+  bool refresh_in_doubt_ ABSL_GUARDED_BY(mutex_) = false;  // one had no answer: it may have moved
   WriteSet write_set_ ABSL_GUARDED_BY(mutex_);
   // Answers that cannot change while the snapshot stays.
   std::map<TableName, TableInfo> tables_ ABSL_GUARDED_BY(mutex_);

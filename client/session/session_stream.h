@@ -116,22 +116,24 @@ class SessionStream final : public Transport {
   // ---- the stream (session_stream.cc) ----
   void Enqueue(OperationPtr operation, Later& later) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void Connect() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  void Welcome(const v1::SessionWelcome& welcome) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  void Take(v1::SessionAnswer& answer, Later& later) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  void Take(const v1::SessionNotice& notice, Later& later) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void Pump() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   bool MayWrite() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void AddHello(v1::SessionRequest& message) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void AddOperations(v1::SessionRequest& message) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void ShortenBeats() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  void NoteTransactions(const Operation& operation, const v1::SessionAnswer& answer)
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  void NoteLease(const v1::OpenTransactionsResponse& opened) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void AddSeen(v1::SessionRequest& message) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void NoteSeen(int64_t number) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void Finish(Operation& operation, TransportReply reply, Later& later)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void SetDue(const OperationPtr& operation, MonoTime due) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+
+  // ---- what it hears (session_answers.cc) ----
+  void Welcome(const v1::SessionWelcome& welcome) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void Take(v1::SessionAnswer& answer, Later& later) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void Take(const v1::SessionNotice& notice, Later& later) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void NoteTransactions(const Operation& operation, const v1::SessionAnswer& answer)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void NoteLease(const v1::OpenTransactionsResponse& opened) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   // ---- when it does not work (session_fallback.cc) ----
   void Retire() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);

@@ -24,6 +24,20 @@ absl::StatusOr<std::string> ReadPageToken(uint64_t filter_hash, std::string_view
 // The same for a key that is an id; 0 for an empty token.
 absl::StatusOr<int64_t> ReadIdPageToken(uint64_t filter_hash, std::string_view token);
 
+// A page ends when it is full, by count or by bytes: clients take messages of 4 MiB.
+class PageBytes {
+ public:
+  // Adds an item that is in the answer already.
+  bool IsFullWith(const google::protobuf::MessageLite& item) {
+    bytes_ += item.ByteSizeLong();
+    return bytes_ >= kMostBytes;
+  }
+
+ private:
+  static constexpr size_t kMostBytes = 1 << 20;
+  size_t bytes_ = 0;
+};
+
 // FilterHash of any list request.
 template <class Request>
 uint64_t FilterOf(Request request) {

@@ -28,10 +28,15 @@ absl::StatusOr<std::vector<int64_t>> ReadRanges(
   int64_t count = 0;
   int64_t before = 0;
   for (const Range& range : from) {
-    if (range.first() <= before || range.last() < range.first() || range.last() > high) {
+    const char* const fault = range.last() < range.first() ? "ends before it begins"
+                              : range.first() <= before    ? "does not lie above the one before it"
+                              : range.last() > high        ? "passes the high mark"
+                                                           : nullptr;
+    if (fault != nullptr) {
       return BadField(
           "aborted",
-          fmt::format("range {}-{} under high mark {}", range.first(), range.last(), high));
+          fmt::format(
+              "range {} to {} {} (high mark {})", range.first(), range.last(), fault, high));
     }
     before = range.last();
     count += range.last() - range.first() + 1;
@@ -50,7 +55,10 @@ template <class Ids>
 absl::StatusOr<std::vector<int64_t>> ReadAscending(const Ids& from, std::string_view field) {
   int64_t before = 0;
   for (const int64_t id : from) {
-    if (id <= before) return BadField(field, fmt::format("{} after {}", id, before));
+    if (id <= before) {
+      return BadField(field,
+                      fmt::format("{} comes after {}: ids are above 0 and ascend", id, before));
+    }
     before = id;
   }
   return std::vector<int64_t>(from.begin(), from.end());

@@ -12,7 +12,7 @@ skep_room(server_daemon
   SOURCES adapters.cc daemon.cc run.cc store_options.cc
   PUBLIC skep::server_daemon_config skep::server_duties skep::server_loop skep::server_rpc skep::storage_meta
          skep::storage_fs
-  PRIVATE fmt::fmt gRPC::gpr)
+  PRIVATE absl::synchronization fmt::fmt gRPC::gpr)
 target_include_directories(skep_server_daemon PUBLIC "$<BUILD_INTERFACE:${CMAKE_BINARY_DIR}/generated>")
 
 add_executable(skepd main.cc)

@@ -10,6 +10,7 @@
 #include <thread>
 #include <utility>
 
+#include <absl/synchronization/mutex.h>
 #include <fmt/format.h>
 #include <grpc/support/log.h>
 
@@ -120,6 +121,9 @@ void WarnOfMissingRoots(const Settings& settings) {
 
 int RunDaemon(const Settings& settings, DaemonHooks hooks) {
   ConfigureLog(settings.log);
+  // A distribution's Abseil may follow the order of all locks, which costs a tenth of a call: gRPC
+  // takes some thirty. What it would find, the tests under ThreadSanitizer find.
+  absl::SetMutexDeadlockDetectionMode(absl::OnDeadlockCycle::kIgnore);
   wire::LogWhatProtobufSays();
   SystemClock clock;
   const MonoTime begin = clock.MonoNow();

@@ -21,8 +21,7 @@ absl::StatusOr<TableFacts> ReadTableFacts(const state::State& state,
   const bool partitioned = !facts.table.schema.partition_columns.empty();
   if (!partitioned) facts.partitions.emplace_back();
   for (std::string after; partitioned;) {
-    SKEP_ASSIGN_OR_RETURN(std::vector<std::string> page,
-                          state.Partitions(name, TxnId(), {}, after, kPage));
+    SKEP_ASSIGN_OR_RETURN(std::vector<std::string> page, state.Partitions(name, after, kPage));
     if (page.empty()) break;
     after = page.back();
     std::move(page.begin(), page.end(), std::back_inserter(facts.partitions));

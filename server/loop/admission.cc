@@ -18,15 +18,19 @@ absl::Status Overloaded(int64_t limit, std::string_view why) {
 
 }  // namespace
 
-int64_t* Admission::SlotOf(std::string_view client) {
+Admission::Client* Admission::Find(std::string_view client) {
   if (clients_.size() > kManyClients) {
-    std::erase_if(clients_, [](const auto& entry) { return entry.second == 0; });
+    std::erase_if(clients_, [](const auto& entry) {
+      return entry.second.in_flight == 0 && entry.second.waiting == 0;
+    });
   }
   return &clients_[std::string(client)];
 }
 
-absl::StatusOr<int64_t*> Admission::Enter(CallClass call_class, std::string_view client) {
-  int64_t* const slot = SlotOf(client);
+absl::StatusOr<Admission::Client*> Admission::Enter(CallClass call_class,
+                                                    std::string_view name,
+                                                    bool may_wait) {
+  Client* const client = Find(name);
   if (call_class == CallClass::kOrdinary) {
     if (draining_) {
       return MakeError(ErrorReason::kShuttingDown,
@@ -42,10 +46,18 @@ absl::StatusOr<int64_t*> Admission::Enter(CallClass call_class, std::string_view
                       kept,
                       limits_.in_flight));
     }
-    if (*slot >= limits_.per_client) {
+    if (client->in_flight >= limits_.per_client) {
       return Overloaded(
           limits_.per_client,
           "from this client, all that one may have (server.max_in_flight_per_client)");
+    }
+    if (may_wait && (waiting_ >= kWaitingPerSlot * limits_.in_flight ||
+                     client->waiting >= kWaitingPerSlot * limits_.per_client)) {
+      return Overloaded(client->waiting,
+                        fmt::format("from this client and {} on this server that wait for locks, "
+                                    "more than {} for each slot",
+                                    waiting_,
+                                    kWaitingPerSlot));
     }
   }
   if (call_class == CallClass::kOperator && in_flight_ >= limits_.in_flight) {
@@ -53,13 +65,24 @@ absl::StatusOr<int64_t*> Admission::Enter(CallClass call_class, std::string_view
                       "on this server, all that it takes (server.max_in_flight)");
   }
   ++in_flight_;
-  ++*slot;
-  return slot;
+  ++client->in_flight;
+  return client;
 }
 
-void Admission::Leave(int64_t* slot) {
+void Admission::Leave(Client* client) {
   --in_flight_;
-  --*slot;
+  --client->in_flight;
+}
+
+void Admission::Wait(Client* client) {
+  Leave(client);
+  ++waiting_;
+  ++client->waiting;
+}
+
+void Admission::LeaveWaiting(Client* client) {
+  --waiting_;
+  --client->waiting;
 }
 
 }  // namespace skep::loop

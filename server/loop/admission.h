@@ -19,18 +19,31 @@ enum class CallClass {
 
 // How many calls may be in flight. Ordinary calls may take three quarters of the slots and each
 // client its share; reserved ones always get through. Confined to the loop's thread.
+//
+// A call that waits for a lock gives its slot back: those that it waits for need them. Of such
+// calls there may be kWaitingPerSlot for each slot.
 class Admission {
  public:
   struct Limits {
     int64_t in_flight = 512;
     int64_t per_client = 64;
   };
+  static constexpr int64_t kWaitingPerSlot = 16;
+  // Calls of one client.
+  struct Client {
+    int64_t in_flight = 0;  // without those that wait
+    int64_t waiting = 0;
+  };
   explicit Admission(const Limits& limits) : limits_(limits) {}
 
-  // The client's slot: the call is counted until it is given back by Leave.
+  // Whose call it is: it is counted until Leave, or as one that waits from Wait until LeaveWaiting.
   // Errors: kOverloaded; kShuttingDown while draining.
-  absl::StatusOr<int64_t*> Enter(CallClass call_class, std::string_view client);
-  void Leave(int64_t* slot);
+  absl::StatusOr<Client*> Enter(CallClass call_class,
+                                std::string_view client,
+                                bool may_wait = false);
+  void Leave(Client* client);
+  void Wait(Client* client);
+  void LeaveWaiting(Client* client);
 
   // From now on ordinary calls are refused.
   void Drain() { draining_ = true; }
@@ -41,10 +54,11 @@ class Admission {
   const Limits limits_;
   bool draining_ = false;
   int64_t in_flight_ = 0;
-  int64_t* SlotOf(std::string_view client);
+  int64_t waiting_ = 0;
+  Client* Find(std::string_view client);
 
-  // Calls in flight of each client seen; those at zero go when it grows.
-  std::unordered_map<std::string, int64_t> clients_;
+  // Each client seen; those without calls go when it grows.
+  std::unordered_map<std::string, Client> clients_;
 };
 
 }  // namespace skep::loop

@@ -3,6 +3,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -41,11 +42,17 @@ class Call {
   // False: the bytes are no such message.
   virtual bool Read(google::protobuf::MessageLite* request) = 0;
   virtual void Reply(const google::protobuf::MessageLite& response) = 0;
+  // An answer of which a part is the same for many: `shared` holds fields of the response that
+  // `response` leaves out, encoded. A transport sends them from where they lie.
+  virtual void ReplyWith(const google::protobuf::MessageLite& response,
+                         const std::shared_ptr<const std::string>& shared);
   virtual void Refuse(const absl::Status& status) = 0;
   virtual void Send() = 0;
 
   // When the client gives up; a call without a deadline has 30 s.
   virtual MonoTime deadline() const = 0;
+  // A number for the process that calls, the same for all its calls; 0: it did not say who it is.
+  virtual int64_t client() const { return 0; }
 
   // For a call whose lock request was queued by the unit that is open. True: whoever carries the
   // call waits for the end of the request in its stead (a session), so that WAITING is the answer
@@ -71,6 +78,9 @@ class Call {
  private:
   std::unique_ptr<LockWaiter> waiter_;
 };
+
+// Call::client of a process by the name that it gives itself.
+int64_t ClientNumber(std::string_view name);
 
 // What a handler may use while it decides.
 struct CallContext {

@@ -1,5 +1,6 @@
 #include "server/loop/grpc_call.h"
 
+#include <memory>
 #include <string_view>
 #include <utility>
 
@@ -11,6 +12,7 @@
 
 #include "proto/wire/base_wire.h"
 #include "proto/wire/status_wire.h"
+#include "storage/base/status_macros.h"
 #include "storage/model/errors.h"
 
 namespace skep::loop {
@@ -29,6 +31,24 @@ std::string_view ClientOf(const grpc::ServerContext& context) {
   const auto found = metadata.find(kClientKey);
   if (found == metadata.end()) return {};
   return {found->second.data(), found->second.size()};
+}
+
+grpc::Slice SliceOf(const google::protobuf::MessageLite& message) {
+  const size_t size = message.ByteSizeLong();
+  grpc::Slice slice(size);
+  message.SerializeWithCachedSizesToArray(const_cast<uint8_t*>(slice.begin()));
+  return slice;
+}
+
+// The bytes live until the last of gRPC's threads has sent them.
+grpc::Slice SliceOf(const std::shared_ptr<const std::string>& bytes) {
+  using Holder = std::shared_ptr<const std::string>;
+  auto* const holder = new Holder(bytes);
+  return grpc::Slice(
+      const_cast<char*>(bytes->data()),
+      bytes->size(),
+      [](void* held) { delete static_cast<Holder*>(held); },
+      holder);
 }
 
 }  // namespace
@@ -78,10 +98,9 @@ absl::Status GrpcCall::Admit() {
   if (size > transport_.options_.max_message) {
     return wire::TooLarge(size, transport_.options_.max_message);
   }
-  const absl::StatusOr<int64_t*> slot =
-      transport_.admission_.Enter(method().call_class, ClientOf(*context_));
-  if (!slot.ok()) return slot.status();
-  slot_ = *slot;
+  SKEP_ASSIGN_OR_RETURN(
+      client_,
+      transport_.admission_.Enter(method().call_class, ClientOf(*context_), method().waits));
   transport_.in_flight_.fetch_add(1, std::memory_order_relaxed);
   const MonoTime now = transport_.clock_.MonoNow();
   const gpr_timespec deadline = context_->raw_deadline();
@@ -101,10 +120,15 @@ bool GrpcCall::Read(google::protobuf::MessageLite* request) {
 }
 
 void GrpcCall::Reply(const google::protobuf::MessageLite& response) {
-  const size_t size = response.ByteSizeLong();
-  grpc::Slice slice(size);
-  response.SerializeWithCachedSizesToArray(const_cast<uint8_t*>(slice.begin()));
+  const grpc::Slice slice = SliceOf(response);
   response_ = grpc::ByteBuffer(&slice, 1);
+  status_ = grpc::Status();
+}
+
+void GrpcCall::ReplyWith(const google::protobuf::MessageLite& response,
+                         const std::shared_ptr<const std::string>& shared) {
+  const grpc::Slice slices[] = {SliceOf(response), SliceOf(shared)};
+  response_ = grpc::ByteBuffer(slices, 2);
   status_ = grpc::Status();
 }
 
@@ -121,8 +145,13 @@ void GrpcCall::Send() {
 
 Verdict GrpcCall::Decide(state::State& state, state::Now now, state::Unit& unit) {
   CallContext context{*this, transport_.core_, state, now, unit};
-  return method().run(context);
+  const Verdict verdict = method().run(context);
+  waits_ = verdict.release == Release::kParked;
+  if (waits_) transport_.admission_.Wait(client_);
+  return verdict;
 }
+
+int64_t GrpcCall::client() const { return ClientNumber(ClientOf(*context_)); }
 
 void GrpcCall::Failed(const absl::Status& status) {
   Refuse(status);
@@ -142,12 +171,16 @@ void GrpcCall::Ended(bool) {
 
 void GrpcCall::Leave() {
   if (--events_left_ > 0) return;
-  if (slot_ != nullptr) {
-    transport_.admission_.Leave(slot_);
+  if (client_ != nullptr) {
+    if (waits_) {
+      transport_.admission_.LeaveWaiting(client_);
+    } else {
+      transport_.admission_.Leave(client_);
+    }
     transport_.in_flight_.fetch_sub(1, std::memory_order_relaxed);
   }
-  slot_ = nullptr;
-  sending_ = false;
+  client_ = nullptr;
+  waits_ = sending_ = false;
   KeepWaiter(nullptr);
   request_.Clear();
   response_.Clear();

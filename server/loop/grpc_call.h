@@ -45,15 +45,18 @@ class GrpcCall final : public Call, public Command {
 
   // Ends it, if it is in flight.
   void Cancel() {
-    if (slot_ != nullptr) context_->TryCancel();
+    if (client_ != nullptr) context_->TryCancel();
   }
 
   // Call
   bool Read(google::protobuf::MessageLite* request) override;
   void Reply(const google::protobuf::MessageLite& response) override;
+  void ReplyWith(const google::protobuf::MessageLite& response,
+                 const std::shared_ptr<const std::string>& shared) override;
   void Refuse(const absl::Status& status) override;
   void Send() override;
   MonoTime deadline() const override { return deadline_; }
+  int64_t client() const override;
 
   // Command
   Verdict Decide(state::State& state, state::Now now, state::Unit& unit) override;
@@ -87,7 +90,8 @@ class GrpcCall final : public Call, public Command {
   grpc::ByteBuffer response_;
   grpc::Status status_;
   MonoTime deadline_{};
-  int64_t* slot_ = nullptr;  // of the admission; none: refused there
+  Admission::Client* client_ = nullptr;  // of the admission; none: refused there
+  bool waits_ = false;                   // for a lock: without a slot
   bool sending_ = false;
   int events_left_ = 0;  // that must come before the object is recycled
   Event<&GrpcCall::Arrived> arrived_{*this};

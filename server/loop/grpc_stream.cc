@@ -13,6 +13,7 @@
 
 #include "proto/wire/base_wire.h"
 #include "proto/wire/status_wire.h"
+#include "storage/model/errors.h"
 
 namespace skep::loop {
 namespace {
@@ -20,7 +21,8 @@ namespace {
 constexpr size_t kMaxQueued = 64;
 
 grpc::Status ShuttingDown() {
-  return {grpc::StatusCode::UNAVAILABLE, "the server is shutting down"};
+  return wire::ToGrpc(
+      MakeError(ErrorReason::kShuttingDown, "the server is shutting down; open the stream again"));
 }
 
 std::string BytesOf(grpc::ByteBuffer* buffer) {

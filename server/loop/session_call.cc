@@ -1,5 +1,7 @@
 #include "server/loop/session_call.h"
 
+#include "server/loop/session.h"
+
 namespace skep::loop {
 
 void SessionCall::Begin(std::shared_ptr<Session> session,
@@ -37,6 +39,14 @@ void SessionCall::Reply(const google::protobuf::MessageLite& response) {
   answer_ = AnswerBytes(number(), method_->field, response);
   refused_ = false;
 }
+
+void SessionCall::ReplyWith(const google::protobuf::MessageLite& response,
+                            const std::shared_ptr<const std::string>& shared) {
+  answer_ = AnswerBytes(number(), method_->field, response, *shared);
+  refused_ = false;
+}
+
+int64_t SessionCall::client() const { return ClientNumber(session_->id); }
 
 void SessionCall::Refuse(const absl::Status& status) {
   answer_ = RefusalBytes(number(), status);

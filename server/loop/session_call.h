@@ -77,9 +77,12 @@ class SessionCall final : public Call, public Command {
   // Call
   bool Read(google::protobuf::MessageLite* request) override;
   void Reply(const google::protobuf::MessageLite& response) override;
+  void ReplyWith(const google::protobuf::MessageLite& response,
+                 const std::shared_ptr<const std::string>& shared) override;
   void Refuse(const absl::Status& status) override;
   void Send() override;
   MonoTime deadline() const override { return deadline_; }
+  int64_t client() const override;
   bool WatchLock(LockId lock, WhenLockEnds then) override {
     return home_.WatchLock(*this, lock, std::move(then));
   }

@@ -85,8 +85,10 @@ void SessionLedger::Forget(int64_t number) {
 
 absl::Status SessionLedger::Acknowledge(int64_t below, const std::vector<int64_t>& above) {
   if (below < 0 || below > next_number()) {
-    return Bad("answered_below",
-               fmt::format("{} is above the next number {}", below, next_number()));
+    return Bad(
+        "answered_below",
+        fmt::format(
+            "{} cannot be: numbers begin at 1, and {} is the next one", below, next_number()));
   }
   for (int64_t number = first_; number < below; ++number) {
     if (!At(number).answered) {

@@ -86,6 +86,7 @@ void Sessions::Notify(const SessionPtr& session, int64_t operation, v1::SessionN
 void Sessions::UnitEnds(const Effects* effects) {
   unit_ends_ = true;
   if (effects == nullptr || owners_.empty()) return;
+  const state::Now now{core_.clock().Now(), core_.clock().MonoNow()};
   for (const Effect& effect : *effects) {
     const auto* erased = std::get_if<EraseTxn>(&effect);
     if (erased == nullptr) continue;
@@ -94,8 +95,7 @@ void Sessions::UnitEnds(const Effects* effects) {
     const SessionPtr session = owner->second.lock();
     owners_.erase(owner);
     if (!session || session->fenced) continue;
-    const absl::StatusOr<state::TxnInfo> txn =
-        core_.state().GetTxn(erased->id, {core_.clock().Now(), core_.clock().MonoNow()});
+    const absl::StatusOr<state::TxnInfo> txn = core_.state().GetTxn(erased->id, now);
     // Who aborts or loses against another has the answer to what it asked.
     if (!txn.ok() || txn->state != TxnState::kAborted || txn->cause == AbortCause::kUser ||
         txn->cause == AbortCause::kConflict) {

@@ -60,7 +60,10 @@ void AppendField(int field, std::string_view part, std::string* to) {
   to->append(part);
 }
 
-std::string AnswerOf(int64_t number, int field, const google::protobuf::MessageLite& message) {
+std::string AnswerOf(int64_t number,
+                     int field,
+                     const google::protobuf::MessageLite& message,
+                     std::string_view more) {
   const size_t size = message.ByteSizeLong();
   uint8_t head[32];
   uint8_t* end = CodedOutputStream::WriteTagToArray(
@@ -68,11 +71,14 @@ std::string AnswerOf(int64_t number, int field, const google::protobuf::MessageL
   end = CodedOutputStream::WriteVarint64ToArray(static_cast<uint64_t>(number), end);
   end = CodedOutputStream::WriteTagToArray(
       WireFormat::MakeTag(field, WireFormat::WIRETYPE_LENGTH_DELIMITED), end);
-  end = CodedOutputStream::WriteVarint32ToArray(static_cast<uint32_t>(size), end);
+  end = CodedOutputStream::WriteVarint32ToArray(static_cast<uint32_t>(size + more.size()), end);
   const auto head_size = static_cast<size_t>(end - head);
-  std::string bytes(head_size + size, '\0');
+  std::string bytes;
+  bytes.reserve(head_size + size + more.size());
+  bytes.resize(head_size + size);
   std::copy(head, end, reinterpret_cast<uint8_t*>(bytes.data()));
   message.SerializeWithCachedSizesToArray(reinterpret_cast<uint8_t*>(bytes.data()) + head_size);
+  bytes.append(more);
   return bytes;
 }
 
@@ -128,14 +134,17 @@ std::vector<TxnId> TxnsOf(std::string_view request, int field) {
   return txns;
 }
 
-std::string AnswerBytes(int64_t number, int field, const google::protobuf::MessageLite& response) {
-  return AnswerOf(number, field, response);
+std::string AnswerBytes(int64_t number,
+                        int field,
+                        const google::protobuf::MessageLite& response,
+                        std::string_view more) {
+  return AnswerOf(number, field, response, more);
 }
 
 std::string RefusalBytes(int64_t number, const absl::Status& error) {
   google::rpc::Status status;
   wire::ToProto(error, &status);
-  return AnswerOf(number, v1::SessionAnswer::kErrorFieldNumber, status);
+  return AnswerOf(number, v1::SessionAnswer::kErrorFieldNumber, status, {});
 }
 
 void SessionResponseBytes::Add(const google::protobuf::MessageLite& welcome) {

@@ -35,8 +35,11 @@ absl::Status ReadSessionMessage(std::string_view bytes, SessionMessage* message)
 // The ids in field `field` of a request, single or repeated; those before damage.
 std::vector<TxnId> TxnsOf(std::string_view request, int field);
 
-// SessionAnswer with `response` in the field of that number.
-std::string AnswerBytes(int64_t number, int field, const google::protobuf::MessageLite& response);
+// SessionAnswer with `response` in the field of that number; `more` are fields of it, encoded.
+std::string AnswerBytes(int64_t number,
+                        int field,
+                        const google::protobuf::MessageLite& response,
+                        std::string_view more = {});
 // SessionAnswer that refuses.
 std::string RefusalBytes(int64_t number, const absl::Status& error);
 

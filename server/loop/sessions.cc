@@ -186,11 +186,12 @@ absl::Status Sessions::RunAll(const SessionPtr& session,
     has_first |= method != nullptr && method->first;
     planned.push_back({&operation, method});
   }
+  const MonoTime deadline = Now() + kOperationDeadline;
   for (const bool first : {true, false}) {
     if (first && !has_first) continue;
     for (const Planned& plan : planned) {
       if ((plan.method != nullptr && plan.method->first) == first) {
-        Run(session, *plan.operation, bytes);
+        Run(session, *plan.operation, bytes, deadline);
       }
     }
   }
@@ -199,7 +200,8 @@ absl::Status Sessions::RunAll(const SessionPtr& session,
 
 void Sessions::Run(const SessionPtr& session,
                    const OperationBytes& operation,
-                   const std::shared_ptr<const std::string>& bytes) {
+                   const std::shared_ptr<const std::string>& bytes,
+                   MonoTime deadline) {
   SessionMethod* const method = MethodOf(operation.field);
   if (method == nullptr) {
     const absl::Status refusal =
@@ -216,7 +218,7 @@ void Sessions::Run(const SessionPtr& session,
   }
   SessionCall* const call = free_.back();
   free_.pop_back();
-  call->Begin(session, *method, operation, bytes, core_.clock().MonoNow() + kOperationDeadline);
+  call->Begin(session, *method, operation, bytes, deadline);
   core_.Run(*call);
 }
 

@@ -70,7 +70,8 @@ class Sessions final : public StreamHandler, private UnitObserver, private Opera
                       const std::shared_ptr<const std::string>& bytes);
   void Run(const SessionPtr& session,
            const OperationBytes& operation,
-           const std::shared_ptr<const std::string>& bytes);
+           const std::shared_ptr<const std::string>& bytes,
+           MonoTime deadline);
   SessionMethod* MethodOf(int field);
   void BeatForBegins(const Session& session);
   void Fence(Stream& stream, const std::string& bytes);

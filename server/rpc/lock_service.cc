@@ -1,6 +1,8 @@
 #include <memory>
 #include <utility>
 
+#include <fmt/format.h>
+
 #include "proto/wire/base_wire.h"
 #include "proto/wire/lock_wire.h"
 #include "proto/wire/page_token.h"
@@ -55,10 +57,11 @@ void TellEnd(const state::LockAnswer& answer, const loop::SendNotice& send) {
 absl::Status Acquire(const v1::AcquireLocksRequest& request,
                      Context& context,
                      v1::AcquireLocksResponse* response) {
-  SKEP_ASSIGN_OR_RETURN(const state::AcquireLocks command, wire::FromProto(request));
+  SKEP_ASSIGN_OR_RETURN(state::AcquireLocks command, wire::FromProto(request));
+  loop::Call& call = context.call.call;
+  if (command.txn.is_none()) command.session = call.client();
   SKEP_ASSIGN_OR_RETURN(const state::LockAnswer answer,
                         context.state.Lock(command, context.now, context.unit));
-  loop::Call& call = context.call.call;
   if (command.txn.is_none() && !answer.lock.is_none()) call.Asks(answer.lock);
   if (answer.state != LockState::kWaiting) {
     wire::ToProto(answer, response);
@@ -135,11 +138,17 @@ absl::Status List(const v1::ListLocksRequest& request,
                   v1::ListLocksResponse* response) {
   SKEP_ASSIGN_OR_RETURN(const state::ListLocks command, wire::FromProto(request));
   const std::vector<LockRow> rows = context.state.Locks(command);
+  wire::PageBytes bytes;
   for (const LockRow& row : rows) {
     v1::Lock* const lock = response->add_locks();
     wire::ToProto(row, lock);
     AddHeartbeat(row, context, lock);
     if (row.state == LockState::kWaiting) AddBlocker(row, context, lock);
+    if (bytes.IsFullWith(*lock) && &row != &rows.back()) {
+      response->set_next_page_token(wire::MakePageToken(
+          wire::FilterOf(request), fmt::format("{}.{}", row.lock.value(), row.component)));
+      return absl::OkStatus();
+    }
   }
   if (command.after.is_none()) {
     for (const state::ViewLock& view : context.state.ViewLocks(command)) {

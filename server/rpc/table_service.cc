@@ -54,8 +54,9 @@ absl::Status Get(const v1::GetTableRequest& request,
                  v1::GetTableResponse* response) {
   SKEP_ASSIGN_OR_RETURN(const TableName name, wire::FromProto(request.name(), "name"));
   SKEP_RETURN_IF_ERROR(wire::CheckOptionalId("txn_id", request.txn_id()));
-  SKEP_ASSIGN_OR_RETURN(const state::TableInfo info,
-                        context.state.GetTable(name, TxnId(request.txn_id()), context.now));
+  SKEP_ASSIGN_OR_RETURN(
+      const state::TableInfo info,
+      context.state.GetTable(name, TxnId(request.txn_id()), context.now, context.unit));
   wire::ToProto(info, response->mutable_table());
   return absl::OkStatus();
 }
@@ -73,12 +74,16 @@ absl::Status List(const v1::ListTablesRequest& request,
   SKEP_ASSIGN_OR_RETURN(const std::string after,
                         wire::ReadPageToken(wire::FilterOf(request), request.page_token()));
   std::string last;
+  wire::PageBytes bytes;
+  bool full = false;
   for (const state::TableInfo& info : context.state.Tables(database, after, page + 1)) {
-    if (response->tables_size() == page) {
+    if (full || response->tables_size() == page) {
       response->set_next_page_token(wire::MakePageToken(wire::FilterOf(request), last));
       break;
     }
-    wire::ToProto(info, response->add_tables());
+    v1::Table* const table = response->add_tables();
+    wire::ToProto(info, table);
+    full = bytes.IsFullWith(*table);
     last = info.row.name.ToString();
   }
   return absl::OkStatus();
@@ -94,7 +99,8 @@ absl::Status ListPartitions(const v1::ListPartitionsRequest& request,
                         wire::ReadPageToken(wire::FilterOf(request), request.page_token()));
   SKEP_ASSIGN_OR_RETURN(
       std::vector<std::string> found,
-      context.state.Partitions(name, TxnId(request.txn_id()), context.now, after, page + 1));
+      context.state.Partitions(
+          name, TxnId(request.txn_id()), after, page + 1, context.now, context.unit));
   if (std::ssize(found) > page) {
     found.resize(page);
     response->set_next_page_token(wire::MakePageToken(wire::FilterOf(request), found.back()));

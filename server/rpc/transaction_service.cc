@@ -4,6 +4,7 @@
 #include "proto/wire/page_token.h"
 #include "proto/wire/snapshot_wire.h"
 #include "server/rpc/commands/txn_commands.h"
+#include "server/rpc/encoded_lists.h"
 #include "server/rpc/services.h"
 #include "server/rpc/unary.h"
 #include "storage/base/status_macros.h"
@@ -111,6 +112,10 @@ absl::Status AddPartitions(const v1::AddPartitionsRequest& request,
   return context.state.AddWrites(command, context.now, context.unit);
 }
 
+void ShowHive(const state::VersionedTxns& snapshot, v1::GetSnapshotResponse* response) {
+  response->set_hive_text(FormatTxnList({snapshot.seq, *snapshot.ids, snapshot.own}));
+}
+
 // The list that a refreshed snapshot shows is known only when its unit is published: the second
 // step of the call.
 void SendSnapshot(loop::Call& call, loop::BatchCore& core, TxnId txn, bool hive_text) {
@@ -130,7 +135,8 @@ void SendSnapshot(loop::Call& call, loop::BatchCore& core, TxnId txn, bool hive_
         } else {
           v1::GetSnapshotResponse response;
           wire::ToProto(*answer->snapshot, &response);
-          if (hive_text) response.set_hive_text(FormatTxnList(answer->snapshot->list));
+          wire::ToProto(*answer->snapshot->ids, response.mutable_txns());
+          if (hive_text) ShowHive(*answer->snapshot, &response);
           call.Reply(response);
         }
         call.Send();
@@ -157,6 +163,7 @@ absl::Status Refresh(TxnId txn, CommitSeq instead_of, bool hive_text, Context& c
 
 absl::Status GetSnapshot(const v1::GetSnapshotRequest& request,
                          Context& context,
+                         EncodedLists& encoded,
                          v1::GetSnapshotResponse* response) {
   SKEP_RETURN_IF_ERROR(wire::CheckOptionalId("txn_id", request.txn_id()));
   const TxnId txn(request.txn_id());
@@ -164,6 +171,11 @@ absl::Status GetSnapshot(const v1::GetSnapshotRequest& request,
   if (request.refresh()) {
     if (txn.is_none())
       return wire::BadField("refresh", "without a transaction there is nothing to refresh");
+    if (request.known_version() != 0) {
+      return wire::BadField("known_version",
+                            "a fresh snapshot is given in whole; leave the version out, or do not "
+                            "ask for a refresh");
+    }
     SKEP_RETURN_IF_ERROR(wire::CheckOptionalId("snapshot_seq", request.snapshot_seq()));
     return Refresh(txn, CommitSeq(request.snapshot_seq()), request.hive_text(), context);
   }
@@ -171,7 +183,14 @@ absl::Status GetSnapshot(const v1::GetSnapshotRequest& request,
   SKEP_ASSIGN_OR_RETURN(const state::VersionedTxns snapshot,
                         context.state.SnapshotSince(txn, known, context.now, context.unit));
   wire::ToProto(snapshot, response);
-  if (request.hive_text()) response->set_hive_text(FormatTxnList(snapshot.list));
+  if (!snapshot.version.change) {
+    if (EncodedLists::IsShort(*snapshot.ids)) {
+      wire::ToProto(*snapshot.ids, response->mutable_txns());
+    } else {
+      context.shared = encoded.Of(snapshot.ids);
+    }
+  }
+  if (request.hive_text()) ShowHive(snapshot, response);
   context.AtOnce(txn);
   return absl::OkStatus();
 }
@@ -203,7 +222,13 @@ loop::Service MakeTransactionService() {
   methods.push_back(MakeMethod<v1::AddPartitionsRequest, v1::AddPartitionsResponse>(
       Path("AddPartitions"), {.registered = kHot, .makes = true}, AddPartitions));
   methods.push_back(MakeMethod<v1::GetSnapshotRequest, v1::GetSnapshotResponse>(
-      Path("GetSnapshot"), {.registered = kHot}, GetSnapshot));
+      Path("GetSnapshot"),
+      {.registered = kHot},
+      [encoded = EncodedLists()](const v1::GetSnapshotRequest& request,
+                                 Context& context,
+                                 v1::GetSnapshotResponse* response) mutable {
+        return GetSnapshot(request, context, encoded, response);
+      }));
   return service;
 }
 

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <memory>
 #include <string>
 #include <utility>
 #include <vector>
@@ -21,6 +22,8 @@ struct Context {
   loop::Release release = loop::Release::kWithUnit;
   // For kAtOnce: the transactions that the answer is about.
   std::vector<TxnId>& about;
+  // Fields of the response that many are sent, encoded; the response leaves them out.
+  std::shared_ptr<const std::string> shared = nullptr;
 
   void AtOnce(TxnId txn) {
     release = loop::Release::kAtOnce;
@@ -64,7 +67,11 @@ class Unary {
     if (context.release == loop::Release::kParked || context.release == loop::Release::kLater) {
       return {context.release, {}};
     }
-    call.call.Reply(response_);
+    if (context.shared) {
+      call.call.ReplyWith(response_, context.shared);
+    } else {
+      call.call.Reply(response_);
+    }
     // One large answer must not hold its memory for ever.
     if (response_.GetCachedSize() > kLargeAnswer) response_ = Response();
     return {context.release, about_};

@@ -8,6 +8,7 @@
 #include <chrono>
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -145,8 +146,8 @@ struct ListTxns {
 struct AllocateWriteIds {
   TableName table;
   std::vector<TxnId> txns;
-  // What a transaction has already is aborted and replaced: never void.
-  bool reallocate = false;
+  // Who has one of these gets another one; the old one is aborted, never void.
+  std::vector<WriteId> replace = {};
 };
 // Write ids as another server gave them out, for those that stand for its transactions (WID-10).
 struct ReplicateWriteIds {
@@ -186,7 +187,9 @@ struct ValidWriteIds {
   std::vector<ListVersion> versions;    // one for each
 };
 struct VersionedTxns {
-  TxnSnapshot list;
+  CommitSeq seq;
+  TxnId own;
+  std::shared_ptr<const ValidIds> ids;  // the same for all transactions of one sequence
   ListVersion version;
 };
 struct AddPartitions {
@@ -210,6 +213,9 @@ struct AcquireLocks {
   bool wait = true;  // false: NOT_ACQUIRED instead of queueing
   std::string user, host, agent;
   RequestKey request;
+  // Outside transactions: the process that asks, in which circles are looked for; 0:
+  // unknown.
+  int64_t session = 0;
 };
 struct Blocker {
   LockId lock;
@@ -245,6 +251,7 @@ struct ListLocks {
   TxnId txn;
   bool waiting_only = false;
   LockId after;
+  int32_t after_component = INT32_MAX;  // of `after`: those up to here were told
   int64_t limit = 100;
 };
 

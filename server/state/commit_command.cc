@@ -1,6 +1,7 @@
 // The end that counts: first committer wins, and what was written becomes visible as one unit.
 
 #include <set>
+#include <span>
 #include <utility>
 #include <vector>
 
@@ -9,6 +10,7 @@
 #include "server/state/errors.h"
 #include "server/state/impl.h"
 #include "storage/base/status_macros.h"
+#include "storage/model/field_place.h"
 #include "storage/model/partition_value.h"
 
 namespace skep::state {
@@ -88,12 +90,13 @@ absl::StatusOr<TableId> OwnTable(const State::Impl& s, const OpenTxn& txn, const
 absl::StatusOr<std::vector<TableId>> ResolveProperties(
     const State::Impl& s, const OpenTxn& txn, const std::vector<CommitTxn::Property>& properties) {
   std::vector<TableId> tables;
-  for (const CommitTxn::Property& property : properties) {
+  for (size_t i = 0; i < properties.size(); ++i) {
+    const CommitTxn::Property& property = properties[i];
     if (property.key.rfind(kCommitKeyPrefix, 0) != 0) {
-      return InvalidField("properties",
-                          fmt::format("has the key '{}', keys that a commit sets begin with {}",
-                                      property.key,
-                                      kCommitKeyPrefix));
+      return InvalidField(
+          fmt::format("properties[{}].key", i),
+          fmt::format(
+              "is '{}', keys that a commit sets begin with {}", property.key, kCommitKeyPrefix));
     }
     SKEP_ASSIGN_OR_RETURN(const TableRow* row, s.ResolveFor(txn.row, property.table));
     tables.push_back(row->id);
@@ -105,17 +108,22 @@ absl::StatusOr<std::vector<DeclaredTable>> ResolveDeclared(const State::Impl& s,
                                                            const OpenTxn& txn,
                                                            const std::vector<TableWrites>& set) {
   std::vector<DeclaredTable> declared;
-  for (const TableWrites& table : set) {
+  for (size_t i = 0; i < set.size(); ++i) {
+    const TableWrites& table = set[i];
     SKEP_ASSIGN_OR_RETURN(const TableId id, OwnTable(s, txn, table.table));
     DeclaredTable& d = declared.emplace_back(DeclaredTable{id, {}});
     const TableRow* row = s.registry.Find(id);
-    for (const PartitionWrite& write : table.writes) {
+    for (size_t j = 0; j < table.writes.size(); ++j) {
+      const PartitionWrite& write = table.writes[j];
       if (row == nullptr) {  // dropped: which partition no longer matters
         d.writes.push_back({id, write.partition, write.op});
         continue;
       }
-      SKEP_ASSIGN_OR_RETURN(Write checked, s.CheckWrite(txn.row, *row, write.partition, write.op));
-      d.writes.push_back(std::move(checked));
+      absl::StatusOr<Write> checked = s.CheckWrite(txn.row, *row, write.partition, write.op);
+      if (!checked.ok()) {
+        return Inside(checked.status(), fmt::format("write_set[{}].writes[{}]", i, j));
+      }
+      d.writes.push_back(*std::move(checked));
     }
   }
   return declared;
@@ -201,8 +209,8 @@ std::vector<TableCommit> State::Impl::TablesOfCommit(const OpenTxn& txn,
   auto write_id = write_ids.begin();
   auto write = writes.begin();  // by table, as the write ids
   while (write_id != write_ids.end() || write != writes.end()) {
-    const bool has_id = write_id != write_ids.end() &&
-                        (write == writes.end() || write_id->first <= write->table);
+    const bool has_id =
+        write_id != write_ids.end() && (write == writes.end() || write_id->first <= write->table);
     const TableId table = has_id ? write_id->first : write->table;
     tables.push_back({EventTableOf(table), has_id ? write_id->second : WriteId(), {}});
     if (has_id) ++write_id;
@@ -211,12 +219,32 @@ std::vector<TableCommit> State::Impl::TablesOfCommit(const OpenTxn& txn,
   return tables;
 }
 
+// Partitions whose directory there may be now. One that was locked or announced, and then not
+// written to, has none: on record, every reader of the table would miss it.
+void State::Impl::AddPartitionsOf(const OpenTxn& txn,
+                                  std::span<const DeclaredTable> declared,
+                                  const std::set<Write>& writes,
+                                  Unit& unit) {
+  std::set<TableId> complete;
+  std::set<Write> written;
+  for (const DeclaredTable& table : declared) {
+    complete.insert(table.table);
+    written.insert(table.writes.begin(), table.writes.end());
+  }
+  for (const Write& write : writes) {
+    if (write.partition.empty() || write.op == WriteOp::kDelete) continue;
+    const bool has_files = complete.contains(write.table)
+                               ? written.contains(write)
+                               : !txn.write_ids.Of(write.table).is_none();
+    if (has_files) registry.AddPartition(write.table, write.partition, unit);
+  }
+}
+
 void State::Impl::ApplyWrites(TxnId txn, const std::set<Write>& writes, Now now, Unit& unit) {
   for (const Write& write : writes) {
     marks.Record(write.table, write.partition, write.op, unit.seq(), txn);
     changes.Record(write.table, write.partition, unit.seq());
     if (write.op != WriteOp::kInsert) row_changes.RowsChanged(write.table, unit.seq());
-    if (!write.partition.empty()) registry.AddPartition(write.table, write.partition, unit);
   }
   for (const Write& write : writes) {
     if (write.op == WriteOp::kDrop) DropTable(write.table, txn, now, unit);
@@ -263,6 +291,7 @@ absl::StatusOr<CommittedTxn> State::Commit(const CommitTxn& command, Now now, Un
   }
   const TxnType type = txn->row.type;
   std::vector<TableCommit> told = s.TablesOfCommit(*txn, writes);
+  s.AddPartitionsOf(*txn, declared, writes, unit);
   s.ApplyWrites(id, writes, now, unit);
   s.EndTxn(id, {}, now, unit);
   if (type != TxnType::kReadOnly)

@@ -157,7 +157,10 @@ void State::KeepLeases(const State& before, Now now) {
   for (const auto& [id, loaded] : s.txns.open()) {
     const OpenTxn* const known = was.txns.Find(id);
     if (known == nullptr) continue;
-    s.txns.Find(id)->last_heartbeat = known->last_heartbeat;
+    OpenTxn& txn = *s.txns.Find(id);
+    txn.last_heartbeat = known->last_heartbeat;
+    txn.row.list_given = known->row.list_given;
+    txn.row.loaded = known->row.loaded;
     if (const auto left = was.txn_leases.Left(id, now.mono))
       s.txn_leases.Renew(id, now.mono, *left);
   }

@@ -8,6 +8,7 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -144,6 +145,10 @@ struct State::Impl {
   // What is told of a commit, with the partitions still to come: they go with `writes`.
   std::vector<TableCommit> TablesOfCommit(const OpenTxn& txn, const std::set<Write>& writes) const;
   void ApplyWrites(TxnId txn, const std::set<Write>& writes, Now now, Unit& unit);
+  void AddPartitionsOf(const OpenTxn& txn,
+                       std::span<const DeclaredTable> declared,
+                       const std::set<Write>& writes,
+                       Unit& unit);
   // Gives `txn` the table's next write id.
   WriteId GiveWriteId(OpenTxn& txn, TableId table, Unit& unit);
   // The ids from the table's next up to `last` are nobody's here: they count as committed, and
@@ -180,7 +185,9 @@ struct State::Impl {
                                                     Now now);
   // A request for it would be granted at once.
   bool IsFree(const LockTarget& target) const;
-  LockAnswer Enqueue(LockRows::Request request, IfBlocked if_blocked, Now now, Unit& unit);
+  // `session`: as in AcquireLocks.
+  LockAnswer Enqueue(
+      LockRows::Request request, IfBlocked if_blocked, Now now, Unit& unit, int64_t session = 0);
   // Its transaction's or its own lease is renewed. Errors: kNoSuchLock, and those of Use.
   absl::Status UseLock(LockId lock, Now now, Unit& unit);
   void GrantAll(const std::vector<LockId>& locks, Now now, Unit& unit);

@@ -10,6 +10,7 @@
 #include "server/state/errors.h"
 #include "server/state/impl.h"
 #include "storage/base/status_macros.h"
+#include "storage/model/field_place.h"
 
 namespace skep::state {
 
@@ -27,8 +28,9 @@ int64_t FingerprintOf(const AcquireLocks& c) {
   return print.value();
 }
 
-LockOwner OwnerOf(LockId lock, TxnId txn) {
-  return txn.is_none() ? LockOwner::OfLock(lock) : LockOwner::OfTxn(txn);
+LockOwner OwnerOf(LockId lock, TxnId txn, int64_t session) {
+  if (!txn.is_none()) return LockOwner::OfTxn(txn);
+  return session == 0 ? LockOwner::OfLock(lock) : LockOwner::OfSession(session);
 }
 
 // What must be right about a component before its table is looked at.
@@ -97,20 +99,19 @@ absl::StatusOr<LockRows::Request> State::Impl::MakeLockRequest(const AcquireLock
   request.client =
       txn != nullptr ? txn->row.client : clients.Get({command.user, command.host, command.agent});
   request.request_time = now.wall;
-  for (const LockComponent& component : command.components) {
-    SKEP_ASSIGN_OR_RETURN(LockRows::Component made, MakeLockComponent(component, txn));
-    request.components.push_back(std::move(made));
+  for (size_t i = 0; i < command.components.size(); ++i) {
+    absl::StatusOr<LockRows::Component> made = MakeLockComponent(command.components[i], txn);
+    if (!made.ok()) return Inside(made.status(), fmt::format("components[{}]", i));
+    request.components.push_back(*std::move(made));
   }
   return request;
 }
 
-LockAnswer State::Impl::Enqueue(LockRows::Request request,
-                                IfBlocked if_blocked,
-                                Now now,
-                                Unit& unit) {
+LockAnswer State::Impl::Enqueue(
+    LockRows::Request request, IfBlocked if_blocked, Now now, Unit& unit, int64_t session) {
   const LockId id = next_lock;
   const TxnId txn = request.txn;
-  LockRequest asked{id, OwnerOf(id, txn), {}, options.reader_bypass.count() > 0};
+  LockRequest asked{id, OwnerOf(id, txn, session), {}, options.reader_bypass.count() > 0};
   for (const auto& component : request.components) {
     asked.targets.push_back({*component.resource, component.kind});
   }
@@ -186,8 +187,8 @@ absl::StatusOr<LockAnswer> State::Lock(const AcquireLocks& command, Now now, Uni
                         s.requests.Find(command.request, RequestKind::kLock, fingerprint));
   if (known != nullptr) return CheckLock(LockId(known->first_id), now, unit);
   SKEP_ASSIGN_OR_RETURN(LockRows::Request request, s.MakeLockRequest(command, txn, now));
-  const LockAnswer answer = s.Enqueue(
-      std::move(request), command.wait ? IfBlocked::kWait : IfBlocked::kRefuse, now, unit);
+  const IfBlocked if_blocked = command.wait ? IfBlocked::kWait : IfBlocked::kRefuse;
+  const LockAnswer answer = s.Enqueue(std::move(request), if_blocked, now, unit, command.session);
   if (answer.state == LockState::kNotAcquired) return answer;
   s.Remember(command.request, RequestKind::kLock, fingerprint, answer.lock.value(), 1, now, unit);
   if (answer.state == LockState::kAcquired) return answer;

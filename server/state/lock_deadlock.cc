@@ -39,6 +39,7 @@ class Search {
 
   void Expand(const Record& waiting, Remember remember) {
     const OwnerRecord* privileges = queue_.Privileges(waiting.owner());
+    PassMemo passed(queue_, privileges);
     for (const Place& place : waiting.places) {
       if (found_) return;
       if (queue_.Covered(privileges, place)) continue;
@@ -48,7 +49,7 @@ class Search {
       });
       if (found_) return;
       ForEachConflictingQueue(place, LockState::kWaiting, [&](const Queue& waiters) {
-        ReadWaiters(waiters, waiting, place, remember, privileges);
+        ReadWaiters(waiters, waiting, place, remember, passed);
         return !found_;
       });
     }
@@ -69,7 +70,7 @@ class Search {
                    const Record& waiting,
                    const Place& place,
                    Remember remember,
-                   const OwnerRecord* privileges) {
+                   PassMemo& passed) {
     LockId known;  // everything up to here was read before
     if (remember == Remember::kYes) known = read_waiters_[&waiters];
     bool complete = remember == Remember::kYes;
@@ -77,7 +78,7 @@ class Search {
          ++it) {
       const Record& other = *it->second;
       if (!SameTxn(waiting, other)) {
-        if (LockQueue::PassesAsReader(waiting, other) || queue_.Passes(privileges, other)) {
+        if (LockQueue::PassesAsReader(waiting, other) || passed.Passes(other)) {
           complete = false;  // it blocks others all the same: read again from here
         } else {
           Reach({&waiting, &other, place});
@@ -115,12 +116,18 @@ class Search {
     for (const LockDeadlock::Step& step : deadlock.cycle) {
       if (!deadlock.text.empty()) deadlock.text += "; ";
       deadlock.text +=
-          step.owner.ToString() + " waits for " + step.blocker.wanted.ToString() + " (lock " +
+          Text(step.owner) + " waits for " + step.blocker.wanted.ToString() + " (lock " +
           step.waiting.ToString() + ") behind " + step.blocker.held.ToString() +
           (step.blocker.state == LockState::kAcquired ? " held by " : " asked for earlier by ") +
-          step.blocker.owner.ToString() + " (lock " + step.blocker.lock.ToString() + ")";
+          Text(step.blocker.owner) + " (lock " + step.blocker.lock.ToString() + ")";
     }
     return deadlock;
+  }
+
+  // A client process has no number that people know.
+  static std::string Text(const LockOwner& owner) {
+    return owner.kind() == LockOwner::Kind::kSession ? "a client outside transactions"
+                                                     : owner.ToString();
   }
 
   static void ChooseVictim(LockDeadlock& deadlock) {

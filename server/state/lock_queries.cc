@@ -114,6 +114,7 @@ std::vector<LockRow> State::Locks(const ListLocks& command) const {
     if (command.waiting_only && request.state() != LockState::kWaiting) return;
     for (LockRow& row : LockRows::RowsOf(lock, request)) {
       if (command.resource && !ResourcesOverlap(row.resource, *command.resource)) continue;
+      if (lock == command.after && row.component <= command.after_component) continue;
       found.push_back(std::move(row));
     }
   };
@@ -122,12 +123,12 @@ std::vector<LockRow> State::Locks(const ListLocks& command) const {
   if (command.resource) {
     for (LockId lock : s.lock_table.Overlapping(*command.resource)) {
       if (full()) break;
-      if (lock > command.after) take(lock, *s.lock_rows.Find(lock));
+      if (lock >= command.after) take(lock, *s.lock_rows.Find(lock));
     }
     return found;
   }
   const auto& all = s.lock_rows.all();
-  for (auto it = all.upper_bound(command.after); it != all.end() && !full(); ++it) {
+  for (auto it = all.lower_bound(command.after); it != all.end() && !full(); ++it) {
     take(it->first, it->second);
   }
   return found;

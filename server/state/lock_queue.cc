@@ -6,24 +6,6 @@
 namespace skep::state::locks {
 namespace {
 
-// Waiting requests that the owner of one request passes, remembered while it is looked at.
-class PassMemo {
- public:
-  PassMemo(const LockQueue& queue, const OwnerRecord* owner) : queue_(queue), owner_(owner) {}
-
-  bool Passes(const Record& waiting) {
-    if (owner_ == nullptr || owner_->granted_places == 0) return false;
-    auto [it, is_new] = known_.try_emplace(&waiting, false);
-    if (is_new) it->second = queue_.Passes(owner_, waiting);
-    return it->second;
-  }
-
- private:
-  const LockQueue& queue_;
-  const OwnerRecord* owner_;
-  std::unordered_map<const Record*, bool> known_;
-};
-
 template <class Counts>
 bool HasAny(const Counts& counts, KindSet kinds) {
   for (size_t k = 0; k < kKinds; ++k) {
@@ -302,8 +284,16 @@ bool LockQueue::Holds(const OwnerRecord& owner, const LockTarget& target) const 
   return false;
 }
 
+bool PassMemo::Passes(const Record& waiting) {
+  if (owner_ == nullptr || owner_->granted_places == 0) return false;
+  auto [it, is_new] = known_.try_emplace(&waiting, false);
+  if (is_new) it->second = queue_.Passes(owner_, waiting);
+  return it->second;
+}
+
 bool LockQueue::Passes(const OwnerRecord* owner, const Record& waiting) const {
   if (owner == nullptr) return false;
+  ++looks_;
   for (const Place& place : waiting.places) {
     if (HeldConflicts(*owner, place)) return true;
   }
@@ -317,8 +307,10 @@ bool LockQueue::MayBeWaitedFor(const LockOwner& owner) const {
     for (const Place& place : record->places) {
       const bool nobody =
           ForEachConflictingQueue(place, LockState::kWaiting, [&](const Queue& queue) {
-            for (const auto& [other_id, other] : queue) {
-              if (other != record && !SameTxn(*record, *other)) return false;
+            // Nobody waits for one that came later and waits itself.
+            const LockId from = record->granted ? LockId() : record->id();
+            for (auto it = queue.upper_bound(from); it != queue.end(); ++it) {
+              if (it->second != record && !SameTxn(*record, *it->second)) return false;
             }
             return true;
           });

@@ -95,7 +95,21 @@ class LockQueue {
   absl::flat_hash_map<LockOwner, OwnerRecord> owners_;
   absl::flat_hash_map<LockOwner, Held> held_;  // of owners that hold more than a few places
   int64_t waiting_count_ = 0;
-  mutable int64_t looks_ = 0;  // calls of FindBlocker
+  mutable int64_t looks_ = 0;  // calls of FindBlocker and Passes
+};
+
+// Waiting requests that the owner of one request passes, remembered while it is looked at: it may
+// meet each of them at each of its places.
+class PassMemo {
+ public:
+  PassMemo(const LockQueue& queue, const OwnerRecord* owner) : queue_(queue), owner_(owner) {}
+
+  bool Passes(const Record& waiting);
+
+ private:
+  const LockQueue& queue_;
+  const OwnerRecord* owner_;
+  std::unordered_map<const Record*, bool> known_;
 };
 
 }  // namespace skep::state::locks

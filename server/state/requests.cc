@@ -1,5 +1,6 @@
 #include "server/state/requests.h"
 
+#include <cstring>
 #include <utility>
 
 #include <absl/hash/hash.h>
@@ -32,8 +33,21 @@ Fingerprint& Fingerprint::Add(int64_t number) {
   return *this;
 }
 
-size_t RequestIdHash::operator()(const std::array<uint8_t, 16>& id) const {
-  return absl::HashOf(id);
+size_t RequestSlotHash::operator()(const std::array<uint8_t, 16>& id) const {
+  std::array<uint64_t, 2> rest;
+  std::memcpy(rest.data(), id.data(), sizeof(rest));
+  const size_t last = id.back() & 15u;
+  rest[1] &= ~(uint64_t{15} << 56);
+  // The table takes the place of an entry from the bits above the lowest seven, and compares those
+  // seven before it looks at the entry: both tell neighbours apart.
+  constexpr size_t kPlace = 7;
+  return ((absl::HashOf(rest[0], rest[1]) & ~(size_t{15} << kPlace)) | last << kPlace) ^ last;
+}
+
+RequestRing::RequestRing(int64_t capacity) : capacity_(capacity) {
+  if (capacity <= 0) return;
+  slots_.reserve(static_cast<size_t>(capacity));
+  by_id_.reserve(static_cast<size_t>(capacity));
 }
 
 absl::StatusOr<const RequestRow*> RequestRing::Find(const RequestKey& key,
@@ -49,7 +63,7 @@ absl::StatusOr<const RequestRow*> RequestRing::Find(const RequestKey& key,
                                  FormatUuid(key.id)),
                      {{"requestId", FormatUuid(key.id)}});
   }
-  const RequestRow& row = slots_[it->second];
+  const RequestRow& row = slots_[static_cast<size_t>(*it)];
   if (row.kind == static_cast<int32_t>(kind) && row.fingerprint == fingerprint) return &row;
   return MakeError(ErrorReason::kRequestIdReused,
                    fmt::format("request id {} was used for another request; give each request an "
@@ -70,12 +84,12 @@ void RequestRing::Record(const RequestKey& key,
   row.slot = next_;
   row.request_id = key.id;
   if (next_ < std::ssize(slots_)) {
-    by_id_.erase(slots_[next_].request_id);
+    by_id_.erase(static_cast<int32_t>(next_));
     slots_[next_] = row;
   } else {
     slots_.push_back(row);
   }
-  by_id_[key.id] = row.slot;
+  by_id_.insert(static_cast<int32_t>(next_));
   next_ = (next_ + 1) % capacity_;
   unit.Add(Put<RequestRow>{std::move(row)});
 }
@@ -84,7 +98,7 @@ void RequestRing::Load(const StoredState& stored) {
   next_ = stored.counters.next_request_slot;
   for (const auto& [slot, row] : stored.requests) {
     slots_.push_back(row);
-    by_id_[row.request_id] = slot;
+    by_id_.insert(static_cast<int32_t>(std::ssize(slots_) - 1));
   }
   if (next_ >= capacity_) next_ = 0;  // the ring is smaller than it was
 }

@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include <absl/container/flat_hash_map.h>
+#include <absl/container/flat_hash_set.h>
 
 #include "server/state/state.h"
 #include "storage/model/rows.h"
@@ -26,16 +26,45 @@ class Fingerprint {
   uint64_t hash_ = 14695981039346656037u;
 };
 
-// All bytes count, with a seed of the process: ids are the clients' choice, and those of one
-// session differ in their last bytes only.
-struct RequestIdHash {
+// A slot of the ring is found by the id that stands there: the index keeps four bytes a request,
+// and what leaves the ring is taken out without reading anything but its own row. All bytes of an
+// id count, with a seed of the process: ids are the clients' choice. Sixteen ids that differ in
+// their last four bits only, which is how a session numbers its operations, are neighbours in the
+// index.
+class RequestSlotHash {
+ public:
+  using is_transparent = void;
+  explicit RequestSlotHash(const std::vector<RequestRow>* slots) : slots_(slots) {}
   size_t operator()(const std::array<uint8_t, 16>& id) const;
+  size_t operator()(int32_t slot) const {
+    return (*this)((*slots_)[static_cast<size_t>(slot)].request_id);
+  }
+
+ private:
+  const std::vector<RequestRow>* slots_;
+};
+
+class RequestSlotEq {
+ public:
+  using is_transparent = void;
+  explicit RequestSlotEq(const std::vector<RequestRow>* slots) : slots_(slots) {}
+  bool operator()(int32_t a, int32_t b) const { return a == b; }
+  bool operator()(int32_t slot, const std::array<uint8_t, 16>& id) const {
+    return (*slots_)[static_cast<size_t>(slot)].request_id == id;
+  }
+
+ private:
+  const std::vector<RequestRow>* slots_;
 };
 
 // The creating calls answered lately, in a ring of fixed size. Confined to the loop thread.
 class RequestRing {
  public:
-  explicit RequestRing(int64_t capacity) : capacity_(capacity) {}
+  // Below 2^31 requests. Room for all of them is taken at once, untouched: an index that grew would
+  // read every id again, in one of the clients' calls.
+  explicit RequestRing(int64_t capacity);
+  RequestRing(const RequestRing&) = delete;  // the index points to the slots
+  RequestRing& operator=(const RequestRing&) = delete;
 
   // The record of this request; nullptr if it is new, or if the caller wants no repetition.
   // Errors: kRequestIdReused where the id belongs to another request; kRequestIdExpired where the
@@ -56,12 +85,11 @@ class RequestRing {
   void StoreCounters(CounterRow& out) const { out.next_request_slot = next_; }
 
  private:
-  using Id = std::array<uint8_t, 16>;
-
   int64_t capacity_;
   int64_t next_ = 0;               // slot
   std::vector<RequestRow> slots_;  // grows to capacity_
-  absl::flat_hash_map<Id, int64_t, RequestIdHash> by_id_;
+  absl::flat_hash_set<int32_t, RequestSlotHash, RequestSlotEq> by_id_{
+      0, RequestSlotHash(&slots_), RequestSlotEq(&slots_)};
 };
 
 }  // namespace skep::state

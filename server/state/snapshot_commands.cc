@@ -11,19 +11,17 @@
 
 namespace skep::state {
 
-absl::StatusOr<TxnSnapshot> State::Snapshot(TxnId txn, Now now, Unit& unit) {
-  Impl& s = *impl_;
-  CommitSeq seq = s.published;
-  if (!txn.is_none()) {
-    SKEP_ASSIGN_OR_RETURN(const OpenTxn* open, s.Use(txn, now, unit));
-    seq = open->row.snapshot_seq;
-    // Other commands may still join the unit that this snapshot will show.
-    if (seq > s.published) return NotPublishedYet(txn);
-  }
-  return TxnSnapshot{seq, *s.txns.At(seq), txn};
-}
-
 namespace {
+
+// None: the newest published state.
+absl::StatusOr<CommitSeq> SequenceOf(State::Impl& s, TxnId txn, Now now, Unit& unit) {
+  if (txn.is_none()) return s.published;
+  SKEP_ASSIGN_OR_RETURN(const OpenTxn* open, s.Use(txn, now, unit));
+  const CommitSeq seq = open->row.snapshot_seq;
+  // Other commands may still join the unit that this snapshot will show.
+  if (seq > s.published) return NotPublishedYet(txn);
+  return seq;
+}
 
 constexpr std::string_view kFreshSnapshot = "take a fresh snapshot";
 
@@ -34,6 +32,15 @@ absl::Status CheckNothingGiven(const OpenTxn& txn) {
       kFreshSnapshot,
       "a write-id list or a write id was given to it, so something may have been read or "
       "written under the old one (R-3); run it again as a new transaction");
+}
+
+// The owner of a request that is granted now has no answer yet, and so no list.
+absl::Status CheckNothingGivenBefore(const OpenTxn& txn) {
+  if (!txn.row.loaded) return absl::OkStatus();
+  return TxnMayNot(txn.row.id,
+                   kFreshSnapshot,
+                   "it is older than the server's last start, and what it was given before that is "
+                   "not on record (R-3); run it again as a new transaction");
 }
 
 CommitSeq MoveSnapshot(State::Impl& s, OpenTxn& txn, Unit& unit) {
@@ -64,14 +71,20 @@ ListVersion VersionOf(CommitSeq now,
 
 }  // namespace
 
+absl::StatusOr<TxnSnapshot> State::Snapshot(TxnId txn, Now now, Unit& unit) {
+  SKEP_ASSIGN_OR_RETURN(const CommitSeq seq, SequenceOf(*impl_, txn, now, unit));
+  return TxnSnapshot{seq, *impl_->txns.At(seq), txn};
+}
+
 absl::StatusOr<VersionedTxns> State::SnapshotSince(TxnId txn,
                                                    CommitSeq known,
                                                    Now now,
                                                    Unit& unit) {
-  SKEP_ASSIGN_OR_RETURN(TxnSnapshot list, Snapshot(txn, now, unit));
+  SKEP_ASSIGN_OR_RETURN(const CommitSeq seq, SequenceOf(*impl_, txn, now, unit));
   const TxnTable& txns = impl_->txns;
-  ListVersion version = VersionOf(txns.VersionAt(list.seq), known, list.ids, txns.Lately(known));
-  return VersionedTxns{std::move(list), std::move(version)};
+  ValidIdsCache::List ids = txns.At(seq);
+  ListVersion version = VersionOf(txns.VersionAt(seq), known, *ids, txns.Lately(known));
+  return VersionedTxns{seq, txn, std::move(ids), std::move(version)};
 }
 
 absl::StatusOr<CommitSeq> State::RefreshSnapshot(TxnId txn,
@@ -83,6 +96,7 @@ absl::StatusOr<CommitSeq> State::RefreshSnapshot(TxnId txn,
   // A request that arrives twice, the second time after its answer was used.
   if (!instead_of.is_none() && open->row.snapshot_seq != instead_of) return open->row.snapshot_seq;
   SKEP_RETURN_IF_ERROR(CheckNothingGiven(*open));
+  SKEP_RETURN_IF_ERROR(CheckNothingGivenBefore(*open));
   bool locked = false;
   for (LockId lock : s.lock_table.LocksOf(LockOwner::OfTxn(txn))) {
     const LockRows::Request& request = *s.lock_rows.Find(lock);

@@ -173,14 +173,23 @@ class State {
   absl::Status Drop(TxnId txn, const TableName& name, Now now, Unit& unit);
   // As of now.
   absl::StatusOr<TableInfo> GetTable(const TableName& name) const;
-  // As of the snapshot of `txn` (none: now). Errors: also those of a transaction that ended, or
-  // whose lease is over.
-  absl::StatusOr<TableInfo> GetTable(const TableName& name, TxnId txn, Now now) const;
+  // As of the snapshot of `txn` (none: now). A question keeps its transaction alive, and ends one
+  // whose lease is over: nobody hears of an end that is not stored. Errors: also those of a
+  // transaction that ended.
+  absl::StatusOr<TableInfo> GetTable(const TableName& name, TxnId txn, Now now, Unit& unit);
   std::vector<TableInfo> Tables(const std::string& database,
                                 const std::string& after,
                                 int64_t limit) const;
-  absl::StatusOr<std::vector<std::string>> Partitions(
-      const TableName& name, TxnId txn, Now now, const std::string& after, int64_t limit) const;
+  // The same of its partitions, in order, those behind `after`.
+  absl::StatusOr<std::vector<std::string>> Partitions(const TableName& name,
+                                                      const std::string& after,
+                                                      int64_t limit) const;
+  absl::StatusOr<std::vector<std::string>> Partitions(const TableName& name,
+                                                      TxnId txn,
+                                                      const std::string& after,
+                                                      int64_t limit,
+                                                      Now now,
+                                                      Unit& unit);
   // For inspection and for decisions about compaction; pins nothing, so what it names may be
   // cleaned away. Errors: kNoSuchTable, also for a table that the open unit creates.
   absl::StatusOr<TableView> View(TableId table) const;

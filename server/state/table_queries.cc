@@ -19,19 +19,48 @@ struct AsOf {
   const OpenTxn* txn = nullptr;  // none: now
 };
 
-absl::StatusOr<AsOf> Resolve(const State::Impl& s, const TableName& name, TxnId txn, Now now) {
+absl::StatusOr<AsOf> Resolve(
+    State::Impl& s, const TableName& name, TxnId txn, Now now, Unit& unit) {
   if (txn.is_none()) {
     const TableRow* table = s.registry.Find(name);
     if (table == nullptr) return NoSuchTable(name);
     return AsOf{table, nullptr};
   }
-  const OpenTxn* open = s.txns.Find(txn);
-  if (open == nullptr) return s.EndedError(txn);
-  if (s.txn_leases.IsOver(txn, now.mono)) {  // R-15; the reaper ends it
-    return TxnAborted(txn, AbortCause::kTimeout);
-  }
+  SKEP_ASSIGN_OR_RETURN(const OpenTxn* open, s.Use(txn, now, unit));
   SKEP_ASSIGN_OR_RETURN(const TableRow* table, s.ResolveAsOf(open->row, name));
   return AsOf{table, open};
+}
+
+std::vector<std::string> PartitionsAsOf(const State::Impl& s,
+                                        const AsOf& as_of,
+                                        const std::string& after,
+                                        int64_t limit) {
+  // The transaction's own partitions are there for itself before it commits.
+  std::set<std::string> own;
+  if (as_of.txn != nullptr) {
+    for (const ComponentRow& component : as_of.txn->components.Rows(as_of.txn->row.id)) {
+      if (component.table == as_of.table->id && component.partition > after)
+        own.insert(component.partition);
+    }
+  }
+  const auto& all = s.registry.Partitions(as_of.table->id);
+  std::vector<std::string> found;
+  auto it = all.upper_bound(after);
+  auto mine = own.begin();
+  while (std::ssize(found) < limit && (it != all.end() || mine != own.end())) {
+    if (it != all.end() && as_of.txn != nullptr && it->second > as_of.txn->row.snapshot_seq &&
+        !own.contains(it->first)) {
+      ++it;
+      continue;
+    }
+    if (mine == own.end() || (it != all.end() && it->first < *mine)) {
+      found.push_back((it++)->first);
+    } else {
+      if (it != all.end() && it->first == *mine) ++it;
+      found.push_back(*mine++);
+    }
+  }
+  return found;
 }
 
 }  // namespace
@@ -46,8 +75,8 @@ absl::StatusOr<TableInfo> State::GetTable(const TableName& name) const {
   return impl_->InfoOf(*table);
 }
 
-absl::StatusOr<TableInfo> State::GetTable(const TableName& name, TxnId txn, Now now) const {
-  SKEP_ASSIGN_OR_RETURN(const AsOf as_of, Resolve(*impl_, name, txn, now));
+absl::StatusOr<TableInfo> State::GetTable(const TableName& name, TxnId txn, Now now, Unit& unit) {
+  SKEP_ASSIGN_OR_RETURN(const AsOf as_of, Resolve(*impl_, name, txn, now, unit));
   return impl_->InfoOf(*as_of.table);
 }
 
@@ -86,35 +115,22 @@ std::vector<TableInfo> State::Tables(const std::string& database,
   return found;
 }
 
-absl::StatusOr<std::vector<std::string>> State::Partitions(
-    const TableName& name, TxnId txn, Now now, const std::string& after, int64_t limit) const {
-  SKEP_ASSIGN_OR_RETURN(const AsOf as_of, Resolve(*impl_, name, txn, now));
-  // The transaction's own partitions are there for itself before it commits.
-  std::set<std::string> own;
-  if (as_of.txn != nullptr) {
-    for (const ComponentRow& component : as_of.txn->components.Rows(txn)) {
-      if (component.table == as_of.table->id && component.partition > after)
-        own.insert(component.partition);
-    }
-  }
-  const auto& all = impl_->registry.Partitions(as_of.table->id);
-  std::vector<std::string> found;
-  auto it = all.upper_bound(after);
-  auto mine = own.begin();
-  while (std::ssize(found) < limit && (it != all.end() || mine != own.end())) {
-    if (it != all.end() && as_of.txn != nullptr && it->second > as_of.txn->row.snapshot_seq &&
-        !own.contains(it->first)) {
-      ++it;
-      continue;
-    }
-    if (mine == own.end() || (it != all.end() && it->first < *mine)) {
-      found.push_back((it++)->first);
-    } else {
-      if (it != all.end() && it->first == *mine) ++it;
-      found.push_back(*mine++);
-    }
-  }
-  return found;
+absl::StatusOr<std::vector<std::string>> State::Partitions(const TableName& name,
+                                                           const std::string& after,
+                                                           int64_t limit) const {
+  const TableRow* table = impl_->registry.Find(name);
+  if (table == nullptr) return NoSuchTable(name);
+  return PartitionsAsOf(*impl_, {table, nullptr}, after, limit);
+}
+
+absl::StatusOr<std::vector<std::string>> State::Partitions(const TableName& name,
+                                                           TxnId txn,
+                                                           const std::string& after,
+                                                           int64_t limit,
+                                                           Now now,
+                                                           Unit& unit) {
+  SKEP_ASSIGN_OR_RETURN(const AsOf as_of, Resolve(*impl_, name, txn, now, unit));
+  return PartitionsAsOf(*impl_, as_of, after, limit);
 }
 
 std::vector<State::Changed> State::ChangedSince(CommitSeq since) const {

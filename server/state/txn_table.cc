@@ -178,7 +178,7 @@ void TxnTable::Load(const StoredState& stored, Clients& clients) {
   for (const auto& [id, row] : stored.txns) {
     OpenTxn& txn = open_.Insert(id);
     txn.row = FactsOf(row, clients);
-    txn.row.list_given = true;
+    txn.row.loaded = true;
     opened[id] = row.opened_seq;
   }
   for (const auto& [key, row] : stored.resolved_txns) {

@@ -34,9 +34,10 @@ struct TxnFacts {
   bool from_batch = false;
   bool keep_all_pinned = false;
   bool abort_only = false;
-  // Memory only: a write-id list was handed out, or may have been: before a restart nobody wrote it
-  // down.
+  // Memory only: a write-id list was handed out.
   bool list_given = false;
+  // Memory only: it is older than this process, and what it was given before is not on record.
+  bool loaded = false;
 
   TxnRow ToRow() const;
 };

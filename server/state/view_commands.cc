@@ -1,5 +1,6 @@
 // Materialised views: who rebuilds one, and what became of its sources since it was built.
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -116,7 +117,14 @@ TableChange State::Impl::ChangeSince(const WriteIdSnapshot& list, CommitSeq seq)
   const TableChangeRow newest = row_changes.Of(table->id);
   change.compacted = newest.compacted_seq > list.seq;
   change.now_visible = NewlyVisible(list, *current);
-  if (change.now_visible.empty()) {
+  const auto lost = std::find_if(
+      list.own.begin(), list.own.end(), [&](int64_t own) { return current->IsAborted(own); });
+  if (lost != list.own.end()) {
+    change.kind = TableChange::Kind::kRowsChanged;
+    change.reason = fmt::format(
+        "the rows of write id {}, which the list has for its own, went with their transaction",
+        *lost);
+  } else if (change.now_visible.empty()) {
     change.kind = TableChange::Kind::kUnchanged;
   } else if (newest.rows_changed_seq <= list.seq) {
     change.kind = TableChange::Kind::kInsertsOnly;

@@ -45,7 +45,9 @@ absl::StatusOr<AllocatedWriteIds> State::Allocate(const AllocateWriteIds& comman
   for (TxnId id : txns) {
     OpenTxn* txn = s.txns.Find(id);
     const WriteId own = txn->write_ids.Of(table);
-    if (!own.is_none() && !command.reallocate) {
+    const bool replaced =
+        std::find(command.replace.begin(), command.replace.end(), own) != command.replace.end();
+    if (!own.is_none() && !replaced) {
       answer.ids.emplace_back(id, own);
       continue;
     }

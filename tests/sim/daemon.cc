@@ -302,14 +302,16 @@ void Daemon::NoticeDeath() {
 }
 
 void Daemon::CheckState() {
+  if (since_check_ < options_.check_every) return;
+  since_load_ += std::exchange(since_check_, 0);
   ++counts_.states_compared;
   const StoredState memory = core_->state().ToStored();
   if (!(memory == truth_.state())) {
     return report_("the state is not what the store was given: " +
                    Differences(memory, truth_.state()) + " differ");
   }
-  if (since_check_ < options_.check_every) return;
-  since_check_ = 0;
+  if (since_load_ < options_.load_every) return;
+  since_load_ = 0;
   const absl::StatusOr<StoredState> stored = watched_->Peek();
   if (!disk_.on()) return;
   ++counts_.loads_compared;

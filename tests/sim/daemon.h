@@ -47,7 +47,8 @@ class Daemon {
     std::string store_path;  // its directory is real, for the lock; the files are the disk's
     Nanos sync_low{200'000};
     Nanos sync_high{8'000'000};
-    int check_every = 16;  // units between two comparisons with what the store would load
+    int check_every = 4;  // units between two comparisons of the state with what it was given
+    int load_every = 16;  // the same with what the store would load
     // For tests of the simulation: puts something between the loop and the store.
     std::function<std::unique_ptr<meta::MetaStore>(std::unique_ptr<meta::MetaStore>)> wrap_store;
   };
@@ -177,6 +178,7 @@ class Daemon {
   MonoTime busy_until_{};
   int64_t units_seen_ = 0;
   int64_t since_check_ = 0;
+  int64_t since_load_ = 0;
   CommitSeq loaded_;
   MonoTime calm_since_{};
   MonoTime last_round_{};

@@ -107,7 +107,6 @@ void History::Refreshed(TxnId id, CommitSeq snapshot, CommitSeq at_least) {
                         snapshot.value()));
   }
   txn->snapshot = snapshot;
-  txn->partitions.clear();
   CheckSnapshot(id, snapshot, at_least);
 }
 
@@ -329,24 +328,45 @@ void History::SawTxns(TxnId id, const TxnSnapshot& snapshot) {
   }
 }
 
-// What it declares itself comes on top, so a later answer may be longer by its own.
-void History::SawPartitions(TxnId id, TableId table, std::set<std::string> partitions) {
-  Txn* const txn = Find(id);
+//
+void History::SawTable(TxnId id, const TableName& name, TableId table) {
+  const Txn* const txn = Find(id);
   if (txn == nullptr || txn->snapshot.is_none()) return;
-  std::set<std::string> own;
+  const TableId expected = model_.TableAt(name, txn->snapshot);
+  if (expected == table) return;
+  report_(fmt::format("transaction {} with snapshot {} was shown table {} as {}, it is {}",
+                      id.value(),
+                      txn->snapshot.value(),
+                      table.value(),
+                      name.ToString(),
+                      expected.value()));
+}
+
+// What it declares itself comes on top.
+void History::SawPartitions(TxnId id, TableId table, std::set<std::string> partitions) {
+  const Txn* const txn = Find(id);
+  if (txn == nullptr || txn->snapshot.is_none()) return;
+  std::set<std::string> expected = model_.PartitionsAt(table, txn->snapshot);
   for (const Place& place : txn->touched) {
-    if (place.table == table) own.insert(place.partition);
+    if (place.table != table) continue;
+    partitions.erase(place.partition);
+    expected.erase(place.partition);
   }
-  std::erase_if(partitions, [&](const std::string& name) { return own.contains(name); });
-  const auto [it, fresh] = txn->partitions.emplace(table, partitions);
-  std::set<std::string> before = it->second;
-  std::erase_if(before, [&](const std::string& name) { return own.contains(name); });
-  if (!fresh && before != partitions) {
-    report_(fmt::format("transaction {} was shown {} partitions of table {} and then {}",
-                        id.value(),
-                        before.size(),
-                        table.value(),
-                        partitions.size()));
+  if (partitions == expected) return;
+  report_(fmt::format("transaction {} with snapshot {} was shown {} partitions of table {}, not {}",
+                      id.value(),
+                      txn->snapshot.value(),
+                      partitions.size(),
+                      table.value(),
+                      expected.size()));
+}
+
+void History::Adopted(TableId table, CommitSeq seq, const std::map<std::string, Rows>& partitions) {
+  for (const auto& [partition, rows] : partitions) {
+    Written& written = adopted_.emplace_back();
+    written.place = {table, partition};
+    written.added.assign(rows.begin(), rows.end());
+    commits_[written.place].push_back({seq, TxnId(), &written});
   }
 }
 

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
 #include <optional>
@@ -97,11 +98,14 @@ class History {
   // A list that the client was given: what the model says, and the same for the same question.
   void Listed(TxnId txn, const WriteIdSnapshot& list);
   void SawTxns(TxnId txn, const TxnSnapshot& snapshot);
-  // The partitions that it was shown. Its own are among them.
+  // What a name meant to it, and the partitions that it was shown. Its own are among them.
+  void SawTable(TxnId txn, const TableName& name, TableId table);
   void SawPartitions(TxnId txn, TableId table, std::set<std::string> partitions);
   // The rows that it then found: exactly what was committed at or before its snapshot, and its own
   // writes.
   void Read(TxnId txn, CommitSeq snapshot, const Place& place, const Rows& rows);
+  // A table was registered that held these rows.
+  void Adopted(TableId table, CommitSeq seq, const std::map<std::string, Rows>& partitions);
   // What somebody found who read as of unit `seq`.
   void ReadAtTheEnd(CommitSeq seq, const Place& place, const Rows& rows);
 
@@ -160,7 +164,6 @@ class History {
     bool handed_out = false;              // a list or a write id: its snapshot stays
     std::set<TableId> drops;
     std::set<Place> touched;  // it wrote there, though it may be void by now
-    std::map<TableId, std::set<std::string>> partitions;
 
     bool committed() const { return ended && ended->committed(); }
   };
@@ -190,6 +193,7 @@ class History {
   std::map<TableId, CommitSeq> dropped_;
   std::map<std::pair<TableId, WriteId>, TxnId> write_ids_;
   std::map<Place, std::vector<Commit>> commits_;  // by sequence
+  std::deque<Written> adopted_;                   // by nobody here
   std::map<LockId, Hold> holds_;
   std::set<LockId> taken_away_;
   std::map<std::string, Hold> rebuilds_;    // by view

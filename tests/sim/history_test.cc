@@ -189,13 +189,24 @@ TEST(History, FindsEachKindOfBadHistory) {
          h.Refreshed(TxnId(1), CommitSeq(2));
        },
        "was moved to 2 after it was used"},
-      {"partitions that come and go",
+      {"a partition that came after the snapshot",
        [&](History& h) {
+         h.model().TableMade(TableId(1), {"db", "t"}, CommitSeq(1));
+         h.model().PartitionMade(TableId(1), "p=1", CommitSeq(2));
          h.Opened("c", TxnId(1), CommitSeq(1));
          h.SawPartitions(TxnId(1), TableId(1), {"p=1"});
-         h.SawPartitions(TxnId(1), TableId(1), {});
        },
-       "was shown 1 partitions"},
+       "was shown 1 partitions of table 1, not 0"},
+      {"a name that means the table that came after the snapshot",
+       [&](History& h) {
+         h.model().TableMade(TableId(1), {"db", "t"}, CommitSeq(1));
+         h.model().TableDropped(TableId(1), CommitSeq(3));
+         h.model().TableMade(TableId(2), {"db", "t"}, CommitSeq(4));
+         h.Opened("c", TxnId(1), CommitSeq(2));
+         h.SawTable(TxnId(1), {"db", "t"}, TableId(1));
+         h.SawTable(TxnId(1), {"db", "t"}, TableId(2));
+       },
+       "was shown table 2 as db.t, it is 1"},
       {"a conflict with nobody",
        [&](History& h) {
          h.Opened("c", TxnId(1), CommitSeq(5));

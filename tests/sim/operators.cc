@@ -9,6 +9,7 @@
 #include "tests/sim/client_life.h"
 
 #include "proto/skep/v1/admin_service.pb.h"
+#include "proto/skep/v1/table_service.pb.h"
 
 namespace skep::sim {
 namespace {
@@ -40,13 +41,12 @@ bool Create(World& world,
             Actor& actor,
             client::Session& session,
             const World::TableSpec& table,
-            int generation) {
+            const std::string& location) {
   client::TableSpec spec;
   spec.name = table.name;
   spec.columns = {{"id", "bigint", ""}};
   if (table.partitioned) spec.partition_columns = {{"p", "string", ""}};
-  // A place of its own for each generation: files of the one before stay where they are.
-  spec.location = fmt::format("/w/db.db/{}-{}", table.name.table, generation);
+  spec.location = location;
   const auto created = session.CreateTable(spec);
   world.Trace(fmt::format("{}: creates {}: {}",
                           actor.name(),
@@ -56,6 +56,60 @@ bool Create(World& world,
   if (created.ok()) world.PlantForeignNames(spec.location);
   return created.ok() || ReasonOf(created.status()) == ErrorReason::kAlreadyExists;
 }
+
+// A directory that another server left becomes the table.
+class Registration {
+ public:
+  Registration(World& world, Actor& actor, client::Caller& caller)
+      : world_(world), actor_(actor), caller_(caller) {}
+
+  bool Run(const World::TableSpec& table, const std::string& location) {
+    const ForeignTable& foreign = world_.PlantForeignTable(table, location);
+    v1::RegisterTableRequest request;
+    request.mutable_name()->set_database(table.name.database);
+    request.mutable_name()->set_table(table.name.table);
+    request.set_location(location);
+    Dice& dice = world_.dice();
+    if (!foreign.aborted.empty() || dice.OneIn(2)) {
+      request.set_valid_write_ids(foreign.WriteIdList(table.name));
+    }
+    if (foreign.ambiguous) {
+      // Nobody can tell from the files which of two directories counts.
+      const absl::Status status = Ask(request);
+      if (status.ok()) world_.Fail(location + " is registered, and what it holds is ambiguous");
+      if (ReasonOf(status) == ErrorReason::kInvalidRequest) world_.Count("registrations refused");
+    }
+    if (foreign.ambiguous || (foreign.bound > 0 && dice.OneIn(2))) {
+      request.set_valid_txns(foreign.orphans.empty() && dice.OneIn(2) ? "all" : foreign.TxnList());
+    }
+    const absl::Status status = Ask(request);
+    if (status.ok()) {
+      world_.Count("tables registered");
+      world_.PlantForeignNames(location);
+    } else if (ReasonOf(status) == ErrorReason::kInvalidRequest) {
+      world_.Fail(location + " is not registered: " + status.ToString());
+    }
+    return status.ok() || ReasonOf(status) == ErrorReason::kAlreadyExists;
+  }
+
+ private:
+  absl::Status Ask(const v1::RegisterTableRequest& request) {
+    absl::Status status = caller_.Call("/skep.v1.TableService/RegisterTable",
+                                       std::make_shared<v1::RegisterTableRequest>(request),
+                                       std::make_shared<v1::RegisterTableResponse>(),
+                                       world_.clock().MonoNow() + seconds(20));
+    world_.Trace(fmt::format("{}: registers {}: {}",
+                             actor_.name(),
+                             request.location(),
+                             status.ok() ? "OK" : MessageOf(status)));
+    CheckRefusal(world_, actor_.name(), status);
+    return status;
+  }
+
+  World& world_;
+  Actor& actor_;
+  client::Caller& caller_;
+};
 
 void Drop(World& world, Actor& actor, client::Session& session, const TableName& name) {
   const CommitSeq at_least = world.history().acknowledged();
@@ -221,21 +275,27 @@ void TablesScript(World& world, Actor& actor) {
   ClientLife life(world, actor);
   client::Session session(
       std::make_shared<client::SessionImpl>(OptionsOf(actor), PortsOf(world, life)));
+  client::Caller caller({*life.calls, life.executor, world.clock(), world.dice(), life.blocker},
+                        ShortRetries());
+  Registration registration(world, actor, caller);
   int generation = 0;
+  // A place of its own for each attempt: files of the one before stay where they are.
+  const auto make = [&](const World::TableSpec& table) {
+    const std::string location = fmt::format("/w/db.db/{}-{}", table.name.table, ++generation);
+    return world.dice().OneIn(2) ? registration.Run(table, location)
+                                 : Create(world, actor, session, table, location);
+  };
   for (const World::TableSpec& table : world.tables()) {
-    while (!world.stopping() && !Create(world, actor, session, table, generation)) {
-      actor.Sleep(seconds(1));
-    }
+    while (!world.stopping() && !make(table)) actor.Sleep(seconds(1));
   }
   while (!world.stopping()) {
-    actor.Sleep(world.dice().Delay(seconds(20), seconds(400)));
+    actor.Sleep(world.dice().Delay(seconds(20), seconds(200)));
     if (world.stopping()) return;
     const World::TableSpec& table = world.dice().Pick(world.tables());
     Drop(world, actor, session, table.name);
     actor.Sleep(world.dice().Delay(milliseconds(10), seconds(10)));
-    ++generation;
     for (int attempt = 0; attempt < 20 && !world.stopping(); ++attempt) {
-      if (Create(world, actor, session, table, generation)) break;
+      if (make(table)) break;
       actor.Sleep(seconds(2));
     }
   }

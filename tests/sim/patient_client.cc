@@ -40,6 +40,7 @@ class Patient {
       if (known.empty()) continue;
       const World::TableSpec& spec = *dice().Pick(known);
       txn_->Read(spec, world().AnyPartition(spec), true);
+      if (dice().OneIn(4)) txn_->LookAtPartitions(dice().Pick(world().tables()));
       world().Count("patient reads");
     }
     txn_->End();

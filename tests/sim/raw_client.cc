@@ -16,6 +16,11 @@ void SetName(const TableName& name, v1::TableName* to) {
   to->set_table(name.table);
 }
 
+acid::Visibility VisibilityOf(const v1::Table& table, const TxnSnapshot& txns) {
+  const auto& aborted = table.adopted_aborted_txns();
+  return {txns, TxnId(table.adopted_txn_bound()), {aborted.begin(), aborted.end()}};
+}
+
 HeldLock AddComponent(RawWire& wire,
                       const World::TableSpec& table,
                       v1::AcquireLocksRequest& request) {

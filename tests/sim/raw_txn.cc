@@ -28,7 +28,8 @@ void RawTxn::Step() {
     case 3:
       return Refresh();
     case 4:
-      return Allocate(table);
+      Allocate(table);
+      return;
     case 5:
       return Reallocate(table);
     case 6:
@@ -104,34 +105,36 @@ void RawTxn::Refresh() {
 
 // ---- write ids and lists ----
 
-void RawTxn::Allocate(const World::TableSpec& table) {
+std::optional<std::pair<TableId, WriteId>> RawTxn::Allocate(const World::TableSpec& table,
+                                                            WriteId in_place_of) {
   v1::AllocateWriteIdsRequest request;
   SetName(table.name, request.mutable_table());
   request.add_txn_ids(id_.value());
+  if (!in_place_of.is_none()) request.add_replace_write_ids(in_place_of.value());
   const auto answer = Call(std::move(request));
-  if (!answer.ok()) return Say("gets no write id: " + MessageOf(answer.status()));
+  if (!answer.ok()) {
+    Say("gets no write id: " + MessageOf(answer.status()));
+    return std::nullopt;
+  }
   const TableId id(answer->table_id());
   write_ids_[id] = WriteId(answer->allocations(0).write_id());
   history().Allocated(id_, id, write_ids_[id]);
+  return std::pair(id, write_ids_[id]);
 }
 
-// Another one in its place: what was written under the old one is never seen.
+// Another one in its place: what was written under the old one is never seen. What is written
+// under the new one is, also where a repeat of the request arrives late.
 void RawTxn::Reallocate(const World::TableSpec& table) {
-  v1::AllocateWriteIdsRequest request;
-  SetName(table.name, request.mutable_table());
-  request.add_txn_ids(id_.value());
-  request.set_reallocate(true);
-  // A repeat that arrives late takes the new one away, too: nothing it writes from here on counts.
-  broken_ = true;
-  const auto answer = Call(std::move(request));
-  if (!answer.ok()) return;
-  const TableId id(answer->table_id());
-  write_ids_[id] = WriteId(answer->allocations(0).write_id());
-  history().Allocated(id_, id, write_ids_[id]);
+  const auto had = Allocate(table);
+  if (!had) return;
+  const auto has = Allocate(table, had->second);
+  broken_ |= !has;  // whose rows count now, nobody told it
+  if (!has) return;
+  const TableId id = has->first;
   history().Discarded(id_, id);
   std::erase_if(written_, [id](const Place& place) { return place.table == id; });
   known_.erase(table.name);
-  Say(fmt::format("begins anew in {} as {}", table.name.table, write_ids_[id].value()));
+  Say(fmt::format("begins anew in {} as {}", table.name.table, has->second.value()));
 }
 
 // from here on it pins these and no others.
@@ -156,8 +159,11 @@ void RawTxn::LookAtPartitions(const World::TableSpec& table) {
   v1::ListPartitionsRequest request;
   SetName(table.name, request.mutable_table());
   request.set_txn_id(id_.value());
+  request.set_page_size(1000);
   const auto answer = Call(std::move(request));
   if (!shown.ok() || !answer.ok() || snapshot_.is_none()) return;
+  world().Count("looks at partitions");
+  history().SawTable(id_, table.name, TableId(shown->table().table_id()));
   history().SawPartitions(id_,
                           TableId(shown->table().table_id()),
                           {answer->partitions().begin(), answer->partitions().end()});
@@ -191,8 +197,9 @@ const RawTxn::Known* RawTxn::Learn(const World::TableSpec& spec, bool keeps) {
     world().Fail(
         fmt::format("transaction {} means two tables by {}", id_.value(), spec.name.table));
   }
-  return &known_.insert_or_assign(spec.name, Known{*list, *txns, table->table().location()})
-              .first->second;
+  history().SawTable(id_, spec.name, list->table_id);
+  Known known{*list, VisibilityOf(table->table(), *txns), table->table().location()};
+  return &known_.insert_or_assign(spec.name, std::move(known)).first->second;
 }
 
 // ---- rows ----
@@ -208,8 +215,8 @@ std::optional<Rows> RawTxn::Read(const World::TableSpec& spec,
   // A list from before its own write does not show it.
   if (written_.contains(place) && list.own.empty()) return std::nullopt;
   const std::string dir = Warehouse::DirectoryOf(known->location, partition);
-  const auto rows =
-      world().warehouse().Read(dir, list, known->txns, [this] { wire_.Think(milliseconds(400)); });
+  const auto rows = world().warehouse().Read(
+      dir, list, known->visibility, [this] { wire_.Think(milliseconds(400)); });
   if (!lease_->Check().ok()) return std::nullopt;
   if (written_.contains(place) && !history().model().IsOpen(id_)) return std::nullopt;
   if (!rows.ok()) {

@@ -2,6 +2,7 @@
 
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -29,13 +30,15 @@ class RawTxn {
   // serve on: always where `keeps`.
   struct Known {
     WriteIdSnapshot list;
-    TxnSnapshot txns;
+    acid::Visibility visibility;
     std::string location;
   };
   const Known* Learn(const World::TableSpec& spec, bool keeps = false);
   std::optional<Rows> Read(const World::TableSpec& spec,
                            const std::string& partition,
                            bool keeps = false);
+  // What the table is and which partitions it has, under its snapshot.
+  void LookAtPartitions(const World::TableSpec& table);
 
  private:
   World& world() { return wire_.world; }
@@ -50,10 +53,11 @@ class RawTxn {
   void Lock(const World::TableSpec& table);
   void GiveBackLock();
   void Refresh();
-  void Allocate(const World::TableSpec& table);
+  // Its write id of the table, another one in place of `in_place_of`; nothing where it is not told.
+  std::optional<std::pair<TableId, WriteId>> Allocate(const World::TableSpec& table,
+                                                      WriteId in_place_of = WriteId());
   void Reallocate(const World::TableSpec& table);
   void NameAll();
-  void LookAtPartitions(const World::TableSpec& table);
   void Write(const World::TableSpec& spec);
   void WriteFiles(const World::TableSpec& spec, const std::string& location, Written written);
   void Declare(const World::TableSpec& spec, const std::string& partition, WriteOp op);

@@ -52,6 +52,8 @@ struct RawWire {
 };
 
 void SetName(const TableName& name, v1::TableName* to);
+// How a reader of the table judges what compactions made.
+acid::Visibility VisibilityOf(const v1::Table& table, const TxnSnapshot& txns);
 // Any kind of lock on the table, a partition of it, or its database.
 HeldLock AddComponent(RawWire& wire,
                       const World::TableSpec& table,

@@ -65,14 +65,13 @@ void World::CheckRows() {
   const ValidIds txns = history_.model().TxnsAt(now);
   for (const auto& [id, table] : truth_.state().tables) {
     const ValidIds write_ids = history_.model().WriteIdsAt(id, now);
-    const Sight sight{[&](int64_t write_id) { return write_ids.IsValid(write_id); },
-                      [&](int64_t txn) { return txns.IsValid(txn); }};
-    std::vector<std::string> partitions = {""};
-    if (!table.schema.partition_columns.empty()) {
-      partitions.clear();
-      for (int p = 0; p < kPartitions; ++p) partitions.push_back(fmt::format("p={}", p));
-    }
-    for (const std::string& partition : partitions) {
+    const auto foreign = foreign_.find(table.location);
+    const auto counts = [&](int64_t txn) {
+      const bool theirs = foreign != foreign_.end() && txn <= foreign->second.bound;
+      return theirs ? !foreign->second.orphans.contains(txn) : txns.IsValid(txn);
+    };
+    const Sight sight{[&](int64_t write_id) { return write_ids.IsValid(write_id); }, counts};
+    for (const std::string& partition : PartitionsSoFar(!table.schema.partition_columns.empty())) {
       const std::string dir = Warehouse::DirectoryOf(table.location, partition);
       const auto rows = ReadSlowly(warehouse_, dir, sight);
       if (!rows.ok())

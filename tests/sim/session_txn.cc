@@ -197,6 +197,7 @@ class SessionTxn {
     const auto txns = core->GetTxnSnapshot();
     if (!txns.ok()) return std::nullopt;
     world_.history().SawTxns(txn_->id(), *txns);
+    world_.history().SawTable(txn_->id(), spec.name, table->id);
     if (list->table_id != table->id) {
       world_.Fail(fmt::format("transaction {} reads table {} by the list of table {}",
                               txn_->id().value(),
@@ -205,7 +206,8 @@ class SessionTxn {
     }
     const std::string dir = Warehouse::DirectoryOf(table->location, partition);
     const Nanos pace = dice().OneIn(6) ? Nanos(seconds(15)) : Nanos(milliseconds(50));
-    const auto rows = world_.warehouse().Read(dir, *list, *txns, [&] { Think(pace); });
+    const acid::Visibility visibility{*txns, table->adopted_txn_bound, table->adopted_aborted_txns};
+    const auto rows = world_.warehouse().Read(dir, *list, visibility, [&] { Think(pace); });
     // what was read counts only if the lease lasts by the reader's own clock.
     if (!core->CheckLease().ok()) return std::nullopt;
     // Ended by others, its own files may go at any time.

@@ -71,4 +71,40 @@ TableId SnapshotModel::SharedTable(TxnId a, TxnId b) const {
   return TableId();
 }
 
+void SnapshotModel::Adopted(TableId table,
+                            int64_t high,
+                            const std::set<int64_t>& aborted,
+                            CommitSeq unit) {
+  for (int64_t id = 1; id <= high; ++id) {
+    write_ids_[table].emplace(id, Life{unit, unit, !aborted.contains(id), TxnId()});
+  }
+}
+
+void SnapshotModel::TableMade(TableId table, const TableName& name, CommitSeq unit) {
+  tables_.emplace(table, Table{name, unit, {}, {}});
+}
+
+void SnapshotModel::TableDropped(TableId table, CommitSeq unit) {
+  const auto found = tables_.find(table);
+  if (found != tables_.end() && !found->second.dropped) found->second.dropped = unit;
+}
+
+TableId SnapshotModel::TableAt(const TableName& name, CommitSeq seq) const {
+  for (const auto& [id, table] : tables_) {
+    const bool there = table.made <= seq && (!table.dropped || *table.dropped > seq);
+    if (there && table.name == name) return id;
+  }
+  return TableId();
+}
+
+std::set<std::string> SnapshotModel::PartitionsAt(TableId table, CommitSeq seq) const {
+  std::set<std::string> names;
+  const auto found = tables_.find(table);
+  if (found == tables_.end()) return names;
+  for (const auto& [name, made] : found->second.partitions) {
+    if (made <= seq) names.insert(name);
+  }
+  return names;
+}
+
 }  // namespace skep::sim

@@ -18,7 +18,7 @@ void Truth::Stored(const Effects& effects) {
   ++units_;
   CheckCounters(before);
   NoteWriteIds(effects);
-  if (model_ != nullptr) TellModel(effects);
+  if (model_ != nullptr) TellModel(effects, before);
   events_.Stored(state_.counters.seq, effects, NoteEnds(effects));
   CheckLocks();
   if (!on_publish_) return;
@@ -92,8 +92,26 @@ void Truth::NoteWriteIds(const Effects& effects) {
   }
 }
 
-void Truth::TellModel(const Effects& effects) {
+void Truth::TellOfTables(const Effects& effects) {
   const CommitSeq unit = state_.counters.seq;
+  for (const Effect& effect : effects) {
+    if (const auto* table = std::get_if<Put<TableRow>>(&effect)) {
+      if (table->row->created_seq != unit) continue;
+      model_->TableMade(table->row->id, table->row->name, unit);
+      if (on_table_) on_table_(*table->row);
+    } else if (const auto* dropped = std::get_if<Put<DroppedTableRow>>(&effect)) {
+      model_->TableDropped(dropped->row.id, unit);
+    } else if (const auto* gone = std::get_if<EraseTable>(&effect)) {
+      model_->TableDropped(gone->id, unit);
+    } else if (const auto* partition = std::get_if<Put<PartitionRow>>(&effect)) {
+      model_->PartitionMade(partition->row.table, partition->row.name, unit);
+    }
+  }
+}
+
+void Truth::TellModel(const Effects& effects, const CounterRow& before) {
+  const CommitSeq unit = state_.counters.seq;
+  TellOfTables(effects);
   std::set<TxnId> ending;
   for (const Effect& effect : effects) {
     if (const auto* end = std::get_if<EraseTxn>(&effect)) ending.insert(end->id);
@@ -110,6 +128,9 @@ void Truth::TellModel(const Effects& effects) {
       if (!ending.contains(owner)) model_->Replaced(gone->table, gone->write_id, unit);
     }
   }
+  // After a registration some are left out.
+  const TxnId last(state_.counters.next_txn.value() - 1);
+  if (last >= before.next_txn) model_->Skipped(last, unit);
 }
 
 std::map<TxnId, AbortCause> Truth::NoteEnds(const Effects& effects) {

@@ -34,6 +34,9 @@ class Truth {
   // `report` takes what is wrong, `on_end` every transaction that ended, once; `model` (may be
   // null, else must outlive it) hears of every id.
   using OnPublish = std::function<void(const CompactionRow&)>;
+  // Of every new table, before anything else that its unit says.
+  using OnTable = std::function<void(const TableRow&)>;
+  void OnNewTable(OnTable on_table) { on_table_ = std::move(on_table); }
   // Of every compaction whose output becomes visible, after the ends of its unit.
   void OnPublished(OnPublish on_publish) { on_publish_ = std::move(on_publish); }
 
@@ -68,12 +71,14 @@ class Truth {
   void CheckLocks();
   std::map<TxnId, AbortCause> NoteEnds(const Effects& effects);
   void NoteWriteIds(const Effects& effects);
-  void TellModel(const Effects& effects);
+  void TellModel(const Effects& effects, const CounterRow& before);
+  void TellOfTables(const Effects& effects);
 
   const Report report_;
   const OnEnd on_end_;
   SnapshotModel* const model_;
   OnPublish on_publish_;
+  OnTable on_table_;
   StoredState state_;
   std::optional<Effects> pending_;
   std::map<TxnId, TxnOutcome> outcomes_;

@@ -27,7 +27,7 @@ struct Source {
   const World::TableSpec* spec = nullptr;
   WriteIdSnapshot list;
   v1::WriteIdList wire_list;
-  std::string location;
+  v1::Table table;
 };
 
 class Rebuild {
@@ -106,8 +106,9 @@ class Rebuild {
       get.set_txn_id(id_.value());
       const auto table = wire_.Call(std::move(get));
       if (!table.ok()) return false;
+      history().SawTable(id_, spec.name, TableId(table->table().table_id()));
       SetName(spec.name, ask.add_tables());
-      sources_.push_back({&spec, {}, {}, table->table().location()});
+      sources_.push_back({&spec, {}, {}, table->table()});
     }
     const auto lists = wire_.Call(std::move(ask));
     if (!lists.ok()) return false;
@@ -179,19 +180,15 @@ class Rebuild {
     }
     const bool inserts = change.kind() == v1::TableChange::KIND_INSERTS_ONLY;
     const bool unchanged = change.kind() == v1::TableChange::KIND_UNCHANGED;
-    std::vector<std::string> partitions = {""};
-    if (source.spec->partitioned) {
-      partitions.clear();
-      for (int p = 0; p < World::kPartitions; ++p) partitions.push_back(fmt::format("p={}", p));
-    }
-    for (const std::string& partition : partitions) {
+    const acid::Visibility visibility = VisibilityOf(source.table, txns_);
+    for (const std::string& partition : world().PartitionsSoFar(source.spec->partitioned)) {
       const Place place{source.list.table_id, partition};
       Rows rows;
       if (inserts || unchanged) rows = built_.rows[place];
       if (!unchanged) {
-        const std::string dir = Warehouse::DirectoryOf(source.location, partition);
+        const std::string dir = Warehouse::DirectoryOf(source.table.location(), partition);
         const auto found = world().warehouse().Read(
-            dir, source.list, txns_, [this] { wire_.Think(milliseconds(100)); });
+            dir, source.list, visibility, [this] { wire_.Think(milliseconds(100)); });
         if (!lease_->Check().ok()) return false;
         if (!found.ok()) {
           world().Fail(fmt::format(

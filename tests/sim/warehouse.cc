@@ -10,6 +10,7 @@
 #include "storage/base/text.h"
 #include "storage/model/errors.h"
 #include "storage/table/sources.h"
+#include "tests/sim/orc_events.h"
 
 namespace skep::sim {
 namespace {
@@ -69,6 +70,7 @@ absl::Status Warehouse::Write(const std::string& dir,
 
 absl::StatusOr<std::vector<Warehouse::Event>> Warehouse::ReadEvents(const std::string& path) {
   SKEP_ASSIGN_OR_RETURN(const std::string text, fs::ReadSmallFile(disk_, path, 1 << 24));
+  if (IsOrc(text)) return ReadOrcEvents(disk_, path);
   std::vector<Event> events;
   for (const std::string_view line : SplitText(text, '\n')) {
     if (line.empty()) continue;
@@ -104,14 +106,14 @@ absl::StatusOr<std::vector<Warehouse::Event>> Warehouse::Events(const std::strin
 
 absl::StatusOr<Rows> Warehouse::Read(const std::string& dir,
                                      const WriteIdSnapshot& write_ids,
-                                     const TxnSnapshot& txns,
+                                     const acid::Visibility& visibility,
                                      const Pause& pause) {
   absl::StatusOr<acid::Listing> listing = table::ListDirectory(disk_, dir);
   // Nobody has written there yet.
   if (absl::IsNotFound(listing.status())) return Rows();
   SKEP_RETURN_IF_ERROR(listing.status());
   SKEP_ASSIGN_OR_RETURN(const acid::Selection selection,
-                        acid::SelectDirectories(*listing, write_ids, {txns, TxnId(), {}}));
+                        acid::SelectDirectories(*listing, write_ids, visibility));
   SKEP_ASSIGN_OR_RETURN(const std::vector<Event> events, Events(dir, selection, pause));
   Rows rows;
   for (const Event& event : events) {

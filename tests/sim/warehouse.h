@@ -15,7 +15,8 @@
 namespace skep::sim {
 
 // Files of the tiny world: Hive's directories as the product names and selects them, with one text
-// file of rows each. Between two looks at the disk `pause` lets time pass.
+// file of rows each, or one of ORC that others wrote (orc_events.h). Between two looks at the disk
+// `pause` lets time pass.
 class Warehouse {
  public:
   explicit Warehouse(SimDisk& disk) : disk_(disk) {}
@@ -33,7 +34,7 @@ class Warehouse {
   // gone.
   absl::StatusOr<Rows> Read(const std::string& dir,
                             const WriteIdSnapshot& write_ids,
-                            const TxnSnapshot& txns,
+                            const acid::Visibility& visibility,
                             const Pause& pause);
 
   // What a compaction makes of its inputs: `minor` keeps the events, a major one applies them.

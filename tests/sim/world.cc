@@ -2,6 +2,7 @@
 
 #include <iostream>
 
+#include <absl/strings/str_replace.h>
 #include <fmt/format.h>
 
 #include "storage/base/text.h"
@@ -103,6 +104,14 @@ World::World(const WorldOptions& options)
   truth_.OnPublished([this](const CompactionRow& row) {
     history_.Published(row.table, row.txn, row.published_seq);
   });
+  truth_.OnNewTable([this](const TableRow& row) {
+    const auto found = foreign_.find(row.location);
+    if (found == foreign_.end()) return;
+    const ForeignTable& foreign = found->second;
+    history_.model().Adopted(row.id, foreign.highest, foreign.aborted, row.created_seq);
+    history_.Adopted(row.id, row.created_seq, foreign.partitions);
+  });
+  partition_age_ = std::chrono::seconds(dice_.Between(30, 200));
   files_.CreateDirectories("/w").IgnoreError();
   disk_.CreateDirectories(options.data_dir).IgnoreError();
   if (options.disk_lies) disk_.LieAboutSyncs();
@@ -118,7 +127,9 @@ void World::Fail(const std::string& what) {
   Trace("WRONG: " + what);
 }
 
-void World::Trace(const std::string& step) {
+void World::Trace(const std::string& what) {
+  // Some refusals name the store, whose directory has another name in each run.
+  const std::string step = absl::StrReplaceAll(what, {{options_.data_dir, "STORE"}});
   history_.log().Note("step", {{"what", step}});
   std::string line = fmt::format("{:>13.6f} {}", static_cast<double>(Since().count()) / 1e6, step);
   for (const char c : line)
@@ -131,7 +142,26 @@ void World::Trace(const std::string& step) {
 void World::Count(const std::string& what, int64_t times) { seen_[what] += times; }
 
 std::string World::AnyPartition(const TableSpec& table) {
-  return table.partitioned ? "p=" + std::to_string(dice_.Below(kPartitions)) : "";
+  return table.partitioned ? fmt::format("p={}", NewestPartition() - dice_.Below(3)) : "";
+}
+
+std::vector<std::string> World::PartitionsSoFar(bool partitioned) const {
+  if (!partitioned) return {""};
+  std::vector<std::string> names;
+  for (int64_t p = 0; p <= NewestPartition(); ++p) names.push_back(fmt::format("p={}", p));
+  return names;
+}
+
+const ForeignTable& World::PlantForeignTable(const TableSpec& table, const std::string& location) {
+  std::set<std::string> partitions;
+  for (int64_t left = dice_.Between(1, 3); left > 0; --left) partitions.insert(AnyPartition(table));
+  const auto written = WriteForeignTable(files_,
+                                         dice_,
+                                         truth_.state(),
+                                         [this] { return NextValue(); },
+                                         location,
+                                         {partitions.begin(), partitions.end()});
+  return foreign_.insert_or_assign(location, written).first->second;
 }
 
 Actor& World::AddActor(const std::string& name,

@@ -18,6 +18,7 @@
 #include "storage/model/names.h"
 #include "tests/sim/actor.h"
 #include "tests/sim/daemon.h"
+#include "tests/sim/foreign_table.h"
 #include "tests/sim/history.h"
 #include "tests/sim/network.h"
 #include "tests/sim/scheduler.h"
@@ -83,7 +84,7 @@ class World {
   bool few_events() const { return few_events_; }
 
   void Fail(const std::string& what);
-  void Trace(const std::string& step);
+  void Trace(const std::string& what);
   void Count(const std::string& what, int64_t times = 1);
   bool stopping() const { return stopping_ || !failure_.empty(); }
 
@@ -93,8 +94,10 @@ class World {
     bool partitioned = false;
   };
   const std::vector<TableSpec>& tables() const { return tables_; }
+  // One of the newest three: new ones keep coming.
   std::string AnyPartition(const TableSpec& table);
-  static constexpr int kPartitions = 3;
+  // All that were ever among them; one empty name for a table without.
+  std::vector<std::string> PartitionsSoFar(bool partitioned) const;
 
   // A command of something that lives in the daemon. Errors: kUnavailable where there is none, or
   // it died meanwhile.
@@ -105,6 +108,8 @@ class World {
   int64_t NextValue() { return ++last_value_; }
   // Puts files into a table's directory that are nobody's: they must be there for ever.
   void PlantForeignNames(const std::string& location);
+  // A directory that another server left: once it is registered its rows are expected.
+  const ForeignTable& PlantForeignTable(const TableSpec& table, const std::string& location);
 
  private:
   Actor& AddActor(const std::string& name,
@@ -114,6 +119,7 @@ class World {
   std::chrono::microseconds Since() const {
     return std::chrono::duration_cast<std::chrono::microseconds>(clock_.MonoNow() - begin_);
   }
+  int64_t NewestPartition() const { return 2 + Since() / partition_age_; }
   void MakeActors();
   bool Step();
   void WindDown();
@@ -140,6 +146,8 @@ class World {
   bool few_events_ = false;
   Warehouse warehouse_;
   std::vector<TableSpec> tables_;
+  std::map<std::string, ForeignTable> foreign_;  // by location
+  std::chrono::seconds partition_age_{1};        // of the newest, when the next one comes
   Daemon daemon_;
   Network network_;
   StreamNetwork streams_;

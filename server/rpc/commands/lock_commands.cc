@@ -1,11 +1,16 @@
 #include "server/rpc/commands/lock_commands.h"
 
+#include <algorithm>
+#include <string>
+#include <string_view>
+
 #include "proto/wire/base_wire.h"
-#include "server/rpc/commands/txn_commands.h"
 #include "proto/wire/enums_wire.h"
 #include "proto/wire/lock_wire.h"
 #include "proto/wire/page_token.h"
+#include "server/rpc/commands/txn_commands.h"
 #include "storage/base/status_macros.h"
+#include "storage/base/text.h"
 
 namespace skep::wire {
 namespace {
@@ -98,8 +103,18 @@ absl::StatusOr<state::ListLocks> FromProto(const v1::ListLocksRequest& from) {
   SKEP_RETURN_IF_ERROR(CheckOptionalId("txn_id", from.txn_id()));
   command.txn = TxnId(from.txn_id());
   command.waiting_only = from.waiting_only();
-  SKEP_ASSIGN_OR_RETURN(const int64_t after, ReadIdPageToken(FilterOf(from), from.page_token()));
-  command.after = LockId(after);
+  SKEP_ASSIGN_OR_RETURN(const std::string after, ReadPageToken(FilterOf(from), from.page_token()));
+  if (!after.empty()) {  // "lock", or "lock.component" where a request is longer than a page
+    const size_t dot = std::min(after.find('.'), after.size());
+    const auto lock = ParseInt64(std::string_view(after).substr(0, dot));
+    const auto component =
+        ParseInt64(std::string_view(after).substr(std::min(dot + 1, after.size())));
+    if (!lock || (dot < after.size() && !component)) {
+      return BadField("page_token", "is damaged; begin the list again without one");
+    }
+    command.after = LockId(*lock);
+    if (component) command.after_component = static_cast<int32_t>(*component);
+  }
   SKEP_ASSIGN_OR_RETURN(command.limit, PageSizeFromProto(from.page_size()));
   return command;
 }

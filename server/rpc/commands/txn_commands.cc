@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <utility>
 
 #include <fmt/format.h>
 
@@ -52,6 +53,22 @@ absl::Status CheckEachOnce(const std::vector<state::TableWrites>& write_set) {
         fmt::format("{} is write_set[{}] already; name a table once, with all its writes",
                     write_set[i].table.ToString(),
                     other->second));
+  }
+  return absl::OkStatus();
+}
+
+// Of two values for one key one would win, and nobody could say which was meant.
+absl::Status CheckEachOnce(const std::vector<state::CommitTxn::Property>& properties) {
+  std::map<std::pair<TableName, std::string_view>, size_t> first;
+  for (size_t i = 0; i < properties.size(); ++i) {
+    const state::CommitTxn::Property& property = properties[i];
+    const auto [other, added] = first.try_emplace({property.table, property.key}, i);
+    if (added) continue;
+    return BadField(FieldOf("properties", static_cast<int64_t>(i), "key"),
+                    fmt::format("'{}' of {} is properties[{}] already; set a property once",
+                                property.key,
+                                property.table.ToString(),
+                                other->second));
   }
   return absl::OkStatus();
 }
@@ -254,6 +271,7 @@ absl::StatusOr<state::CommitTxn> FromProto(const v1::CommitTransactionRequest& f
     to.key = property.key();
     to.value = property.value();
   }
+  SKEP_RETURN_IF_ERROR(CheckEachOnce(command.properties));
   return command;
 }
 
@@ -319,15 +337,20 @@ absl::StatusOr<state::AllocateWriteIds> FromProto(const v1::AllocateWriteIdsRequ
     SKEP_RETURN_IF_ERROR(CheckId(FieldOf("txn_ids", i), from.txn_ids(i)));
   }
   command.txns = ReadIds<TxnId>(from.txn_ids());
-  command.reallocate = from.reallocate();
+  SKEP_RETURN_IF_ERROR(
+      CheckCount("replace_write_ids", from.replace_write_ids_size(), 0, kMaxAllocatePerCall));
+  for (int i = 0; i < from.replace_write_ids_size(); ++i) {
+    SKEP_RETURN_IF_ERROR(CheckId(FieldOf("replace_write_ids", i), from.replace_write_ids(i)));
+  }
+  command.replace = ReadIds<WriteId>(from.replace_write_ids());
   return command;
 }
 
 absl::StatusOr<state::ReplicateWriteIds> ReplicateFromProto(
     const v1::AllocateWriteIdsRequest& from) {
   SKEP_RETURN_IF_ERROR(CheckPolicy(from.replication_policy()));
-  if (!from.txn_ids().empty() || from.reallocate()) {
-    return BadField("txn_ids", "or reallocate given beside replication_policy");
+  if (!from.txn_ids().empty() || !from.replace_write_ids().empty()) {
+    return BadField("txn_ids", "or replace_write_ids given beside replication_policy");
   }
   SKEP_RETURN_IF_ERROR(CheckCount("sources", from.sources_size(), 1, kMaxAllocatePerCall));
   state::ReplicateWriteIds command;
@@ -392,9 +415,9 @@ absl::StatusOr<state::GetValidWriteIds> FromProto(const v1::GetValidWriteIdsRequ
 
 void ToProto(const state::VersionedTxns& from, v1::GetSnapshotResponse* to) {
   to->set_version(from.version.version.value());
-  if (!from.version.change) return ToProto(from.list, to);
-  to->set_snapshot_seq(from.list.seq.value());
-  to->mutable_txns()->set_high_watermark(from.list.ids.high);
+  to->set_snapshot_seq(from.seq.value());
+  if (!from.version.change) return;
+  to->mutable_txns()->set_high_watermark(from.ids->high);
   ToProto(*from.version.change, from.version.since, to->mutable_change());
 }
 

@@ -58,6 +58,8 @@ void ToProto(const state::ValidWriteIds& from, v1::GetValidWriteIdsResponse* to)
 // "TXN$LIST$LIST…" (SER-5).
 std::string HiveText(TxnId txn, const state::ValidWriteIds& lists);
 
+// Without `txns` where nothing changed can be told: the list is shared, and others may have its
+// bytes.
 void ToProto(const state::VersionedTxns& from, v1::GetSnapshotResponse* to);
 
 }  // namespace skep::wire

@@ -6,6 +6,7 @@
 #include "proto/wire/enums_wire.h"
 #include "proto/wire/snapshot_wire.h"
 #include "storage/base/status_macros.h"
+#include "storage/model/field_place.h"
 
 namespace skep::wire {
 namespace {
@@ -29,7 +30,9 @@ absl::StatusOr<WriteIdSnapshot> ReadSource(const v1::WriteIdList& from, int64_t 
   SKEP_RETURN_IF_ERROR(CheckId(field("table_id"), from.table_id()));
   SKEP_RETURN_IF_ERROR(CheckId(field("snapshot_seq"), from.snapshot_seq()));
   if (from.has_change()) return BadField(field("change"), "is no list; give the list in whole");
-  return FromProto(from);
+  absl::StatusOr<WriteIdSnapshot> list = FromProto(from);
+  if (!list.ok()) return Inside(list.status(), FieldOf("built_from", index));
+  return list;
 }
 
 }  // namespace

@@ -1,7 +1,7 @@
 # What both programs share: an echo to compare with, a load generator, processes.
 add_library(skep_bench_parts STATIC bed.cc cycles.cc echo_server.cc figure.cc load.cc measure.cc processes.cc)
 target_link_libraries(skep_bench_parts PUBLIC skep_options skep::server_loop skep::proto_wire skep::storage_fs
-                                              gRPC::grpc++ fmt::fmt)
+                                              gRPC::grpc++ absl::synchronization fmt::fmt)
 
 add_executable(skep_bench skep_bench.cc workloads.cc)
 target_link_libraries(skep_bench PRIVATE skep_bench_parts nlohmann_json::nlohmann_json)

@@ -5,6 +5,8 @@
 
 #include <cstdio>
 
+#include <absl/synchronization/mutex.h>
+
 #include "server/loop/loop_server.h"
 #include "storage/base/text.h"
 #include "tests/bench/rpc/methods.h"
@@ -86,6 +88,7 @@ int ServeEcho(const std::vector<std::string>& endpoints, int64_t open) {
   sigemptyset(&set);
   sigaddset(&set, SIGTERM);
   pthread_sigmask(SIG_BLOCK, &set, nullptr);
+  absl::SetMutexDeadlockDetectionMode(absl::OnDeadlockCycle::kIgnore);  // as skepd does
   NoStore store;
   SystemClock clock;
   loop::LoopServer::Options options;

@@ -120,8 +120,8 @@ std::vector<Figure> OpenFigures(const Places& places, const Effort& effort) {
   const Workload snapshot = Repeated(kGetSnapshot, get.SerializeAsString());
   Figure of_all{"snapshot of 100 000 open ÷ echo of its size", Bound::kAtLeast, 0.6, 0.9};
   for (int round = -1; round < effort.rounds; ++round) {
-    const LoadResult bare = Checked(echo->load().Run(snapshot, 1000, 16));
-    const LoadResult real = Checked(many->load().Run(snapshot, 1000, 16));
+    const LoadResult bare = Checked(echo->load().Run(snapshot, 4000, 16));
+    const LoadResult real = Checked(many->load().Run(snapshot, 4000, 16));
     if (round < 0) continue;
     of_all.values.push_back(real.rate() / bare.rate());
     of_all.note = fmt::format("{:.0f}/s of {:.0f}/s", real.rate(), bare.rate());

@@ -38,8 +38,7 @@ int64_t OpenTxns(StreamWorld& world) {
 }
 
 std::vector<std::string> Partitions(StreamWorld& world) {
-  auto found = world.server->core->state().Partitions(
-      kOrders, TxnId(), {world.clock.Now(), world.clock.MonoNow()}, "", 100);
+  auto found = world.server->core->state().Partitions(kOrders, "", 100);
   EXPECT_THAT(found, IsOk());
   return found.ok() ? *found : std::vector<std::string>();
 }

@@ -280,6 +280,28 @@ TEST(Lists, AreVoidAfterARefresh) {
   EXPECT_EQ(world.server.CallsOf<v1::GetSnapshotRequest>().size(), 2u);
 }
 
+// The lost call moved the snapshot to 9; the lock that is held now was waited for until 12.
+TEST(RefreshSnapshot, IsFreshAlsoAfterOneWhoseAnswerWasLost) {
+  CoreWorld world;
+  int64_t newest = 9;
+  int64_t held = world.txn->snapshot().value();
+  world.server.On<v1::GetSnapshotRequest>([&](const auto& request, auto& answer) {
+    if (request.snapshot_seq() == held) held = newest;
+    answer.set_snapshot_seq(held);
+    return Ok();
+  });
+  world.server.Next<v1::GetSnapshotRequest>(std::vector<Fate>(100, Fate::kAnswerLost));
+  EXPECT_FALSE(world.txn->RefreshSnapshot().ok());
+  world.server.Next<v1::GetSnapshotRequest>({});
+  newest = 12;
+  EXPECT_THAT(world.txn->RefreshSnapshot(), IsOk());
+  EXPECT_EQ(world.txn->snapshot(), CommitSeq(12));
+  const size_t calls = world.server.CallsOf<v1::GetSnapshotRequest>().size();
+  EXPECT_THAT(world.txn->RefreshSnapshot(), IsOk());
+  EXPECT_EQ(world.server.CallsOf<v1::GetSnapshotRequest>().size(), calls + 1)
+      << "one call where nothing is in doubt";
+}
+
 TEST(ListPartitions, JoinsPagesInOrder) {
   CoreWorld world;
   world.server.On<v1::ListPartitionsRequest>([](const auto& request, auto& answer) {

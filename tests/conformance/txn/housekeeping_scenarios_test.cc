@@ -72,7 +72,7 @@ TEST_F(HousekeepingScenarios, S170CommittedWritesLeaveNoRows) {
   EXPECT_THAT(stored().write_marks, IsEmpty());
   EXPECT_THAT(stored().components, IsEmpty());
   EXPECT_THAT(stored().resolved_write_ids, IsEmpty());
-  EXPECT_THAT(stored().partitions, SizeIs(2));
+  EXPECT_THAT(stored().partitions, SizeIs(1)) << "a delete makes no partition";
 }
 
 TEST_F(HousekeepingScenarios, S172WhatASnapshotNeedsStaysAndNoMore) {

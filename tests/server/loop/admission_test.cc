@@ -25,7 +25,7 @@ TEST(Admission, WhoAsksWhoIsInTheWayGetsThroughWhereOrdinaryCallsDoNot) {
 
 TEST(Admission, LetsOrdinaryCallsTakeThreeQuarters) {
   Admission admission({.in_flight = 8, .per_client = 100});
-  std::vector<int64_t*> slots;
+  std::vector<Admission::Client*> slots;
   for (int i = 0; i < 6; ++i) {
     const auto slot = admission.Enter(CallClass::kOrdinary, "a");
     ASSERT_THAT(slot, IsOk());
@@ -56,6 +56,25 @@ TEST(Admission, GivesEachClientItsShare) {
   EXPECT_THAT(admission.Enter(CallClass::kOrdinary, "modest"), IsOk());
   admission.Leave(*first);
   EXPECT_THAT(admission.Enter(CallClass::kOrdinary, "greedy"), IsOk());
+}
+
+// Those that everybody waits for need slots, too.
+TEST(Admission, TakesNoSlotFromWhoWaitsForALock) {
+  Admission admission({.in_flight = 4, .per_client = 2});
+  std::vector<Admission::Client*> waiting;
+  for (int64_t i = 0; i < 2 * Admission::kWaitingPerSlot; ++i) {
+    const auto client = admission.Enter(CallClass::kOrdinary, "patient", true);
+    ASSERT_THAT(client, IsOk());
+    admission.Wait(*client);
+    waiting.push_back(*client);
+  }
+  EXPECT_EQ(admission.in_flight(), 0);
+  EXPECT_THAT(admission.Enter(CallClass::kOrdinary, "patient", true),
+              HasReason(ErrorReason::kOverloaded));
+  EXPECT_THAT(admission.Enter(CallClass::kOrdinary, "patient"), IsOk()) << "the holder goes on";
+  EXPECT_THAT(admission.Enter(CallClass::kOrdinary, "other", true), IsOk());
+  admission.LeaveWaiting(waiting.front());
+  EXPECT_THAT(admission.Enter(CallClass::kOrdinary, "patient", true), IsOk());
 }
 
 TEST(Admission, RefusesOrdinaryCallsWhileDraining) {

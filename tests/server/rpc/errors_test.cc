@@ -91,6 +91,66 @@ TEST_F(ErrorsTest, AWriteConflictNamesTheWinner) {
   EXPECT_THAT(Update(loser), HasReason(ErrorReason::kTxnAborted));
 }
 
+// What is wrong is named with its place, however deep in the request it is found.
+TEST_F(ErrorsTest, ABadFieldIsNamedWithItsPlace) {
+  const int64_t txn = OpenTxn();
+  const auto field_of = [](const absl::Status& status) {
+    EXPECT_THAT(status, HasReason(ErrorReason::kInvalidRequest));
+    const std::string field = MetadataOf(status)["field"];
+    EXPECT_TRUE(MessageOf(status).starts_with(field + ": ")) << status;
+    return field;
+  };
+  v1::AcquireLocksRequest lock = LockRequest(txn, "orders", v1::LOCK_KIND_SHARED_READ);
+  v1::LockComponent& drop = *lock.add_components() = lock.components(0);
+  drop.set_operation(v1::WRITE_OPERATION_DROP);
+  v1::AcquireLocksResponse locked;
+  EXPECT_EQ(field_of(Call(&Locks::AcquireLocks, *locks_, lock, &locked)),
+            "components[1].operation");
+
+  const auto commit = [&](const std::function<void(v1::CommitTransactionRequest&)>& fill) {
+    v1::CommitTransactionRequest request;
+    request.set_txn_id(txn);
+    fill(request);
+    v1::CommitTransactionResponse response;
+    return Call(&Txns::CommitTransaction, *txns_, request, &response);
+  };
+  const auto name = [](v1::TableName* table) {
+    table->set_database("sales");
+    table->set_table("orders");
+  };
+  EXPECT_EQ(field_of(commit([&](v1::CommitTransactionRequest& request) {
+              auto* writes = request.add_write_set();
+              name(writes->mutable_table());
+              writes->add_writes()->set_operation(v1::WRITE_OPERATION_INSERT);
+              writes->add_writes()->set_operation(v1::WRITE_OPERATION_DROP);
+            })),
+            "write_set[0].writes[1].operation");
+  const auto set = [&](v1::CommitTransactionRequest& request, const char* key, const char* value) {
+    v1::CommitProperty* property = request.add_properties();
+    name(property->mutable_table());
+    property->set_key(key);
+    property->set_value(value);
+  };
+  EXPECT_EQ(field_of(commit([&](v1::CommitTransactionRequest& request) {
+              set(request, "_meta1", "1");
+              set(request, "other", "1");
+            })),
+            "properties[1].key");
+  EXPECT_EQ(field_of(commit([&](v1::CommitTransactionRequest& request) {
+              set(request, "_meta1", "1");
+              set(request, "_meta1", "2");
+            })),
+            "properties[1].key");
+
+  v1::GetSnapshotRequest snapshot;
+  snapshot.set_txn_id(txn);
+  snapshot.set_refresh(true);
+  snapshot.set_known_version(1);
+  v1::GetSnapshotResponse fresh;
+  EXPECT_EQ(field_of(Call(&Txns::GetSnapshot, *txns_, snapshot, &fresh)), "known_version");
+  EXPECT_THAT(Commit(txn), IsOk()) << "and nothing ended it";
+}
+
 TEST_F(ErrorsTest, LocksThatAreNotThereOrNotToBeReleased) {
   EXPECT_THAT(CheckLock(99), HasReason(ErrorReason::kNoSuchLock));
   const int64_t txn = OpenTxn();
@@ -318,42 +378,48 @@ class AdmissionOverTheWireTest : public RpcFixture {
   }
 };
 
-TEST_F(AdmissionOverTheWireTest, AClientBeyondItsShareIsRefusedButMayCommit) {
+TEST_F(AdmissionOverTheWireTest, WhoWaitsIsNotInTheWayOfWhomItWaitsFor) {
   const int64_t holder = OpenTxn();
   const int64_t second = OpenTxn();
+  const v1::AcquireLocksRequest wanted = LockRequest(second, "orders", v1::LOCK_KIND_EXCLUSIVE);
   v1::AcquireLocksResponse held;
   ASSERT_THAT(Call(&Locks::AcquireLocks,
                    *locks_,
                    LockRequest(holder, "orders", v1::LOCK_KIND_EXCLUSIVE),
                    &held),
               IsOk());
-  // A lock request that waits holds the client's only slot.
-  grpc::ClientContext context;
+  // As many as may wait for each slot, and this client has one.
+  struct Waiting {
+    grpc::ClientContext context;
+    v1::AcquireLocksResponse response;
+    grpc::Status status;
+    std::unique_ptr<grpc::ClientAsyncResponseReader<v1::AcquireLocksResponse>> call;
+  };
+  std::vector<Waiting> all(loop::Admission::kWaitingPerSlot);
   grpc::CompletionQueue queue;
-  v1::AcquireLocksResponse waiting;
-  grpc::Status status;
   auto stub = v1::LockService::NewStub(channel_);
-  auto call = stub->AsyncAcquireLocks(
-      &context, LockRequest(second, "orders", v1::LOCK_KIND_EXCLUSIVE), &queue);
-  call->Finish(&waiting, &status, nullptr);
+  for (Waiting& one : all) {
+    one.call = stub->AsyncAcquireLocks(&one.context, wanted, &queue);
+    one.call->Finish(&one.response, &one.status, nullptr);
+  }
+  v1::AcquireLocksRequest at_once = wanted;
+  at_once.set_no_wait(true);
   absl::Status refused;
   do {
-    v1::ListTablesResponse response;
-    refused = Call(&Tables::ListTables, *tables_, v1::ListTablesRequest(), &response);
+    v1::AcquireLocksResponse response;
+    refused = Call(&Locks::AcquireLocks, *locks_, at_once, &response);
   } while (refused.ok());
   EXPECT_THAT(refused, HasReason(ErrorReason::kOverloaded));
   EXPECT_TRUE(wire::RetryDelay(last_).has_value());
-  v1::GetStatusResponse seen;
-  EXPECT_THAT(Call(&Admin::GetStatus, *admin_, v1::GetStatusRequest(), &seen), IsOk());
-  v1::ExplainLockRequest who;
-  who.set_lock_id(held.lock_id());
-  v1::ExplainLockResponse explained;
-  EXPECT_THAT(Call(&Admin::ExplainLock, *admin_, who, &explained), IsOk());
+  v1::ListTablesResponse tables;
+  EXPECT_THAT(Call(&Tables::ListTables, *tables_, v1::ListTablesRequest(), &tables), IsOk());
   EXPECT_THAT(Commit(holder), IsOk());
-  void* tag = nullptr;
-  bool ok = false;
-  ASSERT_TRUE(queue.Next(&tag, &ok));
-  EXPECT_EQ(waiting.state(), v1::LOCK_STATE_ACQUIRED);
+  for (size_t i = 0; i < all.size(); ++i) {
+    void* tag = nullptr;
+    bool ok = false;
+    ASSERT_TRUE(queue.Next(&tag, &ok));
+  }
+  for (const Waiting& one : all) EXPECT_EQ(one.response.state(), v1::LOCK_STATE_ACQUIRED);
 }
 
 }  // namespace

@@ -1,3 +1,5 @@
+#include <set>
+#include <string>
 #include <thread>
 
 #include <absl/synchronization/notification.h>
@@ -166,6 +168,36 @@ TEST_F(LockCallsTest, StoppingTellsWaitersToWait) {
   // Still queued after the restart.
   Start();
   EXPECT_EQ(WaitingLocks().locks_size(), 1);
+}
+
+// gRPC's clients take 4 MiB unless they are told otherwise.
+TEST_F(LockCallsTest, ARequestThatIsLongerThanAPageIsToldInSeveral) {
+  constexpr int kDatabases = 4'000;
+  v1::AcquireLocksRequest request;
+  request.set_user("ada");
+  request.set_agent(std::string(1'000, 'x'));
+  for (int i = 0; i < kDatabases; ++i) {
+    auto* component = request.add_components();
+    component->mutable_resource()->set_database("d" + std::to_string(i));
+    component->set_kind(v1::LOCK_KIND_SHARED_READ);
+  }
+  v1::AcquireLocksResponse held;
+  ASSERT_THAT(Call(&Locks::AcquireLocks, *locks_, request, &held), IsOk());
+  std::set<std::string> told;
+  int pages = 0;
+  v1::ListLocksRequest list;
+  do {
+    v1::ListLocksResponse page;
+    ASSERT_THAT(Call(&Locks::ListLocks, *locks_, list, &page), IsOk());
+    EXPECT_LT(page.ByteSizeLong(), size_t{2} << 20);
+    for (const v1::Lock& lock : page.locks()) {
+      EXPECT_TRUE(told.insert(lock.resource().database()).second) << "told twice";
+    }
+    list.set_page_token(page.next_page_token());
+    ++pages;
+  } while (!list.page_token().empty() && !HasFailure());
+  EXPECT_EQ(told.size(), kDatabases + 1u);
+  EXPECT_GT(pages, 2);
 }
 
 }  // namespace

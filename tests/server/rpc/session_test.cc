@@ -43,6 +43,27 @@ TEST_F(SessionTest, OperationsOfOneMessageAreOneUnitAndOneMessageBack) {
   }
 }
 
+TEST_F(SessionTest, ALongListComesWholeInsideTheStream) {
+  FakeStream& stream = Connect();
+  v1::SessionRequest request;
+  AddOpen(request, 1, 1'000);
+  Send(stream, request);
+  Read(stream);
+  request.Clear();
+  Add(request, 2).mutable_get_snapshot()->set_txn_id(7);
+  Add(request, 3).mutable_get_snapshot()->set_txn_id(8);
+  Send(stream, request);
+  const v1::SessionResponse response = Read(stream);
+  for (const int64_t number : {2, 3}) {
+    SCOPED_TRACE(number);
+    const v1::SessionAnswer* answer = AnswerTo(response, number);
+    ASSERT_NE(answer, nullptr);
+    EXPECT_EQ(answer->get_snapshot().txns().open_size(), 1'000);
+    EXPECT_EQ(answer->get_snapshot().txns().high_watermark(), 1'000);
+    EXPECT_GT(answer->get_snapshot().version(), 0);
+  }
+}
+
 TEST_F(SessionTest, NoAnswerLeavesBeforeItsUnitIsDurable) {
   FakeStream& stream = Connect();
   Read(stream);

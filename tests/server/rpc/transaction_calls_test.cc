@@ -130,6 +130,37 @@ TEST_F(TransactionCallsTest, ASnapshotIsFreshAfterTheGrantOfAnExclusiveWrite) {
   EXPECT_GE(newest.snapshot_seq(), fresh.snapshot_seq());
 }
 
+// A long list is encoded once and sent to all who may see it: each still gets its own.
+TEST_F(TransactionCallsTest, ALongListIsWholeForEachWhoAsks) {
+  const auto open = [&](int count) {
+    v1::OpenTransactionsRequest request;
+    request.set_user("ada");
+    request.set_count(count);
+    v1::OpenTransactionsResponse response;
+    EXPECT_THAT(Call(&Txns::OpenTransactions, *txns_, request, &response), IsOk());
+    return response.first_txn_id();
+  };
+  const auto ask = [&](int64_t txn) {
+    v1::GetSnapshotRequest request;
+    request.set_txn_id(txn);
+    v1::GetSnapshotResponse response;
+    EXPECT_THAT(Call(&Txns::GetSnapshot, *txns_, request, &response), IsOk());
+    return response;
+  };
+  for (const int count : {10, 600, 1'000}) {
+    SCOPED_TRACE(count);
+    const int64_t first = open(count);
+    const v1::GetSnapshotResponse one = ask(first);
+    const v1::GetSnapshotResponse other = ask(first + 1);
+    EXPECT_EQ(one.SerializeAsString(), other.SerializeAsString());
+    EXPECT_EQ(one.SerializeAsString(), ask(first).SerializeAsString());
+    EXPECT_EQ(one.txns().high_watermark(), first + count - 1);
+    ASSERT_GE(one.txns().open_size(), count);
+    EXPECT_EQ(*one.txns().open().rbegin(), first + count - 1);
+  }
+  EXPECT_EQ(ask(1).txns().open_size(), 10) << "and as it was, after the others";
+}
+
 TEST_F(TransactionCallsTest, ARestartKeepsWhatWasAnswered) {
   const int64_t open = OpenTxn();
   const int64_t committed = OpenTxn();

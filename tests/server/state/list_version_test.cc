@@ -86,8 +86,7 @@ TEST(ListVersions, OfTransactionsToo) {
   ASSERT_TRUE(now.version.change.has_value());
   EXPECT_EQ(*now.version.change,
             (ValidIdsChange{{second.value(), third.value()}, {first.value()}, {first.value()}}));
-  EXPECT_THAT(ApplyChange(known.list.ids, *now.version.change, now.list.ids.high),
-              IsOkAndHolds(now.list.ids));
+  EXPECT_THAT(ApplyChange(*known.ids, *now.version.change, now.ids->high), IsOkAndHolds(*now.ids));
 }
 
 }  // namespace

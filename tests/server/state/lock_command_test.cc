@@ -222,6 +222,25 @@ TEST(Deadlocks, SeeLocksOutsideTransactions) {  // R-21
   ASSERT_THAT(l.server.Release(outside.lock), IsOk());
 }
 
+TEST(Deadlocks, SeeWhatOneProcessLocksOutsideTransactions) {
+  Locking l;
+  const auto ask = [&](const char* table) {
+    AcquireLocks command;
+    command.user = "ann";
+    command.session = 77;
+    command.components = {OnTable(table, kEX)};
+    return l.server.Do([&](State& s, Now now, Unit& u) { return s.Lock(command, now, u); });
+  };
+  ASSERT_THAT(ask("a"), IsOk());
+  const TxnId txn = l.server.Open();
+  l.Ask(txn, OnTable("b", kEX));
+  EXPECT_EQ(l.Ask(txn, OnTable("a", kSR)).state, LockState::kWaiting);
+  const auto survivor = ask("b");
+  ASSERT_THAT(survivor, IsOk());
+  EXPECT_EQ(survivor->state, LockState::kAcquired);
+  EXPECT_EQ(l.server.StateOf(txn), TxnState::kAborted);
+}
+
 TEST(OwnLocks, CoverExceptBelowASharedDatabase) {
   Locking l;
   const TxnId t1 = l.server.Open(), t2 = l.server.Open();

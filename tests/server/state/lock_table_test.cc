@@ -414,6 +414,20 @@ TEST(LockTable, LooksAtNobodyWhenALockElsewhereComesAndGoes) {
   EXPECT_EQ(locks.table.looks() - before, 100);
 }
 
+TEST(LockTable, LooksAtWaitersOnceHoweverManyPlacesTheyShare) {
+  constexpr int64_t kPartitions = 500, kRequests = 8;
+  Locks locks;
+  std::vector<LockTarget> all;
+  for (int64_t p = 0; p < kPartitions; ++p)
+    all.push_back({Part("t", "p=" + std::to_string(p)), kEW});
+  for (int64_t txn = 1; txn <= kRequests; ++txn) {
+    locks.Ask(txn, kSR, Table("own" + std::to_string(txn)));
+    locks.Ask(LockOwner::OfTxn(TxnId(txn)), all);
+    EXPECT_EQ(locks.table.FindDeadlock(LockId(locks.last)), std::nullopt);
+  }
+  EXPECT_LE(locks.table.looks(), 4 * kRequests * kRequests);
+}
+
 TEST(LockTable, ReleasesReadersOneByOneInFrontOfAWriter) {
   Locks locks;
   for (int64_t txn = 1; txn <= 2'000; ++txn) locks.Ask(txn, kSR, Table("t"));

@@ -302,7 +302,7 @@ TEST(DroppedTables, AreNotTheirNamesakes) {  // R-12: ids, not names
     EXPECT_THAT(server.Allocate(txn, T("a")), HasReason(ErrorReason::kSnapshotTooOld));
     EXPECT_THAT(server.Lock(txn, {OnTable("a", LockKind::kSharedRead)}),
                 HasReason(ErrorReason::kSnapshotTooOld));
-    const auto known = server.state().GetTable(T("a"), txn, server.now());
+    const auto known = server.GetTable(T("a"), txn);
     ASSERT_THAT(known, IsOk());
     EXPECT_EQ(known->row.id, TableId(1));
     EXPECT_EQ(known->row.location, "/w/a");
@@ -348,8 +348,7 @@ TEST(DroppedTables, AnswerOlderSnapshotsAsBefore) {  // R-4, R-7
       EXPECT_EQ(server.List(writer, T("a"))->ids, before->ids) << round;
       EXPECT_EQ(server.List(writer, T("a"))->own, before->own) << round;
       EXPECT_EQ(server.List(early, T("a"))->ids, before->ids) << "named late";
-      EXPECT_THAT(*server.state().Partitions(T("a"), early, server.now(), "", 10),
-                  ElementsAre("p=1"));
+      EXPECT_THAT(*server.Partitions(T("a"), early), ElementsAre("p=1"));
       if (round == 0) {
         ASSERT_THAT(server.Abort(other), IsOk());
       } else if (round == 1) {

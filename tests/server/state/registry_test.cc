@@ -340,11 +340,28 @@ TEST(RequestIds, SpreadWhicheverOfTheirBytesDiffer) {
     for (int number = 0; number < 4'096; ++number) {
       id[byte] = static_cast<uint8_t>(number >> 8);
       id[byte + 1] = static_cast<uint8_t>(number);
-      buckets.insert(RequestIdHash()(id) % 4'093);
+      buckets.insert(RequestSlotHash(nullptr)(id) % 4'093);
     }
     // So many balls in so many boxes leave a third of the boxes empty.
     EXPECT_GT(buckets.size(), 2'400u);
   }
+}
+
+// A session numbers its operations: one after the other, they find their places in lines of memory
+// that are at hand.
+TEST(RequestIds, OfOneSessionAreNeighbours) {
+  std::array<uint8_t, 16> id{7, 7, 7};
+  std::set<size_t> places;
+  std::set<size_t> marks;
+  for (uint8_t number = 0x30; number < 0x40; ++number) {
+    id[15] = number;
+    const size_t hash = RequestSlotHash(nullptr)(id);
+    places.insert(hash >> 7);
+    marks.insert(hash & 127);
+  }
+  EXPECT_EQ(places.size(), 16u);
+  EXPECT_EQ(*places.rbegin() - *places.begin(), 15u);
+  EXPECT_EQ(marks.size(), 16u) << "what is compared before the entry is read";
 }
 
 TEST(Fingerprint, TellsContentsApart) {

@@ -132,6 +132,16 @@ class Server {
       return s.ValidWriteIdsOf({txn, tables, names_all}, now, u);
     });
   }
+  absl::StatusOr<TableInfo> GetTable(const TableName& table, TxnId txn) {
+    return Do([&](State& s, Now now, Unit& u) { return s.GetTable(table, txn, now, u); });
+  }
+  absl::StatusOr<std::vector<std::string>> Partitions(const TableName& table,
+                                                      TxnId txn,
+                                                      const std::string& after = "",
+                                                      int64_t limit = 10) {
+    return Do(
+        [&](State& s, Now now, Unit& u) { return s.Partitions(table, txn, after, limit, now, u); });
+  }
   absl::StatusOr<WriteIdSnapshot> List(TxnId txn, const TableName& table) {
     auto lists = Lists(txn, {table});
     if (!lists.ok()) return lists.status();

@@ -340,10 +340,8 @@ TEST(TableSnapshots, DoNotKnowWhatCameLater) {  // R-7, R-16
   ASSERT_THAT(server.Register(adopted), IsOk());
   EXPECT_THAT(server.List(early, T("a")), HasReason(ErrorReason::kNoSuchTable));
   EXPECT_THAT(server.List(early, T("b")), HasReason(ErrorReason::kNoSuchTable));
-  EXPECT_THAT(server.state().GetTable(T("a"), early, server.now()),
-              HasReason(ErrorReason::kNoSuchTable));
-  EXPECT_THAT(server.state().Partitions(T("a"), early, server.now(), "", 10),
-              HasReason(ErrorReason::kNoSuchTable));
+  EXPECT_THAT(server.GetTable(T("a"), early), HasReason(ErrorReason::kNoSuchTable));
+  EXPECT_THAT(server.Partitions(T("a"), early), HasReason(ErrorReason::kNoSuchTable));
   const TxnId late = server.Open();
   EXPECT_THAT(server.List(late, T("a")), IsOk());
   EXPECT_THAT(server.List(late, T("b")), IsOk());
@@ -360,20 +358,54 @@ TEST(Partitions, AreThoseOfTheSnapshotAndTheOwn) {  // R-7
   ASSERT_THAT(server.AddPartitions(reader, T("a"), {"p=0", "p=2"}, WriteOp::kInsert), IsOk());
   for (const bool restart : {false, true}) {
     if (restart) server.Restart();
-    EXPECT_THAT(*server.state().Partitions(T("a"), reader, server.now(), "", 10),
-                ElementsAre("p=0", "p=1", "p=2"));
-    EXPECT_THAT(*server.state().Partitions(T("a"), writer, server.now(), "", 10),
-                ElementsAre("p=1", "p=2"));
-    EXPECT_THAT(*server.state().Partitions(T("a"), reader, server.now(), "p=0", 1),
-                ElementsAre("p=1"));
-    EXPECT_THAT(*server.state().Partitions(T("a"), TxnId(), server.now(), "", 10),
-                ElementsAre("p=1", "p=2", "p=3"));
+    EXPECT_THAT(*server.Partitions(T("a"), reader), ElementsAre("p=0", "p=1", "p=2"));
+    EXPECT_THAT(*server.Partitions(T("a"), writer), ElementsAre("p=1", "p=2"));
+    EXPECT_THAT(*server.Partitions(T("a"), reader, "p=0", 1), ElementsAre("p=1"));
+    EXPECT_THAT(*server.state().Partitions(T("a"), "", 10), ElementsAre("p=1", "p=2", "p=3"));
   }
   const TxnId early = reader;
   ASSERT_THAT(server.Abort(early), IsOk());
-  EXPECT_THAT(*server.state().Partitions(T("a"), server.Open(), server.now(), "", 10),
-              ElementsAre("p=1", "p=2", "p=3"))
+  EXPECT_THAT(*server.Partitions(T("a"), server.Open()), ElementsAre("p=1", "p=2", "p=3"))
       << "declared by an aborted transaction: not there";
+}
+
+// A partition on record without a directory would be missed by every reader of the table.
+TEST(Partitions, ThatNobodyWroteToAreNotThere) {
+  Server server;
+  server.MakeTable("a", true);
+  const auto commit = [&](bool with_write_id, std::vector<TableWrites> writes) {
+    const TxnId txn = server.Open();
+    if (with_write_id) {
+      EXPECT_THAT(server.Allocate(txn, T("a")), IsOk());
+    }
+    EXPECT_THAT(server.Lock(txn, {OnTable("a", LockKind::kExclWrite, WriteOp::kUpdate, "p=1")}),
+                IsOk());
+    EXPECT_THAT(server.AddPartitions(txn, T("a"), {"p=2"}, WriteOp::kInsert), IsOk());
+    EXPECT_THAT(server.Commit(txn, std::move(writes)), IsOk());
+    return *server.state().Partitions(T("a"), "", 10);
+  };
+  EXPECT_THAT(commit(true, {{T("a"), {}}}), ElementsAre()) << "an update that met no row";
+  EXPECT_THAT(commit(true, {{T("a"), {{"p=3", WriteOp::kDelete}}}}), ElementsAre());
+  EXPECT_THAT(commit(false, {}), ElementsAre()) << "without a write id there are no files";
+  EXPECT_THAT(commit(true, {{T("a"), {{"p=4", WriteOp::kInsert}}}}), ElementsAre("p=4"));
+  EXPECT_THAT(commit(true, {}), ElementsAre("p=1", "p=2", "p=4"))
+      << "who does not say what he wrote may have written there";
+}
+
+// What a transaction was given before a restart is on no record; a request that is granted only now
+// has had no answer.
+TEST(FreshSnapshot, AfterARestartIsForRequestsThatAreGrantedNow) {
+  Server server;
+  server.MakeTable("a");
+  const TxnId txn = server.Open();
+  ASSERT_THAT(server.Lock(txn, {OnTable("a", LockKind::kExclWrite)}), IsOk());
+  server.Restart();
+  server.Write("a", WriteOp::kInsert, "");
+  EXPECT_THAT(server.Refresh(txn),
+              testing::HasMessage(::testing::HasSubstr("older than the server's last start")));
+  const auto fresh =
+      server.Do([&](State& s, Now now, Unit& u) { return s.SnapshotAtGrant(txn, now, u); });
+  EXPECT_THAT(fresh, IsOk());
 }
 
 TEST(Registering, RaisesTheTransactionCounterWithoutTouchingOlderSnapshots) {

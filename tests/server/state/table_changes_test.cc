@@ -213,5 +213,19 @@ TEST_F(TableChangesTest, CostOneRowForEachTableThatWasChanged) {
   EXPECT_EQ(server_.stored().table_changes.size(), 1u);
 }
 
+// What a transaction built from its own writes is wrong when these go.
+TEST_F(TableChangesTest, SeesThatOwnRowsWentAway) {
+  server_.MakeTable("t");
+  const TxnId txn = server_.Open();
+  ASSERT_THAT(server_.Allocate(txn, T("t")), IsOk());
+  const auto list = server_.List(txn, T("t"));
+  ASSERT_THAT(list, IsOk());
+  EXPECT_EQ(Change(*list).kind, Kind::kUnchanged);
+  ASSERT_THAT(server_.Abort(txn), IsOk());
+  const TableChange change = Change(*list);
+  EXPECT_EQ(change.kind, Kind::kRowsChanged);
+  EXPECT_THAT(change.reason, HasSubstr("write id 1"));
+}
+
 }  // namespace
 }  // namespace skep::state

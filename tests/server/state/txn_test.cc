@@ -269,17 +269,26 @@ TEST(Leases, ThatAreOverAbortAtAnyOperation) {
   }
 }
 
-TEST(Questions, FindALeaseThatIsOverToo) {
-  Server server;
-  server.MakeTable("a");
-  const TxnId txn = server.Open();
-  server.Pass(kLease);
-  EXPECT_THAT(server.state().GetTable(T("a"), txn, server.now()), IsOk());
-  server.Pass(seconds(1));
-  EXPECT_THAT(server.state().GetTable(T("a"), txn, server.now()),
-              HasReason(ErrorReason::kTxnAborted));
-  EXPECT_THAT(server.state().Partitions(T("a"), txn, server.now(), "", 10),
-              HasReason(ErrorReason::kTxnAborted));
+// Who is told of an end by a question must be right after a restart, too: a commit that was on its
+// way then would find a transaction that is open again.
+TEST(Questions, EndATransactionWhoseLeaseIsOver) {
+  for (const bool of_partitions : {false, true}) {
+    Server server;
+    server.MakeTable("a");
+    const TxnId txn = server.Open();
+    const auto ask = [&] {
+      return of_partitions ? server.Partitions(T("a"), txn).status()
+                           : server.GetTable(T("a"), txn).status();
+    };
+    server.Pass(kLease);
+    EXPECT_THAT(ask(), IsOk());
+    server.Pass(kLease);
+    EXPECT_THAT(ask(), IsOk()) << "it keeps the transaction alive like any other call";
+    server.Pass(kLease + seconds(1));
+    EXPECT_THAT(ask(), HasReason(ErrorReason::kTxnAborted));
+    server.Restart();
+    EXPECT_EQ(server.StateOf(txn), TxnState::kAborted);
+  }
 }
 
 // A flood of silent clients must not stop the loop.

@@ -158,11 +158,14 @@ TEST(Reallocation, AbortsTheOldWriteIdAndLeavesNoHole) {  // WID-8, R-3
   const TxnId txn = server.Open();
   ASSERT_EQ(*server.Allocate(txn, T("t")), WriteId(1));
   ASSERT_EQ(*server.Allocate(server.Open(), T("t")), WriteId(2));
-  const auto again = server.Do([&](State& s, Now now, Unit& u) {
-    return s.Allocate({T("t"), {txn}, true}, now, u);
-  });
-  ASSERT_THAT(again, IsOk());
-  EXPECT_EQ(again->ids.front().second, WriteId(3));
+  // The second one is a repeat: what was written under the new one since must not go, too.
+  for (int call = 0; call < 2; ++call) {
+    const auto again = server.Do([&](State& s, Now now, Unit& u) {
+      return s.Allocate({T("t"), {txn}, {WriteId(1)}}, now, u);
+    });
+    ASSERT_THAT(again, IsOk());
+    EXPECT_EQ(again->ids.front().second, WriteId(3));
+  }
   EXPECT_EQ(*server.Allocate(txn, T("t")), WriteId(3)) << "that is its write id now";
   server.Restart();
   ASSERT_THAT(server.Commit(txn, {{T("t"), {{"", WriteOp::kInsert}}}}), IsOk());
