@@ -402,6 +402,34 @@ void DefineRows(CLI::App& app, const Choose& choose) {
             ->type_name("FILE");
         command.add_flag("--stats", draft.options.stats, "say what was read, skipped and why");
       });
+  Add<Orc>(
+      app,
+      choose,
+      "orc",
+      "Shows what an ORC file says of itself, without a server: schema, metadata, statistics, "
+      "stripes and streams; or its rows.\n\nExamples:\n"
+      "  skepctl orc /warehouse/sales.db/orders/delta_0000001_0000001_0000/bucket_00000\n"
+      "  skepctl orc bucket_00000 --rows --columns order_id,status --limit 5\n"
+      "  skepctl orc bucket_00000 --json\n",
+      [](CLI::App& command, auto& draft) {
+        command.add_option("file", draft.options.file, "of any table, or of none")->required();
+        command.add_flag("--rows",
+                         draft.options.rows,
+                         "its rows as they stand in it, deleted or not, one JSON object a line");
+        command.add_option("--from", draft.id, "with --rows: position of the first one")
+            ->type_name("POSITION")
+            ->check(CheckId);
+        command
+            .add_option("--length",
+                        draft.span,
+                        "as if the file ended there: a flush length of a streaming file")
+            ->type_name("BYTES")
+            ->check(CheckId);
+      },
+      [](auto& draft) {
+        draft.options.from = IdOf(draft.id);
+        draft.options.length = IdOf(draft.span);
+      });
 }
 
 void DefineWatch(CLI::App& app, const Choose& choose) {

@@ -28,6 +28,7 @@ Examples:
   skepctl compact sales.orders --type major --wait
   skepctl read sales.orders --where 'status = "NEW"' --limit 10
   skepctl dump /warehouse/sales.db/orders -o jsonl
+  skepctl orc /warehouse/sales.db/orders/delta_0000001_0000001_0000/bucket_00000
 )";
 
 constexpr char kFooter[] =

@@ -31,5 +31,6 @@ absl::StatusOr<int> RunCommand(Run& run, const DropTable& options);
 absl::StatusOr<int> RunCommand(Run& run, const WatchEvents& options);
 absl::StatusOr<int> RunCommand(Run& run, const Read& options);
 absl::StatusOr<int> RunCommand(Run& run, const Dump& options);
+absl::StatusOr<int> RunCommand(Run& run, const Orc& options);
 
 }  // namespace skep::cli

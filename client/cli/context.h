@@ -42,6 +42,9 @@ struct Context {
   // Set by Ctrl-C while `catching_interrupts`; otherwise Ctrl-C ends the process as usual.
   const std::atomic<bool>& interrupted;
   std::function<void(bool)> catch_interrupts;
+  // Whoever read `out` has closed its end (`| head`); else `out` fails for want of room, for
+  // example.
+  std::function<bool()> reader_is_gone;
 };
 
 // A command under way: its options, and the server once it is asked for. Thread-compatible.

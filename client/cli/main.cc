@@ -1,3 +1,4 @@
+#include <poll.h>
 #include <pwd.h>
 #include <signal.h>
 #include <unistd.h>
@@ -27,6 +28,11 @@ void CatchInterrupts(bool on) {
   struct sigaction action {};
   action.sa_handler = on ? OnInterrupt : SIG_DFL;
   sigaction(SIGINT, &action, nullptr);
+}
+
+bool ReaderIsGone() {
+  pollfd output{STDOUT_FILENO, POLLOUT, 0};
+  return poll(&output, 1, 0) == 1 && (output.revents & POLLERR) != 0;
 }
 
 std::string UserName() {
@@ -60,6 +66,7 @@ int main(int argc, char** argv) {
       .watch_events = skep::client::WatchEvents,
       .interrupted = interrupted,
       .catch_interrupts = CatchInterrupts,
+      .reader_is_gone = ReaderIsGone,
   };
   return skep::cli::RunTool(std::vector<std::string>(argv + 1, argv + argc), context);
 }

@@ -129,6 +129,12 @@ struct Dump {
   std::string ddl_file;
   bool stats = false;
 };
+struct Orc {
+  std::string file;
+  bool rows = false;
+  int64_t from = 0;    // position of the first row
+  int64_t length = 0;  // as if the file ended there; 0: the whole file
+};
 
 using Command = std::variant<Status,
                              ShowTransactions,
@@ -150,7 +156,8 @@ using Command = std::variant<Status,
                              SetProperties,
                              DropTable,
                              Read,
-                             Dump>;
+                             Dump,
+                             Orc>;
 
 struct Invocation {
   GlobalOptions global;

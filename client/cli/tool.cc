@@ -13,8 +13,10 @@ namespace skep::cli {
 
 namespace {
 
-// "cannot …": commands are verbs, but for one.
-std::string Deed(const std::string& words) { return words == "status" ? "show the status" : words; }
+// "cannot …": commands are verbs, but for two.
+std::string Deed(const std::string& words) {
+  return words == "status" ? "show the status" : words == "orc" ? "show the ORC file" : words;
+}
 
 }  // namespace
 
@@ -34,9 +36,14 @@ int RunTool(const std::vector<std::string>& arguments, Context& context) {
   absl::StatusOr<int> code = std::visit(
       [&run](const auto& options) { return RunCommand(run, options); }, invocation.command);
   context.out.flush();
+  if (!context.out.good()) {
+    if (context.reader_is_gone()) return kDone;  // nobody to complain to
+    context.err
+        << "skepctl: the output could not be written to its end: is there room for it? What "
+           "is there is not whole\n";
+    return kFailed;
+  }
   if (code.ok()) return *code;
-  // A reader that went away (`| head`) is nobody to complain to.
-  if (!context.out.good()) return kDone;
   const std::string endpoint =
       invocation.global.endpoint.empty() ? context.endpoint : invocation.global.endpoint;
   context.err << ErrorText(Deed(invocation.words),

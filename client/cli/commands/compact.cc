@@ -24,6 +24,7 @@ struct Queued {
   std::string partition;
   bool accepted = true;
   std::string state;  // as Enum gives it, the last one seen
+  std::string type;   // likewise; empty: what was asked for
   std::string error;
 };
 
@@ -77,13 +78,19 @@ class Compaction {
       SKEP_ASSIGN_OR_RETURN(std::string answer,
                             run_.Call("CompactionService.EnqueueCompaction", request.dump()));
       SKEP_ASSIGN_OR_RETURN(Json reply, ParseReply(answer));
-      Queued queued{Number(reply, "compactionId"), partition, Flag(reply, "accepted"), "", ""};
+      Queued queued{Number(reply, "compactionId"), partition, Flag(reply, "accepted"), "", "", ""};
       queued.state = Enum(reply, "state", "COMPACTION_STATE_");
+      if (!queued.accepted) {
+        SKEP_ASSIGN_OR_RETURN(const Json known, Get(queued.id));
+        queued.type = Enum(known, "type", "COMPACTION_TYPE_");
+      }
       Tell(queued);
       replies_.push_back(std::move(reply));
       queue_.push_back(std::move(queued));
     }
-    return kDone;
+    return std::any_of(queue_.begin(), queue_.end(), [this](const Queued& q) { return IsLess(q); })
+               ? kConflict
+               : kDone;
   }
 
   void PrintReplies() {
@@ -106,6 +113,7 @@ class Compaction {
     run_.io().catch_interrupts(true);
     while (true) {
       SKEP_RETURN_IF_ERROR(Ask());
+      SKEP_RETURN_IF_ERROR(GoOnAfterLess());
       const Timestamp now = run_.io().clock.Now();
       ShowProgress(now - start);
       if (AllDecided()) {
@@ -151,6 +159,7 @@ class Compaction {
     std::string line = id + ": " + type_ + " of " + where + ", queued";
     if (!queued.accepted) {
       line = id + " of " + where + " is " + Words(queued.state) + " already";
+      if (IsLess(queued)) line += ", a minor one: a major one can be asked for when it has ended";
       if (queued.state == "READY_FOR_CLEANING") line += ", and nothing was written since";
     }
     run_.io().out << Printable(line) << "\n";
@@ -159,15 +168,37 @@ class Compaction {
   absl::Status Ask() {
     for (Queued& queued : queue_) {
       if (Decided(queued) && queued.state != "READY_FOR_CLEANING") continue;
-      SKEP_ASSIGN_OR_RETURN(
-          std::string answer,
-          run_.Call("CompactionService.GetCompaction", Json({{"compactionId", queued.id}}).dump()));
-      SKEP_ASSIGN_OR_RETURN(Json reply, ParseReply(answer));
-      const Json& compaction = Object(reply, "compaction");
+      SKEP_ASSIGN_OR_RETURN(const Json compaction, Get(queued.id));
       queued.state = Enum(compaction, "state", "COMPACTION_STATE_");
       queued.error = Text(compaction, "errorMessage");
     }
     return absl::OkStatus();
+  }
+
+  absl::StatusOr<Json> Get(int64_t compaction) {
+    SKEP_ASSIGN_OR_RETURN(
+        std::string answer,
+        run_.Call("CompactionService.GetCompaction", Json({{"compactionId", compaction}}).dump()));
+    SKEP_ASSIGN_OR_RETURN(const Json reply, ParseReply(answer));
+    return Object(reply, "compaction");
+  }
+
+  // One was queued already that does less than was asked for.
+  bool IsLess(const Queued& queued) const {
+    return !queued.accepted && type_ == "major" && queued.type == "MINOR";
+  }
+
+  // What was asked for comes after it.
+  absl::Status GoOnAfterLess() {
+    std::vector<std::string> again;
+    for (const Queued& queued : queue_) {
+      if (IsLess(queued) && Decided(queued)) again.push_back(queued.partition);
+    }
+    if (again.empty()) return absl::OkStatus();
+    EndProgress();
+    std::erase_if(queue_,
+                  [this](const Queued& queued) { return IsLess(queued) && Decided(queued); });
+    return Start(again).status();
   }
 
   static bool Decided(const Queued& queued) {
@@ -263,9 +294,9 @@ absl::StatusOr<int> RunCommand(Run& run, const Compact& options) {
     return kDone;
   }
   Compaction compaction(run, resource, AsciiLower(options.type));
-  SKEP_RETURN_IF_ERROR(compaction.Start(partitions).status());
+  SKEP_ASSIGN_OR_RETURN(const int started, compaction.Start(partitions));
   compaction.PrintReplies();
-  if (!options.wait) return kDone;
+  if (!options.wait) return started;
   return compaction.Wait();
 }
 

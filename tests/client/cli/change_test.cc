@@ -237,6 +237,38 @@ TEST(Compact, IsNoErrorWhereOneIsQueuedAlready) {
             "compaction 11 of d.t is ready for cleaning already, and nothing was written since\n");
 }
 
+TEST(Compact, GoesOnWithAMajorOneBehindAMinorOne) {
+  CompactWorld world;
+  world.server.On<Enqueue>([&world, asked = 0](const auto&, auto& answer) mutable {
+    const bool is_first = asked++ == 0;
+    answer.set_compaction_id(is_first ? 11 : world.next_id++);
+    answer.set_accepted(!is_first);
+    answer.set_state(v1::COMPACTION_STATE_INITIATED);
+    return Ok();
+  });
+  world.server.On<v1::GetCompactionRequest>([](const auto& request, auto& answer) {
+    answer.mutable_compaction()->set_type(
+        request.compaction_id() == 11 ? v1::COMPACTION_TYPE_MINOR : v1::COMPACTION_TYPE_MAJOR);
+    answer.mutable_compaction()->set_state(v1::COMPACTION_STATE_SUCCEEDED);
+    return Ok();
+  });
+  EXPECT_EQ(world.Run({"compact", "d.t", "--type", "major", "--wait"}), kDone);
+  EXPECT_THAT(world.out, HasSubstr("compaction 11 of d.t is initiated already, a minor one"));
+  EXPECT_THAT(world.out, HasSubstr("compaction 12: major of d.t, queued"));
+  EXPECT_THAT(world.err, HasSubstr("compaction 12: succeeded"));
+}
+
+// An export that is cut must not look like a whole one.
+TEST(Output, ThatCannotBeWrittenIsAFailureUnlessItsReaderLeft) {
+  ToolWorld world;
+  world.out_fails = true;
+  EXPECT_EQ(world.Run({"status"}), kFailed);
+  EXPECT_THAT(world.err, HasSubstr("is there room for it?"));
+  world.reader_is_gone = true;
+  EXPECT_EQ(world.Run({"status"}), kDone);
+  EXPECT_EQ(world.err, "");
+}
+
 TEST(Compact, WaitsForTheEnd) {
   CompactWorld world;
   world.MakePartitioned();

@@ -82,6 +82,7 @@ struct ToolWorld : client::World {
     std::istringstream in(input);
     std::ostringstream out_stream;
     std::ostringstream err_stream;
+    if (out_fails) out_stream.setstate(std::ios::badbit);
     Context context{
         .in = in,
         .out = out_stream,
@@ -113,6 +114,7 @@ struct ToolWorld : client::World {
         },
         .interrupted = interrupted,
         .catch_interrupts = [](bool) {},
+        .reader_is_gone = [this] { return reader_is_gone; },
     };
     int code = RunTool(arguments, context);
     out = out_stream.str();
@@ -127,6 +129,8 @@ struct ToolWorld : client::World {
   }
 
   bool terminal = true;
+  bool out_fails = false;
+  bool reader_is_gone = false;
   std::atomic<bool> interrupted{false};
   fs::PosixFileSystem files;
   client::SessionOptions connected;

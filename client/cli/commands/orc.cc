@@ -1,0 +1,74 @@
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "client/cli/commands.h"
+#include "client/cli/exit_codes.h"
+#include "client/cli/orc_facts.h"
+#include "client/cli/orc_text.h"
+#include "client/cli/print.h"
+#include "client/cli/usage.h"
+#include "client/table/orc_rows.h"
+#include "storage/base/status_macros.h"
+#include "storage/model/errors.h"
+
+namespace skep::cli {
+namespace {
+
+absl::Status PrintRows(Run& run, const std::string& path, const Orc& options) {
+  const Output output = run.global().OutputOr(Output::kJsonl);
+  if (output != Output::kJson && output != Output::kJsonl) {
+    return AsUsage(MakeError(ErrorReason::kInvalidRequest,
+                             "rows of a file are printed as JSON only: -o jsonl or json",
+                             {{"field", "output"}}));
+  }
+  client::OrcRowsOptions rows;
+  if (options.length > 0) rows.length = options.length;
+  rows.columns = run.global().columns;
+  rows.from = options.from;
+  rows.limit = run.global().limit;
+  std::ostream& out = run.io().out;
+  const bool list = output == Output::kJson;
+  bool first = true;
+  if (list) out << "[";
+  const absl::Status status =
+      client::ReadOrcRows(run.io().fs, path, rows, [&](std::string_view line) -> absl::Status {
+        if (list) out << (first ? "\n " : ",\n ");
+        first = false;
+        out << line;
+        if (!list) out << "\n";
+        return out.good() ? absl::OkStatus() : absl::CancelledError("the output is closed");
+      });
+  // Also after an error: what was printed is a list of the rows before it.
+  if (list) out << (first ? "]\n" : "\n]\n");
+  return status;
+}
+
+}  // namespace
+
+absl::StatusOr<int> RunCommand(Run& run, const Orc& options) {
+  const std::string path =
+      options.file[0] == '/' ? options.file : run.io().working_directory + "/" + options.file;
+  const absl::StatusOr<fs::FileInfo> info = run.io().fs.Stat(path);
+  if (info.ok() && info->kind == fs::EntryKind::kDirectory) {
+    return AsUsage(MakeError(ErrorReason::kInvalidRequest,
+                             path + " is a directory; name one of its files",
+                             {{"path", path}}));
+  }
+  if (options.rows) {
+    SKEP_RETURN_IF_ERROR(PrintRows(run, path, options));
+    return kDone;
+  }
+  if (options.from > 0) {
+    return AsUsage(MakeError(
+        ErrorReason::kInvalidRequest, "--from chooses rows: add --rows", {{"field", "from"}}));
+  }
+  SKEP_ASSIGN_OR_RETURN(const std::unique_ptr<fs::RandomAccessFile> file,
+                        run.io().fs.OpenForRead(path));
+  const OrcFacts facts = LookAtOrcFile(*file, options.length > 0 ? options.length : file->size());
+  SKEP_RETURN_IF_ERROR(PrintReply(run, facts.json, OrcText(facts.json)));
+  SKEP_RETURN_IF_ERROR(facts.error);
+  return kDone;
+}
+
+}  // namespace skep::cli
