@@ -13,6 +13,7 @@
 #include "storage/base/counted.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/format/orc/reader.h"
 #include "storage/model/errors.h"
 #include "storage/model/snapshot.h"
 #include "storage/table/sources.h"
@@ -122,6 +123,7 @@ class Dumper {
     table::ScanOptions scan_options;
     if (ddl_) {
       scan_options.table_columns = ddl_->columns;
+      SKEP_ASSIGN_OR_RETURN(scan_options.time_defaults, orc::TimeDefaultsOf(ddl_->properties));
       SKEP_ASSIGN_OR_RETURN(
           scan_options.partition,
           table::PartitionValuesOf(partition.empty() ? partition_in_path_ : partition,

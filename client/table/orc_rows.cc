@@ -118,9 +118,8 @@ absl::Status ReadOrcRows(fs::FileSystem& fs,
                          const OrcRowsOptions& options,
                          const std::function<absl::Status(std::string_view)>& line) {
   SKEP_ASSIGN_OR_RETURN(std::unique_ptr<fs::RandomAccessFile> file, fs.OpenForRead(path));
-  SKEP_ASSIGN_OR_RETURN(
-      const std::unique_ptr<orc::Reader> reader,
-      orc::OpenReader(std::move(file), {.logical_length = options.length, .calendar = {}}));
+  SKEP_ASSIGN_OR_RETURN(const std::unique_ptr<orc::Reader> reader,
+                        orc::OpenReader(std::move(file), {.logical_length = options.length}));
   return OrcRows(*reader, options, line).Run();
 }
 

@@ -8,6 +8,7 @@
 #include "client/table/conditions.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/format/orc/reader.h"
 #include "storage/model/errors.h"
 #include "storage/table/source_errors.h"
 
@@ -68,6 +69,7 @@ absl::Status SnapshotScan::Prepare(const TableName& name, const SnapshotScanOpti
   if (options.columns.empty()) columns_ = known;
 
   scan_options_.table_columns = table_.schema.columns;
+  SKEP_ASSIGN_OR_RETURN(scan_options_.time_defaults, orc::TimeDefaultsOf(table_.properties));
   scan_options_.columns.emplace();
   for (const Column& column : columns_) scan_options_.columns->push_back(column.name);
   SKEP_ASSIGN_OR_RETURN(scan_options_.predicate, PredicateOf(options.where));

@@ -68,7 +68,7 @@ class Merge {
   EventMerge::Options OptionsFor(EventKind kind) {
     return {.kind = kind,
             .columns = options_.columns,
-            .calendar = options_.source_calendar,
+            .time_defaults = options_.time_defaults,
             .batch_rows = options_.batch_rows,
             .after_batch = [this, before = int64_t{0}](int64_t read) mutable -> absl::Status {
               events_read_ += read - std::exchange(before, read);

@@ -42,8 +42,8 @@ struct MergeTotals {
 struct MergeOptions {
   std::vector<Column> columns;  // of the table, without partition columns
   orc::WriterOptions orc;
-  std::optional<orc::Calendar> source_calendar;  // a table property's word on all files
-  WriteIdSnapshot write_ids;                     // the compactor's view
+  orc::TimeDefaults time_defaults;  // of the sources
+  WriteIdSnapshot write_ids;        // the compactor's view
   int64_t batch_rows = 16384;
   // Delete files of one bucket that are read at once; more are first merged into files of their own
   // (OUT-14).

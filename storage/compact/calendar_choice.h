@@ -4,23 +4,18 @@
 // compaction of one calendar stores the numbers that it found.
 
 #include <map>
-#include <optional>
-
-#include <absl/status/statusor.h>
 
 #include "storage/format/orc/tail.h"
 #include "storage/table/sources.h"
 
 namespace skep::compact {
 
-// Pure: looks at the tails that CollectSources read. `override` is a table property's word on all
-// files.
+// Pure: looks at the tails that CollectSources read.
 //
-// A file's calendar matters if one of its DATE or TIMESTAMP columns may hold a value before
-// 1582-10-15: its statistics say so, or say nothing that can be trusted. One calendar that matters:
-// that one. None: the one all files have, or proleptic where they differ. Errors: kNotSupported
-// naming two files whose calendars differ and matter.
-absl::StatusOr<orc::Calendar> ChooseCalendar(const std::map<int32_t, table::BucketSources>& sources,
-                                             std::optional<orc::Calendar> override);
+// Files in which the calendar matters (Tail::CalendarMatters) decide, or all where there is none.
+// Where they agree: theirs. Where not: the proleptic one, in which every day that is read keeps its
+// label.
+orc::Calendar ChooseCalendar(const std::map<int32_t, table::BucketSources>& sources,
+                             const orc::TimeDefaults& defaults);
 
 }  // namespace skep::compact

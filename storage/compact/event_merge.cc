@@ -146,7 +146,7 @@ absl::StatusOr<std::unique_ptr<EventMerge::Cursor>> EventMerge::Open(
     read_options.columns = mapping->file_names();
   }
   const orc::ReaderOptions reader_options{.logical_length = file.logical_length,
-                                          .calendar = options_.calendar};
+                                          .time_defaults = options_.time_defaults};
   SKEP_ASSIGN_OR_RETURN(auto reader, table::OpenSource(fs_, file, reader_options, read_options));
   auto cursor = std::make_unique<Cursor>(file, std::move(reader), std::move(mapping));
   SKEP_ASSIGN_OR_RETURN(const bool any, cursor->NextBatch());

@@ -45,8 +45,8 @@ class EventMerge {
  public:
   struct Options {
     EventKind kind = EventKind::kInserts;
-    std::vector<Column> columns;            // of the table; inserts only
-    std::optional<orc::Calendar> calendar;  // a table property's word on all files
+    std::vector<Column> columns;  // of the table; inserts only
+    orc::TimeDefaults time_defaults;
     int64_t batch_rows = 16384;
     // Called with the number of events read so far, after each batch; an error ends the merge.
     std::function<absl::Status(int64_t)> after_batch;

@@ -119,10 +119,12 @@ class Job {
 
   absl::Status ChooseWriterOptions() {
     SKEP_ASSIGN_OR_RETURN(orc::WriterOptions writer, orc::WriterOptionsOf(request_.properties));
-    SKEP_ASSIGN_OR_RETURN(writer.calendar, ChooseCalendar(sources_, request_.calendar));
+    SKEP_ASSIGN_OR_RETURN(const orc::TimeDefaults defaults,
+                          orc::TimeDefaultsOf(request_.properties));
+    writer.calendar = ChooseCalendar(sources_, defaults);
     merge_options_ = {.columns = request_.columns,
                       .orc = writer,
-                      .source_calendar = request_.calendar,
+                      .time_defaults = defaults,
                       .write_ids = request_.write_ids,
                       .batch_rows = request_.batch_rows,
                       .max_open_deletes = request_.max_open_deletes,

@@ -58,8 +58,7 @@ struct CompactionRequest {
   WriteIdSnapshot write_ids;    // of that transaction, any role: read in the compactor's form (V-8)
   acid::Visibility visibility;  // likewise
   std::vector<Column> columns;  // the table's current columns, without partition columns (OUT-12)
-  Properties properties;        // `orc.*` shape the output
-  std::optional<orc::Calendar> calendar;  // a table property's word on all files
+  Properties properties;        // shape the output, and say how old files are read
 
   int64_t batch_rows = 16384;
   size_t max_open_deletes = 128;
@@ -82,7 +81,7 @@ absl::StatusOr<Plan> PlanCompaction(fs::FileSystem& fs, const CompactionRequest&
 // this transaction are removed as far as possible, the inputs are as they were. Errors: those of
 // listing, selection (kNotEnoughHistory) and CollectSources (kLegacyLayout, kMalformedDirectory,
 // kCorruptFile, …); kNotSupported for a rebalance, for files whose columns cannot become the
-// table's, for calendars that cannot be joined; kStorageUnwritable; what on_progress returned.
+// table's; kStorageUnwritable; what on_progress returned.
 absl::StatusOr<CompactionResult> RunCompaction(fs::FileSystem& fs,
                                                const CompactionRequest& request);
 

@@ -44,7 +44,7 @@ absl::Status VerifyOutput(fs::FileSystem& fs,
   // OpenSource checks order, bucket and operation of every event.
   auto reader = table::OpenSource(fs,
                                   file,
-                                  {.logical_length = std::nullopt, .calendar = std::nullopt},
+                                  orc::ReaderOptions{},
                                   {.columns = std::vector<std::string>(), .stripes = std::nullopt});
   if (!reader.ok()) return Wrong(path, "cannot be read: " + MessageOf(reader.status()));
   int64_t events = 0;

@@ -21,14 +21,15 @@ skep_room(storage_format
           orc/block_compressor.cc orc/bloom_filter.cc orc/bloom_probe.cc orc/byte_encoder.cc orc/byte_stream.cc orc/chunks.cc
           orc/codec.cc orc/column_reader.cc orc/column_writer.cc orc/decimal_text.cc orc/decimal_writer.cc
           orc/decompress.cc orc/errors.cc orc/int_column_writer.cc orc/int_encoder.cc orc/int_packing.cc
-          orc/int_runs.cc orc/names.cc orc/nested_writers.cc orc/out_stream.cc orc/plan.cc orc/prune.cc orc/read_decimals.cc
+          orc/int_runs.cc orc/names.cc orc/nested_writers.cc orc/out_stream.cc orc/plan.cc orc/properties.cc
+          orc/prune.cc orc/read_decimals.cc
           orc/read_nested.cc orc/read_numbers.cc orc/read_text.cc orc/read_timestamps.cc orc/reader.cc orc/rle.cc
           orc/row_index.cc orc/scalar_writers.cc orc/spread.cc orc/statistics.cc orc/statistics_merge.cc orc/stripe.cc orc/stripe_copy.cc
           orc/stripe_reader.cc orc/stripe_source.cc orc/stripe_writer.cc orc/tail.cc orc/tail_writer.cc
           orc/text_dictionary.cc orc/text_range.cc orc/text_writer.cc orc/timestamp_writer.cc orc/types.cc
-          orc/wire_scan.cc orc/writer.cc orc/writer_options.cc orc/zone.cc
+          orc/wire_scan.cc orc/writer.cc orc/zone.cc
   PUBLIC skep::storage_base skep::storage_model skep::storage_fs skep::arrow
-  PRIVATE skep::orc_proto absl::time fmt::fmt ZLIB::ZLIB PkgConfig::libdeflate PkgConfig::zstd PkgConfig::lz4 Snappy::snappy)
+  PRIVATE skep::orc_proto absl::strings absl::time fmt::fmt ZLIB::ZLIB PkgConfig::libdeflate PkgConfig::zstd PkgConfig::lz4 Snappy::snappy)
 
 # The loops of the decoders gain a third from being vectorised, which GCC 12 does at this level.
 if(NOT SKEP_SANITIZE)

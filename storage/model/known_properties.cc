@@ -43,6 +43,7 @@ const Known kKnown[] = {
     {.name = "orc.compress.size", .range = {{1 << 10, (1 << 23) - 1}}},
     {.name = "orc.row.index.stride", .range = {{1000, std::numeric_limits<int32_t>::max()}}},
     {.name = "orc.bloom.filter.fpp", .fraction = true},
+    {.name = "orc.proleptic.gregorian.default", .words = kBooleans},
 };
 
 bool IsAllowed(const Known& known, std::string_view value) {
@@ -80,15 +81,19 @@ std::string AllowedOf(const Known& known) {
 absl::Status Check(const Known& known, const std::string& value) {
   const std::string_view trimmed = TrimBlanks(value);
   if (trimmed.empty() || IsAllowed(known, trimmed)) return absl::OkStatus();
-  return MakeError(ErrorReason::kInvalidRequest,
-                   fmt::format("table property {} is \"{}\"; it takes {}",
-                               known.name,
-                               Printable(value),
-                               AllowedOf(known)),
-                   {{"field", std::string(known.name)}});
+  return WrongPropertyValue(known.name, value, AllowedOf(known));
 }
 
 }  // namespace
+
+absl::Status WrongPropertyValue(std::string_view name,
+                                std::string_view value,
+                                std::string_view allowed) {
+  return MakeError(
+      ErrorReason::kInvalidRequest,
+      fmt::format("table property {} is \"{}\"; it takes {}", name, Printable(value), allowed),
+      {{"field", std::string(name)}});
+}
 
 absl::Status CheckPropertyValues(const Properties& properties) {
   for (const auto& [name, value] : properties) {

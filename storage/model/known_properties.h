@@ -14,5 +14,9 @@ namespace skep {
 absl::Status CheckPropertyValues(const Properties& properties);
 // One of them, where it is there.
 absl::Status CheckPropertyValue(const Properties& properties, std::string_view name);
+// That refusal, for values that only who uses them can judge.
+absl::Status WrongPropertyValue(std::string_view name,
+                                std::string_view value,
+                                std::string_view allowed);
 
 }  // namespace skep

@@ -232,8 +232,8 @@ absl::Status Scan::StartFile() {
   orc::ReadOptions read{.batch_rows = options_.batch_rows};
   // Statistics are found by the table's names.
   if (predicate_ && scan->by_name()) read.predicate = &*predicate_;
-  SKEP_RETURN_IF_ERROR(scan->Open(
-      fs_, file, {.logical_length = {}, .calendar = options_.calendar}, std::move(read)));
+  SKEP_RETURN_IF_ERROR(
+      scan->Open(fs_, file, {.time_defaults = options_.time_defaults}, std::move(read)));
   SKEP_RETURN_IF_ERROR(CheckAlive());
   ++stats_.files_read;
   file_ = std::move(scan);

@@ -41,7 +41,7 @@ struct ScanOptions {
   std::optional<format::Predicate> predicate;
   int64_t batch_rows = 16384;
   int64_t delete_limit = kDefaultDeleteLimit;
-  std::optional<orc::Calendar> calendar;
+  orc::TimeDefaults time_defaults;
   // Asked after the listing and after each open; an error ends the scan with it. A reader's lease
   // goes in here: rows are returned only from files that were opened while it held.
   std::function<absl::Status()> check_alive;

@@ -15,7 +15,9 @@ target_compile_definitions(skep_e2e PRIVATE
   SKEP_SKEPCTL="$<TARGET_FILE:skepctl>" SKEP_EXAMPLE="$<TARGET_FILE:skep_orders>")
 add_dependencies(skep_e2e skepd skepd_crash skepctl skep_orders)
 
-skep_test(e2e_test SOURCES worked_example_test.cc DEPS skep_e2e LABELS e2e)
+skep_test(e2e_test
+  SOURCES old_days_test.cc worked_example_test.cc ../storage/format/made_file.cc
+  DEPS skep_e2e skep::storage_format skep::orc_proto LABELS e2e)
 skep_test(e2e_bad_input_test
   SOURCES bad_ids_test.cc bad_input.cc bad_input_test.cc bad_requests_test.cc bad_storage_test.cc
   DEPS skep_e2e skep::client_table skep::client_session skep::arrow LABELS e2e TIMEOUT 900)

@@ -13,11 +13,9 @@ namespace skep::orc {
 
 namespace {
 
-constexpr uint32_t kJava = 0, kCpp = 1;
-
 // RI-13: filters of these releases lack values.
 bool WroteBadFilters(const Tail& tail) {
-  if (tail.writer != kCpp) return false;
+  if (tail.writer != kCppWriter) return false;
   const std::string_view release =
       std::string_view(tail.software_version).substr(0, tail.software_version.find('-'));
   return release.empty() || release == "1.7.0" || release == "1.6" || release.starts_with("1.6.");
@@ -48,7 +46,7 @@ bool BloomFilterCounts(const StripeSource& source,
   switch (type.kind) {
     case TypeKind::kTinyint:
       // ORC's C++ writer hashes what it has just overwritten with the bytes that it stores.
-      return bounded && tail.writer != kCpp;
+      return bounded && tail.writer != kCppWriter;
     case TypeKind::kSmallint:
     case TypeKind::kInt:
       return bounded;  // RL-8: a wider value is read narrowed
@@ -65,7 +63,7 @@ bool BloomFilterCounts(const StripeSource& source,
     case TypeKind::kTimestampLocalTz:
       return source.encoding(column).bloom_in_utc;
     case TypeKind::kDecimal:
-      return tail.writer == kJava || tail.writer == kSkepWriter;
+      return tail.writer == kJavaWriter || tail.writer == kSkepWriter;
     default:
       return false;  // CHAR: padded by some, not by others
   }

@@ -1,8 +1,11 @@
 #include "storage/format/orc/plan.h"
 
 #include <algorithm>
+#include <span>
 #include <string_view>
 #include <utility>
+
+#include <fmt/format.h>
 
 #include "storage/base/text.h"
 #include "storage/format/orc/acid_schema.h"
@@ -45,36 +48,80 @@ PlanNode NodeOf(const Tail& tail, uint32_t column, std::string name) {
   return out;
 }
 
-// Adds `node`'s part under `path` (names of fields, each behind a point) to `out`, which is the
-// same column, empty or cut down. False where there is no such field.
-bool AddPath(const PlanNode& node, std::string_view path, PlanNode* out) {
-  if (path.empty()) {
+// The way from a column of the table down through structs to one of its parts: which of the
+// columns, then which field of each. Empty: there is none.
+using Route = std::vector<size_t>;
+
+Route Before(size_t step, Route rest) {
+  if (!rest.empty()) rest.insert(rest.begin(), step);
+  return rest;
+}
+
+// Names may hold points: a whole name goes before a path.
+Route RouteTo(const PlanNode& parent, std::string_view path) {
+  const std::vector<std::string>& fields = parent.type.field_names;
+  for (size_t i = 0; i < fields.size(); ++i) {
+    if (fields[i] == path) return {i};
+  }
+  for (size_t i = 0; i < fields.size(); ++i) {
+    if (!path.starts_with(fields[i]) || path[fields[i].size()] != '.') continue;
+    Route rest = RouteTo(parent.children[i], path.substr(fields[i].size() + 1));
+    if (!rest.empty()) return Before(i, std::move(rest));
+  }
+  return {};
+}
+
+Route RouteTo(const PlanNode& parent, uint32_t id) {
+  // FA-9: what lies below a field is numbered before the next field.
+  for (size_t i = parent.type.field_names.size(); i-- > 0;) {
+    const PlanNode& field = parent.children[i];
+    if (field.column == id) return {i};
+    if (field.column < id) return Before(i, RouteTo(field, id));
+  }
+  return {};
+}
+
+void AddField(std::string name, PlanNode field, PlanNode* parent) {
+  parent->type.field_names.push_back(std::move(name));
+  parent->type.children.push_back(field.type);
+  parent->children.push_back(std::move(field));
+}
+
+// Adds the part of `node` at the end of `route` to `out`, which is the same struct, cut down.
+void AddPart(const PlanNode& node, std::span<const size_t> route, PlanNode* out) {
+  if (route.empty()) {
     *out = node;
-    return true;
+    return;
   }
-  if (node.type.kind != TypeKind::kStruct) return false;
-  for (size_t i = 0; i < node.children.size(); ++i) {
-    const std::string& field = node.type.field_names[i];
-    if (!path.substr(1).starts_with(field)) continue;
-    const std::string_view rest = path.substr(1 + field.size());
-    if (!rest.empty() && rest[0] != '.') continue;
-    const auto same = [&](const PlanNode& child) {
-      return child.column == node.children[i].column;
-    };
-    auto at = std::find_if(out->children.begin(), out->children.end(), same);
-    PlanNode part = at == out->children.end() ? node.children[i].WithoutChildren() : *at;
-    if (!AddPath(node.children[i], rest, &part)) continue;
-    if (at == out->children.end()) {
-      out->children.push_back(part);
-      out->type.children.push_back(part.type);
-      out->type.field_names.push_back(field);
-    } else {
-      out->type.children[static_cast<size_t>(at - out->children.begin())] = part.type;
-      *at = std::move(part);
+  const PlanNode& field = node.children[route[0]];
+  const auto at = static_cast<size_t>(
+      std::ranges::find(out->children, field.column, &PlanNode::column) - out->children.begin());
+  if (at == out->children.size())
+    AddField(node.type.field_names[route[0]], field.WithoutChildren(), out);
+  AddPart(field, route.subspan(1), &out->children[at]);
+  out->type.children[at] = out->children[at].type;
+}
+
+template <class Key>
+absl::StatusOr<std::vector<PlanNode>> Select(const std::vector<PlanNode>& columns,
+                                             const std::vector<Key>& keys,
+                                             const std::string& path) {
+  const PlanNode all = StructOf(columns);
+  PlanNode selected = all.WithoutChildren();
+  for (const Key& key : keys) {
+    const Route route = RouteTo(all, key);
+    if (route.empty()) {
+      return MakeError(ErrorReason::kInvalidRequest,
+                       fmt::format("{}: no column \"{}\"", path, key),
+                       {{"path", path}, {"column", fmt::to_string(key)}});
     }
-    return true;
+    if (route.size() == 1) {  // as often as it is asked for
+      AddField(columns[route[0]].name, columns[route[0]], &selected);
+    } else {
+      AddPart(all, route, &selected);
+    }
   }
-  return false;
+  return std::move(selected.children);
 }
 
 absl::Status CheckAcidTypes(const Tail& tail, const std::string& path) {
@@ -109,40 +156,20 @@ PlanNode PlanNode::WithoutChildren() const {
 absl::StatusOr<std::vector<PlanNode>> SelectColumns(const std::vector<PlanNode>& columns,
                                                     const std::vector<std::string>& names,
                                                     const std::string& path) {
-  std::vector<PlanNode> selected;
-  for (const std::string& name : names) {
-    const PlanNode* column = nullptr;
-    for (const PlanNode& candidate : columns) {
-      if (candidate.name == name) column = &candidate;
-    }
-    std::string_view rest;
-    for (size_t dot = name.find('.'); column == nullptr && dot != std::string::npos;
-         dot = name.find('.', dot + 1)) {
-      for (const PlanNode& candidate : columns) {
-        if (candidate.name != std::string_view(name).substr(0, dot)) continue;
-        column = &candidate;
-        rest = std::string_view(name).substr(dot);
-      }
-    }
-    const auto same = [&](const PlanNode& node) {
-      return column != nullptr && node.column == column->column;
-    };
-    const auto at = std::find_if(selected.begin(), selected.end(), same);
-    const bool is_path = !rest.empty() && at != selected.end();
-    PlanNode part;
-    if (column != nullptr) part = is_path ? *at : column->WithoutChildren();
-    if (column == nullptr || !AddPath(*column, rest, &part)) {
-      return MakeError(ErrorReason::kInvalidRequest,
-                       path + ": no column \"" + name + "\"",
-                       {{"path", path}, {"column", name}});
-    }
-    if (is_path) {
-      *at = std::move(part);
-    } else {
-      selected.push_back(std::move(part));
-    }
-  }
-  return selected;
+  return Select(columns, names, path);
+}
+
+absl::StatusOr<std::vector<PlanNode>> SelectColumns(const std::vector<PlanNode>& columns,
+                                                    const std::vector<uint32_t>& ids,
+                                                    const std::string& path) {
+  return Select(columns, ids, path);
+}
+
+PlanNode StructOf(const std::vector<PlanNode>& columns) {
+  PlanNode node;
+  node.type.kind = TypeKind::kStruct;
+  for (const PlanNode& column : columns) AddField(column.name, column, &node);
+  return node;
 }
 
 absl::StatusOr<std::vector<PlanNode>> ColumnsOf(const Tail& tail, const std::string& path) {

@@ -39,5 +39,12 @@ absl::StatusOr<std::vector<PlanNode>> ColumnsOf(const Tail& tail, const std::str
 absl::StatusOr<std::vector<PlanNode>> SelectColumns(const std::vector<PlanNode>& columns,
                                                     const std::vector<std::string>& names,
                                                     const std::string& path);
+// The same by ids in the file: of columns, and of what lies below them in structs.
+absl::StatusOr<std::vector<PlanNode>> SelectColumns(const std::vector<PlanNode>& columns,
+                                                    const std::vector<uint32_t>& ids,
+                                                    const std::string& path);
+
+// A struct with these fields, without id and name.
+PlanNode StructOf(const std::vector<PlanNode>& columns);
 
 }  // namespace skep::orc

@@ -19,8 +19,6 @@ using format::DecimalLiteral;
 using format::Literal;
 using format::WallTime;
 
-constexpr uint32_t kJava = 0;
-
 class Bounds {
  public:
   Bounds(const ColumnStatistics& statistics,
@@ -63,7 +61,7 @@ class Bounds {
 
  private:
   bool WrittenByJavaBefore(uint32_t version) const {
-    return tail_.writer == kJava && tail_.writer_version < version;
+    return tail_.writer == kJavaWriter && tail_.writer_version < version;
   }
   // SG-4: merged wrongly by the first writer (HIVE-8732).
   bool MergedWrongly() const {
@@ -170,7 +168,8 @@ class Bounds {
     constexpr int32_t kInLong = 18;
     if (MergedWrongly()) return;
     // ORC-517.
-    if (tail_.writer == kJava && tail_.writer_version == 6 && type_.precision <= kInLong) return;
+    if (tail_.writer == kJavaWriter && tail_.writer_version == 6 && type_.precision <= kInLong)
+      return;
     const auto literal = [&](const std::optional<std::string>& text,
                              bool up) -> std::optional<Literal> {
       if (!text) return std::nullopt;

@@ -1,7 +1,6 @@
 // Columns of timestamps, of both kinds (TY-13 … TY-21).
 
 #include <cstdint>
-#include <cstdlib>
 #include <optional>
 #include <string_view>
 #include <utility>
@@ -17,7 +16,6 @@ namespace skep::orc {
 
 namespace {
 
-constexpr uint32_t kPresto = 2, kTrino = 4;
 constexpr uint64_t kNanosPerSecond = 1'000'000'000;
 constexpr int64_t kMilli = 1'000'000;
 // Keeps sums within 64 bits; beyond it no instant is in range anyway.
@@ -29,11 +27,12 @@ constexpr uint64_t kPowers[8] = {1, 100, 1000, 10000, 100000, 1000000, 10000000,
 // TY-14: a multiple of 100 is stored without its zeros. The code is read as signed: some writers
 // put negative nanoseconds there (TY-19). nullopt where that is no fraction of a second.
 std::optional<int64_t> NanosOf(int64_t code) {
+  constexpr auto kSecond = static_cast<int64_t>(kNanosPerSecond);
   int64_t nanos = 0;
   if (__builtin_mul_overflow(code >> 3, static_cast<int64_t>(kPowers[code & 7]), &nanos)) {
     return std::nullopt;
   }
-  if (std::abs(nanos) >= static_cast<int64_t>(kNanosPerSecond)) return std::nullopt;
+  if (nanos <= -kSecond || nanos >= kSecond) return std::nullopt;
   return nanos;
 }
 
@@ -45,7 +44,7 @@ class TimestampReader final : public ColumnReader {
         is_utc_(node.type.kind == TypeKind::kTimestampLocalTz || zone_.is_utc()),
         base_(is_utc_ ? WriterZone::Utc().base() : zone_.base()),
         // TY-18 (b): which fractions make a second before the epoch count as cut toward zero.
-        least_cut_(source.tail().writer == kPresto || source.tail().writer == kTrino ? 1 : kMilli),
+        least_cut_(source.tail().CutsEveryFraction() ? 1 : kMilli),
         seconds_(OpenInts(StreamKind::kData, Signedness::kSigned)),
         nanos_(OpenInts(StreamKind::kSecondary, Signedness::kUnsigned)) {}
 

@@ -24,7 +24,6 @@ namespace {
 struct OpenFile {
   std::unique_ptr<fs::RandomAccessFile> file;
   Tail tail;
-  Calendar calendar = Calendar::kProleptic;
   std::vector<PlanNode> nodes;  // of Reader::columns()
   bool is_acid = false;
   std::vector<int64_t> first_rows;  // of the stripes, and the number of all rows
@@ -70,7 +69,7 @@ class Ranges {
     const ColumnStatistics* statistics = statistics_of_(node->column);
     if (statistics == nullptr) return std::nullopt;
     std::optional<format::ColumnRange> range =
-        RangeOf(*statistics, type, file_.tail, file_.calendar, level_, rows_);
+        RangeOf(*statistics, type, file_.tail, file_.tail.EffectiveCalendar(), level_, rows_);
     if (range && file_.is_acid) {
       // A column is null where `row` is, and says nothing about it (SG-10).
       const ColumnStatistics* row = statistics_of_(file_.tail.types[0].subtypes[kRowField]);
@@ -180,8 +179,7 @@ class Stream final : public BatchStream {
       ranges_.push_back(wanted);
       return absl::OkStatus();
     }
-    SKEP_ASSIGN_OR_RETURN(
-        stripe_, StripeReader::Open(*file_->file, file_->tail, plan_, file_->calendar, index));
+    SKEP_ASSIGN_OR_RETURN(stripe_, StripeReader::Open(*file_->file, file_->tail, plan_, index));
     stripe_->set_batch_rows(rows_of_batch);
     ChooseGroups(index, wanted);
     return absl::OkStatus();
@@ -356,7 +354,9 @@ class FileReader final : public Reader {
     ReadPlan plan;
     plan.is_acid = file_->is_acid;
     plan.root_is_struct = tail.root.kind == TypeKind::kStruct;
-    if (options.columns) {
+    if (options.column_ids) {
+      SKEP_ASSIGN_OR_RETURN(plan.columns, SelectColumns(file_->nodes, *options.column_ids, path()));
+    } else if (options.columns) {
       SKEP_ASSIGN_OR_RETURN(plan.columns, SelectColumns(file_->nodes, *options.columns, path()));
     } else {
       plan.columns = file_->nodes;
@@ -398,8 +398,7 @@ absl::StatusOr<std::unique_ptr<Reader>> OpenReader(std::unique_ptr<fs::RandomAcc
   SKEP_ASSIGN_OR_RETURN(open->tail, ReadTail(*file, options.logical_length.value_or(file->size())));
   SKEP_ASSIGN_OR_RETURN(open->nodes, ColumnsOf(open->tail, file->path()));
   open->is_acid = HasAcidSchema(open->tail);
-  open->calendar = options.calendar.value_or(open->tail.EffectiveCalendar());
-  if (open->calendar == Calendar::kUnknown) open->calendar = open->tail.EffectiveCalendar();
+  open->tail.time_defaults = options.time_defaults;
   open->first_rows.push_back(0);
   for (const Stripe& stripe : open->tail.stripes) {
     open->first_rows.push_back(open->first_rows.back() + static_cast<int64_t>(stripe.rows));

@@ -12,6 +12,7 @@
 
 #include "storage/format/orc/tail.h"
 #include "storage/fs/file_system.h"
+#include "storage/model/table.h"
 
 namespace arrow {
 class Array;
@@ -26,8 +27,12 @@ namespace skep::orc {
 
 struct ReaderOptions {
   std::optional<int64_t> logical_length;  // streaming file: read as if it ended here
-  std::optional<Calendar> calendar;       // a table property's override of Tail::EffectiveCalendar
+  TimeDefaults time_defaults;
 };
+
+// From table properties: `orc.proleptic.gregorian.default` (as ORC's Java library has it) and
+// `skep.orc.timezone.default`. Errors: kInvalidRequest naming the property.
+absl::StatusOr<TimeDefaults> TimeDefaultsOf(const Properties& properties);
 
 struct RowRange {
   int64_t begin = 0;
@@ -76,6 +81,9 @@ struct ReadOptions {
   // paths into structs ("address.city"): of a struct that is named by paths only those fields are
   // there. nullopt = all.
   std::optional<std::vector<std::string>> columns;
+  // The same by ids in the file (indexes of Tail::types), in the place of `columns`: for files
+  // whose names say nothing, or say one thing twice.
+  std::optional<std::vector<uint32_t>> column_ids;
   std::optional<std::vector<size_t>> stripes;  // ascending; nullopt = all
   std::optional<RowRange> rows;                // positions in the file; nullopt = all
   int64_t batch_rows = 16384;                  // at most; wide rows come in smaller batches
@@ -124,8 +132,7 @@ class BatchStream {
 // columns that are asked for can fail.
 //
 // What is shown where engines differ is what Hive shows: days before 1582-10-15 of hybrid files by
-// their label, instants of the last second before 1970 as ORC stores them (TY-17), absent zones as
-// UTC.
+// their label, instants of the last second before 1970 as ORC stores them (TY-17).
 class Reader {
  public:
   virtual ~Reader() = default;

@@ -6,7 +6,6 @@
 
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
-#include "storage/format/calendar.h"
 #include "storage/format/orc/names.h"
 #include "storage/format/orc/stripe.h"
 #include "storage/model/errors.h"
@@ -14,9 +13,6 @@
 namespace skep::orc {
 
 namespace {
-
-constexpr uint32_t kJava = 0, kPresto = 2, kTrino = 4;
-constexpr int64_t kMillisPerDay = 86'400'000;
 
 bool IsTimestamp(const TypeNode& node) {
   return node.type.kind == TypeKind::kTimestamp || node.type.kind == TypeKind::kTimestampLocalTz;
@@ -65,7 +61,7 @@ std::optional<std::string> FileMisfit(const Tail& from, const TailContents& into
 std::optional<std::string> WriterMisfit(const Tail& from) {
   constexpr uint32_t kTimesInUtc = 6, kDecimalsInLongRight = 7;
   constexpr int32_t kInLong = 18;
-  if (from.writer != kJava) return std::nullopt;
+  if (from.writer != kJavaWriter) return std::nullopt;
   if (from.writer_version < kTimesInUtc) {
     return "its statistics are those of writer version " + std::to_string(from.writer_version);
   }
@@ -84,22 +80,15 @@ std::optional<std::string> TimesMisfit(const Tail& from,
                                        const std::vector<ColumnStatistics>& columns,
                                        const TailContents& into) {
   const Calendar calendar = from.EffectiveCalendar();
-  const bool cuts_all = from.writer == kPresto || from.writer == kTrino;
+  if (calendar != into.calendar && from.CalendarMatters(columns)) {
+    return "its days are of the " + std::string(CalendarName(calendar)) + " calendar, not of the " +
+           std::string(CalendarName(into.calendar)) +
+           " one, and nothing says that all lie behind 1582";
+  }
+  if (!from.CutsEveryFraction()) return std::nullopt;
   for (size_t id = 0; id < from.types.size(); ++id) {
-    const ColumnStatistics& statistics = columns[id];
-    const bool is_date = from.types[id].type.kind == TypeKind::kDate;
-    const bool is_time = IsTimestamp(from.types[id]);
-    if ((!is_date && !is_time) || statistics.values.value_or(1) == 0) continue;
-    std::optional<int64_t> least = statistics.timestamp_min_utc_ms;
-    if (is_date && statistics.date_min) least = *statistics.date_min * kMillisPerDay;
-    const bool trusted = from.StatisticsTrusted() && least.has_value();
-    if (calendar != into.calendar &&
-        (!trusted || *least < format::kGregorianStart * kMillisPerDay)) {
-      return "its days are of the " + std::string(CalendarName(calendar)) +
-             " calendar, not of the " + std::string(CalendarName(into.calendar)) +
-             " one, and nothing says that all lie behind 1582";
-    }
-    if (cuts_all && is_time && (!trusted || *least < 0))
+    if (!IsTimestamp(from.types[id]) || columns[id].values == 0u) continue;
+    if (!from.StatisticsTrusted() || columns[id].timestamp_min_utc_ms.value_or(-1) < 0)
       return "it may hold instants before 1970 in " + WriterName(from.writer) + "'s form";
   }
   return std::nullopt;
@@ -129,7 +118,7 @@ std::optional<std::string> LayoutMisfit(const Tail& from,
   for (const StreamRange& stream : layout.streams) {
     const bool bloom =
         stream.kind == StreamKind::kBloomFilter || stream.kind == StreamKind::kBloomFilterUtf8;
-    if (bloom && from.writer != kJava && from.writer != kSkepWriter)
+    if (bloom && from.writer != kJavaWriter && from.writer != kSkepWriter)
       return "it has bloom filters of " + WriterName(from.writer);  // RI-13
   }
   return std::nullopt;

@@ -25,16 +25,10 @@ void CollectColumns(const PlanNode& node, std::vector<uint32_t>* out) {
 }
 
 // The struct that holds the wanted columns, cut down to them.
-PlanNode StructOf(const ReadPlan& plan, uint32_t column) {
-  PlanNode node;
+PlanNode RootOf(const ReadPlan& plan, uint32_t column) {
+  PlanNode node = StructOf(plan.columns);
   node.column = column;
   node.name = plan.is_acid ? std::string(kAcidFields[kRowField].name) : "the root";
-  node.type.kind = TypeKind::kStruct;
-  node.children = plan.columns;
-  for (const PlanNode& child : plan.columns) {
-    node.type.field_names.push_back(child.name);
-    node.type.children.push_back(child.type);
-  }
   return node;
 }
 
@@ -46,12 +40,11 @@ StripeReader::StripeReader(const ReadPlan& plan, std::unique_ptr<StripeSource> s
 absl::StatusOr<std::unique_ptr<StripeReader>> StripeReader::Open(const fs::RandomAccessFile& file,
                                                                  const Tail& tail,
                                                                  const ReadPlan& plan,
-                                                                 Calendar calendar,
                                                                  size_t stripe) {
   SKEP_ASSIGN_OR_RETURN(StripeLayout layout, ReadStripeLayout(file, tail, stripe));
   std::unique_ptr<StripeReader> reader(
       new StripeReader(plan,
-                       std::make_unique<StripeSource>(file, tail, std::move(layout), calendar),
+                       std::make_unique<StripeSource>(file, tail, std::move(layout)),
                        static_cast<int64_t>(tail.stripes[stripe].rows)));
   SKEP_RETURN_IF_ERROR(reader->Prepare());
   return reader;
@@ -67,11 +60,11 @@ absl::Status StripeReader::Prepare() {
   std::vector<uint32_t> wanted;
   if (plan_->is_acid) {
     for (size_t i = 0; i < kRowField; ++i) wanted.push_back(tail.types[0].subtypes[i]);
-    root_node_ = StructOf(*plan_, tail.types[0].subtypes[kRowField]);
+    root_node_ = RootOf(*plan_, tail.types[0].subtypes[kRowField]);
   } else if (plan_->columns.empty()) {
     return absl::OkStatus();
   } else {
-    root_node_ = plan_->root_is_struct ? StructOf(*plan_, 0) : plan_->columns[0];
+    root_node_ = plan_->root_is_struct ? RootOf(*plan_, 0) : plan_->columns[0];
   }
   CollectColumns(root_node_, &wanted);
 

@@ -32,7 +32,6 @@ class StripeReader {
   static absl::StatusOr<std::unique_ptr<StripeReader>> Open(const fs::RandomAccessFile& file,
                                                             const Tail& tail,
                                                             const ReadPlan& plan,
-                                                            Calendar calendar,
                                                             size_t stripe);
 
   const StripeSource& source() const { return *source_; }

@@ -9,11 +9,8 @@
 
 namespace skep::orc {
 
-StripeSource::StripeSource(const fs::RandomAccessFile& file,
-                           const Tail& tail,
-                           StripeLayout layout,
-                           Calendar calendar)
-    : file_(&file), tail_(&tail), layout_(std::move(layout)), calendar_(calendar) {
+StripeSource::StripeSource(const fs::RandomAccessFile& file, const Tail& tail, StripeLayout layout)
+    : file_(&file), tail_(&tail), layout_(std::move(layout)) {
   constexpr size_t kLeastIndexMemory = 16 << 20;
   uint64_t index_bytes = 0;
   for (size_t i = 0; i < layout_.streams.size(); ++i) {
@@ -53,11 +50,13 @@ ByteStream StripeSource::Open(const PlanNode& node, StreamKind kind) const {
 }
 
 absl::StatusOr<WriterZone> StripeSource::ZoneFor(const PlanNode& node) const {
-  absl::StatusOr<WriterZone> zone = WriterZone::Load(layout_.writer_zone);
+  const std::string& name =
+      layout_.writer_zone.empty() ? tail_->time_defaults.zone : layout_.writer_zone;
+  absl::StatusOr<WriterZone> zone = WriterZone::Load(name);
   if (zone.ok()) return zone;
   return MakeError(ErrorReason::kNotSupported,
                    path() + ": column " + node.name + ": " + MessageOf(zone.status()),
-                   {{"path", path()}, {"column", node.name}, {"what", layout_.writer_zone}});
+                   {{"path", path()}, {"column", node.name}, {"what", name}});
 }
 
 absl::Status StripeSource::Load(uint64_t begin, uint64_t end) {

@@ -46,15 +46,12 @@ class ReadBudget {
 // Confined to one thread. `file` and `tail` must outlive it.
 class StripeSource {
  public:
-  StripeSource(const fs::RandomAccessFile& file,
-               const Tail& tail,
-               StripeLayout layout,
-               Calendar calendar);
+  StripeSource(const fs::RandomAccessFile& file, const Tail& tail, StripeLayout layout);
 
   const std::string& path() const { return file_->path(); }
   const Tail& tail() const { return *tail_; }
   const StripeLayout& layout() const { return layout_; }
-  Calendar calendar() const { return calendar_; }
+  Calendar calendar() const { return tail_->EffectiveCalendar(); }
   const Encoding& encoding(uint32_t column) const { return layout_.encodings[column]; }
   ReadBudget& budget() { return budget_; }
   // What the indexes of all columns together may still take.
@@ -79,7 +76,6 @@ class StripeSource {
   const fs::RandomAccessFile* file_;
   const Tail* tail_;
   StripeLayout layout_;
-  Calendar calendar_;
   std::unordered_map<uint64_t, size_t> streams_;  // index in layout_.streams
   std::shared_ptr<const std::string> loaded_;
   uint64_t loaded_at_ = 0;

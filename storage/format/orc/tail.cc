@@ -7,6 +7,7 @@
 
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/format/calendar.h"
 #include "storage/format/orc/chunks.h"
 #include "storage/format/orc/errors.h"
 #include "storage/format/orc/orc.pb.h"
@@ -226,12 +227,30 @@ absl::StatusOr<Compression> ParseCompression(std::string_view text) {
       {{"field", "orc.compress"}});
 }
 
-Calendar Tail::EffectiveCalendar() const {
+Calendar Tail::CalendarUnder(const TimeDefaults& defaults) const {
   if (calendar != Calendar::kUnknown) return calendar;
-  constexpr uint32_t kJava = 0;
+  if (defaults.calendar != Calendar::kUnknown) return defaults.calendar;
   constexpr uint32_t kLastHybridVersion = 6;
-  return writer == kJava && writer_version <= kLastHybridVersion ? Calendar::kJulianGregorian
-                                                                 : Calendar::kProleptic;
+  return writer == kJavaWriter && writer_version <= kLastHybridVersion ? Calendar::kJulianGregorian
+                                                                       : Calendar::kProleptic;
+}
+
+bool Tail::CalendarMatters(const std::vector<ColumnStatistics>& statistics) const {
+  // A day more: a timestamp's statistics may be in another zone.
+  constexpr int64_t kSafeDay = format::kGregorianStart + 1;
+  constexpr int64_t kSafeMillis = kSafeDay * 86'400'000;
+  for (size_t id = 0; id < types.size(); ++id) {
+    const TypeKind kind = types[id].type.kind;
+    const bool is_date = kind == TypeKind::kDate;
+    if (!is_date && kind != TypeKind::kTimestamp && kind != TypeKind::kTimestampLocalTz) continue;
+    if (!StatisticsTrusted() || statistics.size() != types.size()) return true;
+    const ColumnStatistics& column = statistics[id];
+    if (column.values == 0u) continue;
+    const bool late =
+        is_date ? column.date_min >= kSafeDay : column.timestamp_min_utc_ms >= kSafeMillis;
+    if (!late) return true;
+  }
+  return false;
 }
 
 absl::StatusOr<Tail> ReadTail(const fs::RandomAccessFile& file, int64_t length) {

@@ -24,6 +24,16 @@ absl::StatusOr<Compression> ParseCompression(
 
 enum class Calendar { kUnknown = 0, kJulianGregorian = 1, kProleptic = 2 };
 
+// What is taken for the calendar and the writer's zone where a file does not state them (TY-10,
+// TY-13). What a file states always counts: a table holds files of many writers.
+struct TimeDefaults {
+  Calendar calendar = Calendar::kUnknown;  // unknown: by who wrote the file
+  std::string zone;                        // "": UTC
+};
+
+// Codes of Tail::writer whose habits a reader must know.
+inline constexpr uint32_t kJavaWriter = 0, kCppWriter = 1, kPrestoWriter = 2, kTrinoWriter = 4;
+
 struct Stripe {
   uint64_t offset = 0;
   uint64_t index_length = 0;
@@ -100,10 +110,18 @@ struct Tail {
   std::map<std::string, std::string> user_metadata;
   std::vector<ColumnStatistics> file_statistics;  // by column id; may be empty
   StripeStatistics stripe_statistics;
+  TimeDefaults time_defaults;  // not of the file: of who opened it
 
   bool StatisticsTrusted() const { return row_index_stride.value_or(0) > 0; }
-  // design: without the field, Java files with writer version ≤ 6 are hybrid, all others proleptic.
-  Calendar EffectiveCalendar() const;
+  // TY-10: without the field and without a default, Java files with writer version ≤ 6 are hybrid,
+  // all others proleptic.
+  Calendar CalendarUnder(const TimeDefaults& defaults) const;
+  Calendar EffectiveCalendar() const { return CalendarUnder(time_defaults); }
+  // Whether rows with these statistics (of the file or a stripe, by column id) may hold a day
+  // before 1582-10-15: they say so, or say nothing that can be trusted.
+  bool CalendarMatters(const std::vector<ColumnStatistics>& statistics) const;
+  // TY-18: every fraction made a second before 1970 be cut toward zero, not only a millisecond.
+  bool CutsEveryFraction() const { return writer == kPrestoWriter || writer == kTrinoWriter; }
 };
 
 // Reads the tail of the first `length` bytes of `file` (the whole file, or a streaming file's

@@ -1,12 +1,15 @@
 #include "storage/format/orc/zone.h"
 
+#include <algorithm>
 #include <array>
 #include <optional>
 #include <string_view>
 #include <utility>
 
+#include <absl/strings/ascii.h>
 #include <absl/time/time.h>
 
+#include "storage/base/text.h"
 #include "storage/model/errors.h"
 
 namespace skep::orc {
@@ -49,6 +52,55 @@ std::optional<int64_t> FixedOffset(std::string_view name) {
   return sign * (hours * 3600 + minutes * 60);
 }
 
+// Java's ids of three letters (java.time.ZoneId.SHORT_IDS): a JVM that was started with one writes
+// it.
+std::string_view LongName(std::string_view name) {
+  constexpr std::pair<std::string_view, std::string_view> kShortIds[] = {
+      {"ACT", "Australia/Darwin"},
+      {"AET", "Australia/Sydney"},
+      {"AGT", "America/Argentina/Buenos_Aires"},
+      {"ART", "Africa/Cairo"},
+      {"AST", "America/Anchorage"},
+      {"BET", "America/Sao_Paulo"},
+      {"BST", "Asia/Dhaka"},
+      {"CAT", "Africa/Harare"},
+      {"CNT", "America/St_Johns"},
+      {"CST", "America/Chicago"},
+      {"CTT", "Asia/Shanghai"},
+      {"EAT", "Africa/Addis_Ababa"},
+      {"ECT", "Europe/Paris"},
+      {"EST", "GMT-05:00"},
+      {"HST", "GMT-10:00"},
+      {"IET", "America/Indiana/Indianapolis"},
+      {"IST", "Asia/Kolkata"},
+      {"JST", "Asia/Tokyo"},
+      {"MIT", "Pacific/Apia"},
+      {"MST", "GMT-07:00"},
+      {"NET", "Asia/Yerevan"},
+      {"NST", "Pacific/Auckland"},
+      {"PLT", "Asia/Karachi"},
+      {"PNT", "America/Phoenix"},
+      {"PRT", "America/Puerto_Rico"},
+      {"PST", "America/Los_Angeles"},
+      {"SST", "Pacific/Guadalcanal"},
+      {"VST", "Asia/Ho_Chi_Minh"},
+  };
+  for (const auto& [id, zone] : kShortIds) {
+    if (name == id) return zone;
+  }
+  return name;
+}
+
+// The name comes from a file, and Abseil opens whatever path it is given, a pipe included; by
+// "localtime" rows would differ from host to host. Zones begin with a capital and have no point.
+bool IsZoneName(std::string_view name) {
+  constexpr size_t kLongest = 64;
+  if (name.empty() || name.size() > kLongest || !absl::ascii_isupper(name[0])) return false;
+  return std::ranges::all_of(name, [](char c) {
+    return absl::ascii_isalnum(c) || c == '/' || c == '_' || c == '+' || c == '-';
+  });
+}
+
 }  // namespace
 
 struct WriterZone::Rules {
@@ -56,21 +108,22 @@ struct WriterZone::Rules {
   int64_t standard_offset = 0;  // today's, without daylight saving
 
   explicit Rules(absl::TimeZone from) : zone(from) {
-    for (const int month : {1, 7}) {
-      const absl::Time time = absl::FromCivil(absl::CivilDay(2024, month, 1), zone);
-      const absl::TimeZone::CivilInfo info = zone.At(time);
-      if (!info.is_dst) standard_offset = info.offset;
-    }
+    const auto offset_in = [&](int month) {
+      return zone.At(absl::FromCivil(absl::CivilDay(2024, month, 1), zone)).offset;
+    };
+    // Not by the zone file's flag: that calls Ireland's winter its daylight saving, Java does not.
+    standard_offset = std::min(offset_in(1), offset_in(7));
   }
 };
 
 absl::StatusOr<WriterZone> WriterZone::Load(const std::string& name) {
   if (IsUtc(name)) return Utc();
-  if (const std::optional<int64_t> offset = FixedOffset(name)) return WriterZone(nullptr, *offset);
+  const std::string id(LongName(name));
+  if (const std::optional<int64_t> offset = FixedOffset(id)) return WriterZone(nullptr, *offset);
   absl::TimeZone zone;
-  if (!absl::LoadTimeZone(name, &zone)) {
+  if (!IsZoneName(id) || !absl::LoadTimeZone(id, &zone)) {
     return MakeError(ErrorReason::kNotSupported,
-                     "timestamps of the unknown time zone \"" + name + "\"",
+                     "timestamps of the unknown time zone \"" + Printable(name) + "\"",
                      {{"what", name}});
   }
   return WriterZone(std::make_shared<const Rules>(zone), 0);

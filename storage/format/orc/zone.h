@@ -14,7 +14,7 @@ namespace skep::orc {
 class WriterZone {
  public:
   // "" and the names of UTC are UTC. Errors: kNotSupported for a name that neither the system's
-  // zone files nor Java's "GMT+hh:mm" form knows.
+  // zone files nor Java ("PST", "GMT+08:00") knows.
   static absl::StatusOr<WriterZone> Load(const std::string& name);
   static WriterZone Utc() { return WriterZone(nullptr, 0); }
 

@@ -5,22 +5,16 @@
 #include <string>
 #include <vector>
 
-#include <gmock/gmock.h>
 #include <gtest/gtest.h>
-
-#include "tests/testing/status_matchers.h"
 
 namespace skep::compact {
 namespace {
 
 using orc::Calendar;
-using testing::HasReason;
-using testing::IsOkAndHolds;
 
 // A file with one column of the kind, whose lowest value is `min` days (dates) or milliseconds
 // (timestamps).
-table::SourceFile FileOf(const std::string& path,
-                         Calendar calendar,
+table::SourceFile FileOf(Calendar calendar,
                          TypeKind kind,
                          std::optional<int64_t> min,
                          uint32_t stride = 10000) {
@@ -35,8 +29,8 @@ table::SourceFile FileOf(const std::string& path,
   orc::ColumnStatistics& statistics = tail->file_statistics[1];
   statistics.values = 5;
   if (kind == TypeKind::kDate && min) statistics.date_min = static_cast<int32_t>(*min);
-  if (kind == TypeKind::kTimestamp && min) statistics.timestamp_min_utc_ms = *min;
-  table::SourceFile file{.path = path};
+  if (kind != TypeKind::kDate && min) statistics.timestamp_min_utc_ms = *min;
+  table::SourceFile file;
   file.tail = std::move(tail);
   return file;
 }
@@ -54,60 +48,42 @@ constexpr int64_t kOldInstant = -200000LL * 86400000;
 constexpr auto kHybrid = Calendar::kJulianGregorian;
 constexpr auto kProleptic = Calendar::kProleptic;
 
-TEST(ChooseCalendar, CarriesTheSourcesCalendar) {
-  for (const Calendar calendar : {kHybrid, kProleptic}) {
-    EXPECT_THAT(ChooseCalendar(Sources({FileOf("a", calendar, TypeKind::kDate, kOldDay),
-                                        FileOf("b", calendar, TypeKind::kDate, kToday)}),
-                               std::nullopt),
-                IsOkAndHolds(calendar));
-    EXPECT_THAT(ChooseCalendar(Sources({FileOf("a", calendar, TypeKind::kInt, 0)}), std::nullopt),
-                IsOkAndHolds(calendar));
+table::SourceFile Days(Calendar calendar, std::optional<int64_t> min) {
+  return FileOf(calendar, TypeKind::kDate, min);
+}
+
+TEST(ChooseCalendar, KeepsStoredNumbersWhereOneCalendarCan) {
+  struct Case {
+    const char* name;
+    std::vector<table::SourceFile> files;
+    Calendar chosen;
+    orc::TimeDefaults defaults = {};
+  };
+  const table::SourceFile recent = Days(kProleptic, kToday);
+  const Case kCases[] = {
+      {"no rows", {}, kProleptic},
+      {"all hybrid", {Days(kHybrid, kOldDay), Days(kHybrid, kToday)}, kHybrid},
+      {"all proleptic", {Days(kProleptic, kOldDay), recent}, kProleptic},
+      {"no days at all", {FileOf(kHybrid, TypeKind::kInt, 0)}, kHybrid},
+      {"no days, two calendars", {FileOf(kHybrid, TypeKind::kString, 0), recent}, kProleptic},
+      {"no old days", {Days(kHybrid, kToday), recent}, kProleptic},
+      {"old days decide", {Days(kHybrid, kOldDay), recent}, kHybrid},
+      {"old timestamps", {FileOf(kHybrid, TypeKind::kTimestamp, kOldInstant), recent}, kHybrid},
+      {"old instants",
+       {FileOf(kHybrid, TypeKind::kTimestampLocalTz, kOldInstant), recent},
+       kHybrid},
+      {"an unknown minimum may be old", {Days(kHybrid, std::nullopt), recent}, kHybrid},
+      {"an untrusted one too",
+       {FileOf(kHybrid, TypeKind::kDate, kToday, /*stride=*/0), recent},
+       kHybrid},
+      {"old days of both", {Days(kHybrid, kOldDay), Days(kProleptic, kOldDay)}, kProleptic},
+      {"an old writer that states none", {Days(Calendar::kUnknown, kOldDay)}, kHybrid},
+      {"the table knows better", {Days(Calendar::kUnknown, kOldDay)}, kProleptic, {kProleptic}},
+      {"but not than a footer", {Days(kHybrid, kOldDay)}, kHybrid, {kProleptic}},
+  };
+  for (const Case& c : kCases) {
+    EXPECT_EQ(ChooseCalendar(Sources(c.files), c.defaults), c.chosen) << c.name;
   }
-}
-
-TEST(ChooseCalendar, JoinsCalendarsThatAgreeOnEveryValue) {
-  EXPECT_THAT(ChooseCalendar(Sources({FileOf("a", kHybrid, TypeKind::kDate, kToday),
-                                      FileOf("b", kProleptic, TypeKind::kDate, kToday)}),
-                             std::nullopt),
-              IsOkAndHolds(kProleptic));
-  // One file's old dates decide; the other's values mean the same in both.
-  EXPECT_THAT(ChooseCalendar(Sources({FileOf("a", kHybrid, TypeKind::kDate, kOldDay),
-                                      FileOf("b", kProleptic, TypeKind::kDate, kToday)}),
-                             std::nullopt),
-              IsOkAndHolds(kHybrid));
-  EXPECT_THAT(ChooseCalendar(Sources({FileOf("a", kHybrid, TypeKind::kString, 0),
-                                      FileOf("b", kProleptic, TypeKind::kString, 0)}),
-                             std::nullopt),
-              IsOkAndHolds(kProleptic));
-}
-
-TEST(ChooseCalendar, RefusesCalendarsThatDisagree) {
-  const auto refused =
-      ChooseCalendar(Sources({FileOf("a", kHybrid, TypeKind::kDate, kOldDay),
-                              FileOf("b", kProleptic, TypeKind::kTimestamp, kOldInstant)}),
-                     std::nullopt);
-  EXPECT_THAT(refused, HasReason(ErrorReason::kNotSupported));
-  EXPECT_THAT(MessageOf(refused.status()), ::testing::HasSubstr("a counts days"));
-  // Unknown or untrusted minima may be old.
-  EXPECT_THAT(ChooseCalendar(Sources({FileOf("a", kHybrid, TypeKind::kDate, std::nullopt),
-                                      FileOf("b", kProleptic, TypeKind::kDate, kOldDay)}),
-                             std::nullopt),
-              HasReason(ErrorReason::kNotSupported));
-  EXPECT_THAT(ChooseCalendar(Sources({FileOf("a", kHybrid, TypeKind::kDate, kToday, /*stride=*/0),
-                                      FileOf("b", kProleptic, TypeKind::kDate, kOldDay)}),
-                             std::nullopt),
-              HasReason(ErrorReason::kNotSupported));
-}
-
-TEST(ChooseCalendar, TakesATablesWord) {
-  EXPECT_THAT(ChooseCalendar(Sources({FileOf("a", kHybrid, TypeKind::kDate, kOldDay),
-                                      FileOf("b", kProleptic, TypeKind::kDate, kOldDay)}),
-                             kHybrid),
-              IsOkAndHolds(kHybrid));
-}
-
-TEST(ChooseCalendar, IsProlepticWithoutRows) {
-  EXPECT_THAT(ChooseCalendar({}, std::nullopt), IsOkAndHolds(kProleptic));
 }
 
 }  // namespace

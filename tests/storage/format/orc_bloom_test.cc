@@ -192,7 +192,7 @@ TEST(BloomFilters, AreAskedOnlyWhereTheWriterHashedAsTheReaderDoes) {
     StripeLayout layout;
     layout.encodings.push_back({EncodingKind::kDirectV2, 0, c.in_utc});
     layout.writer_zone = c.zone;
-    const StripeSource source(file, tail, std::move(layout), Calendar::kProleptic);
+    const StripeSource source(file, tail, std::move(layout));
     EXPECT_EQ(BloomFilterCounts(source, 0, *ParseHiveType(c.type), c.bounded), c.counts);
   }
 }

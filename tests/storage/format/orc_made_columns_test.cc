@@ -5,10 +5,14 @@
 #include <string>
 #include <vector>
 
+#include <arrow/array/data.h>
+#include <arrow/record_batch.h>
+#include <arrow/type.h>
 #include <gmock/gmock.h>
 
 #include "storage/base/status_macros.h"
 #include "storage/format/orc/reader.h"
+#include "storage/format/vocabulary.h"
 #include "tests/storage/format/bytes_file.h"
 #include "tests/storage/format/fixtures.h"
 #include "tests/storage/format/hex.h"
@@ -35,9 +39,12 @@ constexpr auto kPresent = StreamKind::kPresent, kData = StreamKind::kData,
 constexpr Encoding kDictionary{EncodingKind::kDictionaryV2, 3};
 
 // The values of the column `c` as JSON.
-absl::StatusOr<std::vector<std::string>> ValuesOf(const MadeFile& file) {
-  SKEP_ASSIGN_OR_RETURN(const auto reader,
-                        OpenReader(std::make_unique<BytesFile>(BytesOf(file)), {}));
+absl::StatusOr<std::vector<std::string>> ValuesOf(const MadeFile& file,
+                                                  const Properties& table = {}) {
+  SKEP_ASSIGN_OR_RETURN(const TimeDefaults defaults, TimeDefaultsOf(table));
+  SKEP_ASSIGN_OR_RETURN(
+      const auto reader,
+      OpenReader(std::make_unique<BytesFile>(BytesOf(file)), {.time_defaults = defaults}));
   SKEP_ASSIGN_OR_RETURN(const auto rows, skep::testing::ReadRows(*reader));
   std::vector<std::string> values;
   for (const auto& row : rows) values.push_back(row.row["c"].dump());
@@ -224,7 +231,7 @@ constexpr uint32_t kTrino = 4;
 
 // Seconds of 2015-01-01 00:00:00 on the wall clock of a zone (TY-13).
 int64_t BaseOf(const std::string& zone) {
-  if (zone == "America/Los_Angeles") return 1420099200;
+  if (zone == "America/Los_Angeles" || zone == "PST") return 1420099200;
   if (zone == "Asia/Tokyo") return 1420038000;
   if (zone == "GMT+08:00") return 1420070400 - 8 * 3600;
   return 1420070400;
@@ -252,6 +259,12 @@ TEST(MadeTimestamps, AreTheWritersWallClock) {
       {"summer time", 1593630000, 0, "2020-07-01 12:00:00", "America/Los_Angeles"},
       {"winter time", 1577908800, 0, "2020-01-01 12:00:00", "America/Los_Angeles"},
       {"Java's form of an offset", 0, 0, "1970-01-01 08:00:00", "GMT+08:00"},
+      {"Java's short id", 1593630000, 0, "2020-07-01 12:00:00", "PST"},
+      {"Ireland's standard time is its winter's",
+       -5364662400,
+       0,
+       "1800-01-01 00:00:00",
+       "Europe/Dublin"},
       {"no zone is UTC", 5, 0, "1970-01-01 00:00:05", ""},
       {"the last nanosecond", 253402300799, 7999999992, "9999-12-31 23:59:59.999999999"},
       {"the first second", -62135596800, 0, "0001-01-01 00:00:00"},
@@ -289,9 +302,85 @@ TEST(MadeTimestamps, AreRefusedWhereNothingCanShowThem) {
   EXPECT_THAT(read(253402300800, 0, "UTC"), HasReason(ErrorReason::kValueOutOfRange));
   EXPECT_THAT(read(INT64_MAX, 0, "UTC"), HasReason(ErrorReason::kValueOutOfRange));
   EXPECT_THAT(read(0, 8'000'000'000, "UTC"), HasReason(ErrorReason::kCorruptFile));
-  const auto unknown = read(0, 0, "Mars/Olympus");
-  EXPECT_THAT(unknown, HasReason(ErrorReason::kNotSupported));
-  EXPECT_THAT(unknown, HasMessage(HasSubstr("Mars/Olympus")));
+  // A file names a zone, never a path of the reader's machine.
+  for (const char* zone : {"Mars/Olympus",
+                           "/usr/share/zoneinfo/Asia/Tokyo",
+                           "Etc/../Asia/Tokyo",
+                           "file:Asia/Tokyo",
+                           "localtime"}) {
+    EXPECT_THAT(read(0, 0, zone), HasReason(ErrorReason::kNotSupported));
+    EXPECT_THAT(read(0, 0, zone), HasMessage(HasSubstr(zone)));
+  }
+}
+
+// TY-13.
+TEST(TimeDefaults, GiveTheZoneThatAFileDoesNotState) {
+  const Properties table = {{"skep.orc.timezone.default", "America/Los_Angeles"}};
+  MadeFile file = FileOf("timestamp",
+                         1,
+                         {{1, kData, IntegersOf({1593630000 - BaseOf("PST")}, Signedness::kSigned)},
+                          {1, kSecondary, IntegersOf({0}, Signedness::kUnsigned)}});
+  EXPECT_THAT(ValuesOf(file, table), IsOkAndHolds(ElementsAre(R"("2020-07-01 11:00:00")")));
+  file.zone = "";
+  EXPECT_THAT(ValuesOf(file, table), IsOkAndHolds(ElementsAre(R"("2020-07-01 12:00:00")")));
+  EXPECT_THAT(TimeDefaultsOf({{"skep.orc.timezone.default", "Mars/Olympus"}}),
+              HasMessage(HasSubstr("skep.orc.timezone.default is \"Mars/Olympus\"")));
+}
+
+// TY-10.
+TEST(TimeDefaults, GiveTheCalendarThatAFileDoesNotState) {
+  struct Case {
+    Calendar stated;
+    uint32_t writer_version;
+    const char* proleptic_default;
+    std::string day;
+  };
+  const Case kCases[] = {
+      {Calendar::kUnknown, 6, "", "1500-01-01"},
+      {Calendar::kUnknown, 7, "", "1500-01-10"},
+      {Calendar::kUnknown, 6, "TRUE", "1500-01-10"},
+      {Calendar::kUnknown, 7, "false", "1500-01-01"},
+      {Calendar::kJulianGregorian, 7, "true", "1500-01-01"},
+      {Calendar::kProleptic, 6, "false", "1500-01-10"},
+  };
+  for (const Case& c : kCases) {
+    MadeFile file = FileOf("date", 1, {{1, kData, IntegersOf({-171655}, Signedness::kSigned)}});
+    file.calendar = c.stated;
+    file.writer_version = c.writer_version;
+    EXPECT_THAT(ValuesOf(file, {{"orc.proleptic.gregorian.default", c.proleptic_default}}),
+                IsOkAndHolds(ElementsAre('"' + c.day + '"')))
+        << &c - kCases;
+  }
+  EXPECT_THAT(TimeDefaultsOf({{"orc.proleptic.gregorian.default", "yes"}}),
+              HasReason(ErrorReason::kInvalidRequest));
+}
+
+// FA-9.
+TEST(MadeColumns, AreSelectedByIdAsByPath) {
+  const auto one = [](int64_t value) { return IntegersOf({value}, Signedness::kSigned); };
+  const MadeFile file =
+      FileOf("struct<a:int,s:struct<x:int,y:int>,l:array<int>>,d:int",
+             1,
+             {{2, kData, one(2)}, {4, kData, one(4)}, {5, kData, one(5)}, {8, kData, one(8)}});
+  SKEP_ASSERT_OK_AND_ASSIGN(const auto reader,
+                            OpenReader(std::make_unique<BytesFile>(BytesOf(file)), {}));
+  const auto expected = *ParseHiveType("struct<s:struct<y:int>,a:int>");
+  for (const ReadOptions& options :
+       {ReadOptions{.column_ids = {{8, 5, 2}}}, ReadOptions{.columns = {{"d", "c.s.y", "c.a"}}}}) {
+    SKEP_ASSERT_OK_AND_ASSIGN(const auto stream, reader->Read(options));
+    SKEP_ASSERT_OK_AND_ASSIGN(const auto batch, stream->Next());
+    ASSERT_THAT(batch->rows->schema()->field_names(), ElementsAre("d", "c"));
+    EXPECT_EQ(batch->rows->column_data(0)->GetValues<int32_t>(1)[0], 8);
+    const auto c = batch->rows->column_data(1);
+    ASSERT_TRUE(c->type->Equals(format::ArrowTypeOf(expected)));
+    EXPECT_EQ(c->child_data[0]->child_data[0]->GetValues<int32_t>(1)[0], 5);
+    EXPECT_EQ(c->child_data[1]->GetValues<int32_t>(1)[0], 2);
+  }
+  for (const uint32_t id : {0, 7, 9}) {  // the root, the elements of a list, nothing
+    EXPECT_THAT(reader->Read({.column_ids = std::vector{id}}),
+                HasReason(ErrorReason::kInvalidRequest))
+        << id;
+  }
 }
 
 struct TailCase {

@@ -87,8 +87,8 @@ TEST(StreamingAcidWriter, IsReadableAtEveryFlushedLength) {
       {summary.bytes, 6, {{1, 536870912, 1}, {2, 536870912, 2}, {3, 536870912, 0}}, {6, 0, 0}}};
   for (const Prefix& prefix : kPrefixes) {
     SCOPED_TRACE(prefix.length);
-    SKEP_ASSERT_OK_AND_ASSIGN(
-        const auto reader, OpenOrc(files.data, {.logical_length = prefix.length, .calendar = {}}));
+    SKEP_ASSERT_OK_AND_ASSIGN(const auto reader,
+                              OpenOrc(files.data, {.logical_length = prefix.length}));
     EXPECT_EQ(KeyIndexOf(reader->tail()), prefix.keys);
     EXPECT_EQ(AcidStatsOf(reader->tail()), prefix.stats);
     SKEP_ASSERT_OK_AND_ASSIGN(const auto rows, skep::testing::ReadRows(*reader));
@@ -111,8 +111,7 @@ TEST(StreamingAcidWriter, LeavesWhatWasFlushed) {
     ASSERT_THAT(writer->EndStripe(), IsOk());
   }
   EXPECT_EQ(Lengths(files.side).back(), flushed);
-  SKEP_ASSERT_OK_AND_ASSIGN(const auto reader,
-                            OpenOrc(files.data, {.logical_length = flushed, .calendar = {}}));
+  SKEP_ASSERT_OK_AND_ASSIGN(const auto reader, OpenOrc(files.data, {.logical_length = flushed}));
   SKEP_ASSERT_OK_AND_ASSIGN(const auto rows, skep::testing::ReadRows(*reader));
   ASSERT_EQ(rows.size(), 1U);
   EXPECT_EQ(rows[0].row["s"], "a");

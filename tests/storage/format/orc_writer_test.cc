@@ -419,11 +419,6 @@ TEST(AcidWriter, StoresDaysInTheCalendarOfTheFooter) {
   EXPECT_EQ(reader->tail().file_statistics[7].date_min, -171655);
   SKEP_ASSERT_OK_AND_ASSIGN(auto found, skep::testing::ReadRows(*reader));
   EXPECT_EQ(found[0].row["d"], "1500-01-01");
-  // A table property can say that the footer is wrong.
-  SKEP_ASSERT_OK_AND_ASSIGN(const auto overridden,
-                            OpenOrc(dir / "hybrid", {.calendar = Calendar::kProleptic}));
-  SKEP_ASSERT_OK_AND_ASSIGN(found, skep::testing::ReadRows(*overridden));
-  EXPECT_EQ(found[0].row["d"], "1500-01-10");
 
   arrow::Date32Builder gap;
   ASSERT_TRUE(gap.Append(-141430).ok());  // 1582-10-12

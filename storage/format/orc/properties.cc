@@ -1,3 +1,5 @@
+// What the properties of a table say about reading and writing its files.
+
 #include <functional>
 #include <optional>
 #include <string>
@@ -5,7 +7,9 @@
 
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/format/orc/reader.h"
 #include "storage/format/orc/writer.h"
+#include "storage/format/orc/zone.h"
 #include "storage/model/known_properties.h"
 
 namespace skep::orc {
@@ -31,6 +35,24 @@ void SetBloomFilters(const Properties& properties, WriterOptions* options) {
 }
 
 }  // namespace
+
+absl::StatusOr<TimeDefaults> TimeDefaultsOf(const Properties& properties) {
+  constexpr std::string_view kProleptic = "orc.proleptic.gregorian.default";
+  constexpr std::string_view kZone = "skep.orc.timezone.default";
+  SKEP_RETURN_IF_ERROR(CheckPropertyValue(properties, kProleptic));
+  TimeDefaults defaults;
+  const std::string proleptic = PropertyIgnoreCase(properties, kProleptic);
+  if (const std::string_view word = TrimBlanks(proleptic); !word.empty()) {
+    defaults.calendar =
+        AsciiEqualsIgnoreCase(word, "true") ? Calendar::kProleptic : Calendar::kJulianGregorian;
+  }
+  defaults.zone = TrimBlanks(PropertyIgnoreCase(properties, kZone));
+  if (!WriterZone::Load(defaults.zone).ok()) {
+    return WrongPropertyValue(
+        kZone, defaults.zone, "a time zone such as America/Los_Angeles or GMT+08:00");
+  }
+  return defaults;
+}
 
 absl::StatusOr<WriterOptions> WriterOptionsOf(const Properties& properties) {
   for (const std::string_view name : {"orc.compress",
