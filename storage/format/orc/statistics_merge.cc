@@ -44,37 +44,28 @@ void MergeDoubles(const proto::DoubleStatistics& from, proto::DoubleStatistics* 
   }
 }
 
-// The lower side of text bounds: an exact minimum or a bound below it.
-void MergeLower(const proto::StringStatistics& from, proto::StringStatistics* into) {
-  const std::string& ours = into->has_minimum() ? into->minimum() : into->lower_bound();
-  const std::string& theirs = from.has_minimum() ? from.minimum() : from.lower_bound();
-  if (theirs > ours || (theirs == ours && from.has_minimum())) return;
-  into->clear_minimum();
-  into->clear_lower_bound();
-  if (from.has_minimum()) {
-    into->set_minimum(from.minimum());
-  } else {
-    into->set_lower_bound(from.lower_bound());
-  }
+// In the form of SetTextBounds, which Java's files do not have.
+proto::StringStatistics WithBoundsAsExtremes(proto::StringStatistics text) {
+  if (text.has_lower_bound()) text.set_minimum(text.lower_bound());
+  if (text.has_upper_bound()) text.set_maximum(text.upper_bound());
+  return text;
 }
 
-void MergeUpper(const proto::StringStatistics& from, proto::StringStatistics* into) {
-  const std::string& ours = into->has_maximum() ? into->maximum() : into->upper_bound();
-  const std::string& theirs = from.has_maximum() ? from.maximum() : from.upper_bound();
-  if (theirs < ours || (theirs == ours && from.has_maximum())) return;
-  into->clear_maximum();
-  into->clear_upper_bound();
-  if (from.has_maximum()) {
-    into->set_maximum(from.maximum());
-  } else {
-    into->set_upper_bound(from.upper_bound());
-  }
-}
-
+// An extreme is only a bound where either side has it as one.
 void MergeStrings(const proto::StringStatistics& from, proto::StringStatistics* into) {
-  MergeLower(from, into);
-  MergeUpper(from, into);
-  AddSums(from, into);
+  const proto::StringStatistics ours = WithBoundsAsExtremes(*into),
+                                theirs = WithBoundsAsExtremes(from);
+  *into = ours;
+  WidenBounds(theirs, into);
+  AddSums(theirs, into);
+  into->clear_lower_bound();
+  into->clear_upper_bound();
+  for (const proto::StringStatistics* side : {&ours, &theirs}) {
+    if (side->has_lower_bound() && side->minimum() == into->minimum())
+      into->set_lower_bound(side->minimum());
+    if (side->has_upper_bound() && side->maximum() == into->maximum())
+      into->set_upper_bound(side->maximum());
+  }
 }
 
 struct ScaledDecimal {
@@ -239,6 +230,8 @@ void Merge(const proto::ColumnStatistics& from, proto::ColumnStatistics* into) {
   const uint64_t bytes = into->bytes_on_disk() + from.bytes_on_disk();
   if (ours == 0 && theirs > 0) {
     *into = from;
+    if (from.has_string_statistics())
+      *into->mutable_string_statistics() = WithBoundsAsExtremes(from.string_statistics());
     if (!SaysWhatItShould(from)) DropTyped(into);
   } else if (theirs > 0 && !(SaysWhatItShould(from) && SaysWhatItShould(*into))) {
     DropTyped(into);

@@ -81,26 +81,23 @@ std::optional<std::string> UpperTextBound(std::string_view text) {
 void SetTextBounds(std::string_view minimum,
                    std::string_view maximum,
                    proto::StringStatistics* out) {
-  const std::string_view high = LowerTextBound(maximum);
-  if (high.size() == maximum.size()) {
+  if (LowerTextBound(maximum).size() == maximum.size()) {
     out->set_maximum(maximum.data(), maximum.size());
   } else {
     std::optional<std::string> upper = UpperTextBound(maximum);
     if (!upper) return;
+    out->set_maximum(*upper);
     out->set_upper_bound(*std::move(upper));
   }
   const std::string_view low = LowerTextBound(minimum);
-  if (low.size() == minimum.size()) {
-    out->set_minimum(minimum.data(), minimum.size());
-  } else {
-    out->set_lower_bound(low.data(), low.size());
-  }
+  out->set_minimum(low.data(), low.size());
+  if (low.size() < minimum.size()) out->set_lower_bound(low.data(), low.size());
 }
 
 void TextRange::Take(proto::ColumnStatistics* out) {
   proto::StringStatistics strings;
   SetTextBounds(low_, high_, &strings);
-  if (strings.has_maximum() || strings.has_upper_bound()) {
+  if (strings.has_maximum()) {
     strings.set_sum(total_);
     *out->mutable_string_statistics() = std::move(strings);
   }

@@ -19,7 +19,9 @@ std::string_view LowerTextBound(std::string_view text);
 // The successor of that beginning: its last character that has one, plus one. nullopt: none has.
 std::optional<std::string> UpperTextBound(std::string_view text);
 
-// Sets minimum or lower bound, maximum or upper bound; nothing where there is no upper one.
+// Sets minimum and maximum; nothing where there is no upper bound. What is only a bound stands in
+// the field for bounds as well, never alone: Hive 3 does not know that field, takes a column
+// without a minimum for all null, and skips its rows (SG-4).
 void SetTextBounds(std::string_view minimum,
                    std::string_view maximum,
                    proto::StringStatistics* out);

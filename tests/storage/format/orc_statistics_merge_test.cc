@@ -4,6 +4,7 @@
 
 #include "storage/format/orc/orc.pb.h"
 #include "storage/format/orc/statistics.h"
+#include "storage/format/orc/text_range.h"
 
 namespace skep::orc {
 namespace {
@@ -61,6 +62,25 @@ TEST(MergeStatistics, KeepsNoBoundThatOneSideLacks) {
   Merge(long_text, &merged);
   EXPECT_FALSE(merged.string_statistics().has_sum()) << "it does not wrap";
   EXPECT_EQ(merged.string_statistics().minimum(), "b");
+}
+
+// SG-4.
+TEST(MergeStatistics, LeavesNoBoundOfTextWithoutTheExtremeThatHive3Reads) {
+  proto::ColumnStatistics ours, javas, merged;
+  ours.set_number_of_values(2);
+  SetTextBounds("caf\xe9", "x", ours.mutable_string_statistics());
+  EXPECT_EQ(ours.string_statistics().minimum(), "caf");
+  javas.set_number_of_values(2);
+  javas.mutable_string_statistics()->set_lower_bound("d");
+  javas.mutable_string_statistics()->set_upper_bound("e");
+  Merge(javas, &merged);
+  EXPECT_EQ(merged.string_statistics().minimum(), "d");
+  EXPECT_EQ(merged.string_statistics().maximum(), "e");
+  Merge(ours, &merged);
+  EXPECT_EQ(merged.string_statistics().minimum(), "caf");
+  EXPECT_EQ(merged.string_statistics().lower_bound(), "caf");
+  EXPECT_EQ(merged.string_statistics().maximum(), "x");
+  EXPECT_FALSE(merged.string_statistics().has_upper_bound());
 }
 
 }  // namespace
