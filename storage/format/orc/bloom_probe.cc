@@ -50,8 +50,9 @@ bool BloomFilterCounts(const StripeSource& source,
     case TypeKind::kSmallint:
     case TypeKind::kInt:
       return bounded;  // RL-8: a wider value is read narrowed
-    case TypeKind::kBigint:
     case TypeKind::kFloat:
+      return tail.writer != kCppWriter;  // which hashes the double that it was given
+    case TypeKind::kBigint:
     case TypeKind::kDouble:
     case TypeKind::kString:
     case TypeKind::kVarchar:

@@ -94,8 +94,12 @@ class Bounds {
     const std::optional<double>&low = statistics_.double_min, &high = statistics_.double_max,
           &sum = statistics_.double_sum;
     if (!low || !high || !sum || std::isnan(*low) || std::isnan(*high) || std::isnan(*sum)) return;
-    range->min = Literal(*low);
-    range->max = Literal(*high);
+    // ORC's C++ writer counts a FLOAT as it was given, before it is narrowed.
+    const auto stored = [&](double bound) -> double {
+      return type_.kind == TypeKind::kFloat ? static_cast<float>(bound) : bound;
+    };
+    range->min = Literal(stored(*low));
+    range->max = Literal(stored(*high));
   }
 
   // SG-4, SG-7. Bounds are bytes as stored; a value is cut to its length when it is read.
@@ -119,8 +123,8 @@ class Bounds {
       if (usable) range->min = Literal(*std::move(low));
     }
     if (std::optional<std::string> high = statistics_.string_max) {
-      // A blank more is behind every value that was less when it was padded.
-      if (type_.kind == TypeKind::kChar) *high = std::string(trimmed(*high)) + ' ';
+      // What follows the blank is behind every value that was less when it was padded.
+      if (type_.kind == TypeKind::kChar) *high = std::string(trimmed(*high)) + '!';
       range->max = Literal(*std::move(high));
     }
   }
@@ -144,9 +148,9 @@ class Bounds {
 
   // SG-6.
   void SetTimestamps(ColumnRange* range) const {
-    constexpr int64_t kSecond = 1000;               // ms
+    constexpr int64_t kDay = 86'400'000;            // ms
     constexpr int64_t kMost = 400'000'000'000'000;  // beyond year 9999, within 64 bits as µs
-    constexpr int64_t kGregorian = format::kGregorianStart * 86'400 * kSecond;
+    constexpr int64_t kGregorian = format::kGregorianStart * kDay;
     if (WrittenByJavaBefore(6) || !statistics_.timestamp_min_utc_ms ||
         !statistics_.timestamp_max_utc_ms) {
       return;
@@ -155,11 +159,11 @@ class Bounds {
     if (low > high || low < -kMost || high > kMost) return;
     // Days move where the calendar is another: not worth following.
     if (calendar_ == Calendar::kJulianGregorian && low < kGregorian) return;
-    // TY-17, TY-22: instants of the last second before 1970 are read a second later.
-    if (low < kSecond && high >= -kSecond) {
-      low -= kSecond;
-      high += kSecond;
-    }
+    // TY-22: until 1970 had begun in every zone, what a writer counted is not what is read.
+    // Fractions are cut either way, the last second reads late, and old offsets of a zone differ
+    // between libraries, by a day where the date line has moved.
+    if (low < kDay) low -= 2 * kDay;
+    if (high < kDay) high += 2 * kDay;
     range->min = Literal(WallTime{low * 1000, 0});
     range->max = Literal(WallTime{high * 1000 + 999, 999});
   }

@@ -176,6 +176,8 @@ TEST(BloomFilters, AreAskedOnlyWhereTheWriterHashedAsTheReaderDoes) {
       {"a bigint", "bigint", 0, "", "", true, false, true},
       {"a tinyint", "tinyint", 0, "", "", true, true, true},
       {"a tinyint of C++", "tinyint", 1, "2.3.1", "", true, true, false},
+      {"a float", "float", 0, "", "", true, true, true},
+      {"a float of C++", "float", 1, "2.3.1", "", true, true, false},
       {"local times", "timestamp", 0, "", "Asia/Tokyo", true, true, false},
       {"times of an unknown kind", "timestamp", 0, "", "UTC", false, true, false},
       {"times", "timestamp", 0, "", "UTC", true, true, true},
