@@ -12,6 +12,21 @@
 
 namespace skep::orc {
 
+namespace {
+
+absl::Status ColumnError(ErrorReason reason,
+                         const StripeSource& source,
+                         const PlanNode& node,
+                         std::string_view what) {
+  const std::string offset = std::to_string(source.OffsetOf(node.column));
+  return MakeError(reason,
+                   source.path() + ": column " + node.name + ": " + std::string(what) +
+                       " (from offset " + offset + " on)",
+                   {{"path", source.path()}, {"column", node.name}, {"offset", offset}});
+}
+
+}  // namespace
+
 ColumnReader::ColumnReader(StripeSource& source, const PlanNode& node)
     : source_(&source),
       node_{node.column, node.type, node.name, {}},
@@ -25,10 +40,8 @@ ColumnReaderOr ColumnReader::Make(StripeSource& source, const PlanNode& node) {
                        node.type.kind == TypeKind::kVarchar;
   if (!is_text &&
       (encoding == EncodingKind::kDictionary || encoding == EncodingKind::kDictionaryV2)) {
-    return MakeError(
-        ErrorReason::kCorruptFile,
-        source.path() + ": column " + node.name + ": a dictionary for " + node.type.ToString(),
-        {{"path", source.path()}, {"column", node.name}});
+    return ColumnError(
+        ErrorReason::kCorruptFile, source, node, "a dictionary for " + node.type.ToString());
   }
   switch (node.type.kind) {
     case TypeKind::kString:
@@ -57,15 +70,11 @@ IntDecoder ColumnReader::OpenInts(StreamKind kind, Signedness signedness) const 
 }
 
 absl::Status ColumnReader::Refuse(std::string_view what) const {
-  return MakeError(ErrorReason::kValueOutOfRange,
-                   source_->path() + ": column " + node_.name + ": " + std::string(what),
-                   {{"path", source_->path()}, {"column", node_.name}});
+  return ColumnError(ErrorReason::kValueOutOfRange, *source_, node_, what);
 }
 
 absl::Status ColumnReader::Damaged(std::string_view what) const {
-  return MakeError(ErrorReason::kCorruptFile,
-                   source_->path() + ": column " + node_.name + ": " + std::string(what),
-                   {{"path", source_->path()}, {"column", node_.name}});
+  return ColumnError(ErrorReason::kCorruptFile, *source_, node_, what);
 }
 
 absl::StatusOr<std::shared_ptr<arrow::Buffer>> ColumnReader::NewBuffer(int64_t bytes) const {

@@ -66,9 +66,9 @@ class ListReader final : public OneStreamReader<IntDecoder> {
     SKEP_RETURN_IF_ERROR(Grow(&scratch_, slots.count));
     SKEP_RETURN_IF_ERROR(values_.Next(scratch_.data(), static_cast<size_t>(slots.count)));
     SKEP_ASSIGN_OR_RETURN(const uint64_t total, Sum(slots.count));
-    // Elements without streams of their own (empty structs) cost nothing below, but Arrow's offsets
-    // end somewhere.
-    if (total > kMostElements || !source().budget().Take(total))
+    // Structs may have no streams and take no buffer, but cost whoever goes through them.
+    const uint64_t each = node().type.children[0].kind == TypeKind::kStruct ? 16 : 1;
+    if (total > kMostElements || !source().budget().Take(total * each))
       return NewBuffer(kTooLarge).status();
     SKEP_ASSIGN_OR_RETURN(auto offsets, Offsets(slots));
     const Slots elements = Slots::All(static_cast<int64_t>(total));

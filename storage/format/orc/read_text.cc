@@ -135,6 +135,22 @@ class TextReader : public ColumnReader {
     return bytes <= kMostBytes ? absl::OkStatus() : NewBuffer(bytes).status();
   }
 
+  // The array of `values`, which have `lengths`; padded and cut unless they `fit` their type.
+  absl::StatusOr<Data> Texts(const Slots& slots,
+                             int64_t* lengths,
+                             std::shared_ptr<arrow::Buffer> values,
+                             bool fit) const {
+    if (!fit) {
+      const int64_t most = fitter_.MostBytes(slots.count, values->size());
+      SKEP_RETURN_IF_ERROR(CheckTotal(most));
+      SKEP_ASSIGN_OR_RETURN(auto fitted, NewBuffer(most));
+      fitter_.Fit(lengths, slots.count, values->data(), fitted->mutable_data());
+      values = std::move(fitted);
+    }
+    SKEP_ASSIGN_OR_RETURN(auto offsets, Offsets(slots, lengths));
+    return Array(slots, {std::move(offsets), std::move(values)});
+  }
+
   const CharacterFitter fitter_;
   IntDecoder lengths_;
 };
@@ -167,14 +183,8 @@ class DirectReader final : public TextReader {
     SKEP_RETURN_IF_ERROR(CheckTotal(total));
     SKEP_ASSIGN_OR_RETURN(auto values, NewBuffer(total));
     SKEP_RETURN_IF_ERROR(bytes_.Read(values->mutable_data(), static_cast<size_t>(total)));
-    if (!fitter_.Fits(lengths, slots.count, values->data())) {
-      SKEP_RETURN_IF_ERROR(CheckTotal(fitter_.MostBytes(slots.count, total)));
-      SKEP_ASSIGN_OR_RETURN(auto fitted, NewBuffer(fitter_.MostBytes(slots.count, total)));
-      fitter_.Fit(lengths, slots.count, values->data(), fitted->mutable_data());
-      values = std::move(fitted);
-    }
-    SKEP_ASSIGN_OR_RETURN(auto offsets, Offsets(slots, lengths));
-    return Array(slots, {std::move(offsets), std::move(values)});
+    const bool fit = fitter_.Fits(lengths, slots.count, values->data());
+    return Texts(slots, lengths, std::move(values), fit);
   }
 
   absl::Status SkipValues(uint64_t count) override {
@@ -245,8 +255,7 @@ class DictionaryReader final : public TextReader {
       CopyShort(dictionary_.get() + starts_[static_cast<size_t>(scratch_[at])], length, out);
       out += length;
     }
-    SKEP_ASSIGN_OR_RETURN(auto offsets, Offsets(slots, lengths_of_values_.data()));
-    return Array(slots, {std::move(offsets), std::move(values)});
+    return Texts(slots, lengths_of_values_.data(), std::move(values), entries_fit_);
   }
 
   absl::Status SkipValues(uint64_t count) override { return indexes_.Skip(count); }
@@ -263,7 +272,7 @@ class DictionaryReader final : public TextReader {
     // Entries are distinct: at most one of them is empty. And they are kept, 16 bytes each beside
     // their text, for the whole stripe.
     if (static_cast<uint64_t>(std::max<int64_t>(entries, 1) - 1) > bytes.MostLeft() ||
-        entries > static_cast<int64_t>(ReadBudget::kMostOfRow / 16)) {
+        !source().dictionaries().Take(16 * static_cast<uint64_t>(entries))) {
       return Damaged("a dictionary of " + std::to_string(entries) +
                      " entries without the bytes for them");
     }
@@ -276,20 +285,13 @@ class DictionaryReader final : public TextReader {
       SKEP_RETURN_IF_ERROR(lengths_.Next(lengths.data() + have, lengths.size() - have));
     }
     SKEP_ASSIGN_OR_RETURN(int64_t total, Sum(lengths.data(), entries, bytes.MostLeft()));
-    if (total > static_cast<int64_t>(ReadBudget::kMostOfRow)) return Damaged(kTooLarge);
-    const auto allocate = [](int64_t size) {
-      return std::make_unique_for_overwrite<uint8_t[]>(static_cast<size_t>(size) +
-                                                       ByteStream::kSlack);
-    };
-    dictionary_ = allocate(total);
-    SKEP_RETURN_IF_ERROR(bytes.Read(dictionary_.get(), static_cast<size_t>(total)));
-    if (!fitter_.Fits(lengths.data(), entries, dictionary_.get())) {
-      const int64_t most = fitter_.MostBytes(entries, total);
-      if (most > static_cast<int64_t>(ReadBudget::kMostOfRow)) return Damaged(kTooLarge);
-      auto fitted = allocate(most);
-      fitter_.Fit(lengths.data(), entries, dictionary_.get(), fitted.get());
-      dictionary_ = std::move(fitted);
+    if (!source().dictionaries().Take(static_cast<uint64_t>(total))) {
+      return Damaged("dictionaries out of all proportion to their stripe");
     }
+    dictionary_ =
+        std::make_unique_for_overwrite<uint8_t[]>(static_cast<size_t>(total) + ByteStream::kSlack);
+    SKEP_RETURN_IF_ERROR(bytes.Read(dictionary_.get(), static_cast<size_t>(total)));
+    entries_fit_ = fitter_.Fits(lengths.data(), entries, dictionary_.get());
     starts_.resize(static_cast<size_t>(entries) + 1);
     int64_t at = 0;
     for (size_t i = 0; i < lengths.size(); ++i) starts_[i + 1] = at += lengths[i];
@@ -297,11 +299,10 @@ class DictionaryReader final : public TextReader {
     return absl::OkStatus();
   }
 
-  static constexpr std::string_view kTooLarge = "a dictionary of more than a gigabyte";
-
   IntDecoder indexes_;
   IntDecoder::Place saved_;
   bool loaded_ = false;
+  bool entries_fit_ = true;                // padding is left to the batches, which have a budget
   std::unique_ptr<uint8_t[]> dictionary_;  // kSlack bytes behind the last entry
   std::vector<int64_t> starts_;            // of each entry, and the end
   std::vector<int64_t> scratch_;

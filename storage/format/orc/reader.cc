@@ -13,6 +13,7 @@
 #include "storage/format/orc/plan.h"
 #include "storage/format/orc/prune.h"
 #include "storage/format/orc/stripe_reader.h"
+#include "storage/format/orc/wire_scan.h"
 #include "storage/format/predicate.h"
 #include "storage/model/errors.h"
 
@@ -200,11 +201,13 @@ class Stream final : public BatchStream {
   void ChooseGroups(size_t index, RowRange wanted) {
     const Tail& tail = file_->tail;
     const auto stride = static_cast<int64_t>(tail.row_index_stride.value_or(0));
-    if (options_.predicate == nullptr || stride == 0) {
+    const auto rows = static_cast<int64_t>(tail.stripes[index].rows);
+    // Groups are gone through only as far as an index has the bytes to describe them (CF-7).
+    if (options_.predicate == nullptr || stride == 0 ||
+        static_cast<size_t>(rows / stride) > MemoryFor(tail.stripes[index].index_length)) {
       ranges_.push_back(wanted);
       return;
     }
-    const auto rows = static_cast<int64_t>(tail.stripes[index].rows);
     for (int64_t begin = 0, group = 0; begin < rows; begin += stride, ++group) {
       const RowRange part{std::max(begin, wanted.begin), std::min(begin + stride, wanted.end)};
       if (part.begin >= part.end) continue;

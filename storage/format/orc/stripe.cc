@@ -1,7 +1,5 @@
 #include "storage/format/orc/stripe.h"
 
-#include <algorithm>
-
 #include "storage/base/status_macros.h"
 #include "storage/format/orc/chunks.h"
 #include "storage/format/orc/errors.h"
@@ -14,7 +12,7 @@ namespace skep::orc {
 namespace {
 
 // More streams than any writer makes for a column; keeps a hostile footer small.
-constexpr size_t kMaxFooterBytes = 64 << 20;
+constexpr size_t kMostStreamsOfColumn = 32;
 constexpr uint64_t kMaxFooterLength = 1 << 28;
 constexpr size_t kLeastMemory = 16 << 20;
 constexpr uint32_t kEncryptedIndex = 9, kEncryptedData = 10;  // kinds of streams
@@ -31,13 +29,16 @@ absl::StatusOr<proto::StripeFooter> ReadFooter(const fs::RandomAccessFile& file,
   std::string section(static_cast<size_t>(stripe.footer_length), '\0');
   SKEP_RETURN_IF_ERROR(
       file.ReadAt(static_cast<int64_t>(at), static_cast<int64_t>(section.size()), section.data()));
-  const size_t limit = std::min<size_t>(kMaxFooterBytes, (1 << 20) + section.size() * 256);
   const absl::StatusOr<std::string> bytes =
-      DecodeSection(tail.compression, tail.block_size, section, limit);
+      DecodeSection(tail.compression, tail.block_size, section, DecodedLimit(section.size()));
   if (!bytes.ok()) return AtFile(Annotate(bytes.status(), "stripe footer"), file.path(), at);
   size_t memory = kLeastMemory + MemoryFor(section.size());
   absl::StatusOr<proto::StripeFooter> footer = ParseWithin<proto::StripeFooter>(*bytes, &memory);
   if (!footer.ok()) return AtFile(Annotate(footer.status(), "stripe footer"), file.path(), at);
+  if (static_cast<size_t>(footer->streams_size()) > kMostStreamsOfColumn * tail.types.size()) {
+    return CorruptFile(
+        file.path(), "stripe footer with more streams than its columns can have", at);
+  }
   return footer;
 }
 

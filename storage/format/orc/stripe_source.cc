@@ -12,13 +12,16 @@ namespace skep::orc {
 StripeSource::StripeSource(const fs::RandomAccessFile& file, const Tail& tail, StripeLayout layout)
     : file_(&file), tail_(&tail), layout_(std::move(layout)) {
   constexpr size_t kLeastIndexMemory = 16 << 20;
-  uint64_t index_bytes = 0;
+  constexpr size_t kLeastDictionaryMemory = 256 << 20;
+  uint64_t index_bytes = 0, bytes = 0;
   for (size_t i = 0; i < layout_.streams.size(); ++i) {
     const StreamRange& stream = layout_.streams[i];
     streams_.emplace(KeyOf(stream.column, stream.kind), i);
     if (stream.kind >= StreamKind::kRowIndex) index_bytes += stream.length;
+    bytes += stream.length;
   }
   index_memory_ = kLeastIndexMemory + MemoryFor(index_bytes);
+  dictionaries_.Start(kLeastDictionaryMemory + MemoryFor(bytes));
 }
 
 bool StripeSource::Lists(uint32_t column, StreamKind kind) const {
@@ -28,6 +31,11 @@ bool StripeSource::Lists(uint32_t column, StreamKind kind) const {
 uint64_t StripeSource::StreamLength(uint32_t column, StreamKind kind) const {
   const auto at = streams_.find(KeyOf(column, kind));
   return at == streams_.end() ? 0 : layout_.streams[at->second].length;
+}
+
+uint64_t StripeSource::OffsetOf(uint32_t column) const {
+  if (const StreamRange* data = layout_.Find(column, StreamKind::kData)) return data->offset;
+  return layout_.streams.empty() ? 0 : layout_.streams.front().offset;
 }
 
 ByteStream StripeSource::Open(const PlanNode& node, StreamKind kind) const {

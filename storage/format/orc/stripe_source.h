@@ -54,12 +54,16 @@ class StripeSource {
   Calendar calendar() const { return tail_->EffectiveCalendar(); }
   const Encoding& encoding(uint32_t column) const { return layout_.encodings[column]; }
   ReadBudget& budget() { return budget_; }
+  // What the dictionaries of all columns together may still take.
+  ReadBudget& dictionaries() { return dictionaries_; }
   // What the indexes of all columns together may still take.
   size_t& index_memory() { return index_memory_; }
 
   // The stripe footer lists the stream, though perhaps without bytes.
   bool Lists(uint32_t column, StreamKind kind) const;
   uint64_t StreamLength(uint32_t column, StreamKind kind) const;
+  // Where in the file the values of a column begin, or else the stripe.
+  uint64_t OffsetOf(uint32_t column) const;
   // A stream that the stripe does not have has no bytes: reading from it is an error by name.
   ByteStream Open(const PlanNode& node, StreamKind kind) const;
   // The writer's zone. Errors: kNotSupported naming column and zone.
@@ -80,6 +84,7 @@ class StripeSource {
   std::shared_ptr<const std::string> loaded_;
   uint64_t loaded_at_ = 0;
   ReadBudget budget_;
+  ReadBudget dictionaries_;
   size_t index_memory_;
 };
 

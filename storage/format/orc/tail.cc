@@ -26,19 +26,13 @@ constexpr uint64_t kDefaultBlock = 256 << 10;
 constexpr uint64_t kMaxBlock = 1 << 23;
 constexpr uint64_t kMaxSection = std::numeric_limits<int32_t>::max();
 constexpr uint64_t kMaxStripeRows = std::numeric_limits<int32_t>::max();
-// A damaged or hostile footer must not make us allocate: what one may hold, decompressed, and what
-// may be made of it beside what its length in the file is good for.
-constexpr size_t kMaxDecoded = 256 << 20;
+// What may be made of a footer beside what its length in the file is good for.
 constexpr size_t kLeastMemory = 16 << 20;
 // However well it is compressed, a column takes some bytes of the footer; so many are had for none.
 constexpr uint64_t kColumnsForNothing = 1024;
 
 constexpr std::array<std::string_view, 6> kCompressionNames{
     "none", "zlib", "snappy", "lzo", "lz4", "zstd"};
-
-size_t DecodedLimit(uint64_t encoded) {
-  return static_cast<size_t>(std::min<uint64_t>(kMaxDecoded, (1 << 20) + encoded * 256));
-}
 
 // The bytes of the tail and where they lie.
 struct Sections {
@@ -135,6 +129,16 @@ absl::Status TakePostScript(const fs::RandomAccessFile& file,
   return absl::OkStatus();
 }
 
+// FA-5. Bytes that belonged to many stripes would be work and rows without end.
+absl::Status CheckApart(const std::string& path, std::vector<Stripe> stripes) {
+  std::ranges::sort(
+      stripes, {}, [](const Stripe& of) { return std::pair(of.offset, of.length()); });
+  const auto first = std::ranges::adjacent_find(
+      stripes, [](const Stripe& a, const Stripe& b) { return a.offset + a.length() > b.offset; });
+  if (first == stripes.end()) return absl::OkStatus();
+  return CorruptFile(path, "two stripes overlap", std::next(first)->offset);
+}
+
 absl::Status TakeStripes(const std::string& path,
                          const proto::Footer& footer,
                          uint64_t body,
@@ -191,7 +195,12 @@ absl::Status TakeFooter(const std::string& path,
       out->file_statistics.push_back(FromProto(statistics));
     }
   }
-  SKEP_RETURN_IF_ERROR(TakeStripes(path, footer, body, out));
+  const absl::Status stripes = TakeStripes(path, footer, body, out);
+  if (absl::Status apart = CheckApart(path, out->stripes); !apart.ok()) {
+    out->stripes.clear();
+    return apart;
+  }
+  SKEP_RETURN_IF_ERROR(stripes);
   if (out->encrypted) return UnsupportedFile(path, "column encryption");
   if (out->rows > static_cast<uint64_t>(std::numeric_limits<int64_t>::max())) {
     return CorruptFile(path, "footer of " + std::to_string(out->rows) + " rows", body);

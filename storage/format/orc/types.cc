@@ -16,6 +16,8 @@ namespace {
 constexpr size_t kMaxDepth = 64;
 // Readers keep a column's type with each column above it: so many columns, counted once a level.
 constexpr size_t kMaxLevels = 1 << 17;
+// Every value is padded to it. Hive's limit is 255, this is Trino's.
+constexpr uint32_t kMaxChar = 65536;
 constexpr uint32_t kMaxPrecision = 38;
 // Hive 0.11 and 0.12 wrote decimals without a precision (TY-25).
 constexpr int32_t kBareDecimalScale = 18;
@@ -56,8 +58,9 @@ absl::Status Bad(uint32_t column, std::string_view what) {
 
 absl::Status SetParameters(const proto::Type& type, uint32_t column, HiveType* out) {
   if (out->kind == TypeKind::kChar || out->kind == TypeKind::kVarchar) {
-    if (type.maximum_length() == 0 ||
-        type.maximum_length() > static_cast<uint32_t>(std::numeric_limits<int32_t>::max())) {
+    const uint32_t most =
+        out->kind == TypeKind::kChar ? kMaxChar : std::numeric_limits<int32_t>::max();
+    if (type.maximum_length() == 0 || type.maximum_length() > most) {
       return Bad(column, "length " + std::to_string(type.maximum_length()) + " of char or varchar");
     }
     out->length = static_cast<int32_t>(type.maximum_length());

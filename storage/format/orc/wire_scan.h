@@ -3,6 +3,7 @@
 // Protobuf messages of files that nobody vouches for. Two bytes can ask for an object of hundreds,
 // and compressed they cost nothing: what parsing would take is counted before it is done.
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <string_view>
@@ -37,6 +38,12 @@ class FieldReader {
 constexpr size_t MemoryFor(uint64_t stored) {
   constexpr uint64_t kOfEach = 512, kMost = 1 << 30;
   return static_cast<size_t>(stored > kMost / kOfEach ? kMost : stored * kOfEach);
+}
+
+// What a footer or the statistics of stripes may hold, decompressed.
+constexpr size_t DecodedLimit(uint64_t stored) {
+  constexpr size_t kLeast = 8 << 20, kMost = 256 << 20;
+  return std::min(kMost, kLeast + MemoryFor(stored) / 2);
 }
 
 // Takes out of `memory` what `bytes` would take as `type` and in our own plain form. Errors:

@@ -112,6 +112,20 @@ std::vector<HostileCase> Cases() {
   cases.back().from = kMany - 1;
   proto::Metadata* metadata = &add("statistics of stripes without end").metadata;
   for (int i = 0; i < kMany; ++i) metadata->add_stripe_statistics();
+  add("a CHAR of a gigabyte", "struct<c:char(9)>").edit_footer = [](proto::Footer* footer) {
+    footer->mutable_types(1)->set_maximum_length(1'000'000'000);
+  };
+  const auto numbers = [](size_t count, int64_t value) {
+    return Stored(Compression::kZlib, IntegersOf(std::vector(count, value), Signedness::kUnsigned));
+  };
+  cases.back().file.streams.push_back({1, StreamKind::kLength, numbers(1, 1)});
+  constexpr uint32_t kEntries = 1'000'000;
+  MadeFile& padded = add("a dictionary that padding makes large", "struct<c:char(255)>");
+  padded.encodings = {{}, {EncodingKind::kDictionaryV2, kEntries}};
+  padded.streams = {
+      {1, StreamKind::kData, numbers(1, 0)},
+      {1, StreamKind::kLength, numbers(kEntries, 1)},
+      {1, StreamKind::kDictionaryData, Stored(padded.compression, std::string(kEntries, 'x'))}};
   return cases;
 }
 
@@ -143,6 +157,25 @@ TEST_F(HostileFiles, TakeLittleMemory) {
     EXPECT_LT(since.Most(), kMostMemory) << status;
     RecordProperty(c.name, std::to_string(since.Most()) + " " + std::string(status.message()));
   }
+}
+
+// FA-5.
+TEST_F(HostileFiles, GetNoWorkOutOfBytesThatTheyDoNotHave) {
+  using ::skep::testing::HasMessage;
+  using ::testing::HasSubstr;
+  MadeFile twice = Small();
+  twice.edit_footer = [](proto::Footer* footer) {
+    footer->add_stripes()->CopyFrom(footer->stripes(0));
+  };
+  EXPECT_THAT(ReadAll(BytesOf(twice), {}), HasMessage(HasSubstr("stripes overlap (offset 3)")));
+
+  MadeFile elements = Small("struct<c:array<int>>");
+  elements.root.children[0].children[0].kind = TypeKind::kStruct;
+  elements.streams = {
+      {1,
+       StreamKind::kLength,
+       Stored(elements.compression, IntegersOf({1'000'000'000}, Signedness::kUnsigned))}};
+  EXPECT_THAT(ReadAll(BytesOf(elements), {}), HasMessage(HasSubstr("more than a gigabyte")));
 }
 
 }  // namespace
