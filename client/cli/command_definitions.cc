@@ -416,13 +416,13 @@ void DefineRows(CLI::App& app, const Choose& choose) {
         command.add_flag("--rows",
                          draft.options.rows,
                          "its rows as they stand in it, deleted or not, one JSON object a line");
-        command.add_option("--from", draft.id, "with --rows: position of the first one")
+        command.add_option("--from", draft.id, "with --rows: position of the first one, from 0")
             ->type_name("POSITION")
-            ->check(CheckId);
+            ->check([](const std::string& text) { return text == "0" ? "" : CheckId(text); });
         command
             .add_option("--length",
                         draft.span,
-                        "as if the file ended there: a flush length of a streaming file")
+                        "as if the file ended there; default: what its _flush_length file says")
             ->type_name("BYTES")
             ->check(CheckId);
       },

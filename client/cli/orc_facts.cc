@@ -167,13 +167,14 @@ Json StripeJson(const fs::RandomAccessFile& file,
                {"footerLength", stripe.footer_length}};
   json["columns"] = Json::array();
   const std::vector<orc::ColumnStatistics> statistics = tail.stripe_statistics.Of(index);
-  for (size_t id = 0; id < tail.types.size(); ++id) {
+  const absl::StatusOr<orc::StripeLayout> layout = orc::ReadStripeLayout(file, tail, index);
+  const size_t described = layout.ok() ? tail.types.size() : statistics.size();
+  for (size_t id = 0; id < described; ++id) {
     Json column = {{"id", id}};
     if (id < statistics.size())
       column["statistics"] = StatisticsJson(statistics[id], tail.EffectiveCalendar());
     json["columns"].push_back(std::move(column));
   }
-  const absl::StatusOr<orc::StripeLayout> layout = orc::ReadStripeLayout(file, tail, index);
   if (layout.ok()) {
     AddLayout(*layout, &json);
   } else {

@@ -119,6 +119,7 @@ std::string ColumnsWith(const Json& facts, std::string_view prefix) {
   for (const Json& column : List(facts, "columns")) {
     const auto id = static_cast<size_t>(Number(column, "id"));
     const auto has = [&](const Json& stripe) {
+      if (stripe.contains("error")) return false;
       const Json& streams = List(List(stripe, "columns").at(id), "streams");
       return std::any_of(streams.begin(), streams.end(), [&](const Json& stream) {
         return Text(stream, "kind").starts_with(prefix);
@@ -152,6 +153,10 @@ std::string FileText(const Json& facts) {
     block.Add("rows",
               Counted(Number(facts, "rows"), "row") + " in " +
                   Counted(static_cast<int64_t>(List(facts, "stripes").size()), "stripe"));
+    int64_t rows = 0;
+    for (const Json& stripe : List(facts, "stripes")) rows += Number(stripe, "rows");
+    if (rows != Number(facts, "rows") && !facts.contains("error"))
+      block.Add("but", "its stripes have " + Counted(rows, "row") + ", and those are read");
     block.Add("calendar", CalendarText(facts));
     const int64_t stride = Number(facts, "rowIndexStride");
     block.Add("row index", stride == 0 ? "none" : "every " + Counted(stride, "row"));

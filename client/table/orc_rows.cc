@@ -9,8 +9,8 @@
 #include "client/table/row_json.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/format/orc/plan.h"
 #include "storage/format/orc/reader.h"
-#include "storage/model/errors.h"
 
 namespace skep::client {
 namespace {
@@ -45,20 +45,10 @@ class OrcRows {
       columns_ = reader_.columns();
       return absl::OkStatus();
     }
-    for (const std::string& asked : options_.columns) {
-      const std::string name = AsciiLower(asked);
-      const auto at = std::find_if(reader_.columns().begin(),
-                                   reader_.columns().end(),
-                                   [&](const Column& column) { return column.name == name; });
-      if (at == reader_.columns().end()) {
-        return MakeError(ErrorReason::kInvalidRequest,
-                         reader_.path() + " has no column \"" + Printable(asked) +
-                             "\"; without --columns all are printed",
-                         {{"path", reader_.path()}, {"column", asked}});
-      }
-      columns_.push_back(*at);
-      names_.push_back(name);
-    }
+    for (const std::string& asked : options_.columns) names_.push_back(AsciiLower(asked));
+    SKEP_ASSIGN_OR_RETURN(const auto all, orc::ColumnsOf(reader_.tail(), reader_.path()));
+    SKEP_ASSIGN_OR_RETURN(const auto chosen, orc::SelectColumns(all, names_, reader_.path()));
+    for (const orc::PlanNode& node : chosen) columns_.push_back({node.name, node.type, ""});
     return absl::OkStatus();
   }
 

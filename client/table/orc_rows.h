@@ -17,7 +17,7 @@ namespace skep::client {
 
 struct OrcRowsOptions {
   std::optional<int64_t> length;     // as if the file ended there
-  std::vector<std::string> columns;  // of the table, any case, in this order; empty: all
+  std::vector<std::string> columns;  // or paths ("a.b"), any case, in this order; empty: all
   int64_t from = 0;                  // position of the first row
   int64_t limit = 0;                 // at most so many rows; 0: all
 };

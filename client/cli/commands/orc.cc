@@ -1,4 +1,5 @@
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -11,11 +12,15 @@
 #include "client/table/orc_rows.h"
 #include "storage/base/status_macros.h"
 #include "storage/model/errors.h"
+#include "storage/table/file_facts.h"
 
 namespace skep::cli {
 namespace {
 
-absl::Status PrintRows(Run& run, const std::string& path, const Orc& options) {
+absl::Status PrintRows(Run& run,
+                       const std::string& path,
+                       std::optional<int64_t> length,
+                       const Orc& options) {
   const Output output = run.global().OutputOr(Output::kJsonl);
   if (output != Output::kJson && output != Output::kJsonl) {
     return AsUsage(MakeError(ErrorReason::kInvalidRequest,
@@ -23,7 +28,7 @@ absl::Status PrintRows(Run& run, const std::string& path, const Orc& options) {
                              {{"field", "output"}}));
   }
   client::OrcRowsOptions rows;
-  if (options.length > 0) rows.length = options.length;
+  rows.length = length;
   rows.columns = run.global().columns;
   rows.from = options.from;
   rows.limit = run.global().limit;
@@ -50,13 +55,19 @@ absl::StatusOr<int> RunCommand(Run& run, const Orc& options) {
   const std::string path =
       options.file[0] == '/' ? options.file : run.io().working_directory + "/" + options.file;
   const absl::StatusOr<fs::FileInfo> info = run.io().fs.Stat(path);
-  if (info.ok() && info->kind == fs::EntryKind::kDirectory) {
-    return AsUsage(MakeError(ErrorReason::kInvalidRequest,
-                             path + " is a directory; name one of its files",
-                             {{"path", path}}));
+  if (info.ok() && info->kind != fs::EntryKind::kFile) {
+    const char* const what =
+        info->kind == fs::EntryKind::kDirectory
+            ? " is a directory; name one of its files"
+            : " is no regular file, and ORC is read from its end; copy it into one";
+    return AsUsage(MakeError(ErrorReason::kInvalidRequest, path + what, {{"path", path}}));
+  }
+  std::optional<int64_t> length = options.length;
+  if (options.length == 0) {
+    SKEP_ASSIGN_OR_RETURN(length, table::ReadFlushLength(run.io().fs, path));
   }
   if (options.rows) {
-    SKEP_RETURN_IF_ERROR(PrintRows(run, path, options));
+    SKEP_RETURN_IF_ERROR(PrintRows(run, path, length, options));
     return kDone;
   }
   if (options.from > 0) {
@@ -65,7 +76,7 @@ absl::StatusOr<int> RunCommand(Run& run, const Orc& options) {
   }
   SKEP_ASSIGN_OR_RETURN(const std::unique_ptr<fs::RandomAccessFile> file,
                         run.io().fs.OpenForRead(path));
-  const OrcFacts facts = LookAtOrcFile(*file, options.length > 0 ? options.length : file->size());
+  const OrcFacts facts = LookAtOrcFile(*file, length.value_or(file->size()));
   SKEP_RETURN_IF_ERROR(PrintReply(run, facts.json, OrcText(facts.json)));
   SKEP_RETURN_IF_ERROR(facts.error);
   return kDone;

@@ -163,6 +163,7 @@ TEST(Orc, PrintsRowsAsTheyStandInTheFile) {
   EXPECT_EQ(world.Run({"orc", path, "--rows", "-o", "csv"}), kUsage);
   EXPECT_EQ(world.Run({"orc", path, "--from", "1"}), kUsage);
   EXPECT_EQ(world.Run({"orc", dir / "nothing"}), kNotFound);
+  EXPECT_EQ(world.Run({"orc", "/dev/null"}), kUsage);
 }
 
 TEST(Orc, ReadsAsMuchOfAFileAsItIsTold) {
@@ -176,6 +177,14 @@ TEST(Orc, ReadsAsMuchOfAFileAsItIsTold) {
   ASSERT_EQ(world.Run({"orc", path, "--length", length}), kDone) << world.err;
   EXPECT_THAT(world.out, HasSubstr("the first " + length + " bytes"));
   ASSERT_EQ(world.Run({"orc", path, "--rows", "--length", length}), kDone) << world.err;
+  EXPECT_EQ(Lines(world.out).size(), 3u);
+
+  const int flushed = std::stoi(length);
+  std::ofstream(path + "_flush_length")
+      << std::string(6, '\0') << static_cast<char>(flushed >> 8) << static_cast<char>(flushed);
+  ASSERT_EQ(world.Run({"orc", path}), kDone) << world.err;
+  EXPECT_THAT(world.out, HasSubstr("the first " + length + " bytes"));
+  ASSERT_EQ(world.Run({"orc", path, "--rows", "--from", "0"}), kDone) << world.err;
   EXPECT_EQ(Lines(world.out).size(), 3u);
 }
 
@@ -224,7 +233,7 @@ TEST(Orc, PrintsTheRowsBeforeDamage) {
   TempDir dir;
   const std::string path = dir / "bucket_00000";
   WriteFile(path);
-  const orc::Stripe& second = TailOf(path).stripes[1];
+  const orc::Stripe second = TailOf(path).stripes[1];
   Damage(path, second.offset + second.index_length, second.data_length);
   ToolWorld world;
   EXPECT_EQ(world.Run({"orc", path, "--rows"}), kFailed);
