@@ -6,7 +6,7 @@
 #   tests/run.sh --asan  also, under AddressSanitizer and UndefinedBehaviorSanitizer, those of the rooms that the last
 #                        20 commits touched
 #   tests/run.sh --all   also slow tests, everything under both sanitizers and under ThreadSanitizer, the Clang build
-#                        (thread-safety analysis) and clang-tidy
+#                        (thread-safety analysis, libFuzzer) and clang-tidy
 #
 # SKEP_FIXTURES names the folder of real table files (default ../shared/fixtures).
 set -euo pipefail
@@ -102,6 +102,7 @@ if ((all)); then
   build tsan
   run tsan -LE slow
   build clang
+  run clang -L fuzz
   tests/tidy.sh
 elif ((asan)); then
   cmake --preset asan >/dev/null

@@ -21,7 +21,7 @@ skep_room(storage_format
           orc/block_compressor.cc orc/bloom_filter.cc orc/bloom_probe.cc orc/byte_encoder.cc orc/byte_stream.cc orc/chunks.cc
           orc/codec.cc orc/column_reader.cc orc/column_writer.cc orc/decimal_text.cc orc/decimal_writer.cc
           orc/decompress.cc orc/errors.cc orc/int_column_writer.cc orc/int_encoder.cc orc/int_packing.cc
-          orc/int_runs.cc orc/names.cc orc/nested_writers.cc orc/out_stream.cc orc/plan.cc orc/properties.cc
+          orc/int_runs.cc orc/memory_budget.cc orc/names.cc orc/nested_writers.cc orc/out_stream.cc orc/plan.cc orc/properties.cc
           orc/prune.cc orc/read_decimals.cc
           orc/read_nested.cc orc/read_numbers.cc orc/read_text.cc orc/read_timestamps.cc orc/reader.cc orc/rle.cc
           orc/row_index.cc orc/scalar_writers.cc orc/spread.cc orc/statistics.cc orc/statistics_merge.cc orc/stripe.cc orc/stripe_copy.cc

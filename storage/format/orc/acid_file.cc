@@ -8,6 +8,7 @@
 #include <arrow/record_batch.h>
 #include <arrow/type.h>
 #include <arrow/util/bit_util.h>
+#include <arrow/util/byte_size.h>
 
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
@@ -30,7 +31,12 @@ constexpr uint64_t kMostBlock = (1 << 23) - 1;         // what a chunk's header 
 constexpr int64_t kMostRowsInPart = 4096;
 constexpr int64_t kFirstRowsInPart = 128;
 constexpr uint64_t kBytesInPart = 1 << 20;
+constexpr int64_t kMostInputOfPart = 8 << 20;
 constexpr uint64_t kMostRowsInStripe = 1 << 30;  // readers count them in 31 bits
+
+// A filter takes its room before it has a value: at most 1.4 MB.
+constexpr uint32_t kMostBloomRows = 1 << 18;
+constexpr double kLeastFalsePositives = 1e-9;
 
 HiveType Simple(TypeKind kind) {
   HiveType type;
@@ -75,8 +81,8 @@ ColumnContext ContextOf(const WriterOptions& options, BlockCompressor* compresso
   context.packing = options.compression == Compression::kNone ? Packing::kTight : Packing::kAligned;
   if (options.calendar == Calendar::kJulianGregorian) context.calendar = options.calendar;
   context.most_dictionary_bytes = std::max<uint64_t>(1 << 20, options.stripe_size / 4);
-  context.bloom_rows = options.row_index_stride;
-  context.bloom_false_positives = options.bloom_false_positives;
+  context.bloom_rows = std::min(options.row_index_stride, kMostBloomRows);
+  context.bloom_false_positives = std::max(options.bloom_false_positives, kLeastFalsePositives);
   return context;
 }
 
@@ -85,11 +91,13 @@ ColumnContext ContextOf(const WriterOptions& options, BlockCompressor* compresso
 AcidFile::AcidFile(std::unique_ptr<fs::WritableFile> file,
                    std::string path,
                    std::vector<Column> columns,
-                   const WriterOptions& options)
+                   const WriterOptions& options,
+                   std::function<absl::Status()> spill)
     : file_(std::move(file)),
       path_(std::move(path)),
       columns_(std::move(columns)),
-      share_(options.budget, options.stripe_size),
+      stripe_size_(options.stripe_size),
+      share_(options.budget, std::move(spill)),
       compressor_(options.compression),
       context_(ContextOf(options, &compressor_)),
       stripe_(context_,
@@ -99,6 +107,7 @@ AcidFile::AcidFile(std::unique_ptr<fs::WritableFile> file,
   tail_.block_size = context_.block_size;
   tail_.row_index_stride = options.row_index_stride;
   tail_.calendar = context_.calendar;
+  tail_.user_metadata = options.user_metadata;
   tail_.types = FlattenTree(AcidRoot(columns_));
 }
 
@@ -112,7 +121,7 @@ absl::Status AcidFile::Append(const Batch& batch) {
       arrow::bit_util::SetBitTo(row_validity_.data(), i, batch.row_struct_validity->IsValid(i));
   }
   for (int64_t from = 0; from < batch.length;) {
-    const int64_t count = std::min(RowsOfNextPart(), batch.length - from);
+    const int64_t count = RowsOfNextPart(batch, from);
     const uint64_t before = stripe_.size();
     SKEP_RETURN_IF_ERROR(AppendPart(batch, from, count));
     const uint64_t after = stripe_.size();
@@ -122,16 +131,24 @@ absl::Status AcidFile::Append(const Batch& batch) {
     bytes_per_row_ =
         std::max({grown, after / stripe_.rows(), bytes_per_row_ - bytes_per_row_ / 8}) + 1;
     from += count;
-    if (after >= share_.bytes() || stripe_.rows() >= kMostRowsInStripe)
-      SKEP_RETURN_IF_ERROR(EndStripe());
+    const bool full =
+        after >= stripe_size_ || stripe_.rows() >= kMostRowsInStripe || stripe_.root().IsFull();
+    SKEP_RETURN_IF_ERROR(full ? EndStripe() : share_.Hold(after));
   }
   return absl::OkStatus();
 }
 
-int64_t AcidFile::RowsOfNextPart() const {
-  if (bytes_per_row_ == 0) return kFirstRowsInPart;
-  return std::clamp<int64_t>(
-      static_cast<int64_t>(kBytesInPart / bytes_per_row_), 1, kMostRowsInPart);
+int64_t AcidFile::RowsOfNextPart(const Batch& batch, int64_t from) const {
+  const int64_t likely =
+      bytes_per_row_ == 0 ? kFirstRowsInPart : static_cast<int64_t>(kBytesInPart / bytes_per_row_);
+  int64_t count = std::clamp<int64_t>(likely, 1, std::min(kMostRowsInPart, batch.length - from));
+  // The rows before say nothing of wide ones that come all at once.
+  while (count > 1 && batch.rows != nullptr &&
+         arrow::util::ReferencedBufferSize(*batch.rows->Slice(from, count)).ValueOr(0) >
+             kMostInputOfPart) {
+    count /= 2;
+  }
+  return count;
 }
 
 absl::Status AcidFile::CheckShape(const Batch& batch) const {
@@ -217,6 +234,7 @@ absl::Status AcidFile::Write(std::string_view bytes) {
 absl::Status AcidFile::EndStripe() {
   if (stripe_.rows() == 0) return absl::OkStatus();
   if (offset_ == 0) SKEP_RETURN_IF_ERROR(Write(kMagic));
+  share_.Release();
   const uint64_t offset = offset_;
   SKEP_ASSIGN_OR_RETURN(FinishedStripe stripe,
                         stripe_.End([&](std::string_view bytes) { return Write(bytes); }));
@@ -269,9 +287,9 @@ absl::Status AcidFile::TakeKeys(Reader& source, size_t stripe) {
 absl::Status AcidFile::WriteTail() {
   SKEP_RETURN_IF_ERROR(EndStripe());
   if (offset_ == 0) SKEP_RETURN_IF_ERROR(Write(kMagic));
-  tail_.user_metadata = {{std::string(kAcidVersionEntry), std::string(kAcidVersion)},
-                         {std::string(kKeyIndexEntry), FormatKeyIndex(key_index_)},
-                         {std::string(kAcidStatsEntry), FormatAcidStats(events_.stats())}};
+  tail_.user_metadata[std::string(kAcidVersionEntry)] = kAcidVersion;
+  tail_.user_metadata[std::string(kKeyIndexEntry)] = FormatKeyIndex(key_index_);
+  tail_.user_metadata[std::string(kAcidStatsEntry)] = FormatAcidStats(events_.stats());
   SKEP_ASSIGN_OR_RETURN(const std::string tail, SerializeTail(tail_, offset_));
   SKEP_RETURN_IF_ERROR(Write(tail));
   rows_in_tail_ = rows_;

@@ -4,6 +4,7 @@
 // lies, under which name and when it is synced, is the affair of `writer`.
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
@@ -21,11 +22,12 @@ namespace skep::orc {
 // Confined to one thread.
 class AcidFile {
  public:
-  // `path` is for messages.
+  // `path` is for messages. `spill` is how the budget has the owner call EndStripe.
   AcidFile(std::unique_ptr<fs::WritableFile> file,
            std::string path,
            std::vector<Column> columns,
-           const WriterOptions& options);
+           const WriterOptions& options,
+           std::function<absl::Status()> spill);
 
   // Errors as AcidWriter::Append.
   absl::Status Append(const Batch& batch);
@@ -53,13 +55,14 @@ class AcidFile {
                         const Batch& batch,
                         int64_t from,
                         int64_t count) const;
-  int64_t RowsOfNextPart() const;
+  int64_t RowsOfNextPart(const Batch& batch, int64_t from) const;
   absl::Status Write(std::string_view bytes);
 
   std::unique_ptr<fs::WritableFile> file_;
   const std::string path_;
   const std::vector<Column> columns_;
-  const MemoryBudget::Share share_;
+  const uint64_t stripe_size_;
+  MemoryBudget::Share share_;
   BlockCompressor compressor_;
   const ColumnContext context_;
   StripeWriter stripe_;

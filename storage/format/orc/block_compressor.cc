@@ -85,15 +85,22 @@ absl::StatusOr<size_t> BlockCompressor::Compress(std::string_view block) {
 }
 
 absl::Status BlockCompressor::Append(std::string_view block, std::string* out) {
-  if (compression_ == Compression::kNone) {
-    out->append(block);
-    return absl::OkStatus();
+  size_t length = 0;
+  if (compression_ != Compression::kNone) {
+    SKEP_ASSIGN_OR_RETURN(length, Compress(block));
   }
-  SKEP_ASSIGN_OR_RETURN(const size_t length, Compress(block));
-  const bool stored = length == 0;
-  AppendHeader(stored ? block.size() : length, stored, out);
-  out->append(stored ? block : std::string_view(scratch_.get(), length));
+  if (length == 0) {
+    AppendStored(block, out);
+  } else {
+    AppendHeader(length, /*stored=*/false, out);
+    out->append(scratch_.get(), length);
+  }
   return absl::OkStatus();
+}
+
+void BlockCompressor::AppendStored(std::string_view block, std::string* out) const {
+  if (compression_ != Compression::kNone) AppendHeader(block.size(), /*stored=*/true, out);
+  out->append(block);
 }
 
 }  // namespace skep::orc

@@ -27,6 +27,8 @@ class BlockCompressor {
   // Appends `block` (not empty, below 8 MiB) as one chunk: stored where it does not shrink. Without
   // compression there are no chunks: the bytes alone.
   absl::Status Append(std::string_view block, std::string* out);
+  // As a stored chunk, whether it would shrink or not.
+  void AppendStored(std::string_view block, std::string* out) const;
 
  private:
   struct Contexts;

@@ -117,6 +117,10 @@ void ColumnWriter::Clear() {
   for (const auto& child : children_) child->Clear();
 }
 
+bool ColumnWriter::IsFull() const {
+  return std::ranges::any_of(children_, [](const auto& child) { return child->IsFull(); });
+}
+
 uint64_t ColumnWriter::size() const {
   // An entry of the index is a message of some hundred bytes while it is in memory.
   constexpr uint64_t kEntryBytes = 400;

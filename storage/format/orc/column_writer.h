@@ -28,7 +28,7 @@ struct ColumnContext {
   size_t block_size = 256 << 10;
   Packing packing = Packing::kAligned;
   Calendar calendar = Calendar::kProleptic;
-  uint64_t most_dictionary_bytes = 16 << 20;  // a larger dictionary is given up
+  uint64_t most_dictionary_bytes = 16 << 20;  // a larger one is given up, or ends the stripe
   uint64_t bloom_rows = 0;                    // rows of a group; 0: no bloom filters
   double bloom_false_positives = 0.01;
 };
@@ -74,6 +74,8 @@ class ColumnWriter {
   void Clear();
   // Bytes held, as an estimate of what the stripe takes.
   uint64_t size() const;
+  // The stripe is to end, whatever its size.
+  virtual bool IsFull() const;
 
   uint32_t column() const { return column_; }
   const std::vector<std::unique_ptr<ColumnWriter>>& children() const { return children_; }

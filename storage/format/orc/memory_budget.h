@@ -1,60 +1,46 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
+#include <list>
 
-#include <absl/base/thread_annotations.h>
-#include <absl/synchronization/mutex.h>
+#include <absl/status/status.h>
 
 namespace skep::orc {
 
-// Memory that many open writers share: each ends its stripes at its part of the whole, which is as
-// large as it wants as long as all of them together want no more than there is (WD-1). Thread-safe;
-// must outlive its shares.
+// Memory that many open writers share (WD-1). When together they hold more than there is, the one
+// that holds most ends its stripe, also if it is idle: so stripes are as large as they can be.
+// Confined, with its writers, to one thread; must outlive its shares.
 class MemoryBudget {
  public:
   explicit MemoryBudget(uint64_t bytes) : bytes_(bytes) {}
   MemoryBudget(const MemoryBudget&) = delete;
   MemoryBudget& operator=(const MemoryBudget&) = delete;
 
-  // One writer's claim.
+  // What one writer holds.
   class Share {
    public:
-    // Without a budget the part is all that is wanted.
-    Share(MemoryBudget* budget, uint64_t wanted) : budget_(budget), wanted_(wanted) {
-      if (budget_ != nullptr) budget_->Claim(wanted_);
-    }
-    ~Share() {
-      if (budget_ != nullptr) budget_->Return(wanted_);
-    }
+    // `spill` ends the writer's stripe. Without a budget it is never called.
+    Share(MemoryBudget* budget, std::function<absl::Status()> spill);
+    ~Share();
     Share(const Share&) = delete;
     Share& operator=(const Share&) = delete;
 
-    uint64_t bytes() const { return budget_ == nullptr ? wanted_ : budget_->PartOf(wanted_); }
+    // In the place of what it held before. Errors: those of any share's `spill`, its own included.
+    absl::Status Hold(uint64_t bytes);
+    void Release();
 
    private:
     MemoryBudget* const budget_;
-    const uint64_t wanted_;
+    const std::function<absl::Status()> spill_;
+    std::list<Share*>::iterator place_;
+    uint64_t held_ = 0;
   };
 
  private:
-  void Claim(uint64_t wanted) {
-    const absl::MutexLock lock(&mutex_);
-    wanted_ += wanted;
-  }
-  void Return(uint64_t wanted) {
-    const absl::MutexLock lock(&mutex_);
-    wanted_ -= wanted;
-  }
-  uint64_t PartOf(uint64_t wanted) {
-    const absl::MutexLock lock(&mutex_);
-    if (wanted_ <= bytes_) return wanted;
-    return static_cast<uint64_t>(static_cast<double>(wanted) * static_cast<double>(bytes_) /
-                                 static_cast<double>(wanted_));
-  }
-
   const uint64_t bytes_;
-  absl::Mutex mutex_;
-  uint64_t wanted_ ABSL_GUARDED_BY(mutex_) = 0;
+  uint64_t held_ = 0;
+  std::list<Share*> shares_;  // by age, which decides among equals: the same input, the same bytes
 };
 
 }  // namespace skep::orc

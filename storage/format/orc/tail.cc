@@ -246,8 +246,7 @@ Calendar Tail::CalendarUnder(const TimeDefaults& defaults) const {
 
 bool Tail::CalendarMatters(const std::vector<ColumnStatistics>& statistics) const {
   // A day more: a timestamp's statistics may be in another zone.
-  constexpr int64_t kSafeDay = format::kGregorianStart + 1;
-  constexpr int64_t kSafeMillis = kSafeDay * 86'400'000;
+  constexpr int64_t kSafeMillis = (format::kGregorianStart + 1) * 86'400'000;
   for (size_t id = 0; id < types.size(); ++id) {
     const TypeKind kind = types[id].type.kind;
     const bool is_date = kind == TypeKind::kDate;
@@ -255,8 +254,8 @@ bool Tail::CalendarMatters(const std::vector<ColumnStatistics>& statistics) cons
     if (!StatisticsTrusted() || statistics.size() != types.size()) return true;
     const ColumnStatistics& column = statistics[id];
     if (column.values == 0u) continue;
-    const bool late =
-        is_date ? column.date_min >= kSafeDay : column.timestamp_min_utc_ms >= kSafeMillis;
+    const bool late = is_date ? column.date_min >= format::kGregorianStart
+                              : column.timestamp_min_utc_ms >= kSafeMillis;
     if (!late) return true;
   }
   return false;

@@ -57,11 +57,17 @@ proto::Footer FooterOf(const TailContents& contents, uint64_t body_length) {
 absl::StatusOr<std::string> FrameSection(BlockCompressor* compressor,
                                          size_t block_size,
                                          std::string_view bytes) {
+  // Readers take a large section that shrank too well for a bomb (CF-7): of such a one some blocks
+  // are stored.
+  constexpr size_t kSmall = 1 << 20, kBestRatio = 32;
   std::string out;
-  while (!bytes.empty()) {
-    const std::string_view block = bytes.substr(0, block_size);
-    bytes.remove_prefix(block.size());
-    SKEP_RETURN_IF_ERROR(compressor->Append(block, &out));
+  for (size_t at = 0; at < bytes.size(); at += block_size) {
+    const std::string_view block = bytes.substr(at, block_size);
+    if (at + block.size() > kSmall + kBestRatio * out.size()) {
+      compressor->AppendStored(block, &out);
+    } else {
+      SKEP_RETURN_IF_ERROR(compressor->Append(block, &out));
+    }
   }
   return out;
 }

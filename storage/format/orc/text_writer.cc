@@ -19,7 +19,11 @@ namespace {
 constexpr size_t kFirstLook = 4096;
 constexpr size_t kSecondLook = 65536;
 constexpr size_t kNoLook = SIZE_MAX;
-constexpr size_t kSample = 4096;  // values that are compressed for it
+constexpr size_t kSample = 4096;            // values that are compressed for it
+constexpr uint64_t kSampleBytes = 2 << 20;  // or fewer, where they are long
+// A dictionary that spares so many bytes of repeats is kept unmeasured: to give it up means to hold
+// them all.
+constexpr uint64_t kSureGain = 4 << 20;
 
 class TextWriter final : public ColumnWriter {
  public:
@@ -37,6 +41,10 @@ class TextWriter final : public ColumnWriter {
     proto::ColumnEncoding encoding = Direct(EncodingKind::kDictionaryV2);
     encoding.set_dictionary_size(static_cast<uint32_t>(entries_));
     return encoding;
+  }
+
+  bool IsFull() const override {
+    return dictionary_.bytes().size() > context_.most_dictionary_bytes;
   }
 
  protected:
@@ -70,10 +78,8 @@ class TextWriter final : public ColumnWriter {
       } else {
         indexes_.push_back(dictionary_.Add(text(at), hashes[ahead]));
       }
-      if (indexes_.size() == next_look_ ||
-          dictionary_.bytes().size() > context_.most_dictionary_bytes) {
-        SKEP_RETURN_IF_ERROR(Look());
-      }
+      spelt_out_ += text(at).size();
+      if (indexes_.size() == next_look_ || IsFull()) SKEP_RETURN_IF_ERROR(Look());
     }
     if (at == count) return absl::OkStatus();
     data_.Append(bytes + offsets[at], static_cast<size_t>(offsets[count] - offsets[at]));
@@ -156,21 +162,27 @@ class TextWriter final : public ColumnWriter {
       next_look_ = kSecondLook;
       return absl::OkStatus();
     }
-    bool pays = false;
-    if (dictionary_.bytes().size() <= context_.most_dictionary_bytes) {
-      SKEP_ASSIGN_OR_RETURN(pays, DictionaryPays(Outlook::kMoreFollows));
-    }
+    SKEP_ASSIGN_OR_RETURN(const bool pays, DictionaryPays(Outlook::kMoreFollows));
     next_look_ = first ? kSecondLook : kNoLook;
     if (!pays) GoDirect();
     return absl::OkStatus();
   }
 
-  // Compresses the newest values in both forms. Of the dictionary counts what these values added,
-  // or, where nothing follows, their share of all of it.
+  // The first of the newest values, at most `most`, that are no more than a sample's bytes.
+  size_t StartOfSample(size_t most) const {
+    size_t from = indexes_.size();
+    for (uint64_t bytes = 0; from > 0 && most > 0 && bytes < kSampleBytes; --most) {
+      bytes += dictionary_.At(indexes_[--from]).size();
+    }
+    return from;
+  }
+
+  // Compresses the newest values in both forms. Of the dictionary counts what these values added.
   absl::StatusOr<bool> DictionaryPays(Outlook outlook) {
+    if (spelt_out_ - dictionary_.bytes().size() > kSureGain) return true;
+    if (IsFull()) return false;
     const size_t values = indexes_.size();
-    const size_t from =
-        outlook == Outlook::kNothingFollows ? 0 : values - std::min(values, kSample);
+    const size_t from = StartOfSample(outlook == Outlook::kNothingFollows ? values : kSample);
     OutStream direct(context_.compressor, context_.block_size);
     OutStream entries(context_.compressor, context_.block_size);
     IntEncoder indexes(
@@ -182,9 +194,11 @@ class TextWriter final : public ColumnWriter {
     // An entry is new here if no value before `from` has it: entries count by first appearance.
     uint32_t known = 0;
     for (size_t i = 0; i < from; ++i) known = std::max(known, indexes_[i] + 1);
+    uint64_t sampled = 0;
     for (size_t i = from; i < values; ++i) {
       const std::string_view text = dictionary_.At(indexes_[i]);
       direct.Append(text);
+      sampled += text.size();
       const auto length = static_cast<int64_t>(text.size());
       lengths.Add(&length, 1);
     }
@@ -199,6 +213,10 @@ class TextWriter final : public ColumnWriter {
       SKEP_RETURN_IF_ERROR(stream->Finish());
     SKEP_RETURN_IF_ERROR(direct.Finish());
     SKEP_RETURN_IF_ERROR(entries.Finish());
+    // Many columns may be at this point at once, so none may grow by much: the older values count
+    // too, as if they were compressed like these.
+    const uint64_t all_direct = spelt_out_ * direct.length() / std::max<uint64_t>(sampled, 1);
+    if (all_direct > StreamBytes() + StreamBytes() / 4) return true;
     return indexes.stream().length() + entries.length() + entry_lengths.stream().length() <=
            direct.length() + lengths.stream().length();
   }
@@ -249,6 +267,7 @@ class TextWriter final : public ColumnWriter {
     dictionary_.Clear();
     std::vector<uint32_t>().swap(indexes_);  // frees, as an assignment of {} would not
     group_starts_.clear();
+    spelt_out_ = 0;
   }
 
   OutStream data_;  // the texts, or the dictionary's
@@ -257,6 +276,7 @@ class TextWriter final : public ColumnWriter {
   TextDictionary dictionary_;
   std::vector<uint32_t> indexes_;     // of the stripe's values, as long as not direct_
   std::vector<size_t> group_starts_;  // in values
+  uint64_t spelt_out_ = 0;            // bytes of the texts that indexes_ stand for
   size_t next_look_ = kFirstLook;     // in values
   bool direct_ = false;
   bool was_direct_ = false;  // in the stripe before

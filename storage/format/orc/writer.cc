@@ -43,7 +43,7 @@ class Writer final : public AcidWriter {
       : fs_(fs),
         path_(std::move(path)),
         temporary_(std::move(temporary)),
-        content_(std::move(file), path_, columns, options) {}
+        content_(std::move(file), path_, columns, options, [this] { return EndStripe(); }) {}
 
   ~Writer() override {
     if (renamed_) return;
@@ -111,7 +111,7 @@ class StreamingWriter final : public StreamingAcidWriter {
         path_(std::move(path)),
         side_path_(std::move(side_path)),
         side_(std::move(side)),
-        content_(std::move(file), path_, columns, options) {}
+        content_(std::move(file), path_, columns, options, [this] { return EndStripe(); }) {}
 
   absl::Status Append(const Batch& batch) override {
     return fuse_.Guard([&] { return content_.Append(batch); });

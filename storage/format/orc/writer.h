@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -27,7 +28,9 @@ struct WriterOptions {
   // none.
   std::vector<std::string> bloom_columns;
   double bloom_false_positives = 0.01;
-  // Shared with other writers; must outlive the writer. nullptr: none.
+  // Entries of the footer beside Hive's three, which the writer sets whatever stands here.
+  std::map<std::string, std::string> user_metadata;
+  // Shared with other writers of this thread; must outlive the writer. nullptr: none.
   MemoryBudget* budget = nullptr;
 };
 

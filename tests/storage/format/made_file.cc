@@ -85,9 +85,10 @@ std::string BytesOf(const MadeFile& file) {
 
 std::string Stored(orc::Compression compression, const std::string& bytes) {
   orc::BlockCompressor compressor(compression);
-  const auto framed = orc::FrameSection(&compressor, kBlock, bytes);
-  SKEP_CHECK(framed.ok());
-  return *framed;
+  orc::OutStream stream(&compressor, kBlock);
+  stream.Append(bytes);
+  SKEP_CHECK(stream.Finish().ok());
+  return stream.ToString();
 }
 
 std::string TailOf(const std::string& metadata, const std::string& footer) {

@@ -207,5 +207,64 @@ TEST_F(OrcMemory, ManyColumnsTakeAStripeToWriteAndTwoBlocksAStreamToRead) {
   }
 }
 
+// A column of `rows` texts of `length` bytes, `distinct` different ones.
+std::shared_ptr<arrow::RecordBatch> Texts(int64_t rows, size_t length, int64_t distinct) {
+  arrow::StringBuilder texts;
+  for (int64_t i = 0; i < rows; ++i) {
+    std::string text = std::to_string(i % distinct);
+    text.resize(length, 'x');
+    EXPECT_TRUE(texts.Append(text).ok());
+  }
+  return arrow::RecordBatch::Make(
+      arrow::schema({arrow::field("s", arrow::utf8())}), rows, {*texts.Finish()});
+}
+
+TEST_F(OrcMemory, TextsTakeAStripeHoweverTheyChange) {
+  using Rows = std::shared_ptr<arrow::RecordBatch>;
+  const Rows repeats = Texts(1000, 10'000, 1);
+  const struct {
+    const char* name;
+    Rows many_times, at_last;
+  } kCases[] = {
+      {"one long text again and again", repeats, repeats},
+      {"then more new ones than a dictionary takes", repeats, Texts(2000, 10'000, 2000)},
+      {"short ones, then long ones all at once", Texts(1000, 4, 1000), Texts(800, 100'000, 800)},
+  };
+  for (const auto& c : kCases) {
+    const TempDir dir;
+    std::vector<Batch> batches;
+    for (int64_t i = 0; i <= 20; ++i)
+      batches.push_back(skep::testing::Inserts(i < 20 ? c.many_times : c.at_last, i * 1000));
+    const MemorySince since;
+    Write(dir / "f",
+          *ParseColumns("s string"),
+          {.compression = Compression::kNone, .stripe_size = 8 * kMiB},
+          batches);
+    EXPECT_LE(since.Most(), (8 + 32) * kMiB) << c.name;
+    Read(dir / "f", {}, 20'000 + c.at_last->num_rows());
+  }
+}
+
+// WD-1, with rows that come partition by partition.
+TEST_F(OrcMemory, IdleWritersGiveWayInABudget) {
+  const TempDir dir;
+  fs::PosixFileSystem fs;
+  const Batch batch = skep::testing::Inserts(Texts(30'000, 100, 30'000), 0);
+  MemoryBudget budget(16 * kMiB);
+  std::vector<std::unique_ptr<AcidWriter>> writers;
+  const MemorySince since;
+  for (int i = 0; i < 24; ++i) {
+    SKEP_ASSERT_OK_AND_ASSIGN(
+        auto writer,
+        CreateAcidWriter(fs,
+                         dir / std::to_string(i),
+                         *ParseColumns("s string"),
+                         {.compression = Compression::kNone, .budget = &budget}));
+    ASSERT_THAT(writer->Append(batch), IsOk());
+    writers.push_back(std::move(writer));
+  }
+  EXPECT_LE(since.Most(), 24 * kMiB);
+}
+
 }  // namespace
 }  // namespace skep::orc

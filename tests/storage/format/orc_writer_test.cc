@@ -296,12 +296,28 @@ TEST(AcidWriter, KeepsWithinABudget) {
     ASSERT_TRUE(numbers.Append(static_cast<int64_t>(random())).ok());
   const auto rows = arrow::RecordBatch::Make(
       arrow::schema({arrow::field("n", arrow::int64())}), 100'000, {*numbers.Finish()});
-  ASSERT_THAT(writers[0]->Append(Inserts(rows, 0)), IsOk());
-  ASSERT_THAT(writers[0]->Close(), IsOk());
-  writers.clear();
-  SKEP_ASSERT_OK_AND_ASSIGN(const Tail shared, TailOf(dir / "f0"));
-  for (const Stripe& stripe : shared.stripes) EXPECT_LT(stripe.length(), 256U << 10);
-  EXPECT_GT(shared.stripes.size(), 2U);
+  // Each fits by itself and no two do: who has had its rows makes room for the next one.
+  for (const auto& writer : writers) ASSERT_THAT(writer->Append(Inserts(rows, 0)), IsOk());
+  for (size_t i = 0; i < writers.size(); ++i) {
+    ASSERT_THAT(writers[i]->Append(Inserts(rows->Slice(0, 1), 100'000)), IsOk());
+    ASSERT_THAT(writers[i]->Close(), IsOk());
+    SKEP_ASSERT_OK_AND_ASSIGN(const Tail tail, TailOf(dir / ("f" + std::to_string(i))));
+    EXPECT_EQ(tail.stripes[0].rows, i + 1 < writers.size() ? 100'000U : 100'001U) << i;
+  }
+}
+
+TEST(AcidWriter, WritesUserMetadataBesideHives) {
+  TempDir dir;
+  const std::string note(20 << 20, 'n');  // compressed as well as can be, it would be a bomb
+  ASSERT_THAT(WriteBatches(dir / "f",
+                           Of("s string"),
+                           {.compression = Compression::kZstd,
+                            .user_metadata = {{"note", note}, {"hive.acid.stats", "9,9,9"}}},
+                           {Texts({"a"})}),
+              IsOk());
+  SKEP_ASSERT_OK_AND_ASSIGN(const Tail tail, TailOf(dir / "f"));
+  EXPECT_TRUE(tail.user_metadata.at("note") == note);
+  EXPECT_EQ(tail.user_metadata.at("hive.acid.stats"), "1,0,0");
 }
 
 TEST(AcidWriter, RefusesAStepBack) {
