@@ -82,7 +82,7 @@ void ListCache::Keep(const TableName& table, List list) {
       found->second->version >= list.version) {
     return;
   }
-  if (list.ids.open.size() + list.ids.aborted.size() < kShortList) {
+  if (list.ids.open.size() + list.ids.aborted.intervals().size() < kShortList) {
     if (found != lists_.end()) lists_.erase(found);
     return;
   }

@@ -39,7 +39,7 @@ absl::StatusOr<VisibleWriteIds> Transaction::GetVisibleWriteIds(const TableName&
   return VisibleWriteIds{list.seq,
                          list.ids.high,
                          std::move(list.ids.open),
-                         std::move(list.ids.aborted),
+                         list.ids.aborted.Ids(),
                          std::move(list.own)};
 }
 

@@ -1,7 +1,5 @@
 #include "proto/wire/snapshot_wire.h"
 
-#include <algorithm>
-
 #include <fmt/format.h>
 
 #include "proto/wire/base_wire.h"
@@ -11,21 +9,18 @@ namespace skep::wire {
 namespace {
 
 template <class Range>
-void WriteRanges(const std::vector<int64_t>& ids, google::protobuf::RepeatedPtrField<Range>* to) {
-  for (size_t i = 0; i < ids.size();) {
-    size_t end = i + 1;
-    while (end < ids.size() && ids[end] == ids[end - 1] + 1) ++end;
+void WriteRanges(const IdSet& ids, google::protobuf::RepeatedPtrField<Range>* to) {
+  for (const auto& [first, last] : ids.intervals()) {
     Range* range = to->Add();
-    range->set_first(ids[i]);
-    range->set_last(ids[end - 1]);
-    i = end;
+    range->set_first(first);
+    range->set_last(last);
   }
 }
 
 template <class Range>
-absl::StatusOr<std::vector<int64_t>> ReadRanges(
-    const google::protobuf::RepeatedPtrField<Range>& from, int64_t high) {
-  int64_t count = 0;
+absl::StatusOr<IdSet> ReadRanges(const google::protobuf::RepeatedPtrField<Range>& from,
+                                 int64_t high) {
+  IdSet ids;
   int64_t before = 0;
   for (const Range& range : from) {
     const char* const fault = range.last() < range.first() ? "ends before it begins"
@@ -39,14 +34,7 @@ absl::StatusOr<std::vector<int64_t>> ReadRanges(
               "range {} to {} {} (high mark {})", range.first(), range.last(), fault, high));
     }
     before = range.last();
-    count += range.last() - range.first() + 1;
-    if (count > kMaxExpandedIds)
-      return BadField("aborted", fmt::format("more than {} ids", kMaxExpandedIds));
-  }
-  std::vector<int64_t> ids;
-  ids.reserve(count);
-  for (const Range& range : from) {
-    for (int64_t id = range.first(); id <= range.last(); ++id) ids.push_back(id);
+    ids.AddRange(range.first(), range.last());
   }
   return ids;
 }
@@ -75,7 +63,7 @@ absl::StatusOr<ValidIds> ReadIds(const Message& from) {
   }
   SKEP_ASSIGN_OR_RETURN(ids.aborted, ReadRanges(from.aborted(), ids.high));
   for (const int64_t id : ids.open) {
-    if (std::binary_search(ids.aborted.begin(), ids.aborted.end(), id)) {
+    if (ids.IsAborted(id)) {
       return BadField("open", fmt::format("{} is open and aborted", id));
     }
   }

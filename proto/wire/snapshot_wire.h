@@ -11,10 +11,6 @@
 
 namespace skep::wire {
 
-// Aborted ids travel as ranges and are lists of ids in memory: a message that would need more ids
-// than this is refused rather than expanded.
-inline constexpr int64_t kMaxExpandedIds = 50'000'000;
-
 void ToProto(const ValidIds& from, v1::ValidIds* to);
 // Errors: kInvalidRequest for lists that are not ascending, pass the high mark, or name an id
 // twice.

@@ -165,9 +165,8 @@ absl::StatusOr<AdoptedTxns> AdoptTxns(const TableListings& listings,
         return absl::OkStatus();
       }));
   if (list) {
-    for (const int64_t id : list->ids.aborted) {
-      if (id <= adopted.bound.value()) adopted.aborted.push_back(id);
-    }
+    list->ids.CutAt(adopted.bound.value());
+    adopted.aborted = list->ids.aborted.Ids();
   }
   return adopted;
 }

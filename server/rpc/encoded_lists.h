@@ -19,7 +19,9 @@ class EncodedLists {
   using Bytes = std::shared_ptr<const std::string>;
 
   // A list that is as quickly encoded as found.
-  static bool IsShort(const ValidIds& list) { return list.open.size() + list.aborted.size() < 256; }
+  static bool IsShort(const ValidIds& list) {
+    return list.open.size() + list.aborted.intervals().size() < 256;
+  }
 
   // The fields of GetSnapshotResponse that show the list.
   Bytes Of(const List& list);

@@ -35,7 +35,9 @@ absl::Status GetValid(const v1::GetValidWriteIdsRequest& request,
   SKEP_ASSIGN_OR_RETURN(const state::ValidWriteIds lists,
                         context.state.ValidWriteIdsOf(command, context.now, context.unit));
   wire::ToProto(lists, response);
-  if (request.hive_text()) response->set_hive_text(wire::HiveText(command.txn, lists));
+  if (request.hive_text()) {
+    SKEP_ASSIGN_OR_RETURN(*response->mutable_hive_text(), wire::HiveText(command.txn, lists));
+  }
   context.AtOnce(command.txn);
   return absl::OkStatus();
 }

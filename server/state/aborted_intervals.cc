@@ -61,19 +61,14 @@ std::vector<int64_t> AbortedIntervals::IdsAfter(int64_t after, int64_t limit) co
   return out;
 }
 
-std::vector<int64_t> AbortedIntervals::IdsUpTo(int64_t high,
-                                               const std::vector<int64_t>& without) const {
-  std::vector<int64_t> out;
-  auto skip = without.begin();
+IdSet AbortedIntervals::IdsUpTo(int64_t high, const std::vector<int64_t>& without) const {
+  IdSet ids;
   for (const auto& [first, tail] : intervals_) {
     if (first > high) break;
-    for (int64_t id = first; id <= std::min(tail.last, high); ++id) {
-      while (skip != without.end() && *skip < id) ++skip;
-      if (skip != without.end() && *skip == id) continue;
-      out.push_back(id);
-    }
+    ids.AddRange(first, std::min(tail.last, high));
   }
-  return out;
+  if (without.empty()) return ids;
+  return ids.Without(IdSet::Of(without));
 }
 
 }  // namespace skep::state

@@ -6,6 +6,7 @@
 
 #include <absl/container/btree_map.h>
 
+#include "storage/model/id_set.h"
 #include "storage/model/txn.h"
 
 namespace skep::state {
@@ -36,8 +37,8 @@ class AbortedIntervals {
   std::vector<Interval> Intervals() const;
   // Members above `after`, ascending, at most `limit`.
   std::vector<int64_t> IdsAfter(int64_t after, int64_t limit) const;
-  // Members ≤ high without those in `without` (ascending), ascending.
-  std::vector<int64_t> IdsUpTo(int64_t high, const std::vector<int64_t>& without) const;
+  // Members ≤ high without those in `without` (ascending).
+  IdSet IdsUpTo(int64_t high, const std::vector<int64_t>& without) const;
 
  private:
   struct Tail {

@@ -34,14 +34,8 @@ void FillViews(const State::Impl& s,
   task.write_ids.ids = *s.write_ids.At(table.id, s.published, table.next_write_id);
   task.txns.seq = row.published_seq;
   task.txns.ids = *s.txns.At(s.published);
-  const auto cut = [](ValidIds& ids, int64_t high) {
-    ids.high = std::min(ids.high, high);
-    for (auto* list : {&ids.open, &ids.aborted}) {
-      std::erase_if(*list, [&](int64_t id) { return id > ids.high; });
-    }
-  };
-  cut(task.write_ids.ids, row.highest_write_id.value());
-  cut(task.txns.ids, row.txn.value());
+  task.write_ids.ids.CutAt(row.highest_write_id.value());
+  task.txns.ids.CutAt(row.txn.value());
 }
 
 absl::Status NothingToClean(const CompactionRow& row) {

@@ -163,7 +163,7 @@ struct AllocatedWriteIds {
 struct AdoptWriteIds {
   TableName table;
   WriteId highest;
-  std::vector<int64_t> aborted;  // ascending, ≤ highest
+  IdSet aborted;  // ≤ highest
 };
 struct AdoptedWriteIds {
   bool adopted = false;  // false: it has write ids already, nothing was done
@@ -327,9 +327,9 @@ struct RegisterTable {
   FileFormat format = FileFormat::kOrc;
   TableSchema schema;
   Properties properties;
-  WriteId highest_write_id;                // max(disk, HIGH)
-  std::vector<int64_t> aborted_write_ids;  // of LIST
-  std::vector<std::string> partitions;     // found by the scan
+  WriteId highest_write_id;             // max(disk, HIGH)
+  IdSet aborted_write_ids;              // of LIST
+  std::vector<std::string> partitions;  // found by the scan
   TxnId adopted_txn_bound;  // highest `_vN` found; the transaction counter is raised above it
   std::vector<int64_t> adopted_aborted_txns;
   RequestKey request;

@@ -169,8 +169,7 @@ struct State::Impl {
   // also kNoSuchTable where the table came after the snapshot.
   absl::StatusOr<const TableRow*> ResolveAsOf(const TxnFacts& txn, const TableName& name) const;
   enum class Added { kCreated, kRegistered };
-  TableId AddTable(
-      TableRow row, Added how, const std::vector<int64_t>& aborted, Now now, Unit& unit);
+  TableId AddTable(TableRow row, Added how, const IdSet& aborted, Now now, Unit& unit);
   absl::StatusOr<TableInfo> CreatedBefore(const RequestRow& request, const TableName& name) const;
   void DropTable(TableId id, TxnId by, Now now, Unit& unit);
   TableInfo InfoOf(const TableRow& row) const;

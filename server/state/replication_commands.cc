@@ -151,7 +151,7 @@ absl::StatusOr<AdoptedWriteIds> State::Adopt(const AdoptWriteIds& command, Now n
     compaction.partition = partition;
     compaction.initiator = "replication";
     compaction.reason =
-        fmt::format("{} aborted write ids came from another server", command.aborted.size());
+        fmt::format("{} aborted write ids came from another server", command.aborted.Count());
     SKEP_ASSIGN_OR_RETURN(const EnqueuedCompaction queued, Enqueue(compaction, now, unit));
     adopted.compactions.push_back(queued.id);
   }

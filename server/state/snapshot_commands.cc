@@ -23,6 +23,7 @@ absl::StatusOr<CommitSeq> SequenceOf(State::Impl& s, TxnId txn, Now now, Unit& u
   return seq;
 }
 
+constexpr size_t kMostEntriesOfAnswer = 1'000'000;
 constexpr std::string_view kFreshSnapshot = "take a fresh snapshot";
 
 absl::Status CheckNothingGiven(const OpenTxn& txn) {
@@ -163,11 +164,17 @@ absl::StatusOr<ValidWriteIds> State::ValidWriteIdsOf(const GetValidWriteIds& com
     tables.push_back(table);
   }
   ValidWriteIds answer;
+  size_t entries = 0;
   for (const TableRow* table : tables) {
+    if (entries > kMostEntriesOfAnswer) {
+      return InvalidField("tables",
+                          "their lists are too long for one answer; ask in several calls");
+    }
     s.pins.Name(command.txn, txn->row.snapshot_seq, table->id);
     const auto known = command.known.find(table->id);
     auto [list, version] =
         s.ListOf(*table, *txn, known == command.known.end() ? CommitSeq() : known->second);
+    entries += list.ids.open.size() + list.ids.aborted.intervals().size();
     answer.tables.push_back(std::move(list));
     answer.versions.push_back(std::move(version));
   }

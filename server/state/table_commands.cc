@@ -192,8 +192,7 @@ absl::StatusOr<TableInfo> State::Impl::CreatedBefore(const RequestRow& request,
                                  request.first_id));
 }
 
-TableId State::Impl::AddTable(
-    TableRow row, Added how, const std::vector<int64_t>& aborted, Now now, Unit& unit) {
+TableId State::Impl::AddTable(TableRow row, Added how, const IdSet& aborted, Now now, Unit& unit) {
   row.id = next_table;
   next_table = next_table.Next();
   row.create_time = now.wall;
@@ -236,12 +235,10 @@ absl::StatusOr<TableInfo> State::Register(const RegisterTable& command, Now now,
     SKEP_RETURN_IF_ERROR(CheckPropertyValues(command.properties));
   SKEP_RETURN_IF_ERROR(CheckForeignId("valid_write_ids", command.highest_write_id.value()));
   SKEP_RETURN_IF_ERROR(CheckForeignId("valid_txns", command.adopted_txn_bound.value()));
-  for (int64_t id : command.aborted_write_ids) {
-    if (id > 0 && id <= command.highest_write_id.value()) continue;
-    return InvalidField(
-        "valid_write_ids",
-        fmt::format(
-            "aborted write id {} is not within 1 to {}", id, command.highest_write_id.value()));
+  if (!command.aborted_write_ids.LiesWithin(1, command.highest_write_id.value())) {
+    return InvalidField("valid_write_ids",
+                        fmt::format("its aborted write ids are not all within 1 to {}",
+                                    command.highest_write_id.value()));
   }
   s.registry.DropReservation(command.name);
   SKEP_RETURN_IF_ERROR(s.registry.CheckFree(command.name, command.location, command.request));

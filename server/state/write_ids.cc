@@ -15,17 +15,9 @@ void WriteIds::AddAborted(TableId id, Table& table, int64_t write_id, Unit& unit
   unit.Add(Put<AbortedWriteIdsRow>{{id, WriteId(change.put.first), WriteId(change.put.last)}});
 }
 
-void WriteIds::AddTable(TableId table, const std::vector<int64_t>& aborted, Unit& unit) {
-  Table& t = tables_[table];
-  t.changed = unit.seq();
-  AbortedIntervals all;
-  for (int64_t id : aborted) {
-    if (!all.CauseOf(id)) all.Add(id, AbortCause::kNone);
-  }
-  for (const auto& i : all.Intervals()) {
-    t.aborted.Load(i);
-    unit.Add(Put<AbortedWriteIdsRow>{{table, WriteId(i.first), WriteId(i.last)}});
-  }
+void WriteIds::AddTable(TableId table, const IdSet& aborted, Unit& unit) {
+  tables_[table].changed = unit.seq();
+  AbortSkipped(table, aborted, unit);
 }
 
 std::vector<WriteIdRow> WriteIds::OpenOf(TableId table) const {
@@ -64,9 +56,12 @@ void WriteIds::Skip(TableId table, WriteId first, Unit& unit) {
   t.changed = unit.seq();
 }
 
-void WriteIds::AbortSkipped(TableId table, const std::vector<int64_t>& ids, Unit& unit) {
+void WriteIds::AbortSkipped(TableId table, const IdSet& ids, Unit& unit) {
   Table& t = tables_.at(table);
-  for (int64_t id : ids) AddAborted(table, t, id, unit);
+  for (const auto& [first, last] : ids.intervals()) {
+    t.aborted.Load({first, last, AbortCause::kNone});
+    unit.Add(Put<AbortedWriteIdsRow>{{table, WriteId(first), WriteId(last)}});
+  }
 }
 
 void WriteIds::Resolve(TableId table, WriteId id, Outcome outcome, Unit& unit) {

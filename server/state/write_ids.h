@@ -28,8 +28,8 @@ namespace skep::state {
 // An id that was never recorded (below the first of a registered table) is committed (WSN-5).
 class WriteIds {
  public:
-  // `unit` created the table; `aborted` ascending.
-  void AddTable(TableId table, const std::vector<int64_t>& aborted, Unit& unit);
+  // `unit` created the table.
+  void AddTable(TableId table, const IdSet& aborted, Unit& unit);
   // Those of open transactions.
   std::vector<WriteIdRow> OpenOf(TableId table) const;
   // None of its ids is open, and no live snapshot knows it; the store does the same on EraseTable.
@@ -39,8 +39,8 @@ class WriteIds {
   // From `first` on up to the next that is given out ids are nobody's: to the list they are
   // committed by this unit.
   void Skip(TableId table, WriteId first, Unit& unit);
-  // Ids that are skipped and aborted; ascending.
-  void AbortSkipped(TableId table, const std::vector<int64_t>& ids, Unit& unit);
+  // Ids that are skipped and aborted, of a table that has given out none.
+  void AbortSkipped(TableId table, const IdSet& ids, Unit& unit);
   enum class Outcome { kCommitted, kAborted };
   void Resolve(TableId table, WriteId id, Outcome outcome, Unit& unit);
 

@@ -15,10 +15,7 @@ WriteIdSnapshot CutForCleaner(const WriteIdSnapshot& write_ids, WriteId highest)
   WriteIdSnapshot cut = write_ids;
   cut.role = SnapshotRole::kCleaner;
   cut.own.clear();
-  cut.ids.high = std::min(cut.ids.high, highest.value());
-  auto above = [&](int64_t id) { return id > cut.ids.high; };
-  std::erase_if(cut.ids.open, above);
-  std::erase_if(cut.ids.aborted, above);
+  cut.ids.CutAt(highest.value());
   return cut;
 }
 

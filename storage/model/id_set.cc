@@ -4,73 +4,75 @@
 
 namespace skep {
 
-void IdSet::AddRange(int64_t first, int64_t last) {
-  if (first > last) return;
-  // Everything that overlaps or touches [first, last] melts into it.
-  auto it = intervals_.upper_bound(first);
-  if (it != intervals_.begin()) {
-    const auto before = std::prev(it);
-    if (before->second >= first || before->second + 1 == first) it = before;
-  }
-  while (it != intervals_.end() && (it->first <= last || it->first == last + 1)) {
-    first = std::min(first, it->first);
-    last = std::max(last, it->second);
-    it = intervals_.erase(it);
-  }
-  intervals_.emplace(first, last);
+std::vector<IdSet::Interval>::const_iterator IdSet::Reaching(int64_t id) const {
+  return std::ranges::lower_bound(intervals_, id, {}, &Interval::last);
 }
 
-void IdSet::RemoveRange(int64_t first, int64_t last) {
+void IdSet::AddRange(int64_t first, int64_t last) {
   if (first > last) return;
-  auto it = intervals_.upper_bound(first);
-  if (it != intervals_.begin() && std::prev(it)->second >= first) --it;
-  while (it != intervals_.end() && it->first <= last) {
-    const auto [from, to] = *it;
-    it = intervals_.erase(it);
-    if (from < first) intervals_.emplace(from, first - 1);
-    if (to > last) intervals_.emplace(last + 1, to);
+  if (empty() || intervals_.back().last < first - 1) return intervals_.push_back({first, last});
+  // Everything that overlaps or touches [first, last] melts into it.
+  const auto begin = Reaching(first - 1);
+  auto end = begin;
+  for (; end != intervals_.end() && end->first - 1 <= last; ++end) {
+    first = std::min(first, end->first);
+    last = std::max(last, end->last);
   }
+  intervals_.insert(intervals_.erase(begin, end), {first, last});
+}
+
+void IdSet::RemoveAbove(int64_t high) {
+  while (!empty() && intervals_.back().first > high) intervals_.pop_back();
+  if (!empty()) intervals_.back().last = std::min(intervals_.back().last, high);
+}
+
+IdSet IdSet::With(const IdSet& more) const {
+  IdSet all;
+  auto other = more.intervals_.begin();
+  const auto add_others_up_to = [&](int64_t id) {
+    for (; other != more.intervals_.end() && other->first <= id; ++other)
+      all.AddRange(other->first, other->last);
+  };
+  for (const Interval& own : intervals_) {
+    add_others_up_to(own.first);
+    all.AddRange(own.first, own.last);
+  }
+  add_others_up_to(INT64_MAX);
+  return all;
+}
+
+IdSet IdSet::Without(const IdSet& gone) const {
+  IdSet left;
+  auto hole = gone.intervals_.begin();
+  for (const Interval& own : intervals_) {
+    int64_t next = own.first;
+    for (; hole != gone.intervals_.end() && hole->last < own.last; ++hole) {
+      left.AddRange(next, hole->first - 1);
+      next = std::max(next, hole->last + 1);
+    }
+    left.AddRange(next,
+                  hole == gone.intervals_.end() ? own.last : std::min(own.last, hole->first - 1));
+  }
+  return left;
 }
 
 bool IdSet::Contains(int64_t id) const {
-  const auto it = intervals_.upper_bound(id);
-  return it != intervals_.begin() && std::prev(it)->second >= id;
+  const auto it = Reaching(id);
+  return it != intervals_.end() && it->first <= id;
 }
 
 int64_t IdSet::CountWithin(int64_t first, int64_t last) const {
   int64_t count = 0;
-  for (const Interval& interval : IntervalsWithin(first, last))
-    count += interval.last - interval.first + 1;
-  return count;
-}
-
-int64_t IdSet::Count() const {
-  int64_t count = 0;
-  for (const auto& [first, last] : intervals_) count += last - first + 1;
-  return count;
-}
-
-std::vector<IdSet::Interval> IdSet::Intervals() const {
-  std::vector<Interval> all;
-  all.reserve(intervals_.size());
-  for (const auto& [first, last] : intervals_) all.push_back({first, last});
-  return all;
-}
-
-std::vector<IdSet::Interval> IdSet::IntervalsWithin(int64_t first, int64_t last) const {
-  std::vector<Interval> cut;
-  auto it = intervals_.upper_bound(first);
-  if (it != intervals_.begin() && std::prev(it)->second >= first) --it;
-  for (; it != intervals_.end() && it->first <= last; ++it) {
-    cut.push_back({std::max(first, it->first), std::min(last, it->second)});
+  for (auto it = Reaching(first); it != intervals_.end() && it->first <= last; ++it) {
+    count += std::min(last, it->last) - std::max(first, it->first) + 1;
   }
-  return cut;
+  return count;
 }
 
 std::vector<int64_t> IdSet::Ids() const {
   std::vector<int64_t> ids;
-  for (const auto& [first, last] : intervals_) {
-    for (int64_t id = first; id <= last; ++id) ids.push_back(id);
+  for (const Interval& interval : intervals_) {
+    for (int64_t id = interval.first - 1; id < interval.last;) ids.push_back(++id);
   }
   return ids;
 }

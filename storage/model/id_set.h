@@ -1,13 +1,14 @@
 #pragma once
 
 #include <cstdint>
-#include <map>
+#include <initializer_list>
 #include <vector>
 
 namespace skep {
 
-// A set of int64 ids kept as maximal, disjoint, inclusive intervals: memory and cost follow the
-// number of intervals, not of ids. Value type, thread-compatible.
+// A set of positive ids kept as maximal, disjoint, inclusive intervals: memory and cost follow the
+// number of intervals, not of ids. They lie in one array, so it is built in ascending order and
+// copied at once. Value type, thread-compatible.
 class IdSet {
  public:
   struct Interval {
@@ -16,25 +17,43 @@ class IdSet {
     friend bool operator==(const Interval&, const Interval&) = default;
   };
 
+  IdSet() = default;
+  IdSet(std::initializer_list<int64_t> ids) : IdSet(Of(ids)) {}
+  template <class Ids>
+  static IdSet Of(const Ids& ids) {
+    IdSet set;
+    for (const int64_t id : ids) set.Add(id);
+    return set;
+  }
+
+  // O(1) at the end, else O(intervals). A range that ends before it begins is empty.
   void Add(int64_t id) { AddRange(id, id); }
   void AddRange(int64_t first, int64_t last);
-  void RemoveRange(int64_t first, int64_t last);
+  void RemoveAbove(int64_t high);
+  // O(intervals of both).
+  IdSet With(const IdSet& more) const;
+  IdSet Without(const IdSet& gone) const;
 
   bool Contains(int64_t id) const;
   // Number of members within [first, last].
   int64_t CountWithin(int64_t first, int64_t last) const;
-  int64_t Count() const;
+  int64_t Count() const { return CountWithin(INT64_MIN, INT64_MAX); }
   bool empty() const { return intervals_.empty(); }
+  // No member lies outside of [first, last].
+  bool LiesWithin(int64_t first, int64_t last) const {
+    return empty() || (intervals_.front().first >= first && intervals_.back().last <= last);
+  }
 
-  std::vector<Interval> Intervals() const;
-  // Intervals cut to [first, last].
-  std::vector<Interval> IntervalsWithin(int64_t first, int64_t last) const;
-  std::vector<int64_t> Ids() const;
+  const std::vector<Interval>& intervals() const { return intervals_; }  // ascending
+  std::vector<int64_t> Ids() const;  // O(members): for sets that are known to be small
 
   friend bool operator==(const IdSet&, const IdSet&) = default;
 
  private:
-  std::map<int64_t, int64_t> intervals_;  // first → last
+  // The first interval that ends at or above `id`.
+  std::vector<Interval>::const_iterator Reaching(int64_t id) const;
+
+  std::vector<Interval> intervals_;
 };
 
 }  // namespace skep

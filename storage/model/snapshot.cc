@@ -1,6 +1,7 @@
 #include "storage/model/snapshot.h"
 
 #include <algorithm>
+#include <iterator>
 
 #include <fmt/format.h>
 
@@ -14,8 +15,8 @@ namespace skep {
 namespace {
 
 // Runs this long print as "a-b" in transaction lists (SER-2).
-constexpr size_t kShortestRun = 5;
-constexpr int64_t kLargestListedRange = 10'000'000;
+constexpr int64_t kShortestRun = 5;
+constexpr int64_t kMostListedIds = 10'000'000;
 
 bool Has(const std::vector<int64_t>& sorted, int64_t id) {
   return std::binary_search(sorted.begin(), sorted.end(), id);
@@ -32,20 +33,17 @@ RangeAnswer AnswerOf(int64_t excluded, int64_t first, int64_t last) {
   return excluded - 1 == last - first ? RangeAnswer::kNone : RangeAnswer::kSome;
 }
 
-std::string FormatIds(const std::vector<int64_t>& ids, bool with_runs) {
+std::string FormatIds(const IdSet& ids, bool with_runs) {
   std::string text;
-  for (size_t i = 0; i < ids.size();) {
-    size_t run = 1;
-    while (i + run < ids.size() && ids[i + run] == ids[i] + static_cast<int64_t>(run)) ++run;
-    if (!text.empty()) text += ',';
-    if (with_runs && run >= kShortestRun) {
-      text += fmt::format("{}-{}", ids[i], ids[i + run - 1]);
-      i += run;
+  const auto out = std::back_inserter(text);
+  for (const auto& [first, last] : ids.intervals()) {
+    if (with_runs && last - first + 1 >= kShortestRun) {
+      fmt::format_to(out, "{}-{},", first, last);
     } else {
-      text += fmt::format("{}", ids[i]);
-      ++i;
+      for (int64_t id = first - 1; id < last;) fmt::format_to(out, "{},", ++id);
     }
   }
+  if (!text.empty()) text.pop_back();
   return text;
 }
 
@@ -53,7 +51,7 @@ std::string FormatIdFields(const ValidIds& ids, bool with_runs) {
   return fmt::format("{}:{}:{}:{}",
                      ids.high,
                      ids.MinOpen(),
-                     FormatIds(ids.open, with_runs),
+                     FormatIds(IdSet::Of(ids.open), with_runs),
                      FormatIds(ids.aborted, with_runs));
 }
 
@@ -79,21 +77,20 @@ class ListParser {
     if (!fields[1].empty() && !ParseInt64(fields[1]).has_value()) {
       return Refuse(fmt::format("has '{}' as its lowest open id", Printable(fields[1])));
     }
-    SKEP_ASSIGN_OR_RETURN(ids.open, Ids("open", fields[2], ids.high));
+    SKEP_ASSIGN_OR_RETURN(const IdSet open, Ids("open", fields[2], ids.high));
+    ids.open = open.Ids();
     SKEP_ASSIGN_OR_RETURN(ids.aborted, Ids("aborted", fields[3], ids.high));
     for (const int64_t id : ids.open) {
-      if (Has(ids.aborted, id))
-        return Refuse(fmt::format("lists {} both as open and as aborted", id));
+      if (ids.IsAborted(id)) return Refuse(fmt::format("lists {} both as open and as aborted", id));
     }
     return ids;
   }
 
  private:
-  absl::StatusOr<std::vector<int64_t>> Ids(std::string_view field,
-                                           std::string_view text,
-                                           int64_t high) const {
-    std::vector<int64_t> ids;
+  absl::StatusOr<IdSet> Ids(std::string_view field, std::string_view text, int64_t high) const {
+    IdSet ids;
     if (text.empty()) return ids;
+    int64_t before = 0, count = 0;
     for (const std::string_view item : SplitText(text, ',')) {
       const size_t dash = item.find('-', 1);
       const auto first = ParseInt64(item.substr(0, dash));
@@ -102,19 +99,21 @@ class ListParser {
         return Refuse(
             fmt::format("has '{}' in its {} ids: ids are numbers from 1", Printable(item), field));
       }
-      if (!ids.empty() && *first <= ids.back()) {
+      if (*first <= before) {
         return Refuse(
-            fmt::format("lists {} id {} after {}: ids must ascend", field, *first, ids.back()));
+            fmt::format("lists {} id {} after {}: ids must ascend", field, *first, before));
       }
       if (*last > high) {
         return Refuse(
             fmt::format("lists {} id {} above its high water mark {}", field, *last, high));
       }
-      if (*last - *first > kLargestListedRange) {
+      count += *last - *first + 1;
+      if (count > kMostListedIds) {
         return Refuse(
-            fmt::format("has the range '{}' of more than {} ids", item, kLargestListedRange));
+            fmt::format("has with '{}' more than {} {} ids", item, kMostListedIds, field));
       }
-      for (int64_t id = *first; id <= *last; ++id) ids.push_back(id);
+      ids.AddRange(*first, *last);
+      before = *last;
     }
     return ids;
   }
@@ -126,10 +125,10 @@ class ListParser {
 }  // namespace
 
 bool ValidIds::IsValid(int64_t id) const {
-  return id <= high && !Has(open, id) && !Has(aborted, id);
+  return id <= high && !Has(open, id) && !aborted.Contains(id);
 }
 
-bool ValidIds::IsAborted(int64_t id) const { return Has(aborted, id); }
+bool ValidIds::IsAborted(int64_t id) const { return aborted.Contains(id); }
 
 bool ValidIds::IsOpen(int64_t id) const { return Has(open, id); }
 
@@ -138,15 +137,27 @@ int64_t ValidIds::MinOpen() const { return open.empty() ? kNothingOpen : open.fr
 RangeAnswer ValidIds::RangeValidity(int64_t first, int64_t last) const {
   if (first > high) return RangeAnswer::kNone;
   const int64_t excluded = std::max<int64_t>(0, last - high) + CountWithin(open, first, last) +
-                           CountWithin(aborted, first, last);
+                           aborted.CountWithin(first, last);
   return AnswerOf(excluded, first, last);
 }
 
 RangeAnswer ValidIds::RangeAborted(int64_t first, int64_t last) const {
   if (first > high) return RangeAnswer::kNone;
-  const int64_t count = CountWithin(aborted, first, last);
+  const int64_t count = aborted.CountWithin(first, last);
   if (count == 0) return RangeAnswer::kNone;
   return count - 1 == last - first ? RangeAnswer::kAll : RangeAnswer::kSome;
+}
+
+IdSet ValidIds::Shown() const {
+  IdSet all;
+  all.AddRange(1, high);
+  return all.Without(aborted.With(IdSet::Of(open)));
+}
+
+void ValidIds::CutAt(int64_t highest) {
+  high = std::min(high, highest);
+  open.erase(std::ranges::upper_bound(open, high), open.end());
+  aborted.RemoveAbove(high);
 }
 
 bool TxnSnapshot::IsVisible(TxnId id) const {
@@ -168,7 +179,7 @@ RangeAnswer WriteIdSnapshot::RangeValidity(WriteId first, WriteId last) const {
   if (own.empty()) return ids.RangeValidity(a, b);
   // Own ids count as valid wherever the list puts them: above its high mark or among its open ids.
   int64_t excluded = std::max<int64_t>(0, b - std::max(ids.high, a - 1)) +
-                     CountWithin(ids.open, a, b) + CountWithin(ids.aborted, a, b);
+                     CountWithin(ids.open, a, b) + ids.aborted.CountWithin(a, b);
   for (const int64_t id : own) {
     if (id >= a && id <= b && !ids.IsValid(id)) --excluded;
   }
@@ -184,13 +195,13 @@ bool WriteIdSnapshot::IsValidBase(WriteId base) const {
   return base.value() < ids.MinOpen() && base.value() <= ids.high;
 }
 
+IdSet WriteIdSnapshot::Shown() const { return ids.Shown().With(IdSet::Of(own)); }
+
 WriteIdSnapshot WriteIdSnapshot::ForCompactor() const {
   WriteIdSnapshot view = *this;
   view.role = SnapshotRole::kCompactor;
   view.own.clear();
-  view.ids.open.clear();
-  if (!ids.open.empty()) view.ids.high = ids.open.front() - 1;
-  std::erase_if(view.ids.aborted, [&](int64_t id) { return id > view.ids.high; });
+  view.ids.CutAt(ids.open.empty() ? ids.high : ids.open.front() - 1);
   return view;
 }
 
@@ -226,12 +237,15 @@ absl::StatusOr<TxnSnapshot> ParseTxnList(std::string_view text) {
 std::string FormatWriteIdList(const WriteIdSnapshot& snapshot) {
   ValidIds ids = snapshot.ids;
   const int64_t highest_own = snapshot.own.empty() ? 0 : snapshot.own.back();
-  for (int64_t id = ids.high + 1; id <= highest_own; ++id) {
-    if (!Has(snapshot.own, id)) ids.open.push_back(id);
-  }
-  ids.high = std::max(ids.high, highest_own);
+  while (ids.high < highest_own) ids.open.push_back(++ids.high);
   std::erase_if(ids.open, [&](int64_t id) { return Has(snapshot.own, id); });
   return snapshot.table.ToString() + ":" + FormatIdFields(ids, false);
+}
+
+int64_t IdsInText(const WriteIdSnapshot& snapshot) {
+  const int64_t up_to_own = snapshot.own.empty() ? 0 : snapshot.own.back() - snapshot.ids.high;
+  return std::ssize(snapshot.ids.open) + snapshot.ids.aborted.Count() +
+         std::max<int64_t>(0, up_to_own);
 }
 
 absl::StatusOr<WriteIdSnapshot> ParseWriteIdList(std::string_view text) {

@@ -9,6 +9,7 @@
 
 #include <absl/status/statusor.h>
 
+#include "storage/model/id_set.h"
 #include "storage/model/ids.h"
 #include "storage/model/names.h"
 
@@ -23,7 +24,7 @@ enum class RangeAnswer { kNone, kSome, kAll };
 struct ValidIds {
   int64_t high = 0;
   std::vector<int64_t> open;
-  std::vector<int64_t> aborted;
+  IdSet aborted;  // they add up over the years, open ones do not
 
   bool IsValid(int64_t id) const;    // VAL-1
   bool IsAborted(int64_t id) const;  // VAL-2
@@ -31,6 +32,9 @@ struct ValidIds {
   int64_t MinOpen() const;                                       // kNothingOpen if none
   RangeAnswer RangeValidity(int64_t first, int64_t last) const;  // VAL-3 with VAL-4's correction
   RangeAnswer RangeAborted(int64_t first, int64_t last) const;   // VAL-5
+  IdSet Shown() const;                                           // the valid ones from 1 on
+  // As if no id above `highest` had been given out.
+  void CutAt(int64_t highest);
 
   friend bool operator==(const ValidIds&, const ValidIds&) = default;
 };
@@ -74,6 +78,7 @@ struct WriteIdSnapshot {
   RangeAnswer RangeAborted(WriteId first, WriteId last) const;
   // V-5 / VAL-6: may a compacted base of this id be read.
   bool IsValidBase(WriteId base) const;
+  IdSet Shown() const;  // with the own ones
   // The compactor's view of this list (VAL-7): high = MinOpen − 1 if something is open, aborted ids
   // ≤ high.
   WriteIdSnapshot ForCompactor() const;
@@ -98,6 +103,8 @@ absl::StatusOr<TxnSnapshot> ParseTxnList(std::string_view text);
 // "DB.T:HIGH:MIN_OPEN:OPEN,…:ABORTED,…". No ranges. Own write ids: the high mark is extended to the
 // highest of them and the ids between are listed as open.
 std::string FormatWriteIdList(const WriteIdSnapshot& snapshot);
+// How many ids that text lists at most: a short list may stand for very many.
+int64_t IdsInText(const WriteIdSnapshot& snapshot);
 absl::StatusOr<WriteIdSnapshot> ParseWriteIdList(std::string_view text);
 
 }  // namespace skep

@@ -47,10 +47,11 @@ absl::Status DoesNotFit(std::string_view field) {
 }  // namespace
 
 std::optional<ValidIdsChange> ChangeBetween(const ValidIds& before, const ValidIds& after) {
-  if (after.high < before.high || !Contains(after.aborted, before.aborted)) return std::nullopt;
+  if (after.high < before.high || !before.aborted.Without(after.aborted).empty())
+    return std::nullopt;
   return ValidIdsChange{Without(after.open, before.open),
                         Without(before.open, after.open),
-                        Without(after.aborted, before.aborted)};
+                        after.aborted.Without(before.aborted)};
 }
 
 absl::StatusOr<ValidIds> ApplyChange(const ValidIds& before,
@@ -61,35 +62,17 @@ absl::StatusOr<ValidIds> ApplyChange(const ValidIds& before,
   if (!AscendsUpTo(change.closed, high) || !Contains(before.open, change.closed)) {
     return DoesNotFit("closed");
   }
-  if (!AscendsUpTo(change.aborted, high)) return DoesNotFit("aborted");
+  if (!change.aborted.LiesWithin(1, high)) return DoesNotFit("aborted");
   return ValidIds{high,
                   With(Without(before.open, change.closed), change.opened),
-                  With(before.aborted, change.aborted)};
+                  before.aborted.With(change.aborted)};
 }
 
 std::vector<std::pair<int64_t, int64_t>> NewlyVisible(const WriteIdSnapshot& before,
                                                       const ValidIds& now) {
   std::vector<std::pair<int64_t, int64_t>> ranges;
-  const auto add = [&ranges](int64_t first, int64_t last) {
-    if (first > last) return;
-    if (!ranges.empty() && ranges.back().second + 1 == first) {
-      ranges.back().second = last;
-    } else {
-      ranges.emplace_back(first, last);
-    }
-  };
-  const Ids hidden = With(With(now.open, now.aborted), With(before.ids.aborted, before.own));
-  for (int64_t id : Without(before.ids.open, hidden)) {
-    if (id <= now.high) add(id, id);
-  }
-  int64_t next = before.ids.high + 1;
-  for (auto it = std::lower_bound(hidden.begin(), hidden.end(), next);
-       it != hidden.end() && *it <= now.high;
-       ++it) {
-    add(next, *it - 1);
-    next = *it + 1;
-  }
-  add(next, now.high);
+  const IdSet fresh = now.Shown().Without(before.Shown()).Without(before.ids.aborted);
+  for (const auto& [first, last] : fresh.intervals()) ranges.emplace_back(first, last);
   return ranges;
 }
 

@@ -16,9 +16,9 @@ namespace skep {
 
 // All lists ascending. The new high mark travels with the list itself.
 struct ValidIdsChange {
-  std::vector<int64_t> opened;   // open now, not listed as open before
-  std::vector<int64_t> closed;   // were open, are not any more
-  std::vector<int64_t> aborted;  // aborted now, not before
+  std::vector<int64_t> opened;  // open now, not listed as open before
+  std::vector<int64_t> closed;  // were open, are not any more
+  IdSet aborted;                // aborted now, not before
 
   friend bool operator==(const ValidIdsChange&, const ValidIdsChange&) = default;
 };
@@ -35,7 +35,7 @@ absl::StatusOr<ValidIds> ApplyChange(const ValidIds& before,
 
 // The ids that `now`, a later list of the same table, shows and `before` does not: inclusive
 // ranges, ascending, disjoint. An id that was aborted before has shown nothing since, also where
-// its mark is gone. O(listed ids).
+// its mark is gone. O(open ids and aborted intervals).
 std::vector<std::pair<int64_t, int64_t>> NewlyVisible(const WriteIdSnapshot& before,
                                                       const ValidIds& now);
 

@@ -65,8 +65,6 @@ TEST(SnapshotWire, ListsThatContradictThemselvesAreRefused) {
       {"aborted ranges overlap", [](L* l) { AddRange(l, 2, 5), AddRange(l, 5, 6); }},
       {"open and aborted", [](L* l) { l->add_open(5), AddRange(l, 4, 6); }},
       {"own ids descend", [](L* l) { l->add_own(5), l->add_own(4); }},
-      {"more ids than memory should hold",
-       [](L* l) { l->set_high_watermark(INT64_MAX), AddRange(l, 1, INT64_MAX - 1); }},
   };
   for (const Case& c : cases) {
     SCOPED_TRACE(c.name);
@@ -75,6 +73,14 @@ TEST(SnapshotWire, ListsThatContradictThemselvesAreRefused) {
     c.damage(&list);
     EXPECT_THAT(FromProto(list), HasReason(ErrorReason::kInvalidRequest));
   }
+}
+
+TEST(SnapshotWire, ARangeIsNeverSpeltOut) {
+  v1::WriteIdList list;
+  list.set_high_watermark(INT64_MAX);
+  AddRange(&list, 1, INT64_MAX - 1);
+  SKEP_ASSERT_OK_AND_ASSIGN(const WriteIdSnapshot read, FromProto(list));
+  EXPECT_EQ(read.Shown(), IdSet{INT64_MAX});
 }
 
 }  // namespace

@@ -153,14 +153,14 @@ std::string ForeignTable::WriteIdList(const TableName& name) const {
   WriteIdSnapshot list;
   list.table = name;
   list.ids.high = highest;
-  list.ids.aborted.assign(aborted.begin(), aborted.end());
+  list.ids.aborted = IdSet::Of(aborted);
   return FormatWriteIdList(list);
 }
 
 std::string ForeignTable::TxnList() const {
   TxnSnapshot list;
   list.ids.high = bound;
-  list.ids.aborted.assign(orphans.begin(), orphans.end());
+  list.ids.aborted = IdSet::Of(orphans);
   return FormatTxnList(list);
 }
 

@@ -41,7 +41,7 @@ ValidIds SnapshotModel::ListAt(const Lives& lives, CommitSeq seq) {
     if (!life.ended || *life.ended > seq) {
       list.open.push_back(id);
     } else if (!life.committed) {
-      list.aborted.push_back(id);
+      list.aborted.Add(id);
     }
   }
   return list;

@@ -34,13 +34,15 @@ absl::StatusOr<ValidIds> IdsOf(const Json& list) {
   for (const Json& id : List(list, "open")) {
     ids.open.push_back(id.is_string() ? ParseInt64(id.get<std::string>()).value_or(0) : 0);
   }
+  int64_t count = 0;
   for (const Json& range : List(list, "aborted")) {
     const int64_t last = Number(range, "last");
-    if (last - Number(range, "first") + static_cast<int64_t>(ids.aborted.size()) > kMostIds) {
+    if (last - Number(range, "first") + count > kMostIds) {
       return MakeError(ErrorReason::kNotSupported,
                        "too many aborted ids for Hive's text; use --json");
     }
-    for (int64_t id = Number(range, "first"); id <= last; ++id) ids.aborted.push_back(id);
+    ids.aborted.AddRange(Number(range, "first"), last);
+    count += last - Number(range, "first") + 1;
   }
   return ids;
 }

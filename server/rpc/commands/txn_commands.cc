@@ -437,9 +437,21 @@ void ToProto(const state::ValidWriteIds& from, v1::GetValidWriteIdsResponse* to)
   }
 }
 
-std::string HiveText(TxnId txn, const state::ValidWriteIds& lists) {
+absl::StatusOr<std::string> HiveText(TxnId txn, const state::ValidWriteIds& lists) {
+  constexpr int64_t kMostIds = 500'000;
+  int64_t ids = 0;
   std::string text = txn.ToString();
-  for (const WriteIdSnapshot& list : lists.tables) text += "$" + FormatWriteIdList(list);
+  for (const WriteIdSnapshot& list : lists.tables) {
+    ids += IdsInText(list);
+    if (ids > kMostIds) {
+      return BadField("hive_text",
+                      fmt::format("Hive's form has no ranges, and with {} it would list more than "
+                                  "{} ids; use the lists themselves",
+                                  list.table.ToString(),
+                                  kMostIds));
+    }
+    text += "$" + FormatWriteIdList(list);
+  }
   return text;
 }
 

@@ -55,8 +55,8 @@ void ToProto(const state::AdoptedWriteIds& from, v1::AdoptWriteIdsResponse* to);
 
 absl::StatusOr<state::GetValidWriteIds> FromProto(const v1::GetValidWriteIdsRequest& from);
 void ToProto(const state::ValidWriteIds& from, v1::GetValidWriteIdsResponse* to);
-// "TXN$LIST$LIST…" (SER-5).
-std::string HiveText(TxnId txn, const state::ValidWriteIds& lists);
+// "TXN$LIST$LIST…" (SER-5). Errors: kInvalidRequest where no message could hold it.
+absl::StatusOr<std::string> HiveText(TxnId txn, const state::ValidWriteIds& lists);
 
 // Without `txns` where nothing changed can be told: the list is shared, and others may have its
 // bytes.

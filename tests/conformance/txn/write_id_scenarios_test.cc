@@ -219,7 +219,7 @@ TEST_F(WriteIdScenarios, S155ALongRunIsPrintedAsOne) {
 WriteIdSnapshot CompactorList(std::vector<int64_t> aborted, int64_t high) {
   WriteIdSnapshot list;
   list.ids.high = high;
-  list.ids.aborted = std::move(aborted);
+  list.ids.aborted = IdSet::Of(aborted);
   return list.ForCompactor();
 }
 
@@ -235,7 +235,7 @@ TEST(CompactorLists, S157ARangeCountsWholeOrNotAtAll) {
 
 TEST(CompactorLists, S158WhatLiesAboveTheMarkIsLeftOut) {
   const WriteIdSnapshot list = CompactorList({8, 11, 17, 29}, 15);
-  EXPECT_THAT(list.ids.aborted, ElementsAre(8, 11));
+  EXPECT_THAT(list.ids.aborted.Ids(), ElementsAre(8, 11));
   EXPECT_EQ(list.RangeValidity(WriteId(7), WriteId(9)), RangeAnswer::kAll);
   EXPECT_EQ(list.RangeValidity(WriteId(12), WriteId(16)), RangeAnswer::kNone);
 }
@@ -245,7 +245,7 @@ TEST(CompactorLists, S160AreReadFromText) {
   ASSERT_THAT(list, IsOk());
   EXPECT_EQ(list->ids.high, 37);
   EXPECT_EQ(list->ids.MinOpen(), kNothingOpen);
-  EXPECT_THAT(list->ForCompactor().ids.aborted, ElementsAre(7, 9, 10));
+  EXPECT_THAT(list->ForCompactor().ids.aborted.Ids(), ElementsAre(7, 9, 10));
 }
 
 TEST(CompactorLists, S161ARangeIsAbortedInPart) {
@@ -268,7 +268,7 @@ TEST(CompactorLists, S161ARangeIsAbortedInPart) {
 
 WriteIdSnapshot AbortedList(std::vector<int64_t> aborted, int64_t high) {
   WriteIdSnapshot list;
-  list.ids = {high, {}, std::move(aborted)};
+  list.ids = {high, {}, IdSet::Of(aborted)};
   return list;
 }
 

@@ -35,7 +35,7 @@ TEST(AdoptWriteIds, TakesTheHighestOnDiskWithoutAList) {
   const auto adopted = AdoptWriteIds(listings, "");
   ASSERT_THAT(adopted, IsOk());
   EXPECT_EQ(adopted->ids.high, 9);
-  EXPECT_THAT(adopted->ids.aborted, IsEmpty());
+  EXPECT_THAT(adopted->ids.aborted.Ids(), IsEmpty());
   EXPECT_FALSE(adopted->from_list);
 }
 
@@ -50,7 +50,7 @@ TEST(AdoptWriteIds, TakesHighAndAbortedIdsOfTheList) {
                                      "x.y:9:9223372036854775807::4,7");
   ASSERT_THAT(adopted, IsOk());
   EXPECT_EQ(adopted->ids.high, 9) << "max(disk, HIGH)";
-  EXPECT_THAT(adopted->ids.aborted, ElementsAre(4, 7));
+  EXPECT_THAT(adopted->ids.aborted.Ids(), ElementsAre(4, 7));
   EXPECT_TRUE(adopted->from_list);
 }
 

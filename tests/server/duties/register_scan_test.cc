@@ -353,7 +353,7 @@ TEST_F(RegisterFixtureTest, TakesOverAbortedIdsByTheList) {
   RegisterScanRequest request = Request(Fixture("hive-written/3.1.3/k-aborted/table"));
   request.valid_write_ids = std::string("default.k_a:6") + kNothingOpen + "2,4,5";
   SKEP_ASSERT_OK_AND_ASSIGN(const RegisterScanResult found, Scan(request));
-  EXPECT_THAT(found.command.aborted_write_ids, ElementsAre(2, 4, 5));
+  EXPECT_THAT(found.command.aborted_write_ids.Ids(), ElementsAre(2, 4, 5));
   EXPECT_EQ(CountRows(found), 4);
 }
 

@@ -461,5 +461,22 @@ TEST_F(SessionTest, R6AnOperationOfAUnitThatWasNotStoredCountsAsFailed) {
   EXPECT_THAT(StatusOf(response, 3), HasReason(ErrorReason::kOperationNotAllowed));
 }
 
+TEST_F(SessionTest, HivesTextOfAListIsRefusedWhereNoMessageCouldHoldIt) {
+  CreateTable("orders");
+  const int64_t txn = OpenElsewhere().value();
+  OnState([&](state::State& state, state::Now now, state::Unit& unit) {
+    EXPECT_THAT(state.Adopt({{"sales", "orders"}, WriteId(10'000'000), {}}, now, unit), IsOk());
+  });
+  FakeStream& stream = Connect();
+  v1::SessionRequest request;
+  AddAllocate(request, 1, txn, "orders");
+  auto* lists = Add(request, 2).mutable_get_valid_write_ids();
+  lists->set_txn_id(txn);
+  SetName("orders", lists->add_tables());
+  lists->set_hive_text(true);
+  Send(stream, request);
+  EXPECT_THAT(MessageOf(StatusOf(Read(stream), 2)), HasSubstr("no ranges"));
+}
+
 }  // namespace
 }  // namespace skep::rpc

@@ -65,7 +65,7 @@ TEST(AbortedIntervals, SayWhichRowsChange) {
   EXPECT_EQ(set.CauseOf(9), kTimeout);
   EXPECT_EQ(set.CauseOf(10), std::nullopt);
   EXPECT_EQ(set.CauseOf(3), std::nullopt);
-  EXPECT_THAT(set.IdsUpTo(8, {5, 7, 20}), ElementsAre(4, 6, 8));
+  EXPECT_THAT(set.IdsUpTo(8, {5, 7, 20}).Ids(), ElementsAre(4, 6, 8));
   EXPECT_THAT(set.IdsAfter(6, 2), ElementsAre(7, 8));
   EXPECT_THAT(set.IdsAfter(std::numeric_limits<int64_t>::max(), 2), IsEmpty());
 }
@@ -86,7 +86,7 @@ struct NaiveModel {
       if (i.ended > seq) {
         list.open.push_back(id);
       } else if (!i.committed) {
-        list.aborted.push_back(id);
+        list.aborted.Add(id);
       }
     }
     return list;

@@ -61,7 +61,7 @@ class ReplicationTest : public ::testing::Test {
                                         int64_t highest,
                                         std::vector<int64_t> aborted = {}) {
     return server_.Do([&](State& s, Now now, Unit& u) {
-      return s.Adopt({T(table), WriteId(highest), aborted}, now, u);
+      return s.Adopt({T(table), WriteId(highest), IdSet::Of(aborted)}, now, u);
     });
   }
   bool Stands(int64_t source) {

@@ -489,5 +489,19 @@ TEST(Allocation, NeverGivesAnAbortedIdAgain) {  // ABT-13
   EXPECT_EQ(server.List(server.Open(), T("a"))->ids, (ValidIds{2, {2}, {1}}));
 }
 
+TEST(TableSnapshots, CostTheirIntervalsNotTheirIds) {
+  constexpr int64_t kMany = 1'000'000'000'000;
+  Server server;
+  server.MakeTable("a");
+  AdoptWriteIds adopt{T("a"), WriteId(kMany), {}};
+  adopt.aborted.AddRange(2, kMany);
+  ASSERT_THAT(server.Do([&](State& s, Now now, Unit& u) { return s.Adopt(adopt, now, u); }),
+              IsOk());
+  const auto list = server.List(server.Open(), T("a"));
+  ASSERT_THAT(list, IsOk());
+  EXPECT_EQ(list->Shown(), IdSet{1});
+  EXPECT_EQ(IdsInText(*list), kMany - 1);
+}
+
 }  // namespace
 }  // namespace skep::state

@@ -33,14 +33,14 @@ Published ReadPublished(const StoredState& stored) {
   p.txns.high = stored.counters.next_txn.value() - 1;
   for (const auto& [id, row] : stored.txns) p.txns.open.push_back(id.value());
   for (const auto& [first, row] : stored.aborted_txns) {
-    for (int64_t id = row.first.value(); id <= row.last.value(); ++id) p.txns.aborted.push_back(id);
+    for (int64_t id = row.first.value(); id <= row.last.value(); ++id) p.txns.aborted.Add(id);
   }
   for (const auto& [id, row] : stored.tables) p.tables[id].high = row.next_write_id.value() - 1;
   for (const auto& [key, row] : stored.write_ids)
     p.tables[row.table].open.push_back(row.write_id.value());
   for (const auto& [key, row] : stored.aborted_write_ids) {
     for (int64_t id = row.first.value(); id <= row.last.value(); ++id) {
-      p.tables[row.table].aborted.push_back(id);
+      p.tables[row.table].aborted.Add(id);
     }
   }
   return p;

@@ -92,7 +92,7 @@ class History {
     ids.high = static_cast<int64_t>(states.size());
     for (size_t i = 0; i < states.size(); ++i) {
       if (states[i] == State::kOpen) ids.open.push_back(static_cast<int64_t>(i) + 1);
-      if (states[i] == State::kAborted) ids.aborted.push_back(static_cast<int64_t>(i) + 1);
+      if (states[i] == State::kAborted) ids.aborted.Add(static_cast<int64_t>(i) + 1);
     }
     return ids;
   }

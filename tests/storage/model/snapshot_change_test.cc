@@ -105,9 +105,9 @@ TEST(NewlyVisible, AsksEachIdInAnyHistory) {
       int then = static_cast<int>(random() % 3);
       const int later = then == 0 ? static_cast<int>(random() % 3) : then;
       if (id <= before.ids.high && then == 0) before.ids.open.push_back(id);
-      if (id <= before.ids.high && then == 1) before.ids.aborted.push_back(id);
+      if (id <= before.ids.high && then == 1) before.ids.aborted.Add(id);
       if (later == 0) now.open.push_back(id);
-      if (later == 1) now.aborted.push_back(id);
+      if (later == 1) now.aborted.Add(id);
     }
     std::vector<int64_t> expected, found;
     for (int64_t id = 1; id <= now.high; ++id) {
@@ -134,8 +134,7 @@ TEST(ValidIdsChange, LeadsThroughAnyHistory) {
       }
       const auto ended = next.open.begin() + random() % next.open.size();
       if (random() % 2 == 0) {
-        next.aborted.insert(std::lower_bound(next.aborted.begin(), next.aborted.end(), *ended),
-                            *ended);
+        next.aborted.Add(*ended);
       }
       next.open.erase(ended);
     }

@@ -54,7 +54,8 @@ TEST(CompareShown, IsDecidedByTheFirstIdThatOneDoesNotShow) {  // VAL-11
     ValidIds ids;
     ids.high = random() % 7;
     for (int64_t id = 1; id <= ids.high; ++id) {
-      if (random() % 3 == 0) (random() % 2 == 0 ? ids.open : ids.aborted).push_back(id);
+      if (random() % 3 != 0) continue;
+      random() % 2 == 0 ? ids.open.push_back(id) : ids.aborted.Add(id);
     }
     return ids;
   };

@@ -13,7 +13,8 @@ using testing::HasReason;
 
 WriteIdSnapshot List(std::string_view text) { return ParseWriteIdList(text).value(); }
 
-// The example of section 9 of the layout rules: default.t:10:4:4,7:6 (V-1…V-5, VAL-1…VAL-3, VAL-5, VAL-6).
+// The example of section 9 of the layout rules: default.t:10:4:4,7:6 (V-1…V-5, VAL-1…VAL-3, VAL-5,
+// VAL-6).
 TEST(WriteIdSnapshot, AnswersTheWorkedExample) {
   const WriteIdSnapshot list = List("default.t:10:4:4,7:6");
   for (const int64_t valid : {0, 1, 2, 3, 5, 8, 9, 10})
@@ -67,7 +68,7 @@ TEST(WriteIdSnapshot, OwnIdsAreValidAndAFieldOfTheirOwn) {
 TEST(WriteIdSnapshot, CompactorStopsBelowTheLowestOpenId) {  // STR-7
   const WriteIdSnapshot view = List("d.t:10:5:5:2,8").ForCompactor();
   EXPECT_EQ(view.ids.high, 4);
-  EXPECT_EQ(view.ids.aborted, std::vector<int64_t>{2});
+  EXPECT_EQ(view.ids.aborted, IdSet{2});
   EXPECT_EQ(view.RangeValidity(WriteId(1), WriteId(4)), RangeAnswer::kAll);
   EXPECT_EQ(view.RangeValidity(WriteId(4), WriteId(5)), RangeAnswer::kNone);
   EXPECT_TRUE(view.IsAborted(WriteId(2)));
