@@ -1,5 +1,7 @@
 // The end that counts: first committer wins, and what was written becomes visible as one unit.
 
+#include <algorithm>
+#include <map>
 #include <set>
 #include <span>
 #include <utility>
@@ -11,6 +13,7 @@
 #include "server/state/impl.h"
 #include "storage/base/status_macros.h"
 #include "storage/model/field_place.h"
+#include "storage/model/known_properties.h"
 #include "storage/model/partition_value.h"
 
 namespace skep::state {
@@ -90,6 +93,7 @@ absl::StatusOr<TableId> OwnTable(const State::Impl& s, const OpenTxn& txn, const
 absl::StatusOr<std::vector<TableId>> ResolveProperties(
     const State::Impl& s, const OpenTxn& txn, const std::vector<CommitTxn::Property>& properties) {
   std::vector<TableId> tables;
+  std::map<TableId, Properties> then;
   for (size_t i = 0; i < properties.size(); ++i) {
     const CommitTxn::Property& property = properties[i];
     if (property.key.rfind(kCommitKeyPrefix, 0) != 0) {
@@ -100,7 +104,9 @@ absl::StatusOr<std::vector<TableId>> ResolveProperties(
     }
     SKEP_ASSIGN_OR_RETURN(const TableRow* row, s.ResolveFor(txn.row, property.table));
     tables.push_back(row->id);
+    then.try_emplace(row->id, row->properties).first->second[property.key] = property.value;
   }
+  for (const auto& [table, all] : then) SKEP_RETURN_IF_ERROR(CheckPropertiesSize(all));
   return tables;
 }
 
@@ -228,14 +234,14 @@ void State::Impl::AddPartitionsOf(const OpenTxn& txn,
   std::set<TableId> complete;
   std::set<Write> written;
   for (const DeclaredTable& table : declared) {
-    complete.insert(table.table);
+    // Who declares the whole table takes nothing back of what it announced.
+    if (std::ranges::count(table.writes, "", &Write::partition) == 0) complete.insert(table.table);
     written.insert(table.writes.begin(), table.writes.end());
   }
   for (const Write& write : writes) {
     if (write.partition.empty() || write.op == WriteOp::kDelete) continue;
-    const bool has_files = complete.contains(write.table)
-                               ? written.contains(write)
-                               : !txn.write_ids.Of(write.table).is_none();
+    const bool has_files = written.contains(write) || (!complete.contains(write.table) &&
+                                                       !txn.write_ids.Of(write.table).is_none());
     if (has_files) registry.AddPartition(write.table, write.partition, unit);
   }
 }

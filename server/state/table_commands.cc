@@ -164,6 +164,7 @@ absl::StatusOr<TableInfo> State::Create(const CreateTable& command, Now now, Uni
                         s.requests.Find(command.request, RequestKind::kCreateTable, fingerprint));
   if (known != nullptr) return s.CreatedBefore(*known, command.name);
   SKEP_RETURN_IF_ERROR(CheckSchema(command.schema));
+  SKEP_RETURN_IF_ERROR(CheckPropertiesSize(command.properties));
   SKEP_RETURN_IF_ERROR(CheckLocationForm(command.location));
   if (!command.external) {
     SKEP_RETURN_IF_ERROR(CheckManaged(command.name, command.properties));
@@ -230,6 +231,7 @@ absl::StatusOr<TableInfo> State::Register(const RegisterTable& command, Now now,
                         s.requests.Find(command.request, RequestKind::kRegisterTable, fingerprint));
   if (known != nullptr) return s.CreatedBefore(*known, command.name);
   SKEP_RETURN_IF_ERROR(CheckSchema(command.schema));
+  SKEP_RETURN_IF_ERROR(CheckPropertiesSize(command.properties));
   SKEP_RETURN_IF_ERROR(CheckLocationForm(command.location));
   if (command.kind != TableKind::kExternal)
     SKEP_RETURN_IF_ERROR(CheckPropertyValues(command.properties));
@@ -342,6 +344,7 @@ absl::Status State::SetProperties(const TableName& name,
   for (const std::string& key : unset) properties.erase(key);
   for (const auto& [key, value] : set) properties[key] = value;
   if (properties == found->properties) return absl::OkStatus();
+  if (!set.empty()) SKEP_RETURN_IF_ERROR(CheckPropertiesSize(properties));
   if (found->kind != TableKind::kExternal) {
     SKEP_RETURN_IF_ERROR(CheckManaged(name, properties));
     SKEP_RETURN_IF_ERROR(CheckPropertyValues(set));

@@ -81,7 +81,12 @@ absl::Status State::AddWrites(const AddPartitions& command, Now now, Unit& unit)
   // The placeholders have done their duty (DYN-3); a commit that does not declare the table
   // completely still counts as an update of all of it.
   for (ComponentRow& row : txn->components.TakeDynamic(command.txn, table->id)) {
-    unit.Add(EraseComponent{std::move(row)});
+    // That of an overwrite stays: an update would let inserts through.
+    if (row.op == WriteOp::kOverwrite) {
+      txn->components.Add(row);
+    } else {
+      unit.Add(EraseComponent{std::move(row)});
+    }
   }
   for (const Write& write : writes) {
     s.AddComponent(*txn, {command.txn, write.table, write.partition, write.op, false}, unit);

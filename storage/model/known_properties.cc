@@ -106,6 +106,19 @@ absl::Status CheckPropertyValues(const Properties& properties) {
   return absl::OkStatus();
 }
 
+absl::Status CheckPropertiesSize(const Properties& properties) {
+  constexpr size_t kMostBytes = 512 << 10;
+  size_t bytes = 0;
+  for (const auto& [name, value] : properties) bytes += name.size() + value.size();
+  if (bytes <= kMostBytes) return absl::OkStatus();
+  return MakeError(
+      ErrorReason::kInvalidRequest,
+      fmt::format("properties: the table would have {} bytes of them, {} are allowed; remove some",
+                  bytes,
+                  kMostBytes),
+      {{"field", "properties"}});
+}
+
 absl::Status CheckPropertyValue(const Properties& properties, std::string_view name) {
   return CheckPropertyValues({{std::string(name), PropertyIgnoreCase(properties, name)}});
 }

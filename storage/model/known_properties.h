@@ -14,7 +14,10 @@ namespace skep {
 absl::Status CheckPropertyValues(const Properties& properties);
 // One of them, where it is there.
 absl::Status CheckPropertyValue(const Properties& properties, std::string_view name);
-// That refusal, for values that only who uses them can judge.
+// All properties of a table are one row, which is written with each of its write ids and sent in
+// one message. Errors: kInvalidRequest above 512 KiB.
+absl::Status CheckPropertiesSize(const Properties& properties);
+// The refusal of CheckPropertyValues, for values that only who uses them can judge.
 absl::Status WrongPropertyValue(std::string_view name,
                                 std::string_view value,
                                 std::string_view allowed);

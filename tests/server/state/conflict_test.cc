@@ -339,5 +339,58 @@ TEST(ChangedSince, NamesWhatWasWrittenAndEverythingAfterALoad) {
   EXPECT_THAT(since(server.stored().counters.seq), IsEmpty());
 }
 
+TEST(AddPartitions, MakesNoUpdateOfAnOverwrite) {  // DYN-3, R-5, R-6
+  for (const bool declares : {false, true}) {
+    Server server;
+    server.MakeTable("a", true);
+    const TxnId txn = server.Open();
+    LockComponent dynamic = OnTable("a", LockKind::kExclWrite, kO);
+    dynamic.dynamic = true;
+    ASSERT_THAT(server.Lock(txn, {dynamic}), IsOk());
+    ASSERT_THAT(server.Allocate(txn, T("a")), IsOk());
+    ASSERT_THAT(server.AddPartitions(txn, T("a"), {"p=1"}, kO), IsOk());
+    server.Write("a", kI, "p=2");
+    if (declares) {
+      EXPECT_THAT(server.Commit(txn, {{T("a"), {{"p=1", kO}}}}), IsOk());
+    } else {
+      EXPECT_THAT(server.Commit(txn), HasReason(ErrorReason::kWriteConflict));
+    }
+  }
+}
+
+TEST(Commit, RecordsAnAnnouncedPartitionUnlessItIsTakenBack) {
+  const struct {
+    const char* name;
+    std::vector<TableWrites> write_set;
+    std::vector<std::string> partitions;
+  } kCases[] = {
+      {"nothing is declared", {}, {"p=1"}},
+      {"the whole table", {{T("a"), {{"", kI}}}}, {"p=1"}},
+      {"another one alone", {{T("a"), {{"p=2", kI}}}}, {"p=2"}},
+      {"nothing after all", {{T("a"), {}}}, {}},
+  };
+  for (const auto& c : kCases) {
+    Server server;
+    server.MakeTable("a", true);
+    const TxnId txn = server.Open();
+    ASSERT_THAT(server.Allocate(txn, T("a")), IsOk());
+    ASSERT_THAT(server.AddPartitions(txn, T("a"), {"p=1"}, kI), IsOk());
+    ASSERT_THAT(server.Commit(txn, c.write_set), IsOk());
+    EXPECT_EQ(*server.state().Partitions(T("a"), "", 9), c.partitions) << c.name;
+  }
+}
+
+TEST(Commit, DoesNotLetPropertiesGrowWithoutEnd) {
+  Server server;
+  CreateTable table = Server::TableOf("a");
+  table.properties["note"] = std::string(510 << 10, 'x');
+  ASSERT_THAT(server.Create(table), IsOk());
+  CommitTxn commit{server.Open(), {}};
+  commit.properties.push_back({T("a"), "_meta.position", std::string(4000, 'x')});
+  EXPECT_THAT(server.Do([&](State& s, Now now, Unit& u) { return s.Commit(commit, now, u); }),
+              HasReason(ErrorReason::kInvalidRequest));
+  EXPECT_EQ(server.StateOf(commit.txn), TxnState::kOpen);
+}
+
 }  // namespace
 }  // namespace skep::state
