@@ -4,7 +4,9 @@
 
 #include <grpcpp/impl/codegen/proto_utils.h>
 
+#include "proto/wire/base_wire.h"
 #include "proto/wire/status_wire.h"
+#include "storage/base/random.h"
 
 namespace skep::client {
 namespace {
@@ -21,6 +23,11 @@ std::shared_ptr<grpc::Channel> MakeChannel(const std::string& endpoint) {
                    0);  // retries are the caller's, who marks them as repeats
   arguments.SetMaxReceiveMessageSize(-1);
   return grpc::CreateCustomChannel(endpoint, grpc::InsecureChannelCredentials(), arguments);
+}
+
+std::string DrawClientId() {
+  SystemRandom random;
+  return FormatUuid(MakeUuid(random));
 }
 
 }  // namespace
@@ -40,7 +47,7 @@ struct GrpcTransport::Pending {
 };
 
 GrpcTransport::GrpcTransport(const std::string& endpoint, Clock& clock)
-    : clock_(clock), channel_(MakeChannel(endpoint)), stub_(channel_) {}
+    : clock_(clock), client_id_(DrawClientId()), channel_(MakeChannel(endpoint)), stub_(channel_) {}
 
 GrpcTransport::~GrpcTransport() {
   absl::MutexLock lock(&mutex_);
@@ -58,6 +65,7 @@ void GrpcTransport::Call(const std::string& method,
   call->method = method;
   call->response = std::move(response);
   call->done = std::move(done);
+  call->context.AddMetadata(wire::kClientIdKey, client_id_);
   call->context.set_deadline(
       std::chrono::system_clock::now() +
       std::chrono::duration_cast<std::chrono::system_clock::duration>(deadline - clock_.MonoNow()));

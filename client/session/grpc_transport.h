@@ -41,6 +41,7 @@ class GrpcTransport final : public Transport {
   void Finish(Pending* call, const grpc::Status& status);
 
   Clock& clock_;
+  const std::string client_id_;  // without one all clients would share one client's slots
   std::shared_ptr<grpc::Channel> channel_;
   grpc::GenericStub stub_;
   absl::Mutex mutex_;

@@ -19,6 +19,9 @@
 
 namespace skep::wire {
 
+// Metadata by which calls and streams name the client process that they come from.
+inline constexpr char kClientIdKey[] = "skep-client-id";
+
 // What one request may carry; more is kInvalidRequest that names the limit.
 inline constexpr int64_t kMaxUserBytes = 128;
 inline constexpr int64_t kMaxHostBytes = 256;

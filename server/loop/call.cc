@@ -1,12 +1,14 @@
 #include "server/loop/call.h"
 
-#include <absl/hash/hash.h>
+#include "server/state/requests.h"
 
 namespace skep::loop {
 
 int64_t ClientNumber(std::string_view name) {
-  // Not negative, and with room for what owners of locks put above it.
-  return name.empty() ? 0 : static_cast<int64_t>(absl::HashOf(name) >> 2 | 1);
+  // The same after a restart, not negative, and with room for what owners of locks put above it.
+  return name.empty()
+             ? 0
+             : (state::Fingerprint().Add(name).value() & (INT64_MAX >> 1)) | int64_t{1} << 61;
 }
 
 void Call::ReplyWith(const google::protobuf::MessageLite& response,

@@ -19,18 +19,10 @@ namespace skep::loop {
 namespace {
 
 constexpr std::chrono::seconds kDefaultDeadline{30};
-constexpr char kClientKey[] = "skep-client-id";
 
 MonoTime ToMono(gpr_timespec time) {
   const gpr_timespec mono = gpr_convert_clock_type(time, GPR_CLOCK_MONOTONIC);
   return MonoTime(std::chrono::seconds(mono.tv_sec) + std::chrono::nanoseconds(mono.tv_nsec));
-}
-
-std::string_view ClientOf(const grpc::ServerContext& context) {
-  const auto& metadata = context.client_metadata();
-  const auto found = metadata.find(kClientKey);
-  if (found == metadata.end()) return {};
-  return {found->second.data(), found->second.size()};
 }
 
 grpc::Slice SliceOf(const google::protobuf::MessageLite& message) {
@@ -52,6 +44,13 @@ grpc::Slice SliceOf(const std::shared_ptr<const std::string>& bytes) {
 }
 
 }  // namespace
+
+std::string_view ClientOf(const grpc::ServerContext& context) {
+  const auto& metadata = context.client_metadata();
+  const auto found = metadata.find(wire::kClientIdKey);
+  if (found == metadata.end()) return {};
+  return {found->second.data(), found->second.size()};
+}
 
 GrpcService::GrpcService(loop::Service service) : service_(std::move(service)) {
   for (size_t i = 0; i < service_.methods.size(); ++i) {

@@ -17,6 +17,9 @@
 
 namespace skep::loop {
 
+// The name that the calling process gives itself; empty: none.
+std::string_view ClientOf(const grpc::ServerContext& context);
+
 // A service whose methods deliver raw bytes to the completion queue.
 class GrpcService final : public grpc::Service {
  public:

@@ -13,6 +13,7 @@
 
 #include "proto/wire/base_wire.h"
 #include "proto/wire/status_wire.h"
+#include "server/loop/grpc_call.h"
 #include "storage/model/errors.h"
 
 namespace skep::loop {
@@ -41,6 +42,7 @@ class GrpcStreamService::Call final : public Stream {
         method_, &context_, &stream_, service_.queue_, service_.queue_, &arrived_);
   }
 
+  int64_t client() const override { return ClientNumber(ClientOf(context_)); }
   int method() const override { return method_; }
 
   void WriteBytes(std::string message) override {

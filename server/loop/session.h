@@ -51,6 +51,7 @@ struct Session {
   explicit Session(const SessionLedger::Limits& limits) : ledger(limits) {}
 
   std::string id;
+  int64_t client = 0;  // Call::client of its operations
   int64_t epoch = 0;
   bool fenced = false;
   SessionLedger ledger;

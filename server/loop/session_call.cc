@@ -46,7 +46,7 @@ void SessionCall::ReplyWith(const google::protobuf::MessageLite& response,
   refused_ = false;
 }
 
-int64_t SessionCall::client() const { return ClientNumber(session_->id); }
+int64_t SessionCall::client() const { return session_->client; }
 
 void SessionCall::Refuse(const absl::Status& status) {
   answer_ = RefusalBytes(number(), status);

@@ -119,6 +119,7 @@ absl::Status Sessions::Hello(Stream& stream, const v1::SessionRequest& message) 
     }
     session = std::make_shared<Session>(options_.limits);
     session->id = claim.id;
+    session->client = stream.client() != 0 ? stream.client() : ClientNumber(claim.id);
     SKEP_RETURN_IF_ERROR(Acknowledge(*session, message));
     sessions_[claim.id] = session;
   }

@@ -16,6 +16,7 @@ class Stream {
  public:
   virtual ~Stream() = default;
   virtual int method() const = 0;  // index into the names that the service was made with
+  virtual int64_t client() const { return 0; }  // as Call::client
   // Queued; where too much is queued for a client that does not read, the call is cut.
   virtual void WriteBytes(std::string message) = 0;
   void Write(const google::protobuf::MessageLite& message) {

@@ -28,11 +28,6 @@ int64_t FingerprintOf(const AcquireLocks& c) {
   return print.value();
 }
 
-LockOwner OwnerOf(LockId lock, TxnId txn, int64_t session) {
-  if (!txn.is_none()) return LockOwner::OfTxn(txn);
-  return session == 0 ? LockOwner::OfLock(lock) : LockOwner::OfSession(session);
-}
-
 // What must be right about a component before its table is looked at.
 absl::Status CheckForm(const LockComponent& c, bool in_txn) {
   if (c.resource.database.empty()) return InvalidField("resource.database", "is missing");
@@ -111,7 +106,7 @@ LockAnswer State::Impl::Enqueue(
     LockRows::Request request, IfBlocked if_blocked, Now now, Unit& unit, int64_t session) {
   const LockId id = next_lock;
   const TxnId txn = request.txn;
-  LockRequest asked{id, OwnerOf(id, txn, session), {}, options.reader_bypass.count() > 0};
+  LockRequest asked{id, LockOwner::Of(id, txn, session), {}, options.reader_bypass.count() > 0};
   for (const auto& component : request.components) {
     asked.targets.push_back({*component.resource, component.kind});
   }
@@ -144,7 +139,7 @@ LockAnswer State::Impl::Enqueue(
   } else {
     lock_leases.Renew(id, now.mono, options.txn_timeout);
   }
-  lock_rows.Add(id, std::move(request), unit);
+  lock_rows.Add(id, std::move(request), session, unit);
   if (added.state == LockState::kAcquired) {
     DeclareWritesOf(id, unit);
     NoteBypass(id);

@@ -112,7 +112,7 @@ std::vector<LockRow> State::Locks(const ListLocks& command) const {
   const auto take = [&](LockId lock, const LockRows::Request& request) {
     if (!command.txn.is_none() && request.txn != command.txn) return;
     if (command.waiting_only && request.state() != LockState::kWaiting) return;
-    for (LockRow& row : LockRows::RowsOf(lock, request)) {
+    for (LockRow& row : s.lock_rows.RowsOf(lock, request)) {
       if (command.resource && !ResourcesOverlap(row.resource, *command.resource)) continue;
       if (lock == command.after && row.component <= command.after_component) continue;
       found.push_back(std::move(row));

@@ -4,7 +4,8 @@
 
 namespace skep::state {
 
-std::vector<LockRow> LockRows::RowsOf(LockId lock, const Request& request) {
+std::vector<LockRow> LockRows::RowsOf(LockId lock, const Request& request) const {
+  const auto session = sessions_.find(lock);
   std::vector<LockRow> rows;
   rows.reserve(request.components.size());
   for (const Component& component : request.components) {
@@ -23,6 +24,7 @@ std::vector<LockRow> LockRows::RowsOf(LockId lock, const Request& request) {
     row.user = request.client->user;
     row.host = request.client->host;
     row.agent = request.client->agent;
+    if (session != sessions_.end()) row.session = session->second;
   }
   return rows;
 }
@@ -31,7 +33,7 @@ int64_t& LockRows::CounterOf(const Request& request) {
   return request.state() == LockState::kAcquired ? held_ : waiting_;
 }
 
-void LockRows::Put(LockId lock, const Request& request, Unit& unit) {
+void LockRows::Put(LockId lock, const Request& request, Unit& unit) const {
   for (LockRow& row : RowsOf(lock, request)) unit.Add(skep::Put<LockRow>{std::move(row)});
 }
 
@@ -39,7 +41,8 @@ ResourceRef LockRows::Share(const LockResource& resource) {
   return resources_.Get(ResourceTraits::ViewOf(resource));
 }
 
-void LockRows::Add(LockId lock, Request request, Unit& unit) {
+void LockRows::Add(LockId lock, Request request, int64_t session, Unit& unit) {
+  if (session != 0) sessions_[lock] = session;
   Put(lock, request, unit);
   CounterOf(request) += std::ssize(request.components);
   requests_.Insert(lock) = std::move(request);
@@ -59,6 +62,7 @@ void LockRows::Erase(LockId lock, Unit& unit) {
   if (request == nullptr) return;
   CounterOf(*request) -= std::ssize(request->components);
   requests_.Erase(lock);
+  sessions_.erase(lock);
   unit.Add(EraseLock{lock});
 }
 
@@ -67,6 +71,7 @@ void LockRows::Load(const StoredState& stored, Clients& clients) {
     Request* known = requests_.Find(row.lock);
     Request& request = known != nullptr ? *known : requests_.Insert(row.lock);
     request.txn = row.txn;
+    if (row.session != 0) sessions_[row.lock] = row.session;
     request.client = clients.Get({row.user, row.host, row.agent});
     request.request_time = row.request_time;
     request.acquire_time = row.acquire_time;

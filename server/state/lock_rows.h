@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <vector>
 
@@ -43,10 +44,10 @@ class LockRows {
   // Valid until it is erased.
   const Request* Find(LockId lock) const { return requests_.Find(lock); }
   const IdMap<LockId, Request>& all() const { return requests_; }
-  static std::vector<LockRow> RowsOf(LockId lock, const Request& request);
+  std::vector<LockRow> RowsOf(LockId lock, const Request& request) const;
 
   ResourceRef Share(const LockResource& resource);
-  void Add(LockId lock, Request request, Unit& unit);
+  void Add(LockId lock, Request request, int64_t session, Unit& unit);
   void Grant(LockId lock, Timestamp when, Unit& unit);
   void Erase(LockId lock, Unit& unit);
 
@@ -58,10 +59,11 @@ class LockRows {
 
  private:
   int64_t& CounterOf(const Request& request);
-  static void Put(LockId lock, const Request& request, Unit& unit);
+  void Put(LockId lock, const Request& request, Unit& unit) const;
 
   Resources resources_;
   IdMap<LockId, Request> requests_;
+  std::map<LockId, int64_t> sessions_;  // LockRow::session of the few that have one
   int64_t held_ = 0;
   int64_t waiting_ = 0;
 };

@@ -101,8 +101,7 @@ absl::StatusOr<LockTable::Loaded> LockTable::Load(std::span<const LockRow> rows)
     if (stored.empty() || stored.back().request.id != row.lock) {
       Stored& next = stored.emplace_back();
       next.request.id = row.lock;
-      next.request.owner =
-          row.txn.is_none() ? LockOwner::OfLock(row.lock) : LockOwner::OfTxn(row.txn);
+      next.request.owner = LockOwner::Of(row.lock, row.txn, row.session);
       next.state = row.state;
     }
     stored.back().request.targets.push_back({row.resource, row.kind});
@@ -234,13 +233,14 @@ std::vector<LockBlocker> LockTable::Blockers(LockId lock, int64_t limit) const {
 int64_t LockTable::Position(LockId lock) const {
   const Record* record = impl_->queue.FindRecord(lock);
   if (record == nullptr || record->granted) return 0;
-  std::set<LockId> ahead;
+  std::vector<LockId> ahead;
   impl_->queue.ForEachBlocker(
       *record,
       LockState::kWaiting,
       std::numeric_limits<int64_t>::max(),
-      [&](const Record& blocker, const Place&) { ahead.insert(blocker.id()); });
-  return 1 + static_cast<int64_t>(ahead.size());
+      [&](const Record& blocker, const Place&) { ahead.push_back(blocker.id()); });
+  if (!std::ranges::is_sorted(ahead)) std::ranges::sort(ahead);  // one queue is in order
+  return 1 + (std::unique(ahead.begin(), ahead.end()) - ahead.begin());
 }
 
 int64_t LockTable::granted_count() const {

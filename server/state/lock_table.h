@@ -33,6 +33,11 @@ class LockOwner {
   static LockOwner OfSession(int64_t session) { return {Kind::kSession, session}; }
   // A lock outside transactions that is known by nothing but itself.
   static LockOwner OfLock(LockId lock) { return {Kind::kLock, lock.value()}; }
+  // The first of them that is known; no session is 0.
+  static LockOwner Of(LockId lock, TxnId txn, int64_t session) {
+    if (!txn.is_none()) return OfTxn(txn);
+    return session == 0 ? OfLock(lock) : OfSession(session);
+  }
 
   Kind kind() const { return static_cast<Kind>(bits_ >> kValueBits); }
   bool is_txn() const { return kind() == Kind::kTxn; }
@@ -134,10 +139,10 @@ class LockTable {
   LockTable(LockTable&&) noexcept;
   LockTable& operator=(LockTable&&) noexcept;
 
-  // The table as the store describes it: rows of one lock adjacent, locks ascending. A row without
-  // a transaction is owned by its lock. `granted` receives the waiting requests that nothing
-  // blocks, in the order of their grants: none if the rows come from a table like this one. Errors:
-  // kCorruptStore for granted locks that conflict, naming both.
+  // The table as the store describes it: rows of one lock adjacent, locks ascending. `granted`
+  // receives the waiting requests that nothing blocks, in the order of their grants: none if the
+  // rows come from a table like this one. Errors: kCorruptStore for granted locks that conflict,
+  // naming both.
   struct Loaded;
   static absl::StatusOr<Loaded> Load(std::span<const LockRow> rows);
 

@@ -180,6 +180,7 @@ void Columns(Io& io, Row& row) {
   io("user_name", row.user);
   io("host", row.host);
   io("agent", row.agent);
+  io("session", row.session);
 }
 
 template <class Io, RowOf<CompactionRow> Row>

@@ -204,6 +204,7 @@ struct LockRow {
   std::string user;
   std::string host;
   std::string agent;
+  int64_t session = 0;  // outside transactions: the client process; 0: unknown
   friend bool operator==(const LockRow&, const LockRow&) = default;
 };
 

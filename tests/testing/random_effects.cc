@@ -143,6 +143,7 @@ LockRow RandomEffects::Lock() {
   row.dynamic = Coin();
   row.request_time = Time();
   row.acquire_time = Time();
+  row.session = row.lock.value() % 3;
   row.user = Text();
   row.host = Text();
   row.agent = Text();

@@ -227,12 +227,17 @@ CREATE TABLE view_rebuilds (
 ) STRICT, WITHOUT ROWID;
 )sql";
 
+constexpr std::string_view kLockSessions = R"sql(
+ALTER TABLE locks ADD COLUMN session INTEGER NOT NULL DEFAULT 0;
+)sql";
+
 constexpr MigrationStep kSteps[] = {
     {1, "first schema", kFirstSchema},
     {2, "store identity", kStoreIdentity},
     {3, "pins of ended transactions", kPinnedAfterEnd},
     {4, "replicated transactions", kReplicatedTransactions},
     {5, "sources and rebuilds of views", kViews},
+    {6, "sessions of locks", kLockSessions},
 };
 
 }  // namespace

@@ -21,9 +21,10 @@ using std::chrono::seconds;
 
 class Service final : public v1::TransactionService::Service {
  public:
-  grpc::Status GetTransaction(grpc::ServerContext*,
+  grpc::Status GetTransaction(grpc::ServerContext* context,
                               const v1::GetTransactionRequest* request,
                               v1::GetTransactionResponse* response) override {
+    EXPECT_EQ(context->client_metadata().count("skep-client-id"), 1u);
     if (request->txn_id() == 404) {
       return wire::ToGrpc(MakeError(ErrorReason::kNoSuchTxn, "no 404", {{"txnId", "404"}}));
     }

@@ -235,6 +235,7 @@ TEST(Deadlocks, SeeWhatOneProcessLocksOutsideTransactions) {  // R-21
   const TxnId txn = l.server.Open();
   l.Ask(txn, OnTable("b", kEX));
   EXPECT_EQ(l.Ask(txn, OnTable("a", kSR)).state, LockState::kWaiting);
+  l.server.Restart();
   const auto survivor = ask("b");
   ASSERT_THAT(survivor, IsOk());
   EXPECT_EQ(survivor->state, LockState::kAcquired);

@@ -316,18 +316,19 @@ class Walk {
     CheckLoad();
   }
 
-  // A table made from rows answers like this one. Sessions are not stored: only without them.
+  // A table made from rows answers like this one.
   void CheckLoad() {
     if (Below(20) != 0) return;
     std::vector<LockRow> rows;
     for (const auto& [id, one] : model_.requests) {
-      if (!one.request.owner.is_txn() || (!one.granted && one.request.readers_pass)) return;
+      if (!one.granted && one.request.readers_pass) return;
       int32_t component = 0;
       for (const LockTarget& target : one.request.targets) {
         LockRow row;
         row.lock = id;
         row.component = ++component;
         row.txn = one.request.owner.txn();
+        if (row.txn.is_none()) row.session = one.request.owner.value();
         row.resource = target.resource;
         row.kind = target.kind;
         row.state = one.granted ? LockState::kAcquired : LockState::kWaiting;

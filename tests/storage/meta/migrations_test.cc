@@ -195,7 +195,7 @@ TEST(MigrationSteps, TakeTheTablesOfAnOlderStoreForChangedJustNow) {
   EXPECT_THAT(db->QueryInt("SELECT count(*) FROM view_rebuilds"), IsOkAndHolds(0));
 }
 
-INSTANTIATE_TEST_SUITE_P(Versions, ReleasedSchema, ::testing::Values(1, 2, 3, 4));
+INSTANTIATE_TEST_SUITE_P(Versions, ReleasedSchema, ::testing::Values(1, 2, 3, 4, 5));
 
 }  // namespace
 }  // namespace skep::meta
