@@ -27,9 +27,7 @@ Admission::Client* Admission::Find(std::string_view client) {
   return &clients_[std::string(client)];
 }
 
-absl::StatusOr<Admission::Client*> Admission::Enter(CallClass call_class,
-                                                    std::string_view name,
-                                                    bool may_wait) {
+absl::StatusOr<Admission::Client*> Admission::Enter(CallClass call_class, std::string_view name) {
   Client* const client = Find(name);
   if (call_class == CallClass::kOrdinary) {
     if (draining_) {
@@ -51,14 +49,6 @@ absl::StatusOr<Admission::Client*> Admission::Enter(CallClass call_class,
           limits_.per_client,
           "from this client, all that one may have (server.max_in_flight_per_client)");
     }
-    if (may_wait && (waiting_ >= kWaitingPerSlot * limits_.in_flight ||
-                     client->waiting >= kWaitingPerSlot * limits_.per_client)) {
-      return Overloaded(client->waiting,
-                        fmt::format("from this client and {} on this server that wait for locks, "
-                                    "more than {} for each slot",
-                                    waiting_,
-                                    kWaitingPerSlot));
-    }
   }
   if (call_class == CallClass::kOperator && in_flight_ >= limits_.in_flight) {
     return Overloaded(limits_.in_flight,
@@ -72,6 +62,11 @@ absl::StatusOr<Admission::Client*> Admission::Enter(CallClass call_class,
 void Admission::Leave(Client* client) {
   --in_flight_;
   --client->in_flight;
+}
+
+bool Admission::MayWait(const Client& client) const {
+  return waiting_ < kWaitingPerSlot * limits_.in_flight &&
+         client.waiting < kWaitingPerSlot * limits_.per_client;
 }
 
 void Admission::Wait(Client* client) {

@@ -38,10 +38,9 @@ class Admission {
 
   // Whose call it is: it is counted until Leave, or as one that waits from Wait until LeaveWaiting.
   // Errors: kOverloaded; kShuttingDown while draining.
-  absl::StatusOr<Client*> Enter(CallClass call_class,
-                                std::string_view client,
-                                bool may_wait = false);
+  absl::StatusOr<Client*> Enter(CallClass call_class, std::string_view client);
   void Leave(Client* client);
+  bool MayWait(const Client& client) const;
   void Wait(Client* client);
   void LeaveWaiting(Client* client);
 

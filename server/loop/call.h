@@ -58,6 +58,8 @@ class Call {
   // call waits for the end of the request in its stead (a session), so that WAITING is the answer
   // now. False: the call itself has to wait.
   virtual bool WatchLock(LockId, WhenLockEnds) { return false; }
+  // False: too many calls wait already, this one is told WAITING and asks again.
+  virtual bool MayWait() const { return true; }
   // The call opens these transactions: who carries it may want to hear of their end.
   virtual void Opens(TxnId /*first*/, int64_t /*count*/) {}
   // The call asked for this lock outside any transaction.

@@ -97,9 +97,8 @@ absl::Status GrpcCall::Admit() {
   if (size > transport_.options_.max_message) {
     return wire::TooLarge(size, transport_.options_.max_message);
   }
-  SKEP_ASSIGN_OR_RETURN(
-      client_,
-      transport_.admission_.Enter(method().call_class, ClientOf(*context_), method().waits));
+  SKEP_ASSIGN_OR_RETURN(client_,
+                        transport_.admission_.Enter(method().call_class, ClientOf(*context_)));
   transport_.in_flight_.fetch_add(1, std::memory_order_relaxed);
   const MonoTime now = transport_.clock_.MonoNow();
   const gpr_timespec deadline = context_->raw_deadline();
@@ -149,6 +148,8 @@ Verdict GrpcCall::Decide(state::State& state, state::Now now, state::Unit& unit)
   if (waits_) transport_.admission_.Wait(client_);
   return verdict;
 }
+
+bool GrpcCall::MayWait() const { return transport_.admission_.MayWait(*client_); }
 
 int64_t GrpcCall::client() const { return ClientNumber(ClientOf(*context_)); }
 

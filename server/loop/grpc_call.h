@@ -60,6 +60,7 @@ class GrpcCall final : public Call, public Command {
   void Send() override;
   MonoTime deadline() const override { return deadline_; }
   int64_t client() const override;
+  bool MayWait() const override;
 
   // Command
   Verdict Decide(state::State& state, state::Now now, state::Unit& unit) override;

@@ -24,8 +24,12 @@ void SetLimits(const GrpcTransport::Options& options, grpc::ServerBuilder* build
   constexpr int64_t kRoomToSayWhy = 2;
   builder->SetMaxReceiveMessageSize(
       static_cast<int>(std::min<int64_t>(options.max_message * kRoomToSayWhy, INT_MAX)));
+  // A call beyond this number is not even sent: those that wait must leave room for the commit that
+  // they wait for.
+  const int64_t streams = options.limits.in_flight * (1 + Admission::kWaitingPerSlot) +
+                          options.spare_streams_per_connection;
   builder->AddChannelArgument(GRPC_ARG_MAX_CONCURRENT_STREAMS,
-                              static_cast<int>(options.max_streams_per_connection));
+                              static_cast<int>(std::min<int64_t>(streams, INT_MAX)));
   // Two servers on one port would share the clients between them.
   builder->AddChannelArgument(GRPC_ARG_ALLOW_REUSEPORT, 0);
   builder->AddChannelArgument(GRPC_ARG_HTTP2_MIN_RECV_PING_INTERVAL_WITHOUT_DATA_MS, 10'000);

@@ -53,9 +53,9 @@ class StreamService {
 class GrpcTransport final : public Transport {
  public:
   struct Options {
-    std::vector<std::string> listen;  // "unix:/run/skep/skepd.sock", "127.0.0.1:7083"
-    int64_t max_message = 4 << 20;    // bytes, incoming
-    int64_t max_streams_per_connection = 128;
+    std::vector<std::string> listen;             // "unix:/run/skep/skepd.sock", "127.0.0.1:7083"
+    int64_t max_message = 4 << 20;               // bytes, incoming
+    int64_t spare_streams_per_connection = 128;  // beyond the calls that `limits` admit
     Admission::Limits limits;
   };
 

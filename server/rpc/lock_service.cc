@@ -63,11 +63,8 @@ absl::Status Acquire(const v1::AcquireLocksRequest& request,
   SKEP_ASSIGN_OR_RETURN(const state::LockAnswer answer,
                         context.state.Lock(command, context.now, context.unit));
   if (command.txn.is_none() && !answer.lock.is_none()) call.Asks(answer.lock);
-  if (answer.state != LockState::kWaiting) {
-    wire::ToProto(answer, response);
-    return absl::OkStatus();
-  }
-  if (call.WatchLock(answer.lock, TellEnd)) {
+  if (answer.state != LockState::kWaiting || call.WatchLock(answer.lock, TellEnd) ||
+      !call.MayWait()) {
     wire::ToProto(answer, response);
     return absl::OkStatus();
   }
@@ -97,24 +94,6 @@ absl::Status Release(const v1::ReleaseLockRequest& request,
   return context.state.Release(command, context.now, context.unit);
 }
 
-// Who stands in the way of a waiting request: the lock and its component.
-void AddBlocker(const LockRow& row, Context& context, v1::Lock* lock) {
-  const auto answer = context.state.ExplainLock(row.lock, context.now);
-  if (!answer.ok() || answer->blocked_by.empty()) return;
-  const state::Blocker& blocker = answer->blocked_by.front();
-  lock->set_blocked_by_lock_id(blocker.lock.value());
-  state::ListLocks query;
-  query.after = LockId(blocker.lock.value() - 1);
-  query.limit = 1;  // requests are not split: all components of the one
-  for (const LockRow& held : context.state.Locks(query)) {
-    if (held.lock == blocker.lock && held.resource == blocker.resource &&
-        held.kind == blocker.kind) {
-      lock->set_blocked_by_component(held.component);
-      return;
-    }
-  }
-}
-
 void AddHeartbeat(const LockRow& row, Context& context, v1::Lock* lock) {
   if (row.txn.is_none()) return;
   const auto txn = context.state.GetTxn(row.txn, context.now);
@@ -137,22 +116,27 @@ absl::Status List(const v1::ListLocksRequest& request,
                   Context& context,
                   v1::ListLocksResponse* response) {
   SKEP_ASSIGN_OR_RETURN(const state::ListLocks command, wire::FromProto(request));
+  if (command.after.is_none()) {
+    for (const state::ViewLock& view : context.state.ViewLocks(command)) {
+      wire::ToProto(view, response->add_view_rebuilds());
+    }
+  }
   const std::vector<LockRow> rows = context.state.Locks(command);
   wire::PageBytes bytes;
+  LockId of_request;
+  std::pair<LockId, int32_t> blocker;
   for (const LockRow& row : rows) {
     v1::Lock* const lock = response->add_locks();
     wire::ToProto(row, lock);
     AddHeartbeat(row, context, lock);
-    if (row.state == LockState::kWaiting) AddBlocker(row, context, lock);
+    if (std::exchange(of_request, row.lock) != row.lock)
+      blocker = context.state.FirstBlockerOf(row.lock);
+    lock->set_blocked_by_lock_id(blocker.first.value());
+    lock->set_blocked_by_component(blocker.second);
     if (bytes.IsFullWith(*lock) && &row != &rows.back()) {
       response->set_next_page_token(wire::MakePageToken(
           wire::FilterOf(request), fmt::format("{}.{}", row.lock.value(), row.component)));
       return absl::OkStatus();
-    }
-  }
-  if (command.after.is_none()) {
-    for (const state::ViewLock& view : context.state.ViewLocks(command)) {
-      wire::ToProto(view, response->add_view_rebuilds());
     }
   }
   if (std::ssize(rows) >= command.limit) {

@@ -68,14 +68,27 @@ bool State::Impl::IsStale(LockId lock) const {
   const OpenTxn* txn = txns.Find(request.txn);
   if (txn == nullptr) return false;
   for (const auto& c : request.components) {
-    if (c.table.is_none() || c.kind < LockKind::kExclWrite) continue;
+    if (c.kind < LockKind::kExclWrite) continue;
     const bool overwrites =
         c.kind == LockKind::kExclusive || (c.declares && c.op == WriteOp::kOverwrite);
     const WriteOp op = overwrites ? WriteOp::kOverwrite : WriteOp::kUpdate;
     const std::string& partition = c.resource->partition;
-    if (FindConflict(
-            {c.table, partition, op}, marks.Newest(c.table, partition), txn->row.snapshot_seq))
-      return true;
+    const auto conflicts = [&](TableId table) {
+      return FindConflict(
+                 {table, partition, op}, marks.Newest(table, partition), txn->row.snapshot_seq)
+          .has_value();
+    };
+    if (!c.table.is_none()) {
+      if (conflicts(c.table)) return true;
+      continue;
+    }
+    const auto& names = registry.names();
+    const std::string& database = c.resource->database;
+    for (auto it = names.lower_bound({database, ""});
+         it != names.end() && it->first.database == database;
+         ++it) {
+      if (conflicts(it->second)) return true;
+    }
   }
   return false;
 }
@@ -132,6 +145,17 @@ std::vector<LockRow> State::Locks(const ListLocks& command) const {
     take(it->first, it->second);
   }
   return found;
+}
+
+std::pair<LockId, int32_t> State::FirstBlockerOf(LockId lock) const {
+  const std::vector<LockBlocker> blockers = impl_->lock_table.Blockers(lock, 1);
+  if (blockers.empty()) return {};
+  const LockBlocker& first = blockers.front();
+  const auto& components = impl_->lock_rows.Find(first.lock)->components;
+  const auto held = std::ranges::find_if(components, [&](const LockRows::Component& c) {
+    return *c.resource == first.held.resource && c.kind == first.held.kind;
+  });
+  return {first.lock, static_cast<int32_t>(held - components.begin()) + 1};
 }
 
 absl::StatusOr<LockAnswer> State::ExplainLock(LockId lock, Now now) const {

@@ -154,6 +154,8 @@ class State {
   absl::Status Release(const ReleaseLock& command, Now now, Unit& unit);
   std::vector<LockRow> Locks(const ListLocks& command) const;
   absl::StatusOr<LockAnswer> ExplainLock(LockId lock, Now now) const;
+  // The lock in its way, and which component of it, from 1; none where it does not wait.
+  std::pair<LockId, int32_t> FirstBlockerOf(LockId lock) const;
 
   // -- materialised views
   // Errors: those of a transaction that ended; kOperationNotAllowed for another type.

@@ -63,18 +63,17 @@ TEST(Admission, TakesNoSlotFromWhoWaitsForALock) {
   Admission admission({.in_flight = 4, .per_client = 2});
   std::vector<Admission::Client*> waiting;
   for (int64_t i = 0; i < 2 * Admission::kWaitingPerSlot; ++i) {
-    const auto client = admission.Enter(CallClass::kOrdinary, "patient", true);
+    const auto client = admission.Enter(CallClass::kOrdinary, "patient");
     ASSERT_THAT(client, IsOk());
     admission.Wait(*client);
     waiting.push_back(*client);
   }
   EXPECT_EQ(admission.in_flight(), 0);
-  EXPECT_THAT(admission.Enter(CallClass::kOrdinary, "patient", true),
-              HasReason(ErrorReason::kOverloaded));
+  EXPECT_FALSE(admission.MayWait(*waiting.front()));
   EXPECT_THAT(admission.Enter(CallClass::kOrdinary, "patient"), IsOk()) << "the holder goes on";
-  EXPECT_THAT(admission.Enter(CallClass::kOrdinary, "other", true), IsOk());
+  EXPECT_TRUE(admission.MayWait(**admission.Enter(CallClass::kOrdinary, "other")));
   admission.LeaveWaiting(waiting.front());
-  EXPECT_THAT(admission.Enter(CallClass::kOrdinary, "patient", true), IsOk());
+  EXPECT_TRUE(admission.MayWait(*waiting.front()));
 }
 
 TEST(Admission, RefusesOrdinaryCallsWhileDraining) {

@@ -372,7 +372,7 @@ TEST_F(ErrorsTest, ACallWhoseDeadlinePassedIsNotBegun) {
 class AdmissionOverTheWireTest : public RpcFixture {
  protected:
   void SetUp() override {
-    options_.transport.limits = {.in_flight = 4, .per_client = 1};
+    options_.transport.limits = {.in_flight = 16, .per_client = 10};
     RpcFixture::SetUp();
     CreateTable("orders");
   }
@@ -388,29 +388,28 @@ TEST_F(AdmissionOverTheWireTest, WhoWaitsIsNotInTheWayOfWhomItWaitsFor) {
                    LockRequest(holder, "orders", v1::LOCK_KIND_EXCLUSIVE),
                    &held),
               IsOk());
-  // As many as may wait for each slot, and this client has one.
+  // As many as may wait for each slot, all on the connection of the holder.
   struct Waiting {
     grpc::ClientContext context;
     v1::AcquireLocksResponse response;
     grpc::Status status;
     std::unique_ptr<grpc::ClientAsyncResponseReader<v1::AcquireLocksResponse>> call;
   };
-  std::vector<Waiting> all(loop::Admission::kWaitingPerSlot);
+  std::vector<Waiting> all(10 * loop::Admission::kWaitingPerSlot);
   grpc::CompletionQueue queue;
   auto stub = v1::LockService::NewStub(channel_);
   for (Waiting& one : all) {
     one.call = stub->AsyncAcquireLocks(&one.context, wanted, &queue);
     one.call->Finish(&one.response, &one.status, nullptr);
   }
-  v1::AcquireLocksRequest at_once = wanted;
-  at_once.set_no_wait(true);
-  absl::Status refused;
-  do {
-    v1::AcquireLocksResponse response;
-    refused = Call(&Locks::AcquireLocks, *locks_, at_once, &response);
-  } while (refused.ok());
-  EXPECT_THAT(refused, HasReason(ErrorReason::kOverloaded));
-  EXPECT_TRUE(wire::RetryDelay(last_).has_value());
+  v1::ListLocksRequest list;
+  list.set_page_size(1'000);
+  for (v1::ListLocksResponse listed; listed.locks_size() <= std::ssize(all);) {
+    ASSERT_THAT(Call(&Locks::ListLocks, *locks_, list, &listed), IsOk());
+  }
+  v1::AcquireLocksResponse one_more;
+  EXPECT_THAT(Call(&Locks::AcquireLocks, *locks_, wanted, &one_more), IsOk());
+  EXPECT_EQ(one_more.state(), v1::LOCK_STATE_WAITING) << "queued, and told so at once";
   v1::ListTablesResponse tables;
   EXPECT_THAT(Call(&Tables::ListTables, *tables_, v1::ListTablesRequest(), &tables), IsOk());
   EXPECT_THAT(Commit(holder), IsOk());

@@ -407,5 +407,14 @@ TEST(ListLocks, FiltersAndPagesWithoutSplittingARequest) {
               HasReason(ErrorReason::kNoSuchLock));
 }
 
+TEST(Grants, OfADatabaseSayThatOneOfItsTablesHasChanged) {
+  Locking l;
+  const TxnId txn = l.server.Open();
+  l.server.Write("b", WriteOp::kUpdate);
+  EXPECT_FALSE(
+      l.Ask(txn, {{"da", "", ""}, LockKind::kExclWrite, std::nullopt, false}).snapshot_stale);
+  EXPECT_TRUE(l.Ask(txn, OnTable("", LockKind::kExclWrite)).snapshot_stale);
+}
+
 }  // namespace
 }  // namespace skep::state
