@@ -70,8 +70,11 @@ absl::StatusOr<std::shared_ptr<RemoteTransaction>> RemoteTransaction::Begin(
       break;
     }
     auto begun = BeginInSteps(session, open, options, until);
-    if (ReasonOf(begun.status()) != ErrorReason::kTxnAborted || !open.repeat()) return begun;
-    // What the lost attempt opened had been refused the rest, and is no more.
+    // What a lost attempt opened had been refused the rest, and is no more; or the snapshot is of
+    // no use. Nothing was handed out, so another transaction serves as well.
+    const ErrorReason reason = ReasonOf(begun.status());
+    const bool gone = reason == ErrorReason::kTxnAborted && open.repeat();
+    if (!gone && reason != ErrorReason::kSnapshotTooOld) return begun;
     open.clear_request_id();
     open.clear_repeat();
     return BeginInSteps(session, std::move(open), options, until);
@@ -215,7 +218,13 @@ absl::Status RemoteTransaction::TakeInSteps(const BeginOptions& options, MonoTim
     const auto left = std::chrono::ceil<milliseconds>(until - session_->clock().MonoNow());
     // Who was to wait and has waited already asks once more without.
     const LockOptions wait{std::max(left, milliseconds(0))};
-    SKEP_RETURN_IF_ERROR(Lock(options.locks, wait).status());  // and a fresh snapshot
+    SKEP_ASSIGN_OR_RETURN(const LockGrant grant, Lock(options.locks, wait));
+    if (grant.snapshot_stale) {  // a fresh one was refused: the server has started again
+      return MakeError(ErrorReason::kSnapshotTooOld,
+                       "the snapshot of transaction " + id().ToString() +
+                           " is older than its locks; begin again",
+                       {{"txnId", id().ToString()}});
+    }
   }
   for (const TableName& table : options.writes) {
     SKEP_RETURN_IF_ERROR(AllocateWriteId(table).status());

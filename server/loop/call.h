@@ -49,6 +49,9 @@ class Call {
   virtual void Refuse(const absl::Status& status) = 0;
   virtual void Send() = 0;
 
+  // The answer comes later and will have about so many bytes.
+  virtual void ExpectAnswer(size_t /*bytes*/) {}
+
   // When the client gives up; a call without a deadline has 30 s.
   virtual MonoTime deadline() const = 0;
   // A number for the process that calls, the same for all its calls; 0: it did not say who it is.

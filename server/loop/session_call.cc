@@ -37,14 +37,18 @@ bool SessionCall::Read(google::protobuf::MessageLite* request) {
 
 void SessionCall::Reply(const google::protobuf::MessageLite& response) {
   answer_ = AnswerBytes(number(), method_->field, response);
+  ExpectAnswer(answer_.size());
   refused_ = false;
 }
 
 void SessionCall::ReplyWith(const google::protobuf::MessageLite& response,
                             const std::shared_ptr<const std::string>& shared) {
   answer_ = AnswerBytes(number(), method_->field, response, *shared);
+  ExpectAnswer(answer_.size());
   refused_ = false;
 }
+
+void SessionCall::ExpectAnswer(size_t bytes) { session_->ledger.Expect(number(), bytes); }
 
 int64_t SessionCall::client() const { return session_->client; }
 

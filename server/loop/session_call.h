@@ -81,6 +81,7 @@ class SessionCall final : public Call, public Command {
                  const std::shared_ptr<const std::string>& shared) override;
   void Refuse(const absl::Status& status) override;
   void Send() override;
+  void ExpectAnswer(size_t bytes) override;
   MonoTime deadline() const override { return deadline_; }
   int64_t client() const override;
   bool WatchLock(LockId lock, WhenLockEnds then) override {

@@ -51,6 +51,16 @@ absl::StatusOr<SessionLedger::Taken> SessionLedger::Take(int64_t number,
   return Taken::kRun;
 }
 
+void SessionLedger::Expect(int64_t number, size_t bytes) {
+  const auto now = static_cast<int64_t>(bytes);
+  answer_bytes_ += now - std::exchange(At(number).expected, now);
+}
+
+absl::Status SessionLedger::CheckRoomForAnswers() const {
+  if (answer_bytes_ <= limits_.answer_bytes) return absl::OkStatus();
+  return Unread("bytes of answers", limits_.answer_bytes);
+}
+
 void SessionLedger::Answer(int64_t number, std::string answer) {
   Slot& slot = At(number);
   SKEP_CHECK(!slot.answered);
@@ -74,6 +84,7 @@ void SessionLedger::Forget(int64_t number) {
   if (slot.acknowledged) return;
   slot.acknowledged = true;
   ++acknowledged_;
+  answer_bytes_ -= slot.expected;
   if (slot.credit) {
     --credit_operations_;
     credit_bytes_ -= slot.bytes;
@@ -184,7 +195,7 @@ void SessionLedger::NoteFailure(int64_t number, std::string what, const std::vec
 
 std::string SessionLedger::FailureOf(TxnId txn) const {
   for (const auto& [number, failure] : failures_) {
-    if (std::find(failure.txns.begin(), failure.txns.end(), txn) == failure.txns.end()) continue;
+    if (!txn.is_none() && std::ranges::count(failure.txns, txn) == 0) continue;
     return fmt::format("operation {} ({})", number, failure.what);
   }
   return {};

@@ -25,7 +25,8 @@ class SessionLedger {
  public:
   struct Limits {
     int64_t operations = 4096;
-    int64_t bytes = 4 << 20;  // of requests
+    int64_t bytes = 4 << 20;          // of requests
+    int64_t answer_bytes = 32 << 20;  // short requests may have long answers
     // Operations that need no credit (commit, abort, heartbeat, release) and answers to those that
     // had none: a client may have this many times `operations` of all kinds unacknowledged.
     int64_t slack = 4;
@@ -43,6 +44,11 @@ class SessionLedger {
   // The client sends operation `number`. Errors: kInvalidRequest for a gap or a number below 1;
   // kOverloaded where more is unacknowledged than any client needs: the stream must end.
   absl::StatusOr<Taken> Take(int64_t number, int64_t bytes, bool needs_credit);
+
+  // The answer of a taken operation will have so many bytes; they count until it is acknowledged.
+  void Expect(int64_t number, size_t bytes);
+  // Errors: kOverloaded while they add up to more than the limit.
+  absl::Status CheckRoomForAnswers() const;
 
   // The answer of a taken operation, as it will be sent. Once per operation.
   void Answer(int64_t number, std::string answer);
@@ -72,7 +78,7 @@ class SessionLedger {
 
   // an operation that was to change these transactions failed.
   void NoteFailure(int64_t number, std::string what, const std::vector<TxnId>& txns);
-  // What failed of `txn` and was not acknowledged yet; empty: nothing.
+  // What failed of `txn` (none: of any) and was not acknowledged yet; empty: nothing.
   std::string FailureOf(TxnId txn) const;
   bool has_failures() const { return !failures_.empty(); }
 
@@ -85,6 +91,7 @@ class SessionLedger {
   struct Slot {
     std::string answer;
     int32_t bytes = 0;  // of credit; none: it needed none
+    int64_t expected = 0;
     bool credit = false;
     bool answered = false;
     bool sent = false;
@@ -106,6 +113,7 @@ class SessionLedger {
   int64_t pending_ = 0;
   int64_t credit_operations_ = 0;
   int64_t credit_bytes_ = 0;
+  int64_t answer_bytes_ = 0;
   std::vector<int64_t> unsent_;  // in the order of answering
   int64_t unsent_bytes_ = 0;     // of answers and notices
   int64_t first_notice_ = 1;

@@ -134,20 +134,20 @@ absl::Status Sessions::Admit(const SessionCall& call) {
   const SessionMethod& method = call.method();
   if (draining_ && method.needs_credit()) return RefusedWhileDraining();
   const SessionLedger& ledger = call.session()->ledger;
+  if (method.needs_credit()) return ledger.CheckRoomForAnswers();
   if (!method.commits || !ledger.has_failures()) return absl::OkStatus();
-  for (const TxnId txn : call.txns()) {
-    const std::string failure = ledger.FailureOf(txn);
-    if (failure.empty()) continue;
-    return MakeError(
-        ErrorReason::kOperationNotAllowed,
-        fmt::format("transaction {} cannot commit: {} came before in the stream and failed, so "
-                    "its write set may not be complete; look at that answer, acknowledge it, then "
-                    "commit or abort",
-                    txn.value(),
-                    failure),
-        {{"txnId", txn.ToString()}, {"operation", "commit"}});
-  }
-  return absl::OkStatus();
+  // One that goes by its source's id may be any of them.
+  const std::vector<TxnId> named = call.txns();
+  const TxnId txn = named.empty() ? TxnId() : named.back();
+  const std::string failure = ledger.FailureOf(txn);
+  if (failure.empty()) return absl::OkStatus();
+  return MakeError(
+      ErrorReason::kOperationNotAllowed,
+      fmt::format("{} cannot commit: {} came before in the stream and failed, so its write set may "
+                  "not be complete; look at that answer, acknowledge it, then commit or abort",
+                  txn.is_none() ? "a replicated transaction" : "transaction " + txn.ToString(),
+                  failure),
+      {{"txnId", txn.ToString()}, {"operation", "commit"}});
 }
 
 std::string Sessions::RequestIdOf(const SessionCall& call) {

@@ -53,6 +53,9 @@ absl::StatusOr<PlanPtr> ReadPlan(const v1::BeginTransactionRequest& request) {
   auto plan = std::make_shared<Plan>();
   SKEP_ASSIGN_OR_RETURN(plan->open, wire::FromProto(request.open()));
   if (plan->open.count != 1) return wire::BadField("open.count", "a fused begin opens one");
+  if (plan->open.sources)
+    return wire::BadField("open.replication_policy",
+                          "replicated transactions are opened by OpenTransactions");
   if (request.locks_size() > 0) {
     v1::AcquireLocksRequest locks;
     locks.set_txn_id(1);  // replaced by the one that is opened
@@ -66,6 +69,13 @@ absl::StatusOr<PlanPtr> ReadPlan(const v1::BeginTransactionRequest& request) {
   plan->lists.names_all = request.names_all();
   plan->with_snapshot = request.with_snapshot();
   return plan;
+}
+
+absl::Status TakeSnapshot(Plan& plan, state::State& state, state::Now now, state::Unit& unit) {
+  SKEP_ASSIGN_OR_RETURN(const CommitSeq seq, state.SnapshotAtGrant(plan.txn, now, unit));
+  plan.response.mutable_transaction()->set_snapshot_seq(seq.value());
+  plan.response.mutable_lock()->clear_snapshot_stale();
+  return absl::OkStatus();
 }
 
 absl::Status Allocate(Plan& plan, state::State& state, state::Now now, state::Unit& unit) {
@@ -144,8 +154,7 @@ void TellOutcome(const PlanPtr& plan, const absl::Status& status, const loop::Se
 // The locks were granted: snapshot and write ids are those of now.
 void GoOnAtGrant(const PlanPtr& plan, loop::BatchCore& core, const loop::SendNotice& send) {
   const auto take = [](Plan& p, state::State& state, state::Now now, state::Unit& unit) {
-    SKEP_ASSIGN_OR_RETURN(const CommitSeq seq, state.SnapshotAtGrant(p.txn, now, unit));
-    p.response.mutable_transaction()->set_snapshot_seq(seq.value());
+    SKEP_RETURN_IF_ERROR(TakeSnapshot(p, state, now, unit));
     return Allocate(p, state, now, unit);
   };
   RunStep(plan, core, take, [plan, &core, send](const absl::Status& status) {
@@ -183,6 +192,9 @@ absl::Status OpenAndLock(Plan& plan, Context& context) {
     wire::ToProto(answer, plan.response.mutable_lock());
     plan.response.set_state(plan.response.lock().state());
     if (answer.state != LockState::kAcquired) return absl::OkStatus();
+    // The grant may have come while no session waited for it. Where the first attempt got as
+    // far as a write id or a list, its snapshot is that of the grant, and this one is refused.
+    if (opened.repeated) TakeSnapshot(plan, context.state, context.now, context.unit).IgnoreError();
   }
   return Allocate(plan, context.state, context.now, context.unit);
 }
@@ -197,7 +209,9 @@ absl::Status BeginTransaction(const v1::BeginTransactionRequest& request,
   loop::BatchCore& core = context.call.core;
   const absl::Status begun = OpenAndLock(*plan, context);
   if (!begun.ok()) {
-    if (!plan->txn.is_none()) Undo(*plan, context.state, context.now, context.unit);
+    // Under a request id that is used again the transaction is that of another request.
+    const bool own = !plan->txn.is_none() && ReasonOf(begun) != ErrorReason::kRequestIdReused;
+    if (own) Undo(*plan, context.state, context.now, context.unit);
     return begun;
   }
   if (plan->response.state() == v1::LOCK_STATE_NOT_ACQUIRED) {
@@ -220,6 +234,8 @@ absl::Status BeginTransaction(const v1::BeginTransactionRequest& request,
     *response = plan->response;
     return absl::OkStatus();
   }
+  constexpr size_t kBytesOfEntry = 8;
+  if (plan->with_snapshot) call.ExpectAnswer(kBytesOfEntry * context.state.TxnListEntries());
   context.release = loop::Release::kLater;
   LookAfterUnit(plan, core, [plan, &call](const absl::Status& status) {
     if (status.ok()) {

@@ -34,6 +34,7 @@ class AbortedIntervals {
 
   std::optional<AbortCause> CauseOf(int64_t id) const;
   int64_t count() const { return count_; }
+  size_t interval_count() const { return intervals_.size(); }
   std::vector<Interval> Intervals() const;
   // Members above `after`, ascending, at most `limit`.
   std::vector<int64_t> IdsAfter(int64_t after, int64_t limit) const;

@@ -55,6 +55,7 @@ struct OpenedTxns {
   CommitSeq snapshot_seq;
   std::chrono::milliseconds timeout{0};
   std::vector<std::pair<TxnId, TxnId>> replicated;  // (there, here), by the ids there
+  bool repeated = false;  // an earlier call with this request id opened them
 };
 
 struct PartitionWrite {

@@ -124,6 +124,8 @@ class State {
   // the unit, under whatever lock it holds now. Nothing was handed out before; where
   // something was: kOperationNotAllowed.
   absl::StatusOr<CommitSeq> SnapshotAtGrant(TxnId txn, Now now, Unit& unit);
+  // Open transactions and intervals of aborted ones: what a snapshot of now would list. O(1).
+  size_t TxnListEntries() const;
   // Ends the transactions and locks whose lease is over, so many at once that the unit stays small
   // (NextExpiry says that there are more), and forgets outdated compactions. A stall of the loop is
   // added to all leases first.

@@ -82,7 +82,7 @@ Pins::Reach ReachOf(const TxnFacts& row) {
 
 // The same ids again; their snapshot as long as one of them is open.
 OpenedTxns OpenedBefore(const RequestRow& request, const TxnTable& txns) {
-  OpenedTxns answer{TxnId(request.first_id), request.count, {}, {}, {}};
+  OpenedTxns answer{TxnId(request.first_id), request.count, {}, {}, {}, /*repeated=*/true};
   const auto it = txns.open().lower_bound(answer.first);
   if (it == txns.open().end() || it->first.value() >= request.first_id + request.count)
     return answer;
@@ -92,6 +92,8 @@ OpenedTxns OpenedBefore(const RequestRow& request, const TxnTable& txns) {
 }
 
 }  // namespace
+
+size_t State::TxnListEntries() const { return impl_->txns.list_entries(); }
 
 absl::StatusOr<OpenedTxns> State::Open(const OpenTxns& command, Now now, Unit& unit) {
   Impl& s = *impl_;

@@ -90,6 +90,7 @@ class TxnTable {
   int64_t aborted_count() const { return aborted_.count(); }
   using OpenTxns = IdMap<TxnId, OpenTxn>;
   const OpenTxns& open() const { return open_; }
+  size_t list_entries() const { return open_.size() + aborted_.interval_count(); }
   const AbortedIntervals& aborted() const { return aborted_; }
 
   OpenTxn* Find(TxnId id);  // open ones; valid until it ends

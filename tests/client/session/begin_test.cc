@@ -227,5 +227,17 @@ TEST(SessionBeats, KeepNoTransactionWhoseHandleIsGone) {
   EXPECT_EQ(world.server->Txn((*kept)->id().value())->state, TxnState::kOpen);
 }
 
+TEST_F(BeginWithLocks, R3SeesWhomItWaitedForAlsoOverARestart) {
+  world_.no_sessions = true;
+  session_ = world_.NewSession();
+  const auto holder = Hold(*session_, seconds(5));
+  world_.executor.PostAt(world_.clock.MonoNow() + seconds(2), [this] { world_.Restart(); });
+  auto txn = session_->Begin(AllOfOrders(LockMode::kExclWrite));
+  ASSERT_THAT(txn, IsOk());
+  EXPECT_TRUE((*txn)->core()->GetValidWriteIds(kOrders)->IsValid(WriteId(1)));
+  EXPECT_THAT((*txn)->Commit(), IsOk());
+  EXPECT_EQ(OpenTxns(world_), 0);
+}
+
 }  // namespace
 }  // namespace skep::client

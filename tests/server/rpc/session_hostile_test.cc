@@ -270,5 +270,35 @@ TEST_F(SessionHostileTest, WhileTheServerDrainsOnlyWhatEndsIsAccepted) {
   EXPECT_THAT(fresh.error(), HasReason(ErrorReason::kShuttingDown));
 }
 
+TEST_F(SessionHostileTest, ShortRequestsDoNotPileUpLongAnswers) {
+  options_.limits.answer_bytes = 10'000;
+  Restart();
+  FakeStream& stream = Connect();
+  v1::SessionRequest request;
+  AddOpen(request, 1, 1'000);
+  Send(stream, request);
+  int64_t next = 2;
+  for (const bool fused : {false, true}) {
+    request.Clear();
+    const int64_t first = next;
+    request.set_answered_below(first);
+    for (; next < first + 20; ++next) {
+      v1::SessionOperation& operation = Add(request, next);
+      if (fused) {
+        operation.mutable_begin_transaction()->mutable_open()->set_user("ada");
+        operation.mutable_begin_transaction()->set_with_snapshot(true);
+      } else {
+        operation.mutable_get_snapshot()->set_txn_id(7);
+      }
+    }
+    AddCommit(request, next++, 1);
+    Send(stream, request);
+    const v1::SessionResponse response = Read(stream);
+    EXPECT_THAT(StatusOf(response, first), IsOk());
+    EXPECT_THAT(StatusOf(response, first + 19), HasReason(ErrorReason::kOverloaded));
+    EXPECT_THAT(StatusOf(response, first + 20), IsOk()) << "what ends things needs no room";
+  }
+}
+
 }  // namespace
 }  // namespace skep::rpc

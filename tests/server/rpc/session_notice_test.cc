@@ -285,5 +285,27 @@ TEST_F(SessionNoticeTest, AFusedBeginOfAUnitThatWasNotStoredNeverWas) {
   EXPECT_FALSE(Txn(2).ok());
 }
 
+TEST_F(SessionNoticeTest, R23ARepeatedBeginSeesWhomItWaitedFor) {
+  v1::SessionRequest request;
+  v1::BeginTransactionRequest* begin = AddBegin(request, 1);
+  begin->mutable_open()->set_request_id("a request's name");
+  Send(*stream_, request);
+  Restart();
+  EndElsewhere(holder_);
+  FakeStream& next = Connect();
+  begin->mutable_open()->set_repeat(true);
+  Send(next, request);
+  const v1::SessionResponse response = Read(next);
+  ASSERT_THAT(StatusOf(response, 1), IsOk());
+  EXPECT_THAT(AnswerTo(response, 1)->begin_transaction().snapshot().txns().open(), ElementsAre(2));
+
+  // Another request under that id is refused, and ends nothing.
+  request.mutable_operations(0)->set_number(2);
+  begin->mutable_locks(0)->set_kind(v1::LOCK_KIND_SHARED_READ);
+  Send(next, request);
+  EXPECT_THAT(StatusOf(Read(next), 2), HasReason(ErrorReason::kRequestIdReused));
+  EXPECT_EQ(Txn(2)->state, TxnState::kOpen);
+}
+
 }  // namespace
 }  // namespace skep::rpc

@@ -478,5 +478,16 @@ TEST_F(SessionTest, HivesTextOfAListIsRefusedWhereNoMessageCouldHoldIt) {
   EXPECT_THAT(MessageOf(StatusOf(Read(stream), 2)), HasSubstr("no ranges"));
 }
 
+TEST_F(SessionTest, R6ACommitByTheSourcesIdDoesNotPassAFailure) {
+  FakeStream& stream = Connect();
+  v1::SessionRequest request;
+  AddPartitions(request, 1, 1, "missing", "p=1");
+  auto* commit = Add(request, 2).mutable_commit_transaction();
+  commit->set_replication_policy("east");
+  commit->set_source_txn_id(70);
+  Send(stream, request);
+  EXPECT_THAT(StatusOf(Read(stream), 2), HasReason(ErrorReason::kOperationNotAllowed));
+}
+
 }  // namespace
 }  // namespace skep::rpc
