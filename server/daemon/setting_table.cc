@@ -273,6 +273,13 @@ void AddServerKeys(std::vector<Setting>* table) {
       "false",
       "Copy and migrate a store of an older version instead of refusing to start.",
       [](Settings & s) -> auto& { return s.store.auto_migrate; }));
+  table->push_back(SizeKey(
+      "store.reserve",
+      "16MiB",
+      "Room kept for commits and aborts on a full disk: about 160 bytes for each of txn.max_open.",
+      [](Settings & s) -> auto& { return s.store.reserve; },
+      1 << 20,
+      1 << 30));
   table->push_back(ListKey(
       "warehouse.roots",
       {},

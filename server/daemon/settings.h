@@ -22,6 +22,7 @@ struct Settings {
     std::string form;         // "log", "tables"
     std::string synchronous;  // "full", "extra"
     bool auto_migrate = false;
+    int64_t reserve = 0;  // bytes
   } store;
   struct Warehouse {
     std::vector<std::string> roots;  // normalised

@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "storage/base/log.h"
@@ -13,11 +14,13 @@ namespace {
 
 // How often a full disk is looked at again.
 constexpr std::chrono::milliseconds kPause{5};
+// The shortest segment of the log, and what a filesystem needs to describe it.
+constexpr int64_t kPiece = (256 + 16) << 10;
 
 class FileReserveImpl final : public DiskReserve {
  public:
   FileReserveImpl(std::string path, int64_t bytes) : path_(std::move(path)), bytes_(bytes) {}
-  ~FileReserveImpl() override { GiveBack(); }
+  ~FileReserveImpl() override { ShrinkTo(0); }
 
   bool Take() override {
     const int fd = ::open(path_.c_str(), O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
@@ -25,15 +28,24 @@ class FileReserveImpl final : public DiskReserve {
     // A filesystem that cannot set room aside has no reserve: then a full disk is found as before.
     const int error = ::posix_fallocate(fd, 0, bytes_);
     ::close(fd);
-    if (error == 0 || error == EOPNOTSUPP || error == EINVAL) return true;
-    GiveBack();
-    return false;
+    ShrinkTo(error == 0 ? bytes_ : held_);
+    return error == 0 || error == EOPNOTSUPP || error == EINVAL;
   }
-  void GiveBack() override { ::unlink(path_.c_str()); }
+  bool GiveBack() override {
+    if (held_ == 0) return false;
+    ShrinkTo(std::max<int64_t>(0, held_ - kPiece));
+    return true;
+  }
 
  private:
+  void ShrinkTo(int64_t bytes) {
+    held_ = bytes > 0 && ::truncate(path_.c_str(), bytes) == 0 ? bytes : 0;
+    if (held_ == 0) ::unlink(path_.c_str());
+  }
+
   const std::string path_;
   const int64_t bytes_;
+  int64_t held_ = 0;
 };
 
 }  // namespace
@@ -50,19 +62,24 @@ ReservedStore::ReservedStore(std::unique_ptr<MetaStore> store,
       clock_(clock),
       held_(reserve_->Take()),
       tried_(clock.MonoNow()) {
-  if (!held_) Log(LogLevel::kWarn, "store.no_reserve", {});
+  if (!held_)
+    Log(LogLevel::kWarn,
+        "store.no_reserve",
+        {{"message", "nothing new is taken: free space, or lower store.reserve"}});
 }
 
 absl::Status ReservedStore::Append(const Effects& effects) {
   absl::Status status = store_->Append(effects);
-  if (ReasonOf(status) != ErrorReason::kStoreFull || !held_) return status;
-  Log(LogLevel::kWarn,
-      "store.full",
-      {{"message", "transactions can end; nothing new is taken until there is room"}});
-  held_ = false;
-  tried_ = clock_.MonoNow();
-  reserve_->GiveBack();
-  return store_->Append(effects);
+  while (ReasonOf(status) == ErrorReason::kStoreFull && reserve_->GiveBack()) {
+    if (std::exchange(held_, false)) {
+      Log(LogLevel::kWarn,
+          "store.full",
+          {{"message", "transactions can end; nothing new is taken until there is room"}});
+    }
+    tried_ = clock_.MonoNow();
+    status = store_->Append(effects);
+  }
+  return status;
 }
 
 bool ReservedStore::HasRoom() {

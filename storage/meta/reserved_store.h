@@ -14,9 +14,10 @@ namespace skep::meta {
 class DiskReserve {
  public:
   virtual ~DiskReserve() = default;
-  // False: there is no room for it.
+  // All of it. False: there is no room for that; what it had, it keeps.
   virtual bool Take() = 0;
-  virtual void GiveBack() = 0;
+  // A piece: whoever filled the disk would take the rest. False: nothing was left.
+  virtual bool GiveBack() = 0;
 };
 // A file of `bytes` beside the store that is gone with the process; one that was left is taken
 // over.

@@ -49,7 +49,8 @@ class BadInputTest : public ::testing::Test {
   std::string Read(const std::string& resource);
 
   testing::TempDir dir_;
-  DaemonProcess daemon_{{.directory = dir_.path(), .args = {"--cleaner.interval", "50ms"}}};
+  DaemonProcess daemon_{{.directory = dir_.path(),
+                         .args = {"--cleaner.interval", "50ms", "--store.reserve", "1MiB"}}};
   std::unique_ptr<client::Session> session_;
 
  private:

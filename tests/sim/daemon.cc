@@ -22,8 +22,9 @@ class SimReserve final : public meta::DiskReserve {
   SimReserve(SimDisk& disk, int64_t bytes) : disk_(disk), bytes_(bytes) {}
   ~SimReserve() override { GiveBack(); }
   bool Take() override { return held_ = held_ || disk_.Grow(bytes_); }
-  void GiveBack() override {
-    if (std::exchange(held_, false)) disk_.GiveRoom(bytes_);
+  bool GiveBack() override {
+    if (held_) disk_.GiveRoom(bytes_);
+    return std::exchange(held_, false);
   }
 
  private:

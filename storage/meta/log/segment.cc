@@ -123,12 +123,12 @@ absl::StatusOr<std::vector<ScannedRecord>> ScanSegment(std::string_view bytes,
     records.push_back(*record);
     at += static_cast<size_t>(record->header.size());
   }
-  // Each record was synced before the next was written: behind a torn one there is none.
+  // Each record was synced before the next was written: behind a torn one none has begun.
   for (size_t later = at + kRecordAlignment; later < bytes.size(); later += kRecordAlignment) {
-    if (RecordAt(bytes, later, header.salt)) {
+    if (ReadRecordHeader(bytes.substr(later), header.salt)) {
       return Damaged(path,
                      static_cast<int64_t>(at),
-                     fmt::format("a damaged unit (a later one, at offset {}, is whole)", later));
+                     fmt::format("a damaged unit (a later one begins at offset {})", later));
     }
   }
   return records;

@@ -25,7 +25,7 @@ class FakeReserve final : public DiskReserve {
  public:
   FakeReserve(bool& room, bool& held) : room_(room), held_(held) {}
   bool Take() override { return held_ = room_; }
-  void GiveBack() override { held_ = false; }
+  bool GiveBack() override { return std::exchange(held_, false); }
 
  private:
   bool& room_;
@@ -105,7 +105,10 @@ TEST(FileReserve, TakesUpTheBytesAndGoesWithItsOwner) {
   auto reserve = FileReserve(store, 1 << 20);
   ASSERT_TRUE(reserve->Take());
   EXPECT_EQ(std::filesystem::file_size(file), 1u << 20);
-  reserve->GiveBack();
+  ASSERT_TRUE(reserve->GiveBack());
+  EXPECT_GT(std::filesystem::file_size(file), 1u << 19) << "piece by piece";
+  while (reserve->GiveBack()) {
+  }
   EXPECT_FALSE(std::filesystem::exists(file));
   ASSERT_TRUE(reserve->Take());
   reserve.reset();

@@ -282,5 +282,12 @@ TEST(Segment, FilesAreFoundByNumber) {
   EXPECT_THAT(fs.Stat(dir / "skep.db-wal"), IsOk());
 }
 
+TEST(Segment, TakesNoTwoDamagedUnitsForATornOne) {
+  Segment segment = MakeSegment(400);
+  for (const size_t before : {kUnits - 3, kUnits - 2})
+    segment.bytes[segment.ends[before] + kRecordHeaderSize] ^= 1;
+  EXPECT_THAT(Scan(segment.bytes), HasReason(ErrorReason::kCorruptStore));
+}
+
 }  // namespace
 }  // namespace skep::meta
