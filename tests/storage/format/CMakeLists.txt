@@ -1,5 +1,5 @@
 skep_test(storage_format_test
-  SOURCES fixtures.cc made_file.cc plain_rows.cc random_predicates.cc random_rows.cc slow_rle.cc orc_acid_file_test.cc orc_bloom_test.cc orc_copy_refusals_test.cc orc_copy_test.cc orc_damage_test.cc orc_decoder_test.cc orc_differential_test.cc orc_encoders_test.cc orc_made_columns_test.cc orc_modes_test.cc orc_prune_test.cc orc_reader_test.cc orc_statistics_merge_test.cc orc_streaming_test.cc orc_tail_test.cc orc_writer_test.cc orc_written_columns_test.cc predicate_test.cc vocabulary_test.cc
+  SOURCES fixtures.cc made_file.cc plain_rows.cc random_predicates.cc random_rows.cc slow_rle.cc orc_acid_file_test.cc orc_bloom_test.cc orc_copy_test.cc orc_damage_test.cc orc_decoder_test.cc orc_differential_test.cc orc_encoders_test.cc orc_made_columns_test.cc orc_modes_test.cc orc_prune_test.cc orc_reader_test.cc orc_statistics_merge_test.cc orc_streaming_test.cc orc_tail_test.cc orc_writer_test.cc orc_written_columns_test.cc predicate_test.cc vocabulary_test.cc
   DEPS skep::storage_format skep::orc_proto nlohmann_json::nlohmann_json ZLIB::ZLIB)
 
 # Replaces malloc, which sanitizers do too.

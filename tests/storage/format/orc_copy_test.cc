@@ -1,15 +1,20 @@
 // Stripes that move from file to file as bytes.
 
 #include <filesystem>
+#include <fstream>
+#include <functional>
 #include <random>
 
 #include <arrow/adapters/orc/adapter.h>
 #include <arrow/builder.h>
 #include <arrow/io/file.h>
 #include <arrow/record_batch.h>
+#include <arrow/util/decimal.h>
 
+#include "storage/format/orc/orc.pb.h"
 #include "storage/format/orc/stripe.h"
 #include "storage/format/orc/writer.h"
+#include "storage/format/vocabulary.h"
 #include "storage/fs/posix_file_system.h"
 #include "tests/storage/format/fixtures.h"
 #include "tests/storage/format/insert_events.h"
@@ -21,12 +26,15 @@ namespace skep::orc {
 namespace {
 
 using ::skep::testing::FileRow;
+using ::skep::testing::HasReason;
 using ::skep::testing::Inserts;
 using ::skep::testing::IsOk;
 using ::skep::testing::OpenOrc;
 using ::skep::testing::RandomBatch;
 using ::skep::testing::ReadRows;
 using ::skep::testing::TempDir;
+using ::testing::AllOf;
+using ::testing::HasSubstr;
 
 std::vector<Column> Of(const char* text) { return *ParseColumns(text); }
 
@@ -223,6 +231,172 @@ TEST(CopyStripe, CopiesStripesOfHive) {
     ASSERT_EQ(one.size(), 1U);
     EXPECT_EQ(one[0].row, before[row].row);
   }
+}
+
+// ---- what is refused ----
+
+std::shared_ptr<arrow::RecordBatch> Days(const std::vector<int32_t>& days) {
+  arrow::Date32Builder builder;
+  EXPECT_TRUE(builder.AppendValues(days).ok());
+  return arrow::RecordBatch::Make(arrow::schema({arrow::field("d", arrow::date32())}),
+                                  static_cast<int64_t>(days.size()),
+                                  {*builder.Finish()});
+}
+
+TEST(CopyStripe, RefusesWhatTheFileSaysOtherwiseByName) {
+  TempDir dir;
+  WriterOptions plain;
+  Write(dir / "a", Of("n bigint"), plain, {Numbers(5, 10)}, 5);
+  SKEP_ASSERT_OK_AND_ASSIGN(const auto source, OpenOrc(dir / "a"));
+  const auto with = [&](const auto& change) {
+    WriterOptions options = plain;
+    change(&options);
+    return options;
+  };
+  struct Case {
+    const char* columns;
+    WriterOptions options;
+    const char* says;
+  };
+  const Case kCases[] = {
+      {"n int", plain, "its schema is struct<operation:int"},
+      {"m bigint", plain, "its schema is struct<operation:int"},
+      {"n bigint, m int", plain, "its schema is struct<operation:int"},
+      {"n bigint",
+       with([](WriterOptions* o) { o->compression = Compression::kZstd; }),
+       "it is compressed with zlib, not zstd"},
+      {"n bigint",
+       with([](WriterOptions* o) { o->block_size = 4 << 10; }),
+       "its compression blocks have 262144 bytes, more than 4096"},
+      {"n bigint",
+       with([](WriterOptions* o) { o->row_index_stride = 500; }),
+       "it has row groups of 10000 rows, not row groups of 500 rows"},
+      {"n bigint",
+       with([](WriterOptions* o) { o->row_index_stride = 0; }),
+       "it has row groups of 10000 rows, not no row groups"},
+  };
+  for (const Case& c : kCases) {
+    SCOPED_TRACE(c.says);
+    const auto writer = Open(dir / "b", Of(c.columns), c.options);
+    const absl::Status status = writer->CopyStripe(*source, 0);
+    EXPECT_THAT(status, HasReason(ErrorReason::kNotSupported));
+    EXPECT_THAT(status.message(),
+                AllOf(HasSubstr("stripe 0 of " + (dir / "a") + " cannot be copied into"),
+                      HasSubstr(c.says)));
+  }
+  // A larger block is no reason, and a refusal leaves the file as it was.
+  const auto writer =
+      Open(dir / "b", Of("n bigint"), with([](WriterOptions* o) { o->block_size = 1 << 20; }));
+  EXPECT_THAT(writer->CopyStripe(*source, 1), HasReason(ErrorReason::kNotSupported));
+  ASSERT_THAT(writer->CopyStripe(*source, 0), IsOk());
+  EXPECT_THAT(writer->CopyStripe(*source, 0), HasReason(ErrorReason::kInternal)) << "a step back";
+}
+
+TEST(CopyStripe, RefusesDaysOfAnotherCalendarWhereItMatters) {
+  TempDir dir;
+  const WriterOptions hybrid = {.calendar = Calendar::kJulianGregorian};
+  Write(dir / "new", Of("d date"), hybrid, {Days({-141427, 0})});
+  Write(dir / "old", Of("d date"), hybrid, {Days({-171664, 0})});
+  WriterOptions unindexed = hybrid;
+  unindexed.row_index_stride = 0;
+  Write(dir / "unknown", Of("d date"), unindexed, {Days({0})});
+  const auto copy = [&](const char* name, uint32_t stride) {
+    const auto source = OpenOrc(dir / name);
+    return Open(dir / "b", Of("d date"), {.row_index_stride = stride})->CopyStripe(**source, 0);
+  };
+  EXPECT_THAT(copy("new", 10000), IsOk());
+  EXPECT_THAT(copy("old", 10000).message(), HasSubstr("its days are of the hybrid calendar"));
+  EXPECT_THAT(copy("unknown", 0).message(), HasSubstr("its days are of the hybrid calendar"));
+}
+
+// The file, uncompressed, with what its tail says changed.
+void Retell(const std::string& path,
+            const std::function<void(proto::Footer*, proto::PostScript*)>& change) {
+  std::string bytes = skep::testing::ReadFile(path);
+  const auto ps_length = static_cast<uint8_t>(bytes.back());
+  proto::PostScript ps;
+  ASSERT_TRUE(ps.ParseFromString(bytes.substr(bytes.size() - 1 - ps_length, ps_length)));
+  ASSERT_EQ(ps.compression(), 0U);
+  const size_t footer_at = bytes.size() - 1 - ps_length - ps.footer_length();
+  proto::Footer footer;
+  ASSERT_TRUE(footer.ParseFromString(bytes.substr(footer_at, ps.footer_length())));
+  change(&footer, &ps);
+  const std::string new_footer = footer.SerializeAsString();
+  ps.set_footer_length(new_footer.size());
+  const std::string new_ps = ps.SerializeAsString();
+  bytes = bytes.substr(0, footer_at) + new_footer + new_ps + static_cast<char>(new_ps.size());
+  std::ofstream(path, std::ios::binary) << bytes;
+}
+
+// What a reader forgives the writer of a file it would not forgive us.
+TEST(CopyStripe, RefusesFilesOfWritersWhoseFaultsAreKnown) {
+  constexpr uint32_t kJava = 0, kCpp = 1, kTrino = 4;
+  arrow::Decimal128Builder amounts(arrow::decimal128(10, 2));
+  ASSERT_TRUE(amounts.Append(arrow::Decimal128(5)).ok());
+  const auto amount = arrow::RecordBatch::Make(
+      arrow::schema({arrow::field("a", arrow::decimal128(10, 2))}), 1, {*amounts.Finish()});
+  const auto time = [](int64_t micros) {
+    arrow::TimestampBuilder builder(arrow::timestamp(arrow::TimeUnit::MICRO),
+                                    arrow::default_memory_pool());
+    EXPECT_TRUE(builder.Append(micros).ok());
+    const auto type = arrow::timestamp(arrow::TimeUnit::MICRO);
+    return *format::ToVocabulary(
+        *arrow::RecordBatch::Make(arrow::schema({arrow::field("t", type)}), 1, {*builder.Finish()}),
+        Of("t timestamp"));
+  };
+  const auto written_by = [](uint32_t writer, uint32_t version) {
+    return [=](proto::Footer* footer, proto::PostScript* ps) {
+      footer->set_writer(writer);
+      ps->set_writer_version(version);
+    };
+  };
+  const auto of_11 = [](proto::Footer*, proto::PostScript* ps) { ps->set_version(1, 11); };
+  struct Case {
+    const char* columns;
+    std::shared_ptr<arrow::RecordBatch> rows;
+    std::function<void(proto::Footer*, proto::PostScript*)> change;
+    const char* says;  // nullptr: it is copied
+    bool bloom = false;
+  };
+  const Case kCases[] = {
+      {"n bigint", Numbers(0, 5), written_by(kJava, 7), nullptr},
+      {"n bigint", Numbers(0, 5), written_by(kJava, 6), nullptr},
+      {"n bigint", Numbers(0, 5), written_by(kJava, 5), "statistics are those of writer version 5"},
+      {"n bigint", Numbers(0, 5), of_11, "it is of an ORC version before 0.12"},
+      {"a decimal(10,2)", amount, written_by(kJava, 7), nullptr},
+      {"a decimal(10,2)", amount, written_by(kJava, 6), "its bounds of decimals"},
+      {"t timestamp", time(5'000'000), written_by(kTrino, 6), nullptr},
+      {"t timestamp", time(-5'000'000), written_by(kJava, 7), nullptr},
+      {"t timestamp", time(-5'000'000), written_by(kTrino, 6), "instants before 1970 in Trino's"},
+      {"n bigint", Numbers(0, 5), written_by(kJava, 7), nullptr, true},
+      {"n bigint", Numbers(0, 5), written_by(kCpp, 6), "bloom filters of ORC C++", true},
+  };
+  for (const Case& c : kCases) {
+    SCOPED_TRACE(std::string(c.columns) + " " + (c.says == nullptr ? "copied" : c.says));
+    TempDir dir;
+    WriterOptions options;
+    options.compression = Compression::kNone;
+    if (c.bloom) options.bloom_columns = {"n"};
+    Write(dir / "a", Of(c.columns), options, {c.rows});
+    Retell(dir / "a", c.change);
+    SKEP_ASSERT_OK_AND_ASSIGN(const auto source, OpenOrc(dir / "a"));
+    const absl::Status status = Open(dir / "b", Of(c.columns), options)->CopyStripe(*source, 0);
+    if (c.says == nullptr) {
+      EXPECT_THAT(status, IsOk());
+      continue;
+    }
+    EXPECT_THAT(status, HasReason(ErrorReason::kNotSupported));
+    EXPECT_THAT(status.message(), HasSubstr(c.says));
+  }
+}
+
+TEST(CopyStripe, RefusesRowsThatAreNoEvents) {
+  SKEP_REQUIRE_FIXTURES();
+  TempDir dir;
+  SKEP_ASSERT_OK_AND_ASSIGN(
+      const auto plain, OpenOrc(skep::testing::Fixture("orc/apache-orc/TestOrcFile.test1.orc")));
+  EXPECT_THAT(Open(dir / "b", Of("n bigint"), {})->CopyStripe(*plain, 0).message(),
+              HasSubstr("its rows are not those of an ACID table"));
 }
 
 }  // namespace
