@@ -76,10 +76,18 @@ BatchCore::BatchCore(const Options& options,
       last_tick_(clock.MonoNow()) {}
 
 BatchCore::~BatchCore() {
+  Abandon();
   if (reaper_) executor_.Cancel(*reaper_);
   for (const LockId lock : waiters_.Locks()) {
     for (const LockWaiters::Entry& entry : waiters_.Take(lock)) CancelTimer(entry);
   }
+}
+
+void BatchCore::Abandon() {
+  if (!HasUnit()) return;
+  // First: commands that are owned are answered as they go, and may ask for more.
+  fatal_.Update(MakeError(ErrorReason::kShuttingDown, "the server is shutting down"));
+  CloseUnit();
 }
 
 absl::Status BatchCore::LoadState() {
@@ -174,11 +182,13 @@ void BatchCore::Publish() {
   const bool compactions = compactions_changed_ && PutsCompaction(unit_->effects());
   if (observer_ != nullptr) observer_->UnitEnds(&unit_->effects());
   std::vector<Member> batch = CloseUnit();
-  // What is answered may begin the next unit.
+  // What is answered may begin the next unit, whose events and grants are not durable yet.
   std::vector<state::Event> events = std::exchange(events_memory_, {});
+  const std::vector<state::LockNotice> notices = state_->TakeNotices();
   last_unit_ = batch.size();
   for (Member& member : batch) member.command->Durable();
-  AnswerNotices();
+  for (const state::LockNotice& notice : notices)
+    AnswerAll(waiters_.Take(notice.lock), notice.answer);
   batch.clear();
   if (batch_.empty()) batch_ = std::move(batch);  // its memory serves the next unit
   if (observer_ != nullptr) observer_->UnitEnded();
@@ -186,12 +196,6 @@ void BatchCore::Publish() {
   events_memory_ = std::move(events);
   if (compactions) compactions_changed_();
   ArmReaper();
-}
-
-void BatchCore::AnswerNotices() {
-  for (const state::LockNotice& notice : state_->TakeNotices()) {
-    AnswerAll(waiters_.Take(notice.lock), notice.answer);
-  }
 }
 
 // Nothing of the unit is stored, or nobody knows: what memory holds is ahead of what is durable.

@@ -89,6 +89,8 @@ class BatchCore {
   size_t last_unit() const { return last_unit_; }
   // Ends the open unit. No-op without one.
   void Flush();
+  // For who goes while a unit is open: it is never stored, and no command runs any more.
+  void Abandon();
   // Nothing waits: the store may tidy up.
   void Idle() { store_.Idle(); }
   // False: the store takes only what ends things.
@@ -150,7 +152,6 @@ class BatchCore {
   void Publish();
   std::vector<Member> CloseUnit();
   void Fail(const absl::Status& status);
-  void AnswerNotices();
   void AnswerAll(const std::vector<LockWaiters::Entry>& entries,
                  const absl::StatusOr<state::LockAnswer>& answer);
   void AnswerWaiting(LockId lock);

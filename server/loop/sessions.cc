@@ -42,6 +42,7 @@ Sessions::Sessions(const Options& options, std::vector<SessionMethod> methods, B
 
 Sessions::~Sessions() {
   core_.Observe(nullptr);
+  core_.Abandon();  // its commands point to our calls
   for (const auto& [id, session] : sessions_) {
     if (session->timer) core_.executor().Cancel(*session->timer);
     for (const auto& [lock, watch] : session->watches) core_.Forget(*watch);

@@ -324,5 +324,20 @@ TEST_F(BatchCoreTest, ARestartRecoversEverythingThatWasAnswered) {
   EXPECT_EQ(core_->state().ToStored(), store_.state());
 }
 
+TEST_F(BatchCoreTest, RunsNothingWhileItGoesWithAnOpenUnit) {
+  TxnId txn;
+  const auto open = StartOpen(&txn);
+  absl::Status follow_up;
+  core_->RunOwned(MakeCommand([](state::State&, state::Now, state::Unit&) {},
+                              [&follow_up, core = core_.get()](const absl::Status&) {
+                                core->RunOwned(MakeCommand(
+                                    [](state::State&, state::Now, state::Unit&) { ADD_FAILURE(); },
+                                    [&](const absl::Status& status) { follow_up = status; }));
+                              }));
+  core_.reset();
+  EXPECT_THAT(follow_up, HasReason(ErrorReason::kShuttingDown));
+  EXPECT_EQ(store_.units(), 0);
+}
+
 }  // namespace
 }  // namespace skep::loop

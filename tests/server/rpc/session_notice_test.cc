@@ -307,5 +307,25 @@ TEST_F(SessionNoticeTest, R23ARepeatedBeginSeesWhomItWaitedFor) {
   EXPECT_EQ(Txn(2)->state, TxnState::kOpen);
 }
 
+TEST_F(SessionNoticeTest, AGrantIsNotToldWithTheUnitBeforeItsOwn) {
+  v1::SessionRequest request;
+  AddLock(request, 1, OpenElsewhere().value(), "orders", v1::LOCK_KIND_EXCLUSIVE);
+  Send(*stream_, request);
+  Read(*stream_);
+  const auto abort_of = [](TxnId txn) {
+    return [txn](state::State& state, state::Now now, state::Unit& unit) {
+      EXPECT_THAT(state.AbortOne(txn, AbortCause::kUser, now, unit), IsOk());
+    };
+  };
+  // The answer to one unit begins the next, in which the holder ends.
+  core_->RunOwned(loop::MakeCommand(abort_of(OpenElsewhere()), [&](const absl::Status&) {
+    core_->RunOwned(loop::MakeCommand(abort_of(holder_), [](const absl::Status&) {}));
+  }));
+  core_->Flush();
+  EXPECT_EQ(Read(*stream_).notices_size(), 0);
+  core_->Flush();
+  EXPECT_EQ(Read(*stream_).notices_size(), 1);
+}
+
 }  // namespace
 }  // namespace skep::rpc
