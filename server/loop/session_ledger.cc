@@ -61,6 +61,11 @@ absl::Status SessionLedger::CheckRoomForAnswers() const {
   return Unread("bytes of answers", limits_.answer_bytes);
 }
 
+absl::Status SessionLedger::CheckBacklog() const {
+  if (answer_bytes_ <= 2 * limits_.answer_bytes) return absl::OkStatus();
+  return Unread("bytes of answers and notices", 2 * limits_.answer_bytes);
+}
+
 void SessionLedger::Answer(int64_t number, std::string answer) {
   Slot& slot = At(number);
   SKEP_CHECK(!slot.answered);
@@ -127,8 +132,9 @@ absl::Status SessionLedger::Acknowledge(int64_t below, const std::vector<int64_t
 absl::Status SessionLedger::AddNotice(std::string notice) {
   if (std::ssize(notices_) >= limits_.notices) return Unread("notices", limits_.notices);
   unsent_bytes_ += std::ssize(notice);
+  answer_bytes_ += std::ssize(notice);
   notices_.push_back(std::move(notice));
-  return absl::OkStatus();
+  return CheckBacklog();
 }
 
 absl::Status SessionLedger::AcknowledgeNotices(int64_t below) {
@@ -141,6 +147,7 @@ absl::Status SessionLedger::AcknowledgeNotices(int64_t below) {
     } else {
       unsent_bytes_ -= std::ssize(notices_.front());  // seen on an earlier stream
     }
+    answer_bytes_ -= std::ssize(notices_.front());
     notices_.pop_front();
     ++first_notice_;
   }

@@ -49,6 +49,9 @@ class SessionLedger {
   void Expect(int64_t number, size_t bytes);
   // Errors: kOverloaded while they add up to more than the limit.
   absl::Status CheckRoomForAnswers() const;
+  // Errors: kOverloaded at twice the limit, notices included, which only operations reach that were
+  // let in before their answers could be weighed: the session must end.
+  absl::Status CheckBacklog() const;
 
   // The answer of a taken operation, as it will be sent. Once per operation.
   void Answer(int64_t number, std::string answer);

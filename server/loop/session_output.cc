@@ -75,10 +75,15 @@ void Sessions::Notify(const SessionPtr& session, int64_t operation, v1::SessionN
   notice.set_operation(operation);
   const absl::Status added = session->ledger.AddNotice(notice.SerializeAsString());
   if (added.ok()) return MarkDirty(session);
-  // A client that acknowledges nothing: it cannot be told what it missed, so it may not go on.
+  GiveUp(session, added);
+}
+
+// A client that acknowledges nothing: it cannot be told what it missed, so it may not go on.
+void Sessions::GiveUp(const SessionPtr& session, const absl::Status& why) {
+  if (std::exchange(session->fenced, true)) return;
   Stream* const stream = session->stream;
   EndSession(session);
-  if (stream != nullptr) EndStream(*stream, added);
+  if (stream != nullptr) EndStream(*stream, why);
 }
 
 // ---- units, locks, transactions ----
@@ -211,9 +216,11 @@ void Sessions::BeatForBegins(const Session& session) {
 
 void Sessions::Answer(SessionCall& call, std::string answer) {
   const SessionPtr session = call.session();
-  session->ledger.Answer(call.number(), std::move(answer));
+  const absl::Status kept = session->ledger.CheckBacklog();
+  if (kept.ok()) session->ledger.Answer(call.number(), std::move(answer));
   call.Clear();
   free_.push_back(&call);
+  if (!kept.ok()) return GiveUp(session, kept);
   MarkDirty(session);
 }
 

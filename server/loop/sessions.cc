@@ -86,7 +86,7 @@ void Sessions::SessionMessageArrived(Stream& stream, std::string bytes) {
   if (!session->watches.empty()) BeatForBegins(*session);
   if (status.ok()) status = RunAll(session, message.operations, shared);
   if (!status.ok()) return EndStream(stream, status);
-  if (!message.rest.end()) return;
+  if (!message.rest.end() || session->fenced) return;
   Deliver(*session);
   EndSession(session);
   EndStream(stream, absl::OkStatus());
@@ -192,6 +192,7 @@ absl::Status Sessions::RunAll(const SessionPtr& session,
   for (const bool first : {true, false}) {
     if (first && !has_first) continue;
     for (const Planned& plan : planned) {
+      if (session->fenced) return absl::OkStatus();  // given up: its stream has ended
       if ((plan.method != nullptr && plan.method->first) == first) {
         Run(session, *plan.operation, bytes, deadline);
       }

@@ -87,6 +87,7 @@ class Sessions final : public StreamHandler, private UnitObserver, private Opera
   void DeliverAll();
   void Deliver(Session& session);
   void Notify(const SessionPtr& session, int64_t operation, v1::SessionNotice& notice);
+  void GiveUp(const SessionPtr& session, const absl::Status& why);
   friend class LockWatch;
   void LockEnded(const SessionPtr& session,
                  LockId lock,

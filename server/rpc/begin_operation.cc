@@ -144,7 +144,7 @@ void LookAfterUnit(const PlanPtr& plan, loop::BatchCore& core, Done done) {
 void TellOutcome(const PlanPtr& plan, const absl::Status& status, const loop::SendNotice& send) {
   v1::SessionNotice notice;
   if (status.ok()) {
-    *notice.mutable_begun() = plan->response;
+    *notice.mutable_begun() = std::move(plan->response);
   } else {
     wire::ToProto(status, notice.mutable_failed());
   }
@@ -239,7 +239,7 @@ absl::Status BeginTransaction(const v1::BeginTransactionRequest& request,
   context.release = loop::Release::kLater;
   LookAfterUnit(plan, core, [plan, &call](const absl::Status& status) {
     if (status.ok()) {
-      call.Reply(plan->response);
+      call.Reply(std::exchange(plan->response, {}));  // the plan lives as long as its whole unit
     } else {
       call.Refuse(status);
     }

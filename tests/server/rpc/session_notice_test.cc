@@ -327,5 +327,18 @@ TEST_F(SessionNoticeTest, AGrantIsNotToldWithTheUnitBeforeItsOwn) {
   EXPECT_EQ(Read(*stream_).notices_size(), 1);
 }
 
+TEST_F(SessionNoticeTest, GrantsDoNotPileUpWithoutEnd) {
+  options_.limits.answer_bytes = 10'000;
+  Restart();
+  FakeStream& stream = Connect();
+  v1::SessionRequest request;
+  AddOpen(request, 1, 1'000);
+  for (int64_t number = 2; number < 20; ++number) AddBegin(request, number);
+  Send(stream, request);
+  ASSERT_FALSE(stream.ended());
+  EndElsewhere(holder_);
+  EXPECT_THAT(stream.error(), HasReason(ErrorReason::kOverloaded));
+}
+
 }  // namespace
 }  // namespace skep::rpc
