@@ -23,6 +23,12 @@ absl::StatusOr<std::unique_ptr<SqliteStore>> OpenTables(const LogStoreOptions& o
   return std::move(recovered.tables);
 }
 
+absl::StatusOr<std::unique_ptr<MetaStore>> OpenForm(StoreForm form,
+                                                    const LogStoreOptions& options) {
+  if (form == StoreForm::kTables) return OpenTables(options);
+  return LogStore::Open(options);
+}
+
 // A start that needs room on a full disk, told what for.
 absl::Status WhyItNeedsRoom(const absl::Status& status) {
   if (ReasonOf(status) != ErrorReason::kStoreFull) return status;
@@ -39,20 +45,19 @@ absl::Status WhyItNeedsRoom(const absl::Status& status) {
 
 absl::StatusOr<std::unique_ptr<MetaStore>> OpenStore(StoreForm form,
                                                      const LogStoreOptions& options) {
-  std::unique_ptr<MetaStore> store;
-  if (form == StoreForm::kTables) {
-    auto tables = OpenTables(options);
-    if (!tables.ok()) return WhyItNeedsRoom(tables.status());
-    store = *std::move(tables);
-  } else {
-    auto log = LogStore::Open(options);
-    if (!log.ok()) return WhyItNeedsRoom(log.status());
-    store = *std::move(log);
+  absl::StatusOr<std::unique_ptr<MetaStore>> store = OpenForm(form, options);
+  const auto is_full = [&] { return ReasonOf(store.status()) == ErrorReason::kStoreFull; };
+  // After any other failure the reserve may be that of a daemon that runs.
+  std::unique_ptr<DiskReserve> reserve;
+  if (options.reserve_bytes > 0 && (store.ok() || is_full())) {
+    reserve = FileReserve(options.tables.path, options.reserve_bytes);
+    while (is_full() && reserve->GiveBack()) store = OpenForm(form, options);
   }
-  if (options.reserve_bytes == 0) return store;
+  if (!store.ok()) return WhyItNeedsRoom(store.status());
+  if (reserve == nullptr) return store;
   static auto* const system_clock = new SystemClock;
-  return std::make_unique<ReservedStore>(std::move(store),
-                                         FileReserve(options.tables.path, options.reserve_bytes),
+  return std::make_unique<ReservedStore>(*std::move(store),
+                                         std::move(reserve),
                                          options.clock != nullptr ? *options.clock : *system_clock);
 }
 

@@ -1,6 +1,7 @@
 #include "storage/meta/reserved_store.h"
 
 #include <fcntl.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -19,7 +20,10 @@ constexpr int64_t kPiece = (256 + 16) << 10;
 
 class FileReserveImpl final : public DiskReserve {
  public:
-  FileReserveImpl(std::string path, int64_t bytes) : path_(std::move(path)), bytes_(bytes) {}
+  FileReserveImpl(std::string path, int64_t bytes) : path_(std::move(path)), bytes_(bytes) {
+    struct stat left {};
+    if (::lstat(path_.c_str(), &left) == 0 && S_ISREG(left.st_mode)) held_ = left.st_size;
+  }
   ~FileReserveImpl() override { ShrinkTo(0); }
 
   bool Take() override {

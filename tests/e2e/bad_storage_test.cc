@@ -216,6 +216,18 @@ TEST_F(BadStorage, AStoreThatIsFullLetsTransactionsEnd) {
   EXPECT_THAT(next, IsOk());
 }
 
+TEST_F(BadStorage, ADaemonThatWasKilledStartsOnItsReserve) {
+  auto txn = session_->Begin();
+  ASSERT_THAT(txn, IsOk());
+  daemon_.Kill();
+  store_.Fill();
+  ASSERT_TRUE(daemon_.Start()) << daemon_.Log();
+  EXPECT_THAT((*txn)->Commit(), IsOk());
+  store_.Empty();
+  ASSERT_EQ(daemon_.Terminate(), 0);
+  ASSERT_TRUE(daemon_.Start()) << daemon_.Log();
+}
+
 // Root may write everywhere: the writer is another user, in the group that may use the socket.
 TEST_F(BadInputTest, AWarehouseWithoutPermission) {
   if (::geteuid() != 0) GTEST_SKIP() << "another user's program can only be started by root";

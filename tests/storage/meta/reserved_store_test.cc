@@ -122,5 +122,14 @@ TEST(FileReserve, ThatDoesNotFitLeavesNothing) {
   EXPECT_TRUE(std::filesystem::is_empty(dir.path()));
 }
 
+TEST(FileReserve, KeepsWhatAKillLeftWhereNoMoreFits) {
+  testing::TempDir dir;
+  std::ofstream(dir / "skep.db-reserve") << std::string(4096, 'x');
+  auto reserve = FileReserve(dir / "skep.db", int64_t{1} << 62);
+  EXPECT_FALSE(reserve->Take());
+  EXPECT_EQ(std::filesystem::file_size(dir / "skep.db-reserve"), 4096u);
+  EXPECT_TRUE(reserve->GiveBack());
+}
+
 }  // namespace
 }  // namespace skep::meta
