@@ -161,9 +161,11 @@ class Bounds {
     if (calendar_ == Calendar::kJulianGregorian && low < kGregorian) return;
     // TY-22: until 1970 had begun in every zone, what a writer counted is not what is read.
     // Fractions are cut either way, the last second reads late, and old offsets of a zone differ
-    // between libraries, by a day where the date line has moved.
-    if (low < kDay) low -= 2 * kDay;
-    if (high < kDay) high += 2 * kDay;
+    // between libraries, by a day where the date line has moved. Nor did it count by a table's
+    // zone.
+    const bool other_zone = !tail_.time_defaults.zone.empty();
+    if (low < kDay || other_zone) low -= 2 * kDay;
+    if (high < kDay || other_zone) high += 2 * kDay;
     range->min = Literal(WallTime{low * 1000, 0});
     range->max = Literal(WallTime{high * 1000 + 999, 999});
   }

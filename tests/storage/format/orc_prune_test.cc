@@ -116,6 +116,8 @@ std::vector<Case> Cases() {
   const double nan = std::numeric_limits<double>::quiet_NaN();
   Tail untrusted = TailOf(kCpp, 6);
   untrusted.row_index_stride = 0;
+  Tail zoned = TailOf(kCpp, 6);
+  zoned.time_defaults.zone = "America/Los_Angeles";
   const auto stripe = StatisticsLevel::kStripe;
   const auto group = StatisticsLevel::kRowGroup;
   return {
@@ -240,6 +242,12 @@ std::vector<Case> Cases() {
        Times(-5'364'662'400'000, -5'364'662'400'000),
        Eq("1799-12-31 23:36:32"),
        true},
+      {"summer time of a table's zone",
+       "timestamp",
+       Times(1'593'604'800'000, 1'593'604'800'000),
+       Eq("2020-07-01 13:00:00"),
+       true,
+       zoned},
       {"a week from an old time", "timestamp", Times(-7000, -7000), Eq("1969-12-24"), false},
       {"local time statistics of old writers",
        "timestamp",
