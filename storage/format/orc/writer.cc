@@ -12,27 +12,54 @@ namespace skep::orc {
 
 namespace {
 
-// After an error, and after Close, every call has the same answer.
-class Fuse {
+// Events into a file; how the file is finished is left open. After an error, and after Close, every
+// call has the same answer.
+template <class Interface>
+class FileWriter : public Interface {
  public:
+  absl::Status Append(const Batch& batch) final {
+    return Guard([&] { return content_.Append(batch); });
+  }
+  absl::Status EndStripe() final {
+    return Guard([&] { return content_.EndStripe(); });
+  }
+  absl::Status CopyStripe(Reader& source, size_t stripe) final {
+    SKEP_RETURN_IF_ERROR(content_.CheckCopy(source, stripe));
+    return Guard([&] { return content_.CopyStripe(source, stripe); });
+  }
+  absl::StatusOr<FileSummary> Close() final {
+    SKEP_RETURN_IF_ERROR(Guard([&] { return Finish(); }));
+    ended_ = MakeError(ErrorReason::kInternal, path_ + " is closed");
+    return content_.summary();
+  }
+
+ protected:
+  FileWriter(fs::FileSystem& fs,
+             std::string path,
+             std::unique_ptr<fs::WritableFile> file,
+             const std::vector<Column>& columns,
+             const WriterOptions& options)
+      : fs_(fs),
+        path_(std::move(path)),
+        content_(std::move(file), path_, columns, options, [this] { return EndStripe(); }) {}
+
+  virtual absl::Status Finish() = 0;
+
   template <class Call>
   absl::Status Guard(const Call& call) {
-    if (blown_.ok()) blown_ = call();
-    return blown_;
+    if (ended_.ok()) ended_ = call();
+    return ended_;
   }
-  void Blow(absl::Status status) {
-    if (blown_.ok()) blown_ = std::move(status);
-  }
+
+  fs::FileSystem& fs_;
+  const std::string path_;
+  AcidFile content_;
 
  private:
-  absl::Status blown_;
+  absl::Status ended_;
 };
 
-absl::Status Closed(const std::string& path) {
-  return MakeError(ErrorReason::kInternal, path + " is closed");
-}
-
-class Writer final : public AcidWriter {
+class Writer final : public FileWriter<AcidWriter> {
  public:
   Writer(fs::FileSystem& fs,
          std::string path,
@@ -40,10 +67,8 @@ class Writer final : public AcidWriter {
          std::unique_ptr<fs::WritableFile> file,
          const std::vector<Column>& columns,
          const WriterOptions& options)
-      : fs_(fs),
-        path_(std::move(path)),
-        temporary_(std::move(temporary)),
-        content_(std::move(file), path_, columns, options, [this] { return EndStripe(); }) {}
+      : FileWriter(fs, std::move(path), std::move(file), columns, options),
+        temporary_(std::move(temporary)) {}
 
   ~Writer() override {
     if (renamed_) return;
@@ -56,24 +81,8 @@ class Writer final : public AcidWriter {
     }
   }
 
-  absl::Status Append(const Batch& batch) override {
-    return fuse_.Guard([&] { return content_.Append(batch); });
-  }
-  absl::Status EndStripe() override {
-    return fuse_.Guard([&] { return content_.EndStripe(); });
-  }
-  absl::Status CopyStripe(Reader& source, size_t stripe) override {
-    SKEP_RETURN_IF_ERROR(content_.CheckCopy(source, stripe));
-    return fuse_.Guard([&] { return content_.CopyStripe(source, stripe); });
-  }
-  absl::StatusOr<FileSummary> Close() override {
-    SKEP_RETURN_IF_ERROR(fuse_.Guard([&] { return Finish(); }));
-    fuse_.Blow(Closed(path_));
-    return content_.summary();
-  }
-
  private:
-  absl::Status Finish() {
+  absl::Status Finish() override {
     SKEP_RETURN_IF_ERROR(content_.WriteTail());
     SKEP_RETURN_IF_ERROR(content_.file().Close());  // syncs
     closed_ = true;
@@ -82,11 +91,7 @@ class Writer final : public AcidWriter {
     return fs_.SyncDirectory(fs::ParentPath(path_));
   }
 
-  fs::FileSystem& fs_;
-  const std::string path_;
   const std::string temporary_;
-  AcidFile content_;
-  Fuse fuse_;
   bool closed_ = false, renamed_ = false;
 };
 
@@ -98,7 +103,7 @@ std::string LengthEntry(int64_t length) {
   return out;
 }
 
-class StreamingWriter final : public StreamingAcidWriter {
+class StreamingWriter final : public FileWriter<StreamingAcidWriter> {
  public:
   StreamingWriter(fs::FileSystem& fs,
                   std::string path,
@@ -107,30 +112,16 @@ class StreamingWriter final : public StreamingAcidWriter {
                   std::unique_ptr<fs::WritableFile> side,
                   const std::vector<Column>& columns,
                   const WriterOptions& options)
-      : fs_(fs),
-        path_(std::move(path)),
+      : FileWriter(fs, std::move(path), std::move(file), columns, options),
         side_path_(std::move(side_path)),
-        side_(std::move(side)),
-        content_(std::move(file), path_, columns, options, [this] { return EndStripe(); }) {}
+        side_(std::move(side)) {}
 
-  absl::Status Append(const Batch& batch) override {
-    return fuse_.Guard([&] { return content_.Append(batch); });
-  }
-  absl::Status EndStripe() override {
-    return fuse_.Guard([&] { return content_.EndStripe(); });
-  }
-  absl::Status CopyStripe(Reader& source, size_t stripe) override {
-    SKEP_RETURN_IF_ERROR(content_.CheckCopy(source, stripe));
-    return fuse_.Guard([&] { return content_.CopyStripe(source, stripe); });
-  }
+  // The data file goes before the side file, without which it would count as it is.
+  ~StreamingWriter() override { content_.Drop(); }
+
   absl::StatusOr<int64_t> Flush() override {
-    SKEP_RETURN_IF_ERROR(fuse_.Guard([&] { return FlushNews(); }));
+    SKEP_RETURN_IF_ERROR(Guard([&] { return FlushNews(); }));
     return flushed_;
-  }
-  absl::StatusOr<FileSummary> Close() override {
-    SKEP_RETURN_IF_ERROR(fuse_.Guard([&] { return Finish(); }));
-    fuse_.Blow(Closed(path_));
-    return content_.summary();
   }
 
  private:
@@ -147,7 +138,7 @@ class StreamingWriter final : public StreamingAcidWriter {
     return absl::OkStatus();
   }
 
-  absl::Status Finish() {
+  absl::Status Finish() override {
     // A tail at the very end, for those who do not know of side files.
     if (content_.has_news()) SKEP_RETURN_IF_ERROR(content_.WriteTail());
     SKEP_RETURN_IF_ERROR(content_.file().Close());  // syncs
@@ -156,11 +147,8 @@ class StreamingWriter final : public StreamingAcidWriter {
     return fs_.SyncDirectory(fs::ParentPath(path_));
   }
 
-  fs::FileSystem& fs_;
-  const std::string path_, side_path_;
+  const std::string side_path_;
   std::unique_ptr<fs::WritableFile> side_;
-  AcidFile content_;
-  Fuse fuse_;
   int64_t flushed_ = 0;
 };
 
