@@ -9,7 +9,7 @@
 #include "storage/base/text.h"
 #include "storage/format/calendar.h"
 #include "storage/format/orc/names.h"
-#include "storage/format/orc/stripe.h"
+#include "storage/format/orc/read/stripe.h"
 #include "storage/format/orc/tail.h"
 #include "storage/format/temporal.h"
 

@@ -4,7 +4,7 @@
 #include <string>
 #include <utility>
 
-#include "client/session/rpc.h"
+#include "client/session/transport/rpc.h"
 #include "proto/wire/enums_wire.h"
 #include "storage/base/log.h"
 #include "storage/base/text.h"

@@ -11,7 +11,7 @@
 #include <absl/synchronization/mutex.h>
 
 #include "client/session/lease.h"
-#include "client/session/transport.h"
+#include "client/session/transport/transport.h"
 #include "storage/base/executor.h"
 #include "storage/base/random.h"
 #include "storage/model/txn.h"

@@ -6,7 +6,7 @@
 
 #include <absl/status/statusor.h>
 
-#include "client/session/caller.h"
+#include "client/session/transport/caller.h"
 #include "skep/transaction.h"
 
 #include "proto/skep/v1/lock_service.pb.h"

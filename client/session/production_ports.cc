@@ -1,9 +1,9 @@
 #include <algorithm>
 #include <string>
 
-#include "client/session/grpc_session.h"
-#include "client/session/grpc_transport.h"
 #include "client/session/session_impl.h"
+#include "client/session/stream/grpc_session.h"
+#include "client/session/transport/grpc_transport.h"
 #include "storage/base/text.h"
 #include "storage/base/thread_executor.h"
 #include "storage/model/errors.h"

@@ -7,10 +7,10 @@
 #include <absl/status/status.h>
 #include <absl/status/statusor.h>
 
-#include "client/session/caller.h"
 #include "client/session/heartbeater.h"
 #include "client/session/list_cache.h"
-#include "client/session/session_stream.h"
+#include "client/session/stream/session_stream.h"
+#include "client/session/transport/caller.h"
 #include "skep/session.h"
 
 namespace skep::client {

@@ -13,7 +13,7 @@
 #include "storage/base/counted.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
-#include "storage/format/orc/reader.h"
+#include "storage/format/orc/read/reader.h"
 #include "storage/model/errors.h"
 #include "storage/model/snapshot.h"
 #include "storage/table/sources.h"

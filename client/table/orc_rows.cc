@@ -9,8 +9,8 @@
 #include "client/table/row_json.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
-#include "storage/format/orc/plan.h"
-#include "storage/format/orc/reader.h"
+#include "storage/format/orc/read/plan.h"
+#include "storage/format/orc/read/reader.h"
 
 namespace skep::client {
 namespace {

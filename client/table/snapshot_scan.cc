@@ -8,7 +8,7 @@
 #include "client/table/conditions.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
-#include "storage/format/orc/reader.h"
+#include "storage/format/orc/read/reader.h"
 #include "storage/model/errors.h"
 #include "storage/table/source_errors.h"
 

@@ -6,7 +6,7 @@
 
 #include "server/loop/batch_core.h"
 #include "server/loop/loop_executor.h"
-#include "server/loop/transport.h"
+#include "server/loop/transport/transport.h"
 
 namespace skep::loop {
 

@@ -9,10 +9,10 @@
 #include <absl/status/statusor.h>
 
 #include "server/loop/batch_core.h"
-#include "server/loop/grpc_transport.h"
 #include "server/loop/loop.h"
 #include "server/loop/loop_executor.h"
 #include "server/loop/loop_port.h"
+#include "server/loop/transport/grpc_transport.h"
 
 namespace skep::loop {
 

@@ -9,7 +9,7 @@
 
 #include "server/loop/batch_core.h"
 #include "server/loop/event_log.h"
-#include "server/loop/grpc_stream.h"
+#include "server/loop/transport/grpc_stream.h"
 #include "server/rpc/event_messages.h"
 
 namespace skep::rpc {

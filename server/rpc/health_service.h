@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "server/loop/grpc_stream.h"
+#include "server/loop/transport/grpc_stream.h"
 
 namespace skep::rpc {
 

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "server/loop/batch_core.h"
-#include "server/loop/grpc_stream.h"
+#include "server/loop/transport/grpc_stream.h"
 
 #include "proto/skep/v1/lock_service.pb.h"
 

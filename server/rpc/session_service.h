@@ -4,8 +4,8 @@
 #include <vector>
 
 #include "server/loop/call.h"
-#include "server/loop/grpc_stream.h"
-#include "server/loop/sessions.h"
+#include "server/loop/session/sessions.h"
+#include "server/loop/transport/grpc_stream.h"
 
 namespace skep::rpc {
 

@@ -15,7 +15,7 @@
 
 #include "storage/compact/event_merge.h"
 #include "storage/compact/event_output.h"
-#include "storage/format/orc/writer.h"
+#include "storage/format/orc/write/writer.h"
 #include "storage/fs/file_system.h"
 #include "storage/model/hive_type.h"
 #include "storage/model/snapshot.h"

@@ -13,7 +13,7 @@
 
 #include <absl/status/statusor.h>
 
-#include "storage/format/orc/reader.h"
+#include "storage/format/orc/read/reader.h"
 #include "storage/format/orc/tail.h"
 #include "storage/fs/file_system.h"
 #include "storage/model/hive_type.h"

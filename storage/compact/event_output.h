@@ -13,7 +13,7 @@
 #include <absl/status/statusor.h>
 
 #include "storage/compact/event_merge.h"
-#include "storage/format/orc/writer.h"
+#include "storage/format/orc/write/writer.h"
 #include "storage/fs/file_system.h"
 #include "storage/model/hive_type.h"
 

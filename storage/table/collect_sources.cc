@@ -8,7 +8,7 @@
 
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
-#include "storage/format/orc/acid_schema.h"
+#include "storage/format/orc/acid/acid_schema.h"
 #include "storage/model/errors.h"
 #include "storage/table/file_facts.h"
 #include "storage/table/source_errors.h"

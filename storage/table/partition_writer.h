@@ -13,7 +13,7 @@
 
 #include "storage/acid/names.h"
 #include "storage/format/orc/tail.h"
-#include "storage/format/orc/writer.h"
+#include "storage/format/orc/write/writer.h"
 #include "storage/fs/file_system.h"
 #include "storage/model/hive_type.h"
 #include "storage/model/ids.h"

@@ -14,7 +14,7 @@
 #include <absl/status/statusor.h>
 
 #include "storage/acid/selection.h"
-#include "storage/format/orc/reader.h"
+#include "storage/format/orc/read/reader.h"
 #include "storage/fs/file_system.h"
 #include "storage/model/hive_type.h"
 #include "storage/model/snapshot.h"

@@ -15,7 +15,7 @@
 #include <absl/status/status.h>
 #include <absl/status/statusor.h>
 
-#include "storage/format/orc/writer.h"
+#include "storage/format/orc/write/writer.h"
 #include "storage/fs/file_system.h"
 #include "storage/model/ids.h"
 #include "storage/model/names.h"

@@ -15,9 +15,9 @@
 
 #include "storage/base/check.h"
 #include "storage/format/orc/orc.pb.h"
-#include "storage/format/orc/reader.h"
-#include "storage/format/orc/stripe.h"
-#include "storage/format/orc/writer.h"
+#include "storage/format/orc/read/reader.h"
+#include "storage/format/orc/read/stripe.h"
+#include "storage/format/orc/write/writer.h"
 #include "storage/fs/posix_file_system.h"
 #include "tests/fuzz/orc_column_types.h"
 #include "tests/storage/format/hex.h"

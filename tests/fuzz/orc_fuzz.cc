@@ -13,12 +13,12 @@
 #include <arrow/record_batch.h>
 
 #include "storage/base/check.h"
+#include "storage/format/orc/encoding/rle.h"
 #include "storage/format/orc/orc.pb.h"
-#include "storage/format/orc/prune.h"
-#include "storage/format/orc/reader.h"
-#include "storage/format/orc/rle.h"
+#include "storage/format/orc/read/prune.h"
+#include "storage/format/orc/read/reader.h"
+#include "storage/format/orc/read/stripe.h"
 #include "storage/format/orc/statistics.h"
-#include "storage/format/orc/stripe.h"
 #include "storage/format/predicate.h"
 #include "storage/model/errors.h"
 #include "tests/fuzz/fuzz_entries.h"

@@ -4,9 +4,9 @@
 #include <string>
 #include <utility>
 
-#include "client/session/caller.h"
 #include "client/session/heartbeater.h"
 #include "client/session/session_impl.h"
+#include "client/session/transport/caller.h"
 #include "skep/session.h"
 #include "tests/sim/world.h"
 

@@ -5,7 +5,7 @@
 #include <string_view>
 #include <utility>
 
-#include "server/loop/sessions.h"
+#include "server/loop/session/sessions.h"
 #include "tests/sim/daemon.h"
 
 namespace skep::sim {

@@ -4,7 +4,7 @@
 #include <memory>
 #include <string>
 
-#include "client/session/transport.h"
+#include "client/session/transport/transport.h"
 #include "tests/sim/daemon.h"
 #include "tests/sim/scheduler.h"
 

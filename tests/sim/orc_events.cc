@@ -11,8 +11,8 @@
 #include "storage/acid/names.h"
 #include "storage/base/check.h"
 #include "storage/base/status_macros.h"
-#include "storage/format/orc/reader.h"
-#include "storage/format/orc/writer.h"
+#include "storage/format/orc/read/reader.h"
+#include "storage/format/orc/write/writer.h"
 
 namespace skep::sim {
 namespace {

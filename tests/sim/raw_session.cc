@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "server/loop/session_rules.h"
+#include "server/loop/session/session_rules.h"
 #include "storage/model/errors.h"
 
 namespace skep::sim {

@@ -10,7 +10,7 @@
 #include <grpcpp/support/status.h>
 
 #include "server/loop/call.h"
-#include "server/loop/transport.h"
+#include "server/loop/transport/transport.h"
 
 namespace skep::sim {
 

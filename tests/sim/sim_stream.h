@@ -9,7 +9,7 @@
 
 #include <grpcpp/support/status.h>
 
-#include "server/loop/stream.h"
+#include "server/loop/transport/stream.h"
 #include "tests/sim/scheduler.h"
 
 namespace skep::sim {

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "client/session/session_connector.h"
+#include "client/session/stream/session_connector.h"
 #include "tests/sim/daemon.h"
 #include "tests/sim/network.h"
 

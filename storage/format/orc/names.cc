@@ -1,6 +1,6 @@
 #include "storage/format/orc/names.h"
 
-#include "storage/format/orc/tail_writer.h"
+#include "storage/format/orc/write/tail_writer.h"
 
 namespace skep::orc {
 

@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "storage/format/orc/stripe.h"
+#include "storage/format/orc/read/stripe.h"
 #include "storage/format/orc/tail.h"
 
 namespace skep::orc {

@@ -7,8 +7,8 @@
 
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
-#include "storage/format/orc/reader.h"
-#include "storage/format/orc/writer.h"
+#include "storage/format/orc/read/reader.h"
+#include "storage/format/orc/write/writer.h"
 #include "storage/format/orc/zone.h"
 #include "storage/model/known_properties.h"
 

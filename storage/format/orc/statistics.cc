@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "storage/format/orc/wire_scan.h"
+#include "storage/format/orc/encoding/wire_scan.h"
 
 namespace skep::orc {
 

@@ -8,12 +8,12 @@
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/format/calendar.h"
-#include "storage/format/orc/chunks.h"
+#include "storage/format/orc/encoding/chunks.h"
+#include "storage/format/orc/encoding/wire_scan.h"
 #include "storage/format/orc/errors.h"
 #include "storage/format/orc/orc.pb.h"
 #include "storage/format/orc/statistics.h"
 #include "storage/format/orc/types.h"
-#include "storage/format/orc/wire_scan.h"
 #include "storage/model/errors.h"
 
 namespace skep::orc {

@@ -8,7 +8,7 @@
 
 #include <arrow/type_fwd.h>
 
-#include "storage/format/orc/reader.h"
+#include "storage/format/orc/read/reader.h"
 #include "storage/model/hive_type.h"
 
 namespace skep::bench {

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "storage/format/orc/tail.h"
-#include "storage/format/orc/writer.h"
+#include "storage/format/orc/write/writer.h"
 #include "tests/bench/orc/event_batches.h"
 #include "tests/bench/orc/our_codec.h"
 #include "tests/bench/rpc/figure.h"

@@ -18,8 +18,8 @@
 #include <arrow/record_batch.h>
 
 #include "storage/base/check.h"
-#include "storage/format/orc/byte_stream.h"
-#include "storage/format/orc/stripe.h"
+#include "storage/format/orc/encoding/byte_stream.h"
+#include "storage/format/orc/read/stripe.h"
 #include "tests/bench/orc/bench_rows.h"
 #include "tests/bench/orc/our_codec.h"
 #include "tests/bench/rpc/figure.h"

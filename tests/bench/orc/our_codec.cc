@@ -2,7 +2,7 @@
 
 #include <memory>
 
-#include "storage/format/orc/writer.h"
+#include "storage/format/orc/write/writer.h"
 #include "tests/bench/orc/event_batches.h"
 
 namespace skep::bench {

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "storage/base/check.h"
-#include "storage/format/orc/reader.h"
+#include "storage/format/orc/read/reader.h"
 #include "tests/bench/orc/counting_fs.h"
 
 namespace skep::bench {

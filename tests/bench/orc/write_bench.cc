@@ -16,7 +16,7 @@
 #include <arrow/record_batch.h>
 
 #include "storage/base/check.h"
-#include "storage/format/orc/block_compressor.h"
+#include "storage/format/orc/encoding/block_compressor.h"
 #include "tests/bench/orc/event_batches.h"
 #include "tests/bench/orc/our_codec.h"
 

@@ -7,8 +7,8 @@
 #include <arrow/record_batch.h>
 
 #include "client/cli/exit_codes.h"
-#include "storage/format/orc/stripe.h"
-#include "storage/format/orc/writer.h"
+#include "storage/format/orc/read/stripe.h"
+#include "storage/format/orc/write/writer.h"
 #include "tests/client/cli/world.h"
 #include "tests/storage/format/insert_events.h"
 #include "tests/testing/status_matchers.h"

@@ -1,4 +1,4 @@
-#include "client/session/caller.h"
+#include "client/session/transport/caller.h"
 
 #include "tests/client/session/fakes.h"
 #include "tests/testing/status_matchers.h"

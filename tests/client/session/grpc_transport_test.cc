@@ -1,9 +1,9 @@
 // The production transport against a real gRPC server on a Unix socket.
-#include "client/session/grpc_transport.h"
+#include "client/session/transport/grpc_transport.h"
 
 #include <absl/synchronization/notification.h>
 
-#include "client/session/rpc.h"
+#include "client/session/transport/rpc.h"
 #include "proto/wire/status_wire.h"
 #include "storage/model/errors.h"
 #include "tests/testing/status_matchers.h"

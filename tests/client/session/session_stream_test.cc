@@ -1,7 +1,7 @@
 // The client's session stream against a real core: what it carries, and what becomes of calls when
 // streams are lost at any moment.
 
-#include "client/session/session_stream.h"
+#include "client/session/stream/session_stream.h"
 
 #include "client/session/transaction_core.h"
 #include "tests/client/session/stream_world.h"

@@ -11,7 +11,7 @@
 
 #include <gmock/gmock.h>
 
-#include "client/session/session_connector.h"
+#include "client/session/stream/session_connector.h"
 #include "proto/wire/status_wire.h"
 #include "server/loop/loop_port.h"
 #include "server/rpc/services.h"

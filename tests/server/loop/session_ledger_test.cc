@@ -1,4 +1,4 @@
-#include "server/loop/session_ledger.h"
+#include "server/loop/session/session_ledger.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

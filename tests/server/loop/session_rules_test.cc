@@ -1,4 +1,4 @@
-#include "server/loop/session_rules.h"
+#include "server/loop/session/session_rules.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

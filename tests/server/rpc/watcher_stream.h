@@ -13,7 +13,7 @@
 
 #include "proto/wire/status_wire.h"
 #include "server/loop/batch_core.h"
-#include "server/loop/stream.h"
+#include "server/loop/transport/stream.h"
 #include "tests/testing/manual_clock.h"
 #include "tests/testing/manual_executor.h"
 #include "tests/testing/memory_store.h"

@@ -4,7 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "server/state/compaction_rules.h"
+#include "server/state/compaction/compaction_rules.h"
 #include "tests/server/state/server.h"
 #include "tests/testing/status_matchers.h"
 

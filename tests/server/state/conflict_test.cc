@@ -3,7 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "server/state/conflicts.h"
+#include "server/state/transactions/conflicts.h"
 #include "tests/server/state/server.h"
 #include "tests/testing/status_matchers.h"
 

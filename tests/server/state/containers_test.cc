@@ -9,10 +9,10 @@
 #include <gtest/gtest.h>
 
 #include "server/state/by_age.h"
-#include "server/state/components.h"
 #include "server/state/id_map.h"
 #include "server/state/shared_names.h"
-#include "server/state/txn_table.h"
+#include "server/state/transactions/components.h"
+#include "server/state/transactions/txn_table.h"
 #include "storage/model/ids.h"
 
 namespace skep::state {

@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "server/state/lock_table.h"
+#include "server/state/locks/lock_table.h"
 
 namespace skep::state {
 

@@ -4,7 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "server/state/lock_table.h"
+#include "server/state/locks/lock_table.h"
 #include "tests/server/state/lock_builders.h"
 
 namespace skep::state {

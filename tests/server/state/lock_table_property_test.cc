@@ -11,7 +11,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "server/state/lock_table.h"
+#include "server/state/locks/lock_table.h"
 #include "storage/base/random.h"
 #include "tests/server/state/lock_builders.h"
 

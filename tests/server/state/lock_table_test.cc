@@ -1,4 +1,4 @@
-#include "server/state/lock_table.h"
+#include "server/state/locks/lock_table.h"
 
 #include <string>
 #include <vector>

@@ -7,10 +7,10 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "server/state/aborted_intervals.h"
 #include "server/state/leases.h"
-#include "server/state/txn_table.h"
-#include "server/state/write_ids.h"
+#include "server/state/transactions/aborted_intervals.h"
+#include "server/state/transactions/txn_table.h"
+#include "server/state/transactions/write_ids.h"
 #include "storage/base/random.h"
 
 namespace skep::state {

@@ -3,7 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "server/state/pins.h"
+#include "server/state/compaction/pins.h"
 #include "tests/server/state/server.h"
 #include "tests/testing/status_matchers.h"
 

@@ -1,6 +1,6 @@
 // Tables and places, request ids, and what a load refuses.
 
-#include "server/state/registry.h"
+#include "server/state/catalog/registry.h"
 
 #include <set>
 

@@ -3,8 +3,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "server/state/txn_table.h"
-#include "server/state/write_ids.h"
+#include "server/state/transactions/txn_table.h"
+#include "server/state/transactions/write_ids.h"
 #include "tests/server/state/server.h"
 #include "tests/testing/status_matchers.h"
 

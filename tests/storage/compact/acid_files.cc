@@ -10,8 +10,8 @@
 
 #include "storage/acid/names.h"
 #include "storage/base/text.h"
-#include "storage/format/orc/reader.h"
-#include "storage/format/orc/writer.h"
+#include "storage/format/orc/read/reader.h"
+#include "storage/format/orc/write/writer.h"
 #include "storage/format/vocabulary.h"
 #include "storage/table/scan.h"
 

@@ -9,7 +9,7 @@
 #include <gtest/gtest.h>
 #include <nlohmann/json.hpp>
 
-#include "storage/format/orc/reader.h"
+#include "storage/format/orc/read/reader.h"
 
 // Skips visibly where the fixtures are absent.
 #define SKEP_REQUIRE_FIXTURES()        \

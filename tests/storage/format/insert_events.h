@@ -6,7 +6,7 @@
 
 #include <arrow/record_batch.h>
 
-#include "storage/format/orc/reader.h"
+#include "storage/format/orc/read/reader.h"
 
 namespace skep::testing {
 

@@ -3,10 +3,10 @@
 #include <string_view>
 
 #include "storage/base/check.h"
-#include "storage/format/orc/block_compressor.h"
-#include "storage/format/orc/int_encoder.h"
-#include "storage/format/orc/tail_writer.h"
+#include "storage/format/orc/encoding/block_compressor.h"
+#include "storage/format/orc/encoding/int_encoder.h"
 #include "storage/format/orc/types.h"
+#include "storage/format/orc/write/tail_writer.h"
 
 namespace skep::testing {
 

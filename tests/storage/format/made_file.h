@@ -5,9 +5,9 @@
 #include <string>
 #include <vector>
 
+#include "storage/format/orc/encoding/rle.h"
 #include "storage/format/orc/orc.pb.h"
-#include "storage/format/orc/rle.h"
-#include "storage/format/orc/stripe.h"
+#include "storage/format/orc/read/stripe.h"
 #include "storage/format/orc/tail.h"
 
 namespace skep::testing {

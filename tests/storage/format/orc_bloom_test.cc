@@ -12,11 +12,11 @@
 #include <nlohmann/json.hpp>
 
 #include "storage/format/orc/bloom_filter.h"
-#include "storage/format/orc/bloom_probe.h"
-#include "storage/format/orc/reader.h"
-#include "storage/format/orc/stripe_source.h"
-#include "storage/format/orc/tail_writer.h"
-#include "storage/format/orc/writer.h"
+#include "storage/format/orc/read/bloom_probe.h"
+#include "storage/format/orc/read/reader.h"
+#include "storage/format/orc/read/stripe_source.h"
+#include "storage/format/orc/write/tail_writer.h"
+#include "storage/format/orc/write/writer.h"
 #include "storage/format/predicate.h"
 #include "storage/format/vocabulary.h"
 #include "storage/fs/posix_file_system.h"

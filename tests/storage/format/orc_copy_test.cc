@@ -12,8 +12,8 @@
 #include <arrow/util/decimal.h>
 
 #include "storage/format/orc/orc.pb.h"
-#include "storage/format/orc/stripe.h"
-#include "storage/format/orc/writer.h"
+#include "storage/format/orc/read/stripe.h"
+#include "storage/format/orc/write/writer.h"
 #include "storage/format/vocabulary.h"
 #include "storage/fs/posix_file_system.h"
 #include "tests/storage/format/fixtures.h"

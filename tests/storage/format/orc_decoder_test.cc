@@ -5,10 +5,10 @@
 #include <numeric>
 #include <random>
 
-#include "storage/format/orc/bit_unpack.h"
-#include "storage/format/orc/byte_stream.h"
-#include "storage/format/orc/rle.h"
-#include "storage/format/orc/spread.h"
+#include "storage/format/orc/encoding/bit_unpack.h"
+#include "storage/format/orc/encoding/byte_stream.h"
+#include "storage/format/orc/encoding/rle.h"
+#include "storage/format/orc/read/spread.h"
 #include "tests/storage/format/bytes_file.h"
 #include "tests/storage/format/hex.h"
 #include "tests/storage/format/slow_rle.h"

@@ -12,8 +12,8 @@
 #include <arrow/util/compression.h>
 
 #include "storage/base/check.h"
-#include "storage/format/orc/reader.h"
-#include "storage/format/orc/writer.h"
+#include "storage/format/orc/read/reader.h"
+#include "storage/format/orc/write/writer.h"
 #include "storage/format/vocabulary.h"
 #include "storage/fs/posix_file_system.h"
 #include "tests/storage/format/awkward_values.h"

@@ -7,11 +7,11 @@
 #include <gmock/gmock.h>
 
 #include "storage/format/orc/bloom_filter.h"
-#include "storage/format/orc/byte_encoder.h"
-#include "storage/format/orc/decimal_text.h"
-#include "storage/format/orc/int_encoder.h"
-#include "storage/format/orc/text_range.h"
-#include "storage/format/orc/time_code.h"
+#include "storage/format/orc/encoding/byte_encoder.h"
+#include "storage/format/orc/encoding/decimal_text.h"
+#include "storage/format/orc/encoding/int_encoder.h"
+#include "storage/format/orc/encoding/time_code.h"
+#include "storage/format/orc/write/text_range.h"
 #include "tests/storage/format/slow_rle.h"
 #include "tests/testing/status_matchers.h"
 

@@ -7,7 +7,7 @@
 
 #include <gmock/gmock.h>
 
-#include "storage/format/orc/reader.h"
+#include "storage/format/orc/read/reader.h"
 #include "tests/storage/format/bytes_file.h"
 #include "tests/storage/format/counted_memory.h"
 #include "tests/storage/format/hex.h"

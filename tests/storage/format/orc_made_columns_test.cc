@@ -11,7 +11,7 @@
 #include <gmock/gmock.h>
 
 #include "storage/base/status_macros.h"
-#include "storage/format/orc/reader.h"
+#include "storage/format/orc/read/reader.h"
 #include "storage/format/vocabulary.h"
 #include "tests/storage/format/bytes_file.h"
 #include "tests/storage/format/fixtures.h"

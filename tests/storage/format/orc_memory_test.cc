@@ -9,8 +9,8 @@
 #include <arrow/memory_pool.h>
 #include <arrow/record_batch.h>
 
-#include "storage/format/orc/stripe.h"
-#include "storage/format/orc/writer.h"
+#include "storage/format/orc/read/stripe.h"
+#include "storage/format/orc/write/writer.h"
 #include "storage/fs/posix_file_system.h"
 #include "tests/bench/orc/event_batches.h"
 #include "tests/storage/format/counted_memory.h"

@@ -11,7 +11,7 @@
 #include <arrow/record_batch.h>
 
 #include "storage/base/status_macros.h"
-#include "storage/format/orc/reader.h"
+#include "storage/format/orc/read/reader.h"
 #include "storage/format/vocabulary.h"
 #include "tests/storage/format/fixtures.h"
 #include "tests/testing/status_matchers.h"

@@ -6,8 +6,8 @@
 
 #include <arrow/record_batch.h>
 
-#include "storage/format/orc/prune.h"
-#include "storage/format/orc/reader.h"
+#include "storage/format/orc/read/prune.h"
+#include "storage/format/orc/read/reader.h"
 #include "storage/format/predicate.h"
 #include "tests/storage/format/fixtures.h"
 #include "tests/storage/format/random_predicates.h"

@@ -1,7 +1,7 @@
 #include <filesystem>
 
 #include "storage/base/text.h"
-#include "storage/format/orc/reader.h"
+#include "storage/format/orc/read/reader.h"
 #include "tests/storage/format/fixtures.h"
 #include "tests/testing/status_matchers.h"
 

@@ -4,7 +4,7 @@
 
 #include "storage/format/orc/orc.pb.h"
 #include "storage/format/orc/statistics.h"
-#include "storage/format/orc/text_range.h"
+#include "storage/format/orc/write/text_range.h"
 
 namespace skep::orc {
 namespace {

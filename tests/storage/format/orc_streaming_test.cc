@@ -3,7 +3,7 @@
 #include <arrow/builder.h>
 #include <arrow/record_batch.h>
 
-#include "storage/format/orc/writer.h"
+#include "storage/format/orc/write/writer.h"
 #include "storage/fs/posix_file_system.h"
 #include "tests/storage/format/fixtures.h"
 #include "tests/testing/status_matchers.h"

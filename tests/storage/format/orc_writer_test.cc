@@ -9,7 +9,7 @@
 #include <arrow/util/decimal.h>
 
 #include "storage/base/status_macros.h"
-#include "storage/format/orc/writer.h"
+#include "storage/format/orc/write/writer.h"
 #include "storage/format/vocabulary.h"
 #include "storage/fs/posix_file_system.h"
 #include "tests/storage/format/fixtures.h"

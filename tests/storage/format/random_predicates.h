@@ -7,7 +7,7 @@
 
 #include <absl/status/statusor.h>
 
-#include "storage/format/orc/reader.h"
+#include "storage/format/orc/read/reader.h"
 #include "storage/format/predicate.h"
 
 namespace skep::testing {

@@ -19,8 +19,8 @@
 #include <arrow/record_batch.h>
 
 #include "storage/base/status_macros.h"
-#include "storage/format/orc/reader.h"
-#include "storage/format/orc/writer.h"
+#include "storage/format/orc/read/reader.h"
+#include "storage/format/orc/write/writer.h"
 #include "storage/format/vocabulary.h"
 #include "storage/fs/posix_file_system.h"
 #include "tests/storage/format/insert_events.h"

@@ -1,0 +1,299 @@
+#include "storage/format/orc/acid/acid_file.h"
+
+#include <algorithm>
+#include <utility>
+
+#include <arrow/array.h>
+#include <arrow/buffer.h>
+#include <arrow/record_batch.h>
+#include <arrow/type.h>
+#include <arrow/util/bit_util.h>
+#include <arrow/util/byte_size.h>
+
+#include "storage/base/status_macros.h"
+#include "storage/base/text.h"
+#include "storage/format/orc/acid/acid_schema.h"
+#include "storage/format/orc/types.h"
+#include "storage/format/orc/write/stripe_copy.h"
+#include "storage/format/retype.h"
+#include "storage/format/vocabulary.h"
+#include "storage/model/errors.h"
+
+namespace skep::orc {
+
+namespace {
+
+constexpr std::string_view kMagic = "ORC";
+constexpr uint32_t kFirstTableColumn = kRowField + 2;  // the root, the fields before, `row`
+constexpr uint64_t kMostBlock = (1 << 23) - 1;         // what a chunk's header can say
+
+// Rows are appended in parts after which the stripe may end: so many, or fewer where they are wide.
+constexpr int64_t kMostRowsInPart = 4096;
+constexpr int64_t kFirstRowsInPart = 128;
+constexpr uint64_t kBytesInPart = 1 << 20;
+constexpr int64_t kMostInputOfPart = 8 << 20;
+constexpr uint64_t kMostRowsInStripe = 1 << 30;  // readers count them in 31 bits
+
+// A filter takes its room before it has a value: at most 1.4 MB.
+constexpr uint32_t kMostBloomRows = 1 << 18;
+constexpr double kLeastFalsePositives = 1e-9;
+
+HiveType Simple(TypeKind kind) {
+  HiveType type;
+  type.kind = kind;
+  return type;
+}
+
+HiveType AcidRoot(const std::vector<Column>& columns) {
+  HiveType root = Simple(TypeKind::kStruct);
+  for (const AcidField& field : kAcidFields) {
+    root.children.push_back(Simple(field.kind));
+    root.field_names.emplace_back(field.name);
+  }
+  for (const Column& column : columns) {
+    root.children.back().children.push_back(column.type);
+    root.children.back().field_names.push_back(column.name);
+  }
+  return root;
+}
+
+uint32_t CountColumns(const HiveType& type) {
+  return static_cast<uint32_t>(FlattenTree(type).size());
+}
+
+std::vector<uint32_t> BloomColumns(const std::vector<Column>& columns,
+                                   const WriterOptions& options) {
+  std::vector<uint32_t> ids;
+  uint32_t id = kFirstTableColumn;
+  for (const Column& column : columns) {
+    const auto& names = options.bloom_columns;
+    if (std::find(names.begin(), names.end(), column.name) != names.end()) ids.push_back(id);
+    id += CountColumns(column.type);
+  }
+  return ids;
+}
+
+ColumnContext ContextOf(const WriterOptions& options, BlockCompressor* compressor) {
+  ColumnContext context;
+  context.compressor = compressor;
+  context.block_size = std::clamp<uint64_t>(options.block_size, 1 << 10, kMostBlock);
+  // What is not compressed afterwards is packed as tight as it can be.
+  context.packing = options.compression == Compression::kNone ? Packing::kTight : Packing::kAligned;
+  if (options.calendar == Calendar::kJulianGregorian) context.calendar = options.calendar;
+  context.most_dictionary_bytes = std::max<uint64_t>(1 << 20, options.stripe_size / 4);
+  context.bloom_rows = std::min(options.row_index_stride, kMostBloomRows);
+  context.bloom_false_positives = std::max(options.bloom_false_positives, kLeastFalsePositives);
+  return context;
+}
+
+}  // namespace
+
+AcidFile::AcidFile(std::unique_ptr<fs::WritableFile> file,
+                   std::string path,
+                   std::vector<Column> columns,
+                   const WriterOptions& options,
+                   std::function<absl::Status()> spill)
+    : file_(std::move(file)),
+      path_(std::move(path)),
+      columns_(std::move(columns)),
+      stripe_size_(options.stripe_size),
+      share_(options.budget, std::move(spill)),
+      compressor_(options.compression),
+      context_(ContextOf(options, &compressor_)),
+      stripe_(context_,
+              MakeColumnWriter(context_, AcidRoot(columns_), 0, BloomColumns(columns_, options)),
+              options.row_index_stride) {
+  tail_.compression = options.compression;
+  tail_.block_size = context_.block_size;
+  tail_.row_index_stride = options.row_index_stride;
+  tail_.calendar = context_.calendar;
+  tail_.user_metadata = options.user_metadata;
+  tail_.types = FlattenTree(AcidRoot(columns_));
+}
+
+absl::Status AcidFile::Append(const Batch& batch) {
+  SKEP_RETURN_IF_ERROR(CheckShape(batch));
+  SKEP_RETURN_IF_ERROR(events_.Check(batch, path_));
+  row_validity_.clear();
+  if (batch.row_struct_validity != nullptr && batch.row_struct_validity->null_count() > 0) {
+    row_validity_.assign(static_cast<size_t>(batch.length + 7) / 8, 0);
+    for (int64_t i = 0; i < batch.length; ++i)
+      arrow::bit_util::SetBitTo(row_validity_.data(), i, batch.row_struct_validity->IsValid(i));
+  }
+  for (int64_t from = 0; from < batch.length;) {
+    const int64_t count = RowsOfNextPart(batch, from);
+    const uint64_t before = stripe_.size();
+    SKEP_RETURN_IF_ERROR(AppendPart(batch, from, count));
+    const uint64_t after = stripe_.size();
+    // What is held grows in leaps, and a column gives back with its dictionary: the average of the
+    // stripe counts as well, and the estimate falls slowly.
+    const uint64_t grown = (after > before ? after - before : 0) / static_cast<uint64_t>(count);
+    bytes_per_row_ =
+        std::max({grown, after / stripe_.rows(), bytes_per_row_ - bytes_per_row_ / 8}) + 1;
+    from += count;
+    const bool full =
+        after >= stripe_size_ || stripe_.rows() >= kMostRowsInStripe || stripe_.root().IsFull();
+    SKEP_RETURN_IF_ERROR(full ? EndStripe() : share_.Hold(after));
+  }
+  return absl::OkStatus();
+}
+
+int64_t AcidFile::RowsOfNextPart(const Batch& batch, int64_t from) const {
+  const int64_t likely =
+      bytes_per_row_ == 0 ? kFirstRowsInPart : static_cast<int64_t>(kBytesInPart / bytes_per_row_);
+  int64_t count = std::clamp<int64_t>(likely, 1, std::min(kMostRowsInPart, batch.length - from));
+  // The rows before say nothing of wide ones that come all at once.
+  while (count > 1 && batch.rows != nullptr &&
+         arrow::util::ReferencedBufferSize(*batch.rows->Slice(from, count)).ValueOr(0) >
+             kMostInputOfPart) {
+    count /= 2;
+  }
+  return count;
+}
+
+absl::Status AcidFile::CheckShape(const Batch& batch) const {
+  const auto rows = static_cast<size_t>(batch.length);
+  const bool vectors = batch.operation.size() == rows && batch.original_write_id.size() == rows &&
+                       batch.bucket.size() == rows && batch.row_id.size() == rows &&
+                       batch.current_write_id.size() == rows;
+  if (!vectors)
+    return MakeError(ErrorReason::kInternal, path_ + ": ACID columns of unequal length");
+  if (batch.rows == nullptr) return absl::OkStatus();
+  bool fits = batch.rows->num_rows() == batch.length &&
+              batch.rows->num_columns() == static_cast<int>(columns_.size());
+  for (int i = 0; fits && i < batch.rows->num_columns(); ++i) {
+    fits = format::WithoutExtensions(format::ArrowTypeOf(columns_[static_cast<size_t>(i)].type))
+               ->Equals(*format::WithoutExtensions(batch.rows->column(i)->type()));
+  }
+  return fits ? absl::OkStatus()
+              : MakeError(ErrorReason::kInternal,
+                          path_ + ": rows of another schema: " + batch.rows->schema()->ToString());
+}
+
+absl::Status AcidFile::AppendPart(const Batch& batch, int64_t from, int64_t count) {
+  const absl::Status status = stripe_.Append(count, [&](int64_t first, int64_t rows) {
+    AcidEvents::Append(batch, from + first, rows, &stripe_.root());
+    return AppendRow(batch, from + first, rows);
+  });
+  if (!status.ok()) return AtColumn(status, batch, from, count);
+  rows_ += count;
+  const auto last = static_cast<size_t>(from + count - 1);
+  last_in_stripe_ = {batch.original_write_id[last], batch.bucket[last], batch.row_id[last]};
+  return absl::OkStatus();
+}
+
+absl::Status AcidFile::AppendRow(const Batch& batch, int64_t from, int64_t count) {
+  ColumnWriter& row = *stripe_.root().children()[kRowField];
+  if (batch.rows == nullptr) {
+    row.AppendNulls(count);
+    return absl::OkStatus();
+  }
+  std::shared_ptr<arrow::Buffer> validity;
+  if (!row_validity_.empty()) {
+    validity = std::make_shared<arrow::Buffer>(row_validity_.data(),
+                                               static_cast<int64_t>(row_validity_.size()));
+  }
+  static const auto* const kAnyStruct =
+      new std::shared_ptr<arrow::DataType>(arrow::struct_(arrow::FieldVector()));
+  const auto fields = arrow::ArrayData::Make(
+      *kAnyStruct, batch.length, {std::move(validity)}, batch.rows->column_data());
+  return row.Append(*fields, from, count);
+}
+
+// Finds the value that could not be stored by storing each alone: the slow way, taken once.
+absl::Status AcidFile::AtColumn(const absl::Status& status,
+                                const Batch& batch,
+                                int64_t from,
+                                int64_t count) const {
+  if (batch.rows == nullptr) return status;
+  for (size_t c = 0; c < columns_.size(); ++c) {
+    const auto& data = batch.rows->column_data(static_cast<int>(c));
+    for (int64_t i = from; i < from + count; ++i) {
+      const bool is_null =
+          !row_validity_.empty() && !arrow::bit_util::GetBit(row_validity_.data(), i);
+      if (is_null) continue;
+      const auto alone = MakeColumnWriter(context_, columns_[c].type, 0);
+      alone->StartGroup();
+      if (alone->Append(*data, i, 1).ok()) continue;
+      const std::string row = std::to_string(rows_ + i - from);
+      return MakeError(
+          ReasonOf(status),
+          path_ + ": column " + columns_[c].name + ", row " + row + ": " + MessageOf(status),
+          {{"path", path_}, {"column", columns_[c].name}, {"row", row}});
+    }
+  }
+  return status;
+}
+
+absl::Status AcidFile::Write(std::string_view bytes) {
+  SKEP_RETURN_IF_ERROR(file_->Append(bytes));
+  offset_ += bytes.size();
+  return absl::OkStatus();
+}
+
+absl::Status AcidFile::EndStripe() {
+  if (stripe_.rows() == 0) return absl::OkStatus();
+  if (offset_ == 0) SKEP_RETURN_IF_ERROR(Write(kMagic));
+  share_.Release();
+  const uint64_t offset = offset_;
+  SKEP_ASSIGN_OR_RETURN(FinishedStripe stripe,
+                        stripe_.End([&](std::string_view bytes) { return Write(bytes); }));
+  stripe.lengths.offset = offset;
+  tail_.stripes.push_back(stripe.lengths);
+  tail_.stripe_statistics.push_back(std::move(stripe.statistics));
+  key_index_.push_back(last_in_stripe_);
+  return absl::OkStatus();
+}
+
+absl::Status AcidFile::CheckCopy(const Reader& source, size_t stripe) const {
+  return orc::CheckCopy(source, stripe, tail_, path_);
+}
+
+absl::Status AcidFile::CopyStripe(Reader& source, size_t stripe) {
+  constexpr uint64_t kPiece = 1 << 20;
+  SKEP_RETURN_IF_ERROR(EndStripe());
+  SKEP_RETURN_IF_ERROR(TakeKeys(source, stripe));
+  if (offset_ == 0) SKEP_RETURN_IF_ERROR(Write(kMagic));
+  Stripe copied = source.tail().stripes[stripe];
+  const uint64_t begin = copied.offset, end = begin + copied.length();
+  copied.offset = offset_;
+  std::string piece;
+  for (uint64_t at = begin; at < end; at += piece.size()) {
+    piece.resize(static_cast<size_t>(std::min(kPiece, end - at)));
+    SKEP_RETURN_IF_ERROR(source.file().ReadAt(
+        static_cast<int64_t>(at), static_cast<int64_t>(piece.size()), piece.data()));
+    SKEP_RETURN_IF_ERROR(Write(piece));
+  }
+  tail_.stripes.push_back(copied);
+  tail_.stripe_statistics.push_back(StatisticsOf(source.tail(), stripe));
+  key_index_.push_back(last_in_stripe_);
+  rows_ += static_cast<int64_t>(copied.rows);
+  return absl::OkStatus();
+}
+
+absl::Status AcidFile::TakeKeys(Reader& source, size_t stripe) {
+  SKEP_ASSIGN_OR_RETURN(
+      const std::unique_ptr<BatchStream> stream,
+      source.Read({.columns = std::vector<std::string>(), .stripes = std::vector<size_t>{stripe}}));
+  Batch batch;
+  while (true) {
+    SKEP_ASSIGN_OR_RETURN(const bool more, stream->Next(&batch));
+    if (!more) return absl::OkStatus();
+    SKEP_RETURN_IF_ERROR(events_.Check(batch, path_));
+    last_in_stripe_ = {batch.original_write_id.back(), batch.bucket.back(), batch.row_id.back()};
+  }
+}
+
+absl::Status AcidFile::WriteTail() {
+  SKEP_RETURN_IF_ERROR(EndStripe());
+  if (offset_ == 0) SKEP_RETURN_IF_ERROR(Write(kMagic));
+  tail_.user_metadata[std::string(kAcidVersionEntry)] = kAcidVersion;
+  tail_.user_metadata[std::string(kKeyIndexEntry)] = FormatKeyIndex(key_index_);
+  tail_.user_metadata[std::string(kAcidStatsEntry)] = FormatAcidStats(events_.stats());
+  SKEP_ASSIGN_OR_RETURN(const std::string tail, SerializeTail(tail_, offset_));
+  SKEP_RETURN_IF_ERROR(Write(tail));
+  rows_in_tail_ = rows_;
+  return absl::OkStatus();
+}
+
+}  // namespace skep::orc

@@ -1,0 +1,83 @@
+#include "storage/format/orc/encoding/out_stream.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace skep::orc {
+
+namespace {
+
+constexpr size_t kPartBytes = 32 << 10;
+constexpr size_t kFirstBlockBytes = 512;
+
+}  // namespace
+
+void OutStream::Append(const void* bytes, size_t count) {
+  const auto* from = static_cast<const char*>(bytes);
+  if (compressor_->compression() == Compression::kNone) {
+    part_.append(from, count);
+    EndPart();
+    return;
+  }
+  while (count > 0) {
+    const size_t part = std::min(count, block_size_ - block_.size());
+    Grow(block_.size() + part);
+    block_.insert(block_.end(), from, from + part);
+    from += part;
+    count -= part;
+    if (block_.size() == block_size_) EndBlock();
+  }
+}
+
+void OutStream::Grow(size_t count) {
+  if (count <= block_.capacity()) return;
+  block_.reserve(std::min(block_size_, std::max(kFirstBlockBytes, count + count / 4)));
+}
+
+void OutStream::EndBlock() {
+  const std::string_view block(block_.data(), block_.size());
+  if (absl::Status status = compressor_->Append(block, &part_); !status.ok()) failure_ = status;
+  block_.clear();
+  EndPart();
+}
+
+void OutStream::EndPart() {
+  if (part_.size() < kPartBytes) return;
+  part_.shrink_to_fit();
+  full_length_ += part_.size();
+  full_.push_back(std::move(part_));
+  part_.clear();
+}
+
+std::vector<std::string_view> OutStream::parts() const {
+  std::vector<std::string_view> parts(full_.begin(), full_.end());
+  if (!part_.empty()) parts.push_back(part_);
+  return parts;
+}
+
+std::string OutStream::ToString() const {
+  std::string out;
+  for (const std::string_view part : parts()) out += part;
+  return out;
+}
+
+void OutStream::AddPosition(Positions* out) const {
+  out->push_back(length());
+  if (compressor_->compression() != Compression::kNone) out->push_back(block_.size());
+}
+
+absl::Status OutStream::Finish() {
+  if (!block_.empty()) EndBlock();
+  return failure_;
+}
+
+void OutStream::Clear() {
+  // What one stripe needed the next one needs too, but a writer between stripes should be small.
+  std::vector<std::string>().swap(full_);  // an assignment of {} would keep the capacity
+  full_length_ = 0;
+  std::string().swap(part_);
+  std::vector<char>().swap(block_);
+  failure_ = absl::OkStatus();
+}
+
+}  // namespace skep::orc

@@ -1,0 +1,28 @@
+#pragma once
+
+// Whether a stripe of one file can be part of another as it is. Its bytes say nothing of the
+// schema, the codec, the row groups, the calendar or the faults of who wrote it: those a file says
+// once, for all of its stripes (CF-8, ST-2, ST-3). Encodings, dictionaries and the writer's zone
+// are the stripe's own and travel with it.
+
+#include <vector>
+
+#include <absl/status/statusor.h>
+
+#include "storage/format/orc/orc.pb.h"
+#include "storage/format/orc/read/reader.h"
+#include "storage/format/orc/write/tail_writer.h"
+
+namespace skep::orc {
+
+// Errors: kNotSupported naming both files, the stripe and what differs; `path` is that of the file
+// that `into` becomes, of ours. kCorruptFile as ReadStripeLayout.
+absl::Status CheckCopy(const Reader& source,
+                       size_t stripe,
+                       const TailContents& into,
+                       const std::string& path);
+
+// The stripe's statistics as they stand, by column. Precondition: CheckCopy was OK.
+std::vector<proto::ColumnStatistics> StatisticsOf(const Tail& source, size_t stripe);
+
+}  // namespace skep::orc
