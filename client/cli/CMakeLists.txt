@@ -7,7 +7,7 @@ skep_room(client_cli
           commands/show_compactions.cc commands/show_locks.cc commands/show_snapshot.cc commands/show_tables.cc
           commands/show_transactions.cc commands/status.cc commands/tables.cc commands/watch_events.cc
   PUBLIC skep::client_session skep::storage_fs nlohmann_json::nlohmann_json
-  PRIVATE skep::client_ddl skep::client_table CLI11::CLI11 fmt::fmt)
+  PRIVATE skep::client_ddl skep::client_table skep::storage_compact CLI11::CLI11 fmt::fmt)
 # Every file of the room handles JSON; its header takes seconds to parse.
 target_precompile_headers(skep_client_cli PRIVATE <nlohmann/json.hpp>)
 target_compile_definitions(skep_client_cli PRIVATE SKEP_VERSION="${PROJECT_VERSION}")

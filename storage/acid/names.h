@@ -19,6 +19,12 @@ inline constexpr int kMaxStatements = 4096;        // N-7
 inline constexpr int kMaxBuckets = 4096;           // N-8
 inline constexpr std::string_view kAcidVersionFile = "_orc_acid_version";
 inline constexpr std::string_view kMetadataFile = "_metadata_acid";
+// Key in `_metadata_acid` of a base with a Hive 3 name: the compactor's transaction, as a string.
+inline constexpr std::string_view kMetadataTxnKey = "skepTxn";
+// In each compaction output: the files that the compaction read.
+inline constexpr std::string_view kManifestFile = "_skep_inputs";
+// In a table or partition directory: what the cleaner removed, until its retention ends.
+inline constexpr std::string_view kTrashDir = ".skep-trash";
 
 enum class DirKind { kBase, kDelta, kDeleteDelta };
 

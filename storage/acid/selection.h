@@ -23,6 +23,9 @@ struct AcidDir {
   // `_metadata_acid` of a base without visibility suffix: "compacted", "truncated", "dropped",
   // empty if the file is absent (H-6, H-7).
   std::string metadata;
+  // The transaction that wrote a base with a Hive 3 name, if Skep wrote it. Unlike a visibility
+  // suffix it does not decide whether the base counts.
+  TxnId compactor;
 
   bool IsCompactedBase() const;  // H-7
 };

@@ -22,19 +22,21 @@ std::string DescribeRange(const AcidDirName& name) {
   return DescribeRange(name.min_write_id, name.max_write_id);
 }
 
+TxnId WriterOf(const AcidDir& base) { return std::max(base.name.visibility, base.compactor); }
+
 // S-3: by write id, an overwrite base before a compacted one, then by visibility: the later one is
 // better.
 bool BaseBefore(const AcidDir& a, const AcidDir& b) {
   using Key = std::tuple<int64_t, bool, TxnId, const std::string&>;
   auto key = [](const AcidDir& d) {
-    return Key(d.name.max_write_id, d.IsCompactedBase(), d.name.visibility, d.name.name);
+    return Key(d.name.max_write_id, d.IsCompactedBase(), WriterOf(d), d.name.name);
   };
   return key(a) < key(b);
 }
 
 bool SameBase(const AcidDir& a, const AcidDir& b) {
   return a.name.max_write_id == b.name.max_write_id && a.IsCompactedBase() == b.IsCompactedBase() &&
-         a.name.visibility == b.name.visibility;
+         WriterOf(a) == WriterOf(b);
 }
 
 // S-5. No statement id sorts first, no visibility last; "delete_delta_…" < "delta_…" by their text.
@@ -112,7 +114,10 @@ class Walk {
     for (const AcidDir& base : bases_) {
       const int64_t id = base.name.max_write_id;
       const bool compacted = base.IsCompactedBase();
-      if (compacted) newest_compacted = &base;
+      // A snapshot that does not see the compactor pins the inputs, so it has lost no history.
+      if (compacted && visibility_.Judge(base.compactor) == Visibility::Answer::kVisible) {
+        newest_compacted = &base;
+      }
       if (!compacted && write_ids_.IsAborted(WriteId(id))) {
         aborted_ids_.insert(id);
         Judge(base.name.name, Verdict::kAborted, fmt::format("write id {} was aborted", id));

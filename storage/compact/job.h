@@ -38,6 +38,7 @@ struct CompactionProgress {
   size_t buckets = 0;
   size_t buckets_merged = 0;
   int64_t events_read = 0;  // of the bucket at hand, merging or verifying
+  CompactionBytes bytes;
 };
 
 // The moments at which a crash leaves another state behind, in order. A major has no
@@ -59,6 +60,11 @@ struct CompactionRequest {
   acid::Visibility visibility;  // likewise
   std::vector<Column> columns;  // the table's current columns, without partition columns (OUT-12)
   Properties properties;        // shape the output, and say how old files are read
+  OutputNaming naming = OutputNaming::kHive4;
+  int32_t rebalance_buckets = 0;  // 0: as many as the inputs have
+  // If set, outputs are built and installed in this existing directory and `directory` is only read.
+  std::string output_directory;
+  int threads = 1;  // 1: everything runs on the calling thread; 0: one per core
 
   int64_t batch_rows = 16384;
   size_t max_open_deletes = 128;
@@ -71,6 +77,7 @@ struct CompactionRequest {
 struct CompactionResult {
   Plan plan;  // its outcome says whether anything was written
   MergeTotals totals;
+  CompactionBytes bytes;
   std::vector<std::string> outputs;  // directories installed, by name
 };
 

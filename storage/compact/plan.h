@@ -60,6 +60,7 @@ struct Plan {
   std::vector<std::string> inputs;    // directories and originals that are read, in selection order
   std::vector<std::string> left_out;  // batches that the highest write id falls into (OUT-15)
   std::vector<BucketPlan> buckets;    // by AddBuckets
+  CompactionBytes bytes;              // expected, by AddBuckets
 };
 
 // `selection` is that of `listing` under `write_ids`, the compactor's view

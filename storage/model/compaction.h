@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <string_view>
 
 namespace skep {
@@ -21,6 +22,20 @@ enum class CompactionState {
   kNotInitiated = 5,
   kRefused = 6,
   kCancelled = 7,
+};
+
+// How compaction outputs are named.
+enum class OutputNaming {
+  kHive4,  // base_0000003_v0000009: visible once transaction 9 commits
+  kHive3,  // base_0000003 with _metadata_acid: visible once renamed into place
+};
+
+// Progress of a compaction, in bytes of input stripes. When it is done, copied + rewritten = total.
+struct CompactionBytes {
+  int64_t total = 0;
+  int64_t copied = 0;     // moved without decoding
+  int64_t rewritten = 0;  // decoded and merged
+  friend bool operator==(const CompactionBytes&, const CompactionBytes&) = default;
 };
 
 bool IsTerminal(CompactionState state);

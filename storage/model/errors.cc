@@ -69,6 +69,8 @@ constexpr std::array kReasons = {
     ReasonEntry{ErrorReason::kNoSuchSession, "NO_SUCH_SESSION", StatusCode::kNotFound},
     ReasonEntry{ErrorReason::kSessionFenced, "SESSION_FENCED", StatusCode::kFailedPrecondition},
     ReasonEntry{ErrorReason::kInternal, "INTERNAL", StatusCode::kInternal},
+    ReasonEntry{
+        ErrorReason::kTableAheadOfStore, "TABLE_AHEAD_OF_STORE", StatusCode::kFailedPrecondition},
 };
 
 constexpr bool InEnumOrder() {

@@ -50,6 +50,7 @@ enum class ErrorReason {
   kNoSuchSession,
   kSessionFenced,
   kInternal,
+  kTableAheadOfStore,
 };
 
 using ErrorMetadata = std::map<std::string, std::string>;

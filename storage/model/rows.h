@@ -27,6 +27,9 @@ struct CounterRow {
   CompactionId next_compaction{1};
   TableId next_table{1};
   int64_t next_request_slot = 0;  // request ring: where the next RequestRow goes
+  // Aborted transactions up to this id have been cleaned up and are left out of snapshots, except
+  // those of compactions.
+  TxnId cleaned_aborts;
   friend bool operator==(const CounterRow&, const CounterRow&) = default;
 };
 
@@ -230,6 +233,10 @@ struct CompactionRow {
   Timestamp commit_time{};
   int32_t clean_attempts = 0;
   Timestamp next_clean_time{};
+  std::string pool;     // of workers; empty: the default pool
+  int32_t buckets = 0;  // files that a rebalance writes; 0: as many as there are
+  CompactionBytes bytes;
+  bool nothing_to_do = false;  // the worker found nothing to merge
   friend bool operator==(const CompactionRow&, const CompactionRow&) = default;
 };
 

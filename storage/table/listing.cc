@@ -20,10 +20,10 @@ constexpr int kMaxDepth = 8;
 constexpr int64_t kMetadataLimit = 64 << 10;
 constexpr int kListAttempts = 3;
 
-absl::StatusOr<std::string> ReadBaseMetadata(fs::FileSystem& fs, const std::string& base) {
+absl::Status ReadBaseMetadata(fs::FileSystem& fs, const std::string& base, acid::AcidDir* dir) {
   const std::string path = fs::JoinPath(base, acid::kMetadataFile);
   absl::StatusOr<std::string> text = fs::ReadSmallFile(fs, path, kMetadataLimit);
-  if (absl::IsNotFound(text.status())) return std::string();
+  if (absl::IsNotFound(text.status())) return absl::OkStatus();
   SKEP_RETURN_IF_ERROR(text.status());
   const auto json = nlohmann::json::parse(*text, nullptr, /*allow_exceptions=*/false);
   if (!json.is_object() || !json.contains("dataFormat") || !json["dataFormat"].is_string()) {
@@ -33,7 +33,11 @@ absl::StatusOr<std::string> ReadBaseMetadata(fs::FileSystem& fs, const std::stri
                                  Printable(path)),
                      {{"path", path}});
   }
-  return json["dataFormat"].get<std::string>();
+  dir->metadata = json["dataFormat"].get<std::string>();
+  if (const auto txn = json.find(acid::kMetadataTxnKey); txn != json.end() && txn->is_string()) {
+    dir->compactor = TxnId(ParseInt64(txn->get<std::string>()).value_or(0));
+  }
+  return absl::OkStatus();
 }
 
 class Lister {
@@ -64,7 +68,7 @@ class Lister {
     }
     acid::AcidDir dir{**parsed, ""};
     if (dir.name.kind == acid::DirKind::kBase && dir.name.visibility.is_none()) {
-      SKEP_ASSIGN_OR_RETURN(dir.metadata, ReadBaseMetadata(fs_, path));
+      SKEP_RETURN_IF_ERROR(ReadBaseMetadata(fs_, path, &dir));
     }
     listing_.dirs.push_back(std::move(dir));
     return absl::OkStatus();

@@ -65,6 +65,7 @@ constexpr Row kTable[] = {
     {ErrorReason::kNoSuchSession, "NO_SUCH_SESSION", Code::NOT_FOUND, false},
     {ErrorReason::kSessionFenced, "SESSION_FENCED", Code::FAILED_PRECONDITION, false},
     {ErrorReason::kInternal, "INTERNAL", Code::INTERNAL, false},
+    {ErrorReason::kTableAheadOfStore, "TABLE_AHEAD_OF_STORE", Code::FAILED_PRECONDITION, false},
 };
 
 google::rpc::Status DetailsOf(const grpc::Status& status) {

@@ -29,7 +29,7 @@ TEST(Annotate, KeepsReasonAndMetadata) {
 }
 
 TEST(ReasonName, RoundTripsForEveryReason) {
-  for (int i = 0; i <= static_cast<int>(ErrorReason::kInternal); ++i) {
+  for (int i = 0; i <= static_cast<int>(ErrorReason::kTableAheadOfStore); ++i) {
     const auto reason = static_cast<ErrorReason>(i);
     EXPECT_EQ(ParseReasonName(ReasonName(reason)), reason);
   }
