@@ -1,6 +1,8 @@
 #include "storage/model/hive_type.h"
 
+#include <algorithm>
 #include <array>
+#include <limits>
 #include <optional>
 
 #include <fmt/format.h>
@@ -47,7 +49,10 @@ bool IsWordCharacter(char c) {
 // A recursive-descent parser over one text; `at_` is the place of the next character.
 class Parser {
  public:
-  explicit Parser(std::string_view text) : text_(text) {}
+  enum class Source { kDdl, kStored };
+
+  explicit Parser(std::string_view text, Source source = Source::kDdl)
+      : text_(text), stored_(source == Source::kStored) {}
 
   absl::StatusOr<HiveType> Type(int depth = 0) {
     if (depth > kMaxDepth) return Refuse(fmt::format("nests deeper than {} levels", kMaxDepth));
@@ -56,7 +61,7 @@ class Parser {
     const std::string word = AsciiLower(Word());
     if (word == "array") return Children(TypeKind::kList, 1, 1, depth);
     if (word == "map") return Children(TypeKind::kMap, 2, 2, depth);
-    if (word == "uniontype") return Children(TypeKind::kUnion, 1, 127, depth);
+    if (word == "uniontype") return Children(TypeKind::kUnion, 1, Limit(127), depth);
     if (word == "struct") return Struct(depth);
     if (word == "char") return Sized(TypeKind::kChar, kMaxCharLength);
     if (word == "varchar") return Sized(TypeKind::kVarchar, kMaxVarcharLength);
@@ -104,6 +109,10 @@ class Parser {
  private:
   bool AtEnd() const { return at_ >= text_.size(); }
 
+  int32_t Limit(int32_t in_ddl) const {
+    return stored_ ? std::numeric_limits<int32_t>::max() : in_ddl;
+  }
+
   void SkipBlanks() {
     while (!AtEnd() && std::string_view(" \t\r\n").find(text_[at_]) != std::string_view::npos)
       ++at_;
@@ -147,7 +156,26 @@ class Parser {
     return Refuse(fmt::format("needs '{}'", c));
   }
 
+  bool StartsType(size_t at) const {
+    const std::string_view word = text_.substr(at, text_.find_first_of(" ,(<>", at) - at);
+    for (const char* other : {"array", "map", "uniontype", "struct", "char", "varchar", "decimal"}) {
+      if (word == other) return true;
+    }
+    return std::ranges::count(kPrimitives, word, &Primitive::word) > 0;
+  }
+
+  // ToString does not escape backquotes, so the name ends at the first one that a type follows.
+  absl::StatusOr<std::string> StoredFieldName() {
+    size_t end = text_.find("`:", at_);
+    while (end != text_.npos && !StartsType(end + 2)) end = text_.find("`:", end + 1);
+    if (end == text_.npos) return Refuse("has a name without its closing backquote");
+    std::string name = AsciiLower(text_.substr(at_, end - at_));
+    at_ = end + 1;
+    return name;
+  }
+
   absl::StatusOr<std::string> Name() {
+    if (stored_ && Skip('`')) return StoredFieldName();
     SkipBlanks();
     if (!AtEnd() && text_[at_] == '`') {
       const size_t end = text_.find('`', at_ + 1);
@@ -190,7 +218,7 @@ class Parser {
     HiveType type;
     type.kind = kind;
     SKEP_RETURN_IF_ERROR(Expect('('));
-    SKEP_ASSIGN_OR_RETURN(type.length, Number("length", 1, most));
+    SKEP_ASSIGN_OR_RETURN(type.length, Number("length", 1, Limit(most)));
     SKEP_RETURN_IF_ERROR(Expect(')'));
     return type;
   }
@@ -244,6 +272,7 @@ class Parser {
   }
 
   std::string_view text_;
+  bool stored_;
   size_t at_ = 0;
 };
 
@@ -295,6 +324,13 @@ std::string HiveType::ToString() const {
 
 absl::StatusOr<HiveType> ParseHiveType(std::string_view text) {
   Parser parser(text);
+  SKEP_ASSIGN_OR_RETURN(HiveType type, parser.Type());
+  SKEP_RETURN_IF_ERROR(parser.End());
+  return type;
+}
+
+absl::StatusOr<HiveType> ParseStoredType(std::string_view text) {
+  Parser parser(text, Parser::Source::kStored);
   SKEP_ASSIGN_OR_RETURN(HiveType type, parser.Type());
   SKEP_RETURN_IF_ERROR(parser.End());
   return type;

@@ -84,7 +84,7 @@ void FieldReader::Read(std::vector<Column>& columns) {
     Read(column.name);
     Read(type);
     Read(column.comment);
-    absl::StatusOr<HiveType> parsed = ParseHiveType(type);
+    absl::StatusOr<HiveType> parsed = ParseStoredType(type);
     if (!parsed.ok()) {
       Misfit();
       return;

@@ -44,7 +44,7 @@ absl::Status ReadColumns(const json& list, std::vector<Column>& columns) {
     Column column;
     column.name = entry.at("name").get<std::string>();
     column.comment = entry.value("comment", std::string());
-    SKEP_ASSIGN_OR_RETURN(column.type, ParseHiveType(entry.at("type").get<std::string>()));
+    SKEP_ASSIGN_OR_RETURN(column.type, ParseStoredType(entry.at("type").get<std::string>()));
     columns.push_back(std::move(column));
   }
   return absl::OkStatus();
