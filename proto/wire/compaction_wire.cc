@@ -12,6 +12,16 @@ bool IsSet(Timestamp time) { return time != Timestamp{}; }
 
 }  // namespace
 
+void ToProto(const CompactionBytes& from, v1::CompactionBytes* to) {
+  to->set_total(from.total);
+  to->set_copied(from.copied);
+  to->set_rewritten(from.rewritten);
+}
+
+CompactionBytes FromProto(const v1::CompactionBytes& from) {
+  return {.total = from.total(), .copied = from.copied(), .rewritten = from.rewritten()};
+}
+
 void ToProto(const CompactionRow& from, v1::Compaction* to) {
   to->set_compaction_id(from.id.value());
   ToProto(from.name, to->mutable_table());
@@ -31,6 +41,10 @@ void ToProto(const CompactionRow& from, v1::Compaction* to) {
   if (IsSet(from.end_time)) ToProto(from.end_time, to->mutable_end_time());
   to->set_clean_attempt_count(from.clean_attempts);
   if (IsSet(from.next_clean_time)) ToProto(from.next_clean_time, to->mutable_next_clean_time());
+  to->set_pool(from.pool);
+  to->set_bucket_count(from.buckets);
+  if (from.bytes != CompactionBytes()) ToProto(from.bytes, to->mutable_bytes());
+  to->set_nothing_to_do(from.nothing_to_do);
 }
 
 absl::StatusOr<CompactionRow> FromProto(const v1::Compaction& from) {
@@ -53,6 +67,10 @@ absl::StatusOr<CompactionRow> FromProto(const v1::Compaction& from) {
   row.end_time = FromProto(from.end_time());
   row.clean_attempts = from.clean_attempt_count();
   row.next_clean_time = FromProto(from.next_clean_time());
+  row.pool = from.pool();
+  row.buckets = from.bucket_count();
+  row.bytes = FromProto(from.bytes());
+  row.nothing_to_do = from.nothing_to_do();
   return row;
 }
 

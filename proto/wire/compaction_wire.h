@@ -8,6 +8,9 @@
 
 namespace skep::wire {
 
+void ToProto(const CompactionBytes& from, v1::CompactionBytes* to);
+CompactionBytes FromProto(const v1::CompactionBytes& from);
+
 void ToProto(const CompactionRow& from, v1::Compaction* to);
 // Errors: kInvalidRequest for a newer server's type or state.
 absl::StatusOr<CompactionRow> FromProto(const v1::Compaction& from);

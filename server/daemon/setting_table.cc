@@ -270,7 +270,7 @@ void AddServerKeys(std::vector<Setting>* table) {
       CheckSynchronous));
   table->push_back(BooleanKey(
       "store.auto_migrate",
-      "false",
+      "true",
       "Copy and migrate a store of an older version instead of refusing to start.",
       [](Settings & s) -> auto& { return s.store.auto_migrate; }));
   table->push_back(SizeKey(

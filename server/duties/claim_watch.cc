@@ -16,7 +16,7 @@ absl::Status ClaimWatch::Beat() {
   auto answer = std::make_shared<absl::Status>();
   port_.Run(
       [id = id_, claim = claim_, answer](state::State& state, state::Now now, state::Unit& unit) {
-        *answer = state.BeatClaim(id, claim, now, unit);
+        *answer = state.BeatClaim({id, claim}, now, unit);
       },
       [self = shared_from_this(), answer](const absl::Status& status) {
         // The loop could not take it: that says nothing about the claim.

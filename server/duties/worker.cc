@@ -68,7 +68,7 @@ void Worker::Pass(Pacer::Finished finished) {
       [name = options_.name](state::State& state, state::Now now, state::Unit& unit)
           -> absl::StatusOr<std::optional<state::ClaimedCompaction>> {
         SKEP_RETURN_IF_ERROR(TakeBackFromPredecessor(state, name, now, unit));
-        return state.Claim(name, now, unit);
+        return state.Claim({name}, now, unit);
       },
       [this](absl::StatusOr<std::optional<state::ClaimedCompaction>> claimed) {
         if (!claimed.ok()) return Finish(claimed.status(), PassResult::Next::kRest);

@@ -39,12 +39,6 @@ class CheckCommand final : public Command {
   Answer answer_ = absl::UnknownError("not decided");
 };
 
-bool PutsCompaction(const Effects& effects) {
-  return std::any_of(effects.begin(), effects.end(), [](const Effect& effect) {
-    return std::holds_alternative<Put<CompactionRow>>(effect);
-  });
-}
-
 // The transaction whose outcome, snapshot or own write ids an effect changes; none for others.
 TxnId TouchedBy(const Effect& effect) {
   if (const auto* open = std::get_if<Put<TxnRow>>(&effect)) return open->row.id;
@@ -179,7 +173,7 @@ void BatchCore::Publish() {
   ++counts_.units;
   counts_.effects += static_cast<int64_t>(unit_->effects().size());
   const CommitSeq seq = unit_->seq();
-  const bool compactions = compactions_changed_ && PutsCompaction(unit_->effects());
+  const bool compactions = compactions_changed_ && state_->WakesCompactors(*unit_);
   if (observer_ != nullptr) observer_->UnitEnds(&unit_->effects());
   std::vector<Member> batch = CloseUnit();
   // What is answered may begin the next unit, whose events and grants are not durable yet.

@@ -357,6 +357,8 @@ struct EnqueueCompaction {
   std::string initiator;
   std::string reason;
   RequestKey request;
+  std::string pool;     // empty: the table's
+  int32_t buckets = 0;  // rebalance only
 };
 struct EnqueuedCompaction {
   CompactionId id;
@@ -372,17 +374,39 @@ struct ListCompactions {
   CompactionId after;
   int64_t limit = 100;
 };
+// The result of a dry run.
+struct PlannedCompaction {
+  CompactionType type = CompactionType::kMajor;
+  bool nothing_to_do = false;
+  std::string reason;
+  std::vector<std::string> inputs;
+  std::vector<std::string> outputs;
+  CompactionBytes bytes;
+};
+struct ClaimCompaction {
+  std::string worker;
+  std::string pool;  // empty: the default pool
+};
 // What a worker needs: the claim, its transaction's view, where to work.
 struct ClaimedCompaction {
   CompactionRow row;  // state kWorking, txn and highest_write_id set
   TableRow table;
   WriteIdSnapshot write_ids;  // compactor's view
   TxnSnapshot txns;
+  OutputNaming naming = OutputNaming::kHive4;
+};
+struct HeartbeatCompaction {
+  CompactionId id;
+  int64_t claim = 0;
+  CompactionBytes bytes;
 };
 struct PublishCompaction {
   CompactionId id;
   int64_t claim = 0;         // fencing number from the claim
   WriteId highest_write_id;  // as the plan narrowed it (OUT-15)
+  CompactionBytes bytes;
+  bool nothing_to_do = false;  // published only so that the cleaner runs
+  bool promoted = false;       // a minor compaction ran as a major one
 };
 struct FinishCompaction {  // failed, or refused because there is nothing to do
   CompactionId id;
@@ -390,6 +414,7 @@ struct FinishCompaction {  // failed, or refused because there is nothing to do
   CompactionState state =
       CompactionState::kFailed;  // kFailed, kRefused, kInitiated (give the claim back)
   std::string message;
+  bool nothing_to_do = false;
 };
 
 // ---- cleaning ----
@@ -416,6 +441,17 @@ struct FinishClean {
   bool done = true;  // false: something is left; tried again at `retry_at`
   std::string error;
   Timestamp retry_at{};
+};
+
+// What the sweeper needs to decide whether to visit a transactional table.
+struct SweepTarget {
+  TableId id;
+  TableName name;
+  std::string location;
+  size_t partition_levels = 0;
+  int64_t aborted_write_ids = 0;
+  // Set while the table is suspended: the highest transaction id at the time it was suspended.
+  std::optional<TxnId> suspended_at;
 };
 
 }  // namespace skep::state

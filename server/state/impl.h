@@ -65,6 +65,13 @@ struct State::Impl {
   CompactionQueue queue;
   std::set<std::pair<Timestamp, CompactionId>>
       outdated;  // finished ones, by the time at which they go
+  std::vector<CompactionId> blocked_claims;        // some that a worker had to skip
+  std::map<std::string, MonoTime> active_workers;  // until when each counts as active
+  struct Suspension {
+    absl::Status why;
+    TxnId highest_txn;
+  };
+  std::map<TableId, Suspension> suspended;
   ChangeLog changes;
   LockTable lock_table;
   LockRows lock_rows;
@@ -231,6 +238,9 @@ struct State::Impl {
   void NoteOutdated(const std::vector<CompactionRow>& of_object);
   // HR-2: those whose time has come.
   void ForgetOutdated(Now now, Unit& unit);
+
+  // OK unless the table is suspended (sweep_commands.cc).
+  absl::Status CheckNotSuspended(TableId table) const;
 
   // -- cleaning (clean_commands.cc)
 

@@ -34,6 +34,9 @@ struct Options {
   std::chrono::milliseconds history_max_age = std::chrono::hours(24 * 7);
   // Passes that leave something after the first one, until an entry is given up (RB-1).
   int64_t clean_retries = 5;
+  OutputNaming naming = OutputNaming::kHive4;  // for tables without skep.compaction.naming
+  // After this wait, workers of the default pool take requests of any pool.
+  std::chrono::milliseconds pool_timeout = std::chrono::hours(12);
 };
 
 // When a command is decided.
@@ -224,14 +227,29 @@ class State {
   absl::StatusOr<CompactionRow> Cancel(CompactionId id, Now now, Unit& unit);
   // Takes the oldest initiated entry, opens the compactor's transaction with a shared lock.
   // nullopt: none.
-  absl::StatusOr<std::optional<ClaimedCompaction>> Claim(const std::string& worker,
+  absl::StatusOr<std::optional<ClaimedCompaction>> Claim(const ClaimCompaction& command,
                                                          Now now,
                                                          Unit& unit);
   // The view of a claim: asked for after the unit that claimed is durable.
   absl::StatusOr<ClaimedCompaction> ClaimView(CompactionId id, int64_t claim, Now now, Unit& unit);
-  absl::Status BeatClaim(CompactionId id, int64_t claim, Now now, Unit& unit);
+  absl::Status BeatClaim(const HeartbeatCompaction& command, Now now, Unit& unit);
   absl::Status Publish(const PublishCompaction& command, Now now, Unit& unit);
   absl::Status Finish(const FinishCompaction& command, Now now, Unit& unit);
+  // What a worker would be given if `command` were enqueued and claimed now.
+  absl::StatusOr<ClaimedCompaction> PreviewClaim(const EnqueueCompaction& command) const;
+  // Whether a published write batch may have made work for a worker or the cleaner.
+  bool WakesCompactors(const Unit& unit) const;
+
+  // -- sweeping
+  std::vector<SweepTarget> SweepTargets() const;
+  // Snapshots, write ids, compaction and cleaning of the table fail with `why` until this is called
+  // with OK. Not stored: the table's directories are checked again at every start.
+  void SuspendTable(TableId table, const absl::Status& why);
+  // From now on `ids` count as committed. No directory may hold rows of them.
+  void ForgetAbortedWriteIds(TableId table, const IdSet& ids, Unit& unit);
+  // If snapshots list many aborted transactions, stops listing those below the oldest open one,
+  // except those of compactions. Their outcome stays on record.
+  void UnlistAbortedTxns(Unit& unit);
 
   // -- cleaning
   std::vector<CompactionId> ReadyToClean(Now now) const;
@@ -245,6 +263,7 @@ class State {
     CommitSeq seq;
     int64_t open_txns = 0, aborted_txns = 0, tables = 0, locks_held = 0, locks_waiting = 0;
     int64_t queued = 0, working = 0, to_clean = 0;
+    int64_t active_workers = 0;
     std::optional<TxnInfo> oldest_open;
   };
   Totals Summary(Now now) const;

@@ -67,15 +67,21 @@ AbortedSelection SelectAborted(const Listing& listing,
   return aborted;
 }
 
-std::vector<int64_t> WriteIdsOnDisk(const Listing& listing, std::span<const int64_t> ids) {
-  std::set<int64_t> found;
+bool Covers(const AcidDirName& outer, const AcidDirName& inner) {
+  if (inner.max_write_id > outer.max_write_id) return false;
+  return outer.kind == DirKind::kBase ||
+         (inner.kind != DirKind::kBase && outer.min_write_id <= inner.min_write_id);
+}
+
+IdSet WriteIdsOnDisk(const Listing& listing, const IdSet& ids) {
+  std::set<std::pair<int64_t, int64_t>> ranges;  // sorted, so that each is appended
   for (const AcidDir& dir : listing.dirs) {
-    if (dir.IsCompactedBase()) continue;
-    const auto first = std::ranges::lower_bound(ids, dir.name.min_write_id);
-    const auto last = std::ranges::upper_bound(ids, dir.name.max_write_id);
-    found.insert(first, last);
+    if (dir.IsCompactedBase() || dir.name.max_write_id < 1) continue;
+    ranges.emplace(dir.name.min_write_id, dir.name.max_write_id);
   }
-  return {found.begin(), found.end()};
+  IdSet named;
+  for (const auto& [first, last] : ranges) named.AddRange(first, last);
+  return ids.Without(ids.Without(named));
 }
 
 }  // namespace skep::acid

@@ -5,7 +5,6 @@
 // to know.
 
 #include <cstdint>
-#include <span>
 #include <string>
 #include <vector>
 
@@ -54,9 +53,12 @@ AbortedSelection SelectAborted(const Listing& listing,
                                const WriteIdSnapshot& write_ids,
                                const Visibility& visibility);
 
-// Those of `ids` (ascending) that some directory of the listing may still hold rows of: while there
+// Whether the write ids of `outer` include those of `inner`. A base includes all up to its own.
+bool Covers(const AcidDirName& outer, const AcidDirName& inner);
+
+// Those of `ids` that some directory of the listing may still hold rows of: while there
 // are any, their aborted marks must stay. A compacted base holds none, every other directory
 // by its range.
-std::vector<int64_t> WriteIdsOnDisk(const Listing& listing, std::span<const int64_t> ids);
+IdSet WriteIdsOnDisk(const Listing& listing, const IdSet& ids);
 
 }  // namespace skep::acid

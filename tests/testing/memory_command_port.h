@@ -76,11 +76,7 @@ class MemoryCommandPort final : public duties::CommandPort {
     state_->Published(unit);
     EXPECT_EQ(state_->ToStored(), stored_) << "the state and the store differ";
     state_->TakeNotices();
-    bool compactions = false;
-    for (const Effect& effect : unit.effects()) {
-      compactions |= std::holds_alternative<Put<CompactionRow>>(effect);
-    }
-    if (compactions && changed_) changed_();
+    if (state_->WakesCompactors(unit) && changed_) changed_();
   }
 
   const state::Options options_;

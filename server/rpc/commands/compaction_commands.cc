@@ -14,6 +14,9 @@ absl::StatusOr<state::EnqueueCompaction> FromProto(const v1::EnqueueCompactionRe
   SKEP_ASSIGN_OR_RETURN(command.partition, PartitionFromProto(from.partition(), "partition"));
   SKEP_ASSIGN_OR_RETURN(command.type, FromProto(from.type(), "type"));
   SKEP_RETURN_IF_ERROR(CheckText("initiator", from.initiator(), kMaxHostBytes));
+  SKEP_RETURN_IF_ERROR(CheckText("pool", from.pool(), kMaxHostBytes));
+  command.pool = from.pool();
+  command.buckets = from.bucket_count();
   command.initiator = from.initiator().empty() ? "manual" : from.initiator() + "-manual";
   command.reason = "asked for by " + (from.initiator().empty() ? "a client" : from.initiator());
   SKEP_ASSIGN_OR_RETURN(command.request, RequestKeyFromProto(from.request_id(), from.repeat()));

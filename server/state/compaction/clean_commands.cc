@@ -87,7 +87,8 @@ std::vector<CompactionId> State::ReadyToClean(Now now) const {
   const Impl& s = *impl_;
   std::vector<CompactionRow> ready;
   for (CompactionId id : s.queue.InState(CompactionState::kReadyForCleaning)) {
-    ready.push_back(*s.queue.Find(id));
+    const CompactionRow& row = *s.queue.Find(id);
+    if (!s.suspended.contains(row.table)) ready.push_back(row);
   }
   return SelectReady(ready, now.wall);
 }
@@ -109,6 +110,7 @@ absl::StatusOr<CleanTask> State::BeginClean(CompactionId id, Now now, Unit& unit
   if (row->state != CompactionState::kReadyForCleaning || row->published_seq > s.published) {
     return NothingToClean(*row);
   }
+  SKEP_RETURN_IF_ERROR(s.CheckNotSuspended(row->table));
   CleanTask task = MakeTask(s, *row, now);
   if (AsciiEqualsIgnoreCase(PropertyIgnoreCase(task.table.properties, "NO_CLEANUP"), "true")) {
     task.row.error = "the table has NO_CLEANUP=true";

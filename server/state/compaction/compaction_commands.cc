@@ -1,6 +1,7 @@
 // The compaction queue: enqueue, claim, publish, fail, cancel. A claim's lease is the lease of its
 // transaction, so one of them cannot outlive the other.
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -21,7 +22,30 @@ absl::Status NotPossible(CompactionId id, std::string_view operation, std::strin
                    {{"compactionId", id.ToString()}, {"operation", std::string(operation)}});
 }
 
-absl::Status CheckTarget(const TableRow& table, CompactionType type) {
+absl::Status CheckRebalance(const TableRow& table, int32_t buckets, const Options& options) {
+  constexpr int32_t kMaxRebalanceBuckets = 4096;  // N-8
+  if (buckets < 0 || buckets > kMaxRebalanceBuckets) {
+    return InvalidField("bucket_count",
+                        fmt::format("is {}; use 1 to {}", buckets, kMaxRebalanceBuckets));
+  }
+  if (table.schema.bucketing.bucketed()) {
+    return TableMayNot(table.name,
+                       "rebalance",
+                       "it is bucketed, so a hash decides each row's file; use a major compaction");
+  }
+  if (NamingOf(table, options) == OutputNaming::kHive3) {
+    return TableMayNot(table.name,
+                       "rebalance",
+                       "with Hive 3 names the new row ids would be visible before the commit; set "
+                       "the table property skep.compaction.naming=hive4 for the rebalance");
+  }
+  return absl::OkStatus();
+}
+
+absl::Status CheckTarget(const State::Impl& s,
+                         const TableRow& table,
+                         const std::string& partition,
+                         const EnqueueCompaction& command) {
   if (table.kind == TableKind::kExternal) return NotTransactional(table.name, "compact");
   if (table.kind == TableKind::kInsertOnly) {
     return MakeError(
@@ -31,22 +55,48 @@ absl::Status CheckTarget(const TableRow& table, CompactionType type) {
                     table.name.ToString()),
         {{"what", "compaction of insert-only tables"}, {"table", table.name.ToString()}});
   }
-  if (type == CompactionType::kRebalance) {
-    return MakeError(ErrorReason::kNotSupported,
-                     fmt::format("rebalance compaction of {} is not supported yet; use major",
-                                 table.name.ToString()),
-                     {{"what", "rebalance compaction"}, {"table", table.name.ToString()}});
+  if (command.type == CompactionType::kRebalance) {
+    SKEP_RETURN_IF_ERROR(CheckRebalance(table, command.buckets, s.options));
+  } else if (command.buckets != 0) {
+    return InvalidField("bucket_count", "applies only to a rebalance; leave it out");
   }
-  return absl::OkStatus();
+  if (!partition.empty() && !s.registry.HasPartition(table.id, partition)) {
+    return InvalidField(
+        "partition",
+        fmt::format("{} has no partition {}; `skepctl show deltas {}` shows those there are",
+                    table.name.ToString(),
+                    partition,
+                    table.name.ToString()));
+  }
+  return s.CheckNotSuspended(table.id);
 }
 
 int64_t FingerprintOf(const EnqueueCompaction& c, const std::string& partition) {
-  return Fingerprint()
-      .Add(c.table.ToString())
+  Fingerprint fingerprint;
+  fingerprint.Add(c.table.ToString())
       .Add(partition)
       .Add(static_cast<int64_t>(c.type))
-      .Add(c.initiator)
-      .value();
+      .Add(c.initiator);
+  // Fingerprints are stored, so optional fields must not change those of requests without them.
+  if (!c.pool.empty() || c.buckets != 0) fingerprint.Add(c.pool).Add(int64_t{c.buckets});
+  return fingerprint.value();
+}
+
+LockTarget WorkerLock(const TableRow& table, const CompactionRow& row) {
+  return {{table.name.database, table.name.table, row.partition},
+          row.type == CompactionType::kRebalance ? LockKind::kExclWrite : LockKind::kSharedRead};
+}
+
+bool IsClaimable(const State::Impl& s, const CompactionRow& row) {
+  if (row.state != CompactionState::kInitiated || s.suspended.contains(row.table)) return false;
+  // A delete above an open write id would be left out and refer to row ids that are gone.
+  if (row.type == CompactionType::kRebalance && s.write_ids.open_count(row.table) > 0) return false;
+  return s.IsFree(WorkerLock(*s.registry.Find(row.table), row));
+}
+
+void NoteActiveWorker(State::Impl& s, const std::string& worker, Now now) {
+  std::erase_if(s.active_workers, [&](const auto& entry) { return entry.second <= now.mono; });
+  s.active_workers[worker] = now.mono + std::chrono::minutes(1);
 }
 
 // Back to where another worker may take it.
@@ -56,6 +106,7 @@ void Unclaim(CompactionRow& row, const std::string& why) {
   row.txn = TxnId();
   row.highest_write_id = WriteId();
   row.start_time = Timestamp();
+  row.bytes = {};
   row.error = why;
 }
 
@@ -77,6 +128,10 @@ CompactionRow State::Impl::NewRow(const TableRow& table,
   row.partition = partition;
   row.type = command.type;
   row.initiator = command.initiator;
+  row.pool = CanonicalPool(command.pool.empty()
+                               ? PropertyIgnoreCase(table.properties, "hive.compactor.worker.pool")
+                               : command.pool);
+  row.buckets = command.buckets;
   row.enqueue_time = now.wall;
   return row;
 }
@@ -96,15 +151,7 @@ absl::StatusOr<EnqueuedCompaction> State::Enqueue(const EnqueueCompaction& comma
     if (row == nullptr) return NoSuchCompaction(CompactionId(known->first_id));
     return EnqueuedCompaction{row->id, true, row->state, ""};
   }
-  SKEP_RETURN_IF_ERROR(CheckTarget(*table, command.type));
-  if (!partition.empty() && !s.registry.HasPartition(table->id, partition)) {
-    return InvalidField(
-        "partition",
-        fmt::format("{} has no partition {}; `skepctl show deltas {}` shows those there are",
-                    table->name.ToString(),
-                    partition,
-                    table->name.ToString()));
-  }
+  SKEP_RETURN_IF_ERROR(CheckTarget(s, *table, partition, command));
   const std::vector<CompactionRow> others = s.queue.OfObject(table->id, partition);
   const WriteId high = s.write_ids.CompactorHigh(table->id, table->next_write_id);
   if (const CompactionRow* other = FindDuplicate(others, command.type, high)) {
@@ -166,31 +213,46 @@ absl::StatusOr<CompactionRow> State::Cancel(CompactionId id, Now now, Unit& unit
   Impl& s = *impl_;
   const CompactionRow* row = s.queue.Find(id);
   if (row == nullptr) return NoSuchCompaction(id);
-  if (row->state != CompactionState::kInitiated) {
+  if (row->state != CompactionState::kInitiated && row->state != CompactionState::kWorking) {
     return NotPossible(id,
                        "cancel",
-                       fmt::format("it is {}; only an INITIATED one can be taken out of the queue",
+                       fmt::format("it is {}; only a queued or running one can be cancelled",
                                    CompactionStateName(row->state)));
   }
   CompactionRow cancelled = *row;
   cancelled.state = CompactionState::kCancelled;
   cancelled.end_time = now.wall;
   s.FinishRow(cancelled, CompactionState::kCancelled, now, unit);
+  if (!cancelled.txn.is_none()) {
+    s.EndTxn(cancelled.txn, {AbortCause::kCompaction, Impl::EndedBy::kOwner, "cancelled"}, now, unit);
+  }
   return cancelled;
 }
 
-absl::StatusOr<std::optional<ClaimedCompaction>> State::Claim(const std::string& worker,
+absl::StatusOr<std::optional<ClaimedCompaction>> State::Claim(const ClaimCompaction& command,
                                                               Now now,
                                                               Unit& unit) {
   Impl& s = *impl_;
+  // Bounds the cost of WakesCompactors. Workers find the others when they next poll.
+  constexpr size_t kMaxBlockedClaims = 16;
+  const std::string& worker = command.worker;
+  const std::string pool = CanonicalPool(command.pool);
+  NoteActiveWorker(s, worker, now);
+  std::erase_if(s.blocked_claims, [&](CompactionId id) {
+    const CompactionRow* row = s.queue.Find(id);
+    return row == nullptr || row->state != CompactionState::kInitiated ||
+           PoolMayClaim(pool, *row, s.options, now.wall) || IsClaimable(s, *row);
+  });
   for (CompactionId id : s.queue.InState(CompactionState::kInitiated)) {
+    if (!PoolMayClaim(pool, *s.queue.Find(id), s.options, now.wall)) continue;
+    // Blocked: another entry's turn (W-42 of Hive's weaknesses: no failure is counted).
+    if (!IsClaimable(s, *s.queue.Find(id))) {
+      if (s.blocked_claims.size() < kMaxBlockedClaims) s.blocked_claims.push_back(id);
+      continue;
+    }
     CompactionRow row = *s.queue.Find(id);
     const TableRow* table = s.registry.Find(row.table);
-    const LockTarget target{{table->name.database, table->name.table, row.partition},
-                            LockKind::kSharedRead};
-    // An exclusive lock in the way: another entry's turn (W-42 of Hive's weaknesses: no failure is
-    // counted).
-    if (!s.IsFree(target)) continue;
+    const LockTarget target = WorkerLock(*table, row);
     TxnFacts txn;
     txn.type = TxnType::kCompaction;
     txn.client = s.clients.Get(
@@ -245,6 +307,7 @@ absl::StatusOr<ClaimedCompaction> State::ClaimView(CompactionId id,
   view.write_ids = s.ListOf(table, txn, CommitSeq()).first.ForCompactor();
   view.txns = {txn.row.snapshot_seq, *s.txns.At(txn.row.snapshot_seq), row.txn};
   view.table = table;
+  view.naming = NamingOf(table, s.options);
   const WriteId high(view.write_ids.ids.high);
   if (row.highest_write_id != high) {
     row.highest_write_id = high;
@@ -254,8 +317,42 @@ absl::StatusOr<ClaimedCompaction> State::ClaimView(CompactionId id,
   return view;
 }
 
-absl::Status State::BeatClaim(CompactionId id, int64_t claim, Now now, Unit& unit) {
-  return impl_->Claimed(id, claim, now, unit).status();
+absl::StatusOr<ClaimedCompaction> State::PreviewClaim(const EnqueueCompaction& command) const {
+  const Impl& s = *impl_;
+  const TableRow* table = s.registry.Find(command.table);
+  if (table == nullptr) return NoSuchTable(command.table);
+  SKEP_ASSIGN_OR_RETURN(const std::string partition, CanonicalPartition(*table, command.partition));
+  SKEP_RETURN_IF_ERROR(CheckTarget(s, *table, partition, command));
+  SKEP_ASSIGN_OR_RETURN(TableView view, View(table->id));
+  return ClaimedCompaction{
+      {.partition = partition, .type = command.type, .txn = s.txns.next(), .buckets = command.buckets},
+      *table,
+      view.write_ids.ForCompactor(),
+      std::move(view.txns),
+      NamingOf(*table, s.options)};
+}
+
+bool State::WakesCompactors(const Unit& unit) const {
+  const Impl& s = *impl_;
+  const auto puts_compaction = [](const Effect& effect) {
+    return std::holds_alternative<Put<CompactionRow>>(effect);
+  };
+  const auto is_unblocked = [&](CompactionId id) {
+    const CompactionRow* row = s.queue.Find(id);
+    return row != nullptr && IsClaimable(s, *row);
+  };
+  return std::ranges::any_of(unit.effects(), puts_compaction) ||
+         std::ranges::any_of(s.blocked_claims, is_unblocked);
+}
+
+absl::Status State::BeatClaim(const HeartbeatCompaction& command, Now now, Unit& unit) {
+  Impl& s = *impl_;
+  SKEP_ASSIGN_OR_RETURN(CompactionRow row, s.Claimed(command.id, command.claim, now, unit));
+  NoteActiveWorker(s, row.worker, now);
+  if (row.bytes == command.bytes) return absl::OkStatus();
+  row.bytes = command.bytes;
+  s.queue.Save(std::move(row), unit);
+  return absl::OkStatus();
 }
 
 absl::Status State::Publish(const PublishCompaction& command, Now now, Unit& unit) {
@@ -276,6 +373,23 @@ absl::Status State::Publish(const PublishCompaction& command, Now now, Unit& uni
     return NotPossible(
         command.id, "publish", "an operator released its lock by force; give the claim back");
   }
+  if (row.type == CompactionType::kRebalance && !command.nothing_to_do) {
+    // Row ids change, so it conflicts both ways like an update of every row.
+    const std::set<Write> writes = {{row.table, row.partition, WriteOp::kUpdate}};
+    if (const auto conflict = DecideCommit(writes, s.marks, s.txns.Find(row.txn)->row.snapshot_seq)) {
+      return NotPossible(command.id,
+                         "publish",
+                         fmt::format("transaction {} changed rows during the rebalance; run it again",
+                                     conflict->winner.value()));
+    }
+    s.ApplyWrites(row.txn, writes, now, unit);
+  }
+  if (command.promoted && row.type == CompactionType::kMinor) {
+    row.type = CompactionType::kMajor;
+    row.reason += "; ran as a major compaction because of Hive 3 names";
+  }
+  row.bytes = command.bytes;
+  row.nothing_to_do = command.nothing_to_do;
   row.state = CompactionState::kReadyForCleaning;
   row.highest_write_id = command.highest_write_id;
   row.published_seq = unit.seq();
@@ -305,6 +419,9 @@ absl::Status State::Finish(const FinishCompaction& command, Now now, Unit& unit)
   SKEP_ASSIGN_OR_RETURN(CompactionRow row, s.Claimed(command.id, command.claim, now, unit));
   const TxnId txn = row.txn;
   row.error = command.message;
+  row.nothing_to_do = command.nothing_to_do && command.state == CompactionState::kRefused;
+  // Brings the initiator back without a new write.
+  if (command.state == CompactionState::kFailed) s.changes.Record(row.table, row.partition, unit.seq());
   if (command.state == CompactionState::kInitiated) {
     Unclaim(row, command.message);
     s.queue.Save(std::move(row), unit);

@@ -5,6 +5,8 @@
 #include <string>
 #include <utility>
 
+#include "storage/base/text.h"
+
 namespace skep::state {
 
 namespace {
@@ -51,7 +53,8 @@ const CompactionRow* FindDuplicate(std::span<const CompactionRow> of_object,
   for (const CompactionRow& row : of_object) {
     if (row.state == CompactionState::kInitiated || row.state == CompactionState::kWorking)
       return &row;
-    const bool did_as_much = row.type == CompactionType::kMajor || row.type == type;
+    const bool did_as_much = type != CompactionType::kRebalance &&
+                             (row.type != CompactionType::kMinor || row.type == type);
     if (row.state == CompactionState::kReadyForCleaning && did_as_much &&
         row.highest_write_id >= highest_write_id) {
       return &row;
@@ -92,6 +95,25 @@ std::vector<const CompactionRow*> Outdated(std::span<const CompactionRow> of_obj
 
 Timestamp BirthOf(const CompactionRow& row) {
   return row.start_time == Timestamp() ? row.enqueue_time : row.start_time;
+}
+
+OutputNaming NamingOf(const TableRow& table, const Options& options) {
+  const std::string property = PropertyIgnoreCase(table.properties, "skep.compaction.naming");
+  if (AsciiEqualsIgnoreCase(TrimBlanks(property), "hive3")) return OutputNaming::kHive3;
+  if (AsciiEqualsIgnoreCase(TrimBlanks(property), "hive4")) return OutputNaming::kHive4;
+  return options.naming;
+}
+
+std::string CanonicalPool(std::string_view pool) {
+  std::string name = AsciiLower(TrimBlanks(pool));
+  return name == "default" ? "" : name;
+}
+
+bool PoolMayClaim(const std::string& pool,
+                  const CompactionRow& row,
+                  const Options& options,
+                  Timestamp now) {
+  return pool == row.pool || (pool.empty() && now - row.enqueue_time >= options.pool_timeout);
 }
 
 bool CleaningWasGivenUp(const CompactionRow& row) {

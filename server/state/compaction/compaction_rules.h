@@ -30,6 +30,16 @@ std::vector<const CompactionRow*> Outdated(std::span<const CompactionRow> of_obj
 // From when on their age counts: the start, or the request where it never started.
 Timestamp BirthOf(const CompactionRow& row);
 
+OutputNaming NamingOf(const TableRow& table, const Options& options);
+
+// Lower case; empty for the default pool.
+std::string CanonicalPool(std::string_view pool);
+// Whether a worker of `pool` (canonical) may take the request.
+bool PoolMayClaim(const std::string& pool,
+                  const CompactionRow& row,
+                  const Options& options,
+                  Timestamp now);
+
 // It was published, and what it replaced could not be removed (RB-1).
 bool CleaningWasGivenUp(const CompactionRow& row);
 

@@ -25,6 +25,26 @@ AbortedIntervals::Change AbortedIntervals::Add(int64_t id, AbortCause cause) {
   return change;
 }
 
+absl::btree_map<int64_t, AbortedIntervals::Tail>::const_iterator AbortedIntervals::EndingAbove(
+    int64_t id) const {
+  const auto next = intervals_.upper_bound(id);
+  return next != intervals_.begin() && std::prev(next)->second.last > id ? std::prev(next) : next;
+}
+
+std::vector<AbortedIntervals::Interval> AbortedIntervals::Remove(int64_t first, int64_t last) {
+  std::vector<Interval> touched;
+  for (auto it = EndingAbove(first - 1); it != intervals_.end() && it->first <= last; ++it) {
+    touched.push_back({it->first, it->second.last, it->second.cause});
+  }
+  for (const Interval& old : touched) {
+    intervals_.erase(old.first);
+    count_ -= old.last - old.first + 1;
+    if (old.first < first) Load({old.first, first - 1, old.cause});
+    if (old.last > last) Load({last + 1, old.last, old.cause});
+  }
+  return touched;
+}
+
 void AbortedIntervals::Load(const Interval& interval) {
   // Rows come in order.
   intervals_.insert_or_assign(
@@ -40,10 +60,11 @@ std::optional<AbortCause> AbortedIntervals::CauseOf(int64_t id) const {
   return tail.cause;
 }
 
-std::vector<AbortedIntervals::Interval> AbortedIntervals::Intervals() const {
+std::vector<AbortedIntervals::Interval> AbortedIntervals::IntervalsAfter(int64_t after) const {
   std::vector<Interval> out;
-  out.reserve(intervals_.size());
-  for (const auto& [first, tail] : intervals_) out.push_back({first, tail.last, tail.cause});
+  for (auto it = EndingAbove(after); it != intervals_.end(); ++it) {
+    out.push_back({std::max(it->first, after + 1), it->second.last, it->second.cause});
+  }
   return out;
 }
 
@@ -61,11 +82,12 @@ std::vector<int64_t> AbortedIntervals::IdsAfter(int64_t after, int64_t limit) co
   return out;
 }
 
-IdSet AbortedIntervals::IdsUpTo(int64_t high, const std::vector<int64_t>& without) const {
+IdSet AbortedIntervals::IdsUpTo(int64_t high,
+                                const std::vector<int64_t>& without,
+                                int64_t after) const {
   IdSet ids;
-  for (const auto& [first, tail] : intervals_) {
-    if (first > high) break;
-    ids.AddRange(first, std::min(tail.last, high));
+  for (auto it = EndingAbove(after); it != intervals_.end() && it->first <= high; ++it) {
+    ids.AddRange(std::max(it->first, after + 1), std::min(it->second.last, high));
   }
   if (without.empty()) return ids;
   return ids.Without(IdSet::Of(without));

@@ -104,7 +104,10 @@ void State::Impl::EndTxn(TxnId id, const Ending& ending, Now now, Unit& unit) {
   // A compactor that lost its claim publishes nothing: after a restart nobody waits for it.
   const bool stays_pinned = ending.by == EndedBy::kServer && compaction.is_none();
   txn_leases.Drop(id);
-  txns.End(id, ending.cause, std::chrono::milliseconds(stays_pinned ? row.timeout_ms : 0), unit);
+  // Whoever aborts a compactor, the stored cause is what keeps its id in snapshots.
+  const AbortCause cause =
+      committed || compaction.is_none() ? ending.cause : AbortCause::kCompaction;
+  txns.End(id, cause, std::chrono::milliseconds(stays_pinned ? row.timeout_ms : 0), unit);
   replicas.End(id, unit);
   view_locks.End(id, unit);
   limit.Ended(row.client->user);
@@ -154,6 +157,7 @@ void State::ExtendLeases(std::chrono::nanoseconds stall) {
 void State::KeepLeases(const State& before, Now now) {
   Impl& s = *impl_;
   const Impl& was = *before.impl_;
+  s.suspended = was.suspended;
   for (const auto& [id, loaded] : s.txns.open()) {
     const OpenTxn* const known = was.txns.Find(id);
     if (known == nullptr) continue;

@@ -117,6 +117,35 @@ void TxnTable::Skip(TxnId id, Unit& unit) {
   changed_ = unit.seq();
 }
 
+bool TxnTable::UnlistAborted(CommitSeq seq) {
+  constexpr size_t kMaxListedIntervals = 200;  // about 3 KB on the wire at most
+  TxnId oldest_open = next_;
+  if (open_.size() > 0) {
+    const auto& [id, txn] = *open_.begin();
+    oldest_open = id;
+  }
+  const TxnId to(oldest_open.value() - 1);
+  if (to <= cleaned_ || aborted_.IntervalsAfter(cleaned_.value()).size() <= kMaxListedIntervals) {
+    return false;
+  }
+  RaiseCleaned(to);
+  changed_ = seq;
+  return true;
+}
+
+void TxnTable::RaiseCleaned(TxnId to) {
+  if (to <= cleaned_) return;
+  for (const AbortedIntervals::Interval& interval : aborted_.IntervalsAfter(cleaned_.value())) {
+    if (interval.first > to.value()) break;
+    if (interval.cause == AbortCause::kCompaction) {
+      still_listed_.AddRange(interval.first, std::min(interval.last, to.value()));
+    } else if (interval.last < to.value()) {  // one that ends at `to` may still grow
+      ++unlisted_;
+    }
+  }
+  cleaned_ = to;
+}
+
 ValidIdsCache::List TxnTable::At(CommitSeq seq) const {
   const CommitSeq key = std::min(seq, changed_);
   return lists_.GetOrMake(key, [&] { return MakeList(seq); });
@@ -148,7 +177,11 @@ ValidIds TxnTable::MakeList(CommitSeq seq) const {
   }
   std::sort(list.open.begin(), list.open.end());
   std::sort(aborted_later.begin(), aborted_later.end());
-  list.aborted = aborted_.IdsUpTo(list.high, aborted_later);
+  list.aborted = aborted_.IdsUpTo(list.high, aborted_later, cleaned_.value());
+  if (!still_listed_.empty()) {
+    list.aborted = list.aborted.With(still_listed_.Without(IdSet::Of(aborted_later)));
+    list.aborted.RemoveAbove(list.high);
+  }
   return list;
 }
 
@@ -193,6 +226,7 @@ void TxnTable::Load(const StoredState& stored, Clients& clients) {
   for (const auto& [first, row] : stored.aborted_txns) {
     aborted_.Load({row.first.value(), row.last.value(), row.cause});
   }
+  RaiseCleaned(stored.counters.cleaned_aborts);
 }
 
 void TxnTable::Store(StoredState& out) const {

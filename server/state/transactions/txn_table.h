@@ -90,7 +90,7 @@ class TxnTable {
   int64_t aborted_count() const { return aborted_.count(); }
   using OpenTxns = IdMap<TxnId, OpenTxn>;
   const OpenTxns& open() const { return open_; }
-  size_t list_entries() const { return open_.size() + aborted_.interval_count(); }
+  size_t list_entries() const { return open_.size() + aborted_.interval_count() - unlisted_; }
   const AbortedIntervals& aborted() const { return aborted_; }
 
   OpenTxn* Find(TxnId id);  // open ones; valid until it ends
@@ -108,6 +108,9 @@ class TxnTable {
   // No id ≤ `id` is given out any more. To older snapshots the skipped ids do not exist.
   void Skip(TxnId id, Unit& unit);
 
+  // See State::UnlistAbortedTxns. Returns true if the counters have changed.
+  bool UnlistAborted(CommitSeq seq);
+
   // The list of sequence `seq`, which must be published and not older than the oldest live
   // snapshot.
   ValidIdsCache::List At(CommitSeq seq) const;
@@ -122,7 +125,10 @@ class TxnTable {
   // Rows must come in key order.
   void Load(const StoredState& stored, Clients& clients);
   void Store(StoredState& out) const;  // rows; the counter apart
-  void StoreCounters(CounterRow& out) const { out.next_txn = next_; }
+  void StoreCounters(CounterRow& out) const {
+    out.next_txn = next_;
+    out.cleaned_aborts = cleaned_;
+  }
 
  private:
   struct Ended {
@@ -130,10 +136,14 @@ class TxnTable {
     CommitSeq previous_opened;
   };
   ValidIds MakeList(CommitSeq seq) const;
+  void RaiseCleaned(TxnId to);
 
   TxnId next_{1};
   OpenTxns open_;
   AbortedIntervals aborted_;
+  TxnId cleaned_;            // of the aborted ids up to here, lists name only `still_listed_`
+  IdSet still_listed_;       // compactions: a stalled worker may install its output late
+  size_t unlisted_ = 0;      // intervals of `aborted_` that lists leave out
   std::deque<Ended> ended_;  // by end_seq; at its end those of the unit that is not sealed yet
   CommitSeq last_opened_;    // the unit that opened the newest id
   CommitSeq changed_;        // the last unit that opened or ended any

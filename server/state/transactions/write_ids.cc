@@ -78,6 +78,21 @@ void WriteIds::Resolve(TableId table, WriteId id, Outcome outcome, Unit& unit) {
   if (!committed) AddAborted(table, t, id.value(), unit);
 }
 
+void WriteIds::ForgetAborted(TableId table, const IdSet& ids, Unit& unit) {
+  Table& t = tables_.at(table);
+  const auto keep = [&](int64_t first, int64_t last) {
+    if (first <= last) unit.Add(Put<AbortedWriteIdsRow>{{table, WriteId(first), WriteId(last)}});
+  };
+  for (const auto& [first, last] : ids.intervals()) {
+    for (const AbortedIntervals::Interval& old : t.aborted.Remove(first, last)) {
+      unit.Add(EraseAbortedWriteIds{table, WriteId(old.first)});
+      keep(old.first, first - 1);
+      keep(last + 1, old.last);
+      t.changed = unit.seq();
+    }
+  }
+}
+
 int64_t WriteIds::open_count(TableId table) const {
   const auto it = tables_.find(table);
   return it == tables_.end() ? 0 : static_cast<int64_t>(it->second.open.size());

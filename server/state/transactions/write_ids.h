@@ -44,6 +44,8 @@ class WriteIds {
   enum class Outcome { kCommitted, kAborted };
   void Resolve(TableId table, WriteId id, Outcome outcome, Unit& unit);
 
+  void ForgetAborted(TableId table, const IdSet& ids, Unit& unit);
+  int64_t aborted_count(TableId table) const { return tables_.at(table).aborted.count(); }
   int64_t open_count(TableId table) const;
   // The list of published sequence `seq`, not older than the oldest live snapshot nor than the
   // table. O(unresolved + resolved since `seq`), O(1) if the table did not change since the list

@@ -260,7 +260,7 @@ TEST(Claims, LiveByTheirBeats) {
   for (int i = 0; i < 3; ++i) {
     server.Pass(Options().claim_lease - seconds(1));
     ASSERT_THAT(server.Do([&](State& s, Now now, Unit& u) {
-      return s.BeatClaim(claim.row.id, claim.row.claim, now, u);
+      return s.BeatClaim({claim.row.id, claim.row.claim}, now, u);
     }),
                 IsOk());
     server.Reap();

@@ -222,7 +222,7 @@ class Server {
   }
   // Claims, and then looks: two units, as the worker does.
   std::optional<ClaimedCompaction> Claim(const std::string& worker = "w1") {
-    auto claim = Do([&](State& s, Now now, Unit& u) { return s.Claim(worker, now, u); });
+    auto claim = Do([&](State& s, Now now, Unit& u) { return s.Claim({worker}, now, u); });
     EXPECT_TRUE(claim.ok()) << claim.status().ToString();
     if (!claim.ok() || !*claim) return std::nullopt;
     const CompactionRow row = (*claim)->row;

@@ -265,7 +265,7 @@ class Workload {
         return;
       }
       case 1:
-        (void)s().Claim("w", now(), unit);
+        (void)s().Claim({"w"}, now(), unit);
         return;
       default: {
         std::vector<CompactionRow> some;

@@ -1,0 +1,52 @@
+// What the sweeper asks of the state: suspending tables and forgetting aborts.
+
+#include <vector>
+
+#include "server/state/impl.h"
+
+namespace skep::state {
+
+std::vector<SweepTarget> State::SweepTargets() const {
+  const Impl& s = *impl_;
+  std::vector<SweepTarget> targets;
+  for (const auto& [name, id] : s.registry.names()) {
+    const TableRow& table = *s.registry.Find(id);
+    if (table.kind == TableKind::kExternal) continue;
+    targets.push_back({.id = id,
+                       .name = name,
+                       .location = table.location,
+                       .partition_levels = table.schema.partition_columns.size(),
+                       .aborted_write_ids = s.write_ids.aborted_count(id)});
+    if (const auto it = s.suspended.find(id); it != s.suspended.end()) {
+      targets.back().suspended_at = it->second.highest_txn;
+    }
+  }
+  return targets;
+}
+
+void State::SuspendTable(TableId table, const absl::Status& why) {
+  Impl& s = *impl_;
+  if (why.ok()) {
+    s.suspended.erase(table);
+    return;
+  }
+  const auto [it, is_new] = s.suspended.try_emplace(table);
+  it->second.why = why;
+  if (is_new) it->second.highest_txn = TxnId(s.txns.next().value() - 1);
+}
+
+absl::Status State::Impl::CheckNotSuspended(TableId table) const {
+  const auto it = suspended.find(table);
+  return it == suspended.end() ? absl::OkStatus() : it->second.why;
+}
+
+void State::ForgetAbortedWriteIds(TableId table, const IdSet& ids, Unit& unit) {
+  if (impl_->registry.Find(table) != nullptr) impl_->write_ids.ForgetAborted(table, ids, unit);
+}
+
+void State::UnlistAbortedTxns(Unit& unit) {
+  // Seal stores the counters of every batch that has an effect; this one changes nothing else.
+  if (impl_->txns.UnlistAborted(unit.seq())) unit.Add(ForgetResolved{CommitSeq(0)});
+}
+
+}  // namespace skep::state

@@ -1,0 +1,142 @@
+#include "storage/compact/replacement.h"
+
+#include <algorithm>
+#include <map>
+#include <optional>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "storage/base/status_macros.h"
+#include "storage/compact/manifest.h"
+#include "storage/table/source_errors.h"
+#include "storage/table/sources.h"
+
+namespace skep::compact {
+namespace {
+
+struct ObsoletePath {
+  acid::Removal removal;
+  const acid::AcidDir* dir = nullptr;  // null for originals
+  Manifest files;
+};
+
+struct Witness {
+  const acid::AcidDir* dir = nullptr;
+  std::optional<Manifest> manifest;
+
+  bool VouchesFor(const ObsoletePath& path) const {
+    if (!manifest) return path.dir != nullptr && acid::Covers(dir->name, path.dir->name);
+    return std::ranges::all_of(path.files, [&](const auto& file) {
+      const auto listed = manifest->find(file.first);
+      return file.second == 0 || (listed != manifest->end() && listed->second == file.second);
+    });
+  }
+};
+
+bool IsCommittedDir(const acid::AcidDir& dir,
+                    const WriteIdSnapshot& write_ids,
+                    const acid::Visibility& visibility) {
+  if (visibility.Judge(dir.name.visibility) != acid::Visibility::Answer::kVisible) return false;
+  return dir.IsCompactedBase() ||
+         write_ids.ids.RangeValidity(dir.name.min_write_id, dir.name.max_write_id) !=
+             RangeAnswer::kNone;
+}
+
+absl::StatusOr<std::vector<Witness>> LoadWitnesses(fs::FileSystem& fs,
+                                                   const std::string& dir,
+                                                   const std::vector<const acid::AcidDir*>& dirs) {
+  std::vector<Witness> witnesses;
+  for (const acid::AcidDir* candidate : dirs) {
+    if (candidate->name.statement) continue;  // one statement's delta replaces nothing
+    SKEP_ASSIGN_OR_RETURN(auto manifest, ReadManifest(fs, fs::JoinPath(dir, candidate->name.name)));
+    witnesses.push_back({candidate, std::move(manifest)});
+  }
+  return witnesses;
+}
+
+Unmerged DescribeUnmerged(const std::string& dir, const acid::Removal& removal) {
+  return {removal.name,
+          table::MalformedError(
+              fs::JoinPath(dir, removal.name),
+              fmt::format("is {}, but has files that the compaction did not read (a stale "
+                          "listing, or files added later), so readers do not see their rows. If "
+                          "they belong to the table, bring back any cleaned inputs with `skepctl "
+                          "trash restore`, move the covering output out of the table and compact "
+                          "again; if not, move them out",
+                          removal.because))};
+}
+
+// Follows the chain of proofs from the `trusted` directories.
+absl::StatusOr<Replacement> FollowProofs(fs::FileSystem& fs,
+                                         const std::string& dir,
+                                         std::vector<ObsoletePath> unproven,
+                                         std::vector<const acid::AcidDir*> trusted) {
+  Replacement result;
+  while (!unproven.empty() && !trusted.empty()) {
+    SKEP_ASSIGN_OR_RETURN(const std::vector<Witness> witnesses, LoadWitnesses(fs, dir, trusted));
+    trusted.clear();
+    std::vector<acid::Removal> round;
+    for (ObsoletePath& path : std::exchange(unproven, {})) {
+      if (std::ranges::none_of(witnesses, [&](const Witness& w) { return w.VouchesFor(path); })) {
+        unproven.push_back(std::move(path));
+        continue;
+      }
+      if (path.dir != nullptr) trusted.push_back(path.dir);
+      round.push_back(std::move(path.removal));
+    }
+    if (!round.empty()) result.rounds.insert(result.rounds.begin(), std::move(round));
+  }
+  for (const ObsoletePath& path : unproven) {
+    // A concurrent cleaner may have removed the path, and its proof after it.
+    if (absl::IsNotFound(fs.Stat(fs::JoinPath(dir, path.removal.name)).status())) continue;
+    if (path.dir == nullptr) {
+      result.unread_originals.push_back(path.removal.name);
+    } else {
+      result.unmerged.push_back(DescribeUnmerged(dir, path.removal));
+    }
+  }
+  return result;
+}
+
+}  // namespace
+
+absl::StatusOr<Replacement> ProveReplacement(fs::FileSystem& fs,
+                                             const std::string& dir,
+                                             const acid::Listing& listing,
+                                             const WriteIdSnapshot& write_ids,
+                                             const acid::Visibility& visibility,
+                                             WriteId highest) {
+  std::map<std::string, const acid::AcidDir*> others;
+  for (const acid::AcidDir& listed : listing.dirs) others.emplace(listed.name.name, &listed);
+  std::vector<ObsoletePath> obsolete;
+  for (acid::Removal& removal : acid::SelectObsolete(listing, write_ids, visibility, highest)) {
+    const auto node = others.extract(removal.name);
+    absl::StatusOr<Manifest> files = ListInputFiles(fs, dir, {removal.name});
+    if (absl::IsNotFound(files.status()) &&
+        absl::IsNotFound(fs.Stat(fs::JoinPath(dir, removal.name)).status())) {
+      continue;
+    }
+    SKEP_RETURN_IF_ERROR(files.status());
+    obsolete.push_back({std::move(removal), node ? node.mapped() : nullptr, *std::move(files)});
+  }
+  std::vector<const acid::AcidDir*> live;
+  for (const auto& [name, other] : others) {
+    if (other->name.max_write_id > highest.value()) continue;
+    if (IsCommittedDir(*other, write_ids, visibility)) live.push_back(other);
+  }
+  return FollowProofs(fs, dir, std::move(obsolete), std::move(live));
+}
+
+absl::StatusOr<std::vector<Unmerged>> FindUnmerged(fs::FileSystem& fs,
+                                                   const std::string& dir,
+                                                   const WriteIdSnapshot& write_ids,
+                                                   const acid::Visibility& visibility) {
+  SKEP_ASSIGN_OR_RETURN(const acid::Listing listing, table::ListDirectory(fs, dir));
+  SKEP_ASSIGN_OR_RETURN(
+      Replacement replacement,
+      ProveReplacement(fs, dir, listing, write_ids, visibility, WriteId(write_ids.ids.high)));
+  return std::move(replacement.unmerged);
+}
+
+}  // namespace skep::compact
