@@ -67,8 +67,11 @@ struct CompactionRequest {
   int threads = 1;  // 1: everything runs on the calling thread; 0: one per core
 
   int64_t batch_rows = 16384;
-  size_t max_open_deletes = 128;
-  // Called between batches; an error (cancelled, claim lost) ends the compaction with it.
+  size_t max_open_deletes = 16;
+  // Smaller stripes are merged with their neighbours instead of being copied.
+  int64_t min_copy_bytes = 1 << 20;
+  // Called on the calling thread, often, in every phase; the totals are zero while planning. An
+  // error (cancelled, claim lost) ends the compaction with it.
   std::function<absl::Status(const CompactionProgress&)> on_progress;
   // Called with one of kStep…; for tests that kill or fail here.
   std::function<void(std::string_view)> at_step;

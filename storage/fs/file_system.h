@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <span>
@@ -45,6 +46,17 @@ class WritableFile {
  public:
   virtual ~WritableFile() = default;
   virtual absl::Status Append(std::string_view bytes) = 0;
+  // Appends `length` bytes of `source`, starting at `offset`.
+  virtual absl::Status AppendFrom(const RandomAccessFile& source, int64_t offset, int64_t length) {
+    std::string buffer;
+    absl::Status status;
+    for (int64_t done = 0; done < length && status.ok(); done += std::ssize(buffer)) {
+      buffer.resize(static_cast<size_t>(std::min<int64_t>(length - done, 1 << 20)));
+      status = source.ReadAt(offset + done, std::ssize(buffer), buffer.data());
+      if (status.ok()) status = Append(buffer);
+    }
+    return status;
+  }
   virtual int64_t size() const = 0;
   virtual absl::Status Sync() = 0;
   // From now on the destructor leaves the file as it is, closed or not: others rely on what was

@@ -26,6 +26,7 @@ class PosixRandomAccessFile final : public RandomAccessFile {
 
   int64_t size() const override { return size_; }
   const std::string& path() const override { return path_; }
+  int fd() const { return fd_.get(); }
 
   absl::Status ReadAt(int64_t offset, int64_t length, void* out) const override {
     if (offset < 0 || length < 0 || offset > size_ || length > size_ - offset) {
@@ -71,6 +72,28 @@ class PosixWritableFile final : public WritableFile {
     return absl::OkStatus();
   }
 
+  absl::Status AppendFrom(const RandomAccessFile& source, int64_t offset, int64_t length) override {
+    if (!failure_.ok()) return failure_;
+    SKEP_RETURN_IF_ERROR(Flush());
+    const auto* posix = dynamic_cast<const PosixRandomAccessFile*>(&source);
+    while (posix != nullptr && length > 0) {
+      off64_t from = offset;
+      const auto most = static_cast<size_t>(std::min(length, kWritebackBytes));
+      const ssize_t copied = RetryOnEintr(
+          [&] { return ::copy_file_range(posix->fd(), &from, fd_.get(), nullptr, most, 0); });
+      // These may report an earlier write that failed, and may be reported only once.
+      if (copied < 0 && (errno == EIO || errno == ENOSPC || errno == EDQUOT)) {
+        return Fail(fmt::format("copy {} to", Printable(source.path())));
+      }
+      if (copied <= 0) break;  // unsupported here, or the source is short: read and write instead
+      offset += copied;
+      length -= copied;
+      size_ += copied;
+      StartWriteback(copied);
+    }
+    return WritableFile::AppendFrom(source, offset, length);
+  }
+
   int64_t size() const override { return size_; }
 
   absl::Status Sync() override {
@@ -98,6 +121,16 @@ class PosixWritableFile final : public WritableFile {
 
  private:
   static constexpr size_t kBufferSize = 64 * 1024;
+  static constexpr int64_t kWritebackBytes = 2 << 20;
+
+  // Lets the disk work while the file is still being written. Only a hint: Sync reports errors.
+  void StartWriteback(int64_t newly_written) {
+    written_ += newly_written;
+    const int64_t end = written_ - written_ % kWritebackBytes;
+    if (end == writeback_end_) return;
+    ::sync_file_range(fd_.get(), writeback_end_, end - writeback_end_, SYNC_FILE_RANGE_WRITE);
+    writeback_end_ = end;
+  }
 
   absl::Status Flush() {
     SKEP_RETURN_IF_ERROR(Write(buffer_));
@@ -111,6 +144,7 @@ class PosixWritableFile final : public WritableFile {
           RetryOnEintr([&] { return ::write(fd_.get(), bytes.data(), bytes.size()); });
       if (put < 0) return Fail("write");
       bytes.remove_prefix(static_cast<size_t>(put));
+      StartWriteback(put);
     }
     return absl::OkStatus();
   }
@@ -139,6 +173,8 @@ class PosixWritableFile final : public WritableFile {
   const std::string path_;
   std::string buffer_;
   int64_t size_ = 0;
+  int64_t written_ = 0;  // size_ without the buffer
+  int64_t writeback_end_ = 0;
   bool kept_ = false;
   bool closed_ = false;
   absl::Status failure_;

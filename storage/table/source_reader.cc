@@ -37,6 +37,7 @@ class CheckedReader final : public SourceReader {
 
   // Events are checked before anybody chooses among them.
   absl::Status Start(orc::ReadOptions options) {
+    as_runs_ = options.acid_runs;
     if (options.select && !file_.synthetic) {
       checks_in_select_ = true;
       options.select = [this, choose = std::move(options.select)](
@@ -56,7 +57,15 @@ class CheckedReader final : public SourceReader {
   absl::StatusOr<std::unique_ptr<orc::Batch>> Next() override {
     SKEP_ASSIGN_OR_RETURN(std::unique_ptr<orc::Batch> batch, stream_->Next());
     if (batch == nullptr) return batch;
-    if (file_.synthetic) {
+    if (file_.synthetic && as_runs_) {
+      batch->runs = {{.length = batch->length,
+                      .operation = kInsert,
+                      .original_write_id = file_.synthetic->write_id,
+                      .bucket = file_.synthetic->bucket_property,
+                      .row_id = file_.synthetic->first_row_id + batch->first_row,
+                      .row_id_step = 1,
+                      .current_write_id = file_.synthetic->write_id}};
+    } else if (file_.synthetic) {
       GiveIdentities(*file_.synthetic, batch.get());
     } else if (!checks_in_select_) {
       SKEP_RETURN_IF_ERROR(CheckEvents(*batch));
@@ -68,22 +77,45 @@ class CheckedReader final : public SourceReader {
   bool holds_deletes() const { return file_.dir && file_.dir->kind == acid::DirKind::kDeleteDelta; }
 
   absl::Status CheckEvents(const orc::Batch& batch) {
+    if (as_runs_) return CheckRuns(batch);
     for (size_t i = 0; i < static_cast<size_t>(batch.length); ++i) {
-      SKEP_RETURN_IF_ERROR(CheckEvent(batch, i));
+      const orc::AcidKey key{batch.original_write_id[i], batch.bucket[i], batch.row_id[i]};
+      // The common case: like the event before, with a higher row id.
+      if (i > 0 && batch.operation[i] == batch.operation[0] && key.bucket == last_.bucket &&
+          key.original_write_id == last_.original_write_id && key.row_id > last_.row_id) {
+        last_.row_id = key.row_id;
+        last_current_ = batch.current_write_id[i];
+        continue;
+      }
+      const int64_t row = batch.first_row + static_cast<int64_t>(i);
+      SKEP_RETURN_IF_ERROR(CheckEvent(batch.operation[i], key, batch.current_write_id[i], row));
     }
     return absl::OkStatus();
   }
 
-  absl::Status CheckEvent(const orc::Batch& batch, size_t i) {
-    const int64_t row = batch.first_row + static_cast<int64_t>(i);
-    SKEP_RETURN_IF_ERROR(CheckOperation(batch.operation[i], row));
-    if (row_seen_ && batch.bucket[i] == last_.bucket) {
-      // Same property as the row before: its bucket is known to be right.
-    } else {
-      SKEP_RETURN_IF_ERROR(CheckBucket(batch.bucket[i], row));
+  absl::Status CheckRuns(const orc::Batch& batch) {
+    int64_t row = batch.first_row;
+    for (const orc::AcidRun& run : batch.runs) {
+      // Consecutive row ids are in order if the first and the last one are.
+      const int64_t stride = run.row_id_step == 1 ? std::max<int64_t>(1, run.length - 1) : 1;
+      orc::AcidRun prefix = run;
+      for (prefix.length = 1; prefix.length <= run.length; prefix.length += stride) {
+        const orc::AcidKey key{run.original_write_id, run.bucket, prefix.LastRowId()};
+        SKEP_RETURN_IF_ERROR(
+            CheckEvent(run.operation, key, run.current_write_id, row + prefix.length - 1));
+      }
+      row += run.length;
     }
-    const orc::AcidKey key{batch.original_write_id[i], batch.bucket[i], batch.row_id[i]};
-    const int64_t current = batch.current_write_id[i];
+    return absl::OkStatus();
+  }
+
+  absl::Status CheckEvent(int32_t operation,
+                          const orc::AcidKey& key,
+                          int64_t current,
+                          int64_t row) {
+    SKEP_RETURN_IF_ERROR(CheckOperation(operation, row));
+    if (!row_seen_ || key.bucket != last_.bucket)
+      SKEP_RETURN_IF_ERROR(CheckBucket(key.bucket, row));
     // Equal keys only among the deletes of a compacted delete delta, newest first (RW-8).
     const bool in_order =
         !row_seen_ || last_ < key || (holds_deletes() && last_ == key && last_current_ >= current);
@@ -135,6 +167,7 @@ class CheckedReader final : public SourceReader {
   const SourceFile file_;
   const std::unique_ptr<orc::Reader> reader_;
   std::unique_ptr<orc::BatchStream> stream_;
+  bool as_runs_ = false;
   bool checks_in_select_ = false;
   bool row_seen_ = false;
   orc::AcidKey last_;

@@ -62,6 +62,27 @@ absl::Status AcidEvents::Check(const Batch& batch, const std::string& path) {
   return Count(batch.operation[0], batch.length, path);
 }
 
+absl::Status AcidEvents::CheckRun(const AcidRun& run, const std::string& path) {
+  for (const int64_t row_id : {run.row_id, run.LastRowId()}) {
+    const AcidKey key{run.original_write_id, run.bucket, row_id};
+    SKEP_RETURN_IF_ERROR(CheckStep(key, run.current_write_id, path));
+    last_key_ = key;
+    last_current_ = run.current_write_id;
+  }
+  return Count(run.operation, run.length, path);
+}
+
+absl::Status AcidEvents::CheckInserts(const AcidKey& first,
+                                      const AcidKey& last,
+                                      int64_t count,
+                                      const std::string& path) {
+  SKEP_RETURN_IF_ERROR(CheckStep(first, first.original_write_id, path));
+  last_key_ = last;
+  last_current_ = last.original_write_id;
+  stats_.inserts += count;
+  return absl::OkStatus();
+}
+
 absl::Status AcidEvents::CheckEach(const Batch& batch, const std::string& path) {
   for (size_t i = 0; i < static_cast<size_t>(batch.length); ++i) {
     const AcidKey key = KeyAt(batch, i);

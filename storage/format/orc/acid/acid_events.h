@@ -20,6 +20,12 @@ class AcidEvents {
  public:
   // RW-8 from batch to batch; counts operations. Errors: kInternal naming `path` and both keys.
   absl::Status Check(const Batch& batch, const std::string& path);
+  absl::Status CheckRun(const AcidRun& run, const std::string& path);
+  // The same for `count` inserts that are known to ascend from `first` to `last`.
+  absl::Status CheckInserts(const AcidKey& first,
+                            const AcidKey& last,
+                            int64_t count,
+                            const std::string& path);
 
   const AcidStats& stats() const { return stats_; }
 

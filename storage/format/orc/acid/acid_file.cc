@@ -86,7 +86,27 @@ ColumnContext ContextOf(const WriterOptions& options, BlockCompressor* compresso
   return context;
 }
 
+TailContents EmptyTailFor(const std::vector<Column>& columns, const WriterOptions& options) {
+  const ColumnContext context = ContextOf(options, nullptr);
+  TailContents tail;
+  tail.compression = options.compression;
+  tail.block_size = context.block_size;
+  tail.row_index_stride = options.row_index_stride;
+  tail.calendar = context.calendar;
+  if (options.unreliable_decimal_bounds) tail.writer = kJavaWriter;
+  tail.user_metadata = options.user_metadata;
+  tail.types = FlattenTree(AcidRoot(columns));
+  return tail;
+}
+
 }  // namespace
+
+absl::StatusOr<std::string> WhyNotCopyable(const Reader& source,
+                                           size_t stripe,
+                                           const std::vector<Column>& columns,
+                                           const WriterOptions& options) {
+  return CopyMisfit(source, stripe, EmptyTailFor(columns, options));
+}
 
 AcidFile::AcidFile(std::unique_ptr<fs::WritableFile> file,
                    std::string path,
@@ -102,14 +122,8 @@ AcidFile::AcidFile(std::unique_ptr<fs::WritableFile> file,
       context_(ContextOf(options, &compressor_)),
       stripe_(context_,
               MakeColumnWriter(context_, AcidRoot(columns_), 0, BloomColumns(columns_, options)),
-              options.row_index_stride) {
-  tail_.compression = options.compression;
-  tail_.block_size = context_.block_size;
-  tail_.row_index_stride = options.row_index_stride;
-  tail_.calendar = context_.calendar;
-  tail_.user_metadata = options.user_metadata;
-  tail_.types = FlattenTree(AcidRoot(columns_));
-}
+              options.row_index_stride),
+      tail_(EmptyTailFor(columns_, options)) {}
 
 absl::Status AcidFile::Append(const Batch& batch) {
   SKEP_RETURN_IF_ERROR(CheckShape(batch));
@@ -171,6 +185,10 @@ absl::Status AcidFile::CheckShape(const Batch& batch) const {
 }
 
 absl::Status AcidFile::AppendPart(const Batch& batch, int64_t from, int64_t count) {
+  if (stripe_.rows() == 0) {
+    const auto at = static_cast<size_t>(from);
+    first_in_stripe_ = {batch.original_write_id[at], batch.bucket[at], batch.row_id[at]};
+  }
   const absl::Status status = stripe_.Append(count, [&](int64_t first, int64_t rows) {
     AcidEvents::Append(batch, from + first, rows, &stripe_.root());
     return AppendRow(batch, from + first, rows);
@@ -233,6 +251,7 @@ absl::Status AcidFile::Write(std::string_view bytes) {
 
 absl::Status AcidFile::EndStripe() {
   if (stripe_.rows() == 0) return absl::OkStatus();
+  if (sink_) return EmitStripe();
   if (offset_ == 0) SKEP_RETURN_IF_ERROR(Write(kMagic));
   share_.Release();
   const uint64_t offset = offset_;
@@ -245,25 +264,49 @@ absl::Status AcidFile::EndStripe() {
   return absl::OkStatus();
 }
 
+absl::Status AcidFile::EmitStripe() {
+  share_.Release();
+  auto encoded = std::make_shared<EncodedStripe>();
+  encoded->first = first_in_stripe_;
+  encoded->last = last_in_stripe_;
+  const auto collect = [&](std::string_view bytes) {
+    encoded->bytes.emplace_back(bytes);
+    return absl::OkStatus();
+  };
+  SKEP_ASSIGN_OR_RETURN(encoded->finished, stripe_.End(collect));
+  return sink_(std::move(encoded));
+}
+
+absl::Status AcidFile::AppendStripe(const EncodedStripe& stripe) {
+  SKEP_RETURN_IF_ERROR(EndStripe());
+  const auto rows = static_cast<int64_t>(stripe.finished.lengths.rows);
+  SKEP_RETURN_IF_ERROR(events_.CheckInserts(stripe.first, stripe.last, rows, path_));
+  if (offset_ == 0) SKEP_RETURN_IF_ERROR(Write(kMagic));
+  tail_.stripes.emplace_back(stripe.finished.lengths).offset = offset_;
+  tail_.stripe_statistics.push_back(stripe.finished.statistics);
+  key_index_.push_back(stripe.last);
+  rows_ += rows;
+  for (const std::string& block : stripe.bytes) SKEP_RETURN_IF_ERROR(Write(block));
+  return absl::OkStatus();
+}
+
 absl::Status AcidFile::CheckCopy(const Reader& source, size_t stripe) const {
-  return orc::CheckCopy(source, stripe, tail_, path_);
+  SKEP_ASSIGN_OR_RETURN(const std::string misfit, CopyMisfit(source, stripe, tail_));
+  if (misfit.empty()) return absl::OkStatus();
+  return MakeError(ErrorReason::kNotSupported,
+                   "stripe " + std::to_string(stripe) + " of " + source.path() +
+                       " cannot be copied into " + path_ + ": " + misfit,
+                   {{"what", "stripe copy"}, {"path", source.path()}});
 }
 
 absl::Status AcidFile::CopyStripe(Reader& source, size_t stripe) {
-  constexpr uint64_t kPiece = 1 << 20;
   SKEP_RETURN_IF_ERROR(EndStripe());
   SKEP_RETURN_IF_ERROR(TakeKeys(source, stripe));
   if (offset_ == 0) SKEP_RETURN_IF_ERROR(Write(kMagic));
   Stripe copied = source.tail().stripes[stripe];
-  const uint64_t begin = copied.offset, end = begin + copied.length();
-  copied.offset = offset_;
-  std::string piece;
-  for (uint64_t at = begin; at < end; at += piece.size()) {
-    piece.resize(static_cast<size_t>(std::min(kPiece, end - at)));
-    SKEP_RETURN_IF_ERROR(source.file().ReadAt(
-        static_cast<int64_t>(at), static_cast<int64_t>(piece.size()), piece.data()));
-    SKEP_RETURN_IF_ERROR(Write(piece));
-  }
+  SKEP_RETURN_IF_ERROR(file_->AppendFrom(
+      source.file(), static_cast<int64_t>(copied.offset), static_cast<int64_t>(copied.length())));
+  copied.offset = std::exchange(offset_, offset_ + copied.length());
   tail_.stripes.push_back(copied);
   tail_.stripe_statistics.push_back(StatisticsOf(source.tail(), stripe));
   key_index_.push_back(last_in_stripe_);
@@ -272,15 +315,18 @@ absl::Status AcidFile::CopyStripe(Reader& source, size_t stripe) {
 }
 
 absl::Status AcidFile::TakeKeys(Reader& source, size_t stripe) {
-  SKEP_ASSIGN_OR_RETURN(
-      const std::unique_ptr<BatchStream> stream,
-      source.Read({.columns = std::vector<std::string>(), .stripes = std::vector<size_t>{stripe}}));
+  SKEP_ASSIGN_OR_RETURN(const std::unique_ptr<BatchStream> stream,
+                        source.Read({.columns = std::vector<std::string>(),
+                                     .stripes = std::vector<size_t>{stripe},
+                                     .acid_runs = true}));
   Batch batch;
   while (true) {
     SKEP_ASSIGN_OR_RETURN(const bool more, stream->Next(&batch));
     if (!more) return absl::OkStatus();
-    SKEP_RETURN_IF_ERROR(events_.Check(batch, path_));
-    last_in_stripe_ = {batch.original_write_id.back(), batch.bucket.back(), batch.row_id.back()};
+    for (const AcidRun& run : batch.runs) {
+      SKEP_RETURN_IF_ERROR(events_.CheckRun(run, path_));
+      last_in_stripe_ = {run.original_write_id, run.bucket, run.LastRowId()};
+    }
   }
 }
 

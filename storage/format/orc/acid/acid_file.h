@@ -19,6 +19,13 @@
 
 namespace skep::orc {
 
+struct EncodedStripe {
+  std::vector<std::string> bytes;  // in small blocks, which the allocator can reuse
+  FinishedStripe finished;
+  AcidKey first;
+  AcidKey last;
+};
+
 // Confined to one thread.
 class AcidFile {
  public:
@@ -35,6 +42,9 @@ class AcidFile {
   // As AcidWriter::CopyStripe. Precondition of the second: the first was OK.
   absl::Status CheckCopy(const Reader& source, size_t stripe) const;
   absl::Status CopyStripe(Reader& source, size_t stripe);
+  absl::Status AppendStripe(const EncodedStripe& stripe);
+  // Finished stripes go to `sink` instead of the file, which may then be null.
+  void set_stripe_sink(StripeSink sink) { sink_ = std::move(sink); }
   // Ends the stripe and writes a tail for all there is. More may follow.
   absl::Status WriteTail();
 
@@ -49,6 +59,7 @@ class AcidFile {
  private:
   absl::Status CheckShape(const Batch& batch) const;
   absl::Status AppendPart(const Batch& batch, int64_t from, int64_t count);
+  absl::Status EmitStripe();
   absl::Status TakeKeys(Reader& source, size_t stripe);
   absl::Status AppendRow(const Batch& batch, int64_t from, int64_t count);
   absl::Status AtColumn(const absl::Status& status,
@@ -67,6 +78,8 @@ class AcidFile {
   const ColumnContext context_;
   StripeWriter stripe_;
   AcidEvents events_;
+  StripeSink sink_;
+  AcidKey first_in_stripe_;
   AcidKey last_in_stripe_;
   TailContents tail_;
   std::vector<AcidKey> key_index_;

@@ -111,8 +111,16 @@ absl::Status IntDecoder::Skip(uint64_t count) {
 absl::StatusOr<IntRun> IntDecoder::NextRun(size_t most) {
   if (left_ == 0) SKEP_RETURN_IF_ERROR(OpenRun(nullptr, 0).status());
   if (!is_linear_) {
-    --left_;
-    return IntRun{1, literals_[next_++], 0};
+    // Row ids with a few gaps are stored as literals, but most of them still count up.
+    IntRun run{1, literals_[next_], 0};
+    const size_t limit = std::min(most, left_);
+    while (run.count < limit && literals_[next_ + run.count] == Plus(run.first, 1, run.count)) {
+      ++run.count;
+    }
+    if (run.count > 1) run.step = 1;
+    next_ += run.count;
+    left_ -= run.count;
+    return run;
   }
   const IntRun run{std::min(most, left_), value_, step_};
   value_ = Plus(value_, step_, run.count);

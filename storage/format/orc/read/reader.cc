@@ -23,8 +23,11 @@ namespace {
 
 // The file and what was learnt of it; streams share it with their reader, which may go first.
 struct OpenFile {
+  explicit OpenFile(std::shared_ptr<const Tail> read) : shared_tail(std::move(read)) {}
+
   std::unique_ptr<fs::RandomAccessFile> file;
-  Tail tail;
+  const std::shared_ptr<const Tail> shared_tail;
+  const Tail& tail = *shared_tail;
   std::vector<PlanNode> nodes;  // of Reader::columns()
   bool is_acid = false;
   std::vector<int64_t> first_rows;  // of the stripes, and the number of all rows
@@ -397,11 +400,18 @@ class FileReader final : public Reader {
 
 absl::StatusOr<std::unique_ptr<Reader>> OpenReader(std::unique_ptr<fs::RandomAccessFile> file,
                                                    const ReaderOptions& options) {
-  auto open = std::make_shared<OpenFile>();
-  SKEP_ASSIGN_OR_RETURN(open->tail, ReadTail(*file, options.logical_length.value_or(file->size())));
+  const int64_t length = options.logical_length.value_or(file->size());
+  std::shared_ptr<const Tail> tail = options.tail;
+  if (tail == nullptr || tail->file_length != static_cast<uint64_t>(length) ||
+      tail->time_defaults.calendar != options.time_defaults.calendar ||
+      tail->time_defaults.zone != options.time_defaults.zone) {
+    SKEP_ASSIGN_OR_RETURN(Tail read, ReadTail(*file, length));
+    read.time_defaults = options.time_defaults;
+    tail = std::make_shared<const Tail>(std::move(read));
+  }
+  auto open = std::make_shared<OpenFile>(std::move(tail));
   SKEP_ASSIGN_OR_RETURN(open->nodes, ColumnsOf(open->tail, file->path()));
   open->is_acid = HasAcidSchema(open->tail);
-  open->tail.time_defaults = options.time_defaults;
   open->first_rows.push_back(0);
   for (const Stripe& stripe : open->tail.stripes) {
     open->first_rows.push_back(open->first_rows.back() + static_cast<int64_t>(stripe.rows));

@@ -28,6 +28,8 @@ namespace skep::orc {
 struct ReaderOptions {
   std::optional<int64_t> logical_length;  // streaming file: read as if it ended here
   TimeDefaults time_defaults;
+  // The file's tail, if the caller has read it already. Ignored if the file's length differs.
+  std::shared_ptr<const Tail> tail = nullptr;
 };
 
 // From table properties: `orc.proleptic.gregorian.default` (as ORC's Java library has it) and

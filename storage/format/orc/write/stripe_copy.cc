@@ -8,7 +8,7 @@
 #include "storage/base/text.h"
 #include "storage/format/orc/names.h"
 #include "storage/format/orc/read/stripe.h"
-#include "storage/model/errors.h"
+#include "storage/format/orc/write/writer.h"
 
 namespace skep::orc {
 
@@ -58,19 +58,16 @@ std::optional<std::string> FileMisfit(const Tail& from, const TailContents& into
 
 // Statistics that a reader distrusts for their writer would be trusted under ours (ST-2), and those
 // of row groups are part of the bytes.
-std::optional<std::string> WriterMisfit(const Tail& from) {
-  constexpr uint32_t kTimesInUtc = 6, kDecimalsInLongRight = 7;
-  constexpr int32_t kInLong = 18;
+std::optional<std::string> WriterMisfit(const Tail& from, const TailContents& into) {
+  constexpr uint32_t kTimesInUtc = 6;
   if (from.writer != kJavaWriter) return std::nullopt;
   if (from.writer_version < kTimesInUtc) {
     return "its statistics are those of writer version " + std::to_string(from.writer_version);
   }
-  for (const TypeNode& node : from.types) {
-    if (from.writer_version < kDecimalsInLongRight && node.type.kind == TypeKind::kDecimal &&
-        node.type.precision <= kInLong) {
-      return "its bounds of decimals are those of writer version 6";  // SG-7
-    }
+  if (HasUnreliableDecimalBounds(from) && into.writer != kJavaWriter) {
+    return "its bounds of decimals are those of writer version 6";  // SG-7
   }
+  if (!from.StatisticsTrusted()) return "it was written without reliable statistics";  // SG-2
   return std::nullopt;
 }
 
@@ -126,27 +123,29 @@ std::optional<std::string> LayoutMisfit(const Tail& from,
 
 }  // namespace
 
-absl::Status CheckCopy(const Reader& source,
-                       size_t stripe,
-                       const TailContents& into,
-                       const std::string& path) {
+bool HasUnreliableDecimalBounds(const Tail& tail) {
+  constexpr uint32_t kFixedInVersion = 7;
+  constexpr int32_t kMaxAffectedPrecision = 18;
+  return tail.writer == kJavaWriter && tail.writer_version < kFixedInVersion &&
+         std::ranges::any_of(tail.types, [](const TypeNode& node) {
+           return node.type.kind == TypeKind::kDecimal &&
+                  node.type.precision <= kMaxAffectedPrecision;
+         });
+}
+
+absl::StatusOr<std::string> CopyMisfit(const Reader& source,
+                                       size_t stripe,
+                                       const TailContents& into) {
   const Tail& from = source.tail();
-  const auto refuse = [&](const std::string& why) {
-    return MakeError(ErrorReason::kNotSupported,
-                     "stripe " + std::to_string(stripe) + " of " + source.path() +
-                         " cannot be copied into " + path + ": " + why,
-                     {{"what", "stripe copy"}, {"path", source.path()}});
-  };
-  if (stripe >= from.stripes.size()) return refuse("there is no such stripe");
+  if (stripe >= from.stripes.size()) return "there is no such stripe";
   const std::vector<ColumnStatistics> columns = from.stripe_statistics.Of(stripe);
   std::optional<std::string> misfit = FileMisfit(from, into);
-  if (!misfit) misfit = WriterMisfit(from);
+  if (!misfit) misfit = WriterMisfit(from, into);
   if (!misfit) misfit = StatisticsMisfit(from, columns);
   if (!misfit) misfit = TimesMisfit(from, columns, into);
-  if (misfit) return refuse(*misfit);
+  if (misfit) return *misfit;
   SKEP_ASSIGN_OR_RETURN(const StripeLayout layout, ReadStripeLayout(source.file(), from, stripe));
-  misfit = LayoutMisfit(from, stripe, layout, into);
-  return misfit ? refuse(*misfit) : absl::OkStatus();
+  return LayoutMisfit(from, stripe, layout, into).value_or("");
 }
 
 std::vector<proto::ColumnStatistics> StatisticsOf(const Tail& source, size_t stripe) {

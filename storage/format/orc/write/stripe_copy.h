@@ -15,14 +15,13 @@
 
 namespace skep::orc {
 
-// Errors: kNotSupported naming both files, the stripe and what differs; `path` is that of the file
-// that `into` becomes, of ours. kCorruptFile as ReadStripeLayout.
-absl::Status CheckCopy(const Reader& source,
-                       size_t stripe,
-                       const TailContents& into,
-                       const std::string& path);
+// Why the stripe cannot be part of `into`; empty if it can. Errors: kCorruptFile as
+// ReadStripeLayout.
+absl::StatusOr<std::string> CopyMisfit(const Reader& source,
+                                       size_t stripe,
+                                       const TailContents& into);
 
-// The stripe's statistics as they stand, by column. Precondition: CheckCopy was OK.
+// The stripe's statistics as they stand, by column. Precondition: it has no CopyMisfit.
 std::vector<proto::ColumnStatistics> StatisticsOf(const Tail& source, size_t stripe);
 
 }  // namespace skep::orc

@@ -47,7 +47,7 @@ proto::Footer FooterOf(const TailContents& contents, uint64_t body_length) {
   for (proto::ColumnStatistics& column : FileStatistics(contents))
     *footer.add_statistics() = std::move(column);
   footer.set_row_index_stride(contents.row_index_stride);
-  footer.set_writer(kSkepWriter);
+  footer.set_writer(contents.writer);
   footer.set_calendar(static_cast<uint32_t>(contents.calendar));
   return footer;
 }

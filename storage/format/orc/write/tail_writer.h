@@ -26,6 +26,7 @@ struct TailContents {
   uint64_t block_size = 256 << 10;
   uint32_t row_index_stride = 10000;
   Calendar calendar = Calendar::kProleptic;
+  uint32_t writer = kSkepWriter;
   std::vector<TypeNode> types;
   std::vector<Stripe> stripes;                                          // with offsets
   std::vector<std::vector<proto::ColumnStatistics>> stripe_statistics;  // by stripe, column

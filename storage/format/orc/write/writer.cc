@@ -27,6 +27,9 @@ class FileWriter : public Interface {
     SKEP_RETURN_IF_ERROR(content_.CheckCopy(source, stripe));
     return Guard([&] { return content_.CopyStripe(source, stripe); });
   }
+  absl::Status AppendStripe(const EncodedStripe& stripe) final {
+    return Guard([&] { return content_.AppendStripe(stripe); });
+  }
   absl::StatusOr<FileSummary> Close() final {
     SKEP_RETURN_IF_ERROR(Guard([&] { return Finish(); }));
     ended_ = MakeError(ErrorReason::kInternal, path_ + " is closed");
@@ -152,7 +155,34 @@ class StreamingWriter final : public FileWriter<StreamingAcidWriter> {
   int64_t flushed_ = 0;
 };
 
+class StripeEncoder final : public EventWriter {
+ public:
+  StripeEncoder(const std::string& path,
+                const std::vector<Column>& columns,
+                const WriterOptions& options,
+                StripeSink sink)
+      : content_(nullptr, path, columns, options, [this] { return content_.EndStripe(); }) {
+    content_.set_stripe_sink(std::move(sink));
+  }
+
+  absl::Status Append(const Batch& batch) override { return content_.Append(batch); }
+  absl::StatusOr<FileSummary> Close() override {
+    SKEP_RETURN_IF_ERROR(content_.EndStripe());
+    return content_.summary();
+  }
+
+ private:
+  AcidFile content_;
+};
+
 }  // namespace
+
+std::unique_ptr<EventWriter> CreateStripeEncoder(const std::string& path,
+                                                 const std::vector<Column>& columns,
+                                                 const WriterOptions& options,
+                                                 StripeSink sink) {
+  return std::make_unique<StripeEncoder>(path, columns, options, std::move(sink));
+}
 
 absl::StatusOr<std::unique_ptr<AcidWriter>> CreateAcidWriter(fs::FileSystem& fs,
                                                              const std::string& path,

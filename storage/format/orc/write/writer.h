@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
@@ -32,6 +33,9 @@ struct WriterOptions {
   std::map<std::string, std::string> user_metadata;
   // Shared with other writers of this thread; must outlive the writer. nullptr: none.
   MemoryBudget* budget = nullptr;
+  // Labels the file as ORC Java writer version 6 (Hive 3), whose decimal bounds readers ignore.
+  // Only such a file can take stripes from a file that HasUnreliableDecimalBounds.
+  bool unreliable_decimal_bounds = false;
 };
 
 // From table properties: `orc.compress`, `orc.stripe.size`, `orc.compress.size`,
@@ -42,11 +46,40 @@ absl::StatusOr<WriterOptions> WriterOptionsOf(const Properties& properties);
 // Of a file that stripes of `tail`'s file can be copied into.
 WriterOptions WriterOptionsLike(const Tail& tail);
 
+// True if the file has a decimal column whose statistics may be wrong because of ORC-517.
+bool HasUnreliableDecimalBounds(const Tail& tail);
+
+// Why AcidWriter::CopyStripe would refuse the stripe for a file with these columns and options;
+// empty if it would copy it. Errors: kCorruptFile.
+absl::StatusOr<std::string> WhyNotCopyable(const Reader& source,
+                                           size_t stripe,
+                                           const std::vector<Column>& columns,
+                                           const WriterOptions& options);
+
 struct FileSummary {
   int64_t rows = 0;
   int64_t bytes = 0;
   AcidStats stats;
 };
+
+// A finished stripe of insert events in memory.
+struct EncodedStripe;
+using StripeSink = std::function<absl::Status(std::shared_ptr<const EncodedStripe>)>;
+
+// The part of AcidWriter that a stripe encoder has too.
+class EventWriter {
+ public:
+  virtual ~EventWriter() = default;
+  virtual absl::Status Append(const Batch& batch) = 0;
+  virtual absl::StatusOr<FileSummary> Close() = 0;
+};
+
+// Encodes insert events and passes each finished stripe to `sink`, so that several threads can
+// produce the stripes of one file. `path` names that file in messages.
+std::unique_ptr<EventWriter> CreateStripeEncoder(const std::string& path,
+                                                 const std::vector<Column>& columns,
+                                                 const WriterOptions& options,
+                                                 StripeSink sink);
 
 // Writes one file of Hive's six-column ACID schema. Events must come in RW-8 order; a step back is
 // kInternal naming both keys: an unsorted file breaks every merging reader. Confined to one thread.
@@ -56,10 +89,8 @@ struct FileSummary {
 // `hive.acid.stats`.
 //
 // Memory: a stripe and some blocks per column, whatever the batches are.
-class AcidWriter {
+class AcidWriter : public EventWriter {
  public:
-  virtual ~AcidWriter() = default;
-
   // Takes the ACID vectors and `rows` (all columns, in order) of `batch`; rows == nullptr for
   // delete events. Where `row_struct_validity` is given, the row is null where that is.
   //
@@ -67,7 +98,7 @@ class AcidWriter {
   // millisecond or more (TY-17; one that a file holds was read a second later and is stored as it
   // was), a day that a hybrid calendar does not have; kStorageUnwritable; kInternal (rows of
   // another schema, a step back). After an error the writer is of no use but to be destroyed.
-  virtual absl::Status Append(const Batch& batch) = 0;
+  absl::Status Append(const Batch& batch) override = 0;
   // The next event begins a stripe. Without events since the last one: nothing.
   virtual absl::Status EndStripe() = 0;
   // Ends the stripe and makes a stripe of another ACID file the next one: its bytes and statistics
@@ -77,7 +108,8 @@ class AcidWriter {
   // Errors: kNotSupported saying why the stripe cannot be part of this file (stripe_copy.h):
   // nothing was written then, and its events can be appended instead. As Append and Reader::Read.
   virtual absl::Status CopyStripe(Reader& source, size_t stripe) = 0;
-  virtual absl::StatusOr<FileSummary> Close() = 0;
+  // Ends the stripe and appends one from an encoder with the same columns and options.
+  virtual absl::Status AppendStripe(const EncodedStripe& stripe) = 0;
 };
 
 absl::StatusOr<std::unique_ptr<AcidWriter>> CreateAcidWriter(fs::FileSystem& fs,
