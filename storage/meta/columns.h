@@ -4,7 +4,7 @@
 // type. Columns(io, row) passes them to `io`, the key's first, which collects the names, binds or
 // reads columns (sqlite/column_io.h), or writes or reads the bytes of a record (log/field_io.h). An
 // erase has the key, or the part of it, that it erases by. What changes here changes the schema and
-// the record: a migration step and a new kRecordSchema go with it.
+// the record: a new field goes last, under `if (Since(io, N))`, with migration step N.
 
 #include <concepts>
 #include <string_view>
@@ -18,6 +18,14 @@ namespace skep::meta {
 template <class Row, class Model>
 concept RowOf = std::same_as<std::remove_const_t<Row>, Model>;
 
+// Whether `io` has the fields added in schema `version`. Only a reader of an older log lacks them,
+// and leaves them at their defaults.
+template <class Io>
+bool Since(const Io& io, uint32_t version) {
+  if constexpr (requires { io.schema(); }) return io.schema() >= version;
+  return true;
+}
+
 template <class Io, RowOf<CounterRow> Row>
 void Columns(Io& io, Row& row) {
   io.Constant("id", 1);
@@ -27,6 +35,7 @@ void Columns(Io& io, Row& row) {
   io("next_compaction_id", row.next_compaction);
   io("next_table_id", row.next_table);
   io("next_request_slot", row.next_request_slot);
+  if (Since(io, 7)) io("cleaned_aborts_txn_id", row.cleaned_aborts);
 }
 
 template <class Io, RowOf<TxnRow> Row>
@@ -206,6 +215,14 @@ void Columns(Io& io, Row& row) {
   io("commit_time_ms", row.commit_time);
   io("clean_attempts", row.clean_attempts);
   io("next_clean_time_ms", row.next_clean_time);
+  if (Since(io, 7)) {
+    io("pool", row.pool);
+    io("buckets", row.buckets);
+    io("bytes_total", row.bytes.total);
+    io("bytes_copied", row.bytes.copied);
+    io("bytes_rewritten", row.bytes.rewritten);
+    io("nothing_to_do", row.nothing_to_do);
+  }
 }
 
 template <class Io, RowOf<RequestRow> Row>

@@ -158,7 +158,8 @@ class Parser {
 
   bool StartsType(size_t at) const {
     const std::string_view word = text_.substr(at, text_.find_first_of(" ,(<>", at) - at);
-    for (const char* other : {"array", "map", "uniontype", "struct", "char", "varchar", "decimal"}) {
+    for (const char* other :
+         {"array", "map", "uniontype", "struct", "char", "varchar", "decimal"}) {
       if (word == other) return true;
     }
     return std::ranges::count(kPrimitives, word, &Primitive::word) > 0;

@@ -50,10 +50,12 @@ TEST(FuzzCorpus, HasRecordsOfThisFormatWithEveryEffect) {
     if (input.size() < 2) continue;
     meta::RecordHeader header;
     header.effects = meta::GetNumber<uint16_t>(input, 0);
-    Effects effects;
-    if (!meta::DecodeBody(header, std::string_view(input).substr(2), effects).ok()) continue;
-    ++units;
-    for (const Effect& effect : effects) kinds.insert(effect.index());
+    for (uint32_t v = meta::kOldestRecordSchema; v <= meta::CurrentRecordSchema(); ++v) {
+      Effects effects;
+      if (!meta::DecodeBody(header, std::string_view(input).substr(2), effects, v).ok()) continue;
+      ++units;
+      for (const Effect& effect : effects) kinds.insert(effect.index());
+    }
   }
   EXPECT_GE(units, 2);
   EXPECT_EQ(kinds.size(), std::variant_size_v<Effect>);

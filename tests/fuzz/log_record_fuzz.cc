@@ -19,17 +19,14 @@ std::string RecordOf(const Effects& effects) {
   return std::string(writer.Seal(kSalt, CommitSeq(writer.header().seq.value() - 1)));
 }
 
-}  // namespace
-
-int FuzzLogRecord(const uint8_t* data, size_t size) {
-  const std::string_view bytes(reinterpret_cast<const char*>(data), size);
+int FuzzRecordOfSchema(std::string_view bytes, uint32_t schema) {
   if (bytes.size() < 2) return 0;
   meta::RecordHeader header;
   header.effects = meta::GetNumber<uint16_t>(bytes, 0);
   header.seq = CommitSeq(7);
   const std::string_view body = bytes.substr(2);
   Effects effects;
-  if (!meta::DecodeBody(header, body, effects).ok()) return 0;
+  if (!meta::DecodeBody(header, body, effects, schema).ok()) return 0;
   SKEP_CHECK(effects.size() == header.effects);
   StoredState state;
   ApplyEffects(state, effects);
@@ -48,6 +45,16 @@ int FuzzLogRecord(const uint8_t* data, size_t size) {
   StoredState same;
   ApplyEffects(same, reread);
   SKEP_CHECK(same == state);
+  return 0;
+}
+
+}  // namespace
+
+int FuzzLogRecord(const uint8_t* data, size_t size) {
+  for (uint32_t schema = meta::kOldestRecordSchema; schema <= meta::CurrentRecordSchema();
+       ++schema) {
+    FuzzRecordOfSchema({reinterpret_cast<const char*>(data), size}, schema);
+  }
   return 0;
 }
 

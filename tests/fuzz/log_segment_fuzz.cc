@@ -57,7 +57,7 @@ int FuzzLogSegment(const uint8_t* data, size_t size) {
     end += record.header.size();
     SKEP_CHECK(end <= static_cast<int64_t>(file.size()));
     Effects effects;
-    if (meta::DecodeBody(record.header, record.body, effects).ok()) {
+    if (meta::DecodeBody(record.header, record.body, effects, header->schema).ok()) {
       SKEP_CHECK(effects.size() == record.header.effects);
     }
   }

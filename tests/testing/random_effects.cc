@@ -172,6 +172,10 @@ CompactionRow RandomEffects::Compaction() {
   row.commit_time = Time();
   row.clean_attempts = static_cast<int32_t>(Below(9));
   row.next_clean_time = Time();
+  row.pool = Text();
+  row.buckets = static_cast<int32_t>(Below(9));
+  row.bytes = {Below(1'000'000'000'000), Below(1'000), Below(1'000)};
+  row.nothing_to_do = Coin();
   return row;
 }
 
@@ -275,7 +279,8 @@ Effects RandomEffects::NextUnit(int size) {
                                   LockId(1 + Below(99)),
                                   CompactionId(1 + Below(99)),
                                   TableId(1 + Below(99)),
-                                  Below(99)}});
+                                  Below(99),
+                                  TxnId(Below(99))}});
   return unit;
 }
 

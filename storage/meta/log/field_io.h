@@ -82,8 +82,9 @@ class FieldWriter {
 // nothing is read beyond the end, and no memory is taken that the bytes do not account for.
 class FieldReader {
  public:
-  explicit FieldReader(std::string_view bytes) : bytes_(bytes) {}
+  FieldReader(std::string_view bytes, uint32_t schema) : bytes_(bytes), schema_(schema) {}
 
+  uint32_t schema() const { return schema_; }
   bool ok() const { return ok_; }
   bool AtEnd() const { return bytes_.empty(); }
 
@@ -183,6 +184,7 @@ class FieldReader {
   void Read(std::vector<Column>& columns);
 
   std::string_view bytes_;
+  uint32_t schema_;
   bool ok_ = true;
 };
 

@@ -11,6 +11,7 @@
 #include "storage/meta/columns.h"
 #include "storage/meta/log/field_io.h"
 #include "storage/meta/log/little_endian.h"
+#include "storage/meta/sqlite/migrations.h"
 #include "storage/model/errors.h"
 
 namespace skep::meta {
@@ -155,6 +156,8 @@ struct WriteOne {
 
 }  // namespace
 
+uint32_t CurrentRecordSchema() { return static_cast<uint32_t>(MigrationSteps().back().version); }
+
 absl::Status RecordWriter::Encode(const Effects& effects) {
   bytes_.resize(kRecordHeaderSize);
   FieldWriter writer(bytes_);
@@ -214,12 +217,15 @@ std::optional<std::string_view> BodyOf(const RecordHeader& header, std::string_v
   return body;
 }
 
-absl::Status DecodeBody(const RecordHeader& header, std::string_view body, Effects& effects) {
+absl::Status DecodeBody(const RecordHeader& header,
+                        std::string_view body,
+                        Effects& effects,
+                        uint32_t schema) {
   if (header.reserved != 0) return Foreign(header, "a reserved field that is not 0");
   // Each takes a byte at least; by doubling, since unit follows unit.
   const size_t all = effects.size() + std::min<size_t>(header.effects, body.size());
   if (all > effects.capacity()) effects.reserve(std::max(all, 2 * effects.capacity()));
-  FieldReader reader(body);
+  FieldReader reader(body, schema);
   for (uint32_t i = 0; i < header.effects && reader.ok(); ++i) {
     const uint8_t tag = reader.Byte();
     if (tag >= kTags || kReaders[tag] == nullptr) {

@@ -33,6 +33,10 @@ inline constexpr int64_t kRecordHeaderSize = 40;
 inline constexpr int64_t kRecordAlignment = 8;
 inline constexpr uint64_t kMaxRecordBody = uint64_t{1} << 30;
 
+// Records are written in the schema of the last migration step and read in any since this one.
+inline constexpr uint32_t kOldestRecordSchema = 6;
+uint32_t CurrentRecordSchema();
+
 struct RecordHeader {
   uint32_t body_length = 0;
   uint32_t body_crc = 0;
@@ -80,6 +84,9 @@ std::optional<std::string_view> BodyOf(const RecordHeader& header, std::string_v
 
 // Appends the effects of a body to `effects`. Errors: kCorruptStore for a tag, a value or a
 // reserved field that no program of this schema writes; `effects` may hold part of the body then.
-absl::Status DecodeBody(const RecordHeader& header, std::string_view body, Effects& effects);
+absl::Status DecodeBody(const RecordHeader& header,
+                        std::string_view body,
+                        Effects& effects,
+                        uint32_t schema = CurrentRecordSchema());
 
 }  // namespace skep::meta

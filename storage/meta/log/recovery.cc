@@ -107,10 +107,10 @@ class Replay {
  public:
   Replay(SqliteStore& tables, CommitSeq last) : tables_(tables), last_(last) {}
 
-  absl::Status Take(const ScannedRecord& record, const std::string& path) {
+  absl::Status Take(const ScannedRecord& record, uint32_t schema, const std::string& path) {
     if (record.header.seq <= last_) return absl::OkStatus();
     if (record.header.before != last_) return DoesNotFollow(path, record.header, last_);
-    if (const absl::Status status = DecodeBody(record.header, record.body, effects_);
+    if (const absl::Status status = DecodeBody(record.header, record.body, effects_, schema);
         !status.ok()) {
       return At(path, record.offset, status);
     }
@@ -209,7 +209,7 @@ absl::StatusOr<uint64_t> RecoverLog(fs::FileSystem& fs,
                      records.empty(),
                      !records.empty() && records.back().header.ends_segment()});
     for (const ScannedRecord& record : records) {
-      SKEP_RETURN_IF_ERROR(replay.Take(record, segment.path));
+      SKEP_RETURN_IF_ERROR(replay.Take(record, header.schema, segment.path));
     }
     SKEP_RETURN_IF_ERROR(replay.Apply());
     WarnOfBrokenTail(segment.path,

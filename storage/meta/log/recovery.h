@@ -13,7 +13,7 @@
 namespace skep::meta {
 
 // Before the tables are touched: every segment beside them can be read by this program. So a
-// migration never runs while units of the schema before are still in the log. Errors: those of
+// migration never runs beside a log that could not be replayed afterwards. Errors: those of
 // DecodeSegmentHeader; kCorruptStore where the log is marked open and there is none;
 // kStorageUnwritable.
 absl::Status CheckSegments(fs::FileSystem& fs, const std::string& store_path);

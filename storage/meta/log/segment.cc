@@ -73,7 +73,7 @@ std::string EncodeSegmentHeader(const SegmentHeader& header) {
   std::string bytes(kSegmentHeaderSize, '\0');
   bytes.replace(0, kMagic.size(), kMagic);
   PutNumber(bytes, 8, kLogFormat);
-  PutNumber(bytes, 12, kRecordSchema);
+  PutNumber(bytes, 12, header.schema);
   PutNumber(bytes, 16, header.store_id);
   PutNumber(bytes, 24, header.number);
   PutNumber(bytes, 32, header.salt);
@@ -94,14 +94,15 @@ absl::StatusOr<SegmentHeader> DecodeSegmentHeader(std::string_view bytes, const 
   const auto format = GetNumber<uint32_t>(bytes, 8);
   if (format != kLogFormat) return OfAnotherProgram(path, "log format", format, kLogFormat);
   const auto schema = GetNumber<uint32_t>(bytes, 12);
-  if (schema != kRecordSchema)
-    return OfAnotherProgram(path, "schema version", schema, kRecordSchema);
+  if (schema < kOldestRecordSchema || schema > CurrentRecordSchema())
+    return OfAnotherProgram(path, "schema version", schema, CurrentRecordSchema());
   return SegmentHeader{GetNumber<uint64_t>(bytes, 16),
                        GetNumber<uint64_t>(bytes, 24),
                        GetNumber<uint64_t>(bytes, 32),
                        GetNumber<uint64_t>(bytes, 40),
                        GetNumber<uint32_t>(bytes, 48) != 0,
-                       GetNumber<uint32_t>(bytes, 52) != 0};
+                       GetNumber<uint32_t>(bytes, 52) != 0,
+                       schema};
 }
 
 absl::StatusOr<std::vector<ScannedRecord>> ScanSegment(std::string_view bytes,

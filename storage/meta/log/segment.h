@@ -13,10 +13,8 @@
 
 namespace skep::meta {
 
-// The format that this program writes and reads: of the files, and of the rows in the records (the
-// schema of the tables).
+// The layout of files and records. The fields of a row depend on the schema version instead.
 inline constexpr uint32_t kLogFormat = 4;
-inline constexpr uint32_t kRecordSchema = 6;
 
 // One file of the log: a header, then records without gaps, then zeros or what an earlier life of
 // the file left. Little-endian:
@@ -43,11 +41,12 @@ struct SegmentHeader {
   uint64_t length = 0;
   bool used_before = false;
   bool first = false;
+  uint32_t schema = CurrentRecordSchema();
 };
 
 std::string EncodeSegmentHeader(const SegmentHeader& header);
-// `path` is for the message. Errors: kNotSupported for another format or schema; kCorruptStore for
-// what is no header at all.
+// `path` is for the message. Errors: kNotSupported for an unknown format or schema; kCorruptStore
+// for what is no header at all.
 absl::StatusOr<SegmentHeader> DecodeSegmentHeader(std::string_view bytes, const std::string& path);
 
 // The records of a segment. `bytes` is the whole file and must outlive the result.

@@ -231,6 +231,16 @@ constexpr std::string_view kLockSessions = R"sql(
 ALTER TABLE locks ADD COLUMN session INTEGER NOT NULL DEFAULT 0;
 )sql";
 
+constexpr std::string_view kCompactionProgress = R"sql(
+ALTER TABLE counters ADD COLUMN cleaned_aborts_txn_id INTEGER NOT NULL DEFAULT 0;
+ALTER TABLE compactions ADD COLUMN pool TEXT NOT NULL DEFAULT '';
+ALTER TABLE compactions ADD COLUMN buckets INTEGER NOT NULL DEFAULT 0;
+ALTER TABLE compactions ADD COLUMN bytes_total INTEGER NOT NULL DEFAULT 0;
+ALTER TABLE compactions ADD COLUMN bytes_copied INTEGER NOT NULL DEFAULT 0;
+ALTER TABLE compactions ADD COLUMN bytes_rewritten INTEGER NOT NULL DEFAULT 0;
+ALTER TABLE compactions ADD COLUMN nothing_to_do INTEGER NOT NULL DEFAULT 0;
+)sql";
+
 constexpr MigrationStep kSteps[] = {
     {1, "first schema", kFirstSchema},
     {2, "store identity", kStoreIdentity},
@@ -238,6 +248,7 @@ constexpr MigrationStep kSteps[] = {
     {4, "replicated transactions", kReplicatedTransactions},
     {5, "sources and rebuilds of views", kViews},
     {6, "sessions of locks", kLockSessions},
+    {7, "compaction options and progress", kCompactionProgress},
 };
 
 }  // namespace

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <memory>
+#include <vector>
 
 #include <fmt/format.h>
 
@@ -122,8 +123,27 @@ absl::Status CheckCopy(const std::string& path) {
                    {{"path", path}});
 }
 
-absl::Status CopyBefore(Database& db, int64_t version, Timestamp now) {
-  const std::string copy = fmt::format("{}.v{}-{}.backup", db.path(), version, CompactTime(now));
+// Copies every "<store>-log.*" to "<copy>-log.*". Adds each file it starts to `made`.
+absl::Status CopyLogFiles(fs::FileSystem& fs,
+                          const std::string& store,
+                          const std::string& copy,
+                          std::vector<std::string>& made) {
+  const std::string name = fs::BaseName(store);
+  SKEP_ASSIGN_OR_RETURN(const std::vector<fs::DirEntry> entries, fs.List(DirectoryOf(store)));
+  for (const fs::DirEntry& entry : entries) {
+    if (!entry.name.starts_with(name + "-log.")) continue;
+    const std::string suffix = entry.name.substr(name.size());
+    SKEP_ASSIGN_OR_RETURN(const std::string bytes,
+                          fs::ReadSmallFile(fs, store + suffix, INT64_MAX));
+    made.push_back(copy + suffix);
+    SKEP_RETURN_IF_ERROR(fs.RemoveFile(made.back()));
+    SKEP_RETURN_IF_ERROR(fs::WriteSmallFile(fs, made.back(), bytes));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status CopyTables(fs::FileSystem& fs, Database& db, const std::string& copy) {
+  for (const char* suffix : {"", "-journal"}) SKEP_RETURN_IF_ERROR(fs.RemoveFile(copy + suffix));
   SKEP_ASSIGN_OR_RETURN(Statement vacuum, db.Prepare("VACUUM INTO ?1"));
   ColumnBinder bind(vacuum.get());
   bind.Bind(copy);
@@ -131,10 +151,28 @@ absl::Status CopyBefore(Database& db, int64_t version, Timestamp now) {
     return db.Error(code, fmt::format("copy the store to {} before migrating", Printable(copy)));
   }
   SKEP_RETURN_IF_ERROR(CheckCopy(copy));
+  fs::PosixInPlaceFiles files;
+  return SyncFileAndName(fs, files, copy);
+}
+
+// The tables get their final name last, so a backup that exists is complete.
+absl::Status CopyBefore(Database& db, int64_t version, Timestamp now) {
   // The copy is SQLite's own work, so it lies where the system's files do.
   fs::PosixFileSystem fs;
-  fs::PosixInPlaceFiles files;
-  SKEP_RETURN_IF_ERROR(SyncFileAndName(fs, files, copy));
+  const std::string stem = fmt::format("{}.v{}-{}", db.path(), version, CompactTime(now));
+  std::string copy = stem + ".backup";
+  for (int n = 2; fs.Stat(copy).ok(); ++n) copy = fmt::format("{}-{}.backup", stem, n);
+  const std::string temporary = db.path() + ".backup.new";
+  std::vector<std::string> made = {temporary};
+  absl::Status status = CopyTables(fs, db, temporary);
+  if (status.ok()) status = CopyLogFiles(fs, db.path(), copy, made);
+  if (status.ok()) status = fs.RenameNoReplace(temporary, copy);
+  if (!status.ok()) {
+    // Frees the space for the next attempt. The first error is the one to report.
+    for (const std::string& path : made) fs.RemoveFile(path).IgnoreError();
+    return status;
+  }
+  SKEP_RETURN_IF_ERROR(fs.SyncDirectory(DirectoryOf(copy)));
   Log(LogLevel::kInfo, "store.backup", {{"path", copy}, {"version", version}});
   return absl::OkStatus();
 }

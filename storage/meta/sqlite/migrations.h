@@ -35,9 +35,9 @@ struct MigrateOptions {
 absl::Status CheckIsStore(Database& db);
 
 // Brings the store to the last of `steps`. A new file gets all of them in one transaction. An older
-// store is copied first ("<path>.v1-20261001T120000Z.backup", checked and synced), then takes each
-// missing step in a transaction of its own, so a crash leaves a whole version and a start goes on
-// from there.
+// store is copied first ("<path>.v1-20261001T120000Z.backup", checked and synced, with its log),
+// then takes each missing step in a transaction of its own, so a crash leaves a whole version and a
+// start goes on from there.
 //
 // Errors: kNotSupported for a newer store, and for an older one unless auto_migrate (metadata
 // found, known); kCorruptStore for a store whose steps are not these; else as SqliteError.

@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include <absl/strings/escaping.h>
 #include <gtest/gtest.h>
 
 #include "storage/base/text.h"
@@ -37,13 +38,13 @@ std::string Encode(const Effects& unit, CommitSeq before = CommitSeq(0)) {
   return std::string(writer.Seal(kSalt, before));
 }
 
-absl::StatusOr<Decoded> Decode(std::string_view bytes) {
+absl::StatusOr<Decoded> Decode(std::string_view bytes, uint32_t schema = CurrentRecordSchema()) {
   const auto header = ReadRecordHeader(bytes, kSalt);
   if (!header) return absl::NotFoundError("no header");
   const auto body = BodyOf(*header, bytes);
   if (!body) return absl::NotFoundError("no body");
   Decoded decoded{*header, {}};
-  const absl::Status status = DecodeBody(*header, *body, decoded.effects);
+  const absl::Status status = DecodeBody(*header, *body, decoded.effects, schema);
   if (!status.ok()) return status;
   return decoded;
 }
@@ -107,33 +108,57 @@ TEST(Record, HoldsEveryEffect) {
   }
 }
 
-// The bytes as they are on disks. A change here is a new kLogFormat or kRecordSchema: what older
-// programs left must be refused or read, never misread.
+// Checks that `hex`, a record written in `schema`, still means `batch`.
+void ExpectRecordHolds(const Effects& batch, uint32_t schema, const char* hex) {
+  SKEP_ASSERT_OK_AND_ASSIGN(const Decoded decoded, Decode(absl::HexStringToBytes(hex), schema));
+  EXPECT_EQ(decoded.header.before.Next(), decoded.header.seq);
+  EXPECT_EQ(BytesToHex(Encode(decoded.effects)), BytesToHex(Encode(batch)));
+}
+
+TEST(Record, ReadsTheFieldsAddedInSchemaSeven) {
+  CompactionRow row;
+  row.pool = "a";
+  row.buckets = 1;
+  row.bytes = {5, 2, 3};
+  row.nothing_to_do = true;
+  CounterRow counters;
+  counters.cleaned_aborts = TxnId(4);
+  const std::string hex = "0e" + std::string(42, '0') + "0161020a040601" + "0100020202020008";
+  Effects read;
+  ASSERT_THAT(DecodeBody({.effects = 2}, absl::HexStringToBytes(hex), read, 7), IsOk());
+  EXPECT_EQ(Encode(read), Encode({Put<CompactionRow>{row}, Put<CounterRow>{counters}}));
+}
+
+// These bytes are on users' disks, so they never change.
 TEST(Record, HasTheBytesOfItsFormat) {
-  EXPECT_EQ(BytesToHex(Encode(EraseUnit(), CommitSeq(34))),
-            "534b525522e5c41f52000000cbf11f19100000000000000022000000000000002300000000000000"
-            "2102220423062408250a03703d32260c0e271012281429121003703d31022a1603703d332b182c1a"
-            "2dd8042e0e636f7079206f6620276561737427f20f2f0573616c65730662795f646179014624120e"
-            "0852000000000000");
-  EXPECT_EQ(BytesToHex(Encode(PutUnit(), CommitSeq(33))),
-            "534b5255e2851b638a02000016544942120000000000000021000000000000002200000000000000"
-            "0222033e40829096cc9e6805616c69636506686f73742d31106c6f6164657220276e696768746c79"
-            "27c0cf24010101033a1e3801000410140205060573616c6573066f726465727301011a2f77617265"
-            "686f7573652f73616c65732e64622f6f726465727302086f726465725f696406626967696e740774"
-            "6865206b657906616d6f756e740d646563696d616c2831322c322900010a6f726465725f64617465"
-            "046461746500000002124e4f5f4155544f5f434f4d50414354494f4e0474727565046e6f74650d69"
-            "742773202271756f74656422849096cc9e680a120c0802040606040573616c6573036f6c64172f77"
-            "617265686f7573652f73616c65732e64622f6f6c64080706156f726465725f646174653d32303236"
-            "2d31302d30310e0806102242093a060c38010a06080a0b2206156f726465725f646174653d323032"
-            "362d31302d303101010c06156f726465725f646174653d323032362d31302d30312a162c182e1a11"
-            "0644440d1004220573616c6573066f7264657273156f726465725f646174653d323032362d31302d"
-            "30310602000201869096cc9e68889096cc9e6805616c69636506686f73742d31057368656c6c000e"
-            "0c060573616c6573066f7264657273156f726465725f646174653d323032362d31302d3031010209"
-            "31322064656c7461730d686f73742d312d7468726561640f686f73742d312d776f726b65722d3004"
-            "200e3c0f6f6e63653a206469736b2066756c6c8a9096cc9e688c9096cc9e688e9096cc9e68909096"
-            "cc9e6806929096cc9e680f50f0f1f2f3f4f5f6f7f8f9fafbfcfdfeff049593d89fee472202949096"
-            "cc9e68100e636f7079206f6620276561737427f20f22120573616c65730662795f64617922969096"
-            "cc9e68014424120e0852000000000000");
+  ExpectRecordHolds(
+      EraseUnit(),
+      6,
+      "534b525522e5c41f52000000cbf11f19100000000000000022000000000000002300000000000000"
+      "2102220423062408250a03703d32260c0e271012281429121003703d31022a1603703d332b182c1a"
+      "2dd8042e0e636f7079206f6620276561737427f20f2f0573616c65730662795f646179014624120e"
+      "0852000000000000");
+  ExpectRecordHolds(
+      PutUnit(),
+      6,
+      "534b5255e2851b638a02000016544942120000000000000021000000000000002200000000000000"
+      "0222033e40829096cc9e6805616c69636506686f73742d31106c6f6164657220276e696768746c79"
+      "27c0cf24010101033a1e3801000410140205060573616c6573066f726465727301011a2f77617265"
+      "686f7573652f73616c65732e64622f6f726465727302086f726465725f696406626967696e740774"
+      "6865206b657906616d6f756e740d646563696d616c2831322c322900010a6f726465725f64617465"
+      "046461746500000002124e4f5f4155544f5f434f4d50414354494f4e0474727565046e6f74650d69"
+      "742773202271756f74656422849096cc9e680a120c0802040606040573616c6573036f6c64172f77"
+      "617265686f7573652f73616c65732e64622f6f6c64080706156f726465725f646174653d32303236"
+      "2d31302d30310e0806102242093a060c38010a06080a0b2206156f726465725f646174653d323032"
+      "362d31302d303101010c06156f726465725f646174653d323032362d31302d30312a162c182e1a11"
+      "0644440d1004220573616c6573066f7264657273156f726465725f646174653d323032362d31302d"
+      "30310602000201869096cc9e68889096cc9e6805616c69636506686f73742d31057368656c6c000e"
+      "0c060573616c6573066f7264657273156f726465725f646174653d323032362d31302d3031010209"
+      "31322064656c7461730d686f73742d312d7468726561640f686f73742d312d776f726b65722d3004"
+      "200e3c0f6f6e63653a206469736b2066756c6c8a9096cc9e688c9096cc9e688e9096cc9e68909096"
+      "cc9e6806929096cc9e680f50f0f1f2f3f4f5f6f7f8f9fafbfcfdfeff049593d89fee472202949096"
+      "cc9e68100e636f7079206f6620276561737427f20f22120573616c65730662795f64617922969096"
+      "cc9e68014424120e0852000000000000");
 }
 
 template <class Enum>
@@ -180,7 +205,7 @@ TEST(Record, NumbersWordsAsTheFormatSays) {
 }
 
 TEST(Record, CarriesTheSchemaOfTheTables) {
-  EXPECT_EQ(static_cast<int>(kRecordSchema), MigrationSteps().back().version);
+  EXPECT_EQ(static_cast<int>(SegmentHeader().schema), MigrationSteps().back().version);
 }
 
 TEST(Record, IsNotMistakenForOneOfAnotherLifeOfTheFile) {
