@@ -1,20 +1,26 @@
-# The wire contract, compiled once. protobuf_generate mixes up sub-directories on CMake 3.25, so the rule is
+# Compiles every .proto below this directory. protobuf_generate mixes up subdirectories on CMake 3.25, so the rule is
 # written out.
-set(SKEP_PROTOS
-  google/rpc/error_details google/rpc/status grpc/health/v1/health grpc/reflection/v1alpha/reflection
-  skep/v1/admin_service skep/v1/compaction skep/v1/compaction_service skep/v1/event skep/v1/event_service
-  skep/v1/lock skep/v1/lock_service skep/v1/session_service
-  skep/v1/table skep/v1/table_service skep/v1/transaction skep/v1/transaction_service)
 find_program(SKEP_PROTOC protoc REQUIRED)
 find_program(SKEP_GRPC_PLUGIN grpc_cpp_plugin REQUIRED)
 set(out "${CMAKE_BINARY_DIR}/generated/proto")
-set(sources)
-foreach(name ${SKEP_PROTOS})
+
+# The server and the client's unary calls go by method name. Only these services need their gRPC stubs in the product;
+# the other stubs are in skep::proto_stubs, for tests.
+set(product_stubs skep/v1/event_service skep/v1/session_service)
+
+file(GLOB_RECURSE protos CONFIGURE_DEPENDS RELATIVE "${CMAKE_CURRENT_SOURCE_DIR}" *.proto)
+list(TRANSFORM protos REPLACE "\\.proto$" "")
+foreach(name IN LISTS protos)
   set(generated "${out}/${name}.pb.cc" "${out}/${name}.pb.h")
   set(grpc_args)
   if(name MATCHES "_service$|^grpc/")
     list(APPEND generated "${out}/${name}.grpc.pb.cc" "${out}/${name}.grpc.pb.h")
     set(grpc_args "--grpc_out=${out}" "--plugin=protoc-gen-grpc=${SKEP_GRPC_PLUGIN}")
+    if(name IN_LIST product_stubs)
+      string(APPEND unity_stubs "#include \"${name}.grpc.pb.cc\"\n")
+    else()
+      string(APPEND unity_test_stubs "#include \"${name}.grpc.pb.cc\"\n")
+    endif()
   endif()
   add_custom_command(
     OUTPUT ${generated}
@@ -23,16 +29,40 @@ foreach(name ${SKEP_PROTOS})
             "${CMAKE_CURRENT_SOURCE_DIR}/${name}.proto"
     DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/${name}.proto"
     VERBATIM)
-  list(APPEND sources ${generated})
+  list(APPEND headers "${out}/${name}.pb.h")
+
+  # One unity batch per top-level directory, so that a client does not link the server's copy of gRPC's protos.
+  # protoc gives two static arrays the same names in every file.
+  string(REGEX MATCH "^[^/]+" batch "${name}")
+  string(MAKE_C_IDENTIFIER "${name}" id)
+  list(APPEND batches ${batch})
+  string(APPEND unity_${batch}
+    "#define schemas schemas_${id}\n#define file_default_instances file_default_instances_${id}\n"
+    "#include \"${name}.pb.cc\"\n#undef schemas\n#undef file_default_instances\n")
 endforeach()
-add_library(skep_proto STATIC ${sources})
+add_custom_target(skep_proto_headers DEPENDS ${headers})
+
+list(REMOVE_DUPLICATES batches)
+foreach(batch IN LISTS batches ITEMS stubs test_stubs)
+  file(CONFIGURE OUTPUT "${batch}.cc" CONTENT "${unity_${batch}}")
+endforeach()
+list(TRANSFORM batches APPEND .cc)
+
+add_library(skep_proto STATIC ${batches} stubs.cc)
 add_library(skep::proto ALIAS skep_proto)
+add_dependencies(skep_proto skep_proto_headers)
 skep_generated(skep_proto)
 # Two roots: our code says "proto/skep/v1/…", generated code says "skep/v1/…".
 target_include_directories(skep_proto SYSTEM PUBLIC
   "$<BUILD_INTERFACE:${CMAKE_BINARY_DIR}/generated>" "$<BUILD_INTERFACE:${CMAKE_BINARY_DIR}/generated/proto>")
 target_link_libraries(skep_proto PUBLIC protobuf::libprotobuf gRPC::grpc++)
 
-if(EXISTS "${CMAKE_CURRENT_SOURCE_DIR}/wire/CMakeLists.txt")
-  add_subdirectory(wire)
+if(SKEP_BUILD_TESTS)
+  add_library(skep_proto_stubs STATIC test_stubs.cc)
+  add_library(skep::proto_stubs ALIAS skep_proto_stubs)
+  skep_generated(skep_proto_stubs)
+  target_compile_options(skep_proto_stubs PRIVATE -O0)
+  target_link_libraries(skep_proto_stubs PUBLIC skep::proto)
 endif()
+
+add_subdirectory(wire)

@@ -1,3 +1,2 @@
-skep_room(client_ddl
-  SOURCES columns.cc create_table.cc lexer.cc token_stream.cc
+skep_module(client_ddl PROFILE cold
   PUBLIC skep::storage_model)

@@ -1,5 +1,3 @@
-skep_room(client_table
-  SOURCES conditions.cc dump.cc orc_rows.cc read_rows.cc row_json.cc snapshot_scan.cc statement.cc
-          table_reader.cc table_writer.cc
+skep_module(client_table PROFILE arrow
   PUBLIC skep::client_session skep::storage_table
   PRIVATE skep::client_ddl skep::arrow fmt::fmt nlohmann_json::nlohmann_json)

@@ -1,15 +1,13 @@
 configure_file(version.h.in "${CMAKE_BINARY_DIR}/generated/server/daemon/version.h" @ONLY)
 
 # Configuration, systemd and sockets: what can be tested without a daemon.
-skep_room(server_daemon_config
-  SOURCES command_line.cc config.cc config_check.cc config_file.cc config_print.cc exit_codes.cc notify.cc
-          setting_table.cc setting_values.cc signals.cc unix_socket.cc
+set(config_sources command_line.cc config*.cc exit_codes.cc notify.cc setting*.cc signals.cc unix_socket.cc)
+skep_module(server_daemon_config PROFILE cold SOURCES ${config_sources}
   PUBLIC skep::storage_base skep::storage_fs skep::storage_model
   PRIVATE CLI11::CLI11 PkgConfig::tomlplusplus PkgConfig::libsystemd fmt::fmt nlohmann_json::nlohmann_json)
 target_compile_definitions(skep_server_daemon_config PRIVATE TOML_HEADER_ONLY=0)
 
-skep_room(server_daemon
-  SOURCES adapters.cc daemon.cc run.cc store_options.cc
+skep_module(server_daemon PROFILE cold EXCLUDE main.cc ${config_sources}
   PUBLIC skep::server_daemon_config skep::server_duties skep::server_loop skep::server_rpc skep::storage_meta
          skep::storage_fs
   PRIVATE absl::synchronization fmt::fmt gRPC::gpr)

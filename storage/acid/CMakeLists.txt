@@ -1,4 +1,3 @@
-skep_room(storage_acid
-  SOURCES bucket_codec.cc names.cc obsolete.cc selection.cc walk.cc
+skep_module(storage_acid
   PUBLIC skep::storage_model absl::statusor
   PRIVATE skep::storage_base fmt::fmt)

@@ -1,5 +1,4 @@
-skep_test(conformance_test
-  SOURCES acid_cases_test.cc fixtures.cc hive_written_test.cc hostile_test.cc reading.cc
+skep_test(conformance_test PROFILE test_arrow
   DEPS skep::client_table skep::client_ddl nlohmann_json::nlohmann_json fmt::fmt ZLIB::ZLIB
   LABELS conformance)
 target_compile_definitions(conformance_test PRIVATE

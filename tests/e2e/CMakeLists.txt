@@ -4,22 +4,23 @@ if(NOT TARGET skepd OR NOT TARGET skepctl OR NOT TARGET skep_orders)
 endif()
 
 # The daemon with points at which it kills itself: never installed.
-add_executable(skepd_crash crash_points.cc skepd_crash.cc)
+add_executable(skepd_crash)
+skep_sources(skepd_crash PROFILE cold SOURCES crash_points.cc skepd_crash.cc)
 target_link_libraries(skepd_crash PRIVATE skep_options skep::server_daemon skep::storage_meta)
 
-add_library(skep_e2e STATIC processes.cc)
+add_library(skep_e2e STATIC)
+skep_sources(skep_e2e PROFILE test EXCLUDE *_test.cc bad_*.cc crash_points.cc skepd_crash.cc)
 target_include_directories(skep_e2e PUBLIC "${CMAKE_SOURCE_DIR}")
-target_link_libraries(skep_e2e PUBLIC skep::storage_base PRIVATE skep_options)
+target_link_libraries(skep_e2e PUBLIC skep::testing)
 target_compile_definitions(skep_e2e PRIVATE
   SKEP_SKEPD="$<TARGET_FILE:skepd>" SKEP_SKEPD_CRASH="$<TARGET_FILE:skepd_crash>"
   SKEP_SKEPCTL="$<TARGET_FILE:skepctl>" SKEP_EXAMPLE="$<TARGET_FILE:skep_orders>")
 add_dependencies(skep_e2e skepd skepd_crash skepctl skep_orders)
 
-skep_test(e2e_test
-  SOURCES old_days_test.cc worked_example_test.cc ../storage/format/made_file.cc
-  DEPS skep_e2e skep::storage_format skep::orc_proto LABELS e2e)
-skep_test(e2e_bad_input_test
-  SOURCES bad_ids_test.cc bad_input.cc bad_input_test.cc bad_requests_test.cc bad_storage_test.cc
+skep_test(e2e_test PROFILE test_arrow
+  SOURCES *_test.cc ../storage/format/made_file.cc EXCLUDE bad_*.cc kill_test.cc
+  DEPS skep_e2e skep::client_table skep::storage_format skep::orc_proto nlohmann_json::nlohmann_json LABELS e2e)
+skep_test(e2e_bad_input_test PROFILE test_arrow SOURCES bad_*.cc
   DEPS skep_e2e skep::client_table skep::client_session skep::arrow LABELS e2e TIMEOUT 900)
 skep_test(e2e_kill_test SOURCES kill_test.cc DEPS skep_e2e LABELS e2e TIMEOUT 1800)
 

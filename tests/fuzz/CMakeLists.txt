@@ -1,5 +1,6 @@
-add_library(skep_fuzz STATIC log_record_fuzz.cc log_segment_fuzz.cc orc_fuzz.cc ../storage/format/made_file.cc)
-target_link_libraries(skep_fuzz PUBLIC skep::storage_meta PRIVATE skep_options skep::storage_format skep::orc_proto)
+add_library(skep_fuzz STATIC)
+skep_sources(skep_fuzz PROFILE test_arrow SOURCES *_fuzz.cc ../storage/format/made_file.cc)
+target_link_libraries(skep_fuzz PUBLIC skep::storage_meta PRIVATE skep::testing skep::storage_format skep::orc_proto)
 skep_test(fuzz_test
   SOURCES corpus.cc fuzz_test.cc
   DEPS skep_fuzz)
@@ -36,7 +37,6 @@ if(SKEP_HAS_LIBFUZZER AND NOT SKEP_SANITIZE)
     set_tests_properties(fuzz_${name} PROPERTIES LABELS fuzz TIMEOUT 300)
   endforeach()
   get_target_property(format_sources skep_storage_format SOURCES)
-  list(TRANSFORM format_sources PREPEND "${CMAKE_SOURCE_DIR}/storage/format/")
   get_target_property(format_libraries skep_storage_format LINK_LIBRARIES)
   add_library(fuzzed_format OBJECT orc_fuzz.cc ../storage/format/made_file.cc ${format_sources})
   target_compile_options(fuzzed_format PRIVATE ${instrumented})

@@ -1,12 +1,14 @@
 # What both programs share: an echo to compare with, a load generator, processes.
-add_library(skep_bench_parts STATIC bed.cc cycles.cc echo_server.cc figure.cc load.cc measure.cc processes.cc)
+add_library(skep_bench_parts STATIC)
+skep_sources(skep_bench_parts PROFILE rpc SOURCES bed.cc cycles.cc echo_server.cc figure.cc load.cc measure.cc processes.cc)
 target_link_libraries(skep_bench_parts PUBLIC skep_options skep::server_loop skep::proto_wire skep::storage_fs
-                                              gRPC::grpc++ absl::synchronization fmt::fmt)
+                                              skep::proto_stubs absl::synchronization fmt::fmt)
 
-add_executable(skep_bench skep_bench.cc workloads.cc)
+add_executable(skep_bench)
+skep_sources(skep_bench PROFILE rpc SOURCES skep_bench.cc workloads.cc)
 target_link_libraries(skep_bench PRIVATE skep_bench_parts nlohmann_json::nlohmann_json)
-add_executable(core_bench call_figures.cc core_bench.cc history_figures.cc lock_figures.cc open_figures.cc
-                          session_figures.cc session_load.cc)
+add_executable(core_bench)
+skep_sources(core_bench PROFILE rpc SOURCES core_bench.cc *_figures.cc session_load.cc)
 target_link_libraries(core_bench PRIVATE skep_bench_parts skep::storage_meta)
 
 # The numbers are read by people; that the programs work is tested, with few calls.

@@ -1,2 +1,3 @@
-add_executable(store_bench store_bench.cc log_bench.cc)
+add_executable(store_bench)
+skep_sources(store_bench PROFILE core)
 target_link_libraries(store_bench PRIVATE skep_options skep::storage_meta benchmark::benchmark)

@@ -1,3 +1,2 @@
-skep_test(client_table_test
-  SOURCES read_rows_test.cc statement_test.cc
+skep_test(client_table_test PROFILE test_arrow
   DEPS skep::client_table skep::arrow)

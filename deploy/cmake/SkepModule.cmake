@@ -1,0 +1,72 @@
+# One library and one test program per module.
+#
+#   skep_module(storage_acid PUBLIC skep::storage_model PRIVATE absl::strings)
+#   skep_test(storage_acid_test DEPS skep::storage_acid LABELS unit)
+#
+# PUBLIC lists what the module's headers include, PRIVATE what only its .cc files include. Both functions also take the
+# arguments of skep_sources.
+include(SkepOptions)
+include(SkepProfiles)
+include(SkepUnity)
+
+# Adds sources to a target, in unity batches and with a precompiled header. All lists hold glob patterns.
+#
+#   PROFILE     see SkepProfiles.cmake; default: core
+#   SOURCES     default: *.cc
+#   EXCLUDE     files that belong to another target
+#   ALONE       files to keep out of unity batches
+#   VECTORIZED  files to compile at -O3 in optimised builds
+function(skep_sources target)
+  cmake_parse_arguments(ARG "" "PROFILE" "SOURCES;EXCLUDE;ALONE;VECTORIZED" PROFILE core ${ARGN})
+  if(NOT ARG_SOURCES)
+    set(ARG_SOURCES *.cc)
+  endif()
+  foreach(kind SOURCES EXCLUDE ALONE VECTORIZED)
+    if(ARG_${kind})
+      file(GLOB ARG_${kind} CONFIGURE_DEPENDS ${ARG_${kind}})
+    endif()
+  endforeach()
+  list(REMOVE_ITEM ARG_SOURCES ${ARG_EXCLUDE} ${ARG_ALONE} ${ARG_VECTORIZED})
+  skep_unity_batches(ordinary ${target} ${ARG_SOURCES})
+  skep_unity_batches(vectorized ${target}_vectorized ${ARG_VECTORIZED})
+  if(vectorized AND NOT SKEP_SANITIZE AND NOT CMAKE_BUILD_TYPE STREQUAL "Debug")
+    set_source_files_properties(${vectorized} PROPERTIES COMPILE_OPTIONS -O3 SKIP_PRECOMPILE_HEADERS ON)
+  endif()
+  target_sources(${target} PRIVATE ${ordinary} ${vectorized} ${ARG_ALONE})
+  skep_use_profile(${target} ${ARG_PROFILE})
+endfunction()
+
+# Generated code is not ours to check, and instrumented it takes twice as long to compile.
+function(skep_generated target)
+  target_compile_options(${target} PRIVATE -g0)
+  if(SKEP_SANITIZE)
+    target_compile_options(${target} PRIVATE -fno-sanitize=all)
+  endif()
+endfunction()
+
+function(skep_module name)
+  cmake_parse_arguments(ARG "" "PROFILE" "PUBLIC;PRIVATE;SOURCES;EXCLUDE;ALONE;VECTORIZED" PROFILE core ${ARGN})
+  add_library(skep_${name} STATIC)
+  add_library(skep::${name} ALIAS skep_${name})
+  skep_sources(skep_${name} PROFILE ${ARG_PROFILE} SOURCES ${ARG_SOURCES} EXCLUDE ${ARG_EXCLUDE} ALONE ${ARG_ALONE}
+               VECTORIZED ${ARG_VECTORIZED})
+  target_link_libraries(skep_${name} PUBLIC ${ARG_PUBLIC} PRIVATE ${ARG_PRIVATE})
+  target_include_directories(skep_${name} PUBLIC "$<BUILD_INTERFACE:${CMAKE_SOURCE_DIR}>")
+endfunction()
+
+# PROFILE defaults to "test" and LABELS to "unit". Tests run from the source root, so relative fixture paths work.
+function(skep_test name)
+  cmake_parse_arguments(ARG "" "PROFILE;TIMEOUT" "DEPS;LABELS;SOURCES;EXCLUDE;ALONE" PROFILE test TIMEOUT 300 ${ARGN})
+  if(NOT ARG_LABELS)
+    set(ARG_LABELS unit)
+  endif()
+  add_executable(${name})
+  skep_sources(${name} PROFILE ${ARG_PROFILE} SOURCES ${ARG_SOURCES} EXCLUDE ${ARG_EXCLUDE} ALONE ${ARG_ALONE})
+  target_link_libraries(${name} PRIVATE skep::testing ${ARG_DEPS} GTest::gmock GTest::gtest_main)
+  add_test(NAME ${name} COMMAND ${name} WORKING_DIRECTORY "${CMAKE_SOURCE_DIR}")
+  if(SKEP_SANITIZE)
+    math(EXPR ARG_TIMEOUT "4 * ${ARG_TIMEOUT}")  # instrumented code takes two to ten times as long
+    set_tests_properties(${name} PROPERTIES ENVIRONMENT "${SKEP_TEST_ENVIRONMENT}")
+  endif()
+  set_tests_properties(${name} PROPERTIES LABELS "${ARG_LABELS}" TIMEOUT ${ARG_TIMEOUT})
+endfunction()

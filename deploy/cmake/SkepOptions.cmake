@@ -1,0 +1,41 @@
+# Compiler and linker flags of all targets.
+add_library(skep_options INTERFACE)
+target_include_directories(skep_options INTERFACE "$<BUILD_INTERFACE:${CMAKE_SOURCE_DIR}>")
+# Options structs are filled with designated initialisers: what is not named keeps its default.
+target_compile_options(skep_options INTERFACE -Wall -Wextra -Wno-missing-field-initializers)
+if(CMAKE_CXX_COMPILER_ID MATCHES "Clang")
+  target_compile_options(skep_options INTERFACE -Wthread-safety)
+else()
+  # GCC takes the files of a unity batch for headers, and by default collects its garbage more often than pays.
+  target_compile_options(skep_options INTERFACE -Wno-subobject-linkage)
+  add_compile_options(--param=ggc-min-heapsize=786432)
+endif()
+
+# Libraries and programs can share a precompiled header only if they agree on these flags and on fmt's macros.
+add_compile_options(-fPIC -pthread)
+target_link_libraries(skep_options INTERFACE fmt::fmt)
+
+include(CheckLinkerFlag)
+check_linker_flag(CXX -fuse-ld=mold SKEP_USE_MOLD)
+if(SKEP_USE_MOLD AND NOT SKEP_SANITIZE)
+  add_link_options(-fuse-ld=mold)
+endif()
+
+if(SKEP_SANITIZE)
+  # -O1: instrumented code compiles a third faster than at -O2 and finds the same. The standard library's own checks
+  # catch what stays inside an allocation: an index past size(), an empty optional. GCC takes instrumented code of
+  # optionals for uninitialised memory: that warning is the other presets'.
+  add_compile_options("-fsanitize=${SKEP_SANITIZE}" -fno-omit-frame-pointer -fno-sanitize-recover=all -O1
+                      -Wno-maybe-uninitialized)
+  add_compile_definitions(_GLIBCXX_ASSERTIONS)
+  # For every test and the programs it starts. What ThreadSanitizer sees inside libraries that are not instrumented
+  # (gRPC, Arrow) says nothing.
+  set(SKEP_TEST_ENVIRONMENT
+    "ASAN_OPTIONS=detect_stack_use_after_return=1:strict_string_checks=1:check_initialization_order=1"
+    "UBSAN_OPTIONS=print_stacktrace=1"
+    "TSAN_OPTIONS=ignore_noninstrumented_modules=1:halt_on_error=1:suppressions=${CMAKE_SOURCE_DIR}/tests/tsan.supp")
+  add_link_options("-fsanitize=${SKEP_SANITIZE}")
+  if(SKEP_SANITIZE MATCHES "thread")
+    include(SkepThreadSanitizer)
+  endif()
+endif()
