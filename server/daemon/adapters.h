@@ -47,6 +47,10 @@ class DeskPort final : public rpc::DirectoryPort {
   void ExplainCompaction(TableName table,
                          std::string partition,
                          Done<std::vector<rpc::CompactionDecision>> done) override;
+  void PlanCompaction(state::EnqueueCompaction command,
+                      Done<state::PlannedCompaction> done) override {
+    desk_.PlanCompaction(std::move(command), std::move(done));
+  }
 
  private:
   duties::DirectoryDesk& desk_;

@@ -36,6 +36,23 @@ CommandLine ParseCommandLine(int argc, const char* const* argv) {
                   std::string("SKEP_SECTION_KEY in the environment, [section] key in the file)"));
     option->expected(1, 1000)->allow_extra_args(false);
   }
+  CLI::App* worker = app.add_subcommand("worker", "Run compactions for another skepd");
+  worker->fallthrough();
+  worker->footer(
+      "The warehouse must be mounted at the same path as on the server. Of the settings (skepd "
+      "--help),\n"
+      "--compactor.workers, --compactor.threads, --compactor.pool and --log.* apply.");
+  worker->add_option("--server", line.worker_server, "unix:/absolute/path or HOST:PORT")
+      ->required()
+      ->check([](const std::string& endpoint) {
+        const std::string rule = CheckEndpoint(endpoint);
+        return rule.empty() ? rule : "'" + endpoint + "' is not valid: " + rule;
+      });
+  worker->add_option("--name",
+                     line.worker_name,
+                     "Unique name (default HOST.PID). Restarted under the same name, a worker "
+                     "releases its old claim without waiting for the lease");
+  worker->add_option("--pool", given["compactor.pool"], "Short for --compactor.pool");
   try {  // CLI11 throws: it stops here
     app.parse(argc, argv);
   } catch (const CLI::CallForHelp&) {

@@ -13,6 +13,8 @@ struct CommandLine {
   std::string print_config;  // "toml", "json", empty: no
   bool print_default_config = false;
   bool version = false;
+  std::string worker_server;                                 // set by `skepd worker`
+  std::string worker_name;                                   // empty: host name and process id
   std::map<std::string, std::vector<std::string>> settings;  // by key: the flags that were given
 
   // Not empty: print and end with `exit_code`.

@@ -11,6 +11,8 @@
 #include "server/daemon/store_options.h"
 #include "server/daemon/unix_socket.h"
 #include "server/daemon/version.h"
+#include "server/daemon/worker_process.h"
+#include "server/duties/table_survey.h"
 #include "storage/base/log.h"
 #include "storage/base/text.h"
 #include "storage/model/errors.h"
@@ -36,6 +38,9 @@ state::Options StateOptions(const Settings& settings) {
   options.history_max_age = settings.history.max_age;
   options.failed_threshold = settings.compactor.failed_threshold;
   options.clean_retries = settings.cleaner.retry_max;
+  options.naming =
+      settings.compactor.naming == "hive3" ? OutputNaming::kHive3 : OutputNaming::kHive4;
+  options.pool_timeout = settings.compactor.pool_timeout;
   return options;
 }
 
@@ -53,13 +58,6 @@ loop::LoopServer::Options LoopOptions(const Settings& settings) {
 bool IsLoopback(const std::string& endpoint) {
   return endpoint.starts_with("unix:") || endpoint.starts_with("127.") ||
          endpoint.starts_with("localhost:") || endpoint.starts_with("[::1]:");
-}
-
-// This machine's name, as far as the dash that splits it from a worker's in Hive's listing.
-std::string HostName() {
-  char name[256] = {};
-  if (::gethostname(name, sizeof(name) - 1) != 0 || name[0] == '\0') return "localhost";
-  return name;
 }
 
 absl::Duration Until(std::chrono::system_clock::time_point deadline) {
@@ -122,6 +120,13 @@ ExitCode Daemon::OpenLoop(absl::Status* status) {
   }
   server_ = *std::move(server);
   server_->OnFatal(on_fatal_);
+  notifier_.Status("checking tables against the store");
+  // The loop's thread has not started yet, so this command runs here and may do I/O.
+  server_->core().RunOwned(loop::MakeCommand(
+      [this](state::State& state, state::Now, state::Unit&) {
+        duties::CheckTablesAtStart(fs_, state, clock_, std::chrono::seconds(5));
+      },
+      [](const absl::Status&) {}));
   return kExitOk;
 }
 
@@ -148,6 +153,8 @@ ExitCode Daemon::Serve(absl::Status* status) {
   dependencies_ = std::make_unique<rpc::Dependencies>(
       rpc::Dependencies{server_->port(), *pool_, fs_, *directories_, facts_});
   std::vector<loop::Service> services = rpc::MakeServices(*dependencies_);
+  queue_ = std::make_unique<duties::LocalQueue>(*port_);
+  services.push_back(rpc::MakeWorkerService(*queue_, server_->port()));
   std::vector<std::string> names;
   for (const loop::Service& service : services) names.push_back(service.name);
   names.push_back(rpc::kSessionServiceName);
@@ -183,6 +190,9 @@ duties::InitiatorRules Daemon::Rules() const {
   rules.thresholds.delta_pct = settings_.compactor.delta_pct_threshold;
   rules.failed_threshold = settings_.compactor.failed_threshold;
   rules.failed_retry = settings_.compactor.failed_retry;
+  rules.failed_backoff = settings_.initiator.interval;
+  rules.aborted_count = settings_.compactor.aborted_count_threshold;
+  rules.aborted_age = settings_.compactor.aborted_age_threshold;
   return rules;
 }
 
@@ -200,12 +210,15 @@ void Daemon::StartDuties() {
   options.cleaner->interval = settings_.cleaner.interval;
   options.cleaner->retry = settings_.cleaner.retry_base;
   options.cleaner->max_retry = 16 * settings_.cleaner.retry_base;
+  options.cleaner->use_trash = settings_.cleaner.trash_retention.count() > 0;
   if (!settings_.cleaner.enabled) options.cleaner.reset();
-  options.worker.beat = std::min<std::chrono::milliseconds>(std::chrono::seconds(10),
-                                                            settings_.compactor.worker_lease / 3);
-  options.worker.name = HostName();
+  options.sweeper = {.interval = std::min<std::chrono::milliseconds>(settings_.cleaner.interval,
+                                                                     std::chrono::seconds(5)),
+                     .clean = settings_.cleaner.enabled,
+                     .trash_retention = settings_.cleaner.trash_retention,
+                     .aborted_retention = settings_.cleaner.aborted_retention};
+  options.worker = WorkerOptionsOf(settings_, hooks_);
   options.workers = static_cast<int>(settings_.compactor.workers);
-  options.worker.at_step = hooks_.at_compaction_step;
   if (options.cleaner && hooks_.before_removal) {
     options.cleaner->before_removal = [this](const auto&) { hooks_.before_removal(); };
   }

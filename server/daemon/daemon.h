@@ -79,6 +79,7 @@ class Daemon {
   std::unique_ptr<meta::MetaStore> wrapped_store_;
   std::unique_ptr<loop::LoopServer> server_;
   std::unique_ptr<LoopCommandPort> port_;
+  std::unique_ptr<duties::LocalQueue> queue_;
   std::unique_ptr<ThreadExecutor> pool_;
   std::unique_ptr<duties::DirectoryDesk> desk_;
   std::unique_ptr<DeskPort> directories_;

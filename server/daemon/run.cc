@@ -22,6 +22,7 @@
 #include "server/daemon/signals.h"
 #include "server/daemon/store_options.h"
 #include "server/daemon/version.h"
+#include "server/daemon/worker_process.h"
 #include "storage/base/log.h"
 #include "storage/base/text.h"
 
@@ -178,6 +179,12 @@ int Run(int argc, char** argv, DaemonHooks hooks) {
                            line.check_store == "deep" ? CheckDepth::kDeep : CheckDepth::kQuick);
   }
   Signals::Block();
+  if (!line.worker_server.empty()) {
+    ConfigureLog(config.settings.log);
+    RunWorkerProcess(config.settings, line.worker_server, line.worker_name, hooks);
+    FlushLog();
+    return kExitOk;
+  }
   const int code = RunDaemon(config.settings, std::move(hooks));
   FlushLog();
   return code;

@@ -211,6 +211,10 @@ std::string CheckTarget(const std::string& text) {
   return CheckPath(text).empty() ? "" : "auto, stderr or an absolute path";
 }
 
+std::string CheckPool(const std::string& text) {
+  return text.size() <= 256 && Printable(text) == text ? "" : "at most 256 printable characters";
+}
+
 std::string DefaultWorkers() {
   return std::to_string(std::max(1u, std::thread::hardware_concurrency() / 4));
 }
@@ -378,7 +382,7 @@ void AddCompactionKeys(std::vector<Setting>* table) {
   table->push_back(IntegerKey(
       "compactor.workers",
       DefaultWorkers(),
-      "Threads that compact. Default: a quarter of the cores, one at least.",
+      "Compactions that run at once. Default: a quarter of the cores, one at least.",
       [](Settings & s) -> auto& { return s.compactor.workers; },
       0,
       256));
@@ -417,6 +421,49 @@ void AddCompactionKeys(std::vector<Setting>* table) {
       [](Settings & s) -> auto& { return s.compactor.failed_retry; },
       milliseconds(0),
       365 * kDay));
+  table->push_back(IntegerKey(
+      "compactor.aborted_count_threshold",
+      "1000",
+      "More aborted writes than this in a partition start a major compaction.",
+      [](Settings & s) -> auto& { return s.compactor.aborted_count_threshold; },
+      0,
+      1'000'000'000));
+  table->push_back(DurationKey(
+      "compactor.aborted_age_threshold",
+      "12h",
+      "Aborted rows older than this start a compaction; 0s: never.",
+      [](Settings & s) -> auto& { return s.compactor.aborted_age_threshold; },
+      milliseconds(0),
+      365 * kDay));
+  table->push_back(IntegerKey(
+      "compactor.threads",
+      "0",
+      "Threads per compaction; 0: one per core.",
+      [](Settings & s) -> auto& { return s.compactor.threads; },
+      0,
+      256));
+  table->push_back(TextKey(
+      "compactor.naming",
+      "hive4",
+      "hive4: base_0000003_v0000009. hive3: base_0000003, which Apache Hive 3 needs.",
+      [](Settings & s) -> auto& { return s.compactor.naming; },
+      OneOf({"hive3", "hive4"})));
+  table->push_back(TextKey(
+      "compactor.pool",
+      "default",
+      "The pool whose requests the workers of this process take.",
+      [](Settings & s) -> auto& { return s.compactor.pool; },
+      CheckPool));
+  table->push_back(DurationKey(
+      "compactor.pool_timeout",
+      "12h",
+      "After this wait the default pool takes requests of other pools.",
+      [](Settings & s) -> auto& { return s.compactor.pool_timeout; },
+      milliseconds(0),
+      365 * kDay));
+}
+
+void AddCleanerKeys(std::vector<Setting>* table) {
   table->push_back(BooleanKey(
       "cleaner.enabled", "true", "Remove what compactions replaced.", [](Settings & s) -> auto& {
         return s.cleaner.enabled;
@@ -442,6 +489,20 @@ void AddCompactionKeys(std::vector<Setting>* table) {
       [](Settings & s) -> auto& { return s.cleaner.retry_max; },
       0,
       1000));
+  table->push_back(DurationKey(
+      "cleaner.trash_retention",
+      "1d",
+      "How long removed directories stay in .skep-trash; 0s: delete them at once.",
+      [](Settings & s) -> auto& { return s.cleaner.trash_retention; },
+      milliseconds(0),
+      365 * kDay));
+  table->push_back(DurationKey(
+      "cleaner.aborted_retention",
+      "1d",
+      "How long an aborted write id is remembered at least; must outlast any stalled writer.",
+      [](Settings & s) -> auto& { return s.cleaner.aborted_retention; },
+      kSecond,
+      3650 * kDay));
   table->push_back(IntegerKey(
       "history.succeeded",
       "3",
@@ -524,6 +585,7 @@ const std::vector<Setting>& SettingTable() {
     AddTxnKeys(made);
     AddEventKeys(made);
     AddCompactionKeys(made);
+    AddCleanerKeys(made);
     AddLogKeys(made);
     return made;
   }();
@@ -554,6 +616,8 @@ std::vector<BrokenRule> CheckTogether(const Settings& settings) {
   }
   return broken;
 }
+
+std::string CheckEndpoint(const std::string& endpoint) { return ReadEndpoint(endpoint).broken; }
 
 std::string Quote(const std::string& text) {
   std::string quoted = "\"";

@@ -44,4 +44,7 @@ std::vector<BrokenRule> CheckTogether(const Settings& settings);
 // A text in the quotes of the file.
 std::string Quote(const std::string& text);
 
+// The rule that `endpoint` breaks; empty if it is valid.
+std::string CheckEndpoint(const std::string& endpoint);
+
 }  // namespace skep::daemon

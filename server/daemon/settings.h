@@ -54,12 +54,20 @@ struct Settings {
     std::chrono::milliseconds worker_lease{0};
     int64_t failed_threshold = 0;
     std::chrono::milliseconds failed_retry{0};
+    int64_t threads = 0;
+    std::string naming;  // "hive3", "hive4"
+    std::string pool;
+    std::chrono::milliseconds pool_timeout{0};
+    int64_t aborted_count_threshold = 0;
+    std::chrono::milliseconds aborted_age_threshold{0};
   } compactor;
   struct Cleaner {
     bool enabled = false;
     std::chrono::milliseconds interval{0};
     std::chrono::milliseconds retry_base{0};
     int64_t retry_max = 0;
+    std::chrono::milliseconds trash_retention{0};
+    std::chrono::milliseconds aborted_retention{0};
   } cleaner;
   struct History {
     int64_t succeeded = 0;

@@ -14,27 +14,38 @@
 
 namespace skep::duties {
 
+// Runs `command(state, now, unit)` in the loop and passes its Result (a Status or StatusOr) to
+// `done`, on any thread, once it is durable. If the write batch fails, `done` gets that error
+// instead.
+template <class Result, class Command, class Done>
+void RunDurably(CommandPort& port, Command command, Done done) {
+  auto result = std::make_shared<std::optional<Result>>();
+  port.Run(
+      [result, command = std::move(command)](
+          state::State& state, state::Now now, state::Unit& unit) mutable {
+        *result = command(state, now, unit);
+      },
+      [result, done = std::move(done)](absl::Status status) mutable {
+        done(status.ok() ? std::move(**result) : Result(std::move(status)));
+      });
+}
+
+// A one-shot callback that runs `then` as a task of `executor`.
+template <class Then>
+auto OnExecutor(Executor& executor, Then then) {
+  return [&executor, then = std::move(then)](auto result) mutable {
+    executor.Post([then = std::move(then), result = std::move(result)]() mutable {
+      then(std::move(result));
+    });
+  };
+}
+
 // Runs `command(state, now, unit) → absl::StatusOr<T>` (or T itself) in the loop; once what it did
 // and saw is durable, runs `then(absl::StatusOr<T>)` as a task of `executor`, which must outlive
 // the call. Where the unit failed, `then` gets that failure in place of the answer.
 template <class T, class Command, class Then>
 void Ask(CommandPort& port, Executor& executor, Command command, Then then) {
-  // Shared by the command, which fills it, and the continuation, which takes it.
-  auto answer = std::make_shared<std::optional<absl::StatusOr<T>>>();
-  port.Run(
-      [answer, command = std::move(command)](
-          state::State& state, state::Now now, state::Unit& unit) mutable {
-        *answer = command(state, now, unit);
-      },
-      [answer, &executor, then = std::move(then)](absl::Status status) mutable {
-        executor.Post([answer, then = std::move(then), status = std::move(status)]() mutable {
-          if (status.ok()) {
-            then(**std::move(answer));
-          } else {
-            then(absl::StatusOr<T>(std::move(status)));
-          }
-        });
-      });
+  RunDurably<absl::StatusOr<T>>(port, std::move(command), OnExecutor(executor, std::move(then)));
 }
 
 // Nothing was decided or kept, for a reason that may pass: the loop was busy or ending, or the
@@ -46,18 +57,7 @@ inline bool WasNotTaken(const absl::Status& status) {
 // The same for commands that answer a status only.
 template <class Command, class Then>
 void AskStatus(CommandPort& port, Executor& executor, Command command, Then then) {
-  struct Nothing {};
-  Ask<Nothing>(
-      port,
-      executor,
-      [command = std::move(command)](state::State& state,
-                                     state::Now now,
-                                     state::Unit& unit) mutable -> absl::StatusOr<Nothing> {
-        absl::Status status = command(state, now, unit);
-        if (!status.ok()) return status;
-        return Nothing{};
-      },
-      [then = std::move(then)](absl::StatusOr<Nothing> answer) mutable { then(answer.status()); });
+  RunDurably<absl::Status>(port, std::move(command), OnExecutor(executor, std::move(then)));
 }
 
 }  // namespace skep::duties

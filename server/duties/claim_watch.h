@@ -8,23 +8,26 @@
 #include <absl/status/status.h>
 #include <absl/synchronization/mutex.h>
 
-#include "server/duties/command_port.h"
+#include "server/state/compaction/worker_queue.h"
 #include "storage/base/clock.h"
 #include "storage/model/ids.h"
 
 namespace skep::duties {
 
+// Whether an error from the queue means that the claim is no longer the worker's.
+bool IsClaimLost(const absl::Status& status);
+
 // Renews a claim while a job runs, and knows when it is lost. Shared by the job and by renewals
 // that are under way, which may outlive it. Thread-safe.
 class ClaimWatch : public std::enable_shared_from_this<ClaimWatch> {
  public:
-  // `clock` and `port` must outlive the job, not the renewals' answers.
-  ClaimWatch(CommandPort& port,
+  // `clock` and `queue` must outlive the job, not the renewals' answers.
+  ClaimWatch(state::WorkerQueue& queue,
              const Clock& clock,
              CompactionId id,
              int64_t claim,
              std::chrono::milliseconds period)
-      : port_(port),
+      : queue_(queue),
         clock_(clock),
         id_(id),
         claim_(claim),
@@ -33,12 +36,12 @@ class ClaimWatch : public std::enable_shared_from_this<ClaimWatch> {
 
   // Sends a renewal if one is due and none is under way. Not OK: the claim is lost, the job must
   // end.
-  absl::Status Beat() ABSL_LOCKS_EXCLUDED(mutex_);
+  absl::Status Beat(const CompactionBytes& progress) ABSL_LOCKS_EXCLUDED(mutex_);
 
  private:
   void Answered(const absl::Status& status) ABSL_LOCKS_EXCLUDED(mutex_);
 
-  CommandPort& port_;
+  state::WorkerQueue& queue_;
   const Clock& clock_;
   const CompactionId id_;
   const int64_t claim_;

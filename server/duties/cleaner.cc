@@ -92,6 +92,8 @@ compact::CleanRequest Cleaner::RequestOf(const Task& task, const std::string& di
   const state::CleanTask& clean = task.clean;
   compact::CleanRequest request;
   request.directory = dir;
+  if (options_.use_trash) request.trash_time = clock_.Now();
+  request.expect_output = !clean.row.nothing_to_do;
   request.obsolete = compact::ObsoleteScope{
       clean.write_ids, VisibilityOf(clean.table, clean.txns), clean.row.highest_write_id};
   if (task.now) {
@@ -124,6 +126,11 @@ absl::Status Cleaner::BeforeRemoval(const state::CleanTask& task,
 void Cleaner::Conclude(const state::CleanTask& task,
                        const std::string& dir,
                        const compact::CleanReport& report) {
+  for (const std::string& name : report.unread_originals) {
+    Log(LogLevel::kWarn,
+        "clean.keep",
+        {{"path", fs::JoinPath(dir, name)}, {"because", "no compaction is known to have read it"}});
+  }
   if (!report.IsDone()) return Retry(task, dir, ProblemOf(report));
   Log(LogLevel::kInfo,
       "clean.done",

@@ -31,6 +31,7 @@ class Cleaner {
     std::chrono::milliseconds retry{
         300'000};  // after the first pass that leaves something; doubles
     std::chrono::milliseconds max_retry{4'800'000};
+    bool use_trash = false;
     // For tests that kill or fail before a removal.
     std::function<void(const acid::Removal&)> before_removal;
   };

@@ -1,6 +1,7 @@
 #include "server/duties/directory_desk.h"
 
 #include "server/duties/ask.h"
+#include "server/duties/worker.h"
 #include "storage/base/status_macros.h"
 
 namespace skep::duties {
@@ -36,6 +37,19 @@ std::vector<state::CleanTask> CleanTasks(const state::State& state,
     if (task.ok() && !IsCleanedByLater(state, row)) tasks.push_back(*std::move(task));
   }
   return tasks;
+}
+
+absl::StatusOr<state::PlannedCompaction> DryRun(fs::FileSystem& fs,
+                                                const state::ClaimedCompaction& claim) {
+  SKEP_ASSIGN_OR_RETURN(const compact::Plan plan, compact::PlanCompaction(fs, JobOf(claim)));
+  state::PlannedCompaction planned{.type = plan.type,
+                                   .nothing_to_do = plan.outcome != compact::PlanOutcome::kMerge,
+                                   .reason = plan.because,
+                                   .inputs = plan.inputs,
+                                   .outputs = {plan.base, plan.delta, plan.delete_delta},
+                                   .bytes = plan.bytes};
+  std::erase(planned.outputs, "");
+  return planned;
 }
 
 }  // namespace
@@ -109,6 +123,20 @@ void DirectoryDesk::ExplainCompactions(TableName table,
       [this, done = std::move(done)](absl::StatusOr<CompactionFacts> facts) mutable {
         if (!facts.ok()) return done(facts.status());
         done(ExplainCompaction(fs_, *facts, rules_, at_work_, clock_.Now()));
+      });
+}
+
+void DirectoryDesk::PlanCompaction(state::EnqueueCompaction command,
+                                   Done<state::PlannedCompaction> done) {
+  Ask<state::ClaimedCompaction>(
+      port_,
+      executor_,
+      [command = std::move(command)](state::State& state, state::Now, state::Unit&) {
+        return state.PreviewClaim(command);
+      },
+      [this, done = std::move(done)](absl::StatusOr<state::ClaimedCompaction> claim) mutable {
+        if (!claim.ok()) return done(claim.status());
+        done(DryRun(fs_, *claim));
       });
 }
 

@@ -52,6 +52,8 @@ class DirectoryDesk {
   void ExplainCompactions(TableName table,
                           std::string partition,
                           Done<std::vector<CompactionEntry>> done);
+  // Dry run. Errors: those of State::Enqueue and compact::PlanCompaction.
+  void PlanCompaction(state::EnqueueCompaction command, Done<state::PlannedCompaction> done);
 
  private:
   const InitiatorRules rules_;

@@ -8,7 +8,8 @@ Duties::Duties(const Options& options,
                CommandPort& port,
                const ExecutorFor& executor_for,
                Clock& clock,
-               fs::FileSystem& fs) {
+               fs::FileSystem& fs)
+    : queue_(port) {
   if (options.initiator) {
     initiator_ =
         std::make_unique<Initiator>(*options.initiator, port, executor_for("initiator"), clock, fs);
@@ -17,11 +18,15 @@ Duties::Duties(const Options& options,
     cleaner_ =
         std::make_unique<Cleaner>(*options.cleaner, port, executor_for("cleaner"), clock, fs);
   }
+  if (options.sweeper) {
+    sweeper_ =
+        std::make_unique<Sweeper>(*options.sweeper, port, executor_for("cleaner"), clock, fs);
+  }
   for (int i = 1; i <= options.workers; ++i) {
     Worker::Options worker = options.worker;
     worker.name += "-" + std::to_string(i);
     workers_.push_back(std::make_unique<Worker>(
-        worker, port, executor_for("worker-" + std::to_string(i)), clock, fs));
+        worker, queue_, executor_for("worker-" + std::to_string(i)), clock, fs));
   }
   // A row that is put may be work for any of them: one enqueued, given back, published.
   port.WatchCompactions([this] {
@@ -33,12 +38,13 @@ Duties::Duties(const Options& options,
 void Duties::Start() {
   if (initiator_ != nullptr) initiator_->Start();
   if (cleaner_ != nullptr) cleaner_->Start();
+  if (sweeper_ != nullptr) sweeper_->Start();
   for (const auto& worker : workers_) worker->Start();
 }
 
 void Duties::Stop(std::function<void()> stopped) {
-  const int duties =
-      static_cast<int>(workers_.size()) + (initiator_ != nullptr) + (cleaner_ != nullptr);
+  const int duties = static_cast<int>(workers_.size()) + (initiator_ != nullptr) +
+                     (cleaner_ != nullptr) + (sweeper_ != nullptr);
   if (duties == 0) return stopped();
   // Shared by the duties that still run; the last one reports.
   auto left = std::make_shared<std::atomic<int>>(duties);
@@ -47,6 +53,7 @@ void Duties::Stop(std::function<void()> stopped) {
   };
   if (initiator_ != nullptr) initiator_->Stop(one_less);
   if (cleaner_ != nullptr) cleaner_->Stop(one_less);
+  if (sweeper_ != nullptr) sweeper_->Stop(one_less);
   for (const auto& worker : workers_) worker->Stop(one_less);
 }
 

@@ -9,6 +9,8 @@
 #include "server/duties/cleaner.h"
 #include "server/duties/command_port.h"
 #include "server/duties/initiator.h"
+#include "server/duties/local_queue.h"
+#include "server/duties/sweeper.h"
 #include "server/duties/worker.h"
 
 namespace skep::duties {
@@ -20,6 +22,7 @@ class Duties {
   struct Options {
     std::optional<Initiator::Options> initiator = Initiator::Options();  // none: off
     std::optional<Cleaner::Options> cleaner = Cleaner::Options();        // none: off
+    std::optional<Sweeper::Options> sweeper;                             // none: off
     Worker::Options worker;  // its name gets "-1", "-2", …
     int workers = 1;
   };
@@ -45,6 +48,8 @@ class Duties {
   const std::vector<std::unique_ptr<Worker>>& workers() const { return workers_; }
 
  private:
+  LocalQueue queue_;
+  std::unique_ptr<Sweeper> sweeper_;
   std::unique_ptr<Initiator> initiator_;
   std::unique_ptr<Cleaner> cleaner_;
   std::vector<std::unique_ptr<Worker>> workers_;

@@ -10,8 +10,10 @@
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/compact/input_check.h"
+#include "storage/compact/replacement.h"
 #include "storage/model/errors.h"
 #include "storage/model/quote.h"
+#include "storage/table/source_errors.h"
 #include "storage/table/sources.h"
 
 namespace skep::duties {
@@ -20,19 +22,26 @@ namespace {
 constexpr int64_t kHistoryLimit = 1'000;
 
 absl::StatusOr<std::vector<std::string>> DirectoriesToRemove(fs::FileSystem& fs,
-                                                             const state::CleanTask& task) {
+                                                             const state::CleanTask& task,
+                                                             absl::Status* unmerged) {
+  const std::string dir = DirectoryOf(task.table, task.row.partition);
   std::vector<std::string> names;
-  absl::StatusOr<acid::Listing> listing =
-      table::ListDirectory(fs, DirectoryOf(task.table, task.row.partition));
-  if (absl::IsNotFound(listing.status())) return names;
-  SKEP_RETURN_IF_ERROR(listing.status());
-  for (const acid::Removal& removal : acid::SelectObsolete(*listing,
-                                                           task.write_ids,
-                                                           VisibilityOf(task.table, task.txns),
-                                                           task.row.highest_write_id)) {
-    names.push_back(task.row.partition.empty() ? removal.name
-                                               : task.row.partition + "/" + removal.name);
+  absl::StatusOr<acid::Listing> listing = table::ListDirectory(fs, dir);
+  SKEP_RETURN_IF_ERROR(table::MissingIfNotFound(listing.status(), dir));
+  SKEP_ASSIGN_OR_RETURN(const compact::Replacement replaced,
+                        compact::ProveReplacement(fs,
+                                                  dir,
+                                                  *listing,
+                                                  task.write_ids,
+                                                  VisibilityOf(task.table, task.txns),
+                                                  task.row.highest_write_id));
+  if (!replaced.unmerged.empty()) *unmerged = replaced.unmerged.front().problem;
+  const std::string prefix = task.row.partition.empty() ? "" : task.row.partition + "/";
+  for (const std::vector<acid::Removal>& round : replaced.rounds) {
+    for (const acid::Removal& removal : round) names.push_back(prefix + removal.name);
   }
+  for (const compact::Unmerged& kept : replaced.unmerged) names.push_back(prefix + kept.name);
+  std::ranges::sort(names);
   return names;
 }
 
@@ -146,7 +155,10 @@ std::optional<std::string> UnderWay(std::span<const CompactionRow> of_object,
     }
     if (row.state != CompactionState::kInitiated) continue;
     std::string why = lock.empty() ? "for a worker" : "with its turn: " + lock;
-    if (!at_work.workers) why = "for ever: this server has no workers (compactor.workers = 0)";
+    if (!at_work.workers)
+      why = "for a `skepd worker`: this server has no workers (compactor.workers = 0)";
+    if (lock.empty() && !row.pool.empty()) why = "for a worker of pool " + Printable(row.pool);
+    if (row.type == CompactionType::kRebalance) why += ", and for the table's writers to finish";
     return fmt::format("compaction {} is queued since {} and waits {}{}",
                        row.id.value(),
                        FormatRfc3339(row.enqueue_time),
@@ -171,10 +183,12 @@ CleanerEntry ExplainClean(fs::FileSystem& fs,
                           const DutiesAtWork& at_work,
                           Timestamp now) {
   CleanerEntry entry;
-  absl::StatusOr<std::vector<std::string>> names = DirectoriesToRemove(fs, task);
+  absl::Status unmerged;
+  absl::StatusOr<std::vector<std::string>> names = DirectoriesToRemove(fs, task, &unmerged);
   if (names.ok()) {
     entry.directories = *std::move(names);
-    const absl::Status stranger = FindStranger(fs, task.table, entry.directories);
+    absl::Status stranger = FindStranger(fs, task.table, entry.directories);
+    stranger.Update(unmerged);
     entry.summary = CleanSummary(task, entry.directories.size(), at_work, stranger, now);
   } else {
     entry.summary = "The directory cannot be read: " + MessageOf(names.status());
@@ -222,7 +236,8 @@ absl::StatusOr<std::vector<CompactionEntry>> ExplainCompaction(fs::FileSystem& f
                                    table.properties,
                                    facts.table.write_ids,
                                    VisibilityOf(table, facts.table.txns),
-                                   rules));
+                                   rules,
+                                   now));
     } else {
       entry.outlook.decision.reason = "Skep does not compact it";
     }

@@ -127,18 +127,25 @@ void Initiator::Consider(const Candidate& candidate, const Facts& facts) {
                                                  table.properties,
                                                  facts.view.write_ids,
                                                  VisibilityOf(table, facts.view.txns),
-                                                 options_.rules);
+                                                 options_.rules,
+                                                 clock_.Now());
   if (!outlook.ok()) {
     Fail(candidate, table.name, outlook.status());
     return NoteNotInitiated(candidate, table.name, MessageOf(outlook.status()));
   }
-  if (!outlook->decision.type) return NextCandidate();
-  state::EnqueueCompaction command;
-  command.table = table.name;
-  command.partition = partition;
-  command.type = *outlook->decision.type;
-  command.initiator = options_.name;
-  command.reason = outlook->decision.reason;
+  if (outlook->recheck) PutOff(candidate, *outlook->recheck);
+  state::EnqueueCompaction command{
+      .table = table.name, .partition = partition, .initiator = options_.name};
+  if (outlook->decision.type) {
+    command.type = *outlook->decision.type;
+    command.reason = outlook->decision.reason;
+  } else if (const CompactionRow* failed = FindRetry(facts.of_object)) {
+    command.type = failed->type;
+    command.pool = failed->pool;
+    command.reason = "retry of failed compaction " + failed->id.ToString();
+  } else {
+    return NextCandidate();
+  }
   Request(candidate, command);
 }
 

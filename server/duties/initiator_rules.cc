@@ -1,7 +1,10 @@
 #include "server/duties/initiator_rules.h"
 
+#include <algorithm>
+
 #include <fmt/format.h>
 
+#include "storage/acid/obsolete.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/compact/sizes.h"
@@ -28,7 +31,16 @@ std::optional<Obstacle> TooManyFailures(std::span<const CompactionRow> of_object
     if (latest == nullptr) latest = &*it;
     ++failed;
   }
-  if (latest == nullptr || failed < rules.failed_threshold) return std::nullopt;
+  if (latest == nullptr) return std::nullopt;
+  if (failed < rules.failed_threshold) {
+    const int64_t factor = int64_t{1} << std::min<int64_t>(failed - 1, 8);
+    const Timestamp retry = latest->end_time + rules.failed_backoff * factor;
+    if (now >= retry) return std::nullopt;
+    return Obstacle{fmt::format("compaction {} failed; the next attempt is at {}",
+                                latest->id.value(),
+                                FormatRfc3339(retry)),
+                    retry};
+  }
   Obstacle obstacle;
   obstacle.noted = true;
   obstacle.reason = fmt::format("the last {} compactions failed, compaction {} with: {}",
@@ -44,7 +56,43 @@ std::optional<Obstacle> TooManyFailures(std::span<const CompactionRow> of_object
   return obstacle;
 }
 
+// IN-2: counts the aborted writes whose rows may still be in the directory.
+void WeighAborts(fs::FileSystem& fs,
+                 const std::string& dir,
+                 const acid::Listing& listing,
+                 const WriteIdSnapshot& view,
+                 const InitiatorRules& rules,
+                 Timestamp now,
+                 Outlook* outlook) {
+  acid::Listing holders;
+  Timestamp oldest = now;
+  for (const acid::AcidDir& listed : listing.dirs) {
+    const acid::AcidDirName& name = listed.name;
+    if (listed.IsCompactedBase() || !name.visibility.is_none()) continue;
+    if (name.max_write_id > view.ids.high) continue;
+    if (view.ids.aborted.CountWithin(name.min_write_id, name.max_write_id) == 0) continue;
+    const std::string path = fs::JoinPath(dir, name.name);
+    if (fs.Stat(fs::JoinPath(path, acid::kManifestFile)).ok()) continue;  // compacted already
+    holders.dirs.push_back(listed);
+    if (const auto info = fs.Stat(path); info.ok()) oldest = std::min(oldest, info->modified);
+  }
+  outlook->facts.too_many_aborts =
+      acid::WriteIdsOnDisk(holders, view.ids.aborted).Count() > rules.aborted_count;
+  if (holders.dirs.empty() || rules.aborted_age.count() == 0) return;
+  outlook->facts.old_abort = now >= oldest + rules.aborted_age;
+  if (!outlook->facts.old_abort) outlook->recheck = oldest + rules.aborted_age;
+}
+
 }  // namespace
+
+const CompactionRow* FindRetry(std::span<const CompactionRow> of_object) {
+  for (auto it = of_object.rbegin(); it != of_object.rend(); ++it) {
+    if (it->state == CompactionState::kNotInitiated) continue;
+    const bool failed = it->state == CompactionState::kFailed && it->published_seq.is_none();
+    return failed && it->type != CompactionType::kRebalance ? &*it : nullptr;
+  }
+  return nullptr;
+}
 
 std::optional<Obstacle> FindObstacle(const TableRow& table,
                                      const std::string& partition,
@@ -76,7 +124,8 @@ absl::StatusOr<Outlook> LookAt(fs::FileSystem& fs,
                                const Properties& properties,
                                const WriteIdSnapshot& write_ids,
                                const acid::Visibility& visibility,
-                               const InitiatorRules& rules) {
+                               const InitiatorRules& rules,
+                               Timestamp now) {
   Outlook outlook;
   SKEP_ASSIGN_OR_RETURN(outlook.thresholds, compact::ThresholdsOf(properties, rules.thresholds));
   absl::StatusOr<acid::Listing> listing = table::ListDirectory(fs, dir);
@@ -89,6 +138,10 @@ absl::StatusOr<Outlook> LookAt(fs::FileSystem& fs,
                         acid::SelectDirectories(*listing, write_ids.ForCompactor(), visibility));
   SKEP_ASSIGN_OR_RETURN(const compact::Sizes sizes, compact::MeasureSelection(fs, dir, selection));
   outlook.facts = compact::FactsOf(selection, sizes);
+  std::erase_if(listing->dirs, [&](const acid::AcidDir& listed) {
+    return std::ranges::binary_search(selection.obsolete, listed.name.name);
+  });
+  WeighAborts(fs, dir, *listing, write_ids.ForCompactor(), rules, now, &outlook);
   outlook.decision = compact::Decide(outlook.facts, outlook.thresholds);
   return outlook;
 }

@@ -26,6 +26,12 @@ struct InitiatorRules {
   // passed since the latest of them was enqueued (IN-6); zero: for good.
   int64_t failed_threshold = 2;
   std::chrono::milliseconds failed_retry = std::chrono::hours(24 * 7);
+  // Below that threshold, the wait before a failed compaction is retried. Doubles with each
+  // failure.
+  std::chrono::milliseconds failed_backoff{0};
+  // More aborted writes on disk than this, or one older than this, start a compaction (IN-2).
+  int64_t aborted_count = 1000;
+  std::chrono::milliseconds aborted_age = std::chrono::hours(12);  // zero: off
 };
 
 // Why the initiator leaves an object alone.
@@ -42,11 +48,15 @@ std::optional<Obstacle> FindObstacle(const TableRow& table,
                                      const InitiatorRules& rules,
                                      Timestamp now);
 
+// The newest compaction that ran, if it is a major or minor one that failed before publishing.
+const CompactionRow* FindRetry(std::span<const CompactionRow> of_object);
+
 // What the directory looks like to a compactor, and what the policy says to that.
 struct Outlook {
   compact::ObjectFacts facts;
   compact::Thresholds thresholds;
   compact::Decision decision;
+  std::optional<Timestamp> recheck;  // when an aborted write becomes old enough to count
 };
 
 // `write_ids` in any form: they are read as a compactor's. A directory that is not there
@@ -57,6 +67,7 @@ absl::StatusOr<Outlook> LookAt(fs::FileSystem& fs,
                                const Properties& properties,
                                const WriteIdSnapshot& write_ids,
                                const acid::Visibility& visibility,
-                               const InitiatorRules& rules);
+                               const InitiatorRules& rules,
+                               Timestamp now);
 
 }  // namespace skep::duties

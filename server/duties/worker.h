@@ -11,20 +11,19 @@
 #include <absl/status/statusor.h>
 
 #include "server/duties/claim_watch.h"
-#include "server/duties/command_port.h"
 #include "server/duties/pacer.h"
+#include "server/state/compaction/worker_queue.h"
 #include "storage/compact/job.h"
 #include "storage/fs/file_system.h"
 
 namespace skep::duties {
 
-// Works off the compaction queue, one entry after another.
-//
-//   Claim ─▶ ClaimView ─▶ plan and merge, beating the claim ─▶ Publish
-//                             │                                  └─ claim lost: what was made is
-//                             removed ├─ nothing to do, or a layout that is not supported:
-//                             Finish(REFUSED) ├─ failed: Finish(FAILED) with the text └─ told to
-//                             stop: Finish(INITIATED), another worker may take it
+// The job for a claim, without callbacks.
+compact::CompactionRequest JobOf(const state::ClaimedCompaction& claimed);
+
+// Works off the compaction queue, one entry after another: claims it, merges while heartbeating,
+// and publishes. Otherwise it reports REFUSED (nothing to do, or unsupported), FAILED, or
+// INITIATED when it is told to stop, so that another worker can take the entry.
 //
 // The job blocks its executor for as long as it runs: give each worker one with a thread of its
 // own. Start, Wake, Stop and status are thread-safe; Stop reports once the job has ended and the
@@ -37,6 +36,8 @@ class Worker {
     std::chrono::milliseconds beat{10'000};  // between renewals of the claim
     std::chrono::milliseconds retry{1'000};  // of a publication that the loop could not take
     int publish_attempts = 10;
+    std::string pool;  // empty: the default pool
+    int threads = 1;   // per compaction; 0: one per core
     // For tests that kill or fail at a step of the job (compact::kStep…), and after "published".
     std::function<void(std::string_view)> at_step;
     // Does the work of one compaction; another one for the simulation, whose files are its own.
@@ -46,7 +47,11 @@ class Worker {
   };
 
   // All must outlive the worker.
-  Worker(Options options, CommandPort& port, Executor& executor, Clock& clock, fs::FileSystem& fs);
+  Worker(Options options,
+         state::WorkerQueue& queue,
+         Executor& executor,
+         Clock& clock,
+         fs::FileSystem& fs);
 
   void Start() { pacer_.Start(); }
   void Wake() { pacer_.Wake(); }
@@ -54,23 +59,18 @@ class Worker {
   Pacer::Status status() const { return pacer_.status(); }
 
  private:
-  using Outputs = std::vector<std::string>;  // absolute paths
-
   void Pass(Pacer::Finished finished);
-  void View(CompactionId id, int64_t claim);
   void Work(const state::ClaimedCompaction& claimed);
-  compact::CompactionRequest RequestOf(const state::ClaimedCompaction& claimed,
-                                       const std::string& dir);
-  absl::Status Progress();
-  void SweepLeftovers(const state::ClaimedCompaction& claimed, const std::string& dir);
-  void Conclude(const absl::StatusOr<compact::CompactionResult>& result, const std::string& dir);
-  void Publish(WriteId highest, Outputs outputs, int attempt);
-  void Published(const absl::Status& status, WriteId highest, Outputs outputs, int attempt);
-  void GiveUp(CompactionState state, const std::string& message);
+  absl::Status Progress(const CompactionBytes& bytes);
+  void Conclude(const absl::StatusOr<compact::CompactionResult>& result,
+                const compact::CompactionRequest& request);
+  void Publish(int attempt);
+  void Published(const absl::Status& status, int attempt);
+  void GiveUp(CompactionState state, const std::string& message, bool nothing_to_do = false);
   void Finish(absl::Status status, PassResult::Next next);
 
   const Options options_;
-  CommandPort& port_;
+  state::WorkerQueue& queue_;
   Executor& executor_;
   Clock& clock_;
   fs::FileSystem& fs_;
@@ -79,6 +79,8 @@ class Worker {
   Pacer::Finished finished_;
   CompactionRow row_;
   MonoTime began_{};
+  state::PublishCompaction publication_;
+  std::vector<std::string> unpublished_;  // paths that are invisible until the publication
   std::shared_ptr<ClaimWatch> watch_;
 
   Pacer pacer_;  // last: it calls the others

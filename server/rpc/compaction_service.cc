@@ -1,10 +1,12 @@
 #include <utility>
 
 #include "proto/wire/base_wire.h"
-#include "server/rpc/commands/compaction_commands.h"
 #include "proto/wire/compaction_wire.h"
+#include "proto/wire/enums_wire.h"
 #include "proto/wire/page_token.h"
+#include "server/rpc/commands/compaction_commands.h"
 #include "server/rpc/services.h"
+#include "server/rpc/ticket.h"
 #include "server/rpc/unary.h"
 #include "storage/base/status_macros.h"
 #include "storage/model/errors.h"
@@ -69,13 +71,38 @@ absl::Status Cancel(const v1::CancelCompactionRequest& request,
   return absl::OkStatus();
 }
 
+v1::PlanCompactionResponse PlanResponse(const state::PlannedCompaction& plan) {
+  v1::PlanCompactionResponse response;
+  response.set_type(wire::ToProto(plan.type));
+  response.set_nothing_to_do(plan.nothing_to_do);
+  response.set_reason(wire::WireText(plan.reason));
+  for (const std::string& name : plan.inputs) response.add_inputs(wire::WireText(name));
+  for (const std::string& name : plan.outputs) response.add_outputs(name);
+  wire::ToProto(plan.bytes, response.mutable_bytes());
+  return response;
+}
+
+absl::Status PlanCompaction(const Dependencies& d,
+                            const v1::PlanCompactionRequest& request,
+                            Context& context) {
+  SKEP_ASSIGN_OR_RETURN(state::EnqueueCompaction command, wire::FromProto(request.request()));
+  context.release = loop::Release::kLater;
+  auto reply = [ticket = Ticket(context.call.call, d.port)](
+                   absl::StatusOr<state::PlannedCompaction> plan) mutable {
+    if (!plan.ok()) return ticket.Refuse(plan.status());
+    ticket.Reply(PlanResponse(*plan));
+  };
+  d.directories.PlanCompaction(std::move(command), std::move(reply));
+  return absl::OkStatus();
+}
+
 std::string Path(std::string_view method) {
   return "/skep.v1.CompactionService/" + std::string(method);
 }
 
 }  // namespace
 
-loop::Service MakeCompactionService() {
+loop::Service MakeCompactionService(const Dependencies& d) {
   loop::Service service{"skep.v1.CompactionService", {}};
   auto& methods = service.methods;
   methods.push_back(MakeMethod<v1::EnqueueCompactionRequest, v1::EnqueueCompactionResponse>(
@@ -86,6 +113,10 @@ loop::Service MakeCompactionService() {
       Path("ListCompactions"), {}, List));
   methods.push_back(MakeMethod<v1::CancelCompactionRequest, v1::CancelCompactionResponse>(
       Path("CancelCompaction"), {}, Cancel));
+  methods.push_back(MakeMethod<v1::PlanCompactionRequest, v1::PlanCompactionResponse>(
+      Path("PlanCompaction"), {}, [&d](const auto& request, Context& context, auto*) {
+        return PlanCompaction(d, request, context);
+      }));
   return service;
 }
 

@@ -85,6 +85,8 @@ class DirectoryPort {
   virtual void ExplainCompaction(TableName table,
                                  std::string partition,
                                  Done<std::vector<CompactionDecision>> done) = 0;
+  virtual void PlanCompaction(state::EnqueueCompaction command,
+                              Done<state::PlannedCompaction> done) = 0;
 };
 
 }  // namespace skep::rpc

@@ -17,7 +17,7 @@ std::vector<loop::Service> MakeServices(const Dependencies& dependencies) {
   services.push_back(MakeTransactionService());
   services.push_back(MakeTableService(dependencies));
   services.push_back(MakeLockService());
-  services.push_back(MakeCompactionService());
+  services.push_back(MakeCompactionService(dependencies));
   services.push_back(MakeAdminService(dependencies));
   return services;
 }

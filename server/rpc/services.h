@@ -6,6 +6,7 @@
 #include "server/loop/call.h"
 #include "server/loop/loop_port.h"
 #include "server/rpc/directory_port.h"
+#include "server/state/compaction/worker_queue.h"
 #include "storage/base/clock.h"
 #include "storage/base/executor.h"
 #include "storage/fs/file_system.h"
@@ -39,11 +40,14 @@ struct Dependencies {
 // serves its operations by a second one.
 std::vector<loop::Service> MakeServices(const Dependencies& dependencies);
 
+// Not part of MakeServices, because workers do not use session streams. Both must outlive it.
+loop::Service MakeWorkerService(state::WorkerQueue& queue, loop::LoopPort& port);
+
 // The parts.
 loop::Service MakeTransactionService();
 loop::Service MakeTableService(const Dependencies& dependencies);
 loop::Service MakeLockService();
-loop::Service MakeCompactionService();
+loop::Service MakeCompactionService(const Dependencies& dependencies);
 loop::Service MakeAdminService(const Dependencies& dependencies);
 
 }  // namespace skep::rpc

@@ -6,7 +6,10 @@
 #include "storage/acid/names.h"
 #include "storage/base/status_macros.h"
 #include "storage/compact/input_check.h"
+#include "storage/compact/replacement.h"
+#include "storage/compact/trash.h"
 #include "storage/model/errors.h"
+#include "storage/table/source_errors.h"
 #include "storage/table/sources.h"
 
 namespace skep::compact {
@@ -15,39 +18,31 @@ namespace {
 
 bool IsAbsent(const absl::Status& status) { return status.code() == absl::StatusCode::kNotFound; }
 
-// nullopt: the directory is gone.
-absl::StatusOr<std::optional<acid::Listing>> ListIfThere(fs::FileSystem& fs,
-                                                         const std::string& dir) {
-  absl::StatusOr<acid::Listing> listing = table::ListDirectory(fs, dir);
-  if (IsAbsent(listing.status())) return std::nullopt;
-  if (!listing.ok()) return listing.status();
-  return std::optional<acid::Listing>(*std::move(listing));
+absl::StatusOr<acid::Listing> ListMounted(fs::FileSystem& fs, const CleanRequest& request) {
+  absl::StatusOr<acid::Listing> listing = table::ListDirectory(fs, request.directory);
+  const bool emptied = listing.ok() && request.expect_output && listing->dirs.empty();
+  if (!emptied && !IsAbsent(listing.status())) return listing;
+  return table::MalformedError(request.directory,
+                               "is missing or has lost its data, so it was not cleaned; check that "
+                               "the warehouse is mounted, or drop the table if it was removed");
 }
 
 struct Removable {
-  std::vector<acid::Removal> removals;
-  std::vector<int64_t> aborted_write_ids;
-  bool mixes_aborted = false;
+  Replacement replaced;
+  acid::AbortedSelection aborted;
 };
 
-Removable Decide(const acid::Listing& listing, const CleanRequest& request) {
+absl::StatusOr<Removable> FindRemovable(fs::FileSystem& fs, const CleanRequest& request) {
+  SKEP_ASSIGN_OR_RETURN(const acid::Listing listing, ListMounted(fs, request));
   Removable found;
-  if (request.obsolete) {
-    found.removals = acid::SelectObsolete(listing,
-                                          request.obsolete->write_ids,
-                                          request.obsolete->visibility,
-                                          request.obsolete->highest);
+  if (const auto& scope = request.obsolete) {
+    SKEP_ASSIGN_OR_RETURN(
+        found.replaced,
+        ProveReplacement(
+            fs, request.directory, listing, scope->write_ids, scope->visibility, scope->highest));
   }
-  if (request.aborted) {
-    acid::AbortedSelection aborted =
-        acid::SelectAborted(listing, request.aborted->write_ids, request.aborted->visibility);
-    found.aborted_write_ids = std::move(aborted.write_ids);
-    found.mixes_aborted = aborted.mixed;
-    for (acid::Removal& removal : aborted.removals) {
-      const bool known = std::ranges::any_of(
-          found.removals, [&](const acid::Removal& other) { return other.name == removal.name; });
-      if (!known) found.removals.push_back(std::move(removal));
-    }
+  if (const auto& scope = request.aborted) {
+    found.aborted = acid::SelectAborted(listing, scope->write_ids, scope->visibility);
   }
   return found;
 }
@@ -72,43 +67,54 @@ absl::Status Remove(fs::FileSystem& fs,
   return IsAbsent(status) ? absl::OkStatus() : status;
 }
 
-}  // namespace
-
-absl::StatusOr<std::vector<acid::Removal>> ListRemovable(fs::FileSystem& fs,
-                                                         const CleanRequest& request) {
-  SKEP_ASSIGN_OR_RETURN(const std::optional<acid::Listing> listing,
-                        ListIfThere(fs, request.directory));
-  if (!listing) return std::vector<acid::Removal>();
-  return Decide(*listing, request).removals;
-}
-
-absl::StatusOr<CleanReport> Clean(fs::FileSystem& fs, const CleanRequest& request) {
-  CleanReport report;
-  SKEP_ASSIGN_OR_RETURN(const std::optional<acid::Listing> before,
-                        ListIfThere(fs, request.directory));
-  if (!before) {
-    report.directory_gone = true;
-    return report;
-  }
-  Removable found = Decide(*before, request);
-  report.aborted_write_ids = std::move(found.aborted_write_ids);
-  report.mixes_aborted = found.mixes_aborted;
-  for (acid::Removal& removal : found.removals) {
-    absl::Status status = CheckHoldsNothingElse(fs, request.directory, removal);
+// Removes `removals` durably and adds the outcome of each to `report`.
+absl::Status RemoveRound(fs::FileSystem& fs,
+                         const CleanRequest& request,
+                         const std::vector<acid::Removal>& removals,
+                         TrashReason reason,
+                         CleanReport* report) {
+  const std::string& dir = request.directory;
+  const TrashBatch batch{request.trash_time.value_or(Timestamp()), reason};
+  const size_t removed_before = report->removed.size();
+  for (const acid::Removal& removal : removals) {
+    absl::Status status = CheckHoldsNothingElse(fs, dir, removal);
     if (status.ok()) {
       if (request.before_removal) SKEP_RETURN_IF_ERROR(request.before_removal(removal));
-      status = Remove(fs, request.directory, removal);
+      status =
+          request.trash_time ? MoveToTrash(fs, dir, removal.name, batch) : Remove(fs, dir, removal);
     }
-    if (status.ok()) {
-      report.removed.push_back(std::move(removal));
+    if (status.ok() || IsAbsent(status)) {
+      report->removed.push_back(removal);
     } else {
-      report.failed.push_back({.removal = std::move(removal), .status = status});
+      report->failed.push_back({.removal = removal, .status = status});
     }
   }
-  if (!report.removed.empty()) SKEP_RETURN_IF_ERROR(fs.SyncDirectory(request.directory));
-  SKEP_ASSIGN_OR_RETURN(const std::optional<acid::Listing> after,
-                        ListIfThere(fs, request.directory));
-  if (after) report.left = Decide(*after, request).removals;
+  if (report->removed.size() == removed_before) return absl::OkStatus();
+  if (request.trash_time) SKEP_RETURN_IF_ERROR(fs.SyncDirectory(batch.PathIn(dir)));
+  return fs.SyncDirectory(dir);
+}
+
+}  // namespace
+
+absl::StatusOr<CleanReport> Clean(fs::FileSystem& fs, const CleanRequest& request) {
+  SKEP_ASSIGN_OR_RETURN(const Removable found, FindRemovable(fs, request));
+  CleanReport report{.aborted_write_ids = found.aborted.write_ids,
+                     .mixes_aborted = found.aborted.mixed,
+                     .unread_originals = found.replaced.unread_originals};
+  for (const Unmerged& unmerged : found.replaced.unmerged) {
+    report.failed.push_back({.removal = {.name = unmerged.name}, .status = unmerged.problem});
+  }
+  for (const std::vector<acid::Removal>& round : found.replaced.rounds) {
+    if (!report.failed.empty()) break;
+    SKEP_RETURN_IF_ERROR(RemoveRound(fs, request, round, TrashReason::kReplaced, &report));
+  }
+  SKEP_RETURN_IF_ERROR(
+      RemoveRound(fs, request, found.aborted.removals, TrashReason::kAborted, &report));
+  SKEP_ASSIGN_OR_RETURN(const Removable after, FindRemovable(fs, request));
+  report.left = after.aborted.removals;
+  for (const std::vector<acid::Removal>& round : after.replaced.rounds) {
+    report.left.insert(report.left.end(), round.begin(), round.end());
+  }
   return report;
 }
 
@@ -124,7 +130,16 @@ absl::StatusOr<SweepReport> SweepTemporary(fs::FileSystem& fs,
     if (!txn || std::ranges::find(ended, *txn) == ended.end()) continue;
     acid::Removal removal{.name = entry.name,
                           .because = "left over by compaction transaction " + txn->ToString()};
-    const absl::Status status = Remove(fs, directory, removal);
+    // Renamed first, so that a stalled worker cannot install a half-deleted output. The leading
+    // zero keeps the name that of the same transaction for the next sweep.
+    std::string doomed = entry.name;
+    absl::Status status;
+    if (doomed == acid::CompactorTempDirName(*txn)) {
+      doomed.insert(doomed.rfind('-') + 1, "0");
+      status =
+          fs.RenameNoReplace(fs::JoinPath(directory, entry.name), fs::JoinPath(directory, doomed));
+    }
+    if (status.ok()) status = Remove(fs, directory, {.name = doomed});
     if (status.ok()) {
       report.removed.push_back(entry.name);
     } else {

@@ -38,6 +38,10 @@ struct CleanRequest {
   std::string directory;
   std::optional<ObsoleteScope> obsolete;
   std::optional<AbortedScope> aborted;
+  // Names the trash batches that removed paths go to. If unset they are deleted.
+  std::optional<Timestamp> trash_time;
+  // The compaction wrote something, so a directory without bases and deltas is not the table's.
+  bool expect_output = false;
   // Called before each removal; an error (no longer the cleaner) ends the pass with it. For tests
   // also the place to stop.
   std::function<absl::Status(const acid::Removal&)> before_removal;
@@ -56,21 +60,16 @@ struct CleanReport {
   // other directories mix aborted ids with others (CL-13).
   std::vector<int64_t> aborted_write_ids;
   bool mixes_aborted = false;
-  bool directory_gone = false;  // CL-7: nothing to do
+  std::vector<std::string> unread_originals;  // kept: no compaction is known to have read them
 
   bool IsDone() const { return failed.empty() && left.empty(); }
 };
 
-// What a pass would remove, with the proof of each: for `explain`. Nothing where the directory is
-// gone.
-absl::StatusOr<std::vector<acid::Removal>> ListRemovable(fs::FileSystem& fs,
-                                                         const CleanRequest& request);
-
-// Lists, decides, removes tree by tree, lists again. A tree that holds anything but data files, by
-// their names, stays and is a failed removal (kMalformedDirectory, CL-14). Goes on after a failed
-// removal (CL-11); a name
-// that is gone already counts as removed. Can be stopped at any point and repeated. Errors: those
-// of table::ListDirectory (a malformed name stops the pass), what before_removal returned.
+// Removes aborted directories and what is proven replaced (replacement.h), then lists again. If any
+// directory is unmerged, all replaced paths stay so that the compaction can be undone. A directory
+// that holds anything but data files stays (CL-14). Both count as failed removals, and the pass
+// continues after them (CL-11). Can be stopped at any point and repeated. Errors: those of
+// table::ListDirectory and before_removal; kMalformedDirectory if the directory is missing (CL-7).
 absl::StatusOr<CleanReport> Clean(fs::FileSystem& fs, const CleanRequest& request);
 
 struct SweepReport {

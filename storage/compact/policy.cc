@@ -66,7 +66,12 @@ ObjectFacts FactsOf(const acid::Selection& selection, const Sizes& sizes) {
 
 Decision Decide(const ObjectFacts& facts, const Thresholds& thresholds) {
   if (facts.too_many_aborts) return Choose(CompactionType::kMajor, "too many aborted transactions");
-  if (facts.old_abort) return Choose(CompactionType::kMinor, "an aborted transaction is very old");
+  if (facts.old_abort) {
+    // A minor compaction may find nothing to merge in one or two deltas.
+    const bool few = facts.delta_count == 1 || facts.delta_count == 2;
+    return Choose(few ? CompactionType::kMajor : CompactionType::kMinor,
+                  "an aborted transaction is very old");
+  }
   const bool no_base = facts.base_bytes == 0 && facts.delta_bytes > 0;
   if (!no_base) {
     // IN-14: with neither base nor deltas there is no ratio.

@@ -177,6 +177,7 @@ void Daemon::Serve() {
   duties.initiator = options_.initiator;
   duties.cleaner = duties::Cleaner::Options();
   duties.cleaner->retry = std::chrono::seconds(5);
+  duties.sweeper = duties::Sweeper::Options();
   duties.workers = 0;  // theirs are scripts (worker.cc)
   const auto executor_for = [this](const std::string&) -> Executor& {
     duty_executors_.push_back(std::make_unique<SimExecutor>(scheduler_, process_));

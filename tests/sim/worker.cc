@@ -10,6 +10,7 @@
 
 #include <fmt/format.h>
 
+#include "server/duties/local_queue.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/compact/plan.h"
@@ -118,8 +119,9 @@ class CompactionWorker {
     options.merge = [this](fs::FileSystem& fs, const compact::CompactionRequest& request) {
       return Merge(fs, request);
     };
+    duties::LocalQueue queue(port);
     duties::Worker worker(
-        std::move(options), port, executor, world_.clock(), world_.warehouse().disk());
+        std::move(options), queue, executor, world_.clock(), world_.warehouse().disk());
     worker.Start();
     const auto over = [&] { return world_.stopping() || port.gone(); };
     while (!over()) {

@@ -61,6 +61,7 @@ class MemoryCommandPort final : public duties::CommandPort {
     state_ = *std::move(loaded);
   }
 
+  StoredState& stored() { return stored_; }
   state::State& state() { return *state_; }
   state::Now Now() const { return {clock_.Now(), clock_.MonoNow()}; }
 

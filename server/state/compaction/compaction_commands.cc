@@ -224,7 +224,8 @@ absl::StatusOr<CompactionRow> State::Cancel(CompactionId id, Now now, Unit& unit
   cancelled.end_time = now.wall;
   s.FinishRow(cancelled, CompactionState::kCancelled, now, unit);
   if (!cancelled.txn.is_none()) {
-    s.EndTxn(cancelled.txn, {AbortCause::kCompaction, Impl::EndedBy::kOwner, "cancelled"}, now, unit);
+    s.EndTxn(
+        cancelled.txn, {AbortCause::kCompaction, Impl::EndedBy::kOwner, "cancelled"}, now, unit);
   }
   return cancelled;
 }
@@ -324,12 +325,14 @@ absl::StatusOr<ClaimedCompaction> State::PreviewClaim(const EnqueueCompaction& c
   SKEP_ASSIGN_OR_RETURN(const std::string partition, CanonicalPartition(*table, command.partition));
   SKEP_RETURN_IF_ERROR(CheckTarget(s, *table, partition, command));
   SKEP_ASSIGN_OR_RETURN(TableView view, View(table->id));
-  return ClaimedCompaction{
-      {.partition = partition, .type = command.type, .txn = s.txns.next(), .buckets = command.buckets},
-      *table,
-      view.write_ids.ForCompactor(),
-      std::move(view.txns),
-      NamingOf(*table, s.options)};
+  return ClaimedCompaction{{.partition = partition,
+                            .type = command.type,
+                            .txn = s.txns.next(),
+                            .buckets = command.buckets},
+                           *table,
+                           view.write_ids.ForCompactor(),
+                           std::move(view.txns),
+                           NamingOf(*table, s.options)};
 }
 
 bool State::WakesCompactors(const Unit& unit) const {
@@ -376,11 +379,13 @@ absl::Status State::Publish(const PublishCompaction& command, Now now, Unit& uni
   if (row.type == CompactionType::kRebalance && !command.nothing_to_do) {
     // Row ids change, so it conflicts both ways like an update of every row.
     const std::set<Write> writes = {{row.table, row.partition, WriteOp::kUpdate}};
-    if (const auto conflict = DecideCommit(writes, s.marks, s.txns.Find(row.txn)->row.snapshot_seq)) {
-      return NotPossible(command.id,
-                         "publish",
-                         fmt::format("transaction {} changed rows during the rebalance; run it again",
-                                     conflict->winner.value()));
+    if (const auto conflict =
+            DecideCommit(writes, s.marks, s.txns.Find(row.txn)->row.snapshot_seq)) {
+      return NotPossible(
+          command.id,
+          "publish",
+          fmt::format("transaction {} changed rows during the rebalance; run it again",
+                      conflict->winner.value()));
     }
     s.ApplyWrites(row.txn, writes, now, unit);
   }
@@ -421,7 +426,8 @@ absl::Status State::Finish(const FinishCompaction& command, Now now, Unit& unit)
   row.error = command.message;
   row.nothing_to_do = command.nothing_to_do && command.state == CompactionState::kRefused;
   // Brings the initiator back without a new write.
-  if (command.state == CompactionState::kFailed) s.changes.Record(row.table, row.partition, unit.seq());
+  if (command.state == CompactionState::kFailed)
+    s.changes.Record(row.table, row.partition, unit.seq());
   if (command.state == CompactionState::kInitiated) {
     Unclaim(row, command.message);
     s.queue.Save(std::move(row), unit);

@@ -164,9 +164,15 @@ TEST_F(CleanerTest, GoesOnWithTheOthersAfterAFailure) {
   EXPECT_EQ(world_.Compaction(other).state, CompactionState::kSucceeded);
 }
 
-TEST_F(CleanerTest, EndsWhereSomebodyElseRemovedEverything) {  // CL-7
-  std::filesystem::remove_all(world_.Dir("t"));
+TEST_F(CleanerTest, WaitsForAnUnmountedWarehouse) {  // CL-7
+  std::filesystem::rename(world_.Warehouse(), world_.root / "away");
   world_.CleanOnce();
+  EXPECT_EQ(world_.Compaction(id_).state, CompactionState::kReadyForCleaning);
+  EXPECT_THAT(world_.Compaction(id_).error, HasSubstr("mounted"));
+  std::filesystem::rename(world_.root / "away", world_.Warehouse());
+  world_.executor.Advance(std::chrono::minutes(6));
+  world_.CleanOnce();
+  EXPECT_THAT(world_.Names("t"), SizeIs(1));
   EXPECT_EQ(world_.Compaction(id_).state, CompactionState::kSucceeded);
 }
 

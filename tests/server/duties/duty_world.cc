@@ -161,7 +161,7 @@ std::vector<CompactionRow> DutyWorld::Compactions() const {
 }
 
 void DutyWorld::WorkOnce() {
-  Worker worker({}, port, executor, clock, fs);
+  Worker worker({}, queue, executor, clock, fs);
   RunOnce(worker);
 }
 

@@ -11,6 +11,7 @@
 
 #include "server/duties/cleaner.h"
 #include "server/duties/initiator.h"
+#include "server/duties/local_queue.h"
 #include "server/duties/worker.h"
 #include "storage/fs/posix_file_system.h"
 #include "tests/storage/compact/acid_files.h"
@@ -86,6 +87,7 @@ class DutyWorld {
   testing::ManualClock clock;
   testing::ManualExecutor executor{clock};
   testing::MemoryCommandPort port;
+  LocalQueue queue{port};
 };
 
 inline TableName NameOf(const std::string& table) { return {"sales", table}; }

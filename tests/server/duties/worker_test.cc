@@ -41,7 +41,7 @@ class WorkerTest : public ::testing::Test {
   }
 
   void Run(Worker::Options options) {
-    Worker worker(std::move(options), world_.port, world_.executor, world_.clock, world_.fs);
+    Worker worker(std::move(options), world_.queue, world_.executor, world_.clock, world_.fs);
     world_.RunOnce(worker);
   }
 
@@ -58,7 +58,7 @@ TEST_F(WorkerTest, WorksOffTheWholeQueueAndWakesOnWork) {
   world_.CreateTable("u");
   world_.InsertOne("u");
   world_.InsertOne("u");
-  Worker worker({}, world_.port, world_.executor, world_.clock, world_.fs);
+  Worker worker({}, world_.queue, world_.executor, world_.clock, world_.fs);
   world_.port.WatchCompactions([&] { worker.Wake(); });
   worker.Start();
   world_.executor.RunReady();
@@ -135,7 +135,7 @@ TEST_F(WorkerTest, LeavesTheTableAsItWasWhereTheDiskFails) {
   faulty.FailCall(testing::FsCall::kRename,
                   1,
                   MakeError(ErrorReason::kStorageUnwritable, "no space left on device"));
-  Worker worker({}, world_.port, world_.executor, world_.clock, faulty);
+  Worker worker({}, world_.queue, world_.executor, world_.clock, faulty);
   world_.RunOnce(worker);
   EXPECT_EQ(world_.Compaction(id).state, CompactionState::kFailed);
   EXPECT_THAT(world_.Compaction(id).error, HasSubstr("no space left"));
@@ -175,7 +175,7 @@ TEST_F(WorkerTest, StopsBetweenBatchesAndGivesTheClaimBack) {
   bool stopped = false;
   worker = std::make_unique<Worker>(
       At(compact::kStepPrepared, [&] { worker->Stop([&] { stopped = true; }); }),
-      world_.port,
+      world_.queue,
       world_.executor,
       world_.clock,
       world_.fs);
@@ -191,7 +191,7 @@ TEST_F(WorkerTest, StopsBetweenBatchesAndGivesTheClaimBack) {
 TEST_F(WorkerTest, PublishesAgainWhereTheLoopCouldNotTakeIt) {
   const CompactionId id = world_.Enqueue("t", "", CompactionType::kMajor);
   Worker worker(At(compact::kStepTidied, [&] { world_.port.FailNext(2); }),
-                world_.port,
+                world_.queue,
                 world_.executor,
                 world_.clock,
                 world_.fs);

@@ -195,8 +195,10 @@ TEST_F(ErrorsTest, TablesAndCompactions) {
   EXPECT_THAT(Compact("ext", v1::COMPACTION_TYPE_MAJOR),
               HasReason(ErrorReason::kTableNotTransactional));
   EXPECT_THAT(Compact("nothing", v1::COMPACTION_TYPE_MAJOR), HasReason(ErrorReason::kNoSuchTable));
-  EXPECT_THAT(Compact("orders", v1::COMPACTION_TYPE_REBALANCE),
-              HasReason(ErrorReason::kNotSupported));
+  v1::CreateTableRequest text = TableRequest("text");
+  text.set_format(v1::FILE_FORMAT_TEXT);
+  ASSERT_THAT(Create(text), IsOk());
+  EXPECT_THAT(Compact("text", v1::COMPACTION_TYPE_MAJOR), HasReason(ErrorReason::kNotSupported));
   v1::GetCompactionRequest get;
   get.set_compaction_id(55);
   v1::GetCompactionResponse got;

@@ -33,6 +33,9 @@ class FakeDirectories final : public DirectoryPort {
                          Done<std::vector<CompactionDecision>> done) override {
     done(decisions);
   }
+  void PlanCompaction(state::EnqueueCompaction, Done<state::PlannedCompaction> done) override {
+    done(absl::UnknownError("not set"));
+  }
 };
 
 }  // namespace skep::rpc

@@ -145,7 +145,6 @@ TEST(Enqueue, RefusesWhatCannotBeCompacted) {
        {Case{"unknown table", "nowhere", "", kMajor, ErrorReason::kNoSuchTable},
         Case{"external", "x", "", kMajor, ErrorReason::kTableNotTransactional},
         Case{"insert-only", "lines", "", kMajor, ErrorReason::kNotSupported},
-        Case{"rebalance", "a", "", CompactionType::kRebalance, ErrorReason::kNotSupported},
         Case{"no partition given", "parts", "", kMajor, ErrorReason::kInvalidRequest},
         Case{"a partition that is not there", "parts", "p=2", kMajor, ErrorReason::kInvalidRequest},
         Case{"a partition of none", "a", "p=1", kMajor, ErrorReason::kInvalidRequest}}) {
@@ -333,9 +332,11 @@ TEST(Cancel, TakesAnInitiatedEntryOutOnly) {
   EXPECT_THAT(cancel(CompactionId(99)), HasReason(ErrorReason::kNoSuchCompaction));
   ASSERT_THAT(server.Enqueue("a"), IsOk());
   const auto working = *server.Claim();
-  const auto refused = cancel(working.row.id);
+  ASSERT_THAT(cancel(working.row.id), IsOk());
+  EXPECT_EQ(server.state().GetTxn(working.row.txn, server.now())->state, TxnState::kAborted);
+  const auto refused = cancel(server.Compact("a").id);
   EXPECT_THAT(refused, HasReason(ErrorReason::kOperationNotAllowed));
-  EXPECT_THAT(refused, HasMessage(HasSubstr("WORKING")));
+  EXPECT_THAT(refused, HasMessage(HasSubstr("READY_FOR_CLEANING")));
 }
 
 TEST(FinishCleaning, SucceedsOrComesBackLater) {

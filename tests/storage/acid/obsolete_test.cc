@@ -200,12 +200,16 @@ TEST(SelectAborted, JudgesAdoptedDirectoriesByTheTablesOwnList) {  // R-16
 
 TEST(WriteIdsOnDisk, GoesByRangeAndExceptsCompactedBases) {
   const std::vector<int64_t> ids = {2, 5, 6, 9, 12};
+  EXPECT_THAT(WriteIdsOnDisk(MakeListing({"base_4_v7", "delta_5_7_v9", "delta_8_8_0", "base_9"}),
+                             IdSet::Of(ids))
+                  .Ids(),
+              ElementsAre(5, 6, 9));
   EXPECT_THAT(
-      WriteIdsOnDisk(MakeListing({"base_4_v7", "delta_5_7_v9", "delta_8_8_0", "base_9"}), IdSet::Of(ids)).Ids(),
-      ElementsAre(5, 6, 9));
-  EXPECT_THAT(WriteIdsOnDisk(MakeListing({"delete_delta_12_12_0", "base_2:compacted"}), IdSet::Of(ids)).Ids(),
-              ElementsAre(12));
-  EXPECT_THAT(WriteIdsOnDisk(MakeListing({"base_12_v7", "000000_0"}), IdSet::Of(ids)).Ids(), IsEmpty());
+      WriteIdsOnDisk(MakeListing({"delete_delta_12_12_0", "base_2:compacted"}), IdSet::Of(ids))
+          .Ids(),
+      ElementsAre(12));
+  EXPECT_THAT(WriteIdsOnDisk(MakeListing({"base_12_v7", "000000_0"}), IdSet::Of(ids)).Ids(),
+              IsEmpty());
 }
 
 }  // namespace

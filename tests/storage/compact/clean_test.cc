@@ -9,6 +9,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "storage/compact/manifest.h"
+#include "storage/compact/trash.h"
 #include "storage/fs/posix_file_system.h"
 #include "tests/testing/fault_fs.h"
 #include "tests/testing/listings.h"
@@ -57,6 +59,11 @@ class CleanTest : public ::testing::Test {
     return names;
   }
 
+  void Record(const std::string& output, const std::vector<std::string>& inputs) {
+    SKEP_ASSERT_OK_AND_ASSIGN(const Manifest files, ListInputFiles(posix_, root_.path(), inputs));
+    ASSERT_THAT(WriteManifest(posix_, root_ / output, files), IsOk());
+  }
+
   // What transaction 7's compaction up to write id 3 may remove.
   CleanRequest AfterTxn7() const {
     CleanRequest request;
@@ -97,6 +104,7 @@ TEST_F(CleanTest, TouchesNothingItDoesNotKnow) {
         ".hidden",
         "_tmp/x",
         ".skep-tmp-9/x"});
+  Record("base_3_v7", {"000000_0", "delta_1_1_0"});
   SKEP_ASSERT_OK_AND_ASSIGN(const CleanReport report, Clean(posix_, AfterTxn7()));
   EXPECT_THAT(NamesOf(report.removed), ElementsAre("000000_0", "delta_1_1_0"));
   EXPECT_TRUE(report.IsDone());
@@ -144,6 +152,7 @@ TEST_F(CleanTest, LeavesADirectoryThatHoldsWhatItDoesNotKnow) {
       std::filesystem::create_directories(std::filesystem::path(root_ / c.path).parent_path());
       std::ofstream(root_ / c.path) << "mine";
     }
+    Record("base_3_v7", {"delta_1_1_0", "delta_2_2_0", "base_2_v3", "HIVE_UNION_SUBDIR_1"});
     CleanRequest request = AfterTxn7();
     request.aborted = AbortedScope{.write_ids = WriteIds("7:::5"), .visibility = Txns("9:::")};
     request.before_removal = [&](const acid::Removal& removal) {
@@ -190,17 +199,90 @@ TEST_F(CleanTest, IsDoneWhereNothingIsLeft) {
   SKEP_ASSERT_OK_AND_ASSIGN(const CleanReport report, Clean(posix_, AfterTxn7()));
   EXPECT_THAT(report.removed, IsEmpty());
   EXPECT_TRUE(report.IsDone());
-  EXPECT_FALSE(report.directory_gone);
 }
 
-TEST_F(CleanTest, IsDoneWhereTheDirectoryIsGone) {  // CL-7
+TEST_F(CleanTest, FailsIfTheDirectoryIsMissingOrEmptied) {  // CL-7
   CleanRequest request = AfterTxn7();
-  request.directory = root_ / "dropped";
-  SKEP_ASSERT_OK_AND_ASSIGN(const CleanReport report, Clean(posix_, request));
-  EXPECT_TRUE(report.directory_gone);
+  request.expect_output = true;
+  EXPECT_THAT(Clean(posix_, request), HasReason(ErrorReason::kMalformedDirectory));
+  request.directory = root_ / "unmounted";
+  EXPECT_THAT(Clean(posix_, request), testing::HasMessage(::testing::HasSubstr("is mounted")));
+}
+
+TEST_F(CleanTest, RemovesOnlyOriginalsThatWereRead) {
+  Make({"000000_0", "000001_0", "saved/000000_0", "notes/2024_01", "base_3_v7"});
+  Record("base_3_v7", {"000000_0"});
+  SKEP_ASSERT_OK_AND_ASSIGN(const CleanReport report, Clean(posix_, AfterTxn7()));
+  EXPECT_THAT(NamesOf(report.removed), ElementsAre("000000_0"));
   EXPECT_TRUE(report.IsDone());
-  SKEP_ASSERT_OK_AND_ASSIGN(const auto removable, ListRemovable(posix_, request));
-  EXPECT_THAT(removable, IsEmpty());
+}
+
+TEST_F(CleanTest, KeepsOriginalsBesideABaseWithoutManifest) {
+  Make({"000000_0", "delta_1_1_0", "base_3_v7"});
+  SKEP_ASSERT_OK_AND_ASSIGN(const CleanReport report, Clean(posix_, AfterTxn7()));
+  EXPECT_THAT(report.unread_originals, ElementsAre("000000_0"));
+  EXPECT_THAT(OnDisk(), ElementsAre("000000_0", "base_3_v7"));
+}
+
+TEST_F(CleanTest, KeepsAllInputsIfTheCompactionMissedAnything) {
+  for (const std::string missed :
+       {"delta_2_2_0/bucket_00000", "delta_1_1_0/bucket_00001", "delta_1_1_0/bucket_00000"}) {
+    SCOPED_TRACE(missed);
+    std::filesystem::remove_all(root_.path());
+    Make({"delta_1_1_0", "delta_3_3_0", "base_3_v7"});
+    Record("base_3_v7", {"delta_1_1_0", "delta_3_3_0"});
+    std::filesystem::create_directories(fs::ParentPath(root_ / missed));
+    std::ofstream(root_ / missed) << "longer";
+    SKEP_ASSERT_OK_AND_ASSIGN(const CleanReport report, Clean(posix_, AfterTxn7()));
+    EXPECT_THAT(report.removed, IsEmpty());
+    ASSERT_EQ(report.failed.size(), 1U);
+    EXPECT_EQ(report.failed[0].removal.name, fs::ParentPath(missed));
+  }
+}
+
+TEST_F(CleanTest, RemovesAnOlderOutputAfterTheInputsThatItVouchesFor) {
+  Make({"delta_1_1_0", "delta_2_2_0", "base_2_v5", "delta_3_3_0", "base_3_v7"});
+  Record("base_2_v5", {"delta_1_1_0", "delta_2_2_0"});
+  Record("base_3_v7", {"base_2_v5", "delta_3_3_0"});
+  testing::FaultFs faulty(posix_, attic_.path());
+  faulty.FailCall(testing::FsCall::kRemoveTree, 1, absl::UnavailableError("stale handle"));
+  SKEP_ASSERT_OK_AND_ASSIGN(const CleanReport first, Clean(faulty, AfterTxn7()));
+  EXPECT_THAT(NamesOf(first.removed), ElementsAre("delta_2_2_0"));
+  SKEP_ASSERT_OK_AND_ASSIGN(const CleanReport second, Clean(faulty, AfterTxn7()));
+  EXPECT_THAT(NamesOf(second.removed), ElementsAre("delta_1_1_0", "base_2_v5", "delta_3_3_0"));
+}
+
+TEST_F(CleanTest, RemovesNothingIfTheManifestIsDamaged) {
+  Make({"delta_1_1_0", "base_3_v7"});
+  std::ofstream(root_ / "base_3_v7/_skep_inputs") << "skep-inputs 1\nnonsense\n";
+  EXPECT_THAT(Clean(posix_, AfterTxn7()), HasReason(ErrorReason::kCorruptFile));
+  EXPECT_THAT(OnDisk(), ElementsAre("base_3_v7", "delta_1_1_0"));
+}
+
+TEST_F(CleanTest, MovesToTheTrashAndRestores) {
+  Make({"a b%/000000_0", "delta_1_1_0", "base_3_v7", "delta_5_5_0"});
+  Record("base_3_v7", {"a b%/000000_0", "delta_1_1_0"});
+  CleanRequest request = AfterTxn7();
+  request.aborted = AbortedScope{.write_ids = WriteIds("5:::5"), .visibility = Txns("9:::")};
+  request.trash_time = Timestamp(std::chrono::milliseconds(1'500));
+  ASSERT_THAT(Clean(posix_, request), IsOk());
+  EXPECT_THAT(OnDisk(), ElementsAre(".skep-trash", "a b%", "base_3_v7"));
+  const std::string dir = root_.path();
+  SKEP_ASSERT_OK_AND_ASSIGN(const auto batches, ListTrash(posix_, dir));
+  ASSERT_EQ(batches.size(), 2U);
+  EXPECT_EQ(batches[0].Name(), "19700101T000001.500Z-aborted");
+  EXPECT_THAT(RestoreFromTrash(posix_, dir, batches[0], dir),
+              HasReason(ErrorReason::kOperationNotAllowed));
+  EXPECT_THAT(RestoreFromTrash(posix_, dir, batches[0], attic_.path()), IsOk());
+  EXPECT_THAT(posix_.Stat(attic_ / "delta_5_5_0/bucket_00000"), IsOk());
+
+  Make({"delta_1_1_0"});
+  EXPECT_THAT(RestoreFromTrash(posix_, dir, batches[1], dir),
+              HasReason(ErrorReason::kAlreadyExists));
+  std::filesystem::remove_all(root_ / "delta_1_1_0");
+  SKEP_ASSERT_OK_AND_ASSIGN(const auto restored, RestoreFromTrash(posix_, dir, batches[1], dir));
+  EXPECT_THAT(restored, ElementsAre("a b%/000000_0", "delta_1_1_0"));
+  EXPECT_THAT(posix_.Stat(root_ / "delta_1_1_0/bucket_00000"), IsOk());
 }
 
 TEST_F(CleanTest, RemovesAbortedDirectoriesAboveItsCompaction) {  // CL-10
@@ -289,13 +371,6 @@ TEST_F(CleanTest, SurvivesACrashAtEveryCall) {
       break;
     }
   }
-}
-
-TEST_F(CleanTest, ShowsWithoutRemoving) {
-  Make({"delta_1_1_0", "base_3_v7"});
-  SKEP_ASSERT_OK_AND_ASSIGN(const auto removable, ListRemovable(posix_, AfterTxn7()));
-  EXPECT_THAT(NamesOf(removable), ElementsAre("delta_1_1_0"));
-  EXPECT_THAT(OnDisk(), ElementsAre("base_3_v7", "delta_1_1_0"));
 }
 
 TEST_F(CleanTest, SweepsOnlyTemporariesOfEndedTransactions) {

@@ -1,0 +1,21 @@
+#pragma once
+
+#include <string>
+
+#include "server/daemon/hooks.h"
+#include "server/daemon/settings.h"
+#include "server/duties/worker.h"
+
+namespace skep::daemon {
+
+// Options shared by the server's own workers and by `skepd worker`. The name is the host's.
+duties::Worker::Options WorkerOptionsOf(const Settings& settings, const DaemonHooks& hooks);
+
+// `skepd worker`: compacts for the server at `endpoint` until SIGTERM or SIGINT, then returns its
+// running compactions to the queue. Keeps retrying while the server is unreachable.
+void RunWorkerProcess(const Settings& settings,
+                      const std::string& endpoint,
+                      const std::string& name,
+                      const DaemonHooks& hooks);
+
+}  // namespace skep::daemon

@@ -1,0 +1,14 @@
+#pragma once
+
+#include <string>
+
+#include "storage/fs/file_system.h"
+#include "storage/model/snapshot.h"
+
+namespace skep::duties {
+
+// Deletes the temporary directories in `dir` of compactions whose transactions have ended.
+// Best effort: what is left is found again the next time.
+void RemoveAbandonedWork(fs::FileSystem& fs, const std::string& dir, const TxnSnapshot& txns);
+
+}  // namespace skep::duties

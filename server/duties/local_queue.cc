@@ -1,0 +1,68 @@
+#include "server/duties/local_queue.h"
+
+#include <limits>
+#include <utility>
+
+#include "server/duties/ask.h"
+#include "storage/base/status_macros.h"
+
+namespace skep::duties {
+namespace {
+
+// A worker that asks for work holds no claim, so one under its name was abandoned (ST-4).
+state::WorkerQueue::ClaimResult ReleaseAndClaim(state::State& state,
+                                                const state::ClaimCompaction& command,
+                                                state::Now now,
+                                                state::Unit& unit) {
+  const state::ListCompactions working{.states = {CompactionState::kWorking},
+                                       .limit = std::numeric_limits<int64_t>::max()};
+  for (const CompactionRow& row : state.Compactions(working)) {
+    if (row.worker != command.worker) continue;
+    SKEP_RETURN_IF_ERROR(state.Finish({.id = row.id,
+                                       .claim = row.claim,
+                                       .state = CompactionState::kInitiated,
+                                       .message = "worker exited without reporting a result"},
+                                      now,
+                                      unit));
+  }
+  return state.Claim(command, now, unit);
+}
+
+template <class Method, class Command>
+auto BindCommand(Method method, const Command& command) {
+  return [method, command](state::State& state, state::Now now, state::Unit& unit) {
+    return std::invoke(method, state, command, now, unit);
+  };
+}
+
+}  // namespace
+
+void LocalQueue::Claim(const state::ClaimCompaction& command, Claimed done) {
+  // The snapshot belongs to the write batch that claimed, so it is read once that is durable.
+  auto read_snapshot = [&port = port_, done = std::move(done)](ClaimResult claimed) mutable {
+    if (!claimed.ok() || !claimed->has_value()) return done(std::move(claimed));
+    RunDurably<ClaimResult>(
+        port,
+        [row = (*claimed)->row](
+            state::State& state, state::Now now, state::Unit& unit) -> ClaimResult {
+          SKEP_ASSIGN_OR_RETURN(auto view, state.ClaimView(row.id, row.claim, now, unit));
+          return std::optional(std::move(view));
+        },
+        std::move(done));
+  };
+  RunDurably<ClaimResult>(port_, BindCommand(ReleaseAndClaim, command), std::move(read_snapshot));
+}
+
+void LocalQueue::Heartbeat(const state::HeartbeatCompaction& command, Done done) {
+  RunDurably<absl::Status>(port_, BindCommand(&state::State::BeatClaim, command), std::move(done));
+}
+
+void LocalQueue::Publish(const state::PublishCompaction& command, Done done) {
+  RunDurably<absl::Status>(port_, BindCommand(&state::State::Publish, command), std::move(done));
+}
+
+void LocalQueue::Fail(const state::FinishCompaction& command, Done done) {
+  RunDurably<absl::Status>(port_, BindCommand(&state::State::Finish, command), std::move(done));
+}
+
+}  // namespace skep::duties

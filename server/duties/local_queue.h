@@ -1,0 +1,22 @@
+#pragma once
+
+#include "server/duties/command_port.h"
+#include "server/state/compaction/worker_queue.h"
+
+namespace skep::duties {
+
+// The compaction queue of this process. `port` must outlive the queue and its pending calls.
+class LocalQueue final : public state::WorkerQueue {
+ public:
+  explicit LocalQueue(CommandPort& port) : port_(port) {}
+
+  void Claim(const state::ClaimCompaction& command, Claimed done) override;
+  void Heartbeat(const state::HeartbeatCompaction& command, Done done) override;
+  void Publish(const state::PublishCompaction& command, Done done) override;
+  void Fail(const state::FinishCompaction& command, Done done) override;
+
+ private:
+  CommandPort& port_;
+};
+
+}  // namespace skep::duties

@@ -1,0 +1,241 @@
+#include "server/duties/sweeper.h"
+
+#include <algorithm>
+#include <vector>
+
+#include "server/duties/abandoned_work.h"
+#include "server/duties/ask.h"
+#include "storage/base/log.h"
+#include "storage/base/status_macros.h"
+#include "storage/base/text.h"
+#include "storage/compact/replacement.h"
+#include "storage/compact/trash.h"
+
+namespace skep::duties {
+namespace {
+
+bool HasAbortedOutput(const acid::Listing& listing,
+                      const TableRow& table,
+                      const TxnSnapshot& txns) {
+  return std::ranges::any_of(listing.dirs, [&](const acid::AcidDir& dir) {
+    const TxnId txn = dir.name.visibility;
+    return txn > table.adopted_txn_bound && txns.ids.IsAborted(txn.value());
+  });
+}
+
+// An empty mount point must not pass for a table without aborted files.
+bool LooksMounted(const TableSurvey& survey, const TableFacts& facts) {
+  const auto is_there = [&](const std::string& partition) { return survey.contains(partition); };
+  const auto has_content = [](const auto& entry) {
+    return !entry.second.listing.dirs.empty() || entry.second.has_trash;
+  };
+  return std::ranges::all_of(facts.partitions, is_there) &&
+         std::ranges::any_of(survey, has_content);
+}
+
+// The trash stays while it may be needed to undo a compaction that missed an input.
+absl::Status ExpireUnneededTrash(fs::FileSystem& fs,
+                                 const std::string& dir,
+                                 const compact::AbortedScope& scope,
+                                 Timestamp cutoff) {
+  SKEP_ASSIGN_OR_RETURN(const auto unmerged,
+                        compact::FindUnmerged(fs, dir, scope.write_ids, scope.visibility));
+  return unmerged.empty() ? compact::ExpireTrash(fs, dir, cutoff) : unmerged.front().problem;
+}
+
+}  // namespace
+
+Sweeper::Sweeper(
+    Options options, CommandPort& port, Executor& executor, Clock& clock, fs::FileSystem& fs)
+    : options_(options),
+      port_(port),
+      executor_(executor),
+      clock_(clock),
+      fs_(fs),
+      pacer_({.name = "sweeper", .rest = options_.interval},
+             executor,
+             clock,
+             [this](Pacer::Finished finished) { Pass(std::move(finished)); }) {}
+
+void Sweeper::Pass(Pacer::Finished finished) {
+  finished_ = std::move(finished);
+  Ask<std::vector<state::SweepTarget>>(
+      port_,
+      executor_,
+      [](state::State& state, state::Now, state::Unit&) { return state.SweepTargets(); },
+      [this](const absl::StatusOr<std::vector<state::SweepTarget>>& targets) {
+        if (!targets.ok()) return Finish(targets.status());
+        std::map<TableId, Visit> before = std::exchange(visits_, {});  // without dropped tables
+        for (const state::SweepTarget& target : *targets) {
+          const Visit& last = visits_[target.id] = std::move(before[target.id]);
+          if (IsDue(target, last))
+            due_.insert(target.suspended_at ? due_.begin() : due_.end(), target);
+        }
+        VisitNext();
+      });
+}
+
+bool Sweeper::IsDue(const state::SweepTarget& target, const Visit& last) const {
+  const MonoTime now = clock_.MonoNow();
+  if (now < last.not_before) return false;
+  std::chrono::milliseconds period = std::chrono::hours(1);
+  if (options_.trash_retention.count() > 0) period = std::min(period, options_.trash_retention);
+  if (!last.aging.empty()) period = std::min(period, options_.aborted_retention);
+  return target.suspended_at || !last.problem.empty() ||
+         target.aborted_write_ids != last.aborted_count || now >= last.began + period;
+}
+
+void Sweeper::VisitNext() {
+  if (pacer_.stopping()) return Finish(absl::OkStatus());
+  if (due_.empty()) return UnlistAbortedTxns();
+  const state::SweepTarget target = std::move(due_.front());
+  due_.pop_front();
+  Visit& visit = visits_[target.id];
+  visit.began = clock_.MonoNow();
+  auto survey = SurveyTable(fs_, target, [this] { return pacer_.stopping(); });
+  visit.not_before = visit.began + 20 * (clock_.MonoNow() - visit.began);
+  if (pacer_.stopping()) return Finish(absl::OkStatus());
+  if (!survey.ok()) return Conclude(target, survey, {});
+  Ask<TableFacts>(
+      port_,
+      executor_,
+      [name = target.name](state::State& state, state::Now, state::Unit&) {
+        return ReadTableFacts(state, name, "");
+      },
+      [this, target, survey = std::move(survey)](const absl::StatusOr<TableFacts>& facts) {
+        if (WasNotTaken(facts.status())) return Finish(facts.status());
+        if (!facts.ok() || facts->table.id != target.id) return VisitNext();
+        Conclude(target, survey, *facts);
+      });
+}
+
+void Sweeper::Conclude(const state::SweepTarget& target,
+                       const absl::StatusOr<TableSurvey>& survey,
+                       const TableFacts& facts) {
+  Visit& visit = visits_[target.id];
+  visit.aborted_count = target.aborted_write_ids;
+  const absl::Status suspension = JudgeSurvey(fs_, target, survey, facts.table, facts.txns);
+  if (!suspension.ok()) visit.free_of_aborted_outputs = false;
+  absl::Status problem = suspension.ok() ? survey.status() : suspension;
+  IdSet expired;
+  if (problem.ok() && options_.clean) {
+    problem = CleanTable(*survey, facts, visit);
+    expired = TakeExpiredAborts(*survey, facts, visit);
+  }
+  if (!problem.ok() && MessageOf(problem) != visit.problem) {
+    Log(suspension.ok() ? LogLevel::kWarn : LogLevel::kError,
+        suspension.ok() ? "sweep.failed" : "table.suspended",
+        {{"table", target.name.ToString()}, {"error", MessageOf(problem)}});
+  }
+  visit.problem = MessageOf(problem);
+  Record(target.id, suspension, expired);
+}
+
+absl::Status Sweeper::CleanTable(const TableSurvey& survey, const TableFacts& facts, Visit& visit) {
+  const TableRow& table = facts.table;
+  const bool may_remove =
+      table.kind == TableKind::kFullAcid &&
+      !AsciiEqualsIgnoreCase(PropertyIgnoreCase(table.properties, "NO_CLEANUP"), "true");
+  const compact::AbortedScope scope{facts.write_ids, VisibilityOf(table, facts.txns)};
+  absl::Status first_error;
+  bool aborted_output_left = false;
+  for (const auto& [partition, found] : survey) {
+    const std::string dir = DirectoryOf(table, partition);
+    absl::Status removed;
+    if (may_remove) {
+      if (!acid::SelectAborted(found.listing, scope.write_ids, scope.visibility).removals.empty()) {
+        removed = RemoveAborted(dir, scope);
+        first_error.Update(removed);
+      }
+      if (found.has_temporary) RemoveAbandonedWork(fs_, dir, facts.txns);
+      if (found.has_trash) {
+        first_error.Update(
+            ExpireUnneededTrash(fs_, dir, scope, clock_.Now() - options_.trash_retention));
+      }
+    }
+    if (!may_remove || !removed.ok())
+      aborted_output_left |= HasAbortedOutput(found.listing, table, facts.txns);
+  }
+  visit.free_of_aborted_outputs |= !aborted_output_left;
+  return first_error;
+}
+
+absl::Status Sweeper::RemoveAborted(const std::string& dir, const compact::AbortedScope& scope) {
+  compact::CleanRequest request{.directory = dir, .aborted = scope};
+  if (options_.trash_retention.count() > 0) request.trash_time = clock_.Now();
+  request.before_removal = [&](const acid::Removal& removal) {
+    if (pacer_.stopping()) return absl::CancelledError("the server is shutting down");
+    Log(LogLevel::kInfo,
+        "clean.delete",
+        {{"path", fs::JoinPath(dir, removal.name)}, {"because", removal.because}});
+    return absl::OkStatus();
+  };
+  SKEP_ASSIGN_OR_RETURN(const compact::CleanReport report, compact::Clean(fs_, request));
+  return report.failed.empty() ? absl::OkStatus() : report.failed.front().status;
+}
+
+// an id goes only if a listing of the whole table, begun after the retention time, finds
+// nothing of it.
+IdSet Sweeper::TakeExpiredAborts(const TableSurvey& survey,
+                                 const TableFacts& facts,
+                                 Visit& visit) const {
+  IdSet expired;
+  if (!visit.aging.empty()) {
+    if (visit.began < visit.aging_since + options_.aborted_retention) return {};
+    if (!LooksMounted(survey, facts)) return {};
+    acid::Listing all;
+    for (const auto& [partition, found] : survey) {
+      all.dirs.insert(all.dirs.end(), found.listing.dirs.begin(), found.listing.dirs.end());
+    }
+    expired = visit.aging.Without(acid::WriteIdsOnDisk(all, visit.aging));
+  }
+  visit.aging = facts.write_ids.ids.aborted.Without(expired);
+  visit.aging_since = clock_.MonoNow();
+  return expired;
+}
+
+void Sweeper::Record(TableId table, const absl::Status& suspension, const IdSet& expired) {
+  constexpr size_t kIntervalsPerBatch = 5'000;
+  IdSet part = expired;
+  if (part.intervals().size() > kIntervalsPerBatch) {
+    part.RemoveAbove(part.intervals()[kIntervalsPerBatch - 1].last);
+  }
+  AskStatus(
+      port_,
+      executor_,
+      [table, suspension, part](state::State& state, state::Now, state::Unit& unit) {
+        state.SuspendTable(table, suspension);
+        state.ForgetAbortedWriteIds(table, part, unit);
+        return absl::OkStatus();
+      },
+      [this, table, suspension, rest = expired.Without(part)](const absl::Status& status) {
+        if (!status.ok()) return Finish(status);
+        if (rest.empty()) return VisitNext();
+        Record(table, suspension, rest);
+      });
+}
+
+// Readers judge rows by write id and need transaction ids only for `_vN` names. Aborted compactions
+// stay listed by their cause, but a migrated store may hold one with an operator's cause, so every
+// table must have been seen without aborted outputs once.
+void Sweeper::UnlistAbortedTxns() {
+  const auto is_clean = [](const auto& entry) { return entry.second.free_of_aborted_outputs; };
+  if (!options_.clean || !std::ranges::all_of(visits_, is_clean)) return Finish(absl::OkStatus());
+  AskStatus(
+      port_,
+      executor_,
+      [](state::State& state, state::Now, state::Unit& unit) {
+        state.UnlistAbortedTxns(unit);
+        return absl::OkStatus();
+      },
+      [this](const absl::Status& status) { Finish(status); });
+}
+
+void Sweeper::Finish(absl::Status status) {
+  due_.clear();
+  // The next pass may begin inside the call.
+  Pacer::Finished finished = std::move(finished_);
+  finished({std::move(status)});
+}
+
+}  // namespace skep::duties

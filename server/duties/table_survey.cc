@@ -1,0 +1,168 @@
+#include "server/duties/table_survey.h"
+
+#include <algorithm>
+#include <optional>
+
+#include <fmt/format.h>
+
+#include "storage/acid/obsolete.h"
+#include "storage/base/status_macros.h"
+#include "storage/base/text.h"
+#include "storage/compact/manifest.h"
+#include "storage/model/errors.h"
+#include "storage/table/source_errors.h"
+
+namespace skep::duties {
+namespace {
+
+SurveyedDirectory SurveyLeaf(const std::vector<fs::DirEntry>& entries) {
+  SurveyedDirectory found;
+  for (const fs::DirEntry& entry : entries) {
+    if (entry.kind != fs::EntryKind::kDirectory) continue;
+    found.has_trash |= entry.name == acid::kTrashDir;
+    found.has_temporary |= acid::ParseCompactorTempDirName(entry.name).has_value();
+    const auto name = acid::ParseDirName(entry.name);
+    if (name.ok() && name->has_value()) found.listing.dirs.push_back({.name = **name});
+  }
+  return found;
+}
+
+absl::Status AheadOfStore(const TableRow& table, const std::string& path, std::string_view why) {
+  return MakeError(
+      ErrorReason::kTableAheadOfStore,
+      fmt::format("{0} is ahead of the store, so it is not read, written or cleaned: {1} {2}. "
+                  "Start skepd on its newest store. If that is lost, run `skepctl drop table {0}` "
+                  "(the files stay) and `skepctl register table {0} {3}`. If the directory does "
+                  "not belong to the table, move it out",
+                  table.name.ToString(),
+                  Printable(path),
+                  why,
+                  Printable(table.location)),
+      {{"table", table.name.ToString()}, {"path", path}});
+}
+
+// An input of the uncommitted `output` that is gone although nothing committed replaces it. Only
+// a commit that the store has forgotten explains that.
+std::optional<std::string> FindCleanedInput(fs::FileSystem& fs,
+                                            const std::string& dir,
+                                            const acid::AcidDirName& output,
+                                            const acid::Listing& listing,
+                                            const TxnSnapshot& txns,
+                                            TxnId adopted_bound) {
+  const auto manifest = compact::ReadManifest(fs, fs::JoinPath(dir, output.name));
+  if (!manifest.ok() || !manifest->has_value()) return std::nullopt;
+  for (const auto& [file, size] : **manifest) {
+    if (!absl::IsNotFound(fs.Stat(fs::JoinPath(dir, file)).status())) continue;
+    const auto parsed = acid::ParseDirName(file.substr(0, file.find('/')));
+    const acid::AcidDirName original{.kind = acid::DirKind::kBase};
+    const acid::AcidDirName input = parsed.ok() ? parsed->value_or(original) : original;
+    const auto replaces = [&](const acid::AcidDir& other) {
+      return !other.name.statement && acid::Covers(other.name, input) &&
+             (other.name.visibility <= adopted_bound || txns.IsVisible(other.name.visibility));
+    };
+    if (std::ranges::none_of(listing.dirs, replaces)) return file;
+  }
+  return std::nullopt;
+}
+
+absl::Status CheckNotAhead(fs::FileSystem& fs,
+                           const TableSurvey& survey,
+                           const TableRow& table,
+                           const TxnSnapshot& txns,
+                           TxnId highest_txn) {
+  for (const auto& [partition, found] : survey) {
+    const std::string dir = DirectoryOf(table, partition);
+    for (const acid::AcidDir& listed : found.listing.dirs) {
+      const acid::AcidDirName& name = listed.name;
+      std::string why;
+      if (name.max_write_id >= table.next_write_id.value()) {
+        why = fmt::format("has write id {}, but the last one issued is {}",
+                          name.max_write_id,
+                          table.next_write_id.value() - 1);
+      } else if (name.visibility > highest_txn) {
+        why = fmt::format("was written by transaction {}, but the last one issued was {}",
+                          name.visibility.value(),
+                          highest_txn.value());
+      } else if (name.visibility > table.adopted_txn_bound && !txns.IsVisible(name.visibility)) {
+        if (const auto input =
+                FindCleanedInput(fs, dir, name, found.listing, txns, table.adopted_txn_bound)) {
+          why = "is not committed in the store, yet its input " + Printable(*input) + " is gone";
+        }
+      }
+      if (!why.empty()) return AheadOfStore(table, fs::JoinPath(dir, name.name), why);
+    }
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+absl::StatusOr<TableSurvey> SurveyTable(fs::FileSystem& fs,
+                                        const state::SweepTarget& target,
+                                        const std::function<bool()>& stop) {
+  TableSurvey survey;
+  std::vector<std::pair<std::string, size_t>> pending = {{"", 0}};  // partition name and level
+  while (!pending.empty()) {
+    if (stop()) return absl::CancelledError("the survey was interrupted");
+    const auto [name, level] = std::move(pending.back());
+    pending.pop_back();
+    const auto entries =
+        fs.List(level == 0 ? target.location : fs::JoinPath(target.location, name));
+    if (level > 0 && absl::IsNotFound(entries.status())) continue;
+    SKEP_RETURN_IF_ERROR(entries.status());
+    if (level == target.partition_levels) {
+      survey[name] = SurveyLeaf(*entries);
+      continue;
+    }
+    for (const fs::DirEntry& entry : *entries) {
+      if (entry.kind != fs::EntryKind::kDirectory || entry.name.starts_with('.')) continue;
+      if (entry.name.find('=') == std::string::npos) continue;
+      pending.emplace_back(level == 0 ? entry.name : name + "/" + entry.name, level + 1);
+    }
+  }
+  return survey;
+}
+
+absl::Status JudgeSurvey(fs::FileSystem& fs,
+                         const state::SweepTarget& target,
+                         const absl::StatusOr<TableSurvey>& survey,
+                         const TableRow& table,
+                         const TxnSnapshot& txns) {
+  if (survey.ok()) {
+    return CheckNotAhead(
+        fs, *survey, table, txns, target.suspended_at.value_or(TxnId(txns.ids.high)));
+  }
+  // A table that has passed once stays in service. So does one that only its clients may list.
+  if (!target.suspended_at || ReasonOf(survey.status()) == ErrorReason::kStorageUnreadable) {
+    return absl::OkStatus();
+  }
+  if (absl::IsNotFound(survey.status())) {
+    return table::MalformedError(target.location,
+                                 "is missing, so the table cannot be checked against the store; "
+                                 "mount the warehouse, put the directory back or drop the table");
+  }
+  return MakeError(ErrorReason::kStoreBusy,
+                   fmt::format("{} has not been checked against the store since the server "
+                               "started ({}); try again shortly",
+                               target.name.ToString(),
+                               MessageOf(survey.status())),
+                   {{"table", target.name.ToString()}});
+}
+
+void CheckTablesAtStart(fs::FileSystem& fs,
+                        state::State& state,
+                        const Clock& clock,
+                        std::chrono::milliseconds budget) {
+  const MonoTime deadline = clock.MonoNow() + budget;
+  std::vector<state::SweepTarget> targets = state.SweepTargets();
+  if (targets.empty()) return;
+  const TxnSnapshot txns = state.View(targets.front().id).value().txns;
+  for (state::SweepTarget& target : targets) {
+    const auto survey = SurveyTable(fs, target, [&] { return clock.MonoNow() >= deadline; });
+    const TableRow table = state.GetTable(target.name).value().row;
+    target.suspended_at = TxnId(txns.ids.high);
+    state.SuspendTable(target.id, JudgeSurvey(fs, target, survey, table, txns));
+  }
+}
+
+}  // namespace skep::duties

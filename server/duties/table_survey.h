@@ -1,0 +1,47 @@
+#pragma once
+
+// Compares the directories of a table with what the store knows of it. A store restored from an
+// older copy would otherwise hide committed rows, reuse write ids and clean live data.
+
+#include <chrono>
+#include <functional>
+#include <map>
+#include <string>
+
+#include <absl/status/statusor.h>
+
+#include "server/duties/table_facts.h"
+#include "storage/fs/file_system.h"
+
+namespace skep::duties {
+
+struct SurveyedDirectory {
+  acid::Listing listing;  // names of bases and deltas only
+  bool has_trash = false;
+  bool has_temporary = false;
+};
+
+// By partition name, registered or not. An unpartitioned table has one entry with an empty name.
+using TableSurvey = std::map<std::string, SurveyedDirectory>;
+
+// Lists each partition once. Errors: NOT_FOUND if the table's directory is missing; CANCELLED once
+// `stop` returns true; those of listing.
+absl::StatusOr<TableSurvey> SurveyTable(fs::FileSystem& fs,
+                                        const state::SweepTarget& target,
+                                        const std::function<bool()>& stop);
+
+// Why the table must be suspended, or OK. `table` and `txns` must be newer than `survey`.
+absl::Status JudgeSurvey(fs::FileSystem& fs,
+                         const state::SweepTarget& target,
+                         const absl::StatusOr<TableSurvey>& survey,
+                         const TableRow& table,
+                         const TxnSnapshot& txns);
+
+// Checks every table before the server starts to listen. Tables that it does not reach within
+// `budget` stay suspended until the sweeper has checked them.
+void CheckTablesAtStart(fs::FileSystem& fs,
+                        state::State& state,
+                        const Clock& clock,
+                        std::chrono::milliseconds budget);
+
+}  // namespace skep::duties

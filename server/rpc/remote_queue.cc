@@ -1,0 +1,109 @@
+#include "server/rpc/remote_queue.h"
+
+#include <chrono>
+#include <utility>
+
+#include <absl/synchronization/notification.h>
+#include <grpcpp/generic/generic_stub.h>
+#include <grpcpp/grpcpp.h>
+#include <grpcpp/impl/codegen/proto_utils.h>
+
+#include "proto/wire/base_wire.h"
+#include "proto/wire/compaction_wire.h"
+#include "proto/wire/enums_wire.h"
+#include "proto/wire/snapshot_wire.h"
+#include "proto/wire/status_wire.h"
+#include "proto/wire/table_wire.h"
+#include "storage/base/status_macros.h"
+
+#include "proto/skep/v1/worker_service.pb.h"
+
+namespace skep::rpc {
+namespace {
+
+std::shared_ptr<grpc::Channel> ConnectWorker(const std::string& endpoint) {
+  grpc::ChannelArguments arguments;
+  arguments.SetInt(GRPC_ARG_MAX_RECONNECT_BACKOFF_MS, 2'000);
+  arguments.SetMaxReceiveMessageSize(-1);
+  return grpc::CreateCustomChannel(endpoint, grpc::InsecureChannelCredentials(), arguments);
+}
+
+absl::Status CallWorkerService(const std::shared_ptr<grpc::Channel>& channel,
+                               const std::string& method,
+                               const google::protobuf::Message& request,
+                               google::protobuf::Message* response) {
+  grpc::TemplatedGenericStub<google::protobuf::Message, google::protobuf::Message> stub(channel);
+  grpc::ClientContext context;
+  context.set_deadline(std::chrono::system_clock::now() + std::chrono::seconds(10));
+  const std::string path = "/skep.v1.WorkerService/" + method;
+  absl::Status result;
+  absl::Notification finished;
+  stub.UnaryCall(&context, path, {}, &request, response, [&](const grpc::Status& status) {
+    result = wire::FromGrpc(status);
+    finished.Notify();
+  });
+  finished.WaitForNotification();
+  return result;
+}
+
+state::WorkerQueue::ClaimResult ParseClaim(const v1::ClaimCompactionResponse& response) {
+  if (!response.has_compaction()) return std::nullopt;
+  state::ClaimedCompaction claimed;
+  SKEP_ASSIGN_OR_RETURN(claimed.row, wire::FromProto(response.compaction()));
+  claimed.row.claim = response.claim();
+  SKEP_ASSIGN_OR_RETURN(wire::TableView table, wire::FromProto(response.table()));
+  claimed.table = std::move(table.row);
+  SKEP_ASSIGN_OR_RETURN(const WriteIdSnapshot write_ids, wire::FromProto(response.write_ids()));
+  claimed.write_ids = write_ids.ForCompactor();
+  SKEP_ASSIGN_OR_RETURN(ValidIds txns, wire::FromProto(response.txns()));
+  claimed.txns = {write_ids.seq, std::move(txns), claimed.row.txn};
+  claimed.naming = response.hive3_names() ? OutputNaming::kHive3 : OutputNaming::kHive4;
+  return std::optional(std::move(claimed));
+}
+
+}  // namespace
+
+RemoteQueue::RemoteQueue(const std::string& endpoint) : channel_(ConnectWorker(endpoint)) {}
+
+void RemoteQueue::Claim(const state::ClaimCompaction& command, Claimed done) {
+  v1::ClaimCompactionRequest request;
+  request.set_worker(command.worker);
+  request.set_pool(command.pool);
+  v1::ClaimCompactionResponse response;
+  const absl::Status status = CallWorkerService(channel_, "ClaimCompaction", request, &response);
+  done(status.ok() ? ParseClaim(response) : ClaimResult(status));
+}
+
+void RemoteQueue::Heartbeat(const state::HeartbeatCompaction& command, Done done) {
+  v1::HeartbeatCompactionRequest request;
+  request.set_compaction_id(command.id.value());
+  request.set_claim(command.claim);
+  wire::ToProto(command.bytes, request.mutable_bytes());
+  v1::HeartbeatCompactionResponse response;
+  done(CallWorkerService(channel_, "HeartbeatCompaction", request, &response));
+}
+
+void RemoteQueue::Publish(const state::PublishCompaction& command, Done done) {
+  v1::PublishCompactionRequest request;
+  request.set_compaction_id(command.id.value());
+  request.set_claim(command.claim);
+  request.set_highest_write_id(command.highest_write_id.value());
+  wire::ToProto(command.bytes, request.mutable_bytes());
+  request.set_nothing_to_do(command.nothing_to_do);
+  request.set_promoted(command.promoted);
+  v1::PublishCompactionResponse response;
+  done(CallWorkerService(channel_, "PublishCompaction", request, &response));
+}
+
+void RemoteQueue::Fail(const state::FinishCompaction& command, Done done) {
+  v1::FailCompactionRequest request;
+  request.set_compaction_id(command.id.value());
+  request.set_claim(command.claim);
+  request.set_state(wire::ToProto(command.state));
+  request.set_message(wire::WireText(command.message));
+  request.set_nothing_to_do(command.nothing_to_do);
+  v1::FailCompactionResponse response;
+  done(CallWorkerService(channel_, "FailCompaction", request, &response));
+}
+
+}  // namespace skep::rpc

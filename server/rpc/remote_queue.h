@@ -1,0 +1,29 @@
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "server/state/compaction/worker_queue.h"
+
+namespace grpc {
+class Channel;
+}  // namespace grpc
+
+namespace skep::rpc {
+
+// The compaction queue of another skepd, through its WorkerService. Connects and reconnects on
+// demand. Each call blocks for at most ten seconds and runs its callback before it returns.
+class RemoteQueue final : public state::WorkerQueue {
+ public:
+  explicit RemoteQueue(const std::string& endpoint);
+
+  void Claim(const state::ClaimCompaction& command, Claimed done) override;
+  void Heartbeat(const state::HeartbeatCompaction& command, Done done) override;
+  void Publish(const state::PublishCompaction& command, Done done) override;
+  void Fail(const state::FinishCompaction& command, Done done) override;
+
+ private:
+  const std::shared_ptr<grpc::Channel> channel_;
+};
+
+}  // namespace skep::rpc

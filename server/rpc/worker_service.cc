@@ -1,0 +1,127 @@
+// WorkerService: serves a WorkerQueue to other processes. remote_queue.cc is its client.
+
+#include <string>
+#include <utility>
+
+#include "proto/wire/compaction_wire.h"
+#include "proto/wire/enums_wire.h"
+#include "proto/wire/snapshot_wire.h"
+#include "proto/wire/table_wire.h"
+#include "server/rpc/services.h"
+#include "server/rpc/ticket.h"
+#include "server/rpc/unary.h"
+#include "storage/base/status_macros.h"
+#include "storage/model/quote.h"
+
+#include "proto/skep/v1/worker_service.pb.h"
+
+namespace skep::rpc {
+namespace {
+
+using state::WorkerQueue;
+
+v1::ClaimCompactionResponse ClaimResponse(const std::optional<state::ClaimedCompaction>& claimed) {
+  v1::ClaimCompactionResponse response;
+  if (!claimed) return response;
+  wire::ToProto(claimed->row, response.mutable_compaction());
+  response.set_claim(claimed->row.claim);
+  wire::ToProto(claimed->table, response.mutable_table());
+  wire::ToProto(claimed->write_ids, response.mutable_write_ids());
+  wire::ToProto(claimed->txns.ids, response.mutable_txns());
+  response.set_hive3_names(claimed->naming == OutputNaming::kHive3);
+  return response;
+}
+
+absl::StatusOr<CompactionBytes> CheckedBytes(const v1::CompactionBytes& bytes) {
+  if (bytes.total() < 0 || bytes.copied() < 0 || bytes.rewritten() < 0) {
+    return wire::BadField("bytes", "must not be negative");
+  }
+  return wire::FromProto(bytes);
+}
+
+class WorkerHandlers {
+ public:
+  WorkerHandlers(WorkerQueue& queue, loop::LoopPort& port) : queue_(queue), port_(port) {}
+
+  absl::Status operator()(const v1::ClaimCompactionRequest& request, Context& context, auto*) {
+    if (request.worker().empty()) return wire::BadField("worker", "is empty; give a unique name");
+    SKEP_RETURN_IF_ERROR(wire::CheckText("worker", request.worker(), wire::kMaxHostBytes));
+    SKEP_RETURN_IF_ERROR(wire::CheckText("pool", request.pool(), wire::kMaxHostBytes));
+    queue_.Claim({request.worker(), request.pool()},
+                 [ticket = Defer(context)](const WorkerQueue::ClaimResult& claimed) mutable {
+                   if (!claimed.ok()) return ticket.Refuse(claimed.status());
+                   ticket.Reply(ClaimResponse(*claimed));
+                 });
+    return absl::OkStatus();
+  }
+
+  absl::Status operator()(const v1::HeartbeatCompactionRequest& request, Context& context, auto*) {
+    SKEP_ASSIGN_OR_RETURN(const CompactionBytes bytes, CheckedBytes(request.bytes()));
+    queue_.Heartbeat({CompactionId(request.compaction_id()), request.claim(), bytes},
+                     Acknowledge<v1::HeartbeatCompactionResponse>(context));
+    return absl::OkStatus();
+  }
+
+  absl::Status operator()(const v1::PublishCompactionRequest& request, Context& context, auto*) {
+    SKEP_RETURN_IF_ERROR(wire::CheckOptionalId("highest_write_id", request.highest_write_id()));
+    SKEP_ASSIGN_OR_RETURN(const CompactionBytes bytes, CheckedBytes(request.bytes()));
+    queue_.Publish({.id = CompactionId(request.compaction_id()),
+                    .claim = request.claim(),
+                    .highest_write_id = WriteId(request.highest_write_id()),
+                    .bytes = bytes,
+                    .nothing_to_do = request.nothing_to_do(),
+                    .promoted = request.promoted()},
+                   Acknowledge<v1::PublishCompactionResponse>(context));
+    return absl::OkStatus();
+  }
+
+  absl::Status operator()(const v1::FailCompactionRequest& request, Context& context, auto*) {
+    constexpr size_t kMaxMessageBytes = 8192;
+    SKEP_ASSIGN_OR_RETURN(const CompactionState state, wire::FromProto(request.state(), "state"));
+    queue_.Fail({.id = CompactionId(request.compaction_id()),
+                 .claim = request.claim(),
+                 .state = state,
+                 .message = Quoted(request.message(), kMaxMessageBytes),
+                 .nothing_to_do = request.nothing_to_do()},
+                Acknowledge<v1::FailCompactionResponse>(context));
+    return absl::OkStatus();
+  }
+
+ private:
+  Ticket Defer(Context& context) {
+    context.release = loop::Release::kLater;
+    return Ticket(context.call.call, port_);
+  }
+
+  template <class Response>
+  WorkerQueue::Done Acknowledge(Context& context) {
+    return [ticket = Defer(context)](const absl::Status& status) mutable {
+      if (!status.ok()) return ticket.Refuse(status);
+      ticket.Reply(Response());
+    };
+  }
+
+  WorkerQueue& queue_;
+  loop::LoopPort& port_;
+};
+
+}  // namespace
+
+loop::Service MakeWorkerService(WorkerQueue& queue, loop::LoopPort& port) {
+  const WorkerHandlers handlers(queue, port);
+  const MethodOptions reserved{.call_class = loop::CallClass::kReserved};
+  loop::Service service{"skep.v1.WorkerService", {}};
+  const std::string prefix = "/" + service.name + "/";
+  auto& methods = service.methods;
+  methods.push_back(MakeMethod<v1::ClaimCompactionRequest, v1::ClaimCompactionResponse>(
+      prefix + "ClaimCompaction", {.makes = true}, handlers));
+  methods.push_back(MakeMethod<v1::HeartbeatCompactionRequest, v1::HeartbeatCompactionResponse>(
+      prefix + "HeartbeatCompaction", reserved, handlers));
+  methods.push_back(MakeMethod<v1::PublishCompactionRequest, v1::PublishCompactionResponse>(
+      prefix + "PublishCompaction", reserved, handlers));
+  methods.push_back(MakeMethod<v1::FailCompactionRequest, v1::FailCompactionResponse>(
+      prefix + "FailCompaction", reserved, handlers));
+  return service;
+}
+
+}  // namespace skep::rpc
