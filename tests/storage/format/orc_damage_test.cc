@@ -11,6 +11,7 @@
 #include "storage/format/vocabulary.h"
 #include "tests/storage/format/bytes_file.h"
 #include "tests/storage/format/fixtures.h"
+#include "tests/testing/seeds.h"
 #include "tests/testing/status_matchers.h"
 
 namespace skep::orc {
@@ -113,14 +114,14 @@ TEST(DamagedFiles, GiveAnErrorOrRows) {
   for (const std::string& name : Names()) {
     const std::string bytes = ::skep::testing::ReadFile(Fixture(name));
     ASSERT_THAT(ReadAll(bytes), ::skep::testing::IsOk()) << name;
-    for (uint64_t seed = 1; seed <= kEach; ++seed) {
+    for (uint64_t seed = 1; seed <= skep::testing::SeedCount(kEach); ++seed) {
       std::mt19937_64 random(seed * 1000003);
       const absl::Status status = ReadAll(Damaged(bytes, random));
       ASSERT_TRUE(IsExpected(status)) << name << " seed " << seed << ": " << status;
       if (!status.ok()) ++refused;
     }
   }
-  EXPECT_GT(refused, Names().size() * kEach / 4);
+  EXPECT_GT(refused, Names().size() * skep::testing::SeedCount(kEach) / 4);
 }
 
 TEST(DamagedFiles, CutAnywhereAreRefused) {

@@ -12,6 +12,7 @@
 #include "tests/storage/format/bytes_file.h"
 #include "tests/storage/format/hex.h"
 #include "tests/storage/format/slow_rle.h"
+#include "tests/testing/seeds.h"
 #include "tests/testing/status_matchers.h"
 
 namespace skep::orc {
@@ -161,7 +162,7 @@ TEST(IntDecoder, RefusesWhatNoWriterMakes) {
 // Whole, in pieces, as runs, with skips and with returns to a saved place: always the same values.
 TEST(IntDecoder, AgreesWithASlowDecoderOnRandomBytes) {
   size_t good = 0;
-  for (uint64_t seed = 1; seed <= 4000; ++seed) {
+  for (uint64_t seed = 1; seed <= skep::testing::SeedCount(4000U); ++seed) {
     std::mt19937_64 random(seed);
     std::string bytes(1 + random() % 300, '\0');
     for (char& byte : bytes) byte = static_cast<char>(random());
@@ -215,7 +216,7 @@ TEST(IntDecoder, AgreesWithASlowDecoderOnRandomBytes) {
     }
     ASSERT_EQ(values, expected) << seed;
   }
-  EXPECT_GT(good, 1000U);
+  EXPECT_GT(good, skep::testing::SeedCount(1000U));
 }
 
 TEST(UnpackBits, TakesEveryWidthAndCount) {

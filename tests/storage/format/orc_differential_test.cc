@@ -22,6 +22,7 @@
 #include "tests/storage/format/insert_events.h"
 #include "tests/storage/format/plain_rows.h"
 #include "tests/storage/format/random_predicates.h"
+#include "tests/testing/seeds.h"
 #include "tests/testing/status_matchers.h"
 #include "tests/testing/temp_dir.h"
 
@@ -119,7 +120,7 @@ void ExpectPruningLosesNothing(Random& random, Reader& reader, const arrow::Reco
 
 TEST(Differential, FilesOfArrowsWriterReadAsGiven) {
   constexpr uint64_t kSeeds = 2000;
-  for (uint64_t seed = 1; seed <= kSeeds; ++seed) {
+  for (uint64_t seed = 1; seed <= skep::testing::SeedCount(kSeeds); ++seed) {
     SCOPED_TRACE(seed);
     Random random(seed);
     const int64_t rows = seed % 50 == 0 ? Below(random, 6000) : Below(random, 400);
@@ -211,7 +212,7 @@ void ExpectArrowReads(Random& random,
 TEST(Differential, FilesOfOursReadAsGivenByUsAndByArrow) {
   constexpr uint64_t kSeeds = 2000;
   const TempDir dir = TempDir::InMemory();
-  for (uint64_t seed = 1; seed <= kSeeds; ++seed) {
+  for (uint64_t seed = 1; seed <= skep::testing::SeedCount(kSeeds); ++seed) {
     SCOPED_TRACE(seed);
     Random random(seed);
     const int64_t rows = seed % 50 == 0 ? Below(random, 6000) : Below(random, 400);

@@ -13,6 +13,7 @@
 #include "storage/format/orc/encoding/time_code.h"
 #include "storage/format/orc/write/text_range.h"
 #include "tests/storage/format/slow_rle.h"
+#include "tests/testing/seeds.h"
 #include "tests/testing/status_matchers.h"
 
 namespace skep::orc {
@@ -146,7 +147,7 @@ std::vector<int64_t> Adversarial(std::mt19937_64& random, bool is_signed) {
 
 TEST(IntEncoder, KeepsWhateverItGets) {
   std::set<int> kinds;
-  for (uint64_t seed = 1; seed <= 3000; ++seed) {
+  for (uint64_t seed = 1; seed <= skep::testing::SeedCount(3000U); ++seed) {
     SCOPED_TRACE("seed " + std::to_string(seed));
     std::mt19937_64 random(seed);
     const bool is_signed = seed % 2 == 0;

@@ -15,6 +15,7 @@
 #include "tests/storage/format/fixtures.h"
 #include "tests/storage/format/insert_events.h"
 #include "tests/storage/format/random_rows.h"
+#include "tests/testing/seeds.h"
 #include "tests/testing/status_matchers.h"
 #include "tests/testing/temp_dir.h"
 
@@ -148,7 +149,7 @@ TEST(AcidWriter, KeepsManySmallFilesOfRandomTypes) {
                               Compression::kSnappy,
                               Compression::kLz4,
                               Compression::kZstd};
-  for (uint64_t seed = 1000; seed < 2000; ++seed) {
+  for (uint64_t seed = 1000; seed < 1000 + skep::testing::SeedCount(1000U); ++seed) {
     SCOPED_TRACE("seed " + std::to_string(seed));
     std::mt19937_64 random(seed);
     WriterOptions options;

@@ -6,6 +6,8 @@
 #include <cstddef>
 #include <cstdint>
 
+#include "storage/format/orc/encoding/bit_unpack.h"
+
 namespace skep::orc {
 
 // kAligned: only widths that divide a byte or are made of whole ones. They take more room, compress
@@ -19,8 +21,6 @@ struct PackedWidth {
 
 // The smallest width that the format has for `bits` bits, 0 counting as 1.
 PackedWidth WidthFor(uint32_t bits, Packing packing);
-
-inline size_t PackedBytes(size_t count, uint32_t width) { return (count * width + 7) / 8; }
 
 // Writes `count` values of at most `width` bits; returns the end. May write up to 8 bytes behind
 // it.
