@@ -1,206 +1,98 @@
 #include "storage/compact/bucket_merge.h"
 
 #include <algorithm>
+#include <deque>
+#include <numeric>
 #include <optional>
 #include <utility>
 
 #include <fmt/format.h>
 
 #include "storage/base/status_macros.h"
+#include "storage/compact/event_output.h"
 
 namespace skep::compact {
 
 namespace {
 
-// Rows are judged one by one as a reader would (D-2, D-3): the compactor's own view answers for
-// whole ranges.
-WriteIdSnapshot RowView(const WriteIdSnapshot& write_ids) {
-  WriteIdSnapshot view = write_ids;
-  view.role = SnapshotRole::kReader;
-  return view;
+constexpr int64_t kDecodedBatchBytes = 1 << 20;
+constexpr uint64_t kMaxDeleteStripeBytes = 8 << 20;
+
+EventMerge::Options EventOptions(EventKind kind,
+                                 int64_t row_bytes,
+                                 const MergeOptions& options,
+                                 const Action& poll) {
+  return {.kind = kind,
+          .columns = options.columns,
+          .time_defaults = options.time_defaults,
+          .batch_rows = std::min(options.batch_rows, kDecodedBatchBytes / row_bytes + 1),
+          .after_batch = [&poll](int64_t) { return poll(); }};
 }
 
-class Merge {
- public:
-  Merge(fs::FileSystem& fs, const MergeOptions& options)
-      : fs_(fs), options_(options), view_(RowView(options.write_ids)) {}
+// Indices of the run whose own write id is valid.
+std::vector<int64_t> KeepValid(const EventRun& run, const WriteIdSnapshot& write_ids) {
+  std::vector<int64_t> kept(static_cast<size_t>(run.end - run.begin));
+  std::iota(kept.begin(), kept.end(), run.begin);
+  if (!table::RowsNeedCheck(*run.source, write_ids)) return kept;
+  std::erase_if(kept, [&](int64_t i) {
+    return !write_ids.IsValid(WriteId(run.events->current_write_id[static_cast<size_t>(i)]));
+  });
+  return kept;
+}
 
-  absl::StatusOr<MergeTotals> Major(const table::BucketSources& sources, const std::string& path) {
-    SKEP_ASSIGN_OR_RETURN(std::vector<table::SourceFile> deletes, FewDeletes(sources.deletes));
-    EventMerge rows(fs_, sources.inserts, OptionsFor(EventKind::kInserts));
-    EventMerge victims(fs_, std::move(deletes), OptionsFor(EventKind::kDeletes));
-    EventOutput output(fs_, path, OutputFor(EventKind::kInserts));
-    SKEP_RETURN_IF_ERROR(NextVictims(victims));
-    while (true) {
-      SKEP_ASSIGN_OR_RETURN(const std::optional<EventRun> run, rows.Next());
-      if (!run) break;
-      totals_.rows_read += run->end - run->begin;
-      std::vector<int64_t> kept = KeepValid(*run, &totals_.rows_aborted);
-      SKEP_RETURN_IF_ERROR(DropDeleted(*run, victims, &kept));
-      SKEP_RETURN_IF_ERROR(output.Add(*run, kept));
+// Sort-merge of rows and delete events: both ascend.
+absl::Status DropDeleted(const EventRun& run, KeyCursor& deletes, std::vector<int64_t>* kept) {
+  auto live = kept->begin();
+  auto next = kept->begin();
+  const auto key_at = [&](int64_t i) { return run.KeyAt(i); };
+  while (next != kept->end()) {
+    SKEP_RETURN_IF_ERROR(deletes.SeekValid(run.KeyAt(*next)));
+    if (deletes.done()) break;
+    const auto hit = std::ranges::lower_bound(next, kept->end(), deletes.run().first, {}, key_at);
+    live = live == next ? hit : std::copy(next, hit, live);
+    next = hit;
+    while (next != kept->end() && run.KeyAt(*next) <= deletes.run().last()) ++next;
+  }
+  kept->erase(live, next);
+  return absl::OkStatus();
+}
+
+// The part of a delete file that may name rows of the piece.
+std::optional<orc::RowRange> DeletesWithin(const Piece& piece, const SurveyedFile* deletes) {
+  std::optional<orc::RowRange> rows;
+  if (deletes == nullptr || piece.rewrites.empty()) return rows;
+  for (const SurveyedStripe& stripe : deletes->stripes) {
+    for (const StripeSlice& slice : stripe.slices) {
+      if (slice.last < piece.first || piece.last < slice.first) continue;
+      rows = orc::RowRange{rows.value_or(slice.rows).begin, slice.rows.end};
     }
-    // What is left hits no row; it is read to its end so that damage in it is seen.
-    while (victims_run_) SKEP_RETURN_IF_ERROR(NextVictims(victims));
-    SKEP_RETURN_IF_ERROR(Close(&output, &totals_.rows_written));
-    return totals_;
   }
+  return rows;
+}
 
-  absl::StatusOr<MergeTotals> Minor(const table::BucketSources& sources,
-                                    const std::string& delta_path,
-                                    const std::string& delete_path) {
-    SKEP_RETURN_IF_ERROR(Copy(sources.inserts,
-                              EventKind::kInserts,
-                              delta_path,
-                              &totals_.rows_read,
-                              &totals_.rows_aborted,
-                              &totals_.rows_written));
-    SKEP_ASSIGN_OR_RETURN(std::vector<table::SourceFile> deletes, FewDeletes(sources.deletes));
-    SKEP_RETURN_IF_ERROR(Copy(std::move(deletes),
-                              EventKind::kDeletes,
-                              delete_path,
-                              &totals_.deletes_read,
-                              &totals_.deletes_aborted,
-                              &totals_.deletes_written));
-    return totals_;
+absl::StatusOr<table::SourceFile> MergeDeleteGroup(fs::FileSystem& fs,
+                                                   std::vector<table::SourceFile> group,
+                                                   const std::string& path,
+                                                   const MergeOptions& options,
+                                                   const Action& poll) {
+  constexpr int64_t kEventBytes = 32;
+  // It holds valid events only, so it does not matter whose write id range it is given.
+  const table::SourceFile merged{.path = path, .dir = group[0].dir, .bucket = group[0].bucket};
+  orc::WriterOptions format = options.orc;
+  format.stripe_size = std::min(format.stripe_size, kMaxDeleteStripeBytes);
+  SKEP_ASSIGN_OR_RETURN(auto writer, orc::CreateAcidWriter(fs, path, options.columns, format));
+  EventOutput output(std::move(writer), EventKind::kDeletes);
+  const int64_t row_bytes = kEventBytes * std::ssize(group);
+  EventMerge events(
+      fs, std::move(group), EventOptions(EventKind::kDeletes, row_bytes, options, poll));
+  while (true) {
+    SKEP_ASSIGN_OR_RETURN(const std::optional<EventRun> run, events.Next());
+    if (!run) break;
+    SKEP_RETURN_IF_ERROR(output.Add(*run, KeepValid(*run, options.write_ids)));
   }
-
- private:
-  EventMerge::Options OptionsFor(EventKind kind) {
-    return {.kind = kind,
-            .columns = options_.columns,
-            .time_defaults = options_.time_defaults,
-            .batch_rows = options_.batch_rows,
-            .after_batch = [this, before = int64_t{0}](int64_t read) mutable -> absl::Status {
-              events_read_ += read - std::exchange(before, read);
-              return options_.after_batch ? options_.after_batch(events_read_) : absl::OkStatus();
-            }};
-  }
-
-  EventOutput::Options OutputFor(EventKind kind) const {
-    return {.kind = kind, .columns = options_.columns, .orc = options_.orc};
-  }
-
-  // Indices of the run whose own write id is valid.
-  std::vector<int64_t> KeepValid(const EventRun& run, int64_t* aborted) const {
-    const bool check = table::RowsNeedCheck(*run.source, view_);
-    std::vector<int64_t> kept;
-    kept.reserve(static_cast<size_t>(run.end - run.begin));
-    for (int64_t i = run.begin; i < run.end; ++i) {
-      if (!check || view_.IsValid(WriteId(run.events->current_write_id[static_cast<size_t>(i)]))) {
-        kept.push_back(i);
-      } else {
-        ++*aborted;
-      }
-    }
-    return kept;
-  }
-
-  // The next run of delete events that count.
-  absl::Status NextVictims(EventMerge& victims) {
-    do {
-      SKEP_ASSIGN_OR_RETURN(victims_run_, victims.Next());
-      if (!victims_run_) return absl::OkStatus();
-      totals_.deletes_read += victims_run_->end - victims_run_->begin;
-      victim_indices_ = KeepValid(*victims_run_, &totals_.deletes_aborted);
-      next_victim_ = 0;
-    } while (victim_indices_.empty());
-    return absl::OkStatus();
-  }
-
-  // Sort-merge of rows and delete events: both ascend.
-  absl::Status DropDeleted(const EventRun& run, EventMerge& victims, std::vector<int64_t>* kept) {
-    size_t live = 0;
-    for (const int64_t i : *kept) {
-      const orc::AcidKey key = run.KeyAt(i);
-      while (victims_run_ && Victim() < key) {
-        if (++next_victim_ == victim_indices_.size()) SKEP_RETURN_IF_ERROR(NextVictims(victims));
-      }
-      if (victims_run_ && Victim() == key) {
-        ++totals_.rows_deleted;
-      } else {
-        (*kept)[live++] = i;
-      }
-    }
-    kept->resize(live);
-    return absl::OkStatus();
-  }
-
-  orc::AcidKey Victim() const { return victims_run_->KeyAt(victim_indices_[next_victim_]); }
-
-  absl::Status Copy(std::vector<table::SourceFile> files,
-                    EventKind kind,
-                    const std::string& path,
-                    int64_t* read,
-                    int64_t* aborted,
-                    int64_t* written) {
-    EventMerge events(fs_, std::move(files), OptionsFor(kind));
-    EventOutput output(fs_, path, OutputFor(kind));
-    while (true) {
-      SKEP_ASSIGN_OR_RETURN(const std::optional<EventRun> run, events.Next());
-      if (!run) break;
-      *read += run->end - run->begin;
-      SKEP_RETURN_IF_ERROR(output.Add(*run, KeepValid(*run, aborted)));
-    }
-    return Close(&output, written);
-  }
-
-  absl::Status Close(EventOutput* output, int64_t* written) {
-    SKEP_ASSIGN_OR_RETURN(const orc::FileSummary summary, output->Close());
-    *written += summary.rows;
-    totals_.bytes_written += summary.bytes;
-    if (summary.rows > 0) ++totals_.files_written;
-    return absl::OkStatus();
-  }
-
-  // At most max_open_deletes files with the events of `files` that count.
-  absl::StatusOr<std::vector<table::SourceFile>> FewDeletes(std::vector<table::SourceFile> files) {
-    const size_t limit = std::max<size_t>(2, options_.max_open_deletes);
-    while (files.size() > limit) {
-      std::vector<table::SourceFile> group(files.begin(),
-                                           files.begin() + static_cast<ptrdiff_t>(limit));
-      files.erase(files.begin(), files.begin() + static_cast<ptrdiff_t>(limit));
-      SKEP_ASSIGN_OR_RETURN(std::optional<table::SourceFile> merged, MergeGroup(std::move(group)));
-      if (merged) files.push_back(*std::move(merged));
-    }
-    return files;
-  }
-
-  absl::StatusOr<std::optional<table::SourceFile>> MergeGroup(
-      std::vector<table::SourceFile> group) {
-    table::SourceFile merged{
-        .path =
-            fs::JoinPath(options_.scratch_dir,
-                         fmt::format("deletes_{:05}_{}", group.front().bucket, scratch_files_++)),
-        .dir = group.front().dir,
-        .bucket = group.front().bucket};
-    for (const table::SourceFile& file : group) {
-      merged.dir->min_write_id = std::min(merged.dir->min_write_id, file.dir->min_write_id);
-      merged.dir->max_write_id = std::max(merged.dir->max_write_id, file.dir->max_write_id);
-    }
-    // Events are counted where they come from, once.
-    int64_t read = 0;
-    int64_t written = 0;
-    int64_t aborted = 0;
-    const MergeTotals before = totals_;
-    SKEP_RETURN_IF_ERROR(
-        Copy(std::move(group), EventKind::kDeletes, merged.path, &read, &aborted, &written));
-    totals_ = before;
-    totals_.deletes_read += aborted;
-    totals_.deletes_aborted += aborted;
-    if (written == 0) return std::nullopt;
-    return merged;
-  }
-
-  fs::FileSystem& fs_;
-  const MergeOptions& options_;
-  const WriteIdSnapshot view_;
-  MergeTotals totals_;
-  int64_t events_read_ = 0;
-  int scratch_files_ = 0;
-  std::optional<EventRun> victims_run_;
-  std::vector<int64_t> victim_indices_;
-  size_t next_victim_ = 0;
-};
+  SKEP_RETURN_IF_ERROR(output.Close().status());
+  return merged;
+}
 
 }  // namespace
 
@@ -217,19 +109,58 @@ MergeTotals& MergeTotals::operator+=(const MergeTotals& other) {
   return *this;
 }
 
-absl::StatusOr<MergeTotals> MergeMajor(fs::FileSystem& fs,
-                                       const table::BucketSources& sources,
-                                       const std::string& path,
-                                       const MergeOptions& options) {
-  return Merge(fs, options).Major(sources, path);
+absl::StatusOr<MergeTotals> MergePiece(fs::FileSystem& fs,
+                                       const Piece& piece,
+                                       const SurveyedFile* deletes,
+                                       const MergeOptions& options,
+                                       const Action& poll,
+                                       const RowSink& sink) {
+  std::vector<EventMerge::Input> inputs;
+  int64_t row_bytes = 1;
+  for (const auto& [file, part] : piece.rewrites) {
+    inputs.push_back({file->source, part.rows, part.first});
+    row_bytes = std::max(row_bytes, file->row_bytes);
+  }
+  EventMerge rows(
+      fs, std::move(inputs), EventOptions(EventKind::kInserts, row_bytes, options, poll));
+  std::optional<KeyCursor> victims;
+  if (const std::optional<orc::RowRange> range = DeletesWithin(piece, deletes)) {
+    SKEP_ASSIGN_OR_RETURN(victims,
+                          KeyCursor::Open(fs, deletes->source, options.write_ids, poll, range));
+  }
+  MergeTotals totals;
+  while (true) {
+    SKEP_ASSIGN_OR_RETURN(const std::optional<EventRun> run, rows.Next());
+    if (!run) return totals;
+    std::vector<int64_t> kept = KeepValid(*run, options.write_ids);
+    const int64_t valid = std::ssize(kept);
+    if (victims) SKEP_RETURN_IF_ERROR(DropDeleted(*run, *victims, &kept));
+    totals += {.rows_read = run->end - run->begin,
+               .rows_deleted = valid - std::ssize(kept),
+               .rows_aborted = run->end - run->begin - valid};
+    SKEP_RETURN_IF_ERROR(sink(*run, kept));
+  }
 }
 
-absl::StatusOr<MergeTotals> MergeMinor(fs::FileSystem& fs,
-                                       const table::BucketSources& sources,
-                                       const std::string& delta_path,
-                                       const std::string& delete_path,
-                                       const MergeOptions& options) {
-  return Merge(fs, options).Minor(sources, delta_path, delete_path);
+absl::StatusOr<table::SourceFile> MergeDeletes(fs::FileSystem& fs,
+                                               const std::vector<SurveyedFile>& files,
+                                               const std::string& path,
+                                               const std::string& scratch_dir,
+                                               const MergeOptions& options,
+                                               const Action& poll) {
+  const auto limit = static_cast<ptrdiff_t>(std::max<size_t>(2, options.max_open_deletes));
+  std::deque<table::SourceFile> queue;
+  for (const SurveyedFile& file : files) queue.push_back(file.source);
+  while (std::ssize(queue) > limit) {
+    const std::string scratch =
+        fs::JoinPath(scratch_dir, fmt::format("deletes_{:05}_{}", queue[0].bucket, queue.size()));
+    const auto end = queue.begin() + std::min(limit, std::ssize(queue) - limit + 1);
+    SKEP_ASSIGN_OR_RETURN(table::SourceFile merged,
+                          MergeDeleteGroup(fs, {queue.begin(), end}, scratch, options, poll));
+    queue.erase(queue.begin(), end);
+    queue.push_back(std::move(merged));
+  }
+  return MergeDeleteGroup(fs, {queue.begin(), queue.end()}, path, options, poll);
 }
 
 }  // namespace skep::compact

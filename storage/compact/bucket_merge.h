@@ -1,12 +1,11 @@
 #pragma once
 
-// The merge of one bucket: insert events in order, minus what was deleted or aborted (major), or
-// insert and delete events side by side (minor). Memory: a batch of each open source and the
-// output's stripe.
+// The row-by-row merges within one bucket: of its delete files into one, and of a range of its
+// rows, less what was deleted or aborted. Memory: a batch of each open source.
 
 #include <cstdint>
 #include <functional>
-#include <optional>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -14,7 +13,7 @@
 #include <absl/status/statusor.h>
 
 #include "storage/compact/event_merge.h"
-#include "storage/compact/event_output.h"
+#include "storage/compact/survey.h"
 #include "storage/format/orc/write/writer.h"
 #include "storage/fs/file_system.h"
 #include "storage/model/hive_type.h"
@@ -43,29 +42,60 @@ struct MergeOptions {
   std::vector<Column> columns;  // of the table, without partition columns
   orc::WriterOptions orc;
   orc::TimeDefaults time_defaults;  // of the sources
-  WriteIdSnapshot write_ids;        // the compactor's view
+  WriteIdSnapshot write_ids;        // in a reader's form: rows are judged one by one
   int64_t batch_rows = 16384;
   // Delete files of one bucket that are read at once; more are first merged into files of their own
   // (OUT-14).
-  size_t max_open_deletes = 128;
-  std::string scratch_dir;  // exists, hidden from readers
-  // Called after each batch with the number of events that this merge has read; an error ends it.
-  std::function<absl::Status(int64_t)> after_batch;
+  size_t max_open_deletes = 16;
+  int64_t min_copy_bytes = 0;
 };
 
-// OUT-8, OUT-10, OUT-11: visible rows of the bucket, ids unchanged, into `path`. Errors: those of
-// EventMerge and of the writer.
-absl::StatusOr<MergeTotals> MergeMajor(fs::FileSystem& fs,
-                                       const table::BucketSources& sources,
-                                       const std::string& path,
-                                       const MergeOptions& options);
+struct BucketInputs {
+  std::vector<SurveyedFile> inserts;
+  std::vector<SurveyedFile> deletes;
+};
 
-// OUT-9, OUT-10: insert events into `delta_path`, delete events into `delete_path`; what aborted
-// ids wrote is dropped, a row and its delete in the same range both stay.
-absl::StatusOr<MergeTotals> MergeMinor(fs::FileSystem& fs,
-                                       const table::BucketSources& sources,
-                                       const std::string& delta_path,
-                                       const std::string& delete_path,
-                                       const MergeOptions& options);
+struct StripeRef {
+  const SurveyedFile* file = nullptr;
+  const SurveyedStripe* stripe = nullptr;
+};
+
+struct FileRows {
+  orc::RowRange rows;
+  orc::AcidKey first;
+};
+
+// One task's part of a bucket: stripes to copy, then all rows from `first` to `last` to rewrite.
+struct Piece {
+  int32_t bucket = 0;
+  std::vector<StripeRef> copies;
+  std::map<const SurveyedFile*, FileRows> rewrites;  // the files are elements of one vector
+  orc::AcidKey first;
+  orc::AcidKey last;
+  int64_t rewritten_bytes = 0;
+  bool ends_bucket = false;
+};
+
+// `kept` are ascending indices into the run's batch.
+using RowSink = std::function<absl::Status(const EventRun& run, const std::vector<int64_t>& kept)>;
+
+// OUT-8, OUT-10, OUT-11: passes the piece's valid rows to `sink` in order, except those named in
+// `deletes`, which may be null. Counts the rows read, deleted and aborted. Errors: those of
+// EventMerge, `poll` and `sink`.
+absl::StatusOr<MergeTotals> MergePiece(fs::FileSystem& fs,
+                                       const Piece& piece,
+                                       const SurveyedFile* deletes,
+                                       const MergeOptions& options,
+                                       const Action& poll,
+                                       const RowSink& sink);
+
+// OUT-9, OUT-10, OUT-14: writes the valid events of one bucket's delete files, of which there must
+// be some, to `path`. Intermediate files are left in `scratch_dir`.
+absl::StatusOr<table::SourceFile> MergeDeletes(fs::FileSystem& fs,
+                                               const std::vector<SurveyedFile>& files,
+                                               const std::string& path,
+                                               const std::string& scratch_dir,
+                                               const MergeOptions& options,
+                                               const Action& poll);
 
 }  // namespace skep::compact

@@ -10,6 +10,7 @@
 
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/compact/survey.h"
 #include "storage/model/errors.h"
 
 namespace skep::compact {
@@ -29,6 +30,15 @@ orc::AcidKey FirstKeyOf(int64_t write_id) {
 
 std::string FormatKey(const orc::AcidKey& key) {
   return fmt::format("({},{},{})", key.original_write_id, key.bucket, key.row_id);
+}
+
+std::vector<EventMerge::Input> WholeFiles(std::vector<table::SourceFile> files) {
+  std::vector<EventMerge::Input> inputs;
+  for (table::SourceFile& file : files) {
+    const orc::AcidKey lowest = LowestPossibleKey(file);
+    inputs.push_back({std::move(file), std::nullopt, lowest});
+  }
+  return inputs;
 }
 
 }  // namespace
@@ -116,12 +126,13 @@ class EventMerge::Cursor {
   int64_t at_ = 0;
 };
 
-EventMerge::EventMerge(fs::FileSystem& fs, std::vector<table::SourceFile> files, Options options)
-    : fs_(fs), options_(std::move(options)), pending_(std::move(files)) {
-  std::ranges::stable_sort(pending_, [](const table::SourceFile& a, const table::SourceFile& b) {
-    return LowestPossibleKey(b) < LowestPossibleKey(a);
-  });
+EventMerge::EventMerge(fs::FileSystem& fs, std::vector<Input> inputs, Options options)
+    : fs_(fs), options_(std::move(options)), pending_(std::move(inputs)) {
+  std::ranges::stable_sort(pending_, std::greater(), &Input::lowest);
 }
+
+EventMerge::EventMerge(fs::FileSystem& fs, std::vector<table::SourceFile> files, Options options)
+    : EventMerge(fs, WholeFiles(std::move(files)), std::move(options)) {}
 
 EventMerge::~EventMerge() = default;
 
@@ -129,16 +140,13 @@ bool EventMerge::Later(const std::unique_ptr<Cursor>& a, const std::unique_ptr<C
   return b->position() < a->position();
 }
 
-absl::StatusOr<std::unique_ptr<EventMerge::Cursor>> EventMerge::Open(
-    const table::SourceFile& file) {
-  orc::ReadOptions read_options{.columns = std::vector<std::string>(),
-                                .stripes = std::nullopt,
-                                .batch_rows = options_.batch_rows};
+absl::StatusOr<std::unique_ptr<EventMerge::Cursor>> EventMerge::Open(Input input) {
+  table::SourceFile& file = input.file;
+  orc::ReadOptions read_options{
+      .columns = std::vector<std::string>(), .rows = input.rows, .batch_rows = options_.batch_rows};
   std::optional<table::ColumnMapping> mapping;
-  if (options_.kind == EventKind::kInserts) {
-    if (file.tail == nullptr) {
-      return MakeError(ErrorReason::kInternal, "no tail of " + Printable(file.path));
-    }
+  if (options_.kind == EventKind::kInserts && !options_.columns.empty()) {
+    SKEP_RETURN_IF_ERROR(LoadTail(fs_, &file));
     SKEP_ASSIGN_OR_RETURN(
         mapping,
         table::ColumnMapping::Make(
@@ -146,7 +154,8 @@ absl::StatusOr<std::unique_ptr<EventMerge::Cursor>> EventMerge::Open(
     read_options.columns = mapping->file_names();
   }
   const orc::ReaderOptions reader_options{.logical_length = file.logical_length,
-                                          .time_defaults = options_.time_defaults};
+                                          .time_defaults = options_.time_defaults,
+                                          .tail = file.tail};
   SKEP_ASSIGN_OR_RETURN(auto reader, table::OpenSource(fs_, file, reader_options, read_options));
   auto cursor = std::make_unique<Cursor>(file, std::move(reader), std::move(mapping));
   SKEP_ASSIGN_OR_RETURN(const bool any, cursor->NextBatch());
@@ -159,9 +168,9 @@ absl::StatusOr<std::unique_ptr<EventMerge::Cursor>> EventMerge::Open(
 // Opens every source that may hold the next event.
 absl::Status EventMerge::OpenDue() {
   while (!pending_.empty()) {
-    const orc::AcidKey lowest = LowestPossibleKey(pending_.back());
+    const orc::AcidKey lowest = pending_.back().lowest;
     if (!open_.empty() && open_.front()->position().key < lowest) break;
-    SKEP_ASSIGN_OR_RETURN(std::unique_ptr<Cursor> cursor, Open(pending_.back()));
+    SKEP_ASSIGN_OR_RETURN(std::unique_ptr<Cursor> cursor, Open(std::move(pending_.back())));
     pending_.pop_back();
     if (cursor == nullptr) continue;
     if (cursor->position().key < lowest) {
@@ -222,7 +231,7 @@ absl::StatusOr<std::optional<EventRun>> EventMerge::Next() {
   current_end_ = current_->length();
   if (!open_.empty()) current_end_ = current_->EndBefore(open_.front()->position());
   if (!pending_.empty()) {
-    const Position limit{LowestPossibleKey(pending_.back()), std::numeric_limits<int64_t>::min()};
+    const Position limit{pending_.back().lowest, std::numeric_limits<int64_t>::min()};
     current_end_ = std::min(current_end_, current_->EndBefore(limit));
   }
   any_ = true;

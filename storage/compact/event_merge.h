@@ -45,14 +45,21 @@ class EventMerge {
  public:
   struct Options {
     EventKind kind = EventKind::kInserts;
-    std::vector<Column> columns;  // of the table; inserts only
+    std::vector<Column> columns;  // of the table; inserts only; none: only row ids are read
     orc::TimeDefaults time_defaults;
     int64_t batch_rows = 16384;
     // Called with the number of events read so far, after each batch; an error ends the merge.
     std::function<absl::Status(int64_t)> after_batch;
   };
 
+  struct Input {
+    table::SourceFile file;
+    std::optional<orc::RowRange> rows;  // nullopt: all
+    orc::AcidKey lowest;                // no event of these rows is below it
+  };
+
   // `fs` must outlive the merge.
+  EventMerge(fs::FileSystem& fs, std::vector<Input> inputs, Options options);
   EventMerge(fs::FileSystem& fs, std::vector<table::SourceFile> files, Options options);
   ~EventMerge();
 
@@ -70,13 +77,13 @@ class EventMerge {
 
   static bool Later(const std::unique_ptr<Cursor>& a, const std::unique_ptr<Cursor>& b);
   absl::Status OpenDue();
-  absl::StatusOr<std::unique_ptr<Cursor>> Open(const table::SourceFile& file);
+  absl::StatusOr<std::unique_ptr<Cursor>> Open(Input input);
   absl::Status CheckOrder(const Cursor& next);
   absl::Status Advance();
 
   fs::FileSystem& fs_;
   const Options options_;
-  std::vector<table::SourceFile> pending_;     // the one to open first is the last
+  std::vector<Input> pending_;                 // the one to open first is the last
   std::vector<std::unique_ptr<Cursor>> open_;  // a heap: the lowest key first
   std::unique_ptr<Cursor> current_;            // whose run was returned last
   int64_t current_end_ = 0;

@@ -12,36 +12,47 @@ namespace skep::compact {
 
 namespace {
 
-constexpr int64_t kFlushRows = 8192;
-constexpr int kMaxFinishedBatches = 4;
+constexpr int64_t kFlushRows = 512;
+constexpr int kMaxFinishedBatches = 2;
 constexpr int32_t kInsert = 0;
 constexpr int32_t kDelete = 2;
 
 }  // namespace
 
-EventOutput::EventOutput(fs::FileSystem& fs, std::string path, Options options)
-    : fs_(fs), path_(std::move(path)), options_(std::move(options)) {}
+EventOutput::EventOutput(std::unique_ptr<orc::EventWriter> writer,
+                         EventKind kind,
+                         std::optional<orc::AcidKey> renumber_from)
+    : writer_(std::move(writer)), kind_(kind), next_key_(renumber_from) {}
 
 EventOutput::~EventOutput() = default;
 
 void EventOutput::TakeEvents(const orc::Batch& events, const std::vector<int64_t>& kept) {
-  const bool inserts = options_.kind == EventKind::kInserts;
-  for (const int64_t index : kept) {
-    const auto i = static_cast<size_t>(index);
-    buffer_.operation.push_back(inserts ? kInsert : kDelete);
-    buffer_.original_write_id.push_back(events.original_write_id[i]);
-    buffer_.bucket.push_back(events.bucket[i]);
-    buffer_.row_id.push_back(events.row_id[i]);
-    buffer_.current_write_id.push_back(inserts ? events.original_write_id[i]
-                                               : events.current_write_id[i]);
+  const bool inserts = kind_ == EventKind::kInserts;
+  const auto before = static_cast<size_t>(buffer_.length);
+  const size_t size = before + kept.size();
+  buffer_.length = static_cast<int64_t>(size);
+  buffer_.operation.resize(size, inserts ? kInsert : kDelete);
+  if (next_key_) {
+    buffer_.original_write_id.resize(size, next_key_->original_write_id);
+    buffer_.current_write_id.resize(size, next_key_->original_write_id);
+    buffer_.bucket.resize(size, next_key_->bucket);
+    while (buffer_.row_id.size() < size) buffer_.row_id.push_back(next_key_->row_id++);
+    return;
   }
-  buffer_.length += static_cast<int64_t>(kept.size());
+  const auto take = [&](const auto& from, auto* to) {
+    to->resize(size);
+    for (size_t i = 0; i < kept.size(); ++i) (*to)[before + i] = from[static_cast<size_t>(kept[i])];
+  };
+  take(events.original_write_id, &buffer_.original_write_id);
+  take(events.bucket, &buffer_.bucket);
+  take(events.row_id, &buffer_.row_id);
+  take(inserts ? events.original_write_id : events.current_write_id, &buffer_.current_write_id);
 }
 
 absl::Status EventOutput::Add(const EventRun& run, const std::vector<int64_t>& kept) {
   if (!kept.empty()) {
     TakeEvents(*run.events, kept);
-    if (options_.kind == EventKind::kInserts) {
+    if (kind_ == EventKind::kInserts) {
       SKEP_ASSIGN_OR_RETURN(std::shared_ptr<arrow::RecordBatch> rows,
                             table::TakeRows(run.rows, kept));
       row_pieces_.push_back(std::move(rows));
@@ -72,11 +83,7 @@ absl::StatusOr<std::shared_ptr<arrow::RecordBatch>> EventOutput::JoinRows() {
 absl::Status EventOutput::Flush() {
   finished_batches_ = 0;
   if (buffer_.length == 0) return absl::OkStatus();
-  if (writer_ == nullptr) {
-    SKEP_ASSIGN_OR_RETURN(writer_,
-                          orc::CreateAcidWriter(fs_, path_, options_.columns, options_.orc));
-  }
-  if (options_.kind == EventKind::kInserts) {
+  if (kind_ == EventKind::kInserts) {
     SKEP_ASSIGN_OR_RETURN(buffer_.rows, JoinRows());
   }
   SKEP_RETURN_IF_ERROR(writer_->Append(buffer_));
@@ -87,7 +94,6 @@ absl::Status EventOutput::Flush() {
 
 absl::StatusOr<orc::FileSummary> EventOutput::Close() {
   SKEP_RETURN_IF_ERROR(Flush());
-  if (writer_ == nullptr) return orc::FileSummary();
   return writer_->Close();
 }
 

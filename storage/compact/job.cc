@@ -1,7 +1,7 @@
 #include "storage/compact/job.h"
 
 #include <algorithm>
-#include <map>
+#include <optional>
 #include <utility>
 
 #include <fmt/format.h>
@@ -10,8 +10,9 @@
 #include "storage/base/log.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
-#include "storage/compact/calendar_choice.h"
-#include "storage/compact/input_check.h"
+#include "storage/compact/inputs.h"
+#include "storage/compact/row_output.h"
+#include "storage/compact/stripe_plan.h"
 #include "storage/compact/verify.h"
 #include "storage/model/errors.h"
 #include "storage/table/source_errors.h"
@@ -23,72 +24,129 @@ namespace {
 
 constexpr std::string_view kAcidVersion = "2";  // H-5
 
-// What planning looked at.
+// Merging delete files holds many readers at once.
+constexpr size_t kMaxDeleteMergeThreads = 2;
+
+// What one listing of the directory calls for.
 struct Prepared {
   Plan plan;
-  std::map<int32_t, table::BucketSources> sources;
+  acid::Selection inputs;
+  Manifest empty_originals;  // replaced by a base without being read
   // Output of an earlier attempt under the same transaction: nobody else can see it.
   std::vector<std::string> own_leftovers;
 };
 
 absl::StatusOr<Prepared> LookAndPlan(fs::FileSystem& fs, const CompactionRequest& request) {
   Prepared prepared;
+  const PlanOptions options{.naming = request.naming, .in_place = request.output_directory.empty()};
   absl::StatusOr<acid::Listing> listed = table::ListDirectory(fs, request.directory);
   SKEP_RETURN_IF_ERROR(table::MissingIfNotFound(listed.status(), request.directory));
   acid::Listing listing = *std::move(listed);
   std::erase_if(listing.dirs, [&](const acid::AcidDir& dir) {
-    const bool own = dir.name.visibility == request.txn && !request.txn.is_none();
+    const bool own =
+        options.in_place && dir.name.visibility == request.txn && !request.txn.is_none();
     if (own) prepared.own_leftovers.push_back(dir.name.name);
     return own;
   });
   const WriteIdSnapshot view = request.write_ids.role == SnapshotRole::kCompactor
                                    ? request.write_ids
                                    : request.write_ids.ForCompactor();
-  SKEP_ASSIGN_OR_RETURN(const acid::Selection selection,
+  SKEP_ASSIGN_OR_RETURN(acid::Selection selection,
                         acid::SelectDirectories(listing, view, request.visibility));
   SKEP_ASSIGN_OR_RETURN(prepared.plan,
-                        MakePlan(request.type, request.txn, listing, selection, view));
+                        MakePlan(request.type, request.txn, listing, selection, view, options));
   if (prepared.plan.outcome != PlanOutcome::kMerge) return prepared;
-  SKEP_RETURN_IF_ERROR(CheckInputNames(fs, request.directory, prepared.plan.inputs));
-  SKEP_ASSIGN_OR_RETURN(
-      prepared.sources,
-      table::CollectSources(fs, request.directory, InputsOf(request.type, selection)));
-  AddBuckets(prepared.sources, &prepared.plan);
+  if (request.type == CompactionType::kRebalance) {
+    SKEP_RETURN_IF_ERROR(
+        Annotate(CheckRebalance(prepared.plan, listing, request.write_ids, request.visibility),
+                 Printable(request.directory)));
+  }
+  prepared.inputs = InputsOf(prepared.plan.type, std::move(selection));
+  for (const acid::OriginalFile& file : listing.originals) {
+    if (file.size == 0 && !prepared.plan.base.empty() &&
+        acid::ParseFileName(fs::BaseName(file.relative_path)).kind == acid::FileKind::kOriginal) {
+      prepared.empty_originals.emplace(file.relative_path, 0);
+    }
+  }
   return prepared;
+}
+
+// Hive reads this as a map from strings to strings.
+std::string CompactedBaseMetadata(TxnId txn) {
+  return fmt::format(
+      R"({{"thisFileVersion":"0","dataFormat":"compacted"{}}})",
+      txn.is_none() ? "" : fmt::format(R"(,"{}":"{}")", acid::kMetadataTxnKey, txn.value()));
 }
 
 class Job {
  public:
-  Job(fs::FileSystem& fs, const CompactionRequest& request, Prepared prepared)
+  Job(fs::FileSystem& fs, const CompactionRequest& request)
       : fs_(fs),
         request_(request),
-        plan_(std::move(prepared.plan)),
-        sources_(std::move(prepared.sources)),
-        own_leftovers_(std::move(prepared.own_leftovers)),
-        temp_dir_(fs::JoinPath(request.directory, acid::CompactorTempDirName(request.txn))) {}
+        target_dir_(request.output_directory.empty() ? request.directory
+                                                     : request.output_directory),
+        temp_dir_(fs::JoinPath(target_dir_, acid::CompactorTempDirName(request.txn))),
+        runner_{
+            std::min(request.threads > 0 ? static_cast<size_t>(request.threads) : AvailableCores(),
+                     kMaxCompactionThreads),
+            [this] { return Report(); }} {}
+
+  absl::StatusOr<Plan> DryRun() {
+    SKEP_RETURN_IF_ERROR(PlanWork());
+    return std::move(plan_);
+  }
 
   absl::StatusOr<CompactionResult> Run() {
-    progress_.buckets = sources_.size();
+    SKEP_RETURN_IF_ERROR(PlanWork());
+    Step(kStepPlanned);
+    if (plan_.outcome != PlanOutcome::kMerge) return CompactionResult{.plan = std::move(plan_)};
     const absl::Status status = RunSteps();
     if (!status.ok()) {
       RemoveOutputs();
       return status;
     }
-    return CompactionResult{.plan = std::move(plan_), .totals = totals_, .outputs = installed_};
+    return CompactionResult{.plan = std::move(plan_),
+                            .totals = totals_,
+                            .bytes = progress_.bytes,
+                            .outputs = installed_};
   }
 
  private:
-  struct BucketOutput {
-    int32_t bucket = 0;
-    int64_t rows = 0;
-    int64_t deletes = 0;
-  };
+  absl::Status PlanWork() {
+    if (request_.rebalance_buckets < 0 || request_.rebalance_buckets > acid::kMaxBuckets) {
+      return MakeError(ErrorReason::kInvalidRequest,
+                       fmt::format("cannot rebalance into {} buckets; choose from 1 to {}",
+                                   request_.rebalance_buckets,
+                                   acid::kMaxBuckets),
+                       {{"field", "buckets"}});
+    }
+    SKEP_ASSIGN_OR_RETURN(prepared_, LookAndPlan(fs_, request_));
+    if (plan_.outcome != PlanOutcome::kMerge) return absl::OkStatus();
+    merge_ = {.columns = request_.columns,
+              .write_ids = request_.write_ids,
+              .batch_rows = request_.batch_rows,
+              .max_open_deletes = request_.max_open_deletes,
+              .min_copy_bytes = request_.min_copy_bytes};
+    merge_.write_ids.role = SnapshotRole::kReader;
+    SKEP_ASSIGN_OR_RETURN(merge_.time_defaults, orc::TimeDefaultsOf(request_.properties));
+    SKEP_ASSIGN_OR_RETURN(
+        inputs_, CollectInputs(fs_, request_.directory, prepared_.inputs, merge_, runner_));
+    SKEP_ASSIGN_OR_RETURN(merge_.orc, inputs_->format.Choose(request_.properties));
+    SKEP_ASSIGN_OR_RETURN(schedule_, PlanStripes(fs_, merge_, runner_, &*inputs_, &plan_));
+    merge_.orc = schedule_.orc;
+    progress_ = {.buckets = plan_.buckets.size(), .bytes = {.total = plan_.bytes.total}};
+    return absl::OkStatus();
+  }
 
   absl::Status RunSteps() {
     SKEP_RETURN_IF_ERROR(Prepare());
-    SKEP_RETURN_IF_ERROR(MergeBuckets());
+    const TaskRunner few{std::min(runner_.threads, kMaxDeleteMergeThreads), runner_.poll};
+    SKEP_RETURN_IF_ERROR(
+        few.Run(plan_.buckets.size(), [this](const Task& task) { return GatherDeletes(task); }));
+    SKEP_RETURN_IF_ERROR(MergeRows());
     SKEP_RETURN_IF_ERROR(Seal());
     SKEP_RETURN_IF_ERROR(Verify());
+    SKEP_RETURN_IF_ERROR(CheckSelectionUnchanged());
     return Install();
   }
 
@@ -96,19 +154,21 @@ class Job {
     if (request_.at_step) request_.at_step(step);
   }
 
-  absl::Status Report(int64_t events_read) {
-    progress_.events_read = events_read;
+  absl::Status Report() const {
     return request_.on_progress ? request_.on_progress(progress_) : absl::OkStatus();
   }
 
   std::string InTemp(const std::string& output) const { return fs::JoinPath(temp_dir_, output); }
-  bool is_major() const { return plan_.type == CompactionType::kMajor; }
+  bool is_major() const { return plan_.type != CompactionType::kMinor; }
+  bool has_suffix() const {
+    return request_.naming == OutputNaming::kHive4 && !plan_.txn.is_none();
+  }
   const std::string& insert_output() const { return is_major() ? plan_.base : plan_.delta; }
+  int32_t BucketOf(const Task& task) const { return plan_.buckets[task.index].bucket; }
 
   absl::Status Prepare() {
-    SKEP_RETURN_IF_ERROR(ChooseWriterOptions());
     SKEP_RETURN_IF_ERROR(fs_.RemoveTree(temp_dir_));
-    for (const std::string& name : own_leftovers_) {
+    for (const std::string& name : prepared_.own_leftovers) {
       SKEP_RETURN_IF_ERROR(fs_.RemoveTree(fs::JoinPath(request_.directory, name)));
     }
     SKEP_RETURN_IF_ERROR(fs_.CreateDirectories(InTemp(insert_output())));
@@ -117,41 +177,65 @@ class Job {
     return absl::OkStatus();
   }
 
-  absl::Status ChooseWriterOptions() {
-    SKEP_ASSIGN_OR_RETURN(orc::WriterOptions writer, orc::WriterOptionsOf(request_.properties));
-    SKEP_ASSIGN_OR_RETURN(const orc::TimeDefaults defaults,
-                          orc::TimeDefaultsOf(request_.properties));
-    writer.calendar = ChooseCalendar(sources_, defaults);
-    merge_options_ = {.columns = request_.columns,
-                      .orc = writer,
-                      .time_defaults = defaults,
-                      .write_ids = request_.write_ids,
-                      .batch_rows = request_.batch_rows,
-                      .max_open_deletes = request_.max_open_deletes,
-                      .scratch_dir = temp_dir_,
-                      .after_batch = [this](int64_t events) { return Report(events); }};
-    return absl::OkStatus();
+  // Brings a bucket's delete events into one file: a minor's output, or what a major applies.
+  absl::Status GatherDeletes(const Task& task) {
+    const std::vector<SurveyedFile>& files = inputs_->buckets.at(BucketOf(task)).deletes;
+    SKEP_ASSIGN_OR_RETURN(const KeyDigest valid,
+                          ExpectedEvents(fs_, files, nullptr, merge_.write_ids, task.poll));
+    std::optional<SurveyedFile> one;
+    if (is_major() && files.size() == 1) {
+      one = files.front();
+    } else if (valid.count > 0) {
+      const std::string path = fs::JoinPath(is_major() ? temp_dir_ : InTemp(plan_.delete_delta),
+                                            acid::BucketFileName(BucketOf(task)));
+      SKEP_ASSIGN_OR_RETURN(const table::SourceFile merged,
+                            MergeDeletes(fs_, files, path, temp_dir_, merge_, task.poll));
+      SKEP_RETURN_IF_ERROR(VerifyOutput(fs_, merged, valid, task.poll));
+      SKEP_ASSIGN_OR_RETURN(one, SurveyFile(fs_, merged, merge_.write_ids, task.poll));
+    }
+    return task.deliver([this, &files, one = std::move(one)]() mutable {
+      RecordDeletes(files, std::move(one));
+      return absl::OkStatus();
+    });
   }
 
-  absl::Status MergeBuckets() {
-    for (const auto& [bucket, sources] : sources_) {
-      SKEP_RETURN_IF_ERROR(Report(0));
-      const std::string file = acid::BucketFileName(bucket);
-      const std::string inserts = fs::JoinPath(InTemp(insert_output()), file);
-      auto merged = is_major() ? MergeMajor(fs_, sources, inserts, merge_options_)
-                               : MergeMinor(fs_,
-                                            sources,
-                                            inserts,
-                                            fs::JoinPath(InTemp(plan_.delete_delta), file),
-                                            merge_options_);
-      if (!merged.ok()) return merged.status();
-      totals_ += *merged;
-      outputs_.push_back(
-          {.bucket = bucket, .rows = merged->rows_written, .deletes = merged->deletes_written});
+  void RecordDeletes(const std::vector<SurveyedFile>& files, std::optional<SurveyedFile> merged) {
+    for (const SurveyedFile& file : files) {
+      totals_ += {.deletes_read = file.valid.count + file.invalid, .deletes_aborted = file.invalid};
+      for (const SurveyedStripe& stripe : file.stripes) progress_.bytes.rewritten += stripe.bytes;
+    }
+    if (!merged) return;
+    if (is_major()) {
+      const int32_t bucket = merged->source.bucket;
+      merged->source.tail.reset();
+      rows_.deletes.emplace(bucket, *std::move(merged));
+    } else {
+      totals_ += {.deletes_written = merged->valid.count,
+                  .bytes_written = static_cast<int64_t>(merged->source.tail->file_length),
+                  .files_written = 1};
+    }
+  }
+
+  absl::Status MergeRows() {
+    rows_.directory = InTemp(insert_output());
+    if (plan_.type == CompactionType::kRebalance) {
+      const int32_t asked = request_.rebalance_buckets;
+      rows_.rebalancing = {plan_.highest_write_id.value(),
+                           asked > 0 ? asked : static_cast<int32_t>(plan_.buckets.size())};
+    }
+    rows_.poll = runner_.poll;
+    rows_.on_written = [this](const CompactionBytes& bytes, int64_t rows) {
+      progress_.bytes.copied += bytes.copied;
+      progress_.bytes.rewritten += bytes.rewritten;
+      progress_.events_read += rows;
+    };
+    rows_.on_bucket_done = [this] {
       ++progress_.buckets_merged;
       Step(kStepBucketMerged);
-    }
-    return absl::OkStatus();
+    };
+    SKEP_ASSIGN_OR_RETURN(const MergeTotals written, WriteRows(fs_, schedule_, merge_, rows_));
+    totals_ += written;
+    return Report();
   }
 
   // Decides which outputs there are (OUT-4, OUT-6), marks them and makes them durable in place.
@@ -160,52 +244,69 @@ class Job {
     // A base hides history also without rows. A delta without rows stands for inputs that had
     // nothing valid: without it they would stay for ever.
     if (is_major() || totals_.rows_written > 0 || names_.empty()) names_.push_back(insert_output());
+    Manifest manifest = inputs_->manifest;
+    manifest.merge(prepared_.empty_originals);
     for (const std::string& name : names_) {
       SKEP_RETURN_IF_ERROR(fs::WriteSmallFile(
           fs_, fs::JoinPath(InTemp(name), acid::kAcidVersionFile), kAcidVersion));
-      SKEP_RETURN_IF_ERROR(fs_.SyncDirectory(InTemp(name)));
+      SKEP_RETURN_IF_ERROR(WriteManifest(fs_, InTemp(name), manifest));
     }
-    SKEP_RETURN_IF_ERROR(fs_.SyncDirectory(temp_dir_));
+    if (is_major() && !has_suffix()) {
+      SKEP_RETURN_IF_ERROR(fs::WriteSmallFile(fs_,
+                                              fs::JoinPath(InTemp(plan_.base), acid::kMetadataFile),
+                                              CompactedBaseMetadata(plan_.txn)));
+    }
     Step(kStepSealed);
     return absl::OkStatus();
   }
 
+  // Delete files have been verified by GatherDeletes.
   absl::Status Verify() {
-    if (is_major() &&
-        totals_.rows_read - totals_.rows_deleted - totals_.rows_aborted != totals_.rows_written) {
-      return MakeError(ErrorReason::kInternal,
-                       fmt::format("compaction of {}: {} rows read, {} deleted, {} aborted, but {} "
-                                   "written; the output is thrown away, the inputs stay",
-                                   Printable(request_.directory),
-                                   totals_.rows_read,
-                                   totals_.rows_deleted,
-                                   totals_.rows_aborted,
-                                   totals_.rows_written),
-                       {{"path", request_.directory}});
+    std::vector<std::pair<int32_t, KeyDigest>> expected(plan_.buckets.size());
+    SKEP_RETURN_IF_ERROR(runner_.Run(expected.size(), [&](const Task& task) -> absl::Status {
+      const int32_t bucket = BucketOf(task);
+      SKEP_ASSIGN_OR_RETURN(const KeyDigest digest,
+                            ExpectedEvents(fs_,
+                                           inputs_->buckets.at(bucket).inserts,
+                                           rows_.DeletesOf(bucket),
+                                           merge_.write_ids,
+                                           task.poll));
+      expected[task.index] = {bucket, digest};
+      return absl::OkStatus();
+    }));
+    if (plan_.type == CompactionType::kRebalance) {
+      int64_t live = 0;
+      for (const auto& [bucket, digest] : std::exchange(expected, {})) live += digest.count;
+      for (int32_t bucket = 0; bucket < rows_.rebalancing.buckets; ++bucket) {
+        expected.emplace_back(bucket, KeyDigest::Of(rows_.rebalancing.RowsOf(bucket, live)));
+      }
     }
-    const auto report = [this](int64_t events) { return Report(events); };
-    for (const BucketOutput& output : outputs_) {
-      SKEP_RETURN_IF_ERROR(VerifyOutput(
-          fs_, InTemp(insert_output()), output.bucket, EventKind::kInserts, output.rows, report));
-      if (is_major()) continue;
-      SKEP_RETURN_IF_ERROR(VerifyOutput(fs_,
-                                        InTemp(plan_.delete_delta),
-                                        output.bucket,
-                                        EventKind::kDeletes,
-                                        output.deletes,
-                                        report));
-    }
+    SKEP_RETURN_IF_ERROR(runner_.Run(expected.size(), [&](const Task& task) {
+      const auto& [bucket, digest] = expected[task.index];
+      return VerifyOutput(fs_, {.path = rows_.PathOf(bucket), .bucket = bucket}, digest, task.poll);
+    }));
     Step(kStepVerified);
     return absl::OkStatus();
   }
 
+  // The output would hide whatever the first listing missed.
+  absl::Status CheckSelectionUnchanged() {
+    SKEP_ASSIGN_OR_RETURN(const Prepared now, LookAndPlan(fs_, request_));
+    SKEP_RETURN_IF_ERROR(
+        CheckInputsUnchanged(fs_, request_.directory, now.inputs, inputs_->manifest, runner_));
+    // A straddling batch that has appeared lowers the id; one that is gone does no harm.
+    const bool same =
+        now.plan.inputs == plan_.inputs && now.plan.highest_write_id >= plan_.highest_write_id;
+    return same ? absl::OkStatus() : InputChanged(request_.directory);
+  }
+
   // Neither half of a pair counts before the transaction commits, and it commits only after both.
   absl::Status Install() {
+    SKEP_RETURN_IF_ERROR(Report());  // the last chance to stop an output with a Hive 3 name
     for (const std::string& name : names_) {
-      SKEP_RETURN_IF_ERROR(
-          fs_.RenameNoReplace(InTemp(name), fs::JoinPath(request_.directory, name)));
+      SKEP_RETURN_IF_ERROR(fs_.RenameNoReplace(InTemp(name), fs::JoinPath(target_dir_, name)));
       installed_.push_back(name);
-      SKEP_RETURN_IF_ERROR(fs_.SyncDirectory(request_.directory));
+      SKEP_RETURN_IF_ERROR(fs_.SyncDirectory(target_dir_));
       if (name != names_.back()) Step(kStepDeleteDeltaInstalled);
     }
     Step(kStepInstalled);
@@ -224,7 +325,8 @@ class Job {
   void RemoveOutputs() {
     std::vector<std::string> paths = {temp_dir_};
     for (const std::string& name : installed_) {
-      paths.push_back(fs::JoinPath(request_.directory, name));
+      const bool live = !has_suffix() && request_.output_directory.empty();
+      if (!live) paths.push_back(fs::JoinPath(target_dir_, name));
     }
     for (const std::string& path : paths) {
       const absl::Status status = fs_.RemoveTree(path);
@@ -235,14 +337,17 @@ class Job {
 
   fs::FileSystem& fs_;
   const CompactionRequest& request_;
-  Plan plan_;
-  const std::map<int32_t, table::BucketSources> sources_;
-  const std::vector<std::string> own_leftovers_;
+  const std::string target_dir_;
   const std::string temp_dir_;
-  MergeOptions merge_options_;
+  const TaskRunner runner_;
+  Prepared prepared_;
+  Plan& plan_ = prepared_.plan;
+  MergeOptions merge_;
+  std::optional<Inputs> inputs_;
+  Schedule schedule_;
+  RowOutputOptions rows_;
   CompactionProgress progress_;
   MergeTotals totals_;
-  std::vector<BucketOutput> outputs_;
   std::vector<std::string> names_;  // outputs that will be installed, in order
   std::vector<std::string> installed_;
 };
@@ -250,18 +355,12 @@ class Job {
 }  // namespace
 
 absl::StatusOr<Plan> PlanCompaction(fs::FileSystem& fs, const CompactionRequest& request) {
-  SKEP_ASSIGN_OR_RETURN(Prepared prepared, LookAndPlan(fs, request));
-  return std::move(prepared.plan);
+  return Job(fs, request).DryRun();
 }
 
 absl::StatusOr<CompactionResult> RunCompaction(fs::FileSystem& fs,
                                                const CompactionRequest& request) {
-  SKEP_ASSIGN_OR_RETURN(Prepared prepared, LookAndPlan(fs, request));
-  if (request.at_step) request.at_step(kStepPlanned);
-  if (prepared.plan.outcome != PlanOutcome::kMerge) {
-    return CompactionResult{.plan = std::move(prepared.plan), .totals = {}, .outputs = {}};
-  }
-  return Job(fs, request, std::move(prepared)).Run();
+  return Job(fs, request).Run();
 }
 
 }  // namespace skep::compact

@@ -9,7 +9,8 @@
 // Everything is built in `.skep-tmp-<txn>` beside the inputs and renamed into place whole (BD-7).
 // Nothing that exists is changed. Until the transaction commits readers ignore the output by its
 // visibility suffix, so a crash at any point leaves the table as it was; what is left over is
-// removed by SweepTemporary or as an aborted directory.
+// removed by SweepTemporary or as an aborted directory. An output with a Hive 3 name is instead
+// live from its rename on, so there is only one and it is never removed.
 
 #include <cstdint>
 #include <functional>
@@ -37,7 +38,7 @@ namespace skep::compact {
 struct CompactionProgress {
   size_t buckets = 0;
   size_t buckets_merged = 0;
-  int64_t events_read = 0;  // of the bucket at hand, merging or verifying
+  int64_t events_read = 0;  // insert events, of all buckets so far
   CompactionBytes bytes;
 };
 
@@ -84,14 +85,13 @@ struct CompactionResult {
   std::vector<std::string> outputs;  // directories installed, by name
 };
 
-// What would be done; looks at the directory and at tails, writes nothing.
+// What would be done; looks at the directory and at tails and row ids, writes nothing.
 absl::StatusOr<Plan> PlanCompaction(fs::FileSystem& fs, const CompactionRequest& request);
 
-// On OK all outputs are durable under their final names. On an error outputs and temporary files of
-// this transaction are removed as far as possible, the inputs are as they were. Errors: those of
-// listing, selection (kNotEnoughHistory) and CollectSources (kLegacyLayout, kMalformedDirectory,
-// kCorruptFile, …); kNotSupported for a rebalance, for files whose columns cannot become the
-// table's; kStorageUnwritable; what on_progress returned.
+// On OK all outputs are durable under their final names. On an error the inputs are as they were,
+// and temporary files and outputs that no reader can see are removed as far as possible. Errors:
+// those of listing, selection, MakePlan, CheckRebalance and CollectInputs; kNotEnoughHistory if the
+// inputs changed meanwhile; kStorageUnwritable; what on_progress returned.
 absl::StatusOr<CompactionResult> RunCompaction(fs::FileSystem& fs,
                                                const CompactionRequest& request);
 

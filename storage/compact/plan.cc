@@ -46,7 +46,7 @@ int64_t HighestWriteId(const acid::Selection& selection,
 // WK-8. Empty: enough.
 std::string WhyNotEnough(CompactionType type, const acid::Selection& selection) {
   const size_t deltas = selection.deltas.size();
-  if (type == CompactionType::kMajor) {
+  if (type != CompactionType::kMinor) {
     if (!selection.originals.empty() || deltas + (selection.base ? 1 : 0) > 1) return {};
     return deltas == 0 && !selection.base ? "there is no data"
                                           : "there is one directory only, nothing to merge it with";
@@ -59,9 +59,59 @@ std::string WhyNotEnough(CompactionType type, const acid::Selection& selection) 
   return {};
 }
 
-void NameOutputs(const acid::Selection& selection, Plan* plan) {
-  if (plan->type == CompactionType::kMajor) {
-    plan->base = acid::BaseDirName(plan->highest_write_id, plan->txn);
+bool HasVisibilitySuffix(const acid::AcidDir& dir) { return !dir.name.visibility.is_none(); }
+
+bool AnyHasVisibilitySuffix(const acid::Selection& selection) {
+  return (selection.base && HasVisibilitySuffix(*selection.base)) ||
+         std::ranges::any_of(selection.deltas, HasVisibilitySuffix);
+}
+
+// Whether a base is worth writing although there is nothing to merge.
+bool RewritesSingleInput(CompactionType type,
+                         const acid::Selection& selection,
+                         const WriteIdSnapshot& write_ids,
+                         const PlanOptions& options) {
+  if (type == CompactionType::kMinor || InputNames(selection).empty()) return false;
+  if (type == CompactionType::kRebalance || !options.in_place) return true;
+  if (options.naming == OutputNaming::kHive3 && AnyHasVisibilitySuffix(selection)) return true;
+  return std::ranges::any_of(selection.deltas, [&](const acid::AcidDir& delta) {
+    return !HasVisibilitySuffix(delta) &&
+           write_ids.ids.RangeAborted(delta.name.min_write_id, delta.name.max_write_id) !=
+               RangeAnswer::kNone;
+  });
+}
+
+// Why a minor with Hive 3 names has to run as a major. Empty: it does not.
+std::string WhyMajorForHive3(const acid::Selection& selection) {
+  const bool merges = WhyNotEnough(CompactionType::kMinor, selection).empty();
+  if (merges ? selection.base && HasVisibilitySuffix(*selection.base)
+             : AnyHasVisibilitySuffix(selection)) {
+    return "a minor would leave a directory whose name Hive 3 cannot read";
+  }
+  const auto is_other_kind = [&](const acid::AcidDir& delta) {
+    return delta.name.kind != selection.deltas.front().name.kind;
+  };
+  if (merges && std::ranges::any_of(selection.deltas, is_other_kind)) {
+    return "a delta and a delete delta with Hive 3 names cannot be installed atomically";
+  }
+  return {};
+}
+
+int64_t HighestInputWriteId(const acid::Selection& selection) {
+  int64_t highest = selection.base ? selection.base->name.max_write_id : 0;
+  for (const acid::AcidDir& delta : selection.deltas) {
+    highest = std::max(highest, delta.name.max_write_id);
+  }
+  return highest;
+}
+
+void NameOutputs(const acid::Selection& selection, OutputNaming naming, Plan* plan) {
+  const bool hive3 = naming == OutputNaming::kHive3;
+  const TxnId suffix = hive3 ? TxnId() : plan->txn;
+  if (plan->type != CompactionType::kMinor) {
+    // Without a suffix, a higher id could be the name of an aborted overwrite's base.
+    plan->base = acid::BaseDirName(
+        hive3 ? WriteId(HighestInputWriteId(selection)) : plan->highest_write_id, suffix);
     return;
   }
   // OUT-1, OUT-2: one range for both, that of the inputs.
@@ -72,29 +122,20 @@ void NameOutputs(const acid::Selection& selection, Plan* plan) {
     max = std::max(max, delta.name.max_write_id);
   }
   const auto name = [&](acid::DirKind kind) {
-    return acid::DeltaDirName(kind, WriteId(min), WriteId(max), std::nullopt, plan->txn);
+    return acid::DeltaDirName(kind, WriteId(min), WriteId(max), std::nullopt, suffix);
   };
   plan->delta = name(acid::DirKind::kDelta);
   plan->delete_delta = name(acid::DirKind::kDeleteDelta);
 }
 
-std::string WhyMerged(const table::SourceFile& file) {
-  if (file.dir && file.dir->kind == acid::DirKind::kDeleteDelta) return "delete events are merged";
-  if (file.synthetic) return "its rows carry no row ids yet";
-  return "stripes are not copied in this version";
-}
-
-InputFilePlan PlanFile(const table::SourceFile& file) {
-  InputFilePlan plan{.path = file.path,
-                     .holds_deletes = file.dir && file.dir->kind == acid::DirKind::kDeleteDelta};
-  if (file.tail == nullptr) return plan;
-  for (const orc::Stripe& stripe : file.tail->stripes) {
-    plan.stripes.push_back({.rows = stripe.rows,
-                            .bytes = stripe.length(),
-                            .action = StripeAction::kMerge,
-                            .because = WhyMerged(file)});
+// An obsolete or aborted directory that has the name of an output. Empty: there is none.
+std::string DirectoryInTheWay(const Plan& plan, const acid::Selection& selection) {
+  for (const auto* names : {&selection.obsolete, &selection.aborted}) {
+    for (const std::string& name : *names) {
+      if (name == plan.base || name == plan.delta || name == plan.delete_delta) return name;
+    }
   }
-  return plan;
+  return {};
 }
 
 }  // namespace
@@ -103,20 +144,30 @@ absl::StatusOr<Plan> MakePlan(CompactionType type,
                               TxnId txn,
                               const acid::Listing& listing,
                               const acid::Selection& selection,
-                              const WriteIdSnapshot& write_ids) {
-  if (type == CompactionType::kRebalance) {
+                              const WriteIdSnapshot& write_ids,
+                              const PlanOptions& options) {
+  const bool hive3 = options.naming == OutputNaming::kHive3;
+  if (type == CompactionType::kRebalance && hive3) {
     return MakeError(ErrorReason::kNotSupported,
-                     "rebalance compaction comes with a later release; ask for a major one",
+                     "a rebalance changes row ids, which is only safe if its output appears when "
+                     "its transaction commits, and Hive 3 names cannot do that; ask for a major "
+                     "compaction, or use Hive 4 names",
                      {{"what", "rebalance compaction"}});
   }
+  const std::string why_major =
+      hive3 && type == CompactionType::kMinor ? WhyMajorForHive3(selection) : "";
+  if (!why_major.empty()) type = CompactionType::kMajor;
   Plan plan{.type = type, .txn = txn};
   const std::vector<const acid::AcidDirName*> straddlers =
       Straddlers(listing, selection, write_ids.ids.high);
   for (const acid::AcidDirName* name : straddlers) plan.left_out.push_back(name->name);
   plan.highest_write_id = WriteId(HighestWriteId(selection, straddlers, write_ids.ids.high));
+  // A list that shows everything has no id to name a base by.
+  if (write_ids.ids.high == INT64_MAX)
+    plan.highest_write_id = WriteId(HighestInputWriteId(selection));
 
   plan.because = WhyNotEnough(type, selection);
-  if (!plan.because.empty()) {
+  if (!plan.because.empty() && !RewritesSingleInput(type, selection, write_ids, options)) {
     if (!selection.obsolete.empty() || !selection.aborted.empty()) {
       plan.outcome = PlanOutcome::kCleanOnly;
       plan.because += fmt::format("; {} obsolete and {} aborted directories wait for cleaning",
@@ -125,18 +176,46 @@ absl::StatusOr<Plan> MakePlan(CompactionType type,
     }
     return plan;
   }
-  plan.outcome = PlanOutcome::kMerge;
-  if (type == CompactionType::kMajor) {
-    for (const acid::OriginalFile& file : selection.originals) {
-      plan.inputs.push_back(file.relative_path);
-    }
-    if (selection.base) plan.inputs.push_back(selection.base->name.name);
+  NameOutputs(selection, options.naming, &plan);
+  if (const std::string taken = DirectoryInTheWay(plan, selection);
+      options.in_place && !taken.empty()) {
+    plan.outcome = PlanOutcome::kCleanOnly;
+    plan.because = taken + " has the output's name; compact again after it has been cleaned";
+    plan.base = plan.delta = plan.delete_delta = "";
+    return plan;
   }
-  for (const acid::AcidDir& delta : selection.deltas) plan.inputs.push_back(delta.name.name);
+  plan.outcome = PlanOutcome::kMerge;
+  plan.inputs = InputNames(InputsOf(type, selection));
   plan.because =
       fmt::format("{} inputs up to write id {}", plan.inputs.size(), plan.highest_write_id.value());
-  NameOutputs(selection, &plan);
+  if (!why_major.empty()) plan.because += "; runs as a major because " + why_major;
   return plan;
+}
+
+absl::Status CheckRebalance(const Plan& plan,
+                            const acid::Listing& listing,
+                            const WriteIdSnapshot& write_ids,
+                            const acid::Visibility& visibility) {
+  const int64_t highest = plan.highest_write_id.value();
+  for (const acid::AcidDir& dir : listing.dirs) {
+    const acid::AcidDirName& name = dir.name;
+    // Inserts matter if they could have the write id that the rebalanced rows get.
+    const bool conflicts =
+        name.max_write_id > highest &&
+        (name.kind == acid::DirKind::kDeleteDelta || name.min_write_id <= highest);
+    if (!conflicts || visibility.Judge(name.visibility) == acid::Visibility::Answer::kAborted ||
+        write_ids.ids.RangeAborted(name.min_write_id, name.max_write_id) == RangeAnswer::kAll) {
+      continue;
+    }
+    return MakeError(
+        ErrorReason::kOperationNotAllowed,
+        fmt::format("cannot rebalance up to write id {}: {} would stay and depends on "
+                    "the old row ids; try again when the table's open writes have ended",
+                    highest,
+                    Printable(name.name)),
+        {{"path", name.name}});
+  }
+  return absl::OkStatus();
 }
 
 acid::Selection InputsOf(CompactionType type, acid::Selection selection) {
@@ -147,22 +226,21 @@ acid::Selection InputsOf(CompactionType type, acid::Selection selection) {
   return selection;
 }
 
-void AddBuckets(const std::map<int32_t, table::BucketSources>& sources, Plan* plan) {
-  plan->buckets.clear();
-  for (const auto& [bucket, files] : sources) {
-    BucketPlan bucket_plan{.bucket = bucket};
-    for (const table::SourceFile& file : files.inserts) bucket_plan.files.push_back(PlanFile(file));
-    for (const table::SourceFile& file : files.deletes) bucket_plan.files.push_back(PlanFile(file));
-    plan->buckets.push_back(std::move(bucket_plan));
-  }
+std::vector<std::string> InputNames(const acid::Selection& selection) {
+  std::vector<std::string> names;
+  for (const acid::OriginalFile& file : selection.originals) names.push_back(file.relative_path);
+  if (selection.base) names.push_back(selection.base->name.name);
+  for (const acid::AcidDir& delta : selection.deltas) names.push_back(delta.name.name);
+  return names;
 }
 
 std::string DescribePlan(const Plan& plan) {
-  std::string text = fmt::format("{} compaction by transaction {}, up to write id {}: {}\n",
-                                 CompactionTypeName(plan.type),
-                                 plan.txn.value(),
-                                 plan.highest_write_id.value(),
-                                 plan.because);
+  std::string text =
+      fmt::format("{} compaction{}, up to write id {}: {}\n",
+                  CompactionTypeName(plan.type),
+                  plan.txn.is_none() ? "" : fmt::format(" by transaction {}", plan.txn.value()),
+                  plan.highest_write_id.value(),
+                  plan.because);
   for (const std::string& name : plan.left_out) {
     text += fmt::format("  left out: {} (a batch that is not resolved yet)\n", Printable(name));
   }
@@ -172,6 +250,8 @@ std::string DescribePlan(const Plan& plan) {
   for (const std::string* output : {&plan.base, &plan.delete_delta, &plan.delta}) {
     if (!output->empty()) text += fmt::format("  output: {}\n", *output);
   }
+  text +=
+      fmt::format("  {} bytes to copy, {} to rewrite\n", plan.bytes.copied, plan.bytes.rewritten);
   for (const BucketPlan& bucket : plan.buckets) {
     text += fmt::format("  bucket {}:\n", bucket.bucket);
     for (const InputFilePlan& file : bucket.files) {
@@ -183,7 +263,7 @@ std::string DescribePlan(const Plan& plan) {
                             stripe.rows,
                             stripe.bytes,
                             stripe.action == StripeAction::kCopy ? "copy" : "merge",
-                            stripe.because);
+                            Printable(stripe.because));
       }
     }
   }

@@ -4,7 +4,6 @@
 // carried out by RunCompaction. Pure.
 
 #include <cstdint>
-#include <map>
 #include <string>
 #include <vector>
 
@@ -59,24 +58,37 @@ struct Plan {
   std::string delete_delta;
   std::vector<std::string> inputs;    // directories and originals that are read, in selection order
   std::vector<std::string> left_out;  // batches that the highest write id falls into (OUT-15)
-  std::vector<BucketPlan> buckets;    // by AddBuckets
-  CompactionBytes bytes;              // expected, by AddBuckets
+  std::vector<BucketPlan> buckets;    // by PlanStripes
+  CompactionBytes bytes;              // expected, by PlanStripes
+};
+
+struct PlanOptions {
+  OutputNaming naming = OutputNaming::kHive4;
+  bool in_place = true;  // false: the output goes to another directory
 };
 
 // `selection` is that of `listing` under `write_ids`, the compactor's view
 // (WriteIdSnapshot::ForCompactor), with the compactor's own transaction not counted as visible.
-// Errors: kNotSupported for a rebalance.
+// With Hive 3 names a minor may become a major. Errors: kNotSupported for a rebalance with them.
 absl::StatusOr<Plan> MakePlan(CompactionType type,
                               TxnId txn,
                               const acid::Listing& listing,
                               const acid::Selection& selection,
-                              const WriteIdSnapshot& write_ids);
+                              const WriteIdSnapshot& write_ids,
+                              const PlanOptions& options = {});
+
+// A rebalance changes row ids, so no directory that it leaves behind may refer to them. `write_ids`
+// should not be cut to the compactor's view. Errors: kOperationNotAllowed naming the directory.
+absl::Status CheckRebalance(const Plan& plan,
+                            const acid::Listing& listing,
+                            const WriteIdSnapshot& write_ids,
+                            const acid::Visibility& visibility);
 
 // What a compaction of this type reads of a selection: a minor leaves base and originals alone.
 acid::Selection InputsOf(CompactionType type, acid::Selection selection);
 
-// Which files and stripes each bucket's merge reads, from the sources of InputsOf.
-void AddBuckets(const std::map<int32_t, table::BucketSources>& sources, Plan* plan);
+// Originals, base and deltas, in that order.
+std::vector<std::string> InputNames(const acid::Selection& selection);
 
 // Several lines, for `explain` and logs.
 std::string DescribePlan(const Plan& plan);

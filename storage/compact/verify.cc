@@ -1,12 +1,12 @@
 #include "storage/compact/verify.h"
 
+#include <algorithm>
 #include <optional>
 #include <utility>
 #include <vector>
 
 #include <fmt/format.h>
 
-#include "storage/acid/names.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/model/errors.h"
@@ -24,48 +24,102 @@ absl::Status Wrong(const std::string& path, std::string_view what) {
                    {{"path", path}});
 }
 
+// Finds the valid rows with given ids. The ids must ascend from call to call.
+class RowFinder {
+ public:
+  RowFinder(fs::FileSystem& fs,
+            const std::vector<SurveyedFile>& files,
+            const WriteIdSnapshot& write_ids,
+            const Action& poll)
+      : fs_(fs), write_ids_(write_ids), poll_(poll) {
+    for (const SurveyedFile& file : files) pending_.push_back(&file);
+    std::ranges::sort(pending_, std::greater(), [](const SurveyedFile* file) {
+      return file->stripes.front().first();
+    });
+  }
+
+  absl::StatusOr<bool> Contains(const orc::AcidKey& key) {
+    for (; !pending_.empty() && pending_.back()->stripes.front().first() <= key;
+         pending_.pop_back()) {
+      if (pending_.back()->stripes.back().last() < key) continue;
+      SKEP_ASSIGN_OR_RETURN(KeyCursor cursor,
+                            KeyCursor::Open(fs_, pending_.back()->source, write_ids_, poll_));
+      std::erase_if(open_, [](const KeyCursor& open) { return open.done(); });
+      open_.push_back(std::move(cursor));
+    }
+    for (KeyCursor& cursor : open_) {
+      SKEP_RETURN_IF_ERROR(cursor.SeekValid(key));
+      if (!cursor.done() && cursor.run().first <= key) return true;
+    }
+    return false;
+  }
+
+ private:
+  fs::FileSystem& fs_;
+  const WriteIdSnapshot& write_ids_;
+  const Action& poll_;
+  std::vector<const SurveyedFile*> pending_;  // the lowest row ids last
+  std::vector<KeyCursor> open_;
+};
+
+absl::StatusOr<KeyDigest> DigestOfFile(fs::FileSystem& fs,
+                                       const table::SourceFile& file,
+                                       const Action& poll) {
+  const WriteIdSnapshot everything = EverythingVisible();
+  // The cursor checks the order, bucket and operation of every event.
+  SKEP_ASSIGN_OR_RETURN(KeyCursor cursor, KeyCursor::Open(fs, file, everything, poll));
+  KeyDigest digest;
+  while (!cursor.done()) {
+    digest += KeyDigest::Of(cursor.run());
+    SKEP_RETURN_IF_ERROR(cursor.Next());
+  }
+  return digest;
+}
+
 }  // namespace
 
-absl::Status VerifyOutput(fs::FileSystem& fs,
-                          const std::string& output_dir,
-                          int32_t bucket,
-                          EventKind kind,
-                          int64_t expected,
-                          const std::function<absl::Status(int64_t)>& after_batch) {
-  const std::string path = fs::JoinPath(output_dir, acid::BucketFileName(bucket));
-  if (expected == 0) {
-    const absl::Status absent = fs.Stat(path).status();
-    return absent.code() == absl::StatusCode::kNotFound ? absl::OkStatus()
-                                                        : Wrong(path, "should not be there");
-  }
-  SKEP_ASSIGN_OR_RETURN(const std::optional<acid::AcidDirName> dir,
-                        acid::ParseDirName(fs::BaseName(output_dir)));
-  const table::SourceFile file{.path = path, .dir = dir, .bucket = bucket};
-  // OpenSource checks order, bucket and operation of every event.
-  auto reader = table::OpenSource(fs,
-                                  file,
-                                  orc::ReaderOptions{},
-                                  {.columns = std::vector<std::string>(), .stripes = std::nullopt});
-  if (!reader.ok()) return Wrong(path, "cannot be read: " + MessageOf(reader.status()));
-  int64_t events = 0;
-  while (true) {
-    auto batch = (*reader)->Next();
-    if (!batch.ok()) return Wrong(path, "cannot be read: " + MessageOf(batch.status()));
-    if (*batch == nullptr) break;
-    events += (*batch)->length;
-    if (kind == EventKind::kInserts) {
-      for (size_t i = 0; i < (*batch)->current_write_id.size(); ++i) {
-        if ((*batch)->current_write_id[i] != (*batch)->original_write_id[i]) {
-          return Wrong(path, "has an insert whose current write id is not its own");
-        }
-      }
+absl::StatusOr<KeyDigest> ExpectedEvents(fs::FileSystem& fs,
+                                         const std::vector<SurveyedFile>& files,
+                                         const SurveyedFile* deletes,
+                                         const WriteIdSnapshot& write_ids,
+                                         const Action& poll) {
+  KeyDigest expected;
+  for (const SurveyedFile& file : files) expected += file.valid;
+  if (deletes == nullptr) return expected;
+  RowFinder rows(fs, files, write_ids, poll);
+  std::optional<orc::AcidKey> previous;
+  SKEP_ASSIGN_OR_RETURN(KeyCursor cursor, KeyCursor::Open(fs, deletes->source, write_ids, poll));
+  while (!cursor.done()) {
+    for (int64_t i = 0; i < cursor.run().length && cursor.valid(); ++i) {
+      const orc::AcidKey key = cursor.run().KeyAt(i);
+      if (std::exchange(previous, key) == key) continue;
+      SKEP_ASSIGN_OR_RETURN(const bool found, rows.Contains(key));
+      if (found) expected -= KeyDigest::Of({key, 1, key.original_write_id});
     }
-    if (after_batch) SKEP_RETURN_IF_ERROR(after_batch(events));
+    SKEP_RETURN_IF_ERROR(cursor.Next());
   }
-  if (events != expected) {
-    return Wrong(path, fmt::format("has {} events where {} were written", events, expected));
+  return expected;
+}
+
+absl::Status VerifyOutput(fs::FileSystem& fs,
+                          const table::SourceFile& output,
+                          const KeyDigest& expected,
+                          const Action& poll) {
+  const std::string& path = output.path;
+  if (expected.count == 0) {
+    const absl::Status present = fs.Stat(path).status();
+    if (present.ok()) return Wrong(path, "should not be there");
+    return absl::IsNotFound(present) ? absl::OkStatus() : present;
   }
-  return absl::OkStatus();
+  absl::Status polled;
+  const auto found = DigestOfFile(fs, output, [&] { return polled = poll(); });
+  SKEP_RETURN_IF_ERROR(polled);
+  if (!found.ok()) return Wrong(path, "cannot be read: " + MessageOf(found.status()));
+  if (found->count != expected.count) {
+    return Wrong(
+        path, fmt::format("has {} events where the inputs have {}", found->count, expected.count));
+  }
+  return *found == expected ? absl::OkStatus() : Wrong(path, "has other row ids than the inputs");
 }
 
 }  // namespace skep::compact

@@ -1,26 +1,30 @@
 #pragma once
 
-// The check of an output before it is installed: written files are read again.
+// The check of an output before it is installed. Its row ids are read back and compared with what
+// the inputs call for, which is worked out without the stripe plan or the merge.
 
-#include <cstdint>
-#include <functional>
-#include <string>
+#include <vector>
 
-#include <absl/status/status.h>
+#include <absl/status/statusor.h>
 
-#include "storage/compact/event_merge.h"
-#include "storage/fs/file_system.h"
+#include "storage/compact/survey.h"
 
 namespace skep::compact {
 
-// The bucket's file in the output directory holds `expected` events of the kind, sorted (inserts:
-// each row id once), all of that bucket; where none are expected there is no file. `after_batch` as
-// in EventMerge. Errors: kInternal naming the file and what is wrong with it.
+// The valid events of `files`, less the rows that a valid event of `deletes` names. `deletes` may
+// be null, and then nothing is read.
+absl::StatusOr<KeyDigest> ExpectedEvents(fs::FileSystem& fs,
+                                         const std::vector<SurveyedFile>& files,
+                                         const SurveyedFile* deletes,
+                                         const WriteIdSnapshot& write_ids,
+                                         const Action& poll);
+
+// The file holds exactly the expected events, in order, all of its bucket and of its directory's
+// kind; where none are expected there is no file. Errors: kInternal naming the file and what is
+// wrong with it; those of `poll`.
 absl::Status VerifyOutput(fs::FileSystem& fs,
-                          const std::string& output_dir,
-                          int32_t bucket,
-                          EventKind kind,
-                          int64_t expected,
-                          const std::function<absl::Status(int64_t)>& after_batch);
+                          const table::SourceFile& output,
+                          const KeyDigest& expected,
+                          const Action& poll);
 
 }  // namespace skep::compact

@@ -83,7 +83,7 @@ TEST_F(JobTest, MajorOfTheWorkedExampleKeepsTheRowId) {
                           "delta_0000001_0000001_0000",
                           "delta_0000002_0000002_0000"));
   EXPECT_THAT(NamesIn(root_ / "base_0000003_v0000007"),
-              ElementsAre("_orc_acid_version", "bucket_00000"));
+              ElementsAre("_orc_acid_version", "_skep_inputs", "bucket_00000"));
   EXPECT_THAT(fs::ReadSmallFile(posix_, root_ / "base_0000003_v0000007/_orc_acid_version", 10),
               testing::IsOkAndHolds("2"));
   EXPECT_THAT(Events("base_0000003_v0000007/bucket_00000"), ElementsAre("0 (2,536870912,0) 2"));
@@ -177,7 +177,7 @@ TEST_F(JobTest, MergesBucketsAndStatementsEachIntoItsFile) {  // OUT-5, B-5
   SKEP_ASSERT_OK_AND_ASSIGN(const CompactionResult result, Run(kMajor, 9, "3:::"));
   EXPECT_EQ(result.totals.files_written, 2);
   EXPECT_THAT(NamesIn(root_ / "base_0000003_v0000009"),
-              ElementsAre("_orc_acid_version", "bucket_00000", "bucket_00001"));
+              ElementsAre("_orc_acid_version", "_skep_inputs", "bucket_00000", "bucket_00001"));
   EXPECT_THAT(Events("base_0000003_v0000009/bucket_00000"),
               ElementsAre("0 (1,536870912,0) 1", "0 (2,536870912,0) 2"));
   EXPECT_THAT(Events("base_0000003_v0000009/bucket_00001"), ElementsAre("0 (1,536936448,0) 1"));
@@ -214,7 +214,8 @@ TEST_F(JobTest, MakesABaseAlsoWhenNothingIsLeft) {  // OUT-6
   Write("delete_delta_0000002_0000002_0000", {{.write_id = 1, .row_id = 0, .current_write_id = 2}});
   SKEP_ASSERT_OK_AND_ASSIGN(const CompactionResult result, Run(kMajor, 9, "2:::"));
   EXPECT_EQ(result.totals.rows_written, 0);
-  EXPECT_THAT(NamesIn(root_ / "base_0000002_v0000009"), ElementsAre("_orc_acid_version"));
+  EXPECT_THAT(NamesIn(root_ / "base_0000002_v0000009"),
+              ElementsAre("_orc_acid_version", "_skep_inputs"));
   EXPECT_THAT(Rows("2:::", "9:::"), IsEmpty());
   // Later data stays readable and compactable.
   Write("delta_0000003_0000003_0000", {{.write_id = 3, .row_id = 0, .id = 3}});
@@ -254,7 +255,8 @@ TEST_F(JobTest, CoversInputsOfWhichNothingIsValid) {
   Write("delta_0000003_0000004", {{.write_id = 3, .row_id = 0, .id = 1}});
   SKEP_ASSERT_OK_AND_ASSIGN(const CompactionResult result, Run(kMinor, 9, "4:::1,3"));
   EXPECT_THAT(result.outputs, ElementsAre("delta_0000001_0000004_v0000009"));
-  EXPECT_THAT(NamesIn(root_ / "delta_0000001_0000004_v0000009"), ElementsAre("_orc_acid_version"));
+  EXPECT_THAT(NamesIn(root_ / "delta_0000001_0000004_v0000009"),
+              ElementsAre("_orc_acid_version", "_skep_inputs"));
   EXPECT_THAT(Rows("4:::1,3", "9:::"), IsEmpty());
 }
 
@@ -386,6 +388,8 @@ TEST_F(JobTest, ChangesNoSnapshotsRows) {
       CompactionRequest request = RequestFor(dir.path(), type, txn, list);
       request.visibility = Txns(std::to_string(sees) + ":::");
       request.batch_rows = 1 + below(6);
+      request.min_copy_bytes *= seed % 2;
+      request.threads = static_cast<int>(seed);
       const auto result = RunCompaction(posix_, request);
       EXPECT_TRUE(result.ok()) << result.status().ToString();
       EXPECT_EQ(scan(txn), before);
@@ -464,7 +468,7 @@ TEST_F(JobTest, RefusesAnInputWithAFileItDoesNotKnow) {
   ASSERT_THAT(result, HasReason(ErrorReason::kMalformedDirectory));
   EXPECT_THAT(MetadataOf(result.status()).at("path"), HasSubstr("notes.txt"));
   std::filesystem::rename(root_ / "delta_0000002_0000002_0000/notes.txt",
-                          root_ / "delta_0000002_0000002_0000/.notes.txt");
+                          root_ / "delta_0000002_0000002_0000/.notes.txt.crc");
   EXPECT_THAT(Run(kMajor, 7, "3:::"), testing::IsOk());
 }
 
@@ -492,8 +496,10 @@ TEST_F(JobTest, StopsWhereItIsTold) {
     SCOPED_TRACE(stop_at);
     CompactionRequest request = RequestFor(root_.path(), kMinor, 7, "3:::");
     int calls = 0;
+    bool planned = false;
+    request.at_step = [&](std::string_view) { planned = true; };
     request.on_progress = [&](const CompactionProgress& progress) {
-      EXPECT_EQ(progress.buckets, 1U);
+      EXPECT_EQ(progress.buckets, planned ? 1U : 0U);
       return calls++ == stop_at ? absl::CancelledError("claim lost") : absl::OkStatus();
     };
     const auto result = RunCompaction(posix_, request);

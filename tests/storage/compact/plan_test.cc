@@ -15,7 +15,6 @@ namespace {
 
 using testing::AllVisible;
 using ::testing::ElementsAre;
-using testing::HasReason;
 using ::testing::HasSubstr;
 using ::testing::IsEmpty;
 using testing::MakeListing;
@@ -263,58 +262,10 @@ TEST(MakePlan, AsksForEnough) {  // WK-8
   });
 }
 
-TEST(MakePlan, RefusesARebalance) {
-  EXPECT_THAT(PlanOf(CompactionType::kRebalance, 7, {"delta_1_1", "delta_2_2"}, "2:::"),
-              HasReason(ErrorReason::kNotSupported));
-}
-
-table::SourceFile FileOf(const std::string& dir, const std::string& path, int stripes) {
-  auto tail = std::make_shared<orc::Tail>();
-  for (int i = 0; i < stripes; ++i) {
-    tail->stripes.push_back(
-        {.offset = 3, .index_length = 1, .data_length = 2, .footer_length = 3, .rows = 10});
-  }
-  table::SourceFile file{.path = path};
-  const acid::Listing listing = MakeListing({dir});
-  if (!listing.dirs.empty()) {
-    file.dir = listing.dirs.front().name;
-  } else {
-    file.synthetic = table::SourceFile::Synthetic();
-  }
-  file.tail = std::move(tail);
-  return file;
-}
-
-TEST(AddBuckets, NamesWhatBecomesOfEveryStripe) {
-  SKEP_ASSERT_OK_AND_ASSIGN(
-      Plan plan,
-      PlanOf(CompactionType::kMajor, 7, {"000000_0", "delta_1_1_0", "delete_delta_2_2_0"}, "2:::"));
-  std::map<int32_t, table::BucketSources> sources;
-  sources[0].inserts = {FileOf("000000_0", "/t/000000_0", 1),
-                        FileOf("delta_1_1_0", "/t/delta_1_1_0/bucket_00000", 2)};
-  sources[1].deletes = {FileOf("delete_delta_2_2_0", "/t/delete_delta_2_2_0/bucket_00001", 1)};
-  AddBuckets(sources, &plan);
-
-  ASSERT_EQ(plan.buckets.size(), 2U);
-  ASSERT_EQ(plan.buckets[0].files.size(), 2U);
-  EXPECT_EQ(plan.buckets[0].files[1].stripes.size(), 2U);
-  for (const BucketPlan& bucket : plan.buckets) {
-    for (const InputFilePlan& file : bucket.files) {
-      for (const StripePlan& stripe : file.stripes) {
-        EXPECT_EQ(stripe.action, StripeAction::kMerge);
-        EXPECT_EQ(stripe.rows, 10U);
-        EXPECT_EQ(stripe.bytes, 6U);
-        EXPECT_FALSE(stripe.because.empty());
-      }
-    }
-  }
-  EXPECT_TRUE(plan.buckets[1].files[0].holds_deletes);
-
-  const std::string text = DescribePlan(plan);
-  EXPECT_THAT(text, HasSubstr("MAJOR compaction by transaction 7, up to write id 2"));
-  EXPECT_THAT(text, HasSubstr("output: base_0000002_v0000007"));
-  EXPECT_THAT(text, HasSubstr("input: delete_delta_2_2_0"));
-  EXPECT_THAT(text, HasSubstr("stripe 1: 10 rows, 6 bytes: merge"));
+TEST(MakePlan, RebalancesALoneBase) {
+  SKEP_ASSERT_OK_AND_ASSIGN(const Plan plan,
+                            PlanOf(CompactionType::kRebalance, 7, {"base_1"}, "2:::"));
+  EXPECT_EQ(plan.base, "base_0000002_v0000007");
 }
 
 TEST(DescribePlan, SaysWhyThereIsNothingToDo) {

@@ -1,0 +1,22 @@
+#pragma once
+
+// A scan can ignore a column that the table does not list. A compaction would destroy its values.
+
+#include <vector>
+
+#include <absl/status/status.h>
+
+#include "storage/compact/tasks.h"
+#include "storage/table/sources.h"
+
+namespace skep::compact {
+
+// Checks that every value of an insert file, which must have its tail, has a place in `columns`.
+// Errors: kNotSupported with path and column. That includes the refusals of table::ColumnMapping,
+// which requires nested types to have the same fields.
+absl::Status CheckNoValuesDropped(fs::FileSystem& fs,
+                                  const table::SourceFile& file,
+                                  const std::vector<Column>& columns,
+                                  const Action& poll);
+
+}  // namespace skep::compact

@@ -1,0 +1,192 @@
+#include "storage/compact/inputs.h"
+
+#include <algorithm>
+#include <iterator>
+#include <memory>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "storage/base/status_macros.h"
+#include "storage/base/text.h"
+#include "storage/compact/column_check.h"
+#include "storage/compact/input_check.h"
+#include "storage/compact/plan.h"
+#include "storage/model/errors.h"
+#include "storage/table/source_errors.h"
+
+namespace skep::compact {
+namespace {
+
+// Tails beyond this are dropped after the survey and read again when they are needed.
+constexpr size_t kTailCacheBytes = 24 << 20;
+
+size_t EstimateTailBytes(const orc::Tail& tail) {
+  return tail.types.size() * (1280 + 64 * tail.stripes.size());
+}
+
+// Lists each directory once and repeats that answer. Confined to one thread.
+class FrozenListings final : public fs::FileSystem {
+ public:
+  explicit FrozenListings(fs::FileSystem& base) : base_(base) {}
+
+  absl::StatusOr<std::vector<fs::DirEntry>> List(const std::string& dir) override {
+    const auto [entry, is_new] = listings_.try_emplace(dir);
+    if (is_new) entry->second = base_.List(dir);
+    return entry->second;
+  }
+  absl::StatusOr<fs::FileInfo> Stat(const std::string& path) override { return base_.Stat(path); }
+  absl::StatusOr<std::unique_ptr<fs::RandomAccessFile>> OpenForRead(
+      const std::string& path) override {
+    return base_.OpenForRead(path);
+  }
+  absl::StatusOr<std::unique_ptr<fs::WritableFile>> Create(const std::string& path) override {
+    return base_.Create(path);
+  }
+  absl::Status CreateDirectories(const std::string& dir) override {
+    return base_.CreateDirectories(dir);
+  }
+  absl::Status RenameNoReplace(const std::string& from, const std::string& to) override {
+    return base_.RenameNoReplace(from, to);
+  }
+  absl::Status RemoveFile(const std::string& path) override { return base_.RemoveFile(path); }
+  absl::Status RemoveTree(const std::string& path) override { return base_.RemoveTree(path); }
+  absl::Status SyncDirectory(const std::string& dir) override { return base_.SyncDirectory(dir); }
+  absl::StatusOr<std::string> Canonical(const std::string& path) override {
+    return base_.Canonical(path);
+  }
+
+ private:
+  fs::FileSystem& base_;
+  std::map<std::string, absl::StatusOr<std::vector<fs::DirEntry>>> listings_;
+};
+
+// One part per task. Originals stay together because their row ids run on from file to file.
+std::vector<acid::Selection> SplitSelection(const acid::Selection& selection) {
+  const size_t per_part = std::min<size_t>(8, selection.deltas.size() / 64 + 1);
+  std::vector<acid::Selection> parts;
+  parts.push_back({.base = selection.base, .originals = selection.originals});
+  for (size_t i = 0; i < selection.deltas.size(); ++i) {
+    if (i % per_part == 0) parts.emplace_back();
+    parts.back().deltas.push_back(selection.deltas[i]);
+  }
+  return parts;
+}
+
+absl::StatusOr<Manifest> ListSelectedFiles(fs::FileSystem& fs,
+                                           const std::string& dir,
+                                           const acid::Selection& selection) {
+  Manifest manifest;
+  for (const std::string& name : InputNames(selection)) {
+    absl::StatusOr<Manifest> files = ListInputFiles(fs, dir, {name});
+    SKEP_RETURN_IF_ERROR(table::GoneIfNotFound(files.status(), fs::JoinPath(dir, name)));
+    manifest.merge(*files);
+  }
+  return manifest;
+}
+
+class InputCollector {
+ public:
+  InputCollector(fs::FileSystem& fs, const std::string& dir, const MergeOptions& options)
+      : fs_(fs),
+        dir_(dir),
+        options_(options),
+        inputs_{.format = OutputFormatChooser(options.time_defaults)} {}
+
+  // Runs on any thread.
+  absl::Status Collect(const acid::Selection& selection, const Task& task) {
+    FrozenListings frozen(fs_);
+    SKEP_RETURN_IF_ERROR(CheckInputNames(frozen, dir_, InputNames(selection)));
+    // Sizes are taken before the files are opened, so CheckInputsUnchanged sees any later growth.
+    SKEP_ASSIGN_OR_RETURN(Manifest manifest, ListSelectedFiles(frozen, dir_, selection));
+    SKEP_ASSIGN_OR_RETURN(auto sources, table::CollectSources(frozen, dir_, selection));
+    BucketInputs files;
+    for (auto& [bucket, of_bucket] : sources) {
+      for (const table::SourceFile& file : of_bucket.inserts) {
+        if (file.tail->stripes.empty()) continue;
+        SKEP_RETURN_IF_ERROR(CheckNoValuesDropped(fs_, file, options_.columns, task.poll));
+      }
+      SKEP_RETURN_IF_ERROR(Survey(std::move(of_bucket.inserts), task, &files.inserts));
+      SKEP_RETURN_IF_ERROR(Survey(std::move(of_bucket.deletes), task, &files.deletes));
+    }
+    return task.deliver([this, files = std::move(files), manifest = std::move(manifest)]() mutable {
+      inputs_.manifest.merge(manifest);
+      for (const SurveyedFile& file : files.inserts) inputs_.format.AddInput(file.source.tail);
+      Keep(std::move(files.inserts), &BucketInputs::inserts);
+      Keep(std::move(files.deletes), &BucketInputs::deletes);
+      return absl::OkStatus();
+    });
+  }
+
+  Inputs Finish() { return std::move(inputs_); }
+
+ private:
+  absl::Status Survey(std::vector<table::SourceFile> sources,
+                      const Task& task,
+                      std::vector<SurveyedFile>* files) const {
+    for (table::SourceFile& source : sources) {
+      SKEP_ASSIGN_OR_RETURN(files->emplace_back(),
+                            SurveyFile(fs_, std::move(source), options_.write_ids, task.poll));
+    }
+    return absl::OkStatus();
+  }
+
+  void Keep(std::vector<SurveyedFile> files, std::vector<SurveyedFile> BucketInputs::*kind) {
+    for (SurveyedFile& file : files) {
+      BucketInputs& bucket = inputs_.buckets[file.source.bucket];
+      if (file.stripes.empty()) continue;
+      tail_bytes_ += EstimateTailBytes(*file.source.tail);
+      if (tail_bytes_ > kTailCacheBytes) file.source.tail.reset();
+      (bucket.*kind).push_back(std::move(file));
+    }
+  }
+
+  fs::FileSystem& fs_;
+  const std::string& dir_;
+  const MergeOptions& options_;
+  Inputs inputs_;
+  size_t tail_bytes_ = 0;
+};
+
+}  // namespace
+
+absl::StatusOr<Inputs> CollectInputs(fs::FileSystem& fs,
+                                     const std::string& dir,
+                                     const acid::Selection& selection,
+                                     const MergeOptions& options,
+                                     const TaskRunner& runner) {
+  const std::vector<acid::Selection> parts = SplitSelection(selection);
+  InputCollector collector(fs, dir, options);
+  SKEP_RETURN_IF_ERROR(runner.Run(
+      parts.size(), [&](const Task& task) { return collector.Collect(parts[task.index], task); }));
+  return collector.Finish();
+}
+
+absl::Status CheckInputsUnchanged(fs::FileSystem& fs,
+                                  const std::string& dir,
+                                  const acid::Selection& selection,
+                                  const Manifest& manifest,
+                                  const TaskRunner& runner) {
+  const std::vector<acid::Selection> parts = SplitSelection(selection);
+  std::vector<Manifest> listed(parts.size());
+  SKEP_RETURN_IF_ERROR(runner.Run(parts.size(), [&](const Task& task) -> absl::Status {
+    SKEP_ASSIGN_OR_RETURN(listed[task.index], ListSelectedFiles(fs, dir, parts[task.index]));
+    return absl::OkStatus();
+  }));
+  Manifest now;
+  for (Manifest& part : listed) now.merge(part);
+  Manifest changed;
+  std::ranges::set_symmetric_difference(manifest, now, std::inserter(changed, changed.end()));
+  if (changed.empty()) return absl::OkStatus();
+  return InputChanged(fs::JoinPath(dir, changed.begin()->first));
+}
+
+absl::Status InputChanged(const std::string& path) {
+  return MakeError(ErrorReason::kNotEnoughHistory,
+                   fmt::format("{} was added, changed or replaced during the compaction, or a "
+                               "listing was stale; nothing was installed, compact again",
+                               Printable(path)),
+                   {{"path", path}});
+}
+
+}  // namespace skep::compact

@@ -1,0 +1,45 @@
+#pragma once
+
+// Finds, checks and surveys the files that a compaction reads.
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+#include <absl/status/statusor.h>
+
+#include "storage/compact/bucket_merge.h"
+#include "storage/compact/manifest.h"
+#include "storage/compact/output_format.h"
+#include "storage/compact/survey.h"
+#include "storage/compact/tasks.h"
+
+namespace skep::compact {
+
+struct Inputs {
+  std::map<int32_t, BucketInputs> buckets;  // files that have rows, in selection order
+  // From the same directory listings as `buckets`: it cannot name a file that they overlooked.
+  Manifest manifest;
+  OutputFormatChooser format;
+};
+
+// Does not use `options.orc`. Errors: those of CheckInputNames, table::CollectSources,
+// CheckNoValuesDropped and SurveyFile.
+absl::StatusOr<Inputs> CollectInputs(fs::FileSystem& fs,
+                                     const std::string& dir,
+                                     const acid::Selection& selection,
+                                     const MergeOptions& options,
+                                     const TaskRunner& runner);
+
+// Lists the files of `selection` afresh. Errors: InputChanged if they are not those of `manifest`.
+absl::Status CheckInputsUnchanged(fs::FileSystem& fs,
+                                  const std::string& dir,
+                                  const acid::Selection& selection,
+                                  const Manifest& manifest,
+                                  const TaskRunner& runner);
+
+// kNotEnoughHistory: `path` is not as it was when the compaction was planned.
+absl::Status InputChanged(const std::string& path);
+
+}  // namespace skep::compact

@@ -1,0 +1,223 @@
+#include "storage/compact/row_output.h"
+
+#include <algorithm>
+#include <memory>
+#include <numeric>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "storage/base/status_macros.h"
+#include "storage/compact/event_output.h"
+
+namespace skep::compact {
+namespace {
+
+// The output files, of which one is open at a time. Confined to the calling thread.
+class BucketFiles {
+ public:
+  BucketFiles(fs::FileSystem& fs, const MergeOptions& merge, const RowOutputOptions& options)
+      : fs_(fs), merge_(merge), options_(options) {}
+
+  absl::Status Copy(const Piece& piece) {
+    SKEP_RETURN_IF_ERROR(SwitchTo(piece.bucket));
+    for (const auto& [file, stripe] : piece.copies) {
+      SKEP_RETURN_IF_ERROR(options_.poll());
+      if (source_ == nullptr || source_->path() != file->source.path) {
+        SKEP_ASSIGN_OR_RETURN(source_, OpenStripes(fs_, file->source, merge_.time_defaults));
+      }
+      SKEP_RETURN_IF_ERROR(writer_->CopyStripe(*source_, stripe->index));
+      totals_.rows_read += stripe->rows;
+      options_.on_written({.copied = stripe->bytes}, stripe->rows);
+    }
+    return absl::OkStatus();
+  }
+
+  absl::Status Append(int32_t bucket, const orc::EncodedStripe& stripe) {
+    SKEP_RETURN_IF_ERROR(SwitchTo(bucket));
+    return writer_->AppendStripe(stripe);
+  }
+
+  absl::Status EndPiece(const Piece& piece, const MergeTotals& merged) {
+    totals_ += merged;
+    options_.on_written({.rewritten = piece.rewritten_bytes}, merged.rows_read);
+    if (!piece.ends_bucket) return absl::OkStatus();
+    if (options_.rebalancing.buckets == 0) SKEP_RETURN_IF_ERROR(Close());
+    options_.on_bucket_done();
+    return absl::OkStatus();
+  }
+
+  absl::Status Close() {
+    if (writer_ == nullptr) return absl::OkStatus();
+    SKEP_ASSIGN_OR_RETURN(const orc::FileSummary summary, writer_->Close());
+    writer_.reset();
+    totals_ += {.rows_written = summary.rows, .bytes_written = summary.bytes, .files_written = 1};
+    return absl::OkStatus();
+  }
+
+  const MergeTotals& totals() const { return totals_; }
+
+ private:
+  absl::Status SwitchTo(int32_t bucket) {
+    if (writer_ != nullptr && bucket == bucket_) return absl::OkStatus();
+    SKEP_RETURN_IF_ERROR(Close());
+    bucket_ = bucket;
+    SKEP_ASSIGN_OR_RETURN(
+        writer_, orc::CreateAcidWriter(fs_, options_.PathOf(bucket), merge_.columns, merge_.orc));
+    return absl::OkStatus();
+  }
+
+  fs::FileSystem& fs_;
+  const MergeOptions& merge_;
+  const RowOutputOptions& options_;
+  std::unique_ptr<orc::AcidWriter> writer_;
+  int32_t bucket_ = 0;
+  std::unique_ptr<orc::Reader> source_;
+  MergeTotals totals_;
+};
+
+// Encodes the rows of one piece and delivers its stripes. Confined to the task's thread.
+class PieceEncoder {
+ public:
+  PieceEncoder(const MergeOptions& merge,
+               const RowOutputOptions& options,
+               const Task& task,
+               BucketFiles* files)
+      : merge_(merge), options_(options), task_(task), files_(files) {}
+
+  absl::Status Add(int32_t bucket, const EventRun& run, const std::vector<int64_t>& kept) {
+    if (!output_) Open(bucket, std::nullopt);
+    return output_->Add(run, kept);
+  }
+
+  // The kept rows are numbered from `row`, of `total` rows in all pieces.
+  absl::Status AddRenumbered(int64_t row,
+                             int64_t total,
+                             const EventRun& run,
+                             const std::vector<int64_t>& kept) {
+    if (row + std::ssize(kept) > total) return InputChanged(run.source->path);
+    for (auto next = kept.begin(); next != kept.end();) {
+      const KeyRun ids = options_.rebalancing.RowsOf(bucket_, total);
+      const int64_t count = std::min(kept.end() - next, ids.first.row_id + ids.length - row);
+      if (count <= 0) {
+        if (output_) SKEP_RETURN_IF_ERROR(output_->Close().status());
+        output_.reset();
+        ++bucket_;
+        continue;
+      }
+      if (!output_) Open(bucket_, ids.KeyAt(row - ids.first.row_id));
+      SKEP_RETURN_IF_ERROR(output_->Add(run, std::vector<int64_t>(next, next + count)));
+      next += count;
+      row += count;
+    }
+    return absl::OkStatus();
+  }
+
+  // The last stripe and `then` are one delivery, so that the task can end without waiting.
+  absl::Status Finish(Action then) {
+    finishing_ = true;
+    if (output_) SKEP_RETURN_IF_ERROR(output_->Close().status());
+    last_actions_.push_back(std::move(then));
+    return task_.deliver([actions = std::move(last_actions_)] {
+      for (const Action& action : actions) SKEP_RETURN_IF_ERROR(action());
+      return absl::OkStatus();
+    });
+  }
+
+ private:
+  void Open(int32_t bucket, std::optional<orc::AcidKey> renumber_from) {
+    const auto sink = [this, bucket](std::shared_ptr<const orc::EncodedStripe> stripe) {
+      Action append = [files = files_, bucket, stripe = std::move(stripe)] {
+        return files->Append(bucket, *stripe);
+      };
+      if (!finishing_) return task_.deliver(std::move(append));
+      last_actions_.push_back(std::move(append));
+      return absl::OkStatus();
+    };
+    output_.emplace(
+        orc::CreateStripeEncoder(options_.PathOf(bucket), merge_.columns, merge_.orc, sink),
+        EventKind::kInserts,
+        renumber_from);
+  }
+
+  const MergeOptions& merge_;
+  const RowOutputOptions& options_;
+  const Task& task_;
+  BucketFiles* const files_;
+  std::optional<EventOutput> output_;
+  int32_t bucket_ = 0;  // that a rebalance is filling
+  bool finishing_ = false;
+  std::vector<Action> last_actions_;
+};
+
+// How many live rows come before each piece and, as the last entry, how many there are.
+absl::StatusOr<std::vector<int64_t>> CountLiveRows(fs::FileSystem& fs,
+                                                   const std::vector<Piece>& pieces,
+                                                   MergeOptions merge,
+                                                   const RowOutputOptions& options,
+                                                   const TaskRunner& runner) {
+  merge.columns.clear();
+  std::vector<int64_t> counts(pieces.size() + 1);
+  SKEP_RETURN_IF_ERROR(runner.Run(pieces.size(), [&](const Task& task) {
+    const Piece& piece = pieces[task.index];
+    const auto count = [&](const EventRun&, const std::vector<int64_t>& kept) {
+      counts[task.index + 1] += std::ssize(kept);
+      return absl::OkStatus();
+    };
+    return MergePiece(fs, piece, options.DeletesOf(piece.bucket), merge, task.poll, count).status();
+  }));
+  std::partial_sum(counts.begin(), counts.end(), counts.begin());
+  return counts;
+}
+
+}  // namespace
+
+KeyRun Rebalancing::RowsOf(int32_t bucket, int64_t rows) const {
+  const auto start = [&](int64_t b) { return rows / buckets * b + std::min(b, rows % buckets); };
+  return {.first = {write_id, acid::EncodeBucket(bucket, 0), start(bucket)},
+          .length = start(bucket + 1) - start(bucket),
+          .current_write_id = write_id};
+}
+
+std::string RowOutputOptions::PathOf(int32_t bucket) const {
+  return fs::JoinPath(directory, acid::BucketFileName(bucket));
+}
+
+const SurveyedFile* RowOutputOptions::DeletesOf(int32_t bucket) const {
+  const auto found = deletes.find(bucket);
+  return found == deletes.end() ? nullptr : &found->second;
+}
+
+absl::StatusOr<MergeTotals> WriteRows(fs::FileSystem& fs,
+                                      const Schedule& schedule,
+                                      const MergeOptions& merge,
+                                      const RowOutputOptions& options) {
+  const TaskRunner runner{schedule.threads, options.poll};
+  std::vector<int64_t> starts;
+  if (options.rebalancing.buckets > 0) {
+    SKEP_ASSIGN_OR_RETURN(starts, CountLiveRows(fs, schedule.pieces, merge, options, runner));
+  }
+  BucketFiles files(fs, merge, options);
+  const auto write_piece = [&](const Task& task) -> absl::Status {
+    const Piece& piece = schedule.pieces[task.index];
+    if (!piece.copies.empty()) {
+      SKEP_RETURN_IF_ERROR(task.deliver([&files, &piece] { return files.Copy(piece); }));
+    }
+    PieceEncoder encoder(merge, options, task, &files);
+    int64_t added = 0;
+    const auto add = [&](const EventRun& run, const std::vector<int64_t>& kept) {
+      if (starts.empty()) return encoder.Add(piece.bucket, run, kept);
+      const int64_t row = starts[task.index] + std::exchange(added, added + std::ssize(kept));
+      return encoder.AddRenumbered(row, starts.back(), run, kept);
+    };
+    SKEP_ASSIGN_OR_RETURN(
+        const MergeTotals merged,
+        MergePiece(fs, piece, options.DeletesOf(piece.bucket), merge, task.poll, add));
+    return encoder.Finish([&files, &piece, merged] { return files.EndPiece(piece, merged); });
+  };
+  SKEP_RETURN_IF_ERROR(runner.Run(schedule.pieces.size(), write_piece));
+  SKEP_RETURN_IF_ERROR(files.Close());
+  return files.totals();
+}
+
+}  // namespace skep::compact

@@ -1,0 +1,58 @@
+#pragma once
+
+// A test fixture with a table that is built from numbered rows.
+
+#include <string>
+#include <vector>
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "storage/compact/job.h"
+#include "storage/fs/posix_file_system.h"
+#include "storage/table/file_facts.h"
+#include "tests/storage/compact/acid_files.h"
+#include "tests/testing/status_matchers.h"
+#include "tests/testing/temp_dir.h"
+
+namespace skep::compact {
+
+class GeneratedTableTest : public ::testing::Test {
+ protected:
+  static std::vector<TestEvent> Numbered(int64_t write_id, int32_t rows, int32_t bucket = 0) {
+    std::vector<TestEvent> events;
+    events.reserve(rows);
+    for (int32_t row = 0; row < rows; ++row) {
+      events.push_back({.write_id = write_id,
+                        .bucket = acid::EncodeBucket(bucket, 0),
+                        .row_id = row,
+                        .id = row,
+                        .status = std::to_string(write_id * 7919 * (row + 1) + bucket)});
+    }
+    return events;
+  }
+
+  void Write(const std::string& name,
+             const std::vector<TestEvent>& events,
+             const Properties& properties = {}) {
+    WriteAcidFile(posix_, root_.path(), name, events, properties);
+  }
+
+  // By transaction 9.
+  CompactionRequest Request(CompactionType type, const std::string& write_ids) const {
+    return RequestFor(root_.path(), type, 9, write_ids);
+  }
+
+  std::vector<std::string> Rows(const std::string& write_ids, const std::string& txns = "9:::") {
+    return ScanRows(posix_, root_.path(), testing::WriteIds(write_ids), testing::Txns(txns));
+  }
+
+  orc::Tail TailOf(const std::string& dir) {
+    return *table::ReadFileTail(posix_, root_ / (dir + "/bucket_00000"), std::nullopt).value();
+  }
+
+  testing::TempDir root_ = testing::TempDir::InMemory();
+  fs::PosixFileSystem posix_;
+};
+
+}  // namespace skep::compact
