@@ -20,13 +20,11 @@ absl::Status RenameError(int error, const std::string& from, const std::string& 
   return PosixError(error, fmt::format("rename {} to", Printable(from)), to, Access::kWrite);
 }
 
-absl::Status RenameDirectoryByClaim(const std::string& from, const std::string& to) {
-  if (::mkdir(to.c_str(), 0777) != 0) return RenameError(errno, from, to);
-  if (::rename(from.c_str(), to.c_str()) == 0) return absl::OkStatus();
-  const int error = errno;
-  ::rmdir(
-      to.c_str());  // the own claim, empty; if somebody filled it, it is no longer ours to remove
-  return RenameError(error, from, to);
+absl::Status RenameDirectoryIfAbsent(const std::string& from, const std::string& to) {
+  struct stat info {};
+  if (::lstat(to.c_str(), &info) == 0) return RenameError(EEXIST, from, to);
+  if (errno == ENOENT && ::rename(from.c_str(), to.c_str()) == 0) return absl::OkStatus();
+  return RenameError(errno, from, to);
 }
 
 absl::Status RenameFileByClaim(const std::string& from, const std::string& to) {
@@ -61,7 +59,7 @@ absl::Status RenameWithoutReplacing(const std::string& from, const std::string& 
 absl::Status RenameByClaim(const std::string& from, const std::string& to) {
   struct stat info {};
   if (::lstat(from.c_str(), &info) != 0) return RenameError(errno, from, to);
-  return S_ISDIR(info.st_mode) ? RenameDirectoryByClaim(from, to) : RenameFileByClaim(from, to);
+  return S_ISDIR(info.st_mode) ? RenameDirectoryIfAbsent(from, to) : RenameFileByClaim(from, to);
 }
 
 }  // namespace skep::fs

@@ -10,11 +10,10 @@ namespace skep::fs {
 // RenameByClaim. Errors: as FileSystem::RenameNoReplace.
 absl::Status RenameWithoutReplacing(const std::string& from, const std::string& to);
 
-// The same for filesystems without RENAME_NOREPLACE (NFS, some FUSE): the target name is claimed by
-// a call that fails if it exists, then taken. A directory: mkdir, then rename over the empty
-// directory, which fails if anybody put something into it. A file: link, then unlink of the old
-// name; where hard links are missing an exclusive create, then rename over it. A crash in between
-// leaves an empty directory or both names of the file; never a lost or replaced one.
+// The same for filesystems without RENAME_NOREPLACE (NFS, some FUSE). A file's new name is claimed
+// with link, or with an exclusive create where hard links are missing; a crash may leave both
+// names. A directory's name is only checked, because readers would take an empty placeholder for an
+// empty base. If a directory appears after the check, rename(2) replaces it only if it is empty.
 absl::Status RenameByClaim(const std::string& from, const std::string& to);
 
 }  // namespace skep::fs
