@@ -9,6 +9,7 @@
 #include <memory>
 #include <utility>
 
+#include "storage/fs/posix_access.h"
 #include "storage/fs/posix_error.h"
 #include "storage/fs/posix_file.h"
 #include "storage/fs/posix_rename.h"
@@ -53,11 +54,13 @@ absl::StatusOr<std::unique_ptr<RandomAccessFile>> PosixFileSystem::OpenForRead(
 }
 
 absl::StatusOr<std::unique_ptr<WritableFile>> PosixFileSystem::Create(const std::string& path) {
-  return CreatePosixFile(path);
+  absl::StatusOr<std::unique_ptr<WritableFile>> file = CreatePosixFile(path);
+  if (file.ok() && access_ == NewFileAccess::kInherit) InheritParentAccess(path);
+  return file;
 }
 
 absl::Status PosixFileSystem::CreateDirectories(const std::string& dir) {
-  return CreatePosixDirectories(dir);
+  return CreatePosixDirectories(dir, access_);
 }
 
 absl::Status PosixFileSystem::RenameNoReplace(const std::string& from, const std::string& to) {

@@ -4,9 +4,18 @@
 
 namespace skep::fs {
 
-// The local or mounted filesystem. Stateless, thread-safe.
+// What decides the permissions of new files and directories.
+enum class NewFileAccess {
+  kInherit,  // the parent directory (posix_access.h): for tables, which several users share
+  kUmask,    // the process's umask: for private files
+};
+
+// The local or mounted filesystem. Immutable, thread-safe.
 class PosixFileSystem final : public FileSystem {
  public:
+  PosixFileSystem() = default;
+  explicit PosixFileSystem(NewFileAccess access) : access_(access) {}
+
   absl::StatusOr<std::vector<DirEntry>> List(const std::string& dir) override;
   absl::StatusOr<FileInfo> Stat(const std::string& path) override;
   absl::StatusOr<std::unique_ptr<RandomAccessFile>> OpenForRead(const std::string& path) override;
@@ -17,6 +26,9 @@ class PosixFileSystem final : public FileSystem {
   absl::Status RemoveTree(const std::string& path) override;
   absl::Status SyncDirectory(const std::string& dir) override;
   absl::StatusOr<std::string> Canonical(const std::string& path) override;
+
+ private:
+  NewFileAccess access_ = NewFileAccess::kInherit;
 };
 
 }  // namespace skep::fs

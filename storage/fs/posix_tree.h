@@ -10,6 +10,7 @@
 #include <absl/status/statusor.h>
 
 #include "storage/fs/file_system.h"
+#include "storage/fs/posix_file_system.h"
 #include "storage/fs/unique_fd.h"
 
 namespace skep::fs {
@@ -26,6 +27,6 @@ absl::StatusOr<std::vector<DirEntry>> ListOpenDirectory(UniqueFd fd, const std::
 absl::Status RemovePosixTree(const std::string& path);
 
 // mkdir with all missing parents; syncs the parent of each directory it makes.
-absl::Status CreatePosixDirectories(const std::string& dir);
+absl::Status CreatePosixDirectories(const std::string& dir, NewFileAccess access);
 
 }  // namespace skep::fs

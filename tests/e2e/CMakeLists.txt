@@ -28,6 +28,9 @@ add_test(NAME service_files COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/service_files.s
          "${CMAKE_SOURCE_DIR}/deploy/systemd/skep.sysusers" "${CMAKE_SOURCE_DIR}/deploy/systemd/skep.tmpfiles")
 set_tests_properties(service_files PROPERTIES LABELS e2e SKIP_RETURN_CODE 77)
 if(NOT SKEP_SANITIZE)
+  add_test(NAME file_access COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/file_access_test.sh" "$<TARGET_FILE:skepd>"
+           "$<TARGET_FILE:skepctl>" "$<TARGET_FILE:skep_orders>")
+  set_tests_properties(file_access PROPERTIES LABELS e2e SKIP_RETURN_CODE 77 TIMEOUT 300)
   add_test(NAME install COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/install_test.sh" "${CMAKE_BINARY_DIR}" "${CMAKE_SOURCE_DIR}")
   set_tests_properties(install PROPERTIES LABELS e2e TIMEOUT 600)
 endif()

@@ -6,6 +6,10 @@ unit="$1"; sysusers="$2"; tmpfiles="$3"
 grep -q '^u *skep ' "$sysusers" || { echo "$sysusers names no user skep"; exit 1; }
 grep -q '^d *\/var\/lib\/skep ' "$tmpfiles" || { echo "$tmpfiles names no /var/lib/skep"; exit 1; }
 grep -q '@SKEP_' "$unit" && { echo "$unit has unfilled paths"; exit 1; }
+if grep -q '^PrivateUsers=yes' "$unit" || ! grep '^SystemCallFilter=' "$unit" | tail -1 | grep -q '=fchown'; then
+  echo "$unit keeps skepd from giving new files the table's group"
+  exit 1
+fi
 command -v systemd-analyze >/dev/null || { echo "systemd-analyze is not here: unit not judged"; exit 77; }
 dir="$(mktemp -d)"
 trap 'rm -rf "$dir"' EXIT
