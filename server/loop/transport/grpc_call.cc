@@ -12,6 +12,7 @@
 
 #include "proto/wire/base_wire.h"
 #include "proto/wire/status_wire.h"
+#include "server/loop/transport/grpc_deadline.h"
 #include "storage/base/status_macros.h"
 #include "storage/model/errors.h"
 
@@ -19,11 +20,6 @@ namespace skep::loop {
 namespace {
 
 constexpr std::chrono::seconds kDefaultDeadline{30};
-
-MonoTime ToMono(gpr_timespec time) {
-  const gpr_timespec mono = gpr_convert_clock_type(time, GPR_CLOCK_MONOTONIC);
-  return MonoTime(std::chrono::seconds(mono.tv_sec) + std::chrono::nanoseconds(mono.tv_nsec));
-}
 
 grpc::Slice SliceOf(const google::protobuf::MessageLite& message) {
   const size_t size = message.ByteSizeLong();
@@ -105,7 +101,7 @@ absl::Status GrpcCall::Admit() {
   if (gpr_time_cmp(deadline, gpr_inf_future(deadline.clock_type)) == 0) {
     deadline_ = now + kDefaultDeadline;
   } else {
-    deadline_ = ToMono(deadline);
+    deadline_ = FromGrpcDeadline(deadline, now);
     if (deadline_ <= now)
       return absl::DeadlineExceededError("the deadline passed before the call was begun");
   }

@@ -8,15 +8,11 @@
 #include <grpcpp/security/server_credentials.h>
 
 #include "server/loop/transport/grpc_call.h"
+#include "server/loop/transport/grpc_deadline.h"
 #include "storage/model/errors.h"
 
 namespace skep::loop {
 namespace {
-
-gpr_timespec ToTimespec(MonoTime time) {
-  if (time == MonoTime::min()) return gpr_inf_past(GPR_CLOCK_MONOTONIC);
-  return gpr_time_from_nanos(time.time_since_epoch().count(), GPR_CLOCK_MONOTONIC);
-}
 
 void SetLimits(const GrpcTransport::Options& options, grpc::ServerBuilder* builder) {
   // What gRPC itself refuses never reaches a handler and carries no reason of ours: so it lets
@@ -34,6 +30,10 @@ void SetLimits(const GrpcTransport::Options& options, grpc::ServerBuilder* build
   builder->AddChannelArgument(GRPC_ARG_ALLOW_REUSEPORT, 0);
   builder->AddChannelArgument(GRPC_ARG_HTTP2_MIN_RECV_PING_INTERVAL_WITHOUT_DATA_MS, 10'000);
   builder->AddChannelArgument(GRPC_ARG_KEEPALIVE_PERMIT_WITHOUT_CALLS, 1);
+  // Frees the streams of a client whose host vanished without closing the connection.
+  builder->AddChannelArgument(GRPC_ARG_KEEPALIVE_TIME_MS, 60'000);
+  builder->AddChannelArgument(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, 20'000);
+  builder->AddChannelArgument(GRPC_ARG_HTTP2_MAX_PINGS_WITHOUT_DATA, 0);
 }
 
 }  // namespace
@@ -94,7 +94,9 @@ absl::Status GrpcTransport::Start() {
 }
 
 Transport::Got GrpcTransport::Next(MonoTime deadline) {
-  switch (queue_->AsyncNext(&event_tag_, &event_ok_, ToTimespec(deadline))) {
+  // A poll, the common case under load, needs no clock reading.
+  const MonoTime now = deadline == MonoTime::min() ? deadline : clock_.MonoNow();
+  switch (queue_->AsyncNext(&event_tag_, &event_ok_, ToGrpcDeadline(deadline, now))) {
     case grpc::CompletionQueue::GOT_EVENT:
       return Got::kEvent;
     case grpc::CompletionQueue::TIMEOUT:
