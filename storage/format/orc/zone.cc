@@ -55,7 +55,7 @@ std::optional<int64_t> FixedOffset(std::string_view name) {
 // Java's ids of three letters (java.time.ZoneId.SHORT_IDS): a JVM that was started with one writes
 // it.
 std::string_view LongName(std::string_view name) {
-  constexpr std::pair<std::string_view, std::string_view> kShortIds[] = {
+  constexpr std::pair<std::string_view, std::string_view> kAliases[] = {
       {"ACT", "Australia/Darwin"},
       {"AET", "Australia/Sydney"},
       {"AGT", "America/Argentina/Buenos_Aires"},
@@ -84,8 +84,25 @@ std::string_view LongName(std::string_view name) {
       {"PST", "America/Los_Angeles"},
       {"SST", "Pacific/Guadalcanal"},
       {"VST", "Asia/Ho_Chi_Minh"},
+      // Common aliases whose files newer distributions ship separately, in tzdata-legacy.
+      {"Asia/Calcutta", "Asia/Kolkata"},
+      {"Asia/Saigon", "Asia/Ho_Chi_Minh"},
+      {"Japan", "Asia/Tokyo"},
+      {"PRC", "Asia/Shanghai"},
+      {"US/Alaska", "America/Anchorage"},
+      {"US/Aleutian", "America/Adak"},
+      {"US/Arizona", "America/Phoenix"},
+      {"US/Central", "America/Chicago"},
+      {"US/East-Indiana", "America/Indiana/Indianapolis"},
+      {"US/Eastern", "America/New_York"},
+      {"US/Hawaii", "Pacific/Honolulu"},
+      {"US/Indiana-Starke", "America/Indiana/Knox"},
+      {"US/Michigan", "America/Detroit"},
+      {"US/Mountain", "America/Denver"},
+      {"US/Pacific", "America/Los_Angeles"},
+      {"US/Samoa", "Pacific/Pago_Pago"},
   };
-  for (const auto& [id, zone] : kShortIds) {
+  for (const auto& [id, zone] : kAliases) {
     if (name == id) return zone;
   }
   return name;
@@ -123,7 +140,8 @@ absl::StatusOr<WriterZone> WriterZone::Load(const std::string& name) {
   absl::TimeZone zone;
   if (!IsZoneName(id) || !absl::LoadTimeZone(id, &zone)) {
     return MakeError(ErrorReason::kNotSupported,
-                     "timestamps of the unknown time zone \"" + Printable(name) + "\"",
+                     "timestamps of the unknown time zone \"" + Printable(name) +
+                         "\"; if the name is valid, install tzdata and tzdata-legacy",
                      {{"what", name}});
   }
   return WriterZone(std::make_shared<const Rules>(zone), 0);
