@@ -9,8 +9,25 @@ set(out "${CMAKE_BINARY_DIR}/generated/proto")
 set(product_stubs skep/v1/event_service skep/v1/session_service)
 
 file(GLOB_RECURSE protos CONFIGURE_DEPENDS RELATIVE "${CMAKE_CURRENT_SOURCE_DIR}" *.proto)
-list(TRANSFORM protos REPLACE "\\.proto$" "")
-foreach(name IN LISTS protos)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${protos})
+
+# The descriptors as published, for server reflection.
+execute_process(COMMAND "${SKEP_PROTOC}" --include_imports "-o${CMAKE_CURRENT_BINARY_DIR}/descriptor_set" ${protos}
+                WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}" COMMAND_ERROR_IS_FATAL ANY)
+file(READ "${CMAKE_CURRENT_BINARY_DIR}/descriptor_set" bytes HEX)
+string(REGEX REPLACE ".." "0x\\0,\n" bytes "${bytes}")
+file(CONFIGURE OUTPUT "${out}/descriptor_set.inc" CONTENT "${bytes}")
+
+set(staged "${CMAKE_CURRENT_BINARY_DIR}/staged")
+foreach(proto IN LISTS protos)
+  # A program that links the client library may have its own google/rpc protos, and protobuf aborts if a file or message
+  # name is registered twice. So our C++ is generated from copies that rename the package; the wire format is the same.
+  file(READ "${proto}" text)
+  string(REGEX REPLACE "google([./])rpc" "skep\\1google_rpc" text "${text}")
+  string(REPLACE "google/rpc" "skep/google_rpc" proto "${proto}")
+  file(CONFIGURE OUTPUT "${staged}/${proto}" CONTENT "@text@" @ONLY)
+
+  string(REGEX REPLACE "\\.proto$" "" name "${proto}")
   set(generated "${out}/${name}.pb.cc" "${out}/${name}.pb.h")
   set(grpc_args)
   if(name MATCHES "_service$|^grpc/")
@@ -25,9 +42,9 @@ foreach(name IN LISTS protos)
   add_custom_command(
     OUTPUT ${generated}
     COMMAND "${CMAKE_COMMAND}" -E make_directory "${out}"
-    COMMAND "${SKEP_PROTOC}" "--proto_path=${CMAKE_CURRENT_SOURCE_DIR}" "--cpp_out=${out}" ${grpc_args}
-            "${CMAKE_CURRENT_SOURCE_DIR}/${name}.proto"
-    DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/${name}.proto"
+    COMMAND "${SKEP_PROTOC}" "--proto_path=${staged}" "--cpp_out=${out}" ${grpc_args}
+            "${staged}/${proto}"
+    DEPENDS "${staged}/${proto}"
     VERBATIM)
   list(APPEND headers "${out}/${name}.pb.h")
 

@@ -27,7 +27,18 @@ install(FILES "${CMAKE_BINARY_DIR}/deploy/skepd.service" DESTINATION lib/systemd
 install(FILES deploy/systemd/skep.sysusers DESTINATION lib/sysusers.d RENAME skep.conf COMPONENT daemon)
 install(FILES deploy/systemd/skep.tmpfiles DESTINATION lib/tmpfiles.d RENAME skep.conf COMPONENT daemon)
 install(FILES deploy/systemd/warehouse.conf DESTINATION "${CMAKE_INSTALL_DATADIR}/skep" COMPONENT daemon)
-install(FILES deploy/skepd.toml DESTINATION "${SKEP_CONFIG_DESTINATION}" COMPONENT daemon)
+# An existing configuration is kept; the current defaults are always in share/skep.
+install(FILES deploy/skepd.toml DESTINATION "${CMAKE_INSTALL_DATADIR}/skep" COMPONENT daemon)
+string(CONFIGURE [[
+  get_filename_component(directory "@SKEP_CONFIG_DESTINATION@" ABSOLUTE BASE_DIR "${CMAKE_INSTALL_PREFIX}/")
+  set(config "$ENV{DESTDIR}${directory}/skepd.toml")
+  if(EXISTS "${config}" OR IS_SYMLINK "${config}")
+    message(STATUS "Keeping: ${config}")
+  else()
+    file(INSTALL "@PROJECT_SOURCE_DIR@/deploy/skepd.toml" DESTINATION "${directory}")
+  endif()
+]] install_config @ONLY)
+install(CODE "${install_config}" COMPONENT daemon)
 install(FILES LICENSE README.md CHANGELOG.md DESTINATION "${CMAKE_INSTALL_DOCDIR}" COMPONENT tools)
 install(DIRECTORY docs DESTINATION "${CMAKE_INSTALL_DOCDIR}" COMPONENT tools FILES_MATCHING PATTERN "*.md")
 
@@ -44,7 +55,7 @@ endif()
 set(SKEP_CLIENT_ROOMS
   skep_arrow skep_storage_base skep_storage_model skep_storage_fs skep_storage_acid skep_storage_format
   skep_storage_table skep_orc_proto skep_proto skep_proto_wire skep_client_ddl skep_client_session
-  skep_client_table)
+  skep_storage_compact skep_client_table)
 install(TARGETS ${SKEP_CLIENT_ROOMS} EXPORT SkepTargets ARCHIVE DESTINATION "${SKEP_PRIVATE_LIBDIR}" COMPONENT dev)
 install(EXPORT SkepTargets NAMESPACE Skep:: DESTINATION "${CMAKE_INSTALL_LIBDIR}/cmake/Skep" COMPONENT dev)
 install(DIRECTORY client/include/skep DESTINATION "${CMAKE_INSTALL_INCLUDEDIR}" COMPONENT dev FILES_MATCHING PATTERN "*.h")

@@ -8,8 +8,8 @@
 #include "storage/base/text.h"
 #include "storage/model/errors.h"
 
-#include "proto/google/rpc/error_details.pb.h"
-#include "proto/google/rpc/status.pb.h"
+#include "proto/skep/google_rpc/error_details.pb.h"
+#include "proto/skep/google_rpc/status.pb.h"
 
 namespace skep::wire {
 namespace {
@@ -58,7 +58,7 @@ void AddErrorInfo(ErrorReason reason, const ErrorMetadata& metadata, google::rpc
     if (used > kMaxMetadata) break;
     (*info.mutable_metadata())[key] = std::move(text);
   }
-  to->add_details()->PackFrom(info);
+  PackDetail(info, to->add_details());
 }
 
 void AddBadRequest(const ErrorMetadata& metadata,
@@ -69,14 +69,27 @@ void AddBadRequest(const ErrorMetadata& metadata,
   const auto field = metadata.find("field");
   if (field != metadata.end()) violation->set_field(Cut(field->second, kMaxMetadataValue));
   violation->set_description(Cut(message, kMaxMetadataValue));
-  to->add_details()->PackFrom(bad);
+  PackDetail(bad, to->add_details());
 }
 
 bool ReadDetails(const grpc::Status& status, google::rpc::Status* details) {
   return !status.error_details().empty() && details->ParseFromString(status.error_details());
 }
 
+std::string TypeUrlSuffix(const google::protobuf::Message& detail) {
+  return "/google.rpc." + std::string(detail.GetDescriptor()->name());
+}
+
 }  // namespace
+
+void PackDetail(const google::protobuf::Message& detail, google::protobuf::Any* to) {
+  to->set_type_url("type.googleapis.com" + TypeUrlSuffix(detail));
+  to->set_value(detail.SerializeAsString());
+}
+
+bool UnpackDetail(const google::protobuf::Any& from, google::protobuf::Message* detail) {
+  return from.type_url().ends_with(TypeUrlSuffix(*detail)) && detail->ParseFromString(from.value());
+}
 
 void ToProto(const absl::Status& from, google::rpc::Status* to) {
   to->Clear();
@@ -95,7 +108,7 @@ void ToProto(const absl::Status& from, google::rpc::Status* to) {
   if (const auto wait = WaitFor(reason)) {
     google::rpc::RetryInfo retry;
     ToProto(*wait, retry.mutable_retry_delay());
-    to->add_details()->PackFrom(retry);
+    PackDetail(retry, to->add_details());
   }
   if (reason == ErrorReason::kInvalidRequest) AddBadRequest(metadata, to->message(), to);
 }
@@ -116,7 +129,7 @@ absl::Status FromProto(const google::rpc::Status& from) {
   if (from.code() == 0) return absl::OkStatus();
   for (const google::protobuf::Any& detail : from.details()) {
     google::rpc::ErrorInfo info;
-    if (!detail.UnpackTo(&info) || info.domain() != kDomain) continue;
+    if (!UnpackDetail(detail, &info) || info.domain() != kDomain) continue;
     const std::optional<ErrorReason> reason = ParseReasonName(info.reason());
     if (!reason || *reason == ErrorReason::kUnspecified) {
       return absl::Status(static_cast<absl::StatusCode>(from.code()),
@@ -140,7 +153,7 @@ absl::Status FromGrpc(const grpc::Status& status) {
 std::optional<std::chrono::milliseconds> RetryDelay(const google::rpc::Status& status) {
   for (const google::protobuf::Any& detail : status.details()) {
     google::rpc::RetryInfo retry;
-    if (!detail.UnpackTo(&retry)) continue;
+    if (!UnpackDetail(detail, &retry)) continue;
     const auto delay = FromProto(retry.retry_delay(), "retry_delay");
     if (delay.ok() && delay->count() >= 0) return *delay;
   }

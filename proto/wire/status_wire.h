@@ -6,9 +6,19 @@
 #include <absl/status/status.h>
 #include <grpcpp/support/status.h>
 
-#include "proto/google/rpc/status.pb.h"
+#include "proto/skep/google_rpc/status.pb.h"
+
+// The messages of google.rpc are compiled under a private package name: see proto/CMakeLists.txt.
+namespace google {
+namespace rpc = ::skep::google_rpc;
+}  // namespace google
 
 namespace skep::wire {
+
+// Use these for google.rpc messages instead of Any::PackFrom and Any::UnpackTo, which would put the
+// private package name on the wire.
+void PackDetail(const google::protobuf::Message& detail, google::protobuf::Any* to);
+bool UnpackDetail(const google::protobuf::Any& from, google::protobuf::Message* detail);
 
 // A refusal on its way out: the code of its reason, google.rpc.ErrorInfo {reason, domain "skep.v1",
 // metadata}, RetryInfo where waiting helps, BadRequest where a field is at fault. Long texts are

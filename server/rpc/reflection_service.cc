@@ -7,6 +7,7 @@
 #include <google/protobuf/descriptor.pb.h>
 
 #include "proto/grpc/reflection/v1alpha/reflection.pb.h"
+#include "proto/wire/published_protos.h"
 
 namespace skep::rpc {
 namespace {
@@ -58,7 +59,7 @@ void ReflectionService::Message(loop::Stream& stream, std::string bytes) {
   ServerReflectionResponse response;
   response.set_valid_host(request.host());
   *response.mutable_original_request() = request;
-  const DescriptorPool* const pool = DescriptorPool::generated_pool();
+  const DescriptorPool* const pool = &wire::PublishedProtos();
   switch (request.message_request_case()) {
     case ServerReflectionRequest::kListServices:
       for (const std::string& name : names_) {

@@ -7,8 +7,8 @@
 #include "storage/model/errors.h"
 #include "tests/testing/status_matchers.h"
 
-#include "proto/google/rpc/error_details.pb.h"
-#include "proto/google/rpc/status.pb.h"
+#include "proto/skep/google_rpc/error_details.pb.h"
+#include "proto/skep/google_rpc/status.pb.h"
 
 namespace skep::wire {
 namespace {
@@ -82,7 +82,8 @@ TEST(StatusWire, EachReasonHasItsCodeItsNameAndComesBack) {
     EXPECT_EQ(wire.error_code(), row.code);
     EXPECT_EQ(wire.error_message(), "transaction 17 is gone");
     google::rpc::ErrorInfo info;
-    ASSERT_TRUE(DetailsOf(wire).details(0).UnpackTo(&info));
+    ASSERT_TRUE(UnpackDetail(DetailsOf(wire).details(0), &info));
+    EXPECT_EQ(DetailsOf(wire).details(0).type_url(), "type.googleapis.com/google.rpc.ErrorInfo");
     EXPECT_EQ(info.reason(), row.name);
     EXPECT_EQ(info.domain(), "skep.v1");
     EXPECT_EQ(RetryDelay(wire).has_value(), row.retry_info);
@@ -98,7 +99,7 @@ TEST(StatusWire, AMalformedFieldTravelsAsABadRequest) {
   const grpc::Status wire = ToGrpc(MakeError(
       ErrorReason::kInvalidRequest, "columns[2].type: no `foo`", {{"field", "columns[2].type"}}));
   google::rpc::BadRequest bad;
-  ASSERT_TRUE(DetailsOf(wire).details(1).UnpackTo(&bad));
+  ASSERT_TRUE(UnpackDetail(DetailsOf(wire).details(1), &bad));
   ASSERT_EQ(bad.field_violations_size(), 1);
   EXPECT_EQ(bad.field_violations(0).field(), "columns[2].type");
   EXPECT_THAT(bad.field_violations(0).description(), HasSubstr("`foo`"));
@@ -132,7 +133,7 @@ TEST(StatusWire, ANewerServersReasonIsShownButNotInvented) {
   info.set_reason("QUOTA_OF_TOMORROW");
   info.set_domain("skep.v1");
   google::rpc::Status details;
-  details.add_details()->PackFrom(info);
+  PackDetail(info, details.add_details());
   const absl::Status status =
       FromGrpc({Code::RESOURCE_EXHAUSTED, "no quota", details.SerializeAsString()});
   EXPECT_TRUE(absl::IsResourceExhausted(status));

@@ -95,6 +95,10 @@ TEST_F(HealthTest, ReflectionListsServicesAndTheirFiles) {
   ASSERT_TRUE(stream->Read(&response));
   // The file and what it imports.
   EXPECT_GE(response.file_descriptor_response().file_descriptor_proto_size(), 4);
+  request.set_file_containing_symbol("google.rpc.ErrorInfo");
+  ASSERT_TRUE(stream->Write(request));
+  ASSERT_TRUE(stream->Read(&response));
+  EXPECT_TRUE(response.has_file_descriptor_response());
   request.set_file_by_filename("skep/v1/nothing.proto");
   ASSERT_TRUE(stream->Write(request));
   ASSERT_TRUE(stream->Read(&response));
