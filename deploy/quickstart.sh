@@ -19,15 +19,12 @@ show() { printf '$ %s\n' "$*"; "$@"; }
 step "Set-up: Debian packages and Arrow"
 deploy/setup.sh
 
-step "Build: skepd, skepctl and the example (about ten minutes the first time on two cores)"
-mkdir -p build
-log="$root/build/quickstart.log"
-build() {
-  cmake --preset dev -DSKEP_BUILD_TESTS="${SKEP_BUILD_TESTS:-ON}" &&
-    cmake --build build/dev -j "$(nproc)" --target skepd skepctl skep_orders
-}
-# A person sees the build go on; elsewhere its output is shown only where it fails.
-if [[ -t 1 ]]; then build; else build >"$log" 2>&1 || { tail -40 "$log" >&2; exit 1; }; fi
+step "Build: skepd, skepctl and the example (several minutes the first time on two cores)"
+# A build directory that is already configured keeps its settings.
+if [[ ! -f build/dev/build.ninja ]]; then
+  cmake --preset dev -DSKEP_BUILD_TESTS="${SKEP_BUILD_TESTS:-OFF}" -DCMAKE_COMPILE_WARNING_AS_ERROR=OFF >/dev/null
+fi
+NINJA_STATUS='[%f/%t, %es] ' cmake --build build/dev -j "$(nproc)" --target skepd skepctl skep_orders
 bin="$root/build/dev"
 skepctl() { "$bin/client/cli/skepctl" "$@"; }
 

@@ -2,19 +2,21 @@
 # Installs what this machine lacks to build and run Skep (Debian 12): packages by apt-get, and Arrow C++ from the
 # pinned pyarrow wheel, unpacked into build/deps, unless an Arrow C++ is installed. Safe to repeat; does nothing
 # when nothing is missing. No Python is needed at run time.
+#
+#   deploy/setup.sh --tests   also installs what the tests and linters need
 set -euo pipefail
 root="$(cd "$(dirname "$0")/.." && pwd)"
 
 say() { printf 'setup: %s\n' "$*" >&2; }
 fail() { printf 'setup: %s\n' "$*" >&2; exit 1; }
 
-install_packages() {
+install_packages() {  # install_packages LIST...
   command -v dpkg-query >/dev/null || fail "this is no Debian system: install the packages of deploy/packages.txt by hand"
   local missing=() package
   while read -r package; do
     [[ -z "$package" || "$package" == \#* ]] && continue
     dpkg-query -W -f='${Status}' "$package" 2>/dev/null | grep -q 'install ok installed' || missing+=("$package")
-  done < "$root/deploy/packages.txt"
+  done < <(cat "$@")
   ((${#missing[@]})) || return 0
   say "installing ${#missing[@]} packages: ${missing[*]}"
   local sudo=()
@@ -69,6 +71,23 @@ install_oracle() {
   echo "$pin" > "$deps/pyorc.pin"
 }
 
-install_packages
+install_python_linters() {
+  local deps="$root/build/deps"
+  cmp -s "$root/deploy/linters.txt" "$deps/lint.pin" && return 0
+  say "fetching ruff and mypy (deploy/linters.txt)"
+  rm -rf "$deps/lint"
+  python3 -m pip install --quiet --disable-pip-version-check --root-user-action=ignore --only-binary=:all: \
+    --no-compile --target "$deps/lint" -r "$root/deploy/linters.txt" >&2
+  cp "$root/deploy/linters.txt" "$deps/lint.pin"
+}
+
+case "${1:-}" in
+  "") install_packages "$root/deploy/packages.txt" ;;
+  --tests)
+    install_packages "$root/deploy/packages.txt" "$root/deploy/test-packages.txt"
+    install_oracle
+    install_python_linters
+    ;;
+  *) fail "unknown argument $1; usage: deploy/setup.sh [--tests]" ;;
+esac
 install_arrow
-install_oracle

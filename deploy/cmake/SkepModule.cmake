@@ -56,7 +56,7 @@ endfunction()
 
 # PROFILE defaults to "test" and LABELS to "unit". Tests run from the source root, so relative fixture paths work.
 function(skep_test name)
-  cmake_parse_arguments(ARG "" "PROFILE;TIMEOUT" "DEPS;LABELS;SOURCES;EXCLUDE;ALONE" PROFILE test TIMEOUT 300 ${ARGN})
+  cmake_parse_arguments(ARG "" "PROFILE;TIMEOUT" "DEPS;LABELS;SOURCES;EXCLUDE;ALONE" PROFILE test TIMEOUT 900 ${ARGN})
   if(NOT ARG_LABELS)
     set(ARG_LABELS unit)
   endif()

@@ -5,7 +5,7 @@ set -euo pipefail
 here="$(cd "$(dirname "$0")" && pwd)"
 export PYTHONPATH="$2/pyorc" PYTHONDONTWRITEBYTECODE=1
 if ! python3 -c 'import pyorc' 2>/dev/null; then
-  echo "[  SKIPPED ] no pyorc at $2/pyorc for $(python3 --version 2>&1): run deploy/setup.sh"
+  echo "[  SKIPPED ] no pyorc at $2/pyorc for $(python3 --version 2>&1): run deploy/setup.sh --tests"
   exit 77
 fi
 work="$(mktemp -d)"

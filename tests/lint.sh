@@ -1,0 +1,80 @@
+#!/usr/bin/env bash
+# Usage: tests/lint.sh [FILE...]
+#
+# Runs clang-format and clang-tidy on C++, shellcheck on scripts, and ruff and mypy on Python. Without arguments it
+# checks every file that tests/lint_exempt.txt does not list. Needs `deploy/setup.sh --tests` and, for C++, a configured
+# build directory: SKEP_BUILD_DIR, by default build/dev or else build/debug.
+set -euo pipefail
+root="$(cd "$(dirname "$0")/.." && pwd)"
+files=()
+for file in "$@"; do files+=("$(realpath -e --relative-to="$root" -- "$file")"); done
+cd "$root"
+if (($# == 0)); then
+  mapfile -t files < <(find .ci client deploy docs proto server storage tests -type f |
+    grep -vxFf tests/lint_exempt.txt | LC_ALL=C sort)
+fi
+work="$(mktemp -d)"
+trap 'rm -rf "$work"' EXIT
+
+# The build's own commands name unity batches and GCC's precompiled headers, which clang-tidy cannot use. One set of
+# flags, with the include paths and macros of all targets, serves every file.
+write_compile_flags() {
+  local build="${SKEP_BUILD_DIR:-build/dev}"
+  [[ -n "${SKEP_BUILD_DIR:-}" || -d "$build" ]] || build=build/debug
+  [[ -f "$build/compile_commands.json" ]] || { echo "lint: run 'cmake --preset dev' first" >&2; exit 2; }
+  cmake --build "$build" --target skep_proto_headers skep_orc_proto_headers >"$work/log" || { cat "$work/log"; exit 2; }
+  {
+    # The static analyzer's deep mode takes minutes per test file; tests/tidy.sh runs it on the product.
+    printf '%s\n' -xc++ -std=c++20 -w -Xclang -analyzer-config -Xclang mode=shallow,max-nodes=10000
+    grep -oE -- ' (-I|-isystem |-D)[^ ]+' "$build/compile_commands.json" | tr -d '\\ ' | sort -u
+  } >"$work/compile_flags.txt"
+}
+
+# clang-tidy spends most of its time in third-party headers, so files are checked together. If that fails, perhaps only
+# because their local names collide, the files that the errors name are checked one by one and the rest together again.
+# The static analyzer follows included sources only if the main file's name contains "UnifiedSource".
+tidy_batch() {
+  local tidy=(clang-tidy-14 -p "$work" --quiet --config-file=.clang-tidy)
+  local batch="$work/UnifiedSource$BASHPID.cc" output file blamed=() rest=() status=0
+  printf '#include "%s"  // NOLINT(bugprone-suspicious-include)\n' "$@" >"$batch"
+  output="$("${tidy[@]}" --header-filter="/($(IFS='|'; echo "$*"))\$" "$batch" 2>&1)" && return 0
+  if [[ "$output" != *clang-diagnostic-error* && "$output" != *-in-headers* ]]; then
+    echo "$output"
+    return 1
+  fi
+  for file in "$@"; do
+    if grep -qE "/$file:[0-9:]+ error" <<<"$output"; then blamed+=("$file"); else rest+=("$file"); fi
+  done
+  ((${#blamed[@]})) || { blamed=("$@"); rest=(); }
+  output="$("${tidy[@]}" --header-filter='^$' "${blamed[@]}" 2>&1)" || { echo "$output"; status=1; }
+  ((${#rest[@]} == 0)) || tidy_batch "${rest[@]}" || status=1
+  return "$status"
+}
+
+cpp=() shell=() python=()
+for file in "${files[@]}"; do
+  case "$file" in
+    *.cc | *.h) cpp+=("$file") ;;
+    *.py) python+=("$file") ;;
+    *) if [[ "$file" == *.sh ]] || head -n 1 "$file" | grep -qaE '^#!.*\b(ba)?sh\b'; then shell+=("$file"); fi ;;
+  esac
+done
+echo "lint: ${#cpp[@]} C++ files, ${#shell[@]} scripts, ${#python[@]} Python files"
+
+failed=0
+if ((${#shell[@]})); then
+  shellcheck --external-sources --source-path=SCRIPTDIR "${shell[@]}" || failed=1
+fi
+if ((${#python[@]})); then
+  build/deps/lint/bin/ruff check --quiet --no-cache "${python[@]}" || failed=1
+  PYTHONPATH=build/deps/lint python3 -m mypy --cache-dir=build/mypy --check-untyped-defs --ignore-missing-imports \
+    --follow-imports=silent "${python[@]}" || failed=1
+fi
+if ((${#cpp[@]})); then
+  clang-format-14 --dry-run --Werror "${cpp[@]}" || failed=1
+  write_compile_flags
+  export work
+  export -f tidy_batch
+  printf '%s\0' "${cpp[@]}" | xargs -0 -n 16 -P "${JOBS:-$(nproc)}" bash -c 'tidy_batch "$@"' tidy || failed=1
+fi
+((failed == 0))
