@@ -158,7 +158,7 @@ absl::Status CopyTables(fs::FileSystem& fs, Database& db, const std::string& cop
 // The tables get their final name last, so a backup that exists is complete.
 absl::Status CopyBefore(Database& db, int64_t version, Timestamp now) {
   // The copy is SQLite's own work, so it lies where the system's files do.
-  fs::PosixFileSystem fs;
+  fs::PosixFileSystem fs{fs::NewFileAccess::kUmask};
   const std::string stem = fmt::format("{}.v{}-{}", db.path(), version, CompactTime(now));
   std::string copy = stem + ".backup";
   for (int n = 2; fs.Stat(copy).ok(); ++n) copy = fmt::format("{}-{}.backup", stem, n);
