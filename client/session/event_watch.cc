@@ -3,6 +3,7 @@
 #include <grpcpp/grpcpp.h>
 
 #include "client/session/message_json.h"
+#include "client/session/transport/grpc_transport.h"
 #include "proto/wire/status_wire.h"
 #include "storage/base/status_macros.h"
 
@@ -16,6 +17,7 @@ absl::Status WatchEvents(const std::string& endpoint,
   v1::WatchEventsRequest request;
   SKEP_RETURN_IF_ERROR(MessageFromJson(request_json, "EventService.WatchEvents", &request));
   grpc::ChannelArguments arguments;
+  EnableKeepalive(arguments);
   arguments.SetMaxReceiveMessageSize(-1);
   const auto stub = v1::EventService::NewStub(
       grpc::CreateCustomChannel(endpoint, grpc::InsecureChannelCredentials(), arguments));
