@@ -171,15 +171,6 @@ std::string Unpack(const std::string& path) {
 
 }  // namespace
 
-std::optional<std::string> FixtureRoot() {
-  const char* named = std::getenv("SKEP_FIXTURES");
-  const std::string root = named != nullptr ? named : "../shared/fixtures";
-  std::error_code error;
-  const auto absolute = std::filesystem::canonical(root, error);
-  if (error) return std::nullopt;
-  return absolute.string();
-}
-
 std::string ReadFile(const std::string& path) {
   if (path.ends_with(".gz")) return Unpack(path);
   std::ifstream file(path, std::ios::binary);

@@ -12,12 +12,9 @@
 #include <nlohmann/json.hpp>
 
 #include "storage/model/hive_type.h"
+#include "tests/testing/fixture_root.h"
 
 namespace skep::testing {
-
-// The folder named by SKEP_FIXTURES, else ../shared/fixtures below the source root; nullopt where
-// it is absent.
-std::optional<std::string> FixtureRoot();
 
 std::string ReadFile(const std::string& path);  // whole; .gz is unpacked
 std::vector<nlohmann::json> ReadJsonLines(const std::string& path);

@@ -13,8 +13,8 @@
 #include <gtest/gtest.h>
 
 #include "storage/base/text.h"
-#include "tests/conformance/fixtures.h"
 #include "tests/e2e/processes.h"
+#include "tests/testing/fixture_root.h"
 #include "tests/testing/temp_dir.h"
 
 namespace skep::e2e {
