@@ -5,6 +5,7 @@
 
 #include "client/ddl/columns.h"
 #include "client/ddl/token_stream.h"
+#include "client/ddl/transcript.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 
@@ -301,8 +302,9 @@ TableKind CreateTable::kind() const {
 }
 
 absl::StatusOr<CreateTable> ParseCreateTable(std::string_view text) {
-  SKEP_ASSIGN_OR_RETURN(std::vector<Token> tokens, Tokenize(text));
-  TokenStream stream(text, std::move(tokens));
+  const std::string sql = ExtractStatement(text);
+  SKEP_ASSIGN_OR_RETURN(std::vector<Token> tokens, Tokenize(sql));
+  TokenStream stream(sql, std::move(tokens));
   return Parser(stream).Run();
 }
 

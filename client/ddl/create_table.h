@@ -41,7 +41,7 @@ struct CreateTable {
 
 // Parses one CREATE TABLE statement: comments (--), a final ';' and the ALTER TABLE … ADD
 // CONSTRAINT lines that Hive 4 prints behind it are passed over. Names are lower-cased, types are
-// those of ParseHiveType.
+// those of ParseHiveType. The text may be beeline's output (transcript.h).
 //
 // Errors: kInvalidRequest with metadata line and column (from 1, in characters) and a message of
 // three lines: what was expected and found, the line, a caret below the place. kNotSupported in the

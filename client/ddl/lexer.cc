@@ -101,6 +101,8 @@ class Lexer {
     while (at_ < source_.size()) {
       if (IsBlank(source_[at_])) {
         ++at_;
+      } else if (source_.substr(at_, 2) == "\xC2\xA0") {  // no-break space, from a web page
+        at_ += 2;
       } else if (source_.substr(at_, 2) == "--") {
         at_ = std::min(source_.find('\n', at_), source_.size());
       } else {

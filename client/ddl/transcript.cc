@@ -1,0 +1,184 @@
+#include "client/ddl/transcript.h"
+
+#include <iconv.h>
+
+#include <algorithm>
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+#include <absl/strings/ascii.h>
+#include <absl/strings/str_replace.h>
+#include <nlohmann/json.hpp>
+
+#include "storage/base/text.h"
+
+namespace skep::ddl {
+namespace {
+
+constexpr std::string_view kResultHeading = "createtab_stmt";
+
+// What an output format puts around each line of the statement.
+struct LineFrame {
+  std::string_view prefix;
+  std::string_view suffix;
+};
+
+constexpr LineFrame kLineFrames[] = {
+    {"", ""},                                   // plain SQL, csv2, tsv2, dsv
+    {"|", "|"},                                 // table
+    {"'", "'"},                                 // csv, tsv
+    {kResultHeading, ""},                       // vertical
+    {"<result createtab_stmt=\"", "\"/>"},      // xmlattr
+    {"<createtab_stmt>", "</createtab_stmt>"},  // xmlelements
+};
+
+// PowerShell's `>` writes UTF-16. Invalid input is left for the lexer to refuse.
+std::string DecodeTranscript(std::string text) {
+  if (text.starts_with("\xEF\xBB\xBF")) return text.substr(3);
+  if (!text.starts_with("\xFF\xFE") && !text.starts_with("\xFE\xFF")) return text;
+  iconv_t converter = iconv_open("UTF-8", "UTF-16");
+  if (reinterpret_cast<intptr_t>(converter) == -1) return text;
+  std::string utf8(2 * text.size(), '\0');
+  char* in = text.data();
+  char* out = utf8.data();
+  size_t in_left = text.size();
+  size_t out_left = utf8.size();
+  iconv(converter, &in, &in_left, &out, &out_left);
+  iconv_close(converter);
+  utf8.resize(utf8.size() - out_left);
+  return in_left == 0 ? utf8 : text;
+}
+
+// Removes the escape sequences of `beeline --color=true`.
+std::string RemoveColors(std::string_view text) {
+  std::string plain;
+  for (size_t i = 0; i < text.size(); ++i) {
+    const size_t end =
+        text.substr(i, 2) == "\x1b[" ? text.find_first_not_of("0123456789;", i + 2) : text.size();
+    if (end < text.size() && text[end] == 'm') {
+      i = end;
+    } else {
+      plain.push_back(text[i]);
+    }
+  }
+  return plain;
+}
+
+std::string_view TrimLine(std::string_view line) {
+  const absl::string_view trimmed = absl::StripAsciiWhitespace({line.data(), line.size()});
+  return {trimmed.data(), trimmed.size()};
+}
+
+// Returns the rows in beeline's json and jsonfile formats, or "" for any other text.
+std::string JsonResultRows(const std::vector<std::string_view>& lines) {
+  std::string rows;
+  for (const std::string_view line : lines) {
+    if (!line.starts_with('{')) continue;
+    auto json = nlohmann::json::parse(line, nullptr, /*allow_exceptions=*/false);
+    if (!json.is_object()) return "";
+    if (!json.contains("resultset"))
+      json = {{"resultset", nlohmann::json::array({std::move(json)})}};
+    for (const nlohmann::json& row : json["resultset"]) {
+      const auto text = row.find(kResultHeading);
+      if (text == row.end() || !text->is_string()) return "";
+      rows.append(text->get<std::string>()).push_back('\n');
+    }
+  }
+  return rows;
+}
+
+// True for a line printed by beeline or the Hive CLI that is not a row of the result.
+bool IsClientOutput(std::string_view line) {
+  static constexpr std::string_view kPrefixes[] = {"+--",
+                                                   "<result",
+                                                   "</result",
+                                                   "INFO  :",
+                                                   "WARN  :",
+                                                   "WARNING:",
+                                                   "SLF4J:",
+                                                   "Connecting to ",
+                                                   "Connected to:",
+                                                   "Driver:",
+                                                   "Transaction isolation:",
+                                                   "Beeline version",
+                                                   "Closing:",
+                                                   "Time taken:",
+                                                   "Hive Session ID",
+                                                   "Logging initialized",
+                                                   "hive>",
+                                                   "beeline>"};
+  line = TrimLine(line);
+  if (line.empty() || line == "OK" || line == kResultHeading) return true;
+  const std::string_view rest =
+      line.substr(std::min(line.find_first_not_of("0123456789"), line.size()));
+  return rest.starts_with(": jdbc:") || rest.starts_with(" rows selected") ||
+         rest.starts_with(" row selected") ||
+         std::ranges::any_of(kPrefixes, [line](auto prefix) { return line.starts_with(prefix); });
+}
+
+std::optional<std::string> RemoveFrame(std::string_view line, const LineFrame& frame) {
+  line = TrimLine(line);
+  if (!line.starts_with(frame.prefix)) return std::nullopt;
+  line.remove_prefix(frame.prefix.size());
+  if (!line.ends_with(frame.suffix)) return std::nullopt;
+  line.remove_suffix(frame.suffix.size());
+  if (!frame.prefix.starts_with('<')) return std::string(line);
+  return absl::StrReplaceAll(
+      std::string(line),
+      {{"&lt;", "<"}, {"&gt;", ">"}, {"&quot;", "\""}, {"&apos;", "'"}, {"&amp;", "&"}});
+}
+
+// With quoting on, csv2 quotes the rows that contain a comma; with quoting off, some beeline
+// versions use NUL as the quote. Those rows are indented, unlike a string in handwritten SQL.
+std::string UnquoteCsvRow(std::string_view line) {
+  const std::string_view row = TrimLine(line);
+  const bool quoted = row.size() > 3 && (line[0] == '"' || line[0] == '\0') &&
+                      row.substr(1, 2) == "  " && row.back() == row.front();
+  if (!quoted) return std::string(line);
+  const std::string inner(row.substr(1, row.size() - 2));
+  return row[0] == '"' ? absl::StrReplaceAll(inner, {{"\"\"", "\""}}) : inner;
+}
+
+// `first` is the line where the statement starts. An unrecognized line after it is kept, so that
+// the parser reports it.
+std::string StatementLines(const std::vector<std::string_view>& lines,
+                           size_t first,
+                           const LineFrame& frame) {
+  size_t last = lines.size() - 1;
+  while (last > first && IsClientOutput(lines[last])) --last;
+  std::vector<std::string> result(lines.size());
+  for (size_t i = 0; i < lines.size(); ++i) {
+    if (frame.prefix.empty()) {
+      if ((i >= first && i <= last) || !IsClientOutput(lines[i]))
+        result[i] = UnquoteCsvRow(lines[i]);
+    } else if (i < first) {
+      continue;
+    } else if (const std::optional<std::string> row = RemoveFrame(lines[i], frame)) {
+      if (TrimLine(*row) != kResultHeading) result[i] = *row;  // repeated every 100 rows
+    } else if (!IsClientOutput(lines[i])) {
+      result[i] = lines[i];
+    }
+  }
+  return JoinText(result, "\n");
+}
+
+}  // namespace
+
+std::string ExtractStatement(std::string_view transcript) {
+  std::string text = RemoveColors(DecodeTranscript(std::string(transcript)));
+  if (text.find('\n') == std::string::npos) std::ranges::replace(text, '\r', '\n');
+  const std::vector<std::string_view> lines = SplitText(text, '\n');
+  for (size_t i = 0; i < lines.size(); ++i) {
+    for (const LineFrame& frame : kLineFrames) {
+      const std::optional<std::string> row = RemoveFrame(lines[i], frame);
+      if (row && AsciiEqualsIgnoreCase(TrimLine(*row).substr(0, 7), "CREATE ")) {
+        return StatementLines(lines, i, frame);
+      }
+    }
+  }
+  const std::string rows = JsonResultRows(lines);
+  return rows.empty() ? text : rows;
+}
+
+}  // namespace skep::ddl
