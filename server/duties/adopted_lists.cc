@@ -45,8 +45,9 @@ absl::Status ForEachDir(const TableListings& listings, Visit visit) {
 }
 
 // No sequence gets that far: the name is damaged or forged, and counting on from it would fail.
-absl::Status CheckForeignIds(const std::string& path, const acid::AcidDirName& name) {
-  const int64_t highest = std::max(name.max_write_id, name.visibility.value());
+absl::Status CheckForeignIds(const std::string& path, const acid::AcidDir& dir) {
+  const int64_t highest =
+      std::max({dir.name.max_write_id, dir.name.visibility.value(), dir.compactor.value()});
   if (highest <= state::kMaxForeignId) return absl::OkStatus();
   return MakeError(
       ErrorReason::kMalformedDirectory,
@@ -121,7 +122,7 @@ absl::StatusOr<AdoptedWriteIds> AdoptWriteIds(const TableListings& listings,
   SKEP_RETURN_IF_ERROR(ForEachDir(
       listings,
       [&](const std::string& path, const acid::AcidDir& dir, const acid::Listing&) -> absl::Status {
-        SKEP_RETURN_IF_ERROR(CheckForeignIds(path, dir.name));
+        SKEP_RETURN_IF_ERROR(CheckForeignIds(path, dir));
         const int64_t highest = dir.name.max_write_id;
         if (high && highest > *high) {
           return Refuse(
@@ -153,8 +154,8 @@ absl::StatusOr<AdoptedTxns> AdoptTxns(const TableListings& listings,
       [&](const std::string& path, const acid::AcidDir& dir, const acid::Listing& listing)
           -> absl::Status {
         const TxnId txn = dir.name.visibility;
+        adopted.bound = std::max({adopted.bound, txn, dir.compactor});
         if (txn.is_none()) return absl::OkStatus();
-        adopted.bound = std::max(adopted.bound, txn);
         if (list) {
           SKEP_RETURN_IF_ERROR(CheckJudged(path, txn, *list));
           if (list->ids.IsAborted(txn.value())) return absl::OkStatus();

@@ -7,12 +7,15 @@
 #include <tuple>
 #include <utility>
 
+#include "storage/acid/markers.h"
 #include "storage/acid/names.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/compact/skipped_files.h"
 #include "storage/model/errors.h"
 #include "storage/table/source_errors.h"
 #include "storage/table/sources.h"
+#include "storage/table/unread_files.h"
 
 namespace skep::duties {
 namespace {
@@ -68,8 +71,7 @@ class Inspection {
 
   absl::StatusOr<std::vector<DirectoryInfo>> Run() {
     const bool partitioned = !facts_.table.schema.partition_columns.empty();
-    const bool whole_table = facts_.partitions.size() != 1 || !partitioned;
-    if (partitioned && whole_table) SKEP_RETURN_IF_ERROR(AddBesidePartitions());
+    if (partitioned && !facts_.one_partition) SKEP_RETURN_IF_ERROR(AddBesidePartitions());
     for (const std::string& partition : facts_.partitions)
       SKEP_RETURN_IF_ERROR(AddPartition(partition));
     std::stable_sort(
@@ -93,22 +95,58 @@ class Inspection {
     return absl::OkStatus();
   }
 
+  // Entries directly in the directory are listed anyway.
+  absl::Status AddNested(const std::string& partition,
+                         const std::vector<table::UnreadFile>& unread) {
+    const size_t prefix = DirectoryOf(facts_.table, partition).size() + 1;
+    for (const table::UnreadFile& file : unread) {
+      const std::string name = file.path.substr(prefix);
+      if (name == TopOf(name)) continue;
+      SKEP_RETURN_IF_ERROR(
+          Add(partition, name, DirectoryRole::kForeign, "not read: it " + file.reason));
+    }
+    return absl::OkStatus();
+  }
+
+  absl::Status AddSelection(const std::string& partition, const acid::Selection& selection) {
+    const std::string dir = DirectoryOf(facts_.table, partition);
+    std::vector<table::UnreadFile> skipped;
+    if (facts_.table.kind == TableKind::kFullAcid) {
+      SKEP_ASSIGN_OR_RETURN(
+          skipped,
+          compact::FindSkippedFiles(
+              fs_, dir, selection, facts_.write_ids, VisibilityOf(facts_.table, facts_.txns)));
+    }
+    for (const acid::Judged& judged : selection.judged) {
+      const auto file =
+          std::ranges::find(skipped, fs::JoinPath(dir, judged.name), &table::UnreadFile::path);
+      if (file == skipped.end()) {
+        SKEP_RETURN_IF_ERROR(Add(partition, judged.name, RoleOf(judged.verdict), judged.because));
+        continue;
+      }
+      SKEP_RETURN_IF_ERROR(Add(partition,
+                               judged.name,
+                               DirectoryRole::kForeign,
+                               "not read, and kept by the cleaner: it " + file->reason));
+      skipped.erase(file);
+    }
+    return AddNested(partition, skipped);
+  }
+
   absl::Status AddPartition(const std::string& partition) {
     const std::string dir = DirectoryOf(facts_.table, partition);
     absl::StatusOr<std::vector<fs::DirEntry>> entries = fs_.List(dir);
     SKEP_ASSIGN_OR_RETURN(const bool there, IsThere(entries.status(), dir));
     if (!there) return absl::OkStatus();
-    std::set<std::string> explained;
+    std::set<std::string> explained = {std::string(acid::kTrashDir)};
     if (facts_.table.kind != TableKind::kExternal) {
       SKEP_ASSIGN_OR_RETURN(const acid::Listing listing, table::ListDirectory(fs_, dir));
       SKEP_ASSIGN_OR_RETURN(
           const acid::Selection selection,
           acid::SelectDirectories(
               listing, facts_.write_ids, VisibilityOf(facts_.table, facts_.txns)));
-      for (const acid::Judged& judged : selection.judged) {
-        explained.insert(TopOf(judged.name));
-        SKEP_RETURN_IF_ERROR(Add(partition, judged.name, RoleOf(judged.verdict), judged.because));
-      }
+      for (const acid::Judged& judged : selection.judged) explained.insert(TopOf(judged.name));
+      SKEP_RETURN_IF_ERROR(AddSelection(partition, selection));
     }
     for (const fs::DirEntry& entry : *entries) {
       if (explained.contains(entry.name)) continue;
@@ -120,7 +158,7 @@ class Inspection {
 
   // What lies in the table's directory and leads to none of its partitions.
   absl::Status AddBesidePartitions() {
-    std::set<std::string> tops;
+    std::set<std::string> tops = {std::string(acid::kTrashDir)};
     for (const std::string& partition : facts_.partitions) tops.insert(TopOf(partition));
     absl::StatusOr<std::vector<fs::DirEntry>> entries = fs_.List(facts_.table.location);
     SKEP_ASSIGN_OR_RETURN(const bool there, IsThere(entries.status(), facts_.table.location));
@@ -134,7 +172,10 @@ class Inspection {
               DirectoryRole::kForeign,
               hidden ? WhyForeign(entry.name) : "leads to no registered partition"));
     }
-    return absl::OkStatus();
+    SKEP_ASSIGN_OR_RETURN(
+        const auto outside,
+        table::FindFilesOutsidePartitions(fs_, facts_.table.location, facts_.partitions));
+    return AddNested("", outside);
   }
 
   // Only what an external table names need not be there.
@@ -147,6 +188,7 @@ class Inspection {
 
   std::string WhyForeign(const std::string& name) const {
     if (facts_.table.kind == TableKind::kExternal) return "the table is external";
+    if (acid::IsMarkerFile(name)) return "a marker file without data";
     return acid::IsHiddenName(name) ? "hidden name: no reader sees it" : "not part of the layout";
   }
 

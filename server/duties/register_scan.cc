@@ -3,19 +3,21 @@
 #include <algorithm>
 #include <map>
 #include <memory>
-#include <tuple>
 #include <utility>
 
 #include <fmt/format.h>
 
 #include "server/duties/adopted_lists.h"
-#include "server/duties/partition_scan.h"
 #include "storage/acid/selection.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/compact/skipped_files.h"
 #include "storage/format/orc/tail.h"
 #include "storage/model/errors.h"
+#include "storage/table/partition_scan.h"
+#include "storage/table/schema_inference.h"
 #include "storage/table/sources.h"
+#include "storage/table/unread_files.h"
 
 namespace skep::duties {
 namespace {
@@ -23,6 +25,7 @@ namespace {
 constexpr std::string_view kWhatToGive =
     "give the table's definition (skepctl register table … --ddl FILE with Hive's SHOW CREATE "
     "TABLE)";
+constexpr size_t kMaxUnreadNotes = 200;  // the reply must fit into one message
 constexpr size_t kOperationColumn = 1;  // in an ACID file's type tree (RW-1)
 
 bool IsTrue(const Properties& properties, std::string_view key) {
@@ -71,30 +74,6 @@ absl::Status ReadOperations(fs::FileSystem& fs, const table::SourceFile& file) {
   }
 }
 
-// The newest file that has columns: the highest write id, an insert before a delete of the same.
-class NewestFile {
- public:
-  void Offer(const table::SourceFile& file) {
-    if (file.tail == nullptr) return;
-    const bool inserts = !file.dir || file.dir->kind != acid::DirKind::kDeleteDelta;
-    const auto rank =
-        std::make_tuple(file.dir ? file.dir->max_write_id : acid::kOldestBase, inserts);
-    if (!path_.empty() && rank <= rank_) return;
-    std::vector<Column> columns = table::ColumnsOfTail(*file.tail);
-    if (columns.empty()) return;
-    rank_ = rank;
-    path_ = file.path;
-    columns_ = std::move(columns);
-  }
-  const std::string& path() const { return path_; }
-  const std::vector<Column>& columns() const { return columns_; }
-
- private:
-  std::tuple<int64_t, bool> rank_{};
-  std::string path_;
-  std::vector<Column> columns_;
-};
-
 class Scan {
  public:
   Scan(fs::FileSystem& fs, const RegisterScanRequest& request) : fs_(fs), request_(request) {}
@@ -114,16 +93,30 @@ class Scan {
     if (command.kind == TableKind::kExternal) return std::move(result_);
     SKEP_RETURN_IF_ERROR(ListAll());
     SKEP_RETURN_IF_ERROR(AdoptLists());
+    SKEP_RETURN_IF_ERROR(
+        NoteUnread(table::FindFilesOutsidePartitions(fs_, request_.location, directories_)));
     if (command.kind == TableKind::kInsertOnly) {
       SKEP_RETURN_IF_ERROR(CheckInsertOnly());
     } else {
       SKEP_RETURN_IF_ERROR(CheckFiles());
+    }
+    if (unread_ > kMaxUnreadNotes) {
+      Note(fmt::format("{} more files are not read; skepctl check lists them all.",
+                       unread_ - kMaxUnreadNotes));
     }
     return std::move(result_);
   }
 
  private:
   void Note(std::string text) { result_.notes.push_back(std::move(text)); }
+
+  absl::Status NoteUnread(const absl::StatusOr<std::vector<table::UnreadFile>>& files) {
+    SKEP_RETURN_IF_ERROR(files.status());
+    for (const table::UnreadFile& file : *files) {
+      if (++unread_ <= kMaxUnreadNotes) Note(file.ToString() + ".");
+    }
+    return absl::OkStatus();
+  }
 
   // Part of a table is no table: its files belong to write ids that it would not count.
   absl::Status CheckOutsideAcidDirectories() {
@@ -153,21 +146,23 @@ class Scan {
   }
 
   absl::Status FindPartitions() {
-    std::vector<std::string> columns;
+    const std::string& dir = request_.location;
+    std::vector<Column>& columns = result_.command.schema.partition_columns;
     if (request_.definition) {
-      columns = NamesOf(request_.definition->schema.partition_columns);
+      columns = request_.definition->schema.partition_columns;
     } else {
-      SKEP_ASSIGN_OR_RETURN(columns, DetectPartitionColumns(fs_, request_.location));
-      for (const std::string& column : columns) {
-        result_.command.schema.partition_columns.push_back({column, HiveType{}, ""});
-      }
+      SKEP_ASSIGN_OR_RETURN(columns, table::DetectPartitionColumns(fs_, dir));
     }
-    SKEP_ASSIGN_OR_RETURN(directories_, ListPartitions(fs_, request_.location, columns));
+    SKEP_ASSIGN_OR_RETURN(directories_, table::ListPartitionDirectories(fs_, dir, columns));
+    SKEP_RETURN_IF_ERROR(
+        request_.definition
+            ? table::CheckDeclaredPartitions(fs_, dir, directories_, request_.definition->schema)
+            : table::CheckInferredPartitions(fs_, dir, directories_, columns));
     if (columns.empty()) return absl::OkStatus();
     result_.command.partitions = directories_;
     if (request_.definition) return absl::OkStatus();
     Note(fmt::format("The partition columns ({}) were taken from directory names, as strings.",
-                     JoinText(columns, ", ")));
+                     JoinText(NamesOf(columns), ", ")));
     return absl::OkStatus();
   }
 
@@ -206,17 +201,9 @@ class Scan {
 
   absl::Status CheckInsertOnly() {
     for (const auto& [partition, listing] : listings_) {
-      for (const acid::AcidDir& dir : listing.dirs) {
-        if (dir.name.kind != acid::DirKind::kDeleteDelta) continue;
-        const std::string path = fs::JoinPath(PathOf(partition), dir.name.name);
-        return MakeError(
-            ErrorReason::kMalformedDirectory,
-            fmt::format("{} is a delete delta, and {} is insert-only by its definition: one of "
-                        "the two is not this table's",
-                        Printable(path),
-                        request_.name.ToString()),
-            {{"path", path}});
-      }
+      SKEP_RETURN_IF_ERROR(table::CheckInsertOnly(fs_, PathOf(partition), listing));
+      // Its bases and deltas may hold files of any name, so they are not searched.
+      SKEP_RETURN_IF_ERROR(NoteUnread(table::FindUnreadFiles(fs_, PathOf(partition), {})));
     }
     return absl::OkStatus();
   }
@@ -230,22 +217,27 @@ class Scan {
     visibility.txns = AllTxnsVisible();
     visibility.adopted_bound = result_.command.adopted_txn_bound;
     visibility.adopted_aborted = result_.command.adopted_aborted_txns;
-    NewestFile newest;
+    table::SchemaInference inference(fs_, request_.location);
     for (const auto& [partition, listing] : listings_) {
       SKEP_ASSIGN_OR_RETURN(const acid::Selection selection,
                             acid::SelectDirectories(listing, write_ids, visibility));
       auto sources = table::CollectSources(fs_, PathOf(partition), selection);
       if (!sources.ok()) return WithWayOut(sources.status());
+      inference.Add(PathOf(partition), *sources);
+      SKEP_RETURN_IF_ERROR(NoteUnread(
+          compact::FindSkippedFiles(fs_, PathOf(partition), selection, write_ids, visibility)));
       for (const auto& [bucket, files] : *sources) {
         for (const auto* list : {&files.inserts, &files.deletes}) {
           for (const table::SourceFile& file : *list) {
-            newest.Offer(file);
             SKEP_RETURN_IF_ERROR(CheckEvents(file));
           }
         }
       }
     }
-    return request_.definition ? absl::OkStatus() : TakeColumns(newest);
+    if (!request_.definition) return TakeColumns(inference);
+    const absl::Status fits = inference.CheckColumns(request_.definition->schema.columns);
+    if (!fits.ok()) Note(MessageOf(fits) + ".");
+    return absl::OkStatus();
   }
 
   absl::Status CheckEvents(const table::SourceFile& file) {
@@ -265,37 +257,12 @@ class Scan {
                      MetadataOf(status));
   }
 
-  // Where nothing that is read has columns (a truncated table), what it replaced still tells them.
-  void OfferReplaced(NewestFile& newest) {
-    for (const auto& [partition, listing] : listings_) {
-      std::vector<acid::Selection> alone(1);
-      alone.front().originals = listing.originals;
-      for (const acid::AcidDir& dir : listing.dirs) alone.emplace_back().deltas = {dir};
-      for (const acid::Selection& selection : alone) {
-        const auto sources = table::CollectSources(fs_, PathOf(partition), selection);
-        if (!sources.ok()) continue;  // it need not be readable: nobody reads it
-        for (const auto& [bucket, files] : *sources) {
-          for (const auto* list : {&files.inserts, &files.deletes}) {
-            for (const table::SourceFile& file : *list) newest.Offer(file);
-          }
-        }
-      }
-    }
-  }
-
-  absl::Status TakeColumns(NewestFile& newest) {
-    if (newest.path().empty()) OfferReplaced(newest);
-    if (newest.path().empty()) {
-      return MakeError(
-          ErrorReason::kNotSupported,
-          fmt::format("{} has no ORC file to take the columns from: {}",
-                      Printable(request_.location),
-                      kWhatToGive),
-          {{"path", request_.location}, {"what", "a table without files and definition"}});
-    }
-    result_.command.schema.columns = newest.columns();
-    Note(fmt::format("The columns are those of {}.", Printable(newest.path())));
-    if (newest.columns().front().name == "_col0") {
+  absl::Status TakeColumns(const table::SchemaInference& inference) {
+    SKEP_ASSIGN_OR_RETURN(const table::FileSchema newest, inference.Infer());
+    result_.command.schema.columns = newest.columns;
+    Note(fmt::format("The columns are those of {}.", Printable(newest.path)));
+    Note("Without --ddl the table is taken to be full ACID and not bucketed.");
+    if (newest.columns.front().name == "_col0") {
       Note(
           "That file does not know the names of its columns (_col0, …): give the table's "
           "definition to get "
@@ -313,6 +280,7 @@ class Scan {
   RegisterScanResult result_;
   std::vector<std::string> directories_;  // partitions as listed; one empty name without
   TableListings listings_;
+  size_t unread_ = 0;
 };
 
 }  // namespace

@@ -40,7 +40,7 @@ struct RegisterScanResult {
 //   kInvalidRequest      a list that does not fit the directory, a location that is no directory
 //   kLegacyLayout        Hive 2's update events (RW-3)
 //   kMalformedDirectory  names or places that the layout does not have; partitions beside data
-//   kNotSupported        not all ORC and no definition given; says what to give
+//   kNotSupported        no definition, and the files leave format, kind or columns in doubt
 //   kTableNotTransactional  a definition of a managed table with `transactional`=`false`
 //   kCorruptFile         a data file whose tail cannot be read
 absl::StatusOr<RegisterScanResult> ScanForRegister(fs::FileSystem& fs,

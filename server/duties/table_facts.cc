@@ -8,6 +8,7 @@
 #include "storage/base/text.h"
 #include "storage/fs/file_system.h"
 #include "storage/model/errors.h"
+#include "storage/model/partition_value.h"
 
 namespace skep::duties {
 
@@ -27,13 +28,21 @@ absl::StatusOr<TableFacts> ReadTableFacts(const state::State& state,
     std::move(page.begin(), page.end(), std::back_inserter(facts.partitions));
   }
   if (partition.empty()) return facts;
-  if (std::find(facts.partitions.begin(), facts.partitions.end(), partition) ==
-      facts.partitions.end()) {
+  const auto normalize = [&facts](const std::string& text) {
+    return NormalizePartitionName(text, facts.table.schema.partition_columns);
+  };
+  // An older store may hold several spellings of one value, so an exact match comes first.
+  auto found = std::ranges::find(facts.partitions, partition);
+  if (found == facts.partitions.end()) {
+    found = std::ranges::find(facts.partitions, normalize(partition), normalize);
+  }
+  if (found == facts.partitions.end()) {
     return MakeError(ErrorReason::kInvalidRequest,
                      name.ToString() + " has no partition " + Printable(partition),
                      {{"field", "partition"}, {"table", name.ToString()}});
   }
-  facts.partitions = {partition};
+  facts.partitions = {*found};
+  facts.one_partition = true;
   return facts;
 }
 

@@ -18,6 +18,7 @@ struct TableFacts {
       partitions;             // by name; one empty name for a table without partition columns
   WriteIdSnapshot write_ids;  // newest published, the reader's form
   TxnSnapshot txns;           // of the same sequence
+  bool one_partition = false;  // asked for by name; the table may have others
 };
 
 // `partition`: that one alone, or all where it is empty. Errors: kNoSuchTable; kInvalidRequest for

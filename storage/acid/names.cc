@@ -27,11 +27,13 @@ bool ConsumePrefix(std::string_view& text, std::string_view prefix) {
   return true;
 }
 
+bool IsAllDigits(std::string_view text) {
+  return !text.empty() && text.find_first_not_of("0123456789") == std::string_view::npos;
+}
+
 // One or more digits and nothing else, of any padding; nullopt also where the number does not fit.
 std::optional<int64_t> ParseDigits(std::string_view text) {
-  if (text.empty() || text.find_first_not_of("0123456789") != std::string_view::npos) {
-    return std::nullopt;
-  }
+  if (!IsAllDigits(text)) return std::nullopt;
   return ParseInt64(text);
 }
 
@@ -105,7 +107,7 @@ bool ParseBucketAndAttempt(std::string_view text, DataFileName* file) {
   std::optional<int64_t> attempt;
   if (separator != std::string_view::npos) {
     attempt = ParseDigits(text.substr(separator + 1));
-    if (!attempt) return false;
+    if (!IsAllDigits(text.substr(separator + 1))) return false;
   }
   file->bucket = *bucket;
   file->attempt = attempt;
@@ -120,7 +122,7 @@ bool ParseOriginal(std::string_view name, DataFileName* file) {
   const std::optional<int64_t> bucket = ParseDigits(parts[0]);
   const std::optional<int64_t> attempt = ParseDigits(parts[1]);
   const std::optional<int64_t> copy = is_copy ? ParseDigits(parts[3]) : std::nullopt;
-  if (!bucket || !attempt || (is_copy && !copy)) return false;
+  if (!bucket || !IsAllDigits(parts[1]) || (is_copy && !IsAllDigits(parts[3]))) return false;
   file->bucket = *bucket;
   file->attempt = attempt;
   file->copy = copy;
@@ -165,6 +167,11 @@ absl::StatusOr<std::optional<AcidDirName>> ParseDirName(std::string_view name) {
   }
   if (!parsed.ok()) return parsed.status();
   return std::optional<AcidDirName>(*std::move(parsed));
+}
+
+bool IsAcidDirName(std::string_view name) {
+  const auto parsed = ParseDirName(name);
+  return parsed.ok() && parsed->has_value();
 }
 
 DataFileName ParseFileName(std::string_view name) {

@@ -52,12 +52,15 @@ std::string DeltaDirName(DirKind kind,
 // partition directory, a foreign name). Errors: kMalformedDirectory where the name begins like one
 // and does not parse, or min > max (N-6).
 absl::StatusOr<std::optional<AcidDirName>> ParseDirName(std::string_view name);
+// True if `name` parses as a base, delta or delete delta.
+bool IsAcidDirName(std::string_view name);
 
 enum class FileKind { kBucket, kOriginal, kFlushLength, kOther };
 
 struct DataFileName {
   FileKind kind = FileKind::kOther;
   int64_t bucket = -1;
+  // Unset if absent or beyond 64 bits: Trino writes a UUID in decimal as the attempt.
   std::optional<int64_t> attempt;
   std::optional<int64_t> copy;  // _copy_N of an original
   std::string name;

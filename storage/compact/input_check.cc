@@ -3,9 +3,11 @@
 #include <fmt/format.h>
 
 #include "storage/acid/names.h"
+#include "storage/base/log.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/model/errors.h"
+#include "storage/table/unread_files.h"
 
 namespace skep::compact {
 
@@ -32,7 +34,12 @@ absl::Status CheckTree(fs::FileSystem& fs, const std::string& path, int depth, b
   }
   SKEP_RETURN_IF_ERROR(entries.status());
   for (const fs::DirEntry& entry : *entries) {
-    if (acid::IsHiddenName(entry.name)) continue;
+    if (table::IsSkippedEntry(entry)) {
+      SKEP_ASSIGN_OR_RETURN(const bool data, table::MayHoldData(fs, path, entry));
+      if (data)
+        return Stranger(fs::JoinPath(path, entry.name), "has a hidden name but may hold data");
+      continue;
+    }
     const std::string below = fs::JoinPath(path, entry.name);
     switch (entry.kind) {
       case fs::EntryKind::kDirectory: {
@@ -69,6 +76,14 @@ absl::Status CheckInputNames(fs::FileSystem& fs,
     const auto name = acid::ParseDirName(input);
     if (!name.ok() || !name->has_value()) continue;  // originals: CollectSources knows their names
     SKEP_RETURN_IF_ERROR(CheckTreeNames(fs, fs::JoinPath(dir, input)));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status LogHiddenData(fs::FileSystem& fs, const std::string& dir) {
+  SKEP_ASSIGN_OR_RETURN(const auto beside, table::FindUnreadFiles(fs, dir, acid::Selection()));
+  for (const table::UnreadFile& file : beside) {
+    Log(LogLevel::kWarn, "compaction.unread_file", {{"path", file.path}, {"reason", file.reason}});
   }
   return absl::OkStatus();
 }

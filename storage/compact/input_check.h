@@ -15,12 +15,16 @@ namespace skep::compact {
 
 // Every visible file at any depth below `path` has the name of a data file or of its flush-length
 // file, and every sub-directory but a union leg holds one. Errors: kMalformedDirectory naming the
-// first that is not so; kNotEnoughHistory where something is gone (D-14).
+// first that is not so; kNotEnoughHistory where something is gone (D-14). A hidden name must be a
+// known marker or have no content.
 absl::Status CheckTreeNames(fs::FileSystem& fs, const std::string& path);
 
 // CheckTreeNames of each ACID directory among `inputs`, which lie below `dir`.
 absl::Status CheckInputNames(fs::FileSystem& fs,
                              const std::string& dir,
                              const std::vector<std::string>& inputs);
+
+// Logs a warning for hidden data beside the inputs, which is neither read nor removed.
+absl::Status LogHiddenData(fs::FileSystem& fs, const std::string& dir);
 
 }  // namespace skep::compact

@@ -10,9 +10,11 @@
 #include "storage/base/text.h"
 #include "storage/format/orc/acid/acid_schema.h"
 #include "storage/model/errors.h"
+#include "storage/table/duplicate_files.h"
 #include "storage/table/file_facts.h"
 #include "storage/table/source_errors.h"
 #include "storage/table/sources.h"
+#include "storage/table/unread_files.h"
 
 namespace skep::table {
 namespace {
@@ -31,7 +33,7 @@ absl::Status ListTree(fs::FileSystem& fs,
   auto entries = fs.List(dir);
   SKEP_RETURN_IF_ERROR(GoneIfNotFound(entries.status(), dir));
   for (const fs::DirEntry& entry : *entries) {
-    if (acid::IsHiddenName(entry.name)) continue;
+    if (IsSkippedEntry(entry)) continue;
     const std::string path = fs::JoinPath(dir, entry.name);
     const std::string name = prefix.empty() ? entry.name : prefix + "/" + entry.name;
     if (entry.kind == fs::EntryKind::kFile) {
@@ -43,6 +45,26 @@ absl::Status ListTree(fs::FileSystem& fs,
     }
   }
   return absl::OkStatus();
+}
+
+// A retried rename or a second `cp -r` leaves a directory inside itself. The nested directory is
+// safe to read only if it holds all the files.
+absl::Status CheckNoNestedCopy(const std::string& dir, const std::vector<std::string>& files) {
+  for (const std::string& file : files) {
+    for (std::string up = fs::ParentPath(file); !up.empty(); up = fs::ParentPath(up)) {
+      if (!acid::IsAcidDirName(fs::BaseName(up))) continue;
+      if (files.front().starts_with(up + "/") && files.back().starts_with(up + "/")) continue;
+      return MalformedError(
+          fs::JoinPath(dir, up),
+          "is a base or delta inside another one; if it is a copy, move it out of the table");
+    }
+  }
+  return absl::OkStatus();
+}
+
+void LowerFieldNames(HiveType* type) {
+  for (std::string& name : type->field_names) name = AsciiLower(name);
+  for (HiveType& child : type->children) LowerFieldNames(&child);
 }
 
 bool IsStreamingDelta(const acid::AcidDirName& dir) {
@@ -59,6 +81,9 @@ class Collector {
     if (selection.base) SKEP_RETURN_IF_ERROR(AddAcidDirectory(*selection.base));
     for (const acid::AcidDir& delta : selection.deltas) {
       SKEP_RETURN_IF_ERROR(AddAcidDirectory(delta));
+    }
+    for (const auto& [bucket, files] : buckets_) {
+      SKEP_RETURN_IF_ERROR(CheckNoDuplicateFiles(fs_, files.inserts));
     }
     return std::move(buckets_);
   }
@@ -83,7 +108,8 @@ class Collector {
       if (name.kind != acid::FileKind::kOriginal) {
         return MalformedError(path,
                               "is not named as Hive names a data file (000001_0, 000001_0_copy_2): "
-                              "its rows have no bucket, so no row ids");
+                              "its rows have no bucket, so no row ids. Move it out of the table "
+                              "and add it with LOAD DATA");
       }
       SKEP_RETURN_IF_ERROR(AddSynthetic(std::move(file), name, 0, 0, &counts));
     }
@@ -92,8 +118,8 @@ class Collector {
 
   absl::Status AddAcidDirectory(const acid::AcidDir& dir) {
     const std::string path = fs::JoinPath(dir_, dir.name.name);
-    std::vector<std::string> files;
-    SKEP_RETURN_IF_ERROR(ListTree(fs_, path, "", 0, &files));
+    SKEP_ASSIGN_OR_RETURN(const std::vector<std::string> files, ListVisibleFiles(fs_, path));
+    SKEP_RETURN_IF_ERROR(CheckNoNestedCopy(path, files));
     RowCounts counts;
     std::string acid_file;
     std::string raw_file;
@@ -190,15 +216,9 @@ class Collector {
   // An ACID file under a name of originals says nothing of its bucket: its rows do.
   absl::Status AddWithOwnIdentity(SourceFile file) {
     SKEP_RETURN_IF_ERROR(CheckNotLegacy(*file.tail, file.dir, file.path));
-    auto opened = fs_.OpenForRead(file.path);
-    SKEP_RETURN_IF_ERROR(GoneIfNotFound(opened.status(), file.path));
-    SKEP_ASSIGN_OR_RETURN(auto reader, orc::OpenReader(*std::move(opened), orc::ReaderOptions{}));
-    SKEP_ASSIGN_OR_RETURN(
-        auto stream,
-        reader->Read({.columns = std::vector<std::string>(), .stripes = {}, .batch_rows = 1}));
-    SKEP_ASSIGN_OR_RETURN(const auto first, stream->Next());
-    if (first == nullptr || first->length == 0) return absl::OkStatus();
-    absl::StatusOr<acid::BucketProperty> bucket = acid::DecodeBucket(first->bucket.front());
+    SKEP_ASSIGN_OR_RETURN(const std::optional<orc::AcidKey> first, ReadFirstRowId(fs_, file));
+    if (!first) return absl::OkStatus();
+    absl::StatusOr<acid::BucketProperty> bucket = acid::DecodeBucket(first->bucket);
     if (!bucket.ok()) return Annotate(bucket.status(), Printable(file.path));
     file.bucket = bucket->bucket;
     Place(std::move(file));
@@ -227,6 +247,13 @@ class Collector {
 
 }  // namespace
 
+absl::StatusOr<std::vector<std::string>> ListVisibleFiles(fs::FileSystem& fs,
+                                                          const std::string& dir) {
+  std::vector<std::string> files;
+  SKEP_RETURN_IF_ERROR(ListTree(fs, dir, "", 0, &files));
+  return files;
+}
+
 absl::StatusOr<std::map<int32_t, BucketSources>> CollectSources(fs::FileSystem& fs,
                                                                 const std::string& dir,
                                                                 const acid::Selection& selection) {
@@ -240,32 +267,31 @@ bool RowsNeedCheck(const SourceFile& file, const WriteIdSnapshot& write_ids) {
 }
 
 std::vector<Column> ColumnsOfTail(const orc::Tail& tail) {
-  const HiveType* root = &tail.root;
-  if (orc::HasAcidSchema(tail)) root = &tail.root.children[orc::kRowField];
-  if (root->kind != TypeKind::kStruct)
-    return {Column{.name = "value", .type = *root, .comment = ""}};
+  HiveType root = orc::HasAcidSchema(tail) ? tail.root.children[orc::kRowField] : tail.root;
+  LowerFieldNames(&root);
+  if (root.kind != TypeKind::kStruct) return {Column{.name = "value", .type = root, .comment = ""}};
   std::vector<Column> columns;
-  for (size_t i = 0; i < root->children.size(); ++i) {
-    columns.push_back({AsciiLower(root->field_names[i]), root->children[i], ""});
+  for (size_t i = 0; i < root.children.size(); ++i) {
+    columns.push_back({std::move(root.field_names[i]), std::move(root.children[i]), ""});
   }
   return columns;
 }
 
 std::vector<Column> NewestColumns(const std::map<int32_t, BucketSources>& sources) {
-  const SourceFile* newest = nullptr;
+  std::vector<Column> newest;
   int64_t newest_id = 0;
   for (const auto& [bucket, files] : sources) {
     for (const SourceFile& file : files.inserts) {
       if (file.tail == nullptr) continue;
       const int64_t id = file.dir ? file.dir->max_write_id : acid::kOldestBase;
-      if (newest == nullptr || id > newest_id) {
-        newest = &file;
+      std::vector<Column> columns = ColumnsOfTail(*file.tail);
+      if (std::pair(columns.size(), id) > std::pair(newest.size(), newest_id)) {
+        newest = std::move(columns);
         newest_id = id;
       }
     }
   }
-  if (newest == nullptr) return {};
-  return ColumnsOfTail(*newest->tail);
+  return newest;
 }
 
 }  // namespace skep::table

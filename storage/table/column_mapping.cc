@@ -39,6 +39,51 @@ absl::Status Evolved(const std::string& path, const std::string& column, std::st
                    {{"path", path}, {"column", column}, {"what", "schema evolution"}});
 }
 
+// Without names, the number and types of the columns are the only sign that positions are right.
+absl::Status CheckPositionsFit(const std::vector<Column>& file_columns,
+                               const std::vector<Column>& table_columns,
+                               const std::string& path) {
+  for (size_t i = 0; i < file_columns.size(); ++i) {
+    const Column& column = file_columns[i];
+    if (i == table_columns.size()) {
+      return Evolved(
+          path,
+          column.name,
+          "is one more than the table has, and the file has no names to show which was dropped");
+    }
+    if (column.type != table_columns[i].type) {
+      return Evolved(path,
+                     table_columns[i].name,
+                     fmt::format("is {} in the file and {} in the table",
+                                 column.type.ToString(),
+                                 table_columns[i].type.ToString()));
+    }
+  }
+  return absl::OkStatus();
+}
+
+// Hive 3 matches columns by name and Hive 4 by position. Where the two disagree, the file cannot
+// tell whether columns were moved or renamed.
+absl::Status CheckSamePosition(const std::vector<Column>& file_columns,
+                               const std::vector<Column>& table_columns,
+                               const std::string& name,
+                               const std::string& path) {
+  const Column* own = FindColumn(table_columns, name);
+  if (own == nullptr) return absl::OkStatus();
+  const size_t position = own - table_columns.data();
+  for (size_t i = 0; i < file_columns.size(); ++i) {
+    if (i == position || file_columns[i].name != name) continue;
+    return Evolved(
+        path,
+        name,
+        fmt::format(
+            "is column {} in the file and column {} in the table (moved, renamed or named twice?)",
+            i + 1,
+            position + 1));
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 absl::StatusOr<ColumnMapping> ColumnMapping::Make(const std::vector<Column>& file_columns,
@@ -50,6 +95,7 @@ absl::StatusOr<ColumnMapping> ColumnMapping::Make(const std::vector<Column>& fil
   mapping.schema_ = format::ArrowSchemaOf(wanted);
   const bool by_position = HasPlaceholderNames(file_columns) && !HasPlaceholderNames(table_columns);
   mapping.by_name_ = !by_position;
+  if (by_position) SKEP_RETURN_IF_ERROR(CheckPositionsFit(file_columns, table_columns, path));
   const auto in_file = [&](const Column& column) -> const Column* {
     if (!by_position) return FindColumn(file_columns, column.name);
     const Column* own = FindColumn(table_columns, column.name);
@@ -61,6 +107,7 @@ absl::StatusOr<ColumnMapping> ColumnMapping::Make(const std::vector<Column>& fil
         return !by_position && FindColumn(table_columns, column.name) == nullptr;
       });
   for (const Column& column : wanted) {
+    SKEP_RETURN_IF_ERROR(CheckSamePosition(file_columns, table_columns, column.name, path));
     const Column* source = in_file(column);
     if (source == nullptr && unknown != file_columns.end()) {
       return Evolved(

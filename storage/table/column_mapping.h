@@ -26,7 +26,8 @@ class ColumnMapping {
   // position in a file whose columns are all called _col0, _col1, …; a column that came after the
   // file reads as null. Errors: kNotSupported naming file and column where a wanted column has
   // another type in the file, or is missing in a file that has columns the table does not know
-  // (renamed or replaced).
+  // (renamed or replaced), or has another position in the file; where a file without names has
+  // other types or more columns than the table.
   static absl::StatusOr<ColumnMapping> Make(const std::vector<Column>& file_columns,
                                             const std::vector<Column>& table_columns,
                                             const std::vector<Column>& wanted,

@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
@@ -11,6 +12,7 @@
 #include "storage/model/errors.h"
 #include "storage/table/source_errors.h"
 #include "storage/table/sources.h"
+#include "storage/table/unread_files.h"
 
 namespace skep::table {
 namespace {
@@ -47,7 +49,7 @@ class Lister {
   absl::StatusOr<acid::Listing> Run() {
     SKEP_ASSIGN_OR_RETURN(std::vector<fs::DirEntry> entries, fs_.List(dir_));
     for (const fs::DirEntry& entry : entries) {
-      if (acid::IsHiddenName(entry.name)) continue;
+      if (IsSkippedEntry(entry)) continue;
       if (entry.kind == fs::EntryKind::kDirectory) {
         SKEP_RETURN_IF_ERROR(AddDirectory(entry.name));
       } else {
@@ -82,7 +84,7 @@ class Lister {
     absl::StatusOr<std::vector<fs::DirEntry>> entries = fs_.List(path);
     SKEP_RETURN_IF_ERROR(GoneIfNotFound(entries.status(), path));
     for (const fs::DirEntry& entry : *entries) {
-      if (acid::IsHiddenName(entry.name)) continue;
+      if (IsSkippedEntry(entry)) continue;
       const std::string below = fs::JoinPath(relative, entry.name);
       if (entry.kind != fs::EntryKind::kDirectory) {
         SKEP_RETURN_IF_ERROR(AddFile(below, entry.kind));
@@ -118,9 +120,9 @@ class Lister {
 absl::Status WalkPartitions(fs::FileSystem& fs,
                             const std::string& dir,
                             const std::string& prefix,
-                            size_t levels,
+                            std::span<const Column> columns,
                             std::vector<std::string>* out) {
-  if (levels == 0) {
+  if (columns.empty()) {
     out->push_back(prefix);
     return absl::OkStatus();
   }
@@ -128,7 +130,10 @@ absl::Status WalkPartitions(fs::FileSystem& fs,
   if (!prefix.empty()) SKEP_RETURN_IF_ERROR(GoneIfNotFound(entries.status(), dir));
   SKEP_RETURN_IF_ERROR(entries.status());
   for (const fs::DirEntry& entry : *entries) {
-    if (acid::IsHiddenName(entry.name) || entry.kind == fs::EntryKind::kFile) continue;
+    // The name of a partition column may begin with an underscore.
+    const bool hidden =
+        acid::IsHiddenName(entry.name) && !entry.name.starts_with(columns.front().name + "=");
+    if (hidden || entry.kind == fs::EntryKind::kFile) continue;
     const std::string path = fs::JoinPath(dir, entry.name);
     if (entry.kind != fs::EntryKind::kDirectory) {
       return MalformedError(path, "is neither a file nor a directory");
@@ -137,10 +142,10 @@ absl::Status WalkPartitions(fs::FileSystem& fs,
       return MalformedError(path,
                             fmt::format("stands where a partition directory column=value has to "
                                         "be, {} level(s) above the data",
-                                        levels));
+                                        columns.size()));
     }
     const std::string name = prefix.empty() ? entry.name : prefix + "/" + entry.name;
-    SKEP_RETURN_IF_ERROR(WalkPartitions(fs, path, name, levels - 1, out));
+    SKEP_RETURN_IF_ERROR(WalkPartitions(fs, path, name, columns.subspan(1), out));
   }
   return absl::OkStatus();
 }
@@ -158,13 +163,18 @@ absl::StatusOr<acid::Listing> ListDirectory(fs::FileSystem& fs, const std::strin
   }
 }
 
+absl::StatusOr<std::vector<std::string>> ListPartitionDirectories(
+    fs::FileSystem& fs, const std::string& table_dir, const std::vector<Column>& columns) {
+  std::vector<std::string> names;
+  SKEP_RETURN_IF_ERROR(WalkPartitions(fs, table_dir, "", columns, &names));
+  std::sort(names.begin(), names.end());
+  return names;
+}
+
 absl::StatusOr<std::vector<std::string>> ListPartitionDirectories(fs::FileSystem& fs,
                                                                   const std::string& table_dir,
                                                                   size_t levels) {
-  std::vector<std::string> names;
-  SKEP_RETURN_IF_ERROR(WalkPartitions(fs, table_dir, "", levels, &names));
-  std::sort(names.begin(), names.end());
-  return names;
+  return ListPartitionDirectories(fs, table_dir, std::vector<Column>(levels));
 }
 
 }  // namespace skep::table

@@ -80,6 +80,7 @@ class Scan {
 
   // What was chosen and skipped, and why.
   const acid::Selection& selection() const { return selection_; }
+  const std::map<int32_t, BucketSources>& sources() const { return sources_; }
   // Of the batches.
   const std::vector<Column>& columns() const { return result_columns_; }
   const ScanStats& stats() const { return stats_; }

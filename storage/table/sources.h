@@ -37,6 +37,13 @@ absl::StatusOr<acid::Listing> ListDirectory(fs::FileSystem& fs, const std::strin
 absl::StatusOr<std::vector<std::string>> ListPartitionDirectories(fs::FileSystem& fs,
                                                                   const std::string& table_dir,
                                                                   size_t levels);
+// The same for known columns, which also finds the partitions of a column such as `_day`.
+absl::StatusOr<std::vector<std::string>> ListPartitionDirectories(
+    fs::FileSystem& fs, const std::string& table_dir, const std::vector<Column>& columns);
+
+// The files at any depth of a base or delta, relative to it, without hidden names and markers.
+absl::StatusOr<std::vector<std::string>> ListVisibleFiles(fs::FileSystem& fs,
+                                                          const std::string& dir);
 
 struct SourceFile {
   std::string path;
@@ -67,7 +74,8 @@ struct BucketSources {
 // tables are so); kLegacyLayout for Hive 2's update events as far as `hive.acid.stats` or trusted
 // statistics of the operation column show them (OpenSource finds the others); kMalformedDirectory
 // for raw and ACID files in one directory and originals whose name gives no bucket (O-5);
-// kCorruptFile; kNotEnoughHistory for what is gone (D-14).
+// the same for a base or delta nested in another; kCorruptFile, also for a copy of another file;
+// kNotEnoughHistory for what is gone (D-14).
 absl::StatusOr<std::map<int32_t, BucketSources>> CollectSources(fs::FileSystem& fs,
                                                                 const std::string& dir,
                                                                 const acid::Selection& selection);
@@ -89,11 +97,11 @@ class SourceReader {
 // whose whole range is valid. Otherwise each row's current write id has to be valid (D-2).
 bool RowsNeedCheck(const SourceFile& file, const WriteIdSnapshot& write_ids);
 
-// The table's columns as the newest insert file (by write id) has them; an original's where there
-// is no other. Empty where there is no file.
+// The columns of the newest insert file (by write id) among those with the most columns. Empty
+// where there is no file.
 std::vector<Column> NewestColumns(const std::map<int32_t, BucketSources>& sources);
 // The table's columns in a file of this tail: the fields of `row`, or of the root of a non-ACID
-// file.
+// file. Names are in lower case at every level.
 std::vector<Column> ColumnsOfTail(const orc::Tail& tail);
 
 absl::StatusOr<std::unique_ptr<SourceReader>> OpenSource(fs::FileSystem& fs,

@@ -122,6 +122,13 @@ TEST_F(DirectoryDeskTest, CallsForeignWhatLiesBesideABaseAndIsNotOfTheLayout) {
                           "foreign sub/notes"));
 }
 
+TEST_F(DirectoryDeskTest, FindsAPartitionByItsTypedValue) {
+  world_.CreateTable("t", "p int");
+  world_.InsertOne("t", "p=1");
+  SKEP_ASSERT_OK_AND_ASSIGN(const std::vector<DirectoryInfo> found, List("t", "p=01"));
+  EXPECT_THAT(Shown(found), ElementsAre("live p=1/delta_0000001_0000001_0000"));
+}
+
 TEST_F(DirectoryDeskTest, ListsPartitionsAndWhatLiesBesideThem) {
   world_.CreateTable("t", "p string");
   world_.InsertOne("t", "p=a");

@@ -8,6 +8,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "server/duties/directory_roles.h"
 #include "server/duties/table_facts.h"
 #include "storage/base/text.h"
 #include "storage/fs/posix_file_system.h"
@@ -229,6 +230,64 @@ TEST_F(RegisterScanTest, DecidesTheKindByTheDefinition) {
   EXPECT_THAT(Scan(request), HasReason(ErrorReason::kMalformedDirectory));
 }
 
+TEST_F(RegisterScanTest, RefusesADefinitionThatContradictsTheFiles) {
+  Insert("p=1", 1);
+  RegisterScanRequest request = Request(root_.path());
+  request.definition.emplace();
+  request.definition->schema.columns = compact::OrderColumns();
+  EXPECT_THAT(MessageOf(Scan(request).status()), HasSubstr("PARTITIONED BY"));
+  request.definition->schema.partition_columns = *ParseColumns("p int");
+  request.definition->properties = {{"transactional_properties", "insert_only"}};
+  EXPECT_THAT(MessageOf(Scan(request).status()), HasSubstr("holds full-ACID events"));
+}
+
+TEST_F(RegisterScanTest, RefusesTwoDirectoriesOfOnePartition) {
+  Insert("p=1", 1);
+  Insert("p=01", 2);
+  EXPECT_THAT(MessageOf(Scan().status()), AllOf(HasSubstr("p=01 and p=1"), HasSubstr("--ddl")));
+  RegisterScanRequest request = Request(root_.path());
+  request.definition.emplace();
+  request.definition->schema.columns = compact::OrderColumns();
+  request.definition->schema.partition_columns = *ParseColumns("p int");
+  EXPECT_THAT(Scan(request), HasReason(ErrorReason::kMalformedDirectory));
+  request.definition->schema.partition_columns = *ParseColumns("p string");
+  EXPECT_THAT(Scan(request), IsOk());
+}
+
+TEST_F(RegisterScanTest, FindsPartitionsOfAColumnWithALeadingUnderscore) {
+  Insert("_day=1", 1);
+  RegisterScanRequest request = Request(root_.path());
+  request.definition.emplace();
+  request.definition->schema = {compact::OrderColumns(), *ParseColumns("`_day` int")};
+  SKEP_ASSERT_OK_AND_ASSIGN(const RegisterScanResult found, Scan(request));
+  EXPECT_THAT(found.command.partitions, ElementsAre("_day=1"));
+}
+
+TEST_F(RegisterScanTest, NotesAndShowDeltasNameUnreadFiles) {
+  Insert("p=1/q=1", 2);
+  WriteText("p=1/q=1/base_0000001/_metadata_acid", R"({"dataFormat":"compacted","skepTxn":"9"})");
+  const std::vector<std::string> unread = {
+      "p=1/march.orc", "p=1/q=1/000000_0", "p=1/q=1/delta_0000002_0000002_0000/_old"};
+  for (const std::string& name : unread) WriteText(name, "x");
+  WriteText("p=1/q=1/.skep-trash/batch/000000_0", "x");
+  SKEP_ASSERT_OK_AND_ASSIGN(const RegisterScanResult found, Scan());
+  for (const std::string& name : unread) EXPECT_THAT(found.notes, Contains(HasSubstr(name)));
+  EXPECT_EQ(found.command.adopted_txn_bound, TxnId(9));
+
+  TableFacts facts{.partitions = found.command.partitions,
+                   .write_ids = EverythingVisible(),
+                   .txns = AllTxnsVisible()};
+  facts.table.location = root_.path();
+  facts.table.schema = found.command.schema;
+  SKEP_ASSERT_OK_AND_ASSIGN(const auto shown, ListTableDirectories(fs_, facts));
+  std::vector<std::string> foreign;
+  for (const DirectoryInfo& info : shown) {
+    if (info.role == DirectoryRole::kForeign)
+      foreign.push_back(fs::JoinPath(info.partition, info.name));
+  }
+  EXPECT_EQ(foreign, unread);
+}
+
 // ---- directories of others ----
 
 struct FixtureCase {
@@ -298,6 +357,20 @@ TEST_F(RegisterFixtureTest, TakesOverAcidCases) {
     EXPECT_EQ(found->command.highest_write_id, WriteId(c.highest));
     EXPECT_EQ(CountRows(*found), c.rows);
   }
+}
+
+TEST_F(RegisterFixtureTest, AsksForTheDdlWhereKindOrColumnsAreInDoubt) {
+  SKEP_REQUIRE_FIXTURES();
+  for (const std::string name : {"f-insert-only-orc/1-inserts",
+                                 "f-insert-only-orc/7-truncate",
+                                 "l-evolution/2-rename",
+                                 "l-type-changes"}) {
+    RegisterScanRequest request = Request(Fixture("hive-written/4.1.0/" + name + "/table"));
+    request.valid_txns = "all";
+    EXPECT_THAT(MessageOf(Scan(request).status()), HasSubstr("--ddl")) << name;
+  }
+  EXPECT_THAT(Scan(Request(Fixture("hive-written/3.1.3/i-load-data/4-overwrite/table"))), IsOk())
+      << "the replaced deltas show that the table is full ACID";
 }
 
 TEST_F(RegisterFixtureTest, RefusesTheLegacyTable) {

@@ -1,0 +1,16 @@
+#pragma once
+
+// Names that are known not to hold table data.
+
+#include <string_view>
+
+namespace skep::acid {
+
+// True for the bookkeeping files of Hive, Hadoop, Spark, object stores, NFS, file browsers and
+// Skep. Most are hidden names, but not all: "p=1_$folder$" is a marker too.
+bool IsMarkerFile(std::string_view name);
+
+// True for Skep's trash and work directories and for filesystem snapshot directories.
+bool IsMarkerDirectory(std::string_view name);
+
+}  // namespace skep::acid

@@ -1,0 +1,23 @@
+#pragma once
+
+// Detects copies of data files, whose rows a scan would otherwise return twice.
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include <absl/status/statusor.h>
+
+#include "storage/table/sources.h"
+
+namespace skep::table {
+
+// Returns the id of the first event in an ACID file, or nullopt if the file has none.
+absl::StatusOr<std::optional<orc::AcidKey>> ReadFirstRowId(fs::FileSystem& fs,
+                                                           const SourceFile& file);
+
+// Returns kCorruptFile if two of one bucket's insert files start with the same row id. Statistics
+// usually tell; a file is opened only if they do not and its location suggests a copy.
+absl::Status CheckNoDuplicateFiles(fs::FileSystem& fs, const std::vector<SourceFile>& inserts);
+
+}  // namespace skep::table

@@ -1,0 +1,148 @@
+#include "storage/table/unread_files.h"
+
+#include <algorithm>
+#include <set>
+
+#include "storage/acid/markers.h"
+#include "storage/base/status_macros.h"
+#include "storage/base/text.h"
+#include "storage/model/errors.h"
+
+namespace skep::table {
+namespace {
+
+constexpr int kMaxSearchDepth = 16;
+
+// The cleaner and writers remove directories at any time; one that is gone is empty.
+absl::StatusOr<std::vector<fs::DirEntry>> ListIfPresent(fs::FileSystem& fs,
+                                                        const std::string& dir) {
+  absl::StatusOr<std::vector<fs::DirEntry>> entries = fs.List(dir);
+  if (absl::IsNotFound(entries.status())) return std::vector<fs::DirEntry>();
+  return entries;
+}
+
+absl::StatusOr<bool> HasContent(fs::FileSystem& fs,
+                                const std::string& dir,
+                                const fs::DirEntry& entry,
+                                int depth) {
+  const bool is_directory = entry.kind == fs::EntryKind::kDirectory;
+  if (is_directory ? acid::IsMarkerDirectory(entry.name) : acid::IsMarkerFile(entry.name)) {
+    return false;
+  }
+  if (entry.kind == fs::EntryKind::kOther || depth > kMaxSearchDepth) return true;
+  const std::string path = fs::JoinPath(dir, entry.name);
+  if (!is_directory) {
+    const absl::StatusOr<fs::FileInfo> info = fs.Stat(path);
+    if (absl::IsNotFound(info.status())) return false;
+    SKEP_RETURN_IF_ERROR(info.status());
+    return info->size > 0;
+  }
+  SKEP_ASSIGN_OR_RETURN(const auto children, ListIfPresent(fs, path));
+  for (const fs::DirEntry& child : children) {
+    absl::StatusOr<bool> found = HasContent(fs, path, child, depth + 1);
+    if (!found.ok() || *found) return found;
+  }
+  return false;
+}
+
+// Among originals a scan reads or refuses every visible file; in a base or delta it skips unknown
+// names.
+enum class SearchArea { kOriginals, kAcidDirectory };
+
+absl::Status SearchUnread(fs::FileSystem& fs,
+                          const std::string& dir,
+                          SearchArea area,
+                          int depth,
+                          std::vector<UnreadFile>* found) {
+  if (depth > kMaxSearchDepth) return absl::OkStatus();  // a scan refuses such a tree
+  SKEP_ASSIGN_OR_RETURN(const auto entries, ListIfPresent(fs, dir));
+  const bool in_acid = area == SearchArea::kAcidDirectory;
+  for (const fs::DirEntry& entry : entries) {
+    if (IsSkippedEntry(entry)) {
+      SKEP_ASSIGN_OR_RETURN(const bool data, MayHoldData(fs, dir, entry));
+      if (data) found->push_back({fs::JoinPath(dir, entry.name), "has a hidden name"});
+    } else if (entry.kind == fs::EntryKind::kDirectory) {
+      if (acid::IsAcidDirName(entry.name)) {
+        if (!in_acid) continue;
+        if (std::ranges::count(entries, false, IsSkippedEntry) > 1) {
+          found->push_back({fs::JoinPath(dir, entry.name), "is inside another base or delta"});
+          continue;
+        }
+      }
+      SKEP_RETURN_IF_ERROR(SearchUnread(fs, fs::JoinPath(dir, entry.name), area, depth + 1, found));
+    } else if (in_acid && acid::ParseFileName(entry.name).kind == acid::FileKind::kOther) {
+      found->push_back({fs::JoinPath(dir, entry.name), "is not named like a data file"});
+    }
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+std::string UnreadFile::ToString() const {
+  return Printable(path) + " is not read: it " + reason + ". " + advice;
+}
+
+bool IsSkippedEntry(const fs::DirEntry& entry) {
+  return acid::IsHiddenName(entry.name) ||
+         (entry.kind == fs::EntryKind::kFile && acid::IsMarkerFile(entry.name));
+}
+
+absl::StatusOr<bool> MayHoldData(fs::FileSystem& fs,
+                                 const std::string& dir,
+                                 const fs::DirEntry& entry) {
+  absl::StatusOr<bool> found = HasContent(fs, dir, entry, 0);
+  // Hive's staging directories are private to the user who runs the query.
+  if (ReasonOf(found.status()) == ErrorReason::kStorageUnreadable) return true;
+  return found;
+}
+
+absl::StatusOr<std::vector<UnreadFile>> FindUnreadFiles(fs::FileSystem& fs,
+                                                        const std::string& dir,
+                                                        const acid::Selection& selection) {
+  std::vector<UnreadFile> found;
+  SKEP_RETURN_IF_ERROR(SearchUnread(fs, dir, SearchArea::kOriginals, 0, &found));
+  for (const acid::Judged& judged : selection.judged) {
+    const bool chosen = judged.verdict == acid::Verdict::kChosen;
+    const std::string path = fs::JoinPath(dir, judged.name);
+    if (judged.verdict != acid::Verdict::kForeign && acid::IsAcidDirName(judged.name)) {
+      if (chosen)
+        SKEP_RETURN_IF_ERROR(SearchUnread(fs, path, SearchArea::kAcidDirectory, 0, &found));
+      continue;
+    }
+    if (chosen || acid::IsUnionDirName(judged.name)) continue;
+    SKEP_ASSIGN_OR_RETURN(const bool data, MayHoldData(fs, dir, {.name = judged.name}));
+    if (!data) continue;
+    found.push_back({path, "is " + judged.because});
+    if (judged.verdict != acid::Verdict::kObsolete) continue;
+    found.back().behind_base = true;
+    found.back().advice = "If it was added after that base was written, load it into the table";
+  }
+  return found;
+}
+
+absl::StatusOr<std::vector<UnreadFile>> FindFilesOutsidePartitions(
+    fs::FileSystem& fs, const std::string& table_dir, const std::vector<std::string>& partitions) {
+  std::vector<UnreadFile> found;
+  std::set<std::string> leaves;
+  std::set<std::string> levels = {table_dir};
+  for (const std::string& partition : partitions) {
+    if (partition.empty()) return found;
+    leaves.insert(fs::JoinPath(table_dir, partition));
+    for (std::string up = fs::ParentPath(partition); !up.empty(); up = fs::ParentPath(up)) {
+      levels.insert(fs::JoinPath(table_dir, up));
+    }
+  }
+  for (const std::string& dir : levels) {
+    SKEP_ASSIGN_OR_RETURN(const auto entries, ListIfPresent(fs, dir));
+    for (const fs::DirEntry& entry : entries) {
+      const std::string path = fs::JoinPath(dir, entry.name);
+      if (leaves.contains(path) || levels.contains(path)) continue;
+      SKEP_ASSIGN_OR_RETURN(const bool data, MayHoldData(fs, dir, entry));
+      if (data) found.push_back({path, "is outside the table's partitions"});
+    }
+  }
+  return found;
+}
+
+}  // namespace skep::table

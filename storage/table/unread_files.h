@@ -1,0 +1,46 @@
+#pragma once
+
+// Finds the files under a table that scans skip although they may hold data. Known markers, and
+// hidden names without any content, are not reported.
+
+#include <string>
+#include <vector>
+
+#include <absl/status/statusor.h>
+
+#include "storage/acid/selection.h"
+#include "storage/fs/file_system.h"
+
+namespace skep::table {
+
+// A skipped file, or a directory that is skipped as a whole.
+struct UnreadFile {
+  std::string path;
+  std::string reason;  // continues the path: "has a hidden name"
+  std::string advice = "Load it into the table or move it out";
+  // An original file beside a base. That is normal between a compaction and its cleaning.
+  bool behind_base = false;
+
+  std::string ToString() const;
+};
+
+// True if scans skip `entry` because of its name: a hidden name or a marker.
+bool IsSkippedEntry(const fs::DirEntry& entry);
+
+// True if `entry` of `dir` is or contains a non-empty file other than a marker, or if permissions
+// make it impossible to tell.
+absl::StatusOr<bool> MayHoldData(fs::FileSystem& fs,
+                                 const std::string& dir,
+                                 const fs::DirEntry& entry);
+
+// Searches the table or partition directory `dir`, and the base and deltas chosen by `selection`.
+absl::StatusOr<std::vector<UnreadFile>> FindUnreadFiles(fs::FileSystem& fs,
+                                                        const std::string& dir,
+                                                        const acid::Selection& selection);
+
+// Searches the levels above the leaf `partitions` of a table. An unpartitioned table has one
+// partition with an empty name, and nothing outside it.
+absl::StatusOr<std::vector<UnreadFile>> FindFilesOutsidePartitions(
+    fs::FileSystem& fs, const std::string& table_dir, const std::vector<std::string>& partitions);
+
+}  // namespace skep::table
