@@ -51,6 +51,41 @@ void Add(CLI::App& parent,
   });
 }
 
+std::string CheckNotEmpty(const std::string& text) { return text.empty() ? "it is empty" : ""; }
+
+void AddTableDirectory(CLI::App& command, TableDirectory& options) {
+  command.add_option("directory", options.directory, "of a table or partition")
+      ->required()
+      ->check(CheckNotEmpty);
+  command
+      .add_option("--write-ids",
+                  options.write_ids,
+                  "DB.T:HIGH:MIN_OPEN:OPEN,…:ABORTED,…; without it all that is there is visible")
+      ->type_name("LIST");
+  command
+      .add_option("--txns",
+                  options.txns,
+                  "HIGH:MIN_OPEN:OPEN,…:ABORTED,…; without it every _vN is committed")
+      ->type_name("LIST");
+  command.add_option("--ddl", options.ddl_file, "file with Hive's SHOW CREATE TABLE; - for stdin")
+      ->type_name("FILE");
+}
+
+void AddCancel(CLI::App& parent, const Choose& choose, const std::string& name) {
+  Add<CancelCompactions>(
+      parent,
+      choose,
+      name,
+      "Cancels queued or running compactions.\n\nExample:\n  skepctl " + parent.get_name() + " " +
+          name + " 12 13\n",
+      [](CLI::App& command, auto& draft) {
+        command.add_option("ids", draft.ids, "compaction ids")->required()->check(CheckId);
+      },
+      [](auto& draft) {
+        for (const std::string& id : draft.ids) draft.options.ids.push_back(IdOf(id));
+      });
+}
+
 void DefineShow(CLI::App& app, const Choose& choose) {
   CLI::App& show = *app.add_subcommand("show",
                                        "Lists what is there.\n\nExamples:\n"
@@ -113,7 +148,9 @@ void DefineShow(CLI::App& app, const Choose& choose) {
                         "initiated, working, ready-for-cleaning, succeeded, failed, …")
             ->type_name("STATE")
             ->delimiter(',');
-        command.add_option("--type", draft.options.type, "major, minor")->type_name("TYPE");
+        command.add_option("--type", draft.options.type, "major, minor, rebalance")
+            ->type_name("TYPE");
+        command.add_option("--pool", draft.options.pool, "of this worker pool")->type_name("POOL");
         command.add_option("--id", draft.id, "this one")->type_name("ID")->check(CheckId);
       },
       [](auto& draft) { draft.options.id = IdOf(draft.id); });
@@ -299,20 +336,32 @@ void DefineWork(CLI::App& app, const Choose& choose) {
       "compact",
       "Enqueues a compaction; of a partitioned table, one for each partition.\n\nExamples:\n"
       "  skepctl compact sales.orders --type major --wait\n"
-      "  skepctl compact sales.orders/order_date=2026-10-01 --type minor\n",
+      "  skepctl compact sales.orders/order_date=2026-10-01 --type minor\n"
+      "  skepctl compact sales.orders --type rebalance --buckets 8 --dry-run\n",
       [](CLI::App& command, auto& draft) {
         command.add_option("resource", draft.options.resource, "DB.TABLE or DB.TABLE/PARTITION")
             ->required();
-        command.add_option("--type", draft.options.type, "major or minor")
+        command.add_option("--type", draft.options.type, "major, minor or rebalance")
             ->type_name("TYPE")
             ->required()
-            ->check(CLI::IsMember({"major", "minor"}, CLI::ignore_case));
+            ->check(CLI::IsMember({"major", "minor", "rebalance"}, CLI::ignore_case));
+        command
+            .add_option(
+                "--buckets", draft.id, "files that a rebalance writes; default: as many as now")
+            ->type_name("N")
+            ->check(CheckId);
+        command.add_option("--pool", draft.options.pool, "worker pool; default: the table's")
+            ->type_name("POOL");
         command.add_flag(
             "--wait",
             draft.options.wait,
             "until the result is visible; Ctrl-C detaches, --timeout ends the waiting");
-      });
-  CLI::App& abort = *app.add_subcommand("abort", "Aborts transactions.");
+      },
+      [](auto& draft) { draft.options.buckets = IdOf(draft.id); });
+  CLI::App& cancel = *app.add_subcommand("cancel", "Cancels compactions.");
+  cancel.require_subcommand(1);
+  AddCancel(cancel, choose, "compaction");
+  CLI::App& abort = *app.add_subcommand("abort", "Aborts transactions or compactions.");
   abort.require_subcommand(1);
   Add<AbortTransactions>(
       abort,
@@ -337,6 +386,7 @@ void DefineWork(CLI::App& app, const Choose& choose) {
         for (const std::string& id : draft.ids) draft.options.ids.push_back(IdOf(id));
         if (!draft.span.empty()) draft.options.older_than = ParseSpan(draft.span);
       });
+  AddCancel(abort, choose, "compactions");
   CLI::App& release = *app.add_subcommand("release", "Releases a lock.");
   release.require_subcommand(1);
   Add<ReleaseLock>(
@@ -373,35 +423,19 @@ void DefineRows(CLI::App& app, const Choose& choose) {
                               "comparisons, IN, BETWEEN, IS [NOT] NULL, joined by AND")
                   ->type_name("CONDITIONS");
             });
-  Add<Dump>(
-      app,
-      choose,
-      "dump",
-      "Prints the rows of any ACID directory, without a server, one JSON object a "
-      "line.\n\nExamples:\n"
-      "  skepctl dump /warehouse/sales.db/orders -o jsonl\n"
-      "  skepctl dump /warehouse/sales.db/orders --write-ids 'sales.orders:9:7:7:4' --ddl "
-      "orders.sql --stats\n",
-      [](CLI::App& command, auto& draft) {
-        command.add_option("directory", draft.options.directory, "of a table or partition")
-            ->required();
-        command
-            .add_option(
-                "--write-ids",
-                draft.options.write_ids,
-                "DB.T:HIGH:MIN_OPEN:OPEN,…:ABORTED,…; without it all that is there is visible")
-            ->type_name("LIST");
-        command
-            .add_option("--txns",
-                        draft.options.txns,
-                        "HIGH:MIN_OPEN:OPEN,…:ABORTED,…; without it every _vN is committed")
-            ->type_name("LIST");
-        command
-            .add_option(
-                "--ddl", draft.options.ddl_file, "file with Hive's SHOW CREATE TABLE; - for stdin")
-            ->type_name("FILE");
-        command.add_flag("--stats", draft.options.stats, "say what was read, skipped and why");
-      });
+  Add<Dump>(app,
+            choose,
+            "dump",
+            "Prints the rows of any ACID directory, without a server, one JSON object a "
+            "line.\n\nExamples:\n"
+            "  skepctl dump /warehouse/sales.db/orders -o jsonl\n"
+            "  skepctl dump /warehouse/sales.db/orders --write-ids 'sales.orders:9:7:7:4' --ddl "
+            "orders.sql --stats\n",
+            [](CLI::App& command, auto& draft) {
+              AddTableDirectory(command, draft.options);
+              command.add_flag(
+                  "--stats", draft.options.stats, "say what was read, skipped and why");
+            });
   Add<Orc>(
       app,
       choose,
@@ -429,6 +463,64 @@ void DefineRows(CLI::App& app, const Choose& choose) {
       [](auto& draft) {
         draft.options.from = IdOf(draft.id);
         draft.options.length = IdOf(draft.span);
+      });
+}
+
+void DefineLocal(CLI::App& app, const Choose& choose) {
+  Add<CheckDirectory>(
+      app,
+      choose,
+      "check",
+      "Reads a whole table directory, without a server, and reports problems (exit code 8).\n\n"
+      "Example:\n  skepctl check /warehouse/sales.db/orders --ddl orders.sql\n",
+      [](CLI::App& command, auto& draft) { AddTableDirectory(command, draft.options); });
+  Add<CompactDirectory>(
+      app,
+      choose,
+      "compact-dir",
+      "Writes a fully compacted copy of a table directory, without a server.\n\nExamples:\n"
+      "  skepctl compact-dir /warehouse/sales.db/orders --output /tmp/orders\n"
+      "  skepctl compact-dir orders --output orders.new --write-ids 'sales.orders:9:::4' "
+      "--dry-run\n",
+      [](CLI::App& command, auto& draft) {
+        AddTableDirectory(command, draft.options);
+        command.add_option("--output", draft.options.output, "a new or empty directory")
+            ->type_name("DIR")
+            ->required()
+            ->check(CheckNotEmpty);
+        command.add_option("--naming", draft.options.naming, "hive3 (base_N) or hive4 (base_N_vT)")
+            ->type_name("NAMING")
+            ->capture_default_str()
+            ->check(CLI::IsMember({"hive3", "hive4"}, CLI::ignore_case));
+      });
+}
+
+void DefineTrash(CLI::App& app, const Choose& choose) {
+  static constexpr char kTarget[] = "DB.TABLE[/PARTITION], or a directory (needs no server)";
+  CLI::App& trash = *app.add_subcommand("trash", "Lists and restores what the cleaner removed.");
+  trash.require_subcommand(1);
+  Add<TrashList>(trash,
+                 choose,
+                 "list",
+                 "The batches in a table's trash.\n\nExample:\n  skepctl trash list sales.orders\n",
+                 [](CLI::App& command, auto& draft) {
+                   command.add_option("table", draft.options.target, kTarget)->required();
+                 });
+  Add<TrashRestore>(
+      trash,
+      choose,
+      "restore",
+      "Moves one batch out of the trash. Never overwrites.\n\nExample:\n"
+      "  skepctl trash restore sales.orders 20261001T120000.123Z-replaced\n",
+      [](CLI::App& command, auto& draft) {
+        command.add_option("table", draft.options.target, kTarget)->required();
+        command.add_option("batch", draft.options.batch, "from trash list")->required();
+        command
+            .add_option("--to",
+                        draft.options.to,
+                        "outside the table, on the same filesystem; default: where it was")
+            ->type_name("DIR")
+            ->check(CheckNotEmpty);
       });
 }
 
@@ -467,6 +559,8 @@ void DefineCommands(CLI::App& app, const Choose& choose) {
   DefineWatch(app, choose);
   DefineRows(app, choose);
   DefineWork(app, choose);
+  DefineLocal(app, choose);
+  DefineTrash(app, choose);
   DefineTables(app, choose);
 }
 

@@ -28,12 +28,15 @@ Examples:
   skepctl compact sales.orders --type major --wait
   skepctl read sales.orders --where 'status = "NEW"' --limit 10
   skepctl dump /warehouse/sales.db/orders -o jsonl
+  skepctl check /warehouse/sales.db/orders
+  skepctl compact-dir /warehouse/sales.db/orders --output /tmp/orders
   skepctl orc /warehouse/sales.db/orders/delta_0000001_0000001_0000/bucket_00000
 )";
 
 constexpr char kFooter[] =
     "Exit codes: 0 done, 1 failed, 2 usage, 3 not found, 4 conflict or aborted, 5 not allowed,\n"
-    "6 unavailable (a retry may help), 7 --wait ended by --timeout, 130 interrupted.\n";
+    "6 unavailable (a retry may help), 7 --wait ended by --timeout, 8 check found problems,\n"
+    "130 interrupted.\n";
 
 // Under the help of each command.
 constexpr char kGlobalHint[] =
@@ -114,7 +117,7 @@ void DefineGlobals(CLI::App& app, RawGlobal& raw, GlobalOptions& global) {
   app.add_flag("--local", global.local_time, "times in this machine's zone")->excludes(utc);
   app.add_flag("-y,--yes", global.yes, "answer yes to questions");
   app.add_flag("--no-input", global.no_input, "ask nothing; what would be asked is an error");
-  app.add_flag("--dry-run", global.dry_run, "show what abort or drop would do, and do nothing");
+  app.add_flag("--dry-run", global.dry_run, "show what would be done, and change nothing");
   app.add_flag("-q,--quiet", global.quiet, "results only");
   app.add_flag("-v,--verbose", global.verbose, "details of errors");
   app.set_version_flag("--version", "skepctl " + std::string(kVersion), "print the version");
@@ -229,7 +232,8 @@ std::string SortMisfit(const Invocation& invocation) {
         return std::is_same_v<AnyCommand, ShowTransactions> ||
                std::is_same_v<AnyCommand, ShowLocks> ||
                std::is_same_v<AnyCommand, ShowCompactions> ||
-               std::is_same_v<AnyCommand, ShowTables> || std::is_same_v<AnyCommand, ShowDeltas>;
+               std::is_same_v<AnyCommand, ShowTables> || std::is_same_v<AnyCommand, ShowDeltas> ||
+               std::is_same_v<AnyCommand, TrashList>;
       },
       invocation.command);
   if (!lists) {
@@ -282,6 +286,13 @@ std::variant<Invocation, CommandLineAnswer> ParseCommandLine(
   Understand(raw, invocation.global);
   if (const std::string misfit = SortMisfit(invocation); !misfit.empty())
     return CommandLineAnswer{kUsage, "skepctl: " + misfit + "\n"};
+  const Command& command = invocation.command;
+  if (invocation.global.dry_run && (std::holds_alternative<CreateTable>(command) ||
+                                    std::holds_alternative<RegisterTable>(command) ||
+                                    std::holds_alternative<SetProperties>(command))) {
+    return CommandLineAnswer{
+        kUsage, "skepctl: " + invocation.words + " has no --dry-run; nothing was changed.\n"};
+  }
   return invocation;
 }
 

@@ -32,5 +32,10 @@ absl::StatusOr<int> RunCommand(Run& run, const WatchEvents& options);
 absl::StatusOr<int> RunCommand(Run& run, const Read& options);
 absl::StatusOr<int> RunCommand(Run& run, const Dump& options);
 absl::StatusOr<int> RunCommand(Run& run, const Orc& options);
+absl::StatusOr<int> RunCommand(Run& run, const CheckDirectory& options);
+absl::StatusOr<int> RunCommand(Run& run, const CompactDirectory& options);
+absl::StatusOr<int> RunCommand(Run& run, const CancelCompactions& options);
+absl::StatusOr<int> RunCommand(Run& run, const TrashList& options);
+absl::StatusOr<int> RunCommand(Run& run, const TrashRestore& options);
 
 }  // namespace skep::cli

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "storage/base/status_macros.h"
+#include "storage/base/text.h"
 
 namespace skep::cli {
 
@@ -38,6 +39,14 @@ absl::StatusOr<std::string> Run::List(std::string_view method,
 
 void Run::Say(const std::string& line) {
   if (!global().quiet) context_.err << line << std::endl;
+}
+
+void Run::Warn(const std::string& message) {
+  context_.err << "skepctl: warning: " << Printable(message) << std::endl;
+}
+
+std::string Run::AbsolutePath(const std::string& path) const {
+  return path.empty() || path[0] == '/' ? path : context_.working_directory + "/" + path;
 }
 
 }  // namespace skep::cli

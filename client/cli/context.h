@@ -69,6 +69,10 @@ class Run {
 
   // A message for people, on stderr; nothing with -q.
   void Say(const std::string& line);
+  // A warning on stderr, also with -q: the result may be incomplete.
+  void Warn(const std::string& message);
+  // Resolves a path argument against the working directory. An empty path stays empty.
+  std::string AbsolutePath(const std::string& path) const;
 
  private:
   Context& context_;

@@ -133,7 +133,7 @@ std::string HiveCompactions(const Json& compactions) {
                  Or(Text(compaction, "errorMessage"), kNoValue),
                  HostOf(Text(compaction, "initiator")),
                  ThreadOf(Text(compaction, "initiator")),
-                 kNoValue,
+                 Or(Text(compaction, "pool"), kNoValue),
                  Or(IdOrNothing(Number(compaction, "txnId")), kNoValue),
                  kNoValue,
                  Millis(compaction, "commitTime", kNoValue),

@@ -52,6 +52,7 @@ struct ShowCompactions {
   std::vector<std::string> states;
   std::string type;
   int64_t id = 0;
+  std::string pool;
 };
 struct ShowTables {
   std::string database;
@@ -92,6 +93,19 @@ struct Compact {
   std::string resource;  // DB.TABLE[/PART]
   std::string type = "major";
   bool wait = false;
+  std::string pool;
+  int64_t buckets = 0;  // of a rebalance; 0: as many as there are
+};
+struct CancelCompactions {
+  std::vector<int64_t> ids;
+};
+struct TrashList {
+  std::string target;  // DB.TABLE[/PART] or a directory
+};
+struct TrashRestore {
+  std::string target;
+  std::string batch;
+  std::string to;  // empty: where it was
 };
 struct CreateTable {
   std::string table;
@@ -122,12 +136,20 @@ struct Read {
   bool row_ids = false;
   std::string where;
 };
-struct Dump {
+// The arguments of commands that read a table without a server.
+struct TableDirectory {
   std::string directory;
   std::string write_ids;
   std::string txns;
   std::string ddl_file;
+};
+struct Dump : TableDirectory {
   bool stats = false;
+};
+struct CheckDirectory : TableDirectory {};
+struct CompactDirectory : TableDirectory {
+  std::string output;
+  std::string naming = "hive3";
 };
 struct Orc {
   std::string file;
@@ -157,7 +179,12 @@ using Command = std::variant<Status,
                              DropTable,
                              Read,
                              Dump,
-                             Orc>;
+                             Orc,
+                             CheckDirectory,
+                             CompactDirectory,
+                             CancelCompactions,
+                             TrashList,
+                             TrashRestore>;
 
 struct Invocation {
   GlobalOptions global;

@@ -81,4 +81,10 @@ absl::Status PrintReply(Run& run, const Json& reply, const std::string& text) {
   return NoSuchOutput("name", run, "table, json, jsonl");
 }
 
+absl::Status CheckReplyOutput(Run& run) {
+  const Output output = run.global().OutputOr(Output::kTable);
+  if (output == Output::kJson || output == Output::kJsonl) return absl::OkStatus();
+  return PrintReply(run, Json(), "");
+}
+
 }  // namespace skep::cli

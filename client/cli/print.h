@@ -25,6 +25,8 @@ absl::Status PrintList(Run& run, const Json& reply, const ListPrinter& printer);
 // Prints one reply: JSON where asked for, `text` otherwise. Errors: kInvalidRequest for other
 // outputs.
 absl::Status PrintReply(Run& run, const Json& reply, const std::string& text);
+// The error that PrintReply would return, for commands to check before they change anything.
+absl::Status CheckReplyOutput(Run& run);
 
 TimeCells TimesOf(Run& run);
 Zone ZoneOf(const Run& run);

@@ -29,6 +29,11 @@ absl::StatusOr<std::string> ReadAll(const std::string& path, int file) {
     const ssize_t got = read(file, buffer, sizeof(buffer));
     if (got < 0 && errno == EINTR) continue;
     if (got < 0) return CannotRead(path, errno);
+    if (got == 0 && text.empty()) {
+      return MakeError(ErrorReason::kInvalidRequest,
+                       Printable(path) + " is empty: expected CREATE TABLE",
+                       {{"path", path}});
+    }
     if (got == 0) return text;
     text.append(buffer, static_cast<size_t>(got));
     if (text.size() > kLargest) {

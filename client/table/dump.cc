@@ -8,66 +8,21 @@
 #include <arrow/api.h>
 #include <fmt/format.h>
 
-#include "client/ddl/create_table.h"
+#include "client/table/local_table.h"
 #include "client/table/row_json.h"
 #include "storage/base/counted.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/compact/skipped_files.h"
 #include "storage/format/orc/read/reader.h"
 #include "storage/model/errors.h"
 #include "storage/model/snapshot.h"
+#include "storage/table/schema_inference.h"
 #include "storage/table/sources.h"
+#include "storage/table/unread_files.h"
 
 namespace skep::client {
 namespace {
-
-constexpr size_t kMaxPartitionLevels = 32;
-
-absl::Status CheckDdl(const ddl::CreateTable& ddl) {
-  if (ddl.external || !ddl.transactional()) {
-    return MakeError(ErrorReason::kTableNotTransactional,
-                     fmt::format("{} is {}: dump reads ACID tables",
-                                 ddl.table,
-                                 ddl.external ? "external" : "not transactional"),
-                     {{"table", ddl.table}});
-  }
-  if (ddl.kind() != TableKind::kFullAcid || ddl.format != FileFormat::kOrc) {
-    return MakeError(
-        ErrorReason::kNotSupported,
-        fmt::format("{} is an insert-only table ({}): reading those comes with a later "
-                    "release",
-                    ddl.table,
-                    FileFormatName(ddl.format)),
-        {{"table", ddl.table}, {"what", "insert-only table"}});
-  }
-  return absl::OkStatus();
-}
-
-// How many levels of column=value directories lie above the data.
-absl::StatusOr<size_t> CountPartitionLevels(fs::FileSystem& fs, std::string dir) {
-  for (size_t level = 0; level < kMaxPartitionLevels; ++level) {
-    SKEP_ASSIGN_OR_RETURN(const std::vector<fs::DirEntry> entries, fs.List(dir));
-    const auto partition =
-        std::find_if(entries.begin(), entries.end(), [](const fs::DirEntry& entry) {
-          return entry.kind == fs::EntryKind::kDirectory && !acid::IsHiddenName(entry.name) &&
-                 entry.name.find('=') != std::string::npos;
-        });
-    if (partition == entries.end()) return level;
-    dir = fs::JoinPath(dir, partition->name);
-  }
-  return kMaxPartitionLevels;
-}
-
-// "k=v/k2=v2" if the last components of the path name a partition by these columns; else "".
-std::string PartitionInPath(std::string path, const std::vector<Column>& columns) {
-  std::string name;
-  for (size_t i = 0; i < columns.size(); ++i) {
-    const std::string component = fs::BaseName(path);
-    name = name.empty() ? component : component + "/" + name;
-    path = fs::ParentPath(path);
-  }
-  return table::PartitionValuesOf(name, columns).ok() ? name : std::string();
-}
 
 struct SortedLine {
   std::tuple<int64_t, int32_t, int64_t> key;
@@ -79,58 +34,45 @@ class Dumper {
   Dumper(fs::FileSystem& fs,
          const DumpOptions& options,
          const std::function<absl::Status(std::string_view)>& line)
-      : fs_(fs), options_(options), line_(line) {}
+      : fs_(fs), options_(options), line_(line), inference_(fs, options.directory) {}
 
   absl::StatusOr<DumpReport> Run() {
-    SKEP_RETURN_IF_ERROR(ReadOptions());
-    // The directory itself: absent is the caller's mistake, not a race.
-    SKEP_RETURN_IF_ERROR(fs_.List(options_.directory).status());
-    SKEP_ASSIGN_OR_RETURN(size_t levels, CountPartitionLevels(fs_, options_.directory));
-    if (ddl_) {
-      if (levels == 0)
-        partition_in_path_ = PartitionInPath(options_.directory, ddl_->partition_columns);
-      if (partition_in_path_.empty()) levels = ddl_->partition_columns.size();
-    }
-    SKEP_ASSIGN_OR_RETURN(const std::vector<std::string> partitions,
-                          table::ListPartitionDirectories(fs_, options_.directory, levels));
-    for (const std::string& partition : partitions) {
+    SKEP_ASSIGN_OR_RETURN(
+        table_,
+        OpenLocalTable(fs_, {options_.directory, options_.write_ids, options_.txns, options_.ddl}));
+    SKEP_RETURN_IF_ERROR(
+        WarnUnread(table::FindFilesOutsidePartitions(fs_, table_.directory, table_.partitions)));
+    for (const std::string& partition : table_.partitions) {
       SKEP_RETURN_IF_ERROR(DumpPartition(partition));
       if (report_.cut) break;
+    }
+    // A dump changes nothing, so what stops `register` is only a warning here.
+    if (options_.on_warning && inference_.has_data()) {
+      const absl::Status schema =
+          table_.columns ? inference_.CheckColumns(*table_.columns) : inference_.Infer().status();
+      for (const absl::Status& doubt : {schema, table_.CheckPartitions(fs_)}) {
+        if (!doubt.ok()) options_.on_warning(MessageOf(doubt));
+      }
     }
     return std::move(report_);
   }
 
  private:
-  absl::Status ReadOptions() {
-    write_ids_ = EverythingVisible();
-    visibility_.txns = AllTxnsVisible();
-    if (!options_.write_ids.empty()) {
-      SKEP_ASSIGN_OR_RETURN(write_ids_, ParseWriteIdList(options_.write_ids));
-    }
-    if (!options_.txns.empty()) {
-      SKEP_ASSIGN_OR_RETURN(visibility_.txns, ParseTxnList(options_.txns));
-    }
-    if (!options_.ddl.empty()) {
-      SKEP_ASSIGN_OR_RETURN(ddl_, ddl::ParseCreateTable(options_.ddl));
-      SKEP_RETURN_IF_ERROR(CheckDdl(*ddl_));
-    }
+  absl::Status WarnUnread(const absl::StatusOr<std::vector<table::UnreadFile>>& files) const {
+    if (!files.ok() || !options_.on_warning) return files.status();
+    for (const table::UnreadFile& file : *files) options_.on_warning(file.ToString());
     return absl::OkStatus();
   }
 
   absl::Status DumpPartition(const std::string& partition) {
-    const std::string dir =
-        partition.empty() ? options_.directory : fs::JoinPath(options_.directory, partition);
-    table::ScanOptions scan_options;
-    if (ddl_) {
-      scan_options.table_columns = ddl_->columns;
-      SKEP_ASSIGN_OR_RETURN(scan_options.time_defaults, orc::TimeDefaultsOf(ddl_->properties));
-      SKEP_ASSIGN_OR_RETURN(
-          scan_options.partition,
-          table::PartitionValuesOf(partition.empty() ? partition_in_path_ : partition,
-                                   ddl_->partition_columns));
-    }
-    SKEP_ASSIGN_OR_RETURN(const auto scan,
-                          table::Scan::Open(fs_, dir, write_ids_, visibility_, scan_options));
+    const std::string dir = table_.PathOf(partition);
+    SKEP_ASSIGN_OR_RETURN(const table::ScanOptions scan_options, table_.ScanOptionsFor(partition));
+    SKEP_ASSIGN_OR_RETURN(
+        const auto scan,
+        table::Scan::Open(fs_, dir, table_.write_ids, table_.visibility, scan_options));
+    inference_.Add(dir, scan->sources());
+    SKEP_RETURN_IF_ERROR(WarnUnread(compact::FindSkippedFiles(
+        fs_, dir, scan->selection(), table_.write_ids, table_.visibility)));
     std::vector<SortedLine> lines;
     while (true) {
       SKEP_ASSIGN_OR_RETURN(const auto batch, scan->Next());
@@ -157,10 +99,8 @@ class Dumper {
   fs::FileSystem& fs_;
   const DumpOptions& options_;
   const std::function<absl::Status(std::string_view)>& line_;
-  std::optional<ddl::CreateTable> ddl_;
-  std::string partition_in_path_;  // where the directory is one partition of the DDL's table
-  WriteIdSnapshot write_ids_;
-  acid::Visibility visibility_;
+  LocalTable table_;
+  table::SchemaInference inference_;
   DumpReport report_;
 };
 

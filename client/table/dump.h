@@ -24,6 +24,8 @@ struct DumpOptions {
   std::string txns;  // "HIGH:MIN_OPEN:OPEN,…:ABORTED,…" for judging `_vN`; empty: all are committed
   std::string ddl;    // Hive's SHOW CREATE TABLE text; empty: columns as the newest file has them
   int64_t limit = 0;  // at most so many rows; 0: all
+  // Called for each file that is not read although it may hold rows, and if a DDL is needed.
+  std::function<void(const std::string&)> on_warning = nullptr;
 };
 
 // What was read of one partition, or of the table itself.

@@ -16,13 +16,14 @@ absl::Status ReadRows(std::shared_ptr<TransactionCore> core,
                       const TableName& table,
                       const ReadRowsOptions& options,
                       const RowSink& sink) {
-  SKEP_ASSIGN_OR_RETURN(
-      const auto scan,
-      SnapshotScan::Open(
-          std::move(core),
-          fs,
-          table,
-          {.partition = options.partition, .columns = options.columns, .where = options.where}));
+  SKEP_ASSIGN_OR_RETURN(const auto scan,
+                        SnapshotScan::Open(std::move(core),
+                                           fs,
+                                           table,
+                                           {.partition = options.partition,
+                                            .columns = options.columns,
+                                            .where = options.where,
+                                            .on_warning = options.on_warning}));
   const std::vector<Column>& columns = scan->columns();
   std::vector<std::string> names;
   for (const Column& column : columns) names.push_back(column.name);

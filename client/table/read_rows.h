@@ -23,6 +23,8 @@ struct ReadRowsOptions {
   std::vector<std::string> columns;  // empty: all, partition columns last
   std::vector<Condition> where;      // joined by AND
   std::optional<int64_t> limit;      // at most so many rows
+  // Called for each file that is not read although it may hold rows.
+  std::function<void(const std::string&)> on_warning = nullptr;
 };
 
 // One row: its identity and, per column, its value as JSON text (null, 10, "NEW", {"a":1}). Valid

@@ -8,9 +8,11 @@
 #include "client/table/conditions.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/compact/skipped_files.h"
 #include "storage/format/orc/read/reader.h"
 #include "storage/model/errors.h"
 #include "storage/table/source_errors.h"
+#include "storage/table/unread_files.h"
 
 namespace skep::client {
 namespace {
@@ -79,7 +81,13 @@ absl::Status SnapshotScan::Prepare(const TableName& name, const SnapshotScanOpti
   scan_options_.batch_rows = options.batch_rows;
   scan_options_.check_alive = [core = core_] { return core->CheckLease(); };
   where_ = options.where;
-  return ChoosePartitions(options);
+  on_warning_ = options.on_warning;
+  SKEP_RETURN_IF_ERROR(ChoosePartitions(options));
+  if (!on_warning_ || !options.partition.empty()) return absl::OkStatus();
+  SKEP_ASSIGN_OR_RETURN(const auto outside,
+                        table::FindFilesOutsidePartitions(fs_, table_.location, partitions_));
+  for (const table::UnreadFile& file : outside) on_warning_(file.ToString());
+  return absl::OkStatus();
 }
 
 absl::Status SnapshotScan::ChoosePartitions(const SnapshotScanOptions& options) {
@@ -113,6 +121,11 @@ absl::Status SnapshotScan::StartPartition() {
   auto scan = table::Scan::Open(fs_, dir, write_ids_, visibility_, scan_options_);
   SKEP_RETURN_IF_ERROR(table::MissingIfNotFound(scan.status(), dir));
   scan_ = *std::move(scan);
+  if (!on_warning_) return absl::OkStatus();
+  SKEP_ASSIGN_OR_RETURN(
+      const auto unread,
+      compact::FindSkippedFiles(fs_, dir, scan_->selection(), write_ids_, visibility_));
+  for (const table::UnreadFile& file : unread) on_warning_(file.ToString());
   return absl::OkStatus();
 }
 

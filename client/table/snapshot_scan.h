@@ -4,6 +4,7 @@
 // share.
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -24,6 +25,8 @@ struct SnapshotScanOptions {
   std::vector<std::string> columns;  // empty: all, partition columns last
   std::vector<Condition> where;
   int64_t batch_rows = 16'384;
+  // Called for each file that is not read although it may hold rows.
+  std::function<void(const std::string&)> on_warning = nullptr;
 };
 
 struct SnapshotBatch {
@@ -59,6 +62,7 @@ class SnapshotScan {
   acid::Visibility visibility_;
   table::ScanOptions scan_options_;
   std::vector<Condition> where_;
+  std::function<void(const std::string&)> on_warning_;
   std::vector<Column> columns_;
   std::vector<std::string> partitions_;
   size_t next_partition_ = 0;

@@ -26,7 +26,8 @@ class TableReader::Impl {
                                              {.partition = options.partition,
                                               .columns = options.columns,
                                               .where = options.where,
-                                              .batch_rows = options.batch_rows}));
+                                              .batch_rows = options.batch_rows,
+                                              .on_warning = options.on_warning}));
     const auto vocabulary = format::ArrowSchemaOf(scan_->columns());
     auto empty = arrow::RecordBatch::MakeEmpty(vocabulary);
     if (!empty.ok()) return MakeError(ErrorReason::kInternal, empty.status().ToString());

@@ -1,10 +1,15 @@
 #include <algorithm>
 #include <set>
 
+#include <absl/strings/ascii.h>
+
 #include "client/cli/commands.h"
+#include "client/cli/compaction_text.h"
 #include "client/cli/exit_codes.h"
 #include "client/cli/print.h"
 #include "client/cli/resource.h"
+#include "client/cli/usage.h"
+#include "storage/acid/names.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/model/errors.h"
@@ -14,6 +19,7 @@ namespace {
 
 using std::chrono::milliseconds;
 
+constexpr milliseconds kShortestPause{5};
 constexpr milliseconds kPause{200};
 // A visible result is what was asked for; files that nobody reads go within moments of it, so a
 // little patience usually shows the end of it all.
@@ -26,6 +32,8 @@ struct Queued {
   std::string state;  // as Enum gives it, the last one seen
   std::string type;   // likewise; empty: what was asked for
   std::string error;
+  Json last = Json::object();  // the Compaction message, as last seen
+  size_t reply = 0;            // index of its EnqueueCompaction reply
 };
 
 Json TableJson(const Resource& resource) {
@@ -62,29 +70,64 @@ std::string Words(std::string state) {
   return AsciiLower(state);
 }
 
+Json EnqueueRequest(const Resource& resource,
+                    const std::string& partition,
+                    const Compact& options) {
+  return {{"table", TableJson(resource)},
+          {"partition", partition},
+          {"type", "COMPACTION_TYPE_" + absl::AsciiStrToUpper(options.type)},
+          {"pool", options.pool},
+          {"bucketCount", options.buckets}};
+}
+
+absl::StatusOr<int> PrintPlans(Run& run,
+                               const Resource& resource,
+                               const std::vector<std::string>& partitions,
+                               const Compact& options) {
+  Json plans = Json::array();
+  std::string text;
+  for (const std::string& partition : partitions) {
+    const Json request = {{"request", EnqueueRequest(resource, partition, options)}};
+    SKEP_ASSIGN_OR_RETURN(const std::string answer,
+                          run.Call("CompactionService.PlanCompaction", request.dump()));
+    SKEP_ASSIGN_OR_RETURN(Json plan, ParseReply(answer));
+    text += Printable(WhereOf(resource, partition));
+    if (Flag(plan, "nothingToDo")) {
+      text += ": nothing to do: " + Printable(Text(plan, "reason")) + "\n";
+    } else {
+      text += ": would run a " + AsciiLower(Enum(plan, "type", "COMPACTION_TYPE_")) +
+              " compaction" + BytesClause(Object(plan, "bytes")) + "\n";
+      text += "  reads:  " + Printable(JoinedTexts(List(plan, "inputs"))) + "\n";
+      text += "  writes: " + Printable(JoinedTexts(List(plan, "outputs"))) + "\n";
+    }
+    plan["partition"] = partition;
+    plans.push_back(std::move(plan));
+  }
+  SKEP_RETURN_IF_ERROR(PrintReply(run, {{"plans", plans}}, text));
+  return kDone;
+}
+
 class Compaction {
  public:
-  Compaction(Run& run, const Resource& resource, std::string type)
-      : run_(run), resource_(resource), type_(std::move(type)) {}
+  Compaction(Run& run, const Resource& resource, const Compact& options)
+      : run_(run), resource_(resource), options_(options), type_(AsciiLower(options.type)) {}
 
   absl::StatusOr<int> Start(const std::vector<std::string>& partitions) {
     SKEP_ASSIGN_OR_RETURN(client::Session * session, run_.session());
     for (const std::string& partition : partitions) {
-      const Json request = {
-          {"table", TableJson(resource_)},
-          {"partition", partition},
-          {"type", type_ == "minor" ? "COMPACTION_TYPE_MINOR" : "COMPACTION_TYPE_MAJOR"},
-          {"initiator", session->impl().options().host}};
+      Json request = EnqueueRequest(resource_, partition, options_);
+      request["initiator"] = session->impl().options().host;
       SKEP_ASSIGN_OR_RETURN(std::string answer,
                             run_.Call("CompactionService.EnqueueCompaction", request.dump()));
       SKEP_ASSIGN_OR_RETURN(Json reply, ParseReply(answer));
       Queued queued{Number(reply, "compactionId"), partition, Flag(reply, "accepted"), "", "", ""};
       queued.state = Enum(reply, "state", "COMPACTION_STATE_");
       if (!queued.accepted) {
-        SKEP_ASSIGN_OR_RETURN(const Json known, Get(queued.id));
-        queued.type = Enum(known, "type", "COMPACTION_TYPE_");
+        SKEP_ASSIGN_OR_RETURN(queued.last, Get(queued.id));
+        queued.type = Enum(queued.last, "type", "COMPACTION_TYPE_");
       }
       Tell(queued);
+      queued.reply = replies_.size();
       replies_.push_back(std::move(reply));
       queue_.push_back(std::move(queued));
     }
@@ -110,6 +153,7 @@ class Compaction {
     if (!works) return kFailed;
     const Timestamp start = run_.io().clock.Now();
     std::optional<Timestamp> visible;
+    Timestamp pins_checked = start;
     run_.io().catch_interrupts(true);
     while (true) {
       SKEP_RETURN_IF_ERROR(Ask());
@@ -118,8 +162,13 @@ class Compaction {
       ShowProgress(now - start);
       if (AllDecided()) {
         if (!visible.has_value()) visible = now;
-        if (!AnyReady() || !cleaner_ || now - *visible >= kCleaningGrace || ReadersPin())
+        if (!AnyReady() || !cleaner_ || now - *visible >= kCleaningGrace)
           return Result(now - start);
+        // The server lists directories to answer this, so it is not asked at every poll.
+        if (now - std::max(*visible, pins_checked) >= kPause) {
+          if (ReadersPin()) return Result(now - start);
+          pins_checked = now;
+        }
       } else if (run_.global().timeout.has_value() && now - start >= *run_.global().timeout) {
         EndProgress();
         run_.Say("not finished after " + FormatSpan(now - start) + "; it goes on. " + Reattach());
@@ -131,7 +180,7 @@ class Compaction {
         return kInterrupted;
       }
       SKEP_ASSIGN_OR_RETURN(client::Session * session, run_.session());
-      session->impl().Sleep(kPause);
+      session->impl().Sleep(std::clamp<milliseconds>((now - start) / 20, kShortestPause, kPause));
     }
   }
 
@@ -146,7 +195,13 @@ class Compaction {
     if (!reply.ok() || Object(*reply, "duties").empty()) return true;  // nobody says so
     const Json& duties = Object(*reply, "duties");
     cleaner_ = Flag(duties, "cleaner");
-    if (Number(duties, "workers") > 0) return true;
+    if (Number(duties, "workers") > 0 || Number(duties, "activeWorkers") > 0) {
+      const std::string pool = Text(queue_.back().last, "pool");
+      if (!pool.empty() && queue_.back().state == "INITIATED") {
+        run_.Say("waiting for a worker of pool " + Printable(pool));
+      }
+      return true;
+    }
     run_.Say("nobody works on it: this skepd has no workers (compactor.workers = 0), so " +
              std::string(queue_.size() == 1 ? "it stays" : "they stay") + " queued. " + Reattach());
     return false;
@@ -159,7 +214,10 @@ class Compaction {
     std::string line = id + ": " + type_ + " of " + where + ", queued";
     if (!queued.accepted) {
       line = id + " of " + where + " is " + Words(queued.state) + " already";
-      if (IsLess(queued)) line += ", a minor one: a major one can be asked for when it has ended";
+      if (IsLess(queued)) {
+        line += ", a " + AsciiLower(queued.type) + " one: a " + type_ +
+                " one can be asked for when it has ended";
+      }
       if (queued.state == "READY_FOR_CLEANING") line += ", and nothing was written since";
     }
     run_.io().out << Printable(line) << "\n";
@@ -171,6 +229,8 @@ class Compaction {
       SKEP_ASSIGN_OR_RETURN(const Json compaction, Get(queued.id));
       queued.state = Enum(compaction, "state", "COMPACTION_STATE_");
       queued.error = Text(compaction, "errorMessage");
+      queued.last = compaction;
+      replies_[queued.reply]["compaction"] = compaction;
     }
     return absl::OkStatus();
   }
@@ -185,7 +245,9 @@ class Compaction {
 
   // One was queued already that does less than was asked for.
   bool IsLess(const Queued& queued) const {
-    return !queued.accepted && type_ == "major" && queued.type == "MINOR";
+    if (queued.accepted) return false;
+    if (type_ != "rebalance") return type_ == "major" && queued.type == "MINOR";
+    return queued.type != "REBALANCE" || Number(queued.last, "bucketCount") != options_.buckets;
   }
 
   // What was asked for comes after it.
@@ -207,7 +269,7 @@ class Compaction {
   bool AllDecided() const { return std::all_of(queue_.begin(), queue_.end(), Decided); }
   bool AnyReady() const {
     return std::any_of(queue_.begin(), queue_.end(), [](const Queued& queued) {
-      return queued.state == "READY_FOR_CLEANING";
+      return queued.state == "READY_FOR_CLEANING" && queued.error.empty();
     });
   }
 
@@ -228,8 +290,18 @@ class Compaction {
     EndProgress();
     int code = kDone;
     for (const Queued& queued : queue_) {
-      std::string line = "compaction " + std::to_string(queued.id) + ": " + Words(queued.state);
-      if (queued.state == "READY_FOR_CLEANING") {
+      const bool nothing_to_do = Flag(queued.last, "nothingToDo");
+      const bool ready = queued.state == "READY_FOR_CLEANING";
+      // A table with NO_CLEANUP ends as refused after its result was published.
+      const bool fine =
+          queued.state == "SUCCEEDED" || (ready && queued.error.empty()) ||
+          (queued.state == "REFUSED" && (nothing_to_do || Number(queued.last, "publishedSeq") > 0));
+      std::string line = "compaction " + std::to_string(queued.id) + ": " +
+                         (fine && nothing_to_do ? "nothing to do" : Words(queued.state));
+      if (fine || ready) line += BytesClause(Object(queued.last, "bytes"));
+      if (ready && !fine) {
+        line += "; the result is visible, but cleaning failed: " + queued.error;
+      } else if (ready) {
         line +=
             "; the result is visible, the replaced files go when nobody reads them any more "
             "(skepctl "
@@ -239,8 +311,6 @@ class Compaction {
       } else if (!queued.error.empty()) {
         line += ": " + queued.error;
       }
-      const bool fine = queued.state == "READY_FOR_CLEANING" || queued.state == "SUCCEEDED" ||
-                        queued.state == "REFUSED";
       if (!fine) code = kFailed;
       run_.Say(Printable(line));
     }
@@ -256,6 +326,8 @@ class Compaction {
     for (const Queued& queued : queue_) {
       if (Decided(queued)) continue;
       line += " · " + std::to_string(queued.id) + " " + Words(queued.state);
+      const std::string percent = PercentDone(Object(queued.last, "bytes"));
+      if (!percent.empty()) line += " " + percent;
       break;
     }
     run_.io().err << "\r\x1b[K" << line << " · " << FormatSpan(elapsed) << std::flush;
@@ -272,11 +344,13 @@ class Compaction {
   }
   std::string Reattach() const {
     return "To wait again: skepctl compact " + resource_.ToString() + " --type " + type_ +
+           (options_.buckets > 0 ? " --buckets " + std::to_string(options_.buckets) : "") +
            " --wait; to look: skepctl show compactions " + resource_.ToString();
   }
 
   Run& run_;
   const Resource resource_;
+  const Compact& options_;
   const std::string type_;
   std::vector<Queued> queue_;
   Json replies_ = Json::array();
@@ -287,17 +361,29 @@ class Compaction {
 }  // namespace
 
 absl::StatusOr<int> RunCommand(Run& run, const Compact& options) {
+  if (options.buckets > 0 &&
+      (AsciiLower(options.type) != "rebalance" || options.buckets > acid::kMaxBuckets)) {
+    return AsUsage(MakeError(
+        ErrorReason::kInvalidRequest,
+        "--buckets needs --type rebalance and is at most " + std::to_string(acid::kMaxBuckets),
+        {{"field", "buckets"}}));
+  }
   SKEP_ASSIGN_OR_RETURN(Resource resource, ParseResource(options.resource, Scope::kTable));
   SKEP_ASSIGN_OR_RETURN(std::vector<std::string> partitions, Partitions(run, resource));
   if (partitions.empty()) {
     run.Say(resource.ToString() + " has no partitions: nothing to compact");
     return kDone;
   }
-  Compaction compaction(run, resource, AsciiLower(options.type));
+  if (run.global().dry_run) return PrintPlans(run, resource, partitions, options);
+  Compaction compaction(run, resource, options);
   SKEP_ASSIGN_OR_RETURN(const int started, compaction.Start(partitions));
-  compaction.PrintReplies();
+  // Ids are known now; JSON waits for the final state.
+  const bool print_now = !options.wait || run.global().output == Output::kName;
+  if (print_now) compaction.PrintReplies();
   if (!options.wait) return started;
-  return compaction.Wait();
+  absl::StatusOr<int> code = compaction.Wait();
+  if (!print_now) compaction.PrintReplies();
+  return code;
 }
 
 }  // namespace skep::cli

@@ -19,9 +19,8 @@ absl::StatusOr<int> RunCommand(Run& run, const Dump& options) {
                              {{"field", "output"}}));
   }
   client::DumpOptions dump;
-  dump.directory = options.directory[0] == '/'
-                       ? options.directory
-                       : run.io().working_directory + "/" + options.directory;
+  dump.directory = run.AbsolutePath(options.directory);
+  dump.on_warning = [&run](const std::string& message) { run.Warn(message); };
   dump.write_ids = options.write_ids;
   dump.txns = options.txns;
   if (!options.ddl_file.empty()) {

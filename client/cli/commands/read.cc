@@ -117,6 +117,7 @@ absl::StatusOr<int> RunCommand(Run& run, const Read& options) {
   SKEP_ASSIGN_OR_RETURN(Resource resource, ParseResource(options.resource, Scope::kTable));
   client::ReadRowsOptions rows;
   rows.partition = resource.partition;
+  rows.on_warning = [&run](const std::string& message) { run.Warn(message); };
   rows.columns = run.global().columns;
   SKEP_ASSIGN_OR_RETURN(rows.where, ParseWhere(options.where));
   if (run.global().limit > 0) rows.limit = run.global().limit;

@@ -1,6 +1,7 @@
 #include <algorithm>
 
 #include "client/cli/commands.h"
+#include "client/cli/compaction_text.h"
 #include "client/cli/exit_codes.h"
 #include "client/cli/hive_output.h"
 #include "client/cli/print.h"
@@ -57,7 +58,7 @@ std::string WhyCell(const Json& compaction) {
   return error.empty() ? Text(compaction, "reason") : error;
 }
 
-Listing MakeListing(const Json& compactions, const TimeCells& times, Timestamp now) {
+Listing MakeListing(const Json& compactions, const TimeCells& times, Timestamp now, Output output) {
   Listing listing;
   listing.columns = {{"ID", false, true},
                      {"TABLE"},
@@ -74,8 +75,14 @@ Listing MakeListing(const Json& compactions, const TimeCells& times, Timestamp n
                      {"ENDED", true},
                      {"CLEANS", true, true},
                      {"NEXT CLEAN", true},
-                     {"WHY"}};
+                     {"WHY"},
+                     {"POOL"},
+                     {"PROGRESS", false, true},
+                     {"COPIED", false, true},
+                     {"REWRITTEN", false, true}};
   for (const Json& compaction : compactions) {
+    const Json& bytes = Object(compaction, "bytes");
+    const bool reported = Number(bytes, "total") > 0;
     listing.rows.push_back({Text(compaction, "compactionId"),
                             TableOf(Object(compaction, "table")),
                             Text(compaction, "partition"),
@@ -91,13 +98,29 @@ Listing MakeListing(const Json& compactions, const TimeCells& times, Timestamp n
                             times.Show(compaction, "endTime"),
                             IdOrNothing(Number(compaction, "cleanAttemptCount")),
                             times.ShowDue(compaction, "nextCleanTime"),
-                            WhyCell(compaction)});
+                            WhyCell(compaction),
+                            Text(compaction, "pool"),
+                            PercentDone(bytes),
+                            reported ? times.ShowBytes(Number(bytes, "copied")) : "",
+                            reported ? times.ShowBytes(Number(bytes, "rewritten")) : ""});
   }
+  // Programs find WHY by its position; for people the long text goes last.
+  if (output == Output::kCsv || output == Output::kTsv) return listing;
+  const auto why =
+      std::ranges::find(listing.columns, "WHY", &Listing::Column::title) - listing.columns.begin();
+  const auto move_last = [why](auto& cells) {
+    std::rotate(cells.begin() + why, cells.begin() + why + 1, cells.end());
+  };
+  move_last(listing.columns);
+  std::ranges::for_each(listing.rows, move_last);
   return listing;
 }
 
-// What the server does not filter by: the database alone, the type.
-bool Matches(const Json& compaction, const Resource& resource, const std::string& type) {
+// What the server does not filter by: the database alone, the type, the pool.
+bool Matches(const Json& compaction, const Resource& resource, const ShowCompactions& options) {
+  const std::string& type = options.type;
+  const std::string pool = Text(compaction, "pool");
+  if (!options.pool.empty() && options.pool != (pool.empty() ? "default" : pool)) return false;
   if (!resource.database.empty() &&
       Text(Object(compaction, "table"), "database") != resource.database) {
     return false;
@@ -131,8 +154,8 @@ absl::StatusOr<Json> ListCompactions(Run& run, const ShowCompactions& options) {
     SKEP_ASSIGN_OR_RETURN(std::string name, StateName(state));
     request["states"].push_back(name);
   }
-  const bool filtered =
-      !options.type.empty() || (!resource.database.empty() && resource.table.empty());
+  const bool filtered = !options.type.empty() || !options.pool.empty() ||
+                        (!resource.database.empty() && resource.table.empty());
   const int64_t limit = run.global().limit;
   SKEP_ASSIGN_OR_RETURN(
       std::string answer,
@@ -142,7 +165,7 @@ absl::StatusOr<Json> ListCompactions(Run& run, const ShowCompactions& options) {
   Json kept = Json::array();
   for (const Json& compaction : List(reply, "compactions")) {
     if (limit != 0 && static_cast<int64_t>(kept.size()) == limit) break;
-    if (Matches(compaction, resource, options.type)) kept.push_back(compaction);
+    if (Matches(compaction, resource, options)) kept.push_back(compaction);
   }
   reply["compactions"] = std::move(kept);
   return reply;
@@ -153,10 +176,11 @@ absl::StatusOr<Json> ListCompactions(Run& run, const ShowCompactions& options) {
 absl::StatusOr<int> RunCommand(Run& run, const ShowCompactions& options) {
   SKEP_ASSIGN_OR_RETURN(Json reply, ListCompactions(run, options));
   const Timestamp now = run.io().clock.Now();
-  auto make = [now](const Json& items, const TimeCells& times) {
-    return MakeListing(items, times, now);
+  auto make = [now, &run](const Json& items, const TimeCells& times) {
+    return MakeListing(items, times, now, run.global().OutputOr(Output::kTable));
   };
-  const bool all = options.resource.empty() && options.states.empty() && options.type.empty();
+  const bool all = options.resource.empty() && options.states.empty() && options.type.empty() &&
+                   options.pool.empty();
   SKEP_RETURN_IF_ERROR(
       PrintList(run,
                 reply,

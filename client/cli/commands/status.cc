@@ -72,6 +72,8 @@ absl::StatusOr<int> RunCommand(Run& run, const Status&) {
             Text(reply, "initiatedCompactionCount") + " queued, " +
                 Text(reply, "workingCompactionCount") + " working, " +
                 Text(reply, "readyForCleaningCount") + " ready for cleaning");
+  const int64_t active_workers = Number(Object(reply, "duties"), "activeWorkers");
+  block.Add("workers", active_workers > 0 ? std::to_string(active_workers) + " active" : "");
   block.Add("off", DutiesThatAreOff(reply));
   SKEP_RETURN_IF_ERROR(PrintReply(run, reply, block.ToString()));
   return kDone;

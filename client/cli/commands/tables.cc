@@ -77,11 +77,6 @@ std::string Announce(const std::string& verb, const Json& table) {
          "\n";
 }
 
-// A path as the server needs it: from the root.
-std::string Absolute(const Context& io, const std::string& path) {
-  return path.empty() || path[0] == '/' ? path : io.working_directory + "/" + path;
-}
-
 absl::Status FillFromDdl(const std::string& file, Json* request) {
   SKEP_ASSIGN_OR_RETURN(std::string text, ReadTextFile(file));
   absl::StatusOr<ddl::CreateTable> parsed = ddl::ParseCreateTable(text);
@@ -130,7 +125,7 @@ absl::StatusOr<int> RunCommand(Run& run, const CreateTable& options) {
                         {"partitionColumns", ColumnsJson(partition_columns)},
                         {"format", FormatEnum(*format)},
                         {"external", options.external},
-                        {"location", Absolute(run.io(), options.location)},
+                        {"location", run.AbsolutePath(options.location)},
                         {"properties", properties}};
   SKEP_ASSIGN_OR_RETURN(std::string answer, run.Call("TableService.CreateTable", request.dump()));
   SKEP_ASSIGN_OR_RETURN(Json reply, ParseReply(answer));
@@ -141,7 +136,7 @@ absl::StatusOr<int> RunCommand(Run& run, const CreateTable& options) {
 absl::StatusOr<int> RunCommand(Run& run, const RegisterTable& options) {
   SKEP_ASSIGN_OR_RETURN(TableName name, ParseTableArgument(options.table));
   Json request = {{"name", NameJson(name)},
-                  {"location", Absolute(run.io(), options.directory)},
+                  {"location", run.AbsolutePath(options.directory)},
                   {"validWriteIds", options.write_ids},
                   {"validTxns", options.txns}};
   if (!options.ddl_file.empty()) SKEP_RETURN_IF_ERROR(FillFromDdl(options.ddl_file, &request));

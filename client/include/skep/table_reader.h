@@ -3,6 +3,7 @@
 // Rows of a table as a transaction sees them, in Arrow record batches.
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -28,6 +29,8 @@ struct ReadOptions {
   std::vector<Condition> where;      // joined by AND
   TimestampResolution timestamps = TimestampResolution::kMicroseconds;
   int64_t batch_rows = 16'384;  // at most
+  // Called for each file that is not read although it may hold rows.
+  std::function<void(const std::string&)> on_warning = nullptr;
 };
 
 // A read of one full-ACID table within a transaction: what its snapshot sees, its own writes

@@ -190,6 +190,7 @@ struct CompactWorld : ToolWorld {
       answer.mutable_compaction()->set_state(++asked < 5 ? v1::COMPACTION_STATE_WORKING
                                                          : final_state);
       answer.mutable_compaction()->set_error_message(error);
+      answer.mutable_compaction()->MergeFrom(details);
       return Ok();
     });
   }
@@ -198,6 +199,7 @@ struct CompactWorld : ToolWorld {
   int asked = 0;
   v1::CompactionState final_state = v1::COMPACTION_STATE_SUCCEEDED;
   std::string error;
+  v1::Compaction details;
 };
 
 TEST(Compact, EnqueuesOneForATableWithoutPartitions) {
@@ -305,9 +307,75 @@ TEST(Compact, TellsOfAFailure) {
   EXPECT_EQ(world.Run({"compact", "d.t", "--type", "major", "--wait"}), kFailed);
   EXPECT_THAT(world.err, HasSubstr("compaction 12: failed: CORRUPT_FILE: bucket_00000\n"));
   world.final_state = v1::COMPACTION_STATE_REFUSED;
-  world.error = "nothing to do";
+  world.error = "why";
+  EXPECT_EQ(world.Run({"compact", "d.t", "--type", "major", "--wait"}), kFailed);
+  EXPECT_THAT(world.err, HasSubstr("refused: why"));
+  world.details.set_nothing_to_do(true);
   EXPECT_EQ(world.Run({"compact", "d.t", "--type", "major", "--wait"}), kDone);
-  EXPECT_THAT(world.err, HasSubstr("refused: nothing to do"));
+  EXPECT_THAT(world.err, HasSubstr("nothing to do: why"));
+  world.details.set_nothing_to_do(false);
+  world.details.set_published_seq(9);
+  EXPECT_EQ(world.Run({"compact", "d.t", "--type", "major", "--wait"}), kDone);
+  world.final_state = v1::COMPACTION_STATE_READY_FOR_CLEANING;
+  EXPECT_EQ(world.Run({"compact", "d.t", "--type", "major", "--wait"}), kFailed);
+  EXPECT_THAT(world.err, HasSubstr("cleaning failed: why"));
+}
+
+TEST(Compact, RebalancesInAPoolAndReportsBytes) {
+  CompactWorld world;
+  world.details.set_pool("night");
+  world.details.mutable_bytes()->set_total(1000);
+  world.details.mutable_bytes()->set_copied(300);
+  world.details.mutable_bytes()->set_rewritten(200);
+  EXPECT_EQ(world.Run({"compact", "d.t", "--type", "major", "--buckets", "4"}), kUsage);
+  EXPECT_EQ(world.Run({"compact",
+                       "d.t",
+                       "--type=rebalance",
+                       "--buckets=4",
+                       "--pool=night",
+                       "--wait",
+                       "--json"}),
+            kDone);
+  const Enqueue sent = world.server.RequestsOf<Enqueue>().at(0);
+  EXPECT_EQ(sent.type(), v1::COMPACTION_TYPE_REBALANCE);
+  EXPECT_EQ(sent.bucket_count(), 4);
+  EXPECT_EQ(sent.pool(), "night");
+  EXPECT_THAT(world.err, HasSubstr("succeeded, 300 B copied, 200 B rewritten"));
+  const Json reply = Json::parse(world.out)["compactions"][0];
+  EXPECT_EQ(reply["compactionId"], "12");
+  EXPECT_EQ(reply["compaction"]["bytes"]["copied"], "300");
+  EXPECT_EQ(world.Run({"show", "compactions", "--id", "12", "-o", "csv"}), kDone);
+  EXPECT_THAT(world.out, HasSubstr(",night,50%,300,200\n"));
+}
+
+TEST(Compact, DryRunOnlyPlans) {
+  CompactWorld world;
+  world.MakePartitioned();
+  world.server.On<v1::PlanCompactionRequest>([](const auto& request, auto& answer) {
+    answer.set_type(request.request().type());
+    answer.set_nothing_to_do(request.request().partition() == "p=2");
+    answer.set_reason("no data");
+    answer.add_inputs("delta_1_2");
+    answer.add_outputs("base_2");
+    return Ok();
+  });
+  EXPECT_EQ(world.Run({"compact", "d.t", "--type", "major", "--dry-run"}), kDone) << world.err;
+  EXPECT_EQ(world.out,
+            "d.t/p=1: would run a major compaction\n  reads:  delta_1_2\n  writes: base_2\n"
+            "d.t/p=2: nothing to do: no data\n");
+  EXPECT_TRUE(world.server.RequestsOf<Enqueue>().empty());
+  EXPECT_EQ(world.Run({"register", "table", "d.t", "/w", "--dry-run"}), kUsage);
+}
+
+TEST(CancelCompactions, ContinuesAfterAnUnknownId) {
+  CompactWorld world;
+  world.server.On<v1::CancelCompactionRequest>([](const auto& request, auto&) {
+    return request.compaction_id() == 7 ? Refuse(ErrorReason::kNoSuchCompaction) : Ok();
+  });
+  EXPECT_EQ(world.Run({"abort", "compactions", "8", "--dry-run"}), kDone);
+  EXPECT_TRUE(world.server.RequestsOf<v1::CancelCompactionRequest>().empty());
+  EXPECT_EQ(world.Run({"cancel", "compaction", "7", "8"}), kNotFound);
+  EXPECT_EQ(world.out, "compaction 8 cancelled\n");
 }
 
 TEST(Compact, DoesNotWaitForReaders) {

@@ -321,6 +321,8 @@ TEST(ShowCompactions, PrintsWhatHivePrints) {
 TEST(ShowCompactions, FiltersWhereAsked) {
   ToolWorld world;
   AddCompactions(world);
+  EXPECT_EQ(world.Run({"show", "compactions", "--pool", "night", "-o", "name"}), kDone);
+  EXPECT_EQ(world.out, "");
   EXPECT_EQ(world.Run({"show", "compactions", "hr", "-o", "name"}), kDone);
   EXPECT_EQ(world.out, "6\n");
   EXPECT_EQ(world.Run({"show", "compactions", "--type", "major", "-o", "name"}), kDone);

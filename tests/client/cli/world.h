@@ -71,6 +71,16 @@ struct Rpc<v1::ListDirectoriesRequest> {
   using Response = v1::ListDirectoriesResponse;
   static constexpr char kMethod[] = "/skep.v1.TableService/ListDirectories";
 };
+template <>
+struct Rpc<v1::PlanCompactionRequest> {
+  using Response = v1::PlanCompactionResponse;
+  static constexpr char kMethod[] = "/skep.v1.CompactionService/PlanCompaction";
+};
+template <>
+struct Rpc<v1::CancelCompactionRequest> {
+  using Response = v1::CancelCompactionResponse;
+  static constexpr char kMethod[] = "/skep.v1.CompactionService/CancelCompaction";
+};
 
 }  // namespace skep::client
 

@@ -1,0 +1,158 @@
+#include "client/table/check_table.h"
+
+#include <algorithm>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "storage/base/status_macros.h"
+#include "storage/base/text.h"
+#include "storage/compact/skipped_files.h"
+#include "storage/model/errors.h"
+#include "storage/table/schema_inference.h"
+#include "storage/table/source_errors.h"
+
+namespace skep::client {
+namespace {
+
+// Consecutive row ids of one file.
+struct RowIdRun {
+  orc::AcidKey first;
+  orc::AcidKey last;
+  const table::SourceFile* file = nullptr;
+};
+
+absl::Status CheckRunsDisjoint(std::vector<RowIdRun> runs) {
+  std::ranges::sort(runs, {}, &RowIdRun::first);
+  for (size_t i = 1; i < runs.size(); ++i) {
+    const orc::AcidKey& key = runs[i].first;
+    if (runs[i - 1].last < key) continue;
+    return table::CorruptError(runs[i].file->path,
+                               fmt::format("row id ({},{},{}) is also in {}",
+                                           key.original_write_id,
+                                           key.bucket,
+                                           key.row_id,
+                                           Printable(runs[i - 1].file->path)));
+  }
+  return absl::OkStatus();
+}
+
+class TableChecker {
+ public:
+  TableChecker(fs::FileSystem& fs, const LocalTable& local)
+      : fs_(fs), local_(local), inference_(fs, local.directory) {}
+
+  CheckReport Run() {
+    const std::string& dir = local_.directory;
+    Record(dir, local_.CheckPartitions(fs_));
+    RecordUnread(dir, table::FindFilesOutsidePartitions(fs_, dir, local_.partitions));
+    for (const std::string& partition : local_.partitions) {
+      Record(local_.PathOf(partition), CheckPartition(partition));
+    }
+    if (local_.columns) {
+      Record(dir, inference_.CheckColumns(*local_.columns));
+    } else if (inference_.has_data() || report_.problems.empty()) {
+      Record(dir, inference_.Infer().status());
+    }
+    return std::move(report_);
+  }
+
+ private:
+  void Record(const std::string& default_path, const absl::Status& status) {
+    if (status.ok()) return;
+    ErrorMetadata metadata = MetadataOf(status);
+    metadata.emplace("path", default_path);
+    const std::string message = MessageOf(status);
+    if (std::ranges::count(report_.problems, message, &CheckFinding::message) > 0) return;
+    report_.problems.push_back({metadata["path"], message});
+  }
+
+  void RecordUnread(const std::string& dir,
+                    const absl::StatusOr<std::vector<table::UnreadFile>>& files) {
+    if (!files.ok()) return Record(dir, files.status());
+    for (const table::UnreadFile& file : *files) {
+      (file.behind_base ? report_.warnings : report_.problems)
+          .push_back({file.path, file.ToString()});
+    }
+  }
+
+  absl::Status CheckPartition(const std::string& partition) {
+    const std::string dir = local_.PathOf(partition);
+    SKEP_ASSIGN_OR_RETURN(const acid::Listing listing, table::ListDirectory(fs_, dir));
+    const auto selection = acid::SelectDirectories(listing, local_.write_ids, local_.visibility);
+    if (!selection.ok()) return Annotate(selection.status(), Printable(dir));
+    RecordUnread(
+        dir, compact::FindSkippedFiles(fs_, dir, *selection, local_.write_ids, local_.visibility));
+    SKEP_ASSIGN_OR_RETURN(table::ScanOptions options, local_.ScanOptionsFor(partition));
+    options.columns.emplace();  // the scan only counts; DecodeFile reads the values
+    const auto scan = table::Scan::Open(fs_, dir, local_.write_ids, local_.visibility, options);
+    if (!scan.ok()) {
+      RecordDamagedDeltas(dir, *selection);
+      return scan.status();
+    }
+    inference_.Add(dir, (*scan)->sources());
+    for (const auto& [bucket, files] : (*scan)->sources())
+      CheckBucket(dir, files, options.time_defaults);
+    return CountRows(**scan);
+  }
+
+  // Opening a scan stops at the first bad file; this finds those in the other deltas.
+  void RecordDamagedDeltas(const std::string& dir, const acid::Selection& selection) {
+    for (const acid::AcidDir& delta : selection.deltas) {
+      acid::Selection alone;
+      alone.deltas = {delta};
+      Record(dir, table::CollectSources(fs_, dir, alone).status());
+    }
+  }
+
+  void CheckBucket(const std::string& dir,
+                   const table::BucketSources& files,
+                   const orc::TimeDefaults& defaults) {
+    std::vector<RowIdRun> runs;
+    for (const auto& file : files.inserts) Record(file.path, DecodeFile(file, defaults, &runs));
+    for (const auto& file : files.deletes) Record(file.path, DecodeFile(file, defaults, nullptr));
+    Record(dir, CheckRunsDisjoint(std::move(runs)));
+  }
+
+  absl::Status DecodeFile(const table::SourceFile& file,
+                          const orc::TimeDefaults& defaults,
+                          std::vector<RowIdRun>* runs) {
+    ++report_.files;
+    SKEP_ASSIGN_OR_RETURN(const auto reader,
+                          table::OpenSource(fs_, file, {.time_defaults = defaults}, {}));
+    while (true) {
+      SKEP_ASSIGN_OR_RETURN(const auto batch, reader->Next());
+      if (batch == nullptr) return absl::OkStatus();
+      for (size_t i = 0; runs != nullptr && i < batch->row_id.size(); ++i) {
+        const orc::AcidKey key{batch->original_write_id[i], batch->bucket[i], batch->row_id[i]};
+        const bool continues =
+            !runs->empty() && runs->back().file == &file && key.row_id > 0 &&
+            runs->back().last == orc::AcidKey{key.original_write_id, key.bucket, key.row_id - 1};
+        if (!continues) runs->push_back({key, key, &file});
+        runs->back().last = key;
+      }
+    }
+  }
+
+  absl::Status CountRows(table::Scan& scan) {
+    while (true) {
+      SKEP_ASSIGN_OR_RETURN(const auto batch, scan.Next());
+      if (batch == nullptr) break;
+    }
+    report_.rows += scan.stats().rows_returned;
+    return absl::OkStatus();
+  }
+
+  fs::FileSystem& fs_;
+  const LocalTable& local_;
+  table::SchemaInference inference_;
+  CheckReport report_;
+};
+
+}  // namespace
+
+CheckReport CheckTable(fs::FileSystem& fs, const LocalTable& local) {
+  return TableChecker(fs, local).Run();
+}
+
+}  // namespace skep::client

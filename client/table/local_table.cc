@@ -1,0 +1,95 @@
+#include "client/table/local_table.h"
+
+#include <fmt/format.h>
+
+#include "client/ddl/create_table.h"
+#include "storage/base/status_macros.h"
+#include "storage/model/errors.h"
+#include "storage/table/partition_scan.h"
+
+namespace skep::client {
+namespace {
+
+absl::Status CheckFullAcidDdl(const ddl::CreateTable& ddl) {
+  if (ddl.external || !ddl.transactional()) {
+    return MakeError(ErrorReason::kTableNotTransactional,
+                     fmt::format("{} is {}: this command works on ACID tables",
+                                 ddl.table,
+                                 ddl.external ? "external" : "not transactional"),
+                     {{"table", ddl.table}});
+  }
+  if (ddl.kind() == TableKind::kFullAcid) return absl::OkStatus();
+  return MakeError(
+      ErrorReason::kNotSupported,
+      fmt::format("{} is an insert-only table ({}): Skep reads and compacts only full-ACID tables",
+                  ddl.table,
+                  FileFormatName(ddl.format)),
+      {{"table", ddl.table}, {"what", "insert-only table"}});
+}
+
+// Returns "k=v/k2=v2" if the last components of `path` name a partition by `columns`, else "".
+std::string PartitionInPath(std::string path, const std::vector<Column>& columns) {
+  std::string name;
+  for (size_t i = 0; i < columns.size(); ++i) {
+    name = name.empty() ? fs::BaseName(path) : fs::JoinPath(fs::BaseName(path), name);
+    path = fs::ParentPath(path);
+  }
+  return table::PartitionValuesOf(name, columns).ok() ? name : std::string();
+}
+
+absl::Status ApplyDdl(const std::string& text, LocalTable* local) {
+  SKEP_ASSIGN_OR_RETURN(const ddl::CreateTable ddl, ddl::ParseCreateTable(text));
+  SKEP_RETURN_IF_ERROR(CheckFullAcidDdl(ddl));
+  local->columns = ddl.columns;
+  local->properties = ddl.properties;
+  local->partition_columns = ddl.partition_columns;
+  local->own_partition = PartitionInPath(local->directory, ddl.partition_columns);
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+std::string LocalTable::PathOf(const std::string& partition) const {
+  return partition.empty() ? directory : fs::JoinPath(directory, partition);
+}
+
+absl::StatusOr<table::ScanOptions> LocalTable::ScanOptionsFor(const std::string& partition) const {
+  table::ScanOptions options;
+  if (!columns) return options;
+  options.table_columns = columns;
+  SKEP_ASSIGN_OR_RETURN(options.time_defaults, orc::TimeDefaultsOf(properties));
+  SKEP_ASSIGN_OR_RETURN(
+      options.partition,
+      table::PartitionValuesOf(partition.empty() ? own_partition : partition, partition_columns));
+  return options;
+}
+
+absl::Status LocalTable::CheckPartitions(fs::FileSystem& fs) const {
+  if (!columns) return table::CheckInferredPartitions(fs, directory, partitions, partition_columns);
+  return table::CheckDeclaredPartitions(
+      fs, directory, partitions, {.columns = *columns, .partition_columns = partition_columns});
+}
+
+absl::StatusOr<LocalTable> OpenLocalTable(fs::FileSystem& fs, const LocalTableOptions& options) {
+  LocalTable local{.directory = options.directory, .write_ids = EverythingVisible()};
+  if (!options.write_ids.empty()) {
+    SKEP_ASSIGN_OR_RETURN(local.write_ids, ParseWriteIdList(options.write_ids));
+  }
+  SKEP_ASSIGN_OR_RETURN(local.visibility.txns, ParseTxnList(options.txns));
+  if (options.ddl.empty()) {
+    SKEP_ASSIGN_OR_RETURN(local.partition_columns,
+                          table::DetectPartitionColumns(fs, local.directory));
+  } else {
+    SKEP_RETURN_IF_ERROR(ApplyDdl(options.ddl, &local));
+    SKEP_RETURN_IF_ERROR(fs.List(local.directory).status());
+  }
+  local.partitions = {""};
+  if (local.own_partition.empty()) {
+    SKEP_ASSIGN_OR_RETURN(
+        local.partitions,
+        table::ListPartitionDirectories(fs, local.directory, local.partition_columns));
+  }
+  return local;
+}
+
+}  // namespace skep::client
