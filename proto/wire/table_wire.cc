@@ -65,6 +65,16 @@ absl::StatusOr<Bucketing> ReadBucketing(const v1::Bucketing& from,
   return bucketing;
 }
 
+// Columns in a response may come from ORC files, so the limits on requests do not apply.
+absl::StatusOr<std::vector<Column>> ReadStoredColumns(const ProtoColumns& from) {
+  std::vector<Column> columns;
+  for (const v1::Column& column : from) {
+    SKEP_ASSIGN_OR_RETURN(HiveType type, ParseStoredType(column.type()));
+    columns.push_back({AsciiLower(column.name()), std::move(type), column.comment()});
+  }
+  return columns;
+}
+
 void BucketingToProto(const Bucketing& from, v1::Table* to) {
   if (!from.bucketed()) return;
   to->mutable_bucketing()->set_count(from.count);
@@ -172,9 +182,13 @@ absl::StatusOr<TableView> FromProto(const v1::Table& from) {
   SKEP_ASSIGN_OR_RETURN(view.row.kind, FromProto(from.kind(), "kind"));
   SKEP_ASSIGN_OR_RETURN(view.row.format, FromProto(from.format(), "format"));
   view.row.location = from.location();
-  SKEP_ASSIGN_OR_RETURN(
-      view.row.schema, SchemaFromProto(from.columns(), from.partition_columns(), from.bucketing()));
-  SKEP_ASSIGN_OR_RETURN(view.row.properties, FromProto(from.properties(), "properties"));
+  TableSchema& schema = view.row.schema;
+  SKEP_ASSIGN_OR_RETURN(schema.columns, ReadStoredColumns(from.columns()));
+  SKEP_ASSIGN_OR_RETURN(schema.partition_columns, ReadStoredColumns(from.partition_columns()));
+  const v1::Bucketing& bucketing = from.bucketing();
+  schema.bucketing.columns.assign(bucketing.columns().begin(), bucketing.columns().end());
+  schema.bucketing.count = bucketing.count();
+  for (const auto& [key, value] : from.properties()) view.row.properties.emplace(key, value);
   view.row.create_time = FromProto(from.create_time());
   view.row.created_seq = CommitSeq(from.created_seq());
   view.row.next_write_id = WriteId(from.next_write_id());

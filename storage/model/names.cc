@@ -142,6 +142,8 @@ absl::StatusOr<PartitionSpec> ParsePartition(std::string_view text) {
     if (column.empty()) return RefusePartition(text, "has an empty column name");
     std::string value = UnescapePathComponent(component.substr(equals + 1));
     if (value.find('\0') != std::string::npos) return RefusePartition(text, "has a NUL character");
+    if (!IsValidUtf8(column) || !IsValidUtf8(value))
+      return RefusePartition(text, "has an escape that is not valid UTF-8");
     for (const auto& [seen, unused] : spec.values) {
       if (seen == column)
         return RefusePartition(text, fmt::format("names column '{}' twice", column));

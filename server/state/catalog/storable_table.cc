@@ -1,0 +1,65 @@
+#include "server/state/catalog/storable_table.h"
+
+#include <string>
+#include <string_view>
+
+#include <fmt/format.h>
+
+#include "server/state/errors.h"
+#include "storage/base/status_macros.h"
+#include "storage/base/text.h"
+#include "storage/model/quote.h"
+
+namespace skep::state {
+namespace {
+
+constexpr size_t kShownTableText = 200;
+
+absl::Status CheckStorableText(std::string_view field, std::string_view text) {
+  if (IsValidUtf8(text)) return absl::OkStatus();
+  return InvalidField(field,
+                      fmt::format("'{}' is not valid UTF-8 and cannot be stored; change it",
+                                  Quoted(text, kShownTableText)));
+}
+
+void LowerStructFields(HiveType& type) {
+  for (std::string& name : type.field_names) name = AsciiLower(name);
+  for (HiveType& child : type.children) LowerStructFields(child);
+}
+
+absl::Status MakeColumnStorable(std::string_view field, Column& column) {
+  LowerStructFields(column.type);
+  const std::string type = column.type.ToString();
+  SKEP_RETURN_IF_ERROR(CheckStorableText(field, column.name));
+  SKEP_RETURN_IF_ERROR(CheckStorableText(field, column.comment));
+  SKEP_RETURN_IF_ERROR(CheckStorableText(field, type));
+  const absl::StatusOr<HiveType> loaded = ParseStoredType(type);
+  if (loaded.ok() && *loaded == column.type) return absl::OkStatus();
+  return InvalidField(field,
+                      fmt::format("the type {} of column '{}' cannot be stored; declare the column "
+                                  "with a type that Hive accepts",
+                                  Quoted(type, kShownTableText),
+                                  Quoted(column.name, kShownTableText)));
+}
+
+}  // namespace
+
+absl::Status MakeStorable(TableRow& table) {
+  SKEP_RETURN_IF_ERROR(CheckStorableText("location", table.location));
+  for (Column& column : table.schema.columns) {
+    SKEP_RETURN_IF_ERROR(MakeColumnStorable("columns", column));
+  }
+  for (Column& column : table.schema.partition_columns) {
+    SKEP_RETURN_IF_ERROR(MakeColumnStorable("partition_columns", column));
+  }
+  for (const std::string& name : table.schema.bucketing.columns) {
+    SKEP_RETURN_IF_ERROR(CheckStorableText("bucketing.columns", name));
+  }
+  for (const auto& [key, value] : table.properties) {
+    SKEP_RETURN_IF_ERROR(CheckStorableText("properties", key));
+    SKEP_RETURN_IF_ERROR(CheckStorableText("properties", value));
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace skep::state
