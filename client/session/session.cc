@@ -77,6 +77,11 @@ absl::StatusOr<CompactionStatus> FromProto(const v1::Compaction& from) {
   CompactionStatus status;
   status.id = CompactionId(from.compaction_id());
   status.error = from.error_message();
+  status.pool = from.pool();
+  status.nothing_to_do = from.nothing_to_do();
+  status.bytes_total = from.bytes().total();
+  status.bytes_copied = from.bytes().copied();
+  status.bytes_rewritten = from.bytes().rewritten();
   switch (state) {
     case CompactionState::kInitiated:
       status.state = State::kInitiated;
@@ -158,11 +163,15 @@ absl::StatusOr<TableDescription> Session::GetTable(const TableName& name) {
 
 absl::StatusOr<EnqueuedCompaction> Session::EnqueueCompaction(const CompactionRequest& request) {
   SKEP_RETURN_IF_ERROR(CheckText("the partition", request.partition));
+  SKEP_RETURN_IF_ERROR(CheckText("the pool", request.pool));
   v1::EnqueueCompactionRequest wire_request;
   wire::ToProto(request.table, wire_request.mutable_table());
   wire_request.set_partition(request.partition);
-  wire_request.set_type(request.kind == CompactionKind::kMajor ? v1::COMPACTION_TYPE_MAJOR
-                                                               : v1::COMPACTION_TYPE_MINOR);
+  wire_request.set_type(request.kind == CompactionKind::kMajor   ? v1::COMPACTION_TYPE_MAJOR
+                        : request.kind == CompactionKind::kMinor ? v1::COMPACTION_TYPE_MINOR
+                                                                 : v1::COMPACTION_TYPE_REBALANCE);
+  wire_request.set_pool(request.pool);
+  wire_request.set_bucket_count(request.buckets);
   wire_request.set_initiator(impl_->options().host);
   SKEP_ASSIGN_OR_RETURN(v1::EnqueueCompactionResponse answer, impl_->Call(std::move(wire_request)));
   return EnqueuedCompaction{

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <string>
 
 #include "storage/model/ids.h"
@@ -7,12 +8,14 @@
 
 namespace skep::client {
 
-enum class CompactionKind { kMajor, kMinor };
+enum class CompactionKind { kMajor, kMinor, kRebalance };
 
 struct CompactionRequest {
   TableName table;
   std::string partition;  // canonical name; empty for a table without partitions
   CompactionKind kind = CompactionKind::kMajor;
+  std::string pool = {};  // of workers; empty: the table's pool, or else the default one
+  int32_t buckets = 0;    // files that a rebalance writes; 0: as many as there are
 };
 
 struct EnqueuedCompaction {
@@ -36,6 +39,12 @@ struct CompactionStatus {
   CompactionId id;
   State state = State::kInitiated;
   std::string error;  // last failure, or why it was refused
+  std::string pool = {};
+  bool nothing_to_do = false;  // kRefused because there was nothing to merge
+  // Progress in bytes of input. When the merge is done, copied + rewritten = total.
+  int64_t bytes_total = 0;
+  int64_t bytes_copied = 0;
+  int64_t bytes_rewritten = 0;
 
   // The result is visible, or never will be.
   bool decided() const { return state != State::kInitiated && state != State::kWorking; }

@@ -119,6 +119,28 @@ TEST(Session, EnqueuesACompaction) {
   EXPECT_EQ(enqueued.message, "queued already");
 }
 
+TEST(Session, PassesCompactionOptionsAndProgress) {
+  World world;
+  world.server.On<v1::EnqueueCompactionRequest>([](const auto& request, auto&) {
+    EXPECT_EQ(request.type(), v1::COMPACTION_TYPE_REBALANCE);
+    EXPECT_EQ(request.pool(), "night");
+    EXPECT_EQ(request.bucket_count(), 4);
+    return Ok();
+  });
+  world.server.On<v1::GetCompactionRequest>([](const auto&, auto& answer) {
+    answer.mutable_compaction()->set_state(v1::COMPACTION_STATE_WORKING);
+    answer.mutable_compaction()->mutable_bytes()->set_total(9);
+    answer.mutable_compaction()->mutable_bytes()->set_copied(5);
+    return Ok();
+  });
+  auto session = world.NewSession();
+  EXPECT_TRUE(
+      session->EnqueueCompaction({{"d", "t"}, "", CompactionKind::kRebalance, "night", 4}).ok());
+  SKEP_ASSERT_OK_AND_ASSIGN(const CompactionStatus status, session->GetCompaction(CompactionId(1)));
+  EXPECT_EQ(status.bytes_total, 9);
+  EXPECT_EQ(status.bytes_copied, 5);
+}
+
 // Whatever is asked, nobody waits for ever.
 TEST(Session, GivesEachCallADeadline) {
   World world;
