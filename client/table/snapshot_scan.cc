@@ -11,6 +11,7 @@
 #include "storage/compact/skipped_files.h"
 #include "storage/format/orc/read/reader.h"
 #include "storage/model/errors.h"
+#include "storage/model/partition_value.h"
 #include "storage/table/source_errors.h"
 #include "storage/table/unread_files.h"
 
@@ -97,17 +98,18 @@ absl::Status SnapshotScan::ChoosePartitions(const SnapshotScanOptions& options) 
     SKEP_ASSIGN_OR_RETURN(partitions_, core_->ListPartitions(table_.name));
   }
   if (options.partition.empty()) return absl::OkStatus();
-  const bool known =
-      table_.partitioned() &&
-      std::find(partitions_.begin(), partitions_.end(), options.partition) != partitions_.end();
-  if (!known) {
+  const std::vector<Column>& keys = table_.schema.partition_columns;
+  const std::string wanted = NormalizePartitionName(options.partition, keys);
+  std::erase_if(partitions_, [&](const std::string& name) {
+    return NormalizePartitionName(name, keys) != wanted;
+  });
+  if (partitions_.empty()) {
     return MakeError(ErrorReason::kInvalidRequest,
                      fmt::format("{} has no partition \"{}\" in this snapshot",
                                  table_.name.ToString(),
                                  Printable(options.partition)),
                      {{"field", "partition"}, {"table", table_.name.ToString()}});
   }
-  partitions_ = {options.partition};
   return absl::OkStatus();
 }
 

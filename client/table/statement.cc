@@ -9,6 +9,7 @@
 #include "storage/base/text.h"
 #include "storage/format/vocabulary.h"
 #include "storage/model/errors.h"
+#include "storage/model/partition_value.h"
 #include "storage/table/partition_values.h"
 
 namespace skep::client {
@@ -66,21 +67,26 @@ absl::StatusOr<std::unique_ptr<Statement>> Statement::Open(std::shared_ptr<Trans
 
 absl::Status Statement::Start(fs::FileSystem& fs) {
   const TableInfo& table = write_.table;
+  std::vector<std::string> existing;
+  if (!HasOneSpelling(table.schema.partition_columns)) {
+    SKEP_ASSIGN_OR_RETURN(existing, core_->ListPartitions(table.name));
+  }
   SKEP_ASSIGN_OR_RETURN(
       writer_,
-      table::StatementWriter::Open(
-          fs,
-          {.name = table.name,
-           .location = table.location,
-           .kind = table.kind,
-           .format = table.format,
-           .schema = table.schema,
-           .properties = table.properties,
-           .write_id = write_.write_id,
-           .statement_id = write_.statement_id,
-           .declare_partitions = [this](const std::vector<std::string>& partitions) {
-             return core_->DeclarePartitions(write_, partitions);
-           }}));
+      table::StatementWriter::Open(fs,
+                                   {.name = table.name,
+                                    .location = table.location,
+                                    .kind = table.kind,
+                                    .format = table.format,
+                                    .schema = table.schema,
+                                    .properties = table.properties,
+                                    .write_id = write_.write_id,
+                                    .statement_id = write_.statement_id,
+                                    .declare_partitions =
+                                        [this](const std::vector<std::string>& partitions) {
+                                          return core_->DeclarePartitions(write_, partitions);
+                                        },
+                                    .partitions = std::move(existing)}));
   return absl::OkStatus();
 }
 

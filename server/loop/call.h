@@ -56,6 +56,8 @@ class Call {
   virtual MonoTime deadline() const = 0;
   // A number for the process that calls, the same for all its calls; 0: it did not say who it is.
   virtual int64_t client() const { return 0; }
+  // Whether the call must take effect before the client's later ones, as in a session stream.
+  virtual bool ordered() const { return false; }
 
   // For a call whose lock request was queued by the unit that is open. True: whoever carries the
   // call waits for the end of the request in its stead (a session), so that WAITING is the answer

@@ -14,7 +14,7 @@ absl::Status NoRoom() {
 
 std::vector<loop::Service> MakeServices(const Dependencies& dependencies) {
   std::vector<loop::Service> services;
-  services.push_back(MakeTransactionService());
+  services.push_back(MakeTransactionService(dependencies));
   services.push_back(MakeTableService(dependencies));
   services.push_back(MakeLockService());
   services.push_back(MakeCompactionService(dependencies));

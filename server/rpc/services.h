@@ -44,7 +44,7 @@ std::vector<loop::Service> MakeServices(const Dependencies& dependencies);
 loop::Service MakeWorkerService(state::WorkerQueue& queue, loop::LoopPort& port);
 
 // The parts.
-loop::Service MakeTransactionService();
+loop::Service MakeTransactionService(const Dependencies& dependencies);
 loop::Service MakeTableService(const Dependencies& dependencies);
 loop::Service MakeLockService();
 loop::Service MakeCompactionService(const Dependencies& dependencies);

@@ -1,9 +1,11 @@
+#include <functional>
 #include <utility>
 
 #include "proto/wire/base_wire.h"
 #include "proto/wire/page_token.h"
 #include "proto/wire/snapshot_wire.h"
 #include "server/rpc/commands/txn_commands.h"
+#include "server/rpc/commit_method.h"
 #include "server/rpc/encoded_lists.h"
 #include "server/rpc/services.h"
 #include "server/rpc/unary.h"
@@ -82,16 +84,6 @@ absl::Status Heartbeat(const v1::HeartbeatTransactionsRequest& request,
   call.Ends(std::move(ended), result.locks_not_found);
   context.release = loop::Release::kAtOnce;
   context.about.swap(command.txns);
-  return absl::OkStatus();
-}
-
-absl::Status Commit(const v1::CommitTransactionRequest& request,
-                    Context& context,
-                    v1::CommitTransactionResponse* response) {
-  SKEP_ASSIGN_OR_RETURN(const state::CommitTxn command, wire::FromProto(request));
-  SKEP_ASSIGN_OR_RETURN(const state::CommittedTxn committed,
-                        context.state.Commit(command, context.now, context.unit));
-  wire::ToProto(committed, response);
   return absl::OkStatus();
 }
 
@@ -201,7 +193,7 @@ std::string Path(std::string_view method) {
 
 }  // namespace
 
-loop::Service MakeTransactionService() {
+loop::Service MakeTransactionService(const Dependencies& dependencies) {
   using loop::CallClass;
   loop::Service service{"skep.v1.TransactionService", {}};
   auto& methods = service.methods;
@@ -216,7 +208,9 @@ loop::Service MakeTransactionService() {
       {.call_class = CallClass::kReserved, .registered = kHot},
       Heartbeat));
   methods.push_back(MakeMethod<v1::CommitTransactionRequest, v1::CommitTransactionResponse>(
-      Path("CommitTransaction"), {.call_class = CallClass::kReserved, .registered = kHot}, Commit));
+      Path("CommitTransaction"),
+      {.call_class = CallClass::kReserved, .registered = kHot},
+      std::bind_front(CommitTransaction, std::cref(dependencies))));
   methods.push_back(MakeMethod<v1::AbortTransactionsRequest, v1::AbortTransactionsResponse>(
       Path("AbortTransactions"), {.call_class = CallClass::kReserved, .registered = kHot}, Abort));
   methods.push_back(MakeMethod<v1::AddPartitionsRequest, v1::AddPartitionsResponse>(

@@ -84,6 +84,16 @@ struct CommitTxn {
     std::string value;
   };
   std::vector<Property> properties;
+  // The directories named by State::PartitionChecks that are not empty.
+  std::vector<std::pair<TableId, std::string>> used_directories;
+};
+// A partition that a transaction names and the catalog does not list under that name.
+struct PartitionCheck {
+  TableId table;
+  std::string location;                      // of the table
+  std::string directory;                     // the registered name, or else the normalized one
+  std::vector<std::string> other_spellings;  // used by the transaction
+  bool is_new = false;                       // the commit adds the partition
 };
 inline constexpr std::string_view kCommitKeyPrefix = "_meta";
 struct CommittedTxn {

@@ -152,10 +152,6 @@ struct State::Impl {
   // What is told of a commit, with the partitions still to come: they go with `writes`.
   std::vector<TableCommit> TablesOfCommit(const OpenTxn& txn, const std::set<Write>& writes) const;
   void ApplyWrites(TxnId txn, const std::set<Write>& writes, Now now, Unit& unit);
-  void AddPartitionsOf(const OpenTxn& txn,
-                       std::span<const DeclaredTable> declared,
-                       const std::set<Write>& writes,
-                       Unit& unit);
   // Gives `txn` the table's next write id.
   WriteId GiveWriteId(OpenTxn& txn, TableId table, Unit& unit);
   // The ids from the table's next up to `last` are nobody's here: they count as committed, and

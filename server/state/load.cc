@@ -48,8 +48,13 @@ void LoadTxns(State::Impl& s, const StoredState& stored, Now now) {
 absl::Status LoadLocks(State::Impl& s, const StoredState& stored, Now now) {
   s.lock_rows.Load(stored, s.clients);
   std::vector<LockRow> rows;
-  for (const auto& [key, row] : stored.locks) rows.push_back(row);
-  SKEP_ASSIGN_OR_RETURN(LockTable::Loaded loaded, LockTable::Load(rows));
+  auto conflicts = LockTable::Conflicts::kRefuse;
+  for (const auto& [key, row] : stored.locks) {
+    rows.emplace_back(row).resource = s.registry.LockKey(row.table, row.resource);
+    // Version 0.1.0 granted p=1 and p=01 together. The conflict check at commit separates them.
+    if (rows.back().resource != row.resource) conflicts = LockTable::Conflicts::kKeep;
+  }
+  SKEP_ASSIGN_OR_RETURN(LockTable::Loaded loaded, LockTable::Load(rows, conflicts));
   s.lock_table = std::move(loaded.table);
   s.grant_after_load = std::move(loaded.granted);
   for (const auto& [lock, request] : s.lock_rows.all()) {

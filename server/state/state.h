@@ -100,6 +100,8 @@ class State {
 
   // -- transactions (unit.seq() is the sequence of whatever a command commits)
   absl::StatusOr<OpenedTxns> Open(const OpenTxns& command, Now now, Unit& unit);
+  // What to look up on disk before this commit. Usually nothing.
+  std::vector<PartitionCheck> PartitionChecks(const CommitTxn& command) const;
   absl::StatusOr<CommittedTxn> Commit(const CommitTxn& command, Now now, Unit& unit);
   absl::StatusOr<AbortedTxns> Abort(const AbortTxns& command, Now now, Unit& unit);
   // One transaction by its owner: errors instead of lists.

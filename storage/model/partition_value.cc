@@ -196,4 +196,11 @@ std::string NormalizePartitionName(std::string_view name, const std::vector<Colu
   return FormatPartition(*spec);
 }
 
+bool HasOneSpelling(const std::vector<Column>& columns) {
+  return std::ranges::all_of(columns, [](const Column& column) {
+    const TypeKind kind = column.type.kind;
+    return kind == TypeKind::kString || kind == TypeKind::kVarchar || kind == TypeKind::kDate;
+  });
+}
+
 }  // namespace skep

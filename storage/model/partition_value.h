@@ -27,4 +27,7 @@ std::string NormalizePartitionValue(std::string_view value, const HiveType& type
 // exactly if the results are equal. A name that does not match `columns` is unchanged.
 std::string NormalizePartitionName(std::string_view name, const std::vector<Column>& columns);
 
+// Whether each value of these columns can be written in only one way, as strings and dates can.
+bool HasOneSpelling(const std::vector<Column>& columns);
+
 }  // namespace skep

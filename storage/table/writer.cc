@@ -12,6 +12,7 @@
 #include "storage/base/text.h"
 #include "storage/format/vocabulary.h"
 #include "storage/model/errors.h"
+#include "storage/model/partition_value.h"
 #include "storage/table/partition_values.h"
 #include "storage/table/partition_writer.h"
 #include "storage/table/row_filter.h"
@@ -133,7 +134,20 @@ StatementWriter::StatementWriter(fs::FileSystem& fs, WriteTarget target, orc::Wr
     : fs_(fs),
       target_(std::move(target)),
       budget_(kMemory),
-      options_(WithBudget(std::move(options), &budget_)) {}
+      options_(WithBudget(std::move(options), &budget_)) {
+  for (const std::string& name : target_.partitions) {
+    directories_[name] = name;
+    directories_.try_emplace(NormalizePartitionName(name, target_.schema.partition_columns), name);
+  }
+}
+
+std::string StatementWriter::DirectoryOf(const std::string& partition) const {
+  const std::string normalized =
+      NormalizePartitionName(partition, target_.schema.partition_columns);
+  auto known = directories_.find(partition);
+  if (known == directories_.end()) known = directories_.find(normalized);
+  return known == directories_.end() ? normalized : known->second;
+}
 
 StatementWriter::~StatementWriter() = default;
 
@@ -148,7 +162,8 @@ absl::StatusOr<std::unique_ptr<StatementWriter>> StatementWriter::Open(fs::FileS
 absl::Status StatementWriter::Touch(const std::vector<std::string>& partitions) {
   std::vector<std::string> fresh;
   for (const std::string& partition : partitions) {
-    if (!writers_.contains(partition)) fresh.push_back(partition);
+    std::string directory = DirectoryOf(partition);
+    if (!writers_.contains(directory)) fresh.push_back(std::move(directory));
   }
   if (fresh.empty()) return absl::OkStatus();
   if (target_.declare_partitions && !target_.schema.partition_columns.empty()) {
@@ -209,7 +224,7 @@ absl::Status StatementWriter::Insert(const std::shared_ptr<arrow::RecordBatch>& 
       arrow::schema(std::move(fields)), rows->num_rows(), std::move(arrays));
   for (const auto& [partition, indices] : routes) {
     SKEP_ASSIGN_OR_RETURN(const auto part, TakeRows(stored, indices));
-    SKEP_RETURN_IF_ERROR(writers_[partition]->Insert(part));
+    SKEP_RETURN_IF_ERROR(writers_[DirectoryOf(partition)]->Insert(part));
   }
   return absl::OkStatus();
 }
@@ -220,7 +235,7 @@ absl::Status StatementWriter::InsertInto(const std::string& partition,
   SKEP_RETURN_IF_ERROR(CheckRows(*rows, target_.schema.columns, target_));
   if (rows->num_rows() == 0) return absl::OkStatus();
   SKEP_RETURN_IF_ERROR(Touch({partition}));
-  return writers_[partition]->Insert(rows);
+  return writers_[DirectoryOf(partition)]->Insert(rows);
 }
 
 absl::Status StatementWriter::Delete(const std::string& partition, const RowIds& victims) {
@@ -232,7 +247,7 @@ absl::Status StatementWriter::Delete(const std::string& partition, const RowIds&
   }
   if (victims.size() == 0) return absl::OkStatus();
   SKEP_RETURN_IF_ERROR(Touch({partition}));
-  return writers_[partition]->Delete(victims);
+  return writers_[DirectoryOf(partition)]->Delete(victims);
 }
 
 absl::Status StatementWriter::Update(const std::string& partition,

@@ -40,6 +40,8 @@ struct WriteTarget {
   // is made, so that a dead writer's rest is found (W-10). Not for tables without partitions. May
   // be empty.
   std::function<absl::Status(const std::vector<std::string>&)> declare_partitions;
+  // The table's partitions. Rows for p=1 go to p=01 if that is its directory.
+  std::vector<std::string> partitions;
 };
 
 // Victims of a delete or update: row ids of one partition, in any order, each once.
@@ -100,6 +102,7 @@ class StatementWriter {
   StatementWriter(fs::FileSystem& fs, WriteTarget target, orc::WriterOptions options);
   // Declares the partitions that are new, then makes their writers.
   absl::Status Touch(const std::vector<std::string>& partitions);
+  std::string DirectoryOf(const std::string& partition) const;
   absl::Status CheckGivenPartition(const std::string& partition) const;
   absl::Status SyncParents() const;
 
@@ -109,6 +112,7 @@ class StatementWriter {
   orc::MemoryBudget budget_;
   const orc::WriterOptions options_;
   std::map<std::string, std::unique_ptr<PartitionWriter>> writers_;
+  std::map<std::string, std::string> directories_;  // by their own and their normalized names
 };
 
 }  // namespace skep::table

@@ -84,6 +84,7 @@ class SessionCall final : public Call, public Command {
   void ExpectAnswer(size_t bytes) override;
   MonoTime deadline() const override { return deadline_; }
   int64_t client() const override;
+  bool ordered() const override { return true; }
   bool WatchLock(LockId lock, WhenLockEnds then) override {
     return home_.WatchLock(*this, lock, std::move(then));
   }

@@ -7,6 +7,7 @@
 
 #include "server/state/errors.h"
 #include "storage/base/status_macros.h"
+#include "storage/model/partition_value.h"
 
 namespace skep::state {
 
@@ -186,12 +187,54 @@ const TableRow* Registry::RowOfDropped(TableId id) const {
 void Registry::AddPartition(TableId table, const std::string& name, Unit& unit) {
   const auto it = tables_.find(table);
   if (it == tables_.end() || !it->second.partitions.try_emplace(name, unit.seq()).second) return;
+  IndexSpelling(it->second, name);
   unit.Add(Put<PartitionRow>{{table, name, unit.seq()}});
   unit.events().PartitionAdded({table, it->second.name}, name);
 }
 
 bool Registry::HasPartition(TableId table, const std::string& name) const {
   return Partitions(table).contains(name);
+}
+
+void Registry::IndexSpelling(Table& table, const std::string& name) const {
+  std::string normalized = NormalizedName(table.row.id, name);
+  if (normalized != name) table.spellings.emplace(std::move(normalized), name);
+}
+
+std::string Registry::NormalizedName(TableId table, const std::string& name) const {
+  if (name.empty()) return name;
+  const TableRow* row = Find(table);
+  if (row == nullptr) row = RowOfDropped(table);
+  if (row == nullptr || HasOneSpelling(row->schema.partition_columns)) return name;
+  return NormalizePartitionName(name, row->schema.partition_columns);
+}
+
+LockResource Registry::LockKey(TableId table, LockResource resource) const {
+  resource.partition = NormalizedName(table, resource.partition);
+  return resource;
+}
+
+std::vector<std::string> Registry::OtherSpellings(TableId table, const std::string& name) const {
+  std::vector<std::string> others;
+  const auto found = tables_.find(table);
+  if (found == tables_.end()) return others;
+  const std::string normalized = NormalizedName(table, name);
+  if (normalized != name) others.push_back(normalized);
+  const auto& spellings = found->second.spellings;
+  for (auto it = spellings.lower_bound({normalized, ""});
+       it != spellings.end() && it->first == normalized;
+       ++it) {
+    if (it->second != name) others.push_back(it->second);
+  }
+  return others;
+}
+
+std::string Registry::DirectoryOf(TableId table, const std::string& name) const {
+  if (name.empty() || HasPartition(table, name)) return name;
+  for (const std::string& other : OtherSpellings(table, name)) {
+    if (HasPartition(table, other)) return other;
+  }
+  return name;
 }
 
 const Registry::PartitionMap& Registry::Partitions(TableId table) const {
@@ -248,6 +291,7 @@ void Registry::Load(const StoredState& stored) {
   }
   for (const auto& [key, row] : stored.partitions) {
     table_of(row.table).partitions[row.name] = row.created_seq;
+    IndexSpelling(table_of(row.table), row.name);
   }
 }
 

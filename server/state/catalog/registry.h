@@ -64,6 +64,15 @@ class Registry {
   // No-op if it is there.
   void AddPartition(TableId table, const std::string& name, Unit& unit);
   bool HasPartition(TableId table, const std::string& name) const;
+  // A partition is registered under the name of its directory, such as p=01, and means the same as
+  // every name with equal values. The following take names checked by CanonicalPartition.
+  std::string NormalizedName(TableId table, const std::string& name) const;
+  // The resource with its partition normalized, as the lock table compares it.
+  LockResource LockKey(TableId table, LockResource resource) const;
+  // The normalized name and the registered ones that mean the same as `name`, without `name`.
+  std::vector<std::string> OtherSpellings(TableId table, const std::string& name) const;
+  // The registered spelling of `name`, or `name` if the table has no such partition.
+  std::string DirectoryOf(TableId table, const std::string& name) const;
   // By name, with the unit that added each; of a dropped table as it was. Empty for unknown tables.
   using PartitionMap = absl::btree_map<std::string, CommitSeq>;
   const PartitionMap& Partitions(TableId table) const;
@@ -79,6 +88,8 @@ class Registry {
   struct Table {
     TableRow row;
     PartitionMap partitions;
+    // Normalized name and directory name of the partitions where the two differ.
+    std::set<std::pair<std::string, std::string>> spellings;
     std::shared_ptr<const TableName> name;  // sharers: events of the table
   };
   struct Reservation {
@@ -86,6 +97,7 @@ class Registry {
     RequestKey by;
   };
   absl::Status CheckLocation(const TableName& name, const std::string& location) const;
+  void IndexSpelling(Table& table, const std::string& name) const;
   void LinkDropped(DroppedTableRow row);
 
   std::unordered_map<TableId, Table> tables_;

@@ -38,9 +38,12 @@ std::vector<std::string> PartitionsAsOf(const State::Impl& s,
   // The transaction's own partitions are there for itself before it commits.
   std::set<std::string> own;
   if (as_of.txn != nullptr) {
-    for (const ComponentRow& component : as_of.txn->components.Rows(as_of.txn->row.id)) {
-      if (component.table == as_of.table->id && component.partition > after)
-        own.insert(component.partition);
+    std::set<std::string> seen;
+    for (const ComponentRow& c : as_of.txn->components.Rows(as_of.txn->row.id)) {
+      if (c.table != as_of.table->id) continue;
+      std::string name = s.registry.DirectoryOf(c.table, c.partition);
+      const bool first = seen.insert(s.registry.NormalizedName(c.table, name)).second;
+      if (first && name > after) own.insert(std::move(name));
     }
   }
   const auto& all = s.registry.Partitions(as_of.table->id);

@@ -142,7 +142,8 @@ absl::StatusOr<EnqueuedCompaction> State::Enqueue(const EnqueueCompaction& comma
   Impl& s = *impl_;
   const TableRow* table = s.registry.Find(command.table);
   if (table == nullptr) return NoSuchTable(command.table);
-  SKEP_ASSIGN_OR_RETURN(const std::string partition, CanonicalPartition(*table, command.partition));
+  SKEP_ASSIGN_OR_RETURN(const std::string spelled, CanonicalPartition(*table, command.partition));
+  const std::string partition = s.registry.DirectoryOf(table->id, spelled);
   const int64_t fingerprint = FingerprintOf(command, partition);
   SKEP_ASSIGN_OR_RETURN(const RequestRow* known,
                         s.requests.Find(command.request, RequestKind::kEnqueue, fingerprint));
@@ -180,7 +181,8 @@ absl::StatusOr<CompactionId> State::NoteNotInitiated(const EnqueueCompaction& co
   Impl& s = *impl_;
   const TableRow* table = s.registry.Find(command.table);
   if (table == nullptr) return NoSuchTable(command.table);
-  SKEP_ASSIGN_OR_RETURN(const std::string partition, CanonicalPartition(*table, command.partition));
+  SKEP_ASSIGN_OR_RETURN(const std::string spelled, CanonicalPartition(*table, command.partition));
+  const std::string partition = s.registry.DirectoryOf(table->id, spelled);
   const std::vector<CompactionRow> others = s.queue.OfObject(table->id, partition);
   if (!others.empty() && others.back().state == CompactionState::kNotInitiated &&
       others.back().error == command.reason) {
@@ -204,7 +206,9 @@ std::vector<CompactionRow> State::Compactions(const ListCompactions& command) co
     if (row == nullptr) return {};
     table = row->id;
   }
-  return impl_->queue.List(command, table);
+  ListCompactions filter = command;
+  if (filter.partition) filter.partition = impl_->registry.DirectoryOf(table, *filter.partition);
+  return impl_->queue.List(filter, table);
 }
 
 int64_t State::compactions_read() const { return impl_->queue.looks(); }
@@ -322,7 +326,8 @@ absl::StatusOr<ClaimedCompaction> State::PreviewClaim(const EnqueueCompaction& c
   const Impl& s = *impl_;
   const TableRow* table = s.registry.Find(command.table);
   if (table == nullptr) return NoSuchTable(command.table);
-  SKEP_ASSIGN_OR_RETURN(const std::string partition, CanonicalPartition(*table, command.partition));
+  SKEP_ASSIGN_OR_RETURN(const std::string spelled, CanonicalPartition(*table, command.partition));
+  const std::string partition = s.registry.DirectoryOf(table->id, spelled);
   SKEP_RETURN_IF_ERROR(CheckTarget(s, *table, partition, command));
   SKEP_ASSIGN_OR_RETURN(TableView view, View(table->id));
   return ClaimedCompaction{{.partition = partition,

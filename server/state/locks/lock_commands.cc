@@ -108,7 +108,8 @@ LockAnswer State::Impl::Enqueue(
   const TxnId txn = request.txn;
   LockRequest asked{id, LockOwner::Of(id, txn, session), {}, options.reader_bypass.count() > 0};
   for (const auto& component : request.components) {
-    asked.targets.push_back({*component.resource, component.kind});
+    asked.targets.push_back(
+        {registry.LockKey(component.table, *component.resource), component.kind});
   }
   const LockAdded added = lock_table.Add(std::move(asked), if_blocked);
   if (added.state == LockState::kNotAcquired) {

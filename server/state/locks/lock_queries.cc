@@ -13,6 +13,15 @@
 
 namespace skep::state {
 
+namespace {
+
+LockResource LockKeyByName(const Registry& registry, const LockResource& resource) {
+  const TableRow* table = registry.Find(TableName{resource.database, resource.table});
+  return table == nullptr ? resource : registry.LockKey(table->id, resource);
+}
+
+}  // namespace
+
 Blocker State::Impl::BlockerOf(const LockBlocker& b) const {
   Blocker blocker;
   blocker.lock = b.lock;
@@ -72,14 +81,16 @@ bool State::Impl::IsStale(LockId lock) const {
     const bool overwrites =
         c.kind == LockKind::kExclusive || (c.declares && c.op == WriteOp::kOverwrite);
     const WriteOp op = overwrites ? WriteOp::kOverwrite : WriteOp::kUpdate;
-    const std::string& partition = c.resource->partition;
-    const auto conflicts = [&](TableId table) {
+    const auto conflicts = [&](TableId table, const std::string& partition) {
       return FindConflict(
                  {table, partition, op}, marks.Newest(table, partition), txn->row.snapshot_seq)
           .has_value();
     };
     if (!c.table.is_none()) {
-      if (conflicts(c.table)) return true;
+      if (conflicts(c.table, c.resource->partition)) return true;
+      for (const std::string& other : registry.OtherSpellings(c.table, c.resource->partition)) {
+        if (conflicts(c.table, other)) return true;
+      }
       continue;
     }
     const auto& names = registry.names();
@@ -87,7 +98,7 @@ bool State::Impl::IsStale(LockId lock) const {
     for (auto it = names.lower_bound({database, ""});
          it != names.end() && it->first.database == database;
          ++it) {
-      if (conflicts(it->second)) return true;
+      if (conflicts(it->second, "")) return true;
     }
   }
   return false;
@@ -110,9 +121,11 @@ LockAnswer State::Impl::AnswerOf(LockId lock) const {
 }
 
 bool State::Impl::IsFree(const LockTarget& target) const {
-  for (LockId lock : lock_table.Overlapping(target.resource)) {
+  const LockResource key = LockKeyByName(registry, target.resource);
+  for (LockId lock : lock_table.Overlapping(key)) {
     for (const auto& c : lock_rows.Find(lock)->components) {
-      if (ResourcesOverlap(*c.resource, target.resource) && LocksConflict(c.kind, target.kind))
+      if (ResourcesOverlap(registry.LockKey(c.table, *c.resource), key) &&
+          LocksConflict(c.kind, target.kind))
         return false;
     }
   }
@@ -122,11 +135,13 @@ bool State::Impl::IsFree(const LockTarget& target) const {
 std::vector<LockRow> State::Locks(const ListLocks& command) const {
   const Impl& s = *impl_;
   std::vector<LockRow> found;
+  const LockResource key = LockKeyByName(s.registry, command.resource.value_or(LockResource()));
   const auto take = [&](LockId lock, const LockRows::Request& request) {
     if (!command.txn.is_none() && request.txn != command.txn) return;
     if (command.waiting_only && request.state() != LockState::kWaiting) return;
     for (LockRow& row : s.lock_rows.RowsOf(lock, request)) {
-      if (command.resource && !ResourcesOverlap(row.resource, *command.resource)) continue;
+      if (command.resource && !ResourcesOverlap(s.registry.LockKey(row.table, row.resource), key))
+        continue;
       if (lock == command.after && row.component <= command.after_component) continue;
       found.push_back(std::move(row));
     }
@@ -134,7 +149,7 @@ std::vector<LockRow> State::Locks(const ListLocks& command) const {
   // A request is never split over two pages.
   const auto full = [&] { return std::ssize(found) >= command.limit; };
   if (command.resource) {
-    for (LockId lock : s.lock_table.Overlapping(*command.resource)) {
+    for (LockId lock : s.lock_table.Overlapping(key)) {
       if (full()) break;
       if (lock >= command.after) take(lock, *s.lock_rows.Find(lock));
     }
@@ -153,7 +168,8 @@ std::pair<LockId, int32_t> State::FirstBlockerOf(LockId lock) const {
   const LockBlocker& first = blockers.front();
   const auto& components = impl_->lock_rows.Find(first.lock)->components;
   const auto held = std::ranges::find_if(components, [&](const LockRows::Component& c) {
-    return *c.resource == first.held.resource && c.kind == first.held.kind;
+    return impl_->registry.LockKey(c.table, *c.resource) == first.held.resource &&
+           c.kind == first.held.kind;
   });
   return {first.lock, static_cast<int32_t>(held - components.begin()) + 1};
 }

@@ -66,12 +66,15 @@ struct LockTable::Impl {
   }
 
   // Enters a row's request as the store describes it.
-  absl::Status Restore(LockRequest request, LockState state, std::vector<LockId>& granted) {
+  absl::Status Restore(LockRequest request,
+                       LockState state,
+                       Conflicts conflicts,
+                       std::vector<LockId>& granted) {
     last = std::max(last, request.id);
     Record& record = queue.Enter(request, state);
     if (state == LockState::kAcquired) {
       const Record* other = queue.GrantedConflict(record);
-      if (other == nullptr) return absl::OkStatus();
+      if (other == nullptr || conflicts == Conflicts::kKeep) return absl::OkStatus();
       return MakeError(
           ErrorReason::kCorruptStore,
           "the store holds two granted locks that exclude each other: lock " +
@@ -91,7 +94,8 @@ LockTable::~LockTable() = default;
 LockTable::LockTable(LockTable&&) noexcept = default;
 LockTable& LockTable::operator=(LockTable&&) noexcept = default;
 
-absl::StatusOr<LockTable::Loaded> LockTable::Load(std::span<const LockRow> rows) {
+absl::StatusOr<LockTable::Loaded> LockTable::Load(std::span<const LockRow> rows,
+                                                  Conflicts conflicts) {
   struct Stored {
     LockRequest request;
     LockState state = LockState::kWaiting;
@@ -112,7 +116,7 @@ absl::StatusOr<LockTable::Loaded> LockTable::Load(std::span<const LockRow> rows)
   for (const LockState state : {LockState::kAcquired, LockState::kWaiting}) {
     for (Stored& one : stored) {
       if (one.state != state) continue;
-      absl::Status status = impl.Restore(std::move(one.request), state, loaded.granted);
+      absl::Status status = impl.Restore(std::move(one.request), state, conflicts, loaded.granted);
       if (!status.ok()) return status;
     }
   }

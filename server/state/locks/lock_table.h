@@ -143,8 +143,11 @@ class LockTable {
   // receives the waiting requests that nothing blocks, in the order of their grants: none if the
   // rows come from a table like this one. Errors: kCorruptStore for granted locks that conflict,
   // naming both.
+  // With kKeep they stay granted instead.
   struct Loaded;
-  static absl::StatusOr<Loaded> Load(std::span<const LockRow> rows);
+  enum class Conflicts { kRefuse, kKeep };
+  static absl::StatusOr<Loaded> Load(std::span<const LockRow> rows,
+                                     Conflicts conflicts = Conflicts::kRefuse);
 
   // `request.id` must be above every id added before. A request that starts to wait may close a
   // circle: ask FindDeadlock.

@@ -9,6 +9,7 @@
 
 #include <fmt/format.h>
 
+#include "server/state/catalog/partition_directories.h"
 #include "server/state/errors.h"
 #include "server/state/impl.h"
 #include "storage/base/status_macros.h"
@@ -164,9 +165,67 @@ absl::Status Refusal(const State::Impl& s, const TxnFacts& txn, const std::set<W
   }
   // Its source decided already who came first (TYP-4).
   if (txn.type == TxnType::kReplCreated) return absl::OkStatus();
-  const auto conflict = DecideCommit(writes, s.marks, txn.snapshot_seq);
+  std::set<Write> respelled;
+  for (const Write& write : writes) {
+    for (std::string& name : s.registry.OtherSpellings(write.table, write.partition)) {
+      respelled.insert({write.table, std::move(name), write.op});
+    }
+  }
+  auto conflict = DecideCommit(writes, s.marks, txn.snapshot_seq);
+  if (!conflict) conflict = DecideCommit(respelled, s.marks, txn.snapshot_seq);
   if (!conflict) return absl::OkStatus();
   return LostAgainst(txn, s.registry.Find(conflict->own.table)->name, *conflict);
+}
+
+// Partitions whose directory there may be now. One that was locked or announced, and then not
+// written to, has none: on record, every reader of the table would miss it.
+std::set<Write> NewPartitionsOf(const Registry& registry,
+                                const OpenTxn& txn,
+                                std::span<const DeclaredTable> declared,
+                                const std::set<Write>& writes) {
+  std::set<Write> added;
+  std::set<TableId> complete;
+  std::set<Write> written;
+  for (const DeclaredTable& table : declared) {
+    // Who declares the whole table takes nothing back of what it announced.
+    if (std::ranges::count(table.writes, "", &Write::partition) == 0) complete.insert(table.table);
+    written.insert(table.writes.begin(), table.writes.end());
+  }
+  for (const Write& write : writes) {
+    if (write.partition.empty() || write.op == WriteOp::kDelete) continue;
+    const bool has_files = written.contains(write) || (!complete.contains(write.table) &&
+                                                       !txn.write_ids.Of(write.table).is_none());
+    const std::string directory = registry.DirectoryOf(write.table, write.partition);
+    if (has_files && !registry.HasPartition(write.table, directory)) added.insert(write);
+  }
+  return added;
+}
+
+bool NamesOnlyListedPartitions(const Registry& registry,
+                               const OpenTxn& txn,
+                               const CommitTxn& command) {
+  const auto listed = [&](TableId table, const std::string& partition) {
+    return partition.empty() || registry.HasPartition(table, partition);
+  };
+  for (const TableWrites& table : command.write_set) {
+    const TableRow* row = registry.Find(table.table);
+    for (const PartitionWrite& write : table.writes) {
+      if (row != nullptr && !listed(row->id, write.partition)) return false;
+    }
+  }
+  return std::ranges::all_of(txn.components.Rows(txn.row.id),
+                             [&](const ComponentRow& c) { return listed(c.table, c.partition); });
+}
+
+absl::Status CheckNoLockWaits(const State::Impl& s, TxnId txn) {
+  const std::vector<LockId> waiting = s.lock_table.WaitingOf(LockOwner::OfTxn(txn));
+  if (waiting.empty()) return absl::OkStatus();
+  return TxnMayNot(
+      txn,
+      "commit",
+      fmt::format("its lock {} is still waiting ({}); wait for the lock, release it or abort",
+                  waiting.front().value(),
+                  s.AnswerOf(waiting.front()).reason));
 }
 
 }  // namespace
@@ -225,27 +284,6 @@ std::vector<TableCommit> State::Impl::TablesOfCommit(const OpenTxn& txn,
   return tables;
 }
 
-// Partitions whose directory there may be now. One that was locked or announced, and then not
-// written to, has none: on record, every reader of the table would miss it.
-void State::Impl::AddPartitionsOf(const OpenTxn& txn,
-                                  std::span<const DeclaredTable> declared,
-                                  const std::set<Write>& writes,
-                                  Unit& unit) {
-  std::set<TableId> complete;
-  std::set<Write> written;
-  for (const DeclaredTable& table : declared) {
-    // Who declares the whole table takes nothing back of what it announced.
-    if (std::ranges::count(table.writes, "", &Write::partition) == 0) complete.insert(table.table);
-    written.insert(table.writes.begin(), table.writes.end());
-  }
-  for (const Write& write : writes) {
-    if (write.partition.empty() || write.op == WriteOp::kDelete) continue;
-    const bool has_files = written.contains(write) || (!complete.contains(write.table) &&
-                                                       !txn.write_ids.Of(write.table).is_none());
-    if (has_files) registry.AddPartition(write.table, write.partition, unit);
-  }
-}
-
 void State::Impl::ApplyWrites(TxnId txn, const std::set<Write>& writes, Now now, Unit& unit) {
   for (const Write& write : writes) {
     marks.Record(write.table, write.partition, write.op, unit.seq(), txn);
@@ -255,6 +293,19 @@ void State::Impl::ApplyWrites(TxnId txn, const std::set<Write>& writes, Now now,
   for (const Write& write : writes) {
     if (write.op == WriteOp::kDrop) DropTable(write.table, txn, now, unit);
   }
+}
+
+std::vector<PartitionCheck> State::PartitionChecks(const CommitTxn& command) const {
+  const Impl& s = *impl_;
+  const auto& source = command.source;
+  const OpenTxn* txn = s.txns.Find(
+      source ? s.replicas.Find(source->policy, source->txn).value_or(TxnId()) : command.txn);
+  if (txn == nullptr || NamesOnlyListedPartitions(s.registry, *txn, command)) return {};
+  const auto declared = ResolveDeclared(s, *txn, command.write_set);
+  if (!declared.ok()) return {};  // Commit reports the error
+  const std::set<Write> writes = WriteSetOf(*txn, *declared);
+  return PartitionDirectories(s.registry)
+      .Checks(writes, NewPartitionsOf(s.registry, *txn, *declared, writes));
 }
 
 absl::StatusOr<CommittedTxn> State::Commit(const CommitTxn& command, Now now, Unit& unit) {
@@ -280,6 +331,7 @@ absl::StatusOr<CommittedTxn> State::Commit(const CommitTxn& command, Now now, Un
         "commit",
         "an operator released one of its locks by force (R-22); abort it and run it again");
   }
+  SKEP_RETURN_IF_ERROR(CheckNoLockWaits(s, id));
   SKEP_ASSIGN_OR_RETURN(const auto declared, ResolveDeclared(s, *txn, command.write_set));
   SKEP_ASSIGN_OR_RETURN(const auto property_tables, ResolveProperties(s, *txn, command.properties));
   std::set<Write> writes = WriteSetOf(*txn, declared);
@@ -289,6 +341,10 @@ absl::StatusOr<CommittedTxn> State::Commit(const CommitTxn& command, Now now, Un
     s.EndTxn(id, {AbortCause::kConflict, Impl::EndedBy::kOwner, "it lost a conflict"}, now, unit);
     return refusal;
   }
+  PartitionDirectories directories(s.registry);
+  for (const auto& [table, directory] : command.used_directories) {
+    SKEP_RETURN_IF_ERROR(directories.Use(table, directory));
+  }
   for (size_t i = 0; i < property_tables.size(); ++i) {
     const CommitTxn::Property& property = command.properties[i];
     s.registry.Change(property_tables[i])->properties[property.key] = property.value;
@@ -297,7 +353,10 @@ absl::StatusOr<CommittedTxn> State::Commit(const CommitTxn& command, Now now, Un
   }
   const TxnType type = txn->row.type;
   std::vector<TableCommit> told = s.TablesOfCommit(*txn, writes);
-  s.AddPartitionsOf(*txn, declared, writes, unit);
+  for (const Write& write : NewPartitionsOf(s.registry, *txn, declared, writes)) {
+    s.registry.AddPartition(write.table, directories.Of(write), unit);
+  }
+  writes = directories.Of(std::move(writes));
   s.ApplyWrites(id, writes, now, unit);
   s.EndTxn(id, {}, now, unit);
   if (type != TxnType::kReadOnly)

@@ -98,7 +98,8 @@ void State::Impl::EndTxn(TxnId id, const Ending& ending, Now now, Unit& unit) {
     for (const ComponentRow& component : txn->components.Rows(id)) {
       if (txn->write_ids.Of(component.table).is_none()) continue;
       if (registry.Find(component.table) == nullptr) continue;  // dropped: nothing to compact
-      changes.Record(component.table, component.partition, unit.seq());
+      changes.Record(
+          component.table, registry.DirectoryOf(component.table, component.partition), unit.seq());
     }
   }
   // A compactor that lost its claim publishes nothing: after a restart nobody waits for it.
