@@ -138,6 +138,9 @@ class World::NoDirectories final : public rpc::DirectoryPort {
                          Done<std::vector<rpc::CompactionDecision>> done) override {
     done(None());
   }
+  void PlanCompaction(state::EnqueueCompaction, Done<state::PlannedCompaction> done) override {
+    done(None());
+  }
 
  private:
   static absl::Status None() { return absl::UnimplementedError("no directories here"); }
