@@ -2,7 +2,6 @@
 #include <sys/file.h>
 
 #include <algorithm>
-#include <cstdlib>
 #include <filesystem>
 #include <fstream>
 #include <memory>
@@ -19,6 +18,7 @@
 #include "storage/fs/unique_fd.h"
 #include "storage/meta/sqlite/sqlite_store.h"
 #include "tests/e2e/processes.h"
+#include "tests/testing/fixture_root.h"
 #include "tests/testing/status_matchers.h"
 #include "tests/testing/temp_dir.h"
 
@@ -56,10 +56,9 @@ void ExpectIncludes(const json& actual, const json& expected, const std::string&
 class ReleasedStore : public ::testing::TestWithParam<std::string> {
  protected:
   void SetUp() override {
-    const char* fixtures =
-        std::getenv("SKEP_FIXTURES");  // NOLINT(concurrency-mt-unsafe): no setenv
-    if (fixtures == nullptr) GTEST_SKIP() << "SKEP_FIXTURES is not set";
-    const std::string release = std::string(fixtures) + "/../releases/d27ee33/";
+    const auto fixtures = testing::FixtureRoot();
+    if (!fixtures) GTEST_SKIP() << "no fixtures: set SKEP_FIXTURES";
+    const std::string release = *fixtures + "/../releases/d27ee33/";
     const std::string expected = release + "expected.json";
     if (!std::filesystem::exists(expected)) GTEST_SKIP() << expected << " is missing";
     release_ = json::parse(e2e::ReadWholeFile(expected));
