@@ -18,6 +18,10 @@ endif()
 
 # Line tables are what a backtrace and a profile need; full debug information costs a third of the compile time.
 set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-O2 -g1 -DNDEBUG" CACHE STRING "Flags of the dev build" FORCE)
+option(SKEP_LINE_TABLES "Keep line tables in the dev build; they cost a sixth of the compile time" ON)
+if(NOT SKEP_LINE_TABLES)
+  string(REPLACE " -g1" "" CMAKE_CXX_FLAGS_RELWITHDEBINFO "${CMAKE_CXX_FLAGS_RELWITHDEBINFO}")
+endif()
 
 # ccache helps where it is there; nothing needs it. The sloppiness is what it asks for with precompiled headers.
 find_program(SKEP_CCACHE ccache)

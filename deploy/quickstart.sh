@@ -22,7 +22,8 @@ deploy/setup.sh
 step "Build: skepd, skepctl and the example (several minutes the first time on two cores)"
 # A build directory that is already configured keeps its settings.
 if [[ ! -f build/dev/build.ninja ]]; then
-  cmake --preset dev -DSKEP_BUILD_TESTS="${SKEP_BUILD_TESTS:-OFF}" -DCMAKE_COMPILE_WARNING_AS_ERROR=OFF >/dev/null
+  cmake --preset dev -DSKEP_BUILD_TESTS="${SKEP_BUILD_TESTS:-OFF}" -DCMAKE_COMPILE_WARNING_AS_ERROR=OFF \
+    -DSKEP_LINE_TABLES=OFF >/dev/null
 fi
 NINJA_STATUS='[%f/%t, %es] ' cmake --build build/dev -j "$(nproc)" --target skepd skepctl skep_orders
 bin="$root/build/dev"
