@@ -1,5 +1,4 @@
 // dump, check, compact-dir and trash on tables that Hive wrote, tidy and untidy.
-#include <cstdlib>
 #include <filesystem>
 #include <fstream>
 #include <map>
@@ -9,6 +8,7 @@
 #include "storage/compact/trash.h"
 #include "tests/client/cli/world.h"
 #include "tests/testing/fault_fs.h"
+#include "tests/testing/fixture_root.h"
 #include "tests/testing/status_matchers.h"
 #include "tests/testing/temp_dir.h"
 
@@ -52,9 +52,9 @@ void CopyWritable(const stdfs::path& from, const stdfs::path& to) {
 class LocalTables : public ::testing::Test {
  protected:
   void SetUp() override {
-    const char* root = std::getenv("SKEP_FIXTURES");  // NOLINT(concurrency-mt-unsafe): one thread
-    hive = stdfs::absolute(root == nullptr ? "../shared/fixtures" : root) / "hive-written";
-    if (!stdfs::exists(hive)) GTEST_SKIP() << "no fixtures: set SKEP_FIXTURES";
+    const auto root = testing::FixtureRoot();
+    if (!root) GTEST_SKIP() << "no fixtures: set SKEP_FIXTURES";
+    hive = *root + "/hive-written";
   }
   void Load(const std::string& name) {
     stdfs::remove_all(table);

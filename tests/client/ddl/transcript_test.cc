@@ -36,8 +36,8 @@ TEST(Transcript, EveryOutputFormatGivesTheSameColumns) {
       "'createtab_stmt'\n" + FramedRows("'", "'"),
       FramedRows("createtab_stmt  ", "\n"),
       FramedRows(R"({"createtab_stmt":")", "\"}"),
-      R"json({"resultset":[{"createtab_stmt":"CREATE TABLE t(a int COMMENT 'x | y',"},)json"
-      R"json({"createtab_stmt":"b array<int>)"}]})json",
+      (R"json({"resultset":[{"createtab_stmt":"CREATE TABLE t(a int COMMENT 'x | y',"},)json"
+       R"json({"createtab_stmt":"b array<int>)"}]})json"),
       "<resultset>\n" + FramedRows("  <result createtab_stmt=\"", "\"/>") + "</resultset>\n",
       "<result>\n<createtab_stmt>CREATE TABLE t(a int COMMENT &apos;x | y&apos;, b "
       "array&lt;int&gt;)</createtab_stmt>\n</result>\n",
