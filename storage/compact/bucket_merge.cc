@@ -62,6 +62,7 @@ std::optional<orc::RowRange> DeletesWithin(const Piece& piece, const SurveyedFil
   std::optional<orc::RowRange> rows;
   if (deletes == nullptr || piece.rewrites.empty()) return rows;
   for (const SurveyedStripe& stripe : deletes->stripes) {
+    if (stripe.last() < piece.first || piece.last < stripe.first()) continue;
     for (const StripeSlice& slice : stripe.slices) {
       if (slice.last < piece.first || piece.last < slice.first) continue;
       rows = orc::RowRange{rows.value_or(slice.rows).begin, slice.rows.end};

@@ -101,24 +101,32 @@ class InputCollector {
     SKEP_ASSIGN_OR_RETURN(Manifest manifest, ListSelectedFiles(frozen, dir_, selection));
     SKEP_ASSIGN_OR_RETURN(auto sources, table::CollectSources(frozen, dir_, selection));
     BucketInputs files;
+    absl::Status columns;
     for (auto& [bucket, of_bucket] : sources) {
       for (const table::SourceFile& file : of_bucket.inserts) {
-        if (file.tail->stripes.empty()) continue;
-        SKEP_RETURN_IF_ERROR(CheckNoValuesDropped(fs_, file, options_.columns, task.poll));
+        if (file.tail->stripes.empty() || !columns.ok()) continue;
+        columns = CheckNoValuesDropped(fs_, file, options_.columns, task.poll);
+        if (ReasonOf(columns) != ErrorReason::kNotSupported) SKEP_RETURN_IF_ERROR(columns);
       }
       SKEP_RETURN_IF_ERROR(Survey(std::move(of_bucket.inserts), task, &files.inserts));
       SKEP_RETURN_IF_ERROR(Survey(std::move(of_bucket.deletes), task, &files.deletes));
     }
-    return task.deliver([this, files = std::move(files), manifest = std::move(manifest)]() mutable {
-      inputs_.manifest.merge(manifest);
-      for (const SurveyedFile& file : files.inserts) inputs_.format.AddInput(file.source.tail);
-      Keep(std::move(files.inserts), &BucketInputs::inserts);
-      Keep(std::move(files.deletes), &BucketInputs::deletes);
-      return absl::OkStatus();
-    });
+    return task.deliver(
+        [this, columns, files = std::move(files), manifest = std::move(manifest)]() mutable {
+          columns_.Update(columns);
+          inputs_.manifest.merge(manifest);
+          for (const SurveyedFile& file : files.inserts) inputs_.format.AddInput(file.source.tail);
+          Keep(std::move(files.inserts), &BucketInputs::inserts);
+          Keep(std::move(files.deletes), &BucketInputs::deletes);
+          return absl::OkStatus();
+        });
   }
 
-  Inputs Finish() { return std::move(inputs_); }
+  // A refusal of the schema comes last: changing it would not help a damaged or Hive 2 table.
+  absl::StatusOr<Inputs> Finish() {
+    SKEP_RETURN_IF_ERROR(columns_);
+    return std::move(inputs_);
+  }
 
  private:
   absl::Status Survey(std::vector<table::SourceFile> sources,
@@ -145,6 +153,7 @@ class InputCollector {
   const std::string& dir_;
   const MergeOptions& options_;
   Inputs inputs_;
+  absl::Status columns_;
   size_t tail_bytes_ = 0;
 };
 

@@ -12,7 +12,7 @@
 namespace skep::compact {
 namespace {
 
-constexpr int64_t kRewriteMemory = 160 << 20;  // for all threads together
+constexpr int64_t kRewriteMemory = 144 << 20;  // for all threads together
 constexpr int64_t kBatchMemory = 4 << 20;      // decoded rows of one thread
 constexpr int64_t kMinStripeMemory = 4 << 20;
 constexpr int64_t kMinPieceBytes = 2 << 20;

@@ -12,6 +12,8 @@ namespace {
 
 constexpr int64_t kSliceBytes = 1 << 20;
 constexpr int64_t kMaxSliceRows = 100'000;
+// Each piece reads the slices of deletes around it, and sparse deletes span many pieces.
+constexpr int64_t kDeleteSliceRows = 5000;
 
 int64_t RowsPerSlice(const SurveyedStripe& stripe, const orc::Tail& tail) {
   const int64_t group = std::max<int64_t>(1, tail.row_index_stride.value_or(0));
@@ -63,7 +65,7 @@ absl::Status SurveyStripe(KeyCursor& cursor, int64_t row, SurveyedFile* file) {
   const table::SourceFile& source = file->source;
   SurveyedStripe& stripe = file->stripes.back();
   const bool deletes = source.dir && source.dir->kind == acid::DirKind::kDeleteDelta;
-  const int64_t slice_rows = RowsPerSlice(stripe, *source.tail);
+  const int64_t slice_rows = deletes ? kDeleteSliceRows : RowsPerSlice(stripe, *source.tail);
   for (const int64_t end = row + stripe.rows; row < end;) {
     if (cursor.done()) return table::CorruptError(source.path, "changed while it was being read");
     KeyRun run = cursor.run();

@@ -13,7 +13,7 @@
 
 namespace skep::compact {
 
-// Whole row groups of one stripe: the unit in which rewriting is divided among threads.
+// Adjacent rows of one stripe: the unit in which rewriting is divided among threads.
 struct StripeSlice {
   orc::RowRange rows;  // positions in the file
   orc::AcidKey first;

@@ -1,8 +1,10 @@
 #include "storage/table/row_filter.h"
 
+#include <algorithm>
 #include <utility>
 
 #include <arrow/api.h>
+#include <arrow/util/bitmap_ops.h>
 
 #include "storage/model/errors.h"
 
@@ -26,6 +28,84 @@ std::vector<Run> RunsOf(const std::vector<int64_t>& indices) {
   return runs;
 }
 
+// Copies runs of an array's values into a new array. Slicing and concatenating does the same with
+// several allocations per run, so it is left to the rarer types.
+class RunGatherer {
+ public:
+  RunGatherer(const std::vector<Run>& runs, int64_t length) : runs_(runs), length_(length) {}
+
+  arrow::Result<std::shared_ptr<arrow::ArrayData>> Gather(const arrow::ArrayData& data) const {
+    const arrow::Type::type id = data.type->storage_id();
+    auto out = arrow::ArrayData::Make(data.type, length_, {nullptr}, 0);
+    if (id == arrow::Type::STRUCT) {
+      for (const auto& child : data.child_data) {
+        ARROW_ASSIGN_OR_RAISE(out->child_data.emplace_back(),
+                              Gather(*child->Slice(data.offset, data.length)));
+      }
+    } else if (id == arrow::Type::STRING || id == arrow::Type::BINARY) {
+      ARROW_RETURN_NOT_OK(GatherStrings(data, out.get()));
+    } else if (id != arrow::Type::DICTIONARY && data.type->byte_width() > 0) {
+      ARROW_ASSIGN_OR_RAISE(out->buffers.emplace_back(), GatherFixedWidth(data));
+    } else {
+      arrow::ArrayVector slices;
+      for (const Run& run : runs_)
+        slices.push_back(arrow::MakeArray(data.Slice(run.first, run.length)));
+      ARROW_ASSIGN_OR_RAISE(const auto joined, arrow::Concatenate(slices));
+      return joined->data();
+    }
+    if (data.GetNullCount() == 0) return out;
+    ARROW_ASSIGN_OR_RAISE(out->buffers[0], arrow::AllocateEmptyBitmap(length_));
+    int64_t at = 0;
+    for (const Run& run : runs_) {
+      arrow::internal::CopyBitmap(data.buffers[0]->data(),
+                                  data.offset + run.first,
+                                  run.length,
+                                  out->buffers[0]->mutable_data(),
+                                  at);
+      at += run.length;
+    }
+    out->null_count = length_ - arrow::internal::CountSetBits(out->buffers[0]->data(), 0, length_);
+    return out;
+  }
+
+ private:
+  arrow::Result<std::unique_ptr<arrow::Buffer>> GatherFixedWidth(
+      const arrow::ArrayData& data) const {
+    const int64_t width = data.type->byte_width();
+    ARROW_ASSIGN_OR_RAISE(auto buffer, arrow::AllocateBuffer(length_ * width));
+    uint8_t* to = buffer->mutable_data();
+    for (const Run& run : runs_) {
+      to = std::copy_n(
+          data.buffers[1]->data() + (data.offset + run.first) * width, run.length * width, to);
+    }
+    return buffer;
+  }
+
+  arrow::Status GatherStrings(const arrow::ArrayData& data, arrow::ArrayData* out) const {
+    const int32_t* from = data.GetValues<int32_t>(1);
+    int64_t bytes = 0;
+    for (const Run& run : runs_) bytes += from[run.first + run.length] - from[run.first];
+    if (bytes > INT32_MAX) return arrow::Status::CapacityError("more than 2 GiB of strings");
+    ARROW_ASSIGN_OR_RAISE(out->buffers.emplace_back(), arrow::AllocateBuffer((length_ + 1) * 4));
+    ARROW_ASSIGN_OR_RAISE(out->buffers.emplace_back(), arrow::AllocateBuffer(bytes));
+    int32_t* to = out->GetMutableValues<int32_t>(1);
+    *to = 0;
+    for (const Run& run : runs_) {
+      const int32_t* offsets = from + run.first;
+      if (const int32_t size = offsets[run.length] - offsets[0]; size > 0) {
+        std::copy_n(
+            data.buffers[2]->data() + offsets[0], size, out->buffers[2]->mutable_data() + *to);
+      }
+      const int32_t shift = *to - offsets[0];
+      for (int64_t i = 1; i <= run.length; ++i) *++to = offsets[i] + shift;
+    }
+    return arrow::Status::OK();
+  }
+
+  const std::vector<Run>& runs_;
+  const int64_t length_;
+};
+
 }  // namespace
 
 absl::StatusOr<std::shared_ptr<arrow::RecordBatch>> TakeRows(
@@ -36,12 +116,10 @@ absl::StatusOr<std::shared_ptr<arrow::RecordBatch>> TakeRows(
     if (runs[0].length == batch->num_rows()) return batch;
     return batch->Slice(runs[0].first, runs[0].length);
   }
-  std::vector<std::shared_ptr<arrow::Array>> columns;
-  for (const std::shared_ptr<arrow::Array>& column : batch->columns()) {
-    arrow::ArrayVector slices;
-    slices.reserve(runs.size());
-    for (const Run& run : runs) slices.push_back(column->Slice(run.first, run.length));
-    auto joined = arrow::Concatenate(slices);
+  const RunGatherer gatherer(runs, std::ssize(indices));
+  arrow::ArrayDataVector columns;
+  for (const std::shared_ptr<arrow::ArrayData>& column : batch->column_data()) {
+    auto joined = gatherer.Gather(*column);
     if (!joined.ok()) return MakeError(ErrorReason::kInternal, joined.status().ToString());
     columns.push_back(*std::move(joined));
   }

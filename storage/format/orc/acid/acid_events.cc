@@ -84,12 +84,17 @@ absl::Status AcidEvents::CheckInserts(const AcidKey& first,
 }
 
 absl::Status AcidEvents::CheckEach(const Batch& batch, const std::string& path) {
-  for (size_t i = 0; i < static_cast<size_t>(batch.length); ++i) {
-    const AcidKey key = KeyAt(batch, i);
-    SKEP_RETURN_IF_ERROR(CheckStep(key, batch.current_write_id[i], path));
-    last_key_ = key;
-    last_current_ = batch.current_write_id[i];
-    SKEP_RETURN_IF_ERROR(Count(batch.operation[i], 1, path));
+  const auto length = static_cast<size_t>(batch.length);
+  for (size_t begin = 0, end = 0; begin < length; begin = end) {
+    SKEP_RETURN_IF_ERROR(CheckStep(KeyAt(batch, begin), batch.current_write_id[begin], path));
+    end = begin + 1;
+    while (end < length && batch.operation[end] == batch.operation[begin] &&
+           KeyAt(batch, end - 1) < KeyAt(batch, end)) {
+      ++end;
+    }
+    last_key_ = KeyAt(batch, end - 1);
+    last_current_ = batch.current_write_id[end - 1];
+    SKEP_RETURN_IF_ERROR(Count(batch.operation[begin], static_cast<int64_t>(end - begin), path));
   }
   return absl::OkStatus();
 }

@@ -1,5 +1,7 @@
 #include "storage/format/orc/encoding/codec.h"
 
+#include <memory>
+
 #include "storage/base/status_macros.h"
 #include "storage/format/orc/encoding/decompress.h"
 
@@ -9,11 +11,11 @@ absl::Status DecompressBlock(Compression compression,
                              std::string_view body,
                              size_t limit,
                              std::string* out) {
-  out->resize(MostDecompressed(compression, body, limit));
-  SKEP_ASSIGN_OR_RETURN(
-      const size_t length,
-      Decompress(compression, body, reinterpret_cast<uint8_t*>(out->data()), out->size()));
-  out->resize(length);
+  // Mostly far more than is needed, so it is not zeroed.
+  const size_t most = MostDecompressed(compression, body, limit);
+  const auto buffer = std::make_unique_for_overwrite<uint8_t[]>(most);
+  SKEP_ASSIGN_OR_RETURN(const size_t length, Decompress(compression, body, buffer.get(), most));
+  out->assign(reinterpret_cast<const char*>(buffer.get()), length);
   return absl::OkStatus();
 }
 

@@ -9,6 +9,7 @@ namespace {
 
 constexpr size_t kPartBytes = 32 << 10;
 constexpr size_t kFirstBlockBytes = 512;
+constexpr size_t kProbeBytes = 8 << 10;
 
 }  // namespace
 
@@ -34,9 +35,22 @@ void OutStream::Grow(size_t count) {
   block_.reserve(std::min(block_size_, std::max(kFirstBlockBytes, count + count / 4)));
 }
 
+bool OutStream::Compress(std::string_view block, std::string* out) {
+  const size_t before = out->size();
+  if (absl::Status status = compressor_->Append(block, out); !status.ok()) failure_ = status;
+  return out->size() - before < block.size() - block.size() / 64;
+}
+
 void OutStream::EndBlock() {
   const std::string_view block(block_.data(), block_.size());
-  if (absl::Status status = compressor_->Append(block, &part_); !status.ok()) failure_ = status;
+  // Random bytes are the slowest to compress. After a block of them, a sample decides.
+  std::string sample;
+  if (incompressible_ && block.size() >= 4 * kProbeBytes &&
+      !Compress(block.substr(block.size() - kProbeBytes), &sample)) {
+    compressor_->AppendStored(block, &part_);
+  } else {
+    incompressible_ = !Compress(block, &part_);
+  }
   block_.clear();
   EndPart();
 }
@@ -75,6 +89,7 @@ void OutStream::Clear() {
   // What one stripe needed the next one needs too, but a writer between stripes should be small.
   std::vector<std::string>().swap(full_);  // an assignment of {} would keep the capacity
   full_length_ = 0;
+  incompressible_ = false;
   std::string().swap(part_);
   std::vector<char>().swap(block_);
   failure_ = absl::OkStatus();

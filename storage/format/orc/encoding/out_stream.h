@@ -43,6 +43,7 @@ class OutStream {
 
  private:
   void Grow(size_t count);
+  bool Compress(std::string_view block, std::string* out);  // false if it hardly shrinks
   void EndBlock();
   void EndPart();
 
@@ -55,6 +56,7 @@ class OutStream {
   std::vector<std::string> full_;
   uint64_t full_length_ = 0;
   std::string part_;
+  bool incompressible_ = false;  // the last block hardly shrank
   absl::Status failure_;
 };
 
