@@ -10,6 +10,7 @@
 #include "storage/base/log.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/compact/input_check.h"
 #include "storage/compact/inputs.h"
 #include "storage/compact/row_output.h"
 #include "storage/compact/stripe_plan.h"
@@ -167,6 +168,7 @@ class Job {
   int32_t BucketOf(const Task& task) const { return plan_.buckets[task.index].bucket; }
 
   absl::Status Prepare() {
+    SKEP_RETURN_IF_ERROR(LogHiddenData(fs_, request_.directory));
     SKEP_RETURN_IF_ERROR(fs_.RemoveTree(temp_dir_));
     for (const std::string& name : prepared_.own_leftovers) {
       SKEP_RETURN_IF_ERROR(fs_.RemoveTree(fs::JoinPath(request_.directory, name)));
@@ -220,7 +222,10 @@ class Job {
     rows_.directory = InTemp(insert_output());
     if (plan_.type == CompactionType::kRebalance) {
       const int32_t asked = request_.rebalance_buckets;
-      rows_.rebalancing = {plan_.highest_write_id.value(),
+      // Hive skips rows of an aborted write id even in a base.
+      int64_t write_id = plan_.highest_write_id.value();
+      while (!request_.write_ids.IsValid(WriteId(write_id))) --write_id;
+      rows_.rebalancing = {write_id,
                            asked > 0 ? asked : static_cast<int32_t>(plan_.buckets.size())};
     }
     rows_.poll = runner_.poll;

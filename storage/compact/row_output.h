@@ -15,7 +15,7 @@
 
 namespace skep::compact {
 
-// The row ids that a rebalance gives out. As in Hive, all rows take the base's write id and their
+// The row ids that a rebalance gives out. As in Hive, all rows take the same write id and their
 // numbers run on from bucket to bucket.
 struct Rebalancing {
   int64_t write_id = 0;

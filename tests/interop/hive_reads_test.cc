@@ -65,6 +65,12 @@ class HiveReads : public ::testing::Test {
     if (is("a-unbucketed-3writers") || is("g-many-rows")) {
       table.request.rebalance_buckets = 4;
       Add(table, CompactionType::kRebalance);
+      HiveTable last_aborted = table;
+      ValidIds& ids = last_aborted.request.write_ids.ids;
+      ++ids.high;
+      ids.aborted.AddRange(ids.high, ids.high);
+      last_aborted.write_ids = FormatWriteIdList(last_aborted.request.write_ids);
+      Add(last_aborted, CompactionType::kRebalance);
     }
     if (is("4.1.0/a-unbucketed") || is("e-bucketed-part-mr/1-before") ||
         is("originals-with-copies")) {
@@ -72,8 +78,8 @@ class HiveReads : public ::testing::Test {
       Add(table, CompactionType::kMinor, ".skep-trash/x");
     }
     table.request.naming = OutputNaming::kHive3;
-    if (is("a-unbucketed") || is("g-types") || is("k-aborted") || is("5-major-cleaned") ||
-        is("three-inserts") || is("alltypes-original")) {
+    if (is("a-unbucketed") || is("g-types") || is("k-aborted") || is("4-closed") ||
+        is("5-major-cleaned") || is("three-inserts") || is("alltypes-original")) {
       Add(table, is("three-inserts") ? CompactionType::kMinor : CompactionType::kMajor);
     }
   }

@@ -1,7 +1,6 @@
 #include "tests/storage/compact/hive_tables.h"
 
 #include <algorithm>
-#include <cstdlib>
 #include <filesystem>
 #include <optional>
 #include <string_view>
@@ -12,6 +11,7 @@
 #include "client/ddl/create_table.h"
 #include "storage/base/status_macros.h"
 #include "storage/fs/posix_file_system.h"
+#include "tests/testing/fixture_root.h"
 
 namespace skep::compact {
 namespace {
@@ -86,11 +86,9 @@ void AddBareDirectory(const std::filesystem::path& root,
 }  // namespace
 
 std::vector<HiveTable> FullAcidFixtures() {
-  const char* set = std::getenv("SKEP_FIXTURES");  // NOLINT(concurrency-mt-unsafe): never set here
-  const auto root =
-      std::filesystem::absolute(set != nullptr && *set != 0 ? set : "../shared/fixtures");
+  const std::string root = testing::FixtureRoot().value_or("");
   std::vector<HiveTable> tables;
-  if (!std::filesystem::exists(root / "README.md")) return tables;
+  if (root.empty()) return tables;
   AddTablesWithDdl(root, &tables);
   AddBareDirectory(root, "acid/alltypes-original", 1, "", &tables);
   AddBareDirectory(root, "acid/delete-deltas-only", 7, "", &tables);

@@ -53,6 +53,12 @@ TEST_F(RebalanceTest, SpreadsLiveRowsEvenly) {
               ElementsAre("0 (3,537001984,8) 3", "0 (3,537001984,9) 3", "0 (3,537001984,10) 3"));
 }
 
+TEST_F(RebalanceTest, NeverGivesRowsAnAbortedWriteId) {
+  ASSERT_THAT(Rebalance(11, "5:::4,5"), testing::IsOk());
+  EXPECT_THAT(FileEvents(posix_, root_ / "base_0000005_v0000009/bucket_00000"),
+              ElementsAre("0 (3,536870912,0) 3"));
+}
+
 TEST_F(RebalanceTest, RefusesWhileADeleteDeltaWouldStay) {
   Write("delete_delta_5_6", {{.write_id = 1, .current_write_id = 5}});
   EXPECT_THAT(Rebalance(2, "6:4:4:"), HasReason(ErrorReason::kOperationNotAllowed));
