@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Fails where the docs name what is not there: paths and files between backticks in every *.md, source files of a room
+# Fails where the docs name what is not there: paths and files between backticks in every *.md, source files of a module
 # that its README leaves out, commands of skepctl in docs, headers and messages, keys of skepd in docs.
 # Usage: check_names.sh SOURCE_ROOT
 set -euo pipefail
@@ -26,7 +26,7 @@ for doc in $(grep '\.md$' <<<"$listing"); do
   done < <(grep -oE '`[^` ]+`' "$doc" | tr -d '`' | sort -u)
 done
 
-# Every source file of a room stands in its README, by its stem or under a pattern like `*_commands.cc`.
+# Every source file of a module stands in its README, by its stem or under a pattern like `*_commands.cc`.
 for readme in $(grep -E '^(storage|server|client|proto)/.*README\.md$' <<<"$listing"); do
   folder="$(dirname "$readme")"
   patterns="$(grep -oE '[a-z_0-9]*\*[a-z_0-9]*' "$readme" | sed 's/\*/.*/' | grep '[a-z]' | sort -u || true)"
@@ -44,7 +44,7 @@ known="$(grep -oE '"[a-z]+"' "$definitions" | tr -d '"' | sort -u)"
 while IFS=: read -r file first second; do
   grep -qx "$first" <<<"$known" || { problem "$file: there is no command 'skepctl $first'"; continue; }
   case "$first" in
-    show | explain | create | register | drop | abort | release)
+    show | explain | create | register | drop | abort | release | set | cancel | trash)
       [[ -z "$second" ]] || grep -qx "$second" <<<"$known" || problem "$file: there is no command 'skepctl $first $second'" ;;
   esac
 done < <(grep -rHoP '(`|"|  |: |\()\Kskepctl [a-z]+( [a-z]+)?' --include='*.md' --include='*.h' --include='*.cc' \
