@@ -18,19 +18,21 @@ namespace {
 struct ObsoletePath {
   acid::Removal removal;
   const acid::AcidDir* dir = nullptr;  // null for originals
-  Manifest files;
+  Manifest unread;  // its files that no manifest has listed so far
 };
 
 struct Witness {
   const acid::AcidDir* dir = nullptr;
   std::optional<Manifest> manifest;
 
-  bool VouchesFor(const ObsoletePath& path) const {
+  // Strikes the files that the manifest lists from `path`.
+  bool VouchFor(ObsoletePath& path) const {
     if (!manifest) return path.dir != nullptr && acid::Covers(dir->name, path.dir->name);
-    return std::ranges::all_of(path.files, [&](const auto& file) {
+    std::erase_if(path.unread, [&](const auto& file) {
       const auto listed = manifest->find(file.first);
       return file.second == 0 || (listed != manifest->end() && listed->second == file.second);
     });
+    return path.unread.empty();
   }
 };
 
@@ -55,15 +57,17 @@ absl::StatusOr<std::vector<Witness>> LoadWitnesses(fs::FileSystem& fs,
   return witnesses;
 }
 
-Unmerged DescribeUnmerged(const std::string& dir, const acid::Removal& removal) {
+Unmerged DescribeUnmerged(const std::string& dir, const ObsoletePath& path) {
+  const acid::Removal& removal = path.removal;
+  const std::string& file = path.unread.empty() ? removal.name : path.unread.begin()->first;
   return {removal.name,
           table::MalformedError(
-              fs::JoinPath(dir, removal.name),
-              fmt::format("is {}, but has files that the compaction did not read (a stale "
-                          "listing, or files added later), so readers do not see their rows. If "
-                          "they belong to the table, bring back any cleaned inputs with `skepctl "
-                          "trash restore`, move the covering output out of the table and compact "
-                          "again; if not, move them out",
+              fs::JoinPath(dir, file),
+              fmt::format("is {}, but the compaction did not read it (a stale listing, or a file "
+                          "added later), so readers do not see its rows. If it belongs to the "
+                          "table, bring back any cleaned inputs with `skepctl trash restore`, move "
+                          "the covering output out of the table and compact again; if not, move "
+                          "it out",
                           removal.because))};
 }
 
@@ -78,7 +82,7 @@ absl::StatusOr<Replacement> FollowProofs(fs::FileSystem& fs,
     trusted.clear();
     std::vector<acid::Removal> round;
     for (ObsoletePath& path : std::exchange(unproven, {})) {
-      if (std::ranges::none_of(witnesses, [&](const Witness& w) { return w.VouchesFor(path); })) {
+      if (std::ranges::none_of(witnesses, [&](const Witness& w) { return w.VouchFor(path); })) {
         unproven.push_back(std::move(path));
         continue;
       }
@@ -93,7 +97,7 @@ absl::StatusOr<Replacement> FollowProofs(fs::FileSystem& fs,
     if (path.dir == nullptr) {
       result.unread_originals.push_back(path.removal.name);
     } else {
-      result.unmerged.push_back(DescribeUnmerged(dir, path.removal));
+      result.unmerged.push_back(DescribeUnmerged(dir, path));
     }
   }
   return result;
