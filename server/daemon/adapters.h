@@ -1,8 +1,5 @@
 #pragma once
 
-// The two seams between rooms that do not know each other: duties speak with the loop, services
-// with the duties.
-
 #include <functional>
 #include <optional>
 #include <string>
@@ -11,7 +8,6 @@
 #include "server/duties/command_port.h"
 #include "server/duties/directory_desk.h"
 #include "server/loop/loop_server.h"
-#include "server/rpc/directory_port.h"
 
 namespace skep::daemon {
 
@@ -31,29 +27,6 @@ class LoopCommandPort final : public duties::CommandPort {
 
  private:
   loop::LoopServer& server_;
-};
-
-// The services' view of what looks at directories. Thread-safe; the desk must outlive it.
-class DeskPort final : public rpc::DirectoryPort {
- public:
-  explicit DeskPort(duties::DirectoryDesk& desk) : desk_(desk) {}
-
-  void Scan(rpc::RegisterScan scan, Done<rpc::RegisterFindings> done) override;
-  void ListDirectories(TableName table,
-                       std::string partition,
-                       Done<std::vector<rpc::DirectoryEntry>> done) override;
-  void ExplainCleaner(std::optional<TableName> table,
-                      Done<std::vector<rpc::CleanerEntry>> done) override;
-  void ExplainCompaction(TableName table,
-                         std::string partition,
-                         Done<std::vector<rpc::CompactionDecision>> done) override;
-  void PlanCompaction(state::EnqueueCompaction command,
-                      Done<state::PlannedCompaction> done) override {
-    desk_.PlanCompaction(std::move(command), std::move(done));
-  }
-
- private:
-  duties::DirectoryDesk& desk_;
 };
 
 }  // namespace skep::daemon

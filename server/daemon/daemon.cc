@@ -149,9 +149,8 @@ ExitCode Daemon::Serve(absl::Status* status) {
       *pool_,
       clock_,
       fs_);
-  directories_ = std::make_unique<DeskPort>(*desk_);
   dependencies_ = std::make_unique<rpc::Dependencies>(
-      rpc::Dependencies{server_->port(), *pool_, fs_, *directories_, facts_});
+      rpc::Dependencies{server_->port(), *pool_, fs_, *desk_, facts_});
   std::vector<loop::Service> services = rpc::MakeServices(*dependencies_);
   queue_ = std::make_unique<duties::LocalQueue>(*port_);
   services.push_back(rpc::MakeWorkerService(*queue_, server_->port()));

@@ -82,7 +82,6 @@ class Daemon {
   std::unique_ptr<duties::LocalQueue> queue_;
   std::unique_ptr<ThreadExecutor> pool_;
   std::unique_ptr<duties::DirectoryDesk> desk_;
-  std::unique_ptr<DeskPort> directories_;
   std::unique_ptr<rpc::Dependencies> dependencies_;
   std::unique_ptr<rpc::HealthService> health_;
   std::unique_ptr<rpc::ReflectionService> reflection_;

@@ -9,6 +9,7 @@
 #include <absl/status/statusor.h>
 
 #include "server/duties/command_port.h"
+#include "server/duties/directory_port.h"
 #include "server/duties/directory_roles.h"
 #include "server/duties/explain.h"
 #include "server/duties/initiator_rules.h"
@@ -24,11 +25,8 @@ namespace skep::duties {
 //
 // Thread-safe. `done` is called once, on a thread of the executor; calls that are under way when
 // the executor stops are never answered.
-class DirectoryDesk {
+class DirectoryDesk final : public DirectoryPort {
  public:
-  template <class T>
-  using Done = absl::AnyInvocable<void(absl::StatusOr<T>)>;
-
   // All must outlive the desk, and the desk the executor's tasks.
   DirectoryDesk(InitiatorRules rules,
                 DutiesAtWork at_work,
@@ -38,22 +36,24 @@ class DirectoryDesk {
                 fs::FileSystem& fs);
 
   // The caller holds name and location reserved. Errors: those of ScanForRegister.
-  void ScanForRegister(RegisterScanRequest request, Done<RegisterScanResult> done);
+  void ScanForRegister(RegisterScanRequest request, Done<RegisterScanResult> done) override;
   // `partition` empty: all of a partitioned table. Errors: kNoSuchTable, those of
   // ListTableDirectories.
   void ListDirectories(TableName table,
                        std::string partition,
-                       Done<std::vector<DirectoryInfo>> done);
+                       Done<std::vector<DirectoryInfo>> done) override;
   // nullopt: every table with something to clean. Oldest compaction first, at most 1 000. Errors:
   // kNoSuchTable.
-  void ExplainCleaner(std::optional<TableName> table, Done<std::vector<CleanerEntry>> done);
+  void ExplainCleaner(std::optional<TableName> table,
+                      Done<std::vector<CleanerEntry>> done) override;
   // `partition` empty: each of a partitioned table. Errors: kNoSuchTable, those of
   // ExplainCompaction.
   void ExplainCompactions(TableName table,
                           std::string partition,
-                          Done<std::vector<CompactionEntry>> done);
+                          Done<std::vector<CompactionEntry>> done) override;
   // Dry run. Errors: those of State::Enqueue and compact::PlanCompaction.
-  void PlanCompaction(state::EnqueueCompaction command, Done<state::PlannedCompaction> done);
+  void PlanCompaction(state::EnqueueCompaction command,
+                      Done<state::PlannedCompaction> done) override;
 
  private:
   const InitiatorRules rules_;

@@ -150,14 +150,14 @@ absl::Status SeedTransactionIds(const v1::SeedTransactionIdsRequest& request,
   return context.state.SeedTxnIds(TxnId(request.first_txn_id()), context.now, context.unit);
 }
 
-v1::ExplainCleanerResponse ToProto(const std::vector<CleanerEntry>& entries) {
+v1::ExplainCleanerResponse ToProto(const std::vector<duties::CleanerEntry>& entries) {
   v1::ExplainCleanerResponse response;
-  for (const CleanerEntry& entry : entries) {
+  for (const duties::CleanerEntry& entry : entries) {
     auto* out = response.add_entries();
-    wire::ToProto(entry.compaction, out->mutable_compaction());
+    wire::ToProto(entry.task.row, out->mutable_compaction());
     for (const std::string& directory : entry.directories)
       out->add_directories(wire::WireText(directory));
-    for (const state::Pin& pin : entry.pins) wire::ToProto(pin, out->add_pins());
+    for (const state::Pin& pin : entry.task.pinned_by) wire::ToProto(pin, out->add_pins());
     out->set_summary(wire::WireText(entry.summary));
   }
   return response;
@@ -171,27 +171,29 @@ absl::Status ExplainCleaner(const Dependencies& d,
     SKEP_ASSIGN_OR_RETURN(table, wire::FromProto(request.table(), "table"));
   }
   context.release = loop::Release::kLater;
-  d.directories.ExplainCleaner(std::move(table),
-                               [ticket = Ticket(context.call.call, d.port)](
-                                   absl::StatusOr<std::vector<CleanerEntry>> entries) mutable {
-                                 if (!entries.ok()) return ticket.Refuse(entries.status());
-                                 ticket.Reply(ToProto(*entries));
-                               });
+  d.directories.ExplainCleaner(
+      std::move(table),
+      [ticket = Ticket(context.call.call, d.port)](
+          absl::StatusOr<std::vector<duties::CleanerEntry>> entries) mutable {
+        if (!entries.ok()) return ticket.Refuse(entries.status());
+        ticket.Reply(ToProto(*entries));
+      });
   return absl::OkStatus();
 }
 
-v1::ExplainCompactionResponse ToProto(const std::vector<CompactionDecision>& decisions) {
+v1::ExplainCompactionResponse ToProto(const std::vector<duties::CompactionEntry>& decisions) {
   v1::ExplainCompactionResponse response;
-  for (const CompactionDecision& decision : decisions) {
+  for (const duties::CompactionEntry& decision : decisions) {
     auto* out = response.add_entries();
     out->set_partition(decision.partition);
-    if (decision.decision) out->set_decision(wire::ToProto(*decision.decision));
-    out->set_reason(wire::WireText(decision.reason));
-    out->set_base_bytes(decision.base_bytes);
-    out->set_delta_bytes(decision.delta_bytes);
-    out->set_delta_count(decision.delta_count);
-    out->set_delta_count_threshold(decision.delta_count_threshold);
-    out->set_delta_size_threshold(decision.delta_size_threshold);
+    const duties::Outlook& outlook = decision.outlook;
+    if (outlook.decision.type) out->set_decision(wire::ToProto(*outlook.decision.type));
+    out->set_reason(wire::WireText(outlook.decision.reason));
+    out->set_base_bytes(outlook.facts.base_bytes);
+    out->set_delta_bytes(outlook.facts.delta_bytes);
+    out->set_delta_count(outlook.facts.delta_count);
+    out->set_delta_count_threshold(outlook.thresholds.delta_num);
+    out->set_delta_size_threshold(outlook.thresholds.delta_pct);
     out->set_blocked_by(decision.blocked_by);
     if (decision.latest) wire::ToProto(*decision.latest, out->mutable_latest());
   }
@@ -205,11 +207,11 @@ absl::Status ExplainCompaction(const Dependencies& d,
   SKEP_ASSIGN_OR_RETURN(std::string partition,
                         wire::PartitionFromProto(request.partition(), "partition"));
   context.release = loop::Release::kLater;
-  d.directories.ExplainCompaction(
+  d.directories.ExplainCompactions(
       std::move(table),
       std::move(partition),
       [ticket = Ticket(context.call.call, d.port)](
-          absl::StatusOr<std::vector<CompactionDecision>> decisions) mutable {
+          absl::StatusOr<std::vector<duties::CompactionEntry>> decisions) mutable {
         if (!decisions.ok()) return ticket.Refuse(decisions.status());
         ticket.Reply(ToProto(*decisions));
       });

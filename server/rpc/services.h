@@ -3,9 +3,9 @@
 #include <string>
 #include <vector>
 
+#include "server/duties/directory_port.h"
 #include "server/loop/call.h"
 #include "server/loop/loop_port.h"
-#include "server/rpc/directory_port.h"
 #include "server/state/compaction/worker_queue.h"
 #include "storage/base/clock.h"
 #include "storage/base/executor.h"
@@ -32,7 +32,7 @@ struct Dependencies {
   loop::LoopPort& port;
   Executor& pool;  // for what touches the filesystem
   fs::FileSystem& fs;
-  DirectoryPort& directories;
+  duties::DirectoryPort& directories;
   const ServerFacts& facts;
 };
 

@@ -28,7 +28,7 @@ struct Change {
   const Dependencies& dependencies;
   Command command;
   Ticket ticket;
-  RegisterScan scan;
+  duties::RegisterScanRequest scan;
   std::vector<std::string> notes;
   absl::StatusOr<state::TableInfo> info = absl::UnknownError("not decided");
   absl::Status reserved = absl::UnknownError("not decided");
@@ -116,7 +116,7 @@ void ReserveForCreation(const Creation& change) {
 
 // ---- register ----
 
-void Register(const Registration& change, RegisterFindings findings) {
+void Register(const Registration& change, duties::RegisterScanResult findings) {
   change->notes = std::move(findings.notes);
   findings.command.name = change->command.name;
   findings.command.location = change->command.location;
@@ -139,12 +139,11 @@ void Register(const Registration& change, RegisterFindings findings) {
 }
 
 void Scan(const Registration& change) {
-  change->dependencies.directories.Scan(std::move(change->scan),
-                                        [change](absl::StatusOr<RegisterFindings> findings) {
-                                          if (!findings.ok())
-                                            return GiveUp(change, findings.status());
-                                          Register(change, *std::move(findings));
-                                        });
+  change->dependencies.directories.ScanForRegister(
+      std::move(change->scan), [change](absl::StatusOr<duties::RegisterScanResult> findings) {
+        if (!findings.ok()) return GiveUp(change, findings.status());
+        Register(change, *std::move(findings));
+      });
 }
 
 void ReserveForRegistration(const Registration& change) {
@@ -182,7 +181,7 @@ void CreateTable(const Dependencies& dependencies, state::CreateTable command, T
 
 void RegisterTable(const Dependencies& dependencies,
                    state::ReserveTable reserve,
-                   RegisterScan scan,
+                   duties::RegisterScanRequest scan,
                    Ticket ticket) {
   auto change = std::make_shared<Change<state::ReserveTable>>(
       dependencies, std::move(reserve), std::move(ticket));

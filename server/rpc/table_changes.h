@@ -20,7 +20,7 @@ namespace skep::rpc {
 void CreateTable(const Dependencies& dependencies, state::CreateTable command, Ticket ticket);
 void RegisterTable(const Dependencies& dependencies,
                    state::ReserveTable reserve,
-                   RegisterScan scan,
+                   duties::RegisterScanRequest scan,
                    Ticket ticket);
 
 }  // namespace skep::rpc

@@ -31,12 +31,12 @@ absl::Status Register(const Dependencies& d,
                       const v1::RegisterTableRequest& request,
                       Context& context) {
   SKEP_ASSIGN_OR_RETURN(state::ReserveTable reserve, wire::FromProto(request));
-  RegisterScan scan;
+  duties::RegisterScanRequest scan;
   scan.name = reserve.name;
   scan.valid_write_ids = request.valid_write_ids();
   scan.valid_txns = request.valid_txns();
   if (!request.columns().empty()) {
-    TableDefinition& definition = scan.definition.emplace();
+    duties::GivenDefinition& definition = scan.definition.emplace();
     SKEP_ASSIGN_OR_RETURN(
         definition.schema,
         wire::SchemaFromProto(request.columns(), request.partition_columns(), request.bucketing()));
@@ -126,25 +126,25 @@ absl::Status SetProperties(const v1::SetTablePropertiesRequest& request,
   return absl::OkStatus();
 }
 
-v1::ListDirectoriesResponse::Role RoleOf(DirectoryEntry::Role role) {
+v1::ListDirectoriesResponse::Role RoleOf(duties::DirectoryRole role) {
   switch (role) {
-    case DirectoryEntry::Role::kLive:
+    case duties::DirectoryRole::kLive:
       return v1::ListDirectoriesResponse::ROLE_LIVE;
-    case DirectoryEntry::Role::kObsolete:
+    case duties::DirectoryRole::kObsolete:
       return v1::ListDirectoriesResponse::ROLE_OBSOLETE;
-    case DirectoryEntry::Role::kAborted:
+    case duties::DirectoryRole::kAborted:
       return v1::ListDirectoriesResponse::ROLE_ABORTED;
-    case DirectoryEntry::Role::kOpen:
+    case duties::DirectoryRole::kOpen:
       return v1::ListDirectoriesResponse::ROLE_OPEN;
-    case DirectoryEntry::Role::kForeign:
+    case duties::DirectoryRole::kForeign:
       break;
   }
   return v1::ListDirectoriesResponse::ROLE_FOREIGN;
 }
 
-v1::ListDirectoriesResponse ToProto(const std::vector<DirectoryEntry>& entries) {
+v1::ListDirectoriesResponse ToProto(const std::vector<duties::DirectoryInfo>& entries) {
   v1::ListDirectoriesResponse response;
-  for (const DirectoryEntry& entry : entries) {
+  for (const duties::DirectoryInfo& entry : entries) {
     auto* directory = response.add_directories();
     directory->set_partition(wire::WireText(entry.partition));
     directory->set_name(wire::WireText(entry.name));
@@ -163,13 +163,14 @@ absl::Status ListDirectories(const Dependencies& d,
   SKEP_ASSIGN_OR_RETURN(std::string partition,
                         wire::PartitionFromProto(request.partition(), "partition"));
   context.release = loop::Release::kLater;
-  d.directories.ListDirectories(std::move(table),
-                                std::move(partition),
-                                [ticket = Ticket(context.call.call, d.port)](
-                                    absl::StatusOr<std::vector<DirectoryEntry>> entries) mutable {
-                                  if (!entries.ok()) return ticket.Refuse(entries.status());
-                                  ticket.Reply(ToProto(*entries));
-                                });
+  d.directories.ListDirectories(
+      std::move(table),
+      std::move(partition),
+      [ticket = Ticket(context.call.call, d.port)](
+          absl::StatusOr<std::vector<duties::DirectoryInfo>> entries) mutable {
+        if (!entries.ok()) return ticket.Refuse(entries.status());
+        ticket.Reply(ToProto(*entries));
+      });
   return absl::OkStatus();
 }
 

@@ -162,9 +162,8 @@ void Daemon::Serve() {
                                                   *executor_,
                                                   scheduler_.clock(),
                                                   warehouse_);
-  directories_ = std::make_unique<daemon::DeskPort>(*desk_);
   dependencies_ = std::make_unique<rpc::Dependencies>(
-      rpc::Dependencies{*port_, *executor_, warehouse_, *directories_, facts_});
+      rpc::Dependencies{*port_, *executor_, warehouse_, *desk_, facts_});
   services_ = rpc::MakeServices(*dependencies_);
   for (loop::Service& service : services_) {
     for (loop::Method& method : service.methods) methods_[method.path] = &method;
@@ -233,7 +232,6 @@ void Daemon::Destroy() {
   methods_.clear();
   services_.clear();
   dependencies_.reset();
-  directories_.reset();
   desk_.reset();
   calls_.clear();
   ids_.clear();

@@ -150,7 +150,6 @@ class Daemon {
   std::unique_ptr<loop::LoopExecutor> loop_executor_;
   std::unique_ptr<CommandPort> commands_;
   std::unique_ptr<duties::DirectoryDesk> desk_;
-  std::unique_ptr<daemon::DeskPort> directories_;
   std::unique_ptr<duties::Duties> duties_;
   std::unique_ptr<rpc::Dependencies> dependencies_;
   std::vector<loop::Service> services_;

@@ -121,21 +121,24 @@ void WireCall::Refuse(const absl::Status& status) {
 }
 
 // Nothing of these scenarios looks at directories.
-class World::NoDirectories final : public rpc::DirectoryPort {
+class World::NoDirectories final : public duties::DirectoryPort {
  public:
-  void Scan(rpc::RegisterScan, Done<rpc::RegisterFindings> done) override { done(None()); }
+  void ScanForRegister(duties::RegisterScanRequest,
+                       Done<duties::RegisterScanResult> done) override {
+    done(None());
+  }
   void ListDirectories(TableName,
                        std::string,
-                       Done<std::vector<rpc::DirectoryEntry>> done) override {
+                       Done<std::vector<duties::DirectoryInfo>> done) override {
     done(None());
   }
   void ExplainCleaner(std::optional<TableName>,
-                      Done<std::vector<rpc::CleanerEntry>> done) override {
+                      Done<std::vector<duties::CleanerEntry>> done) override {
     done(None());
   }
-  void ExplainCompaction(TableName,
-                         std::string,
-                         Done<std::vector<rpc::CompactionDecision>> done) override {
+  void ExplainCompactions(TableName,
+                          std::string,
+                          Done<std::vector<duties::CompactionEntry>> done) override {
     done(None());
   }
   void PlanCompaction(state::EnqueueCompaction, Done<state::PlannedCompaction> done) override {

@@ -5,32 +5,36 @@
 #include <utility>
 #include <vector>
 
-#include "server/rpc/directory_port.h"
+#include "server/duties/directory_port.h"
 
 namespace skep::rpc {
 
 // Answers what the test put there.
-class FakeDirectories final : public DirectoryPort {
+class FakeDirectories final : public duties::DirectoryPort {
  public:
-  absl::StatusOr<RegisterFindings> findings = absl::UnknownError("not set");
-  absl::StatusOr<std::vector<DirectoryEntry>> entries = absl::UnknownError("not set");
-  absl::StatusOr<std::vector<CleanerEntry>> cleaner = absl::UnknownError("not set");
-  absl::StatusOr<std::vector<CompactionDecision>> decisions = absl::UnknownError("not set");
-  std::vector<RegisterScan> scans;
+  absl::StatusOr<duties::RegisterScanResult> findings = absl::UnknownError("not set");
+  absl::StatusOr<std::vector<duties::DirectoryInfo>> entries = absl::UnknownError("not set");
+  absl::StatusOr<std::vector<duties::CleanerEntry>> cleaner = absl::UnknownError("not set");
+  absl::StatusOr<std::vector<duties::CompactionEntry>> decisions = absl::UnknownError("not set");
+  std::vector<duties::RegisterScanRequest> scans;
 
-  void Scan(RegisterScan scan, Done<RegisterFindings> done) override {
+  void ScanForRegister(duties::RegisterScanRequest scan,
+                       Done<duties::RegisterScanResult> done) override {
     scans.push_back(std::move(scan));
     done(findings);
   }
-  void ListDirectories(TableName, std::string, Done<std::vector<DirectoryEntry>> done) override {
+  void ListDirectories(TableName,
+                       std::string,
+                       Done<std::vector<duties::DirectoryInfo>> done) override {
     done(entries);
   }
-  void ExplainCleaner(std::optional<TableName>, Done<std::vector<CleanerEntry>> done) override {
+  void ExplainCleaner(std::optional<TableName>,
+                      Done<std::vector<duties::CleanerEntry>> done) override {
     done(cleaner);
   }
-  void ExplainCompaction(TableName,
-                         std::string,
-                         Done<std::vector<CompactionDecision>> done) override {
+  void ExplainCompactions(TableName,
+                          std::string,
+                          Done<std::vector<duties::CompactionEntry>> done) override {
     done(decisions);
   }
   void PlanCompaction(state::EnqueueCompaction, Done<state::PlannedCompaction> done) override {

@@ -56,7 +56,7 @@ TEST_F(TableCallsTest, ANameIsFreeAgainAfterAFailedCreate) {
 
 TEST_F(TableCallsTest, RegisterScansAndTakesOver) {
   std::filesystem::create_directories(root() + "/legacy");
-  RegisterFindings findings;
+  duties::RegisterScanResult findings;
   findings.command.schema.columns = *ParseColumns("a int");
   findings.command.highest_write_id = WriteId(7);
   findings.command.aborted_write_ids = {3};
@@ -157,12 +157,12 @@ TEST_F(TableCallsTest, DropNeedsExclusiveAndHappensAtTheCommit) {
 }
 
 TEST_F(TableCallsTest, WhatLooksAtDirectoriesIsHandedOn) {
-  directories_.entries = std::vector<DirectoryEntry>{
-      {"p=1", "base_0000003_v0000009", DirectoryEntry::Role::kLive, "newest base", 4096, 2}};
+  directories_.entries = std::vector<duties::DirectoryInfo>{
+      {"p=1", "base_0000003_v0000009", duties::DirectoryRole::kLive, "newest base", 4096, 2}};
   directories_.cleaner =
-      std::vector<CleanerEntry>{{CompactionRow{}, {"delta_1_1"}, {state::Pin{}}, "waits"}};
-  directories_.decisions = std::vector<CompactionDecision>{
-      {"p=1", CompactionType::kMinor, "11 deltas", 1, 2, 11, 10, 0.1, ""}};
+      std::vector<duties::CleanerEntry>{{{.pinned_by = {state::Pin{}}}, {"delta_1_1"}, "waits"}};
+  directories_.decisions = std::vector<duties::CompactionEntry>{
+      {"p=1", {{1, 2, 11}, {0.1, 10}, {CompactionType::kMinor, "11 deltas"}}, ""}};
   v1::ListDirectoriesRequest list;
   list.mutable_table()->set_database("sales");
   list.mutable_table()->set_table("orders");
@@ -182,10 +182,10 @@ TEST_F(TableCallsTest, WhatLooksAtDirectoriesIsHandedOn) {
 
 // A string field that is not UTF-8 would make the whole answer unreadable.
 TEST_F(TableCallsTest, NamesOfFilesThatAreNotUtf8CanBeRead) {
-  directories_.entries = std::vector<DirectoryEntry>{
-      {"", "caf\xe9", DirectoryEntry::Role::kForeign, "'caf\xe9' is foreign", 0, 0}};
+  directories_.entries = std::vector<duties::DirectoryInfo>{
+      {"", "caf\xe9", duties::DirectoryRole::kForeign, "'caf\xe9' is foreign", 0, 0}};
   directories_.cleaner =
-      std::vector<CleanerEntry>{{CompactionRow{}, {"caf\xe9"}, {}, "caf\xe9 waits"}};
+      std::vector<duties::CleanerEntry>{{state::CleanTask{}, {"caf\xe9"}, "caf\xe9 waits"}};
   v1::ListDirectoriesRequest list;
   list.mutable_table()->set_database("sales");
   list.mutable_table()->set_table("orders");
