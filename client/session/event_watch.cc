@@ -4,6 +4,7 @@
 
 #include "client/session/message_json.h"
 #include "client/session/transport/grpc_transport.h"
+#include "proto/wire/keepalive.h"
 #include "proto/wire/status_wire.h"
 #include "storage/base/status_macros.h"
 
@@ -17,7 +18,7 @@ absl::Status WatchEvents(const std::string& endpoint,
   v1::WatchEventsRequest request;
   SKEP_RETURN_IF_ERROR(MessageFromJson(request_json, "EventService.WatchEvents", &request));
   grpc::ChannelArguments arguments;
-  EnableKeepalive(arguments);
+  wire::EnableKeepalive(arguments);
   arguments.SetMaxReceiveMessageSize(-1);
   const auto stub = v1::EventService::NewStub(
       grpc::CreateCustomChannel(endpoint, grpc::InsecureChannelCredentials(), arguments));

@@ -26,7 +26,8 @@ void RunDurably(CommandPort& port, Command command, Done done) {
         *result = command(state, now, unit);
       },
       [result, done = std::move(done)](absl::Status status) mutable {
-        done(status.ok() ? std::move(**result) : Result(std::move(status)));
+        if (!status.ok()) result->emplace(std::move(status));
+        done(std::move(**result));
       });
 }
 

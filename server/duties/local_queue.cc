@@ -39,8 +39,8 @@ auto BindCommand(Method method, const Command& command) {
 
 void LocalQueue::Claim(const state::ClaimCompaction& command, Claimed done) {
   // The snapshot belongs to the write batch that claimed, so it is read once that is durable.
-  auto read_snapshot = [&port = port_, done = std::move(done)](ClaimResult claimed) mutable {
-    if (!claimed.ok() || !claimed->has_value()) return done(std::move(claimed));
+  auto read_snapshot = [&port = port_, done = std::move(done)](const ClaimResult& claimed) mutable {
+    if (!claimed.ok() || !claimed->has_value()) return done(claimed);
     RunDurably<ClaimResult>(
         port,
         [row = (*claimed)->row](

@@ -11,6 +11,7 @@
 #include "proto/wire/base_wire.h"
 #include "proto/wire/compaction_wire.h"
 #include "proto/wire/enums_wire.h"
+#include "proto/wire/keepalive.h"
 #include "proto/wire/snapshot_wire.h"
 #include "proto/wire/status_wire.h"
 #include "proto/wire/table_wire.h"
@@ -24,6 +25,7 @@ namespace {
 std::shared_ptr<grpc::Channel> ConnectWorker(const std::string& endpoint) {
   grpc::ChannelArguments arguments;
   arguments.SetInt(GRPC_ARG_MAX_RECONNECT_BACKOFF_MS, 2'000);
+  wire::EnableKeepalive(arguments);
   arguments.SetMaxReceiveMessageSize(-1);
   return grpc::CreateCustomChannel(endpoint, grpc::InsecureChannelCredentials(), arguments);
 }

@@ -105,9 +105,13 @@ class CompactionServiceTest : public ::testing::Test {
         RunProgram(SkepdCrashPath(), WorkerArgs("w"), "", {{"SKEP_TEST_CRASH", "step:" + step}});
     ASSERT_EQ(killed.exit_code, -SIGKILL) << killed.err;
     EXPECT_EQ(Read(), rows_);
-    if (naming == "hive3" && step != "published") {
+    if (naming == "hive3") {
       EXPECT_EQ(SortedOutput({"dump", table_}), by_names_alone);
     }
+    ExpectRestartedWorkerFinishes(naming);
+  }
+
+  void ExpectRestartedWorkerFinishes(const std::string& naming) {
     const BackgroundProgram worker(SkepdPath(), WorkerArgs("w"), *dir_ / "out");
     AwaitSuccess();
     EXPECT_EQ(Read(), rows_);

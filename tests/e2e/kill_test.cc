@@ -11,6 +11,7 @@
 #include "storage/base/random.h"
 #include "storage/base/text.h"
 #include "tests/e2e/processes.h"
+#include "tests/testing/seeds.h"
 #include "tests/testing/temp_dir.h"
 
 namespace skep::e2e {
@@ -169,7 +170,7 @@ TEST_F(KillTest, NothingAcknowledgedIsLostAtRandomMoments) {
   SCOPED_TRACE("seed " + std::to_string(seed));
   SeededRandom random(seed);
   SystemClock clock;
-  for (int round = 0; round < 100; ++round) {
+  for (int round = 0; round < testing::SeedCount(100); ++round) {
     SCOPED_TRACE("round " + std::to_string(round));
     testing::TempDir dir;
     DaemonProcess daemon({.directory = dir.path(), .args = kQuickCleaner});

@@ -5,6 +5,7 @@
 #include <grpcpp/impl/codegen/proto_utils.h>
 
 #include "proto/wire/base_wire.h"
+#include "proto/wire/keepalive.h"
 #include "proto/wire/status_wire.h"
 #include "storage/base/random.h"
 
@@ -21,7 +22,7 @@ std::shared_ptr<grpc::Channel> MakeChannel(const std::string& endpoint) {
   arguments.SetInt(GRPC_ARG_MAX_RECONNECT_BACKOFF_MS, 2'000);
   arguments.SetInt(GRPC_ARG_ENABLE_RETRIES,
                    0);  // retries are the caller's, who marks them as repeats
-  EnableKeepalive(arguments);
+  wire::EnableKeepalive(arguments);
   arguments.SetMaxReceiveMessageSize(-1);
   return grpc::CreateCustomChannel(endpoint, grpc::InsecureChannelCredentials(), arguments);
 }
@@ -32,13 +33,6 @@ std::string DrawClientId() {
 }
 
 }  // namespace
-
-void EnableKeepalive(grpc::ChannelArguments& arguments) {
-  // The server allows one ping per 10 seconds.
-  arguments.SetInt(GRPC_ARG_KEEPALIVE_TIME_MS, 30'000);
-  arguments.SetInt(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, 20'000);
-  arguments.SetInt(GRPC_ARG_HTTP2_MAX_PINGS_WITHOUT_DATA, 0);
-}
 
 bool FailedBeforeSending(const grpc::Status& status) {
   return status.error_code() == grpc::StatusCode::UNAVAILABLE &&

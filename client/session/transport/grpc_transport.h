@@ -13,9 +13,6 @@
 
 namespace skep::client {
 
-// Makes a channel notice a vanished server while a call or stream is silent.
-void EnableKeepalive(grpc::ChannelArguments& arguments);
-
 // The call ended before there was a connection to send it on. gRPC tells only by its text; if that
 // ever changes the answer is "maybe", which costs an extra question for the outcome and nothing
 // else.

@@ -76,11 +76,14 @@ void State::Impl::EndTxn(TxnId id, const Ending& ending, Now now, Unit& unit) {
   const bool committed = ending.cause == AbortCause::kNone;
   const TxnFacts row = txn->row;
   const CompactionId compaction = txn->compaction;
+  // Whoever aborts a compactor, the stored cause is what keeps its id in snapshots.
+  const AbortCause cause =
+      committed || compaction.is_none() ? ending.cause : AbortCause::kCompaction;
   if (!committed && row.type != TxnType::kReadOnly) {
     std::set<TableId> tables;
     for (const auto& [table, write_id] : txn->write_ids.all()) tables.insert(table);
     for (const ComponentRow& component : txn->components.Rows(id)) tables.insert(component.table);
-    AbortedEvent aborted{id, row.type, ending.cause, {}};
+    AbortedEvent aborted{id, row.type, cause, {}};
     for (TableId table : tables) aborted.tables.push_back(EventTableOf(table));
     unit.events().Add(std::move(aborted));
   } else if (!compaction.is_none()) {
@@ -105,9 +108,6 @@ void State::Impl::EndTxn(TxnId id, const Ending& ending, Now now, Unit& unit) {
   // A compactor that lost its claim publishes nothing: after a restart nobody waits for it.
   const bool stays_pinned = ending.by == EndedBy::kServer && compaction.is_none();
   txn_leases.Drop(id);
-  // Whoever aborts a compactor, the stored cause is what keeps its id in snapshots.
-  const AbortCause cause =
-      committed || compaction.is_none() ? ending.cause : AbortCause::kCompaction;
   txns.End(id, cause, std::chrono::milliseconds(stays_pinned ? row.timeout_ms : 0), unit);
   replicas.End(id, unit);
   view_locks.End(id, unit);

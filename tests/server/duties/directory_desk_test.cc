@@ -258,7 +258,8 @@ TEST_F(DirectoryDeskTest, ExplainsWhatTheCleanerLeavesForAStranger) {
   std::filesystem::remove(path);
   SKEP_ASSERT_OK_AND_ASSIGN(const auto entries, WhyNotCleaned(NameOf("t")));
   ASSERT_THAT(entries, SizeIs(1));
-  EXPECT_THAT(entries[0].summary, HasSubstr("waits for the next attempt"));
+  EXPECT_THAT(entries[0].summary,
+              HasSubstr("2 directories replaced by compaction 1 wait for the next attempt"));
 }
 
 TEST_F(DirectoryDeskTest, ExplainsWhomTheCleanerWaitsFor) {
