@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include <absl/strings/str_replace.h>
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 #include <nlohmann/json.hpp>
@@ -122,7 +123,13 @@ TEST_F(HiveReads, EveryCompactedFixtureWithTheSameRowsAndIds) {
       std::system(fmt::format(R"("$SKEP_HIVE_READ" --batch '{}')", work_ / "batch.tsv").c_str()),
       0);
   for (const Comparison& c : comparisons_) {
-    EXPECT_EQ(RowsIn(c.actual, c.type), RowsIn(c.expected, c.type)) << c.name;
+    std::vector<std::string> expected = RowsIn(c.expected, c.type);
+    if (c.name.starts_with("hive-written/3.1.3/g-types")) {
+      // Hive 4 misreads the inputs, which name no calendar. The output names it, so Hive 4 has to
+      // show the day that Hive 3 inserted.
+      for (std::string& row : expected) absl::StrReplaceAll({{"0001-01-03", "0001-01-01"}}, &row);
+    }
+    EXPECT_EQ(RowsIn(c.actual, c.type), expected) << c.name;
   }
   std::cout << comparisons_.size() << " compacted tables compared\n";
 }

@@ -5,10 +5,14 @@
 #include <string>
 #include <vector>
 
+#include <arrow/array/util.h>
+#include <arrow/record_batch.h>
+#include <arrow/scalar.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include "storage/compact/job.h"
+#include "storage/format/vocabulary.h"
 #include "storage/fs/posix_file_system.h"
 #include "storage/table/file_facts.h"
 #include "tests/storage/compact/acid_files.h"
@@ -36,6 +40,27 @@ class GeneratedTableTest : public ::testing::Test {
              const std::vector<TestEvent>& events,
              const Properties& properties = {}) {
     WriteAcidFile(posix_, root_.path(), name, events, properties);
+  }
+
+  // A delta with one row, for a table that has only this column.
+  void WriteValue(int64_t write_id,
+                  const Column& column,
+                  const arrow::Scalar& value,
+                  const orc::WriterOptions& options = {}) {
+    const std::string name = "delta_" + std::to_string(write_id) + "_" + std::to_string(write_id);
+    Write(name, {});
+    const auto writer =
+        orc::CreateAcidWriter(posix_, root_ / (name + "/bucket_00000"), {column}, options).value();
+    const orc::Batch batch{
+        .length = 1,
+        .rows = arrow::RecordBatch::Make(
+            format::ArrowSchemaOf({column}), 1, {*arrow::MakeArrayFromScalar(value, 1)}),
+        .operation = {0},
+        .original_write_id = {write_id},
+        .bucket = {acid::EncodeBucket(0, 0)},
+        .row_id = {0},
+        .current_write_id = {write_id}};
+    ASSERT_TRUE(writer->Append(batch).ok() && writer->Close().ok());
   }
 
   // By transaction 9.

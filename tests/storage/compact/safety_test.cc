@@ -5,8 +5,6 @@
 #include <string>
 #include <vector>
 
-#include <arrow/array/util.h>
-#include <arrow/record_batch.h>
 #include <arrow/scalar.h>
 
 #include "storage/compact/manifest.h"
@@ -67,20 +65,7 @@ TEST_F(SafetyTest, RefusesToDropANestedField) {
   const auto schema = format::ArrowSchemaOf(columns);
   const arrow::StructScalar value({arrow::MakeScalar(1), arrow::MakeScalar(2)},
                                   schema->field(0)->type());
-  Write("delta_1_1", {});
-  Write("delta_2_2", {});
-  SKEP_ASSERT_OK_AND_ASSIGN(
-      const auto writer,
-      orc::CreateAcidWriter(posix_, root_ / "delta_1_1/bucket_00000", columns, {}));
-  const orc::Batch batch{
-      .length = 1,
-      .rows = arrow::RecordBatch::Make(schema, 1, {*arrow::MakeArrayFromScalar(value, 1)}),
-      .operation = {0},
-      .original_write_id = {1},
-      .bucket = {acid::EncodeBucket(0, 0)},
-      .row_id = {0},
-      .current_write_id = {1}};
-  ASSERT_TRUE(writer->Append(batch).ok() && writer->Close().ok());
+  for (const int64_t id : {1, 2}) WriteValue(id, columns[0], value);
   CompactionRequest request = Request(CompactionType::kMajor, "2:::");
   request.columns = *ParseColumns("s struct<a:int>");
   const absl::Status refusal = RunCompaction(posix_, request).status();

@@ -113,6 +113,22 @@ TEST_F(StripePlanTest, FollowsTheInputsFormatUnlessThePropertiesSayOtherwise) {
               ElementsAre(HasSubstr("bloom"), HasSubstr("zlib")));
 }
 
+TEST_F(StripePlanTest, KeepsTheWriterVersionOfCopiedStripesWithUnreliableDecimalBounds) {
+  CompactionRequest request = Request(CompactionType::kMajor, "2:::");
+  request.columns = *ParseColumns("d decimal(10,2)");
+  const arrow::Decimal128Scalar value(arrow::Decimal128(5), arrow::decimal128(10, 2));
+  for (const int64_t id : {1, 2}) {
+    WriteValue(id, request.columns[0], value, {.unreliable_decimal_bounds = true});
+  }
+  for (const bool copy : {true, false}) {
+    request.min_copy_bytes = copy ? 0 : 1 << 20;
+    SKEP_ASSERT_OK_AND_ASSIGN(const CompactionResult result, RunCompaction(posix_, request));
+    EXPECT_EQ(result.bytes.copied, copy ? result.bytes.total : 0);
+    EXPECT_EQ(orc::HasUnreliableDecimalBounds(TailOf(result.plan.base)), copy);
+    EXPECT_EQ(Rows("2:::"), Rows("2:::", "8:::"));
+  }
+}
+
 TEST_F(StripePlanTest, RewritesOneBucketOnManyThreadsAndReportsOnTheCallingOne) {
   const Properties small_groups = {{"orc.row.index.stride", "1000"}};
   Write("delta_1_1", Numbered(1, 110'000), small_groups);  // more than one slice
