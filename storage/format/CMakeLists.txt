@@ -22,3 +22,12 @@ skep_module(storage_format PROFILE arrow SOURCES *.cc orc/*.cc orc/*/*.cc
              orc/read/read_text.cc orc/read/read_timestamps.cc orc/read/spread.cc
   PUBLIC skep::storage_base skep::storage_model skep::storage_fs skep::arrow
   PRIVATE skep::orc_proto absl::strings absl::time fmt::fmt ZLIB::ZLIB PkgConfig::libdeflate PkgConfig::zstd PkgConfig::lz4 Snappy::snappy)
+
+# Optional: without ISA-L, writing zlib blocks takes three times as long.
+find_library(SKEP_ISAL_LIBRARY isal)
+if(SKEP_ISAL_LIBRARY)
+  target_compile_definitions(skep_storage_format PRIVATE SKEP_HAVE_ISAL)
+  target_link_libraries(skep_storage_format PRIVATE "${SKEP_ISAL_LIBRARY}")
+else()
+  message(STATUS "ISA-L (libisal-dev) not found: zlib compression will be slower")
+endif()

@@ -7,6 +7,9 @@
 #include <algorithm>
 
 #include <lz4.h>
+#ifdef SKEP_HAVE_ISAL
+#include <isa-l/igzip_lib.h>
+#endif
 
 #include "storage/base/status_macros.h"
 #include "storage/model/errors.h"
@@ -28,6 +31,31 @@ void AppendHeader(size_t length, bool stored, std::string* out) {
                                     static_cast<char>(word >> 16 & 0xff)};
   out->append(bytes, kHeaderBytes);
 }
+
+#ifdef SKEP_HAVE_ISAL
+// ISA-L takes a third of libdeflate's time for about the same size, except on small blocks.
+constexpr size_t kMinIsalBlock = 32 << 10;
+
+// Returns 0 if the result does not fit in `room`.
+size_t DeflateWithIsal(std::string_view block, char* out, size_t room) {
+  struct Workspace {
+    isal_zstream stream;
+    uint8_t level_buffer[ISAL_DEF_LVL2_DEFAULT];
+  };
+  thread_local const auto workspace = std::make_unique<Workspace>();
+  isal_zstream& stream = workspace->stream;
+  isal_deflate_stateless_init(&stream);
+  stream.level = 2;
+  stream.level_buf = workspace->level_buffer;
+  stream.level_buf_size = sizeof(workspace->level_buffer);
+  stream.next_in = reinterpret_cast<uint8_t*>(const_cast<char*>(block.data()));  // only read
+  stream.avail_in = static_cast<uint32_t>(block.size());
+  stream.next_out = reinterpret_cast<uint8_t*>(out);
+  stream.avail_out = static_cast<uint32_t>(room);
+  stream.end_of_stream = 1;
+  return isal_deflate_stateless(&stream) == COMP_OK ? stream.total_out : 0;
+}
+#endif
 
 }  // namespace
 
@@ -62,6 +90,9 @@ absl::StatusOr<size_t> BlockCompressor::Compress(std::string_view block) {
     case Compression::kNone:
       return 0;
     case Compression::kZlib:
+#ifdef SKEP_HAVE_ISAL
+      if (block.size() >= kMinIsalBlock) return DeflateWithIsal(block, scratch_.get(), room);
+#endif
       if (contexts_->deflate == nullptr)
         return MakeError(ErrorReason::kInternal, "libdeflate cannot start");
       return libdeflate_deflate_compress(
