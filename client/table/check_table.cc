@@ -7,6 +7,7 @@
 
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/compact/manifest.h"
 #include "storage/compact/skipped_files.h"
 #include "storage/model/errors.h"
 #include "storage/table/schema_inference.h"
@@ -76,6 +77,22 @@ class TableChecker {
     }
   }
 
+  // Readers skip such a file: Hive writes them for empty buckets, but so does an interrupted copy.
+  absl::Status RecordEmptyFiles(const std::string& dir, const acid::Selection& selection) {
+    std::vector<std::string> live;
+    if (selection.base) live.push_back(selection.base->name.name);
+    for (const acid::AcidDir& delta : selection.deltas) live.push_back(delta.name.name);
+    SKEP_ASSIGN_OR_RETURN(const compact::Manifest files, compact::ListInputFiles(fs_, dir, live));
+    for (const auto& [name, size] : files) {
+      if (size > 0 || acid::ParseFileName(fs::BaseName(name)).kind != acid::FileKind::kBucket)
+        continue;
+      const std::string path = fs::JoinPath(dir, name);
+      report_.warnings.push_back(
+          {path, Printable(path) + " is empty; if it had rows, restore it from a backup"});
+    }
+    return absl::OkStatus();
+  }
+
   absl::Status CheckPartition(const std::string& partition) {
     const std::string dir = local_.PathOf(partition);
     SKEP_ASSIGN_OR_RETURN(const acid::Listing listing, table::ListDirectory(fs_, dir));
@@ -90,6 +107,7 @@ class TableChecker {
       RecordDamagedDeltas(dir, *selection);
       return scan.status();
     }
+    Record(dir, RecordEmptyFiles(dir, *selection));
     inference_.Add(dir, (*scan)->sources());
     for (const auto& [bucket, files] : (*scan)->sources())
       CheckBucket(dir, files, options.time_defaults);

@@ -23,14 +23,17 @@ bool HasAbortedOutput(const acid::Listing& listing,
   });
 }
 
-// An empty mount point must not pass for a table without aborted files.
-bool LooksMounted(const TableSurvey& survey, const TableFacts& facts) {
-  const auto is_there = [&](const std::string& partition) { return survey.contains(partition); };
-  const auto has_content = [](const auto& entry) {
-    return !entry.second.listing.dirs.empty() || entry.second.has_trash;
-  };
-  return std::ranges::all_of(facts.partitions, is_there) &&
-         std::ranges::any_of(survey, has_content);
+// The table's directory or those of its partitions, where they are missing or empty. An unmounted
+// filesystem looks like that, so they say nothing about which files exist.
+std::vector<std::string> EmptyDirectories(const TableSurvey& survey, const TableFacts& facts) {
+  if (survey.empty()) return {facts.table.location};
+  std::vector<std::string> dirs;
+  for (const std::string& partition : facts.partitions) {
+    const auto found = survey.find(partition);
+    if (found == survey.end() || found->second.is_empty)
+      dirs.push_back(DirectoryOf(facts.table, partition));
+  }
+  return dirs;
 }
 
 // The trash stays while it may be needed to undo a compaction that missed an input.
@@ -81,8 +84,13 @@ bool Sweeper::IsDue(const state::SweepTarget& target, const Visit& last) const {
   std::chrono::milliseconds period = std::chrono::hours(1);
   if (options_.trash_retention.count() > 0) period = std::min(period, options_.trash_retention);
   if (!last.aging.empty()) period = std::min(period, options_.aborted_retention);
+  const auto has_filled = [this](const std::string& dir) {
+    const auto entries = fs_.List(dir);
+    return entries.ok() && !entries->empty();
+  };
   return target.suspended_at || !last.problem.empty() ||
-         target.aborted_write_ids != last.aborted_count || now >= last.began + period;
+         target.aborted_write_ids != last.aborted_count || now >= last.began + period ||
+         std::ranges::any_of(last.empty_dirs, has_filled);
 }
 
 void Sweeper::VisitNext() {
@@ -114,6 +122,7 @@ void Sweeper::Conclude(const state::SweepTarget& target,
                        const TableFacts& facts) {
   Visit& visit = visits_[target.id];
   visit.aborted_count = target.aborted_write_ids;
+  if (survey.ok()) visit.empty_dirs = EmptyDirectories(*survey, facts);
   const absl::Status suspension = JudgeSurvey(fs_, target, survey, facts.table, facts.txns);
   if (!suspension.ok()) visit.free_of_aborted_outputs = false;
   absl::Status problem = suspension.ok() ? survey.status() : suspension;
@@ -182,7 +191,7 @@ IdSet Sweeper::TakeExpiredAborts(const TableSurvey& survey,
   IdSet expired;
   if (!visit.aging.empty()) {
     if (visit.began < visit.aging_since + options_.aborted_retention) return {};
-    if (!LooksMounted(survey, facts)) return {};
+    if (!visit.empty_dirs.empty()) return {};
     acid::Listing all;
     for (const auto& [partition, found] : survey) {
       all.dirs.insert(all.dirs.end(), found.listing.dirs.begin(), found.listing.dirs.end());

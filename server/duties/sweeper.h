@@ -15,7 +15,8 @@ namespace skep::duties {
 
 // Table upkeep that needs no compaction. Each visit lists a whole table, suspends or resumes it
 // (table_survey.h), removes aborted directories, expires the trash and forgets aborted write ids.
-// A table is visited at the start, after new aborts, while it is suspended, and at least hourly.
+// A table is visited at the start, after new aborts, while it is suspended, when an empty directory
+// fills, and at least hourly.
 //
 // Must share a single-threaded executor with the cleaner. Start and Stop are thread-safe.
 class Sweeper {
@@ -41,6 +42,7 @@ class Sweeper {
     MonoTime not_before{};  // keeps a large table from being listed back to back
     int64_t aborted_count = -1;
     bool free_of_aborted_outputs = false;
+    std::vector<std::string> empty_dirs;  // each may be a mount point that is not mounted yet
     IdSet aging;  // write ids that were already aborted at `aging_since`
     MonoTime aging_since{};
     std::string problem;  // last one logged

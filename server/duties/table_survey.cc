@@ -16,7 +16,7 @@ namespace skep::duties {
 namespace {
 
 SurveyedDirectory SurveyLeaf(const std::vector<fs::DirEntry>& entries) {
-  SurveyedDirectory found;
+  SurveyedDirectory found{.is_empty = entries.empty()};
   for (const fs::DirEntry& entry : entries) {
     if (entry.kind != fs::EntryKind::kDirectory) continue;
     found.has_trash |= entry.name == acid::kTrashDir;

@@ -17,6 +17,7 @@ namespace skep::duties {
 
 struct SurveyedDirectory {
   acid::Listing listing;  // names of bases and deltas only
+  bool is_empty = false;
   bool has_trash = false;
   bool has_temporary = false;
 };

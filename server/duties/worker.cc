@@ -9,7 +9,6 @@
 #include "storage/base/log.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
-#include "storage/compact/replacement.h"
 #include "storage/model/errors.h"
 
 namespace skep::duties {
@@ -93,10 +92,6 @@ void Worker::Work(const state::ClaimedCompaction& claimed) {
        {"txn_id", row_.txn.value()},
        {"highest_write_id", row_.highest_write_id.value()}});
   RemoveAbandonedWork(fs_, request.directory, claimed.txns);
-  // Another output on top would make the damage harder to undo. Listing errors are the job's.
-  const auto unmerged =
-      compact::FindUnmerged(fs_, request.directory, request.write_ids, request.visibility);
-  if (unmerged.ok() && !unmerged->empty()) return Conclude(unmerged->front().problem, request);
   Conclude(options_.merge(fs_, request), request);
 }
 
@@ -110,7 +105,7 @@ void Worker::Conclude(const absl::StatusOr<compact::CompactionResult>& result,
                   MessageOf(result.status()));
   }
   if (result->plan.outcome == compact::PlanOutcome::kNothing) {
-    return GiveUp(CompactionState::kRefused, result->plan.because, /*nothing_to_do=*/true);
+    return GiveUp(CompactionState::kRefused, result->plan.because, !result->plan.held_back);
   }
   unpublished_.clear();
   if (request.naming == OutputNaming::kHive4) {

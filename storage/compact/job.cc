@@ -12,6 +12,7 @@
 #include "storage/base/text.h"
 #include "storage/compact/input_check.h"
 #include "storage/compact/inputs.h"
+#include "storage/compact/replacement.h"
 #include "storage/compact/row_output.h"
 #include "storage/compact/stripe_plan.h"
 #include "storage/compact/verify.h"
@@ -32,6 +33,7 @@ constexpr size_t kMaxDeleteMergeThreads = 2;
 struct Prepared {
   Plan plan;
   acid::Selection inputs;
+  bool has_obsolete = false;
   Manifest empty_originals;  // replaced by a base without being read
   // Output of an earlier attempt under the same transaction: nobody else can see it.
   std::vector<std::string> own_leftovers;
@@ -56,6 +58,7 @@ absl::StatusOr<Prepared> LookAndPlan(fs::FileSystem& fs, const CompactionRequest
                         acid::SelectDirectories(listing, view, request.visibility));
   SKEP_ASSIGN_OR_RETURN(prepared.plan,
                         MakePlan(request.type, request.txn, listing, selection, view, options));
+  prepared.has_obsolete = !selection.obsolete.empty();
   if (prepared.plan.outcome != PlanOutcome::kMerge) return prepared;
   if (request.type == CompactionType::kRebalance) {
     SKEP_RETURN_IF_ERROR(
@@ -122,6 +125,13 @@ class Job {
                        {{"field", "buckets"}});
     }
     SKEP_ASSIGN_OR_RETURN(prepared_, LookAndPlan(fs_, request_));
+    if (prepared_.has_obsolete) {
+      // Another output would make the loss harder to undo. Errors here concern obsolete files,
+      // which the cleaner may be removing, and are for it to report.
+      const auto unmerged =
+          FindUnmerged(fs_, request_.directory, request_.write_ids, request_.visibility);
+      if (unmerged.ok() && !unmerged->empty()) return unmerged->front().problem;
+    }
     if (plan_.outcome != PlanOutcome::kMerge) return absl::OkStatus();
     merge_ = {.columns = request_.columns,
               .write_ids = request_.write_ids,

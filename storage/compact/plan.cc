@@ -174,6 +174,15 @@ absl::StatusOr<Plan> MakePlan(CompactionType type,
                                   selection.obsolete.size(),
                                   selection.aborted.size());
     }
+    plan.held_back = std::ranges::any_of(listing.dirs, [&](const acid::AcidDir& dir) {
+      return dir.name.min_write_id > 0 && dir.name.min_write_id - 1 > write_ids.ids.high;
+    });
+    if (plan.held_back) {
+      plan.because += fmt::format(
+          "; later writes cannot be compacted while write id {} is open (see `skepctl show "
+          "transactions`)",
+          write_ids.ids.high + 1);
+    }
     return plan;
   }
   NameOutputs(selection, options.naming, &plan);

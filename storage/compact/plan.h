@@ -58,6 +58,7 @@ struct Plan {
   std::string delete_delta;
   std::vector<std::string> inputs;    // directories and originals that are read, in selection order
   std::vector<std::string> left_out;  // batches that the highest write id falls into (OUT-15)
+  bool held_back = false;             // nothing to merge, but later writes lie behind an open one
   std::vector<BucketPlan> buckets;    // by PlanStripes
   CompactionBytes bytes;              // expected, by PlanStripes
 };

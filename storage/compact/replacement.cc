@@ -24,10 +24,19 @@ struct ObsoletePath {
 struct Witness {
   const acid::AcidDir* dir = nullptr;
   std::optional<Manifest> manifest;
+  bool has_files = true;
+
+  // No commit stands behind a delta without `_vN`: it may be an interrupted copy, or half of a
+  // pair.
+  bool CoversByName(const ObsoletePath& path) const {
+    if (path.dir == nullptr || !acid::Covers(dir->name, path.dir->name)) return false;
+    return dir->name.kind == acid::DirKind::kBase || !dir->name.visibility.is_none() ||
+           path.unread.empty() || (has_files && dir->name.kind == path.dir->name.kind);
+  }
 
   // Strikes the files that the manifest lists from `path`.
   bool VouchFor(ObsoletePath& path) const {
-    if (!manifest) return path.dir != nullptr && acid::Covers(dir->name, path.dir->name);
+    if (!manifest) return CoversByName(path);
     std::erase_if(path.unread, [&](const auto& file) {
       const auto listed = manifest->find(file.first);
       return file.second == 0 || (listed != manifest->end() && listed->second == file.second);
@@ -52,7 +61,8 @@ absl::StatusOr<std::vector<Witness>> LoadWitnesses(fs::FileSystem& fs,
   for (const acid::AcidDir* candidate : dirs) {
     if (candidate->name.statement) continue;  // one statement's delta replaces nothing
     SKEP_ASSIGN_OR_RETURN(auto manifest, ReadManifest(fs, fs::JoinPath(dir, candidate->name.name)));
-    witnesses.push_back({candidate, std::move(manifest)});
+    const absl::StatusOr<Manifest> files = ListInputFiles(fs, dir, {candidate->name.name});
+    witnesses.push_back({candidate, std::move(manifest), files.ok() && !files->empty()});
   }
   return witnesses;
 }

@@ -6,7 +6,8 @@
 // A path is replaced if a live or replaced directory vouches for it:
 //   - an output with a manifest vouches for the files that it lists, by path and size;
 //   - a directory without one (an overwrite, or another compactor's output) vouches for the bases
-//     and deltas in its write-id range, but never for original files.
+//     and deltas in its write-id range, but never for original files. A delta without `_vN`
+//     must hold files, and vouches only for deltas of its own kind.
 
 #include <string>
 #include <vector>

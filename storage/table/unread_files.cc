@@ -114,9 +114,9 @@ absl::StatusOr<std::vector<UnreadFile>> FindUnreadFiles(fs::FileSystem& fs,
     SKEP_ASSIGN_OR_RETURN(const bool data, MayHoldData(fs, dir, {.name = judged.name}));
     if (!data) continue;
     found.push_back({path, "is " + judged.because});
-    if (judged.verdict != acid::Verdict::kObsolete) continue;
-    found.back().behind_base = true;
-    found.back().advice = "If it was added after that base was written, load it into the table";
+    found.back().behind_base = judged.verdict == acid::Verdict::kObsolete;
+    found.back().advice =
+        "If it holds rows that the base lacks, load it into the table; if not, move it out";
   }
   return found;
 }
@@ -139,7 +139,12 @@ absl::StatusOr<std::vector<UnreadFile>> FindFilesOutsidePartitions(
       const std::string path = fs::JoinPath(dir, entry.name);
       if (leaves.contains(path) || levels.contains(path)) continue;
       SKEP_ASSIGN_OR_RETURN(const bool data, MayHoldData(fs, dir, entry));
-      if (data) found.push_back({path, "is outside the table's partitions"});
+      if (data) {
+        found.push_back({.path = path,
+                         .reason = "is outside the table's partitions",
+                         .advice = "Unless it belongs to an open or aborted write, load it into "
+                                   "the table or move it out"});
+      }
     }
   }
   return found;

@@ -226,6 +226,12 @@ absl::StatusOr<CompactionRow> State::Cancel(CompactionId id, Now now, Unit& unit
   CompactionRow cancelled = *row;
   cancelled.state = CompactionState::kCancelled;
   cancelled.end_time = now.wall;
+  if (!row->txn.is_none() &&
+      NamingOf(*s.registry.Find(row->table), s.options) == OutputNaming::kHive3) {
+    cancelled.error =
+        "a Hive 3 output that the worker completes before it notices stays in use; the next "
+        "compaction cleans its inputs";
+  }
   s.FinishRow(cancelled, CompactionState::kCancelled, now, unit);
   if (!cancelled.txn.is_none()) {
     s.EndTxn(

@@ -119,6 +119,20 @@ TEST_F(LocalTables, CompactedCopyHasTheSameRowsAndIds) {
   EXPECT_TRUE(world.server.seen.empty());
 }
 
+TEST_F(LocalTables, RowsHiddenByAnEmptyDeltaStopCompactDir) {
+  Load(kSimple);
+  stdfs::create_directory(table / "delta_0000001_0000006");
+  ExpectProblem(table, "delta_0000004_0000004_0000");
+  ExpectRefusal("delta_0000001_0000006", {"--ddl", ddl});
+}
+
+TEST_F(LocalTables, CheckNamesABucketFileWithoutBytes) {
+  Load(kSimple);
+  stdfs::resize_file(table / "delta_0000004_0000004_0000/bucket_00000_0", 0);
+  EXPECT_EQ(world.Run({"check", table, "--json"}), kDone);
+  EXPECT_THAT(world.out, HasSubstr("delta_0000004_0000004_0000/bucket_00000_0 is empty"));
+}
+
 TEST_F(LocalTables, CompactDirFollowsTheWriteIdList) {
   Load("4.1.0/j-streaming/4-closed");  // one delta, write ids 1 to 5
   ExpectRefusal("open write id 3", {"--write-ids", "d.t:5:3:3:"});

@@ -219,6 +219,19 @@ TEST_F(SchedulingTest, ARebalanceLosesToAnUpdateThatTookNoLock) {
   EXPECT_THAT(world_.Names("t"), SizeIs(4));
 }
 
+TEST_F(SchedulingTest, WritesBehindAnOpenOneAreNotNothingToDo) {
+  world_.CreateTable("u");
+  world_.Allocate(world_.Open(), "u");
+  for (const bool nothing_to_do : {true, false}) {
+    world_.Enqueue("u", "", CompactionType::kMajor);
+    Work({});
+    EXPECT_EQ(Newest().state, CompactionState::kRefused);
+    EXPECT_EQ(Newest().nothing_to_do, nothing_to_do);
+    world_.InsertOne("u");
+  }
+  EXPECT_THAT(Newest().error, HasSubstr("write id 1 is open"));
+}
+
 TEST_F(SchedulingTest, RefusesImpossibleRebalances) {
   EXPECT_THAT(Request({.buckets = 2}), HasReason(ErrorReason::kInvalidRequest));
   EXPECT_THAT(Request({.type = CompactionType::kRebalance, .buckets = 4097}),

@@ -106,6 +106,29 @@ TEST_F(SweeperTest, ForgetsNothingOnAnEmptyMountPoint) {
   EXPECT_EQ(ViewOf("t").write_ids.ids.aborted, IdSet({2}));
 }
 
+TEST_F(SweeperTest, ForgetsNothingWhileAPartitionIsAnEmptyMountPoint) {
+  world_.CreateTable("p", "k int");
+  world_.InsertOne("p", "k=1");
+  world_.InsertOne("p", "k=2");
+  AbortOneWrite("p", "k=2");
+  std::filesystem::rename(world_.Dir("p", "k=2"), world_.root / "away");
+  std::filesystem::create_directory(world_.Dir("p", "k=2"));
+  SweepFor(hours(50));
+  EXPECT_EQ(ViewOf("p").write_ids.ids.aborted, IdSet({3}));
+}
+
+TEST_F(SweeperTest, ChecksAnEmptyMountPointOnceItFills) {
+  const StoredState backup = world_.port.stored();
+  world_.InsertOne("t");
+  std::filesystem::rename(world_.Dir("t"), world_.root / "away");
+  std::filesystem::create_directory(world_.Dir("t"));
+  RestartOn(backup);
+  world_.executor.PostAt(world_.clock.MonoNow() + minutes(1),
+                         [&] { std::filesystem::rename(world_.root / "away", world_.Dir("t")); });
+  SweepFor(minutes(11));
+  EXPECT_THAT(TryToWrite("t"), HasReason(ErrorReason::kTableAheadOfStore));
+}
+
 TEST_F(SweeperTest, HonorsNoCleanup) {
   world_.CreateTable("kept", "", {{"NO_CLEANUP", "true"}});
   AbortOneWrite("kept");

@@ -252,6 +252,16 @@ TEST_F(CleanTest, RemovesAnOlderOutputAfterTheInputsThatItVouchesFor) {
   EXPECT_THAT(NamesOf(second.removed), ElementsAre("delta_1_1_0", "base_2_v5", "delta_3_3_0"));
 }
 
+TEST_F(CleanTest, AnEmptyDeltaOrHalfAPairProvesNothing) {
+  Make({"delta_1_1_0", "delete_delta_2_2_0", "delete_delta_1_3"});
+  std::filesystem::create_directory(root_ / "delta_1_3");
+  SKEP_ASSERT_OK_AND_ASSIGN(const CleanReport report, Clean(posix_, AfterTxn7()));
+  EXPECT_THAT(report.removed, IsEmpty());
+  Make({"delta_1_3"});
+  ASSERT_THAT(Clean(posix_, AfterTxn7()), IsOk());
+  EXPECT_THAT(OnDisk(), ElementsAre("delete_delta_1_3", "delta_1_3"));
+}
+
 TEST_F(CleanTest, RemovesNothingIfTheManifestIsDamaged) {
   Make({"delta_1_1_0", "base_3_v7"});
   std::ofstream(root_ / "base_3_v7/_skep_inputs") << "skep-inputs 1\nnonsense\n";
