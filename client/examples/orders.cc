@@ -150,6 +150,7 @@ void Print(const std::string& title, const std::vector<std::string>& lines) {
 std::vector<std::string> FilesBelow(const std::string& location) {
   std::vector<std::string> files;
   for (const auto& entry : std::filesystem::recursive_directory_iterator(location)) {
+    if (entry.path().string().find("/.skep-trash/") != std::string::npos) continue;
     if (entry.is_regular_file())
       files.push_back(entry.path().lexically_relative(location).string());
   }

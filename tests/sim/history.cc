@@ -319,6 +319,8 @@ void History::SawTxns(TxnId id, const TxnSnapshot& snapshot) {
   ++counts_.lists;
   TxnSnapshot expected = snapshot;
   expected.ids = model_.TxnsAt(snapshot.seq);
+  expected.ids.aborted =
+      expected.ids.aborted.Without(model_.Unlistable().Without(snapshot.ids.aborted));
   if (!(expected.ids == snapshot.ids)) {
     report_(fmt::format("transaction {} was given the snapshot {}: {}, it is {}",
                         id.value(),

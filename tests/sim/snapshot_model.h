@@ -39,6 +39,15 @@ class SnapshotModel {
     tables_[table].partitions.emplace(name, unit);
   }
 
+  void Compacts(TxnId txn) { compactors_.Add(txn.value()); }
+  void AbortsCleaned(TxnId up_to) { cleaned_aborts_ = up_to; }
+  // The transactions that a snapshot need not list if they aborted.
+  IdSet Unlistable() const {
+    IdSet ids;
+    ids.AddRange(1, cleaned_aborts_.value());
+    return ids.Without(compactors_);
+  }
+
   bool IsOpen(TxnId txn) const;
   ValidIds TxnsAt(CommitSeq seq) const;
   ValidIds WriteIdsAt(TableId table, CommitSeq seq) const;
@@ -68,6 +77,8 @@ class SnapshotModel {
   static ValidIds ListAt(const Lives& lives, CommitSeq seq);
 
   Lives txns_;
+  IdSet compactors_;
+  TxnId cleaned_aborts_;
   std::map<TableId, Lives> write_ids_;
   std::map<TxnId, std::vector<std::pair<TableId, WriteId>>> owned_;
   std::map<TxnId, std::set<TableId>> touched_;

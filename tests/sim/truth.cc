@@ -112,6 +112,7 @@ void Truth::TellOfTables(const Effects& effects) {
 void Truth::TellModel(const Effects& effects, const CounterRow& before) {
   const CommitSeq unit = state_.counters.seq;
   TellOfTables(effects);
+  model_->AbortsCleaned(state_.counters.cleaned_aborts);
   std::set<TxnId> ending;
   for (const Effect& effect : effects) {
     if (const auto* end = std::get_if<EraseTxn>(&effect)) ending.insert(end->id);
@@ -119,6 +120,7 @@ void Truth::TellModel(const Effects& effects, const CounterRow& before) {
   for (const Effect& effect : effects) {
     if (const auto* txn = std::get_if<Put<TxnRow>>(&effect)) {
       model_->Opened(txn->row.id, unit);
+      if (txn->row.type == TxnType::kCompaction) model_->Compacts(txn->row.id);
     } else if (const auto* id = std::get_if<Put<WriteIdRow>>(&effect)) {
       model_->Allocated(id->row.table, id->row.write_id, id->row.txn, unit);
     } else if (const auto* component = std::get_if<Put<ComponentRow>>(&effect)) {
