@@ -43,7 +43,7 @@ class Sweeper {
     int64_t aborted_count = -1;
     bool free_of_aborted_outputs = false;
     std::vector<std::string> empty_dirs;  // each may be a mount point that is not mounted yet
-    IdSet aging;  // write ids that were already aborted at `aging_since`
+    IdSet aging;                          // write ids that were already aborted at `aging_since`
     MonoTime aging_since{};
     std::string problem;  // last one logged
   };

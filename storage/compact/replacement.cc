@@ -18,7 +18,7 @@ namespace {
 struct ObsoletePath {
   acid::Removal removal;
   const acid::AcidDir* dir = nullptr;  // null for originals
-  Manifest unread;  // its files that no manifest has listed so far
+  Manifest unread;                     // its files that no manifest has listed so far
 };
 
 struct Witness {

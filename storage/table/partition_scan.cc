@@ -62,6 +62,7 @@ absl::Status CheckPartitionSpelling(const std::string& table_dir,
                                     const std::vector<std::string>& partitions,
                                     const std::vector<Column>& partition_columns) {
   std::vector<std::string> columns;
+  columns.reserve(partition_columns.size());
   for (const Column& column : partition_columns) columns.push_back(AsciiLower(column.name));
   for (const std::string& partition : partitions) {
     if (partition.empty()) continue;
@@ -121,6 +122,7 @@ absl::StatusOr<std::vector<Column>> DetectPartitionColumns(fs::FileSystem& fs,
                                                            const std::string& table_dir) {
   SKEP_ASSIGN_OR_RETURN(const std::vector<std::string> names, DeepestChain(fs, table_dir, 0));
   std::vector<Column> columns;
+  columns.reserve(names.size());
   for (const std::string& name : names) columns.push_back({.name = name});
   return columns;
 }

@@ -31,8 +31,8 @@ const pb::DescriptorPool* CompileProtos() {
 }
 
 const pb::DescriptorPool& CurrentProtos() {
-  static const pb::DescriptorPool* const kPool = CompileProtos();
-  return *kPool;
+  static const pb::DescriptorPool* const pool = CompileProtos();
+  return *pool;
 }
 
 // The text of a declaration has its name, number, types, cardinality and options.

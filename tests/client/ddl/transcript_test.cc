@@ -39,8 +39,8 @@ TEST(Transcript, EveryOutputFormatGivesTheSameColumns) {
       (R"json({"resultset":[{"createtab_stmt":"CREATE TABLE t(a int COMMENT 'x | y',"},)json"
        R"json({"createtab_stmt":"b array<int>)"}]})json"),
       "<resultset>\n" + FramedRows("  <result createtab_stmt=\"", "\"/>") + "</resultset>\n",
-      "<result>\n<createtab_stmt>CREATE TABLE t(a int COMMENT &apos;x | y&apos;, b "
-      "array&lt;int&gt;)</createtab_stmt>\n</result>\n",
+      ("<result>\n<createtab_stmt>CREATE TABLE t(a int COMMENT &apos;x | y&apos;, b "
+       "array&lt;int&gt;)</createtab_stmt>\n</result>\n"),
       "OK\n" + plain + "Time taken: 0.1 seconds, Fetched: 3 row(s)\n",
       "\xEF\xBB\xBF" + plain,
       FramedRows("\xC2\xA0", ""),
