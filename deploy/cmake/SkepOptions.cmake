@@ -6,9 +6,8 @@ target_compile_options(skep_options INTERFACE -Wall -Wextra -Wno-missing-field-i
 if(CMAKE_CXX_COMPILER_ID MATCHES "Clang")
   target_compile_options(skep_options INTERFACE -Wthread-safety)
 else()
-  # GCC takes the files of a unity batch for headers, and by default collects its garbage more often than pays.
+  # GCC takes the files of a unity batch for headers.
   target_compile_options(skep_options INTERFACE -Wno-subobject-linkage)
-  add_compile_options(--param=ggc-min-heapsize=786432)
 endif()
 
 # Libraries and programs can share a precompiled header only if they agree on these flags and on fmt's macros.
