@@ -120,7 +120,11 @@ void Drop(World& world, Actor& actor, client::Session& session, const TableName&
       actor.name(),
       (*txn)->id(),
       (*txn)->snapshot(),
-      [core] { return core->CheckLease().ok(); },
+      // Weak, or the history would keep the session alive after its executors are gone.
+      [weak = std::weak_ptr(core)] {
+        const auto held = weak.lock();
+        return held != nullptr && held->CheckLease().ok();
+      },
       at_least);
   client::LockOptions wait;
   wait.wait = seconds(20);
