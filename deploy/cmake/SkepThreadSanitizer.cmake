@@ -6,6 +6,8 @@ add_compile_options(-U__SANITIZE_THREAD__)
 # is defined after this.
 add_library(skep_tsan_sync STATIC "${CMAKE_SOURCE_DIR}/tests/testing/tsan_sync.cc")
 target_link_libraries(skep_tsan_sync PUBLIC absl::synchronization)
+# The linker also wraps references from shared libraries, and rejects those to a hidden symbol.
+set_target_properties(skep_tsan_sync PROPERTIES CXX_VISIBILITY_PRESET default)
 link_libraries("$<BUILD_INTERFACE:skep_tsan_sync>")
 set(mutex _ZN4absl7debian35Mutex)
 set(notification 4absl7debian312Notification)
