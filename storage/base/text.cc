@@ -2,11 +2,19 @@
 
 #include <charconv>
 
+#include <absl/strings/ascii.h>
+#include <absl/strings/escaping.h>
+#include <absl/strings/match.h>
+#include <absl/strings/str_join.h>
+
 namespace skep {
 
 namespace {
 
 constexpr char kHexDigits[] = "0123456789abcdef";
+
+// Debian's Abseil has a string_view of its own.
+absl::string_view ToAbsl(std::string_view text) { return {text.data(), text.size()}; }
 
 // Length of the valid UTF-8 sequence at the start of `bytes`, 0 if there is none.
 size_t Utf8SequenceLength(std::string_view bytes) {
@@ -49,16 +57,10 @@ std::optional<double> ParseDouble(std::string_view text) {
   return value;
 }
 
-std::string AsciiLower(std::string_view text) {
-  std::string lower(text);
-  for (char& c : lower) {
-    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
-  }
-  return lower;
-}
+std::string AsciiLower(std::string_view text) { return absl::AsciiStrToLower(ToAbsl(text)); }
 
 bool AsciiEqualsIgnoreCase(std::string_view a, std::string_view b) {
-  return a.size() == b.size() && AsciiLower(a) == AsciiLower(b);
+  return absl::EqualsIgnoreCase(ToAbsl(a), ToAbsl(b));
 }
 
 std::vector<std::string_view> SplitText(std::string_view text, char separator) {
@@ -75,12 +77,7 @@ std::vector<std::string_view> SplitText(std::string_view text, char separator) {
 }
 
 std::string JoinText(std::span<const std::string> parts, std::string_view separator) {
-  std::string joined;
-  for (size_t i = 0; i < parts.size(); ++i) {
-    if (i > 0) joined += separator;
-    joined += parts[i];
-  }
-  return joined;
+  return absl::StrJoin(parts.begin(), parts.end(), ToAbsl(separator));
 }
 
 std::string_view TrimBlanks(std::string_view text) {
@@ -121,34 +118,9 @@ std::string Printable(std::string_view bytes) {
   return out;
 }
 
-std::string BytesToHex(std::string_view bytes) {
-  std::string hex;
-  hex.reserve(bytes.size() * 2);
-  for (const char c : bytes) {
-    const auto byte = static_cast<uint8_t>(c);
-    hex += kHexDigits[byte >> 4];
-    hex += kHexDigits[byte & 0xF];
-  }
-  return hex;
-}
+std::string BytesToHex(std::string_view bytes) { return absl::BytesToHexString(ToAbsl(bytes)); }
 
-std::string Base64Encode(std::string_view bytes) {
-  constexpr char kAlphabet[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-  std::string out;
-  out.reserve((bytes.size() + 2) / 3 * 4);
-  for (size_t i = 0; i < bytes.size(); i += 3) {
-    const size_t left = bytes.size() - i;
-    const auto byte = [&](size_t k) {
-      return k < left ? static_cast<uint32_t>(static_cast<uint8_t>(bytes[i + k])) : 0U;
-    };
-    const uint32_t group = byte(0) << 16 | byte(1) << 8 | byte(2);
-    out += kAlphabet[group >> 18 & 63];
-    out += kAlphabet[group >> 12 & 63];
-    out += left > 1 ? kAlphabet[group >> 6 & 63] : '=';
-    out += left > 2 ? kAlphabet[group & 63] : '=';
-  }
-  return out;
-}
+std::string Base64Encode(std::string_view bytes) { return absl::Base64Escape(ToAbsl(bytes)); }
 
 std::string MessageOf(const absl::Status& status) {
   return std::string(status.message().data(), status.message().size());

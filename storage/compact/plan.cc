@@ -243,40 +243,4 @@ std::vector<std::string> InputNames(const acid::Selection& selection) {
   return names;
 }
 
-std::string DescribePlan(const Plan& plan) {
-  std::string text =
-      fmt::format("{} compaction{}, up to write id {}: {}\n",
-                  CompactionTypeName(plan.type),
-                  plan.txn.is_none() ? "" : fmt::format(" by transaction {}", plan.txn.value()),
-                  plan.highest_write_id.value(),
-                  plan.because);
-  for (const std::string& name : plan.left_out) {
-    text += fmt::format("  left out: {} (a batch that is not resolved yet)\n", Printable(name));
-  }
-  if (plan.outcome != PlanOutcome::kMerge) return text;
-  for (const std::string& input : plan.inputs)
-    text += fmt::format("  input: {}\n", Printable(input));
-  for (const std::string* output : {&plan.base, &plan.delete_delta, &plan.delta}) {
-    if (!output->empty()) text += fmt::format("  output: {}\n", *output);
-  }
-  text +=
-      fmt::format("  {} bytes to copy, {} to rewrite\n", plan.bytes.copied, plan.bytes.rewritten);
-  for (const BucketPlan& bucket : plan.buckets) {
-    text += fmt::format("  bucket {}:\n", bucket.bucket);
-    for (const InputFilePlan& file : bucket.files) {
-      text += fmt::format("    {}\n", Printable(file.path));
-      for (size_t i = 0; i < file.stripes.size(); ++i) {
-        const StripePlan& stripe = file.stripes[i];
-        text += fmt::format("      stripe {}: {} rows, {} bytes: {} ({})\n",
-                            i,
-                            stripe.rows,
-                            stripe.bytes,
-                            stripe.action == StripeAction::kCopy ? "copy" : "merge",
-                            Printable(stripe.because));
-      }
-    }
-  }
-  return text;
-}
-
 }  // namespace skep::compact

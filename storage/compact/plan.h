@@ -91,7 +91,4 @@ acid::Selection InputsOf(CompactionType type, acid::Selection selection);
 // Originals, base and deltas, in that order.
 std::vector<std::string> InputNames(const acid::Selection& selection);
 
-// Several lines, for `explain` and logs.
-std::string DescribePlan(const Plan& plan);
-
 }  // namespace skep::compact

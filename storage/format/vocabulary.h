@@ -58,9 +58,4 @@ absl::StatusOr<std::shared_ptr<arrow::RecordBatch>> FromVocabulary(const arrow::
 // "base64:…", a union as {"tag": value}. Fractions of seconds without trailing zeros.
 void AppendJson(const arrow::Array& array, int64_t index, const HiveType& type, std::string* out);
 
-// A partition value (the unescaped text of the directory) as a typed JSON value, as Hive shows it.
-// Errors: kInvalidRequest where the text is not a value of the type.
-absl::StatusOr<std::string> PartitionValueJson(const std::optional<std::string>& value,
-                                               const HiveType& type);
-
 }  // namespace skep::format

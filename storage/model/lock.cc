@@ -27,13 +27,6 @@ bool ResourcesOverlap(const LockResource& a, const LockResource& b) {
   return a.partition.empty() || b.partition.empty() || a.partition == b.partition;
 }
 
-bool ResourceCovers(const LockResource& outer, const LockResource& inner) {
-  if (outer.database != inner.database) return false;
-  if (outer.table.empty()) return true;
-  if (outer.table != inner.table) return false;
-  return outer.partition.empty() || outer.partition == inner.partition;
-}
-
 std::string_view LockKindName(LockKind kind) {
   switch (kind) {
     case LockKind::kSharedRead:

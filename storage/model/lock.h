@@ -28,8 +28,6 @@ struct LockResource {
 
 // Same database and, at each level, equal or one of them absent (LCM-2).
 bool ResourcesOverlap(const LockResource& a, const LockResource& b);
-// `outer` names `inner` or something that contains it.
-bool ResourceCovers(const LockResource& outer, const LockResource& inner);
 
 std::string_view LockKindName(LockKind kind);     // "SHARED_READ", …
 std::string_view LockStateName(LockState state);  // "ACQUIRED", …

@@ -22,18 +22,6 @@ std::string_view TxnTypeName(TxnType type) {
   return "UNKNOWN";
 }
 
-std::string_view TxnStateName(TxnState state) {
-  switch (state) {
-    case TxnState::kOpen:
-      return "OPEN";
-    case TxnState::kCommitted:
-      return "COMMITTED";
-    case TxnState::kAborted:
-      return "ABORTED";
-  }
-  return "UNKNOWN";
-}
-
 std::string_view AbortCauseName(AbortCause cause) {
   switch (cause) {
     case AbortCause::kNone:

@@ -132,11 +132,6 @@ absl::StatusOr<Tail> ReadTail(const fs::RandomAccessFile& file, int64_t length);
 // be read of it, and nothing of that was checked against what could not.
 absl::Status ReadTailAsFar(const fs::RandomAccessFile& file, int64_t length, Tail* tail);
 
-// The writer's zone of a stripe ("" = none written), from its stripe footer.
-absl::StatusOr<std::string> ReadStripeWriterZone(const fs::RandomAccessFile& file,
-                                                 const Tail& tail,
-                                                 size_t stripe);
-
 // ---- Hive's ACID metadata in user_metadata ----
 
 struct AcidKey {

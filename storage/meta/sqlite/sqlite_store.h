@@ -79,7 +79,6 @@ class SqliteStore final : public MetaStore {
   absl::Status Recover();
   absl::Status PrepareUnits();
   absl::Status Checkpoint();
-  absl::Status WriteUnit(const std::vector<const Effect*>& net);
   absl::Status Commit();
   // Ends the open transaction without it. Returns `cause`, or worse if that fails.
   absl::Status RollBack(absl::Status cause);

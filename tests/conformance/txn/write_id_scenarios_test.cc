@@ -3,7 +3,7 @@
 #include <gmock/gmock.h>
 
 #include "storage/model/snapshot.h"
-#include "storage/model/snapshot_order.h"
+#include "tests/testing/snapshot_order.h"
 #include "tests/conformance/txn/world.h"
 
 namespace skep::conformance {

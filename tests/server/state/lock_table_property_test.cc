@@ -18,6 +18,14 @@
 namespace skep::state {
 namespace {
 
+// `outer` names `inner` or something that contains it.
+bool ResourceCovers(const LockResource& outer, const LockResource& inner) {
+  if (outer.database != inner.database) return false;
+  if (outer.table.empty()) return true;
+  if (outer.table != inner.table) return false;
+  return outer.partition.empty() || outer.partition == inner.partition;
+}
+
 struct ModelRequest {
   LockRequest request;
   bool granted = false;

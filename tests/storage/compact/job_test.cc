@@ -457,7 +457,7 @@ TEST_F(JobTest, PlansWithoutWriting) {
                             PlanCompaction(posix_, RequestFor(root_.path(), kMajor, 7, "3:::")));
   ASSERT_EQ(plan.buckets.size(), 1U);
   EXPECT_EQ(plan.buckets[0].files.size(), 4U);
-  EXPECT_THAT(DescribePlan(plan), HasSubstr("1 rows"));
+  EXPECT_EQ(plan.buckets[0].files.back().stripes.at(0).rows, 1U);
   EXPECT_EQ(NamesIn(root_.path()).size(), 4U);
 }
 

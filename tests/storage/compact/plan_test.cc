@@ -268,11 +268,11 @@ TEST(MakePlan, RebalancesALoneBase) {
   EXPECT_EQ(plan.base, "base_0000002_v0000007");
 }
 
-TEST(DescribePlan, SaysWhyThereIsNothingToDo) {
+TEST(MakePlan, SaysWhyThereIsNothingToDo) {
   SKEP_ASSERT_OK_AND_ASSIGN(const Plan plan,
                             PlanOf(CompactionType::kMajor, 7, {"delta_1_5"}, "5:5:5:"));
-  EXPECT_THAT(DescribePlan(plan), HasSubstr("there is no data"));
-  EXPECT_THAT(DescribePlan(plan), HasSubstr("left out: delta_1_5"));
+  EXPECT_THAT(plan.because, HasSubstr("there is no data"));
+  EXPECT_THAT(plan.left_out, ::testing::ElementsAre("delta_1_5"));
 }
 
 TEST(InputsOf, LeavesBaseAndOriginalsToAMajor) {

@@ -70,12 +70,13 @@ TEST_F(StripePlanTest, DescribesWhatBecomesOfEveryStripe) {
   ASSERT_EQ(plan.buckets.size(), 2U);
   EXPECT_EQ(plan.buckets[0].files.size(), 2U);
   EXPECT_TRUE(plan.buckets[1].files.at(0).holds_deletes);
-  const std::string bytes = std::to_string(StripeBytes("delta_1_1", 0).size());
-  EXPECT_THAT(DescribePlan(plan),
-              ::testing::AllOf(HasSubstr("MAJOR compaction by transaction 9, up to write id 2"),
-                               HasSubstr("output: base_0000002_v0000009"),
-                               HasSubstr("input: delete_delta_2_2"),
-                               HasSubstr("stripe 0: 10 rows, " + bytes + " bytes: merge")));
+  EXPECT_EQ(plan.highest_write_id, WriteId(2));
+  EXPECT_EQ(plan.base, "base_0000002_v0000009");
+  EXPECT_THAT(plan.inputs, ::testing::Contains("delete_delta_2_2"));
+  const StripePlan& stripe = plan.buckets[0].files[0].stripes.at(0);
+  EXPECT_EQ(stripe.rows, 10U);
+  EXPECT_EQ(stripe.bytes, StripeBytes("delta_1_1", 0).size());
+  EXPECT_EQ(stripe.action, StripeAction::kMerge);
 }
 
 TEST_F(StripePlanTest, MergesNeighbouringSmallStripes) {

@@ -1,6 +1,7 @@
 #include <set>
 
 #include "storage/base/text.h"
+#include "storage/format/orc/read/stripe.h"
 #include "storage/format/orc/tail.h"
 #include "storage/fs/posix_file_system.h"
 #include "tests/storage/format/fixtures.h"
@@ -101,12 +102,12 @@ void CompareTail(const json& expected, const fs::RandomAccessFile& file, const T
       EXPECT_EQ(tail.stripes[i].footer_length, stripe["footerLength"].get<uint64_t>());
       EXPECT_EQ(tail.stripes[i].rows, stripe["rows"].get<uint64_t>());
     }
-    const absl::StatusOr<std::string> zone = ReadStripeWriterZone(file, tail, i);
+    const absl::StatusOr<StripeLayout> layout = ReadStripeLayout(file, tail, i);
     if (expected.contains("error")) {
-      EXPECT_THAT(zone, HasReason(ErrorReason::kCorruptFile));
+      EXPECT_THAT(layout, HasReason(ErrorReason::kCorruptFile));
     } else {
-      ASSERT_THAT(zone, ::skep::testing::IsOk());
-      if (!zone->empty()) zones.insert(*zone);
+      ASSERT_THAT(layout, ::skep::testing::IsOk());
+      if (!layout->writer_zone.empty()) zones.insert(layout->writer_zone);
     }
   }
   if (expected.contains("writerTimezones")) {

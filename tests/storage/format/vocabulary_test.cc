@@ -179,47 +179,6 @@ TEST(AppendJson, WritesNestedValues) {
             "{\"a\":0,\"b\":6,\"c\":\"six\"}");
 }
 
-struct PartitionCase {
-  const char* type;
-  std::optional<std::string> value;
-  const char* json;  // nullptr: refused
-};
-
-TEST(PartitionValueJson, ShowsDirectoriesAsHiveDoes) {
-  const PartitionCase kCases[] = {
-      {"int", std::nullopt, "null"},
-      {"int", "-5", "-5"},
-      {"int", "2147483648", nullptr},
-      {"bigint", "10000000000", "10000000000"},
-      {"boolean", "true", "true"},
-      {"string", "a b", "\"a b\""},
-      {"string", "1", "\"1\""},
-      {"char(4)", "ab  ", "\"ab  \""},
-      {"char(4)", "ab", "\"ab  \""},
-      {"varchar(3)", "abc", "\"abc\""},
-      {"date", "2024-02-29", "\"2024-02-29\""},
-      {"date", "2023-02-29", nullptr},
-      {"timestamp", "2024-01-02 03:04:05", "\"2024-01-02 03:04:05\""},
-      {"timestamp", "2024-01-02 03:04:05.500", "\"2024-01-02 03:04:05.5\""},
-      {"decimal(10,2)", "0", "\"0\""},
-      {"decimal(10,2)", "0.5", "\"0.5\""},
-      {"decimal(10,2)", "1.25", "\"1.25\""},
-      {"decimal(10,2)", "1.255", nullptr},
-      {"double", "1.5", "1.5"},
-      {"int", "x", nullptr},
-      {"array<int>", "1", nullptr},
-  };
-  for (const PartitionCase& c : kCases) {
-    SCOPED_TRACE(std::string(c.type) + " " + c.value.value_or("NULL"));
-    const auto json = PartitionValueJson(c.value, Type(c.type));
-    if (c.json != nullptr) {
-      EXPECT_THAT(json, IsOkAndHolds(std::string(c.json)));
-    } else {
-      EXPECT_THAT(json, HasReason(ErrorReason::kInvalidRequest));
-    }
-  }
-}
-
 TEST(ToVocabulary, TakesEveryUnitOfTimestamps) {
   const int64_t kSecond = 1709251199;  // 2024-02-29 23:59:59
   for (const auto& [unit, factor] : std::vector<std::pair<arrow::TimeUnit::type, int64_t>>{

@@ -33,12 +33,5 @@ TEST(ResourcesOverlap, ComparesLevelByLevel) {
   EXPECT_FALSE(ResourcesOverlap(db, LockResource{"e", "", ""}));
 }
 
-TEST(ResourceCovers, WiderOrEqualOnly) {
-  EXPECT_TRUE(ResourceCovers({"d", "", ""}, {"d", "t", "k=1"}));
-  EXPECT_TRUE(ResourceCovers({"d", "t", "k=1"}, {"d", "t", "k=1"}));
-  EXPECT_FALSE(ResourceCovers({"d", "t", "k=1"}, {"d", "t", ""}));
-  EXPECT_FALSE(ResourceCovers({"d", "t", ""}, {"d", "", ""}));
-}
-
 }  // namespace
 }  // namespace skep

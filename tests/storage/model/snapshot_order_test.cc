@@ -1,4 +1,4 @@
-#include "storage/model/snapshot_order.h"
+#include "tests/testing/snapshot_order.h"
 
 #include <random>
 

@@ -101,11 +101,4 @@ absl::StatusOr<StripeLayout> ReadStripeLayout(const fs::RandomAccessFile& file,
   return layout;
 }
 
-absl::StatusOr<std::string> ReadStripeWriterZone(const fs::RandomAccessFile& file,
-                                                 const Tail& tail,
-                                                 size_t stripe) {
-  SKEP_ASSIGN_OR_RETURN(StripeLayout layout, ReadStripeLayout(file, tail, stripe));
-  return std::move(layout.writer_zone);
-}
-
 }  // namespace skep::orc
