@@ -29,6 +29,15 @@ constexpr std::string_view kNumberedMarkers[] = {
     "_committed_vacuum",
 };
 
+// What Skep's ORC writer leaves when it is killed: `.bucket_00000.tmp`. It has no footer, and its
+// transaction never committed.
+bool IsUnfinishedDataFile(std::string_view name) {
+  constexpr std::string_view kSuffix = ".tmp";
+  if (!name.starts_with('.') || !name.substr(1).ends_with(kSuffix)) return false;
+  const DataFileName data = ParseFileName(name.substr(1, name.size() - 1 - kSuffix.size()));
+  return data.kind == FileKind::kBucket && !data.attempt;
+}
+
 }  // namespace
 
 bool IsMarkerFile(std::string_view name) {
@@ -36,6 +45,7 @@ bool IsMarkerFile(std::string_view name) {
   if (name.ends_with("_$folder$")) return true;                      // S3 directory placeholder
   if (name.starts_with('.') && name.ends_with(".crc")) return true;  // Hadoop checksum
   if (name.starts_with("._")) return true;                           // macOS extended attributes
+  if (IsUnfinishedDataFile(name)) return true;
   return std::ranges::any_of(kNumberedMarkers, [name](std::string_view prefix) {
     return name.size() > prefix.size() && name.starts_with(prefix) &&
            name.find_first_not_of("0123456789abcdefABCDEF", prefix.size()) ==

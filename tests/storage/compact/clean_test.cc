@@ -316,6 +316,16 @@ TEST_F(CleanTest, CleansAbortedDirectoriesAlone) {
   EXPECT_FALSE(report.mixes_aborted);
 }
 
+TEST_F(CleanTest, RemovesTheUnfinishedFileOfAKilledWriter) {
+  Make({"delta_1_1_0", "delta_2_2_0", "delta_3_3_0"});
+  std::ofstream(root_ / "delta_2_2_0/.bucket_00001.tmp") << "ORC";
+  std::ofstream(root_ / "delta_3_3_0/.notes.tmp") << "x";
+  CleanRequest request{.directory = root_.path()};
+  request.aborted = AbortedScope{.write_ids = WriteIds("3:::2,3"), .visibility = Txns("9:::")};
+  ASSERT_THAT(Clean(posix_, request), IsOk());
+  EXPECT_THAT(OnDisk(), ElementsAre("delta_1_1_0", "delta_3_3_0"));
+}
+
 TEST_F(CleanTest, GoesOnAfterAFailureAndSaysWhatIsLeft) {  // CL-11, CL-12
   Make({"delta_1_1_0", "delta_2_2_0", "base_3_v7"});
   testing::FaultFs faulty(posix_, attic_.path());
