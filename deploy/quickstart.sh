@@ -23,7 +23,7 @@ step "Build: skepd, skepctl and the example (several minutes the first time on t
 # A build directory that is already configured keeps its settings.
 if [[ ! -f build/dev/build.ninja ]]; then
   cmake --preset dev -DSKEP_BUILD_TESTS="${SKEP_BUILD_TESTS:-OFF}" -DCMAKE_COMPILE_WARNING_AS_ERROR=OFF \
-    -DSKEP_LINE_TABLES=OFF >/dev/null
+    -DSKEP_QUICK_BUILD=ON >/dev/null
 fi
 NINJA_STATUS='[%f/%t, %es] ' cmake --build build/dev -j "$(nproc)" --target skepd skepctl skep_orders
 bin="$root/build/dev"

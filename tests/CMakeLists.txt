@@ -1,6 +1,10 @@
 # tests/ mirrors the rooms; testing/ is what they share.
 add_subdirectory(testing)
-foreach(area proto storage server client conformance compat e2e interop fuzz layering docs bench sim)
+set(areas sim proto storage server client conformance compat e2e tables fuzz layering docs)
+if(NOT SKEP_QUICK_BUILD AND NOT SKEP_SANITIZE)
+  list(APPEND areas interop bench)
+endif()
+foreach(area IN LISTS areas)
   if(EXISTS "${CMAKE_CURRENT_SOURCE_DIR}/${area}/CMakeLists.txt")
     add_subdirectory(${area})
   endif()

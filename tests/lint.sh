@@ -75,6 +75,6 @@ if ((${#cpp[@]})); then
   write_compile_flags
   export work
   export -f tidy_batch
-  printf '%s\0' "${cpp[@]}" | xargs -0 -n 16 -P "${JOBS:-$(nproc)}" bash -c 'tidy_batch "$@"' tidy || failed=1
+  printf '%s\0' "${cpp[@]}" | xargs -0 -n 48 -P "${JOBS:-$(nproc)}" bash -c 'tidy_batch "$@"' tidy || failed=1
 fi
 ((failed == 0))

@@ -5,8 +5,8 @@
 #   tests/run.sh --asan     also the tests under AddressSanitizer and UndefinedBehaviorSanitizer
 #   tests/run.sh --tsan     also the tests under ThreadSanitizer
 #   tests/run.sh --interop  also the tests against a real Apache Hive
-#   tests/run.sh --all      full seed loops, slow tests, all sanitizers, the Clang build (thread-safety analysis,
-#                           libFuzzer) and clang-tidy on the whole product
+#   tests/run.sh --all      full seed loops, slow tests, benchmarks, all sanitizers, the Clang build (thread-safety
+#                           analysis, libFuzzer) and clang-tidy on the whole product
 #
 # SKEP_FIXTURES names the folder of real table files (default ../shared/fixtures).
 set -euo pipefail
@@ -23,7 +23,9 @@ jobs="$(nproc)"
 deploy/setup.sh --tests
 
 build() {  # build PRESET
-  cmake --preset "$1" >/dev/null
+  local quick=OFF
+  [[ "$1" != dev || "$mode" == --all || "$mode" == --interop ]] || quick=ON
+  cmake --preset "$1" -DSKEP_QUICK_BUILD="$quick" >/dev/null
   cmake --build "build/$1" -j "$jobs"
 }
 

@@ -38,7 +38,7 @@ endfunction()
 
 # Generated code is not ours to check, and instrumented it takes twice as long to compile.
 function(skep_generated target)
-  target_compile_options(${target} PRIVATE -g0)
+  target_compile_options(${target} PRIVATE -g0 ${SKEP_QUICK_OPTIONS})
   if(SKEP_SANITIZE)
     target_compile_options(${target} PRIVATE -fno-sanitize=all)
   endif()

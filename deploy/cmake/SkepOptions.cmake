@@ -14,6 +14,10 @@ endif()
 add_compile_options(-fPIC -pthread)
 target_link_libraries(skep_options INTERFACE fmt::fmt)
 
+if(SKEP_QUICK_BUILD)
+  set(SKEP_QUICK_OPTIONS -O1)
+endif()
+
 include(CheckLinkerFlag)
 check_linker_flag(CXX -fuse-ld=mold SKEP_USE_MOLD)
 if(SKEP_USE_MOLD AND NOT SKEP_SANITIZE)

@@ -2,6 +2,7 @@
 # built once and shared by all targets of its profile. It holds third-party headers only, so no edit invalidates it.
 #
 #   core, arrow, rpc             fully optimised; the standard library, Abseil and fmt, plus Arrow or gRPC
+#                                (core and rpc at -O1 with SKEP_QUICK_BUILD)
 #   cold                         command line and configuration code; lightly optimised except in a release build
 #   test, test_arrow, test_rpc   not optimised; as the first three, plus GoogleTest
 
@@ -30,9 +31,9 @@ block()
   set(arrow <arrow/api.h> <arrow/util/decimal.h> <google/protobuf/message.h>)
   set(rpc ${hash} <google/protobuf/generated_message_reflection.h> <google/protobuf/map_entry.h>
           <google/protobuf/map_field_inl.h> <google/protobuf/message.h> <grpcpp/grpcpp.h>)
-  _skep_define_profile(core HEADERS ${hash})
+  _skep_define_profile(core HEADERS ${hash} OPTIONS ${SKEP_QUICK_OPTIONS})
   _skep_define_profile(arrow HEADERS ${arrow} DEPS skep::arrow protobuf::libprotobuf)
-  _skep_define_profile(rpc HEADERS ${rpc} DEPS gRPC::grpc++)
+  _skep_define_profile(rpc HEADERS ${rpc} DEPS gRPC::grpc++ OPTIONS ${SKEP_QUICK_OPTIONS})
   # Not -O0: the linker may pick this code's copy of a template for the hot paths too.
   _skep_define_profile(cold HEADERS <nlohmann/json.hpp> DEPS nlohmann_json::nlohmann_json
                        OPTIONS $<$<CONFIG:RelWithDebInfo>:-Og>)

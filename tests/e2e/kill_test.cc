@@ -114,8 +114,9 @@ TEST_F(KillTest, TheDaemonOfProductionHasNoSuchPoints) {
 // Each store unit of the example, before it is written and after it is durable.
 TEST_F(KillTest, NothingAcknowledgedIsLostAtAnyUnit) {
   int crashed = 0;
+  const int stride = testing::SeedCount(10) == 10 ? 1 : 2;
   for (const char* kind : {"before-unit", "after-unit"}) {
-    for (int unit = 1;; ++unit) {
+    for (int unit = 1;; unit += stride) {
       const std::string point = std::string(kind) + ":" + std::to_string(unit);
       SCOPED_TRACE(point);
       testing::TempDir dir;
@@ -132,7 +133,7 @@ TEST_F(KillTest, NothingAcknowledgedIsLostAtAnyUnit) {
       if (HasFailure()) return;
     }
   }
-  EXPECT_GT(crashed, 20);
+  EXPECT_GT(crashed, 20 / stride);
 }
 
 // Each step of the compaction, its publication, and each removal of the cleaner.

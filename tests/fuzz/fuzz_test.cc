@@ -12,6 +12,7 @@
 #include "storage/meta/log/segment.h"
 #include "tests/fuzz/corpus.h"
 #include "tests/fuzz/fuzz_entries.h"
+#include "tests/testing/seeds.h"
 
 namespace skep::fuzz {
 namespace {
@@ -30,7 +31,8 @@ void RunShortly(const std::string& name, Entry entry, int rounds = kRounds) {
   const uint64_t seed = std::random_device()();
   printf("seed %llu\n", static_cast<unsigned long long>(seed));  // an entry aborts
   std::mt19937_64 random(seed);
-  for (int round = 0; round < rounds; ++round) run(NextInput(corpus, random));
+  for (int round = 0; round < skep::testing::SeedCount(rounds); ++round)
+    run(NextInput(corpus, random));
 }
 
 TEST(Fuzz, LogRecords) { RunShortly("log_record", FuzzLogRecord); }

@@ -24,13 +24,14 @@ closure() {
   echo "${!seen[@]}"
 }
 
-# room_of PATH: the longest room that is a prefix of it.
+# room_of PATH: sets `best` to the longest room that is a prefix of it.
 room_of() {
-  local path="$1" best="" room
+  local path="$1" room
+  best=""
   for room in "${!direct[@]}"; do
     [[ "$path" == "$room"/* && ${#room} -gt ${#best} ]] && best="$room"
   done
-  echo "$best"
+  return 0
 }
 
 failures=0
@@ -41,10 +42,11 @@ for room in "${!direct[@]}"; do
   allowed=" $(closure "$room") "
   while IFS= read -r hit; do
     file="${hit%%:*}"; line="${hit#*:}"
-    [[ "$(room_of "$file")" == "$room" ]] || continue
-    header="$(sed -E 's/.*#include [<"]([^>"]*)[>"].*/\1/' <<<"$line")"
+    room_of "$file"
+    [[ "$best" == "$room" ]] || continue
+    header="${line#*[<\"]}"; header="${header%%[>\"]*}"
     checked=$((checked + 1))
-    target="$(room_of "$header")"
+    room_of "$header"; target="$best"
     if [[ -n "$target" && "$target" != "$room" && "$allowed" != *" $target "* ]]; then
       fail "$file includes $header: $room may not include $target"
     fi
