@@ -4,6 +4,7 @@
 
 #include <CLI/CLI.hpp>
 
+#include "client/cli/command_builder.h"
 #include "client/cli/human.h"
 #include "storage/base/text.h"
 
@@ -23,33 +24,6 @@ std::string CheckSpan(const std::string& text) {
 namespace {
 
 int64_t IdOf(const std::string& text) { return ParseInt64(text).value_or(0); }
-
-// Options of a command under construction; lives as long as the command's callback.
-template <class Options>
-struct Draft {
-  Options options;
-  std::string id;    // text of an id
-  std::string span;  // text of a span
-  std::vector<std::string> ids;
-};
-
-// Adds one command: `define` names its options, `finish` turns text into values.
-template <class Options>
-void Add(CLI::App& parent,
-         const Choose& choose,
-         const std::string& name,
-         const std::string& help,
-         const std::function<void(CLI::App&, Draft<Options>&)>& define,
-         const std::function<void(Draft<Options>&)>& finish = {}) {
-  CLI::App* command = parent.add_subcommand(name, help);
-  auto draft = std::make_shared<Draft<Options>>();
-  define(*command, *draft);
-  const std::string words = parent.get_parent() == nullptr ? name : parent.get_name() + " " + name;
-  command->callback([draft, finish, &choose, words] {
-    if (finish) finish(*draft);
-    choose(Command(draft->options), words);
-  });
-}
 
 std::string CheckNotEmpty(const std::string& text) { return text.empty() ? "it is empty" : ""; }
 
@@ -258,9 +232,18 @@ void DefineTables(CLI::App& app, const Choose& choose) {
         command
             .add_option("--format",
                         draft.options.format,
-                        "orc (full ACID), text, parquet, avro (insert-only)")
+                        "orc (full ACID), text, jsonl, parquet, avro (insert-only)")
             ->type_name("FORMAT")
             ->capture_default_str();
+        auto* clustered =
+            command.add_option("--clustered-by", draft.options.clustered_by, "bucket columns")
+                ->type_name("A,B")
+                ->delimiter(',')
+                ->allow_extra_args(false);
+        clustered->needs(command.add_option("--buckets", draft.options.buckets, "how many")
+                             ->type_name("N")
+                             ->check(CheckId)
+                             ->needs(clustered));
         command.add_flag(
             "--external", draft.options.external, "its files are never written by Skep");
         command.add_option("--location", draft.options.location, "default: FIRST_ROOT/DB.db/TABLE")
@@ -297,6 +280,9 @@ void DefineTables(CLI::App& app, const Choose& choose) {
                         draft.options.txns,
                         "HIGH:MIN_OPEN:OPEN,…:ABORTED,… or all: how _vN directories are judged")
             ->type_name("LIST");
+        command.add_flag("--convert",
+                         draft.options.convert,
+                         "make a non-transactional ORC table full ACID; Hive must stop writing it");
       });
   CLI::App& setting = *app.add_subcommand("set", "Changes a table.");
   setting.require_subcommand(1);
@@ -558,6 +544,7 @@ void DefineCommands(CLI::App& app, const Choose& choose) {
   DefineExplain(app, choose);
   DefineWatch(app, choose);
   DefineRows(app, choose);
+  DefineWrites(app, choose);
   DefineWork(app, choose);
   DefineLocal(app, choose);
   DefineTrash(app, choose);

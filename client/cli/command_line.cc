@@ -26,6 +26,7 @@ Examples:
   skepctl show transactions --older-than 1h
   skepctl explain lock 42
   skepctl compact sales.orders --type major --wait
+  skepctl ingest sales.orders orders.csv --create
   skepctl read sales.orders --where 'status = "NEW"' --limit 10
   skepctl dump /warehouse/sales.db/orders -o jsonl
   skepctl check /warehouse/sales.db/orders

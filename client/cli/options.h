@@ -112,6 +112,8 @@ struct CreateTable {
   std::string columns;
   std::string partitioned_by;
   std::string format = "orc";
+  std::vector<std::string> clustered_by;
+  int32_t buckets = 0;
   bool external = false;
   std::string location;
   std::vector<std::string> properties;  // k=v
@@ -122,6 +124,7 @@ struct RegisterTable {
   std::string ddl_file;
   std::string write_ids;
   std::string txns;
+  bool convert = false;
 };
 struct SetProperties {
   std::string table;
@@ -135,6 +138,33 @@ struct Read {
   std::string resource;  // DB.TABLE[/PART]
   bool row_ids = false;
   std::string where;
+};
+struct Ingest {
+  std::string resource;  // DB.TABLE[/PART]
+  std::vector<std::string> files;
+  bool create = false;
+  std::vector<std::string> partitioned_by;
+  std::string stored_as = "orc";
+  bool overwrite = false;
+  std::vector<std::string> commit_every;  // rows or spans
+  std::string source;
+  std::string format;  // empty: detect
+  std::string delimiter;
+  bool no_header = false;
+  bool no_quoting = false;
+  std::optional<std::string> null_text;
+  std::string encoding;
+  std::string date_order;  // "dmy", "mdy"
+  std::string decimal;     // "point", "comma"
+  bool ignore_extra_columns = false;
+};
+struct Load {
+  std::string resource;  // DB.TABLE[/PART]
+  std::vector<std::string> files;
+  bool overwrite = false;
+};
+struct TruncateTable {
+  std::string resource;  // DB.TABLE[/PART]
 };
 // The arguments of commands that read a table without a server.
 struct TableDirectory {
@@ -178,6 +208,9 @@ using Command = std::variant<Status,
                              SetProperties,
                              DropTable,
                              Read,
+                             Ingest,
+                             Load,
+                             TruncateTable,
                              Dump,
                              Orc,
                              CheckDirectory,

@@ -19,6 +19,10 @@ absl::Status AsUsage(const absl::Status& status) {
   return MakeError(ReasonOf(status), MessageOf(status), std::move(metadata));
 }
 
+absl::Status UsageError(std::string_view message) {
+  return AsUsage(MakeError(ErrorReason::kInvalidRequest, message));
+}
+
 bool IsUsage(const absl::Status& status) { return MetadataOf(status).contains(kUsageKey); }
 
 absl::StatusOr<TableName> ParseTableArgument(std::string_view text) {

@@ -11,6 +11,7 @@ namespace skep::cli {
 
 // The same error as a fault of the command line: the tool then ends with exit code 2.
 absl::Status AsUsage(const absl::Status& status);
+absl::Status UsageError(std::string_view message);
 bool IsUsage(const absl::Status& status);
 
 // DB.TABLE given as an argument. Errors: kInvalidRequest, a fault of the command line.

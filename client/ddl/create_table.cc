@@ -8,6 +8,7 @@
 #include "client/ddl/transcript.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/model/storage_properties.h"
 
 namespace skep::ddl {
 namespace {
@@ -21,7 +22,7 @@ FileFormat FormatOfClasses(std::string_view input_format, std::string_view serde
   if (EndsWith(input_format, ".OrcInputFormat")) return FileFormat::kOrc;
   if (EndsWith(input_format, ".MapredParquetInputFormat")) return FileFormat::kParquet;
   if (EndsWith(input_format, ".AvroContainerInputFormat")) return FileFormat::kAvro;
-  bool plain_text = serde.empty() || EndsWith(serde, ".LazySimpleSerDe");
+  bool plain_text = serde.empty() || EndsWith(serde, ".LazySimpleSerDe") || IsJsonSerde(serde);
   if (EndsWith(input_format, ".TextInputFormat") && plain_text) return FileFormat::kText;
   return FileFormat::kOther;
 }
@@ -37,7 +38,7 @@ std::optional<FileFormat> FormatOfWord(std::string_view word) {
       {"TEXTFILE", FileFormat::kText},
       {"SEQUENCEFILE", FileFormat::kOther},
       {"RCFILE", FileFormat::kOther},
-      {"JSONFILE", FileFormat::kOther}};
+      {"JSONFILE", FileFormat::kText}};
   for (const auto& [name, format] : kWords) {
     if (AsciiEqualsIgnoreCase(word, name)) return format;
   }
@@ -67,6 +68,11 @@ class Parser {
     }
     SKEP_RETURN_IF_ERROR(TakeRest());
     SKEP_RETURN_IF_ERROR(CheckNames());
+    if (AsciiEqualsIgnoreCase(result_.format_words, "JSONFILE")) result_.serde = kJsonSerde;
+    // STORED AS TEXTFILE, or no clause at all, goes with any SerDe.
+    if (result_.format == FileFormat::kText) {
+      result_.format = FormatOfClasses(".TextInputFormat", result_.serde);
+    }
     return std::move(result_);
   }
 
@@ -294,6 +300,18 @@ class Parser {
 
 bool CreateTable::transactional() const {
   return AsciiEqualsIgnoreCase(PropertyIgnoreCase(properties, "transactional"), "true");
+}
+
+Properties CreateTable::RegistryProperties() const {
+  Properties all = properties;
+  if (kind() == TableKind::kFullAcid) return all;
+  all.insert(serde_properties.begin(), serde_properties.end());
+  if (!serde.empty()) all.emplace(kSerdeProperty, serde);
+  if (format == FileFormat::kOther) all.emplace(kInputFormatProperty, format_words);
+  if (!bucketing.sorted_by.empty())
+    all.emplace(kSortedByProperty, JoinText(bucketing.sorted_by, ","));
+  if (external) all["EXTERNAL"] = "TRUE";
+  return all;
 }
 
 TableKind CreateTable::kind() const {

@@ -37,6 +37,8 @@ struct CreateTable {
   TableKind kind() const;
   // `transactional` is true in any case of letters.
   bool transactional() const;
+  // TBLPROPERTIES, plus what the other clauses say about the files (storage_properties.h).
+  Properties RegistryProperties() const;
 };
 
 // Parses one CREATE TABLE statement: comments (--), a final ';' and the ALTER TABLE … ADD

@@ -158,6 +158,12 @@ absl::Status RemoteTransaction::CommitOnce(MonoTime deadline) {
         write->set_operation(wire::ToProto(op));
       }
     }
+    for (const auto& [key, value] : commit_properties_) {
+      v1::CommitProperty* property = request.add_properties();
+      wire::ToProto(key.first, property->mutable_table());
+      property->set_key(key.second);
+      property->set_value(value);
+    }
   }
   absl::Status status = session_->caller().Call(std::move(request), deadline).status();
   if (status.ok() || ReasonOf(status) == ErrorReason::kTxnAlreadyCommitted) {

@@ -41,6 +41,9 @@ class RemoteTransaction final : public TransactionCore {
                                  const LockOptions& options);
   absl::Status RefreshSnapshot();
   absl::Status DropTable(const TableName& table, const LockOptions& options);
+  absl::Status SetCommitProperty(const TableName& table,
+                                 const std::string& key,
+                                 const std::string& value);
   // The handle is going: aborts what is open.
   void Abandon();
 
@@ -49,6 +52,7 @@ class RemoteTransaction final : public TransactionCore {
   absl::Status CheckLease() const override;
   absl::StatusOr<TableInfo> GetTable(const TableName& name) override;
   absl::StatusOr<std::vector<std::string>> ListPartitions(const TableName& name) override;
+  absl::StatusOr<std::vector<std::string>> ListCommittedPartitions(const TableName& name) override;
   absl::StatusOr<WriteIdSnapshot> GetValidWriteIds(const TableName& name) override;
   absl::StatusOr<TxnSnapshot> GetTxnSnapshot() override;
   absl::StatusOr<WriteStatement> BeginWrite(const TableName& name, WriteOp op) override;
@@ -64,6 +68,8 @@ class RemoteTransaction final : public TransactionCore {
                     std::shared_ptr<Lease> lease,
                     TransactionMode mode,
                     CommitSeq snapshot);
+
+  absl::StatusOr<std::vector<std::string>> ListPartitionsAsOf(const TableName& name, TxnId txn);
 
   // ---- begin (transaction_begin.cc) ----
   static absl::StatusOr<std::shared_ptr<RemoteTransaction>> Open(
@@ -118,6 +124,8 @@ class RemoteTransaction final : public TransactionCore {
   CommitSeq snapshot_ ABSL_GUARDED_BY(mutex_);
   bool refresh_in_doubt_ ABSL_GUARDED_BY(mutex_) = false;  // one had no answer: it may have moved
   WriteSet write_set_ ABSL_GUARDED_BY(mutex_);
+  std::map<std::pair<TableName, std::string>, std::string> commit_properties_
+      ABSL_GUARDED_BY(mutex_);
   // Answers that cannot change while the snapshot stays.
   std::map<TableName, TableInfo> tables_ ABSL_GUARDED_BY(mutex_);
   std::map<TableName, WriteIdSnapshot> lists_ ABSL_GUARDED_BY(mutex_);

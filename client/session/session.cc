@@ -13,6 +13,7 @@
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/model/errors.h"
+#include "storage/model/storage_properties.h"
 #include "storage/model/table.h"
 
 namespace skep::client {
@@ -149,6 +150,14 @@ absl::StatusOr<TableDescription> Session::CreateTable(const TableSpec& spec) {
     SKEP_RETURN_IF_ERROR(CheckText("a property's name", key));
     SKEP_RETURN_IF_ERROR(CheckText("property " + key, value));
     (*request.mutable_properties())[key] = value;
+  }
+  for (const std::string& column : spec.bucket_columns) {
+    SKEP_RETURN_IF_ERROR(CheckText("a bucket column", column));
+    request.mutable_bucketing()->add_columns(column);
+  }
+  if (spec.bucket_count != 0) {
+    request.mutable_bucketing()->set_count(spec.bucket_count);
+    request.mutable_properties()->insert({std::string(kBucketingVersionProperty), "2"});
   }
   SKEP_ASSIGN_OR_RETURN(v1::CreateTableResponse answer, impl_->Call(std::move(request)));
   return TableDescriptionFromProto(answer.table());

@@ -47,6 +47,14 @@ absl::Status Transaction::DropTable(const TableName& table, const LockOptions& o
   return impl_->DropTable(table, options);
 }
 
+absl::Status Transaction::SetCommitProperty(const TableName& table,
+                                            const std::string& key,
+                                            const std::string& value) {
+  if (IsValidUtf8(key) && IsValidUtf8(value)) return impl_->SetCommitProperty(table, key, value);
+  return MakeError(
+      ErrorReason::kInvalidRequest, "a commit property is not valid UTF-8", {{"field", "key"}});
+}
+
 std::shared_ptr<TransactionCore> Transaction::core() const { return impl_; }
 
 }  // namespace skep::client

@@ -50,6 +50,9 @@ class TransactionCore {
   // Names in canonical form, in byte order, as of the snapshot and with the transaction's own.
   // Empty for a table without partitions.
   virtual absl::StatusOr<std::vector<std::string>> ListPartitions(const TableName& name) = 0;
+  // As above, but the partitions that are committed now.
+  virtual absl::StatusOr<std::vector<std::string>> ListCommittedPartitions(
+      const TableName& name) = 0;
   // The write ids of the table that the snapshot sees, own ones in `own`. From the first call on
   // the transaction pins the table. Errors: NO_SUCH_TABLE, SNAPSHOT_TOO_OLD.
   virtual absl::StatusOr<WriteIdSnapshot> GetValidWriteIds(const TableName& name) = 0;

@@ -35,10 +35,20 @@ absl::StatusOr<TableInfo> RemoteTransaction::GetTable(const TableName& name) {
 }
 
 absl::StatusOr<std::vector<std::string>> RemoteTransaction::ListPartitions(const TableName& name) {
+  return ListPartitionsAsOf(name, id());
+}
+
+absl::StatusOr<std::vector<std::string>> RemoteTransaction::ListCommittedPartitions(
+    const TableName& name) {
+  return ListPartitionsAsOf(name, TxnId(0));
+}
+
+absl::StatusOr<std::vector<std::string>> RemoteTransaction::ListPartitionsAsOf(
+    const TableName& name, TxnId txn) {
   std::vector<std::string> partitions;
   v1::ListPartitionsRequest request;
   wire::ToProto(name, request.mutable_table());
-  request.set_txn_id(id().value());
+  request.set_txn_id(txn.value());
   request.set_page_size(kPageSize);
   do {
     SKEP_ASSIGN_OR_RETURN(v1::ListPartitionsResponse page, Call(request));

@@ -27,16 +27,6 @@ absl::Status CheckWritable(const TableInfo& table, WriteOp op, TransactionMode m
   if (table.kind == TableKind::kInsertOnly && (op == WriteOp::kUpdate || op == WriteOp::kDelete)) {
     return NotAllowed(table.name, op, "the table is insert-only; its rows have no ids");
   }
-  if (table.schema.bucketing.bucketed() && op != WriteOp::kDelete) {
-    // A delete goes to its victim's bucket; a new row's bucket is its hash (P-7).
-    const std::string clause = BucketingClause(table.schema.bucketing);
-    return MakeError(ErrorReason::kNotSupported,
-                     "cannot " + std::string(WriteOpName(op)) + " " + table.name.ToString() +
-                         ": it is " + clause +
-                         ", and Skep does not place new rows by their hash, so Hive would not find "
-                         "them; add rows with Hive (Skep reads, deletes and compacts them)",
-                     {{"what", clause}, {"table", table.name.ToString()}});
-  }
   if (op == WriteOp::kDrop) return NotAllowed(table.name, op, "use Transaction::DropTable");
   return absl::OkStatus();
 }
@@ -124,6 +114,15 @@ absl::Status RemoteTransaction::DeclarePartitions(const WriteStatement& statemen
   SKEP_RETURN_IF_ERROR(Call(std::move(request)).status());
   absl::MutexLock lock(&mutex_);
   write_set_.Declare(statement, partitions);
+  return absl::OkStatus();
+}
+
+absl::Status RemoteTransaction::SetCommitProperty(const TableName& table,
+                                                  const std::string& key,
+                                                  const std::string& value) {
+  absl::MutexLock lock(&mutex_);
+  SKEP_RETURN_IF_ERROR(CheckOpenLocked());
+  commit_properties_[{table, key}] = value;
   return absl::OkStatus();
 }
 

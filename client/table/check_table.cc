@@ -51,7 +51,7 @@ class TableChecker {
       Record(local_.PathOf(partition), CheckPartition(partition));
     }
     if (local_.columns) {
-      Record(dir, inference_.CheckColumns(*local_.columns));
+      Record(dir, inference_.CheckColumns(*local_.columns, local_.properties));
     } else if (inference_.has_data() || report_.problems.empty()) {
       Record(dir, inference_.Infer().status());
     }
@@ -98,9 +98,11 @@ class TableChecker {
     SKEP_ASSIGN_OR_RETURN(const acid::Listing listing, table::ListDirectory(fs_, dir));
     const auto selection = acid::SelectDirectories(listing, local_.write_ids, local_.visibility);
     if (!selection.ok()) return Annotate(selection.status(), Printable(dir));
-    RecordUnread(
-        dir, compact::FindSkippedFiles(fs_, dir, *selection, local_.write_ids, local_.visibility));
+    RecordUnread(dir,
+                 compact::FindSkippedFiles(
+                     fs_, dir, *selection, local_.write_ids, local_.visibility, local_.kind));
     SKEP_ASSIGN_OR_RETURN(table::ScanOptions options, local_.ScanOptionsFor(partition));
+    if (local_.kind == TableKind::kInsertOnly) return CheckPlainFiles(dir, options);
     options.columns.emplace();  // the scan only counts; DecodeFile reads the values
     const auto scan = table::Scan::Open(fs_, dir, local_.write_ids, local_.visibility, options);
     if (!scan.ok()) {
@@ -112,6 +114,14 @@ class TableChecker {
     for (const auto& [bucket, files] : (*scan)->sources())
       CheckBucket(dir, files, options.time_defaults);
     return CountRows(**scan);
+  }
+
+  absl::Status CheckPlainFiles(const std::string& dir, const table::ScanOptions& options) {
+    SKEP_ASSIGN_OR_RETURN(
+        const auto scan, table::Scan::Open(fs_, dir, local_.write_ids, local_.visibility, options));
+    absl::Status status = CountRows(*scan);
+    report_.files += scan->stats().files_read;
+    return status;
   }
 
   // Opening a scan stops at the first bad file; this finds those in the other deltas.

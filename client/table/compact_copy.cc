@@ -121,8 +121,11 @@ class CompactedCopy {
     SKEP_ASSIGN_OR_RETURN(const acid::Selection selection,
                           acid::SelectDirectories(listing, local_.write_ids, local_.visibility));
     SKEP_RETURN_IF_ERROR(CheckCoverage(dir, selection));
-    SKEP_RETURN_IF_ERROR(
-        Warn(compact::FindSkippedFiles(fs_, dir, selection, local_.write_ids, local_.visibility)));
+    SKEP_RETURN_IF_ERROR(Warn(compact::FindSkippedFiles(
+        fs_, dir, selection, local_.write_ids, local_.visibility, local_.kind)));
+    if (local_.kind == TableKind::kInsertOnly) {
+      SKEP_RETURN_IF_ERROR(table::CheckInsertOnly(fs_, dir, listing));
+    }
     if (local_.columns) return options_.keep_going();
     SKEP_ASSIGN_OR_RETURN(const auto sources, table::CollectSources(fs_, dir, selection));
     inference_.Add(dir, sources);
@@ -165,6 +168,9 @@ class CompactedCopy {
     request.visibility = local_.visibility;
     request.columns = columns_;
     request.properties = local_.properties;
+    request.kind = local_.kind;
+    request.format = local_.format;
+    request.bucketed = local_.bucketed;
     request.threads = 0;
     request.on_progress = [this](const compact::CompactionProgress&) {
       return options_.keep_going();

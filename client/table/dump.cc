@@ -48,8 +48,9 @@ class Dumper {
     }
     // A dump changes nothing, so what stops `register` is only a warning here.
     if (options_.on_warning && inference_.has_data()) {
-      const absl::Status schema =
-          table_.columns ? inference_.CheckColumns(*table_.columns) : inference_.Infer().status();
+      const absl::Status schema = table_.columns
+                                      ? inference_.CheckColumns(*table_.columns, table_.properties)
+                                      : inference_.Infer().status();
       for (const absl::Status& doubt : {schema, table_.CheckPartitions(fs_)}) {
         if (!doubt.ok()) options_.on_warning(MessageOf(doubt));
       }
@@ -72,18 +73,20 @@ class Dumper {
         table::Scan::Open(fs_, dir, table_.write_ids, table_.visibility, scan_options));
     inference_.Add(dir, scan->sources());
     SKEP_RETURN_IF_ERROR(WarnUnread(compact::FindSkippedFiles(
-        fs_, dir, scan->selection(), table_.write_ids, table_.visibility)));
+        fs_, dir, scan->selection(), table_.write_ids, table_.visibility, table_.kind)));
     std::vector<SortedLine> lines;
     while (true) {
       SKEP_ASSIGN_OR_RETURN(const auto batch, scan->Next());
       if (batch == nullptr) break;
       for (int64_t i = 0; i < batch->rows->num_rows(); ++i) {
-        SortedLine line{{batch->write_id[i], batch->bucket[i], batch->row_id[i]}, {}};
+        SortedLine line;
+        if (!batch->row_id.empty())
+          line.key = {batch->write_id[i], batch->bucket[i], batch->row_id[i]};
         AppendIdentifiedRow(*batch, scan->columns(), partition, i, &line.text);
         lines.push_back(std::move(line));
       }
     }
-    std::sort(lines.begin(), lines.end(), [](const SortedLine& a, const SortedLine& b) {
+    std::stable_sort(lines.begin(), lines.end(), [](const SortedLine& a, const SortedLine& b) {
       return a.key < b.key;
     });
     for (const SortedLine& line : lines) {

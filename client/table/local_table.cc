@@ -10,7 +10,7 @@
 namespace skep::client {
 namespace {
 
-absl::Status CheckFullAcidDdl(const ddl::CreateTable& ddl) {
+absl::Status CheckTransactionalDdl(const ddl::CreateTable& ddl) {
   if (ddl.external || !ddl.transactional()) {
     return MakeError(ErrorReason::kTableNotTransactional,
                      fmt::format("{} is {}: this command works on ACID tables",
@@ -18,13 +18,7 @@ absl::Status CheckFullAcidDdl(const ddl::CreateTable& ddl) {
                                  ddl.external ? "external" : "not transactional"),
                      {{"table", ddl.table}});
   }
-  if (ddl.kind() == TableKind::kFullAcid) return absl::OkStatus();
-  return MakeError(
-      ErrorReason::kNotSupported,
-      fmt::format("{} is an insert-only table ({}): Skep reads and compacts only full-ACID tables",
-                  ddl.table,
-                  FileFormatName(ddl.format)),
-      {{"table", ddl.table}, {"what", "insert-only table"}});
+  return absl::OkStatus();
 }
 
 // Returns "k=v/k2=v2" if the last components of `path` name a partition by `columns`, else "".
@@ -39,9 +33,12 @@ std::string PartitionInPath(std::string path, const std::vector<Column>& columns
 
 absl::Status ApplyDdl(const std::string& text, LocalTable* local) {
   SKEP_ASSIGN_OR_RETURN(const ddl::CreateTable ddl, ddl::ParseCreateTable(text));
-  SKEP_RETURN_IF_ERROR(CheckFullAcidDdl(ddl));
+  SKEP_RETURN_IF_ERROR(CheckTransactionalDdl(ddl));
   local->columns = ddl.columns;
-  local->properties = ddl.properties;
+  local->properties = ddl.RegistryProperties();
+  local->kind = ddl.kind();
+  local->format = ddl.format;
+  local->bucketed = ddl.bucketing.bucket_count > 0;
   local->partition_columns = ddl.partition_columns;
   local->own_partition = PartitionInPath(local->directory, ddl.partition_columns);
   return absl::OkStatus();
@@ -56,6 +53,9 @@ std::string LocalTable::PathOf(const std::string& partition) const {
 absl::StatusOr<table::ScanOptions> LocalTable::ScanOptionsFor(const std::string& partition) const {
   table::ScanOptions options;
   if (!columns) return options;
+  options.kind = kind;
+  options.format = format;
+  options.properties = properties;
   options.table_columns = columns;
   SKEP_ASSIGN_OR_RETURN(options.time_defaults, orc::TimeDefaultsOf(properties));
   SKEP_ASSIGN_OR_RETURN(

@@ -27,6 +27,9 @@ struct LocalTable {
   acid::Visibility visibility;
   std::optional<std::vector<Column>> columns;  // set if a DDL was given
   Properties properties;
+  TableKind kind = TableKind::kFullAcid;
+  FileFormat format = FileFormat::kOrc;
+  bool bucketed = false;
   std::vector<Column> partition_columns;  // without a DDL: from directory names, as strings
   std::vector<std::string> partitions;    // one empty name if `directory` holds the data itself
   std::string own_partition;              // set if `directory` is one partition of the DDL's table
@@ -37,8 +40,8 @@ struct LocalTable {
   absl::Status CheckPartitions(fs::FileSystem& fs) const;
 };
 
-// Parses the options and lists the partitions. Errors: kInvalidRequest; kTableNotTransactional or
-// kNotSupported if the DDL is not that of a full-ACID table; kMalformedDirectory; NOT_FOUND.
+// Parses the options and lists the partitions. Errors: kInvalidRequest; kTableNotTransactional if
+// the DDL is not that of a transactional table; kMalformedDirectory; NOT_FOUND.
 absl::StatusOr<LocalTable> OpenLocalTable(fs::FileSystem& fs, const LocalTableOptions& options);
 
 }  // namespace skep::client

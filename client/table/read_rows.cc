@@ -38,9 +38,11 @@ absl::Status ReadRows(std::shared_ptr<TransactionCore> core,
     const table::ScanBatch& batch = *next->batch;
     row.partition = next->partition;
     for (int64_t i = 0; i < batch.rows->num_rows() && left > 0; ++i, --left) {
-      row.write_id = batch.write_id[i];
-      row.bucket = batch.bucket[i];
-      row.row_id = batch.row_id[i];
+      if (!batch.row_id.empty()) {
+        row.write_id = batch.write_id[i];
+        row.bucket = batch.bucket[i];
+        row.row_id = batch.row_id[i];
+      }
       for (size_t c = 0; c < columns.size(); ++c) {
         row.values[c].clear();
         format::AppendJson(

@@ -26,16 +26,23 @@ void AppendRowObject(const arrow::RecordBatch& rows,
   out->push_back('}');
 }
 
+namespace {
+
+std::string PartitionPrefix(const std::string& partition) {
+  std::string text = "{";
+  if (partition.empty()) return text;
+  text.append("\"partition\":");
+  AppendJsonString(partition, &text);
+  return text + ',';
+}
+
+}  // namespace
+
 std::string RowIdPrefix(const std::string& partition,
                         int64_t write_id,
                         int32_t bucket,
                         int64_t row_id) {
-  std::string text = "{";
-  if (!partition.empty()) {
-    text.append("\"partition\":");
-    AppendJsonString(partition, &text);
-    text.push_back(',');
-  }
+  std::string text = PartitionPrefix(partition);
   text.append("\"writeid\":").append(std::to_string(write_id));
   text.append(",\"bucket\":").append(std::to_string(bucket));
   text.append(",\"rowid\":").append(std::to_string(row_id));
@@ -49,7 +56,9 @@ void AppendIdentifiedRow(const table::ScanBatch& batch,
                          int64_t index,
                          std::string* out) {
   const size_t i = static_cast<size_t>(index);
-  out->append(RowIdPrefix(partition, batch.write_id[i], batch.bucket[i], batch.row_id[i]));
+  out->append(batch.row_id.empty()
+                  ? PartitionPrefix(partition) + "\"row\":"
+                  : RowIdPrefix(partition, batch.write_id[i], batch.bucket[i], batch.row_id[i]));
   AppendRowObject(*batch.rows, columns, index, out);
   out->push_back('}');
 }

@@ -24,7 +24,7 @@ void AppendRowObject(const arrow::RecordBatch& rows,
                      std::string* out);
 
 // {"partition":…,"writeid":…,"bucket":…,"rowid":…,"row":{…}} of one row. `partition` is left out
-// where it is empty.
+// where it is empty, and so is the row id where the batch has none.
 void AppendIdentifiedRow(const table::ScanBatch& batch,
                          const std::vector<Column>& columns,
                          const std::string& partition,

@@ -18,20 +18,6 @@
 namespace skep::client {
 namespace {
 
-absl::Status CheckReadable(const TableInfo& table) {
-  const auto refuse = [&](std::string_view why) {
-    return MakeError(ErrorReason::kNotSupported,
-                     fmt::format("{}: {}", table.name.ToString(), why),
-                     {{"table", table.name.ToString()}, {"what", std::string(why)}});
-  };
-  if (table.kind == TableKind::kExternal) return refuse("external tables are not read by Skep");
-  if (table.kind == TableKind::kInsertOnly || table.format != FileFormat::kOrc) {
-    return refuse(fmt::format("reading insert-only tables ({}) comes with a later release",
-                              FileFormatName(table.format)));
-  }
-  return absl::OkStatus();
-}
-
 absl::Status UnknownColumn(const TableInfo& table, const std::string& name) {
   return MakeError(ErrorReason::kInvalidRequest,
                    fmt::format("{} has no column `{}`", table.name.ToString(), Printable(name)),
@@ -52,10 +38,11 @@ absl::StatusOr<std::unique_ptr<SnapshotScan>> SnapshotScan::Open(
 
 absl::Status SnapshotScan::Prepare(const TableName& name, const SnapshotScanOptions& options) {
   SKEP_ASSIGN_OR_RETURN(table_, core_->GetTable(name));
-  SKEP_RETURN_IF_ERROR(CheckReadable(table_));
-  // The first list of a table pins it: before anything of it is listed.
-  SKEP_ASSIGN_OR_RETURN(write_ids_, core_->GetValidWriteIds(name));
-  SKEP_ASSIGN_OR_RETURN(visibility_.txns, core_->GetTxnSnapshot());
+  if (table_.kind != TableKind::kExternal) {
+    // The first list of a table pins it: before anything of it is listed.
+    SKEP_ASSIGN_OR_RETURN(write_ids_, core_->GetValidWriteIds(name));
+    SKEP_ASSIGN_OR_RETURN(visibility_.txns, core_->GetTxnSnapshot());
+  }
   visibility_.adopted_bound = table_.adopted_txn_bound;
   visibility_.adopted_aborted = table_.adopted_aborted_txns;
 
@@ -71,6 +58,9 @@ absl::Status SnapshotScan::Prepare(const TableName& name, const SnapshotScanOpti
   }
   if (options.columns.empty()) columns_ = known;
 
+  scan_options_.kind = table_.kind;
+  scan_options_.format = table_.format;
+  scan_options_.properties = table_.properties;
   scan_options_.table_columns = table_.schema.columns;
   SKEP_ASSIGN_OR_RETURN(scan_options_.time_defaults, orc::TimeDefaultsOf(table_.properties));
   scan_options_.columns.emplace();
@@ -94,6 +84,11 @@ absl::Status SnapshotScan::Prepare(const TableName& name, const SnapshotScanOpti
 absl::Status SnapshotScan::ChoosePartitions(const SnapshotScanOptions& options) {
   if (!table_.partitioned()) {
     partitions_ = {""};
+  } else if (table_.kind == TableKind::kExternal) {
+    auto found =
+        table::ListPartitionDirectories(fs_, table_.location, table_.schema.partition_columns);
+    SKEP_RETURN_IF_ERROR(table::MissingIfNotFound(found.status(), table_.location));
+    partitions_ = *std::move(found);
   } else {
     SKEP_ASSIGN_OR_RETURN(partitions_, core_->ListPartitions(table_.name));
   }
@@ -124,9 +119,9 @@ absl::Status SnapshotScan::StartPartition() {
   SKEP_RETURN_IF_ERROR(table::MissingIfNotFound(scan.status(), dir));
   scan_ = *std::move(scan);
   if (!on_warning_) return absl::OkStatus();
-  SKEP_ASSIGN_OR_RETURN(
-      const auto unread,
-      compact::FindSkippedFiles(fs_, dir, scan_->selection(), write_ids_, visibility_));
+  SKEP_ASSIGN_OR_RETURN(const auto unread,
+                        compact::FindSkippedFiles(
+                            fs_, dir, scan_->selection(), write_ids_, visibility_, table_.kind));
   for (const table::UnreadFile& file : unread) on_warning_(file.ToString());
   return absl::OkStatus();
 }

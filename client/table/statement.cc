@@ -1,5 +1,6 @@
 #include "client/table/statement.h"
 
+#include <algorithm>
 #include <utility>
 
 #include <arrow/api.h>
@@ -11,6 +12,7 @@
 #include "storage/model/errors.h"
 #include "storage/model/partition_value.h"
 #include "storage/table/partition_values.h"
+#include "storage/table/source_errors.h"
 
 namespace skep::client {
 namespace {
@@ -23,6 +25,8 @@ WriteOp OpOf(WriteKind kind) {
       return WriteOp::kDelete;
     case WriteKind::kUpdate:
       return WriteOp::kUpdate;
+    case WriteKind::kOverwrite:
+      return WriteOp::kOverwrite;
   }
   return WriteOp::kUpdate;
 }
@@ -65,8 +69,29 @@ absl::StatusOr<std::unique_ptr<Statement>> Statement::Open(std::shared_ptr<Trans
   return statement;
 }
 
+absl::Status Statement::CheckPartitionsPresent(fs::FileSystem& fs,
+                                               const std::vector<std::string>& partitions) {
+  for (const std::string& partition : partitions) {
+    const std::string dir = fs::JoinPath(write_.table.location, partition);
+    if (!absl::IsNotFound(fs.Stat(dir).status())) continue;
+    if (!committed_partitions_) {
+      SKEP_ASSIGN_OR_RETURN(committed_partitions_,
+                            core_->ListCommittedPartitions(write_.table.name));
+    }
+    if (!std::ranges::binary_search(*committed_partitions_, partition)) continue;
+    // Another writer may have created and committed it since the first look.
+    SKEP_RETURN_IF_ERROR(table::MissingIfNotFound(fs.Stat(dir).status(), dir));
+  }
+  return absl::OkStatus();
+}
+
 absl::Status Statement::Start(fs::FileSystem& fs) {
   const TableInfo& table = write_.table;
+  SKEP_RETURN_IF_ERROR(table::MissingIfNotFound(fs.Stat(table.location).status(), table.location));
+  const auto declare = [this, &fs](const std::vector<std::string>& partitions) {
+    const absl::Status present = CheckPartitionsPresent(fs, partitions);
+    return present.ok() ? core_->DeclarePartitions(write_, partitions) : present;
+  };
   std::vector<std::string> existing;
   if (!HasOneSpelling(table.schema.partition_columns)) {
     SKEP_ASSIGN_OR_RETURN(existing, core_->ListPartitions(table.name));
@@ -82,18 +107,19 @@ absl::Status Statement::Start(fs::FileSystem& fs) {
                                     .properties = table.properties,
                                     .write_id = write_.write_id,
                                     .statement_id = write_.statement_id,
-                                    .declare_partitions =
-                                        [this](const std::vector<std::string>& partitions) {
-                                          return core_->DeclarePartitions(write_, partitions);
-                                        },
-                                    .partitions = std::move(existing)}));
-  return absl::OkStatus();
+                                    .declare_partitions = declare,
+                                    .partitions = std::move(existing),
+                                    .overwrite = kind_ == WriteKind::kOverwrite}));
+  const bool replaces_table = kind_ == WriteKind::kOverwrite && !table.partitioned();
+  return replaces_table ? writer_->Truncate("") : absl::OkStatus();
 }
 
 absl::Status Statement::Check(Part part) const {
-  const bool allowed = kind_ == WriteKind::kUpdate ||
-                       (kind_ == WriteKind::kInsert && part == Part::kInsert) ||
-                       (kind_ == WriteKind::kDelete && part == Part::kDelete);
+  const bool allowed =
+      part == Part::kTruncate
+          ? kind_ == WriteKind::kOverwrite
+          : kind_ == WriteKind::kUpdate ||
+                part == (kind_ == WriteKind::kDelete ? Part::kDelete : Part::kInsert);
   if (ended_ && ended_->ok()) {
     return MakeError(
         ErrorReason::kOperationNotAllowed,
@@ -105,8 +131,9 @@ absl::Status Statement::Check(Part part) const {
     return MakeError(
         ErrorReason::kOperationNotAllowed,
         fmt::format("a writer of {} that was opened for one kind of write was asked for "
-                    "another: open it with WriteKind::kUpdate",
-                    write_.table.name.ToString()),
+                    "another: open it with WriteKind::{}",
+                    write_.table.name.ToString(),
+                    part == Part::kTruncate ? "kOverwrite" : "kUpdate"),
         {{"table", write_.table.name.ToString()}, {"operation", "write"}});
   }
   return absl::OkStatus();
@@ -145,14 +172,16 @@ absl::StatusOr<std::shared_ptr<arrow::RecordBatch>> Statement::WithoutPartition(
     SKEP_ASSIGN_OR_RETURN(const auto wanted,
                           table::RepeatPartitionValue(value, converted->num_rows()));
     if (!given->Equals(wanted)) {
+      int64_t row = 0;
+      while (row + 1 < given->length() && given->RangeEquals(row, row + 1, row, wanted)) ++row;
       return MakeError(
           ErrorReason::kInvalidRequest,
-          fmt::format("rows for partition \"{}\" of {} have another value of `{}`: a row "
-                      "moves to another partition by delete and insert",
+          fmt::format("rows for partition \"{}\" of {} have another value of `{}`; insert "
+                      "such rows into the table or into their own partition",
                       partition,
                       write_.table.name.ToString(),
                       value.column.name),
-          {{"field", "rows"}, {"column", value.column.name}});
+          {{"field", "rows"}, {"column", value.column.name}, {"row", std::to_string(row)}});
     }
   }
   const int width = static_cast<int>(schema.columns.size());
@@ -200,6 +229,16 @@ absl::Status Statement::Update(const std::string& partition,
   const auto converted = WithoutPartition(new_rows, partition);
   if (!converted.ok()) return Note(converted.status());
   return Note(writer_->Update(partition, ToTableIds(old_rows), *converted));
+}
+
+absl::Status Statement::Truncate(const std::string& partition) {
+  SKEP_RETURN_IF_ERROR(Check(Part::kTruncate));
+  return Note(writer_->Truncate(partition));
+}
+
+absl::Status Statement::Load(const std::string& partition, const std::string& path) {
+  SKEP_RETURN_IF_ERROR(Check(Part::kInsert));
+  return Note(writer_->Load(partition, path));
 }
 
 absl::StatusOr<WriteResult> Statement::Finish() {

@@ -35,13 +35,19 @@ class Statement {
   absl::Status Update(const std::string& partition,
                       const RowIds& old_rows,
                       const arrow::RecordBatch& new_rows);
+  absl::Status Truncate(const std::string& partition);
+  absl::Status Load(const std::string& partition, const std::string& path);
   absl::StatusOr<WriteResult> Finish();
 
  private:
-  enum class Part { kInsert, kDelete, kUpdate };
+  enum class Part { kInsert, kDelete, kUpdate, kTruncate };
 
   Statement(std::shared_ptr<TransactionCore> core, WriteStatement write, WriteKind kind);
   absl::Status Start(fs::FileSystem& fs);
+  // Refuses a committed partition whose directory is missing. Creating it again would hide the
+  // loss.
+  absl::Status CheckPartitionsPresent(fs::FileSystem& fs,
+                                      const std::vector<std::string>& partitions);
   // OK if the statement is open and of a kind that may do this.
   absl::Status Check(Part part) const;
   absl::StatusOr<std::shared_ptr<arrow::RecordBatch>> ToTable(
@@ -57,6 +63,7 @@ class Statement {
   const WriteStatement write_;
   const WriteKind kind_;
   std::unique_ptr<table::StatementWriter> writer_;
+  std::optional<std::vector<std::string>> committed_partitions_;  // listed when first needed
   std::optional<absl::Status> ended_;  // OK after Finish
 };
 

@@ -6,6 +6,7 @@
 
 #include "client/table/snapshot_scan.h"
 #include "storage/base/status_macros.h"
+#include "storage/format/column_builder.h"
 #include "storage/format/vocabulary.h"
 #include "storage/fs/posix_file_system.h"
 #include "storage/model/errors.h"
@@ -28,10 +29,8 @@ class TableReader::Impl {
                                               .where = options.where,
                                               .batch_rows = options.batch_rows,
                                               .on_warning = options.on_warning}));
-    const auto vocabulary = format::ArrowSchemaOf(scan_->columns());
-    auto empty = arrow::RecordBatch::MakeEmpty(vocabulary);
-    if (!empty.ok()) return MakeError(ErrorReason::kInternal, empty.status().ToString());
-    SKEP_ASSIGN_OR_RETURN(const auto converted, format::FromVocabulary(**empty, unit_));
+    const auto empty = format::BatchBuilder(scan_->columns()).Finish(0);
+    SKEP_ASSIGN_OR_RETURN(const auto converted, format::FromVocabulary(*empty, unit_));
     schema_ = converted->schema();
     return absl::OkStatus();
   }

@@ -44,6 +44,14 @@ absl::Status TableWriter::Update(const std::string& partition,
   return impl_->statement->Update(partition, old_rows, new_rows);
 }
 
+absl::Status TableWriter::Truncate(const std::string& partition) {
+  return impl_->statement->Truncate(partition);
+}
+
+absl::Status TableWriter::Load(const std::string& partition, const std::string& path) {
+  return impl_->statement->Load(partition, path);
+}
+
 absl::StatusOr<WriteResult> TableWriter::Finish() { return impl_->statement->Finish(); }
 
 }  // namespace skep::client

@@ -44,7 +44,8 @@ install(DIRECTORY docs DESTINATION "${CMAKE_INSTALL_DOCDIR}" COMPONENT tools FIL
 
 # ---- Arrow from the wheel, private to Skep ----
 if(SKEP_ARROW_FROM_WHEEL)
-  install(FILES "${ArrowWheel_arrow_LIBRARY}" DESTINATION "${SKEP_PRIVATE_LIBDIR}" COMPONENT tools)
+  install(FILES "${ArrowWheel_arrow_LIBRARY}" "${ArrowWheel_parquet_LIBRARY}"
+          DESTINATION "${SKEP_PRIVATE_LIBDIR}" COMPONENT tools)
   install(DIRECTORY "${ArrowWheel_INCLUDE_DIR}/arrow" DESTINATION "${SKEP_PRIVATE_LIBDIR}/include" COMPONENT dev)
   file(GLOB skep_arrow_notices "${ARROW_WHEEL_DIR}/../pyarrow-*.dist-info/licenses/*"
        "${ARROW_WHEEL_DIR}/../pyarrow-*.dist-info/LICENSE*" "${ARROW_WHEEL_DIR}/../pyarrow-*.dist-info/NOTICE*")
@@ -53,7 +54,7 @@ endif()
 
 # ---- client library: static archives of the rooms below the public headers ----
 set(SKEP_CLIENT_ROOMS
-  skep_arrow skep_storage_base skep_storage_model skep_storage_fs skep_storage_acid skep_storage_format
+  skep_arrow skep_parquet skep_storage_base skep_storage_model skep_storage_fs skep_storage_acid skep_storage_format
   skep_storage_table skep_orc_proto skep_proto skep_proto_wire skep_client_ddl skep_client_session
   skep_storage_compact skep_client_table)
 install(TARGETS ${SKEP_CLIENT_ROOMS} EXPORT SkepTargets ARCHIVE DESTINATION "${SKEP_PRIVATE_LIBDIR}" COMPONENT dev)

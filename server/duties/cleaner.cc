@@ -92,6 +92,7 @@ compact::CleanRequest Cleaner::RequestOf(const Task& task, const std::string& di
   const state::CleanTask& clean = task.clean;
   compact::CleanRequest request;
   request.directory = dir;
+  request.kind = clean.table.kind;
   if (options_.use_trash) request.trash_time = clock_.Now();
   request.expect_output = !clean.row.nothing_to_do;
   request.obsolete = compact::ObsoleteScope{

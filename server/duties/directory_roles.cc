@@ -110,13 +110,11 @@ class Inspection {
 
   absl::Status AddSelection(const std::string& partition, const acid::Selection& selection) {
     const std::string dir = DirectoryOf(facts_.table, partition);
-    std::vector<table::UnreadFile> skipped;
-    if (facts_.table.kind == TableKind::kFullAcid) {
-      SKEP_ASSIGN_OR_RETURN(
-          skipped,
-          compact::FindSkippedFiles(
-              fs_, dir, selection, facts_.write_ids, VisibilityOf(facts_.table, facts_.txns)));
-    }
+    const acid::Visibility visibility = VisibilityOf(facts_.table, facts_.txns);
+    SKEP_ASSIGN_OR_RETURN(
+        std::vector<table::UnreadFile> skipped,
+        compact::FindSkippedFiles(
+            fs_, dir, selection, facts_.write_ids, visibility, facts_.table.kind));
     for (const acid::Judged& judged : selection.judged) {
       const auto file =
           std::ranges::find(skipped, fs::JoinPath(dir, judged.name), &table::UnreadFile::path);

@@ -53,7 +53,7 @@ absl::Status FindStranger(fs::FileSystem& fs,
     const std::string path = fs::JoinPath(table.location, name);
     const absl::StatusOr<fs::FileInfo> info = fs.Stat(path);
     if (!info.ok() || info->kind != fs::EntryKind::kDirectory) continue;
-    const absl::Status status = compact::CheckTreeNames(fs, path);
+    const absl::Status status = compact::CheckTreeNames(fs, path, table.kind);
     if (ReasonOf(status) == ErrorReason::kMalformedDirectory) return status;
   }
   return absl::OkStatus();
@@ -229,7 +229,7 @@ absl::StatusOr<std::vector<CompactionEntry>> ExplainCompaction(fs::FileSystem& f
           UnderWay(facts.of_partition[i], facts.locked_by[i], at_work).value_or(obstacle->reason);
     }
     entry.latest = Latest(facts.of_partition[i]);
-    if (table.kind == TableKind::kFullAcid) {
+    if (table.kind != TableKind::kExternal) {
       SKEP_ASSIGN_OR_RETURN(entry.outlook,
                             LookAt(fs,
                                    DirectoryOf(table, entry.partition),

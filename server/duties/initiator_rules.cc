@@ -100,9 +100,6 @@ std::optional<Obstacle> FindObstacle(const TableRow& table,
                                      const InitiatorRules& rules,
                                      Timestamp now) {
   if (table.kind == TableKind::kExternal) return Obstacle{"the table is external", {}};
-  if (table.kind == TableKind::kInsertOnly) {
-    return Obstacle{"compaction of insert-only tables is not supported yet", {}};
-  }
   for (const CompactionRow& row : of_object) {
     if (row.state == CompactionState::kInitiated || row.state == CompactionState::kWorking) {
       return Obstacle{

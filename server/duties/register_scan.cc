@@ -95,11 +95,7 @@ class Scan {
     SKEP_RETURN_IF_ERROR(AdoptLists());
     SKEP_RETURN_IF_ERROR(
         NoteUnread(table::FindFilesOutsidePartitions(fs_, request_.location, directories_)));
-    if (command.kind == TableKind::kInsertOnly) {
-      SKEP_RETURN_IF_ERROR(CheckInsertOnly());
-    } else {
-      SKEP_RETURN_IF_ERROR(CheckFiles());
-    }
+    SKEP_RETURN_IF_ERROR(CheckFiles());
     if (unread_ > kMaxUnreadNotes) {
       Note(fmt::format("{} more files are not read; skepctl check lists them all.",
                        unread_ - kMaxUnreadNotes));
@@ -199,15 +195,6 @@ class Scan {
     return absl::OkStatus();
   }
 
-  absl::Status CheckInsertOnly() {
-    for (const auto& [partition, listing] : listings_) {
-      SKEP_RETURN_IF_ERROR(table::CheckInsertOnly(fs_, PathOf(partition), listing));
-      // Its bases and deltas may hold files of any name, so they are not searched.
-      SKEP_RETURN_IF_ERROR(NoteUnread(table::FindUnreadFiles(fs_, PathOf(partition), {})));
-    }
-    return absl::OkStatus();
-  }
-
   absl::Status CheckFiles() {
     WriteIdSnapshot write_ids;
     write_ids.table = request_.name;
@@ -221,11 +208,16 @@ class Scan {
     for (const auto& [partition, listing] : listings_) {
       SKEP_ASSIGN_OR_RETURN(const acid::Selection selection,
                             acid::SelectDirectories(listing, write_ids, visibility));
+      const TableKind kind = result_.command.kind;
+      SKEP_RETURN_IF_ERROR(NoteUnread(compact::FindSkippedFiles(
+          fs_, PathOf(partition), selection, write_ids, visibility, kind)));
+      if (kind == TableKind::kInsertOnly) {
+        SKEP_RETURN_IF_ERROR(table::CheckInsertOnly(fs_, PathOf(partition), listing));
+        continue;
+      }
       auto sources = table::CollectSources(fs_, PathOf(partition), selection);
       if (!sources.ok()) return WithWayOut(sources.status());
       inference.Add(PathOf(partition), *sources);
-      SKEP_RETURN_IF_ERROR(NoteUnread(
-          compact::FindSkippedFiles(fs_, PathOf(partition), selection, write_ids, visibility)));
       for (const auto& [bucket, files] : *sources) {
         for (const auto* list : {&files.inserts, &files.deletes}) {
           for (const table::SourceFile& file : *list) {
@@ -235,7 +227,8 @@ class Scan {
       }
     }
     if (!request_.definition) return TakeColumns(inference);
-    const absl::Status fits = inference.CheckColumns(request_.definition->schema.columns);
+    const absl::Status fits = inference.CheckColumns(request_.definition->schema.columns,
+                                                     request_.definition->properties);
     if (!fits.ok()) Note(MessageOf(fits) + ".");
     return absl::OkStatus();
   }

@@ -143,7 +143,6 @@ void Sweeper::Conclude(const state::SweepTarget& target,
 absl::Status Sweeper::CleanTable(const TableSurvey& survey, const TableFacts& facts, Visit& visit) {
   const TableRow& table = facts.table;
   const bool may_remove =
-      table.kind == TableKind::kFullAcid &&
       !AsciiEqualsIgnoreCase(PropertyIgnoreCase(table.properties, "NO_CLEANUP"), "true");
   const compact::AbortedScope scope{facts.write_ids, VisibilityOf(table, facts.txns)};
   absl::Status first_error;
@@ -153,7 +152,7 @@ absl::Status Sweeper::CleanTable(const TableSurvey& survey, const TableFacts& fa
     absl::Status removed;
     if (may_remove) {
       if (!acid::SelectAborted(found.listing, scope.write_ids, scope.visibility).removals.empty()) {
-        removed = RemoveAborted(dir, scope);
+        removed = RemoveAborted(dir, table.kind, scope);
         first_error.Update(removed);
       }
       if (found.has_temporary) RemoveAbandonedWork(fs_, dir, facts.txns);
@@ -169,8 +168,10 @@ absl::Status Sweeper::CleanTable(const TableSurvey& survey, const TableFacts& fa
   return first_error;
 }
 
-absl::Status Sweeper::RemoveAborted(const std::string& dir, const compact::AbortedScope& scope) {
-  compact::CleanRequest request{.directory = dir, .aborted = scope};
+absl::Status Sweeper::RemoveAborted(const std::string& dir,
+                                    TableKind kind,
+                                    const compact::AbortedScope& scope) {
+  compact::CleanRequest request{.directory = dir, .kind = kind, .aborted = scope};
   if (options_.trash_retention.count() > 0) request.trash_time = clock_.Now();
   request.before_removal = [&](const acid::Removal& removal) {
     if (pacer_.stopping()) return absl::CancelledError("the server is shutting down");

@@ -55,7 +55,9 @@ class Sweeper {
                 const absl::StatusOr<TableSurvey>& survey,
                 const TableFacts& facts);
   absl::Status CleanTable(const TableSurvey& survey, const TableFacts& facts, Visit& visit);
-  absl::Status RemoveAborted(const std::string& dir, const compact::AbortedScope& scope);
+  absl::Status RemoveAborted(const std::string& dir,
+                             TableKind kind,
+                             const compact::AbortedScope& scope);
   IdSet TakeExpiredAborts(const TableSurvey& survey, const TableFacts& facts, Visit& visit) const;
   void Record(TableId table, const absl::Status& suspension, const IdSet& expired);
   void UnlistAbortedTxns();

@@ -38,6 +38,9 @@ compact::CompactionRequest JobOf(const state::ClaimedCompaction& claimed) {
   request.visibility = VisibilityOf(claimed.table, claimed.txns);
   request.columns = claimed.table.schema.columns;
   request.properties = claimed.table.properties;
+  request.kind = claimed.table.kind;
+  request.format = claimed.table.format;
+  request.bucketed = claimed.table.schema.bucketing.bucketed();
   request.naming = claimed.naming;
   request.rebalance_buckets = claimed.row.buckets;
   return request;

@@ -24,6 +24,7 @@ EventMerge::Options EventOptions(EventKind kind,
                                  const Action& poll) {
   return {.kind = kind,
           .columns = options.columns,
+          .matching = options.matching,
           .time_defaults = options.time_defaults,
           .batch_rows = std::min(options.batch_rows, kDecodedBatchBytes / row_bytes + 1),
           .after_batch = [&poll](int64_t) { return poll(); }};

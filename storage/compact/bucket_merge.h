@@ -40,6 +40,7 @@ struct MergeTotals {
 
 struct MergeOptions {
   std::vector<Column> columns;  // of the table, without partition columns
+  table::ColumnMatching matching = table::ColumnMatching::kUnambiguous;
   orc::WriterOptions orc;
   orc::TimeDefaults time_defaults;  // of the sources
   WriteIdSnapshot write_ids;        // in a reader's form: rows are judged one by one

@@ -50,10 +50,11 @@ absl::StatusOr<Removable> FindRemovable(fs::FileSystem& fs, const CleanRequest& 
 // What came into the directory since it was compacted, or was never looked at because its write was
 // aborted, stays, and the directory with it.
 absl::Status CheckHoldsNothingElse(fs::FileSystem& fs,
-                                   const std::string& directory,
+                                   const CleanRequest& request,
                                    const acid::Removal& removal) {
   if (removal.kind == acid::RemovalKind::kFile) return absl::OkStatus();
-  const absl::Status status = CheckTreeNames(fs, fs::JoinPath(directory, removal.name));
+  const absl::Status status =
+      CheckTreeNames(fs, fs::JoinPath(request.directory, removal.name), request.kind);
   const bool gone = ReasonOf(status) == ErrorReason::kNotEnoughHistory;
   return gone ? absl::OkStatus() : status;
 }
@@ -77,7 +78,7 @@ absl::Status RemoveRound(fs::FileSystem& fs,
   const TrashBatch batch{request.trash_time.value_or(Timestamp()), reason};
   const size_t removed_before = report->removed.size();
   for (const acid::Removal& removal : removals) {
-    absl::Status status = CheckHoldsNothingElse(fs, dir, removal);
+    absl::Status status = CheckHoldsNothingElse(fs, request, removal);
     if (status.ok()) {
       if (request.before_removal) SKEP_RETURN_IF_ERROR(request.before_removal(removal));
       status =

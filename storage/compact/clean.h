@@ -18,6 +18,7 @@
 #include "storage/fs/file_system.h"
 #include "storage/model/ids.h"
 #include "storage/model/snapshot.h"
+#include "storage/model/table.h"
 
 namespace skep::compact {
 
@@ -36,6 +37,7 @@ struct AbortedScope {
 
 struct CleanRequest {
   std::string directory;
+  TableKind kind = TableKind::kFullAcid;
   std::optional<ObsoleteScope> obsolete;
   std::optional<AbortedScope> aborted;
   // Names the trash batches that removed paths go to. If unset they are deleted.

@@ -7,16 +7,18 @@
 #include <absl/status/status.h>
 
 #include "storage/compact/tasks.h"
+#include "storage/table/column_mapping.h"
 #include "storage/table/sources.h"
 
 namespace skep::compact {
 
 // Checks that every value of an insert file, which must have its tail, has a place in `columns`.
 // Errors: kNotSupported with path and column. That includes the refusals of table::ColumnMapping,
-// which requires nested types to have the same fields.
+// which requires a struct to keep its fields.
 absl::Status CheckNoValuesDropped(fs::FileSystem& fs,
                                   const table::SourceFile& file,
                                   const std::vector<Column>& columns,
+                                  table::ColumnMatching matching,
                                   const Action& poll);
 
 }  // namespace skep::compact

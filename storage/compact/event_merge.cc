@@ -147,10 +147,12 @@ absl::StatusOr<std::unique_ptr<EventMerge::Cursor>> EventMerge::Open(Input input
   std::optional<table::ColumnMapping> mapping;
   if (options_.kind == EventKind::kInserts && !options_.columns.empty()) {
     SKEP_RETURN_IF_ERROR(LoadTail(fs_, &file));
-    SKEP_ASSIGN_OR_RETURN(
-        mapping,
-        table::ColumnMapping::Make(
-            table::ColumnsOfTail(*file.tail), options_.columns, options_.columns, file.path));
+    SKEP_ASSIGN_OR_RETURN(mapping,
+                          table::ColumnMapping::Make(table::ColumnsOfTail(*file.tail),
+                                                     options_.columns,
+                                                     options_.columns,
+                                                     file.path,
+                                                     options_.matching));
     read_options.columns = mapping->file_names();
   }
   const orc::ReaderOptions reader_options{.logical_length = file.logical_length,

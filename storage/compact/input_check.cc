@@ -24,7 +24,8 @@ absl::Status Stranger(const std::string& path, std::string_view what) {
                    {{"path", path}});
 }
 
-absl::Status CheckTree(fs::FileSystem& fs, const std::string& path, int depth, bool* holds_data) {
+absl::Status CheckTree(
+    fs::FileSystem& fs, const std::string& path, TableKind kind, int depth, bool* holds_data) {
   if (depth > kMaxDepth) return Stranger(path, "lies too deep below its table");
   const absl::StatusOr<std::vector<fs::DirEntry>> entries = fs.List(path);
   if (entries.status().code() == absl::StatusCode::kNotFound) {
@@ -44,13 +45,16 @@ absl::Status CheckTree(fs::FileSystem& fs, const std::string& path, int depth, b
     switch (entry.kind) {
       case fs::EntryKind::kDirectory: {
         bool holds_data_below = acid::IsUnionDirName(entry.name);
-        SKEP_RETURN_IF_ERROR(CheckTree(fs, below, depth + 1, &holds_data_below));
+        SKEP_RETURN_IF_ERROR(CheckTree(fs, below, kind, depth + 1, &holds_data_below));
         if (!holds_data_below) return Stranger(below, "is a directory without a data file");
         *holds_data = true;
         break;
       }
       case fs::EntryKind::kFile:
-        if (acid::ParseFileName(entry.name).kind == acid::FileKind::kOther) {
+        // Manifests leave out flush-length files, so an insert-only table must not have one.
+        if (acid::ParseFileName(entry.name).kind == (kind == TableKind::kFullAcid
+                                                         ? acid::FileKind::kOther
+                                                         : acid::FileKind::kFlushLength)) {
           return Stranger(below, "is not named like a data file");
         }
         *holds_data = true;
@@ -64,18 +68,19 @@ absl::Status CheckTree(fs::FileSystem& fs, const std::string& path, int depth, b
 
 }  // namespace
 
-absl::Status CheckTreeNames(fs::FileSystem& fs, const std::string& path) {
+absl::Status CheckTreeNames(fs::FileSystem& fs, const std::string& path, TableKind kind) {
   bool holds_data = false;  // none at all is no fault: an overwrite without rows (H-8)
-  return CheckTree(fs, path, 0, &holds_data);
+  return CheckTree(fs, path, kind, 0, &holds_data);
 }
 
 absl::Status CheckInputNames(fs::FileSystem& fs,
                              const std::string& dir,
-                             const std::vector<std::string>& inputs) {
+                             const std::vector<std::string>& inputs,
+                             TableKind kind) {
   for (const std::string& input : inputs) {
     const auto name = acid::ParseDirName(input);
     if (!name.ok() || !name->has_value()) continue;  // originals: CollectSources knows their names
-    SKEP_RETURN_IF_ERROR(CheckTreeNames(fs, fs::JoinPath(dir, input)));
+    SKEP_RETURN_IF_ERROR(CheckTreeNames(fs, fs::JoinPath(dir, input), kind));
   }
   return absl::OkStatus();
 }

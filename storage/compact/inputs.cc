@@ -13,6 +13,7 @@
 #include "storage/compact/input_check.h"
 #include "storage/compact/plan.h"
 #include "storage/model/errors.h"
+#include "storage/table/plain_files.h"
 #include "storage/table/source_errors.h"
 
 namespace skep::compact {
@@ -96,7 +97,8 @@ class InputCollector {
   // Runs on any thread.
   absl::Status Collect(const acid::Selection& selection, const Task& task) {
     FrozenListings frozen(fs_);
-    SKEP_RETURN_IF_ERROR(CheckInputNames(frozen, dir_, InputNames(selection)));
+    SKEP_RETURN_IF_ERROR(
+        CheckInputNames(frozen, dir_, InputNames(selection), TableKind::kFullAcid));
     // Sizes are taken before the files are opened, so CheckInputsUnchanged sees any later growth.
     SKEP_ASSIGN_OR_RETURN(Manifest manifest, ListSelectedFiles(frozen, dir_, selection));
     SKEP_ASSIGN_OR_RETURN(auto sources, table::CollectSources(frozen, dir_, selection));
@@ -105,7 +107,7 @@ class InputCollector {
     for (auto& [bucket, of_bucket] : sources) {
       for (const table::SourceFile& file : of_bucket.inserts) {
         if (file.tail->stripes.empty() || !columns.ok()) continue;
-        columns = CheckNoValuesDropped(fs_, file, options_.columns, task.poll);
+        columns = CheckNoValuesDropped(fs_, file, options_.columns, options_.matching, task.poll);
         if (ReasonOf(columns) != ErrorReason::kNotSupported) SKEP_RETURN_IF_ERROR(columns);
       }
       SKEP_RETURN_IF_ERROR(Survey(std::move(of_bucket.inserts), task, &files.inserts));
@@ -169,6 +171,15 @@ absl::StatusOr<Inputs> CollectInputs(fs::FileSystem& fs,
   SKEP_RETURN_IF_ERROR(runner.Run(
       parts.size(), [&](const Task& task) { return collector.Collect(parts[task.index], task); }));
   return collector.Finish();
+}
+
+absl::StatusOr<Manifest> ListInsertOnlyInputs(fs::FileSystem& fs,
+                                              const std::string& dir,
+                                              const acid::Selection& selection) {
+  FrozenListings frozen(fs);
+  SKEP_RETURN_IF_ERROR(CheckInputNames(frozen, dir, InputNames(selection), TableKind::kInsertOnly));
+  SKEP_RETURN_IF_ERROR(table::ListInsertOnlyFiles(frozen, dir, selection).status());
+  return ListSelectedFiles(frozen, dir, selection);
 }
 
 absl::Status CheckInputsUnchanged(fs::FileSystem& fs,

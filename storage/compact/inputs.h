@@ -32,6 +32,11 @@ absl::StatusOr<Inputs> CollectInputs(fs::FileSystem& fs,
                                      const MergeOptions& options,
                                      const TaskRunner& runner);
 
+// The files of an insert-only table. Errors: those of CheckInputNames and ListInsertOnlyFiles.
+absl::StatusOr<Manifest> ListInsertOnlyInputs(fs::FileSystem& fs,
+                                              const std::string& dir,
+                                              const acid::Selection& selection);
+
 // Lists the files of `selection` afresh. Errors: InputChanged if they are not those of `manifest`.
 absl::Status CheckInputsUnchanged(fs::FileSystem& fs,
                                   const std::string& dir,

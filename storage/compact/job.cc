@@ -1,6 +1,7 @@
 #include "storage/compact/job.h"
 
 #include <algorithm>
+#include <memory>
 #include <optional>
 #include <utility>
 
@@ -10,6 +11,7 @@
 #include "storage/base/log.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/compact/file_groups.h"
 #include "storage/compact/input_check.h"
 #include "storage/compact/inputs.h"
 #include "storage/compact/replacement.h"
@@ -17,6 +19,7 @@
 #include "storage/compact/stripe_plan.h"
 #include "storage/compact/verify.h"
 #include "storage/model/errors.h"
+#include "storage/model/storage_properties.h"
 #include "storage/table/source_errors.h"
 #include "storage/table/sources.h"
 
@@ -45,6 +48,10 @@ absl::StatusOr<Prepared> LookAndPlan(fs::FileSystem& fs, const CompactionRequest
   absl::StatusOr<acid::Listing> listed = table::ListDirectory(fs, request.directory);
   SKEP_RETURN_IF_ERROR(table::MissingIfNotFound(listed.status(), request.directory));
   acid::Listing listing = *std::move(listed);
+  if (request.kind == TableKind::kInsertOnly) {  // nobody reads its originals
+    listing.originals.clear();
+    listing.original_dirs.clear();
+  }
   std::erase_if(listing.dirs, [&](const acid::AcidDir& dir) {
     const bool own =
         options.in_place && dir.name.visibility == request.txn && !request.txn.is_none();
@@ -133,7 +140,34 @@ class Job {
       if (unmerged.ok() && !unmerged->empty()) return unmerged->front().problem;
     }
     if (plan_.outcome != PlanOutcome::kMerge) return absl::OkStatus();
+    return is_insert_only() ? PlanFiles() : PlanRows();
+  }
+
+  absl::Status PlanFiles() {
+    if (plan_.type == CompactionType::kRebalance) {
+      return MakeError(ErrorReason::kNotSupported,
+                       "an insert-only table cannot be rebalanced; use a major compaction",
+                       {{"what", "rebalance compaction"}});
+    }
+    SKEP_ASSIGN_OR_RETURN(manifest_,
+                          ListInsertOnlyInputs(fs_, request_.directory, prepared_.inputs));
+    SKEP_ASSIGN_OR_RETURN(format_,
+                          format::MakeDataFormat(fs_, request_.format, request_.properties));
+    const GroupingOptions options{.bucketed = request_.bucketed,
+                                  .sorted = IsSorted(request_.properties)};
+    SKEP_ASSIGN_OR_RETURN(
+        groups_, PlanFileGroups(*format_, request_.directory, manifest_, options, runner_.poll));
+    for (const FileGroup& group : groups_) {
+      plan_.bytes.total += group.bytes;
+      (group.is_copy() ? plan_.bytes.copied : plan_.bytes.rewritten) += group.bytes;
+    }
+    progress_ = {.buckets = groups_.size(), .bytes = {.total = plan_.bytes.total}};
+    return absl::OkStatus();
+  }
+
+  absl::Status PlanRows() {
     merge_ = {.columns = request_.columns,
+              .matching = table::ColumnMatchingOf(FileFormat::kOrc, request_.properties),
               .write_ids = request_.write_ids,
               .batch_rows = request_.batch_rows,
               .max_open_deletes = request_.max_open_deletes,
@@ -142,6 +176,7 @@ class Job {
     SKEP_ASSIGN_OR_RETURN(merge_.time_defaults, orc::TimeDefaultsOf(request_.properties));
     SKEP_ASSIGN_OR_RETURN(
         inputs_, CollectInputs(fs_, request_.directory, prepared_.inputs, merge_, runner_));
+    manifest_ = std::move(inputs_->manifest);
     SKEP_ASSIGN_OR_RETURN(merge_.orc, inputs_->format.Choose(request_.properties));
     SKEP_ASSIGN_OR_RETURN(schedule_, PlanStripes(fs_, merge_, runner_, &*inputs_, &plan_));
     merge_.orc = schedule_.orc;
@@ -154,7 +189,7 @@ class Job {
     const TaskRunner few{std::min(runner_.threads, kMaxDeleteMergeThreads), runner_.poll};
     SKEP_RETURN_IF_ERROR(
         few.Run(plan_.buckets.size(), [this](const Task& task) { return GatherDeletes(task); }));
-    SKEP_RETURN_IF_ERROR(MergeRows());
+    SKEP_RETURN_IF_ERROR(is_insert_only() ? MergeFiles() : MergeRows());
     SKEP_RETURN_IF_ERROR(Seal());
     SKEP_RETURN_IF_ERROR(Verify());
     SKEP_RETURN_IF_ERROR(CheckSelectionUnchanged());
@@ -170,6 +205,7 @@ class Job {
   }
 
   std::string InTemp(const std::string& output) const { return fs::JoinPath(temp_dir_, output); }
+  bool is_insert_only() const { return request_.kind == TableKind::kInsertOnly; }
   bool is_major() const { return plan_.type != CompactionType::kMinor; }
   bool has_suffix() const {
     return request_.naming == OutputNaming::kHive4 && !plan_.txn.is_none();
@@ -228,6 +264,20 @@ class Job {
     }
   }
 
+  // Each file is verified as it is written. The plan has no buckets, so Verify has nothing to do.
+  absl::Status MergeFiles() {
+    for (const FileGroup& group : groups_) {
+      SKEP_ASSIGN_OR_RETURN(
+          const int64_t bytes,
+          WriteFileGroup(fs_, *format_, group, InTemp(insert_output()), runner_.poll));
+      totals_ += {.bytes_written = bytes, .files_written = 1};
+      (group.is_copy() ? progress_.bytes.copied : progress_.bytes.rewritten) += group.bytes;
+      ++progress_.buckets_merged;
+      Step(kStepBucketMerged);
+    }
+    return Report();
+  }
+
   absl::Status MergeRows() {
     rows_.directory = InTemp(insert_output());
     if (plan_.type == CompactionType::kRebalance) {
@@ -259,7 +309,7 @@ class Job {
     // A base hides history also without rows. A delta without rows stands for inputs that had
     // nothing valid: without it they would stay for ever.
     if (is_major() || totals_.rows_written > 0 || names_.empty()) names_.push_back(insert_output());
-    Manifest manifest = inputs_->manifest;
+    Manifest manifest = manifest_;
     manifest.merge(prepared_.empty_originals);
     for (const std::string& name : names_) {
       SKEP_RETURN_IF_ERROR(fs::WriteSmallFile(
@@ -308,7 +358,7 @@ class Job {
   absl::Status CheckSelectionUnchanged() {
     SKEP_ASSIGN_OR_RETURN(const Prepared now, LookAndPlan(fs_, request_));
     SKEP_RETURN_IF_ERROR(
-        CheckInputsUnchanged(fs_, request_.directory, now.inputs, inputs_->manifest, runner_));
+        CheckInputsUnchanged(fs_, request_.directory, now.inputs, manifest_, runner_));
     // A straddling batch that has appeared lowers the id; one that is gone does no harm.
     const bool same =
         now.plan.inputs == plan_.inputs && now.plan.highest_write_id >= plan_.highest_write_id;
@@ -357,6 +407,9 @@ class Job {
   const TaskRunner runner_;
   Prepared prepared_;
   Plan& plan_ = prepared_.plan;
+  Manifest manifest_;
+  std::unique_ptr<format::DataFormat> format_;  // of an insert-only table
+  std::vector<FileGroup> groups_;
   MergeOptions merge_;
   std::optional<Inputs> inputs_;
   Schedule schedule_;

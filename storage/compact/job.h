@@ -61,6 +61,9 @@ struct CompactionRequest {
   acid::Visibility visibility;  // likewise
   std::vector<Column> columns;  // the table's current columns, without partition columns (OUT-12)
   Properties properties;        // shape the output, and say how old files are read
+  TableKind kind = TableKind::kFullAcid;
+  FileFormat format = FileFormat::kOrc;
+  bool bucketed = false;
   OutputNaming naming = OutputNaming::kHive4;
   int32_t rebalance_buckets = 0;  // 0: as many as the inputs have
   // If set, outputs are built and installed in this existing directory and `directory` is only read.

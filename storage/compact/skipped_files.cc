@@ -9,13 +9,13 @@
 
 namespace skep::compact {
 
-absl::StatusOr<std::vector<table::UnreadFile>> FindSkippedFiles(
-    fs::FileSystem& fs,
-    const std::string& dir,
-    const acid::Selection& selection,
-    const WriteIdSnapshot& write_ids,
-    const acid::Visibility& visibility) {
-  SKEP_ASSIGN_OR_RETURN(auto files, table::FindUnreadFiles(fs, dir, selection));
+absl::StatusOr<std::vector<table::UnreadFile>> FindSkippedFiles(fs::FileSystem& fs,
+                                                                const std::string& dir,
+                                                                const acid::Selection& selection,
+                                                                const WriteIdSnapshot& write_ids,
+                                                                const acid::Visibility& visibility,
+                                                                TableKind kind) {
+  SKEP_ASSIGN_OR_RETURN(auto files, table::FindUnreadFiles(fs, dir, selection, kind));
   if (selection.obsolete.empty()) return files;
   const absl::StatusOr<acid::Listing> listing = table::ListDirectory(fs, dir);
   const absl::StatusOr<Replacement> proof =

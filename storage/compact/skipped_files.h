@@ -16,6 +16,7 @@ absl::StatusOr<std::vector<table::UnreadFile>> FindSkippedFiles(fs::FileSystem& 
                                                                 const std::string& dir,
                                                                 const acid::Selection& selection,
                                                                 const WriteIdSnapshot& write_ids,
-                                                                const acid::Visibility& visibility);
+                                                                const acid::Visibility& visibility,
+                                                                TableKind kind);
 
 }  // namespace skep::compact

@@ -127,16 +127,21 @@ absl::StatusOr<HiveType> HiveTypeOf(const arrow::DataType& type) {
       return Simple(TypeKind::kBoolean);
     case arrow::Type::INT8:
       return Simple(TypeKind::kTinyint);
+    case arrow::Type::UINT8:
     case arrow::Type::INT16:
       return Simple(TypeKind::kSmallint);
+    case arrow::Type::UINT16:
     case arrow::Type::INT32:
       return Simple(TypeKind::kInt);
+    case arrow::Type::UINT32:
+    case arrow::Type::UINT64:
     case arrow::Type::INT64:
       return Simple(TypeKind::kBigint);
     case arrow::Type::FLOAT:
       return Simple(TypeKind::kFloat);
     case arrow::Type::DOUBLE:
       return Simple(TypeKind::kDouble);
+    case arrow::Type::NA:
     case arrow::Type::STRING:
     case arrow::Type::LARGE_STRING:
       return Simple(TypeKind::kString);

@@ -47,21 +47,6 @@ absl::Status ListTree(fs::FileSystem& fs,
   return absl::OkStatus();
 }
 
-// A retried rename or a second `cp -r` leaves a directory inside itself. The nested directory is
-// safe to read only if it holds all the files.
-absl::Status CheckNoNestedCopy(const std::string& dir, const std::vector<std::string>& files) {
-  for (const std::string& file : files) {
-    for (std::string up = fs::ParentPath(file); !up.empty(); up = fs::ParentPath(up)) {
-      if (!acid::IsAcidDirName(fs::BaseName(up))) continue;
-      if (files.front().starts_with(up + "/") && files.back().starts_with(up + "/")) continue;
-      return MalformedError(
-          fs::JoinPath(dir, up),
-          "is a base or delta inside another one; if it is a copy, move it out of the table");
-    }
-  }
-  return absl::OkStatus();
-}
-
 void LowerFieldNames(HiveType* type) {
   for (std::string& name : type->field_names) name = AsciiLower(name);
   for (HiveType& child : type->children) LowerFieldNames(&child);
@@ -108,8 +93,8 @@ class Collector {
       if (name.kind != acid::FileKind::kOriginal) {
         return MalformedError(path,
                               "is not named as Hive names a data file (000001_0, 000001_0_copy_2): "
-                              "its rows have no bucket, so no row ids. Move it out of the table "
-                              "and add it with LOAD DATA");
+                              "its rows have no bucket, so no row ids. Move it out of the table; "
+                              "unless it is a copy, add it with `skepctl load`");
       }
       SKEP_RETURN_IF_ERROR(AddSynthetic(std::move(file), name, 0, 0, &counts));
     }
@@ -180,8 +165,7 @@ class Collector {
       return MakeError(
           ErrorReason::kNotSupported,
           fmt::format("{} holds plain rows where a full-ACID table has ACID events only (O-9). It "
-                      "looks like a compacted insert-only table: reading those comes with a later "
-                      "release",
+                      "looks like a compacted insert-only table; give its DDL with --ddl FILE",
                       Printable(file.path)),
           {{"path", file.path}, {"what", "insert-only table"}});
     }
@@ -252,6 +236,19 @@ absl::StatusOr<std::vector<std::string>> ListVisibleFiles(fs::FileSystem& fs,
   std::vector<std::string> files;
   SKEP_RETURN_IF_ERROR(ListTree(fs, dir, "", 0, &files));
   return files;
+}
+
+absl::Status CheckNoNestedCopy(const std::string& dir, const std::vector<std::string>& files) {
+  for (const std::string& file : files) {
+    for (std::string up = fs::ParentPath(file); !up.empty(); up = fs::ParentPath(up)) {
+      if (!acid::IsAcidDirName(fs::BaseName(up))) continue;
+      if (files.front().starts_with(up + "/") && files.back().starts_with(up + "/")) continue;
+      return MalformedError(
+          fs::JoinPath(dir, up),
+          "is a base or delta inside another one; if it is a copy, move it out of the table");
+    }
+  }
+  return absl::OkStatus();
 }
 
 absl::StatusOr<std::map<int32_t, BucketSources>> CollectSources(fs::FileSystem& fs,

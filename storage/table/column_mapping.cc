@@ -10,6 +10,7 @@
 #include "storage/base/text.h"
 #include "storage/format/vocabulary.h"
 #include "storage/model/errors.h"
+#include "storage/model/storage_properties.h"
 
 namespace skep::table {
 namespace {
@@ -29,14 +30,23 @@ const Column* FindColumn(const std::vector<Column>& columns, const std::string& 
   return nullptr;
 }
 
-absl::Status Evolved(const std::string& path, const std::string& column, std::string_view how) {
-  return MakeError(ErrorReason::kNotSupported,
-                   fmt::format("{}: column `{}` {}: reading files across such schema changes comes "
-                               "with a later release",
-                               Printable(path),
-                               column,
-                               how),
-                   {{"path", path}, {"column", column}, {"what", "schema evolution"}});
+constexpr std::string_view kChooseMatching =
+    "set the table property skep.column.matching to name or position";
+
+absl::Status Evolved(const std::string& path,
+                     const std::string& column,
+                     std::string_view how,
+                     std::string_view advice = kChooseMatching) {
+  return MakeError(
+      ErrorReason::kNotSupported,
+      fmt::format(
+          "{}: column `{}` {}; check the table's DDL, or {}", Printable(path), column, how, advice),
+      {{"path", path}, {"column", column}, {"what", "schema evolution"}});
+}
+
+std::string TypeChange(const Column& in_file, const Column& in_table) {
+  return fmt::format(
+      "is {} in the file and {} in the table", in_file.type.ToString(), in_table.type.ToString());
 }
 
 // Without names, the number and types of the columns are the only sign that positions are right.
@@ -52,11 +62,7 @@ absl::Status CheckPositionsFit(const std::vector<Column>& file_columns,
           "is one more than the table has, and the file has no names to show which was dropped");
     }
     if (column.type != table_columns[i].type) {
-      return Evolved(path,
-                     table_columns[i].name,
-                     fmt::format("is {} in the file and {} in the table",
-                                 column.type.ToString(),
-                                 table_columns[i].type.ToString()));
+      return Evolved(path, table_columns[i].name, TypeChange(column, table_columns[i]));
     }
   }
   return absl::OkStatus();
@@ -84,47 +90,85 @@ absl::Status CheckSamePosition(const std::vector<Column>& file_columns,
   return absl::OkStatus();
 }
 
+// A name that the file lacks at a position that it has is a rename, unless columns also moved or
+// were dropped.
+absl::Status CheckUnambiguous(const std::vector<Column>& file_columns,
+                              const std::vector<Column>& table_columns,
+                              const std::string& name,
+                              const std::string& path) {
+  SKEP_RETURN_IF_ERROR(CheckSamePosition(file_columns, table_columns, name, path));
+  const size_t position =
+      std::ranges::find(table_columns, name, &Column::name) - table_columns.begin();
+  if (position >= file_columns.size() || file_columns[position].name == name) {
+    return absl::OkStatus();
+  }
+  for (const Column& column : file_columns) {
+    SKEP_RETURN_IF_ERROR(CheckSamePosition(file_columns, table_columns, column.name, path));
+  }
+  if (file_columns.size() <= table_columns.size()) return absl::OkStatus();
+  return Evolved(path,
+                 name,
+                 fmt::format("is not in the file, which has `{}` instead (renamed or replaced?)",
+                             Printable(file_columns[position].name)));
+}
+
 }  // namespace
+
+ColumnMatching ColumnMatchingOf(FileFormat format, const Properties& properties) {
+  const auto is = [&](std::string_view key, std::string_view value) {
+    return AsciiEqualsIgnoreCase(TrimBlanks(PropertyIgnoreCase(properties, key)), value);
+  };
+  if (is(kColumnMatchingProperty, "name")) return ColumnMatching::kName;
+  if (is(kColumnMatchingProperty, "position")) return ColumnMatching::kPosition;
+  if (format == FileFormat::kOrc) {
+    return is("orc.force.positional.evolution", "true") ? ColumnMatching::kPosition
+                                                        : ColumnMatching::kUnambiguous;
+  }
+  return format == FileFormat::kParquet && is("parquet.column.index.access", "true")
+             ? ColumnMatching::kPosition
+             : ColumnMatching::kName;
+}
 
 absl::StatusOr<ColumnMapping> ColumnMapping::Make(const std::vector<Column>& file_columns,
                                                   const std::vector<Column>& table_columns,
                                                   const std::vector<Column>& wanted,
-                                                  const std::string& path) {
+                                                  const std::string& path,
+                                                  ColumnMatching matching) {
   ColumnMapping mapping;
   mapping.path_ = path;
   mapping.schema_ = format::ArrowSchemaOf(wanted);
-  const bool by_position = HasPlaceholderNames(file_columns) && !HasPlaceholderNames(table_columns);
-  mapping.by_name_ = !by_position;
-  if (by_position) SKEP_RETURN_IF_ERROR(CheckPositionsFit(file_columns, table_columns, path));
-  const auto in_file = [&](const Column& column) -> const Column* {
-    if (!by_position) return FindColumn(file_columns, column.name);
-    const Column* own = FindColumn(table_columns, column.name);
-    const size_t position = own == nullptr ? file_columns.size() : own - table_columns.data();
-    return position < file_columns.size() ? &file_columns[position] : nullptr;
-  };
-  const auto unknown =
-      std::find_if(file_columns.begin(), file_columns.end(), [&](const Column& column) {
-        return !by_position && FindColumn(table_columns, column.name) == nullptr;
-      });
+  const bool unnamed = HasPlaceholderNames(file_columns) && !HasPlaceholderNames(table_columns);
+  const bool careful = matching == ColumnMatching::kUnambiguous;
+  if (unnamed && careful)
+    SKEP_RETURN_IF_ERROR(CheckPositionsFit(file_columns, table_columns, path));
   for (const Column& column : wanted) {
-    SKEP_RETURN_IF_ERROR(CheckSamePosition(file_columns, table_columns, column.name, path));
-    const Column* source = in_file(column);
-    if (source == nullptr && unknown != file_columns.end()) {
+    if (careful && unnamed) {
+      SKEP_RETURN_IF_ERROR(CheckSamePosition(file_columns, table_columns, column.name, path));
+    } else if (careful) {
+      SKEP_RETURN_IF_ERROR(CheckUnambiguous(file_columns, table_columns, column.name, path));
+    }
+    const Column* namesake = FindColumn(file_columns, column.name);
+    const Column* source = namesake;
+    if (unnamed || matching != ColumnMatching::kName) {
+      const size_t position =
+          std::ranges::find(table_columns, column.name, &Column::name) - table_columns.begin();
+      source = position < file_columns.size() ? &file_columns[position] : nullptr;
+    }
+    const bool retyped = source != nullptr && source->type != column.type;
+    mapping.by_name_ &= source == namesake && !retyped;
+    mapping.evolved_ |= retyped || (source != namesake && !unnamed);
+    mapping.source_.emplace_back();
+    if (source == nullptr) continue;
+    if (std::ranges::count(file_columns, source->name, &Column::name) > 1) {
+      return Evolved(path, source->name, "is named twice in the file", "rewrite the file");
+    }
+    auto cast = format::Cast::Make(source->type, column.type, format::CastRule::kWidening);
+    if (!cast) {
       return Evolved(
-          path,
-          column.name,
-          fmt::format("is not in the file, which has `{}` instead (renamed or replaced?)",
-                      unknown->name));
+          path, column.name, TypeChange(*source, column), "give it a type that holds both");
     }
-    if (source != nullptr && source->type != column.type) {
-      return Evolved(path,
-                     column.name,
-                     fmt::format("is {} in the file and {} in the table",
-                                 source->type.ToString(),
-                                 column.type.ToString()));
-    }
-    mapping.source_.push_back(source == nullptr ? std::nullopt : std::optional(source->name));
-    if (source != nullptr) mapping.file_names_.push_back(source->name);
+    mapping.source_.back() = {source->name, *std::move(cast)};
+    mapping.file_names_.push_back(source->name);
   }
   return mapping;
 }
@@ -135,12 +179,18 @@ absl::StatusOr<std::shared_ptr<arrow::RecordBatch>> ColumnMapping::Apply(
   for (size_t i = 0; i < source_.size(); ++i) {
     std::shared_ptr<arrow::Array> column;
     if (source_[i]) {
-      column = batch->GetColumnByName(*source_[i]);
+      column = batch->GetColumnByName(source_[i]->name);
       if (column == nullptr) {
         return MakeError(
             ErrorReason::kInternal,
-            fmt::format("{}: the reader did not give column `{}`", Printable(path_), *source_[i]));
+            fmt::format(
+                "{}: the reader did not give column `{}`", Printable(path_), source_[i]->name));
       }
+      absl::StatusOr<std::shared_ptr<arrow::Array>> cast = source_[i]->cast.Apply(column);
+      if (!cast.ok()) {
+        return Annotate(cast.status(), Printable(path_ + ": column `" + source_[i]->name + "`"));
+      }
+      column = *std::move(cast);
     } else {
       auto nulls = arrow::MakeArrayOfNull(schema_->field(static_cast<int>(i))->type(), length);
       if (!nulls.ok()) return MakeError(ErrorReason::kInternal, nulls.status().ToString());

@@ -10,7 +10,9 @@
 
 #include <absl/status/statusor.h>
 
+#include "storage/format/cast.h"
 #include "storage/model/hive_type.h"
+#include "storage/model/table.h"
 
 namespace arrow {
 class RecordBatch;
@@ -19,33 +21,52 @@ class Schema;
 
 namespace skep::table {
 
+// Columns called _col0, _col1, … are matched by position in every mode.
+enum class ColumnMatching {
+  // By position, as Hive 4 reads ORC, but only if no name has moved. Hive 3 matches by name, so
+  // there the file cannot tell which is meant.
+  kUnambiguous,
+  kName,
+  kPosition,
+};
+
+// The property `skep.column.matching`, or else Hive's behaviour for the format.
+ColumnMatching ColumnMatchingOf(FileFormat format, const Properties& properties);
+
 // Immutable.
 class ColumnMapping {
  public:
-  // `wanted` are columns of the table, in the order of the result. They are found by name, or by
-  // position in a file whose columns are all called _col0, _col1, …; a column that came after the
-  // file reads as null. Errors: kNotSupported naming file and column where a wanted column has
-  // another type in the file, or is missing in a file that has columns the table does not know
-  // (renamed or replaced), or has another position in the file; where a file without names has
-  // other types or more columns than the table.
+  // `wanted` are columns of the table, in the order of the result. A column that came after the
+  // file reads as null, and one that was widened is converted. Errors: kNotSupported naming file
+  // and column where the match is in doubt or the type cannot be converted.
   static absl::StatusOr<ColumnMapping> Make(const std::vector<Column>& file_columns,
                                             const std::vector<Column>& table_columns,
                                             const std::vector<Column>& wanted,
-                                            const std::string& path);
+                                            const std::string& path,
+                                            ColumnMatching matching = ColumnMatching::kUnambiguous);
 
-  // The file calls its columns as the table does.
+  // The wanted columns have the table's names and types in the file, so its statistics apply.
   bool by_name() const { return by_name_; }
+  // A wanted column was renamed or has changed its type.
+  bool evolved() const { return evolved_; }
   // What to ask the file for: names in the file's own terms.
   const std::vector<std::string>& file_names() const { return file_names_; }
 
-  // The wanted columns from a batch of `file_names`, as a batch of `length` rows.
+  // The wanted columns from a batch of `file_names`, as a batch of `length` rows. Errors:
+  // kValueOutOfRange for a value that does not fit its column's new type.
   absl::StatusOr<std::shared_ptr<arrow::RecordBatch>> Apply(
       const std::shared_ptr<arrow::RecordBatch>& batch, int64_t length) const;
 
  private:
+  struct Source {
+    std::string name;  // in the file
+    format::Cast cast;
+  };
+
   bool by_name_ = true;
+  bool evolved_ = false;
   std::vector<std::string> file_names_;
-  std::vector<std::optional<std::string>> source_;  // per wanted column: its name in the file
+  std::vector<std::optional<Source>> source_;  // per wanted column
   std::shared_ptr<arrow::Schema> schema_;
   std::string path_;
 };

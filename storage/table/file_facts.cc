@@ -63,9 +63,9 @@ absl::StatusOr<std::shared_ptr<const orc::Tail>> ReadFileTail(
   SKEP_ASSIGN_OR_RETURN(const bool is_orc, BeginsLikeOrc(**file));
   if (!is_orc) {
     return MakeError(ErrorReason::kNotSupported,
-                     fmt::format("{} is not an ORC file: full-ACID tables hold only ORC, and "
-                                 "insert-only tables of other formats cannot be read; if it is not "
-                                 "table data, move it out",
+                     fmt::format("{} is not an ORC file: full-ACID tables hold only ORC. For "
+                                 "another kind of table, give its DDL with --ddl; if the file is "
+                                 "not table data, move it out",
                                  Printable(path)),
                      {{"path", path}, {"what", "format"}});
   }

@@ -11,15 +11,16 @@
 #include "storage/base/log.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/format/file_errors.h"
+#include "storage/fs/copy_file.h"
 #include "storage/model/errors.h"
+#include "storage/table/plain_files.h"
 
 namespace skep::table {
 namespace {
 
 constexpr int32_t kInsert = 0;
 constexpr int32_t kDelete = 2;
-// An unbucketed table has as many buckets as a statement has writers: one here (P-7).
-constexpr int32_t kWriterBucket = 0;
 constexpr size_t kDeletesPerBatch = 65536;
 constexpr std::string_view kAcidVersion = "2";
 
@@ -30,12 +31,18 @@ void AddSummary(const orc::FileSummary& file, WriteSummary* summary) {
   ++summary->files;
 }
 
+absl::Status MixedLoadError() {
+  return MakeError(ErrorReason::kOperationNotAllowed,
+                   "one statement cannot both insert rows and load files into a partition",
+                   {{"operation", "load"}});
+}
+
 }  // namespace
 
 PartitionWriter::PartitionWriter(fs::FileSystem& fs, Spec spec) : fs_(fs), spec_(std::move(spec)) {}
 
 PartitionWriter::~PartitionWriter() {
-  inserts_.reset();
+  inserts_.clear();
   for (const std::string& directory : made_) {
     const absl::Status removed = fs_.RemoveTree(directory);
     // What stays belongs to an aborted write id: readers ignore it, the cleaner removes it (W-12).
@@ -45,10 +52,25 @@ PartitionWriter::~PartitionWriter() {
   }
 }
 
+// A base hides the deltas of its own write id, also those that come after it (S-6).
+absl::Status PartitionWriter::CheckNotOverwritten() {
+  const std::string base = fs::JoinPath(spec_.directory, acid::BaseDirName(spec_.write_id));
+  const absl::Status there = fs_.Stat(base).status();
+  if (!there.ok()) return absl::IsNotFound(there) ? absl::OkStatus() : there;
+  return MakeError(ErrorReason::kOperationNotAllowed,
+                   fmt::format("this transaction has overwritten {}, which would hide any further "
+                               "write; commit it and use another",
+                               Printable(spec_.directory)),
+                   {{"path", base}, {"operation", "write"}});
+}
+
 absl::StatusOr<std::string> PartitionWriter::MakeDirectory(acid::DirKind kind) {
-  const std::string path =
-      fs::JoinPath(spec_.directory,
-                   acid::DeltaDirName(kind, spec_.write_id, spec_.write_id, spec_.statement_id));
+  const bool base = kind == acid::DirKind::kBase;
+  if (base) SKEP_RETURN_IF_ERROR(CheckNotOverwritten());
+  const std::string path = fs::JoinPath(
+      spec_.directory,
+      base ? acid::BaseDirName(spec_.write_id)
+           : acid::DeltaDirName(kind, spec_.write_id, spec_.write_id, spec_.statement_id));
   const auto there = fs_.Stat(path);
   if (there.ok()) {
     return MakeError(
@@ -62,17 +84,48 @@ absl::StatusOr<std::string> PartitionWriter::MakeDirectory(acid::DirKind kind) {
   return path;
 }
 
-absl::Status PartitionWriter::Insert(const std::shared_ptr<arrow::RecordBatch>& rows) {
-  if (rows->num_rows() == 0) return absl::OkStatus();
-  if (inserts_ == nullptr) {
-    SKEP_ASSIGN_OR_RETURN(delta_, MakeDirectory(acid::DirKind::kDelta));
-    SKEP_ASSIGN_OR_RETURN(
-        inserts_,
-        orc::CreateAcidWriter(fs_,
-                              fs::JoinPath(delta_, acid::BucketFileName(kWriterBucket)),
-                              spec_.columns,
-                              spec_.orc));
+absl::Status PartitionWriter::MakeDataDirectory() {
+  if (!data_dir_.empty()) return absl::OkStatus();
+  SKEP_ASSIGN_OR_RETURN(
+      data_dir_, MakeDirectory(spec_.overwrite ? acid::DirKind::kBase : acid::DirKind::kDelta));
+  return absl::OkStatus();
+}
+
+absl::Status PartitionWriter::OpenDataFile(int32_t bucket, DataFile* file) {
+  if (loaded_files_ > 0) return MixedLoadError();
+  SKEP_RETURN_IF_ERROR(MakeDataDirectory());
+  if (spec_.plain_format != nullptr) {
+    file->path = fs::JoinPath(data_dir_, PlainFileName(bucket));
+    SKEP_ASSIGN_OR_RETURN(file->plain, spec_.plain_format->CreateWriter(file->path, spec_.columns));
+  } else {
+    file->path = fs::JoinPath(data_dir_, acid::BucketFileName(bucket));
+    SKEP_ASSIGN_OR_RETURN(file->acid,
+                          orc::CreateAcidWriter(fs_, file->path, spec_.columns, spec_.orc));
   }
+  return absl::OkStatus();
+}
+
+absl::Status PartitionWriter::Load(const std::string& source) {
+  if (!inserts_.empty()) return MixedLoadError();
+  const bool acid = spec_.plain_format == nullptr;
+  if (acid && loaded_files_ == acid::kMaxBuckets) {
+    return MakeError(ErrorReason::kOperationNotAllowed,
+                     "a statement can load at most 4096 files into a partition; use several",
+                     {{"path", source}, {"operation", "load"}});
+  }
+  SKEP_RETURN_IF_ERROR(MakeDataDirectory());
+  const std::string path =
+      fs::JoinPath(data_dir_, PlainFileName(loaded_files_++, 0, acid ? "" : source));
+  return fs::CopyFile(fs_, source, path);
+}
+
+absl::Status PartitionWriter::Insert(const std::shared_ptr<arrow::RecordBatch>& rows,
+                                     int32_t bucket) {
+  if (rows->num_rows() == 0) return absl::OkStatus();
+  DataFile& file = inserts_[bucket];
+  if (file.rows == 0) SKEP_RETURN_IF_ERROR(OpenDataFile(bucket, &file));
+  const int64_t first = std::exchange(file.rows, file.rows + rows->num_rows());
+  if (file.plain != nullptr) return file.plain->Append(rows);
   const size_t count = static_cast<size_t>(rows->num_rows());
   orc::Batch batch;
   batch.length = rows->num_rows();
@@ -80,12 +133,11 @@ absl::Status PartitionWriter::Insert(const std::shared_ptr<arrow::RecordBatch>& 
   batch.operation.assign(count, kInsert);
   batch.original_write_id.assign(count, spec_.write_id.value());
   batch.current_write_id.assign(count, spec_.write_id.value());
-  batch.bucket.assign(count, acid::EncodeBucket(kWriterBucket, spec_.statement_id));
+  batch.bucket.assign(count, acid::EncodeBucket(bucket, spec_.statement_id));
   batch.row_id.resize(count);
-  std::iota(batch.row_id.begin(), batch.row_id.end(), next_row_id_);
-  SKEP_RETURN_IF_ERROR(inserts_->Append(batch));
-  next_row_id_ += rows->num_rows();
-  return absl::OkStatus();
+  std::iota(batch.row_id.begin(), batch.row_id.end(), first);
+  return format::RenumberRow(file.acid->Append(batch),
+                             [first](int64_t row) { return row - first; });
 }
 
 absl::Status PartitionWriter::Delete(const RowIds& victims) {
@@ -107,12 +159,30 @@ absl::Status PartitionWriter::Delete(const RowIds& victims) {
   return absl::OkStatus();
 }
 
+absl::Status PartitionWriter::CloseDataFile(DataFile& file, WriteSummary* summary) {
+  if (file.acid != nullptr) {
+    SKEP_ASSIGN_OR_RETURN(const orc::FileSummary closed, file.acid->Close());
+    AddSummary(closed, summary);
+    return absl::OkStatus();
+  }
+  SKEP_RETURN_IF_ERROR(file.plain->Close());
+  SKEP_ASSIGN_OR_RETURN(const fs::FileInfo closed, fs_.Stat(file.path));
+  summary->inserted += file.rows;
+  summary->bytes += closed.size;
+  ++summary->files;
+  return absl::OkStatus();
+}
+
 absl::Status PartitionWriter::Close(WriteSummary* summary) {
-  if (inserts_ != nullptr) {
-    SKEP_ASSIGN_OR_RETURN(const orc::FileSummary file, inserts_->Close());
-    inserts_.reset();
-    AddSummary(file, summary);
-    SKEP_RETURN_IF_ERROR(Seal(delta_));
+  SKEP_RETURN_IF_ERROR(spec_.overwrite ? MakeDataDirectory() : CheckNotOverwritten());
+  for (auto& [bucket, file] : inserts_) SKEP_RETURN_IF_ERROR(CloseDataFile(file, summary));
+  summary->files += loaded_files_;
+  // The version file announces ACID columns. An empty base needs it too: Hive finds directories by
+  // their files (H-8).
+  const bool plain = loaded_files_ > 0 || (spec_.plain_format != nullptr && !inserts_.empty());
+  inserts_.clear();
+  if (!data_dir_.empty()) {
+    SKEP_RETURN_IF_ERROR(plain ? fs_.SyncDirectory(data_dir_) : Seal(data_dir_));
   }
   return WriteDeletes(summary);
 }

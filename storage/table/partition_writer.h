@@ -1,9 +1,10 @@
 #pragma once
 
-// The files of one statement in one partition (or unpartitioned table): a delta, a delete delta, or
-// both.
+// The files of one statement in one partition (or unpartitioned table): a delta, a delete delta,
+// both, or a base.
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -12,6 +13,7 @@
 #include <absl/status/statusor.h>
 
 #include "storage/acid/names.h"
+#include "storage/format/data_format.h"
 #include "storage/format/orc/tail.h"
 #include "storage/format/orc/write/writer.h"
 #include "storage/fs/file_system.h"
@@ -34,12 +36,19 @@ class PartitionWriter {
     orc::WriterOptions orc;
     WriteId write_id;
     int32_t statement_id = 0;
+    bool overwrite = false;  // write a base, even without rows
+    // Set for an insert-only table; must outlive the writer.
+    format::DataFormat* plain_format = nullptr;
   };
 
   PartitionWriter(fs::FileSystem& fs, Spec spec);
   ~PartitionWriter();
 
-  absl::Status Insert(const std::shared_ptr<arrow::RecordBatch>& rows);
+  // An unbucketed table has as many buckets as a statement has writers: one here (P-7). The row in
+  // the metadata of a value's error is an index into `rows`.
+  absl::Status Insert(const std::shared_ptr<arrow::RecordBatch>& rows, int32_t bucket);
+  // Copies a file in as it is. Not together with Insert.
+  absl::Status Load(const std::string& source);
   absl::Status Delete(const RowIds& victims);
   // Data files, their directories and version files are durable; the partition's own directory is
   // not synced. Adds what was written to `summary`.
@@ -47,6 +56,17 @@ class PartitionWriter {
   void Keep() { made_.clear(); }
 
  private:
+  struct DataFile {
+    std::unique_ptr<orc::AcidWriter> acid;
+    std::unique_ptr<format::RowWriter> plain;
+    std::string path;
+    int64_t rows = 0;
+  };
+
+  absl::Status CheckNotOverwritten();
+  absl::Status MakeDataDirectory();
+  absl::Status OpenDataFile(int32_t bucket, DataFile* file);
+  absl::Status CloseDataFile(DataFile& file, WriteSummary* summary);
   absl::StatusOr<std::string> MakeDirectory(acid::DirKind kind);
   absl::Status WriteDeletes(WriteSummary* summary);
   absl::Status WriteDeletesOfBucket(const std::string& directory,
@@ -58,9 +78,9 @@ class PartitionWriter {
   fs::FileSystem& fs_;
   const Spec spec_;
   std::vector<std::string> made_;  // directories to remove unless they are kept
-  std::string delta_;
-  std::unique_ptr<orc::AcidWriter> inserts_;
-  int64_t next_row_id_ = 0;
+  std::string data_dir_;           // the delta or base
+  std::map<int32_t, DataFile> inserts_;  // by bucket
+  int32_t loaded_files_ = 0;
   std::vector<orc::AcidKey> victims_;
 };
 

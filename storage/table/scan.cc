@@ -1,6 +1,7 @@
 #include "storage/table/scan.h"
 
 #include <algorithm>
+#include <numeric>
 #include <utility>
 
 #include <arrow/api.h>
@@ -12,6 +13,7 @@
 #include "storage/model/errors.h"
 #include "storage/table/column_mapping.h"
 #include "storage/table/row_filter.h"
+#include "storage/table/source_errors.h"
 
 namespace skep::table {
 namespace {
@@ -140,7 +142,10 @@ class Scan::FileScan {
 };
 
 Scan::Scan(fs::FileSystem& fs, WriteIdSnapshot write_ids, ScanOptions options)
-    : fs_(fs), write_ids_(std::move(write_ids)), options_(std::move(options)) {}
+    : fs_(fs),
+      write_ids_(std::move(write_ids)),
+      options_(std::move(options)),
+      matching_(ColumnMatchingOf(options_.format, options_.properties)) {}
 
 Scan::~Scan() = default;
 
@@ -159,13 +164,25 @@ absl::Status Scan::CheckAlive() const {
 }
 
 absl::Status Scan::Prepare(const std::string& dir, const acid::Visibility& visibility) {
+  if (options_.kind != TableKind::kFullAcid) {
+    SKEP_ASSIGN_OR_RETURN(format_,
+                          format::MakeDataFormat(fs_, options_.format, options_.properties));
+  }
+  if (options_.kind == TableKind::kExternal) {
+    SKEP_ASSIGN_OR_RETURN(plain_paths_, ListExternalFiles(fs_, dir));
+    return ResolveColumns();
+  }
   SKEP_ASSIGN_OR_RETURN(const acid::Listing listing, ListDirectory(fs_, dir));
   SKEP_RETURN_IF_ERROR(CheckAlive());
   absl::StatusOr<acid::Selection> selection =
       acid::SelectDirectories(listing, write_ids_, visibility);
   if (!selection.ok()) return Annotate(selection.status(), Printable(dir));
   selection_ = *std::move(selection);
-  SKEP_ASSIGN_OR_RETURN(sources_, CollectSources(fs_, dir, selection_));
+  if (options_.kind == TableKind::kInsertOnly) {
+    SKEP_ASSIGN_OR_RETURN(plain_paths_, ListInsertOnlyFiles(fs_, dir, selection_));
+  } else {
+    SKEP_ASSIGN_OR_RETURN(sources_, CollectSources(fs_, dir, selection_));
+  }
   SKEP_RETURN_IF_ERROR(CheckAlive());
   SKEP_RETURN_IF_ERROR(ResolveColumns());
   bucket_ = sources_.begin();
@@ -225,8 +242,9 @@ absl::Status Scan::StartBucket() {
 absl::Status Scan::StartFile() {
   const SourceFile& file = bucket_->second.inserts[next_file_++];
   const std::vector<Column> in_file = ColumnsOfTail(*file.tail);
-  SKEP_ASSIGN_OR_RETURN(ColumnMapping mapping,
-                        ColumnMapping::Make(in_file, table_columns_, file_columns_, file.path));
+  SKEP_ASSIGN_OR_RETURN(
+      ColumnMapping mapping,
+      ColumnMapping::Make(in_file, table_columns_, file_columns_, file.path, matching_));
   auto scan = std::make_unique<FileScan>(
       std::move(mapping), RowsNeedCheck(file, write_ids_), write_ids_, *deletes_);
   orc::ReadOptions read{.batch_rows = options_.batch_rows};
@@ -240,7 +258,33 @@ absl::Status Scan::StartFile() {
   return absl::OkStatus();
 }
 
+absl::StatusOr<std::unique_ptr<ScanBatch>> Scan::NextPlain() {
+  while (plain_file_ || next_file_ < plain_paths_.size()) {
+    if (!plain_file_) {
+      const std::string& path = plain_paths_[next_file_++];
+      auto file = PlainFileReader::Open(*format_, path, table_columns_, file_columns_, matching_);
+      SKEP_RETURN_IF_ERROR(GoneIfNotFound(file.status(), path));
+      SKEP_RETURN_IF_ERROR(CheckAlive());
+      plain_file_ = *std::move(file);
+      ++stats_.files_read;
+    }
+    SKEP_ASSIGN_OR_RETURN(format::BatchPtr rows, plain_file_->Next());
+    if (rows == nullptr) {
+      plain_file_.reset();
+      continue;
+    }
+    stats_.rows_read += rows->num_rows();
+    std::vector<int64_t> live(rows->num_rows());
+    std::iota(live.begin(), live.end(), 0);
+    SKEP_ASSIGN_OR_RETURN(rows, Finish(std::move(rows), &live));
+    stats_.rows_returned += std::ssize(live);
+    if (!live.empty()) return std::make_unique<ScanBatch>(ScanBatch{.rows = std::move(rows)});
+  }
+  return nullptr;
+}
+
 absl::StatusOr<std::unique_ptr<ScanBatch>> Scan::Next() {
+  if (format_ != nullptr) return NextPlain();
   while (true) {
     if (file_ == nullptr) {
       if (bucket_ == sources_.end()) return nullptr;

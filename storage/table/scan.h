@@ -21,6 +21,7 @@
 #include "storage/model/snapshot.h"
 #include "storage/table/delete_set.h"
 #include "storage/table/partition_values.h"
+#include "storage/table/plain_files.h"
 #include "storage/table/sources.h"
 
 namespace arrow {
@@ -31,6 +32,10 @@ class Schema;
 namespace skep::table {
 
 struct ScanOptions {
+  // Tables that are not full ACID need `table_columns`.
+  TableKind kind = TableKind::kFullAcid;
+  FileFormat format = FileFormat::kOrc;
+  Properties properties;
   // The table's columns, without partition columns; nullopt: those of the newest file.
   std::optional<std::vector<Column>> table_columns;
   // The partition that is read, typed: its columns come after the table's.
@@ -47,7 +52,8 @@ struct ScanOptions {
   std::function<absl::Status()> check_alive;
 };
 
-// `rows` in the vocabulary; the row ids have as many entries as it has rows.
+// `rows` in the vocabulary; the row ids have as many entries as it has rows, and none unless the
+// table is full ACID.
 struct ScanBatch {
   std::shared_ptr<arrow::RecordBatch> rows;
   std::vector<int64_t> write_id;  // original write id
@@ -97,6 +103,7 @@ class Scan {
   absl::Status ResolveColumns();
   absl::Status StartBucket();
   absl::Status StartFile();
+  absl::StatusOr<std::unique_ptr<ScanBatch>> NextPlain();
   absl::Status CheckAlive() const;
   // The result's columns of the rows in `live` that pass the predicate; the others leave `live`.
   absl::StatusOr<std::shared_ptr<arrow::RecordBatch>> Finish(
@@ -105,6 +112,7 @@ class Scan {
   fs::FileSystem& fs_;
   const WriteIdSnapshot write_ids_;
   const ScanOptions options_;
+  const ColumnMatching matching_;
   acid::Selection selection_;
   std::vector<Column> table_columns_;
   std::vector<Column> file_columns_;  // of the table, as far as result or predicate need them
@@ -116,6 +124,10 @@ class Scan {
   size_t next_file_ = 0;
   std::optional<DeleteSet> deletes_;
   std::unique_ptr<FileScan> file_;
+  // Instead of `sources_` and `file_`, if the table is not full ACID.
+  std::vector<std::string> plain_paths_;
+  std::unique_ptr<format::DataFormat> format_;
+  std::optional<PlainFileReader> plain_file_;
   ScanStats stats_;
 };
 

@@ -22,10 +22,16 @@ std::string DescribeColumns(const std::vector<Column>& columns) {
   return Printable(JoinText(parts, ", "));
 }
 
-absl::Status CheckFileFits(const FileSchema& file, const std::vector<Column>& columns) {
-  SKEP_RETURN_IF_ERROR(ColumnMapping::Make(file.columns, columns, columns, file.path).status());
-  if (file.columns.size() <= columns.size()) return absl::OkStatus();
-  const std::string& extra = file.columns[columns.size()].name;
+absl::StatusOr<ColumnMapping> MapWholeFile(const FileSchema& file,
+                                           const std::vector<Column>& columns,
+                                           ColumnMatching matching) {
+  SKEP_ASSIGN_OR_RETURN(ColumnMapping mapping,
+                        ColumnMapping::Make(file.columns, columns, columns, file.path, matching));
+  const auto unread = std::ranges::find_if(file.columns, [&](const Column& column) {
+    return std::ranges::count(mapping.file_names(), column.name) == 0;
+  });
+  if (unread == file.columns.end()) return mapping;
+  const std::string& extra = unread->name;
   return MakeError(
       ErrorReason::kNotSupported,
       fmt::format(
@@ -122,9 +128,9 @@ absl::StatusOr<FileSchema> SchemaInference::Infer() const {
   const Evidence& source = live_.newest ? live_ : all;
   const FileSchema& newest = *source.newest;
   for (const FileSchema& file : schemas_) {
-    const absl::Status fits = CheckFileFits(file, newest.columns);
-    if (fits.ok()) continue;
-    if (file.columns == newest.columns) return fits;
+    const auto mapping = MapWholeFile(file, newest.columns, ColumnMatching::kUnambiguous);
+    if (mapping.ok() && !mapping->evolved()) continue;
+    if (file.columns == newest.columns) return mapping.status();
     return NeedsDdlError(file.path,
                          fmt::format("has the columns ({}) but {} has ({})",
                                      DescribeColumns(file.columns),
@@ -142,8 +148,12 @@ absl::StatusOr<FileSchema> SchemaInference::Infer() const {
   return newest;
 }
 
-absl::Status SchemaInference::CheckColumns(const std::vector<Column>& columns) const {
-  for (const FileSchema& file : schemas_) SKEP_RETURN_IF_ERROR(CheckFileFits(file, columns));
+absl::Status SchemaInference::CheckColumns(const std::vector<Column>& columns,
+                                           const Properties& properties) const {
+  const ColumnMatching matching = ColumnMatchingOf(FileFormat::kOrc, properties);
+  for (const FileSchema& file : schemas_) {
+    SKEP_RETURN_IF_ERROR(MapWholeFile(file, columns, matching).status());
+  }
   return absl::OkStatus();
 }
 

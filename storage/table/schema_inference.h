@@ -39,7 +39,7 @@ class SchemaInference {
   absl::StatusOr<FileSchema> Infer() const;
 
   // Returns kNotSupported if a file cannot be read with `columns` or has a column they lack.
-  absl::Status CheckColumns(const std::vector<Column>& columns) const;
+  absl::Status CheckColumns(const std::vector<Column>& columns, const Properties& properties) const;
 
  private:
   struct Evidence {

@@ -45,6 +45,10 @@ absl::StatusOr<std::vector<std::string>> ListPartitionDirectories(
 absl::StatusOr<std::vector<std::string>> ListVisibleFiles(fs::FileSystem& fs,
                                                           const std::string& dir);
 
+// A retried rename or a second `cp -r` leaves a directory inside itself. The nested directory is
+// safe to read only if it holds all the files. `files` is from ListVisibleFiles(dir).
+absl::Status CheckNoNestedCopy(const std::string& dir, const std::vector<std::string>& files);
+
 struct SourceFile {
   std::string path;
   std::optional<acid::AcidDirName> dir;  // none: an original

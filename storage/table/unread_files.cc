@@ -46,8 +46,8 @@ absl::StatusOr<bool> HasContent(fs::FileSystem& fs,
 }
 
 // Among originals a scan reads or refuses every visible file; in a base or delta it skips unknown
-// names.
-enum class SearchArea { kOriginals, kAcidDirectory };
+// names, unless the table is insert-only.
+enum class SearchArea { kOriginals, kAcidDirectory, kInsertOnlyDirectory };
 
 absl::Status SearchUnread(fs::FileSystem& fs,
                           const std::string& dir,
@@ -56,7 +56,7 @@ absl::Status SearchUnread(fs::FileSystem& fs,
                           std::vector<UnreadFile>* found) {
   if (depth > kMaxSearchDepth) return absl::OkStatus();  // a scan refuses such a tree
   SKEP_ASSIGN_OR_RETURN(const auto entries, ListIfPresent(fs, dir));
-  const bool in_acid = area == SearchArea::kAcidDirectory;
+  const bool in_acid = area != SearchArea::kOriginals;
   for (const fs::DirEntry& entry : entries) {
     if (IsSkippedEntry(entry)) {
       SKEP_ASSIGN_OR_RETURN(const bool data, MayHoldData(fs, dir, entry));
@@ -70,7 +70,8 @@ absl::Status SearchUnread(fs::FileSystem& fs,
         }
       }
       SKEP_RETURN_IF_ERROR(SearchUnread(fs, fs::JoinPath(dir, entry.name), area, depth + 1, found));
-    } else if (in_acid && acid::ParseFileName(entry.name).kind == acid::FileKind::kOther) {
+    } else if (area == SearchArea::kAcidDirectory &&
+               acid::ParseFileName(entry.name).kind == acid::FileKind::kOther) {
       found->push_back({fs::JoinPath(dir, entry.name), "is not named like a data file"});
     }
   }
@@ -99,20 +100,27 @@ absl::StatusOr<bool> MayHoldData(fs::FileSystem& fs,
 
 absl::StatusOr<std::vector<UnreadFile>> FindUnreadFiles(fs::FileSystem& fs,
                                                         const std::string& dir,
-                                                        const acid::Selection& selection) {
+                                                        const acid::Selection& selection,
+                                                        TableKind kind) {
+  const bool insert_only = kind == TableKind::kInsertOnly;
+  const SearchArea area =
+      insert_only ? SearchArea::kInsertOnlyDirectory : SearchArea::kAcidDirectory;
   std::vector<UnreadFile> found;
   SKEP_RETURN_IF_ERROR(SearchUnread(fs, dir, SearchArea::kOriginals, 0, &found));
   for (const acid::Judged& judged : selection.judged) {
     const bool chosen = judged.verdict == acid::Verdict::kChosen;
     const std::string path = fs::JoinPath(dir, judged.name);
     if (judged.verdict != acid::Verdict::kForeign && acid::IsAcidDirName(judged.name)) {
-      if (chosen)
-        SKEP_RETURN_IF_ERROR(SearchUnread(fs, path, SearchArea::kAcidDirectory, 0, &found));
+      if (chosen) SKEP_RETURN_IF_ERROR(SearchUnread(fs, path, area, 0, &found));
       continue;
     }
-    if (chosen || acid::IsUnionDirName(judged.name)) continue;
+    if ((chosen && !insert_only) || acid::IsUnionDirName(judged.name)) continue;
     SKEP_ASSIGN_OR_RETURN(const bool data, MayHoldData(fs, dir, {.name = judged.name}));
     if (!data) continue;
+    if (chosen) {
+      found.push_back({path, "is outside the bases and deltas of an insert-only table"});
+      continue;
+    }
     found.push_back({path, "is " + judged.because});
     found.back().behind_base = judged.verdict == acid::Verdict::kObsolete;
     found.back().advice =

@@ -10,6 +10,7 @@
 
 #include "storage/acid/selection.h"
 #include "storage/fs/file_system.h"
+#include "storage/model/table.h"
 
 namespace skep::table {
 
@@ -17,7 +18,7 @@ namespace skep::table {
 struct UnreadFile {
   std::string path;
   std::string reason;  // continues the path: "has a hidden name"
-  std::string advice = "Load it into the table or move it out";
+  std::string advice = "Move it out; unless it is a copy, add its rows with `skepctl ingest`";
   // An original file beside a base. That is normal between a compaction and its cleaning.
   bool behind_base = false;
 
@@ -36,7 +37,8 @@ absl::StatusOr<bool> MayHoldData(fs::FileSystem& fs,
 // Searches the table or partition directory `dir`, and the base and deltas chosen by `selection`.
 absl::StatusOr<std::vector<UnreadFile>> FindUnreadFiles(fs::FileSystem& fs,
                                                         const std::string& dir,
-                                                        const acid::Selection& selection);
+                                                        const acid::Selection& selection,
+                                                        TableKind kind = TableKind::kFullAcid);
 
 // Searches the levels above the leaf `partitions` of a table. An unpartitioned table has one
 // partition with an empty name, and nothing outside it.

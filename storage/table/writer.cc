@@ -1,6 +1,7 @@
 #include "storage/table/writer.h"
 
 #include <algorithm>
+#include <numeric>
 #include <set>
 #include <utility>
 
@@ -10,11 +11,15 @@
 #include "storage/acid/names.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/format/file_errors.h"
 #include "storage/format/vocabulary.h"
 #include "storage/model/errors.h"
 #include "storage/model/partition_value.h"
+#include "storage/model/storage_properties.h"
+#include "storage/table/bucket_hash.h"
 #include "storage/table/partition_values.h"
 #include "storage/table/partition_writer.h"
+#include "storage/table/plain_files.h"
 #include "storage/table/row_filter.h"
 
 namespace skep::table {
@@ -33,13 +38,6 @@ absl::Status CheckTarget(const WriteTarget& target) {
   if (target.kind == TableKind::kExternal) {
     return Refuse(ErrorReason::kOperationNotAllowed, target, "external tables are never written");
   }
-  if (target.kind == TableKind::kInsertOnly || target.format != FileFormat::kOrc) {
-    return Refuse(ErrorReason::kNotSupported,
-                  target,
-                  fmt::format("writing insert-only tables ({}) comes with a later release; "
-                              "full-ACID tables in ORC can be written",
-                              FileFormatName(target.format)));
-  }
   if (target.statement_id < 0 || target.statement_id >= acid::kMaxStatements) {
     return Refuse(
         ErrorReason::kOperationNotAllowed,
@@ -57,12 +55,10 @@ absl::Status CheckTarget(const WriteTarget& target) {
 absl::Status CheckRows(const arrow::RecordBatch& rows,
                        const std::vector<Column>& columns,
                        const WriteTarget& target) {
-  if (target.schema.bucketing.bucketed()) {
+  if (IsSorted(target.properties)) {
     return Refuse(ErrorReason::kNotSupported,
                   target,
-                  fmt::format("new rows of a table {} belong into the bucket of their hash, which "
-                              "Skep does not compute: add them with Hive",
-                              BucketingClause(target.schema.bucketing)));
+                  "Skep does not sort rows for a table with SORTED BY; add them with Hive");
   }
   const auto refuse = [&](const std::string& why) {
     return MakeError(ErrorReason::kInvalidRequest,
@@ -103,7 +99,14 @@ absl::Status CheckPartitionText(const Column& column, const std::string& text, i
                    {{"field", "rows"}, {"column", column.name}, {"row", std::to_string(row)}});
 }
 
+std::vector<int64_t> AllRows(const arrow::RecordBatch& rows) {
+  std::vector<int64_t> indices(rows.num_rows());
+  std::iota(indices.begin(), indices.end(), 0);
+  return indices;
+}
+
 absl::StatusOr<Routes> Route(const arrow::RecordBatch& rows, const TableSchema& schema) {
+  if (schema.partition_columns.empty()) return Routes{{"", AllRows(rows)}};
   Routes routes;
   const int first = static_cast<int>(schema.columns.size());
   for (int64_t row = 0; row < rows.num_rows(); ++row) {
@@ -120,9 +123,6 @@ absl::StatusOr<Routes> Route(const arrow::RecordBatch& rows, const TableSchema& 
   return routes;
 }
 
-// What the open files of one statement hold of their stripes, however many partitions it writes to.
-constexpr uint64_t kMemory = 256 << 20;
-
 orc::WriterOptions WithBudget(orc::WriterOptions options, orc::MemoryBudget* budget) {
   options.budget = budget;
   return options;
@@ -133,7 +133,7 @@ orc::WriterOptions WithBudget(orc::WriterOptions options, orc::MemoryBudget* bud
 StatementWriter::StatementWriter(fs::FileSystem& fs, WriteTarget target, orc::WriterOptions options)
     : fs_(fs),
       target_(std::move(target)),
-      budget_(kMemory),
+      budget_(format::kWriteMemory),
       options_(WithBudget(std::move(options), &budget_)) {
   for (const std::string& name : target_.partitions) {
     directories_[name] = name;
@@ -156,7 +156,11 @@ absl::StatusOr<std::unique_ptr<StatementWriter>> StatementWriter::Open(fs::FileS
   SKEP_RETURN_IF_ERROR(CheckTarget(target));
   const absl::StatusOr<orc::WriterOptions> options = orc::WriterOptionsOf(target.properties);
   if (!options.ok()) return Annotate(options.status(), target.name.ToString());
-  return std::unique_ptr<StatementWriter>(new StatementWriter(fs, std::move(target), *options));
+  auto format = format::MakeDataFormat(fs, target.format, target.properties);
+  if (!format.ok()) return Annotate(format.status(), target.name.ToString());
+  std::unique_ptr<StatementWriter> writer(new StatementWriter(fs, std::move(target), *options));
+  writer->format_ = *std::move(format);
+  return writer;
 }
 
 absl::Status StatementWriter::Touch(const std::vector<std::string>& partitions) {
@@ -169,7 +173,9 @@ absl::Status StatementWriter::Touch(const std::vector<std::string>& partitions) 
   if (target_.declare_partitions && !target_.schema.partition_columns.empty()) {
     SKEP_RETURN_IF_ERROR(target_.declare_partitions(fresh));
   }
+  const bool insert_only = target_.kind == TableKind::kInsertOnly;
   for (const std::string& partition : fresh) {
+    if (writers_.contains(partition)) continue;
     const std::string directory =
         partition.empty() ? target_.location : fs::JoinPath(target_.location, partition);
     writers_[partition] = std::make_unique<PartitionWriter>(
@@ -178,7 +184,9 @@ absl::Status StatementWriter::Touch(const std::vector<std::string>& partitions) 
                               .columns = target_.schema.columns,
                               .orc = options_,
                               .write_id = target_.write_id,
-                              .statement_id = target_.statement_id});
+                              .statement_id = target_.statement_id,
+                              .overwrite = target_.overwrite,
+                              .plain_format = insert_only ? format_.get() : nullptr});
   }
   return absl::OkStatus();
 }
@@ -204,12 +212,41 @@ absl::Status StatementWriter::CheckGivenPartition(const std::string& partition) 
                    {{"field", "partition"}, {"table", target_.name.ToString()}});
 }
 
+absl::StatusOr<std::vector<int32_t>> StatementWriter::BucketsOf(
+    const arrow::RecordBatch& rows) const {
+  if (!target_.schema.bucketing.bucketed()) return std::vector<int32_t>();
+  const auto hash = BucketHash::Make(target_.schema, target_.properties);
+  if (!hash.ok()) return Annotate(hash.status(), target_.name.ToString());
+  return hash->BucketsOf(rows);
+}
+
+absl::Status StatementWriter::WriteRows(const std::string& partition,
+                                        const std::shared_ptr<arrow::RecordBatch>& rows,
+                                        const std::vector<int64_t>& indices,
+                                        const std::vector<int32_t>& buckets) {
+  std::map<int32_t, std::vector<int64_t>> by_bucket;
+  if (buckets.empty()) {
+    by_bucket[0] = indices;
+  } else {
+    for (const int64_t row : indices) by_bucket[buckets[row]].push_back(row);
+  }
+  PartitionWriter& writer = *writers_[DirectoryOf(partition)];
+  for (const auto& bucket : by_bucket) {
+    SKEP_ASSIGN_OR_RETURN(const auto part, TakeRows(rows, bucket.second));
+    SKEP_RETURN_IF_ERROR(format::RenumberRow(writer.Insert(part, bucket.first), [&](int64_t row) {
+      return row >= 0 && row < std::ssize(bucket.second) ? bucket.second[row] : row;
+    }));
+  }
+  return absl::OkStatus();
+}
+
 absl::Status StatementWriter::Insert(const std::shared_ptr<arrow::RecordBatch>& rows) {
   std::vector<Column> columns = target_.schema.columns;
   const std::vector<Column>& keys = target_.schema.partition_columns;
   columns.insert(columns.end(), keys.begin(), keys.end());
   SKEP_RETURN_IF_ERROR(CheckRows(*rows, columns, target_));
   if (rows->num_rows() == 0) return absl::OkStatus();
+  SKEP_ASSIGN_OR_RETURN(const std::vector<int32_t> buckets, BucketsOf(*rows));
   SKEP_ASSIGN_OR_RETURN(const Routes routes, Route(*rows, target_.schema));
   std::vector<std::string> partitions;
   for (const auto& [partition, indices] : routes) partitions.push_back(partition);
@@ -223,8 +260,7 @@ absl::Status StatementWriter::Insert(const std::shared_ptr<arrow::RecordBatch>& 
   const auto stored = arrow::RecordBatch::Make(
       arrow::schema(std::move(fields)), rows->num_rows(), std::move(arrays));
   for (const auto& [partition, indices] : routes) {
-    SKEP_ASSIGN_OR_RETURN(const auto part, TakeRows(stored, indices));
-    SKEP_RETURN_IF_ERROR(writers_[DirectoryOf(partition)]->Insert(part));
+    SKEP_RETURN_IF_ERROR(WriteRows(partition, stored, indices, buckets));
   }
   return absl::OkStatus();
 }
@@ -234,8 +270,48 @@ absl::Status StatementWriter::InsertInto(const std::string& partition,
   SKEP_RETURN_IF_ERROR(CheckGivenPartition(partition));
   SKEP_RETURN_IF_ERROR(CheckRows(*rows, target_.schema.columns, target_));
   if (rows->num_rows() == 0) return absl::OkStatus();
+  SKEP_ASSIGN_OR_RETURN(const std::vector<int32_t> buckets, BucketsOf(*rows));
   SKEP_RETURN_IF_ERROR(Touch({partition}));
-  return writers_[DirectoryOf(partition)]->Insert(rows);
+  return WriteRows(partition, rows, AllRows(*rows), buckets);
+}
+
+absl::Status StatementWriter::Truncate(const std::string& partition) {
+  SKEP_RETURN_IF_ERROR(CheckGivenPartition(partition));
+  return Touch({partition});
+}
+
+absl::Status StatementWriter::VerifyLoaded(const std::string& path) {
+  if (target_.format == FileFormat::kOther) return absl::OkStatus();
+  const std::vector<Column>& columns = target_.schema.columns;
+  SKEP_ASSIGN_OR_RETURN(
+      PlainFileReader reader,
+      PlainFileReader::Open(
+          *format_, path, columns, columns, ColumnMatchingOf(target_.format, target_.properties)));
+  if (const std::string extra = reader.FirstUnreadColumn(); !extra.empty()) {
+    return Refuse(ErrorReason::kNotSupported,
+                  target_,
+                  fmt::format("{} has column `{}`, which the table lacks; use `skepctl ingest`",
+                              Printable(path),
+                              Printable(extra)));
+  }
+  while (true) {
+    SKEP_ASSIGN_OR_RETURN(const format::BatchPtr batch, reader.Next());
+    if (batch == nullptr) return absl::OkStatus();
+    loaded_rows_ += batch->num_rows();
+  }
+}
+
+absl::Status StatementWriter::Load(const std::string& partition, const std::string& path) {
+  SKEP_RETURN_IF_ERROR(CheckGivenPartition(partition));
+  if (target_.schema.bucketing.bucketed()) {
+    return Refuse(
+        ErrorReason::kNotSupported,
+        target_,
+        "the rows of a bucketed table have to be placed one by one; use `skepctl ingest`");
+  }
+  SKEP_RETURN_IF_ERROR(VerifyLoaded(path));
+  SKEP_RETURN_IF_ERROR(Touch({partition}));
+  return writers_[DirectoryOf(partition)]->Load(path);
 }
 
 absl::Status StatementWriter::Delete(const std::string& partition, const RowIds& victims) {
@@ -280,7 +356,7 @@ absl::Status StatementWriter::SyncParents() const {
 }
 
 absl::StatusOr<WriteSummary> StatementWriter::Close() {
-  WriteSummary summary;
+  WriteSummary summary{.inserted = loaded_rows_};
   for (const auto& [partition, writer] : writers_) {
     SKEP_RETURN_IF_ERROR(writer->Close(&summary));
     summary.partitions.push_back(partition);

@@ -1,8 +1,8 @@
 #pragma once
 
-// Writes of one statement to a full-ACID table: insert, delete, and update as delete + insert under
-// one statement id (Hive 3's form). Files get their final names; nothing is visible before the
-// transaction commits, because readers ignore the write id until then (W-1).
+// Writes of one statement to a managed table: insert, overwrite, load, delete, and update as delete
+// + insert under one statement id (Hive 3's form). Files get their final names; nothing is visible
+// before the transaction commits, because readers ignore the write id until then (W-1).
 
 #include <cstdint>
 #include <functional>
@@ -15,6 +15,7 @@
 #include <absl/status/status.h>
 #include <absl/status/statusor.h>
 
+#include "storage/format/data_format.h"
 #include "storage/format/orc/write/writer.h"
 #include "storage/fs/file_system.h"
 #include "storage/model/ids.h"
@@ -42,6 +43,8 @@ struct WriteTarget {
   std::function<absl::Status(const std::vector<std::string>&)> declare_partitions;
   // The table's partitions. Rows for p=1 go to p=01 if that is its directory.
   std::vector<std::string> partitions;
+  // Each partition that the statement touches gets a base, which replaces its rows (W-8).
+  bool overwrite = false;
 };
 
 // Victims of a delete or update: row ids of one partition, in any order, each once.
@@ -72,15 +75,16 @@ class PartitionWriter;
 class StatementWriter {
  public:
   // `fs` must outlive the writer. Creates nothing: a statement without rows leaves nothing (W-9).
-  // Errors: kOperationNotAllowed (external table; the 4097th statement), kNotSupported (insert-only
-  // tables, other formats than ORC), kInvalidRequest (a property of ORC's).
+  // Errors: kOperationNotAllowed (external table; the 4097th statement), kInvalidRequest (a
+  // property of the format).
   static absl::StatusOr<std::unique_ptr<StatementWriter>> Open(fs::FileSystem& fs,
                                                                WriteTarget target);
   ~StatementWriter();
 
   // `rows`: the table's columns in order, in the vocabulary; in a partitioned table followed by the
   // partition columns, whose values choose the directory. Errors: kInvalidRequest (another schema),
-  // kNotSupported (a bucketed table), kValueOutOfRange (column and row), kStorageUnwritable,
+  // kNotSupported (a sorted table, a type that the format or the bucket hash lacks),
+  // kValueOutOfRange (column and row of `rows`), kStorageUnwritable,
   // kAlreadyExists (the statement id was used before).
   absl::Status Insert(const std::shared_ptr<arrow::RecordBatch>& rows);
   // Into one given partition (canonical name), `rows` without partition columns. "" for the table
@@ -95,6 +99,12 @@ class StatementWriter {
                       const RowIds& victims,
                       const std::shared_ptr<arrow::RecordBatch>& rows);
 
+  // Has an overwrite replace the partition even if no row goes there.
+  absl::Status Truncate(const std::string& partition);
+  // Copies a file of the table's format into the partition and checks that it can be read. Errors:
+  // kNotSupported (a bucketed table, columns that the table lacks), those of reading it.
+  absl::Status Load(const std::string& partition, const std::string& path);
+
   // Makes everything durable. After it, and after any error, only the destructor may follow.
   absl::StatusOr<WriteSummary> Close();
 
@@ -105,12 +115,21 @@ class StatementWriter {
   std::string DirectoryOf(const std::string& partition) const;
   absl::Status CheckGivenPartition(const std::string& partition) const;
   absl::Status SyncParents() const;
+  // Writes the rows `indices` of `rows`, which has the table's columns, to their buckets.
+  absl::Status WriteRows(const std::string& partition,
+                         const std::shared_ptr<arrow::RecordBatch>& rows,
+                         const std::vector<int64_t>& indices,
+                         const std::vector<int32_t>& buckets);
+  absl::StatusOr<std::vector<int32_t>> BucketsOf(const arrow::RecordBatch& rows) const;
+  absl::Status VerifyLoaded(const std::string& path);
 
   fs::FileSystem& fs_;
   const WriteTarget target_;
   // Of all partitions that the statement writes to; outlives their writers.
   orc::MemoryBudget budget_;
   const orc::WriterOptions options_;
+  std::unique_ptr<format::DataFormat> format_;  // for files without ACID columns
+  int64_t loaded_rows_ = 0;
   std::map<std::string, std::unique_ptr<PartitionWriter>> writers_;
   std::map<std::string, std::string> directories_;  // by their own and their normalized names
 };

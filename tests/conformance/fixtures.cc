@@ -189,12 +189,21 @@ std::vector<json> ReadJsonLines(const std::string& path) {
   return objects;
 }
 
+// A row of an insert-only table is keyed by its text, and numbered among its equals.
+static void PutWithoutId(RowMap* rows, const json& row) {
+  for (int64_t copy = 0; !rows->try_emplace({row.dump(), 0, 0, copy}, row).second;) ++copy;
+}
+
 RowMap RowsOfDump(const std::vector<std::string>& lines) {
   RowMap rows;
   for (const std::string& line : lines) {
     const json object = json::parse(line, nullptr, /*allow_exceptions=*/false);
     EXPECT_FALSE(object.is_discarded()) << line;
     if (object.is_discarded()) continue;
+    if (!object.contains("writeid")) {
+      PutWithoutId(&rows, object["row"]);
+      continue;
+    }
     Put(&rows,
         {object.value("partition", ""), object["writeid"], object["bucket"], object["rowid"]},
         object["row"]);
@@ -219,6 +228,10 @@ RowMap RowsOfHive(const std::vector<json>& objects) {
       if (part.find('=') == std::string_view::npos) break;
       if (!partition.empty()) partition += "/";
       partition += part;
+    }
+    if (!object.contains("row_id")) {
+      PutWithoutId(&rows, object["row"]);
+      continue;
     }
     const json& id = object["row_id"];
     Put(&rows, {partition, id["writeid"], id["bucketid"], id["rowid"]}, object["row"]);

@@ -33,21 +33,6 @@ struct Refusal {
 
 const std::vector<Refusal>& Refusals() {
   static const std::vector<Refusal> refusals = {
-      // Insert-only tables come with a later release.
-      {"3.1.3/f-", ErrorReason::kNotSupported, "is an insert-only table"},
-      {"4.1.0/f-", ErrorReason::kNotSupported, "is an insert-only table"},
-      {"4.1.0/m-ctas-insert-only", ErrorReason::kNotSupported, "is an insert-only table"},
-      // Schema evolution too; where every file was written or compacted after the change, it is
-      // read.
-      {"4.1.0/l-evolution/1",
-       ErrorReason::kNotSupported,
-       "column `id` is int in the file and bigint in the table"},
-      {"4.1.0/l-evolution/2-rename",
-       ErrorReason::kNotSupported,
-       "column `id` is int in the file and bigint in the table"},
-      {"4.1.0/l-type-changes",
-       ErrorReason::kNotSupported,
-       "column `a` is tinyint in the file and int in the table"},
       // Hive 3.1.3 cannot read its own compaction of loaded files: it put deletes of bucket 1 into
       // bucket 0's file.
       {"3.1.3/i-load-data/3-minor",
@@ -55,6 +40,11 @@ const std::vector<Refusal>& Refusals() {
        "row 2 is of bucket 1, in a file of bucket 0"},
   };
   return refusals;
+}
+
+// RCFile and SequenceFile tables are refused as soon as a file has to be decoded.
+bool IsOpaque(const std::string& name) {
+  return name.starts_with("4.1.0/f-insert-only-rc") || name.starts_with("4.1.0/f-insert-only-seq");
 }
 
 const Refusal* RefusalOf(const std::string& name) {
@@ -142,6 +132,11 @@ TEST_F(HiveWritten, EveryDirectoryIsReadAsHiveReadsItOrRefusedByASentence) {
           name, options.write_ids, "-", "refused: " + MessageOf(reading.status).substr(0, 160));
       continue;
     }
+    if (IsOpaque(name) && !Expected(name).empty()) {
+      EXPECT_THAT(reading.status, HasMessage(HasSubstr("cannot decode")));
+      RecordResult(name, options.write_ids, "-", "refused: the format cannot be decoded");
+      continue;
+    }
     EXPECT_THAT(reading.status, IsOk());
     if (!reading.status.ok() || !HasExpectation(name)) continue;
     const std::string difference =
@@ -153,7 +148,7 @@ TEST_F(HiveWritten, EveryDirectoryIsReadAsHiveReadsItOrRefusedByASentence) {
                  difference.empty() ? "as Hive" : "WRONG");
     ++read;
   }
-  EXPECT_GT(read, 100u);
+  EXPECT_GT(read, 135u);
 }
 
 TEST_F(HiveWritten, ColumnsComeFromTheNewestFileWithoutDdl) {
@@ -163,6 +158,7 @@ TEST_F(HiveWritten, ColumnsComeFromTheNewestFileWithoutDdl) {
     client::DumpOptions options = OptionsOf(name);
     const std::map<std::string, HiveType> types = TypesOf(options);
     const auto ddl = ddl::ParseCreateTable(options.ddl);
+    if (ddl->kind() != TableKind::kFullAcid) continue;
     options.ddl.clear();
     const Reading reading = DumpOf(options);
     EXPECT_THAT(reading.status, IsOk());

@@ -39,12 +39,11 @@ for readme in $(grep -E '^(storage|server|client|proto)/.*README\.md$' <<<"$list
 done
 
 # `skepctl show tables` and the like: each word pair must be a command.
-definitions=client/cli/command_definitions.cc
-known="$(grep -oE '"[a-z]+"' "$definitions" | tr -d '"' | sort -u)"
+known="$(grep -hoE '"[a-z]+"' client/cli/*_definitions.cc | tr -d '"' | sort -u)"
 while IFS=: read -r file first second; do
   grep -qx "$first" <<<"$known" || { problem "$file: there is no command 'skepctl $first'"; continue; }
   case "$first" in
-    show | explain | create | register | drop | abort | release | set | cancel | trash)
+    show | explain | create | register | drop | abort | release | set | cancel | trash | truncate)
       [[ -z "$second" ]] || grep -qx "$second" <<<"$known" || problem "$file: there is no command 'skepctl $first $second'" ;;
   esac
 done < <(grep -rHoP '(`|"|  |: |\()\Kskepctl [a-z]+( [a-z]+)?' --include='*.md' --include='*.h' --include='*.cc' \

@@ -227,11 +227,11 @@ TEST_F(BadFiles, DamageAfterTheRegistration) {
   ASSERT_EQ(daemon_.Tool({"drop", "table", "d.copy", "--yes"}).exit_code, 0);
 }
 
-// P-7: where the hash of a row decides its file, no row is added; reading and compaction go on.
+// P-7: without the right hash no row is added; reading and compaction go on.
 TEST_F(BadFiles, RowsForABucketedTable) {
   Write(dir_ / "ddl.sql",
         "CREATE TABLE `copy`(`id` bigint) CLUSTERED BY (`id`) INTO 2 BUCKETS STORED AS ORC "
-        "TBLPROPERTIES ('transactional'='true')");
+        "TBLPROPERTIES ('transactional'='true', 'bucketing_version'='3')");
   const Finished taken =
       daemon_.Tool({"register", "table", "d.copy", In("copy"), "--ddl", dir_ / "ddl.sql"});
   ASSERT_EQ(taken.exit_code, 0) << taken.err;

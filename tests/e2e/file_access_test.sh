@@ -15,7 +15,8 @@ trap 'stop_daemon; rm -rf "$work"' EXIT
 fail() { echo "$scenario: $*" >&2; tail "$home/log" >&2; exit 1; }
 
 # The build tree may be closed to other users.
-cp "$@" "$(ldd "$2" | awk '/libarrow\.so/ { print $3 }')" "$work"
+cp "$@" "$work"
+ldd "$2" | awk '/lib(arrow|parquet)\.so/ { print $3 }' | xargs -d '\n' cp -t "$work"
 chmod -R a+rX "$work"
 cd "$work"
 export LD_LIBRARY_PATH="$work"

@@ -130,6 +130,12 @@ absl::StatusOr<int> RunCommand(Run& run, const Read& options) {
   SKEP_ASSIGN_OR_RETURN(client::Session * session, run.session());
   SKEP_ASSIGN_OR_RETURN(std::unique_ptr<client::Transaction> txn,
                         session->Begin({.mode = client::TransactionMode::kReadOnly}));
+  if (options.row_ids) {
+    SKEP_ASSIGN_OR_RETURN(const client::TableInfo table, txn->core()->GetTable(resource.name()));
+    if (table.kind != TableKind::kFullAcid) {
+      return UsageError("only the rows of a full-ACID table have ids; leave out --row-ids");
+    }
+  }
   RowPrinter printer(run, options.row_ids, output);
   client::RowSink sink;
   sink.header = [&printer](const std::vector<std::string>& columns) {

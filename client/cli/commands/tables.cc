@@ -5,6 +5,7 @@
 #include "client/cli/confirm.h"
 #include "client/cli/exit_codes.h"
 #include "client/cli/print.h"
+#include "client/cli/table_format.h"
 #include "client/cli/text_file.h"
 #include "client/cli/usage.h"
 #include "client/ddl/create_table.h"
@@ -77,30 +78,38 @@ std::string Announce(const std::string& verb, const Json& table) {
          "\n";
 }
 
-absl::Status FillFromDdl(const std::string& file, Json* request) {
+absl::Status FillFromDdl(const RegisterTable& options, Json* request) {
+  const std::string& file = options.ddl_file;
   SKEP_ASSIGN_OR_RETURN(std::string text, ReadTextFile(file));
   absl::StatusOr<ddl::CreateTable> parsed = ddl::ParseCreateTable(text);
   if (!parsed.ok()) return Annotate(parsed.status(), file);
-  if (parsed->external) {
-    return MakeError(
-        ErrorReason::kNotSupported,
-        file +
-            ": the table is EXTERNAL; register takes managed tables, create table --external "
-            "--location names an external one",
-        {{"what", "external table"}});
+  if (options.convert && !parsed->transactional()) {
+    if (parsed->format != FileFormat::kOrc || !parsed->bucketing.sorted_by.empty()) {
+      return MakeError(ErrorReason::kNotSupported,
+                       file +
+                           ": only an unsorted ORC table can be converted in place; create a new "
+                           "table and use `skepctl load` or `skepctl ingest`",
+                       {{"what", "conversion"}});
+    }
+    parsed->external = false;
+    std::erase_if(parsed->properties, [](const auto& property) {
+      const std::string key = AsciiLower(property.first);
+      return key == "external" || key.starts_with("transactional");
+    });
+    parsed->properties["transactional"] = "true";
   }
-  if (!parsed->transactional()) {
+  if (!parsed->transactional() && !parsed->external) {
     return MakeError(
         ErrorReason::kTableNotTransactional,
         file +
             ": the table is not transactional ('transactional'='true' is missing in its "
-            "TBLPROPERTIES)",
+            "TBLPROPERTIES); --convert makes it so",
         {{"table", parsed->table}});
   }
   (*request)["columns"] = ColumnsJson(parsed->columns);
   (*request)["partitionColumns"] = ColumnsJson(parsed->partition_columns);
   (*request)["format"] = FormatEnum(parsed->format);
-  (*request)["properties"] = parsed->properties;
+  (*request)["properties"] = parsed->RegistryProperties();
   if (parsed->bucketing.bucket_count > 0) {
     (*request)["bucketing"] = {{"columns", parsed->bucketing.columns},
                                {"count", parsed->bucketing.bucket_count}};
@@ -117,16 +126,21 @@ absl::StatusOr<int> RunCommand(Run& run, const CreateTable& options) {
   if (!options.partitioned_by.empty()) {
     SKEP_ASSIGN_OR_RETURN(partition_columns, ColumnsOf("--partitioned-by", options.partitioned_by));
   }
-  absl::StatusOr<FileFormat> format = ParseFileFormat(options.format);
-  if (!format.ok()) return AsUsage(format.status());
+  Properties implied;
+  SKEP_ASSIGN_OR_RETURN(const FileFormat format, ParseTableFormat(options.format, &implied));
+  if (options.buckets > 0) implied.emplace(kBucketingVersionProperty, "2");
   SKEP_ASSIGN_OR_RETURN(Json properties, PropertiesJson(options.properties));
-  const Json request = {{"name", NameJson(name)},
-                        {"columns", ColumnsJson(columns)},
-                        {"partitionColumns", ColumnsJson(partition_columns)},
-                        {"format", FormatEnum(*format)},
-                        {"external", options.external},
-                        {"location", run.AbsolutePath(options.location)},
-                        {"properties", properties}};
+  for (const auto& [key, value] : implied) properties.emplace(key, value);
+  Json request = {{"name", NameJson(name)},
+                  {"columns", ColumnsJson(columns)},
+                  {"partitionColumns", ColumnsJson(partition_columns)},
+                  {"format", FormatEnum(format)},
+                  {"external", options.external},
+                  {"location", run.AbsolutePath(options.location)},
+                  {"properties", properties}};
+  if (options.buckets > 0) {
+    request["bucketing"] = {{"columns", options.clustered_by}, {"count", options.buckets}};
+  }
   SKEP_ASSIGN_OR_RETURN(std::string answer, run.Call("TableService.CreateTable", request.dump()));
   SKEP_ASSIGN_OR_RETURN(Json reply, ParseReply(answer));
   SKEP_RETURN_IF_ERROR(PrintReply(run, reply, Announce("created", Object(reply, "table"))));
@@ -139,7 +153,7 @@ absl::StatusOr<int> RunCommand(Run& run, const RegisterTable& options) {
                   {"location", run.AbsolutePath(options.directory)},
                   {"validWriteIds", options.write_ids},
                   {"validTxns", options.txns}};
-  if (!options.ddl_file.empty()) SKEP_RETURN_IF_ERROR(FillFromDdl(options.ddl_file, &request));
+  if (!options.ddl_file.empty()) SKEP_RETURN_IF_ERROR(FillFromDdl(options, &request));
   SKEP_ASSIGN_OR_RETURN(std::string answer, run.Call("TableService.RegisterTable", request.dump()));
   SKEP_ASSIGN_OR_RETURN(Json reply, ParseReply(answer));
   const Json& table = Object(reply, "table");

@@ -35,7 +35,7 @@ struct RowBatch {
   std::shared_ptr<arrow::RecordBatch> rows;
   std::string
       partition;  // canonical name, "order_date=2026-10-01"; empty for a table without partitions
-  RowIds ids;     // as many as there are rows
+  RowIds ids;     // as many as there are rows; none unless the table is full ACID
 };
 
 enum class Comparison {

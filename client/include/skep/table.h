@@ -26,6 +26,9 @@ struct TableSpec {
   bool external = false;
   std::string location;  // empty: below the server's first warehouse root
   std::map<std::string, std::string> properties;
+  // CLUSTERED BY. The property bucketing_version defaults to 2.
+  std::vector<std::string> bucket_columns = {};
+  int32_t bucket_count = 0;  // 0: not bucketed
 };
 
 // A table as the registry knows it.
@@ -38,8 +41,7 @@ struct TableDescription {
   std::vector<ColumnSpec> columns;
   std::vector<ColumnSpec> partition_columns;
   std::map<std::string, std::string> properties;
-  // CLUSTERED BY: rows lie in the bucket of their hash. Such a table is read and compacted; Skep
-  // deletes rows of it, and adds none.
+  // CLUSTERED BY: rows lie in the bucket of their hash.
   std::vector<std::string> bucket_columns;
   int32_t bucket_count = 0;  // 0: not bucketed
 };

@@ -33,7 +33,7 @@ struct ReadOptions {
   std::function<void(const std::string&)> on_warning = nullptr;
 };
 
-// A read of one full-ACID table within a transaction: what its snapshot sees, its own writes
+// A read of one table within a transaction: what its snapshot sees, its own writes
 // included. Order of rows is not defined; a batch holds rows of one partition. Thread-compatible.
 //
 // Columns come as Arrow has them: utf8, int8…int64, float, double, decimal128, date32, binary,
@@ -42,7 +42,7 @@ struct ReadOptions {
 class TableReader {
  public:
   // Errors: NO_SUCH_TABLE, SNAPSHOT_TOO_OLD; INVALID_REQUEST for a column, partition or condition
-  // that the table does not have; NOT_SUPPORTED for external and insert-only tables.
+  // that the table does not have; Next gives NOT_SUPPORTED for a format that Skep cannot decode.
   static absl::StatusOr<std::unique_ptr<TableReader>> Open(Transaction& transaction,
                                                            const TableName& table,
                                                            const ReadOptions& options = {});

@@ -26,6 +26,9 @@ enum class WriteKind {
   kInsert,
   kDelete,
   kUpdate,  // updates, and also inserts and deletes: MERGE
+  // Inserts that replace the rows of each partition that they touch, or of the whole table if it
+  // has no partitions. Takes EXCL_WRITE. The transaction cannot write to those partitions again.
+  kOverwrite,
 };
 
 struct WriteResult {
@@ -35,7 +38,7 @@ struct WriteResult {
       partitions;  // written to, canonical names; "" for a table without partitions
 };
 
-// One statement: INSERT, DELETE, UPDATE or MERGE. Takes the lock it needs, gets write id and
+// One statement: INSERT, LOAD, DELETE, UPDATE or MERGE. Takes the lock it needs, gets write id and
 // statement id, and declares what it writes by itself. Nothing is visible to others before the
 // transaction's commit; readers of the same transaction see it after Finish. Thread-compatible.
 //
@@ -46,7 +49,7 @@ struct WriteResult {
 class TableWriter {
  public:
   // Errors: NO_SUCH_TABLE; OPERATION_NOT_ALLOWED (read-only transaction, external table, the 4097th
-  // statement of one table); NOT_SUPPORTED (insert-only tables, new rows of a bucketed one);
+  // statement of one table, a delete or update of an insert-only table);
   // DEADLINE_EXCEEDED where the lock was not granted.
   static absl::StatusOr<std::unique_ptr<TableWriter>> Open(Transaction& transaction,
                                                            const TableName& table,
@@ -72,6 +75,13 @@ class TableWriter {
   absl::Status Update(const std::string& partition,
                       const RowIds& old_rows,
                       const arrow::RecordBatch& new_rows);
+
+  // Replaces the partition even if it gets no rows. Only with kOverwrite.
+  absl::Status Truncate(const std::string& partition);
+  // LOAD DATA: copies a file in the table's format, without ACID columns, into the partition. A
+  // statement cannot also insert rows there. Errors: NOT_SUPPORTED (a bucketed table, other
+  // columns), CORRUPT_FILE.
+  absl::Status Load(const std::string& partition, const std::string& path);
 
   // Everything is on stable storage and declared. Only the destructor may follow.
   absl::StatusOr<WriteResult> Finish();

@@ -99,6 +99,12 @@ class Transaction {
   // Removes the table from the registry at the commit, under an EXCLUSIVE lock; files stay.
   absl::Status DropTable(const TableName& table, const LockOptions& options = {});
 
+  // Sets a table property atomically with the commit, for example a position in a source. The key
+  // must begin with "_meta" and the value have at most 4000 bytes, or Commit is INVALID_REQUEST.
+  absl::Status SetCommitProperty(const TableName& table,
+                                 const std::string& key,
+                                 const std::string& value);
+
   // For TableReader and TableWriter.
   std::shared_ptr<TransactionCore> core() const;
 

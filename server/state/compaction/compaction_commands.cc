@@ -28,6 +28,9 @@ absl::Status CheckRebalance(const TableRow& table, int32_t buckets, const Option
     return InvalidField("bucket_count",
                         fmt::format("is {}; use 1 to {}", buckets, kMaxRebalanceBuckets));
   }
+  if (table.kind == TableKind::kInsertOnly) {
+    return TableMayNot(table.name, "rebalance", "it is insert-only; use a major compaction");
+  }
   if (table.schema.bucketing.bucketed()) {
     return TableMayNot(table.name,
                        "rebalance",
@@ -47,14 +50,6 @@ absl::Status CheckTarget(const State::Impl& s,
                          const std::string& partition,
                          const EnqueueCompaction& command) {
   if (table.kind == TableKind::kExternal) return NotTransactional(table.name, "compact");
-  if (table.kind == TableKind::kInsertOnly) {
-    return MakeError(
-        ErrorReason::kNotSupported,
-        fmt::format("{} is insert-only, and compaction of such tables is not supported yet; "
-                    "its files stay as they are",
-                    table.name.ToString()),
-        {{"what", "compaction of insert-only tables"}, {"table", table.name.ToString()}});
-  }
   if (command.type == CompactionType::kRebalance) {
     SKEP_RETURN_IF_ERROR(CheckRebalance(table, command.buckets, s.options));
   } else if (command.buckets != 0) {

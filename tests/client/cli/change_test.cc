@@ -559,7 +559,6 @@ TEST(RegisterTable, RefusesTextThatDoesNotFit) {
   };
   const Case cases[] = {
       {"CREATE TABLE `t`(`a` int) STORED AS ORC", kConflict, "TABLE_NOT_TRANSACTIONAL"},
-      {"CREATE EXTERNAL TABLE `t`(`a` int) STORED AS ORC", kFailed, "NOT_SUPPORTED"},
       {"CREATE TABLE `t`(`a` int", kFailed, "\n                        ^"},
   };
   for (const Case& c : cases) {

@@ -186,13 +186,14 @@ TEST_F(LocalTables, FailureNeverLeavesHalfACopy) {
   }
 }
 
-TEST_F(LocalTables, InsertOnlyTableIsNotRewritten) {
+TEST_F(LocalTables, InsertOnlyTableNeedsItsDdlAndKeepsItsKind) {
   Load(kInsertOnly);
   ExpectRefusal("may be insert-only");
-  ExpectRefusal("is an insert-only table", {"--ddl", ddl});
   ExpectProblem(table, "--ddl");
   Rows(table);
   EXPECT_THAT(world.err, HasSubstr("may be insert-only"));
+  ASSERT_EQ(CompactDir({"--ddl", ddl}), kDone) << world.err;
+  EXPECT_EQ(Rows(output, {"--ddl", ddl}), Rows(table, {"--ddl", ddl}));
 }
 
 TEST_F(LocalTables, NarrowLoadedFileDropsNoColumn) {

@@ -126,20 +126,13 @@ TEST(BeginWrite, RefusesWhatTheTableDoesNotTake) {
   }
 }
 
-// P-7: a new row's bucket is its hash, a delete's is its victim's.
-TEST(BeginWrite, OfABucketedTableTakesDeletesOnly) {
-  for (const WriteOp op : {WriteOp::kInsert, WriteOp::kUpdate, WriteOp::kOverwrite}) {
+TEST(BeginWrite, OfABucketedTableTakesEveryOperation) {
+  for (const WriteOp op :
+       {WriteOp::kInsert, WriteOp::kUpdate, WriteOp::kOverwrite, WriteOp::kDelete}) {
     CoreWorld world;
     world.MakeBucketed();
-    const absl::Status refused = world.core->BeginWrite(kOrders, op).status();
-    EXPECT_THAT(refused, HasReason(ErrorReason::kNotSupported));
-    EXPECT_THAT(MessageOf(refused),
-                ::testing::HasSubstr("sales.orders: it is CLUSTERED BY (a) INTO 4 BUCKETS"));
-    EXPECT_THAT(world.server.CallsOf<v1::AllocateWriteIdsRequest>(), IsEmpty());
+    EXPECT_TRUE(world.core->BeginWrite(kOrders, op).ok());
   }
-  CoreWorld world;
-  world.MakeBucketed();
-  world.Write(kOrders, WriteOp::kDelete);
 }
 
 TEST(BeginWrite, StopsWhereARowIdCannotCountFurther) {

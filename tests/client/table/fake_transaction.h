@@ -48,6 +48,9 @@ class FakeTransaction final : public client::TransactionCore {
     calls.push_back("list partitions");
     return partitions;
   }
+  absl::StatusOr<std::vector<std::string>> ListCommittedPartitions(const TableName&) override {
+    return partitions;
+  }
   absl::StatusOr<WriteIdSnapshot> GetValidWriteIds(const TableName&) override {
     calls.push_back("pin");
     return write_ids;

@@ -153,13 +153,11 @@ TEST_F(ReadRowsTest, FailsWhenTheLeaseRunsOutWhileItReads) {
   EXPECT_EQ(enough, 9);
 }
 
-TEST_F(ReadRowsTest, RefusesTablesThatItCannotRead) {
+TEST_F(ReadRowsTest, RefusesFilesOfAnotherKindOfTable) {
   txn_->table.kind = TableKind::kInsertOnly;
-  txn_->table.format = FileFormat::kParquet;
-  EXPECT_THAT(Read(), HasReason(ErrorReason::kNotSupported));
-  EXPECT_THAT(Read(), HasMessage(HasSubstr("insert-only tables (parquet)")));
+  EXPECT_THAT(Read(), HasMessage(HasSubstr("full-ACID events")));
   txn_->table.kind = TableKind::kExternal;
-  EXPECT_THAT(Read(), HasReason(ErrorReason::kNotSupported));
+  EXPECT_THAT(Read(), HasMessage(HasSubstr("belongs to a transactional table")));
 }
 
 TEST_F(ReadRowsTest, AnErrorOfTheSinkEndsTheRead) {

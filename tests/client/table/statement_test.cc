@@ -133,7 +133,7 @@ TEST_F(OrdersTest, AnUpdateKeepsItsPartition) {
   SKEP_ASSERT_OK_AND_ASSIGN(const auto moved, Open(WriteKind::kUpdate));
   const absl::Status refused = moved->Update(kDay, kFirstRow, *Batch({{1, "PAID", "2026-10-02"}}));
   EXPECT_THAT(refused, HasReason(ErrorReason::kInvalidRequest));
-  EXPECT_THAT(refused, HasMessage(HasSubstr("delete and insert")));
+  EXPECT_THAT(refused, HasMessage(HasSubstr("their own partition")));
 }
 
 TEST_F(OrdersTest, UnknownColumnsAndTablesAreRefused) {
@@ -143,6 +143,7 @@ TEST_F(OrdersTest, UnknownColumnsAndTablesAreRefused) {
   // The batch has a column that the table lacks.
   EXPECT_THAT(Insert({{1, "NEW", "2026-10-01"}}), HasReason(ErrorReason::kInvalidRequest));
   txn_->table.kind = TableKind::kInsertOnly;
+  txn_->table.format = FileFormat::kOther;
   txn_->calls.clear();
   EXPECT_THAT(Insert({{1, "NEW", {}}}), HasReason(ErrorReason::kNotSupported));
   EXPECT_THAT(txn_->calls, ElementsAre("begin INSERT", "fail NOT_SUPPORTED"));

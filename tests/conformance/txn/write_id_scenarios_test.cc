@@ -3,8 +3,8 @@
 #include <gmock/gmock.h>
 
 #include "storage/model/snapshot.h"
-#include "tests/testing/snapshot_order.h"
 #include "tests/conformance/txn/world.h"
+#include "tests/testing/snapshot_order.h"
 
 namespace skep::conformance {
 namespace {

@@ -101,7 +101,7 @@ TEST(FindObstacle, LeavesAloneWhatTheTableSays) {
   EXPECT_TRUE(FindObstacle(external, "", {}, {}, {}).has_value());
   TableRow insert_only;
   insert_only.kind = TableKind::kInsertOnly;
-  EXPECT_TRUE(FindObstacle(insert_only, "", {}, {}, {}).has_value());
+  EXPECT_FALSE(FindObstacle(insert_only, "", {}, {}, {}).has_value());
   TableRow off;  // IN-9
   off.properties = {{"No_Auto_Compaction", "TRUE"}};
   EXPECT_TRUE(FindObstacle(off, "", {}, {}, {}).has_value());

@@ -198,7 +198,7 @@ TEST_F(ErrorsTest, TablesAndCompactions) {
   v1::CreateTableRequest text = TableRequest("text");
   text.set_format(v1::FILE_FORMAT_TEXT);
   ASSERT_THAT(Create(text), IsOk());
-  EXPECT_THAT(Compact("text", v1::COMPACTION_TYPE_MAJOR), HasReason(ErrorReason::kNotSupported));
+  EXPECT_THAT(Compact("text", v1::COMPACTION_TYPE_MAJOR), IsOk());
   v1::GetCompactionRequest get;
   get.set_compaction_id(55);
   v1::GetCompactionResponse got;

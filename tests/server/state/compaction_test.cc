@@ -144,7 +144,11 @@ TEST(Enqueue, RefusesWhatCannotBeCompacted) {
   for (const Case& c :
        {Case{"unknown table", "nowhere", "", kMajor, ErrorReason::kNoSuchTable},
         Case{"external", "x", "", kMajor, ErrorReason::kTableNotTransactional},
-        Case{"insert-only", "lines", "", kMajor, ErrorReason::kNotSupported},
+        Case{"insert-only",
+             "lines",
+             "",
+             CompactionType::kRebalance,
+             ErrorReason::kOperationNotAllowed},
         Case{"no partition given", "parts", "", kMajor, ErrorReason::kInvalidRequest},
         Case{"a partition that is not there", "parts", "p=2", kMajor, ErrorReason::kInvalidRequest},
         Case{"a partition of none", "a", "p=1", kMajor, ErrorReason::kInvalidRequest}}) {

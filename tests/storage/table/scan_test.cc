@@ -313,7 +313,7 @@ TEST(Scan, AddsPartitionColumnsAndFiltersByThem) {
   EXPECT_THAT(table.Rows("1:::", "9:::", options), HasReason(ErrorReason::kInvalidRequest));
 }
 
-TEST(Scan, ReadsColumnsThatCameLaterAsNullAndRefusesOtherChanges) {
+TEST(Scan, ReadsColumnsThatCameLaterAsNullAndRefusesDoubtfulChanges) {
   TestTable table;
   table.AcidFile("delta_0000001_0000001_0000/bucket_00000", {Insert(1, 0, 1)});
   const auto rows = [&](const std::string& columns) {
@@ -323,12 +323,14 @@ TEST(Scan, ReadsColumnsThatCameLaterAsNullAndRefusesOtherChanges) {
   };
   EXPECT_THAT(rows("id int, extra timestamp, tags array<string>"),
               IsOkAndHolds(ElementsAre("1/536870912/0=1,null,null")));
+  EXPECT_THAT(rows("id bigint"), IsOkAndHolds(ElementsAre("1/536870912/0=1")));
+  EXPECT_THAT(rows("renamed int"), IsOkAndHolds(ElementsAre("1/536870912/0=1")));
   struct Case {
     std::string columns;
     std::string named;
   };
-  for (const Case& c : {Case{"id bigint", "`id` is int in the file and bigint"},
-                        Case{"ident int", "`ident` is not in the file, which has `id`"}}) {
+  for (const Case& c : {Case{"id date", "`id` is int in the file and date"},
+                        Case{"other int, id int", "skep.column.matching"}}) {
     SCOPED_TRACE(c.columns);
     EXPECT_THAT(rows(c.columns), HasReason(ErrorReason::kNotSupported));
     EXPECT_THAT(rows(c.columns), HasMessage(HasSubstr(c.named)));

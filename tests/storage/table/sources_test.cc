@@ -208,7 +208,7 @@ TEST(CollectSources, RefusesWhatIsNotOrc) {
   table.Text("delta_0000001_0000001_0000/000000_0", "1\tone\n2\ttwo\n");
   const auto text = Collect(table);
   EXPECT_THAT(text, HasReason(ErrorReason::kNotSupported));
-  EXPECT_THAT(text, HasMessage(HasSubstr("insert-only")));
+  EXPECT_THAT(text, HasMessage(HasSubstr("--ddl")));
 
   TestTable torn;
   torn.AcidFile("delta_0000001_0000001_0000/bucket_00000", {Insert(1, 0, 1)});

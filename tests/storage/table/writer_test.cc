@@ -74,11 +74,12 @@ std::vector<std::string> Tree(TestTable& table) {
   return paths;
 }
 
-// P-7: no row of a bucketed table is put into the one bucket that a writer has.
-TEST(StatementWriter, OfABucketedTableTakesDeletesOnly) {
+// P-7: without the right hash no row is placed, but a delete goes to its victim's bucket.
+TEST(StatementWriter, OfATableWithAnUnknownHashTakesDeletesOnly) {
   TestTable table;
   table::WriteTarget target = Target(table, 2);
   target.schema.bucketing = {{target.schema.columns[0].name}, 4};
+  target.properties["bucketing_version"] = "3";
   {
     SKEP_ASSERT_OK_AND_ASSIGN(const auto insert, table::StatementWriter::Open(table.fs(), target));
     EXPECT_THAT(insert->Insert(Ids({1})), HasReason(ErrorReason::kNotSupported));
@@ -91,6 +92,26 @@ TEST(StatementWriter, OfABucketedTableTakesDeletesOnly) {
                           "delete_delta_0000002_0000002_0000/_orc_acid_version",
                           "delete_delta_0000002_0000002_0000/bucket_00000",
                           "delete_delta_0000002_0000002_0000/bucket_00003"));
+}
+
+TEST(StatementWriter, RefusesAWriteThatItsOwnOverwriteWouldHide) {  // W-8
+  TestTable table;
+  table::WriteTarget target = Target(table, 1);
+  target.overwrite = true;
+  SKEP_ASSERT_OK_AND_ASSIGN(const auto first, table::StatementWriter::Open(table.fs(), target));
+  ASSERT_THAT(first->Insert(Ids({1})), IsOk());
+  ASSERT_THAT(first->Close(), IsOk());
+  for (const bool overwrite : {false, true}) {
+    target.statement_id = 1;
+    target.overwrite = overwrite;
+    SKEP_ASSERT_OK_AND_ASSIGN(const auto next, table::StatementWriter::Open(table.fs(), target));
+    absl::Status status = next->Insert(Ids({2}));
+    if (status.ok()) status = next->Close().status();
+    EXPECT_THAT(status, HasReason(ErrorReason::kOperationNotAllowed));
+  }
+  EXPECT_THAT(
+      Tree(table),
+      ElementsAre("base_0000001", "base_0000001/_orc_acid_version", "base_0000001/bucket_00000"));
 }
 
 TEST(StatementWriter, WritesTheWorkedExampleAsHive3Does) {
@@ -290,10 +311,6 @@ TEST(StatementWriter, RefusesTablesAndStatementsThatItCannotWrite) {
   };
   TestTable table;
   std::vector<Case> cases;
-  cases.push_back({"insert-only", Target(table, 1), ErrorReason::kNotSupported, "insert-only"});
-  cases.back().target.kind = TableKind::kInsertOnly;
-  cases.push_back({"text", Target(table, 1), ErrorReason::kNotSupported, "later release"});
-  cases.back().target.format = FileFormat::kText;
   cases.push_back({"external", Target(table, 1), ErrorReason::kOperationNotAllowed, "external"});
   cases.back().target.kind = TableKind::kExternal;
   cases.push_back(

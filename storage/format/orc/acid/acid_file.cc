@@ -44,7 +44,7 @@ HiveType Simple(TypeKind kind) {
   return type;
 }
 
-HiveType AcidRoot(const std::vector<Column>& columns) {
+HiveType RootType(const std::vector<Column>& columns, RowLayout layout) {
   HiveType root = Simple(TypeKind::kStruct);
   for (const AcidField& field : kAcidFields) {
     root.children.push_back(Simple(field.kind));
@@ -54,7 +54,7 @@ HiveType AcidRoot(const std::vector<Column>& columns) {
     root.children.back().children.push_back(column.type);
     root.children.back().field_names.push_back(column.name);
   }
-  return root;
+  return layout == RowLayout::kPlain ? root.children.back() : root;
 }
 
 uint32_t CountColumns(const HiveType& type) {
@@ -62,9 +62,10 @@ uint32_t CountColumns(const HiveType& type) {
 }
 
 std::vector<uint32_t> BloomColumns(const std::vector<Column>& columns,
-                                   const WriterOptions& options) {
+                                   const WriterOptions& options,
+                                   RowLayout layout) {
   std::vector<uint32_t> ids;
-  uint32_t id = kFirstTableColumn;
+  uint32_t id = layout == RowLayout::kPlain ? 1 : kFirstTableColumn;
   for (const Column& column : columns) {
     const auto& names = options.bloom_columns;
     if (std::find(names.begin(), names.end(), column.name) != names.end()) ids.push_back(id);
@@ -86,7 +87,9 @@ ColumnContext ContextOf(const WriterOptions& options, BlockCompressor* compresso
   return context;
 }
 
-TailContents EmptyTailFor(const std::vector<Column>& columns, const WriterOptions& options) {
+TailContents EmptyTailFor(const std::vector<Column>& columns,
+                          const WriterOptions& options,
+                          RowLayout layout) {
   const ColumnContext context = ContextOf(options, nullptr);
   TailContents tail;
   tail.compression = options.compression;
@@ -95,7 +98,7 @@ TailContents EmptyTailFor(const std::vector<Column>& columns, const WriterOption
   tail.calendar = context.calendar;
   if (options.unreliable_decimal_bounds) tail.writer = kJavaWriter;
   tail.user_metadata = options.user_metadata;
-  tail.types = FlattenTree(AcidRoot(columns));
+  tail.types = FlattenTree(RootType(columns, layout));
   return tail;
 }
 
@@ -105,29 +108,32 @@ absl::StatusOr<std::string> WhyNotCopyable(const Reader& source,
                                            size_t stripe,
                                            const std::vector<Column>& columns,
                                            const WriterOptions& options) {
-  return CopyMisfit(source, stripe, EmptyTailFor(columns, options));
+  return CopyMisfit(source, stripe, EmptyTailFor(columns, options, RowLayout::kAcid));
 }
 
 AcidFile::AcidFile(std::unique_ptr<fs::WritableFile> file,
                    std::string path,
                    std::vector<Column> columns,
                    const WriterOptions& options,
-                   std::function<absl::Status()> spill)
+                   std::function<absl::Status()> spill,
+                   RowLayout layout)
     : file_(std::move(file)),
       path_(std::move(path)),
       columns_(std::move(columns)),
+      plain_(layout == RowLayout::kPlain),
       stripe_size_(options.stripe_size),
       share_(options.budget, std::move(spill)),
       compressor_(options.compression),
       context_(ContextOf(options, &compressor_)),
       stripe_(context_,
-              MakeColumnWriter(context_, AcidRoot(columns_), 0, BloomColumns(columns_, options)),
+              MakeColumnWriter(
+                  context_, RootType(columns_, layout), 0, BloomColumns(columns_, options, layout)),
               options.row_index_stride),
-      tail_(EmptyTailFor(columns_, options)) {}
+      tail_(EmptyTailFor(columns_, options, layout)) {}
 
 absl::Status AcidFile::Append(const Batch& batch) {
   SKEP_RETURN_IF_ERROR(CheckShape(batch));
-  SKEP_RETURN_IF_ERROR(events_.Check(batch, path_));
+  if (!plain_) SKEP_RETURN_IF_ERROR(events_.Check(batch, path_));
   row_validity_.clear();
   if (batch.row_struct_validity != nullptr && batch.row_struct_validity->null_count() > 0) {
     row_validity_.assign(static_cast<size_t>(batch.length + 7) / 8, 0);
@@ -170,7 +176,7 @@ absl::Status AcidFile::CheckShape(const Batch& batch) const {
   const bool vectors = batch.operation.size() == rows && batch.original_write_id.size() == rows &&
                        batch.bucket.size() == rows && batch.row_id.size() == rows &&
                        batch.current_write_id.size() == rows;
-  if (!vectors)
+  if (!vectors && !plain_)
     return MakeError(ErrorReason::kInternal, path_ + ": ACID columns of unequal length");
   if (batch.rows == nullptr) return absl::OkStatus();
   bool fits = batch.rows->num_rows() == batch.length &&
@@ -185,23 +191,24 @@ absl::Status AcidFile::CheckShape(const Batch& batch) const {
 }
 
 absl::Status AcidFile::AppendPart(const Batch& batch, int64_t from, int64_t count) {
-  if (stripe_.rows() == 0) {
+  if (stripe_.rows() == 0 && !plain_) {
     const auto at = static_cast<size_t>(from);
     first_in_stripe_ = {batch.original_write_id[at], batch.bucket[at], batch.row_id[at]};
   }
   const absl::Status status = stripe_.Append(count, [&](int64_t first, int64_t rows) {
-    AcidEvents::Append(batch, from + first, rows, &stripe_.root());
+    if (!plain_) AcidEvents::Append(batch, from + first, rows, &stripe_.root());
     return AppendRow(batch, from + first, rows);
   });
   if (!status.ok()) return AtColumn(status, batch, from, count);
   rows_ += count;
+  if (plain_) return absl::OkStatus();
   const auto last = static_cast<size_t>(from + count - 1);
   last_in_stripe_ = {batch.original_write_id[last], batch.bucket[last], batch.row_id[last]};
   return absl::OkStatus();
 }
 
 absl::Status AcidFile::AppendRow(const Batch& batch, int64_t from, int64_t count) {
-  ColumnWriter& row = *stripe_.root().children()[kRowField];
+  ColumnWriter& row = plain_ ? stripe_.root() : *stripe_.root().children()[kRowField];
   if (batch.rows == nullptr) {
     row.AppendNulls(count);
     return absl::OkStatus();
@@ -333,9 +340,11 @@ absl::Status AcidFile::TakeKeys(Reader& source, size_t stripe) {
 absl::Status AcidFile::WriteTail() {
   SKEP_RETURN_IF_ERROR(EndStripe());
   if (offset_ == 0) SKEP_RETURN_IF_ERROR(Write(kMagic));
-  tail_.user_metadata[std::string(kAcidVersionEntry)] = kAcidVersion;
-  tail_.user_metadata[std::string(kKeyIndexEntry)] = FormatKeyIndex(key_index_);
-  tail_.user_metadata[std::string(kAcidStatsEntry)] = FormatAcidStats(events_.stats());
+  if (!plain_) {
+    tail_.user_metadata[std::string(kAcidVersionEntry)] = kAcidVersion;
+    tail_.user_metadata[std::string(kKeyIndexEntry)] = FormatKeyIndex(key_index_);
+    tail_.user_metadata[std::string(kAcidStatsEntry)] = FormatAcidStats(events_.stats());
+  }
   SKEP_ASSIGN_OR_RETURN(const std::string tail, SerializeTail(tail_, offset_));
   SKEP_RETURN_IF_ERROR(Write(tail));
   rows_in_tail_ = rows_;

@@ -26,6 +26,11 @@ struct EncodedStripe {
   AcidKey last;
 };
 
+enum class RowLayout {
+  kAcid,
+  kPlain,  // only the table's columns; of a batch, only `length` and `rows` are used
+};
+
 // Confined to one thread.
 class AcidFile {
  public:
@@ -34,7 +39,8 @@ class AcidFile {
            std::string path,
            std::vector<Column> columns,
            const WriterOptions& options,
-           std::function<absl::Status()> spill);
+           std::function<absl::Status()> spill,
+           RowLayout layout = RowLayout::kAcid);
 
   // Errors as AcidWriter::Append.
   absl::Status Append(const Batch& batch);
@@ -72,6 +78,7 @@ class AcidFile {
   std::unique_ptr<fs::WritableFile> file_;
   const std::string path_;
   const std::vector<Column> columns_;
+  const bool plain_;
   const uint64_t stripe_size_;
   MemoryBudget::Share share_;
   BlockCompressor compressor_;

@@ -1,0 +1,46 @@
+#pragma once
+
+// What the files that define commands share.
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include <CLI/CLI.hpp>
+
+#include "client/cli/command_definitions.h"
+
+namespace skep::cli {
+
+// Options of a command under construction; lives as long as the command's callback.
+template <class Options>
+struct Draft {
+  Options options;
+  std::string id;    // text of an id
+  std::string span;  // text of a span
+  std::vector<std::string> ids;
+};
+
+// Adds one command: `define` names its options, `finish` turns text into values.
+template <class Options>
+void Add(CLI::App& parent,
+         const Choose& choose,
+         const std::string& name,
+         const std::string& help,
+         const std::function<void(CLI::App&, Draft<Options>&)>& define,
+         const std::function<void(Draft<Options>&)>& finish = {}) {
+  CLI::App* command = parent.add_subcommand(name, help);
+  auto draft = std::make_shared<Draft<Options>>();
+  define(*command, *draft);
+  const std::string words = parent.get_parent() == nullptr ? name : parent.get_name() + " " + name;
+  command->callback([draft, finish, &choose, words] {
+    if (finish) finish(*draft);
+    choose(Command(draft->options), words);
+  });
+}
+
+// `ingest`, `load` and `truncate`.
+void DefineWrites(CLI::App& app, const Choose& choose);
+
+}  // namespace skep::cli

@@ -1,0 +1,117 @@
+#include <CLI/CLI.hpp>
+
+#include "client/cli/command_builder.h"
+
+namespace skep::cli {
+namespace {
+
+void AddInputOptions(CLI::App& command, Ingest& options) {
+  command.add_option("--format", options.format, "csv, tsv, jsonl, parquet, orc or avro")
+      ->type_name("FORMAT")
+      ->transform(
+          CLI::IsMember({"csv", "tsv", "jsonl", "parquet", "orc", "avro"}, CLI::ignore_case));
+  command.add_option("--delimiter", options.delimiter, "default: detected among , ; tab and |")
+      ->type_name("CHAR");
+  command.add_flag("--no-header", options.no_header, "take the fields in the table's order");
+  command.add_flag("--no-quoting", options.no_quoting, "double quotes are ordinary text");
+  command
+      .add_option_function<std::string>(
+          "--null",
+          [&options](const std::string& text) { options.null_text = text; },
+          "the only text that means NULL; empty strings are then kept")
+      ->type_name("TEXT");
+  command.add_option("--encoding", options.encoding, "such as windows-1252; default: UTF-8")
+      ->type_name("NAME");
+  command.add_option("--date-order", options.date_order, "dmy or mdy, for dates like 01/02/2024")
+      ->type_name("ORDER")
+      ->transform(CLI::IsMember({"dmy", "mdy"}, CLI::ignore_case));
+  command.add_option("--decimal", options.decimal, "point or comma, for numbers like 1,234")
+      ->type_name("MARK")
+      ->transform(CLI::IsMember({"point", "comma"}, CLI::ignore_case));
+  command.add_flag(
+      "--ignore-extra-columns", options.ignore_extra_columns, "drop columns that the table lacks");
+}
+
+std::string CheckSourceName(const std::string& name) {
+  const bool valid = !name.empty() && name.size() <= 100 &&
+                     std::ranges::all_of(name, [](char c) { return c > ' ' && c != '='; });
+  return valid ? "" : "it needs 1 to 100 ASCII characters without spaces or =";
+}
+
+void AddIngestOptions(CLI::App& command, Draft<Ingest>& draft) {
+  Ingest& options = draft.options;
+  command.add_option("resource", options.resource, "DB.TABLE or DB.TABLE/PARTITION")->required();
+  command.add_option("files", options.files, "default, or -: standard input");
+  auto* create = command.add_flag(
+      "--create", options.create, "if the table does not exist, infer its columns and create it");
+  command.add_option("--partitioned-by", options.partitioned_by, "with --create: input columns")
+      ->type_name("A,B")
+      ->delimiter(',')
+      ->allow_extra_args(false)
+      ->needs(create);
+  command
+      .add_option(
+          "--stored-as", options.stored_as, "with --create: orc, parquet, avro, text, jsonl")
+      ->type_name("FORMAT")
+      ->capture_default_str()
+      ->needs(create);
+  auto* overwrite = command.add_flag(
+      "--overwrite", options.overwrite, "replace the table, or the partitions that get rows");
+  command
+      .add_option("--commit-every",
+                  options.commit_every,
+                  "rows (10000), time (5s) or both (10000,5s); default: one transaction")
+      ->type_name("WHEN")
+      ->delimiter(',')
+      ->allow_extra_args(false)
+      ->excludes(overwrite);
+  command
+      .add_option("--source",
+                  options.source,
+                  "commit the position under this name, and resume from it when run again")
+      ->type_name("NAME")
+      ->check(CheckSourceName)
+      ->excludes(overwrite);
+  AddInputOptions(command, options);
+}
+
+}  // namespace
+
+void DefineWrites(CLI::App& app, const Choose& choose) {
+  Add<Ingest>(app,
+              choose,
+              "ingest",
+              "Adds rows from CSV, TSV, JSON lines, Parquet, ORC or Avro.\n\nExamples:\n"
+              "  skepctl ingest sales.orders orders.csv --create --partitioned-by order_date\n"
+              "  skepctl ingest sales.orders *.parquet --overwrite\n"
+              "  tail -n +1 -f clicks.jsonl | skepctl ingest web.clicks --commit-every 5s "
+              "--source clicks\n",
+              AddIngestOptions);
+  Add<Load>(app,
+            choose,
+            "load",
+            "Copies files that are in the table's format into it (LOAD DATA).\n\nExample:\n"
+            "  skepctl load sales.orders/order_date=2026-10-01 part-0.orc part-1.orc\n",
+            [](CLI::App& command, auto& draft) {
+              command
+                  .add_option("resource", draft.options.resource, "DB.TABLE or DB.TABLE/PARTITION")
+                  ->required();
+              command.add_option("files", draft.options.files, "they are not changed")->required();
+              command.add_flag(
+                  "--overwrite", draft.options.overwrite, "replace the table or the partition");
+            });
+  CLI::App& truncate = *app.add_subcommand("truncate", "Removes all rows.");
+  truncate.require_subcommand(1);
+  Add<TruncateTable>(
+      truncate,
+      choose,
+      "table",
+      "Removes all rows of a table or partition. Running readers keep theirs.\n\nExample:\n"
+      "  skepctl truncate table sales.orders/order_date=2026-10-01 --yes\n",
+      [](CLI::App& command, auto& draft) {
+        command.add_option("resource", draft.options.resource, "DB.TABLE or DB.TABLE/PARTITION")
+            ->required();
+      });
+}
+
+}  // namespace skep::cli

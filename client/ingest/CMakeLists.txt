@@ -1,0 +1,3 @@
+skep_module(client_ingest PROFILE arrow
+  PUBLIC skep::client_table
+  PRIVATE skep::arrow absl::strings absl::time fmt::fmt)

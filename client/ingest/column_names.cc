@@ -1,0 +1,99 @@
+#include "client/ingest/column_names.h"
+
+#include <algorithm>
+
+#include <absl/strings/ascii.h>
+#include <fmt/format.h>
+
+#include "client/ingest/input_errors.h"
+#include "storage/base/text.h"
+#include "storage/format/value_text.h"
+#include "storage/model/quote.h"
+
+namespace skep::ingest {
+namespace {
+
+std::string LettersAndDigits(std::string_view name) {
+  std::string bare = NormalizeColumnName(name);
+  std::erase(bare, '_');
+  return bare;
+}
+
+}  // namespace
+
+std::string NormalizeColumnName(std::string_view name) {
+  std::string normalized;
+  bool gap = false;
+  for (const char c : name) {
+    if (!absl::ascii_isalnum(c) && c != '_' && absl::ascii_isascii(c)) {
+      gap = !normalized.empty();
+      continue;
+    }
+    if (std::exchange(gap, false)) normalized += '_';
+    normalized += absl::ascii_tolower(c);
+  }
+  return normalized;
+}
+
+std::optional<size_t> FindColumnByName(const std::vector<Column>& columns, std::string_view name) {
+  const auto exact = std::ranges::find(columns, AsciiLower(TrimBlanks(name)), &Column::name);
+  if (exact != columns.end()) return exact - columns.begin();
+  const std::string bare = LettersAndDigits(name);
+  const auto alike = [&](const Column& column) { return LettersAndDigits(column.name) == bare; };
+  if (bare.empty() || std::ranges::count_if(columns, alike) != 1) return std::nullopt;
+  return std::ranges::find_if(columns, alike) - columns.begin();
+}
+
+absl::Status UnknownColumnError(const std::string& place,
+                                std::string_view name,
+                                const std::vector<Column>& columns) {
+  std::vector<std::string> names;
+  names.reserve(columns.size());
+  for (const Column& column : columns) names.push_back(column.name);
+  return InputError(place,
+                    fmt::format("the table has no column {} (it has {}); rename it, or give "
+                                "--ignore-extra-columns",
+                                format::QuotedValue(name),
+                                Quoted(JoinText(names, ", "), 200)));
+}
+
+absl::StatusOr<std::vector<std::optional<size_t>>> MatchColumns(
+    const std::string& place,
+    const std::vector<std::string>& names,
+    const Target& target,
+    const InputOptions& options) {
+  std::vector<std::optional<size_t>> indices;
+  for (const std::string& name : names) {
+    const std::optional<size_t> index = FindColumnByName(target.columns, name);
+    if (!index && !TrimBlanks(name).empty() && !options.ignore_extra_columns) {
+      return UnknownColumnError(place, name, target.columns);
+    }
+    if (index && std::ranges::count(indices, index) > 0) {
+      return InputError(place, "column `" + target.columns[*index].name + "` is named twice");
+    }
+    indices.push_back(index);
+  }
+  if (std::ranges::count(indices, std::optional<size_t>()) == std::ssize(indices)) {
+    return InputError(place, "none of its columns is in the table");
+  }
+  std::vector<std::string> missing;
+  for (size_t i = 0; i < target.columns.size(); ++i) {
+    if (std::ranges::count(indices, std::optional(i)) > 0) continue;
+    const std::string& name = target.columns[i].name;
+    if (i < target.data_columns) {
+      missing.push_back(name);
+    } else if (!target.fixed_partition) {
+      return InputError(place,
+                        fmt::format("the partition column `{0}` is missing; add it, or ingest into "
+                                    "DB.TABLE/{0}=VALUE",
+                                    name));
+    }
+  }
+  if (!missing.empty()) {
+    options.on_warning(place +
+                       ": missing columns are filled with NULL: " + JoinText(missing, ", "));
+  }
+  return indices;
+}
+
+}  // namespace skep::ingest

@@ -1,0 +1,36 @@
+#pragma once
+
+// The names in an input, and the table's columns that they mean.
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <absl/status/statusor.h>
+
+#include "client/ingest/row_source.h"
+
+namespace skep::ingest {
+
+// "Order ID" becomes "order_id".
+std::string NormalizeColumnName(std::string_view name);
+
+// The column with this name in any letter case, or else the only one that differs from it just in
+// spaces and punctuation.
+std::optional<size_t> FindColumnByName(const std::vector<Column>& columns, std::string_view name);
+
+// For each of `names` its index in the target's columns; nullopt if it is blank or ignored. Warns
+// about columns that the input lacks. Errors: kInvalidRequest for an unknown or repeated name, and
+// for a required column that is missing.
+absl::StatusOr<std::vector<std::optional<size_t>>> MatchColumns(
+    const std::string& place,
+    const std::vector<std::string>& names,
+    const Target& target,
+    const InputOptions& options);
+
+absl::Status UnknownColumnError(const std::string& place,
+                                std::string_view name,
+                                const std::vector<Column>& columns);
+
+}  // namespace skep::ingest

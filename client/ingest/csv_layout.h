@@ -1,0 +1,32 @@
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <arrow/csv/options.h>
+
+#include "client/ingest/input_options.h"
+#include "storage/model/hive_type.h"
+
+namespace skep::ingest {
+
+struct CsvLayout {
+  arrow::csv::ParseOptions parse;
+  std::vector<std::string> first_row;  // the header, or else the first data row
+  size_t first_row_begin = 0;          // byte offsets; title lines come before the row
+  size_t first_row_end = 0;
+  bool padded = false;  // the header has a space after each delimiter, and so have the rows
+};
+
+// Finds the delimiter, unless it is given, and the header among the first 20 rows of `sample`. The
+// header is the row that names the most of `columns`; without columns, the first that is about as
+// full as the rows below it. Lines before it must look like titles rather than data. Returns
+// nullopt if the sample has no such row.
+std::optional<CsvLayout> DetectCsvLayout(std::string_view sample,
+                                         char delimiter,
+                                         const std::vector<Column>& columns,
+                                         const InputOptions& options);
+
+}  // namespace skep::ingest

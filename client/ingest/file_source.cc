@@ -1,0 +1,132 @@
+#include <algorithm>
+#include <utility>
+
+#include <arrow/api.h>
+#include <fmt/format.h>
+
+#include "client/ingest/column_names.h"
+#include "client/ingest/row_source.h"
+#include "storage/base/status_macros.h"
+#include "storage/base/text.h"
+#include "storage/format/arrow_status.h"
+#include "storage/format/cast.h"
+#include "storage/format/vocabulary.h"
+#include "storage/model/errors.h"
+
+namespace skep::ingest {
+namespace {
+
+// Hive cannot read TIMESTAMP WITH LOCAL TIME ZONE back from its files.
+HiveType WithoutZones(HiveType type) {
+  if (type.kind == TypeKind::kTimestampLocalTz) type.kind = TypeKind::kTimestamp;
+  for (HiveType& child : type.children) child = WithoutZones(child);
+  return type;
+}
+
+class FileSource final : public RowSource {
+ public:
+  FileSource(const std::string& path,
+             std::unique_ptr<format::DataFormat> format,
+             std::unique_ptr<format::RowReader> reader,
+             const InputOptions& options)
+      : name_(Printable(path)),
+        format_(std::move(format)),
+        reader_(std::move(reader)),
+        options_(options) {}
+
+  absl::StatusOr<std::vector<Column>> InferColumns() override {
+    std::vector<Column> columns;
+    for (const Column& column : reader_->columns()) {
+      columns.push_back({NormalizeColumnName(column.name), WithoutZones(column.type), ""});
+    }
+    return columns;
+  }
+
+  absl::Status Start(const Target& target) override {
+    schema_ = format::ArrowSchemaOf(target.columns);
+    std::vector<std::string> names;
+    for (const Column& column : reader_->columns()) names.push_back(column.name);
+    SKEP_ASSIGN_OR_RETURN(const auto indices, MatchColumns(name_, names, target, options_));
+    origins_.resize(target.columns.size());
+    std::vector<std::string> wanted;
+    for (size_t i = 0; i < indices.size(); ++i) {
+      if (!indices[i]) continue;
+      const HiveType& from = reader_->columns()[i].type;
+      const HiveType& to = target.columns[*indices[i]].type;
+      std::optional<format::Cast> cast = format::Cast::Make(from, to, format::CastRule::kAny);
+      if (!cast) {
+        return InputError(name_,
+                          fmt::format("column `{}` is {}, which does not fit {}",
+                                      Printable(names[i]),
+                                      from.ToString(),
+                                      to.ToString()));
+      }
+      origins_[*indices[i]] = {names[i], *std::move(cast)};
+      wanted.push_back(names[i]);
+    }
+    return AsInputStatus(reader_->Start(wanted));
+  }
+
+  absl::StatusOr<format::BatchPtr> Next(int64_t max_rows) override {
+    while (rest_ == nullptr || rest_->num_rows() == 0) {
+      const absl::StatusOr<format::BatchPtr> batch = reader_->Next();
+      if (!batch.ok()) return AsInputStatus(batch.status());
+      if (*batch == nullptr) return nullptr;
+      rest_ = *batch;
+    }
+    const format::BatchPtr batch = rest_->Slice(0, max_rows);
+    rest_ = rest_->Slice(batch->num_rows());
+    first_row_ = std::exchange(next_row_, next_row_ + batch->num_rows());
+    arrow::ArrayVector arrays;
+    for (int i = 0; i < schema_->num_fields(); ++i) {
+      SKEP_ASSIGN_OR_RETURN(arrays.emplace_back(), ColumnOf(*batch, i));
+    }
+    return arrow::RecordBatch::Make(schema_, batch->num_rows(), std::move(arrays));
+  }
+
+  std::string PlaceOf(int64_t row) const override {
+    return fmt::format("{}, row {}", name_, first_row_ + row + 1);
+  }
+  int64_t bytes_read() const override { return 0; }
+
+ private:
+  struct Origin {
+    std::string name;
+    format::Cast cast;
+  };
+
+  absl::StatusOr<std::shared_ptr<arrow::Array>> ColumnOf(const arrow::RecordBatch& batch,
+                                                         int index) const {
+    const arrow::Field& field = *schema_->field(index);
+    const std::optional<Origin>& origin = origins_[index];
+    if (!origin) return format::FromArrow(arrow::MakeArrayOfNull(field.type(), batch.num_rows()));
+    auto array = origin->cast.Apply(batch.GetColumnByName(origin->name));
+    if (array.ok()) return array;
+    const int64_t row = ParseInt64(MetadataOf(array.status())["row"]).value_or(0);
+    return Annotate(array.status(), fmt::format("{}, column `{}`", PlaceOf(row), field.name()));
+  }
+
+  const std::string name_;
+  const std::unique_ptr<format::DataFormat> format_;
+  const std::unique_ptr<format::RowReader> reader_;
+  const InputOptions& options_;
+  std::shared_ptr<arrow::Schema> schema_;
+  std::vector<std::optional<Origin>> origins_;  // by target column
+  format::BatchPtr rest_;
+  int64_t first_row_ = 0;  // of the last batch
+  int64_t next_row_ = 0;
+};
+
+}  // namespace
+
+absl::StatusOr<std::unique_ptr<RowSource>> OpenFileSource(fs::FileSystem& fs,
+                                                          const std::string& path,
+                                                          FileFormat format,
+                                                          const InputOptions& options) {
+  SKEP_ASSIGN_OR_RETURN(auto data_format, format::MakeDataFormat(fs, format, {}));
+  auto reader = data_format->OpenReader(path, {});
+  if (!reader.ok()) return AsInputStatus(reader.status());
+  return std::make_unique<FileSource>(path, std::move(data_format), *std::move(reader), options);
+}
+
+}  // namespace skep::ingest

@@ -1,0 +1,217 @@
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include <arrow/api.h>
+#include <fmt/format.h>
+
+#include "client/ingest/column_names.h"
+#include "client/ingest/row_source.h"
+#include "client/ingest/value_parser.h"
+#include "storage/base/status_macros.h"
+#include "storage/base/text.h"
+#include "storage/format/value_text.h"
+#include "storage/model/errors.h"
+
+namespace skep::ingest {
+namespace {
+
+using format::JsonValue;
+using JsonValues = std::vector<const JsonValue*>;
+
+class JsonSource final : public RowSource {
+ public:
+  JsonSource(std::unique_ptr<TextInput> input, const InputOptions& options)
+      : input_(std::move(input)), options_(options), values_(options) {}
+
+  absl::StatusOr<std::vector<Column>> InferColumns() override {
+    SKEP_RETURN_IF_ERROR(input_->FillSample(kInferenceSampleBytes, 1));
+    const std::vector<JsonValue> sample = ParseSample();
+    if (sample.empty()) {
+      const std::string_view text = TrimBlanks(input_->text());
+      if (!text.empty()) return ParseLine(text.substr(0, text.find('\n')), 1).status();
+    }
+    JsonValues objects;
+    for (const JsonValue& object : sample) objects.push_back(&object);
+    std::vector<Column> columns;
+    for (const auto& [name, members] : GroupMembers(objects, NormalizeColumnName)) {
+      SKEP_ASSIGN_OR_RETURN(HiveType type, InferType(name, members));
+      columns.push_back({.name = name, .type = std::move(type)});
+    }
+    if (!columns.empty()) return columns;
+    return InputError(input_->name(), "is empty, so there are no columns to infer");
+  }
+
+  absl::Status Start(const Target& target) override {
+    columns_ = target.columns;
+    rows_.emplace(columns_);
+    SKEP_RETURN_IF_ERROR(input_->FillSample(kConventionSampleBytes, 1));
+    std::vector<std::string> names;  // one per column; unknown keys are reported with their line
+    for (const JsonValue& object : ParseSample()) {
+      for (const JsonValue& member : object.children) {
+        const std::optional<size_t> index = ColumnOf(member.key);
+        if (!index) continue;
+        const Column& column = columns_[*index];
+        if (std::ranges::count(names, column.name) == 0) names.push_back(column.name);
+        if (member.kind == JsonValue::Kind::kString) values_.Observe(member.text, column.type);
+      }
+    }
+    if (names.empty()) return absl::OkStatus();
+    // A key that the first rows lack may still come, so only partition columns are insisted on.
+    InputOptions quiet = options_;
+    quiet.on_warning = [](const std::string&) {};
+    return MatchColumns(input_->name(), names, target, quiet).status();
+  }
+
+  absl::StatusOr<format::BatchPtr> Next(int64_t max_rows) override {
+    lines_.clear();
+    while (std::ssize(lines_) < max_rows) {
+      const std::string_view text = input_->text();
+      const size_t end = text.find('\n');
+      if (end == std::string_view::npos) {
+        if (!lines_.empty()) break;
+        if (input_->at_end()) return nullptr;
+        SKEP_ASSIGN_OR_RETURN(const bool arrived, input_->Fill());
+        if (!arrived) break;
+        continue;
+      }
+      input_->Consume(end + 1);
+      ++line_;
+      if (!TrimBlanks(text.substr(0, end)).empty()) {
+        SKEP_RETURN_IF_ERROR(AppendLine(text.substr(0, end)));
+      }
+    }
+    return rows_->Finish(std::ssize(lines_));
+  }
+
+  std::string PlaceOf(int64_t row) const override { return Line(lines_.at(row)); }
+  int64_t bytes_read() const override { return input_->bytes_read(); }
+
+ private:
+  std::string Line(int64_t line) const { return fmt::format("{}, line {}", input_->name(), line); }
+
+  absl::StatusOr<JsonValue> ParseLine(std::string_view text, int64_t line) const {
+    absl::StatusOr<JsonValue> value = format::ParseJson(text);
+    if (value.ok() && value->kind == JsonValue::Kind::kObject) return value;
+    if (!IsValidUtf8(text)) {
+      return InputError(Line(line), "not valid UTF-8; give --encoding, for example windows-1252");
+    }
+    return InputError(Line(line),
+                      (value.ok() ? "not a JSON object" : MessageOf(value.status())) +
+                          "; each line must hold one object (`jq -c '.[]'` converts an array, "
+                          "and `jq -c .` indented objects)");
+  }
+
+  // The objects that have been read so far, up to the first bad line, without consuming them.
+  std::vector<JsonValue> ParseSample() const {
+    std::vector<JsonValue> objects;
+    const std::string_view text = input_->text();
+    for (const std::string_view line : SplitText(text.substr(0, text.rfind('\n') + 1), '\n')) {
+      if (TrimBlanks(line).empty()) continue;
+      absl::StatusOr<JsonValue> object = ParseLine(line, 0);
+      if (!object.ok()) break;
+      objects.push_back(*std::move(object));
+    }
+    return objects;
+  }
+
+  // Members by name, in order of first appearance.
+  static std::vector<std::pair<std::string, JsonValues>> GroupMembers(
+      const JsonValues& objects, std::string (*name_of)(std::string_view)) {
+    std::vector<std::pair<std::string, JsonValues>> groups;
+    std::map<std::string, size_t> indices;
+    for (const JsonValue* object : objects) {
+      for (const JsonValue& member : object->children) {
+        const auto [entry, is_new] = indices.try_emplace(name_of(member.key), groups.size());
+        if (is_new) groups.emplace_back(entry->first, JsonValues());
+        groups[entry->second].second.push_back(&member);
+      }
+    }
+    return groups;
+  }
+
+  absl::StatusOr<HiveType> InferType(const std::string& name, JsonValues values) {
+    std::erase_if(values, [](const auto* value) { return value->kind == JsonValue::Kind::kNull; });
+    const auto count = [&](JsonValue::Kind kind) {
+      return std::ranges::count(values, kind, &JsonValue::kind);
+    };
+    const int64_t arrays = count(JsonValue::Kind::kArray);
+    const int64_t objects = count(JsonValue::Kind::kObject);
+    if (arrays + objects == 0) return InferPrimitive(values, count(JsonValue::Kind::kString) > 0);
+    if (std::max(arrays, objects) < std::ssize(values)) {
+      return InputError(input_->name(),
+                        "`" + Printable(name) +
+                            "` mixes arrays, objects and plain values, which "
+                            "no column type can hold");
+    }
+    HiveType type{.kind = arrays > 0 ? TypeKind::kList : TypeKind::kStruct};
+    if (arrays > 0) {
+      JsonValues elements;
+      for (const JsonValue* array : values) {
+        for (const JsonValue& element : array->children) elements.push_back(&element);
+      }
+      SKEP_ASSIGN_OR_RETURN(type.children.emplace_back(), InferType(name, std::move(elements)));
+      return type;
+    }
+    for (const auto& [field, members] : GroupMembers(values, AsciiLower)) {
+      SKEP_ASSIGN_OR_RETURN(type.children.emplace_back(),
+                            InferType(fmt::format("{}.{}", name, field), members));
+      type.field_names.push_back(field);
+    }
+    return type.children.empty() ? ParseHiveType("map<string,string>") : type;
+  }
+
+  // A JSON string stays a string unless it holds a date.
+  HiveType InferPrimitive(const JsonValues& values, bool has_strings) {
+    std::vector<std::string_view> texts;
+    for (const JsonValue* value : values) texts.emplace_back(value->text);
+    const InputOptions options{.decimal_mark = DecimalMark::kPoint};
+    const HiveType type = ValueParser(options).InferType(texts);
+    const bool time = type.kind == TypeKind::kDate || type.kind == TypeKind::kTimestamp;
+    return has_strings && !time ? HiveType{.kind = TypeKind::kString} : type;
+  }
+
+  std::optional<size_t> ColumnOf(const std::string& key) {
+    const auto known = columns_by_key_.find(key);
+    if (known != columns_by_key_.end()) return known->second;
+    const std::optional<size_t> index = FindColumnByName(columns_, key);
+    if (index) columns_by_key_[key] = *index;
+    return index;
+  }
+
+  absl::Status AppendLine(std::string_view text) {
+    SKEP_ASSIGN_OR_RETURN(const JsonValue object, ParseLine(text, line_));
+    for (const JsonValue& member : object.children) {
+      const std::optional<size_t> index = ColumnOf(member.key);
+      if (!index && options_.ignore_extra_columns) continue;
+      if (!index) return UnknownColumnError(Line(line_), member.key, columns_);
+      format::ColumnBuilder& column = rows_->column(*index);
+      while (column.length() < std::ssize(lines_)) column.AppendNull();
+      const absl::Status status = column.length() == std::ssize(lines_)
+                                      ? values_.AppendJson(member, column)
+                                      : InputError(format::QuotedValue(member.key), "given twice");
+      if (status.ok()) continue;
+      return Annotate(status, fmt::format("{}, column `{}`", Line(line_), columns_[*index].name));
+    }
+    lines_.push_back(line_);
+    return absl::OkStatus();
+  }
+
+  const std::unique_ptr<TextInput> input_;
+  const InputOptions& options_;
+  ValueParser values_;
+  std::vector<Column> columns_;
+  std::map<std::string, size_t> columns_by_key_;
+  int64_t line_ = 0;  // the last one consumed
+  std::optional<format::BatchBuilder> rows_;
+  std::vector<int64_t> lines_;  // by row of the batch
+};
+
+}  // namespace
+
+std::unique_ptr<RowSource> MakeJsonSource(std::unique_ptr<TextInput> input,
+                                          const InputOptions& options) {
+  return std::make_unique<JsonSource>(std::move(input), options);
+}
+
+}  // namespace skep::ingest

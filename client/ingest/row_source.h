@@ -1,0 +1,62 @@
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include <absl/status/statusor.h>
+
+#include "client/ingest/input_options.h"
+#include "client/ingest/text_input.h"
+#include "storage/format/data_format.h"
+
+namespace skep::ingest {
+
+// How much of a text input decides its column types, and how much its conventions.
+inline constexpr size_t kInferenceSampleBytes = 16 << 20;
+inline constexpr size_t kConventionSampleBytes = 1 << 20;
+
+struct Target {
+  std::vector<Column> columns;   // the table's, then its partition columns
+  size_t data_columns = 0;       // how many come before the partition columns
+  bool fixed_partition = false;  // the input does not need the partition columns
+};
+
+// The rows of one input. Errors in it are kInvalidRequest or kValueOutOfRange and name the place.
+// Thread-compatible.
+class RowSource {
+ public:
+  virtual ~RowSource() = default;
+
+  // May be called before Start.
+  virtual absl::StatusOr<std::vector<Column>> InferColumns() = 0;
+  virtual absl::Status Start(const Target& target) = 0;
+
+  // At most `max_rows` rows with all of the target's columns; nullptr at the end. A batch is empty
+  // if a pipe has nothing to read yet.
+  virtual absl::StatusOr<format::BatchPtr> Next(int64_t max_rows) = 0;
+  // Where a row of the last batch came from: "orders.csv, line 7".
+  virtual std::string PlaceOf(int64_t row) const = 0;
+  // 0 if it is not known.
+  virtual int64_t bytes_read() const = 0;
+};
+
+// The path "-" is standard input. `fs` and `options` must outlive the source.
+absl::StatusOr<std::unique_ptr<RowSource>> OpenRowSource(fs::FileSystem& fs,
+                                                         const std::string& path,
+                                                         const InputOptions& options);
+
+// The implementations that OpenRowSource chooses from. A `delimiter` of 0 is detected.
+std::unique_ptr<RowSource> MakeCsvSource(std::unique_ptr<TextInput> input,
+                                         char delimiter,
+                                         const InputOptions& options);
+std::unique_ptr<RowSource> MakeJsonSource(std::unique_ptr<TextInput> input,
+                                          const InputOptions& options);
+absl::StatusOr<std::unique_ptr<RowSource>> OpenFileSource(fs::FileSystem& fs,
+                                                          const std::string& path,
+                                                          FileFormat format,
+                                                          const InputOptions& options);
+
+}  // namespace skep::ingest

@@ -1,0 +1,33 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+
+#include <absl/status/statusor.h>
+#include <arrow/type_fwd.h>
+
+#include "storage/model/hive_type.h"
+
+namespace skep::ingest {
+
+// How far a named source has been ingested. It is stored in a table property as "ROWS FIRST LAST",
+// where the checksums of the first and last row tell a replay of the source from other input.
+struct SourcePosition {
+  int64_t rows = 0;
+  uint32_t first_row = 0;
+  uint32_t last_row = 0;
+
+  static std::string PropertyKey(const std::string& source) { return "_meta.ingest." + source; }
+  // The start if the property is absent. Errors: kInvalidRequest.
+  static absl::StatusOr<SourcePosition> Read(const std::map<std::string, std::string>& properties,
+                                             const std::string& source);
+
+  std::string ToString() const;
+  // `batch` must have rows.
+  void Advance(const arrow::RecordBatch& batch, const std::vector<Column>& columns);
+
+  friend bool operator==(const SourcePosition&, const SourcePosition&) = default;
+};
+
+}  // namespace skep::ingest

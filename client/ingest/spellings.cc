@@ -1,0 +1,125 @@
+#include "client/ingest/spellings.h"
+
+#include <algorithm>
+#include <vector>
+
+#include <absl/time/time.h>
+
+namespace skep::ingest {
+namespace {
+
+bool TakePrefix(std::string_view* text, std::string_view prefix) {
+  if (!text->starts_with(prefix)) return false;
+  text->remove_prefix(prefix.size());
+  return true;
+}
+
+size_t MoveDigits(std::string_view* text, std::string* out) {
+  const size_t count = std::min(text->find_first_not_of("0123456789"), text->size());
+  *out += text->substr(0, count);
+  text->remove_prefix(count);
+  return count;
+}
+
+bool TakeThousandsSeparator(std::string_view* text, DecimalMark mark) {
+  const std::string_view separators[] = {
+      mark == DecimalMark::kPoint ? "," : ".", " ", "'", "\u00A0", "\u202F", "\u2019"};
+  return std::ranges::any_of(separators, [&](auto one) { return TakePrefix(text, one); });
+}
+
+struct TimeFormat {
+  std::string pattern;
+  DateOrder order = DateOrder::kDetect;  // the only order that it applies to
+};
+
+const std::vector<TimeFormat>& TimeFormats() {
+  static const auto* const formats = [] {
+    const TimeFormat dates[] = {{"%Y-%m-%d"},
+                                {"%Y/%m/%d"},
+                                {"%Y.%m.%d"},
+                                {"%d.%m.%Y", DateOrder::kDayFirst},
+                                {"%d/%m/%Y", DateOrder::kDayFirst},
+                                {"%d-%m-%Y", DateOrder::kDayFirst},
+                                {"%m.%d.%Y", DateOrder::kMonthFirst},
+                                {"%m/%d/%Y", DateOrder::kMonthFirst},
+                                {"%m-%d-%Y", DateOrder::kMonthFirst},
+                                {"%d %b %Y"},
+                                {"%d-%b-%Y"},
+                                {"%b %d, %Y"},
+                                {"%b %d %Y"},
+                                {"%E4Y%m%d"}};
+    auto* all = new std::vector<TimeFormat>;
+    for (const char* time : {"",
+                             " %H:%M:%E*S",
+                             " %H:%M",
+                             "T%H:%M:%E*S",
+                             "T%H:%M",
+                             "T%H:%M:%E*S%Ez",
+                             "T%H:%M%Ez",
+                             " %H:%M:%E*S %Ez",
+                             " %H:%M:%E*S UTC",
+                             " %I:%M:%E*S %p",
+                             " %I:%M %p"}) {
+      for (const TimeFormat& date : dates) all->push_back({date.pattern + time, date.order});
+    }
+    return all;
+  }();
+  return *formats;
+}
+
+}  // namespace
+
+std::optional<std::string> NormalizeNumber(std::string_view text, DecimalMark mark) {
+  std::string number;
+  if (TakePrefix(&text, "-") || TakePrefix(&text, "\u2212")) {
+    number = "-";
+  } else {
+    TakePrefix(&text, "+");
+  }
+  const bool leading_zero = text.starts_with('0');
+  const size_t first_group = MoveDigits(&text, &number);
+  while (TakeThousandsSeparator(&text, mark)) {
+    if (leading_zero || first_group == 0 || first_group > 3 || MoveDigits(&text, &number) != 3) {
+      return std::nullopt;
+    }
+  }
+  size_t fraction = 0;
+  if (TakePrefix(&text, mark == DecimalMark::kPoint ? "." : ",")) {
+    number += '.';
+    fraction = MoveDigits(&text, &number);
+  }
+  if (first_group + fraction == 0) return std::nullopt;
+  if (TakePrefix(&text, "e") || TakePrefix(&text, "E")) {
+    number += TakePrefix(&text, "-") ? "E-" : "E";
+    TakePrefix(&text, "+");
+    if (MoveDigits(&text, &number) == 0) return std::nullopt;
+  }
+  return text.empty() ? std::optional(number) : std::nullopt;
+}
+
+std::optional<format::WallTime> ParseSpelledTime(std::string_view text,
+                                                 DateOrder order,
+                                                 size_t* format_hint) {
+  const std::vector<TimeFormat>& formats = TimeFormats();
+  for (size_t step = 0; step < formats.size(); ++step) {
+    const size_t index = (*format_hint + step) % formats.size();
+    const TimeFormat& format = formats[index];
+    if (format.order != DateOrder::kDetect && format.order != order) continue;
+    // Without separators, only eight digits are unambiguous.
+    if (format.pattern.starts_with("%E4Y") &&
+        text.substr(0, text.find_first_of(" T")).size() != 8) {
+      continue;
+    }
+    absl::Time time;
+    if (!absl::ParseTime(format.pattern, {text.data(), text.size()}, &time, nullptr)) continue;
+    const int64_t year = absl::ToCivilYear(time, absl::UTCTimeZone()).year();
+    if (year < 1000 || year > 9999) continue;
+    *format_hint = index;
+    const int64_t micros = absl::ToUnixMicros(time);
+    const int64_t nanos = absl::ToInt64Nanoseconds(time - absl::FromUnixMicros(micros));
+    return format::WallTime{micros, static_cast<int16_t>(nanos)};
+  }
+  return std::nullopt;
+}
+
+}  // namespace skep::ingest

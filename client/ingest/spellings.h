@@ -1,0 +1,25 @@
+#pragma once
+
+// Numbers and times as spreadsheets and people write them. Pure.
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "client/ingest/input_options.h"
+#include "storage/format/temporal.h"
+
+namespace skep::ingest {
+
+// Rewrites "1.234,5" or "1 234.5" as "1234.5". `mark` must not be kDetect. Returns nullopt unless
+// the text is a number whose thousands, if separated, are in groups of three.
+std::optional<std::string> NormalizeNumber(std::string_view text, DecimalMark mark);
+
+// Parses a date with a four-digit year, optionally followed by a time and an offset, which is
+// subtracted. `order` applies to forms such as 01/02/2024, which kDetect does not accept.
+// `format_hint` speeds up values that are spelled like the one before.
+std::optional<format::WallTime> ParseSpelledTime(std::string_view text,
+                                                 DateOrder order,
+                                                 size_t* format_hint);
+
+}  // namespace skep::ingest

@@ -1,0 +1,158 @@
+#include "client/ingest/text_input.h"
+
+#include <fcntl.h>
+#include <poll.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <utility>
+
+#include <arrow/util/compression.h>
+
+#include "storage/base/status_macros.h"
+#include "storage/base/text.h"
+#include "storage/format/arrow_status.h"
+#include "storage/fs/posix_error.h"
+#include "storage/model/errors.h"
+
+namespace skep::ingest {
+namespace {
+
+constexpr size_t kInputBlockBytes = 256 << 10;
+constexpr size_t kMaxBufferedBytes = 64 << 20;
+constexpr int kPollMilliseconds = 100;
+constexpr std::chrono::seconds kStreamSampleTime{1};
+
+}  // namespace
+
+absl::StatusOr<std::unique_ptr<TextInput>> TextInput::Open(const std::string& path,
+                                                           const std::string& encoding) {
+  std::unique_ptr<TextInput> input(new TextInput);
+  const bool standard = path == "-";
+  input->name_ = standard ? "standard input" : Printable(path);
+  input->encoding_ = encoding;
+  input->fd_ = fs::UniqueFd(standard ? ::dup(STDIN_FILENO) : ::open(path.c_str(), O_RDONLY));
+  struct stat status {};
+  if (input->fd_.get() < 0 || ::fstat(input->fd_.get(), &status) != 0) {
+    return fs::PosixError(errno, "open", path, fs::Access::kRead);
+  }
+  if (S_ISDIR(status.st_mode)) return InputError(input->name_, "is a directory; name its files");
+  input->regular_ = !standard && S_ISREG(status.st_mode);
+  input->stream_ = !S_ISREG(status.st_mode);
+  return input;
+}
+
+TextInput::~TextInput() {
+  if (converter_ != nullptr) iconv_close(converter_);
+}
+
+absl::StatusOr<bool> TextInput::Fill() {
+  if (at_end_) return false;
+  buffer_.erase(0, std::exchange(consumed_, 0));
+  if (buffer_.size() > kMaxBufferedBytes) {
+    return InputError(name_, "a row is longer than 64 MiB; look for a quote that is not closed");
+  }
+  pollfd ready{fd_.get(), POLLIN, 0};
+  if (::poll(&ready, 1, kPollMilliseconds) <= 0) return false;
+  const size_t before = raw_.size();
+  raw_.resize(before + kInputBlockBytes);
+  // Gzip can expand a thousandfold, so it is read in smaller steps.
+  const size_t step = checked_gzip_ && decompressor_ == nullptr ? kInputBlockBytes : 16 << 10;
+  const ssize_t count = ::read(fd_.get(), raw_.data() + before, step);
+  raw_.resize(before + std::max<ssize_t>(count, 0));
+  if (count < 0 && (errno == EINTR || errno == EAGAIN)) return false;
+  if (count < 0) return fs::PosixError(errno, "read", name_, fs::Access::kRead);
+  if (stream_ && bytes_read_ == 0)
+    sample_deadline_ = std::chrono::steady_clock::now() + kStreamSampleTime;
+  bytes_read_ += count;
+  at_end_ = count == 0;
+  SKEP_RETURN_IF_ERROR(Decompress());
+  SKEP_RETURN_IF_ERROR(Decode());
+  if (at_end_ && !buffer_.empty() && !buffer_.ends_with('\n')) buffer_ += '\n';
+  return true;
+}
+
+absl::Status TextInput::FillSample(size_t bytes, int64_t lines) {
+  while (!at_end_ && text().size() < bytes) {
+    SKEP_ASSIGN_OR_RETURN(const bool arrived, Fill());
+    const bool slow = !arrived || std::chrono::steady_clock::now() >= sample_deadline_;
+    if (slow && std::ranges::count(text(), '\n') >= lines) break;
+  }
+  return absl::OkStatus();
+}
+
+absl::Status TextInput::Decompress() {
+  if (!checked_gzip_ && raw_.size() < 2 && !at_end_) return absl::OkStatus();
+  if (!std::exchange(checked_gzip_, true) && raw_.starts_with("\x1f\x8b")) {
+    SKEP_ASSIGN_OR_RETURN(const auto codec,
+                          format::FromArrow(arrow::util::Codec::Create(arrow::Compression::GZIP)));
+    SKEP_ASSIGN_OR_RETURN(decompressor_, format::FromArrow(codec->MakeDecompressor()));
+  }
+  if (decompressor_ == nullptr) {
+    encoded_ += raw_;
+    raw_.clear();
+    return absl::OkStatus();
+  }
+  std::vector<uint8_t> block(kInputBlockBytes);
+  for (bool full = false; !raw_.empty() || (full && !decompressor_->IsFinished());) {
+    if (decompressor_->IsFinished())
+      SKEP_RETURN_IF_ERROR(format::FromArrow(decompressor_->Reset()));
+    const auto step = decompressor_->Decompress(std::ssize(raw_),
+                                                reinterpret_cast<const uint8_t*>(raw_.data()),
+                                                std::ssize(block),
+                                                block.data());
+    if (!step.ok()) return InputError(name_, "damaged gzip data: " + step.status().message());
+    raw_.erase(0, step->bytes_read);
+    encoded_.append(reinterpret_cast<const char*>(block.data()), step->bytes_written);
+    full = step->bytes_written == std::ssize(block);
+  }
+  if (!at_end_ || decompressor_->IsFinished()) return absl::OkStatus();
+  return InputError(name_, "the gzip data is truncated");
+}
+
+absl::Status TextInput::Decode() {
+  if (!checked_mark_) {
+    const bool may_be_mark = encoded_.empty() || static_cast<uint8_t>(encoded_[0]) >= 0xEF;
+    if (may_be_mark && encoded_.size() < 3 && !at_end_) return absl::OkStatus();
+    checked_mark_ = true;
+    if (encoded_.starts_with("\xEF\xBB\xBF")) {
+      encoded_.erase(0, 3);
+      encoding_.clear();
+    } else if (encoded_.starts_with("\xFF\xFE") || encoded_.starts_with("\xFE\xFF")) {
+      encoding_ = "UTF-16";
+    }
+    if (!encoding_.empty()) {
+      iconv_t converter = iconv_open("UTF-8", encoding_.c_str());
+      if (reinterpret_cast<intptr_t>(converter) == -1) {
+        return InputError("--encoding " + Printable(encoding_), "unknown; `iconv -l` lists them");
+      }
+      converter_ = converter;
+    }
+  }
+  if (converter_ != nullptr) return Transcode();
+  buffer_ += encoded_;
+  encoded_.clear();
+  return absl::OkStatus();
+}
+
+absl::Status TextInput::Transcode() {
+  std::string converted(encoded_.size() * 4, '\0');
+  char* in = encoded_.data();
+  char* out = converted.data();
+  size_t in_left = encoded_.size();
+  size_t out_left = converted.size();
+  // EINVAL: the last character is not complete yet.
+  if (iconv(converter_, &in, &in_left, &out, &out_left) == static_cast<size_t>(-1) &&
+      (errno != EINVAL || at_end_)) {
+    return InputError(name_,
+                      "is not valid " + Printable(encoding_) + " near byte " +
+                          std::to_string(bytes_read_ - in_left) + "; check --encoding");
+  }
+  buffer_.append(converted.data(), out);
+  encoded_.erase(0, encoded_.size() - in_left);
+  return absl::OkStatus();
+}
+
+}  // namespace skep::ingest

@@ -1,0 +1,71 @@
+#pragma once
+
+#include <iconv.h>
+
+#include <chrono>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include <absl/status/statusor.h>
+#include <arrow/util/type_fwd.h>
+
+#include "client/ingest/input_errors.h"
+#include "storage/fs/unique_fd.h"
+
+namespace skep::ingest {
+
+// A file or pipe as a buffer of UTF-8 text without a byte order mark. Gzip is recognised by its
+// signature. The text always ends with a line break. Thread-compatible.
+class TextInput {
+ public:
+  // The path "-" is standard input. Errors: NOT_FOUND, kStorageUnreadable, kInvalidRequest.
+  static absl::StatusOr<std::unique_ptr<TextInput>> Open(const std::string& path,
+                                                         const std::string& encoding);
+  ~TextInput();
+  TextInput(const TextInput&) = delete;
+  TextInput& operator=(const TextInput&) = delete;
+
+  const std::string& name() const { return name_; }  // for messages
+  // An uncompressed file, which can be opened again by its path.
+  bool is_plain_file() const { return regular_ && decompressor_ == nullptr; }
+  int64_t bytes_read() const { return bytes_read_; }
+
+  // What has been read and not consumed; valid until the next Fill.
+  std::string_view text() const { return std::string_view{buffer_}.substr(consumed_); }
+  void Consume(size_t bytes) { consumed_ += bytes; }
+  bool at_end() const { return at_end_; }
+
+  // Reads more. Returns false if nothing arrived within a tenth of a second.
+  absl::StatusOr<bool> Fill();
+  // Reads until there are `bytes` of text or the input ends. Once there are `lines` lines, a stream
+  // is read only until it stalls or a second has passed since its first byte.
+  absl::Status FillSample(size_t bytes, int64_t lines);
+
+ private:
+  TextInput() = default;
+  absl::Status Decompress();
+  absl::Status Decode();
+  absl::Status Transcode();
+
+  std::string name_;
+  fs::UniqueFd fd_;
+  bool regular_ = false;
+  bool stream_ = false;
+  std::chrono::steady_clock::time_point sample_deadline_ =
+      std::chrono::steady_clock::time_point::max();
+  bool at_end_ = false;
+  int64_t bytes_read_ = 0;
+  std::string raw_;      // read, and not yet decompressed
+  std::string encoded_;  // decompressed, and not yet converted
+  bool checked_gzip_ = false;
+  std::shared_ptr<arrow::util::Decompressor> decompressor_;
+  bool checked_mark_ = false;
+  std::string encoding_;
+  iconv_t converter_ = nullptr;
+  std::string buffer_;
+  size_t consumed_ = 0;
+};
+
+}  // namespace skep::ingest

@@ -1,0 +1,52 @@
+#pragma once
+
+#include <span>
+#include <string>
+#include <string_view>
+
+#include <absl/status/statusor.h>
+
+#include "client/ingest/input_options.h"
+#include "storage/format/column_builder.h"
+#include "storage/format/text/json_value.h"
+
+namespace skep::ingest {
+
+// Turns the text of one input into values. It learns the input's decimal mark and date order from
+// the first value that allows only one, and holds later values to them. Thread-compatible.
+class ValueParser {
+ public:
+  explicit ValueParser(const InputOptions& options);
+  ValueParser(const ValueParser&) = delete;
+  ValueParser& operator=(const ValueParser&) = delete;
+
+  // Stops taking "1.234" for a decimal without evidence, as is right where semicolons are used.
+  void DoubtDecimalPoint() { doubt_point_ = true; }
+  // Learns from a value ahead of its Append.
+  void Observe(std::string_view text, const HiveType& type);
+
+  // Errors of both: kValueOutOfRange, with a message that does not name the place.
+  absl::Status AppendField(std::string_view text, format::ColumnBuilder& out);
+  absl::Status AppendJson(const format::JsonValue& value, format::ColumnBuilder& out);
+
+  // The narrowest of boolean, bigint, double, decimal, date, timestamp and string that keeps all of
+  // `values` exactly.
+  HiveType InferType(std::span<const std::string_view> values);
+
+ private:
+  bool IsNull(std::string_view text, const HiveType& type) const;
+  absl::Status AppendPrimitive(std::string_view text, format::ColumnBuilder& out);
+  absl::StatusOr<std::string> ParseNumber(std::string_view text, const HiveType& type);
+  absl::StatusOr<format::WallTime> ParseTime(std::string_view text, const HiveType& type);
+  std::optional<HiveType> InferNumber(std::span<const std::string_view> values);
+  std::optional<HiveType> InferTime(std::span<const std::string_view> values);
+
+  const std::optional<std::string> null_text_;
+  const format::JsonRules json_rules_;
+  DecimalMark mark_;
+  DateOrder order_;
+  bool doubt_point_ = false;
+  size_t format_hint_ = 0;
+};
+
+}  // namespace skep::ingest

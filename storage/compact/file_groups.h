@@ -1,0 +1,49 @@
+#pragma once
+
+// Compaction of insert-only tables. Small files that the format can merge without interpreting
+// their values become one file; all others are copied into the output as they are.
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include <absl/status/statusor.h>
+
+#include "storage/compact/manifest.h"
+#include "storage/compact/tasks.h"
+#include "storage/format/data_format.h"
+
+namespace skep::compact {
+
+// The inputs of one output file.
+struct FileGroup {
+  std::string name;
+  std::vector<std::string> inputs;  // paths
+  int64_t bytes = 0;
+
+  bool is_copy() const { return inputs.size() == 1; }
+};
+
+struct GroupingOptions {
+  bool bucketed = false;  // files keep the bucket in their names
+  bool sorted = false;    // merging would break the order within a file
+  int64_t small_file_bytes = 64 << 20;
+  int64_t group_bytes = 256 << 20;
+};
+
+// Puts each data file of `files`, which lie below `dir`, into exactly one group. Errors:
+// kMalformedDirectory for a file of a bucketed table whose name gives no bucket; those of MergeKey.
+absl::StatusOr<std::vector<FileGroup>> PlanFileGroups(format::DataFormat& format,
+                                                      const std::string& dir,
+                                                      const Manifest& files,
+                                                      const GroupingOptions& options,
+                                                      const Action& poll);
+
+// Writes and syncs the group's file in `output_dir`, and returns its size.
+absl::StatusOr<int64_t> WriteFileGroup(fs::FileSystem& fs,
+                                       format::DataFormat& format,
+                                       const FileGroup& group,
+                                       const std::string& output_dir,
+                                       const Action& poll);
+
+}  // namespace skep::compact

@@ -1,0 +1,13 @@
+#pragma once
+
+#include <memory>
+
+#include "storage/format/data_format.h"
+
+namespace skep::format {
+
+// ORC files without the ACID columns. Errors: kInvalidRequest for a bad `orc.*` property.
+absl::StatusOr<std::unique_ptr<DataFormat>> MakeOrcFormat(fs::FileSystem& fs,
+                                                          const Properties& properties);
+
+}  // namespace skep::format

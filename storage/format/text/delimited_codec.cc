@@ -1,0 +1,283 @@
+// Hive's LazySimpleSerDe: one separator byte per nesting level, optional escapes and no quoting.
+
+#include <algorithm>
+#include <optional>
+#include <set>
+#include <utility>
+
+#include <absl/strings/escaping.h>
+#include <arrow/api.h>
+#include <fmt/format.h>
+
+#include "storage/base/status_macros.h"
+#include "storage/base/text.h"
+#include "storage/format/file_errors.h"
+#include "storage/format/text/line_codec.h"
+#include "storage/format/value_text.h"
+
+namespace skep::format {
+namespace {
+
+// Hive skips tab, line feed, form feed, carriage return and escape.
+constexpr std::string_view kDefaultSeparators =
+    "\x01\x02\x03\x04\x05\x06\x07\x08\x0b\x0e\x0f\x10\x11\x12\x13\x14\x15\x16\x17\x18\x19\x1a\x1c"
+    "\x1d";
+
+// Hive takes a number as a byte value, and otherwise the first character.
+std::optional<char> ByteProperty(const Properties& properties, std::string_view key) {
+  const std::string value = PropertyIgnoreCase(properties, key);
+  if (value.empty()) return std::nullopt;
+  const std::optional<int64_t> number = ParseInt64(value);
+  if (number && std::in_range<int8_t>(*number)) return static_cast<char>(*number);
+  // Java narrows the character to a byte, so U+00FE is the byte 0xFE.
+  const bool two_bytes = value.size() > 1 && (value[0] & 0xE0) == 0xC0;
+  return two_bytes ? static_cast<char>(static_cast<uint8_t>(value[0]) << 6 | (value[1] & 0x3F))
+                   : value[0];
+}
+
+size_t SeparatorLevels(const HiveType& type) {
+  size_t below = 0;
+  for (const HiveType& child : type.children) below = std::max(below, SeparatorLevels(child));
+  return IsPrimitive(type) ? 0 : below + (type.kind == TypeKind::kMap ? 2 : 1);
+}
+
+class DelimitedCodec final : public LineCodec {
+ public:
+  DelimitedCodec(std::vector<Column> columns, const Properties& properties, size_t levels)
+      : columns_(std::move(columns)),
+        separators_(kDefaultSeparators),
+        escape_(ByteProperty(properties, "escape.delim")),
+        escape_newlines_(IsSet(properties, "serialization.escape.crlf")),
+        last_takes_rest_(IsSet(properties, "serialization.last.column.takes.rest")) {
+    // Hive 2 misspelled the collection key, and its tables still carry that name.
+    const std::pair<const char*, size_t> keys[] = {{"serialization.format", 0},
+                                                   {"field.delim", 0},
+                                                   {"colelction.delim", 1},
+                                                   {"collection.delim", 1},
+                                                   {"mapkey.delim", 2}};
+    for (const auto& [key, level] : keys) {
+      separators_[level] = ByteProperty(properties, key).value_or(separators_[level]);
+    }
+    separators_.resize(levels);
+    if (const auto null = properties.find("serialization.null.format"); null != properties.end()) {
+      null_ = null->second;
+    }
+  }
+
+  absl::Status Parse(std::string_view line, BatchBuilder& rows) override {
+    std::optional<std::string_view> rest = line;
+    for (size_t i = 0; i < rows.size(); ++i) {
+      const bool takes_rest = last_takes_rest_ && i + 1 == rows.size();
+      ParseValue(takes_rest ? rest : TakeField(&rest, 0), 1, rows.column(i));
+    }
+    return absl::OkStatus();
+  }
+
+  absl::Status Format(const arrow::RecordBatch& rows, int64_t row, std::string* out) override {
+    for (size_t i = 0; i < columns_.size(); ++i) {
+      if (i > 0) *out += separators_[0];
+      if (FormatValue(*rows.column(static_cast<int>(i)), row, columns_[i].type, 1, out)) continue;
+      return UnstorableValue(columns_[i].name, row, problem_);
+    }
+    return absl::OkStatus();
+  }
+
+ private:
+  static bool IsSet(const Properties& properties, std::string_view key) {
+    return AsciiEqualsIgnoreCase(PropertyIgnoreCase(properties, key), "true");
+  }
+
+  // Removes the next field from `rest`, which becomes nullopt after the last one.
+  std::optional<std::string_view> TakeField(std::optional<std::string_view>* rest,
+                                            size_t level) const {
+    if (!*rest) return std::nullopt;
+    const std::string_view text = **rest;
+    for (size_t i = 0; i < text.size(); ++i) {
+      if (text[i] == separators_[level]) {
+        *rest = text.substr(i + 1);
+        return text.substr(0, i);
+      }
+      if (text[i] == escape_) ++i;
+    }
+    rest->reset();
+    return text;
+  }
+
+  std::string_view Unescape(std::string_view text) {
+    if (!escape_ || text.find(*escape_) == std::string_view::npos) return text;
+    scratch_.clear();
+    for (size_t i = 0; i < text.size(); ++i) {
+      const bool escaped = text[i] == escape_ && i + 1 < text.size();
+      const char c = text[escaped ? ++i : i];
+      scratch_ += escaped && c == 'n' ? '\n' : escaped && c == 'r' ? '\r' : c;
+    }
+    return scratch_;
+  }
+
+  bool ParsePrimitive(std::string_view text, ColumnBuilder& out) {
+    if (IsCharacterType(out.type())) text = Unescape(text);
+    if (out.type().kind == TypeKind::kBinary &&
+        absl::Base64Unescape({text.data(), text.size()}, &scratch_)) {
+      text = scratch_;
+    }
+    return out.AppendText(text, Fit::kAsHive);
+  }
+
+  // Hive drops entries whose key is null or repeated.
+  void ParseMap(std::optional<std::string_view> rest, size_t level, ColumnBuilder& out) {
+    std::set<std::string_view> keys;
+    while (rest) {
+      std::optional<std::string_view> entry = TakeField(&rest, level);
+      const std::string_view key = *TakeField(&entry, level + 1);
+      if (key == null_ || !keys.insert(key).second || !ParsePrimitive(key, out.child(0))) continue;
+      ParseValue(entry, level + 2, out.child(1));
+    }
+  }
+
+  // As in Hive, a missing or malformed value is null.
+  void ParseValue(std::optional<std::string_view> text, size_t level, ColumnBuilder& out) {
+    const HiveType& type = out.type();
+    if (!text || *text == null_) return out.AppendNull();
+    if (IsPrimitive(type)) {
+      if (!ParsePrimitive(*text, out)) out.AppendNull();
+      return;
+    }
+    if (type.kind == TypeKind::kUnion) {
+      const int64_t tag = ParseInt64(*TakeField(&text, level)).value_or(-1);
+      if (tag < 0 || tag >= std::ssize(type.children)) return out.AppendNull();
+      return ParseValue(text, level + 1, out.BeginUnion(tag));
+    }
+    if (type.kind == TypeKind::kStruct) {
+      for (size_t i = 0; i < type.children.size(); ++i) {
+        ParseValue(TakeField(&text, level), level + 1, out.child(i));
+      }
+    } else if (type.kind == TypeKind::kMap && !text->empty()) {
+      ParseMap(text, level, out);
+    } else if (!text->empty()) {
+      while (text) ParseValue(TakeField(&text, level), level + 1, out.child(0));
+    }
+    out.EndNested();
+  }
+
+  bool Fail(std::string problem) {
+    problem_ = std::move(problem);
+    return false;
+  }
+
+  bool FormatPrimitive(const arrow::Array& array,
+                       int64_t row,
+                       const HiveType& type,
+                       size_t level,
+                       std::string* out) {
+    scratch_.clear();
+    AppendValueText(array, row, type, &scratch_);
+    if (type.kind == TypeKind::kBinary) scratch_ = Base64Encode(scratch_);
+    const bool can_escape = escape_ && IsCharacterType(type);
+    const std::string_view separators = std::string_view{separators_}.substr(0, level);
+    for (const char c : scratch_) {
+      const bool newline = c == '\n' || c == '\r';
+      if (newline || c == escape_ || separators.find(c) != std::string_view::npos) {
+        if (!can_escape || (newline && !escape_newlines_)) {
+          return Fail(QuotedValue(scratch_) +
+                      " contains a separator or line break; set the table properties "
+                      "escape.delim=\\ and serialization.escape.crlf=true before the first write");
+        }
+        *out += *escape_;
+      }
+      *out += c == '\n' ? 'n' : c == '\r' ? 'r' : c;
+    }
+    return true;
+  }
+
+  bool FormatFields(const arrow::StructArray& fields,
+                    int64_t row,
+                    const HiveType& type,
+                    size_t level,
+                    std::string* out) {
+    if (type.kind == TypeKind::kUnion) {
+      const int tag = fields.field(0)->data()->GetValues<uint8_t>(1)[row];
+      *out += std::to_string(tag) + separators_[level];
+      return FormatValue(*fields.field(tag + 1), row, type.children[tag], level + 1, out);
+    }
+    for (int i = 0; i < fields.num_fields(); ++i) {
+      if (i > 0) *out += separators_[level];
+      if (!FormatValue(*fields.field(i), row, type.children[i], level + 1, out)) return false;
+    }
+    return true;
+  }
+
+  bool FormatElements(const arrow::ListArray& list,
+                      int64_t row,
+                      const HiveType& type,
+                      size_t level,
+                      std::string* out) {
+    const size_t start = out->size();
+    for (int64_t i = list.value_offset(row); i < list.value_offset(row + 1); ++i) {
+      if (i > list.value_offset(row)) *out += separators_[level];
+      const bool written =
+          type.kind == TypeKind::kList
+              ? FormatValue(*list.values(), i, type.children[0], level + 1, out)
+              : FormatEntry(static_cast<const arrow::MapArray&>(list), i, type, level, out);
+      if (!written) return false;
+    }
+    return out->size() > start || list.value_length(row) == 0 ||
+           Fail("a text table cannot tell a list of one empty element from an empty list");
+  }
+
+  bool FormatEntry(const arrow::MapArray& map,
+                   int64_t entry,
+                   const HiveType& type,
+                   size_t level,
+                   std::string* out) {
+    if (!FormatValue(*map.keys(), entry, type.children[0], level + 2, out)) return false;
+    *out += separators_[level + 1];
+    return FormatValue(*map.items(), entry, type.children[1], level + 2, out);
+  }
+
+  bool FormatValue(const arrow::Array& array,
+                   int64_t row,
+                   const HiveType& type,
+                   size_t level,
+                   std::string* out) {
+    if (array.IsNull(row)) {
+      *out += null_;
+      return true;
+    }
+    const size_t start = out->size();
+    const bool written =
+        IsPrimitive(type) ? FormatPrimitive(array, row, type, level, out)
+        : array.type_id() == arrow::Type::STRUCT
+            ? FormatFields(static_cast<const arrow::StructArray&>(array), row, type, level, out)
+            : FormatElements(static_cast<const arrow::ListArray&>(array), row, type, level, out);
+    if (!written || std::string_view{*out}.substr(start) != null_) return written;
+    return Fail("the value would be stored as " + QuotedValue(null_) +
+                ", which is the table's serialization.null.format");
+  }
+
+  const std::vector<Column> columns_;
+  std::string separators_;  // by nesting level
+  const std::optional<char> escape_;
+  const bool escape_newlines_;
+  const bool last_takes_rest_;
+  std::string null_ = "\\N";
+  std::string scratch_;
+  std::string problem_;
+};
+
+}  // namespace
+
+absl::StatusOr<std::unique_ptr<LineCodec>> MakeDelimitedCodec(const std::vector<Column>& columns,
+                                                              const Properties& properties) {
+  SKEP_RETURN_IF_ERROR(RefuseColumnKinds(columns, {TypeKind::kTimestampLocalTz}, "text"));
+  size_t levels = 1;
+  for (const Column& column : columns) {
+    levels = std::max(levels, 1 + SeparatorLevels(column.type));
+    if (levels <= kDefaultSeparators.size()) continue;
+    return MakeError(ErrorReason::kNotSupported,
+                     fmt::format("column `{}` is nested too deeply for a text table", column.name),
+                     {{"column", column.name}, {"what", "column type"}});
+  }
+  return std::make_unique<DelimitedCodec>(columns, properties, levels);
+}
+
+}  // namespace skep::format

@@ -1,0 +1,142 @@
+#include "storage/format/text/json_value.h"
+
+#include <algorithm>
+#include <utility>
+
+#include <nlohmann/json.hpp>
+
+#include "storage/base/status_macros.h"
+#include "storage/base/text.h"
+#include "storage/format/value_text.h"
+#include "storage/model/errors.h"
+
+namespace skep::format {
+namespace {
+
+using JsonKind = JsonValue::Kind;
+
+class JsonTreeBuilder final : public nlohmann::json::json_sax_t {
+ public:
+  JsonValue root;
+  std::string error = "nested too deeply";
+
+  bool null() override { return Add(JsonKind::kNull, ""); }
+  bool boolean(bool value) override { return Add(JsonKind::kBoolean, value ? "true" : "false"); }
+  bool number_integer(int64_t value) override {
+    return Add(JsonKind::kNumber, std::to_string(value));
+  }
+  bool number_unsigned(uint64_t value) override {
+    return Add(JsonKind::kNumber, std::to_string(value));
+  }
+  bool number_float(double, const std::string& text) override {
+    return Add(JsonKind::kNumber, text);
+  }
+  bool string(std::string& text) override { return Add(JsonKind::kString, text); }
+  bool binary(binary_t&) override { return false; }
+  bool key(std::string& text) override {
+    key_ = text;
+    return true;
+  }
+  bool start_object(size_t) override { return Open(JsonKind::kObject); }
+  bool start_array(size_t) override { return Open(JsonKind::kArray); }
+  bool end_object() override { return end_array(); }
+  bool end_array() override {
+    open_.pop_back();
+    return true;
+  }
+  bool parse_error(size_t position, const std::string&, const nlohmann::json::exception&) override {
+    error = "syntax error at byte " + std::to_string(position);
+    return false;
+  }
+
+ private:
+  static constexpr size_t kMaxNesting = 64;
+
+  bool Add(JsonKind kind, std::string text) {
+    last_ = open_.empty() ? &root : &open_.back()->children.emplace_back();
+    *last_ = {.kind = kind, .key = std::exchange(key_, {}), .text = std::move(text)};
+    return true;
+  }
+  bool Open(JsonKind kind) {
+    Add(kind, "");
+    open_.push_back(last_);
+    return open_.size() <= kMaxNesting;
+  }
+
+  std::vector<JsonValue*> open_;
+  JsonValue* last_ = nullptr;
+  std::string key_;
+};
+
+absl::Status JsonMismatch(const std::string& problem) {
+  return MakeError(ErrorReason::kValueOutOfRange, problem);
+}
+
+absl::Status AppendJsonStruct(const JsonValue& object, const JsonRules& rules, ColumnBuilder& out) {
+  const std::vector<std::string>& names = out.type().field_names;
+  for (const JsonValue& member : object.children) {
+    const size_t field = std::ranges::find(names, AsciiLower(member.key)) - names.begin();
+    if (field == names.size()) {
+      if (rules.ignore_unknown_fields) continue;
+      return JsonMismatch(out.type().ToString() + " has no field " + QuotedValue(member.key));
+    }
+    if (out.child(field).length() > out.length()) {
+      return JsonMismatch("the key " + QuotedValue(member.key) + " occurs twice");
+    }
+    SKEP_RETURN_IF_ERROR(AppendJsonValue(member, rules, out.child(field)));
+  }
+  for (size_t i = 0; i < names.size(); ++i) {
+    if (out.child(i).length() == out.length()) out.child(i).AppendNull();
+  }
+  out.EndNested();
+  return absl::OkStatus();
+}
+
+// A union is written {"TAG": value}.
+absl::Status AppendJsonUnion(const JsonValue& object, const JsonRules& rules, ColumnBuilder& out) {
+  const int64_t tag =
+      object.children.size() == 1 ? ParseInt64(object.children[0].key).value_or(-1) : -1;
+  if (tag < 0 || tag >= std::ssize(out.type().children)) {
+    return JsonMismatch("a union needs an object with its tag as the only key");
+  }
+  return AppendJsonValue(object.children[0], rules, out.BeginUnion(tag));
+}
+
+}  // namespace
+
+absl::StatusOr<JsonValue> ParseJson(std::string_view text) {
+  JsonTreeBuilder builder;
+  if (nlohmann::json::sax_parse(text, &builder)) return std::move(builder.root);
+  return MakeError(ErrorReason::kInvalidRequest, "invalid JSON: " + builder.error);
+}
+
+absl::Status AppendJsonValue(const JsonValue& value, const JsonRules& rules, ColumnBuilder& out) {
+  const HiveType& type = out.type();
+  if (value.kind == JsonKind::kNull) {
+    out.AppendNull();
+    return absl::OkStatus();
+  }
+  const bool nested = value.kind == JsonKind::kArray || value.kind == JsonKind::kObject;
+  if (!nested && IsPrimitive(type)) return rules.append_primitive(value, out);
+  const JsonKind wanted = type.kind == TypeKind::kList ? JsonKind::kArray : JsonKind::kObject;
+  if (IsPrimitive(type) || value.kind != wanted) {
+    const std::string found = !nested                          ? QuotedValue(value.text)
+                              : value.kind == JsonKind::kArray ? "an array"
+                                                               : "an object";
+    return JsonMismatch(found + " is not a valid " + type.ToString());
+  }
+  if (type.kind == TypeKind::kStruct) return AppendJsonStruct(value, rules, out);
+  if (type.kind == TypeKind::kUnion) return AppendJsonUnion(value, rules, out);
+  for (const JsonValue& element : value.children) {
+    if (type.kind == TypeKind::kMap) {
+      SKEP_RETURN_IF_ERROR(
+          AppendJsonValue({.kind = JsonKind::kString, .text = element.key}, rules, out.child(0)));
+      if (out.child(0).has_nulls()) return JsonMismatch("a map key cannot be null");
+    }
+    SKEP_RETURN_IF_ERROR(AppendJsonValue(element, rules, out.child(type.children.size() - 1)));
+  }
+  out.EndNested();
+  return absl::OkStatus();
+}
+
+}  // namespace skep::format

@@ -1,0 +1,38 @@
+#pragma once
+
+// JSON documents as rows. Numbers are kept as text, so decimals and large integers stay exact.
+
+#include <functional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <absl/status/statusor.h>
+
+#include "storage/format/column_builder.h"
+
+namespace skep::format {
+
+struct JsonValue {
+  enum class Kind { kNull, kBoolean, kNumber, kString, kArray, kObject };
+
+  Kind kind = Kind::kNull;
+  std::string key;   // if the parent is an object
+  std::string text;  // of a boolean, number or string
+  std::vector<JsonValue> children;
+};
+
+// Errors: kInvalidRequest.
+absl::StatusOr<JsonValue> ParseJson(std::string_view text);
+
+struct JsonRules {
+  // Appends a boolean, number or string to a primitive column.
+  std::function<absl::Status(const JsonValue&, ColumnBuilder&)> append_primitive;
+  bool ignore_unknown_fields = false;
+};
+
+// Struct fields match object keys in any letter case. After an error `out` is unusable. Errors:
+// kValueOutOfRange, and those of `append_primitive`.
+absl::Status AppendJsonValue(const JsonValue& value, const JsonRules& rules, ColumnBuilder& out);
+
+}  // namespace skep::format

@@ -1,0 +1,12 @@
+#pragma once
+
+#include <memory>
+
+#include "storage/format/data_format.h"
+
+namespace skep::format {
+
+// Files with one row per line: delimited text, or JSON if `serialization.lib` says so.
+std::unique_ptr<DataFormat> MakeLineFormat(fs::FileSystem& fs, const Properties& properties);
+
+}  // namespace skep::format

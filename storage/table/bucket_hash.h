@@ -1,0 +1,37 @@
+#pragma once
+
+// The bucket of a row in a table that is CLUSTERED BY, as Hive computes it (P-7).
+
+#include <cstdint>
+#include <vector>
+
+#include <absl/status/statusor.h>
+#include <arrow/type_fwd.h>
+
+#include "storage/model/table.h"
+
+namespace skep::table {
+
+// Immutable.
+class BucketHash {
+ public:
+  // `bucketing_version` = 2 selects Murmur3; without it Hive uses Java's hashCode. Errors:
+  // kNotSupported for another version, more than 4096 buckets, or a column of a type other than
+  // boolean, integer, float, double, string, varchar, char or date.
+  static absl::StatusOr<BucketHash> Make(const TableSchema& schema, const Properties& properties);
+
+  // `rows` begins with the table's columns, in order.
+  std::vector<int32_t> BucketsOf(const arrow::RecordBatch& rows) const;
+
+ private:
+  struct Key {
+    int index = 0;
+    TypeKind kind = TypeKind::kString;
+  };
+
+  std::vector<Key> keys_;
+  int32_t buckets_ = 1;
+  bool murmur_ = false;
+};
+
+}  // namespace skep::table

@@ -1,0 +1,98 @@
+#include "storage/table/plain_files.h"
+
+#include <algorithm>
+
+#include <arrow/record_batch.h>
+#include <fmt/format.h>
+
+#include "storage/base/status_macros.h"
+#include "storage/table/source_errors.h"
+#include "storage/table/sources.h"
+
+namespace skep::table {
+namespace {
+
+absl::Status AddNonEmptyFiles(fs::FileSystem& fs,
+                              const std::string& dir,
+                              std::vector<std::string>* paths) {
+  SKEP_ASSIGN_OR_RETURN(const std::vector<std::string> files, ListVisibleFiles(fs, dir));
+  SKEP_RETURN_IF_ERROR(CheckNoNestedCopy(dir, files));
+  for (const std::string& file : files) {
+    const std::string path = fs::JoinPath(dir, file);
+    const absl::StatusOr<fs::FileInfo> info = fs.Stat(path);
+    SKEP_RETURN_IF_ERROR(GoneIfNotFound(info.status(), path));
+    if (info->size > 0) paths->push_back(path);
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+absl::StatusOr<std::vector<std::string>> ListInsertOnlyFiles(fs::FileSystem& fs,
+                                                             const std::string& dir,
+                                                             const acid::Selection& selection) {
+  std::vector<std::string> paths;
+  if (selection.base) {
+    SKEP_RETURN_IF_ERROR(
+        AddNonEmptyFiles(fs, fs::JoinPath(dir, selection.base->name.name), &paths));
+  }
+  for (const acid::AcidDir& delta : selection.deltas) {
+    const std::string path = fs::JoinPath(dir, delta.name.name);
+    if (delta.name.kind == acid::DirKind::kDeleteDelta) {
+      return MalformedError(path, "is a delete delta in an insert-only table; check the DDL");
+    }
+    SKEP_RETURN_IF_ERROR(AddNonEmptyFiles(fs, path, &paths));
+  }
+  return paths;
+}
+
+absl::StatusOr<std::vector<std::string>> ListExternalFiles(fs::FileSystem& fs,
+                                                           const std::string& dir) {
+  SKEP_ASSIGN_OR_RETURN(const acid::Listing listing, ListDirectory(fs, dir));
+  if (!listing.dirs.empty()) {
+    return MalformedError(fs::JoinPath(dir, listing.dirs.front().name.name),
+                          "belongs to a transactional table; register that table as one");
+  }
+  std::vector<std::string> paths;
+  for (const acid::OriginalFile& file : listing.originals) {
+    if (file.size > 0) paths.push_back(fs::JoinPath(dir, file.relative_path));
+  }
+  return paths;
+}
+
+std::string PlainFileName(int64_t bucket, int64_t copy, std::string_view source) {
+  const std::string name = fs::BaseName(source);
+  return fmt::format("{:06}_0{}{}",
+                     bucket,
+                     copy > 0 ? fmt::format("_copy_{}", copy) : "",
+                     name.substr(std::min(name.rfind('.'), name.size())));
+}
+
+absl::StatusOr<PlainFileReader> PlainFileReader::Open(format::DataFormat& format,
+                                                      const std::string& path,
+                                                      const std::vector<Column>& table_columns,
+                                                      const std::vector<Column>& wanted,
+                                                      ColumnMatching matching) {
+  PlainFileReader file;
+  SKEP_ASSIGN_OR_RETURN(file.reader_, format.OpenReader(path, table_columns));
+  SKEP_ASSIGN_OR_RETURN(
+      file.mapping_,
+      ColumnMapping::Make(file.reader_->columns(), table_columns, wanted, path, matching));
+  SKEP_RETURN_IF_ERROR(file.reader_->Start(file.mapping_.file_names()));
+  return file;
+}
+
+std::string PlainFileReader::FirstUnreadColumn() const {
+  for (const Column& column : reader_->columns()) {
+    if (std::ranges::count(mapping_.file_names(), column.name) == 0) return column.name;
+  }
+  return "";
+}
+
+absl::StatusOr<format::BatchPtr> PlainFileReader::Next() {
+  SKEP_ASSIGN_OR_RETURN(const format::BatchPtr batch, reader_->Next());
+  if (batch == nullptr) return nullptr;
+  return mapping_.Apply(batch, batch->num_rows());
+}
+
+}  // namespace skep::table

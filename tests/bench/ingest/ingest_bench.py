@@ -1,0 +1,93 @@
+#!/usr/bin/env python3
+"""Times `skepctl ingest` against pyarrow's CSV to ORC, and frequent commits against one.
+
+Usage: ingest_bench.py BUILD_DIR [ROWS]. Needs pyarrow (pip install -r deploy/pyarrow.txt).
+"""
+
+import os
+import random
+import statistics
+import subprocess
+import sys
+import tempfile
+import time
+from collections.abc import Callable
+from functools import partial
+from pathlib import Path
+
+import pyarrow as pa
+from pyarrow import csv, orc
+
+ROUNDS = 5
+COLUMNS = "id bigint, status string, note string, amount decimal(12,2), score double, at timestamp"
+ARROW_TYPES = {"amount": pa.decimal128(12, 2), "at": pa.timestamp("us")}
+
+
+def write_csv(path: Path, rows: int) -> None:
+    dice = random.Random(1)
+    with path.open("w") as out:
+        out.write("id,status,note,amount,score,at\n")
+        for row in range(rows):
+            at = time.strftime("%Y-%m-%d %H:%M:%S", time.gmtime(1_700_000_000 + dice.randrange(10**7)))
+            out.write(f"{row},{dice.choice(['NEW', 'PAID', 'SHIPPED'])},note {dice.getrandbits(40):x},"
+                      f"{dice.randrange(10**7) / 100:.2f},{dice.random():.6f},{at}\n")
+
+
+def convert_with_arrow(source: Path, target: Path) -> None:
+    table = csv.read_csv(source, convert_options=csv.ConvertOptions(column_types=ARROW_TYPES))
+    orc.write_table(table, target, compression="zlib")
+    with target.open("rb") as written:
+        os.fsync(written.fileno())
+
+
+def seconds(work: Callable[[], object]) -> float:
+    start = time.perf_counter()
+    work()
+    return time.perf_counter() - start
+
+
+def report(name: str, baseline: list[float], ours: list[float], rows: int) -> None:
+    ratios = sorted(theirs / mine for theirs, mine in zip(baseline, ours, strict=True))
+    print(f"{name:36} {statistics.median(ratios):5.2f} ({ratios[0]:.2f}-{ratios[-1]:.2f})  "
+          f"{rows / statistics.median(ours):,.0f} rows/s")
+
+
+def measure(skepctl: list[str], home: Path, rows: int) -> None:
+    def run(*args: str) -> None:
+        subprocess.run([*skepctl, *args], check=True, stdout=subprocess.DEVNULL)
+
+    source = home / "rows.csv"
+    write_csv(source, rows)
+    run("create", "table", "d.t", "--columns", COLUMNS)
+    arrow, bulk, batched = [], [], []
+    for _ in range(ROUNDS):
+        arrow.append(seconds(partial(convert_with_arrow, source, home / "rows.orc")))
+        bulk.append(seconds(partial(run, "ingest", "d.t", str(source))))
+        batched.append(seconds(partial(run, "ingest", "d.t", str(source), "--commit-every", "1000")))
+    print(f"{rows:,} rows, {source.stat().st_size >> 20} MiB of CSV")
+    report("CSV ingest / pyarrow", arrow, bulk, rows)
+    report("commit every 1000 rows / one commit", bulk, batched, rows)
+
+
+def main() -> None:
+    if len(sys.argv) not in (2, 3):
+        sys.exit(__doc__)
+    build = Path(sys.argv[1])
+    with tempfile.TemporaryDirectory() as name:
+        home = Path(name)
+        (home / "warehouse").mkdir()
+        endpoint = f"unix:{home}/socket"
+        with subprocess.Popen(
+            [build / "server/daemon/skepd", "--server.listen", endpoint, "--store.path", home / "skep.db",
+             "--warehouse.roots", home / "warehouse", "--initiator.enabled", "false"],
+            stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL,
+        ) as daemon:
+            try:
+                measure([str(build / "client/cli/skepctl"), "-e", endpoint], home,
+                        int(sys.argv[2]) if len(sys.argv) == 3 else 1_000_000)
+            finally:
+                daemon.terminate()
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,55 @@
+"""Apache Hive reads each kind of table that Skep writes. All tables go through one JVM."""
+
+import json
+import os
+import shutil
+import subprocess
+
+from harness import ALL_TYPES, ALL_VALUES, KINDS, DaemonTest, canonical
+
+STORAGE = {
+    "acid": "STORED AS ORC",
+    "orc": "STORED AS ORC",
+    "parquet": "STORED AS PARQUET",
+    "avro": "STORED AS AVRO",
+    "jsonl": "STORED AS JSONFILE",
+    "text": "ROW FORMAT SERDE 'org.apache.hadoop.hive.serde2.lazy.LazySimpleSerDe' WITH SERDEPROPERTIES "
+            "('escape.delim'='\\\\', 'serialization.escape.crlf'='true') STORED AS TEXTFILE",
+}
+
+
+class Hive(DaemonTest):
+    def test_hive_reads_what_skep_writes(self):
+        if "SKEP_HIVE_READ" not in os.environ:
+            print("[  SKIPPED ] set SKEP_HIVE_READ; see tests/interop/README.md")
+            self.skipTest("no Hive")
+        readings = []
+
+        def keep(table, ddl, name, rows):
+            copy = self.home / name
+            shutil.copytree(self.location(table), copy)
+            write_ids = self.ctl("show", "snapshot", table, "-o", "hive").strip()
+            readings.append((f"{copy}\t{self.file(ddl)}\t{write_ids}\t-\t-\t{copy}.jsonl\n", name, rows))
+
+        for kind, options in KINDS.items():
+            table = self.create(ALL_TYPES, "--partitioned-by", "p int", "--clustered-by", "k", "--buckets", 2, *options)
+            ddl = (f"CREATE TABLE t ({ALL_TYPES}) PARTITIONED BY (p int) CLUSTERED BY (k) INTO 2 BUCKETS {STORAGE[kind]}"
+                   " TBLPROPERTIES ('transactional'='true', 'transactional_properties'="
+                   f"'{'default' if kind == 'acid' else 'insert_only'}')")
+            first, second = ([{**row, "p": p} for row in ALL_VALUES] for p in (1, 2))
+            for _ in range(2):
+                self.insert(table, first + second)
+            keep(table, ddl, f"{kind}-inserted", (first + second) * 2)
+            self.compact(f"{table}/p=1", "minor")
+            self.compact(f"{table}/p=2", "major")
+            keep(table, ddl, f"{kind}-compacted", (first + second) * 2)
+            self.insert(table, first[:1], "--overwrite")
+            self.ctl("truncate", "table", f"{table}/p=2", "--yes")
+            keep(table, ddl, f"{kind}-replaced", first[:1])
+
+        subprocess.run([os.environ["SKEP_HIVE_READ"], "--batch", self.file("".join(line for line, _, _ in readings))],
+                       check=False)
+        for _, name, rows in readings:
+            with self.subTest(name):
+                lines = (self.home / f"{name}.jsonl").read_text().split("\n")[:-1]
+                self.assertEqual(canonical(json.loads(line)["row"] for line in lines), canonical(rows))

@@ -1,0 +1,43 @@
+"""Seeded sequences of writes and compactions, compared with a list of rows."""
+
+import os
+import random
+
+from harness import KINDS, DaemonTest, json_lines
+
+SEEDS = 10 if "SKEP_TEST_ALL_SEEDS" in os.environ else 1
+
+
+class Model(DaemonTest):
+    def step(self, table, model, dice):
+        rows = [{"k": dice.randrange(1000), "s": dice.choice([None, "", "a,b", "é\n"]), "p": dice.randrange(3)}
+                for _ in range(dice.randint(1, 20))]
+        action = dice.choice(["insert", "insert", "stream", "abort", "overwrite", "truncate", "minor", "major"])
+        if action in ("insert", "stream") or not model:
+            self.insert(table, rows, *(["--commit-every", 7] if action == "stream" else []))
+            return model + rows
+        if action == "abort":
+            self.fails("No rows were committed", "ingest", table, self.file(json_lines(rows)), self.file('{"k":"x","p":1}'))
+        elif action == "overwrite":
+            self.insert(table, rows, "--overwrite")
+            return [row for row in model if all(row["p"] != new["p"] for new in rows)] + rows
+        elif action == "truncate":
+            partition = dice.choice(model)["p"]
+            self.ctl("truncate", "table", f"{table}/p={partition}", "--yes")
+            return [row for row in model if row["p"] != partition]
+        else:
+            self.compact(table, action)
+        return model
+
+    def test_tables_match_the_model(self):
+        for seed in range(SEEDS):
+            for kind, options in KINDS.items():
+                with self.subTest(seed=seed, kind=kind):
+                    dice = random.Random(f"{seed} {kind}")
+                    table = self.create("k int, s string", "--partitioned-by", "p int", *options,
+                                        *dice.choice([[], ["--clustered-by", "k,s", "--buckets", 3]]),
+                                        "--set", f"skep.compaction.naming={dice.choice(['hive3', 'hive4'])}")
+                    model: list = []
+                    for _ in range(15):
+                        model = self.step(table, model, dice)
+                        self.assert_rows(table, model)
