@@ -22,6 +22,10 @@ Duties::Duties(const Options& options,
     sweeper_ =
         std::make_unique<Sweeper>(*options.sweeper, port, executor_for("cleaner"), clock, fs);
   }
+  if (options.sweeper && options.sweeper->clean) {
+    purger_ = std::make_unique<Purger>(
+        options.sweeper->interval, port, executor_for("cleaner"), clock, fs);
+  }
   for (int i = 1; i <= options.workers; ++i) {
     Worker::Options worker = options.worker;
     worker.name += "-" + std::to_string(i);
@@ -39,12 +43,13 @@ void Duties::Start() {
   if (initiator_ != nullptr) initiator_->Start();
   if (cleaner_ != nullptr) cleaner_->Start();
   if (sweeper_ != nullptr) sweeper_->Start();
+  if (purger_ != nullptr) purger_->Start();
   for (const auto& worker : workers_) worker->Start();
 }
 
 void Duties::Stop(std::function<void()> stopped) {
   const int duties = static_cast<int>(workers_.size()) + (initiator_ != nullptr) +
-                     (cleaner_ != nullptr) + (sweeper_ != nullptr);
+                     (cleaner_ != nullptr) + (sweeper_ != nullptr) + (purger_ != nullptr);
   if (duties == 0) return stopped();
   // Shared by the duties that still run; the last one reports.
   auto left = std::make_shared<std::atomic<int>>(duties);
@@ -54,6 +59,7 @@ void Duties::Stop(std::function<void()> stopped) {
   if (initiator_ != nullptr) initiator_->Stop(one_less);
   if (cleaner_ != nullptr) cleaner_->Stop(one_less);
   if (sweeper_ != nullptr) sweeper_->Stop(one_less);
+  if (purger_ != nullptr) purger_->Stop(one_less);
   for (const auto& worker : workers_) worker->Stop(one_less);
 }
 

@@ -10,6 +10,7 @@
 #include "server/duties/command_port.h"
 #include "server/duties/initiator.h"
 #include "server/duties/local_queue.h"
+#include "server/duties/purger.h"
 #include "server/duties/sweeper.h"
 #include "server/duties/worker.h"
 
@@ -50,6 +51,7 @@ class Duties {
  private:
   LocalQueue queue_;
   std::unique_ptr<Sweeper> sweeper_;
+  std::unique_ptr<Purger> purger_;
   std::unique_ptr<Initiator> initiator_;
   std::unique_ptr<Cleaner> cleaner_;
   std::vector<std::unique_ptr<Worker>> workers_;

@@ -12,8 +12,8 @@
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/compact/skipped_files.h"
-#include "storage/format/orc/tail.h"
 #include "storage/model/errors.h"
+#include "storage/table/file_facts.h"
 #include "storage/table/partition_scan.h"
 #include "storage/table/schema_inference.h"
 #include "storage/table/sources.h"
@@ -26,7 +26,6 @@ constexpr std::string_view kWhatToGive =
     "give the table's definition (skepctl register table … --ddl FILE with Hive's SHOW CREATE "
     "TABLE)";
 constexpr size_t kMaxUnreadNotes = 200;  // the reply must fit into one message
-constexpr size_t kOperationColumn = 1;  // in an ACID file's type tree (RW-1)
 
 bool IsTrue(const Properties& properties, std::string_view key) {
   return AsciiEqualsIgnoreCase(PropertyIgnoreCase(properties, key), "true");
@@ -53,25 +52,6 @@ std::vector<std::string> NamesOf(const std::vector<Column>& columns) {
   std::vector<std::string> names;
   for (const Column& column : columns) names.push_back(AsciiLower(column.name));
   return names;
-}
-
-// Operation 1 or 2 can be told from what the tail says (RW-3).
-bool TailShowsOperations(const orc::Tail& tail) {
-  if (orc::AcidStatsOf(tail)) return true;
-  return tail.StatisticsTrusted() && tail.file_statistics.size() > kOperationColumn &&
-         tail.file_statistics[kOperationColumn].int_max.has_value();
-}
-
-// The events of a file whose tail says nothing, one by one: the reader refuses what Hive 2 wrote.
-absl::Status ReadOperations(fs::FileSystem& fs, const table::SourceFile& file) {
-  orc::ReadOptions options;
-  options.columns.emplace();
-  SKEP_ASSIGN_OR_RETURN(const std::unique_ptr<table::SourceReader> reader,
-                        table::OpenSource(fs, file, orc::ReaderOptions{}, options));
-  while (true) {
-    SKEP_ASSIGN_OR_RETURN(const std::unique_ptr<orc::Batch> batch, reader->Next());
-    if (batch == nullptr) return absl::OkStatus();
-  }
 }
 
 class Scan {
@@ -221,7 +201,7 @@ class Scan {
       for (const auto& [bucket, files] : *sources) {
         for (const auto* list : {&files.inserts, &files.deletes}) {
           for (const table::SourceFile& file : *list) {
-            SKEP_RETURN_IF_ERROR(CheckEvents(file));
+            SKEP_RETURN_IF_ERROR(table::CheckNoLegacyEvents(fs_, file));
           }
         }
       }
@@ -231,14 +211,6 @@ class Scan {
                                                      request_.definition->properties);
     if (!fits.ok()) Note(MessageOf(fits) + ".");
     return absl::OkStatus();
-  }
-
-  absl::Status CheckEvents(const table::SourceFile& file) {
-    if (file.tail == nullptr || !orc::HasAcidSchema(*file.tail) ||
-        TailShowsOperations(*file.tail)) {
-      return absl::OkStatus();
-    }
-    return ReadOperations(fs_, file);
   }
 
   absl::Status WithWayOut(const absl::Status& status) {

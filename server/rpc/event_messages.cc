@@ -86,6 +86,16 @@ struct Write {
     dropped->set_txn_id(e.txn.value());
     return v1::EVENT_KIND_TABLE_DROPPED;
   }
+  v1::EventKind operator()(const state::TableAlteredEvent& e) const {
+    auto* const altered = to->mutable_table_altered();
+    SetTable(e.table, altered->mutable_table());
+    const auto& changes = *e.changes;
+    if (changes.new_name) ToProto(*changes.new_name, altered->mutable_new_name());
+    altered->set_columns_changed(changes.columns_changed);
+    for (const std::string& name : changes.dropped_partitions)
+      altered->add_dropped_partitions(name);
+    return v1::EVENT_KIND_TABLE_ALTERED;
+  }
   v1::EventKind operator()(const state::PropertiesEvent& e) const {
     auto* const changed = to->mutable_properties_changed();
     SetTable(e.table, changed->mutable_table());
@@ -129,7 +139,8 @@ v1::EventKind KindOf(const state::Event& event) {
                                              v1::EVENT_KIND_TABLE_DROPPED,
                                              v1::EVENT_KIND_PROPERTIES_CHANGED,
                                              v1::EVENT_KIND_PARTITIONS_ADDED,
-                                             v1::EVENT_KIND_COMPACTION_CHANGED};
+                                             v1::EVENT_KIND_COMPACTION_CHANGED,
+                                             v1::EVENT_KIND_TABLE_ALTERED};
   static_assert(std::size(kKinds) == std::variant_size_v<state::Event>);
   return kKinds[event.index()];
 }
@@ -154,6 +165,8 @@ bool AnyTable(const state::Event& event, Matches matches) {
           return false;
         } else if constexpr (std::is_same_v<E, state::CompactionEvent>) {
           return matches(e.row->name);
+        } else if constexpr (std::is_same_v<E, state::TableAlteredEvent>) {
+          return matches(*e.table.name) || (e.changes->new_name && matches(*e.changes->new_name));
         } else {
           return matches(*e.table.name);
         }

@@ -28,6 +28,7 @@ struct Change {
   const Dependencies& dependencies;
   Command command;
   Ticket ticket;
+  bool default_location = false;
   duties::RegisterScanRequest scan;
   std::vector<std::string> notes;
   absl::StatusOr<state::TableInfo> info = absl::UnknownError("not decided");
@@ -95,7 +96,10 @@ void MakeDirectory(const Creation& change) {
 void ReserveForCreation(const Creation& change) {
   change->dependencies.port.Run(
       [change](state::State& state, state::Now now, state::Unit& unit) {
-        const state::CreateTable& command = change->command;
+        state::CreateTable& command = change->command;
+        if (change->default_location) {
+          command.location = state.FreeDefaultLocation(command.name, command.location);
+        }
         change->reserved =
             state.Reserve({command.name, command.location, command.request}, now, unit);
         if (change->reserved.ok()) return;
@@ -158,6 +162,55 @@ void ReserveForRegistration(const Registration& change) {
       });
 }
 
+// ---- inspect ----
+
+void AnswerInspection(const Registration& change, const duties::RegisterScanResult& findings) {
+  const state::RegisterTable& found = findings.command;
+  const TableRow row{.name = change->command.name,
+                     .kind = found.kind,
+                     .format = found.format,
+                     .location = change->command.location,
+                     .schema = found.schema,
+                     .properties = found.properties,
+                     .next_write_id = found.highest_write_id.Next()};
+  v1::InspectTableResponse response;
+  wire::ToProto(state::TableInfo{row, std::ssize(found.partitions)}, response.mutable_table());
+  for (const std::string& note : findings.notes) response.add_notes(wire::WireText(note));
+  change->ticket.Reply(std::move(response));
+}
+
+void Inspect(const Registration& change) {
+  change->dependencies.port.Run(
+      [change](state::State& state, state::Now, state::Unit&) {
+        change->reserved = state.CheckFree(change->command.name, change->command.location);
+      },
+      [change](const absl::Status& status) {
+        if (!status.ok()) return change->ticket.Refuse(status);
+        if (!change->reserved.ok()) return change->ticket.Refuse(change->reserved);
+        change->dependencies.directories.ScanForRegister(
+            std::move(change->scan),
+            [change](const absl::StatusOr<duties::RegisterScanResult>& findings) {
+              if (!findings.ok()) return change->ticket.Refuse(findings.status());
+              AnswerInspection(change, *findings);
+            });
+      });
+}
+
+void ResolveThen(Registration change,
+                 duties::RegisterScanRequest scan,
+                 void (*next)(const Registration&)) {
+  change->scan = std::move(scan);
+  change->dependencies.pool.Post([change, next] {
+    const Dependencies& d = change->dependencies;
+    absl::StatusOr<std::string> place =
+        ResolveLocation(d.fs, d.facts.warehouse_roots, change->command.location);
+    if (!place.ok()) return change->ticket.Refuse(place.status());
+    change->command.location = *place;
+    change->scan.location = *std::move(place);
+    next(change);
+  });
+}
+
 }  // namespace
 
 void CreateTable(const Dependencies& dependencies, state::CreateTable command, Ticket ticket) {
@@ -166,7 +219,8 @@ void CreateTable(const Dependencies& dependencies, state::CreateTable command, T
   dependencies.pool.Post([change] {
     const Dependencies& d = change->dependencies;
     state::CreateTable& create = change->command;
-    if (create.location.empty()) {
+    change->default_location = create.location.empty();
+    if (change->default_location) {
       absl::StatusOr<std::string> place = DefaultLocation(d.facts.warehouse_roots, create.name);
       if (!place.ok()) return change->ticket.Refuse(place.status());
       create.location = *std::move(place);
@@ -183,18 +237,20 @@ void RegisterTable(const Dependencies& dependencies,
                    state::ReserveTable reserve,
                    duties::RegisterScanRequest scan,
                    Ticket ticket) {
-  auto change = std::make_shared<Change<state::ReserveTable>>(
-      dependencies, std::move(reserve), std::move(ticket));
-  change->scan = std::move(scan);
-  dependencies.pool.Post([change] {
-    const Dependencies& d = change->dependencies;
-    absl::StatusOr<std::string> place =
-        ResolveLocation(d.fs, d.facts.warehouse_roots, change->command.location);
-    if (!place.ok()) return change->ticket.Refuse(place.status());
-    change->command.location = *place;
-    change->scan.location = *std::move(place);
-    ReserveForRegistration(change);
-  });
+  ResolveThen(std::make_shared<Change<state::ReserveTable>>(
+                  dependencies, std::move(reserve), std::move(ticket)),
+              std::move(scan),
+              ReserveForRegistration);
+}
+
+void InspectTable(const Dependencies& dependencies,
+                  state::ReserveTable reserve,
+                  duties::RegisterScanRequest scan,
+                  Ticket ticket) {
+  ResolveThen(std::make_shared<Change<state::ReserveTable>>(
+                  dependencies, std::move(reserve), std::move(ticket)),
+              std::move(scan),
+              Inspect);
 }
 
 }  // namespace skep::rpc

@@ -23,4 +23,10 @@ void RegisterTable(const Dependencies& dependencies,
                    duties::RegisterScanRequest scan,
                    Ticket ticket);
 
+// Answers with what RegisterTable would do.
+void InspectTable(const Dependencies& dependencies,
+                  state::ReserveTable reserve,
+                  duties::RegisterScanRequest scan,
+                  Ticket ticket);
+
 }  // namespace skep::rpc

@@ -5,6 +5,7 @@
 #include "proto/wire/page_token.h"
 #include "proto/wire/table_wire.h"
 #include "server/rpc/commands/table_commands.h"
+#include "server/rpc/database_methods.h"
 #include "server/rpc/services.h"
 #include "server/rpc/table_changes.h"
 #include "server/rpc/ticket.h"
@@ -29,7 +30,8 @@ absl::Status Create(const Dependencies& d,
 
 absl::Status Register(const Dependencies& d,
                       const v1::RegisterTableRequest& request,
-                      Context& context) {
+                      Context& context,
+                      decltype(&RegisterTable) start) {
   SKEP_ASSIGN_OR_RETURN(state::ReserveTable reserve, wire::FromProto(request));
   duties::RegisterScanRequest scan;
   scan.name = reserve.name;
@@ -45,7 +47,7 @@ absl::Status Register(const Dependencies& d,
                           wire::FromProto(request.properties(), "properties"));
   }
   context.release = loop::Release::kLater;
-  RegisterTable(d, std::move(reserve), std::move(scan), Ticket(context.call.call, d.port));
+  start(d, std::move(reserve), std::move(scan), Ticket(context.call.call, d.port));
   return absl::OkStatus();
 }
 
@@ -187,7 +189,11 @@ loop::Service MakeTableService(const Dependencies& d) {
       }));
   methods.push_back(MakeMethod<v1::RegisterTableRequest, v1::RegisterTableResponse>(
       Path("RegisterTable"), {.makes = true}, [&d](const auto& request, Context& context, auto*) {
-        return Register(d, request, context);
+        return Register(d, request, context, RegisterTable);
+      }));
+  methods.push_back(MakeMethod<v1::InspectTableRequest, v1::InspectTableResponse>(
+      Path("InspectTable"), {}, [&d](const auto& request, Context& context, auto*) {
+        return Register(d, request.request(), context, InspectTable);
       }));
   methods.push_back(
       MakeMethod<v1::GetTableRequest, v1::GetTableResponse>(Path("GetTable"), {}, Get));
@@ -204,6 +210,7 @@ loop::Service MakeTableService(const Dependencies& d) {
         return ListDirectories(d, request, context);
       }));
   AddWriteIdMethods(&service);
+  AddDatabaseMethods(&service);
   return service;
 }
 

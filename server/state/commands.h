@@ -67,6 +67,16 @@ struct TableWrites {
   TableName table;
   std::vector<PartitionWrite> writes;  // empty: wrote nothing
 };
+// Catalog changes that take effect with a commit.
+struct TableAlteration {
+  TableName table;
+  std::optional<TableName> new_name;
+  std::vector<Column> columns;  // empty: unchanged
+  std::vector<std::string> dropped_partitions;
+  bool purge = false;
+
+  bool changes_definition() const { return new_name || !columns.empty(); }
+};
 struct CommitTxn {
   TxnId txn;  // or the one that stands for `source`
   // Complete per named table; a table with a write id that is not named counts as an update of all
@@ -82,10 +92,12 @@ struct CommitTxn {
     TableName table;
     std::string key;  // begins with kCommitKeyPrefix
     std::string value;
+    std::optional<std::string> expected;  // another value is a conflict; empty: not set
   };
   std::vector<Property> properties;
   // The directories named by State::PartitionChecks that are not empty.
   std::vector<std::pair<TableId, std::string>> used_directories;
+  std::vector<TableAlteration> alterations;
 };
 // A partition that a transaction names and the catalog does not list under that name.
 struct PartitionCheck {
@@ -349,6 +361,19 @@ struct TableInfo {
   TableRow row;
   int64_t partitions = 0;
   int64_t open_write_ids = 0;
+};
+
+struct DatabaseInfo {
+  DatabaseRow row;
+  int64_t tables = 0;
+};
+// The directory of a dropped table or partition that no snapshot can read any more.
+struct PurgeTarget {
+  TableId table;
+  TableName name;
+  std::string location;   // of the table
+  std::string partition;  // empty: the whole table
+  CommitSeq dropped_seq;
 };
 
 // A table as the newest published unit has it, outside any transaction.

@@ -63,6 +63,15 @@ struct TableDroppedEvent {
   EventTable table;
   TxnId txn;
 };
+struct TableAlteredEvent {
+  struct Changes {
+    std::optional<TableName> new_name;
+    bool columns_changed = false;
+    std::vector<std::string> dropped_partitions;
+  };
+  EventTable table;                        // by its former name
+  std::shared_ptr<const Changes> changes;  // behind a pointer to keep Event small
+};
 struct PropertiesEvent {
   EventTable table;
   std::vector<std::pair<std::string, std::optional<std::string>>> properties;  // nullopt: removed
@@ -85,7 +94,8 @@ using Event = std::variant<OpenedEvent,
                            TableDroppedEvent,
                            PropertiesEvent,
                            PartitionsEvent,
-                           CompactionEvent>;
+                           CompactionEvent,
+                           TableAlteredEvent>;
 
 // The events of one unit, in order. What one command does to many of one kind is one event where
 // nothing came between.

@@ -58,6 +58,7 @@ struct State::Impl {
   RowChanges row_changes;
   state::ViewLocks view_locks;
   Registry registry;
+  std::map<std::string, DatabaseRow> databases;
   LiveSnapshots live;
   Pins pins;
   OpenLimit limit;
@@ -175,7 +176,11 @@ struct State::Impl {
   TableId AddTable(TableRow row, Added how, const IdSet& aborted, Now now, Unit& unit);
   absl::StatusOr<TableInfo> CreatedBefore(const RequestRow& request, const TableName& name) const;
   void DropTable(TableId id, TxnId by, Now now, Unit& unit);
+  // Ends the lock requests that wait for the table.
+  void EndWaiters(const TableRow& table, const std::string& reason, Now now, Unit& unit);
   TableInfo InfoOf(const TableRow& row) const;
+  // Lets the database outlive its last table (database_commands.cc).
+  void KeepDatabase(const std::string& name, Unit& unit);
 
   // -- locks (lock_commands.cc, lock_queries.cc)
 

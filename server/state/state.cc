@@ -58,6 +58,7 @@ StoredState State::ToStored() const {
   s.row_changes.Store(stored);
   s.view_locks.Store(stored);
   s.registry.Store(stored);
+  stored.databases = s.databases;
   s.lock_rows.Store(stored);
   s.requests.Store(stored);
   stored.compactions = s.queue.rows();

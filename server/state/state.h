@@ -177,6 +177,10 @@ class State {
   absl::StatusOr<TableInfo> Create(const CreateTable& command, Now now, Unit& unit);
   absl::Status Reserve(const ReserveTable& command, Now now, Unit& unit);
   void DropReservation(const TableName& name);
+  // `location`, or `location.vN` if a renamed table or one that awaits its purge is there.
+  std::string FreeDefaultLocation(const TableName& name, const std::string& location) const;
+  // The errors of Reserve, without holding anything.
+  absl::Status CheckFree(const TableName& name, const std::string& location) const;
   absl::StatusOr<TableInfo> Register(const RegisterTable& command, Now now, Unit& unit);
   // The transaction must hold EXCLUSIVE on the table; the table goes when the transaction commits.
   absl::Status Drop(TxnId txn, const TableName& name, Now now, Unit& unit);
@@ -213,6 +217,16 @@ class State {
     std::string partition;
   };
   std::vector<Changed> ChangedSince(CommitSeq since) const;
+  std::vector<PurgeTarget> PurgeTargets() const;
+  // The target's directory is gone. No-op for a partition that has been written again since.
+  void FinishPurge(const PurgeTarget& target, Unit& unit);
+
+  // -- databases
+  // Returns false if it exists.
+  bool CreateDatabase(const DatabaseRow& row, Unit& unit);
+  // Returns false if it does not exist. Errors: kOperationNotAllowed while it has tables.
+  absl::StatusOr<bool> DropDatabase(const std::string& name, Unit& unit);
+  std::vector<DatabaseInfo> Databases(const std::string& after, int64_t limit) const;
 
   // -- compaction
   absl::StatusOr<EnqueuedCompaction> Enqueue(const EnqueueCompaction& command, Now now, Unit& unit);

@@ -19,6 +19,9 @@ inline constexpr int kMaxStatements = 4096;        // N-7
 inline constexpr int kMaxBuckets = 4096;           // N-8
 inline constexpr std::string_view kAcidVersionFile = "_orc_acid_version";
 inline constexpr std::string_view kMetadataFile = "_metadata_acid";
+// The `_metadata_acid` of the empty base in a dropped partition (A-5).
+inline constexpr std::string_view kDroppedMetadata =
+    R"({"thisFileVersion":"0","dataFormat":"dropped"})";
 // Key in `_metadata_acid` of a base with a Hive 3 name: the compactor's transaction, as a string.
 inline constexpr std::string_view kMetadataTxnKey = "skepTxn";
 // In each compaction output: the files that the compaction read.

@@ -94,6 +94,10 @@ class FileSystem {
   virtual absl::Status RemoveFile(const std::string& path) = 0;  // absent: OK
   virtual absl::Status RemoveTree(
       const std::string& path) = 0;  // absent: OK; does not follow links
+  // Atomically. Absent: OK. Returns FAILED_PRECONDITION if the directory is not empty.
+  virtual absl::Status RemoveEmptyDirectory(const std::string& dir) {
+    return absl::UnimplementedError("this filesystem cannot remove " + dir + " atomically");
+  }
   virtual absl::Status SyncDirectory(const std::string& dir) = 0;
   // The path with links resolved, for the check against warehouse roots.
   virtual absl::StatusOr<std::string> Canonical(const std::string& path) = 0;

@@ -74,6 +74,14 @@ absl::Status PosixFileSystem::RemoveFile(const std::string& path) {
 
 absl::Status PosixFileSystem::RemoveTree(const std::string& path) { return RemovePosixTree(path); }
 
+absl::Status PosixFileSystem::RemoveEmptyDirectory(const std::string& dir) {
+  if (::rmdir(dir.c_str()) == 0 || errno == ENOENT) return absl::OkStatus();
+  if (errno == ENOTEMPTY || errno == EEXIST) {
+    return absl::FailedPreconditionError(dir + " is not empty");
+  }
+  return PosixError(errno, "remove", dir, Access::kWrite);
+}
+
 absl::Status PosixFileSystem::SyncDirectory(const std::string& dir) {
   const UniqueFd fd = OpenDirectory(dir);
   if (!fd.is_open()) return PosixError(errno, "sync directory", dir, Access::kWrite);

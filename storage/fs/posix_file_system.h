@@ -24,6 +24,7 @@ class PosixFileSystem final : public FileSystem {
   absl::Status RenameNoReplace(const std::string& from, const std::string& to) override;
   absl::Status RemoveFile(const std::string& path) override;
   absl::Status RemoveTree(const std::string& path) override;
+  absl::Status RemoveEmptyDirectory(const std::string& dir) override;
   absl::Status SyncDirectory(const std::string& dir) override;
   absl::StatusOr<std::string> Canonical(const std::string& path) override;
 

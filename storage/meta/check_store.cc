@@ -84,6 +84,7 @@ class Checker {
       Below(what, id.value(), kNextTable, s_.counters.next_table.value());
       Happened(what, table.created_seq);
       Happened("the cleaning of " + what, table.cleaned_seq);
+      Happened("the alteration of " + what, table.altered_seq);
       if (s_.dropped_tables.contains(id)) continue;  // kept for older snapshots
       if (const auto [other, added] = names.emplace(table.name, id); !added) {
         Found("{} has the name of table {}", what, other->second.value());
@@ -109,6 +110,7 @@ class Checker {
           fmt::format("partition {} of table {}", partition.name, partition.table.value());
       HasTable(what, partition.table);
       Happened(what, partition.created_seq);
+      Happened("the drop of " + what, partition.dropped_seq);
     }
   }
 

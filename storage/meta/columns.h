@@ -77,6 +77,12 @@ void Columns(Io& io, Row& row) {
   io("cause", row.cause);
 }
 
+template <class Io, RowOf<DatabaseRow> Row>
+void Columns(Io& io, Row& row) {
+  io("database_name", row.name);
+  io("comment", row.comment);
+}
+
 template <class Io, RowOf<TableRow> Row>
 void Columns(Io& io, Row& row) {
   io("table_id", row.id);
@@ -93,6 +99,7 @@ void Columns(Io& io, Row& row) {
   io("cleaned_seq", row.cleaned_seq);
   io("adopted_txn_bound", row.adopted_txn_bound);
   io("adopted_aborted_txns", row.adopted_aborted_txns);
+  if (Since(io, 8)) io("altered_seq", row.altered_seq);
 }
 
 template <class Io, RowOf<DroppedTableRow> Row>
@@ -102,6 +109,7 @@ void Columns(Io& io, Row& row) {
   io("table_name", row.name.table);
   io("location", row.location);
   io("dropped_seq", row.dropped_seq);
+  if (Since(io, 8)) io("purge", row.purge);
 }
 
 template <class Io, RowOf<PartitionRow> Row>
@@ -109,6 +117,7 @@ void Columns(Io& io, Row& row) {
   io("table_id", row.table);
   io("partition_name", row.name);
   io("created_seq", row.created_seq);
+  if (Since(io, 8)) io("dropped_seq", row.dropped_seq);
 }
 
 template <class Io, RowOf<WriteIdRow> Row>
@@ -250,6 +259,10 @@ void Columns(Io& io, Erase& erase) {
 template <class Io, RowOf<EraseAbortedTxns> Erase>
 void Columns(Io& io, Erase& erase) {
   io("first_txn_id", erase.first);
+}
+template <class Io, RowOf<EraseDatabase> Erase>
+void Columns(Io& io, Erase& erase) {
+  io("database_name", erase.name);
 }
 template <class Io, RowOf<EraseTable> Erase>
 void Columns(Io& io, Erase& erase) {

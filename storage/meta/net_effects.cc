@@ -28,6 +28,7 @@ enum class Kind : uint8_t {
   kReplica,
   kTableChange,
   kViewLock,
+  kDatabase,
   kAllOfLock,
   kAllOfTxnComponents,
   kAllOfTable,
@@ -122,6 +123,9 @@ class BackwardWalk {
     return !Dropped(e.row.table) && First({Kind::kTableChange, e.row.table.value()});
   }
   bool operator()(const Put<ViewLockRow>& e) { return First(KeyOf(e.row.view)); }
+  bool operator()(const Put<DatabaseRow>& e) {
+    return First({Kind::kDatabase, 0, 0, 0, e.row.name});
+  }
 
   bool operator()(const EraseTxn& e) {
     return First({Kind::kTxn, e.id.value()}) && e.id <= stored_.txn;
@@ -130,6 +134,7 @@ class BackwardWalk {
     return First({Kind::kReplica, e.source.value(), 0, 0, e.policy});
   }
   bool operator()(const EraseViewLock& e) { return First(KeyOf(e.view)); }
+  bool operator()(const EraseDatabase& e) { return First({Kind::kDatabase, 0, 0, 0, e.name}); }
   bool operator()(const EraseAbortedTxns& e) {
     return First({Kind::kAbortedTxns, e.first.value()});
   }

@@ -65,6 +65,9 @@ struct EraseWriteMark {
 struct EraseViewLock {
   TableName view;
 };
+struct EraseDatabase {
+  std::string name;
+};
 struct EraseLock {
   LockId lock;
 };  // all its components
@@ -109,7 +112,9 @@ using Effect = std::variant<Put<CounterRow>,
                             EraseCompaction,
                             ForgetResolved,
                             EraseReplica,
-                            EraseViewLock>;
+                            EraseViewLock,
+                            Put<DatabaseRow>,
+                            EraseDatabase>;
 
 using Effects = std::vector<Effect>;
 

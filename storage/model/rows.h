@@ -81,6 +81,13 @@ struct AbortedTxnsRow {
   friend bool operator==(const AbortedTxnsRow&, const AbortedTxnsRow&) = default;
 };
 
+// A database that has tables exists with or without this row. Key: name.
+struct DatabaseRow {
+  std::string name;
+  std::string comment;
+  friend bool operator==(const DatabaseRow&, const DatabaseRow&) = default;
+};
+
 struct TableRow {
   TableId id;
   TableName name;
@@ -97,6 +104,7 @@ struct TableRow {
   // the server's transactions: committed unless listed in adopted_aborted / adopted_open.
   TxnId adopted_txn_bound;
   std::vector<int64_t> adopted_aborted_txns;
+  CommitSeq altered_seq;  // last rename or change of columns; older snapshots get SNAPSHOT_TOO_OLD
   friend bool operator==(const TableRow&, const TableRow&) = default;
 };
 
@@ -107,6 +115,7 @@ struct DroppedTableRow {
   TableName name;
   std::string location;
   CommitSeq dropped_seq;
+  bool purge = false;  // its directory has yet to be deleted
   friend bool operator==(const DroppedTableRow&, const DroppedTableRow&) = default;
 };
 
@@ -115,6 +124,7 @@ struct PartitionRow {
   TableId table;
   std::string name;
   CommitSeq created_seq;
+  CommitSeq dropped_seq;  // set while the directory of a dropped partition remains
   friend bool operator==(const PartitionRow&, const PartitionRow&) = default;
 };
 

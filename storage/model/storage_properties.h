@@ -3,8 +3,11 @@
 // Table properties that describe a table's files. Hive keeps some of these in the storage
 // descriptor instead.
 
+#include <set>
+#include <string>
 #include <string_view>
 
+#include "storage/base/text.h"
 #include "storage/model/table.h"
 
 namespace skep {
@@ -12,10 +15,12 @@ namespace skep {
 inline constexpr std::string_view kSerdeProperty = "serialization.lib";
 inline constexpr std::string_view kInputFormatProperty = "file.inputformat";
 inline constexpr std::string_view kBucketingVersionProperty = "bucketing_version";
-// The columns of SORTED BY, separated by commas.
+// The columns of SORTED BY, separated by commas. Each may be followed by " DESC".
 inline constexpr std::string_view kSortedByProperty = "skep.sorted.by";
 // "name" or "position": how the columns of a file are matched with the table's.
 inline constexpr std::string_view kColumnMatchingProperty = "skep.column.matching";
+// Set by ALTER TABLE: the stored columns that compaction may leave out, separated by commas.
+inline constexpr std::string_view kDroppedColumnsProperty = "_meta.dropped_columns";
 
 inline constexpr std::string_view kJsonSerde = "org.apache.hadoop.hive.serde2.JsonSerDe";
 
@@ -23,6 +28,15 @@ inline constexpr std::string_view kJsonSerde = "org.apache.hadoop.hive.serde2.Js
 inline bool IsSorted(const Properties& properties) {
   return !PropertyIgnoreCase(properties, kSortedByProperty).empty() ||
          !PropertyIgnoreCase(properties, "SORTBUCKETCOLSPREFIX").empty();
+}
+
+inline std::set<std::string> DroppedColumnsOf(const Properties& properties) {
+  const std::string text = PropertyIgnoreCase(properties, kDroppedColumnsProperty);
+  std::set<std::string> names;
+  for (const std::string_view name : SplitText(text, ',')) {
+    if (!name.empty()) names.emplace(name);
+  }
+  return names;
 }
 
 inline bool IsJsonSerde(std::string_view name) {

@@ -21,6 +21,7 @@ class Applier {
     s_.resolved_txns[{e.row.end_seq, e.row.id}] = e.row;
   }
   void operator()(const Put<AbortedTxnsRow>& e) { s_.aborted_txns[e.row.first] = e.row; }
+  void operator()(const Put<DatabaseRow>& e) { s_.databases[e.row.name] = e.row; }
   void operator()(const Put<TableRow>& e) { s_.tables[e.row->id] = *e.row; }
   void operator()(const Put<DroppedTableRow>& e) { s_.dropped_tables[e.row.id] = e.row; }
   void operator()(const Put<PartitionRow>& e) { s_.partitions[{e.row.table, e.row.name}] = e.row; }
@@ -44,6 +45,7 @@ class Applier {
   void operator()(const EraseTxn& e) { s_.txns.erase(e.id); }
   void operator()(const EraseReplica& e) { s_.replicas.erase({e.policy, e.source}); }
   void operator()(const EraseAbortedTxns& e) { s_.aborted_txns.erase(e.first); }
+  void operator()(const EraseDatabase& e) { s_.databases.erase(e.name); }
   void operator()(const EraseTable& e) {
     s_.tables.erase(e.id);
     EraseWhere(s_.partitions, [&](const auto& key) { return key.first == e.id; });

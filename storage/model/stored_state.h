@@ -19,6 +19,7 @@ struct StoredState {
   std::map<std::pair<std::string, TxnId>, ReplicaRow> replicas;  // by policy, source
   std::map<std::pair<CommitSeq, TxnId>, ResolvedTxnRow> resolved_txns;
   absl::btree_map<TxnId, AbortedTxnsRow> aborted_txns;  // by first; may be very many
+  std::map<std::string, DatabaseRow> databases;
   std::map<TableId, TableRow> tables;
   std::map<TableId, DroppedTableRow> dropped_tables;
   std::map<std::pair<TableId, std::string>, PartitionRow> partitions;

@@ -41,6 +41,7 @@ absl::StatusOr<FileFormat> ParseFileFormat(std::string_view text) {
   if (lower == "parquet") return FileFormat::kParquet;
   if (lower == "avro") return FileFormat::kAvro;
   if (lower == "text" || lower == "textfile") return FileFormat::kText;
+  if (lower == "other") return FileFormat::kOther;
   return MakeError(
       ErrorReason::kInvalidRequest,
       fmt::format("unknown file format '{}': use orc, parquet, avro or text", Printable(text)),

@@ -20,7 +20,7 @@ std::string_view FileFormatName(FileFormat format);  // "orc", "parquet", …
 absl::StatusOr<FileFormat> ParseFileFormat(std::string_view text);
 
 // CLUSTERED BY (columns) INTO count BUCKETS: Hive looks for a row only in the bucket that its hash
-// names (P-7). Skep reads and compacts such tables, and places no rows by hash.
+// names (P-7).
 struct Bucketing {
   std::vector<std::string> columns;  // of the table, lower case
   int32_t count = 0;                 // 0: not bucketed

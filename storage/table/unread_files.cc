@@ -38,6 +38,9 @@ absl::StatusOr<bool> HasContent(fs::FileSystem& fs,
     return info->size > 0;
   }
   SKEP_ASSIGN_OR_RETURN(const auto children, ListIfPresent(fs, path));
+  // What a dropped partition still holds is waiting for the cleaner.
+  const auto is_marker = [&](const fs::DirEntry& child) { return IsDropMarker(fs, path, child); };
+  if (std::ranges::any_of(children, is_marker)) return false;
   for (const fs::DirEntry& child : children) {
     absl::StatusOr<bool> found = HasContent(fs, path, child, depth + 1);
     if (!found.ok() || *found) return found;
@@ -87,6 +90,12 @@ std::string UnreadFile::ToString() const {
 bool IsSkippedEntry(const fs::DirEntry& entry) {
   return acid::IsHiddenName(entry.name) ||
          (entry.kind == fs::EntryKind::kFile && acid::IsMarkerFile(entry.name));
+}
+
+bool IsDropMarker(fs::FileSystem& fs, const std::string& dir, const fs::DirEntry& entry) {
+  if (!entry.name.starts_with("base_")) return false;
+  const std::string path = fs::JoinPath(fs::JoinPath(dir, entry.name), acid::kMetadataFile);
+  return fs::ReadSmallFile(fs, path, 1024).value_or("") == acid::kDroppedMetadata;
 }
 
 absl::StatusOr<bool> MayHoldData(fs::FileSystem& fs,

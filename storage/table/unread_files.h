@@ -28,6 +28,9 @@ struct UnreadFile {
 // True if scans skip `entry` because of its name: a hidden name or a marker.
 bool IsSkippedEntry(const fs::DirEntry& entry);
 
+// True if `entry` of `dir` is the empty base that dropping a partition writes.
+bool IsDropMarker(fs::FileSystem& fs, const std::string& dir, const fs::DirEntry& entry);
+
 // True if `entry` of `dir` is or contains a non-empty file other than a marker, or if permissions
 // make it impossible to tell.
 absl::StatusOr<bool> MayHoldData(fs::FileSystem& fs,

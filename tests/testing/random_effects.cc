@@ -104,6 +104,7 @@ TableRow RandomEffects::Table() {
   row.cleaned_seq = CommitSeq(Below(50));
   row.adopted_txn_bound = TxnId(Below(50));
   row.adopted_aborted_txns = Ids();
+  row.altered_seq = CommitSeq(Below(50));
   return row;
 }
 
@@ -203,9 +204,9 @@ Effect RandomEffects::NextPut(int kind) {
     case 3:
       return Put<TableRow>{Table()};
     case 4:
-      return Put<DroppedTableRow>{{NextId<TableId>(), Name(), "/w/" + Text(), seq()}};
+      return Put<DroppedTableRow>{{NextId<TableId>(), Name(), "/w/" + Text(), seq(), Coin()}};
     case 5:
-      return Put<PartitionRow>{{NextId<TableId>(), Partition(), seq()}};
+      return Put<PartitionRow>{{NextId<TableId>(), Partition(), seq(), CommitSeq(Below(3))}};
     case 6:
       return Put<WriteIdRow>{{NextId<TableId>(), NextId<WriteId>(), NextId<TxnId>(), seq()}};
     case 7:
@@ -226,6 +227,8 @@ Effect RandomEffects::NextPut(int kind) {
       return Put<TableChangeRow>{{NextId<TableId>(), seq(), seq()}};
     case 15:
       return Put<ViewLockRow>{{Name(), NextId<TxnId>(), Time()}};
+    case 16:
+      return Put<DatabaseRow>{{Name().database, Text()}};
     default:
       return Put<RequestRow>{Request()};
   }
@@ -261,6 +264,8 @@ Effect RandomEffects::NextErase(int kind) {
       return EraseReplica{Text(), NextId<TxnId>()};
     case 13:
       return EraseViewLock{Name()};
+    case 14:
+      return EraseDatabase{Name().database};
     default:
       return ForgetResolved{CommitSeq(Below(12))};
   }
@@ -270,8 +275,8 @@ Effects RandomEffects::NextUnit(int size) {
   Effects unit;
   for (int i = 0; i < size; ++i) {
     // Puts twice as often as erases, so that there is something to erase.
-    unit.push_back(Below(3) < 2 ? NextPut(static_cast<int>(Below(17)))
-                                : NextErase(static_cast<int>(Below(15))));
+    unit.push_back(Below(3) < 2 ? NextPut(static_cast<int>(Below(18)))
+                                : NextErase(static_cast<int>(Below(16))));
   }
   ++seq_;
   unit.push_back(Put<CounterRow>{{CommitSeq(seq_),

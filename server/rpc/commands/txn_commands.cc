@@ -10,6 +10,7 @@
 #include "proto/wire/enums_wire.h"
 #include "proto/wire/page_token.h"
 #include "proto/wire/snapshot_wire.h"
+#include "proto/wire/table_wire.h"
 #include "storage/base/status_macros.h"
 
 namespace skep::wire {
@@ -99,6 +100,24 @@ absl::StatusOr<std::optional<state::SourceTxns>> ReadSources(
   SKEP_RETURN_IF_ERROR(CheckPolicy(policy));
   SKEP_RETURN_IF_ERROR(CheckCount("source_txn_ids", ids.size(), 1, max));
   return state::SourceTxns{policy, ReadIds<TxnId>(ids)};
+}
+
+absl::StatusOr<state::TableAlteration> ReadAlteration(const v1::TableAlteration& from,
+                                                      const std::string& field) {
+  state::TableAlteration alteration{.purge = from.purge()};
+  SKEP_ASSIGN_OR_RETURN(alteration.table, FromProto(from.table(), field + ".table"));
+  if (from.has_new_name()) {
+    SKEP_ASSIGN_OR_RETURN(alteration.new_name, FromProto(from.new_name(), field + ".new_name"));
+  }
+  SKEP_ASSIGN_OR_RETURN(alteration.columns, FromProto(from.columns(), field + ".columns"));
+  const std::string partitions = field + ".dropped_partitions";
+  SKEP_RETURN_IF_ERROR(
+      CheckCount(partitions, from.dropped_partitions_size(), 0, kMaxPartitionsPerCall));
+  for (const std::string& partition : from.dropped_partitions()) {
+    SKEP_ASSIGN_OR_RETURN(alteration.dropped_partitions.emplace_back(),
+                          PartitionFromProto(partition, partitions));
+  }
+  return alteration;
 }
 
 }  // namespace
@@ -270,8 +289,14 @@ absl::StatusOr<state::CommitTxn> FromProto(const v1::CommitTransactionRequest& f
         FieldOf("properties", i, "value"), property.value().size(), 0, kMaxPropertyBytes));
     to.key = property.key();
     to.value = property.value();
+    if (property.compare()) to.expected = property.expected();
   }
   SKEP_RETURN_IF_ERROR(CheckEachOnce(command.properties));
+  SKEP_RETURN_IF_ERROR(CheckCount("alterations", from.alterations_size(), 0, kMaxTablesPerCall));
+  for (int i = 0; i < from.alterations_size(); ++i) {
+    SKEP_ASSIGN_OR_RETURN(command.alterations.emplace_back(),
+                          ReadAlteration(from.alterations(i), FieldOf("alterations", i)));
+  }
   return command;
 }
 

@@ -1,5 +1,6 @@
 #include "server/state/catalog/registry.h"
 
+#include <algorithm>
 #include <iterator>
 #include <utility>
 
@@ -102,6 +103,20 @@ absl::Status Registry::CheckFree(const TableName& name,
   return CheckLocation(name, location);
 }
 
+absl::Status Registry::CheckNameFree(const TableName& name) const {
+  if (names_.contains(name)) return NameTaken(name, "exists");
+  if (reserved_.contains(name)) return NameTaken(name, "is being registered right now");
+  return absl::OkStatus();
+}
+
+bool Registry::IsLeftBehind(const std::string& location) const {
+  const auto live = locations_.find(location);
+  if (live != locations_.end()) return !tables_.at(live->second).row.altered_seq.is_none();
+  return std::ranges::any_of(dropped_, [&](const auto& entry) {
+    return entry.second.purge && entry.second.location == location;
+  });
+}
+
 absl::Status Registry::CheckLocation(const TableName& name, const std::string& location) const {
   const auto taken = [&](TableId id) {
     const TableRow& row = tables_.at(id).row;
@@ -164,6 +179,28 @@ void Registry::Drop(TableId id, Unit& unit) {
   tables_.erase(it);
 }
 
+void Registry::Alter(TableId id, const TableName& name, std::vector<Column> columns, Unit& unit) {
+  Table& table = tables_.at(id);
+  names_.erase(table.row.name);
+  names_[name] = id;
+  table.name = std::make_shared<const TableName>(name);
+  table.row.name = name;
+  table.row.schema.columns = std::move(columns);
+  table.row.altered_seq = last_altered_ = unit.seq();
+  Save(id, unit);
+}
+
+void Registry::SetPurge(TableId id, bool purge, Unit& unit) {
+  DroppedTableRow& row = dropped_.at(id);
+  row.purge = purge;
+  if (purge) {
+    dropped_by_age_.erase({row.dropped_seq, id});
+  } else {
+    dropped_by_age_.insert({row.dropped_seq, id});
+  }
+  unit.Add(Put<DroppedTableRow>{row});
+}
+
 const DroppedTableRow* Registry::DroppedAfter(const TableName& name, CommitSeq seq) const {
   const auto it = dropped_names_.find(name);
   if (it == dropped_names_.end()) return nullptr;
@@ -186,10 +223,32 @@ const TableRow* Registry::RowOfDropped(TableId id) const {
 
 void Registry::AddPartition(TableId table, const std::string& name, Unit& unit) {
   const auto it = tables_.find(table);
-  if (it == tables_.end() || !it->second.partitions.try_emplace(name, unit.seq()).second) return;
+  if (it == tables_.end()) return;
+  // One that comes back keeps its first sequence: the snapshots in between find it empty.
+  const auto [partition, is_new] = it->second.partitions.try_emplace(name, unit.seq());
+  if (!is_new && it->second.dropped_partitions.erase(name) == 0) return;
   IndexSpelling(it->second, name);
-  unit.Add(Put<PartitionRow>{{table, name, unit.seq()}});
+  unit.Add(Put<PartitionRow>{{table, name, partition->second}});
   unit.events().PartitionAdded({table, it->second.name}, name);
+}
+
+void Registry::DropPartition(TableId table, const std::string& name, Unit& unit) {
+  Table& entry = tables_.at(table);
+  entry.dropped_partitions[name] = unit.seq();
+  unit.Add(Put<PartitionRow>{{table, name, entry.partitions.at(name), unit.seq()}});
+}
+
+void Registry::ForgetPartition(TableId table, const std::string& name, Unit& unit) {
+  Table& entry = tables_.at(table);
+  entry.spellings.erase({NormalizedName(table, name), name});
+  entry.dropped_partitions.erase(name);
+  entry.partitions.erase(name);
+  unit.Add(ErasePartition{table, name});
+}
+
+bool Registry::HasLivePartition(TableId table, const std::string& name) const {
+  const Table& entry = LiveOrKept(table);
+  return entry.partitions.contains(name) && !entry.dropped_partitions.contains(name);
 }
 
 bool Registry::HasPartition(TableId table, const std::string& name) const {
@@ -237,11 +296,19 @@ std::string Registry::DirectoryOf(TableId table, const std::string& name) const 
   return name;
 }
 
+const Registry::Table& Registry::LiveOrKept(TableId id) const {
+  static const auto* const kNone = new Table();
+  if (const auto it = tables_.find(id); it != tables_.end()) return it->second;
+  const auto it = kept_.find(id);
+  return it == kept_.end() ? *kNone : it->second;
+}
+
 const Registry::PartitionMap& Registry::Partitions(TableId table) const {
-  static const auto* const kNone = new PartitionMap();
-  if (const auto it = tables_.find(table); it != tables_.end()) return it->second.partitions;
-  const auto it = kept_.find(table);
-  return it == kept_.end() ? *kNone : it->second.partitions;
+  return LiveOrKept(table).partitions;
+}
+
+const Registry::PartitionMap& Registry::DroppedPartitions(TableId table) const {
+  return LiveOrKept(table).dropped_partitions;
 }
 
 std::vector<TableId> Registry::Seal(CommitSeq oldest, Unit& unit) {
@@ -271,7 +338,7 @@ std::vector<TableId> Registry::Seal(CommitSeq oldest, Unit& unit) {
 
 void Registry::LinkDropped(DroppedTableRow row) {
   dropped_names_[row.name].insert(row.id);
-  dropped_by_age_.insert({row.dropped_seq, row.id});
+  if (!row.purge) dropped_by_age_.insert({row.dropped_seq, row.id});
   const TableId id = row.id;
   dropped_[id] = std::move(row);
 }
@@ -284,6 +351,7 @@ void Registry::Load(const StoredState& stored) {
   for (const auto& [id, row] : stored.tables) {
     Table& table = table_of(id);
     table.row = row;
+    last_altered_ = std::max(last_altered_, row.altered_seq);
     table.name = std::make_shared<const TableName>(row.name);
     if (dropped_.contains(id)) continue;
     names_[row.name] = id;
@@ -291,6 +359,8 @@ void Registry::Load(const StoredState& stored) {
   }
   for (const auto& [key, row] : stored.partitions) {
     table_of(row.table).partitions[row.name] = row.created_seq;
+    if (!row.dropped_seq.is_none())
+      table_of(row.table).dropped_partitions[row.name] = row.dropped_seq;
     IndexSpelling(table_of(row.table), row.name);
   }
 }
@@ -300,6 +370,9 @@ void Registry::Store(StoredState& out) const {
     for (const auto& [id, table] : *tables) {
       out.tables[id] = table.row;
       for (const auto& [name, seq] : table.partitions) out.partitions[{id, name}] = {id, name, seq};
+      for (const auto& [name, seq] : table.dropped_partitions) {
+        out.partitions[{id, name}].dropped_seq = seq;
+      }
     }
   }
   out.dropped_tables = dropped_;

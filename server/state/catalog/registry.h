@@ -46,6 +46,9 @@ class Registry {
   absl::Status CheckFree(const TableName& name,
                          const std::string& location,
                          const RequestKey& by) const;
+  absl::Status CheckNameFree(const TableName& name) const;
+  // Whether a renamed table is at `location`, or a dropped one that awaits its purge.
+  bool IsLeftBehind(const std::string& location) const;
   void Reserve(const TableName& name, const std::string& location, const RequestKey& by);
   // This very request holds the name: its first attempt is still under way.
   bool IsReservedBy(const TableName& name, const RequestKey& by) const;
@@ -55,15 +58,26 @@ class Registry {
   // The table is gone for Find, and its name can be given again; row, partitions and location stay
   // for those whose snapshot is older, until none of them lives.
   void Drop(TableId id, Unit& unit);
+  // Gives a table another name or other columns.
+  void Alter(TableId id, const TableName& name, std::vector<Column> columns, Unit& unit);
+  // When any table that a live snapshot may know was last altered.
+  CommitSeq last_altered() const { return last_altered_; }
+  // A dropped table is kept, with its location, while it is to be purged.
+  void SetPurge(TableId id, bool purge, Unit& unit);
+  const std::map<TableId, DroppedTableRow>& dropped() const { return dropped_; }
   // A table of this name was dropped after `seq`.
   const DroppedTableRow* DroppedAfter(const TableName& name, CommitSeq seq) const;
   const DroppedTableRow* Dropped(TableId id) const;
   // What the dropped table was; nullptr if it is not known any more.
   const TableRow* RowOfDropped(TableId id) const;
 
-  // No-op if it is there.
+  // No-op if it is there and not dropped.
   void AddPartition(TableId table, const std::string& name, Unit& unit);
-  bool HasPartition(TableId table, const std::string& name) const;
+  // A dropped partition keeps its row until its directory is gone and it is forgotten.
+  void DropPartition(TableId table, const std::string& name, Unit& unit);
+  void ForgetPartition(TableId table, const std::string& name, Unit& unit);
+  bool HasPartition(TableId table, const std::string& name) const;  // dropped or not
+  bool HasLivePartition(TableId table, const std::string& name) const;
   // A partition is registered under the name of its directory, such as p=01, and means the same as
   // every name with equal values. The following take names checked by CanonicalPartition.
   std::string NormalizedName(TableId table, const std::string& name) const;
@@ -76,6 +90,8 @@ class Registry {
   // By name, with the unit that added each; of a dropped table as it was. Empty for unknown tables.
   using PartitionMap = absl::btree_map<std::string, CommitSeq>;
   const PartitionMap& Partitions(TableId table) const;
+  // Those of them that are dropped, with the unit that dropped each.
+  const PartitionMap& DroppedPartitions(TableId table) const;
 
   // Writes changed rows; forgets dropped tables that no snapshot at or above `oldest` can know, in
   // the store with all their rows (EraseTable). Returns them.
@@ -88,6 +104,7 @@ class Registry {
   struct Table {
     TableRow row;
     PartitionMap partitions;
+    PartitionMap dropped_partitions;
     // Normalized name and directory name of the partitions where the two differ.
     std::set<std::pair<std::string, std::string>> spellings;
     std::shared_ptr<const TableName> name;  // sharers: events of the table
@@ -96,6 +113,7 @@ class Registry {
     std::string location;
     RequestKey by;
   };
+  const Table& LiveOrKept(TableId id) const;  // an empty one if unknown
   absl::Status CheckLocation(const TableName& name, const std::string& location) const;
   void IndexSpelling(Table& table, const std::string& name) const;
   void LinkDropped(DroppedTableRow row);
@@ -109,6 +127,7 @@ class Registry {
   std::set<std::pair<CommitSeq, TableId>> dropped_by_age_;
   std::map<TableName, Reservation> reserved_;
   std::set<TableId> changed_;
+  CommitSeq last_altered_;
 };
 
 }  // namespace skep::state

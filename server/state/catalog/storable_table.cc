@@ -1,5 +1,6 @@
 #include "server/state/catalog/storable_table.h"
 
+#include <set>
 #include <string>
 #include <string_view>
 
@@ -14,6 +15,8 @@ namespace skep::state {
 namespace {
 
 constexpr size_t kShownTableText = 200;
+// A row id has 12 bits for its bucket.
+constexpr int32_t kMaxBuckets = 4095;
 
 absl::Status CheckStorableText(std::string_view field, std::string_view text) {
   if (IsValidUtf8(text)) return absl::OkStatus();
@@ -43,6 +46,24 @@ absl::Status MakeColumnStorable(std::string_view field, Column& column) {
 }
 
 }  // namespace
+
+absl::Status CheckSchema(const TableSchema& schema) {
+  if (schema.columns.empty()) return InvalidField("columns", "a table has at least one column");
+  std::set<std::string> names;
+  for (const auto* columns : {&schema.columns, &schema.partition_columns}) {
+    for (const Column& column : *columns) {
+      if (names.insert(column.name).second) continue;
+      return InvalidField("columns", fmt::format("\"{}\" occurs twice", column.name));
+    }
+  }
+  if (schema.bucketing.count > kMaxBuckets) {
+    return InvalidField("bucketing.count",
+                        fmt::format("{} buckets are more than the {} that row ids can name",
+                                    schema.bucketing.count,
+                                    kMaxBuckets));
+  }
+  return absl::OkStatus();
+}
 
 absl::Status MakeStorable(TableRow& table) {
   SKEP_RETURN_IF_ERROR(CheckStorableText("location", table.location));

@@ -11,4 +11,7 @@ namespace skep::state {
 // Errors: kInvalidRequest for text that is not UTF-8 and for a type that would load as another.
 absl::Status MakeStorable(TableRow& table);
 
+// Errors: kInvalidRequest for no columns, a repeated name or too many buckets.
+absl::Status CheckSchema(const TableSchema& schema);
+
 }  // namespace skep::state

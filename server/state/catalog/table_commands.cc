@@ -17,9 +17,6 @@ namespace skep::state {
 
 namespace {
 
-// A row id has 12 bits for its bucket.
-constexpr int32_t kMaxBuckets = 4095;
-
 void AddSchema(Fingerprint& print, const TableSchema& schema) {
   for (const auto* columns : {&schema.columns, &schema.partition_columns}) {
     print.Add(static_cast<int64_t>(columns->size()));
@@ -41,24 +38,6 @@ int64_t FingerprintOf(const CreateTable& c) {
 template <class Registration>
 int64_t RegistrationFingerprint(const Registration& c) {
   return Fingerprint().Add(c.name.ToString()).Add(c.location).Add(c.asked).value();
-}
-
-absl::Status CheckSchema(const TableSchema& schema) {
-  if (schema.columns.empty()) return InvalidField("columns", "a table has at least one column");
-  std::set<std::string> names;
-  for (const auto* columns : {&schema.columns, &schema.partition_columns}) {
-    for (const Column& column : *columns) {
-      if (names.insert(column.name).second) continue;
-      return InvalidField("columns", fmt::format("\"{}\" occurs twice", column.name));
-    }
-  }
-  if (schema.bucketing.count > kMaxBuckets) {
-    return InvalidField("bucketing.count",
-                        fmt::format("{} buckets are more than the {} that row ids can name",
-                                    schema.bucketing.count,
-                                    kMaxBuckets));
-  }
-  return absl::OkStatus();
 }
 
 absl::Status StillUnderWay(const TableName& name) {
@@ -117,6 +96,16 @@ absl::Status CheckFoundPartition(const TableRow& row, const std::string& partiti
                   fmt::format("{}/{}", row.location, partition));
 }
 
+absl::Status CheckNotAlteredSince(const TxnFacts& txn, const TableRow& table) {
+  if (table.altered_seq <= txn.snapshot_seq) return absl::OkStatus();
+  return SnapshotTooOld(
+      txn.id,
+      table.name,
+      fmt::format("the table was altered at sequence {}, after the snapshot at {}",
+                  table.altered_seq.value(),
+                  txn.snapshot_seq.value()));
+}
+
 }  // namespace
 
 absl::StatusOr<const TableRow*> State::Impl::ResolveFor(const TxnFacts& txn,
@@ -135,6 +124,14 @@ absl::StatusOr<const TableRow*> State::Impl::ResolveFor(const TxnFacts& txn,
   }
   const TableRow* table = registry.Find(name);
   if (table == nullptr) return NoSuchTable(name);
+  SKEP_RETURN_IF_ERROR(CheckNotAlteredSince(txn, *table));
+  // Former names are not on record, so the snapshot may know another table by this one.
+  if (table->created_seq > txn.snapshot_seq && registry.last_altered() > txn.snapshot_seq) {
+    return SnapshotTooOld(
+        txn.id,
+        name,
+        "the table is newer than the snapshot, and may have taken the name of a renamed one");
+  }
   return table;
 }
 
@@ -144,6 +141,7 @@ absl::StatusOr<const TableRow*> State::Impl::ResolveAsOf(const TxnFacts& txn,
   // Its files stay while this snapshot lives, so the answer does, too.
   if (const DroppedTableRow* dropped = registry.DroppedAfter(name, txn.snapshot_seq)) {
     table = registry.RowOfDropped(dropped->id);
+    if (table != nullptr) SKEP_RETURN_IF_ERROR(CheckNotAlteredSince(txn, *table));
   }
   if (table == nullptr) {
     SKEP_ASSIGN_OR_RETURN(table, ResolveFor(txn, name));
@@ -225,6 +223,22 @@ absl::Status State::Reserve(const ReserveTable& command, Now /*now*/, Unit& /*un
 }
 
 void State::DropReservation(const TableName& name) { impl_->registry.DropReservation(name); }
+
+std::string State::FreeDefaultLocation(const TableName& name, const std::string& location) const {
+  const Registry& registry = impl_->registry;
+  // A repeated request must arrive at the location that its first attempt was given.
+  const TableRow* table = registry.Find(name);
+  if (table != nullptr && table->location.starts_with(location + ".v")) return table->location;
+  std::string free = location;
+  for (int version = 1; table == nullptr && registry.IsLeftBehind(free); ++version) {
+    free = fmt::format("{}.v{}", location, version);
+  }
+  return free;
+}
+
+absl::Status State::CheckFree(const TableName& name, const std::string& location) const {
+  return impl_->registry.CheckFree(name, location, {});
+}
 
 absl::StatusOr<TableInfo> State::Register(const RegisterTable& command, Now now, Unit& unit) {
   Impl& s = *impl_;
@@ -315,24 +329,30 @@ void State::Impl::DropTable(TableId id, TxnId by, Now now, Unit& unit) {
     txn.write_ids.Erase(id);
     write_ids.Resolve(id, row.write_id, WriteIds::Outcome::kCommitted, unit);
   }
-  for (LockId lock : lock_table.Overlapping({name.database, name.table, ""})) {
+  EndWaiters(*registry.Find(id),
+             fmt::format("{} was dropped by transaction {}; a table of that name now is another",
+                         name.ToString(),
+                         by.value()),
+             now,
+             unit);
+  unit.events().Add(TableDroppedEvent{EventTableOf(id), by});
+  changes.DropTable(id);
+  KeepDatabase(name.database, unit);
+  registry.Drop(id, unit);
+}
+
+void State::Impl::EndWaiters(const TableRow& table,
+                             const std::string& reason,
+                             Now now,
+                             Unit& unit) {
+  for (LockId lock : lock_table.Overlapping({table.name.database, table.name.table, ""})) {
     const LockRows::Request* request = lock_rows.Find(lock);
     if (request == nullptr || request->state() != LockState::kWaiting) continue;
     const auto& components = request->components;
     const bool on_it = std::any_of(
-        components.begin(), components.end(), [&](const auto& c) { return c.table == id; });
-    if (!on_it) continue;
-    EndRequest(lock,
-               LockState::kNotAcquired,
-               fmt::format("{} was dropped by transaction {}; a table of that name now is another",
-                           name.ToString(),
-                           by.value()),
-               now,
-               unit);
+        components.begin(), components.end(), [&](const auto& c) { return c.table == table.id; });
+    if (on_it) EndRequest(lock, LockState::kNotAcquired, reason, now, unit);
   }
-  unit.events().Add(TableDroppedEvent{EventTableOf(id), by});
-  changes.DropTable(id);
-  registry.Drop(id, unit);
 }
 
 absl::Status State::SetProperties(const TableName& name,

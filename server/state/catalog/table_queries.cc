@@ -50,9 +50,14 @@ std::vector<std::string> PartitionsAsOf(const State::Impl& s,
   std::vector<std::string> found;
   auto it = all.upper_bound(after);
   auto mine = own.begin();
+  const auto& dropped = s.registry.DroppedPartitions(as_of.table->id);
+  const CommitSeq seq = as_of.txn != nullptr ? as_of.txn->row.snapshot_seq : CommitSeq(INT64_MAX);
+  const auto is_hidden = [&](const auto& partition) {
+    const auto drop = dropped.find(partition.first);
+    return partition.second > seq || (drop != dropped.end() && drop->second <= seq);
+  };
   while (std::ssize(found) < limit && (it != all.end() || mine != own.end())) {
-    if (it != all.end() && as_of.txn != nullptr && it->second > as_of.txn->row.snapshot_seq &&
-        !own.contains(it->first)) {
+    if (it != all.end() && is_hidden(*it) && !own.contains(it->first)) {
       ++it;
       continue;
     }
@@ -69,7 +74,9 @@ std::vector<std::string> PartitionsAsOf(const State::Impl& s,
 }  // namespace
 
 TableInfo State::Impl::InfoOf(const TableRow& row) const {
-  return {row, std::ssize(registry.Partitions(row.id)), write_ids.open_count(row.id)};
+  return {row,
+          std::ssize(registry.Partitions(row.id)) - std::ssize(registry.DroppedPartitions(row.id)),
+          write_ids.open_count(row.id)};
 }
 
 absl::StatusOr<TableInfo> State::GetTable(const TableName& name) const {
@@ -148,7 +155,9 @@ std::vector<State::Changed> State::ChangedSince(CommitSeq since) const {
   }
   for (const auto& resource : s.changes.Since(since)) changed.insert(resource);
   std::vector<Changed> out;
-  for (const auto& [table, partition] : changed) out.push_back({table, partition});
+  for (const auto& [table, partition] : changed) {
+    if (!s.registry.DroppedPartitions(table).contains(partition)) out.push_back({table, partition});
+  }
   return out;
 }
 

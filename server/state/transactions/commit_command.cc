@@ -9,6 +9,7 @@
 
 #include <fmt/format.h>
 
+#include "server/state/catalog/alterations.h"
 #include "server/state/catalog/partition_directories.h"
 #include "server/state/errors.h"
 #include "server/state/impl.h"
@@ -111,6 +112,28 @@ absl::StatusOr<std::vector<TableId>> ResolveProperties(
   return tables;
 }
 
+absl::Status CompareProperties(const Registry& registry,
+                               TxnId txn,
+                               const std::vector<CommitTxn::Property>& properties) {
+  for (const CommitTxn::Property& property : properties) {
+    if (!property.expected) continue;
+    const Properties& stored = registry.Find(property.table)->properties;
+    const auto found = stored.find(property.key);
+    const std::string value = found == stored.end() ? "" : found->second;
+    if (value == *property.expected) continue;
+    return MakeError(
+        ErrorReason::kWriteConflict,
+        fmt::format("another writer has changed {} of {} from '{}' to '{}'; {} is aborted",
+                    property.key,
+                    property.table.ToString(),
+                    *property.expected,
+                    value,
+                    txn.value()),
+        {{"txnId", txn.ToString()}, {"table", property.table.ToString()}, {"partition", ""}});
+  }
+  return absl::OkStatus();
+}
+
 absl::StatusOr<std::vector<DeclaredTable>> ResolveDeclared(const State::Impl& s,
                                                            const OpenTxn& txn,
                                                            const std::vector<TableWrites>& set) {
@@ -196,7 +219,7 @@ std::set<Write> NewPartitionsOf(const Registry& registry,
     const bool has_files = written.contains(write) || (!complete.contains(write.table) &&
                                                        !txn.write_ids.Of(write.table).is_none());
     const std::string directory = registry.DirectoryOf(write.table, write.partition);
-    if (has_files && !registry.HasPartition(write.table, directory)) added.insert(write);
+    if (has_files && !registry.HasLivePartition(write.table, directory)) added.insert(write);
   }
   return added;
 }
@@ -205,7 +228,7 @@ bool NamesOnlyListedPartitions(const Registry& registry,
                                const OpenTxn& txn,
                                const CommitTxn& command) {
   const auto listed = [&](TableId table, const std::string& partition) {
-    return partition.empty() || registry.HasPartition(table, partition);
+    return partition.empty() || registry.HasLivePartition(table, partition);
   };
   for (const TableWrites& table : command.write_set) {
     const TableRow* row = registry.Find(table.table);
@@ -335,7 +358,11 @@ absl::StatusOr<CommittedTxn> State::Commit(const CommitTxn& command, Now now, Un
   SKEP_ASSIGN_OR_RETURN(const auto declared, ResolveDeclared(s, *txn, command.write_set));
   SKEP_ASSIGN_OR_RETURN(const auto property_tables, ResolveProperties(s, *txn, command.properties));
   std::set<Write> writes = WriteSetOf(*txn, declared);
-  const absl::Status refusal = Refusal(s, txn->row, writes);
+  SKEP_ASSIGN_OR_RETURN(const Alterations alterations,
+                        Alterations::Check(s, txn->row, command.alterations, writes));
+  absl::Status refusal = Refusal(s, txn->row, writes);
+  if (refusal.ok()) refusal = Refusal(s, txn->row, alterations.ConflictingAs());
+  if (refusal.ok()) refusal = CompareProperties(s.registry, id, command.properties);
   if (!refusal.ok()) {
     // Aborted by the same unit that says so: the owner knows, nothing lingers.
     s.EndTxn(id, {AbortCause::kConflict, Impl::EndedBy::kOwner, "it lost a conflict"}, now, unit);
@@ -358,6 +385,7 @@ absl::StatusOr<CommittedTxn> State::Commit(const CommitTxn& command, Now now, Un
   }
   writes = directories.Of(std::move(writes));
   s.ApplyWrites(id, writes, now, unit);
+  alterations.Apply(s, id, now, unit);
   s.EndTxn(id, {}, now, unit);
   if (type != TxnType::kReadOnly)
     unit.events().Committed(id, type, WithWrites(std::move(told), std::move(writes)));

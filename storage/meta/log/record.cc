@@ -60,6 +60,8 @@ inline constexpr uint8_t kTagOf<Put<TableChangeRow>> = 17;
 template <>
 inline constexpr uint8_t kTagOf<Put<ViewLockRow>> = 18;
 template <>
+inline constexpr uint8_t kTagOf<Put<DatabaseRow>> = 19;
+template <>
 inline constexpr uint8_t kTagOf<EraseTxn> = 33;
 template <>
 inline constexpr uint8_t kTagOf<EraseAbortedTxns> = 34;
@@ -89,6 +91,8 @@ template <>
 inline constexpr uint8_t kTagOf<EraseReplica> = 46;
 template <>
 inline constexpr uint8_t kTagOf<EraseViewLock> = 47;
+template <>
+inline constexpr uint8_t kTagOf<EraseDatabase> = 48;
 
 using ReadEffect = void (*)(FieldReader&, Effects&);
 

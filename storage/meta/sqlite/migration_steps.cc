@@ -241,6 +241,17 @@ ALTER TABLE compactions ADD COLUMN bytes_rewritten INTEGER NOT NULL DEFAULT 0;
 ALTER TABLE compactions ADD COLUMN nothing_to_do INTEGER NOT NULL DEFAULT 0;
 )sql";
 
+constexpr std::string_view kCatalog = R"sql(
+ALTER TABLE tables ADD COLUMN altered_seq INTEGER NOT NULL DEFAULT 0;
+ALTER TABLE dropped_tables ADD COLUMN purge INTEGER NOT NULL DEFAULT 0;
+ALTER TABLE partitions ADD COLUMN dropped_seq INTEGER NOT NULL DEFAULT 0;
+
+CREATE TABLE databases (
+  database_name TEXT NOT NULL PRIMARY KEY,
+  comment TEXT NOT NULL
+) STRICT, WITHOUT ROWID;
+)sql";
+
 constexpr MigrationStep kSteps[] = {
     {1, "first schema", kFirstSchema},
     {2, "store identity", kStoreIdentity},
@@ -249,6 +260,7 @@ constexpr MigrationStep kSteps[] = {
     {5, "sources and rebuilds of views", kViews},
     {6, "sessions of locks", kLockSessions},
     {7, "compaction options and progress", kCompactionProgress},
+    {8, "databases and altered tables", kCatalog},
 };
 
 }  // namespace

@@ -61,6 +61,7 @@ absl::StatusOr<StoredState> ReadState(Database& db) {
                                          ReplicaRow,
                                          ResolvedTxnRow,
                                          AbortedTxnsRow,
+                                         DatabaseRow,
                                          TableRow,
                                          DroppedTableRow,
                                          PartitionRow,

@@ -22,6 +22,8 @@ inline constexpr std::string_view kTableOf<ResolvedTxnRow> = "ended_transactions
 template <>
 inline constexpr std::string_view kTableOf<AbortedTxnsRow> = "aborted_transactions";
 template <>
+inline constexpr std::string_view kTableOf<DatabaseRow> = "databases";
+template <>
 inline constexpr std::string_view kTableOf<TableRow> = "tables";
 template <>
 inline constexpr std::string_view kTableOf<DroppedTableRow> = "dropped_tables";

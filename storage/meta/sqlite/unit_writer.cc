@@ -56,6 +56,9 @@ std::vector<std::string> SqlOf(const EraseViewLock&) {
 std::vector<std::string> SqlOf(const EraseAbortedTxns&) {
   return DeleteFrom({kTableOf<AbortedTxnsRow>}, "first_txn_id = ?1");
 }
+std::vector<std::string> SqlOf(const EraseDatabase&) {
+  return DeleteFrom({kTableOf<DatabaseRow>}, "database_name = ?1");
+}
 std::vector<std::string> SqlOf(const EraseTable&) {
   return DeleteFrom({kTableOf<TableRow>,
                      kTableOf<PartitionRow>,

@@ -51,6 +51,7 @@ struct Words {
   std::string operator()(const TableDroppedEvent& e) const {
     return fmt::format("drop {} by {}", NameOf(e.table), e.txn.value());
   }
+  std::string operator()(const TableAlteredEvent& e) const { return "alter " + NameOf(e.table); }
   std::string operator()(const PropertiesEvent& e) const {
     std::string text = "properties " + NameOf(e.table);
     for (const auto& [key, value] : e.properties) text += " " + key + "=" + value.value_or("-");

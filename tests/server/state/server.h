@@ -49,6 +49,7 @@ class Server {
     EXPECT_EQ(memory.replicas == stored_.replicas, true) << "replicas differ";
     EXPECT_EQ(memory.resolved_txns == stored_.resolved_txns, true) << "resolved_txns differ";
     EXPECT_EQ(memory.aborted_txns == stored_.aborted_txns, true) << "aborted_txns differ";
+    EXPECT_EQ(memory.databases == stored_.databases, true) << "databases differ";
     EXPECT_EQ(memory.tables == stored_.tables, true) << "tables differ";
     EXPECT_EQ(memory.dropped_tables == stored_.dropped_tables, true) << "dropped_tables differ";
     EXPECT_EQ(memory.partitions == stored_.partitions, true) << "partitions differ";

@@ -1,0 +1,159 @@
+#include "server/state/catalog/alterations.h"
+
+#include <algorithm>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "server/state/catalog/storable_table.h"
+#include "server/state/errors.h"
+#include "storage/base/status_macros.h"
+#include "storage/base/text.h"
+
+namespace skep::state {
+namespace {
+
+absl::StatusOr<std::vector<Column>> CheckNewColumns(TableRow table, std::vector<Column> columns) {
+  for (const std::string& name : table.schema.bucketing.columns) {
+    const auto before = std::ranges::find(table.schema.columns, name, &Column::name);
+    const auto after = std::ranges::find(columns, name, &Column::name);
+    if (after == columns.end() || after->type != before->type) {
+      return TableMayNot(table.name,
+                         "alter",
+                         fmt::format("`{}` decides each row's bucket, so its name and type are "
+                                     "fixed; create another table and copy the rows",
+                                     name));
+    }
+  }
+  table.schema.columns = std::move(columns);
+  SKEP_RETURN_IF_ERROR(CheckSchema(table.schema));
+  SKEP_RETURN_IF_ERROR(MakeStorable(table));
+  return std::move(table.schema.columns);
+}
+
+absl::Status CheckNewDefinition(const State::Impl& s,
+                                const TxnFacts& txn,
+                                const TableRow& table,
+                                TableAlteration& alteration) {
+  const std::string operation = "alter " + table.name.ToString();
+  if (txn.type == TxnType::kReadOnly) {
+    return TxnMayNot(txn.id, operation, "it was opened READ_ONLY; open a DEFAULT one");
+  }
+  const LockTarget lock{{table.name.database, table.name.table, ""}, LockKind::kExclusive};
+  if (!s.lock_table.Holds(LockOwner::OfTxn(txn.id), lock)) {
+    return TxnMayNot(
+        txn.id, operation, "it does not hold EXCLUSIVE on the table; acquire that lock first");
+  }
+  if (alteration.new_name) SKEP_RETURN_IF_ERROR(s.registry.CheckNameFree(*alteration.new_name));
+  if (alteration.columns.empty()) return absl::OkStatus();
+  SKEP_ASSIGN_OR_RETURN(alteration.columns, CheckNewColumns(table, alteration.columns));
+  return absl::OkStatus();
+}
+
+// Replaces `partition` by its registered name.
+absl::Status CheckDroppedPartition(const State::Impl& s,
+                                   const TableRow& table,
+                                   const std::set<Write>& writes,
+                                   std::string& partition) {
+  SKEP_ASSIGN_OR_RETURN(const std::string spelled, CanonicalPartition(table, partition));
+  partition = s.registry.DirectoryOf(table.id, spelled);
+  if (!s.registry.HasLivePartition(table.id, partition)) {
+    return InvalidField("dropped_partitions",
+                        fmt::format("{} has no partition {}", table.name.ToString(), partition));
+  }
+  if (writes.contains({table.id, spelled, WriteOp::kOverwrite})) return absl::OkStatus();
+  return TableMayNot(table.name,
+                     "drop a partition of",
+                     "the transaction has not overwritten " + partition + " with an empty base");
+}
+
+absl::Status CheckPurge(const State::Impl& s, const TableRow& table) {
+  if (table.kind == TableKind::kExternal) {
+    return TableMayNot(
+        table.name, "purge", "it is external; drop it and delete its files yourself");
+  }
+  if (AsciiEqualsIgnoreCase(PropertyIgnoreCase(table.properties, "NO_CLEANUP"), "true")) {
+    return TableMayNot(table.name, "purge", "it has NO_CLEANUP=true; unset that first");
+  }
+  return s.CheckNotSuspended(table.id);
+}
+
+absl::Status CheckAlteration(const State::Impl& s,
+                             const TxnFacts& txn,
+                             const TableRow& table,
+                             const std::set<Write>& writes,
+                             TableAlteration& alteration) {
+  const bool drops = writes.contains({table.id, "", WriteOp::kDrop});
+  const bool alters = alteration.changes_definition() || !alteration.dropped_partitions.empty();
+  if (alteration.purge != drops || alters == drops) {
+    return InvalidField("alterations",
+                        table.name.ToString() + " must be either dropped and purged, or changed");
+  }
+  if (drops) return CheckPurge(s, table);
+  for (std::string& partition : alteration.dropped_partitions) {
+    SKEP_RETURN_IF_ERROR(CheckDroppedPartition(s, table, writes, partition));
+  }
+  return alteration.changes_definition() ? CheckNewDefinition(s, txn, table, alteration)
+                                         : absl::OkStatus();
+}
+
+}  // namespace
+
+absl::StatusOr<Alterations> Alterations::Check(const State::Impl& s,
+                                               const TxnFacts& txn,
+                                               const std::vector<TableAlteration>& requested,
+                                               const std::set<Write>& writes) {
+  Alterations all;
+  std::set<TableName> names;
+  for (const TableAlteration& alteration : requested) {
+    SKEP_ASSIGN_OR_RETURN(const TableRow* table, s.ResolveFor(txn, alteration.table));
+    Checked& checked = all.checked_.emplace_back(Checked{alteration, table->id});
+    SKEP_RETURN_IF_ERROR(CheckAlteration(s, txn, *table, writes, checked));
+    if (!names.insert(checked.table).second ||
+        (checked.new_name && !names.insert(*checked.new_name).second)) {
+      return InvalidField("alterations", "a table is named twice");
+    }
+  }
+  return all;
+}
+
+std::set<Write> Alterations::ConflictingAs() const {
+  std::set<Write> writes;
+  for (const Checked& one : checked_) {
+    if (one.changes_definition()) writes.insert({one.id, "", WriteOp::kOverwrite});
+  }
+  return writes;
+}
+
+void Alterations::Apply(State::Impl& s, TxnId txn, Now now, Unit& unit) const {
+  for (const Checked& one : checked_) {
+    if (one.purge) {
+      s.registry.SetPurge(one.id, true, unit);
+      continue;
+    }
+    using Changes = TableAlteredEvent::Changes;
+    const Changes changes{one.new_name, !one.columns.empty(), one.dropped_partitions};
+    unit.events().Add(
+        TableAlteredEvent{s.EventTableOf(one.id), std::make_shared<const Changes>(changes)});
+    for (const std::string& name : one.dropped_partitions) {
+      s.registry.DropPartition(one.id, name, unit);
+    }
+    if (!one.changes_definition()) continue;
+    const TableRow& table = *s.registry.Find(one.id);
+    if (one.new_name) {
+      s.EndWaiters(
+          table, one.table.ToString() + " was renamed to " + one.new_name->ToString(), now, unit);
+      s.KeepDatabase(one.table.database, unit);
+    }
+    s.marks.Record(one.id, "", WriteOp::kOverwrite, unit.seq(), txn);
+    if (!one.columns.empty()) s.row_changes.RowsChanged(one.id, unit.seq());
+    s.registry.Alter(one.id,
+                     one.new_name.value_or(one.table),
+                     one.columns.empty() ? table.schema.columns : one.columns,
+                     unit);
+  }
+}
+
+}  // namespace skep::state

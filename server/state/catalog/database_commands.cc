@@ -1,0 +1,62 @@
+// A database exists if it has a row or a table.
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "server/state/impl.h"
+#include "storage/model/errors.h"
+
+namespace skep::state {
+namespace {
+
+const TableName* FirstTableOf(const Registry& registry, const std::string& database) {
+  const auto first = registry.names().lower_bound({database, ""});
+  const bool found = first != registry.names().end() && first->first.database == database;
+  return found ? &first->first : nullptr;
+}
+
+}  // namespace
+
+void State::Impl::KeepDatabase(const std::string& name, Unit& unit) {
+  const auto [entry, is_new] = databases.try_emplace(name, DatabaseRow{.name = name});
+  if (is_new) unit.Add(Put<DatabaseRow>{entry->second});
+}
+
+bool State::CreateDatabase(const DatabaseRow& row, Unit& unit) {
+  Impl& s = *impl_;
+  if (FirstTableOf(s.registry, row.name) != nullptr) return false;
+  if (!s.databases.try_emplace(row.name, row).second) return false;
+  unit.Add(Put<DatabaseRow>{row});
+  return true;
+}
+
+absl::StatusOr<bool> State::DropDatabase(const std::string& name, Unit& unit) {
+  Impl& s = *impl_;
+  if (const TableName* table = FirstTableOf(s.registry, name)) {
+    return MakeError(ErrorReason::kOperationNotAllowed,
+                     "database " + name + " still has tables, such as " + table->ToString() +
+                         "; drop them first",
+                     {{"table", table->ToString()}, {"operation", "drop database"}});
+  }
+  if (s.databases.erase(name) == 0) return false;
+  unit.Add(EraseDatabase{name});
+  return true;
+}
+
+std::vector<DatabaseInfo> State::Databases(const std::string& after, int64_t limit) const {
+  std::map<std::string, DatabaseInfo> all;
+  for (const auto& [name, row] : impl_->databases) all[name].row = row;
+  for (const auto& [name, id] : impl_->registry.names()) {
+    DatabaseInfo& info = all[name.database];
+    info.row.name = name.database;
+    ++info.tables;
+  }
+  std::vector<DatabaseInfo> page;
+  for (auto it = all.upper_bound(after); it != all.end() && std::ssize(page) < limit; ++it) {
+    page.push_back(it->second);
+  }
+  return page;
+}
+
+}  // namespace skep::state

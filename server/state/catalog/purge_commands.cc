@@ -1,0 +1,70 @@
+// Which directories of dropped tables and partitions may be deleted.
+
+#include <algorithm>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "server/state/impl.h"
+#include "storage/base/text.h"
+
+namespace skep::state {
+namespace {
+
+std::set<std::string> PartitionsBeingWritten(const State::Impl& s, TableId table) {
+  std::set<std::string> partitions;
+  for (const WriteIdRow& open : s.write_ids.OpenOf(table)) {
+    for (const ComponentRow& component : s.txns.Find(open.txn)->components.Rows(open.txn)) {
+      if (component.table != table) continue;
+      partitions.insert(s.registry.DirectoryOf(table, component.partition));
+    }
+  }
+  return partitions;
+}
+
+bool IsBeingCompacted(const State::Impl& s, TableId table, const std::string& partition) {
+  return !std::ranges::all_of(s.queue.OfObject(table, partition),
+                              [](const CompactionRow& row) { return IsTerminal(row.state); });
+}
+
+}  // namespace
+
+std::vector<PurgeTarget> State::PurgeTargets() const {
+  const Impl& s = *impl_;
+  const CommitSeq oldest = s.live.OldestOr(s.published);
+  std::vector<PurgeTarget> targets;
+  for (const auto& [id, row] : s.registry.dropped()) {
+    if (row.purge && row.dropped_seq <= oldest) {
+      targets.push_back({id, row.name, row.location, "", row.dropped_seq});
+    }
+  }
+  for (const auto& [name, id] : s.registry.names()) {
+    const Registry::PartitionMap& dropped = s.registry.DroppedPartitions(id);
+    if (dropped.empty() || s.suspended.contains(id)) continue;
+    const TableRow& table = *s.registry.Find(id);
+    if (AsciiEqualsIgnoreCase(PropertyIgnoreCase(table.properties, "NO_CLEANUP"), "true")) continue;
+    const std::set<std::string> written = PartitionsBeingWritten(s, id);
+    for (const auto& [partition, seq] : dropped) {
+      if (seq > oldest || written.contains(partition) || IsBeingCompacted(s, id, partition))
+        continue;
+      targets.push_back({id, name, table.location, partition, seq});
+    }
+  }
+  return targets;
+}
+
+void State::FinishPurge(const PurgeTarget& target, Unit& unit) {
+  Registry& registry = impl_->registry;
+  if (target.partition.empty()) {
+    if (registry.Dropped(target.table) != nullptr) registry.SetPurge(target.table, false, unit);
+    return;
+  }
+  if (registry.Find(target.table) == nullptr) return;
+  const Registry::PartitionMap& dropped = registry.DroppedPartitions(target.table);
+  const auto found = dropped.find(target.partition);
+  if (found != dropped.end() && found->second == target.dropped_seq) {
+    registry.ForgetPartition(target.table, target.partition, unit);
+  }
+}
+
+}  // namespace skep::state
