@@ -43,4 +43,8 @@ void Add(CLI::App& parent,
 // `ingest`, `load` and `truncate`.
 void DefineWrites(CLI::App& app, const Choose& choose);
 
+// Databases, partitions, `alter`, `rename`, `import`, `export` and `upgrade-check`. `show`,
+// `create` and `drop` must be defined.
+void DefineCatalog(CLI::App& app, const Choose& choose);
+
 }  // namespace skep::cli

@@ -211,7 +211,7 @@ void DefineExplain(CLI::App& app, const Choose& choose) {
 }
 
 void DefineTables(CLI::App& app, const Choose& choose) {
-  CLI::App& create = *app.add_subcommand("create", "Creates a table.");
+  CLI::App& create = *app.add_subcommand("create", "Creates a table or a database.");
   create.require_subcommand(1);
   Add<CreateTable>(
       create,
@@ -244,6 +244,9 @@ void DefineTables(CLI::App& app, const Choose& choose) {
                              ->type_name("N")
                              ->check(CheckId)
                              ->needs(clustered));
+        command
+            .add_option("--sorted-by", draft.options.sorted_by, "order of the rows in each file")
+            ->type_name("'A,B DESC'");
         command.add_flag(
             "--external", draft.options.external, "its files are never written by Skep");
         command.add_option("--location", draft.options.location, "default: FIRST_ROOT/DB.db/TABLE")
@@ -301,17 +304,19 @@ void DefineTables(CLI::App& app, const Choose& choose) {
             ->take_all()
             ->expected(1);
       });
-  CLI::App& drop = *app.add_subcommand("drop", "Drops a table.");
+  CLI::App& drop = *app.add_subcommand("drop", "Drops a table, a partition or a database.");
   drop.require_subcommand(1);
   Add<DropTable>(
       drop,
       choose,
       "table",
-      "Removes a table from the registry under an EXCLUSIVE lock; its files stay.\n\nExamples:\n"
+      "Removes a table from the registry under an EXCLUSIVE lock; its files stay unless --purge is "
+      "given.\n\nExamples:\n"
       "  skepctl drop table sales.orders\n"
       "  skepctl drop table sales.orders --yes --timeout 5m\n",
       [](CLI::App& command, auto& draft) {
         command.add_option("table", draft.options.table, "DB.TABLE")->required();
+        command.add_flag("--purge", draft.options.purge, "delete its directory, without the trash");
       });
 }
 
@@ -408,7 +413,24 @@ void DefineRows(CLI::App& app, const Choose& choose) {
                               draft.options.where,
                               "comparisons, IN, BETWEEN, IS [NOT] NULL, joined by AND")
                   ->type_name("CONDITIONS");
+              command
+                  .add_option("--splits",
+                              draft.options.split_bytes,
+                              "print splits of this size, such as 128M, for read-splits")
+                  ->type_name("SIZE")
+                  ->transform(CLI::AsSizeValue(false).description(""))
+                  ->check(CheckId);
             });
+  Add<ReadSplits>(app,
+                  choose,
+                  "read-splits",
+                  "Prints the rows of the splits on standard input, without a server.\n\nExample:\n"
+                  "  skepctl read sales.orders --splits 128M | parallel --pipe -N1 skepctl "
+                  "read-splits -o jsonl\n",
+                  [](CLI::App& command, auto& draft) {
+                    command.add_flag(
+                        "--row-ids", draft.options.row_ids, "with the identity of each row");
+                  });
   Add<Dump>(app,
             choose,
             "dump",
@@ -549,6 +571,7 @@ void DefineCommands(CLI::App& app, const Choose& choose) {
   DefineLocal(app, choose);
   DefineTrash(app, choose);
   DefineTables(app, choose);
+  DefineCatalog(app, choose);
 }
 
 }  // namespace skep::cli

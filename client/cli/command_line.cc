@@ -249,6 +249,11 @@ std::string SortMisfit(const Invocation& invocation) {
   return {};
 }
 
+template <class... Options>
+bool IsOneOf(const Command& command) {
+  return (std::holds_alternative<Options>(command) || ...);
+}
+
 }  // namespace
 
 std::variant<Invocation, CommandLineAnswer> ParseCommandLine(
@@ -288,9 +293,14 @@ std::variant<Invocation, CommandLineAnswer> ParseCommandLine(
   if (const std::string misfit = SortMisfit(invocation); !misfit.empty())
     return CommandLineAnswer{kUsage, "skepctl: " + misfit + "\n"};
   const Command& command = invocation.command;
-  if (invocation.global.dry_run && (std::holds_alternative<CreateTable>(command) ||
-                                    std::holds_alternative<RegisterTable>(command) ||
-                                    std::holds_alternative<SetProperties>(command))) {
+  if (invocation.global.dry_run && IsOneOf<CreateTable,
+                                           SetProperties,
+                                           Load,
+                                           RenameTable,
+                                           AddPartitions,
+                                           CreateDatabase,
+                                           DropDatabase,
+                                           Export>(command)) {
     return CommandLineAnswer{
         kUsage, "skepctl: " + invocation.words + " has no --dry-run; nothing was changed.\n"};
   }

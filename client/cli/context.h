@@ -57,6 +57,11 @@ class Run {
   const GlobalOptions& global() const { return invocation_.global; }
   const std::string& words() const { return invocation_.words; }
 
+  // Waits as long as --timeout says.
+  client::LockOptions lock_options() const {
+    return global().timeout ? client::LockOptions{*global().timeout} : client::LockOptions();
+  }
+
   // Of the server.
   std::string endpoint() const;
   // Connects at the first use. Errors: kInvalidRequest for an endpoint that is none.

@@ -13,7 +13,7 @@ inline constexpr int kConflict = 4;  // conflict, aborted, not in this state
 inline constexpr int kNotAllowed = 5;
 inline constexpr int kUnavailable = 6;  // a retry may help
 inline constexpr int kWaitTimeout = 7;  // --wait ended by --timeout
-inline constexpr int kProblemsFound = 8;  // by `check`
+inline constexpr int kProblemsFound = 8;  // by `check`, `import` and `upgrade-check`
 inline constexpr int kInterrupted = 130;
 
 int ExitCodeOf(const absl::Status& status);

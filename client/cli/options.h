@@ -114,6 +114,7 @@ struct CreateTable {
   std::string format = "orc";
   std::vector<std::string> clustered_by;
   int32_t buckets = 0;
+  std::string sorted_by;
   bool external = false;
   std::string location;
   std::vector<std::string> properties;  // k=v
@@ -133,11 +134,58 @@ struct SetProperties {
 };
 struct DropTable {
   std::string table;
+  bool purge = false;
+};
+struct RenameTable {
+  std::string table;
+  std::string new_name;
+};
+struct AlterTable {
+  std::string table;
+  std::vector<std::pair<std::string, std::string>> changes;  // option and value, in order
+};
+struct AddPartitions {
+  std::vector<std::string> resources;  // DB.TABLE/PART
+};
+struct DropPartitions {
+  std::vector<std::string> resources;
+};
+struct ShowPartitions {
+  std::string table;
+};
+struct ShowDatabases {};
+struct CreateDatabase {
+  std::string database;
+  std::string comment;
+};
+struct DropDatabase {
+  std::string database;
+};
+struct Export {
+  std::string table;
+  std::string directory;
+};
+struct Import {
+  std::string directory;
+  std::vector<std::string> ddl;  // files and directories
+  std::string write_ids_file;
+  std::string txns;
+  std::vector<std::string> only;
+  std::string name;
+  std::string location;
+};
+struct UpgradeCheck {
+  std::string directory;
+  std::vector<std::string> only;
 };
 struct Read {
   std::string resource;  // DB.TABLE[/PART]
   bool row_ids = false;
   std::string where;
+  int64_t split_bytes = 0;  // print splits of this size instead of rows
+};
+struct ReadSplits {
+  bool row_ids = false;
 };
 struct Ingest {
   std::string resource;  // DB.TABLE[/PART]
@@ -147,6 +195,10 @@ struct Ingest {
   std::string stored_as = "orc";
   bool overwrite = false;
   std::vector<std::string> commit_every;  // rows or spans
+  int32_t batch_size = 0;
+  std::vector<std::string> merge_on;
+  std::string when_matched = "update";
+  std::string when_not_matched;
   std::string source;
   std::string format;  // empty: detect
   std::string delimiter;
@@ -207,6 +259,18 @@ using Command = std::variant<Status,
                              RegisterTable,
                              SetProperties,
                              DropTable,
+                             RenameTable,
+                             AlterTable,
+                             AddPartitions,
+                             DropPartitions,
+                             ShowPartitions,
+                             ShowDatabases,
+                             CreateDatabase,
+                             DropDatabase,
+                             Export,
+                             Import,
+                             UpgradeCheck,
+                             ReadSplits,
                              Read,
                              Ingest,
                              Load,

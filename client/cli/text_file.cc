@@ -22,7 +22,9 @@ absl::Status CannotRead(const std::string& path, int error) {
   return MakeError(ErrorReason::kInvalidRequest, text, {{"path", path}});
 }
 
-absl::StatusOr<std::string> ReadAll(const std::string& path, int file) {
+absl::StatusOr<std::string> ReadAll(const std::string& path,
+                                    int file,
+                                    const std::string& expected) {
   std::string text;
   char buffer[64 * 1024];
   while (true) {
@@ -31,14 +33,14 @@ absl::StatusOr<std::string> ReadAll(const std::string& path, int file) {
     if (got < 0) return CannotRead(path, errno);
     if (got == 0 && text.empty()) {
       return MakeError(ErrorReason::kInvalidRequest,
-                       Printable(path) + " is empty: expected CREATE TABLE",
+                       Printable(path) + " is empty: expected " + expected,
                        {{"path", path}});
     }
     if (got == 0) return text;
     text.append(buffer, static_cast<size_t>(got));
     if (text.size() > kLargest) {
       return MakeError(ErrorReason::kInvalidRequest,
-                       Printable(path) + " is larger than 16 MiB: not a DDL text",
+                       Printable(path) + " is larger than 16 MiB: expected " + expected,
                        {{"path", path}});
     }
   }
@@ -46,11 +48,11 @@ absl::StatusOr<std::string> ReadAll(const std::string& path, int file) {
 
 }  // namespace
 
-absl::StatusOr<std::string> ReadTextFile(const std::string& path) {
-  if (path == "-") return ReadAll("standard input", STDIN_FILENO);
+absl::StatusOr<std::string> ReadTextFile(const std::string& path, const std::string& expected) {
+  if (path == "-") return ReadAll("standard input", STDIN_FILENO, expected);
   const int file = open(path.c_str(), O_RDONLY | O_CLOEXEC);
   if (file < 0) return CannotRead(path, errno);
-  absl::StatusOr<std::string> text = ReadAll(path, file);
+  absl::StatusOr<std::string> text = ReadAll(path, file, expected);
   close(file);
   return text;
 }

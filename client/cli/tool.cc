@@ -16,6 +16,8 @@ namespace {
 // "cannot …": commands are verbs, but for a few.
 std::string Deed(const std::string& words) {
   if (words == "compact-dir") return "compact the directory";
+  if (words == "read-splits") return "read the splits";
+  if (words == "upgrade-check") return "check the warehouse";
   if (words == "trash list") return "list the trash";
   if (words == "trash restore") return "restore from the trash";
   return words == "status" ? "show the status" : words == "orc" ? "show the ORC file" : words;

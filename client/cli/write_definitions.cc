@@ -38,6 +38,28 @@ std::string CheckSourceName(const std::string& name) {
   return valid ? "" : "it needs 1 to 100 ASCII characters without spaces or =";
 }
 
+void AddMergeOptions(CLI::App& command, Ingest& options) {
+  auto* merge =
+      command
+          .add_option(
+              "--merge-on", options.merge_on, "MERGE by these key columns instead of appending")
+          ->type_name("A,B")
+          ->delimiter(',')
+          ->allow_extra_args(false)
+          ->excludes("--overwrite", "--batch-size");
+  command.add_option("--when-matched", options.when_matched, "default: update")
+      ->type_name("ACTION")
+      ->transform(CLI::IsMember({"update", "delete", "ignore"}, CLI::ignore_case))
+      ->needs(merge);
+  command
+      .add_option("--when-not-matched",
+                  options.when_not_matched,
+                  "default: insert, or ignore when deleting")
+      ->type_name("ACTION")
+      ->transform(CLI::IsMember({"insert", "ignore"}, CLI::ignore_case))
+      ->needs(merge);
+}
+
 void AddIngestOptions(CLI::App& command, Draft<Ingest>& draft) {
   Ingest& options = draft.options;
   command.add_option("resource", options.resource, "DB.TABLE or DB.TABLE/PARTITION")->required();
@@ -72,6 +94,14 @@ void AddIngestOptions(CLI::App& command, Draft<Ingest>& draft) {
       ->type_name("NAME")
       ->check(CheckSourceName)
       ->excludes(overwrite);
+  command
+      .add_option("--batch-size",
+                  options.batch_size,
+                  "transactions that share one delta; default: as many as fit into 20 seconds")
+      ->type_name("N")
+      ->check(CLI::Range(1, 1000).description(""))
+      ->needs("--commit-every");
+  AddMergeOptions(command, options);
   AddInputOptions(command, options);
 }
 
@@ -84,6 +114,7 @@ void DefineWrites(CLI::App& app, const Choose& choose) {
               "Adds rows from CSV, TSV, JSON lines, Parquet, ORC or Avro.\n\nExamples:\n"
               "  skepctl ingest sales.orders orders.csv --create --partitioned-by order_date\n"
               "  skepctl ingest sales.orders *.parquet --overwrite\n"
+              "  skepctl ingest sales.orders changes.csv --merge-on order_id\n"
               "  tail -n +1 -f clicks.jsonl | skepctl ingest web.clicks --commit-every 5s "
               "--source clicks\n",
               AddIngestOptions);

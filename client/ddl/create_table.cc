@@ -159,8 +159,10 @@ class Parser {
       SKEP_RETURN_IF_ERROR(tokens_.ExpectSymbol('('));
       do {
         SKEP_ASSIGN_OR_RETURN(std::string name, tokens_.ExpectName("a column name"));
+        std::string& order = result_.bucketing.sort_order;
+        order += (order.empty() ? "" : ",") + name;
         result_.bucketing.sorted_by.push_back(std::move(name));
-        if (!tokens_.TryWords({"ASC"})) tokens_.TryWords({"DESC"});
+        if (!tokens_.TryWords({"ASC"}) && tokens_.TryWords({"DESC"})) order += " DESC";
         if (tokens_.TryWords({"NULLS"}) && !tokens_.TryWords({"FIRST"})) {
           SKEP_RETURN_IF_ERROR(tokens_.ExpectWords({"LAST"}));
         }
@@ -304,12 +306,11 @@ bool CreateTable::transactional() const {
 
 Properties CreateTable::RegistryProperties() const {
   Properties all = properties;
+  if (!bucketing.sorted_by.empty()) all.emplace(kSortedByProperty, bucketing.sort_order);
   if (kind() == TableKind::kFullAcid) return all;
   all.insert(serde_properties.begin(), serde_properties.end());
   if (!serde.empty()) all.emplace(kSerdeProperty, serde);
   if (format == FileFormat::kOther) all.emplace(kInputFormatProperty, format_words);
-  if (!bucketing.sorted_by.empty())
-    all.emplace(kSortedByProperty, JoinText(bucketing.sorted_by, ","));
   if (external) all["EXTERNAL"] = "TRUE";
   return all;
 }

@@ -16,6 +16,7 @@ struct CreateTable {
   struct Bucketing {
     std::vector<std::string> columns;  // lower case
     std::vector<std::string> sorted_by;
+    std::string sort_order;  // the same with directions: "a,b DESC"
     int bucket_count = 0;  // 0: not bucketed
   };
 

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include <absl/strings/ascii.h>
@@ -163,22 +164,48 @@ std::string StatementLines(const std::vector<std::string_view>& lines,
   return JoinText(result, "\n");
 }
 
+std::string PlainTextOf(std::string_view transcript) {
+  std::string text = RemoveColors(DecodeTranscript(std::string(transcript)));
+  if (text.find('\n') == std::string::npos) std::ranges::replace(text, '\r', '\n');
+  return text;
+}
+
+// Returns nullptr unless a CREATE statement starts on the line.
+const LineFrame* FrameOfStatement(std::string_view line) {
+  for (const LineFrame& frame : kLineFrames) {
+    const std::optional<std::string> row = RemoveFrame(line, frame);
+    if (row && AsciiEqualsIgnoreCase(TrimLine(*row).substr(0, 7), "CREATE ")) return &frame;
+  }
+  return nullptr;
+}
+
 }  // namespace
 
 std::string ExtractStatement(std::string_view transcript) {
-  std::string text = RemoveColors(DecodeTranscript(std::string(transcript)));
-  if (text.find('\n') == std::string::npos) std::ranges::replace(text, '\r', '\n');
+  const std::string text = PlainTextOf(transcript);
   const std::vector<std::string_view> lines = SplitText(text, '\n');
   for (size_t i = 0; i < lines.size(); ++i) {
-    for (const LineFrame& frame : kLineFrames) {
-      const std::optional<std::string> row = RemoveFrame(lines[i], frame);
-      if (row && AsciiEqualsIgnoreCase(TrimLine(*row).substr(0, 7), "CREATE ")) {
-        return StatementLines(lines, i, frame);
-      }
-    }
+    if (const LineFrame* frame = FrameOfStatement(lines[i]))
+      return StatementLines(lines, i, *frame);
   }
   const std::string rows = JsonResultRows(lines);
   return rows.empty() ? text : rows;
+}
+
+std::vector<std::string> SplitStatements(std::string_view transcript) {
+  const std::string text = PlainTextOf(transcript);
+  std::vector<std::string> parts(1);
+  bool started = false;
+  size_t number = 0;
+  for (const std::string_view line : SplitText(text, '\n')) {
+    if (FrameOfStatement(line) != nullptr && std::exchange(started, true)) {
+      parts.emplace_back(number, '\n');
+    }
+    parts.back().append(line).push_back('\n');
+    ++number;
+  }
+  if (!text.ends_with('\n') && !parts.back().empty()) parts.back().pop_back();
+  return parts;
 }
 
 }  // namespace skep::ddl

@@ -2,6 +2,7 @@
 
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace skep::ddl {
 
@@ -9,5 +10,8 @@ namespace skep::ddl {
 // its output formats, prompts and log lines, and a byte order mark; converts UTF-16 to UTF-8. Plain
 // SQL is unchanged. Line numbers are preserved, except for JSON.
 std::string ExtractStatement(std::string_view transcript);
+
+// Cuts a text before each CREATE statement but the first. Each part keeps its line numbers.
+std::vector<std::string> SplitStatements(std::string_view transcript);
 
 }  // namespace skep::ddl

@@ -82,14 +82,14 @@ absl::StatusOr<std::vector<std::optional<size_t>>> MatchColumns(
     const std::string& name = target.columns[i].name;
     if (i < target.data_columns) {
       missing.push_back(name);
-    } else if (!target.fixed_partition) {
+    } else if (!target.fixed_partition && !target.merging) {
       return InputError(place,
                         fmt::format("the partition column `{0}` is missing; add it, or ingest into "
                                     "DB.TABLE/{0}=VALUE",
                                     name));
     }
   }
-  if (!missing.empty()) {
+  if (!missing.empty() && !target.merging) {
     options.on_warning(place +
                        ": missing columns are filled with NULL: " + JoinText(missing, ", "));
   }

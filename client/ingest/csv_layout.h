@@ -7,7 +7,7 @@
 
 #include <arrow/csv/options.h>
 
-#include "client/ingest/input_options.h"
+#include "skep/ingest.h"
 #include "storage/model/hive_type.h"
 
 namespace skep::ingest {

@@ -151,7 +151,15 @@ class CsvSource final : public RowSource {
     return rows_->Finish(std::ssize(lines_));
   }
 
-  std::string PlaceOf(int64_t row) const override { return Line(lines_.at(row)); }
+  RowPlaces Places() const override { return {input_->name() + ", line ", lines_}; }
+  std::vector<int> GivenColumns() const override {
+    std::vector<int> given;
+    for (const std::optional<size_t>& target : targets_) {
+      if (target) given.push_back(static_cast<int>(*target));
+    }
+    std::ranges::sort(given);
+    return given;
+  }
   int64_t bytes_read() const override { return input_->bytes_read(); }
 
  private:

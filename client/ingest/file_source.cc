@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <numeric>
 #include <utility>
 
 #include <arrow/api.h>
@@ -84,8 +85,17 @@ class FileSource final : public RowSource {
     return arrow::RecordBatch::Make(schema_, batch->num_rows(), std::move(arrays));
   }
 
-  std::string PlaceOf(int64_t row) const override {
-    return fmt::format("{}, row {}", name_, first_row_ + row + 1);
+  RowPlaces Places() const override {
+    RowPlaces places{name_ + ", row ", std::vector<int64_t>(next_row_ - first_row_)};
+    std::iota(places.numbers.begin(), places.numbers.end(), first_row_ + 1);
+    return places;
+  }
+  std::vector<int> GivenColumns() const override {
+    std::vector<int> given;
+    for (size_t i = 0; i < origins_.size(); ++i) {
+      if (origins_[i]) given.push_back(static_cast<int>(i));
+    }
+    return given;
   }
   int64_t bytes_read() const override { return 0; }
 
@@ -103,7 +113,7 @@ class FileSource final : public RowSource {
     auto array = origin->cast.Apply(batch.GetColumnByName(origin->name));
     if (array.ok()) return array;
     const int64_t row = ParseInt64(MetadataOf(array.status())["row"]).value_or(0);
-    return Annotate(array.status(), fmt::format("{}, column `{}`", PlaceOf(row), field.name()));
+    return Annotate(array.status(), fmt::format("{}, column `{}`", Places().Of(row), field.name()));
   }
 
   const std::string name_;

@@ -1,4 +1,4 @@
-#include "client/ingest/ingest.h"
+#include "skep/ingest.h"
 
 #include <algorithm>
 #include <memory>
@@ -10,31 +10,38 @@
 #include "client/ingest/column_names.h"
 #include "client/ingest/row_source.h"
 #include "client/ingest/source_position.h"
-#include "client/table/statement.h"
+#include "client/ingest/write_queue.h"
+#include "skep/stream_writer.h"
 #include "storage/base/counted.h"
-#include "storage/base/crc32c.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
-#include "storage/format/arrow_status.h"
+#include "storage/fs/posix_file_system.h"
 #include "storage/model/errors.h"
 
 namespace skep::ingest {
 namespace {
 
-// How long a killed ingest keeps its successor waiting for the source's lock.
-constexpr std::chrono::seconds kSourceLease{15};
-
 class Ingester {
  public:
-  Ingester(client::Session& session,
-           fs::FileSystem& fs,
-           const Clock& clock,
-           const IngestOptions& options)
-      : session_(session), fs_(fs), clock_(clock), options_(options) {}
+  Ingester(client::Session& session, const IngestOptions& options)
+      : session_(session), options_(options) {}
 
   const IngestProgress& progress() const { return progress_; }
 
   absl::Status Run() {
+    const absl::Status read = ReadInputs();
+    // The transactions before a bad value still commit, and a write error came first.
+    const absl::Status written = writes_ != nullptr ? writes_->Finish() : absl::OkStatus();
+    CountCommits();
+    return written.ok() ? read : written;
+  }
+
+ private:
+  absl::Status ReadInputs() {
+    if (options_.merge && (options_.overwrite || !options_.partition.empty())) {
+      return InputError(options_.table.ToString(),
+                        "a merge works on the whole table, and cannot overwrite");
+    }
     SKEP_RETURN_IF_ERROR(FindTable());
     for (const std::string& path : options_.inputs) {
       if (path == "-") continue;
@@ -50,10 +57,11 @@ class Ingester {
     return Commit();
   }
 
- private:
   absl::Status SetTarget(const std::vector<client::ColumnSpec>& columns,
                          const std::vector<client::ColumnSpec>& partition_columns) {
-    target_ = {.data_columns = columns.size(), .fixed_partition = !options_.partition.empty()};
+    target_ = {.data_columns = columns.size(),
+               .fixed_partition = !options_.partition.empty(),
+               .merging = options_.merge.has_value()};
     for (const auto* specs : {&columns, &partition_columns}) {
       for (const client::ColumnSpec& spec : *specs) {
         SKEP_ASSIGN_OR_RETURN(HiveType type, ParseStoredType(spec.type));
@@ -73,9 +81,9 @@ class Ingester {
                        MetadataOf(table.status()));
     }
     SKEP_RETURN_IF_ERROR(table.status());
-    if (!options_.source.empty()) {
-      SKEP_ASSIGN_OR_RETURN(committed_, SourcePosition::Read(table->properties, options_.source));
-    }
+    const auto stored = table->properties.find(client::SourcePositionKey(options_.source));
+    if (stored != table->properties.end()) stored_position_ = stored->second;
+    SKEP_ASSIGN_OR_RETURN(committed_, SourcePosition::Parse(stored_position_, options_.source));
     return SetTarget(table->columns, table->partition_columns);
   }
 
@@ -128,120 +136,75 @@ class Ingester {
     while (true) {
       const bool skipping = position_.rows < committed_.rows;
       const int64_t room =
-          skipping ? committed_.rows - position_.rows : options_.commit_rows - open_rows();
+          skipping ? committed_.rows - position_.rows : options_.commit_rows - open_rows_;
       SKEP_ASSIGN_OR_RETURN(const format::BatchPtr batch,
                             source_->Next(std::min(room, format::kReadBatchRows)));
       if (batch == nullptr) return absl::OkStatus();
-      if (batch->num_rows() > 0) SKEP_RETURN_IF_ERROR(skipping ? Skip(*batch) : Write(batch));
-      const bool due =
-          options_.commit_interval && clock_.MonoNow() >= opened_ + *options_.commit_interval;
-      if (due || open_rows() >= options_.commit_rows) SKEP_RETURN_IF_ERROR(Commit());
+      if (batch->num_rows() > 0) {
+        SKEP_RETURN_IF_ERROR(skipping ? Skip(*batch) : Write(batch));
+      } else if (writes_ != nullptr) {
+        SKEP_RETURN_IF_ERROR(writes_->Idle());
+      }
+      const bool due = options_.commit_interval &&
+                       std::chrono::steady_clock::now() >= opened_ + *options_.commit_interval;
+      if (due || open_rows_ >= options_.commit_rows) SKEP_RETURN_IF_ERROR(Commit());
+      CountCommits();
       progress_.bytes_read = earlier_bytes + source_->bytes_read();
       SKEP_RETURN_IF_ERROR(options_.on_progress(progress_));
     }
   }
 
-  int64_t open_rows() const { return progress_.rows - progress_.committed_rows; }
+  void CountCommits() {
+    if (writes_ == nullptr) return;
+    const WriteQueue::Committed committed = writes_->committed();
+    progress_.committed_rows = committed.rows;
+    progress_.transactions = committed.transactions;
+    progress_.merged = committed.merged;
+  }
 
   absl::Status Skip(const arrow::RecordBatch& batch) {
     position_.Advance(batch, target_.columns);
     progress_.skipped_rows = position_.rows;
     if (position_.first_row != committed_.first_row) return NotAReplay("its first row differs");
     if (position_.rows < committed_.rows || position_ == committed_) return absl::OkStatus();
-    return NotAReplay(source_->PlaceOf(batch.num_rows() - 1) + " differs");
+    return NotAReplay(source_->Places().Of(batch.num_rows() - 1) + " differs");
   }
 
-  absl::Status Write(format::BatchPtr batch) {
-    if (open_rows() == 0) SKEP_RETURN_IF_ERROR(Begin());
+  absl::Status Write(const format::BatchPtr& batch) {
+    if (open_rows_ == 0) opened_ = std::chrono::steady_clock::now();
     position_.Advance(*batch, target_.columns);
     progress_.rows += batch->num_rows();
-    if (options_.dry_run) return absl::OkStatus();
-    for (int i = batch->num_columns() - 1;
-         target_.fixed_partition && i >= static_cast<int>(target_.data_columns);
-         --i) {
-      if (batch->column(i)->null_count() < batch->num_rows()) continue;
-      SKEP_ASSIGN_OR_RETURN(batch, format::FromArrow(batch->RemoveColumn(i)));
+    open_rows_ += batch->num_rows();
+    if (writes_ == nullptr) {
+      if (!options_.dry_run) SKEP_RETURN_IF_ERROR(CreateTableIfPending());
+      SKEP_ASSIGN_OR_RETURN(auto sink, OpenRowSink(session_, options_, target_, stored_position_));
+      writes_ = std::make_unique<WriteQueue>(std::move(sink));
     }
-    absl::Status status = target_.fixed_partition
-                              ? statement_->InsertInto(options_.partition, *batch)
-                              : statement_->Insert(*batch);
-    if (status.ok()) return status;
-    const int64_t row = ParseInt64(MetadataOf(status)["row"]).value_or(-1);
-    return row < 0 || row >= batch->num_rows() ? status : Annotate(status, source_->PlaceOf(row));
-  }
-
-  absl::Status Begin() {
-    opened_ = clock_.MonoNow();
-    if (options_.dry_run) return absl::OkStatus();
-    SKEP_RETURN_IF_ERROR(CreateTableIfPending());
-    client::BeginOptions begin{.agent = "skepctl ingest"};
-    if (!options_.source.empty()) {
-      // An advisory lock, on a database name that stands for the source.
-      const uint32_t id = Crc32c(options_.table.ToString() + "/" + options_.source);
-      begin.locks = {{fmt::format("skep_ingest_{:08x}", id), "", "", client::LockMode::kExclusive}};
-      begin.lease = kSourceLease;
-    }
-    SKEP_ASSIGN_OR_RETURN(transaction_, session_.Begin(begin));
-    if (!options_.source.empty()) SKEP_RETURN_IF_ERROR(CheckPositionUnchanged());
-    const auto kind =
-        options_.overwrite ? client::WriteKind::kOverwrite : client::WriteKind::kInsert;
-    SKEP_ASSIGN_OR_RETURN(statement_,
-                          client::Statement::Open(transaction_->core(), fs_, options_.table, kind));
-    return absl::OkStatus();
-  }
-
-  absl::Status CheckPositionUnchanged() const {
-    SKEP_ASSIGN_OR_RETURN(const client::TableDescription table, session_.GetTable(options_.table));
-    SKEP_ASSIGN_OR_RETURN(const SourcePosition stored,
-                          SourcePosition::Read(table.properties, options_.source));
-    if (stored == committed_) return absl::OkStatus();
-    return MakeError(ErrorReason::kWriteConflict,
-                     fmt::format("another ingest has moved source {} from row {} to row {}",
-                                 options_.source,
-                                 committed_.rows,
-                                 stored.rows),
-                     {{"table", options_.table.ToString()}});
+    return writes_->Write({batch, source_->Places(), source_->GivenColumns()});
   }
 
   absl::Status Commit() {
-    if (open_rows() == 0) return absl::OkStatus();
-    if (!options_.dry_run) {
-      SKEP_RETURN_IF_ERROR(statement_->Finish().status());
-      statement_.reset();
-      if (!options_.source.empty()) {
-        SKEP_RETURN_IF_ERROR(transaction_->SetCommitProperty(
-            options_.table, SourcePosition::PropertyKey(options_.source), position_.ToString()));
-      }
-      SKEP_RETURN_IF_ERROR(transaction_->Commit());
-    }
-    committed_ = position_;
-    progress_.committed_rows = progress_.rows;
-    ++progress_.transactions;
-    return absl::OkStatus();
+    if (open_rows_ == 0) return absl::OkStatus();
+    return writes_->Commit(std::exchange(open_rows_, 0), position_.ToString());
   }
 
   client::Session& session_;
-  fs::FileSystem& fs_;
-  const Clock& clock_;
+  fs::PosixFileSystem fs_;
   const IngestOptions& options_;
   Target target_;
   std::optional<client::TableSpec> pending_table_;
   std::unique_ptr<RowSource> source_;
-  std::unique_ptr<client::Transaction> transaction_;
-  std::unique_ptr<client::Statement> statement_;  // removes its files before the transaction aborts
-  MonoTime opened_;
-  SourcePosition position_;   // of the rows read
-  SourcePosition committed_;  // of the rows in the table
+  std::unique_ptr<WriteQueue> writes_;
+  std::chrono::steady_clock::time_point opened_;
+  int64_t open_rows_ = 0;
+  std::string stored_position_;  // at the start
+  SourcePosition committed_;     // the same, parsed
+  SourcePosition position_;      // of the rows read
   IngestProgress progress_;
 };
 
-}  // namespace
-
-absl::StatusOr<IngestProgress> Ingest(client::Session& session,
-                                      fs::FileSystem& fs,
-                                      const Clock& clock,
-                                      const IngestOptions& options) {
-  Ingester ingester(session, fs, clock, options);
+absl::StatusOr<IngestProgress> RunIngest(client::Session& session, const IngestOptions& options) {
+  Ingester ingester(session, options);
   const absl::Status status = ingester.Run();
   if (status.ok()) return ingester.progress();
   const int64_t committed = options.dry_run ? 0 : ingester.progress().committed_rows;
@@ -260,4 +223,10 @@ absl::StatusOr<IngestProgress> Ingest(client::Session& session,
   return annotated;
 }
 
+}  // namespace
 }  // namespace skep::ingest
+
+absl::StatusOr<skep::ingest::IngestProgress> skep::client::Session::Ingest(
+    const ingest::IngestOptions& options) {
+  return ingest::RunIngest(*this, options);
+}

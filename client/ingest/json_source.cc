@@ -44,6 +44,7 @@ class JsonSource final : public RowSource {
 
   absl::Status Start(const Target& target) override {
     columns_ = target.columns;
+    merging_ = target.merging;
     rows_.emplace(columns_);
     SKEP_RETURN_IF_ERROR(input_->FillSample(kConventionSampleBytes, 1));
     std::vector<std::string> names;  // one per column; unknown keys are reported with their line
@@ -84,7 +85,8 @@ class JsonSource final : public RowSource {
     return rows_->Finish(std::ssize(lines_));
   }
 
-  std::string PlaceOf(int64_t row) const override { return Line(lines_.at(row)); }
+  RowPlaces Places() const override { return {input_->name() + ", line ", lines_}; }
+  std::vector<int> GivenColumns() const override { return given_; }
   int64_t bytes_read() const override { return input_->bytes_read(); }
 
  private:
@@ -179,6 +181,19 @@ class JsonSource final : public RowSource {
     return index;
   }
 
+  // A missing key could mean null or unchanged.
+  absl::Status CheckSameKeys() {
+    std::vector<int> given;
+    for (size_t i = 0; i < columns_.size(); ++i) {
+      if (rows_->column(i).length() > std::ssize(lines_)) given.push_back(static_cast<int>(i));
+    }
+    if (given_.empty()) given_ = given;
+    if (!given.empty() && given == given_) return absl::OkStatus();
+    return InputError(Line(line_),
+                      "its keys differ from those of the first object; in a merge, every object "
+                      "needs the same keys, with null where there is no value");
+  }
+
   absl::Status AppendLine(std::string_view text) {
     SKEP_ASSIGN_OR_RETURN(const JsonValue object, ParseLine(text, line_));
     for (const JsonValue& member : object.children) {
@@ -193,6 +208,7 @@ class JsonSource final : public RowSource {
       if (status.ok()) continue;
       return Annotate(status, fmt::format("{}, column `{}`", Line(line_), columns_[*index].name));
     }
+    if (merging_) SKEP_RETURN_IF_ERROR(CheckSameKeys());
     lines_.push_back(line_);
     return absl::OkStatus();
   }
@@ -202,7 +218,9 @@ class JsonSource final : public RowSource {
   ValueParser values_;
   std::vector<Column> columns_;
   std::map<std::string, size_t> columns_by_key_;
-  int64_t line_ = 0;  // the last one consumed
+  bool merging_ = false;
+  std::vector<int> given_;  // by the first object
+  int64_t line_ = 0;        // the last one consumed
   std::optional<format::BatchBuilder> rows_;
   std::vector<int64_t> lines_;  // by row of the batch
 };

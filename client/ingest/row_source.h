@@ -8,8 +8,8 @@
 
 #include <absl/status/statusor.h>
 
-#include "client/ingest/input_options.h"
 #include "client/ingest/text_input.h"
+#include "skep/ingest.h"
 #include "storage/format/data_format.h"
 
 namespace skep::ingest {
@@ -22,6 +22,16 @@ struct Target {
   std::vector<Column> columns;   // the table's, then its partition columns
   size_t data_columns = 0;       // how many come before the partition columns
   bool fixed_partition = false;  // the input does not need the partition columns
+  // A column that the input lacks keeps its values, so all rows must have the same columns.
+  bool merging = false;
+};
+
+// Where the rows of a batch came from.
+struct RowPlaces {
+  std::string prefix;  // "orders.csv, line "
+  std::vector<int64_t> numbers;
+
+  std::string Of(int64_t row) const { return prefix + std::to_string(numbers.at(row)); }
 };
 
 // The rows of one input. Errors in it are kInvalidRequest or kValueOutOfRange and name the place.
@@ -37,8 +47,10 @@ class RowSource {
   // At most `max_rows` rows with all of the target's columns; nullptr at the end. A batch is empty
   // if a pipe has nothing to read yet.
   virtual absl::StatusOr<format::BatchPtr> Next(int64_t max_rows) = 0;
-  // Where a row of the last batch came from: "orders.csv, line 7".
-  virtual std::string PlaceOf(int64_t row) const = 0;
+  // Of the last batch.
+  virtual RowPlaces Places() const = 0;
+  // When merging, after the first row: the target's columns that the input has, ascending.
+  virtual std::vector<int> GivenColumns() const = 0;
   // 0 if it is not known.
   virtual int64_t bytes_read() const = 0;
 };

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "client/ingest/input_errors.h"
+#include "skep/stream_writer.h"
 #include "storage/base/crc32c.h"
 #include "storage/format/value_text.h"
 #include "storage/format/vocabulary.h"
@@ -28,19 +29,18 @@ uint32_t RowChecksum(const arrow::RecordBatch& batch,
 
 }  // namespace
 
-absl::StatusOr<SourcePosition> SourcePosition::Read(
-    const std::map<std::string, std::string>& properties, const std::string& source) {
+absl::StatusOr<SourcePosition> SourcePosition::Parse(const std::string& text,
+                                                     const std::string& source) {
   SourcePosition position;
-  const auto property = properties.find(PropertyKey(source));
-  if (property == properties.end()) return position;
-  std::istringstream text(property->second);
-  if (text >> position.rows >> std::hex >> position.first_row >> position.last_row &&
+  if (text.empty()) return position;
+  std::istringstream fields(text);
+  if (fields >> position.rows >> std::hex >> position.first_row >> position.last_row &&
       position.rows > 0) {
     return position;
   }
-  return InputError("table property " + property->first,
-                    format::QuotedValue(property->second) +
-                        " is not a source position; unset it to ingest from the start");
+  return InputError(
+      "table property " + client::SourcePositionKey(source),
+      format::QuotedValue(text) + " is not a source position; unset it to ingest from the start");
 }
 
 std::string SourcePosition::ToString() const {

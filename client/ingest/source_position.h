@@ -1,7 +1,6 @@
 #pragma once
 
 #include <cstdint>
-#include <map>
 #include <string>
 
 #include <absl/status/statusor.h>
@@ -18,10 +17,8 @@ struct SourcePosition {
   uint32_t first_row = 0;
   uint32_t last_row = 0;
 
-  static std::string PropertyKey(const std::string& source) { return "_meta.ingest." + source; }
-  // The start if the property is absent. Errors: kInvalidRequest.
-  static absl::StatusOr<SourcePosition> Read(const std::map<std::string, std::string>& properties,
-                                             const std::string& source);
+  // The start if `text` is empty. Errors: kInvalidRequest.
+  static absl::StatusOr<SourcePosition> Parse(const std::string& text, const std::string& source);
 
   std::string ToString() const;
   // `batch` must have rows.

@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "client/ingest/input_options.h"
+#include "skep/ingest.h"
 #include "storage/format/temporal.h"
 
 namespace skep::ingest {

@@ -6,7 +6,7 @@
 
 #include <absl/status/statusor.h>
 
-#include "client/ingest/input_options.h"
+#include "skep/ingest.h"
 #include "storage/format/column_builder.h"
 #include "storage/format/text/json_value.h"
 

@@ -158,12 +158,8 @@ absl::Status RemoteTransaction::CommitOnce(MonoTime deadline) {
         write->set_operation(wire::ToProto(op));
       }
     }
-    for (const auto& [key, value] : commit_properties_) {
-      v1::CommitProperty* property = request.add_properties();
-      wire::ToProto(key.first, property->mutable_table());
-      property->set_key(key.second);
-      property->set_value(value);
-    }
+    for (const auto& [key, property] : commit_properties_) *request.add_properties() = property;
+    for (const auto& alteration : alterations_) *request.add_alterations() = alteration;
   }
   absl::Status status = session_->caller().Call(std::move(request), deadline).status();
   if (status.ok() || ReasonOf(status) == ErrorReason::kTxnAlreadyCommitted) {
@@ -257,6 +253,18 @@ absl::Status RemoteTransaction::Abort(milliseconds deadline) {
                   "transaction " + id().ToString() +
                       " is given up, but the server was not told; its lease of " +
                       std::to_string(lease_->timeout().count()) + " ms ends it");
+}
+
+void RemoteTransaction::AbortBatch(std::span<const std::shared_ptr<RemoteTransaction>> batch) {
+  if (batch.empty()) return;
+  v1::AbortTransactionsRequest request;
+  for (const auto& txn : batch) {
+    request.add_txn_ids(txn->id().value());
+    txn->End(Phase::kAborted, AbortedBy(txn->id(), AbortCauseName(AbortCause::kUser)));
+  }
+  SessionImpl& session = *batch.front()->session_;
+  const MonoTime deadline = session.clock().MonoNow() + kAbandonDeadline;
+  session.caller().Call(std::move(request), deadline).IgnoreError();
 }
 
 void RemoteTransaction::Abandon() {

@@ -4,6 +4,7 @@
 #include <memory>
 #include <optional>
 #include <set>
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
@@ -13,6 +14,7 @@
 
 #include "client/session/lease.h"
 #include "client/session/session_impl.h"
+#include "client/session/table_alteration.h"
 #include "client/session/transaction_core.h"
 #include "client/session/write_set.h"
 #include "skep/transaction.h"
@@ -28,6 +30,16 @@ class RemoteTransaction final : public TransactionCore {
   // one, if there is one, ends by its lease.
   static absl::StatusOr<std::shared_ptr<RemoteTransaction>> Begin(
       std::shared_ptr<SessionImpl> session, const BeginOptions& options);
+  // Opens `count` that insert into `table` under consecutive write ids. They take no locks: the
+  // caller must hold one on the table for as long as they are open.
+  using Batch = std::vector<std::shared_ptr<RemoteTransaction>>;
+  static absl::StatusOr<Batch> BeginBatch(const std::shared_ptr<SessionImpl>& session,
+                                          const BeginOptions& options,
+                                          const TableInfo& table,
+                                          int32_t count,
+                                          WriteId* first_write_id);
+  // With one call. If that fails, their leases end them.
+  static void AbortBatch(std::span<const std::shared_ptr<RemoteTransaction>> batch);
   ~RemoteTransaction() override;
 
   // ---- the handle's part ----
@@ -43,7 +55,9 @@ class RemoteTransaction final : public TransactionCore {
   absl::Status DropTable(const TableName& table, const LockOptions& options);
   absl::Status SetCommitProperty(const TableName& table,
                                  const std::string& key,
-                                 const std::string& value);
+                                 const std::string& value,
+                                 const std::optional<std::string>& expected);
+  void AlterAtCommit(const TableAlteration& alteration);
   // The handle is going: aborts what is open.
   void Abandon();
 
@@ -75,7 +89,8 @@ class RemoteTransaction final : public TransactionCore {
   static absl::StatusOr<std::shared_ptr<RemoteTransaction>> Open(
       std::shared_ptr<SessionImpl> session,
       v1::OpenTransactionsRequest request,
-      TransactionMode mode);
+      TransactionMode mode,
+      Batch* others = nullptr);
   static absl::StatusOr<std::shared_ptr<RemoteTransaction>> Adopt(
       std::shared_ptr<SessionImpl> session,
       const v1::OpenTransactionsResponse& opened,
@@ -124,8 +139,9 @@ class RemoteTransaction final : public TransactionCore {
   CommitSeq snapshot_ ABSL_GUARDED_BY(mutex_);
   bool refresh_in_doubt_ ABSL_GUARDED_BY(mutex_) = false;  // one had no answer: it may have moved
   WriteSet write_set_ ABSL_GUARDED_BY(mutex_);
-  std::map<std::pair<TableName, std::string>, std::string> commit_properties_
+  std::map<std::pair<TableName, std::string>, v1::CommitProperty> commit_properties_
       ABSL_GUARDED_BY(mutex_);
+  std::vector<v1::TableAlteration> alterations_ ABSL_GUARDED_BY(mutex_);
   // Answers that cannot change while the snapshot stays.
   std::map<TableName, TableInfo> tables_ ABSL_GUARDED_BY(mutex_);
   std::map<TableName, WriteIdSnapshot> lists_ ABSL_GUARDED_BY(mutex_);

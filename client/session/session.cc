@@ -5,16 +5,16 @@
 #include <algorithm>
 #include <utility>
 
+#include "client/session/check_text.h"
+#include "client/session/event_watch.h"
+#include "client/session/json_calls.h"
 #include "client/session/remote_transaction.h"
 #include "client/session/session_impl.h"
-#include "client/session/table_wire.h"
 #include "proto/wire/base_wire.h"
 #include "proto/wire/enums_wire.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/model/errors.h"
-#include "storage/model/storage_properties.h"
-#include "storage/model/table.h"
 
 namespace skep::client {
 namespace {
@@ -28,13 +28,6 @@ std::string ThisHost() {
   char name[256] = {};
   if (gethostname(name, sizeof(name) - 1) != 0) return "unknown";
   return name;
-}
-
-absl::Status CheckText(std::string_view field, const std::string& text) {
-  if (IsValidUtf8(text)) return absl::OkStatus();
-  return MakeError(ErrorReason::kInvalidRequest,
-                   std::string(field) + " is not valid UTF-8: " + Printable(text),
-                   {{"field", std::string(field)}});
 }
 
 absl::Status CheckOptions(const SessionOptions& options) {
@@ -54,20 +47,6 @@ absl::Status CheckOptions(const SessionOptions& options) {
         ErrorReason::kInvalidRequest,
         "deadlines and pauses must be above zero, growth at least 1, jitter between 0 and 1",
         {{"field", "retry"}});
-  }
-  return absl::OkStatus();
-}
-
-absl::Status AddColumns(const std::vector<ColumnSpec>& specs,
-                        google::protobuf::RepeatedPtrField<v1::Column>* columns) {
-  for (const ColumnSpec& spec : specs) {
-    SKEP_RETURN_IF_ERROR(CheckText("a column's name", spec.name));
-    SKEP_RETURN_IF_ERROR(CheckText("a column's type", spec.type));
-    SKEP_RETURN_IF_ERROR(CheckText("a column's comment", spec.comment));
-    v1::Column* column = columns->Add();
-    column->set_name(spec.name);
-    column->set_type(spec.type);
-    column->set_comment(spec.comment);
   }
   return absl::OkStatus();
 }
@@ -136,40 +115,6 @@ absl::StatusOr<std::unique_ptr<Transaction>> Session::Begin(const BeginOptions& 
   return std::make_unique<Transaction>(std::move(txn));
 }
 
-absl::StatusOr<TableDescription> Session::CreateTable(const TableSpec& spec) {
-  SKEP_RETURN_IF_ERROR(CheckText("the location", spec.location));
-  SKEP_ASSIGN_OR_RETURN(FileFormat format, ParseFileFormat(spec.format));
-  v1::CreateTableRequest request;
-  wire::ToProto(spec.name, request.mutable_name());
-  SKEP_RETURN_IF_ERROR(AddColumns(spec.columns, request.mutable_columns()));
-  SKEP_RETURN_IF_ERROR(AddColumns(spec.partition_columns, request.mutable_partition_columns()));
-  request.set_format(wire::ToProto(format));
-  request.set_external(spec.external);
-  request.set_location(spec.location);
-  for (const auto& [key, value] : spec.properties) {
-    SKEP_RETURN_IF_ERROR(CheckText("a property's name", key));
-    SKEP_RETURN_IF_ERROR(CheckText("property " + key, value));
-    (*request.mutable_properties())[key] = value;
-  }
-  for (const std::string& column : spec.bucket_columns) {
-    SKEP_RETURN_IF_ERROR(CheckText("a bucket column", column));
-    request.mutable_bucketing()->add_columns(column);
-  }
-  if (spec.bucket_count != 0) {
-    request.mutable_bucketing()->set_count(spec.bucket_count);
-    request.mutable_properties()->insert({std::string(kBucketingVersionProperty), "2"});
-  }
-  SKEP_ASSIGN_OR_RETURN(v1::CreateTableResponse answer, impl_->Call(std::move(request)));
-  return TableDescriptionFromProto(answer.table());
-}
-
-absl::StatusOr<TableDescription> Session::GetTable(const TableName& name) {
-  v1::GetTableRequest request;
-  wire::ToProto(name, request.mutable_name());
-  SKEP_ASSIGN_OR_RETURN(v1::GetTableResponse answer, impl_->Call(std::move(request)));
-  return TableDescriptionFromProto(answer.table());
-}
-
 absl::StatusOr<EnqueuedCompaction> Session::EnqueueCompaction(const CompactionRequest& request) {
   SKEP_RETURN_IF_ERROR(CheckText("the partition", request.partition));
   SKEP_RETURN_IF_ERROR(CheckText("the pool", request.pool));
@@ -207,6 +152,25 @@ absl::StatusOr<CompactionStatus> Session::WaitForCompaction(CompactionId id,
     impl_->Sleep(std::min(pause, std::chrono::ceil<milliseconds>(until - now)));
     pause = std::min(pause * 2, kLongestCompactionPause);
   }
+}
+
+absl::Status Session::CancelCompaction(CompactionId id) {
+  v1::CancelCompactionRequest request;
+  request.set_compaction_id(id.value());
+  return impl_->Call(std::move(request)).status();
+}
+
+absl::StatusOr<std::string> Session::Call(const std::string& method, const std::string& request) {
+  return JsonCalls(*impl_).Call(method, request);
+}
+
+absl::StatusOr<std::string> Session::List(const std::string& method, const std::string& request) {
+  return JsonCalls(*impl_).List(method, request, 0);
+}
+
+absl::Status Session::WatchEvents(const std::string& request,
+                                  const std::function<bool(const std::string&)>& on_events) {
+  return client::WatchEvents(impl_->options().endpoint, request, on_events);
 }
 
 }  // namespace skep::client

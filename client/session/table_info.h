@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "skep/table.h"
 #include "storage/model/ids.h"
 #include "storage/model/names.h"
 #include "storage/model/table.h"
@@ -26,5 +27,7 @@ struct TableInfo {
 
   bool partitioned() const { return !schema.partition_columns.empty(); }
 };
+
+std::vector<ColumnSpec> ColumnSpecsOf(const std::vector<Column>& columns);
 
 }  // namespace skep::client

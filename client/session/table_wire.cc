@@ -6,17 +6,14 @@
 #include "storage/base/status_macros.h"
 
 namespace skep::client {
-namespace {
 
-std::vector<ColumnSpec> Describe(const std::vector<Column>& columns) {
+std::vector<ColumnSpec> ColumnSpecsOf(const std::vector<Column>& columns) {
   std::vector<ColumnSpec> specs;
   for (const Column& column : columns) {
     specs.push_back({column.name, column.type.ToString(), column.comment});
   }
   return specs;
 }
-
-}  // namespace
 
 absl::StatusOr<TableInfo> TableInfoFromProto(const v1::Table& from) {
   SKEP_ASSIGN_OR_RETURN(wire::TableView view, wire::FromProto(from));
@@ -41,8 +38,8 @@ absl::StatusOr<TableDescription> TableDescriptionFromProto(const v1::Table& from
   description.kind = TableKindName(info.kind);
   description.format = FileFormatName(info.format);
   description.location = info.location;
-  description.columns = Describe(info.schema.columns);
-  description.partition_columns = Describe(info.schema.partition_columns);
+  description.columns = ColumnSpecsOf(info.schema.columns);
+  description.partition_columns = ColumnSpecsOf(info.schema.partition_columns);
   description.properties = std::move(info.properties);
   description.bucket_columns = std::move(info.schema.bucketing.columns);
   description.bucket_count = info.schema.bucketing.count;

@@ -50,9 +50,18 @@ absl::Status Transaction::DropTable(const TableName& table, const LockOptions& o
 absl::Status Transaction::SetCommitProperty(const TableName& table,
                                             const std::string& key,
                                             const std::string& value) {
-  if (IsValidUtf8(key) && IsValidUtf8(value)) return impl_->SetCommitProperty(table, key, value);
-  return MakeError(
-      ErrorReason::kInvalidRequest, "a commit property is not valid UTF-8", {{"field", "key"}});
+  return impl_->SetCommitProperty(table, key, value, std::nullopt);
+}
+
+absl::Status Transaction::CompareAndSetCommitProperty(const TableName& table,
+                                                      const std::string& key,
+                                                      const std::string& expected,
+                                                      const std::string& value) {
+  return impl_->SetCommitProperty(table, key, value, expected);
+}
+
+void Transaction::AlterAtCommit(const TableAlteration& alteration) {
+  impl_->AlterAtCommit(alteration);
 }
 
 std::shared_ptr<TransactionCore> Transaction::core() const { return impl_; }

@@ -87,7 +87,8 @@ absl::StatusOr<std::shared_ptr<RemoteTransaction>> RemoteTransaction::Begin(
 absl::StatusOr<std::shared_ptr<RemoteTransaction>> RemoteTransaction::Open(
     std::shared_ptr<SessionImpl> session,
     v1::OpenTransactionsRequest request,
-    TransactionMode mode) {
+    TransactionMode mode,
+    Batch* others) {
   const MonoTime deadline = session->CallDeadline();
   while (true) {
     // The first attempt may be the one that opened it: the lease counts from there.
@@ -100,8 +101,50 @@ absl::StatusOr<std::shared_ptr<RemoteTransaction>> RemoteTransaction::Open(
       continue;
     }
     if (!opened.ok()) return opened.status();
+    for (int64_t i = 1; others != nullptr && i < request.count(); ++i) {
+      v1::OpenTransactionsResponse other = *opened;
+      other.set_first_txn_id(opened->first_txn_id() + i);
+      SKEP_ASSIGN_OR_RETURN(others->emplace_back(), Adopt(session, other, sent, mode));
+    }
     return Adopt(std::move(session), *opened, sent, mode);
   }
+}
+
+absl::StatusOr<RemoteTransaction::Batch> RemoteTransaction::BeginBatch(
+    const std::shared_ptr<SessionImpl>& session,
+    const BeginOptions& options,
+    const TableInfo& table,
+    int32_t count,
+    WriteId* first_write_id) {
+  v1::OpenTransactionsRequest open = OpenRequest(session->options(), options);
+  open.set_count(count);
+  Batch batch(1);
+  SKEP_ASSIGN_OR_RETURN(auto first, Open(session, std::move(open), options.mode, &batch));
+  batch.front() = std::move(first);
+  v1::AllocateWriteIdsRequest request;
+  wire::ToProto(table.name, request.mutable_table());
+  for (const auto& txn : batch) request.add_txn_ids(txn->id().value());
+  absl::StatusOr<v1::AllocateWriteIdsResponse> answer = session->Call(std::move(request));
+  if (answer.ok() &&
+      (answer->table_id() != table.id.value() || answer->allocations_size() != count ||
+       answer->allocations(count - 1).write_id() - answer->allocations(0).write_id() !=
+           count - 1)) {
+    answer = MakeError(ErrorReason::kInternal,
+                       "the server sent no consecutive write ids of " + table.name.ToString());
+  }
+  if (!answer.ok()) {
+    AbortBatch(batch);
+    return answer.status();
+  }
+  *first_write_id = WriteId(answer->allocations(0).write_id());
+  for (int32_t i = 0; i < count; ++i) {
+    RemoteTransaction& txn = *batch[i];
+    absl::MutexLock lock(&txn.mutex_);
+    txn.tables_[table.name] = table;
+    txn.write_ids_[table.name] = WriteId(answer->allocations(i).write_id());
+    txn.write_locks_.insert({table.name, WriteOp::kInsert});
+  }
+  return batch;
 }
 
 absl::StatusOr<std::shared_ptr<RemoteTransaction>> RemoteTransaction::Adopt(

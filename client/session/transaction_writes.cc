@@ -5,7 +5,9 @@
 #include "client/session/remote_transaction.h"
 #include "proto/wire/base_wire.h"
 #include "proto/wire/enums_wire.h"
+#include "proto/wire/table_wire.h"
 #include "storage/base/status_macros.h"
+#include "storage/base/text.h"
 #include "storage/model/errors.h"
 
 namespace skep::client {
@@ -119,11 +121,31 @@ absl::Status RemoteTransaction::DeclarePartitions(const WriteStatement& statemen
 
 absl::Status RemoteTransaction::SetCommitProperty(const TableName& table,
                                                   const std::string& key,
-                                                  const std::string& value) {
+                                                  const std::string& value,
+                                                  const std::optional<std::string>& expected) {
+  if (!IsValidUtf8(key) || !IsValidUtf8(value) || !IsValidUtf8(expected.value_or(""))) {
+    return MakeError(
+        ErrorReason::kInvalidRequest, "a commit property is not valid UTF-8", {{"field", "key"}});
+  }
   absl::MutexLock lock(&mutex_);
   SKEP_RETURN_IF_ERROR(CheckOpenLocked());
-  commit_properties_[{table, key}] = value;
+  v1::CommitProperty& property = commit_properties_[{table, key}];
+  wire::ToProto(table, property.mutable_table());
+  property.set_key(key);
+  property.set_value(value);
+  property.set_compare(expected.has_value());
+  property.set_expected(expected.value_or(""));
   return absl::OkStatus();
+}
+
+void RemoteTransaction::AlterAtCommit(const TableAlteration& alteration) {
+  absl::MutexLock lock(&mutex_);
+  v1::TableAlteration& to = alterations_.emplace_back();
+  wire::ToProto(alteration.table, to.mutable_table());
+  if (alteration.new_name) wire::ToProto(*alteration.new_name, to.mutable_new_name());
+  wire::ToProto(alteration.columns, to.mutable_columns());
+  for (const std::string& name : alteration.dropped_partitions) to.add_dropped_partitions(name);
+  to.set_purge(alteration.purge);
 }
 
 absl::Status RemoteTransaction::EndWrite(const WriteStatement& statement, Wrote wrote) {

@@ -1,5 +1,6 @@
 #include "client/table/read_rows.h"
 
+#include <istream>
 #include <utility>
 
 #include <arrow/api.h>
@@ -7,37 +8,30 @@
 #include "client/table/row_json.h"
 #include "client/table/snapshot_scan.h"
 #include "storage/base/status_macros.h"
+#include "storage/base/text.h"
 #include "storage/format/vocabulary.h"
+#include "storage/model/errors.h"
 
 namespace skep::client {
+namespace {
 
-absl::Status ReadRows(std::shared_ptr<TransactionCore> core,
-                      fs::FileSystem& fs,
-                      const TableName& table,
-                      const ReadRowsOptions& options,
-                      const RowSink& sink) {
-  SKEP_ASSIGN_OR_RETURN(const auto scan,
-                        SnapshotScan::Open(std::move(core),
-                                           fs,
-                                           table,
-                                           {.partition = options.partition,
-                                            .columns = options.columns,
-                                            .where = options.where,
-                                            .on_warning = options.on_warning}));
-  const std::vector<Column>& columns = scan->columns();
+std::vector<std::string> NamesOfColumns(const std::vector<Column>& columns) {
   std::vector<std::string> names;
   for (const Column& column : columns) names.push_back(column.name);
-  SKEP_RETURN_IF_ERROR(sink.header(names));
+  return names;
+}
 
-  int64_t left = options.limit.value_or(INT64_MAX);
+// Stops when `*left` reaches zero.
+absl::Status PassRows(SnapshotScan& scan, const RowSink& sink, int64_t* left) {
+  const std::vector<Column>& columns = scan.columns();
   TextRow row;
   row.values.resize(columns.size());
-  while (left > 0) {
-    SKEP_ASSIGN_OR_RETURN(const std::optional<SnapshotBatch> next, scan->Next());
+  while (*left > 0) {
+    SKEP_ASSIGN_OR_RETURN(const std::optional<SnapshotBatch> next, scan.Next());
     if (!next) break;
     const table::ScanBatch& batch = *next->batch;
     row.partition = next->partition;
-    for (int64_t i = 0; i < batch.rows->num_rows() && left > 0; ++i, --left) {
+    for (int64_t i = 0; i < batch.rows->num_rows() && *left > 0; ++i, --*left) {
       if (!batch.row_id.empty()) {
         row.write_id = batch.write_id[i];
         row.bucket = batch.bucket[i];
@@ -52,6 +46,56 @@ absl::Status ReadRows(std::shared_ptr<TransactionCore> core,
     }
   }
   return absl::OkStatus();
+}
+
+}  // namespace
+
+absl::Status ReadRows(std::shared_ptr<TransactionCore> core,
+                      fs::FileSystem& fs,
+                      const TableName& table,
+                      const ReadRowsOptions& options,
+                      const RowSink& sink) {
+  SKEP_ASSIGN_OR_RETURN(const auto scan,
+                        SnapshotScan::Open(std::move(core),
+                                           fs,
+                                           table,
+                                           {.partition = options.partition,
+                                            .columns = options.columns,
+                                            .where = options.where,
+                                            .on_warning = options.on_warning}));
+  SKEP_RETURN_IF_ERROR(sink.header(NamesOfColumns(scan->columns())));
+  int64_t left = options.limit.value_or(INT64_MAX);
+  return PassRows(*scan, sink, &left);
+}
+
+absl::Status ReadSplits(fs::FileSystem& fs,
+                        std::istream& lines,
+                        const ReadRowsOptions& options,
+                        const RowSink& sink) {
+  int64_t left = options.limit.value_or(INT64_MAX);
+  std::optional<std::vector<Column>> columns;
+  int64_t number = 0;
+  for (std::string line; left > 0 && std::getline(lines, line);) {
+    const std::string place = "line " + std::to_string(++number);
+    if (TrimBlanks(line).empty()) continue;
+    absl::StatusOr<Split> split = DecodeSplit(line);
+    if (!split.ok()) return Annotate(split.status(), place);
+    if (options.needs_row_ids && split->table.kind != TableKind::kFullAcid) {
+      return MakeError(ErrorReason::kInvalidRequest,
+                       place + ": only the rows of a full-ACID table have ids; leave out --row-ids",
+                       {{"field", "split"}});
+    }
+    SKEP_ASSIGN_OR_RETURN(const auto scan, SnapshotScan::OpenSplit(fs, *std::move(split), {}));
+    if (!columns)
+      SKEP_RETURN_IF_ERROR(sink.header(NamesOfColumns(columns.emplace(scan->columns()))));
+    if (*columns != scan->columns()) {
+      return MakeError(ErrorReason::kInvalidRequest,
+                       place + ": the split has other columns than the first; read it separately",
+                       {{"field", "split"}});
+    }
+    SKEP_RETURN_IF_ERROR(PassRows(*scan, sink, &left));
+  }
+  return columns ? absl::OkStatus() : sink.header({});
 }
 
 std::string JsonLine(const std::vector<std::string>& columns, const TextRow& row) {

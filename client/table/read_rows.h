@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <iosfwd>
 #include <memory>
 #include <optional>
 #include <string>
@@ -25,6 +26,7 @@ struct ReadRowsOptions {
   std::optional<int64_t> limit;      // at most so many rows
   // Called for each file that is not read although it may hold rows.
   std::function<void(const std::string&)> on_warning = nullptr;
+  bool needs_row_ids = false;  // refuses the splits of a table that is not full ACID
 };
 
 // One row: its identity and, per column, its value as JSON text (null, 10, "NEW", {"a":1}). Valid
@@ -50,6 +52,13 @@ absl::Status ReadRows(std::shared_ptr<TransactionCore> core,
                       const TableName& table,
                       const ReadRowsOptions& options,
                       const RowSink& sink);
+
+// The same for the splits in `lines`, which must have the same columns. Of `options` only `limit`
+// and `needs_row_ids` are used.
+absl::Status ReadSplits(fs::FileSystem& fs,
+                        std::istream& lines,
+                        const ReadRowsOptions& options,
+                        const RowSink& sink);
 
 // The forms of `-o jsonl`: {"a":1,"b":"x"}, and with row ids the object that `dump` prints too:
 // {"partition":…,"writeid":…,"bucket":…,"rowid":…,"row":{…}}.

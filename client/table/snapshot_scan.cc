@@ -36,6 +36,20 @@ absl::StatusOr<std::unique_ptr<SnapshotScan>> SnapshotScan::Open(
   return scan;
 }
 
+absl::StatusOr<std::unique_ptr<SnapshotScan>> SnapshotScan::OpenSplit(fs::FileSystem& fs,
+                                                                      Split split,
+                                                                      SnapshotScanOptions options) {
+  std::unique_ptr<SnapshotScan> scan(new SnapshotScan(nullptr, fs));
+  scan->table_ = std::move(split.table);
+  scan->write_ids_ = std::move(split.write_ids);
+  scan->planned_ = std::move(split.partitions);
+  for (const Split::Partition& part : scan->planned_) scan->partitions_.push_back(part.name);
+  options.columns = std::move(split.columns);
+  options.where = std::move(split.where);
+  SKEP_RETURN_IF_ERROR(scan->Configure(options));
+  return scan;
+}
+
 absl::Status SnapshotScan::Prepare(const TableName& name, const SnapshotScanOptions& options) {
   SKEP_ASSIGN_OR_RETURN(table_, core_->GetTable(name));
   if (table_.kind != TableKind::kExternal) {
@@ -46,6 +60,17 @@ absl::Status SnapshotScan::Prepare(const TableName& name, const SnapshotScanOpti
   visibility_.adopted_bound = table_.adopted_txn_bound;
   visibility_.adopted_aborted = table_.adopted_aborted_txns;
 
+  scan_options_.check_alive = [core = core_] { return core->CheckLease(); };
+  SKEP_RETURN_IF_ERROR(Configure(options));
+  SKEP_RETURN_IF_ERROR(ChoosePartitions(options));
+  if (!on_warning_ || !options.partition.empty()) return absl::OkStatus();
+  SKEP_ASSIGN_OR_RETURN(const auto outside,
+                        table::FindFilesOutsidePartitions(fs_, table_.location, partitions_));
+  for (const table::UnreadFile& file : outside) on_warning_(file.ToString());
+  return absl::OkStatus();
+}
+
+absl::Status SnapshotScan::Configure(const SnapshotScanOptions& options) {
   std::vector<Column> known = table_.schema.columns;
   const std::vector<Column>& keys = table_.schema.partition_columns;
   known.insert(known.end(), keys.begin(), keys.end());
@@ -70,14 +95,11 @@ absl::Status SnapshotScan::Prepare(const TableName& name, const SnapshotScanOpti
     SKEP_RETURN_IF_ERROR(format::BoundPredicate::Bind(*scan_options_.predicate, known).status());
   }
   scan_options_.batch_rows = options.batch_rows;
-  scan_options_.check_alive = [core = core_] { return core->CheckLease(); };
+  scan_options_.row_ids = options.row_ids;
+  scan_options_.delete_memory = options.delete_memory;
+  scan_options_.cache = options.cache;
   where_ = options.where;
   on_warning_ = options.on_warning;
-  SKEP_RETURN_IF_ERROR(ChoosePartitions(options));
-  if (!on_warning_ || !options.partition.empty()) return absl::OkStatus();
-  SKEP_ASSIGN_OR_RETURN(const auto outside,
-                        table::FindFilesOutsidePartitions(fs_, table_.location, partitions_));
-  for (const table::UnreadFile& file : outside) on_warning_(file.ToString());
   return absl::OkStatus();
 }
 
@@ -113,6 +135,13 @@ absl::Status SnapshotScan::StartPartition() {
   const std::string dir = name.empty() ? table_.location : fs::JoinPath(table_.location, name);
   SKEP_ASSIGN_OR_RETURN(scan_options_.partition,
                         table::PartitionValuesOf(name, table_.schema.partition_columns));
+  if (core_ == nullptr) {
+    SKEP_ASSIGN_OR_RETURN(
+        scan_,
+        table::Scan::OpenPieces(
+            fs_, std::move(planned_[next_partition_].pieces), write_ids_, scan_options_));
+    return absl::OkStatus();
+  }
   SKEP_ASSIGN_OR_RETURN(const bool may_match, PartitionMayMatch(scan_options_.partition, where_));
   if (!may_match) return absl::OkStatus();
   auto scan = table::Scan::Open(fs_, dir, write_ids_, visibility_, scan_options_);
@@ -141,6 +170,26 @@ absl::StatusOr<std::optional<SnapshotBatch>> SnapshotScan::Next() {
     scan_.reset();
     ++next_partition_;
   }
+}
+
+absl::Status SnapshotScan::ForEachPartition(
+    const std::function<absl::Status(const std::string&, const table::Scan&)>& visit) {
+  for (; next_partition_ < partitions_.size(); ++next_partition_) {
+    SKEP_RETURN_IF_ERROR(StartPartition());
+    const std::unique_ptr<table::Scan> scan = std::move(scan_);
+    if (scan != nullptr) SKEP_RETURN_IF_ERROR(visit(partitions_[next_partition_], *scan));
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<std::vector<Split>> SnapshotScan::PlanSplits(int64_t split_bytes) {
+  Split empty{.table = table_, .write_ids = write_ids_, .where = where_};
+  for (const Column& column : columns_) empty.columns.push_back(column.name);
+  SplitPacker packer(fs_, std::move(empty), split_bytes);
+  SKEP_RETURN_IF_ERROR(ForEachPartition([&](const std::string& name, const table::Scan& scan) {
+    return packer.Add(name, scan.pieces());
+  }));
+  return packer.Finish();
 }
 
 }  // namespace skep::client

@@ -13,6 +13,7 @@
 #include <absl/status/statusor.h>
 
 #include "client/session/transaction_core.h"
+#include "client/table/split.h"
 #include "skep/rows.h"
 #include "storage/format/predicate.h"
 #include "storage/fs/file_system.h"
@@ -27,6 +28,9 @@ struct SnapshotScanOptions {
   int64_t batch_rows = 16'384;
   // Called for each file that is not read although it may hold rows.
   std::function<void(const std::string&)> on_warning = nullptr;
+  bool row_ids = true;
+  int64_t delete_memory = table::kDefaultDeleteMemory;
+  std::shared_ptr<table::ScanCache> cache;
 };
 
 struct SnapshotBatch {
@@ -44,18 +48,32 @@ class SnapshotScan {
                                                             const TableName& table,
                                                             const SnapshotScanOptions& options);
 
+  // The partition, columns and conditions of `options` are ignored.
+  static absl::StatusOr<std::unique_ptr<SnapshotScan>> OpenSplit(fs::FileSystem& fs,
+                                                                 Split split,
+                                                                 SnapshotScanOptions options);
+
+  const TableInfo& table() const { return table_; }
+  const WriteIdSnapshot& write_ids() const { return write_ids_; }
   const std::vector<Column>& columns() const { return columns_; }
   // nullopt at the end.
   absl::StatusOr<std::optional<SnapshotBatch>> Next();
+
+  // Instead of Next: passes the opened scan of each partition that may match to `visit`.
+  absl::Status ForEachPartition(
+      const std::function<absl::Status(const std::string&, const table::Scan&)>& visit);
+  // Instead of Next.
+  absl::StatusOr<std::vector<Split>> PlanSplits(int64_t split_bytes);
 
  private:
   SnapshotScan(std::shared_ptr<TransactionCore> core, fs::FileSystem& fs)
       : core_(std::move(core)), fs_(fs) {}
   absl::Status Prepare(const TableName& name, const SnapshotScanOptions& options);
+  absl::Status Configure(const SnapshotScanOptions& options);
   absl::Status ChoosePartitions(const SnapshotScanOptions& options);
   absl::Status StartPartition();
 
-  const std::shared_ptr<TransactionCore> core_;  // shared with the Transaction handle
+  const std::shared_ptr<TransactionCore> core_;  // null for a split
   fs::FileSystem& fs_;
   TableInfo table_;
   WriteIdSnapshot write_ids_;
@@ -65,6 +83,7 @@ class SnapshotScan {
   std::function<void(const std::string&)> on_warning_;
   std::vector<Column> columns_;
   std::vector<std::string> partitions_;
+  std::vector<Split::Partition> planned_;  // of a split, one for each of `partitions_`
   size_t next_partition_ = 0;
   std::unique_ptr<table::Scan> scan_;
 };

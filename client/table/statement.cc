@@ -59,12 +59,15 @@ Statement::~Statement() {
                              {{"table", write_.table.name.ToString()}}));
 }
 
-absl::StatusOr<std::unique_ptr<Statement>> Statement::Open(std::shared_ptr<TransactionCore> core,
-                                                           fs::FileSystem& fs,
-                                                           const TableName& table,
-                                                           WriteKind kind) {
+absl::StatusOr<std::unique_ptr<Statement>> Statement::Open(
+    std::shared_ptr<TransactionCore> core,
+    fs::FileSystem& fs,
+    const TableName& table,
+    WriteKind kind,
+    std::optional<table::WriteIdBatch> batch) {
   SKEP_ASSIGN_OR_RETURN(WriteStatement write, core->BeginWrite(table, OpOf(kind)));
   std::unique_ptr<Statement> statement(new Statement(std::move(core), std::move(write), kind));
+  statement->batch_ = batch;
   SKEP_RETURN_IF_ERROR(statement->Note(statement->Start(fs)));
   return statement;
 }
@@ -96,20 +99,20 @@ absl::Status Statement::Start(fs::FileSystem& fs) {
   if (!HasOneSpelling(table.schema.partition_columns)) {
     SKEP_ASSIGN_OR_RETURN(existing, core_->ListPartitions(table.name));
   }
-  SKEP_ASSIGN_OR_RETURN(
-      writer_,
-      table::StatementWriter::Open(fs,
-                                   {.name = table.name,
-                                    .location = table.location,
-                                    .kind = table.kind,
-                                    .format = table.format,
-                                    .schema = table.schema,
-                                    .properties = table.properties,
-                                    .write_id = write_.write_id,
-                                    .statement_id = write_.statement_id,
-                                    .declare_partitions = declare,
-                                    .partitions = std::move(existing),
-                                    .overwrite = kind_ == WriteKind::kOverwrite}));
+  SKEP_ASSIGN_OR_RETURN(writer_,
+                        table::StatementWriter::Open(fs,
+                                                     {.name = table.name,
+                                                      .location = table.location,
+                                                      .kind = table.kind,
+                                                      .format = table.format,
+                                                      .schema = table.schema,
+                                                      .properties = table.properties,
+                                                      .write_id = write_.write_id,
+                                                      .statement_id = write_.statement_id,
+                                                      .declare_partitions = declare,
+                                                      .partitions = std::move(existing),
+                                                      .overwrite = kind_ == WriteKind::kOverwrite,
+                                                      .batch = batch_}));
   const bool replaces_table = kind_ == WriteKind::kOverwrite && !table.partitioned();
   return replaces_table ? writer_->Truncate("") : absl::OkStatus();
 }
@@ -236,6 +239,11 @@ absl::Status Statement::Truncate(const std::string& partition) {
   return Note(writer_->Truncate(partition));
 }
 
+absl::Status Statement::MarkDropped(const std::string& partition) {
+  SKEP_RETURN_IF_ERROR(Check(Part::kTruncate));
+  return Note(writer_->MarkDropped(partition));
+}
+
 absl::Status Statement::Load(const std::string& partition, const std::string& path) {
   SKEP_RETURN_IF_ERROR(Check(Part::kInsert));
   return Note(writer_->Load(partition, path));
@@ -243,7 +251,7 @@ absl::Status Statement::Load(const std::string& partition, const std::string& pa
 
 absl::StatusOr<WriteResult> Statement::Finish() {
   SKEP_RETURN_IF_ERROR(Check(kind_ == WriteKind::kDelete ? Part::kDelete : Part::kInsert));
-  absl::StatusOr<table::WriteSummary> summary = writer_->Close();
+  absl::StatusOr<table::WriteSummary> summary = batch_ ? writer_->Flush() : writer_->Close();
   if (!summary.ok()) return Note(summary.status());
   const auto wrote =
       summary->files > 0 ? TransactionCore::Wrote::kRows : TransactionCore::Wrote::kNothing;
@@ -254,5 +262,15 @@ absl::StatusOr<WriteResult> Statement::Finish() {
                      .deleted = summary->deleted,
                      .partitions = std::move(summary->partitions)};
 }
+
+absl::Status Statement::Continue(std::shared_ptr<TransactionCore> core) {
+  SKEP_ASSIGN_OR_RETURN(write_, core->BeginWrite(write_.table.name, OpOf(kind_)));
+  core_ = std::move(core);
+  ended_.reset();
+  writer_->SetWriteId(write_.write_id);
+  return absl::OkStatus();
+}
+
+absl::Status Statement::CloseBatch() { return writer_->Close().status(); }
 
 }  // namespace skep::client

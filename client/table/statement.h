@@ -23,10 +23,12 @@ namespace skep::client {
 class Statement {
  public:
   // `fs` must outlive the statement.
-  static absl::StatusOr<std::unique_ptr<Statement>> Open(std::shared_ptr<TransactionCore> core,
-                                                         fs::FileSystem& fs,
-                                                         const TableName& table,
-                                                         WriteKind kind);
+  static absl::StatusOr<std::unique_ptr<Statement>> Open(
+      std::shared_ptr<TransactionCore> core,
+      fs::FileSystem& fs,
+      const TableName& table,
+      WriteKind kind,
+      std::optional<table::WriteIdBatch> batch = std::nullopt);
   ~Statement();
 
   absl::Status Insert(const arrow::RecordBatch& rows);
@@ -37,7 +39,14 @@ class Statement {
                       const arrow::RecordBatch& new_rows);
   absl::Status Truncate(const std::string& partition);
   absl::Status Load(const std::string& partition, const std::string& path);
+  absl::Status MarkDropped(const std::string& partition);
+  // In a batch the files stay open for the next transaction.
   absl::StatusOr<WriteResult> Finish();
+
+  // After Finish: goes on in the next transaction of the batch.
+  absl::Status Continue(std::shared_ptr<TransactionCore> core);
+  // After Finish: closes the batch's files. Their rows are readable without this.
+  absl::Status CloseBatch();
 
  private:
   enum class Part { kInsert, kDelete, kUpdate, kTruncate };
@@ -59,8 +68,9 @@ class Statement {
   // Passes the status on; the first error fails the statement.
   absl::Status Note(absl::Status status);
 
-  const std::shared_ptr<TransactionCore> core_;  // shared with the Transaction handle
-  const WriteStatement write_;
+  std::shared_ptr<TransactionCore> core_;  // shared with the Transaction handle
+  WriteStatement write_;
+  std::optional<table::WriteIdBatch> batch_;
   const WriteKind kind_;
   std::unique_ptr<table::StatementWriter> writer_;
   std::optional<std::vector<std::string>> committed_partitions_;  // listed when first needed

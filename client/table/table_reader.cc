@@ -12,6 +12,28 @@
 #include "storage/model/errors.h"
 
 namespace skep::client {
+namespace {
+
+SnapshotScanOptions ScanOptionsOf(const ReadOptions& options) {
+  return {.partition = options.partition,
+          .columns = options.columns,
+          .where = options.where,
+          .batch_rows = options.batch_rows,
+          .on_warning = options.on_warning,
+          .row_ids = options.row_ids,
+          .delete_memory = options.delete_memory,
+          .cache = options.cache != nullptr ? options.cache->impl() : nullptr};
+}
+
+}  // namespace
+
+ReadCache::ReadCache(int64_t capacity_bytes)
+    : impl_(std::make_shared<table::ScanCache>(capacity_bytes)) {}
+
+ReadCache::Stats ReadCache::stats() const {
+  const table::ScanCache::Stats stats = impl_->stats();
+  return {stats.hits, stats.misses, stats.bytes};
+}
 
 class TableReader::Impl {
  public:
@@ -19,16 +41,10 @@ class TableReader::Impl {
       : unit_(resolution == TimestampResolution::kNanoseconds ? format::TimestampUnit::kNano
                                                               : format::TimestampUnit::kMicro) {}
 
-  absl::Status Open(Transaction& transaction, const TableName& table, const ReadOptions& options) {
-    SKEP_ASSIGN_OR_RETURN(scan_,
-                          SnapshotScan::Open(transaction.core(),
-                                             fs_,
-                                             table,
-                                             {.partition = options.partition,
-                                              .columns = options.columns,
-                                              .where = options.where,
-                                              .batch_rows = options.batch_rows,
-                                              .on_warning = options.on_warning}));
+  fs::FileSystem& fs() { return fs_; }
+
+  absl::Status Start(absl::StatusOr<std::unique_ptr<SnapshotScan>> scan) {
+    SKEP_ASSIGN_OR_RETURN(scan_, std::move(scan));
     const auto empty = format::BatchBuilder(scan_->columns()).Finish(0);
     SKEP_ASSIGN_OR_RETURN(const auto converted, format::FromVocabulary(*empty, unit_));
     schema_ = converted->schema();
@@ -63,7 +79,31 @@ absl::StatusOr<std::unique_ptr<TableReader>> TableReader::Open(Transaction& tran
                                                                const TableName& table,
                                                                const ReadOptions& options) {
   auto impl = std::make_unique<Impl>(options.timestamps);
-  SKEP_RETURN_IF_ERROR(impl->Open(transaction, table, options));
+  SKEP_RETURN_IF_ERROR(impl->Start(
+      SnapshotScan::Open(transaction.core(), impl->fs(), table, ScanOptionsOf(options))));
+  return std::unique_ptr<TableReader>(new TableReader(std::move(impl)));
+}
+
+absl::StatusOr<std::vector<std::string>> TableReader::PlanSplits(Transaction& transaction,
+                                                                 const TableName& table,
+                                                                 const ReadOptions& options,
+                                                                 int64_t split_bytes) {
+  fs::PosixFileSystem posix;
+  SKEP_ASSIGN_OR_RETURN(
+      const auto scan,
+      SnapshotScan::Open(transaction.core(), posix, table, ScanOptionsOf(options)));
+  SKEP_ASSIGN_OR_RETURN(const std::vector<Split> splits, scan->PlanSplits(split_bytes));
+  std::vector<std::string> texts;
+  for (const Split& split : splits) texts.push_back(EncodeSplit(split));
+  return texts;
+}
+
+absl::StatusOr<std::unique_ptr<TableReader>> TableReader::OpenSplit(const std::string& split,
+                                                                    const ReadOptions& options) {
+  SKEP_ASSIGN_OR_RETURN(Split decoded, DecodeSplit(split));
+  auto impl = std::make_unique<Impl>(options.timestamps);
+  SKEP_RETURN_IF_ERROR(
+      impl->Start(SnapshotScan::OpenSplit(impl->fs(), std::move(decoded), ScanOptionsOf(options))));
   return std::unique_ptr<TableReader>(new TableReader(std::move(impl)));
 }
 

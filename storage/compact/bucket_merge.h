@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -41,6 +42,7 @@ struct MergeTotals {
 struct MergeOptions {
   std::vector<Column> columns;  // of the table, without partition columns
   table::ColumnMatching matching = table::ColumnMatching::kUnambiguous;
+  std::set<std::string> dropped_columns;
   orc::WriterOptions orc;
   orc::TimeDefaults time_defaults;  // of the sources
   WriteIdSnapshot write_ids;        // in a reader's form: rows are judged one by one

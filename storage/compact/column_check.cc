@@ -37,12 +37,14 @@ absl::Status CheckNoValuesDropped(fs::FileSystem& fs,
                                   const table::SourceFile& file,
                                   const std::vector<Column>& columns,
                                   table::ColumnMatching matching,
+                                  const std::set<std::string>& dropped,
                                   const Action& poll) {
   const std::vector<Column> stored = table::ColumnsOfTail(*file.tail);
   if (stored == columns) return absl::OkStatus();
   SKEP_ASSIGN_OR_RETURN(const table::ColumnMapping mapping,
                         table::ColumnMapping::Make(stored, columns, columns, file.path, matching));
   for (const Column& column : stored) {
+    if (dropped.contains(column.name)) continue;
     // Of two columns with one name, only the first can be read.
     if (std::ranges::count(stored, column.name, &Column::name) == 1) {
       if (std::ranges::count(mapping.file_names(), column.name) > 0) continue;

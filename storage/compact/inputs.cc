@@ -107,7 +107,8 @@ class InputCollector {
     for (auto& [bucket, of_bucket] : sources) {
       for (const table::SourceFile& file : of_bucket.inserts) {
         if (file.tail->stripes.empty() || !columns.ok()) continue;
-        columns = CheckNoValuesDropped(fs_, file, options_.columns, options_.matching, task.poll);
+        columns = CheckNoValuesDropped(
+            fs_, file, options_.columns, options_.matching, options_.dropped_columns, task.poll);
         if (ReasonOf(columns) != ErrorReason::kNotSupported) SKEP_RETURN_IF_ERROR(columns);
       }
       SKEP_RETURN_IF_ERROR(Survey(std::move(of_bucket.inserts), task, &files.inserts));

@@ -168,6 +168,7 @@ class Job {
   absl::Status PlanRows() {
     merge_ = {.columns = request_.columns,
               .matching = table::ColumnMatchingOf(FileFormat::kOrc, request_.properties),
+              .dropped_columns = DroppedColumnsOf(request_.properties),
               .write_ids = request_.write_ids,
               .batch_rows = request_.batch_rows,
               .max_open_deletes = request_.max_open_deletes,

@@ -43,7 +43,37 @@ bool IsWidening(const HiveType& from, const HiveType& to) {
   return NumericRank(from.kind) > 0 && NumericRank(from.kind) <= NumericRank(to.kind);
 }
 
+// Before the decimal point.
+int DigitsOf(const HiveType& type) {
+  constexpr int kOfIntegers[] = {3, 5, 10, 19};
+  if (type.kind == TypeKind::kDecimal) return type.precision - type.scale;
+  return kOfIntegers[static_cast<int>(type.kind) - static_cast<int>(TypeKind::kTinyint)];
+}
+
+bool HoldsAllPrimitives(const HiveType& from, const HiveType& to) {
+  if (!IsWidening(from, to)) return false;
+  if (to.kind == TypeKind::kChar || to.kind == TypeKind::kVarchar) {
+    return from.length > 0 && from.length <= to.length;
+  }
+  if (NumericRank(to.kind) != 1 && to.kind != TypeKind::kDecimal) return true;
+  return DigitsOf(from) <= DigitsOf(to) && from.scale <= to.scale;
+}
+
 }  // namespace
+
+bool HoldsAllValues(const HiveType& from, const HiveType& to) {
+  if (IsPrimitive(from) && IsPrimitive(to)) return HoldsAllPrimitives(from, to);
+  if (from.kind != to.kind) return false;
+  for (size_t source = 0; source < from.children.size(); ++source) {
+    size_t target = source;
+    if (to.kind == TypeKind::kStruct) {
+      target = std::ranges::find(to.field_names, from.field_names[source]) - to.field_names.begin();
+    }
+    if (target >= to.children.size()) return false;
+    if (!HoldsAllValues(from.children[source], to.children[target])) return false;
+  }
+  return true;
+}
 
 std::optional<Cast> Cast::Make(const HiveType& from, const HiveType& to, CastRule rule) {
   Cast cast;

@@ -20,6 +20,10 @@ enum class CastRule {
   kAny,       // between any primitive types, if each value allows it
 };
 
+// True if schema evolution can read every value of `from` as a `to`. Numbers may be rounded to a
+// float or double.
+bool HoldsAllValues(const HiveType& from, const HiveType& to);
+
 // Struct fields are matched by name, and fields that the source lacks become null. Immutable.
 class Cast {
  public:

@@ -4,6 +4,7 @@
 #include <arrow/buffer.h>
 #include <arrow/builder.h>
 #include <arrow/record_batch.h>
+#include <arrow/util/bitmap_ops.h>
 
 #include "storage/base/status_macros.h"
 #include "storage/format/arrow_status.h"
@@ -57,12 +58,13 @@ class Outward {
     const bool utc = array.type()->Equals(*TimestampTypeOf(TimestampFlavor::kUtc));
     const auto unit =
         unit_ == TimestampUnit::kMicro ? arrow::TimeUnit::MICRO : arrow::TimeUnit::NANO;
-    arrow::TimestampBuilder builder(arrow::timestamp(unit, utc ? "UTC" : ""),
-                                    arrow::default_memory_pool());
-    SKEP_RETURN_IF_ERROR(FromArrow(builder.Reserve(array.length())));
-    for (int64_t i = 0; i < array.length(); ++i) {
-      if (array.IsNull(i)) {
-        builder.UnsafeAppendNull();
+    const int64_t length = array.length();
+    const int64_t nulls = array.null_count();
+    SKEP_ASSIGN_OR_RETURN(auto values, FromArrow(arrow::AllocateBuffer(length * sizeof(int64_t))));
+    int64_t* const to = values->mutable_data_as<int64_t>();
+    for (int64_t i = 0; i < length; ++i) {
+      if (nulls > 0 && array.IsNull(i)) {
+        to[i] = 0;
         continue;
       }
       const WallTime time = reader.At(i);
@@ -80,10 +82,19 @@ class Outward {
                               ? " has nanoseconds that microseconds cannot hold"
                               : " is outside of what 64 bits of nanoseconds can hold"));
       }
-      builder.UnsafeAppend(value);
+      to[i] = value;
     }
-    SKEP_ASSIGN_OR_RETURN(const auto out, FromArrow(builder.Finish()));
-    return out->data();
+    std::shared_ptr<arrow::Buffer> valid;
+    if (nulls > 0) {
+      SKEP_ASSIGN_OR_RETURN(
+          valid,
+          FromArrow(arrow::internal::CopyBitmap(
+              arrow::default_memory_pool(), array.null_bitmap_data(), array.offset(), length)));
+    }
+    return arrow::ArrayData::Make(arrow::timestamp(unit, utc ? "UTC" : ""),
+                                  length,
+                                  {std::move(valid), std::move(values)},
+                                  nulls);
   }
 
   absl::StatusOr<Data> Struct(const arrow::Array& array) {

@@ -200,7 +200,7 @@ class Collector {
   // An ACID file under a name of originals says nothing of its bucket: its rows do.
   absl::Status AddWithOwnIdentity(SourceFile file) {
     SKEP_RETURN_IF_ERROR(CheckNotLegacy(*file.tail, file.dir, file.path));
-    SKEP_ASSIGN_OR_RETURN(const std::optional<orc::AcidKey> first, ReadFirstRowId(fs_, file));
+    SKEP_ASSIGN_OR_RETURN(const std::optional<orc::AcidKey> first, ReadRowId(fs_, file, 0));
     if (!first) return absl::OkStatus();
     absl::StatusOr<acid::BucketProperty> bucket = acid::DecodeBucket(first->bucket);
     if (!bucket.ok()) return Annotate(bucket.status(), Printable(file.path));

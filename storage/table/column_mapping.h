@@ -49,6 +49,8 @@ class ColumnMapping {
   bool by_name() const { return by_name_; }
   // A wanted column was renamed or has changed its type.
   bool evolved() const { return evolved_; }
+  // The file's column that a wanted one is read from; empty if there is none.
+  std::string SourceOf(size_t wanted) const { return source_[wanted] ? source_[wanted]->name : ""; }
   // What to ask the file for: names in the file's own terms.
   const std::vector<std::string>& file_names() const { return file_names_; }
 

@@ -4,18 +4,20 @@
 #include <optional>
 #include <string>
 
-#include <fmt/format.h>
-
 #include "storage/acid/selection.h"
 #include "storage/base/status_macros.h"
-#include "storage/base/text.h"
-#include "storage/model/errors.h"
+#include "storage/table/file_facts.h"
 
 namespace skep::table {
 namespace {
 
 // Column id of originalTransaction in an ACID file (RW-1).
 constexpr size_t kWriteIdColumn = 2;
+
+int64_t BytesOfGroup(size_t capacity) {
+  constexpr size_t kNodeBytes = 112;
+  return static_cast<int64_t>(kNodeBytes + capacity * sizeof(int64_t));
+}
 
 struct Range {
   int64_t first = 0;
@@ -43,14 +45,21 @@ bool MayHit(const SourceFile& deletes, const SourceFile& inserts) {
   return victims->first <= rows->last && rows->first <= victims->last;
 }
 
-absl::Status TooManyDeletes(const SourceFile& file, int64_t limit) {
-  return MakeError(
-      ErrorReason::kOverloaded,
-      fmt::format("more than {} delete events of one bucket to hold in memory (at {}): "
-                  "run a major compaction of the table, or raise the limit",
-                  limit,
-                  Printable(file.path)),
-      {{"limit", std::to_string(limit)}, {"path", file.path}});
+// A position in a delete file that is at most a few batches before its first event at or above
+// `key`. Without a row index, seeking is no faster than reading.
+absl::StatusOr<int64_t> SeekBefore(fs::FileSystem& fs, SourceFile file, const orc::AcidKey& key) {
+  constexpr int64_t kCloseEnough = 1 << 16;
+  if (file.tail == nullptr) {
+    SKEP_ASSIGN_OR_RETURN(file.tail, ReadFileTail(fs, file.path, file.logical_length));
+  }
+  if (file.tail == nullptr || file.tail->row_index_stride.value_or(0) == 0) return 0;
+  int64_t low = 0;
+  for (auto high = static_cast<int64_t>(file.tail->rows); high - low > kCloseEnough;) {
+    const int64_t middle = low + (high - low) / 2;
+    SKEP_ASSIGN_OR_RETURN(const auto found, ReadRowId(fs, file, middle));
+    (found && *found < key ? low : high) = middle;
+  }
+  return low;
 }
 
 }  // namespace
@@ -67,64 +76,130 @@ std::vector<SourceFile> RelevantDeletes(const BucketSources& bucket) {
   return relevant;
 }
 
-absl::StatusOr<DeleteSet> DeleteSet::Load(fs::FileSystem& fs,
-                                          const std::vector<SourceFile>& files,
-                                          const WriteIdSnapshot& write_ids,
-                                          const Options& options) {
-  DeleteSet set;
-  const orc::ReadOptions no_columns{.columns = std::vector<std::string>(), .stripes = {}};
-  for (const SourceFile& file : files) {
-    SKEP_ASSIGN_OR_RETURN(auto source, OpenSource(fs, file, {}, no_columns));
-    if (options.check_alive) SKEP_RETURN_IF_ERROR(options.check_alive());
-    while (true) {
-      SKEP_ASSIGN_OR_RETURN(const auto batch, source->Next());
-      if (batch == nullptr) break;
-      for (size_t i = 0; i < batch->row_id.size(); ++i) {
-        if (!write_ids.IsValid(WriteId(batch->current_write_id[i]))) continue;
-        if (++set.size_ > options.limit) return TooManyDeletes(file, options.limit);
-        set.groups_[{batch->original_write_id[i], batch->bucket[i]}].push_back(batch->row_id[i]);
-      }
-    }
-  }
-  set.size_ = 0;
-  for (auto& [group, rows] : set.groups_) {
-    std::sort(rows.begin(), rows.end());
-    rows.erase(std::unique(rows.begin(), rows.end()), rows.end());
-    rows.shrink_to_fit();
-    set.size_ += static_cast<int64_t>(rows.size());
-  }
+DeleteSet::DeleteSet(fs::FileSystem& fs,
+                     std::vector<SourceFile> files,
+                     const WriteIdSnapshot& write_ids,
+                     Options options)
+    : fs_(fs), files_(std::move(files)), write_ids_(write_ids), options_(std::move(options)) {}
+
+absl::StatusOr<std::unique_ptr<DeleteSet>> DeleteSet::Load(fs::FileSystem& fs,
+                                                           std::vector<SourceFile> files,
+                                                           const WriteIdSnapshot& write_ids,
+                                                           const Options& options) {
+  std::unique_ptr<DeleteSet> set(new DeleteSet(fs, std::move(files), write_ids, options));
+  SKEP_RETURN_IF_ERROR(set->LoadWindow(options.first));
   return set;
 }
 
-bool DeleteSet::Contains(const orc::AcidKey& key) const {
-  const auto group = groups_.find({key.original_write_id, key.bucket});
-  return group != groups_.end() &&
-         std::binary_search(group->second.begin(), group->second.end(), key.row_id);
+absl::Status DeleteSet::LoadWindow(const orc::AcidKey& first) {
+  groups_.clear();
+  size_ = bytes_ = 0;
+  first_ = first;
+  last_ = std::max(first, options_.last);
+  for (const SourceFile& file : files_) SKEP_RETURN_IF_ERROR(LoadFile(file));
+  SortGroups();
+  return absl::OkStatus();
 }
 
-std::vector<bool> DeleteSet::Hits(const orc::Batch& batch) const {
-  const size_t rows = batch.row_id.size();
-  std::vector<bool> hits(rows, false);
-  size_t i = 0;
-  while (i < rows) {
-    const Group group{batch.original_write_id[i], batch.bucket[i]};
-    size_t end = i;
-    while (end < rows && Group{batch.original_write_id[end], batch.bucket[end]} == group) ++end;
-    const auto found = groups_.find(group);
-    if (found == groups_.end()) {
-      i = end;
-      continue;
-    }
-    const std::vector<int64_t>& deleted = found->second;
-    auto next = deleted.begin();
-    for (; i < end; ++i) {
-      // A step back only where the batch does not ascend; ascending rows walk the slice once.
-      if (next != deleted.begin() && *(next - 1) >= batch.row_id[i]) next = deleted.begin();
-      next = std::lower_bound(next, deleted.end(), batch.row_id[i]);
-      hits[i] = next != deleted.end() && *next == batch.row_id[i];
+absl::Status DeleteSet::LoadFile(const SourceFile& file) {
+  orc::ReadOptions keys_only{.columns = std::vector<std::string>()};
+  if (first_ != kLowestKey) {
+    SKEP_ASSIGN_OR_RETURN(const int64_t row, SeekBefore(fs_, file, first_));
+    keys_only.rows = {row, INT64_MAX};
+  }
+  SKEP_ASSIGN_OR_RETURN(const auto source, OpenSource(fs_, file, {.tail = file.tail}, keys_only));
+  if (options_.check_alive) SKEP_RETURN_IF_ERROR(options_.check_alive());
+  WriteId writer;
+  bool valid = write_ids_.IsValid(writer);
+  while (true) {
+    SKEP_ASSIGN_OR_RETURN(const auto batch, source->Next());
+    if (batch == nullptr) return absl::OkStatus();
+    for (size_t i = 0; i < batch->row_id.size(); ++i) {
+      const orc::AcidKey key{batch->original_write_id[i], batch->bucket[i], batch->row_id[i]};
+      if (key > last_) return absl::OkStatus();
+      if (writer.value() != batch->current_write_id[i]) {
+        writer = WriteId(batch->current_write_id[i]);
+        valid = write_ids_.IsValid(writer);
+      }
+      if (valid && key >= first_) Add(key);
     }
   }
-  return hits;
+}
+
+void DeleteSet::Add(const orc::AcidKey& key) {
+  const Group group{key.original_write_id, key.bucket};
+  while (key <= last_) {
+    auto found = groups_.find(group);
+    if (found == groups_.end() || found->second.size() == found->second.capacity()) {
+      const size_t capacity = found == groups_.end() ? 2 : 2 * found->second.capacity();
+      // While a vector grows, it holds its old and its new memory.
+      if (size_ > 1 && bytes_ + BytesOfGroup(capacity) > options_.memory) {
+        DropUpperHalf();
+        continue;
+      }
+      if (found != groups_.end()) bytes_ -= BytesOfGroup(found->second.capacity());
+      found = groups_.try_emplace(group).first;
+      found->second.reserve(capacity);
+      bytes_ += BytesOfGroup(capacity);
+    }
+    found->second.push_back(key.row_id);
+    ++size_;
+    return;
+  }
+}
+
+void DeleteSet::SortGroups() {
+  size_ = 0;
+  for (auto& [group, rows] : groups_) {
+    if (!std::ranges::is_sorted(rows)) std::ranges::sort(rows);
+    rows.erase(std::unique(rows.begin(), rows.end()), rows.end());
+    size_ += std::ssize(rows);
+  }
+}
+
+void DeleteSet::DropUpperHalf() {
+  SortGroups();
+  size_ = (size_ + 1) / 2;
+  bytes_ = 0;
+  auto group = groups_.begin();
+  for (int64_t left = size_; left > 0; ++group) {
+    std::vector<int64_t>& rows = group->second;
+    rows.resize(std::min(left, std::ssize(rows)));
+    left -= std::ssize(rows);
+    bytes_ += BytesOfGroup(rows.capacity());
+    last_ = {group->first.first, group->first.second, rows.back()};
+  }
+  groups_.erase(group, groups_.end());
+}
+
+absl::Status DeleteSet::AppendSurvivors(orc::AcidKey key,
+                                        int64_t count,
+                                        int64_t position,
+                                        std::vector<RowRun>* survivors) {
+  const Group group{key.original_write_id, key.bucket};
+  while (true) {
+    if (key < first_ || key > last_) SKEP_RETURN_IF_ERROR(LoadWindow(key));
+    int64_t last_row = key.row_id + (count - 1);
+    if (group == Group{last_.original_write_id, last_.bucket}) {
+      last_row = std::min(last_row, last_.row_id);
+    }
+    const int64_t covered = last_row - key.row_id + 1;
+    int64_t next = 0;  // offset of the first row that is not decided
+    if (const auto found = groups_.find(group); found != groups_.end()) {
+      const std::vector<int64_t>& rows = found->second;
+      for (auto row = std::ranges::lower_bound(rows, key.row_id);
+           row != rows.end() && *row <= last_row;
+           ++row) {
+        AppendRun(position + next, *row - key.row_id - next, survivors);
+        next = *row - key.row_id + 1;
+      }
+    }
+    AppendRun(position + next, covered - next, survivors);
+    if (covered == count) return absl::OkStatus();
+    key.row_id += covered;
+    position += covered;
+    count -= covered;
+  }
 }
 
 }  // namespace skep::table

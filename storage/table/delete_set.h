@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <memory>
 #include <utility>
 #include <vector>
 
@@ -16,48 +17,76 @@
 #include "storage/format/orc/tail.h"
 #include "storage/fs/file_system.h"
 #include "storage/model/snapshot.h"
+#include "storage/table/row_filter.h"
 #include "storage/table/sources.h"
 
 namespace skep::table {
 
-// Hive's hive.transactional.events.mem: 8 bytes an event.
-inline constexpr int64_t kDefaultDeleteLimit = 10'000'000;
+inline constexpr int64_t kDefaultDeleteMemory = 128 << 20;
 
 // The delete files that can hit a row of the bucket's insert files: by name (D-6) and by the range
 // of write ids that both sides' trusted statistics give (D-11). Leaving one out is never needed for
 // a right answer.
 std::vector<SourceFile> RelevantDeletes(const BucketSources& bucket);
 
-// Immutable after loading; thread-safe then.
+// Holds the deletes of a window of row ids: all of them if they fit into its memory. Asking for a
+// row outside the window reads the files again, so rows should be asked for in ascending order.
+// Thread-compatible.
 class DeleteSet {
  public:
+  static constexpr orc::AcidKey kLowestKey{INT64_MIN, INT32_MIN, INT64_MIN};
+  static constexpr orc::AcidKey kHighestKey{INT64_MAX, INT32_MAX, INT64_MAX};
+
   struct Options {
-    int64_t limit = kDefaultDeleteLimit;
+    int64_t memory = kDefaultDeleteMemory;  // bytes
+    // The rows that will be asked for, inclusive.
+    orc::AcidKey first = kLowestKey;
+    orc::AcidKey last = kHighestKey;
     // Called after each file is opened; an error ends the load.
     std::function<absl::Status()> check_alive;
   };
 
-  // Reads the files and keeps each event whose own write id the snapshot sees (D-3); the victim's
-  // write id is not looked at. Errors: those of OpenSource; kOverloaded above the limit, with
-  // metadata limit.
-  static absl::StatusOr<DeleteSet> Load(fs::FileSystem& fs,
-                                        const std::vector<SourceFile>& files,
-                                        const WriteIdSnapshot& write_ids,
-                                        const Options& options);
+  // Keeps each event whose own write id the snapshot sees (D-3); the victim's write id is not
+  // looked at. `fs` and `write_ids` must outlive the set. Errors: those of OpenSource.
+  static absl::StatusOr<std::unique_ptr<DeleteSet>> Load(fs::FileSystem& fs,
+                                                         std::vector<SourceFile> files,
+                                                         const WriteIdSnapshot& write_ids,
+                                                         const Options& options);
 
-  bool Contains(const orc::AcidKey& key) const;
-  // For each row of the batch whether it is hit. Cheapest where the batch ascends by row id.
-  std::vector<bool> Hits(const orc::Batch& batch) const;
+  // Of `count` rows with consecutive ids from `key`, which lie at `position` of a batch, appends
+  // those that are not deleted. Errors: those of Load.
+  absl::Status AppendSurvivors(orc::AcidKey key,
+                               int64_t count,
+                               int64_t position,
+                               std::vector<RowRun>* survivors);
 
+  // Deletes in the window.
   int64_t size() const { return size_; }
-  bool empty() const { return size_ == 0; }
+  // No row is deleted, in this window or another.
+  bool empty() const { return size_ == 0 && first_ == options_.first; }
 
  private:
   using Group = std::pair<int64_t, int32_t>;  // original write id, bucket property
 
-  // Row ids ascending, each once.
-  std::map<Group, std::vector<int64_t>> groups_;
+  DeleteSet(fs::FileSystem& fs,
+            std::vector<SourceFile> files,
+            const WriteIdSnapshot& write_ids,
+            Options options);
+  absl::Status LoadWindow(const orc::AcidKey& first);
+  absl::Status LoadFile(const SourceFile& file);
+  void Add(const orc::AcidKey& key);
+  void SortGroups();
+  void DropUpperHalf();
+
+  fs::FileSystem& fs_;
+  const std::vector<SourceFile> files_;
+  const WriteIdSnapshot& write_ids_;
+  const Options options_;
+  orc::AcidKey first_;  // of the window, inclusive
+  orc::AcidKey last_;
+  std::map<Group, std::vector<int64_t>> groups_;  // after loading: row ids ascending, each once
   int64_t size_ = 0;
+  int64_t bytes_ = 0;
 };
 
 }  // namespace skep::table

@@ -8,6 +8,7 @@
 
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/table/file_facts.h"
 #include "storage/table/source_errors.h"
 
 namespace skep::table {
@@ -34,19 +35,6 @@ bool FromSameStatement(const SourceFile& a, const SourceFile& b) {
 
 }  // namespace
 
-absl::StatusOr<std::optional<orc::AcidKey>> ReadFirstRowId(fs::FileSystem& fs,
-                                                           const SourceFile& file) {
-  auto opened = fs.OpenForRead(file.path);
-  SKEP_RETURN_IF_ERROR(GoneIfNotFound(opened.status(), file.path));
-  SKEP_ASSIGN_OR_RETURN(
-      auto reader, orc::OpenReader(*std::move(opened), {.logical_length = file.logical_length}));
-  SKEP_ASSIGN_OR_RETURN(auto stream,
-                        reader->Read({.columns = std::vector<std::string>(), .batch_rows = 1}));
-  SKEP_ASSIGN_OR_RETURN(const auto first, stream->Next());
-  if (first == nullptr || first->row_id.empty()) return std::nullopt;
-  return orc::AcidKey{first->original_write_id[0], first->bucket[0], first->row_id[0]};
-}
-
 absl::Status CheckNoDuplicateFiles(fs::FileSystem& fs, const std::vector<SourceFile>& inserts) {
   if (inserts.size() < 2) return absl::OkStatus();
   const bool suspicious =
@@ -57,7 +45,7 @@ absl::Status CheckNoDuplicateFiles(fs::FileSystem& fs, const std::vector<SourceF
     if (file.tail->rows == 0) continue;
     std::optional<orc::AcidKey> key = FirstRowIdFromTail(file);
     if (!key && suspicious) {
-      SKEP_ASSIGN_OR_RETURN(key, ReadFirstRowId(fs, file));
+      SKEP_ASSIGN_OR_RETURN(key, ReadRowId(fs, file, 0));
     }
     if (!key) continue;
     const auto [other, is_new] = seen.emplace(*key, &file);

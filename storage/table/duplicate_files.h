@@ -2,7 +2,6 @@
 
 // Detects copies of data files, whose rows a scan would otherwise return twice.
 
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -11,10 +10,6 @@
 #include "storage/table/sources.h"
 
 namespace skep::table {
-
-// Returns the id of the first event in an ACID file, or nullopt if the file has none.
-absl::StatusOr<std::optional<orc::AcidKey>> ReadFirstRowId(fs::FileSystem& fs,
-                                                           const SourceFile& file);
 
 // Returns kCorruptFile if two of one bucket's insert files start with the same row id. Statistics
 // usually tell; a file is opened only if they do not and its location suggests a copy.

@@ -74,6 +74,26 @@ absl::StatusOr<std::shared_ptr<const orc::Tail>> ReadFileTail(
   return std::make_shared<const orc::Tail>(*std::move(tail));
 }
 
+absl::StatusOr<std::optional<orc::AcidKey>> ReadRowId(fs::FileSystem& fs,
+                                                      const SourceFile& file,
+                                                      int64_t row) {
+  if (const auto& ids = file.synthetic) {
+    return orc::AcidKey{ids->write_id, ids->bucket_property, ids->first_row_id + row};
+  }
+  auto opened = fs.OpenForRead(file.path);
+  SKEP_RETURN_IF_ERROR(GoneIfNotFound(opened.status(), file.path));
+  SKEP_ASSIGN_OR_RETURN(
+      const auto reader,
+      orc::OpenReader(*std::move(opened),
+                      {.logical_length = file.logical_length, .tail = file.tail}));
+  SKEP_ASSIGN_OR_RETURN(
+      const auto stream,
+      reader->Read({.columns = std::vector<std::string>(), .rows = orc::RowRange{row, row + 1}}));
+  SKEP_ASSIGN_OR_RETURN(const auto batch, stream->Next());
+  if (batch == nullptr || batch->row_id.empty()) return std::nullopt;
+  return orc::AcidKey{batch->original_write_id[0], batch->bucket[0], batch->row_id[0]};
+}
+
 absl::Status CheckNotLegacy(const orc::Tail& tail,
                             const std::optional<acid::AcidDirName>& dir,
                             const std::string& path) {
@@ -96,6 +116,22 @@ absl::Status CheckNotLegacy(const orc::Tail& tail,
     return LegacyError(path, "update events (operation 1)");
   }
   return absl::OkStatus();
+}
+
+absl::Status CheckNoLegacyEvents(fs::FileSystem& fs, const SourceFile& file) {
+  const orc::Tail& tail = *file.tail;
+  if (!orc::HasAcidSchema(tail)) return absl::OkStatus();
+  const bool tail_tells =
+      orc::AcidStatsOf(tail) ||
+      (tail.StatisticsTrusted() && tail.file_statistics.size() > kOperationColumn &&
+       tail.file_statistics[kOperationColumn].int_max.has_value());
+  if (tail_tells) return CheckNotLegacy(tail, file.dir, file.path);
+  SKEP_ASSIGN_OR_RETURN(const auto reader,
+                        OpenSource(fs, file, {}, {.columns = std::vector<std::string>()}));
+  while (true) {
+    SKEP_ASSIGN_OR_RETURN(const auto batch, reader->Next());
+    if (batch == nullptr) return absl::OkStatus();
+  }
 }
 
 }  // namespace skep::table

@@ -13,6 +13,7 @@
 #include "storage/acid/names.h"
 #include "storage/format/orc/tail.h"
 #include "storage/fs/file_system.h"
+#include "storage/table/sources.h"
 
 namespace skep::table {
 
@@ -26,11 +27,20 @@ absl::StatusOr<std::optional<int64_t>> ReadFlushLength(fs::FileSystem& fs,
 absl::StatusOr<std::shared_ptr<const orc::Tail>> ReadFileTail(
     fs::FileSystem& fs, const std::string& path, std::optional<int64_t> logical_length);
 
+// The id of the row at position `row` of a source, or nullopt if it has no such row.
+absl::StatusOr<std::optional<orc::AcidKey>> ReadRowId(fs::FileSystem& fs,
+                                                      const SourceFile& file,
+                                                      int64_t row);
+
 // kLegacyLayout where `hive.acid.stats`, or else trusted statistics of the operation column, show
 // operation 1, or 2 outside a delete delta (RW-3). The absence of `hive.acid.version` proves
 // nothing.
 absl::Status CheckNotLegacy(const orc::Tail& tail,
                             const std::optional<acid::AcidDirName>& dir,
                             const std::string& path);
+
+// CheckNotLegacy, and if the tail cannot tell, a pass over the file's events. `file.tail` must be
+// set.
+absl::Status CheckNoLegacyEvents(fs::FileSystem& fs, const SourceFile& file);
 
 }  // namespace skep::table

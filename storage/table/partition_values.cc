@@ -3,16 +3,18 @@
 #include <utility>
 
 #include <arrow/api.h>
-#include <arrow/util/decimal.h>
 #include <fmt/format.h>
-#include <nlohmann/json.hpp>
 
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/format/column_builder.h"
+#include "storage/format/orc/zone.h"
 #include "storage/format/temporal.h"
+#include "storage/format/value_text.h"
 #include "storage/format/vocabulary.h"
 #include "storage/model/errors.h"
 #include "storage/model/names.h"
+#include "storage/model/partition_value.h"
 #include "storage/table/source_errors.h"
 
 namespace skep::table {
@@ -45,49 +47,6 @@ ArrayOr Repeat(const std::shared_ptr<arrow::Scalar>& scalar, int64_t length) {
   return FromArrow(arrow::MakeArrayFromScalar(*scalar, length));
 }
 
-ArrayOr RepeatInteger(const PartitionValue& value,
-                      const std::shared_ptr<arrow::DataType>& type,
-                      int64_t length) {
-  const auto number = ParseInt64(*value.text);
-  if (!number) return NotOfType(value);
-  const auto wide = arrow::MakeScalar(*number);
-  int64_t low = INT64_MIN;
-  int64_t high = INT64_MAX;
-  switch (value.column.type.kind) {
-    case TypeKind::kTinyint:
-      low = INT8_MIN, high = INT8_MAX;
-      break;
-    case TypeKind::kSmallint:
-      low = INT16_MIN, high = INT16_MAX;
-      break;
-    case TypeKind::kInt:
-      low = INT32_MIN, high = INT32_MAX;
-      break;
-    default:
-      break;
-  }
-  if (*number < low || *number > high) return NotOfType(value);
-  auto scalar = arrow::MakeScalar(type, *number);
-  if (!scalar.ok()) return MakeError(ErrorReason::kInternal, scalar.status().ToString());
-  return Repeat(*scalar, length);
-}
-
-ArrayOr RepeatDecimal(const PartitionValue& value,
-                      const std::shared_ptr<arrow::DataType>& type,
-                      int64_t length) {
-  arrow::Decimal128 number;
-  int32_t precision = 0;
-  int32_t scale = 0;
-  if (!arrow::Decimal128::FromString(*value.text, &number, &precision, &scale).ok()) {
-    return NotOfType(value);
-  }
-  const auto rescaled = number.Rescale(scale, value.column.type.scale);
-  if (!rescaled.ok() || !rescaled->FitsInPrecision(value.column.type.precision)) {
-    return NotOfType(value);
-  }
-  return Repeat(std::make_shared<arrow::Decimal128Scalar>(*rescaled, type), length);
-}
-
 ArrayOr RepeatTimestamp(const PartitionValue& value,
                         const std::shared_ptr<arrow::DataType>& type,
                         int64_t length) {
@@ -105,13 +64,25 @@ ArrayOr RepeatTimestamp(const PartitionValue& value,
   return arrow::ExtensionType::WrapArray(type, *parts);
 }
 
-// char(n): the directory's text is padded already where Hive wrote it; pad what others wrote.
-std::string Padded(std::string text, const HiveType& type) {
-  if (type.kind != TypeKind::kChar) return text;
-  int32_t characters = 0;
-  for (const char byte : text) characters += (byte & 0xC0) != 0x80;
-  if (characters < type.length) text.append(static_cast<size_t>(type.length - characters), ' ');
-  return text;
+// Hive prints a timestamp with local time zone as "2024-01-02 03:04:05.0 UTC".
+ArrayOr RepeatZonedTimestamp(PartitionValue value,
+                             const std::shared_ptr<arrow::DataType>& type,
+                             int64_t length) {
+  std::string& text = *value.text;
+  const size_t blank = text.rfind(' ');
+  if (format::ParseTimestamp(text) || blank == std::string::npos) {
+    return RepeatTimestamp(value, type, length);
+  }
+  const auto wall = format::ParseTimestamp(text.substr(0, blank));
+  const auto zone = orc::WriterZone::Load(text.substr(blank + 1));
+  if (!wall || !zone.ok()) return NotOfType(value);
+  const int64_t seconds = format::FloorDivide(wall->us, format::kMicrosPerSecond);
+  const int64_t guess = seconds - (zone->ToWall(seconds) - seconds);
+  const int64_t utc = seconds - (zone->ToWall(guess) - guess);
+  text.clear();
+  format::AppendTimestamp({wall->us + (utc - seconds) * format::kMicrosPerSecond, wall->sub},
+                          &text);
+  return RepeatTimestamp(value, type, length);
 }
 
 }  // namespace
@@ -142,64 +113,30 @@ absl::StatusOr<std::vector<PartitionValue>> PartitionValuesOf(const std::string&
 ArrayOr RepeatPartitionValue(const PartitionValue& value, int64_t length) {
   const std::shared_ptr<arrow::DataType> type = format::ArrowTypeOf(value.column.type);
   if (!value.text) return FromArrow(arrow::MakeArrayOfNull(type, length));
-  switch (value.column.type.kind) {
-    case TypeKind::kBoolean:
-      if (AsciiEqualsIgnoreCase(*value.text, "true"))
-        return Repeat(arrow::MakeScalar(true), length);
-      if (AsciiEqualsIgnoreCase(*value.text, "false"))
-        return Repeat(arrow::MakeScalar(false), length);
-      return NotOfType(value);
-    case TypeKind::kTinyint:
-    case TypeKind::kSmallint:
-    case TypeKind::kInt:
-    case TypeKind::kBigint:
-      return RepeatInteger(value, type, length);
-    case TypeKind::kString:
-    case TypeKind::kVarchar:
-    case TypeKind::kChar:
-      return Repeat(std::make_shared<arrow::StringScalar>(Padded(*value.text, value.column.type)),
-                    length);
-    case TypeKind::kDate: {
-      const auto day = format::ParseDate(*value.text);
-      if (!day) return NotOfType(value);
-      return Repeat(std::make_shared<arrow::Date32Scalar>(*day), length);
-    }
-    case TypeKind::kDecimal:
-      return RepeatDecimal(value, type, length);
-    case TypeKind::kTimestamp:
-      return RepeatTimestamp(value, type, length);
-    default:
-      return CannotPartition(value.column.type, value.column.name);
+  const HiveType& of = value.column.type;
+  if (!format::IsPrimitive(of)) return CannotPartition(of, value.column.name);
+  if (of.kind == TypeKind::kTimestamp) return RepeatTimestamp(value, type, length);
+  if (of.kind == TypeKind::kTimestampLocalTz) return RepeatZonedTimestamp(value, type, length);
+  if (format::IsCharacterType(of) && !FitsType(*value.text, of)) {
+    return Repeat(std::make_shared<arrow::StringScalar>(*value.text), length);
   }
+  format::ColumnBuilder builder(of);
+  const bool fits = of.kind == TypeKind::kDecimal || FitsType(*value.text, of);
+  if (!fits || !builder.AppendText(*value.text)) return NotOfType(value);
+  return Repeat(builder.Finish()->GetScalar(0).ValueOrDie(), length);
 }
 
 absl::StatusOr<std::optional<std::string>> PartitionText(const arrow::Array& array,
                                                          int64_t index,
                                                          const HiveType& type) {
   if (array.IsNull(index)) return std::nullopt;
-  switch (type.kind) {
-    case TypeKind::kString:
-    case TypeKind::kVarchar:
-    case TypeKind::kChar:
-      return std::optional(
-          std::string(static_cast<const arrow::StringArray&>(array).GetView(index)));
-    case TypeKind::kBoolean:
-    case TypeKind::kTinyint:
-    case TypeKind::kSmallint:
-    case TypeKind::kInt:
-    case TypeKind::kBigint:
-    case TypeKind::kDate:
-    case TypeKind::kDecimal:
-    case TypeKind::kTimestamp: {
-      // The JSON form of these is Hive's text, in quotes or not.
-      std::string json;
-      format::AppendJson(array, index, type, &json);
-      if (json.size() >= 2 && json.front() == '"') json = json.substr(1, json.size() - 2);
-      return std::optional(std::move(json));
-    }
-    default:
-      return CannotPartition(type, "");
+  if (!format::IsPrimitive(type)) return CannotPartition(type, "");
+  if (type.kind == TypeKind::kChar) {  // with its padding
+    return std::string(static_cast<const arrow::StringArray&>(array).GetView(index));
   }
+  std::string text;
+  format::AppendValueText(array, index, type, &text);
+  return text;
 }
 
 }  // namespace skep::table

@@ -67,10 +67,15 @@ absl::Status PartitionWriter::CheckNotOverwritten() {
 absl::StatusOr<std::string> PartitionWriter::MakeDirectory(acid::DirKind kind) {
   const bool base = kind == acid::DirKind::kBase;
   if (base) SKEP_RETURN_IF_ERROR(CheckNotOverwritten());
-  const std::string path = fs::JoinPath(
-      spec_.directory,
-      base ? acid::BaseDirName(spec_.write_id)
-           : acid::DeltaDirName(kind, spec_.write_id, spec_.write_id, spec_.statement_id));
+  std::string name;
+  if (base) {
+    name = acid::BaseDirName(spec_.write_id);
+  } else if (spec_.batch) {
+    name = acid::DeltaDirName(kind, spec_.batch->first, spec_.batch->last, {});
+  } else {
+    name = acid::DeltaDirName(kind, spec_.write_id, spec_.write_id, spec_.statement_id);
+  }
+  const std::string path = fs::JoinPath(spec_.directory, name);
   const auto there = fs_.Stat(path);
   if (there.ok()) {
     return MakeError(
@@ -97,6 +102,14 @@ absl::Status PartitionWriter::OpenDataFile(int32_t bucket, DataFile* file) {
   if (spec_.plain_format != nullptr) {
     file->path = fs::JoinPath(data_dir_, PlainFileName(bucket));
     SKEP_ASSIGN_OR_RETURN(file->plain, spec_.plain_format->CreateWriter(file->path, spec_.columns));
+  } else if (spec_.batch) {
+    file->path = fs::JoinPath(data_dir_, acid::BucketFileName(bucket));
+    SKEP_ASSIGN_OR_RETURN(
+        auto writer,
+        orc::CreateStreamingAcidWriter(
+            fs_, file->path, acid::FlushLengthFileName(file->path), spec_.columns, spec_.orc));
+    file->streaming = writer.get();
+    file->acid = std::move(writer);
   } else {
     file->path = fs::JoinPath(data_dir_, acid::BucketFileName(bucket));
     SKEP_ASSIGN_OR_RETURN(file->acid,
@@ -122,6 +135,20 @@ absl::Status PartitionWriter::Load(const std::string& source) {
 absl::Status PartitionWriter::Insert(const std::shared_ptr<arrow::RecordBatch>& rows,
                                      int32_t bucket) {
   if (rows->num_rows() == 0) return absl::OkStatus();
+  if (spec_.sort == nullptr) return Append(rows, bucket);
+  SKEP_RETURN_IF_ERROR(MakeDataDirectory());
+  const std::string prefix = fs::JoinPath(data_dir_, fmt::format("_sort_{}_", bucket));
+  sorters_.try_emplace(bucket, fs_, *spec_.sort, prefix).first->second.Add(rows);
+  return absl::OkStatus();
+}
+
+absl::Status PartitionWriter::Spill() {
+  for (auto& [bucket, sorter] : sorters_) SKEP_RETURN_IF_ERROR(sorter.Spill());
+  return absl::OkStatus();
+}
+
+absl::Status PartitionWriter::Append(const std::shared_ptr<arrow::RecordBatch>& rows,
+                                     int32_t bucket) {
   DataFile& file = inserts_[bucket];
   if (file.rows == 0) SKEP_RETURN_IF_ERROR(OpenDataFile(bucket, &file));
   const int64_t first = std::exchange(file.rows, file.rows + rows->num_rows());
@@ -135,7 +162,7 @@ absl::Status PartitionWriter::Insert(const std::shared_ptr<arrow::RecordBatch>& 
   batch.current_write_id.assign(count, spec_.write_id.value());
   batch.bucket.assign(count, acid::EncodeBucket(bucket, spec_.statement_id));
   batch.row_id.resize(count);
-  std::iota(batch.row_id.begin(), batch.row_id.end(), first);
+  std::iota(batch.row_id.begin(), batch.row_id.end(), first - file.flushed_rows);
   return format::RenumberRow(file.acid->Append(batch),
                              [first](int64_t row) { return row - first; });
 }
@@ -173,15 +200,39 @@ absl::Status PartitionWriter::CloseDataFile(DataFile& file, WriteSummary* summar
   return absl::OkStatus();
 }
 
+absl::Status PartitionWriter::Flush(WriteSummary* summary) {
+  for (auto& [bucket, file] : inserts_) {
+    if (file.rows == file.flushed_rows) continue;
+    SKEP_RETURN_IF_ERROR(file.streaming->Flush().status());
+    summary->inserted += file.rows - file.flushed_rows;
+    file.flushed_rows = file.rows;
+    ++summary->files;
+  }
+  return std::exchange(sealed_, true) ? absl::OkStatus() : Seal(data_dir_);
+}
+
 absl::Status PartitionWriter::Close(WriteSummary* summary) {
   SKEP_RETURN_IF_ERROR(spec_.overwrite ? MakeDataDirectory() : CheckNotOverwritten());
-  for (auto& [bucket, file] : inserts_) SKEP_RETURN_IF_ERROR(CloseDataFile(file, summary));
+  // One bucket at a time, so that only one file buffers rows.
+  for (auto& [number, sorter] : sorters_) {
+    const int32_t bucket = number;
+    SKEP_RETURN_IF_ERROR(sorter.Drain([&](const auto& rows) { return Append(rows, bucket); }));
+    SKEP_RETURN_IF_ERROR(CloseDataFile(inserts_[bucket], summary));
+    inserts_[bucket] = {};
+  }
+  for (auto& [bucket, file] : inserts_) {
+    if (file.rows > 0) SKEP_RETURN_IF_ERROR(CloseDataFile(file, summary));
+  }
+  if (dropped_) {
+    SKEP_RETURN_IF_ERROR(fs::WriteSmallFile(
+        fs_, fs::JoinPath(data_dir_, acid::kMetadataFile), acid::kDroppedMetadata));
+  }
   summary->files += loaded_files_;
   // The version file announces ACID columns. An empty base needs it too: Hive finds directories by
   // their files (H-8).
   const bool plain = loaded_files_ > 0 || (spec_.plain_format != nullptr && !inserts_.empty());
   inserts_.clear();
-  if (!data_dir_.empty()) {
+  if (!data_dir_.empty() && !sealed_) {
     SKEP_RETURN_IF_ERROR(plain ? fs_.SyncDirectory(data_dir_) : Seal(data_dir_));
   }
   return WriteDeletes(summary);

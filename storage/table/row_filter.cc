@@ -11,20 +11,11 @@
 namespace skep::table {
 namespace {
 
-struct Run {
-  int64_t first;
-  int64_t length;
-};
+using Run = RowRun;
 
 std::vector<Run> RunsOf(const std::vector<int64_t>& indices) {
   std::vector<Run> runs;
-  for (const int64_t index : indices) {
-    if (!runs.empty() && runs.back().first + runs.back().length == index) {
-      ++runs.back().length;
-    } else {
-      runs.push_back({index, 1});
-    }
-  }
+  for (const int64_t index : indices) AppendRun(index, 1, &runs);
   return runs;
 }
 
@@ -44,6 +35,8 @@ class RunGatherer {
       }
     } else if (id == arrow::Type::STRING || id == arrow::Type::BINARY) {
       ARROW_RETURN_NOT_OK(GatherStrings(data, out.get()));
+    } else if (id == arrow::Type::BOOL) {
+      ARROW_ASSIGN_OR_RAISE(out->buffers.emplace_back(), GatherBits(*data.buffers[1], data.offset));
     } else if (id != arrow::Type::DICTIONARY && data.type->byte_width() > 0) {
       ARROW_ASSIGN_OR_RAISE(out->buffers.emplace_back(), GatherFixedWidth(data));
     } else {
@@ -54,21 +47,24 @@ class RunGatherer {
       return joined->data();
     }
     if (data.GetNullCount() == 0) return out;
-    ARROW_ASSIGN_OR_RAISE(out->buffers[0], arrow::AllocateEmptyBitmap(length_));
-    int64_t at = 0;
-    for (const Run& run : runs_) {
-      arrow::internal::CopyBitmap(data.buffers[0]->data(),
-                                  data.offset + run.first,
-                                  run.length,
-                                  out->buffers[0]->mutable_data(),
-                                  at);
-      at += run.length;
-    }
+    ARROW_ASSIGN_OR_RAISE(out->buffers[0], GatherBits(*data.buffers[0], data.offset));
     out->null_count = length_ - arrow::internal::CountSetBits(out->buffers[0]->data(), 0, length_);
     return out;
   }
 
  private:
+  arrow::Result<std::shared_ptr<arrow::Buffer>> GatherBits(const arrow::Buffer& bits,
+                                                           int64_t offset) const {
+    ARROW_ASSIGN_OR_RAISE(auto buffer, arrow::AllocateEmptyBitmap(length_));
+    int64_t at = 0;
+    for (const Run& run : runs_) {
+      arrow::internal::CopyBitmap(
+          bits.data(), offset + run.first, run.length, buffer->mutable_data(), at);
+      at += run.length;
+    }
+    return buffer;
+  }
+
   arrow::Result<std::unique_ptr<arrow::Buffer>> GatherFixedWidth(
       const arrow::ArrayData& data) const {
     const int64_t width = data.type->byte_width();
@@ -110,21 +106,26 @@ class RunGatherer {
 
 absl::StatusOr<std::shared_ptr<arrow::RecordBatch>> TakeRows(
     const std::shared_ptr<arrow::RecordBatch>& batch, const std::vector<int64_t>& indices) {
-  const std::vector<Run> runs = RunsOf(indices);
+  return TakeRuns(batch, RunsOf(indices));
+}
+
+absl::StatusOr<std::shared_ptr<arrow::RecordBatch>> TakeRuns(
+    const std::shared_ptr<arrow::RecordBatch>& batch, const std::vector<RowRun>& runs) {
   if (runs.empty()) return batch->Slice(0, 0);
   if (runs.size() == 1) {
     if (runs[0].length == batch->num_rows()) return batch;
     return batch->Slice(runs[0].first, runs[0].length);
   }
-  const RunGatherer gatherer(runs, std::ssize(indices));
+  int64_t length = 0;
+  for (const Run& run : runs) length += run.length;
+  const RunGatherer gatherer(runs, length);
   arrow::ArrayDataVector columns;
   for (const std::shared_ptr<arrow::ArrayData>& column : batch->column_data()) {
     auto joined = gatherer.Gather(*column);
     if (!joined.ok()) return MakeError(ErrorReason::kInternal, joined.status().ToString());
     columns.push_back(*std::move(joined));
   }
-  return arrow::RecordBatch::Make(
-      batch->schema(), static_cast<int64_t>(indices.size()), std::move(columns));
+  return arrow::RecordBatch::Make(batch->schema(), length, std::move(columns));
 }
 
 }  // namespace skep::table

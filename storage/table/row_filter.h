@@ -14,10 +14,29 @@ class RecordBatch;
 
 namespace skep::table {
 
+// Consecutive rows of a batch.
+struct RowRun {
+  int64_t first = 0;
+  int64_t length = 0;
+  friend bool operator==(const RowRun&, const RowRun&) = default;
+};
+
+// Extends the last run if the rows follow it. Ignores an empty run.
+inline void AppendRun(int64_t first, int64_t length, std::vector<RowRun>* runs) {
+  if (length <= 0) return;
+  if (!runs->empty() && runs->back().first + runs->back().length == first) {
+    runs->back().length += length;
+  } else {
+    runs->push_back({first, length});
+  }
+}
+
 // The rows `indices` of the batch, in that order. Runs of neighbours are copied as one; the batch
 // itself comes back where all of its rows are asked for in order. A batch without columns keeps its
 // row count.
 absl::StatusOr<std::shared_ptr<arrow::RecordBatch>> TakeRows(
     const std::shared_ptr<arrow::RecordBatch>& batch, const std::vector<int64_t>& indices);
+absl::StatusOr<std::shared_ptr<arrow::RecordBatch>> TakeRuns(
+    const std::shared_ptr<arrow::RecordBatch>& batch, const std::vector<RowRun>& runs);
 
 }  // namespace skep::table

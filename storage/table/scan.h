@@ -20,8 +20,11 @@
 #include "storage/model/hive_type.h"
 #include "storage/model/snapshot.h"
 #include "storage/table/delete_set.h"
+#include "storage/table/file_scan.h"
 #include "storage/table/partition_values.h"
 #include "storage/table/plain_files.h"
+#include "storage/table/scan_cache.h"
+#include "storage/table/scan_pieces.h"
 #include "storage/table/sources.h"
 
 namespace arrow {
@@ -45,7 +48,9 @@ struct ScanOptions {
   // Rows for which it is TRUE. May name any column of table and partition.
   std::optional<format::Predicate> predicate;
   int64_t batch_rows = 16384;
-  int64_t delete_limit = kDefaultDeleteLimit;
+  bool row_ids = true;
+  int64_t delete_memory = kDefaultDeleteMemory;
+  std::shared_ptr<ScanCache> cache;  // of bases and originals; may be null
   orc::TimeDefaults time_defaults;
   // Asked after the listing and after each open; an error ends the scan with it. A reader's lease
   // goes in here: rows are returned only from files that were opened while it held.
@@ -70,7 +75,7 @@ struct ScanStats {
   int64_t rows_returned = 0;
 };
 
-// Thread-compatible. Memory: one batch, and the deletes of one bucket. Rows come bucket by bucket,
+// Thread-compatible. Memory: one batch, and `delete_memory`. Rows come bucket by bucket,
 // file by file, ascending by row id within a file; there is no other order (D-1).
 class Scan {
  public:
@@ -82,11 +87,18 @@ class Scan {
                                                     const WriteIdSnapshot& write_ids,
                                                     const acid::Visibility& visibility,
                                                     ScanOptions options);
+  // Reads part of what another scan found, without listing. `options.table_columns` must be set.
+  static absl::StatusOr<std::unique_ptr<Scan>> OpenPieces(fs::FileSystem& fs,
+                                                          std::vector<ScanPiece> pieces,
+                                                          const WriteIdSnapshot& write_ids,
+                                                          ScanOptions options);
   ~Scan();
 
   // What was chosen and skipped, and why.
   const acid::Selection& selection() const { return selection_; }
   const std::map<int32_t, BucketSources>& sources() const { return sources_; }
+  // The files to read, each of them whole.
+  const std::vector<ScanPiece>& pieces() const { return pieces_; }
   // Of the batches.
   const std::vector<Column>& columns() const { return result_columns_; }
   const ScanStats& stats() const { return stats_; }
@@ -96,38 +108,29 @@ class Scan {
   absl::StatusOr<std::unique_ptr<ScanBatch>> Next();
 
  private:
-  class FileScan;
-
   Scan(fs::FileSystem& fs, WriteIdSnapshot write_ids, ScanOptions options);
-  absl::Status Prepare(const std::string& dir, const acid::Visibility& visibility);
+  absl::Status FindPieces(const std::string& dir, const acid::Visibility& visibility);
   absl::Status ResolveColumns();
-  absl::Status StartBucket();
-  absl::Status StartFile();
-  absl::StatusOr<std::unique_ptr<ScanBatch>> NextPlain();
+  absl::Status LoadDeletes(const ScanPiece& piece);
+  absl::Status StartPiece(const ScanPiece& piece);
   absl::Status CheckAlive() const;
-  // The result's columns of the rows in `live` that pass the predicate; the others leave `live`.
-  absl::StatusOr<std::shared_ptr<arrow::RecordBatch>> Finish(
-      std::shared_ptr<arrow::RecordBatch> rows, std::vector<int64_t>* live) const;
+  // The rows in `live` that pass the predicate, or nullptr if there are none.
+  absl::StatusOr<std::unique_ptr<ScanBatch>> Finish(const DecodedRows& decoded,
+                                                    std::vector<RowRun> live) const;
 
   fs::FileSystem& fs_;
   const WriteIdSnapshot write_ids_;
   const ScanOptions options_;
-  const ColumnMatching matching_;
   acid::Selection selection_;
-  std::vector<Column> table_columns_;
-  std::vector<Column> file_columns_;  // of the table, as far as result or predicate need them
+  FileScan::Spec spec_;
   std::vector<Column> result_columns_;
   std::shared_ptr<arrow::Schema> result_schema_;
-  std::optional<format::BoundPredicate> predicate_;
   std::map<int32_t, BucketSources> sources_;
-  std::map<int32_t, BucketSources>::const_iterator bucket_;
-  size_t next_file_ = 0;
-  std::optional<DeleteSet> deletes_;
+  std::vector<ScanPiece> pieces_;
+  size_t next_piece_ = 0;
+  std::unique_ptr<DeleteSet> deletes_;
+  const std::vector<SourceFile>* whole_deletes_ = nullptr;  // what `deletes_` has for any row
   std::unique_ptr<FileScan> file_;
-  // Instead of `sources_` and `file_`, if the table is not full ACID.
-  std::vector<std::string> plain_paths_;
-  std::unique_ptr<format::DataFormat> format_;
-  std::optional<PlainFileReader> plain_file_;
   ScanStats stats_;
 };
 

@@ -55,11 +55,6 @@ absl::Status CheckTarget(const WriteTarget& target) {
 absl::Status CheckRows(const arrow::RecordBatch& rows,
                        const std::vector<Column>& columns,
                        const WriteTarget& target) {
-  if (IsSorted(target.properties)) {
-    return Refuse(ErrorReason::kNotSupported,
-                  target,
-                  "Skep does not sort rows for a table with SORTED BY; add them with Hive");
-  }
   const auto refuse = [&](const std::string& why) {
     return MakeError(ErrorReason::kInvalidRequest,
                      fmt::format("rows for {}: {}", target.name.ToString(), why),
@@ -160,6 +155,12 @@ absl::StatusOr<std::unique_ptr<StatementWriter>> StatementWriter::Open(fs::FileS
   if (!format.ok()) return Annotate(format.status(), target.name.ToString());
   std::unique_ptr<StatementWriter> writer(new StatementWriter(fs, std::move(target), *options));
   writer->format_ = *std::move(format);
+  if (IsSorted(writer->target_.properties)) {
+    const WriteTarget& sorted = writer->target_;
+    writer->sort_ = SortOrder{sorted.schema.columns,
+                              RowKeys::SortOrderOf(sorted.schema.columns, sorted.properties),
+                              writer->format_.get()};
+  }
   return writer;
 }
 
@@ -167,7 +168,7 @@ absl::Status StatementWriter::Touch(const std::vector<std::string>& partitions) 
   std::vector<std::string> fresh;
   for (const std::string& partition : partitions) {
     std::string directory = DirectoryOf(partition);
-    if (!writers_.contains(directory)) fresh.push_back(std::move(directory));
+    if (!touched_.contains(directory)) fresh.push_back(std::move(directory));
   }
   if (fresh.empty()) return absl::OkStatus();
   if (target_.declare_partitions && !target_.schema.partition_columns.empty()) {
@@ -175,6 +176,7 @@ absl::Status StatementWriter::Touch(const std::vector<std::string>& partitions) 
   }
   const bool insert_only = target_.kind == TableKind::kInsertOnly;
   for (const std::string& partition : fresh) {
+    touched_.insert(partition);
     if (writers_.contains(partition)) continue;
     const std::string directory =
         partition.empty() ? target_.location : fs::JoinPath(target_.location, partition);
@@ -186,7 +188,9 @@ absl::Status StatementWriter::Touch(const std::vector<std::string>& partitions) 
                               .write_id = target_.write_id,
                               .statement_id = target_.statement_id,
                               .overwrite = target_.overwrite,
-                              .plain_format = insert_only ? format_.get() : nullptr});
+                              .plain_format = insert_only ? format_.get() : nullptr,
+                              .batch = target_.batch,
+                              .sort = sort_ ? &*sort_ : nullptr});
   }
   return absl::OkStatus();
 }
@@ -224,6 +228,7 @@ absl::Status StatementWriter::WriteRows(const std::string& partition,
                                         const std::shared_ptr<arrow::RecordBatch>& rows,
                                         const std::vector<int64_t>& indices,
                                         const std::vector<int32_t>& buckets) {
+  if (sort_) SKEP_RETURN_IF_ERROR(Annotate(sort_->keys.status(), target_.name.ToString()));
   std::map<int32_t, std::vector<int64_t>> by_bucket;
   if (buckets.empty()) {
     by_bucket[0] = indices;
@@ -236,7 +241,16 @@ absl::Status StatementWriter::WriteRows(const std::string& partition,
     SKEP_RETURN_IF_ERROR(format::RenumberRow(writer.Insert(part, bucket.first), [&](int64_t row) {
       return row >= 0 && row < std::ssize(bucket.second) ? bucket.second[row] : row;
     }));
+    if (sort_) SKEP_RETURN_IF_ERROR(SpillIfFull(*part));
   }
+  return absl::OkStatus();
+}
+
+absl::Status StatementWriter::SpillIfFull(const arrow::RecordBatch& added) {
+  unsorted_bytes_ += RowSorter::MemoryToSort(added);
+  if (unsorted_bytes_ < target_.sort_memory) return absl::OkStatus();
+  unsorted_bytes_ = 0;
+  for (const auto& [partition, writer] : writers_) SKEP_RETURN_IF_ERROR(writer->Spill());
   return absl::OkStatus();
 }
 
@@ -280,6 +294,12 @@ absl::Status StatementWriter::Truncate(const std::string& partition) {
   return Touch({partition});
 }
 
+absl::Status StatementWriter::MarkDropped(const std::string& partition) {
+  SKEP_RETURN_IF_ERROR(Truncate(partition));
+  writers_[DirectoryOf(partition)]->MarkDropped();
+  return absl::OkStatus();
+}
+
 absl::Status StatementWriter::VerifyLoaded(const std::string& path) {
   if (target_.format == FileFormat::kOther) return absl::OkStatus();
   const std::vector<Column>& columns = target_.schema.columns;
@@ -303,11 +323,11 @@ absl::Status StatementWriter::VerifyLoaded(const std::string& path) {
 
 absl::Status StatementWriter::Load(const std::string& partition, const std::string& path) {
   SKEP_RETURN_IF_ERROR(CheckGivenPartition(partition));
-  if (target_.schema.bucketing.bucketed()) {
-    return Refuse(
-        ErrorReason::kNotSupported,
-        target_,
-        "the rows of a bucketed table have to be placed one by one; use `skepctl ingest`");
+  if (target_.schema.bucketing.bucketed() || sort_) {
+    return Refuse(ErrorReason::kNotSupported,
+                  target_,
+                  "the rows of a bucketed or sorted table have to be placed one by one; use "
+                  "`skepctl ingest`");
   }
   SKEP_RETURN_IF_ERROR(VerifyLoaded(path));
   SKEP_RETURN_IF_ERROR(Touch({partition}));
@@ -353,6 +373,24 @@ absl::Status StatementWriter::SyncParents() const {
   }
   for (const auto& [length, path] : directories) SKEP_RETURN_IF_ERROR(fs_.SyncDirectory(path));
   return absl::OkStatus();
+}
+
+absl::StatusOr<WriteSummary> StatementWriter::Flush() {
+  WriteSummary summary;
+  for (const std::string& partition : std::exchange(touched_, {})) {
+    SKEP_RETURN_IF_ERROR(writers_[partition]->Flush(&summary));
+    summary.partitions.push_back(partition);
+  }
+  if (std::exchange(synced_partitions_, writers_.size()) < writers_.size()) {
+    SKEP_RETURN_IF_ERROR(SyncParents());
+  }
+  for (const std::string& partition : summary.partitions) writers_[partition]->Keep();
+  return summary;
+}
+
+void StatementWriter::SetWriteId(WriteId write_id) {
+  target_.write_id = write_id;
+  for (const auto& [partition, writer] : writers_) writer->SetWriteId(write_id);
 }
 
 absl::StatusOr<WriteSummary> StatementWriter::Close() {

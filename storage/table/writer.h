@@ -9,6 +9,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -21,12 +22,19 @@
 #include "storage/model/ids.h"
 #include "storage/model/names.h"
 #include "storage/model/table.h"
+#include "storage/table/row_sorter.h"
 
 namespace arrow {
 class RecordBatch;
 }  // namespace arrow
 
 namespace skep::table {
+
+// Consecutive write ids whose transactions append to the same files, one after another (T-1).
+struct WriteIdBatch {
+  WriteId first;
+  WriteId last;
+};
 
 struct WriteTarget {
   TableName name;  // for messages
@@ -45,6 +53,10 @@ struct WriteTarget {
   std::vector<std::string> partitions;
   // Each partition that the statement touches gets a base, which replaces its rows (W-8).
   bool overwrite = false;
+  // Only for inserts into an unsorted full-ACID table. It must have at least two ids.
+  std::optional<WriteIdBatch> batch;
+  // A sorted table's rows are spilled to files once they take this much memory.
+  int64_t sort_memory = 128 << 20;
 };
 
 // Victims of a delete or update: row ids of one partition, in any order, each once.
@@ -83,7 +95,7 @@ class StatementWriter {
 
   // `rows`: the table's columns in order, in the vocabulary; in a partitioned table followed by the
   // partition columns, whose values choose the directory. Errors: kInvalidRequest (another schema),
-  // kNotSupported (a sorted table, a type that the format or the bucket hash lacks),
+  // kNotSupported (a type that the format, the bucket hash or the sort order lacks),
   // kValueOutOfRange (column and row of `rows`), kStorageUnwritable,
   // kAlreadyExists (the statement id was used before).
   absl::Status Insert(const std::shared_ptr<arrow::RecordBatch>& rows);
@@ -101,9 +113,16 @@ class StatementWriter {
 
   // Has an overwrite replace the partition even if no row goes there.
   absl::Status Truncate(const std::string& partition);
+  // Truncates the partition and marks its base as that of a dropped one.
+  absl::Status MarkDropped(const std::string& partition);
   // Copies a file of the table's format into the partition and checks that it can be read. Errors:
   // kNotSupported (a bucketed table, columns that the table lacks), those of reading it.
   absl::Status Load(const std::string& partition, const std::string& path);
+
+  // For a batch: makes the current write id's rows durable. They stay whatever happens next.
+  absl::StatusOr<WriteSummary> Flush();
+  // For a batch, after Flush: the next rows belong to `write_id`.
+  void SetWriteId(WriteId write_id);
 
   // Makes everything durable. After it, and after any error, only the destructor may follow.
   absl::StatusOr<WriteSummary> Close();
@@ -121,14 +140,19 @@ class StatementWriter {
                          const std::vector<int64_t>& indices,
                          const std::vector<int32_t>& buckets);
   absl::StatusOr<std::vector<int32_t>> BucketsOf(const arrow::RecordBatch& rows) const;
+  absl::Status SpillIfFull(const arrow::RecordBatch& added);
   absl::Status VerifyLoaded(const std::string& path);
 
   fs::FileSystem& fs_;
-  const WriteTarget target_;
+  WriteTarget target_;
   // Of all partitions that the statement writes to; outlives their writers.
   orc::MemoryBudget budget_;
   const orc::WriterOptions options_;
   std::unique_ptr<format::DataFormat> format_;  // for files without ACID columns
+  std::optional<SortOrder> sort_;               // of a sorted table
+  int64_t unsorted_bytes_ = 0;
+  std::set<std::string> touched_;  // by the current write id
+  size_t synced_partitions_ = 0;
   int64_t loaded_rows_ = 0;
   std::map<std::string, std::unique_ptr<PartitionWriter>> writers_;
   std::map<std::string, std::string> directories_;  // by their own and their normalized names

@@ -1,10 +1,16 @@
 // The public C++ API against a real daemon.
 
+#include <atomic>
+#include <fstream>
+#include <thread>
+
 #include <arrow/api.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "skep/ingest.h"
 #include "skep/session.h"
+#include "skep/stream_writer.h"
 #include "skep/table_reader.h"
 #include "skep/table_writer.h"
 #include "tests/e2e/processes.h"
@@ -67,6 +73,77 @@ TEST_F(LibraryTest, AnOverwriteAndItsPropertyAppearWithTheCommit) {
   ASSERT_THAT(txn->Commit(), IsOk());
   EXPECT_EQ(Read(), "k,at\n");
   EXPECT_EQ(session->GetTable(name)->properties["_meta.offset"], "7");
+}
+
+TEST_F(LibraryTest, ThreadsReadSplitsThroughACacheThatSurvivesWrites) {
+  const client::ReadCache cache(1 << 20);
+  const auto count_rows = [&] {
+    const auto txn = session->Begin().value();
+    std::atomic<int64_t> rows = 0;
+    std::vector<std::jthread> threads;
+    const auto splits = client::TableReader::PlanSplits(*txn, name, {}, 1).value();
+    for (const std::string& split : splits) {
+      threads.emplace_back([&] {
+        const auto reader = client::TableReader::OpenSplit(split, {.cache = &cache}).value();
+        while (const auto batch = reader->Next().value()) rows += batch->rows->num_rows();
+      });
+    }
+    threads.clear();
+    return rows.load();
+  };
+  ASSERT_EQ(daemon.Tool({"ingest", "d.t", "--overwrite"}, "k\n1\n2\n3\n").exit_code, 0);
+  EXPECT_EQ(count_rows(), 3);
+  const int64_t files = cache.stats().misses;
+  ASSERT_EQ(daemon.Tool({"ingest", "d.t", "--merge-on", "k", "--when-matched", "delete"}, "k\n2\n")
+                .exit_code,
+            0);
+  EXPECT_EQ(count_rows(), 2);
+  EXPECT_EQ(cache.stats().hits, files);
+  EXPECT_EQ(cache.stats().misses, files);
+}
+
+TEST_F(LibraryTest, AStreamCommitsItsPositionAndGoesOnAfterAnAbort) {
+  const auto row =
+      arrow::RecordBatch::Make(arrow::schema({arrow::field("k", arrow::int32())}),
+                               1,
+                               {*arrow::MakeArrayFromScalar(arrow::Int32Scalar(7), 1)});
+  const client::StreamOptions options{.batch_size = 4, .source = "s"};
+  SKEP_ASSERT_OK_AND_ASSIGN(const auto rival, client::StreamWriter::Open(*session, name, options));
+  SKEP_ASSERT_OK_AND_ASSIGN(const auto stream, client::StreamWriter::Open(*session, name, options));
+  for (const std::string position : {"1", "", "2"}) {
+    ASSERT_THAT(stream->Insert(*row), IsOk());
+    if (position.empty()) {
+      stream->Abort();
+    } else {
+      ASSERT_THAT(stream->Commit(position), IsOk());
+    }
+  }
+  ASSERT_THAT(rival->Insert(*row), IsOk());
+  EXPECT_THAT(rival->Commit("1"), testing::HasReason(ErrorReason::kWriteConflict));
+  EXPECT_EQ(client::StreamWriter::Open(*session, name, options).value()->position(), "2");
+  EXPECT_EQ(daemon.Tool({"read", "d.t", "-o", "csv", "--where", "k = 7"}).out, "k,at\n7,\n7,\n");
+}
+
+TEST_F(LibraryTest, ManagesTheCatalog) {
+  const TableName renamed{"e", "u"};
+  ASSERT_THAT(session->RenameTable(name, renamed), IsOk());
+  EXPECT_EQ(session->ListDatabases()->size(), 2u);
+  EXPECT_EQ(session->ListTables("e")->at(0).name, renamed);
+  EXPECT_THAT(session->ListPartitions(renamed), testing::IsOkAndHolds(::testing::IsEmpty()));
+  EXPECT_EQ(session->SetTableProperties(renamed, {{"a", "b"}})->properties["a"], "b");
+  std::ofstream(dir.path() + "/rows.csv") << "k\n4\n";
+  EXPECT_EQ(session->Ingest({.table = renamed, .inputs = {dir.path() + "/rows.csv"}})->rows, 1);
+  EXPECT_THAT(*session->List("TableService.ListTables"), ::testing::HasSubstr("FULL_ACID"));
+  EXPECT_THAT(*session->Call("AdminService.GetStatus"), ::testing::HasSubstr(daemon.warehouse()));
+  EXPECT_THAT(session->CancelCompaction(CompactionId(99)),
+              testing::HasReason(ErrorReason::kNoSuchCompaction));
+  std::string events;
+  EXPECT_THAT(
+      session->WatchEvents(
+          R"({"after": {"seq": 1}, "kinds": ["EVENT_KIND_TABLE_ALTERED"]})",
+          [&](const std::string& json) { return (events += json).find("newName") == events.npos; }),
+      IsOk());
+  EXPECT_THAT(events, ::testing::HasSubstr("newName"));
 }
 
 }  // namespace

@@ -62,6 +62,7 @@ class DaemonTest(unittest.TestCase):
     home: Path
     env: dict
     daemon: subprocess.Popen
+    daemon_options: tuple = ()
     names = itertools.count()
 
     @classmethod
@@ -75,7 +76,8 @@ class DaemonTest(unittest.TestCase):
             cls.daemon = subprocess.Popen(
                 [os.environ["SKEPD"], "--server.listen", cls.env["SKEP_ENDPOINT"], "--store.path",
                  cls.home / "store/skep.db", "--warehouse.roots", cls.home / "warehouse", "--store.reserve", "1MiB",
-                 "--initiator.enabled", "false", "--cleaner.interval", "50ms"], stdout=log, stderr=log)
+                 "--initiator.enabled", "false", "--cleaner.interval", "50ms", *cls.daemon_options],
+                stdout=log, stderr=log)
         cls.addClassCleanup(cls.stop_daemon)
         wait_for(lambda: (cls.home / "socket").exists() and cls.try_ctl("status").returncode == 0, "skepd")
 

@@ -5,7 +5,7 @@ import os
 import shutil
 import subprocess
 
-from harness import ALL_TYPES, ALL_VALUES, KINDS, DaemonTest, canonical
+from harness import ALL_TYPES, ALL_VALUES, KINDS, SKEPCTL, DaemonTest, canonical, json_lines, wait_for
 
 STORAGE = {
     "acid": "STORED AS ORC",
@@ -46,6 +46,29 @@ class Hive(DaemonTest):
             self.insert(table, first[:1], "--overwrite")
             self.ctl("truncate", "table", f"{table}/p=2", "--yes")
             keep(table, ddl, f"{kind}-replaced", first[:1])
+
+        for kind, options in KINDS.items():
+            table = self.create("k int, s string", "--sorted-by", "k desc", *options)
+            self.insert(table, [{"k": k, "s": "a"} for k in (1, 2)])
+            self.ctl("alter", "table", table, "--add-columns", "n int", "--change-columns", "s string comment 'c'")
+            self.insert(table, [{"k": 3, "s": "b", "n": 4}])
+            ddl = (f"CREATE TABLE t (k int, s string, n int) {STORAGE[kind]} TBLPROPERTIES ('transactional'='true', "
+                   f"'transactional_properties'='{'default' if kind == 'acid' else 'insert_only'}')")
+            keep(table, ddl, f"{kind}-altered", self.read(table))
+
+        table = self.create("k int, s string", "--partitioned-by", "p double")
+        ddl = "CREATE TABLE t (k int, s string) PARTITIONED BY (p double) STORED AS ORC TBLPROPERTIES ('transactional'='true')"
+        rows = [{"k": k, "s": "a", "p": k % 2 + 0.5} for k in range(5)]
+        with subprocess.Popen([SKEPCTL, "ingest", table, "--commit-every", "2", "--batch-size", "5"], env=self.env,
+                              stdin=subprocess.PIPE, stdout=subprocess.DEVNULL, bufsize=0) as stream:
+            stream.stdin.write(json_lines(rows).encode())
+            wait_for(lambda: len(self.read(table)) == 4, "two commits")
+            keep(table, ddl, "open-batch", rows[:4])
+        keep(table, ddl, "closed-batch", rows)
+        self.insert(table, [{"k": 0, "s": "b"}], "--merge-on", "k")
+        self.ctl("set", "properties", table, "NO_CLEANUP=true")
+        self.ctl("drop", "partition", f"{table}/p=1.5", "--yes")
+        keep(table, ddl, "merged-and-dropped", [{**rows[0], "s": "b"}, rows[2], rows[4]])
 
         subprocess.run([os.environ["SKEP_HIVE_READ"], "--batch", self.file("".join(line for line, _, _ in readings))],
                        check=False)

@@ -81,6 +81,33 @@ class Ingest(DaemonTest):
             done.set()
             producer.join()
 
+    def test_a_batch_shares_its_files_and_is_readable_while_open(self):
+        table = self.create("k int", "--partitioned-by", "p int")
+        process = self.start(table, "--commit-every", 2, "--batch-size", 5)
+        process.stdin.write(b"k,p\n1,1\n2,1\n3,1\n4,2\n5,1\n")
+        wait_for(lambda: self.keys(table) == [1, 2, 3, 4], "two commits")
+        files = [f"p={p}/delta_0000001_0000005/bucket_00000" for p in (1, 2)]
+        self.assertEqual(self.data_files(self.location(table)), [file + end for file in files for end in ("", "_flush_length")])
+        process.stdin.close()
+        process.stdin = None
+        self.assertEqual(process.wait(), 0)
+        self.assertEqual(self.data_files(self.location(table)), files)
+        self.assertEqual(self.ctl("show", "snapshot", table, "-o", "hive").strip().split(":")[-1], "4,5")
+        self.assertEqual(sorted((row["writeid"], row["rowid"]) for row in self.read(f"{table}/p=1", "--row-ids")),
+                         [(1, 0), (1, 1), (2, 0), (3, 0)])
+        self.compact(table, "major")
+        self.assertEqual(self.keys(table), [1, 2, 3, 4, 5])
+
+    def test_a_truncate_waits_for_the_batch_and_the_stream_goes_on(self):
+        table = self.create("k int")
+        process = self.start(table, "--commit-every", 1, "--batch-size", 2)
+        process.stdin.write(b"k\n1\n")
+        wait_for(lambda: self.keys(table) == [1], "a commit")
+        with subprocess.Popen([SKEPCTL, "truncate", "table", table, "--yes"], env=self.env, stdout=subprocess.DEVNULL):
+            wait_for(lambda: "WAITING" in self.ctl("show", "locks", table, "--json"), "the truncate's request")
+            process.stdin.write(b"2\n3\n")
+        wait_for(lambda: self.keys(table) == [3], "the row after the truncate")
+
     def test_a_missing_directory_is_not_created_again(self):
         table = self.create("k int", "--partitioned-by", "p int")
         self.insert(table, [{"k": 1, "p": 1}])
@@ -128,7 +155,7 @@ class Ingest(DaemonTest):
         self.abort_all()
 
     def kill_and_resume(self, table):
-        arguments = [self.file(numbers(20_000)), "--source", "s", "--commit-every", 250]
+        arguments = [self.file(numbers(20_000)), "--source", "s", "--commit-every", 50, "--batch-size", 8]
         dice = random.Random(1)
         for _ in range(10):
             self.kill_while_writing(table, arguments, dice.uniform(0, 0.03))
@@ -136,7 +163,9 @@ class Ingest(DaemonTest):
             self.assertEqual(keys, list(range(len(keys))))
         self.ctl("ingest", table, *arguments)
         self.assertEqual(self.keys(table), list(range(20_000)))
-        wait_for(lambda: len(list(self.location(table).glob("delta*"))) == 80, "aborted deltas to be removed")
+        wait_for(lambda: "ROLE_ABORTED" not in self.ctl("show", "deltas", table, "--json"), "aborted deltas to go")
+        self.compact(table, "minor")
+        self.assertEqual(self.keys(table), list(range(20_000)))
 
     def test_killed_at_random_it_loses_and_repeats_nothing(self):
         self.kill_and_resume(self.create("k int"))

@@ -1,4 +1,4 @@
-#include "client/ingest/ingest.h"
+#include "skep/ingest.h"
 
 #include <sys/resource.h>
 
@@ -66,11 +66,22 @@ absl::StatusOr<ingest::InputOptions> InputOptionsOf(const Ingest& options) {
   return input;
 }
 
+client::MergeOptions MergeOptionsOf(const Run& run, const Ingest& options) {
+  using Matched = client::MergeOptions::Matched;
+  client::MergeOptions merge{.on = options.merge_on, .lock = run.lock_options()};
+  if (options.when_matched == "delete") merge.when_matched = Matched::kDelete;
+  if (options.when_matched == "ignore") merge.when_matched = Matched::kIgnore;
+  merge.insert_unmatched = options.when_not_matched.empty() ? merge.when_matched != Matched::kDelete
+                                                            : options.when_not_matched == "insert";
+  return merge;
+}
+
 absl::StatusOr<ingest::IngestOptions> IngestOptionsOf(Run& run, const Ingest& options) {
   SKEP_ASSIGN_OR_RETURN(const Resource resource, ParseResource(options.resource, Scope::kTable));
   ingest::IngestOptions out{.table = resource.name(),
                             .partition = resource.partition,
                             .overwrite = options.overwrite,
+                            .batch_size = options.batch_size,
                             .source = options.source,
                             .dry_run = run.global().dry_run};
   if (!run.global().columns.empty() || run.global().limit > 0) {
@@ -85,6 +96,7 @@ absl::StatusOr<ingest::IngestOptions> IngestOptionsOf(Run& run, const Ingest& op
   if (out.inputs.empty()) out.inputs = {"-"};
   SKEP_ASSIGN_OR_RETURN(out.input, InputOptionsOf(options));
   SKEP_RETURN_IF_ERROR(SetCommitEvery(options.commit_every, &out));
+  if (!options.merge_on.empty()) out.merge = MergeOptionsOf(run, options);
   if (!options.create) return out;
   if (!resource.partition.empty()) {
     return UsageError("--create takes DB.TABLE; name partition columns with --partitioned-by");
@@ -175,7 +187,7 @@ absl::StatusOr<int> RunCommand(Run& run, const Ingest& options) {
   };
   RaiseOpenFileLimit();
   SKEP_ASSIGN_OR_RETURN(client::Session * session, run.session());
-  const auto done = ingest::Ingest(*session, run.io().fs, run.io().clock, ingesting);
+  const auto done = session->Ingest(ingesting);
   run.io().catch_interrupts(false);
   line.Clear();
   SKEP_RETURN_IF_ERROR(done.status());
@@ -187,12 +199,17 @@ absl::StatusOr<int> RunCommand(Run& run, const Ingest& options) {
   if (done->skipped_rows > 0) {
     text += "; skipped " + Counted(done->skipped_rows, "row") + " ingested earlier";
   }
-  const Json reply = {{"table", table},
-                      {"created", created},
-                      {"rows", done->rows},
-                      {"skippedRows", done->skipped_rows},
-                      {"transactions", done->transactions},
-                      {"dryRun", dry_run}};
+  Json reply = {{"table", table},
+                {"created", created},
+                {"rows", done->rows},
+                {"skippedRows", done->skipped_rows},
+                {"transactions", done->transactions},
+                {"dryRun", dry_run}};
+  if (ingesting.merge && !dry_run) {
+    const auto [inserted, updated, deleted] = done->merged;
+    text += fmt::format("; {} inserted, {} updated, {} deleted", inserted, updated, deleted);
+    reply["merged"] = {{"inserted", inserted}, {"updated", updated}, {"deleted", deleted}};
+  }
   SKEP_RETURN_IF_ERROR(PrintReply(run, reply, text + "\n"));
   return kDone;
 }

@@ -10,6 +10,7 @@
 #include "client/cli/usage.h"
 #include "client/cli/where.h"
 #include "client/table/read_rows.h"
+#include "skep/table_reader.h"
 #include "storage/base/counted.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
@@ -36,6 +37,11 @@ class RowPrinter {
   RowPrinter(Run& run, bool row_ids, Output output)
       : run_(run), out_(run.io().out), row_ids_(row_ids), output_(output) {
     layout_.no_headers = run.global().no_headers;
+  }
+
+  client::RowSink Sink() {
+    return {[this](const std::vector<std::string>& columns) { return Header(columns); },
+            [this](const TextRow& row) { return Row(row); }};
   }
 
   absl::Status Header(const std::vector<std::string>& columns) {
@@ -111,7 +117,43 @@ class RowPrinter {
   int64_t rows_ = 0;
 };
 
+absl::StatusOr<Output> RowOutputOf(const Run& run) {
+  const Output output = run.global().OutputOr(Output::kTable);
+  if (output != Output::kHive && output != Output::kName) return output;
+  return AsUsage(MakeError(ErrorReason::kInvalidRequest,
+                           "rows are printed as table, json, jsonl, csv or tsv",
+                           {{"field", "output"}}));
+}
+
+absl::Status PrintSplits(Run& run,
+                         client::Transaction& txn,
+                         const TableName& table,
+                         const client::ReadRowsOptions& rows,
+                         int64_t split_bytes) {
+  if (rows.limit) return UsageError("give --limit to read-splits, not together with --splits");
+  const client::ReadOptions options{.partition = rows.partition,
+                                    .columns = rows.columns,
+                                    .where = rows.where,
+                                    .on_warning = rows.on_warning};
+  SKEP_ASSIGN_OR_RETURN(const auto splits,
+                        client::TableReader::PlanSplits(txn, table, options, split_bytes));
+  for (const std::string& split : splits) run.io().out << split << "\n";
+  return txn.Commit();
+}
+
 }  // namespace
+
+absl::StatusOr<int> RunCommand(Run& run, const ReadSplits& options) {
+  SKEP_ASSIGN_OR_RETURN(const Output output, RowOutputOf(run));
+  if (run.io().in_is_terminal) return UsageError("pipe in the output of `skepctl read --splits`");
+  if (!run.global().columns.empty()) return UsageError("give --columns to `skepctl read --splits`");
+  client::ReadRowsOptions rows{.needs_row_ids = options.row_ids};
+  if (run.global().limit > 0) rows.limit = run.global().limit;
+  RowPrinter printer(run, options.row_ids, output);
+  SKEP_RETURN_IF_ERROR(client::ReadSplits(run.io().fs, run.io().in, rows, printer.Sink()));
+  SKEP_RETURN_IF_ERROR(printer.End());
+  return kDone;
+}
 
 absl::StatusOr<int> RunCommand(Run& run, const Read& options) {
   SKEP_ASSIGN_OR_RETURN(Resource resource, ParseResource(options.resource, Scope::kTable));
@@ -121,12 +163,7 @@ absl::StatusOr<int> RunCommand(Run& run, const Read& options) {
   rows.columns = run.global().columns;
   SKEP_ASSIGN_OR_RETURN(rows.where, ParseWhere(options.where));
   if (run.global().limit > 0) rows.limit = run.global().limit;
-  const Output output = run.global().OutputOr(Output::kTable);
-  if (output == Output::kHive || output == Output::kName) {
-    return AsUsage(MakeError(ErrorReason::kInvalidRequest,
-                             "rows are printed as table, json, jsonl, csv or tsv",
-                             {{"field", "output"}}));
-  }
+  SKEP_ASSIGN_OR_RETURN(const Output output, RowOutputOf(run));
   SKEP_ASSIGN_OR_RETURN(client::Session * session, run.session());
   SKEP_ASSIGN_OR_RETURN(std::unique_ptr<client::Transaction> txn,
                         session->Begin({.mode = client::TransactionMode::kReadOnly}));
@@ -136,13 +173,13 @@ absl::StatusOr<int> RunCommand(Run& run, const Read& options) {
       return UsageError("only the rows of a full-ACID table have ids; leave out --row-ids");
     }
   }
+  if (options.split_bytes > 0) {
+    SKEP_RETURN_IF_ERROR(PrintSplits(run, *txn, resource.name(), rows, options.split_bytes));
+    return kDone;
+  }
   RowPrinter printer(run, options.row_ids, output);
-  client::RowSink sink;
-  sink.header = [&printer](const std::vector<std::string>& columns) {
-    return printer.Header(columns);
-  };
-  sink.row = [&printer](const TextRow& row) { return printer.Row(row); };
-  SKEP_RETURN_IF_ERROR(client::ReadRows(txn->core(), run.io().fs, resource.name(), rows, sink));
+  SKEP_RETURN_IF_ERROR(
+      client::ReadRows(txn->core(), run.io().fs, resource.name(), rows, printer.Sink()));
   SKEP_RETURN_IF_ERROR(printer.End());
   SKEP_RETURN_IF_ERROR(txn->Commit());
   return kDone;

@@ -48,14 +48,14 @@ std::string ColumnsText(const Json& columns) {
   return JoinText(shown, ", ");
 }
 
-// "order_id, status into 8 buckets; Skep adds no rows"
+// "order_id, status into 8 buckets"
 std::string BucketingText(const Json& bucketing) {
   std::vector<std::string> columns;
   for (const Json& column : List(bucketing, "columns")) {
     if (column.is_string()) columns.push_back(column.get<std::string>());
   }
   return JoinText(columns, ", ") + " into " + std::to_string(Number(bucketing, "count")) +
-         " buckets; Skep adds no rows";
+         " buckets";
 }
 
 std::string RoleWord(const Json& directory) { return AsciiLower(Enum(directory, "role", "ROLE_")); }

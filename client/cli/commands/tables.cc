@@ -8,26 +8,24 @@
 #include "client/cli/table_format.h"
 #include "client/cli/text_file.h"
 #include "client/cli/usage.h"
-#include "client/ddl/create_table.h"
+#include "client/session/table_info.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/model/errors.h"
 #include "storage/model/hive_type.h"
+#include "storage/table/row_keys.h"
 
 namespace skep::cli {
 namespace {
-
-constexpr std::chrono::milliseconds kDropLockWait{60'000};
 
 Json NameJson(const TableName& name) {
   return {{"database", name.database}, {"table", name.table}};
 }
 
-Json ColumnsJson(const std::vector<Column>& columns) {
+Json ColumnsJson(const std::vector<client::ColumnSpec>& columns) {
   Json list = Json::array();
-  for (const Column& column : columns) {
-    list.push_back(
-        {{"name", column.name}, {"type", column.type.ToString()}, {"comment", column.comment}});
+  for (const client::ColumnSpec& column : columns) {
+    list.push_back({{"name", column.name}, {"type", column.type}, {"comment", column.comment}});
   }
   return list;
 }
@@ -81,38 +79,15 @@ std::string Announce(const std::string& verb, const Json& table) {
 absl::Status FillFromDdl(const RegisterTable& options, Json* request) {
   const std::string& file = options.ddl_file;
   SKEP_ASSIGN_OR_RETURN(std::string text, ReadTextFile(file));
-  absl::StatusOr<ddl::CreateTable> parsed = ddl::ParseCreateTable(text);
-  if (!parsed.ok()) return Annotate(parsed.status(), file);
-  if (options.convert && !parsed->transactional()) {
-    if (parsed->format != FileFormat::kOrc || !parsed->bucketing.sorted_by.empty()) {
-      return MakeError(ErrorReason::kNotSupported,
-                       file +
-                           ": only an unsorted ORC table can be converted in place; create a new "
-                           "table and use `skepctl load` or `skepctl ingest`",
-                       {{"what", "conversion"}});
-    }
-    parsed->external = false;
-    std::erase_if(parsed->properties, [](const auto& property) {
-      const std::string key = AsciiLower(property.first);
-      return key == "external" || key.starts_with("transactional");
-    });
-    parsed->properties["transactional"] = "true";
-  }
-  if (!parsed->transactional() && !parsed->external) {
-    return MakeError(
-        ErrorReason::kTableNotTransactional,
-        file +
-            ": the table is not transactional ('transactional'='true' is missing in its "
-            "TBLPROPERTIES); --convert makes it so",
-        {{"table", parsed->table}});
-  }
-  (*request)["columns"] = ColumnsJson(parsed->columns);
-  (*request)["partitionColumns"] = ColumnsJson(parsed->partition_columns);
-  (*request)["format"] = FormatEnum(parsed->format);
-  (*request)["properties"] = parsed->RegistryProperties();
-  if (parsed->bucketing.bucket_count > 0) {
-    (*request)["bucketing"] = {{"columns", parsed->bucketing.columns},
-                               {"count", parsed->bucketing.bucket_count}};
+  const absl::StatusOr<client::TableSpec> spec = client::TableSpecFromDdl(text, options.convert);
+  if (!spec.ok()) return Annotate(spec.status(), file);
+  SKEP_ASSIGN_OR_RETURN(const FileFormat format, ParseFileFormat(spec->format));
+  (*request)["columns"] = ColumnsJson(spec->columns);
+  (*request)["partitionColumns"] = ColumnsJson(spec->partition_columns);
+  (*request)["format"] = FormatEnum(format);
+  (*request)["properties"] = spec->properties;
+  if (spec->bucket_count > 0) {
+    (*request)["bucketing"] = {{"columns", spec->bucket_columns}, {"count", spec->bucket_count}};
   }
   return absl::OkStatus();
 }
@@ -129,11 +104,15 @@ absl::StatusOr<int> RunCommand(Run& run, const CreateTable& options) {
   Properties implied;
   SKEP_ASSIGN_OR_RETURN(const FileFormat format, ParseTableFormat(options.format, &implied));
   if (options.buckets > 0) implied.emplace(kBucketingVersionProperty, "2");
+  if (!options.sorted_by.empty()) {
+    implied.emplace(kSortedByProperty, options.sorted_by);
+    SKEP_RETURN_IF_ERROR(AsUsage(table::RowKeys::SortOrderOf(columns, implied).status()));
+  }
   SKEP_ASSIGN_OR_RETURN(Json properties, PropertiesJson(options.properties));
   for (const auto& [key, value] : implied) properties.emplace(key, value);
   Json request = {{"name", NameJson(name)},
-                  {"columns", ColumnsJson(columns)},
-                  {"partitionColumns", ColumnsJson(partition_columns)},
+                  {"columns", ColumnsJson(client::ColumnSpecsOf(columns))},
+                  {"partitionColumns", ColumnsJson(client::ColumnSpecsOf(partition_columns))},
                   {"format", FormatEnum(format)},
                   {"external", options.external},
                   {"location", run.AbsolutePath(options.location)},
@@ -154,10 +133,14 @@ absl::StatusOr<int> RunCommand(Run& run, const RegisterTable& options) {
                   {"validWriteIds", options.write_ids},
                   {"validTxns", options.txns}};
   if (!options.ddl_file.empty()) SKEP_RETURN_IF_ERROR(FillFromDdl(options, &request));
-  SKEP_ASSIGN_OR_RETURN(std::string answer, run.Call("TableService.RegisterTable", request.dump()));
+  const bool dry_run = run.global().dry_run;
+  SKEP_ASSIGN_OR_RETURN(
+      std::string answer,
+      dry_run ? run.Call("TableService.InspectTable", Json{{"request", request}}.dump())
+              : run.Call("TableService.RegisterTable", request.dump()));
   SKEP_ASSIGN_OR_RETURN(Json reply, ParseReply(answer));
   const Json& table = Object(reply, "table");
-  std::string text = Announce("registered", table);
+  std::string text = Announce(dry_run ? "would register" : "registered", table);
   text += "next write id " + Text(table, "nextWriteId");
   if (!List(table, "partitionColumns").empty())
     text += ", " + Text(table, "partitionCount") + " partitions";
@@ -196,7 +179,9 @@ absl::StatusOr<int> RunCommand(Run& run, const DropTable& options) {
   SKEP_ASSIGN_OR_RETURN(client::Session * session, run.session());
   SKEP_ASSIGN_OR_RETURN(client::TableDescription table, session->GetTable(name));
   const std::string what =
-      name.ToString() + " from the registry; its files stay in " + Printable(table.location);
+      name.ToString() +
+      (options.purge ? " with all its files in " : " from the registry; its files stay in ") +
+      Printable(table.location);
   if (run.global().dry_run) {
     run.io().out << "would drop " << what << "\n";
     return kDone;
@@ -206,10 +191,7 @@ absl::StatusOr<int> RunCommand(Run& run, const DropTable& options) {
     run.Say("nothing was dropped");
     return kFailed;
   }
-  SKEP_ASSIGN_OR_RETURN(std::unique_ptr<client::Transaction> txn, session->Begin());
-  SKEP_RETURN_IF_ERROR(
-      txn->DropTable(name, {.wait = run.global().timeout.value_or(kDropLockWait)}));
-  SKEP_RETURN_IF_ERROR(txn->Commit());
+  SKEP_RETURN_IF_ERROR(session->DropTable(name, {options.purge, run.lock_options()}));
   const Json reply = {
       {"dropped", name.ToString()}, {"tableId", table.id.ToString()}, {"location", table.location}};
   SKEP_RETURN_IF_ERROR(PrintReply(run, reply, "dropped " + what + "\n"));

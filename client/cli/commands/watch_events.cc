@@ -72,6 +72,16 @@ std::string PropertiesText(const Json& e) {
   return NameOf(Object(e, "table")) + " properties: " + JoinText(changes, ", ");
 }
 
+std::string AlteredText(const Json& e) {
+  std::vector<std::string> changes;
+  const std::string new_name = TableOf(Object(e, "newName"));
+  const std::string dropped = JoinedTexts(List(e, "droppedPartitions"));
+  if (!new_name.empty()) changes.push_back("renamed to " + new_name);
+  if (Flag(e, "columnsChanged")) changes.push_back("columns changed");
+  if (!dropped.empty()) changes.push_back("partitions dropped: " + dropped);
+  return NameOf(Object(e, "table")) + " " + JoinText(changes, ", ");
+}
+
 std::string CompactionText(const Json& e) {
   const std::string partition = Text(e, "partition");
   return fmt::format("compaction {} ({} of {}{}) is {}",
@@ -107,6 +117,7 @@ std::string Sentence(const Json& event) {
     const Json& e = Object(event, "tableDropped");
     return NameOf(Object(e, "table")) + " dropped by transaction " + Text(e, "txnId");
   }
+  if (kind == "TABLE_ALTERED") return AlteredText(Object(event, "tableAltered"));
   if (kind == "PROPERTIES_CHANGED") return PropertiesText(Object(event, "propertiesChanged"));
   if (kind == "PARTITIONS_ADDED") {
     const Json& e = Object(event, "partitionsAdded");

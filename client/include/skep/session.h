@@ -1,6 +1,8 @@
 #pragma once
 
 #include <chrono>
+#include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -12,8 +14,14 @@
 #include "skep/compaction.h"
 #include "skep/table.h"
 #include "skep/transaction.h"
+#include "skep/warehouse.h"
 #include "storage/model/ids.h"
 #include "storage/model/names.h"
+
+namespace skep::ingest {
+struct IngestOptions;
+struct IngestProgress;
+}  // namespace skep::ingest
 
 namespace skep::client {
 
@@ -57,6 +65,11 @@ struct BeginOptions {
   std::vector<TableName> writes;  // their write ids
 };
 
+struct DropOptions {
+  bool purge = false;  // the server deletes the files once no older snapshot is left
+  LockOptions lock = {};
+};
+
 // A client's connection to one server: a channel for calls, another with its own thread for the
 // heartbeats of all its transactions. One per process and server is enough. Transactions keep what
 // they need of it alive. Thread-safe.
@@ -79,6 +92,58 @@ class Session {
   absl::StatusOr<TableDescription> CreateTable(const TableSpec& spec);
   // As of now. Errors: NO_SUCH_TABLE.
   absl::StatusOr<TableDescription> GetTable(const TableName& name);
+  // By name. An empty database means all.
+  absl::StatusOr<std::vector<TableDescription>> ListTables(const std::string& database = "");
+  absl::StatusOr<std::vector<std::string>> ListPartitions(const TableName& name);
+  // Errors: those of CreateTable; LEGACY_LAYOUT, MALFORMED_DIRECTORY, NOT_SUPPORTED.
+  absl::StatusOr<RegisteredTable> RegisterTable(const RegisterSpec& spec);
+  absl::StatusOr<TableDescription> SetTableProperties(const TableName& name,
+                                                      const std::map<std::string, std::string>& set,
+                                                      const std::vector<std::string>& unset = {});
+
+  // A database also comes into being with its first table. Errors: ALREADY_EXISTS.
+  absl::Status CreateDatabase(const std::string& name, const std::string& comment = "");
+  // Errors: NOT_FOUND; OPERATION_NOT_ALLOWED while it has tables.
+  absl::Status DropDatabase(const std::string& name);
+  absl::StatusOr<std::vector<DatabaseDescription>> ListDatabases();
+
+  // Each of the following is a transaction of its own. Errors: NO_SUCH_TABLE; DEADLINE_EXCEEDED if
+  // its lock is not granted in time.
+  absl::Status DropTable(const TableName& name, const DropOptions& options = {});
+  // The directory does not move. Errors: ALREADY_EXISTS.
+  absl::Status RenameTable(const TableName& from,
+                           const TableName& to,
+                           const LockOptions& lock = {});
+  // Applies `changes` in order and returns the new columns. Errors: OPERATION_NOT_ALLOWED if a type
+  // would narrow, or if a file's values would turn up in another column or in none.
+  absl::StatusOr<std::vector<ColumnSpec>> AlterColumns(const TableName& name,
+                                                       const std::vector<ColumnChange>& changes,
+                                                       const LockOptions& lock = {},
+                                                       bool dry_run = false);
+  // Adds empty partitions. Errors: ALREADY_EXISTS, also for a directory that holds files.
+  absl::Status AddPartitions(const TableName& name, const std::vector<std::string>& partitions);
+  // These two return the partitions affected. A name such as "year=2024" matches all partitions
+  // below it; an empty one, for TruncateTable, the whole table. Running readers keep their rows.
+  // Errors: NOT_FOUND for a name that matches none.
+  absl::StatusOr<std::vector<std::string>> DropPartitions(
+      const TableName& name,
+      const std::vector<std::string>& partitions,
+      const LockOptions& lock = {},
+      bool dry_run = false);
+  absl::StatusOr<std::vector<std::string>> TruncateTable(const TableName& name,
+                                                         const std::string& partition = "",
+                                                         const LockOptions& lock = {},
+                                                         bool dry_run = false);
+
+  // Writes the rows of files or a stream to a table; see skep/ingest.h. Error messages say how many
+  // rows were committed.
+  absl::StatusOr<ingest::IngestProgress> Ingest(const ingest::IngestOptions& options);
+  // Copies the files of the table's current snapshot, and its definition, to a new or empty
+  // directory.
+  absl::StatusOr<ExportSummary> ExportTable(const TableName& name, const std::string& directory);
+  // Registers the tables of a warehouse directory in place, or copies an export into the server's
+  // warehouse. A table that fails is reported in its entry and does not stop the others.
+  absl::StatusOr<std::vector<ImportedTable>> Import(const ImportOptions& options);
 
   // Errors: NO_SUCH_TABLE, TABLE_NOT_TRANSACTIONAL, INVALID_REQUEST.
   absl::StatusOr<EnqueuedCompaction> EnqueueCompaction(const CompactionRequest& request);
@@ -89,10 +154,21 @@ class Session {
       CompactionId id,
       std::chrono::milliseconds deadline,
       CompactionGoal goal = CompactionGoal::kDecided);
+  absl::Status CancelCompaction(CompactionId id);
+
+  // Any unary method of proto/skep/v1, such as "AdminService.GetStatus", with messages in
+  // protobuf's JSON mapping. This covers skepctl's status, show, explain, abort and release.
+  absl::StatusOr<std::string> Call(const std::string& method, const std::string& request = "{}");
+  // The same for a List method, with all pages joined.
+  absl::StatusOr<std::string> List(const std::string& method, const std::string& request = "{}");
+  // Passes each WatchEventsResponse to `on_events` until that returns false.
+  absl::Status WatchEvents(const std::string& request,
+                           const std::function<bool(const std::string&)>& on_events);
 
   SessionImpl& impl() const { return *impl_; }
 
  private:
+  friend class TransactionBatch;
   std::shared_ptr<SessionImpl> impl_;  // shared with the transactions
 };
 

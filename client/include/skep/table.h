@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -44,6 +45,44 @@ struct TableDescription {
   // CLUSTERED BY: rows lie in the bucket of their hash.
   std::vector<std::string> bucket_columns;
   int32_t bucket_count = 0;  // 0: not bucketed
+};
+
+struct DatabaseDescription {
+  std::string name;
+  std::string comment;
+  int64_t tables = 0;
+};
+
+// An existing directory to take over.
+struct RegisterSpec {
+  TableName name;
+  std::string location;
+  // Its own name and location are ignored. Unset: the columns come from the files, which must be
+  // those of a full-ACID table.
+  std::optional<TableSpec> definition = std::nullopt;
+  std::string write_ids = {};  // "DB.T:HIGH:MIN_OPEN:OPEN,…:ABORTED,…"; empty: all are committed
+  std::string txns = {};  // "HIGH:MIN_OPEN:OPEN,…:ABORTED,…" or "all", to judge `_vN` names
+  bool dry_run = false;
+};
+
+struct RegisteredTable {
+  TableDescription table;  // without an id after a dry run
+  int64_t partitions = 0;
+  std::vector<std::string> notes;  // what was assumed
+};
+
+// One step of ALTER TABLE.
+struct ColumnChange {
+  enum class Kind {
+    kAdd,     // appends `column`
+    kDrop,    // removes `column.name`
+    kChange,  // widens `column.name` to `column.type`; a comment that is not empty is set too
+    kRename,  // renames `column.name` to `other`
+    kMove,    // puts `column.name` after `other`, or first if that is empty
+  };
+  Kind kind = Kind::kAdd;
+  ColumnSpec column;
+  std::string other = {};
 };
 
 }  // namespace skep::client

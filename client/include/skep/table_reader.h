@@ -19,9 +19,33 @@ namespace arrow {
 class Schema;
 }  // namespace arrow
 
+namespace skep::table {
+class ScanCache;
+}  // namespace skep::table
+
 namespace skep::client {
 
 enum class TimestampResolution { kMicroseconds, kNanoseconds };
+
+// Keeps the decoded rows of bases in memory for later reads with the same columns and conditions.
+// Deltas and deletes are applied afterwards, so writes do not invalidate it. Thread-safe.
+class ReadCache {
+ public:
+  struct Stats {
+    int64_t hits = 0;  // files or parts of files
+    int64_t misses = 0;
+    int64_t bytes = 0;
+  };
+
+  // A file, or a split's part of one, is cached only if it fits as a whole.
+  explicit ReadCache(int64_t capacity_bytes);
+  Stats stats() const;
+
+  const std::shared_ptr<table::ScanCache>& impl() const { return impl_; }
+
+ private:
+  std::shared_ptr<table::ScanCache> impl_;
+};
 
 struct ReadOptions {
   std::string partition;             // canonical name; empty: the whole table
@@ -31,6 +55,10 @@ struct ReadOptions {
   int64_t batch_rows = 16'384;  // at most
   // Called for each file that is not read although it may hold rows.
   std::function<void(const std::string&)> on_warning = nullptr;
+  bool row_ids = true;  // false leaves RowBatch::ids empty, which is faster
+  // If a bucket's deletes need more bytes, they are read in several passes.
+  int64_t delete_memory = 128 << 20;
+  const ReadCache* cache = nullptr;
 };
 
 // A read of one table within a transaction: what its snapshot sees, its own writes
@@ -46,6 +74,18 @@ class TableReader {
   static absl::StatusOr<std::unique_ptr<TableReader>> Open(Transaction& transaction,
                                                            const TableName& table,
                                                            const ReadOptions& options = {});
+
+  // Divides a read into splits of about `split_bytes` of files. A split is a line of text that any
+  // thread or process with the same mounts and the same version of Skep can read without a server.
+  // Keep the transaction open until then, or the files may be cleaned away.
+  static absl::StatusOr<std::vector<std::string>> PlanSplits(Transaction& transaction,
+                                                             const TableName& table,
+                                                             const ReadOptions& options = {},
+                                                             int64_t split_bytes = 128 << 20);
+  // The partition, columns and conditions are those that the split was planned with. Errors:
+  // INVALID_REQUEST for text that is not a split; Next gives NOT_ENOUGH_HISTORY if a file is gone.
+  static absl::StatusOr<std::unique_ptr<TableReader>> OpenSplit(const std::string& split,
+                                                                const ReadOptions& options = {});
   ~TableReader();
   TableReader(const TableReader&) = delete;
   TableReader& operator=(const TableReader&) = delete;

@@ -16,6 +16,7 @@ namespace skep::client {
 
 class RemoteTransaction;
 class TransactionCore;
+struct TableAlteration;
 
 //   kOpen ──Commit──▶ kCommitted
 //     │ └──Commit, no answer──▶ kUnknown ──Commit, QueryOutcome──▶ kCommitted | kAborted | kOpen
@@ -104,9 +105,17 @@ class Transaction {
   absl::Status SetCommitProperty(const TableName& table,
                                  const std::string& key,
                                  const std::string& value);
+  // The same, but Commit is WRITE_CONFLICT unless the property then has the value `expected`. An
+  // empty one means that it is not set.
+  absl::Status CompareAndSetCommitProperty(const TableName& table,
+                                           const std::string& key,
+                                           const std::string& expected,
+                                           const std::string& value);
 
   // For TableReader and TableWriter.
   std::shared_ptr<TransactionCore> core() const;
+  // For Session.
+  void AlterAtCommit(const TableAlteration& alteration);
 
  private:
   std::shared_ptr<RemoteTransaction> impl_;  // shared with the readers and writers opened on it

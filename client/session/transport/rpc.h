@@ -111,5 +111,45 @@ struct Rpc<v1::GetCompactionRequest> {
   using Response = v1::GetCompactionResponse;
   static constexpr char kMethod[] = "/skep.v1.CompactionService/GetCompaction";
 };
+template <>
+struct Rpc<v1::RegisterTableRequest> {
+  using Response = v1::RegisterTableResponse;
+  static constexpr char kMethod[] = "/skep.v1.TableService/RegisterTable";
+};
+template <>
+struct Rpc<v1::InspectTableRequest> {
+  using Response = v1::InspectTableResponse;
+  static constexpr char kMethod[] = "/skep.v1.TableService/InspectTable";
+};
+template <>
+struct Rpc<v1::ListTablesRequest> {
+  using Response = v1::ListTablesResponse;
+  static constexpr char kMethod[] = "/skep.v1.TableService/ListTables";
+};
+template <>
+struct Rpc<v1::SetTablePropertiesRequest> {
+  using Response = v1::SetTablePropertiesResponse;
+  static constexpr char kMethod[] = "/skep.v1.TableService/SetTableProperties";
+};
+template <>
+struct Rpc<v1::CreateDatabaseRequest> {
+  using Response = v1::CreateDatabaseResponse;
+  static constexpr char kMethod[] = "/skep.v1.TableService/CreateDatabase";
+};
+template <>
+struct Rpc<v1::DropDatabaseRequest> {
+  using Response = v1::DropDatabaseResponse;
+  static constexpr char kMethod[] = "/skep.v1.TableService/DropDatabase";
+};
+template <>
+struct Rpc<v1::ListDatabasesRequest> {
+  using Response = v1::ListDatabasesResponse;
+  static constexpr char kMethod[] = "/skep.v1.TableService/ListDatabases";
+};
+template <>
+struct Rpc<v1::CancelCompactionRequest> {
+  using Response = v1::CancelCompactionResponse;
+  static constexpr char kMethod[] = "/skep.v1.CompactionService/CancelCompaction";
+};
 
 }  // namespace skep::client

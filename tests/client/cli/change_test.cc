@@ -364,7 +364,7 @@ TEST(Compact, DryRunOnlyPlans) {
             "d.t/p=1: would run a major compaction\n  reads:  delta_1_2\n  writes: base_2\n"
             "d.t/p=2: nothing to do: no data\n");
   EXPECT_TRUE(world.server.RequestsOf<Enqueue>().empty());
-  EXPECT_EQ(world.Run({"register", "table", "d.t", "/w", "--dry-run"}), kUsage);
+  EXPECT_EQ(world.Run({"set", "properties", "d.t", "a=b", "--dry-run"}), kUsage);
 }
 
 TEST(CancelCompactions, ContinuesAfterAnUnknownId) {

@@ -409,7 +409,7 @@ TEST(ShowTable, PrintsABlock) {
             "columns:                a int\n"
             "partitioned by:         p date\n"
             "partitions:             0\n"
-            "clustered by:           a into 4 buckets; Skep adds no rows\n"
+            "clustered by:           a into 4 buckets\n"
             "created:                , commit sequence 2\n"
             "next write id:          8, 0 open\n"
             "property orc.compress:  ZSTD\n");

@@ -52,21 +52,6 @@ struct Rpc<v1::ListCompactionsRequest> {
   static constexpr char kMethod[] = "/skep.v1.CompactionService/ListCompactions";
 };
 template <>
-struct Rpc<v1::ListTablesRequest> {
-  using Response = v1::ListTablesResponse;
-  static constexpr char kMethod[] = "/skep.v1.TableService/ListTables";
-};
-template <>
-struct Rpc<v1::RegisterTableRequest> {
-  using Response = v1::RegisterTableResponse;
-  static constexpr char kMethod[] = "/skep.v1.TableService/RegisterTable";
-};
-template <>
-struct Rpc<v1::SetTablePropertiesRequest> {
-  using Response = v1::SetTablePropertiesResponse;
-  static constexpr char kMethod[] = "/skep.v1.TableService/SetTableProperties";
-};
-template <>
 struct Rpc<v1::ListDirectoriesRequest> {
   using Response = v1::ListDirectoriesResponse;
   static constexpr char kMethod[] = "/skep.v1.TableService/ListDirectories";
@@ -75,11 +60,6 @@ template <>
 struct Rpc<v1::PlanCompactionRequest> {
   using Response = v1::PlanCompactionResponse;
   static constexpr char kMethod[] = "/skep.v1.CompactionService/PlanCompaction";
-};
-template <>
-struct Rpc<v1::CancelCompactionRequest> {
-  using Response = v1::CancelCompactionResponse;
-  static constexpr char kMethod[] = "/skep.v1.CompactionService/CancelCompaction";
 };
 
 }  // namespace skep::client

@@ -1,6 +1,6 @@
 #pragma once
 
-// Writes the rows of files or a stream to a table.
+// The arguments of Session::Ingest.
 
 #include <chrono>
 #include <cstdint>
@@ -9,14 +9,29 @@
 #include <string>
 #include <vector>
 
-#include <absl/status/statusor.h>
+#include <absl/status/status.h>
 
-#include "client/ingest/input_options.h"
-#include "skep/session.h"
-#include "storage/base/clock.h"
-#include "storage/fs/file_system.h"
+#include "skep/merge.h"
+#include "skep/table.h"
 
 namespace skep::ingest {
+
+enum class InputFormat { kDetect, kCsv, kTsv, kJsonLines, kParquet, kOrc, kAvro };
+enum class DateOrder { kDetect, kDayFirst, kMonthFirst };
+enum class DecimalMark { kDetect, kPoint, kComma };
+
+struct InputOptions {
+  InputFormat format = InputFormat::kDetect;
+  std::string encoding;  // an iconv name; empty: UTF-8, or UTF-16 with a byte order mark
+  char delimiter = 0;    // 0: detect
+  bool header = true;
+  bool quoting = true;
+  std::optional<std::string> null_text;  // unset: an empty field and the usual markers
+  DateOrder date_order = DateOrder::kDetect;
+  DecimalMark decimal_mark = DecimalMark::kDetect;
+  bool ignore_extra_columns = false;
+  std::function<void(const std::string&)> on_warning = [](const std::string&) {};
+};
 
 struct IngestProgress {
   int64_t rows = 0;            // written by this run, committed or not
@@ -24,6 +39,7 @@ struct IngestProgress {
   int64_t skipped_rows = 0;    // committed by an earlier run of the same source
   int64_t transactions = 0;
   int64_t bytes_read = 0;
+  client::MergeResult merged;  // committed
 };
 
 struct IngestOptions {
@@ -36,24 +52,23 @@ struct IngestOptions {
   // `partition_columns` need only names.
   std::optional<client::TableSpec> create;
   bool overwrite = false;  // needs a single transaction
+  // Merges the rows of each transaction instead of appending them. Not with `partition`.
+  std::optional<client::MergeOptions> merge;
   // Commit when a transaction has this many rows, or this long after its first row.
   int64_t commit_rows = INT64_MAX;
   std::optional<std::chrono::milliseconds> commit_interval;
+  int32_t batch_size = 0;  // as in StreamOptions
   // If set, the position is committed with the rows, and rows before it are skipped.
   std::string source;
   bool dry_run = false;  // parse everything and change nothing
 
   // Called with the inferred table before it is created.
-  std::function<void(const client::TableSpec&)> on_create;
+  std::function<void(const client::TableSpec&)> on_create = [](const auto&) {};
   // Called at least ten times a second while rows or a pipe are awaited. An error aborts the open
   // transaction and ends the ingest.
-  std::function<absl::Status(const IngestProgress&)> on_progress;
+  std::function<absl::Status(const IngestProgress&)> on_progress = [](const auto&) {
+    return absl::OkStatus();
+  };
 };
-
-// Errors: those of the inputs and of TableWriter. Their messages say how many rows were committed.
-absl::StatusOr<IngestProgress> Ingest(client::Session& session,
-                                      fs::FileSystem& fs,
-                                      const Clock& clock,
-                                      const IngestOptions& options);
 
 }  // namespace skep::ingest

@@ -1,0 +1,152 @@
+// ALTER TABLE changes no file, so it must not change what any file's values mean.
+
+#include <algorithm>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <fmt/format.h>
+
+#include "client/catalog/column_changes.h"
+#include "client/session/table_alteration.h"
+#include "client/table/snapshot_scan.h"
+#include "skep/session.h"
+#include "storage/base/status_macros.h"
+#include "storage/base/text.h"
+#include "storage/fs/posix_file_system.h"
+#include "storage/model/errors.h"
+#include "storage/model/storage_properties.h"
+
+namespace skep::client {
+namespace {
+
+class StoredColumnCheck {
+ public:
+  StoredColumnCheck(const TableInfo& table, const ChangedColumns& changed)
+      : table_(table),
+        changed_(changed),
+        matching_(table::ColumnMatchingOf(table.format, table.properties)),
+        dropped_(DroppedColumnsOf(table.properties)) {
+    if (!names_in_files()) {
+      const bool json = IsJsonSerde(PropertyIgnoreCase(table.properties, kSerdeProperty));
+      matching_ = json ? table::ColumnMatching::kName : table::ColumnMatching::kPosition;
+    }
+  }
+
+  // Names in files whose values were given up on purpose.
+  const std::set<std::string>& dropped() const { return dropped_; }
+
+  absl::Status Run(Transaction& txn) {
+    SKEP_ASSIGN_OR_RETURN(const auto scan, SnapshotScan::Open(txn.core(), fs_, table_.name, {}));
+    SKEP_ASSIGN_OR_RETURN(format_, format::MakeDataFormat(fs_, table_.format, table_.properties));
+    const std::set<std::string> dropped_before = dropped_;
+    SKEP_RETURN_IF_ERROR(scan->ForEachPartition([&](const std::string&, const table::Scan& files) {
+      for (const table::ScanPiece& piece : files.pieces()) {
+        SKEP_RETURN_IF_ERROR(CheckFile(piece.file, dropped_before));
+      }
+      return absl::OkStatus();
+    }));
+    std::erase_if(dropped_, [&](const std::string& name) {
+      return std::ranges::none_of(seen_, [&](const std::vector<Column>& stored) {
+        return std::ranges::count(stored, name, &Column::name) > 0;
+      });
+    });
+    return absl::OkStatus();
+  }
+
+ private:
+  bool names_in_files() const {
+    return table_.format != FileFormat::kText && table_.format != FileFormat::kOther;
+  }
+
+  absl::StatusOr<std::vector<Column>> ColumnsOf(const table::SourceFile& file) const {
+    if (file.tail != nullptr) return table::ColumnsOfTail(*file.tail);
+    if (!names_in_files()) return table_.schema.columns;
+    SKEP_ASSIGN_OR_RETURN(const auto reader, format_->OpenReader(file.path, table_.schema.columns));
+    return reader->columns();
+  }
+
+  absl::Status Refuse(const std::string& path, const std::string& problem) const {
+    std::string advice = "Create another table and copy the rows";
+    if (table_.format == FileFormat::kOrc || table_.format == FileFormat::kParquet) {
+      advice =
+          "Columns can be renamed where files are matched by position, and moved where they are "
+          "matched by name; see the property skep.column.matching";
+    }
+    if (table_.kind == TableKind::kFullAcid) {
+      advice += ". A major compaction brings the files up to the current columns";
+    }
+    return CannotAlter(table_, fmt::format("in {}, {}. {}", Printable(path), problem, advice));
+  }
+
+  absl::Status CheckFile(const table::SourceFile& file,
+                         const std::set<std::string>& dropped_before) {
+    SKEP_ASSIGN_OR_RETURN(const std::vector<Column> stored, ColumnsOf(file));
+    if (std::ranges::count(seen_, stored) > 0) return absl::OkStatus();
+    seen_.push_back(stored);
+    const std::vector<Column>& old_columns = table_.schema.columns;
+    SKEP_ASSIGN_OR_RETURN(
+        const auto before,
+        table::ColumnMapping::Make(stored, old_columns, old_columns, file.path, matching_));
+    const auto after = table::ColumnMapping::Make(
+        stored, changed_.columns, changed_.columns, file.path, matching_);
+    if (!after.ok()) {
+      return Refuse(file.path,
+                    "column `" + MetadataOf(after.status())["column"] + "` could not be matched");
+    }
+    for (size_t i = 0; i < changed_.columns.size(); ++i) {
+      const std::string& name = changed_.columns[i].name;
+      const std::string source = after->SourceOf(i);
+      const std::optional<size_t>& origin = changed_.origins[i];
+      // A new column may show a stored one of its name that the table never listed.
+      const bool uncovers = !origin && source == name && !dropped_before.contains(name) &&
+                            std::ranges::count(before.file_names(), name) == 0;
+      if (uncovers || source == (origin ? before.SourceOf(*origin) : "")) continue;
+      return Refuse(file.path,
+                    source.empty()
+                        ? fmt::format("`{}` would lose its values", name)
+                        : fmt::format("`{}` would get the values stored as `{}`", name, source));
+    }
+    for (const std::string& name : before.file_names()) {
+      if (std::ranges::count(after->file_names(), name) == 0) dropped_.insert(name);
+    }
+    return absl::OkStatus();
+  }
+
+  const TableInfo& table_;
+  const ChangedColumns& changed_;
+  table::ColumnMatching matching_;
+  std::set<std::string> dropped_;
+  fs::PosixFileSystem fs_;
+  std::unique_ptr<format::DataFormat> format_;
+  std::vector<std::vector<Column>> seen_;
+};
+
+}  // namespace
+
+absl::StatusOr<std::vector<ColumnSpec>> Session::AlterColumns(
+    const TableName& name,
+    const std::vector<ColumnChange>& changes,
+    const LockOptions& lock,
+    bool dry_run) {
+  BeginOptions begin{.lock_options = lock};
+  if (!dry_run) begin.locks = {{name.database, name.table, "", LockMode::kExclusive}};
+  SKEP_ASSIGN_OR_RETURN(const auto txn, Begin(begin));
+  SKEP_ASSIGN_OR_RETURN(const TableInfo table, txn->core()->GetTable(name));
+  SKEP_ASSIGN_OR_RETURN(const ChangedColumns changed, ApplyColumnChanges(table, changes));
+  StoredColumnCheck check(table, changed);
+  SKEP_RETURN_IF_ERROR(check.Run(*txn));
+  if (!dry_run) {
+    txn->AlterAtCommit({.table = name, .columns = changed.columns});
+    if (check.dropped() != DroppedColumnsOf(table.properties)) {
+      const std::vector<std::string> names(check.dropped().begin(), check.dropped().end());
+      SKEP_RETURN_IF_ERROR(
+          txn->SetCommitProperty(name, std::string(kDroppedColumnsProperty), JoinText(names, ",")));
+    }
+  }
+  SKEP_RETURN_IF_ERROR(txn->Commit());
+  return ColumnSpecsOf(changed.columns);
+}
+
+}  // namespace skep::client

@@ -1,0 +1,149 @@
+#include "client/catalog/column_changes.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "storage/base/status_macros.h"
+#include "storage/base/text.h"
+#include "storage/format/cast.h"
+#include "storage/model/errors.h"
+#include "storage/table/row_keys.h"
+
+namespace skep::client {
+namespace {
+
+struct TrackedColumn {
+  Column column;
+  std::optional<size_t> origin;
+};
+
+class ColumnEditor {
+ public:
+  explicit ColumnEditor(const TableInfo& table)
+      : table_(table), fixed_(table.schema.bucketing.columns) {
+    for (const Column& column : table.schema.columns) columns_.push_back({column, columns_.size()});
+    if (const auto sort = table::RowKeys::SortOrderOf(table.schema.columns, table.properties);
+        sort.ok()) {
+      for (const std::string& name : sort->names()) fixed_.push_back(name);
+    }
+  }
+
+  absl::Status Apply(const ColumnChange& change) {
+    const std::string name = AsciiLower(change.column.name);
+    if (change.kind == ColumnChange::Kind::kAdd) {
+      SKEP_RETURN_IF_ERROR(CheckNameFree(name));
+      SKEP_ASSIGN_OR_RETURN(HiveType type, ParseHiveType(change.column.type));
+      columns_.push_back({{name, std::move(type), change.column.comment}});
+      return absl::OkStatus();
+    }
+    SKEP_ASSIGN_OR_RETURN(const auto found, Find(name));
+    if (change.kind == ColumnChange::Kind::kChange) return Change(found->column, change.column);
+    const std::string other = AsciiLower(change.other);
+    if (change.kind == ColumnChange::Kind::kMove) return Move(found, other);
+    SKEP_RETURN_IF_ERROR(CheckNotFixed(name));
+    if (change.kind == ColumnChange::Kind::kRename) {
+      SKEP_RETURN_IF_ERROR(CheckNameFree(other));
+      found->column.name = other;
+      return absl::OkStatus();
+    }
+    columns_.erase(found);
+    return absl::OkStatus();
+  }
+
+  absl::StatusOr<ChangedColumns> Finish() const {
+    if (columns_.empty()) return CannotAlter(table_, "it would have no columns left");
+    ChangedColumns result;
+    for (const auto& [column, origin] : columns_) {
+      result.columns.push_back(column);
+      result.origins.push_back(origin);
+    }
+    return result;
+  }
+
+ private:
+  using Position = std::vector<TrackedColumn>::iterator;
+
+  bool IsPartitionColumn(const std::string& name) const {
+    return std::ranges::count(table_.schema.partition_columns, name, &Column::name) > 0;
+  }
+
+  absl::Status BadName(const std::string& name, std::string_view problem) const {
+    return MakeError(ErrorReason::kInvalidRequest,
+                     fmt::format("{} {} `{}`", table_.name.ToString(), problem, Printable(name)),
+                     {{"field", "columns"}, {"column", name}});
+  }
+
+  absl::StatusOr<Position> Find(const std::string& name) {
+    const auto found =
+        std::ranges::find_if(columns_, [&](const auto& one) { return one.column.name == name; });
+    if (found != columns_.end()) return found;
+    if (!IsPartitionColumn(name)) return BadName(name, "has no column");
+    return CannotAlter(table_, "`" + name + "` is a partition column, and those cannot change");
+  }
+
+  absl::Status CheckNameFree(const std::string& name) {
+    if (name.empty() || !IsValidUtf8(name)) return BadName(name, "cannot have a column");
+    const bool taken = IsPartitionColumn(name) || Find(name).ok();
+    return taken ? BadName(name, "already has a column") : absl::OkStatus();
+  }
+
+  absl::Status CheckNotFixed(const std::string& name) const {
+    if (std::ranges::count(fixed_, name) == 0) return absl::OkStatus();
+    return CannotAlter(table_,
+                       "its rows are bucketed or sorted by `" + name +
+                           "`, so the name and type of that column are fixed");
+  }
+
+  absl::Status Change(Column& column, const ColumnSpec& spec) const {
+    SKEP_ASSIGN_OR_RETURN(HiveType type, ParseHiveType(spec.type));
+    if (type != column.type) SKEP_RETURN_IF_ERROR(CheckNotFixed(column.name));
+    if (!format::HoldsAllValues(column.type, type)) {
+      return CannotAlter(
+          table_,
+          fmt::format("`{}` is {}, and {} cannot hold all its values; choose a wider type",
+                      column.name,
+                      column.type.ToString(),
+                      type.ToString()));
+    }
+    column.type = std::move(type);
+    if (!spec.comment.empty()) column.comment = spec.comment;
+    return absl::OkStatus();
+  }
+
+  absl::Status Move(Position from, const std::string& after) {
+    if (after == from->column.name) return absl::OkStatus();
+    TrackedColumn moved = std::move(*from);
+    columns_.erase(from);
+    auto to = columns_.begin();
+    if (!after.empty()) {
+      SKEP_ASSIGN_OR_RETURN(to, Find(after));
+      ++to;
+    }
+    columns_.insert(to, std::move(moved));
+    return absl::OkStatus();
+  }
+
+  const TableInfo& table_;
+  std::vector<std::string> fixed_;  // bucket and sort columns
+  std::vector<TrackedColumn> columns_;
+};
+
+}  // namespace
+
+absl::Status CannotAlter(const TableInfo& table, const std::string& why) {
+  return MakeError(ErrorReason::kOperationNotAllowed,
+                   table.name.ToString() + " was not changed: " + why,
+                   {{"table", table.name.ToString()}, {"operation", "alter"}});
+}
+
+absl::StatusOr<ChangedColumns> ApplyColumnChanges(const TableInfo& table,
+                                                  const std::vector<ColumnChange>& changes) {
+  ColumnEditor editor(table);
+  for (const ColumnChange& change : changes) SKEP_RETURN_IF_ERROR(editor.Apply(change));
+  return editor.Finish();
+}
+
+}  // namespace skep::client

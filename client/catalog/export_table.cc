@@ -1,0 +1,285 @@
+#include "client/catalog/export_table.h"
+
+#include <algorithm>
+#include <optional>
+#include <set>
+#include <utility>
+
+#include <absl/cleanup/cleanup.h>
+#include <nlohmann/json.hpp>
+
+#include "client/catalog/export_manifest.h"
+#include "client/table/snapshot_scan.h"
+#include "skep/errors.h"
+#include "storage/base/crc32c.h"
+#include "storage/base/status_macros.h"
+#include "storage/base/text.h"
+#include "storage/fs/posix_file_system.h"
+#include "storage/table/source_errors.h"
+
+namespace skep::client {
+namespace {
+
+// Copies files between two trees, and checksums them on the way.
+class TreeCopy {
+ public:
+  // With an empty `to` the files are only read.
+  TreeCopy(fs::FileSystem& fs, std::string from, std::string to)
+      : fs_(fs), from_(std::move(from)), to_(std::move(to)) {}
+
+  absl::Status AddDirectory(const std::string& relative) {
+    if (to_.empty() || !directories_.insert(fs::JoinPath(to_, relative)).second)
+      return absl::OkStatus();
+    return fs_.CreateDirectories(fs::JoinPath(to_, relative));
+  }
+
+  // Copies at most `limit` bytes.
+  absl::StatusOr<ExportManifest::File> AddFile(const std::string& relative,
+                                               int64_t limit = INT64_MAX) {
+    constexpr int64_t kBlockBytes = 4 << 20;
+    SKEP_ASSIGN_OR_RETURN(const auto source, fs_.OpenForRead(fs::JoinPath(from_, relative)));
+    SKEP_RETURN_IF_ERROR(AddDirectory(fs::ParentPath(relative)));
+    std::unique_ptr<fs::WritableFile> copy;
+    if (!to_.empty()) {
+      SKEP_ASSIGN_OR_RETURN(copy, fs_.Create(fs::JoinPath(to_, relative)));
+    }
+    ExportManifest::File file{relative, std::min(limit, source->size())};
+    std::string block;
+    for (int64_t at = 0; at < file.bytes; at += kBlockBytes) {
+      block.resize(std::min(kBlockBytes, file.bytes - at));
+      SKEP_RETURN_IF_ERROR(source->ReadAt(at, std::ssize(block), block.data()));
+      file.crc32c = Crc32c(block, file.crc32c);
+      if (copy != nullptr) SKEP_RETURN_IF_ERROR(copy->Append(block));
+    }
+    if (copy != nullptr) SKEP_RETURN_IF_ERROR(copy->Close());
+    return file;
+  }
+
+  absl::Status Sync() {
+    for (const std::string& dir : directories_) SKEP_RETURN_IF_ERROR(fs_.SyncDirectory(dir));
+    return absl::OkStatus();
+  }
+
+ private:
+  fs::FileSystem& fs_;
+  const std::string from_;
+  const std::string to_;
+  std::set<std::string> directories_;
+};
+
+absl::Status CheckAbsentOrEmpty(fs::FileSystem& fs, const std::string& dir) {
+  const auto entries = fs.List(dir);
+  if (entries.ok() ? entries->empty() : absl::IsNotFound(fs.Stat(dir).status()))
+    return absl::OkStatus();
+  return MakeError(ErrorReason::kAlreadyExists,
+                   Printable(dir) + " exists and is not an empty directory; choose another",
+                   {{"name", dir}});
+}
+
+// Copies the files as they are, so row ids and the table's history of write ids are kept.
+class Exporter {
+ public:
+  Exporter(fs::FileSystem& fs, const SnapshotScan& scan, const std::string& data_dir)
+      : fs_(fs),
+        table_(scan.table()),
+        shown_(scan.write_ids().Shown()),
+        copy_(fs, table_.location, data_dir) {
+    write_ids_.table = table_.name;
+    write_ids_.ids.high = scan.write_ids().ids.high;
+  }
+
+  absl::Status AddPartition(const std::string& partition, const table::Scan& scan) {
+    if (!partition.empty()) manifest_.directories.push_back(partition);
+    const acid::Selection& selection = scan.selection();
+    if (selection.base) SKEP_RETURN_IF_ERROR(AddAcidDirectory(partition, selection.base->name));
+    for (const acid::AcidDir& delta : selection.deltas) {
+      SKEP_RETURN_IF_ERROR(AddAcidDirectory(partition, delta.name));
+    }
+    const std::vector<table::SourceFile>* copied_deletes = nullptr;
+    for (const table::ScanPiece& piece : scan.pieces()) {
+      SKEP_RETURN_IF_ERROR(AddFile(piece.file));
+      if (std::exchange(copied_deletes, piece.deletes.get()) == piece.deletes.get()) continue;
+      for (const table::SourceFile& file : *piece.deletes) SKEP_RETURN_IF_ERROR(AddFile(file));
+    }
+    return absl::OkStatus();
+  }
+
+  absl::StatusOr<ExportManifest> Finish() {
+    for (const std::string& dir : manifest_.directories)
+      SKEP_RETURN_IF_ERROR(copy_.AddDirectory(dir));
+    SKEP_RETURN_IF_ERROR(copy_.Sync());
+    manifest_.table = {.name = table_.name,
+                       .columns = ColumnSpecsOf(table_.schema.columns),
+                       .partition_columns = ColumnSpecsOf(table_.schema.partition_columns),
+                       .format = std::string(FileFormatName(table_.format)),
+                       .external = table_.kind == TableKind::kExternal,
+                       .properties = table_.properties,
+                       .bucket_columns = table_.schema.bucketing.columns,
+                       .bucket_count = table_.schema.bucketing.count};
+    // What is open now never becomes visible in the copy.
+    write_ids_.ids.aborted = in_deltas_.Without(shown_);
+    if (!manifest_.table.external) manifest_.write_ids = FormatWriteIdList(write_ids_);
+    return std::move(manifest_);
+  }
+
+ private:
+  absl::Status AddAcidDirectory(const std::string& partition, const acid::AcidDirName& name) {
+    const std::string dir = partition.empty() ? name.name : fs::JoinPath(partition, name.name);
+    manifest_.directories.push_back(dir);
+    write_ids_.ids.high = std::max(write_ids_.ids.high, name.max_write_id);
+    if (name.kind != acid::DirKind::kBase) {
+      in_deltas_.AddRange(std::max<int64_t>(1, name.min_write_id), name.max_write_id);
+    }
+    for (const std::string_view marker : {acid::kAcidVersionFile, acid::kMetadataFile}) {
+      const std::string path = fs::JoinPath(fs::JoinPath(table_.location, dir), marker);
+      if (!absl::IsNotFound(fs_.Stat(path).status())) SKEP_RETURN_IF_ERROR(AddFile({.path = path}));
+    }
+    return absl::OkStatus();
+  }
+
+  // A streaming file is whole at its flushed length, so its side file is left behind.
+  absl::Status AddFile(const table::SourceFile& file) {
+    auto copied = copy_.AddFile(file.path.substr(table_.location.size() + 1),
+                                file.logical_length.value_or(INT64_MAX));
+    SKEP_RETURN_IF_ERROR(table::GoneIfNotFound(copied.status(), file.path));
+    manifest_.files.push_back(*std::move(copied));
+    return absl::OkStatus();
+  }
+
+  fs::FileSystem& fs_;
+  const TableInfo& table_;
+  const IdSet shown_;
+  TreeCopy copy_;
+  IdSet in_deltas_;
+  WriteIdSnapshot write_ids_;
+  ExportManifest manifest_;
+};
+
+absl::StatusOr<ExportManifest> ReadExportManifest(fs::FileSystem& fs, const std::string& dir) {
+  constexpr int64_t kLargestManifest = int64_t{1} << 30;
+  const std::string path = fs::JoinPath(dir, kExportManifest);
+  const absl::StatusOr<std::string> text = fs::ReadSmallFile(fs, path, kLargestManifest);
+  if (absl::IsNotFound(text.status())) {
+    return MakeError(ErrorReason::kInvalidRequest,
+                     Printable(path) + " is missing, so the export is incomplete; export again",
+                     {{"path", path}});
+  }
+  SKEP_RETURN_IF_ERROR(text.status());
+  absl::StatusOr<ExportManifest> manifest = DecodeExportManifest(*text);
+  if (!manifest.ok()) return Annotate(manifest.status(), Printable(path));
+  return manifest;
+}
+
+absl::StatusOr<std::string> DefaultLocationOf(Session& session, const TableName& name) {
+  SKEP_ASSIGN_OR_RETURN(const std::string status, session.Call("AdminService.GetStatus"));
+  const std::string root =
+      nlohmann::json::parse(status).value("/warehouseRoots/0"_json_pointer, "/");
+  return fs::JoinPath(fs::JoinPath(root, name.database + ".db"), name.table);
+}
+
+// With an empty `to` the export is only checked.
+absl::Status CopyExport(fs::FileSystem& fs,
+                        const ExportManifest& manifest,
+                        const std::string& from,
+                        const std::string& to) {
+  TreeCopy copy(fs, from, to);
+  SKEP_RETURN_IF_ERROR(copy.AddDirectory(""));
+  for (const std::string& dir : manifest.directories) SKEP_RETURN_IF_ERROR(copy.AddDirectory(dir));
+  for (const ExportManifest::File& file : manifest.files) {
+    const auto copied = copy.AddFile(file.path);
+    if (copied.ok() ? *copied == file : !absl::IsNotFound(copied.status())) {
+      SKEP_RETURN_IF_ERROR(copied.status());
+      continue;
+    }
+    const std::string path = fs::JoinPath(from, file.path);
+    return MakeError(ErrorReason::kInvalidRequest,
+                     Printable(path) + " is missing or was changed; copy the export again",
+                     {{"path", path}});
+  }
+  return copy.Sync();
+}
+
+}  // namespace
+
+bool IsExport(const std::string& directory) {
+  fs::PosixFileSystem posix;
+  return posix.Stat(fs::JoinPath(directory, kExportManifest)).ok() ||
+         posix.Stat(fs::JoinPath(directory, kExportData)).ok();
+}
+
+absl::StatusOr<ExportSummary> Session::ExportTable(const TableName& name,
+                                                   const std::string& directory) {
+  fs::PosixFileSystem posix;
+  SKEP_RETURN_IF_ERROR(CheckAbsentOrEmpty(posix, directory));
+  SKEP_ASSIGN_OR_RETURN(const auto txn, Begin({.mode = TransactionMode::kReadOnly}));
+  SKEP_ASSIGN_OR_RETURN(const auto scan, SnapshotScan::Open(txn->core(), posix, name, {}));
+  if (fs::IsInside(scan->table().location, directory)) {
+    return MakeError(ErrorReason::kLocationNotAllowed,
+                     Printable(directory) + " is inside the table; choose another directory",
+                     {{"path", directory}});
+  }
+  const std::string data_dir = fs::JoinPath(directory, kExportData);
+  SKEP_RETURN_IF_ERROR(posix.CreateDirectories(data_dir));
+  absl::Cleanup undo = [&] { posix.RemoveTree(data_dir).IgnoreError(); };
+  Exporter exporter(posix, *scan, data_dir);
+  SKEP_RETURN_IF_ERROR(scan->ForEachPartition([&](const auto& partition, const auto& files) {
+    return exporter.AddPartition(partition, files);
+  }));
+  SKEP_ASSIGN_OR_RETURN(const ExportManifest manifest, exporter.Finish());
+  SKEP_ASSIGN_OR_RETURN(const std::string text, EncodeExportManifest(manifest));
+  SKEP_RETURN_IF_ERROR(txn->Commit());
+  SKEP_RETURN_IF_ERROR(fs::WriteSmallFile(posix, fs::JoinPath(directory, kExportManifest), text));
+  std::move(undo).Cancel();
+  ExportSummary summary{.files = std::ssize(manifest.files)};
+  for (const ExportManifest::File& file : manifest.files) summary.bytes += file.bytes;
+  return summary;
+}
+
+absl::StatusOr<ImportedTable> ImportExport(Session& session, const ImportOptions& options) {
+  fs::PosixFileSystem posix;
+  SKEP_ASSIGN_OR_RETURN(const ExportManifest manifest,
+                        ReadExportManifest(posix, options.directory));
+  RegisterSpec spec{.name = options.name.value_or(manifest.table.name),
+                    .location = options.location,
+                    .definition = manifest.table,
+                    .write_ids = manifest.write_ids,
+                    .txns = "all",
+                    .dry_run = true};
+  if (spec.location.empty()) {
+    SKEP_ASSIGN_OR_RETURN(spec.location, DefaultLocationOf(session, spec.name));
+  }
+  // The server judges the name and the place before anything is copied there.
+  const absl::Status place = session.RegisterTable(spec).status();
+  if (MetadataOf(place)["field"] != "location") SKEP_RETURN_IF_ERROR(place);
+  SKEP_ASSIGN_OR_RETURN(spec.location, fs::NormalizePath(spec.location));
+  SKEP_RETURN_IF_ERROR(CheckAbsentOrEmpty(posix, spec.location));
+  ImportedTable entry{spec.name.ToString(), spec.location, ImportedTable::Outcome::kImported};
+  const std::string data_dir = fs::JoinPath(options.directory, kExportData);
+  if (options.dry_run) {
+    SKEP_RETURN_IF_ERROR(CopyExport(posix, manifest, data_dir, ""));
+    return entry;
+  }
+
+  // The transaction's id makes the staging directory this import's own.
+  SKEP_ASSIGN_OR_RETURN(const auto txn, session.Begin({.mode = TransactionMode::kReadOnly}));
+  SKEP_RETURN_IF_ERROR(txn->Commit());
+  const std::string parent = fs::ParentPath(spec.location);
+  const std::string copy = fs::JoinPath(parent, ".skep-import-" + txn->id().ToString());
+  absl::Cleanup undo = [&] { posix.RemoveTree(copy).IgnoreError(); };
+  SKEP_RETURN_IF_ERROR(CopyExport(posix, manifest, data_dir, copy));
+  SKEP_RETURN_IF_ERROR(posix.RemoveEmptyDirectory(spec.location));
+  SKEP_RETURN_IF_ERROR(posix.RenameNoReplace(copy, spec.location));
+  std::move(undo).Cancel();
+  SKEP_RETURN_IF_ERROR(posix.SyncDirectory(parent));
+  spec.dry_run = false;
+  absl::StatusOr<RegisteredTable> registered = session.RegisterTable(spec);
+  if (!registered.ok()) {
+    return Annotate(registered.status(),
+                    "the files were copied to " + Printable(spec.location) +
+                        "; unless `skepctl show tables` lists it, remove it and import again");
+  }
+  entry.found = *std::move(registered);
+  return entry;
+}
+
+}  // namespace skep::client

@@ -1,0 +1,191 @@
+// Registers every table of a warehouse directory.
+
+#include <algorithm>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "client/catalog/export_table.h"
+#include "client/catalog/table_spec.h"
+#include "client/catalog/warehouse_layout.h"
+#include "client/ddl/transcript.h"
+#include "skep/session.h"
+#include "storage/acid/names.h"
+#include "storage/base/status_macros.h"
+#include "storage/base/text.h"
+#include "storage/fs/posix_file_system.h"
+#include "storage/model/errors.h"
+#include "storage/model/snapshot.h"
+
+namespace skep::client {
+namespace {
+
+using Outcome = ImportedTable::Outcome;
+
+class WarehouseImport {
+ public:
+  WarehouseImport(Session& session, const ImportOptions& options)
+      : session_(session), options_(options) {}
+
+  absl::StatusOr<std::vector<ImportedTable>> Run() {
+    SKEP_ASSIGN_OR_RETURN(directories_, FindTableDirectories(fs_, options_.directory));
+    for (const auto& [file, text] : options_.ddl) SKEP_RETURN_IF_ERROR(ReadDdl(file, text));
+    SKEP_RETURN_IF_ERROR(ReadWriteIds());
+    for (const TableDirectory& directory : directories_) {
+      const TableName name = NameOf(directory);
+      if (directory.status.ok() && !IsSelected(name, options_.only)) continue;
+      ImportedTable& entry = report_.emplace_back(ImportedTable{name.ToString(), directory.path});
+      const absl::Status status = directory.status.ok() ? Import(name, entry) : directory.status;
+      if (absl::IsUnavailable(status)) return status;
+      if (status.ok()) continue;
+      const bool plain = ReasonOf(status) == ErrorReason::kTableNotTransactional;
+      entry.outcome = plain ? Outcome::kSkipped : Outcome::kFailed;
+      entry.reason = MessageOf(status);
+    }
+    if (report_.empty()) {
+      return absl::NotFoundError("found no table in " + Printable(options_.directory) +
+                                 (options_.only.empty() ? "" : " that matches the patterns"));
+    }
+    std::ranges::stable_sort(report_, {}, &ImportedTable::name);
+    return std::move(report_);
+  }
+
+ private:
+  TableName NameOf(const TableDirectory& directory) const {
+    const auto ddl = definitions_.find(directory.path);
+    if (ddl == definitions_.end()) return directory.name;
+    const std::string& database = ddl->second.database;
+    return {database.empty() ? directory.name.database : database, ddl->second.table};
+  }
+
+  // By the last components of its LOCATION, since the warehouse may be mounted elsewhere; without
+  // one, by its name.
+  std::vector<std::string> DirectoriesOf(const ddl::CreateTable& ddl) const {
+    const bool located = !ddl.location.empty();
+    const TableName wanted =
+        located ? NameFromPath(ddl.location) : TableName{ddl.database, ddl.table};
+    std::vector<std::string> paths;
+    for (const TableDirectory& directory : directories_) {
+      if (directory.name.table == wanted.table &&
+          (wanted.database.empty() || directory.name.database == wanted.database)) {
+        paths.push_back(directory.path);
+      }
+    }
+    return paths;
+  }
+
+  // A statement that cannot be used stops the import, or its table would be taken without it.
+  absl::Status ReadDdl(const std::string& file, const std::string& text) {
+    for (const std::string& sql : ddl::SplitStatements(text)) {
+      const absl::StatusOr<ddl::CreateTable> ddl = ddl::ParseCreateTable(sql);
+      if (ReasonOf(ddl.status()) == ErrorReason::kNotSupported) {
+        const std::string message = MessageOf(ddl.status());
+        report_.push_back({"", file, Outcome::kSkipped, message.substr(0, message.find('\n'))});
+        continue;
+      }
+      if (!ddl.ok()) return Annotate(ddl.status(), Printable(file));
+      const TableName name{ddl->database.empty() ? "default" : ddl->database, ddl->table};
+      const std::vector<std::string> paths = DirectoriesOf(*ddl);
+      if (paths.size() > 1 || (paths.size() == 1 && !definitions_.emplace(paths[0], *ddl).second)) {
+        return MakeError(ErrorReason::kInvalidRequest,
+                         Printable(file) + ": cannot tell which statement belongs to " +
+                             Printable(paths[0]) +
+                             "; give each table once, with its database or LOCATION",
+                         {{"field", "ddl"}});
+      }
+      if (paths.empty() && IsSelected(name, options_.only)) {
+        report_.push_back({name.ToString(),
+                           ddl->location,
+                           Outcome::kFailed,
+                           "its directory is not in the warehouse; use `skepctl register table`"});
+      }
+    }
+    return absl::OkStatus();
+  }
+
+  // A list under a wrong name would leave a table's aborted rows visible.
+  absl::Status ReadWriteIds() {
+    for (const std::string& text : options_.write_ids) {
+      SKEP_ASSIGN_OR_RETURN(const WriteIdSnapshot list, ParseWriteIdList(text));
+      const bool known = std::ranges::any_of(
+          directories_, [&](const TableDirectory& one) { return NameOf(one) == list.table; });
+      if (known && write_ids_.emplace(list.table, text).second) continue;
+      return MakeError(ErrorReason::kInvalidRequest,
+                       "the list of write ids for " + list.table.ToString() +
+                           (known ? " is given twice" : " names no table of this warehouse"),
+                       {{"field", "write_ids"}});
+    }
+    return absl::OkStatus();
+  }
+
+  absl::StatusOr<bool> HasAcidDirectory(const std::string& dir, int depth) {
+    constexpr int kMaxPartitionLevels = 32;
+    SKEP_ASSIGN_OR_RETURN(const std::vector<fs::DirEntry> entries, fs_.List(dir));
+    for (const fs::DirEntry& entry : entries) {
+      if (entry.kind != fs::EntryKind::kDirectory) continue;
+      if (acid::IsAcidDirName(entry.name)) return true;
+      if (entry.name.find('=') == std::string::npos || depth == kMaxPartitionLevels) continue;
+      absl::StatusOr<bool> found = HasAcidDirectory(fs::JoinPath(dir, entry.name), depth + 1);
+      if (!found.ok() || *found) return found;
+    }
+    return false;
+  }
+
+  absl::Status Import(const TableName& name, ImportedTable& entry) {
+    RegisterSpec spec{
+        .location = entry.location, .txns = options_.txns, .dry_run = options_.dry_run};
+    if (const auto ddl = definitions_.find(entry.location); ddl != definitions_.end()) {
+      SKEP_ASSIGN_OR_RETURN(spec.definition, TableSpecOf(ddl->second));
+    }
+    const absl::StatusOr<TableDescription> known = session_.GetTable(name);
+    if (known.ok() && fs_.Canonical(known->location).value_or("") ==
+                          fs_.Canonical(entry.location).value_or("-")) {
+      entry.outcome = Outcome::kPresent;
+      return absl::OkStatus();
+    }
+    if (!spec.definition) {
+      SKEP_ASSIGN_OR_RETURN(const bool acid, HasAcidDirectory(entry.location, 0));
+      if (!acid) {
+        return MakeError(
+            ErrorReason::kTableNotTransactional,
+            "it has no base or delta; if it is transactional or external, give its DDL");
+      }
+    }
+    SKEP_ASSIGN_OR_RETURN(spec.name, MakeTableName(name.database, name.table));
+    if (const auto list = write_ids_.find(name); list != write_ids_.end())
+      spec.write_ids = list->second;
+    SKEP_ASSIGN_OR_RETURN(entry.found, session_.RegisterTable(spec));
+    entry.outcome = Outcome::kImported;
+    return absl::OkStatus();
+  }
+
+  Session& session_;
+  const ImportOptions& options_;
+  fs::PosixFileSystem fs_;
+  std::vector<TableDirectory> directories_;
+  std::map<std::string, ddl::CreateTable> definitions_;  // by directory
+  std::map<TableName, std::string> write_ids_;
+  std::vector<ImportedTable> report_;
+};
+
+}  // namespace
+
+absl::StatusOr<std::vector<ImportedTable>> Session::Import(const ImportOptions& options) {
+  const bool exported = IsExport(options.directory);
+  const bool for_warehouse = !options.ddl.empty() || !options.write_ids.empty() ||
+                             !options.txns.empty() || !options.only.empty();
+  if (exported ? for_warehouse : options.name || !options.location.empty()) {
+    return MakeError(
+        ErrorReason::kInvalidRequest,
+        Printable(options.directory) +
+            (exported ? " is an export, which takes no DDL, lists or patterns"
+                      : " is not an export, so its tables keep their names and places"),
+        {{"field", "directory"}});
+  }
+  if (!exported) return WarehouseImport(*this, options).Run();
+  SKEP_ASSIGN_OR_RETURN(ImportedTable table, ImportExport(*this, options));
+  return std::vector<ImportedTable>{std::move(table)};
+}
+
+}  // namespace skep::client

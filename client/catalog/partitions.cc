@@ -1,0 +1,177 @@
+// ADD PARTITION, DROP PARTITION and TRUNCATE.
+
+#include <algorithm>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "client/session/table_alteration.h"
+#include "client/table/statement.h"
+#include "skep/session.h"
+#include "storage/base/status_macros.h"
+#include "storage/base/text.h"
+#include "storage/fs/posix_file_system.h"
+#include "storage/model/errors.h"
+#include "storage/model/partition_value.h"
+#include "storage/table/partition_values.h"
+#include "storage/table/source_errors.h"
+#include "storage/table/unread_files.h"
+
+namespace skep::client {
+namespace {
+
+absl::Status CheckHasPartitions(const TableInfo& table) {
+  if (table.partitioned() && table.kind != TableKind::kExternal) return absl::OkStatus();
+  return MakeError(
+      ErrorReason::kOperationNotAllowed,
+      table.name.ToString() + (table.partitioned()
+                                   ? " is external: its partitions are the directories that it has"
+                                   : " is not partitioned"),
+      {{"table", table.name.ToString()}, {"operation", "alter"}});
+}
+
+// Whether the partition `name` has all the values of `wanted`.
+bool MatchesSpec(const std::string& name,
+                 const PartitionSpec& wanted,
+                 const std::vector<Column>& keys) {
+  const PartitionSpec spec =
+      ParsePartition(NormalizePartitionName(name, keys)).value_or(PartitionSpec());
+  return std::ranges::all_of(wanted.values, [&](auto value) {
+    const auto key = std::ranges::find(keys, value.first, &Column::name);
+    if (key == keys.end()) return false;
+    if (value.second) value.second = NormalizePartitionValue(*value.second, key->type);
+    return std::ranges::count(spec.values, value) > 0;
+  });
+}
+
+absl::StatusOr<std::vector<std::string>> MatchingPartitions(TransactionCore& core,
+                                                            const TableInfo& table,
+                                                            const std::vector<std::string>& names) {
+  std::vector<std::string> all = {""};
+  if (table.partitioned()) {
+    SKEP_ASSIGN_OR_RETURN(all, core.ListPartitions(table.name));
+  }
+  std::set<std::string> matching;
+  for (const std::string& name : names) {
+    SKEP_ASSIGN_OR_RETURN(const PartitionSpec wanted, ParsePartition(name));
+    bool found = name.empty();
+    for (const std::string& partition : all) {
+      if (!MatchesSpec(partition, wanted, table.schema.partition_columns)) continue;
+      matching.insert(partition);
+      found = true;
+    }
+    if (!found) {
+      return absl::NotFoundError(table.name.ToString() + " has no partition " + Printable(name));
+    }
+  }
+  return std::vector<std::string>(matching.begin(), matching.end());
+}
+
+enum class Emptying { kTruncate, kDrop };
+
+absl::StatusOr<std::vector<std::string>> EmptyPartitions(Session& session,
+                                                         const TableName& name,
+                                                         const std::vector<std::string>& names,
+                                                         Emptying how,
+                                                         const LockOptions& lock,
+                                                         bool dry_run) {
+  // The lock comes first, so that the snapshot has the partitions of the writers it waited for.
+  BeginOptions begin{.lock_options = lock};
+  if (!dry_run) begin.locks = {{name.database, name.table, "", LockMode::kExclWrite}};
+  SKEP_ASSIGN_OR_RETURN(const auto txn, session.Begin(begin));
+  SKEP_ASSIGN_OR_RETURN(const TableInfo table, txn->core()->GetTable(name));
+  const bool drops = how == Emptying::kDrop;
+  if (drops) SKEP_RETURN_IF_ERROR(CheckHasPartitions(table));
+  SKEP_ASSIGN_OR_RETURN(auto partitions, MatchingPartitions(*txn->core(), table, names));
+  if (!dry_run) {
+    fs::PosixFileSystem posix;
+    SKEP_ASSIGN_OR_RETURN(const auto statement,
+                          Statement::Open(txn->core(), posix, name, WriteKind::kOverwrite));
+    for (const std::string& partition : partitions) {
+      SKEP_RETURN_IF_ERROR(drops ? statement->MarkDropped(partition)
+                                 : statement->Truncate(partition));
+    }
+    SKEP_RETURN_IF_ERROR(statement->Finish().status());
+    if (drops) txn->AlterAtCommit({.table = name, .dropped_partitions = partitions});
+  }
+  SKEP_RETURN_IF_ERROR(txn->Commit());
+  return partitions;
+}
+
+// Returns the name of the new partition's directory.
+absl::StatusOr<std::string> CheckNewPartition(fs::FileSystem& fs,
+                                              const TableInfo& table,
+                                              const std::set<std::string>& existing,
+                                              const std::string& given) {
+  const std::vector<Column>& keys = table.schema.partition_columns;
+  SKEP_ASSIGN_OR_RETURN(const PartitionSpec spec, ParsePartition(given));
+  const std::string name = NormalizePartitionName(FormatPartition(spec), keys);
+  if (const auto values = table::PartitionValuesOf(name, keys); !values.ok()) {
+    return MakeError(
+        ErrorReason::kInvalidRequest, MessageOf(values.status()), {{"field", "partition"}});
+  }
+  if (existing.contains(name)) {
+    return MakeError(ErrorReason::kAlreadyExists,
+                     table.name.ToString() + " has the partition " + Printable(name),
+                     {{"name", name}});
+  }
+  SKEP_ASSIGN_OR_RETURN(const bool has_data,
+                        table::MayHoldData(fs, table.location, {name, fs::EntryKind::kDirectory}));
+  if (!has_data) return name;
+  return MakeError(ErrorReason::kAlreadyExists,
+                   Printable(fs::JoinPath(table.location, name)) +
+                       " holds files; move them out of the table and add them with `skepctl load`",
+                   {{"name", name}});
+}
+
+}  // namespace
+
+absl::Status Session::AddPartitions(const TableName& name,
+                                    const std::vector<std::string>& partitions) {
+  fs::PosixFileSystem posix;
+  SKEP_ASSIGN_OR_RETURN(const auto txn, Begin());
+  TransactionCore& core = *txn->core();
+  SKEP_ASSIGN_OR_RETURN(const TableInfo table, core.GetTable(name));
+  SKEP_RETURN_IF_ERROR(CheckHasPartitions(table));
+  SKEP_RETURN_IF_ERROR(
+      table::MissingIfNotFound(posix.Stat(table.location).status(), table.location));
+  SKEP_ASSIGN_OR_RETURN(const std::vector<std::string> listed, core.ListPartitions(name));
+  std::set<std::string> existing;
+  for (const std::string& partition : listed) {
+    existing.insert(NormalizePartitionName(partition, table.schema.partition_columns));
+  }
+  std::vector<std::string> added;
+  for (const std::string& partition : partitions) {
+    SKEP_ASSIGN_OR_RETURN(added.emplace_back(),
+                          CheckNewPartition(posix, table, existing, partition));
+  }
+  SKEP_ASSIGN_OR_RETURN(const WriteStatement write, core.BeginWrite(name, WriteOp::kInsert));
+  SKEP_RETURN_IF_ERROR(core.DeclarePartitions(write, added));
+  for (const std::string& partition : added) {
+    SKEP_RETURN_IF_ERROR(posix.CreateDirectories(fs::JoinPath(table.location, partition)));
+  }
+  SKEP_RETURN_IF_ERROR(core.EndWrite(write, TransactionCore::Wrote::kNothing));
+  return txn->Commit();
+}
+
+absl::StatusOr<std::vector<std::string>> Session::DropPartitions(
+    const TableName& name,
+    const std::vector<std::string>& partitions,
+    const LockOptions& lock,
+    bool dry_run) {
+  if (partitions.empty() || std::ranges::count(partitions, "") > 0) {
+    return MakeError(ErrorReason::kInvalidRequest,
+                     "name each partition to drop, as in day=2024-01-31",
+                     {{"field", "partition"}});
+  }
+  return EmptyPartitions(*this, name, partitions, Emptying::kDrop, lock, dry_run);
+}
+
+absl::StatusOr<std::vector<std::string>> Session::TruncateTable(const TableName& name,
+                                                                const std::string& partition,
+                                                                const LockOptions& lock,
+                                                                bool dry_run) {
+  return EmptyPartitions(*this, name, {partition}, Emptying::kTruncate, lock, dry_run);
+}
+
+}  // namespace skep::client

@@ -1,0 +1,56 @@
+#include "client/catalog/table_spec.h"
+
+#include <string>
+
+#include "client/session/table_info.h"
+#include "skep/warehouse.h"
+#include "storage/base/status_macros.h"
+#include "storage/base/text.h"
+#include "storage/model/errors.h"
+
+namespace skep::client {
+namespace {
+
+absl::Status MakeTransactional(ddl::CreateTable& statement) {
+  if (statement.format != FileFormat::kOrc || !statement.bucketing.sorted_by.empty()) {
+    return MakeError(ErrorReason::kNotSupported,
+                     "only an unsorted ORC table can be converted in place; create a new table and "
+                     "use `skepctl load` or `skepctl ingest`",
+                     {{"what", "conversion"}});
+  }
+  statement.external = false;
+  std::erase_if(statement.properties, [](const auto& property) {
+    const std::string key = AsciiLower(property.first);
+    return key == "external" || key.starts_with("transactional");
+  });
+  statement.properties["transactional"] = "true";
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+absl::StatusOr<TableSpec> TableSpecOf(const ddl::CreateTable& statement) {
+  if (!statement.transactional() && !statement.external) {
+    return MakeError(ErrorReason::kTableNotTransactional,
+                     "the table is not transactional ('transactional'='true' is missing in its "
+                     "TBLPROPERTIES); `skepctl register table --convert` makes it so",
+                     {{"table", statement.table}});
+  }
+  return TableSpec{.name = {statement.database, statement.table},
+                   .columns = ColumnSpecsOf(statement.columns),
+                   .partition_columns = ColumnSpecsOf(statement.partition_columns),
+                   .format = std::string(FileFormatName(statement.format)),
+                   .external = statement.external,
+                   .location = statement.location,
+                   .properties = statement.RegistryProperties(),
+                   .bucket_columns = statement.bucketing.columns,
+                   .bucket_count = statement.bucketing.bucket_count};
+}
+
+absl::StatusOr<TableSpec> TableSpecFromDdl(const std::string& ddl, bool convert) {
+  SKEP_ASSIGN_OR_RETURN(ddl::CreateTable statement, ddl::ParseCreateTable(ddl));
+  if (convert && !statement.transactional()) SKEP_RETURN_IF_ERROR(MakeTransactional(statement));
+  return TableSpecOf(statement);
+}
+
+}  // namespace skep::client

@@ -1,0 +1,127 @@
+// Finds what Hive 2 has to compact before an upgrade.
+
+#include <algorithm>
+#include <string>
+#include <vector>
+
+#include <absl/strings/str_replace.h>
+#include <fmt/format.h>
+
+#include "client/catalog/warehouse_layout.h"
+#include "skep/warehouse.h"
+#include "storage/base/status_macros.h"
+#include "storage/base/text.h"
+#include "storage/fs/posix_file_system.h"
+#include "storage/model/errors.h"
+#include "storage/table/file_facts.h"
+#include "storage/table/partition_scan.h"
+
+namespace skep::client {
+namespace {
+
+std::string Backquoted(const std::string& name) {
+  return "`" + absl::StrReplaceAll(name, {{"`", "``"}}) + "`";
+}
+
+absl::StatusOr<std::string> CompactStatement(const TableName& name, const std::string& partition) {
+  SKEP_ASSIGN_OR_RETURN(const PartitionSpec spec, ParsePartition(partition));
+  std::vector<std::string> values;
+  for (const auto& [column, value] : spec.values) {
+    const std::string text = value.value_or(std::string(kDefaultPartitionValue));
+    values.push_back(fmt::format(
+        "{}='{}'",
+        Backquoted(column),
+        absl::StrReplaceAll(text, {{"\\", "\\\\"}, {"'", "\\'"}, {";", "\\073"}, {"\n", "\\n"}})));
+  }
+  return fmt::format("ALTER TABLE {}.{}{} COMPACT 'major';",
+                     Backquoted(name.database),
+                     Backquoted(name.table),
+                     values.empty() ? "" : " PARTITION (" + JoinText(values, ", ") + ")");
+}
+
+class UpgradeChecker {
+ public:
+  explicit UpgradeChecker(fs::FileSystem& fs) : fs_(fs) {}
+
+  const UpgradeReport& report() const { return report_; }
+
+  void Check(const TableDirectory& table) {
+    ++report_.tables;
+    Note(table.status.ok() ? CheckTable(table) : table.status);
+  }
+
+ private:
+  void Note(const absl::Status& status) {
+    if (!status.ok()) report_.unchecked.push_back(MessageOf(status));
+  }
+
+  absl::Status CheckTable(const TableDirectory& table) {
+    SKEP_ASSIGN_OR_RETURN(const auto keys, table::DetectPartitionColumns(fs_, table.path));
+    SKEP_ASSIGN_OR_RETURN(const auto partitions,
+                          table::ListPartitionDirectories(fs_, table.path, keys));
+    for (const std::string& partition : partitions) {
+      ++report_.partitions;
+      Note(CheckPartition(table, partition));
+    }
+    return absl::OkStatus();
+  }
+
+  absl::Status CheckPartition(const TableDirectory& table, const std::string& partition) {
+    UpgradeFinding finding{partition.empty() ? table.path : fs::JoinPath(table.path, partition)};
+    SKEP_ASSIGN_OR_RETURN(const acid::Listing listing,
+                          table::ListDirectory(fs_, finding.directory));
+    SKEP_ASSIGN_OR_RETURN(
+        const acid::Selection selection,
+        acid::SelectDirectories(listing, EverythingVisible(), {.txns = AllTxnsVisible()}));
+    for (const acid::AcidDir& delta : selection.deltas) {
+      if (delta.name.kind == acid::DirKind::kDelta) Note(CheckDelta(delta.name, &finding));
+    }
+    if (finding.files.empty()) return absl::OkStatus();
+    SKEP_ASSIGN_OR_RETURN(finding.statement, CompactStatement(table.name, partition));
+    report_.findings.push_back(std::move(finding));
+    return absl::OkStatus();
+  }
+
+  // A file that is still being streamed is judged as far as it was flushed.
+  absl::Status CheckDelta(const acid::AcidDirName& delta, UpgradeFinding* finding) {
+    const std::string dir = fs::JoinPath(finding->directory, delta.name);
+    SKEP_ASSIGN_OR_RETURN(const std::vector<std::string> files, table::ListVisibleFiles(fs_, dir));
+    for (const std::string& relative : files) {
+      const acid::DataFileName name = acid::ParseFileName(fs::BaseName(relative));
+      if (name.kind != acid::FileKind::kBucket) continue;
+      table::SourceFile file{.path = fs::JoinPath(dir, relative),
+                             .dir = delta,
+                             .bucket = static_cast<int32_t>(name.bucket)};
+      SKEP_ASSIGN_OR_RETURN(file.logical_length, table::ReadFlushLength(fs_, file.path));
+      SKEP_ASSIGN_OR_RETURN(file.tail, table::ReadFileTail(fs_, file.path, file.logical_length));
+      if (file.tail == nullptr) continue;
+      const absl::Status status = table::CheckNoLegacyEvents(fs_, file);
+      if (ReasonOf(status) == ErrorReason::kLegacyLayout) {
+        finding->files.push_back(file.path);
+      } else {
+        SKEP_RETURN_IF_ERROR(status);
+      }
+    }
+    return absl::OkStatus();
+  }
+
+  fs::FileSystem& fs_;
+  UpgradeReport report_;
+};
+
+}  // namespace
+
+absl::StatusOr<UpgradeReport> CheckUpgrade(const std::string& directory,
+                                           const std::vector<std::string>& only) {
+  fs::PosixFileSystem posix;
+  SKEP_ASSIGN_OR_RETURN(const auto tables, FindTableDirectories(posix, directory));
+  UpgradeChecker checker(posix);
+  for (const TableDirectory& table : tables) {
+    if (!table.status.ok() || IsSelected(table.name, only)) checker.Check(table);
+  }
+  if (checker.report().tables > 0) return checker.report();
+  return absl::NotFoundError("found no table in " + Printable(directory) +
+                             (only.empty() ? "" : " that matches the patterns"));
+}
+
+}  // namespace skep::client

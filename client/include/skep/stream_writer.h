@@ -1,0 +1,72 @@
+#pragma once
+
+// A long series of small insert transactions.
+
+#include <chrono>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include <absl/status/statusor.h>
+
+#include "skep/session.h"
+
+namespace arrow {
+class RecordBatch;
+}  // namespace arrow
+
+namespace skep::client {
+
+struct StreamOptions {
+  // Transactions that share one delta, up to 1000. 0: as many as fit into `batch_age`, up to 100.
+  int32_t batch_size = 0;
+  // A batch holds back overwrites, ALTER TABLE and the compaction of its rows, so it ends with the
+  // first commit or Idle call after this time.
+  std::chrono::milliseconds batch_age{20'000};
+  // Names the position that Commit stores, in the table property `_meta.ingest.SOURCE`.
+  std::string source = {};
+  std::string agent = {};  // as in BeginOptions
+  std::optional<std::chrono::milliseconds> lease = std::nullopt;
+};
+
+// In an unsorted full-ACID table, a batch of transactions appends to one file per partition and
+// bucket, as Hive's streaming API does, and readers see each commit at once. In other tables each
+// transaction gets its own delta. A transaction begins with its first rows.
+//
+// An error aborts the open transaction and ends the batch; the writer can be used again. After
+// OUTCOME_UNKNOWN, open a new writer and resume from its position. Thread-compatible.
+class StreamWriter {
+ public:
+  // `session` must outlive the writer. Errors: NO_SUCH_TABLE, INVALID_REQUEST.
+  static absl::StatusOr<std::unique_ptr<StreamWriter>> Open(Session& session,
+                                                            const TableName& table,
+                                                            const StreamOptions& options = {});
+  // Aborts the open transaction and the unused ones of its batch.
+  ~StreamWriter();
+  StreamWriter(const StreamWriter&) = delete;
+  StreamWriter& operator=(const StreamWriter&) = delete;
+
+  // The source's last committed position; empty if there is none.
+  const std::string& position() const;
+
+  // As in TableWriter.
+  absl::Status Insert(const arrow::RecordBatch& rows);
+  absl::Status InsertInto(const std::string& partition, const arrow::RecordBatch& rows);
+  // With a source, stores `position` atomically with the rows. Errors: those of
+  // Transaction::Commit; WRITE_CONFLICT if another writer has moved the source's position.
+  absl::Status Commit(const std::string& position = "");
+  void Abort();
+  // Call this every second or so while there is nothing to write.
+  void Idle();
+
+ private:
+  class Impl;
+  explicit StreamWriter(std::unique_ptr<Impl> impl);
+  std::unique_ptr<Impl> impl_;
+};
+
+// The table property that holds a source's position.
+inline std::string SourcePositionKey(const std::string& source) { return "_meta.ingest." + source; }
+
+}  // namespace skep::client

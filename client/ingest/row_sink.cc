@@ -1,0 +1,180 @@
+#include "client/ingest/row_sink.h"
+
+#include <utility>
+
+#include <arrow/api.h>
+
+#include "skep/stream_writer.h"
+#include "skep/table_writer.h"
+#include "storage/base/status_macros.h"
+#include "storage/format/arrow_status.h"
+
+namespace skep::ingest {
+namespace {
+
+constexpr char kIngestAgent[] = "skepctl ingest";
+// A killed ingest holds back compaction until its lease ends, and one that can resume loses little
+// by a short lease.
+constexpr std::chrono::seconds kResumableLease{15};
+
+std::optional<int64_t> RowOf(const absl::Status& status, const std::string& key = "row") {
+  return ParseInt64(MetadataOf(status)[key]);
+}
+
+// `writer` is a TableWriter or a StreamWriter.
+template <class Writer>
+absl::Status InsertRows(Writer& writer,
+                        const std::string& partition,
+                        size_t data_columns,
+                        const ParsedRows& parsed) {
+  format::BatchPtr rows = parsed.rows;
+  // Partition columns that the input lacks must not count as nulls.
+  for (int i = rows->num_columns() - 1; !partition.empty() && i >= static_cast<int>(data_columns);
+       --i) {
+    if (rows->column(i)->null_count() < rows->num_rows()) continue;
+    SKEP_ASSIGN_OR_RETURN(rows, format::FromArrow(rows->RemoveColumn(i)));
+  }
+  absl::Status status =
+      partition.empty() ? writer.Insert(*rows) : writer.InsertInto(partition, *rows);
+  const int64_t row = status.ok() ? -1 : RowOf(status).value_or(-1);
+  return row < 0 || row >= rows->num_rows() ? status : Annotate(status, parsed.places.Of(row));
+}
+
+class DryRunSink final : public RowSink {
+ public:
+  absl::Status Write(ParsedRows /*parsed*/) override { return absl::OkStatus(); }
+  absl::StatusOr<client::MergeResult> Commit(const std::string& /*position*/) override {
+    return client::MergeResult();
+  }
+};
+
+class AppendSink final : public RowSink {
+ public:
+  AppendSink(std::unique_ptr<client::StreamWriter> writer,
+             std::string partition,
+             size_t data_columns)
+      : writer_(std::move(writer)), partition_(std::move(partition)), data_columns_(data_columns) {}
+
+  absl::Status Write(ParsedRows parsed) override {
+    return InsertRows(*writer_, partition_, data_columns_, parsed);
+  }
+  absl::StatusOr<client::MergeResult> Commit(const std::string& position) override {
+    SKEP_RETURN_IF_ERROR(writer_->Commit(position));
+    return client::MergeResult();
+  }
+  void Idle() override { writer_->Idle(); }
+
+ private:
+  const std::unique_ptr<client::StreamWriter> writer_;
+  const std::string partition_;
+  const size_t data_columns_;
+};
+
+class OverwriteSink final : public RowSink {
+ public:
+  OverwriteSink(client::Session& session, const IngestOptions& options, size_t data_columns)
+      : session_(session), options_(options), data_columns_(data_columns) {}
+
+  absl::Status Write(ParsedRows parsed) override {
+    if (writer_ == nullptr) {
+      const TableName& table = options_.table;
+      SKEP_ASSIGN_OR_RETURN(
+          txn_,
+          session_.Begin(
+              {.agent = kIngestAgent,
+               .locks = {{table.database, table.table, "", client::LockMode::kExclWrite}}}));
+      SKEP_ASSIGN_OR_RETURN(writer_,
+                            client::TableWriter::Open(*txn_, table, client::WriteKind::kOverwrite));
+    }
+    return InsertRows(*writer_, options_.partition, data_columns_, parsed);
+  }
+  absl::StatusOr<client::MergeResult> Commit(const std::string& /*position*/) override {
+    SKEP_RETURN_IF_ERROR(writer_->Finish().status());
+    SKEP_RETURN_IF_ERROR(txn_->Commit());
+    return client::MergeResult();
+  }
+
+ private:
+  client::Session& session_;
+  const IngestOptions& options_;
+  const size_t data_columns_;
+  std::unique_ptr<client::Transaction> txn_;
+  std::unique_ptr<client::TableWriter> writer_;  // removes its files before the transaction aborts
+};
+
+// Holds a transaction's rows until its commit, so the table is locked only while they are merged.
+class MergeSink final : public RowSink {
+ public:
+  MergeSink(client::Session& session, const IngestOptions& options, std::string position)
+      : session_(session), options_(options), position_(std::move(position)) {}
+
+  absl::Status Write(ParsedRows parsed) override {
+    SKEP_ASSIGN_OR_RETURN(auto rows,
+                          format::FromArrow(parsed.rows->SelectColumns(parsed.given_columns)));
+    if (!rows_.empty() && !rows->schema()->Equals(rows_.front()->schema())) {
+      return InputError(parsed.places.Of(0),
+                        "has other columns than the input before it; merge the two separately");
+    }
+    rows_.push_back(std::move(rows));
+    places_.push_back(std::move(parsed.places));
+    return absl::OkStatus();
+  }
+
+  absl::StatusOr<client::MergeResult> Commit(const std::string& position) override {
+    SKEP_ASSIGN_OR_RETURN(const auto txn, session_.Begin({.agent = kIngestAgent}));
+    auto result = client::Merge(*txn, options_.table, rows_, *options_.merge);
+    if (!result.ok()) return WithPlaces(result.status());
+    if (!options_.source.empty()) {
+      SKEP_RETURN_IF_ERROR(txn->CompareAndSetCommitProperty(
+          options_.table, client::SourcePositionKey(options_.source), position_, position));
+    }
+    SKEP_RETURN_IF_ERROR(txn->Commit());
+    position_ = position;
+    rows_.clear();
+    places_.clear();
+    return result;
+  }
+
+ private:
+  absl::Status WithPlaces(const absl::Status& status) const {
+    std::vector<std::string> found;
+    for (const char* key : {"otherRow", "row"}) {
+      int64_t row = RowOf(status, key).value_or(-1);
+      for (auto batch = places_.begin(); row >= 0 && batch != places_.end(); ++batch) {
+        if (row < std::ssize(batch->numbers)) found.push_back(batch->Of(row));
+        row -= std::ssize(batch->numbers);
+      }
+    }
+    return found.empty() ? status : Annotate(status, JoinText(found, " and "));
+  }
+
+  client::Session& session_;
+  const IngestOptions& options_;
+  std::string position_;
+  std::vector<format::BatchPtr> rows_;
+  std::vector<RowPlaces> places_;  // one for each of `rows_`
+};
+
+}  // namespace
+
+absl::StatusOr<std::unique_ptr<RowSink>> OpenRowSink(client::Session& session,
+                                                     const IngestOptions& options,
+                                                     const Target& target,
+                                                     const std::string& stored_position) {
+  if (options.dry_run) return std::make_unique<DryRunSink>();
+  if (options.merge) return std::make_unique<MergeSink>(session, options, stored_position);
+  if (options.overwrite)
+    return std::make_unique<OverwriteSink>(session, options, target.data_columns);
+  client::StreamOptions stream{
+      .batch_size = options.batch_size, .source = options.source, .agent = kIngestAgent};
+  if (!options.source.empty()) stream.lease = kResumableLease;
+  SKEP_ASSIGN_OR_RETURN(auto writer, client::StreamWriter::Open(session, options.table, stream));
+  if (writer->position() != stored_position) {
+    return MakeError(ErrorReason::kWriteConflict,
+                     "another ingest is writing source " + options.source,
+                     {{"table", options.table.ToString()}});
+  }
+  return std::make_unique<AppendSink>(std::move(writer), options.partition, target.data_columns);
+}
+
+}  // namespace skep::ingest

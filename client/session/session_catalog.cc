@@ -1,0 +1,196 @@
+// The catalog calls of Session that touch no files. client/catalog has the others.
+
+#include <utility>
+
+#include "client/session/check_text.h"
+#include "client/session/session_impl.h"
+#include "client/session/table_alteration.h"
+#include "client/session/table_wire.h"
+#include "proto/wire/base_wire.h"
+#include "proto/wire/enums_wire.h"
+#include "skep/session.h"
+#include "storage/base/status_macros.h"
+#include "storage/model/storage_properties.h"
+
+namespace skep::client {
+namespace {
+
+absl::Status AddColumns(const std::vector<ColumnSpec>& specs,
+                        google::protobuf::RepeatedPtrField<v1::Column>* columns) {
+  for (const ColumnSpec& spec : specs) {
+    SKEP_RETURN_IF_ERROR(CheckText("a column's name", spec.name));
+    SKEP_RETURN_IF_ERROR(CheckText("a column's type", spec.type));
+    SKEP_RETURN_IF_ERROR(CheckText("a column's comment", spec.comment));
+    v1::Column* column = columns->Add();
+    column->set_name(spec.name);
+    column->set_type(spec.type);
+    column->set_comment(spec.comment);
+  }
+  return absl::OkStatus();
+}
+
+absl::Status AddProperties(const Properties& properties,
+                           google::protobuf::Map<std::string, std::string>* to) {
+  for (const auto& [key, value] : properties) {
+    SKEP_RETURN_IF_ERROR(CheckText("a property's name", key));
+    SKEP_RETURN_IF_ERROR(CheckText("property " + key, value));
+    (*to)[key] = value;
+  }
+  return absl::OkStatus();
+}
+
+template <class Request>
+absl::Status SetDefinition(const TableSpec& spec, Request* request) {
+  SKEP_ASSIGN_OR_RETURN(const FileFormat format, ParseFileFormat(spec.format));
+  request->set_format(wire::ToProto(format));
+  SKEP_RETURN_IF_ERROR(AddColumns(spec.columns, request->mutable_columns()));
+  SKEP_RETURN_IF_ERROR(AddColumns(spec.partition_columns, request->mutable_partition_columns()));
+  for (const std::string& column : spec.bucket_columns) {
+    SKEP_RETURN_IF_ERROR(CheckText("a bucket column", column));
+    request->mutable_bucketing()->add_columns(column);
+  }
+  if (spec.bucket_count != 0) request->mutable_bucketing()->set_count(spec.bucket_count);
+  return AddProperties(spec.properties, request->mutable_properties());
+}
+
+template <class Response>
+absl::StatusOr<RegisteredTable> RegisteredTableOf(const absl::StatusOr<Response>& answer) {
+  SKEP_RETURN_IF_ERROR(answer.status());
+  SKEP_ASSIGN_OR_RETURN(TableDescription table, TableDescriptionFromProto(answer->table()));
+  return RegisteredTable{std::move(table),
+                         answer->table().partition_count(),
+                         {answer->notes().begin(), answer->notes().end()}};
+}
+
+// Returns the pages of a List method merged into one.
+template <class Request>
+absl::StatusOr<typename Rpc<Request>::Response> ListAll(SessionImpl& session, Request request) {
+  typename Rpc<Request>::Response all;
+  request.set_page_size(wire::kMaxPageSize);
+  do {
+    SKEP_ASSIGN_OR_RETURN(const auto page, session.Call(request));
+    all.MergeFrom(page);
+    request.set_page_token(page.next_page_token());
+  } while (!request.page_token().empty());
+  return all;
+}
+
+}  // namespace
+
+absl::StatusOr<TableDescription> Session::CreateTable(const TableSpec& spec) {
+  SKEP_RETURN_IF_ERROR(CheckText("the location", spec.location));
+  v1::CreateTableRequest request;
+  wire::ToProto(spec.name, request.mutable_name());
+  SKEP_RETURN_IF_ERROR(SetDefinition(spec, &request));
+  request.set_external(spec.external);
+  request.set_location(spec.location);
+  if (spec.bucket_count != 0) {
+    request.mutable_properties()->insert({std::string(kBucketingVersionProperty), "2"});
+  }
+  SKEP_ASSIGN_OR_RETURN(const v1::CreateTableResponse answer, impl_->Call(std::move(request)));
+  return TableDescriptionFromProto(answer.table());
+}
+
+absl::StatusOr<RegisteredTable> Session::RegisterTable(const RegisterSpec& spec) {
+  SKEP_RETURN_IF_ERROR(CheckText("the location", spec.location));
+  SKEP_RETURN_IF_ERROR(CheckText("the list of write ids", spec.write_ids));
+  SKEP_RETURN_IF_ERROR(CheckText("the list of transactions", spec.txns));
+  v1::RegisterTableRequest request;
+  wire::ToProto(spec.name, request.mutable_name());
+  request.set_location(spec.location);
+  request.set_valid_write_ids(spec.write_ids);
+  request.set_valid_txns(spec.txns);
+  if (spec.definition) {
+    SKEP_RETURN_IF_ERROR(SetDefinition(*spec.definition, &request));
+    if (spec.definition->external) (*request.mutable_properties())["EXTERNAL"] = "TRUE";
+  }
+  if (!spec.dry_run) return RegisteredTableOf(impl_->Call(std::move(request)));
+  v1::InspectTableRequest inspect;
+  *inspect.mutable_request() = std::move(request);
+  return RegisteredTableOf(impl_->Call(std::move(inspect)));
+}
+
+absl::StatusOr<TableDescription> Session::GetTable(const TableName& name) {
+  v1::GetTableRequest request;
+  wire::ToProto(name, request.mutable_name());
+  SKEP_ASSIGN_OR_RETURN(const v1::GetTableResponse answer, impl_->Call(std::move(request)));
+  return TableDescriptionFromProto(answer.table());
+}
+
+absl::StatusOr<std::vector<TableDescription>> Session::ListTables(const std::string& database) {
+  SKEP_RETURN_IF_ERROR(CheckText("the database", database));
+  v1::ListTablesRequest request;
+  request.set_database(database);
+  SKEP_ASSIGN_OR_RETURN(const auto answer, ListAll(*impl_, std::move(request)));
+  std::vector<TableDescription> tables;
+  for (const v1::Table& table : answer.tables()) {
+    SKEP_ASSIGN_OR_RETURN(tables.emplace_back(), TableDescriptionFromProto(table));
+  }
+  return tables;
+}
+
+absl::StatusOr<std::vector<std::string>> Session::ListPartitions(const TableName& name) {
+  v1::ListPartitionsRequest request;
+  wire::ToProto(name, request.mutable_table());
+  SKEP_ASSIGN_OR_RETURN(const auto answer, ListAll(*impl_, std::move(request)));
+  return std::vector<std::string>(answer.partitions().begin(), answer.partitions().end());
+}
+
+absl::StatusOr<TableDescription> Session::SetTableProperties(
+    const TableName& name, const Properties& set, const std::vector<std::string>& unset) {
+  v1::SetTablePropertiesRequest request;
+  wire::ToProto(name, request.mutable_name());
+  SKEP_RETURN_IF_ERROR(AddProperties(set, request.mutable_set()));
+  for (const std::string& key : unset) {
+    SKEP_RETURN_IF_ERROR(CheckText("a property's name", key));
+    request.add_unset(key);
+  }
+  SKEP_ASSIGN_OR_RETURN(const auto answer, impl_->Call(std::move(request)));
+  return TableDescriptionFromProto(answer.table());
+}
+
+absl::Status Session::DropTable(const TableName& name, const DropOptions& options) {
+  SKEP_ASSIGN_OR_RETURN(const auto txn, Begin());
+  SKEP_RETURN_IF_ERROR(txn->DropTable(name, options.lock));
+  if (options.purge) txn->AlterAtCommit({.table = name, .purge = true});
+  return txn->Commit();
+}
+
+absl::Status Session::RenameTable(const TableName& from,
+                                  const TableName& to,
+                                  const LockOptions& lock) {
+  SKEP_ASSIGN_OR_RETURN(const auto txn,
+                        Begin({.locks = {{from.database, from.table, "", LockMode::kExclusive}},
+                               .lock_options = lock}));
+  txn->AlterAtCommit({.table = from, .new_name = to});
+  return txn->Commit();
+}
+
+absl::Status Session::CreateDatabase(const std::string& name, const std::string& comment) {
+  SKEP_RETURN_IF_ERROR(CheckText("the comment", comment));
+  v1::CreateDatabaseRequest request;
+  SKEP_ASSIGN_OR_RETURN(*request.mutable_name(), MakeDatabaseName(name));
+  request.set_comment(comment);
+  SKEP_ASSIGN_OR_RETURN(const auto answer, impl_->Call(std::move(request)));
+  if (answer.created()) return absl::OkStatus();
+  return MakeError(ErrorReason::kAlreadyExists, "database " + name + " exists", {{"name", name}});
+}
+
+absl::Status Session::DropDatabase(const std::string& name) {
+  v1::DropDatabaseRequest request;
+  SKEP_ASSIGN_OR_RETURN(*request.mutable_name(), MakeDatabaseName(name));
+  SKEP_ASSIGN_OR_RETURN(const auto answer, impl_->Call(std::move(request)));
+  if (answer.dropped()) return absl::OkStatus();
+  return absl::NotFoundError("there is no database " + name + "; see `skepctl show databases`");
+}
+
+absl::StatusOr<std::vector<DatabaseDescription>> Session::ListDatabases() {
+  SKEP_ASSIGN_OR_RETURN(const auto answer, ListAll(*impl_, v1::ListDatabasesRequest()));
+  std::vector<DatabaseDescription> databases;
+  for (const auto& database : answer.databases()) {
+    databases.push_back({database.name(), database.comment(), database.table_count()});
+  }
+  return databases;
+}
+
+}  // namespace skep::client

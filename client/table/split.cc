@@ -1,0 +1,31 @@
+#include "client/table/split.h"
+
+#include <algorithm>
+
+#include "storage/base/status_macros.h"
+
+namespace skep::client {
+
+absl::Status SplitPacker::Add(const std::string& partition,
+                              const std::vector<table::ScanPiece>& files) {
+  constexpr int64_t kOpenCost = 64 << 10;  // opening a file takes as long as reading this much
+  for (const table::ScanPiece& file : files) {
+    SKEP_ASSIGN_OR_RETURN(auto pieces,
+                          table::CutPiece(fs_, file, std::max<int64_t>(split_bytes_, 1)));
+    for (table::SizedPiece& sized : pieces) {
+      if (splits_.empty() || last_bytes_ + sized.bytes > split_bytes_) {
+        splits_.push_back(empty_);
+        last_bytes_ = 0;
+      }
+      std::vector<Split::Partition>& partitions = splits_.back().partitions;
+      if (partitions.empty() || partitions.back().name != partition) {
+        partitions.push_back({partition});
+      }
+      partitions.back().pieces.push_back(std::move(sized.piece));
+      last_bytes_ += std::max(sized.bytes, kOpenCost);
+    }
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace skep::client

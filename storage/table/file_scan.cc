@@ -1,0 +1,170 @@
+#include "storage/table/file_scan.h"
+
+#include <algorithm>
+
+#include <arrow/record_batch.h>
+#include <arrow/util/byte_size.h>
+#include <fmt/format.h>
+
+#include "storage/base/status_macros.h"
+#include "storage/table/file_facts.h"
+#include "storage/table/source_errors.h"
+
+namespace skep::table {
+
+absl::StatusOr<std::unique_ptr<FileScan>> FileScan::Open(const Spec& spec,
+                                                         const ScanPiece& piece,
+                                                         DeleteSet* deletes) {
+  std::unique_ptr<FileScan> scan(new FileScan(spec, deletes));
+  scan->check_write_ids_ = RowsNeedCheck(piece.file, spec.write_ids);
+  if (spec.cache != nullptr && piece.in_base) SKEP_RETURN_IF_ERROR(scan->LookUp(piece));
+  if (scan->cached_ != nullptr) return scan;
+  if (spec.plain_format == nullptr) {
+    SKEP_RETURN_IF_ERROR(scan->OpenAcidFile(piece));
+    return scan;
+  }
+  auto plain = PlainFileReader::Open(
+      *spec.plain_format, piece.file.path, spec.table_columns, spec.wanted, spec.matching);
+  SKEP_RETURN_IF_ERROR(GoneIfNotFound(plain.status(), piece.file.path));
+  scan->plain_ = *std::move(plain);
+  return scan;
+}
+
+absl::Status FileScan::LookUp(const ScanPiece& piece) {
+  const absl::StatusOr<fs::FileInfo> info = spec_.fs.Stat(piece.file.path);
+  SKEP_RETURN_IF_ERROR(GoneIfNotFound(info.status(), piece.file.path));
+  const orc::RowRange rows = piece.rows.value_or(orc::RowRange());
+  std::string key = fmt::format("{}\n{} {} {} {} {}\n{}",
+                                piece.file.path,
+                                info->size,
+                                info->modified.time_since_epoch().count(),
+                                rows.begin,
+                                rows.end,
+                                piece.file.synthetic ? piece.file.synthetic->first_row_id : -1,
+                                spec_.cache_scope);
+  cached_ = spec_.cache->Find(key);
+  if (cached_ == nullptr) cache_key_ = std::move(key);
+  return absl::OkStatus();
+}
+
+absl::Status FileScan::OpenAcidFile(const ScanPiece& piece) {
+  const SourceFile& file = piece.file;
+  std::shared_ptr<const orc::Tail> tail = file.tail;
+  if (tail == nullptr) {
+    SKEP_ASSIGN_OR_RETURN(tail, ReadFileTail(spec_.fs, file.path, file.logical_length));
+    if (tail == nullptr)
+      return CorruptError(file.path, "is empty, but had rows when it was listed");
+  }
+  SKEP_ASSIGN_OR_RETURN(
+      mapping_,
+      ColumnMapping::Make(
+          ColumnsOfTail(*tail), spec_.table_columns, spec_.wanted, file.path, spec_.matching));
+  orc::ReadOptions read{.columns = mapping_.file_names(),
+                        .rows = piece.rows,
+                        .batch_rows = spec_.batch_rows,
+                        .acid_runs = true};
+  // Statistics are found by the table's names.
+  if (spec_.predicate && mapping_.by_name()) read.predicate = &*spec_.predicate;
+  selects_ = cache_key_.empty() && !file.synthetic && (check_write_ids_ || !deletes_->empty());
+  if (selects_) {
+    read.select = [this](const orc::Batch& keys, std::vector<orc::RowRange>* wanted) {
+      return Select(keys, wanted);
+    };
+  }
+  SKEP_ASSIGN_OR_RETURN(source_,
+                        OpenSource(spec_.fs, file, {.time_defaults = spec_.time_defaults}, read));
+  return absl::OkStatus();
+}
+
+absl::Status FileScan::Judge(const std::vector<orc::AcidRun>& ids, std::vector<RowRun>* live) {
+  int64_t position = 0;
+  for (const orc::AcidRun& run : ids) {
+    const int64_t first = std::exchange(position, position + run.length);
+    if (check_write_ids_ && !spec_.write_ids.IsValid(WriteId(run.current_write_id))) continue;
+    if (deletes_->empty()) {
+      AppendRun(first, run.length, live);
+      continue;
+    }
+    const int64_t count = run.row_id_step == 1 ? run.length : 1;
+    for (int64_t i = 0; i < run.length; i += count) {
+      const orc::AcidKey key{run.original_write_id, run.bucket, run.row_id + i * run.row_id_step};
+      SKEP_RETURN_IF_ERROR(deletes_->AppendSurvivors(key, count, first + i, live));
+    }
+  }
+  rows_judged_ += position;
+  return absl::OkStatus();
+}
+
+absl::Status FileScan::Select(const orc::Batch& keys, std::vector<orc::RowRange>* wanted) {
+  constexpr int64_t kGap = 256;  // fewer dead rows are cheaper to decode than to skip
+  selected_first_row_ = keys.first_row;
+  selected_.clear();
+  next_selected_ = 0;
+  SKEP_RETURN_IF_ERROR(Judge(keys.runs, &selected_));
+  for (const RowRun& run : selected_) {
+    if (wanted->empty() || run.first - wanted->back().end >= kGap) wanted->push_back({run.first});
+    wanted->back().end = run.first + run.length;
+  }
+  return absl::OkStatus();
+}
+
+void FileScan::TakeSelected(std::vector<RowRun>* live) {
+  const int64_t begin = decoded_first_row_ - selected_first_row_;
+  const int64_t end = begin + decoded_.rows->num_rows();
+  for (; next_selected_ < selected_.size(); ++next_selected_) {
+    const RowRun& run = selected_[next_selected_];
+    const int64_t first = std::max(run.first, begin);
+    AppendRun(first - begin, std::min(run.first + run.length, end) - first, live);
+    if (run.first + run.length > end) return;
+  }
+}
+
+absl::StatusOr<bool> FileScan::Decode() {
+  if (cached_ != nullptr) {
+    if (next_cached_ == cached_->size()) return false;
+    decoded_ = (*cached_)[next_cached_++];
+    return true;
+  }
+  decoded_.rows.reset();
+  if (plain_) {
+    SKEP_ASSIGN_OR_RETURN(decoded_.rows, plain_->Next());
+    return decoded_.rows != nullptr;
+  }
+  SKEP_ASSIGN_OR_RETURN(const std::unique_ptr<orc::Batch> batch, source_->Next());
+  if (batch == nullptr) return false;
+  SKEP_ASSIGN_OR_RETURN(decoded_.rows, mapping_.Apply(batch->rows, batch->length));
+  decoded_.ids = std::move(batch->runs);
+  decoded_first_row_ = batch->first_row;
+  return true;
+}
+
+void FileScan::Remember() {
+  collected_bytes_ += arrow::util::TotalBufferSize(*decoded_.rows) +
+                      static_cast<int64_t>(decoded_.ids.size() * sizeof(orc::AcidRun));
+  collected_.push_back(decoded_);
+  if (collected_bytes_ <= spec_.cache->capacity()) return;
+  cache_key_.clear();
+  collected_ = {};
+}
+
+absl::StatusOr<const DecodedRows*> FileScan::Next(std::vector<RowRun>* live) {
+  SKEP_ASSIGN_OR_RETURN(const bool more, Decode());
+  if (!more) {
+    if (!cache_key_.empty()) {
+      spec_.cache->Insert(std::exchange(cache_key_, ""), std::move(collected_), collected_bytes_);
+    }
+    return nullptr;
+  }
+  if (!cache_key_.empty()) Remember();
+  if (selects_) {
+    TakeSelected(live);
+  } else if (deletes_ != nullptr) {
+    SKEP_RETURN_IF_ERROR(Judge(decoded_.ids, live));
+  } else {
+    AppendRun(0, decoded_.rows->num_rows(), live);
+    rows_judged_ += decoded_.rows->num_rows();
+  }
+  return &decoded_;
+}
+
+}  // namespace skep::table

@@ -1,0 +1,87 @@
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <absl/status/statusor.h>
+
+#include "storage/format/predicate.h"
+#include "storage/table/delete_set.h"
+#include "storage/table/plain_files.h"
+#include "storage/table/scan_cache.h"
+#include "storage/table/scan_pieces.h"
+
+namespace skep::table {
+
+// Decodes one piece, or takes it from the cache, and finds the rows that the snapshot sees and no
+// delete hits (D-1, D-2). It judges runs of row ids, not single rows. Thread-compatible.
+class FileScan {
+ public:
+  // What the files of one scan have in common.
+  struct Spec {
+    fs::FileSystem& fs;
+    const WriteIdSnapshot& write_ids;
+    ColumnMatching matching = ColumnMatching::kUnambiguous;
+    int64_t batch_rows = 0;
+    orc::TimeDefaults time_defaults;
+    ScanCache* cache = nullptr;
+    std::string cache_scope;  // identifies the rest of this struct in the cache
+    std::vector<Column> table_columns;
+    std::vector<Column> wanted;                        // of the table's
+    std::optional<format::BoundPredicate> predicate;   // skips, but does not filter
+    std::unique_ptr<format::DataFormat> plain_format;  // null for a full-ACID table
+  };
+
+  // `spec` and `deletes` must outlive the result. `deletes` is null unless the table is full ACID.
+  static absl::StatusOr<std::unique_ptr<FileScan>> Open(const Spec& spec,
+                                                        const ScanPiece& piece,
+                                                        DeleteSet* deletes);
+
+  // Returns the next batch, valid until the next call, and appends its live rows to `live`.
+  // Returns nullptr at the end.
+  absl::StatusOr<const DecodedRows*> Next(std::vector<RowRun>* live);
+
+  // Since the last call. Fewer may have been decoded.
+  int64_t TakeRowsJudged() { return std::exchange(rows_judged_, 0); }
+  int64_t stripes_skipped() const { return source_ ? source_->counters().stripes_skipped : 0; }
+
+ private:
+  FileScan(const Spec& spec, DeleteSet* deletes) : spec_(spec), deletes_(deletes) {}
+  absl::Status LookUp(const ScanPiece& piece);
+  absl::Status OpenAcidFile(const ScanPiece& piece);
+  // Fills `decoded_`; returns false at the end.
+  absl::StatusOr<bool> Decode();
+  void Remember();
+  absl::Status Judge(const std::vector<orc::AcidRun>& ids, std::vector<RowRun>* live);
+  absl::Status Select(const orc::Batch& keys, std::vector<orc::RowRange>* wanted);
+  void TakeSelected(std::vector<RowRun>* live);
+
+  const Spec& spec_;
+  DeleteSet* const deletes_;
+  bool check_write_ids_ = false;
+  int64_t rows_judged_ = 0;
+  DecodedRows decoded_;
+  int64_t decoded_first_row_ = 0;
+
+  ScanCache::Entry cached_;
+  size_t next_cached_ = 0;
+  std::string cache_key_;  // set while the batches are collected for the cache
+  std::vector<DecodedRows> collected_;
+  int64_t collected_bytes_ = 0;
+
+  // Rows are judged before they are decoded, unless the cache needs all of them.
+  bool selects_ = false;
+  int64_t selected_first_row_ = 0;
+  std::vector<RowRun> selected_;
+  size_t next_selected_ = 0;
+
+  std::optional<PlainFileReader> plain_;
+  ColumnMapping mapping_;
+  std::unique_ptr<SourceReader> source_;  // last, because it calls Select
+};
+
+}  // namespace skep::table

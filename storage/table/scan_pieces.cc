@@ -1,0 +1,62 @@
+#include "storage/table/scan_pieces.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "storage/base/status_macros.h"
+#include "storage/table/source_errors.h"
+
+namespace skep::table {
+
+std::vector<ScanPiece> PiecesOfPlainFiles(const std::vector<std::string>& paths,
+                                          const std::string& base) {
+  std::vector<ScanPiece> pieces;
+  pieces.reserve(paths.size());
+  for (const std::string& path : paths) {
+    pieces.push_back(
+        {.file = {.path = path}, .in_base = !base.empty() && fs::IsInside(base, path)});
+  }
+  return pieces;
+}
+
+absl::StatusOr<std::vector<SizedPiece>> CutPiece(fs::FileSystem& fs,
+                                                 ScanPiece whole,
+                                                 int64_t bytes) {
+  const absl::StatusOr<fs::FileInfo> info = fs.Stat(whole.file.path);
+  SKEP_RETURN_IF_ERROR(GoneIfNotFound(info.status(), whole.file.path));
+  if (!whole.file.logical_length) whole.file_size = info->size;
+  const orc::Tail* tail = whole.file.tail.get();
+  if (tail == nullptr || info->size <= bytes) return std::vector<SizedPiece>{{whole, info->size}};
+
+  std::vector<SizedPiece> pieces;
+  const auto stride = static_cast<int64_t>(tail->row_index_stride.value_or(0));
+  int64_t row = 0;
+  for (const orc::Stripe& stripe : tail->stripes) {
+    const auto rows = static_cast<int64_t>(stripe.rows);
+    const auto length = static_cast<int64_t>(stripe.length());
+    const int64_t parts = length / bytes + 1;
+    const int64_t step = stride == 0 ? rows : (rows / parts / stride + 1) * stride;
+    for (const int64_t end = row + rows; row < end;) {
+      const int64_t count = std::min(step, end - row);
+      const auto share = static_cast<int64_t>(
+          static_cast<double>(length) * static_cast<double>(count) / static_cast<double>(rows));
+      if (pieces.empty() || pieces.back().bytes + share > bytes) {
+        pieces.push_back({whole, 0});
+        pieces.back().piece.rows = {row, row};
+      }
+      row += count;
+      pieces.back().piece.rows->end = row;
+      pieces.back().bytes += share;
+    }
+  }
+  return pieces;
+}
+
+absl::Status CheckUnchanged(fs::FileSystem& fs, const ScanPiece& piece) {
+  if (!piece.file_size) return absl::OkStatus();
+  absl::StatusOr<fs::FileInfo> info = fs.Stat(piece.file.path);
+  if (info.ok() && info->size != *piece.file_size) info = absl::NotFoundError("replaced");
+  return GoneIfNotFound(info.status(), piece.file.path);
+}
+
+}  // namespace skep::table

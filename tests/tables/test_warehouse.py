@@ -1,0 +1,118 @@
+"""import, export and upgrade-check."""
+
+import json
+import shutil
+import subprocess
+
+from harness import ALL_TYPES, ALL_VALUES, KINDS, SKEPCTL, DaemonTest, wait_for
+
+
+class Warehouse(DaemonTest):
+    def unregistered(self, name, rows, *options):
+        """Leaves a table's directory in the warehouse, one write per row."""
+        self.ctl("create", "table", name, "--columns", "k int", *options)
+        for row in rows:
+            self.insert(name, [row])
+        self.ctl("drop", "table", name, "--yes")
+
+    def outcomes(self, *args):
+        done = self.try_ctl("import", *args, "--json")
+        self.assertIn(done.returncode, (0, 8), done.stderr)
+        return {entry["table"]: entry["outcome"] for entry in json.loads(done.stdout)["tables"]}
+
+    def test_import_a_warehouse(self):
+        self.unregistered("w.acid", [{"k": 1}, {"k": 2}])
+        self.unregistered("w.mm", [{"k": 3}], "--format", "parquet")
+        warehouse = self.home / "warehouse"
+        plain = warehouse / "w.db/plain"
+        plain.mkdir()
+        (plain / "000000_0").write_text("4\n")
+        self.assertEqual(self.outcomes(warehouse, "--only", "w", "--dry-run"),
+                         {"w.acid": "imported", "w.mm": "failed", "w.plain": "skipped"})
+        self.assertEqual(self.ctl("show", "tables", "w", "-o", "name"), "")
+
+        ddl = self.file("CREATE TABLE mm (k int) STORED AS PARQUET TBLPROPERTIES ('transactional'='true',\n"
+                        "'transactional_properties'='insert_only');\nCREATE VIEW v AS SELECT 1;\n"
+                        "CREATE EXTERNAL TABLE w.ext (k int) LOCATION 'hdfs://nn/hive/w.db/plain';\n")
+        self.fails("names no table", "import", warehouse, "--write-ids", self.file("w.acdi:2:::2\n"))
+        self.fails("line 2", "import", warehouse, "--ddl", self.file("CREATE TABLE a (k int);\nCREATE TABLE b (k"))
+        options = [warehouse / "w.db", "--ddl", ddl, "--write-ids", self.file("\ufeff# lists\r\nw.acid:2:::2\r\n")]
+        tables = ["w.acid", "w.mm", "w.ext"]
+        self.assertEqual(self.outcomes(*options), {"": "skipped", **dict.fromkeys(tables, "imported")})
+        self.assertEqual(self.outcomes(*options), {"": "skipped", **dict.fromkeys(tables, "present")})
+        self.assertEqual([self.read(table) for table in tables], [[{"k": 1}], [{"k": 3}], [{"k": 4}]])
+
+    def export(self, table):
+        directory = self.home / f"export{next(self.names)}"
+        self.ctl("export", table, directory)
+        return directory
+
+    def test_another_server_imports_an_export(self):
+        class Other(DaemonTest):
+            pass
+
+        Other.setUpClass()
+        self.addCleanup(Other.doClassCleanups)
+        other = Other()
+        for kind, options in KINDS.items():
+            with self.subTest(kind):
+                table = self.create(ALL_TYPES, "--partitioned-by", "p int", "--clustered-by", "k", "--buckets", 2, *options)
+                for _ in range(2):
+                    self.insert(table, [{**row, "p": p} for row in ALL_VALUES for p in (1, 2, 3)])
+                self.compact(f"{table}/p=1", "major")
+                self.ctl("truncate", "table", f"{table}/p=2", "--yes")
+                ids = ["--row-ids"] if kind == "acid" else []
+                if ids:
+                    self.insert(table, [{"k": 1, "s": "new"}], "--merge-on", "k")
+                other.ctl("import", self.export(table))
+                other.assert_rows(table, self.read(table, *ids), *ids)
+                other.insert(table, [{"k": 9, "p": 2}])
+                other.compact(table, "major")
+                self.assertEqual(len(other.read(table)), 13)
+
+    def test_an_export_leaves_out_what_an_open_stream_has_not_committed(self):
+        table, copy = self.create("k int"), self.new_name()
+        with subprocess.Popen([SKEPCTL, "ingest", table, "--commit-every", "2", "--batch-size", "9"], env=self.env,
+                              stdin=subprocess.PIPE, stdout=subprocess.DEVNULL, bufsize=0) as stream:
+            stream.stdin.write(b"k\n1\n2\n3\n")
+            wait_for(lambda: self.read(table), "a commit")
+            export = self.export(table)
+        self.ctl("import", export, "--as", copy)
+        self.insert(copy, [{"k": 7}])
+        self.assert_rows(copy, [{"k": 1}, {"k": 2}, {"k": 7}])
+
+    def test_a_damaged_export_imports_nothing(self):
+        table, copy = self.create("k int"), self.new_name()
+        self.insert(table, [{"k": 1}])
+        export = self.export(table)
+        self.fails("not an empty directory", "export", table, export)
+        self.fails("exists", "import", export)
+        self.fails("overlaps", "import", export, "--as", copy, "--location", self.location(table) / "in")
+        manifest = export / "_skep_export.json"
+        text = manifest.read_text()
+        manifest.write_text(text.replace("delta_", "../delta_"))
+        self.fails("not inside the export", "import", export, "--as", copy)
+        manifest.unlink()
+        self.fails("incomplete", "import", export, "--as", copy)
+        manifest.write_text(text)
+        data = next(export.rglob("bucket_00000"))
+        data.write_bytes(data.read_bytes()[::-1])
+        for options in ([], ["--dry-run"]):
+            self.fails("was changed", "import", export, "--as", copy, *options)
+        self.assertFalse(self.location(copy).exists())
+        self.assertEqual(list(self.location(table).parent.glob(".skep-import*")), [])
+
+    def test_upgrade_check(self):
+        warehouse = self.home / "hive2"
+        old = shutil.copytree(self.fixture("acid/legacy-v1-table"), warehouse / "geo.db/people")
+        shutil.copytree(self.fixture("acid/three-inserts"), warehouse / "inserts")
+        done = self.try_ctl("upgrade-check", warehouse)
+        self.assertEqual(done.returncode, 8, done.stderr)
+        self.assertEqual([line for line in done.stdout.splitlines() if not line.startswith("--")],
+                         ["ALTER TABLE `geo`.`people` PARTITION (`continent`='Asia', `country`='India') COMPACT 'major';"])
+        self.assertEqual(self.ctl("upgrade-check", warehouse, "--only", "default.*"), "")
+        partition = old / "continent=Asia/country=India"
+        next(partition.glob("delta*/bucket_00000")).write_text("ORC, cut short")
+        self.fails("not checked", "upgrade-check", warehouse)
+        (partition / "base_0000006").rename(partition / "base_0000010")  # as after a major compaction
+        self.assertEqual(self.ctl("upgrade-check", warehouse), "")
