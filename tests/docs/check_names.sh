@@ -39,16 +39,16 @@ for readme in $(grep -E '^(storage|server|client|proto)/.*README\.md$' <<<"$list
 done
 
 # `skepctl show tables` and the like: each word pair must be a command.
-known="$(grep -hoE '"[a-z]+"' client/cli/*_definitions.cc | tr -d '"' | sort -u)"
+known="$(grep -hoE '"[a-z-]+"' client/cli/*_definitions.cc | tr -d '"' | sort -u)"
 while IFS=: read -r file first second; do
   grep -qx "$first" <<<"$known" || { problem "$file: there is no command 'skepctl $first'"; continue; }
   case "$first" in
-    show | explain | create | register | drop | abort | release | set | cancel | trash | truncate)
+    show | explain | create | register | drop | abort | release | set | cancel | trash | truncate | add | alter | rename)
       [[ -z "$second" ]] || grep -qx "$second" <<<"$known" || problem "$file: there is no command 'skepctl $first $second'" ;;
   esac
-done < <(grep -rHoP '(`|"|  |: |\()\Kskepctl [a-z]+( [a-z]+)?' --include='*.md' --include='*.h' --include='*.cc' \
+done < <(grep -rHoP '(`|"|  |: |\()\Kskepctl [a-z][a-z-]*( [a-z]+)?' --include='*.md' --include='*.h' --include='*.cc' \
            --include='*.proto' --include='*.sh' README.md docs deploy storage server client proto |
-         sed -E 's/:skepctl ([a-z]+) ?/:\1:/' | sort -u)
+         sed -E 's/:skepctl ([a-z-]+) ?/:\1:/' | sort -u)
 
 # Keys of the configuration: `txn.timeout`, `--txn.timeout`.
 keys="$(grep -oE '^\[[a-z]+\]|^#?[a-z_]+ = ' deploy/skepd.toml |
