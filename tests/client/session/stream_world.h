@@ -162,7 +162,7 @@ class ServerCore {
   testing::ManualClock& clock_;
   Executor& executor_;
   loop::BatchCore::Options options_;
-  fs::PosixFileSystem fs_;
+  static inline fs::PosixFileSystem fs_;  // posted tasks use it after a restart
   rpc::FakeDirectories directories_;
   rpc::ServerFacts facts_;
   std::unique_ptr<loop::LoopPort> port_;

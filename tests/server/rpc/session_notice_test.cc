@@ -42,7 +42,7 @@ TEST_F(SessionNoticeTest, AWaitingLockIsAnsweredAtOnceAndGrantedByANotice) {
   Send(*stream_, request);
   v1::SessionResponse response = Read(*stream_);
   ASSERT_THAT(StatusOf(response, 2), IsOk());
-  const v1::AcquireLocksResponse& waiting = AnswerTo(response, 2)->acquire_locks();
+  const v1::AcquireLocksResponse waiting = AnswerTo(response, 2)->acquire_locks();
   EXPECT_EQ(waiting.state(), v1::LOCK_STATE_WAITING);
   EXPECT_EQ(waiting.blocked_by(0).txn_id(), holder_.value());
   EXPECT_EQ(sessions().watched_locks(), 1u);
