@@ -60,9 +60,23 @@ class StoredColumnCheck {
     return table_.format != FileFormat::kText && table_.format != FileFormat::kOther;
   }
 
+  bool LastColumnTakesRest() const {
+    return !names_in_files() &&
+           AsciiEqualsIgnoreCase(
+               PropertyIgnoreCase(table_.properties, "serialization.last.column.takes.rest"),
+               "true");
+  }
+
   absl::StatusOr<std::vector<Column>> ColumnsOf(const table::SourceFile& file) const {
     if (file.tail != nullptr) return table::ColumnsOfTail(*file.tail);
-    if (!names_in_files()) return table_.schema.columns;
+    if (!names_in_files()) {
+      // Any file may still have the fields of the dropped columns.
+      std::vector<Column> columns = table_.schema.columns;
+      for (const std::string& name : DroppedColumnsOf(table_.properties)) {
+        columns.push_back({name, ParseHiveType("string").value()});
+      }
+      return columns;
+    }
     SKEP_ASSIGN_OR_RETURN(const auto reader, format_->OpenReader(file.path, table_.schema.columns));
     return reader->columns();
   }
@@ -75,7 +89,7 @@ class StoredColumnCheck {
           "matched by name; see the property skep.column.matching";
     }
     if (table_.kind == TableKind::kFullAcid) {
-      advice += ". A major compaction brings the files up to the current columns";
+      advice += ". A major compaction removes dropped columns from the files";
     }
     return CannotAlter(table_, fmt::format("in {}, {}. {}", Printable(path), problem, advice));
   }
@@ -86,6 +100,9 @@ class StoredColumnCheck {
     if (std::ranges::count(seen_, stored) > 0) return absl::OkStatus();
     seen_.push_back(stored);
     const std::vector<Column>& old_columns = table_.schema.columns;
+    if (changed_.columns.size() != old_columns.size() && LastColumnTakesRest()) {
+      return Refuse(file.path, "the last column takes the rest of each line");
+    }
     SKEP_ASSIGN_OR_RETURN(
         const auto before,
         table::ColumnMapping::Make(stored, old_columns, old_columns, file.path, matching_));

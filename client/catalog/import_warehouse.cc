@@ -32,6 +32,10 @@ class WarehouseImport {
     SKEP_ASSIGN_OR_RETURN(directories_, FindTableDirectories(fs_, options_.directory));
     for (const auto& [file, text] : options_.ddl) SKEP_RETURN_IF_ERROR(ReadDdl(file, text));
     SKEP_RETURN_IF_ERROR(ReadWriteIds());
+    SKEP_ASSIGN_OR_RETURN(const std::vector<TableDescription> known, session_.ListTables());
+    for (const TableDescription& table : known) {
+      registered_.emplace(fs_.Canonical(table.location).value_or(table.location), table.name);
+    }
     for (const TableDirectory& directory : directories_) {
       const TableName name = NameOf(directory);
       if (directory.status.ok() && !IsSelected(name, options_.only)) continue;
@@ -138,9 +142,9 @@ class WarehouseImport {
     if (const auto ddl = definitions_.find(entry.location); ddl != definitions_.end()) {
       SKEP_ASSIGN_OR_RETURN(spec.definition, TableSpecOf(ddl->second));
     }
-    const absl::StatusOr<TableDescription> known = session_.GetTable(name);
-    if (known.ok() && fs_.Canonical(known->location).value_or("") ==
-                          fs_.Canonical(entry.location).value_or("-")) {
+    const auto known = registered_.find(fs_.Canonical(entry.location).value_or(entry.location));
+    if (known != registered_.end()) {
+      entry.name = known->second.ToString();
       entry.outcome = Outcome::kPresent;
       return absl::OkStatus();
     }
@@ -152,7 +156,9 @@ class WarehouseImport {
             "it has no base or delta; if it is transactional or external, give its DDL");
       }
     }
-    SKEP_ASSIGN_OR_RETURN(spec.name, MakeTableName(name.database, name.table));
+    absl::StatusOr<TableName> valid = MakeTableName(name.database, name.table);
+    if (!valid.ok()) return Annotate(valid.status(), "give its DDL with a name and a LOCATION");
+    spec.name = *std::move(valid);
     if (const auto list = write_ids_.find(name); list != write_ids_.end())
       spec.write_ids = list->second;
     SKEP_ASSIGN_OR_RETURN(entry.found, session_.RegisterTable(spec));
@@ -165,6 +171,7 @@ class WarehouseImport {
   fs::PosixFileSystem fs_;
   std::vector<TableDirectory> directories_;
   std::map<std::string, ddl::CreateTable> definitions_;  // by directory
+  std::map<std::string, TableName> registered_;          // by directory
   std::map<TableName, std::string> write_ids_;
   std::vector<ImportedTable> report_;
 };

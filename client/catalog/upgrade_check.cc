@@ -74,32 +74,38 @@ class UpgradeChecker {
         const acid::Selection selection,
         acid::SelectDirectories(listing, EverythingVisible(), {.txns = AllTxnsVisible()}));
     for (const acid::AcidDir& delta : selection.deltas) {
-      if (delta.name.kind == acid::DirKind::kDelta) Note(CheckDelta(delta.name, &finding));
+      if (delta.name.kind == acid::DirKind::kDelta) Note(CheckFiles(delta.name, &finding));
     }
-    if (finding.files.empty()) return absl::OkStatus();
+    if (finding.files.empty()) {
+      if (selection.base) Note(CheckFiles(selection.base->name, &finding));
+      return absl::OkStatus();
+    }
     SKEP_ASSIGN_OR_RETURN(finding.statement, CompactStatement(table.name, partition));
     report_.findings.push_back(std::move(finding));
     return absl::OkStatus();
   }
 
   // A file that is still being streamed is judged as far as it was flushed.
-  absl::Status CheckDelta(const acid::AcidDirName& delta, UpgradeFinding* finding) {
-    const std::string dir = fs::JoinPath(finding->directory, delta.name);
+  absl::Status CheckFiles(const acid::AcidDirName& source, UpgradeFinding* finding) {
+    const std::string dir = fs::JoinPath(finding->directory, source.name);
     SKEP_ASSIGN_OR_RETURN(const std::vector<std::string> files, table::ListVisibleFiles(fs_, dir));
     for (const std::string& relative : files) {
       const acid::DataFileName name = acid::ParseFileName(fs::BaseName(relative));
       if (name.kind != acid::FileKind::kBucket) continue;
       table::SourceFile file{.path = fs::JoinPath(dir, relative),
-                             .dir = delta,
+                             .dir = source,
                              .bucket = static_cast<int32_t>(name.bucket)};
       SKEP_ASSIGN_OR_RETURN(file.logical_length, table::ReadFlushLength(fs_, file.path));
       SKEP_ASSIGN_OR_RETURN(file.tail, table::ReadFileTail(fs_, file.path, file.logical_length));
       if (file.tail == nullptr) continue;
       const absl::Status status = table::CheckNoLegacyEvents(fs_, file);
-      if (ReasonOf(status) == ErrorReason::kLegacyLayout) {
-        finding->files.push_back(file.path);
-      } else {
+      if (ReasonOf(status) != ErrorReason::kLegacyLayout) {
         SKEP_RETURN_IF_ERROR(status);
+      } else if (source.kind == acid::DirKind::kBase) {
+        report_.warnings.push_back(MessageOf(status));
+        break;
+      } else {
+        finding->files.push_back(file.path);
       }
     }
     return absl::OkStatus();

@@ -40,7 +40,9 @@ class Ingester {
   absl::Status ReadInputs() {
     if (options_.merge && (options_.overwrite || !options_.partition.empty())) {
       return InputError(options_.table.ToString(),
-                        "a merge works on the whole table, and cannot overwrite");
+                        options_.overwrite
+                            ? "a merge cannot also overwrite"
+                            : "a merge works on the whole table; name it without a partition");
     }
     SKEP_RETURN_IF_ERROR(FindTable());
     for (const std::string& path : options_.inputs) {

@@ -86,6 +86,7 @@ class TableChecker {
     for (const auto& [name, size] : files) {
       if (size > 0 || acid::ParseFileName(fs::BaseName(name)).kind != acid::FileKind::kBucket)
         continue;
+      if (files.contains(acid::FlushLengthFileName(name))) continue;  // not flushed yet
       const std::string path = fs::JoinPath(dir, name);
       report_.warnings.push_back(
           {path, Printable(path) + " is empty; if it had rows, restore it from a backup"});

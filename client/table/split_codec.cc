@@ -166,8 +166,8 @@ absl::StatusOr<Split> DecodeSplit(std::string_view text) {
     if (json.at("skepSplit") == kSplitVersion && json.at("crc32c") == Crc32c(DumpSplitJson(body))) {
       return DecodeBody(body);
     }
-  } catch (const std::exception& error) {
-    problem = error.what();
+  } catch (const std::exception&) {
+    problem = "it is cut short or is some other text";
   }
   return MakeError(ErrorReason::kInvalidRequest,
                    "not a valid split (" + problem + "); plan the splits again",

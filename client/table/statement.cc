@@ -201,7 +201,7 @@ absl::Status Statement::Insert(const arrow::RecordBatch& rows) {
     if (!HasColumn(rows, key.name)) {
       return Note(MakeError(ErrorReason::kInvalidRequest,
                             fmt::format("rows for {} need the partition column `{}`: its values "
-                                        "choose the partition (or use InsertInto)",
+                                        "choose the partition",
                                         write_.table.name.ToString(),
                                         key.name),
                             {{"field", "rows"}, {"column", key.name}}));

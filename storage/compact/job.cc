@@ -44,7 +44,10 @@ struct Prepared {
 
 absl::StatusOr<Prepared> LookAndPlan(fs::FileSystem& fs, const CompactionRequest& request) {
   Prepared prepared;
-  const PlanOptions options{.naming = request.naming, .in_place = request.output_directory.empty()};
+  const PlanOptions options{.naming = request.naming,
+                            .in_place = request.output_directory.empty(),
+                            .dropped_columns = request.kind == TableKind::kFullAcid &&
+                                               !DroppedColumnsOf(request.properties).empty()};
   absl::StatusOr<acid::Listing> listed = table::ListDirectory(fs, request.directory);
   SKEP_RETURN_IF_ERROR(table::MissingIfNotFound(listed.status(), request.directory));
   acid::Listing listing = *std::move(listed);

@@ -73,6 +73,9 @@ bool RewritesSingleInput(CompactionType type,
                          const PlanOptions& options) {
   if (type == CompactionType::kMinor || InputNames(selection).empty()) return false;
   if (type == CompactionType::kRebalance || !options.in_place) return true;
+  // With Hive 3 names, the new base would have the old one's name.
+  if (options.dropped_columns && (options.naming != OutputNaming::kHive3 || !selection.base))
+    return true;
   if (options.naming == OutputNaming::kHive3 && AnyHasVisibilitySuffix(selection)) return true;
   return std::ranges::any_of(selection.deltas, [&](const acid::AcidDir& delta) {
     return !HasVisibilitySuffix(delta) &&

@@ -66,6 +66,7 @@ struct Plan {
 struct PlanOptions {
   OutputNaming naming = OutputNaming::kHive4;
   bool in_place = true;  // false: the output goes to another directory
+  bool dropped_columns = false;  // the files may hold values that a major should remove
 };
 
 // `selection` is that of `listing` under `write_ids`, the compactor's view

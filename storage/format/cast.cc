@@ -1,6 +1,7 @@
 #include "storage/format/cast.h"
 
 #include <algorithm>
+#include <limits>
 #include <utility>
 
 #include <arrow/array.h>
@@ -55,7 +56,12 @@ bool HoldsAllPrimitives(const HiveType& from, const HiveType& to) {
   if (to.kind == TypeKind::kChar || to.kind == TypeKind::kVarchar) {
     return from.length > 0 && from.length <= to.length;
   }
-  if (NumericRank(to.kind) != 1 && to.kind != TypeKind::kDecimal) return true;
+  if (NumericRank(to.kind) == 0 || NumericRank(from.kind) > NumericRank(TypeKind::kDecimal))
+    return true;
+  if (to.kind == TypeKind::kFloat)
+    return DigitsOf(from) + from.scale <= std::numeric_limits<float>::digits10;
+  if (to.kind == TypeKind::kDouble)
+    return DigitsOf(from) + from.scale <= std::numeric_limits<double>::digits10;
   return DigitsOf(from) <= DigitsOf(to) && from.scale <= to.scale;
 }
 

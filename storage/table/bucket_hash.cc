@@ -103,7 +103,8 @@ absl::StatusOr<BucketHash> BucketHash::Make(const TableSchema& schema,
     const std::string clause = BucketingClause(schema.bucketing);
     return MakeError(
         ErrorReason::kNotSupported,
-        fmt::format("Skep cannot place rows {}: {}; add them with Hive", clause, reason),
+        fmt::format(
+            "Skep cannot place rows {}: {}; use a table with other bucketing", clause, reason),
         {{"what", clause}});
   };
   const std::string version = PropertyIgnoreCase(properties, kBucketingVersionProperty);

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "storage/base/text.h"
+#include "storage/fs/file_system.h"
 #include "storage/model/errors.h"
 
 namespace skep::table {
@@ -32,12 +33,17 @@ absl::Status MissingIfNotFound(const absl::Status& status, const std::string& di
 }
 
 absl::Status LegacyError(const std::string& path, std::string_view evidence) {
-  return MakeError(ErrorReason::kLegacyLayout,
-                   fmt::format("{} holds {}: a table in the layout before Hive 3 (ACID v1). Run a "
-                               "major compaction in Hive 2 before it is used here",
-                               Printable(path),
-                               evidence),
-                   {{"path", path}});
+  // Hive 2's compactor keeps update events, so compacting again would not help.
+  const bool in_base = fs::BaseName(fs::ParentPath(path)).starts_with("base_");
+  return MakeError(
+      ErrorReason::kLegacyLayout,
+      fmt::format(
+          "{} holds {}: a table in the layout before Hive 3 (ACID v1). {} before it is used here",
+          Printable(path),
+          evidence,
+          in_base ? "Rewrite it with INSERT OVERWRITE in Hive 3 or later"
+                  : "Run a major compaction in Hive 2"),
+      {{"path", path}});
 }
 
 absl::Status CorruptError(const std::string& path, std::string_view what) {

@@ -74,11 +74,31 @@ class Catalog(DaemonTest):
     def test_a_dropped_column_does_not_come_back(self):
         table = self.create("a int, b int")
         self.insert(table, [{"a": 1, "b": 2}] * 2, "--commit-every", 1)
+        self.compact(table, "major")
         self.ctl("alter", "table", table, "--drop-column", "b", "--yes")
         self.fails("would get the values stored as `b`", "alter", "table", table, "--add-columns", "b int")
         self.compact(table, "major")
         self.ctl("alter", "table", table, "--add-columns", "b int")
         self.assert_rows(table, [{"a": 1, "b": None}] * 2)
+
+    def test_a_dropped_column_stays_hidden_in_files_without_a_schema(self):
+        for kind, name in [("text", "other"), ("text", "b"), ("jsonl", "b")]:
+            table = self.create("a int, b string", "--format", kind)
+            self.insert(table, [{"a": 1, "b": "secret"}])
+            self.ctl("alter", "table", table, "--drop-column", "b", "--yes")
+            self.ctl("alter", "table", table, "--change-columns", "a bigint")
+            self.fails("stored as `b`", "alter", "table", table, "--add-columns", f"{name} string")
+            self.ctl("truncate", "table", table, "--yes")
+            self.ctl("alter", "table", table, "--add-columns", f"{name} string")
+        table = self.create("a int, b string", "--format", "text", "--set", "serialization.last.column.takes.rest=true")
+        self.insert(table, [{"a": 1, "b": "x"}])
+        self.fails("takes the rest", "alter", "table", table, "--drop-column", "b", "--yes")
+
+    def test_a_number_becomes_floating_point_only_if_its_digits_fit(self):
+        table = self.create("s smallint, i int, l bigint, d decimal(15,2), w decimal(16,2)")
+        for column in ("i float", "l double", "d float", "w double"):
+            self.fails("cannot hold", "alter", "table", table, "--change-columns", column)
+        self.ctl("alter", "table", table, "--change-columns", "s float, i double, d double")
 
     def test_refused_changes(self):
         table = self.create("k int, d decimal(5,2), s string", "--partitioned-by", "p int", "--clustered-by", "k",

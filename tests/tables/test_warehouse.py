@@ -42,6 +42,12 @@ class Warehouse(DaemonTest):
         self.assertEqual(self.outcomes(*options), {"": "skipped", **dict.fromkeys(tables, "present")})
         self.assertEqual([self.read(table) for table in tables], [[{"k": 1}], [{"k": 3}], [{"k": 4}]])
 
+    def test_import_knows_a_renamed_table_by_its_directory(self):
+        self.ctl("create", "table", "r.a", "--columns", "k int")
+        self.ctl("rename", "table", "r.a", "r.b")
+        self.ctl("create", "table", "r.a", "--columns", "k int")
+        self.assertEqual(self.outcomes(self.home / "warehouse/r.db"), {"r.a": "present", "r.b": "present"})
+
     def export(self, table):
         directory = self.home / f"export{next(self.names)}"
         self.ctl("export", table, directory)
@@ -115,4 +121,6 @@ class Warehouse(DaemonTest):
         next(partition.glob("delta*/bucket_00000")).write_text("ORC, cut short")
         self.fails("not checked", "upgrade-check", warehouse)
         (partition / "base_0000006").rename(partition / "base_0000010")  # as after a major compaction
-        self.assertEqual(self.ctl("upgrade-check", warehouse), "")
+        done = self.try_ctl("upgrade-check", warehouse)
+        self.assertEqual((done.returncode, done.stdout), (0, ""))
+        self.assertIn("INSERT OVERWRITE in Hive 3", done.stderr)

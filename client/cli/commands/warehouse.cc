@@ -141,7 +141,8 @@ absl::StatusOr<int> RunCommand(Run& run, const UpgradeCheck& options) {
   Json reply = {{"tables", report.tables},
                 {"partitions", report.partitions},
                 {"findings", Json::array()},
-                {"unchecked", Json::array()}};
+                {"unchecked", Json::array()},
+                {"warnings", Json::array()}};
   std::string script;
   for (const client::UpgradeFinding& finding : report.findings) {
     Json files = Json::array();
@@ -153,6 +154,10 @@ absl::StatusOr<int> RunCommand(Run& run, const UpgradeCheck& options) {
     reply["findings"].push_back({{"directory", Printable(finding.directory)},
                                  {"statement", Printable(finding.statement)},
                                  {"files", files}});
+  }
+  for (const std::string& message : report.warnings) {
+    run.Warn(message);
+    reply["warnings"].push_back(Printable(message));
   }
   for (const std::string& message : report.unchecked) {
     run.Warn("not checked: " + message);

@@ -65,6 +65,8 @@ struct UpgradeReport {
   int64_t partitions = 0;  // a table without partitions counts as one
   std::vector<UpgradeFinding> findings;
   std::vector<std::string> unchecked;  // one message for each place that could not be judged
+  // One message for each base that Hive 3 reads and Skep does not, which no compaction changes.
+  std::vector<std::string> warnings;
 };
 
 // Needs no server and changes nothing. The arguments are as in ImportOptions.
