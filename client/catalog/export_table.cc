@@ -199,6 +199,45 @@ absl::Status CopyExport(fs::FileSystem& fs,
   return copy.Sync();
 }
 
+absl::StatusOr<ExportManifest> CopySnapshot(fs::FileSystem& fs,
+                                            SnapshotScan& scan,
+                                            const std::string& data_dir) {
+  Exporter exporter(fs, scan, data_dir);
+  SKEP_RETURN_IF_ERROR(scan.ForEachPartition([&](const auto& partition, const auto& files) {
+    return exporter.AddPartition(partition, files);
+  }));
+  return exporter.Finish();
+}
+
+absl::Status ChooseLocation(Session& session, fs::FileSystem& fs, RegisterSpec& spec) {
+  if (spec.location.empty()) {
+    SKEP_ASSIGN_OR_RETURN(spec.location, DefaultLocationOf(session, spec.name));
+  }
+  // The server judges the name and the place before anything is copied there.
+  const absl::Status place = session.RegisterTable(spec).status();
+  if (MetadataOf(place)["field"] != "location") SKEP_RETURN_IF_ERROR(place);
+  SKEP_ASSIGN_OR_RETURN(spec.location, fs::NormalizePath(spec.location));
+  return CheckAbsentOrEmpty(fs, spec.location);
+}
+
+absl::Status InstallExport(Session& session,
+                           fs::FileSystem& fs,
+                           const ExportManifest& manifest,
+                           const std::string& data_dir,
+                           const std::string& location) {
+  // The transaction's id makes the staging directory this import's own.
+  SKEP_ASSIGN_OR_RETURN(const auto txn, session.Begin({.mode = TransactionMode::kReadOnly}));
+  SKEP_RETURN_IF_ERROR(txn->Commit());
+  const std::string parent = fs::ParentPath(location);
+  const std::string copy = fs::JoinPath(parent, ".skep-import-" + txn->id().ToString());
+  absl::Cleanup undo = [&] { fs.RemoveTree(copy).IgnoreError(); };
+  SKEP_RETURN_IF_ERROR(CopyExport(fs, manifest, data_dir, copy));
+  SKEP_RETURN_IF_ERROR(fs.RemoveEmptyDirectory(location));
+  SKEP_RETURN_IF_ERROR(fs.RenameNoReplace(copy, location));
+  std::move(undo).Cancel();
+  return fs.SyncDirectory(parent);
+}
+
 }  // namespace
 
 bool IsExport(const std::string& directory) {
@@ -221,11 +260,7 @@ absl::StatusOr<ExportSummary> Session::ExportTable(const TableName& name,
   const std::string data_dir = fs::JoinPath(directory, kExportData);
   SKEP_RETURN_IF_ERROR(posix.CreateDirectories(data_dir));
   absl::Cleanup undo = [&] { posix.RemoveTree(data_dir).IgnoreError(); };
-  Exporter exporter(posix, *scan, data_dir);
-  SKEP_RETURN_IF_ERROR(scan->ForEachPartition([&](const auto& partition, const auto& files) {
-    return exporter.AddPartition(partition, files);
-  }));
-  SKEP_ASSIGN_OR_RETURN(const ExportManifest manifest, exporter.Finish());
+  SKEP_ASSIGN_OR_RETURN(const ExportManifest manifest, CopySnapshot(posix, *scan, data_dir));
   SKEP_ASSIGN_OR_RETURN(const std::string text, EncodeExportManifest(manifest));
   SKEP_RETURN_IF_ERROR(txn->Commit());
   SKEP_RETURN_IF_ERROR(fs::WriteSmallFile(posix, fs::JoinPath(directory, kExportManifest), text));
@@ -245,14 +280,7 @@ absl::StatusOr<ImportedTable> ImportExport(Session& session, const ImportOptions
                     .write_ids = manifest.write_ids,
                     .txns = "all",
                     .dry_run = true};
-  if (spec.location.empty()) {
-    SKEP_ASSIGN_OR_RETURN(spec.location, DefaultLocationOf(session, spec.name));
-  }
-  // The server judges the name and the place before anything is copied there.
-  const absl::Status place = session.RegisterTable(spec).status();
-  if (MetadataOf(place)["field"] != "location") SKEP_RETURN_IF_ERROR(place);
-  SKEP_ASSIGN_OR_RETURN(spec.location, fs::NormalizePath(spec.location));
-  SKEP_RETURN_IF_ERROR(CheckAbsentOrEmpty(posix, spec.location));
+  SKEP_RETURN_IF_ERROR(ChooseLocation(session, posix, spec));
   ImportedTable entry{spec.name.ToString(), spec.location, ImportedTable::Outcome::kImported};
   const std::string data_dir = fs::JoinPath(options.directory, kExportData);
   if (options.dry_run) {
@@ -260,17 +288,7 @@ absl::StatusOr<ImportedTable> ImportExport(Session& session, const ImportOptions
     return entry;
   }
 
-  // The transaction's id makes the staging directory this import's own.
-  SKEP_ASSIGN_OR_RETURN(const auto txn, session.Begin({.mode = TransactionMode::kReadOnly}));
-  SKEP_RETURN_IF_ERROR(txn->Commit());
-  const std::string parent = fs::ParentPath(spec.location);
-  const std::string copy = fs::JoinPath(parent, ".skep-import-" + txn->id().ToString());
-  absl::Cleanup undo = [&] { posix.RemoveTree(copy).IgnoreError(); };
-  SKEP_RETURN_IF_ERROR(CopyExport(posix, manifest, data_dir, copy));
-  SKEP_RETURN_IF_ERROR(posix.RemoveEmptyDirectory(spec.location));
-  SKEP_RETURN_IF_ERROR(posix.RenameNoReplace(copy, spec.location));
-  std::move(undo).Cancel();
-  SKEP_RETURN_IF_ERROR(posix.SyncDirectory(parent));
+  SKEP_RETURN_IF_ERROR(InstallExport(session, posix, manifest, data_dir, spec.location));
   spec.dry_run = false;
   absl::StatusOr<RegisteredTable> registered = session.RegisterTable(spec);
   if (!registered.ok()) {

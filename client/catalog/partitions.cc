@@ -69,6 +69,20 @@ absl::StatusOr<std::vector<std::string>> MatchingPartitions(TransactionCore& cor
 
 enum class Emptying { kTruncate, kDrop };
 
+absl::Status WriteEmptyBases(Transaction& txn,
+                             const TableName& name,
+                             const std::vector<std::string>& partitions,
+                             Emptying how) {
+  fs::PosixFileSystem posix;
+  SKEP_ASSIGN_OR_RETURN(const auto statement,
+                        Statement::Open(txn.core(), posix, name, WriteKind::kOverwrite));
+  for (const std::string& partition : partitions) {
+    SKEP_RETURN_IF_ERROR(how == Emptying::kDrop ? statement->MarkDropped(partition)
+                                                : statement->Truncate(partition));
+  }
+  return statement->Finish().status();
+}
+
 absl::StatusOr<std::vector<std::string>> EmptyPartitions(Session& session,
                                                          const TableName& name,
                                                          const std::vector<std::string>& names,
@@ -84,14 +98,7 @@ absl::StatusOr<std::vector<std::string>> EmptyPartitions(Session& session,
   if (drops) SKEP_RETURN_IF_ERROR(CheckHasPartitions(table));
   SKEP_ASSIGN_OR_RETURN(auto partitions, MatchingPartitions(*txn->core(), table, names));
   if (!dry_run) {
-    fs::PosixFileSystem posix;
-    SKEP_ASSIGN_OR_RETURN(const auto statement,
-                          Statement::Open(txn->core(), posix, name, WriteKind::kOverwrite));
-    for (const std::string& partition : partitions) {
-      SKEP_RETURN_IF_ERROR(drops ? statement->MarkDropped(partition)
-                                 : statement->Truncate(partition));
-    }
-    SKEP_RETURN_IF_ERROR(statement->Finish().status());
+    SKEP_RETURN_IF_ERROR(WriteEmptyBases(*txn, name, partitions, how));
     if (drops) txn->AlterAtCommit({.table = name, .dropped_partitions = partitions});
   }
   SKEP_RETURN_IF_ERROR(txn->Commit());
@@ -124,6 +131,18 @@ absl::StatusOr<std::string> CheckNewPartition(fs::FileSystem& fs,
                    {{"name", name}});
 }
 
+absl::Status CreatePartitions(TransactionCore& core,
+                              fs::FileSystem& fs,
+                              const TableInfo& table,
+                              const std::vector<std::string>& names) {
+  SKEP_ASSIGN_OR_RETURN(const WriteStatement write, core.BeginWrite(table.name, WriteOp::kInsert));
+  SKEP_RETURN_IF_ERROR(core.DeclarePartitions(write, names));
+  for (const std::string& partition : names) {
+    SKEP_RETURN_IF_ERROR(fs.CreateDirectories(fs::JoinPath(table.location, partition)));
+  }
+  return core.EndWrite(write, TransactionCore::Wrote::kNothing);
+}
+
 }  // namespace
 
 absl::Status Session::AddPartitions(const TableName& name,
@@ -145,12 +164,7 @@ absl::Status Session::AddPartitions(const TableName& name,
     SKEP_ASSIGN_OR_RETURN(added.emplace_back(),
                           CheckNewPartition(posix, table, existing, partition));
   }
-  SKEP_ASSIGN_OR_RETURN(const WriteStatement write, core.BeginWrite(name, WriteOp::kInsert));
-  SKEP_RETURN_IF_ERROR(core.DeclarePartitions(write, added));
-  for (const std::string& partition : added) {
-    SKEP_RETURN_IF_ERROR(posix.CreateDirectories(fs::JoinPath(table.location, partition)));
-  }
-  SKEP_RETURN_IF_ERROR(core.EndWrite(write, TransactionCore::Wrote::kNothing));
+  SKEP_RETURN_IF_ERROR(CreatePartitions(core, posix, table, added));
   return txn->Commit();
 }
 

@@ -22,6 +22,17 @@ absl::StatusOr<PurgeOutcome> PurgeTable(fs::FileSystem& fs, const std::string& d
   return PurgeOutcome::kGone;
 }
 
+absl::Status RemoveWithEmptyParents(fs::FileSystem& fs,
+                                    const std::string& location,
+                                    const std::string& dir) {
+  SKEP_RETURN_IF_ERROR(fs.RemoveEmptyDirectory(dir));
+  std::string parent = fs::ParentPath(dir);
+  while (parent != location && fs.RemoveEmptyDirectory(parent).ok()) {
+    parent = fs::ParentPath(parent);
+  }
+  return fs.SyncDirectory(parent);
+}
+
 absl::StatusOr<PurgeOutcome> PurgePartition(fs::FileSystem& fs,
                                             const std::string& location,
                                             const std::string& dir) {
@@ -38,12 +49,7 @@ absl::StatusOr<PurgeOutcome> PurgePartition(fs::FileSystem& fs,
     if (has_data) return PurgeOutcome::kWaiting;
     SKEP_RETURN_IF_ERROR(fs.RemoveTree(fs::JoinPath(dir, entry.name)));
   }
-  SKEP_RETURN_IF_ERROR(fs.RemoveEmptyDirectory(dir));
-  std::string parent = fs::ParentPath(dir);
-  while (parent != location && fs.RemoveEmptyDirectory(parent).ok()) {
-    parent = fs::ParentPath(parent);
-  }
-  SKEP_RETURN_IF_ERROR(fs.SyncDirectory(parent));
+  SKEP_RETURN_IF_ERROR(RemoveWithEmptyParents(fs, location, dir));
   return PurgeOutcome::kGone;
 }
 

@@ -82,6 +82,7 @@ TEST_F(LibraryTest, ThreadsReadSplitsThroughACacheThatSurvivesWrites) {
     std::atomic<int64_t> rows = 0;
     std::vector<std::jthread> threads;
     const auto splits = client::TableReader::PlanSplits(*txn, name, {}, 1).value();
+    threads.reserve(splits.size());
     for (const std::string& split : splits) {
       threads.emplace_back([&] {
         const auto reader = client::TableReader::OpenSplit(split, {.cache = &cache}).value();

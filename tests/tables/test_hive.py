@@ -5,7 +5,16 @@ import os
 import shutil
 import subprocess
 
-from harness import ALL_TYPES, ALL_VALUES, KINDS, SKEPCTL, DaemonTest, canonical, json_lines, wait_for
+from harness import (
+    ALL_TYPES,
+    ALL_VALUES,
+    KINDS,
+    SKEPCTL,
+    DaemonTest,
+    canonical,
+    json_lines,
+    wait_for,
+)
 
 STORAGE = {
     "acid": "STORED AS ORC",
@@ -61,6 +70,7 @@ class Hive(DaemonTest):
         rows = [{"k": k, "s": "a", "p": k % 2 + 0.5} for k in range(5)]
         with subprocess.Popen([SKEPCTL, "ingest", table, "--commit-every", "2", "--batch-size", "5"], env=self.env,
                               stdin=subprocess.PIPE, stdout=subprocess.DEVNULL, bufsize=0) as stream:
+            assert stream.stdin
             stream.stdin.write(json_lines(rows).encode())
             wait_for(lambda: len(self.read(table)) == 4, "two commits")
             keep(table, ddl, "open-batch", rows[:4])

@@ -16,7 +16,7 @@ class Sorted(DaemonTest):
                 self.assertEqual(self.read(table), rows)
 
     def test_each_type_sorts_by_value(self):
-        orders = {"boolean": [False, True], "smallint": [-300, -1, 2, 256], "decimal(30,2)": ["-1" + "0" * 25, "-0.5", "9", "10"],
+        orders: dict = {"boolean": [False, True], "smallint": [-300, -1, 2, 256], "decimal(30,2)": ["-1" + "0" * 25, "-0.5", "9", "10"],
                   "date": ["1899-01-01", "2024-01-31"], "char(2)": ["a ", "a\t"],
                   "timestamp": ["1900-01-01 00:00:00", "2024-01-31 00:00:00.000000001", "2024-01-31 00:00:00.000000002"]}
         for column_type, values in orders.items():

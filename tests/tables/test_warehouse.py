@@ -80,6 +80,7 @@ class Warehouse(DaemonTest):
         table, copy = self.create("k int"), self.new_name()
         with subprocess.Popen([SKEPCTL, "ingest", table, "--commit-every", "2", "--batch-size", "9"], env=self.env,
                               stdin=subprocess.PIPE, stdout=subprocess.DEVNULL, bufsize=0) as stream:
+            assert stream.stdin
             stream.stdin.write(b"k\n1\n2\n3\n")
             wait_for(lambda: self.read(table), "a commit")
             export = self.export(table)

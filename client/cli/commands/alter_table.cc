@@ -41,6 +41,21 @@ absl::Status ParseColumnChange(const std::string& option,
   return absl::OkStatus();
 }
 
+absl::Status PrintAlteredColumns(Run& run,
+                                 const TableName& name,
+                                 const std::vector<client::ColumnSpec>& columns) {
+  const bool dry_run = run.global().dry_run;
+  Json reply = {{"table", name.ToString()}, {"dryRun", dry_run}};
+  std::vector<std::string> shown;
+  for (const auto& [column, type, comment] : columns) {
+    reply["columns"].push_back({{"name", column}, {"type", type}, {"comment", comment}});
+    shown.emplace_back(column).append(" ").append(type);
+  }
+  const std::string text =
+      name.ToString() + (dry_run ? " would have " : " now has ") + JoinText(shown, ", ");
+  return PrintReply(run, reply, Printable(text) + "\n");
+}
+
 }  // namespace
 
 absl::StatusOr<int> RunCommand(Run& run, const AlterTable& options) {
@@ -64,15 +79,7 @@ absl::StatusOr<int> RunCommand(Run& run, const AlterTable& options) {
   }
   SKEP_ASSIGN_OR_RETURN(const auto columns,
                         session->AlterColumns(name, changes, run.lock_options(), dry_run));
-  Json reply = {{"table", name.ToString()}, {"dryRun", dry_run}};
-  std::vector<std::string> shown;
-  for (const auto& [column, type, comment] : columns) {
-    reply["columns"].push_back({{"name", column}, {"type", type}, {"comment", comment}});
-    shown.emplace_back(column).append(" ").append(type);
-  }
-  const std::string text =
-      name.ToString() + (dry_run ? " would have " : " now has ") + JoinText(shown, ", ");
-  SKEP_RETURN_IF_ERROR(PrintReply(run, reply, Printable(text) + "\n"));
+  SKEP_RETURN_IF_ERROR(PrintAlteredColumns(run, name, columns));
   return kDone;
 }
 

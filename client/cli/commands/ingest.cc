@@ -158,6 +158,34 @@ void RaiseOpenFileLimit() {
   setrlimit(RLIMIT_NOFILE, &limit);
 }
 
+absl::Status PrintIngested(Run& run,
+                           const ingest::IngestOptions& ingesting,
+                           const ingest::IngestProgress& done,
+                           bool created) {
+  const bool dry_run = ingesting.dry_run;
+  const std::string table = ingesting.table.ToString();
+  std::string text = fmt::format("{} {} into {} in {}",
+                                 dry_run ? "would ingest" : "ingested",
+                                 Counted(done.rows, "row"),
+                                 table,
+                                 Counted(done.transactions, "transaction"));
+  if (done.skipped_rows > 0) {
+    text += "; skipped " + Counted(done.skipped_rows, "row") + " ingested earlier";
+  }
+  Json reply = {{"table", table},
+                {"created", created},
+                {"rows", done.rows},
+                {"skippedRows", done.skipped_rows},
+                {"transactions", done.transactions},
+                {"dryRun", dry_run}};
+  if (ingesting.merge && !dry_run) {
+    const auto [inserted, updated, deleted] = done.merged;
+    text += fmt::format("; {} inserted, {} updated, {} deleted", inserted, updated, deleted);
+    reply["merged"] = {{"inserted", inserted}, {"updated", updated}, {"deleted", deleted}};
+  }
+  return PrintReply(run, reply, text + "\n");
+}
+
 }  // namespace
 
 absl::StatusOr<int> RunCommand(Run& run, const Ingest& options) {
@@ -191,26 +219,7 @@ absl::StatusOr<int> RunCommand(Run& run, const Ingest& options) {
   run.io().catch_interrupts(false);
   line.Clear();
   SKEP_RETURN_IF_ERROR(done.status());
-  std::string text = fmt::format("{} {} into {} in {}",
-                                 dry_run ? "would ingest" : "ingested",
-                                 Counted(done->rows, "row"),
-                                 table,
-                                 Counted(done->transactions, "transaction"));
-  if (done->skipped_rows > 0) {
-    text += "; skipped " + Counted(done->skipped_rows, "row") + " ingested earlier";
-  }
-  Json reply = {{"table", table},
-                {"created", created},
-                {"rows", done->rows},
-                {"skippedRows", done->skipped_rows},
-                {"transactions", done->transactions},
-                {"dryRun", dry_run}};
-  if (ingesting.merge && !dry_run) {
-    const auto [inserted, updated, deleted] = done->merged;
-    text += fmt::format("; {} inserted, {} updated, {} deleted", inserted, updated, deleted);
-    reply["merged"] = {{"inserted", inserted}, {"updated", updated}, {"deleted", deleted}};
-  }
-  SKEP_RETURN_IF_ERROR(PrintReply(run, reply, text + "\n"));
+  SKEP_RETURN_IF_ERROR(PrintIngested(run, ingesting, *done, created));
   return kDone;
 }
 

@@ -153,12 +153,13 @@ void MeasureSpeed(const std::string& dir, int64_t rows) {
   }
   table.Delete(deleted);
 
-  const auto scan =
-      [&](std::vector<std::string> splits, int threads, client::ReadOptions options = {}) {
-        return [=, live = rows - std::ssize(deleted)] {
-          SKEP_CHECK(ReadSplits(splits, threads, options) == live);
-        };
-      };
+  const auto scan = [&](const std::vector<std::string>& splits,
+                        int threads,
+                        const client::ReadOptions& options = {}) {
+    return [=, live = rows - std::ssize(deleted)] {
+      SKEP_CHECK(ReadSplits(splits, threads, options) == live);
+    };
+  };
   const auto whole = table.Splits(kWhole);
   Compare(
       {.name = "scan with 1% deletes ÷ Arrow on plain ORC", .floor = 1.8, .goal = 2.5},
@@ -208,6 +209,7 @@ void MeasureMemory(const std::string& dir, int64_t deletes) {
   std::ofstream(dir + "/split") << table.Splits(kWhole).front();
   const std::string self = std::filesystem::read_symlink("/proc/self/exe");
   std::fflush(stdout);
+  // NOLINTNEXTLINE(concurrency-mt-unsafe): the scanning threads have ended
   SKEP_CHECK(std::system(fmt::format("'{}' {} '{}/split'", self, sixth, dir).c_str()) == 0);
 }
 
