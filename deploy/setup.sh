@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Installs what this machine lacks to build and run Skep (Debian 12): packages by apt-get, and Arrow C++ from the
-# pinned pyarrow wheel, unpacked into build/deps, unless an Arrow C++ is installed. Safe to repeat; does nothing
-# when nothing is missing. No Python is needed at run time.
+# pinned pyarrow wheel, unpacked into build/deps, unless an Arrow C++ is installed; and DuckDB's prebuilt library.
+# Safe to repeat; does nothing when nothing is missing. No Python is needed at run time.
 #
 #   deploy/setup.sh --tests   also installs what the tests and linters need
 set -euo pipefail
@@ -49,6 +49,29 @@ install_arrow() {
   echo "$pin" > "$deps/pyarrow.pin"
 }
 
+# The query engine of `skepctl sql`. Its makers publish the library on npm and the header on PyPI.
+install_duckdb() {
+  local deps="$root/build/deps" work version=1.5.6
+  local library_sha256=1b9f82478539bb9a1d1df44bd103121a12ae52142c07158dc52b97d2ec1d69ff
+  local source_sha256=166a91dbfacfc0c9f08cc76c0243cb6d3d4296bfab5bad72a3cfb63140a5b7c8
+  [[ -f "$deps/duckdb.pin" && "$(cat "$deps/duckdb.pin")" == "$version" ]] && return 0
+  [[ "$(uname -m)" == x86_64 ]] || { say "no pinned DuckDB for $(uname -m): give CMake SKEP_DUCKDB_DIR"; return 0; }
+  command -v npm >/dev/null || install_packages <(echo npm)
+  say "fetching DuckDB $version"
+  work="$(mktemp -d)"
+  (cd "$work" && npm pack --loglevel=error "@duckdb/node-bindings-linux-x64@$version-r.1" >/dev/null)
+  [[ "$(cat "$work"/*.tgz | sha256sum)" == "$library_sha256 "* ]] || fail "DuckDB's library has the wrong checksum"
+  python3 -m pip download --quiet --disable-pip-version-check --no-deps --no-binary=duckdb -d "$work" \
+    --require-hashes -r <(echo "duckdb==$version --hash=sha256:$source_sha256") >&2
+  rm -rf "$deps/duckdb"
+  mkdir -p "$deps/duckdb"
+  local unpack=(tar -C "$deps/duckdb" --no-same-owner --touch --transform 's|.*/||' -xzf)
+  "${unpack[@]}" "$work"/*.tgz package/libduckdb.so package/LICENSE
+  "${unpack[@]}" "$work"/*.tar.gz "duckdb-$version/external/duckdb/src/include/duckdb.h"
+  rm -rf "$work"
+  echo "$version" > "$deps/duckdb.pin"
+}
+
 # What tests compare ORC files with. Without it they say that they were skipped.
 install_oracle() {
   local deps="$root/build/deps" pin
@@ -91,3 +114,4 @@ case "${1:-}" in
   *) fail "unknown argument $1; usage: deploy/setup.sh [--tests]" ;;
 esac
 install_arrow
+install_duckdb

@@ -40,7 +40,7 @@ void Add(CLI::App& parent,
   });
 }
 
-// `ingest`, `load` and `truncate`.
+// `sql`, `ingest`, `load` and `truncate`.
 void DefineWrites(CLI::App& app, const Choose& choose);
 
 // Databases, partitions, `alter`, `rename`, `import`, `export` and `upgrade-check`. `show`,

@@ -26,6 +26,7 @@ Examples:
   skepctl show transactions --older-than 1h
   skepctl explain lock 42
   skepctl compact sales.orders --type major --wait
+  skepctl sql "SELECT status, count(*) FROM sales.orders GROUP BY status"
   skepctl ingest sales.orders orders.csv --create
   skepctl read sales.orders --where 'status = "NEW"' --limit 10
   skepctl dump /warehouse/sales.db/orders -o jsonl
@@ -294,6 +295,7 @@ std::variant<Invocation, CommandLineAnswer> ParseCommandLine(
     return CommandLineAnswer{kUsage, "skepctl: " + misfit + "\n"};
   const Command& command = invocation.command;
   if (invocation.global.dry_run && IsOneOf<CreateTable,
+                                           Sql,
                                            SetProperties,
                                            Load,
                                            RenameTable,

@@ -44,7 +44,8 @@ absl::StatusOr<std::vector<size_t>> Chosen(const Listing& listing,
   if (output == Output::kName) return std::vector<size_t>{listing.name_column};
   for (size_t i = 0; i < listing.columns.size(); ++i) {
     const bool hidden =
-        output == Output::kTable && (listing.columns[i].wide || IsEmptyInEveryRow(listing, i));
+        output == Output::kTable &&
+        (listing.columns[i].wide || (!listing.keep_empty_columns && IsEmptyInEveryRow(listing, i)));
     if (!hidden) chosen.push_back(i);
   }
   return chosen;

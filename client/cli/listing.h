@@ -21,6 +21,7 @@ struct Listing {
   // What --sort compares where it is not the cells themselves: rows of the same shape with times
   // and sizes as programs get them. Empty: the cells.
   std::vector<std::vector<std::string>> sort_keys;
+  bool keep_empty_columns = false;
   size_t name_column = 0;  // what -o name prints
 };
 

@@ -25,6 +25,7 @@ void OnInterrupt(int) {
 }
 
 void CatchInterrupts(bool on) {
+  if (on) interrupted = false;
   struct sigaction action {};
   action.sa_handler = on ? OnInterrupt : SIG_DFL;
   sigaction(SIGINT, &action, nullptr);

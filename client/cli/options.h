@@ -187,6 +187,14 @@ struct Read {
 struct ReadSplits {
   bool row_ids = false;
 };
+struct Sql {
+  std::vector<std::string> statements;
+  std::vector<std::string> files;
+  std::string database;
+  bool continue_on_error = false;
+  bool echo = false;
+  bool timing = false;
+};
 struct Ingest {
   std::string resource;  // DB.TABLE[/PART]
   std::vector<std::string> files;
@@ -272,6 +280,7 @@ using Command = std::variant<Status,
                              UpgradeCheck,
                              ReadSplits,
                              Read,
+                             Sql,
                              Ingest,
                              Load,
                              TruncateTable,

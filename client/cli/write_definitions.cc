@@ -105,9 +105,33 @@ void AddIngestOptions(CLI::App& command, Draft<Ingest>& draft) {
   AddInputOptions(command, options);
 }
 
+void AddSqlOptions(CLI::App& command, Draft<Sql>& draft) {
+  Sql& options = draft.options;
+  auto* statements =
+      command.add_option("statements", options.statements, "separated by semicolons");
+  command.add_option("-f,--file", options.files, "a script; - is standard input")
+      ->type_name("FILE")
+      ->allow_extra_args(false)
+      ->excludes(statements);
+  command.add_option("-d,--database", options.database, "for table names without one")
+      ->type_name("DB");
+  command.add_flag(
+      "--continue-on-error", options.continue_on_error, "run the statements after one that fails");
+  command.add_flag("--echo", options.echo, "print each statement before it runs");
+  command.add_flag("--timing", options.timing, "print how long each statement took");
+}
+
 }  // namespace
 
 void DefineWrites(CLI::App& app, const Choose& choose) {
+  Add<Sql>(app,
+           choose,
+           "sql",
+           "Runs Hive's SQL from arguments, files, a pipe or a prompt.\n\nExamples:\n"
+           "  skepctl sql\n"
+           "  skepctl sql \"UPDATE sales.orders SET status = 'paid' WHERE id = 1\"\n"
+           "  skepctl sql -f report.sql -o csv > report.csv\n",
+           AddSqlOptions);
   Add<Ingest>(app,
               choose,
               "ingest",

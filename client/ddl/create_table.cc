@@ -56,17 +56,23 @@ std::string PathOfLocation(const std::string& location) {
 
 class Parser {
  public:
-  explicit Parser(TokenStream& tokens) : tokens_(tokens) {}
+  explicit Parser(TokenStream& tokens, CreateTable start = {})
+      : tokens_(tokens), result_(std::move(start)) {}
 
   absl::StatusOr<CreateTable> Run() {
     SKEP_RETURN_IF_ERROR(TakeHead());
     // Hive prints the column list of a table whose schema comes from its SerDe as well.
     SKEP_ASSIGN_OR_RETURN(result_.columns, TakeColumnList(tokens_));
+    SKEP_ASSIGN_OR_RETURN(CreateTable table, TakeClauses());
+    SKEP_RETURN_IF_ERROR(TakeRest());
+    return table;
+  }
+
+  absl::StatusOr<CreateTable> TakeClauses() {
     while (true) {
       SKEP_ASSIGN_OR_RETURN(bool taken, TakeClause());
       if (!taken) break;
     }
-    SKEP_RETURN_IF_ERROR(TakeRest());
     SKEP_RETURN_IF_ERROR(CheckNames());
     if (AsciiEqualsIgnoreCase(result_.format_words, "JSONFILE")) result_.serde = kJsonSerde;
     // STORED AS TEXTFILE, or no clause at all, goes with any SerDe.
@@ -130,12 +136,12 @@ class Parser {
                            tokens_.Peek(),
                            "tables of a storage handler (STORED BY) are not Hive ACID tables");
     } else if (tokens_.TryWords({"WITH", "SERDEPROPERTIES"})) {
-      status = TakeProperties(&result_.serde_properties);
+      status = TakeProperties(tokens_, &result_.serde_properties);
     } else if (tokens_.TryWords({"LOCATION"})) {
       SKEP_ASSIGN_OR_RETURN(std::string location, tokens_.ExpectString("the location"));
       result_.location = PathOfLocation(location);
     } else if (tokens_.TryWords({"TBLPROPERTIES"})) {
-      status = TakeProperties(&result_.properties);
+      status = TakeProperties(tokens_, &result_.properties);
     } else {
       return false;
     }
@@ -148,6 +154,11 @@ class Parser {
       return tokens_.Error(ErrorReason::kNotSupported,
                            tokens_.Peek(),
                            "partition transforms are not Hive partitions");
+    }
+    const bool names_only = tokens_.Peek(2).IsSymbol(',') || tokens_.Peek(2).IsSymbol(')');
+    if (result_.columns.empty() && names_only) {
+      SKEP_ASSIGN_OR_RETURN(result_.partition_names, TakeNames());
+      return absl::OkStatus();
     }
     SKEP_ASSIGN_OR_RETURN(result_.partition_columns, TakeColumnList(tokens_));
     return absl::OkStatus();
@@ -249,18 +260,6 @@ class Parser {
     return absl::OkStatus();
   }
 
-  absl::Status TakeProperties(Properties* properties) {
-    SKEP_RETURN_IF_ERROR(tokens_.ExpectSymbol('('));
-    do {
-      SKEP_ASSIGN_OR_RETURN(std::string key, tokens_.ExpectString("a property's name in quotes"));
-      SKEP_RETURN_IF_ERROR(tokens_.ExpectSymbol('='));
-      SKEP_ASSIGN_OR_RETURN(std::string value,
-                            tokens_.ExpectString("the property's value in quotes"));
-      (*properties)[std::move(key)] = std::move(value);
-    } while (tokens_.TrySymbol(','));
-    return tokens_.ExpectSymbol(')');
-  }
-
   absl::StatusOr<std::vector<std::string>> TakeNames() {
     std::vector<std::string> names;
     SKEP_RETURN_IF_ERROR(tokens_.ExpectSymbol('('));
@@ -318,6 +317,21 @@ Properties CreateTable::RegistryProperties() const {
 TableKind CreateTable::kind() const {
   if (external) return TableKind::kExternal;
   return ManagedKind(format, properties);
+}
+
+absl::Status TakeProperties(TokenStream& tokens, Properties* properties) {
+  SKEP_RETURN_IF_ERROR(tokens.ExpectSymbol('('));
+  do {
+    SKEP_ASSIGN_OR_RETURN(std::string key, tokens.ExpectString("a property's name in quotes"));
+    SKEP_RETURN_IF_ERROR(tokens.ExpectSymbol('='));
+    SKEP_ASSIGN_OR_RETURN(std::string value, tokens.ExpectString("the property's value in quotes"));
+    (*properties)[std::move(key)] = std::move(value);
+  } while (tokens.TrySymbol(','));
+  return tokens.ExpectSymbol(')');
+}
+
+absl::StatusOr<CreateTable> TakeTableClauses(TokenStream& tokens, CreateTable start) {
+  return Parser(tokens, std::move(start)).TakeClauses();
 }
 
 absl::StatusOr<CreateTable> ParseCreateTable(std::string_view text) {

@@ -6,6 +6,7 @@
 
 #include <absl/status/statusor.h>
 
+#include "client/ddl/token_stream.h"
 #include "storage/model/hive_type.h"
 #include "storage/model/table.h"
 
@@ -25,6 +26,7 @@ struct CreateTable {
   bool external = false;
   std::vector<Column> columns;
   std::vector<Column> partition_columns;
+  std::vector<std::string> partition_names;  // instead, in CREATE TABLE ... AS SELECT
   std::string comment;
   Bucketing bucketing;
   FileFormat format = FileFormat::kText;  // Hive's default where nothing is said
@@ -41,6 +43,12 @@ struct CreateTable {
   // TBLPROPERTIES, plus what the other clauses say about the files (storage_properties.h).
   Properties RegistryProperties() const;
 };
+
+// Adds the clauses that follow the column list to `start`.
+absl::StatusOr<CreateTable> TakeTableClauses(TokenStream& tokens, CreateTable start);
+
+// "('key' = 'value', ...)".
+absl::Status TakeProperties(TokenStream& tokens, Properties* properties);
 
 // Parses one CREATE TABLE statement: comments (--), a final ';' and the ALTER TABLE … ADD
 // CONSTRAINT lines that Hive 4 prints behind it are passed over. Names are lower-cased, types are

@@ -105,6 +105,8 @@ class Lexer {
         at_ += 2;
       } else if (source_.substr(at_, 2) == "--") {
         at_ = std::min(source_.find('\n', at_), source_.size());
+      } else if (source_.substr(at_, 2) == "/*" && source_.find("*/", at_ + 2) != source_.npos) {
+        at_ = source_.find("*/", at_ + 2) + 2;
       } else {
         return;
       }

@@ -52,6 +52,9 @@ if(SKEP_ARROW_FROM_WHEEL)
   install(FILES ${skep_arrow_notices} DESTINATION "${SKEP_PRIVATE_LIBDIR}/arrow-notices" COMPONENT tools)
 endif()
 
+install(FILES "${SKEP_DUCKDB_DIR}/libduckdb.so" DESTINATION "${SKEP_PRIVATE_LIBDIR}" COMPONENT tools)
+install(FILES "${SKEP_DUCKDB_DIR}/LICENSE" DESTINATION "${SKEP_PRIVATE_LIBDIR}/duckdb-notices" COMPONENT tools OPTIONAL)
+
 # ---- client library: static archives of the rooms below the public headers ----
 set(SKEP_CLIENT_ROOMS
   skep_arrow skep_parquet skep_storage_base skep_storage_model skep_storage_fs skep_storage_acid skep_storage_format

@@ -40,7 +40,29 @@ std::optional<T> ParseNumber(std::string_view text) {
   return value;
 }
 
-// Parses "-12.50" or "1.25E3" as a multiple of 10^-scale.
+// Hive also reads "2024-1-5 7:03:00".
+std::string PadSingleDigits(std::string_view text) {
+  std::string padded;
+  const size_t fraction = text.find('.');
+  const auto is_digit = [&](size_t i) {
+    return i < text.size() && kDecimalDigits.find(text[i]) != std::string_view::npos;
+  };
+  for (size_t i = 0; i < text.size(); ++i) {
+    if (i > 0 && i < fraction && is_digit(i) && !is_digit(i - 1) && !is_digit(i + 1)) padded += '0';
+    padded += text[i];
+  }
+  return padded;
+}
+
+// A bitmap with all bits set except `cleared`.
+std::shared_ptr<arrow::Buffer> BitmapWithout(const std::vector<int64_t>& cleared, int64_t length) {
+  std::vector<uint8_t> bits((length + 7) / 8, 0xFF);
+  for (const int64_t index : cleared) arrow::bit_util::ClearBit(bits.data(), index);
+  return arrow::Buffer::FromVector(std::move(bits));
+}
+
+}  // namespace
+
 std::optional<arrow::Decimal128> ParseUnscaled(std::string_view text, int32_t scale, Fit fit) {
   constexpr int kMaxDigits = 38;
   const bool negative = text.starts_with('-');
@@ -76,29 +98,6 @@ std::optional<arrow::Decimal128> ParseUnscaled(std::string_view text, int32_t sc
   if (negative) value = -value;
   return arrow::Decimal128(static_cast<int64_t>(value >> 64), static_cast<uint64_t>(value));
 }
-
-// Hive also reads "2024-1-5 7:03:00".
-std::string PadSingleDigits(std::string_view text) {
-  std::string padded;
-  const size_t fraction = text.find('.');
-  const auto is_digit = [&](size_t i) {
-    return i < text.size() && kDecimalDigits.find(text[i]) != std::string_view::npos;
-  };
-  for (size_t i = 0; i < text.size(); ++i) {
-    if (i > 0 && i < fraction && is_digit(i) && !is_digit(i - 1) && !is_digit(i + 1)) padded += '0';
-    padded += text[i];
-  }
-  return padded;
-}
-
-// A bitmap with all bits set except `cleared`.
-std::shared_ptr<arrow::Buffer> BitmapWithout(const std::vector<int64_t>& cleared, int64_t length) {
-  std::vector<uint8_t> bits((length + 7) / 8, 0xFF);
-  for (const int64_t index : cleared) arrow::bit_util::ClearBit(bits.data(), index);
-  return arrow::Buffer::FromVector(std::move(bits));
-}
-
-}  // namespace
 
 ColumnBuilder::ColumnBuilder(HiveType type) : type_(std::move(type)), width_(ValueWidth(type_)) {
   for (const HiveType& child : type_.children) children_.emplace_back(child);

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -20,6 +21,9 @@ enum class Fit {
   kExact,   // reject it
   kAsHive,  // round decimals, cut strings and drop an integer's fraction
 };
+
+// Parses "-12.50" or "1.25E3" as a multiple of 10^-scale.
+std::optional<arrow::Decimal128> ParseUnscaled(std::string_view text, int32_t scale, Fit fit);
 
 // Functions that return bool append nothing and return false if the value does not fit the type.
 // A batch must hold less than 2 GiB per column. Thread-compatible.

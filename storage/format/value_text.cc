@@ -17,7 +17,6 @@
 namespace skep::format {
 namespace {
 
-// Java's Double.toString: "100.0", "1.0E10".
 template <class T>
 void AppendJavaFloating(T value, std::string* out) {
   if (!std::isfinite(value)) {
@@ -65,6 +64,9 @@ absl::Status RefuseColumnKinds(const std::vector<Column>& columns,
   }
   return absl::OkStatus();
 }
+
+void AppendFloatingText(float value, std::string* out) { AppendJavaFloating(value, out); }
+void AppendFloatingText(double value, std::string* out) { AppendJavaFloating(value, out); }
 
 std::string QuotedValue(std::string_view text) { return '"' + Quoted(text, 60) + '"'; }
 

@@ -26,6 +26,10 @@ absl::Status RefuseColumnKinds(const std::vector<Column>& columns,
 // A value for an error message: in double quotes, printable, and cut if it is long.
 std::string QuotedValue(std::string_view text);
 
+// As Java prints them: "100.0", "1.0E10".
+void AppendFloatingText(float value, std::string* out);
+void AppendFloatingText(double value, std::string* out);
+
 // Appends a primitive, non-null value as Hive's CAST(… AS STRING) prints it.
 void AppendValueText(const arrow::Array& array,
                      int64_t index,

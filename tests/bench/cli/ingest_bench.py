@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Times `skepctl ingest` against pyarrow's CSV to ORC, and frequent commits against one.
 
-Usage: ingest_bench.py BUILD_DIR [ROWS]. Needs pyarrow (pip install -r deploy/pyarrow.txt).
+Usage: ingest_bench.py BUILD_DIR [ROWS]. Needs the packages of tests/bench/cli/requirements.txt.
 """
 
 import os
@@ -9,16 +9,14 @@ import random
 import statistics
 import subprocess
 import sys
-import tempfile
 import time
-from collections.abc import Callable
 from functools import partial
 from pathlib import Path
 
 import pyarrow as pa
+from bench_support import ROUNDS, daemon, ratio, seconds
 from pyarrow import csv, orc
 
-ROUNDS = 5
 COLUMNS = "id bigint, status string, note string, amount decimal(12,2), score double, at timestamp"
 ARROW_TYPES = {"amount": pa.decimal128(12, 2), "at": pa.timestamp("us")}
 
@@ -40,16 +38,8 @@ def convert_with_arrow(source: Path, target: Path) -> None:
         os.fsync(written.fileno())
 
 
-def seconds(work: Callable[[], object]) -> float:
-    start = time.perf_counter()
-    work()
-    return time.perf_counter() - start
-
-
 def report(name: str, baseline: list[float], ours: list[float], rows: int) -> None:
-    ratios = sorted(theirs / mine for theirs, mine in zip(baseline, ours, strict=True))
-    print(f"{name:36} {statistics.median(ratios):5.2f} ({ratios[0]:.2f}-{ratios[-1]:.2f})  "
-          f"{rows / statistics.median(ours):,.0f} rows/s")
+    print(f"{name:36} {ratio(baseline, ours)}  {rows / statistics.median(ours):,.0f} rows/s")
 
 
 def measure(skepctl: list[str], home: Path, rows: int) -> None:
@@ -72,21 +62,8 @@ def measure(skepctl: list[str], home: Path, rows: int) -> None:
 def main() -> None:
     if len(sys.argv) not in (2, 3):
         sys.exit(__doc__)
-    build = Path(sys.argv[1])
-    with tempfile.TemporaryDirectory() as name:
-        home = Path(name)
-        (home / "warehouse").mkdir()
-        endpoint = f"unix:{home}/socket"
-        with subprocess.Popen(
-            [build / "server/daemon/skepd", "--server.listen", endpoint, "--store.path", home / "skep.db",
-             "--warehouse.roots", home / "warehouse", "--initiator.enabled", "false"],
-            stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL,
-        ) as daemon:
-            try:
-                measure([str(build / "client/cli/skepctl"), "-e", endpoint], home,
-                        int(sys.argv[2]) if len(sys.argv) == 3 else 1_000_000)
-            finally:
-                daemon.terminate()
+    with daemon(Path(sys.argv[1])) as (skepctl, home):
+        measure(skepctl, home, int(sys.argv[2]) if len(sys.argv) == 3 else 1_000_000)
 
 
 if __name__ == "__main__":

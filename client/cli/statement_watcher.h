@@ -1,0 +1,35 @@
+#pragma once
+
+#include <thread>
+
+#include <absl/synchronization/mutex.h>
+#include <absl/synchronization/notification.h>
+
+#include "client/cli/context.h"
+#include "client/sql/connection.h"
+
+namespace skep::cli {
+
+// While it exists, passes Ctrl-C on to the connection's statement and shows its progress on a
+// terminal.
+class StatementWatcher {
+ public:
+  StatementWatcher(Run& run, sql::Connection& connection);
+  ~StatementWatcher();
+
+  // Call this before printing anything.
+  void HideProgress();
+
+ private:
+  void Watch();
+
+  Run& run_;
+  sql::Connection& connection_;
+  absl::Mutex mutex_;
+  bool may_show_ ABSL_GUARDED_BY(mutex_);
+  bool showing_ ABSL_GUARDED_BY(mutex_) = false;
+  absl::Notification done_;
+  std::thread thread_;
+};
+
+}  // namespace skep::cli

@@ -1,0 +1,188 @@
+#include "client/sql/connection.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "client/sql/statements/statements.h"
+#include "client/sql/translate/functions.h"
+#include "storage/base/status_macros.h"
+#include "storage/base/text.h"
+
+namespace skep::sql {
+namespace {
+
+// Where a statement may run.
+enum class Allowed { kAnywhere, kOutsideTransaction, kAlsoAfterError };
+
+struct StatementKind {
+  std::string_view keywords;
+  absl::Status (*execute)(Context&);
+  Allowed allowed = Allowed::kAnywhere;
+};
+
+constexpr Allowed kAlone = Allowed::kOutsideTransaction;
+
+// The first match counts.
+constexpr StatementKind kStatements[] = {
+    {"BEGIN", Begin, kAlone},
+    {"START TRANSACTION", Begin, kAlone},
+    {"COMMIT", Commit, Allowed::kAlsoAfterError},
+    {"ROLLBACK", Rollback, Allowed::kAlsoAfterError},
+    {"ABORT TRANSACTIONS", AbortTransactions},
+    {"USE", Use},
+    {"SET", Set},
+    {"EXPLAIN", Explain},
+    {"LOAD DATA", LoadData},
+    {"TRUNCATE", Truncate},
+    {"CREATE DATABASE", CreateDatabase, kAlone},
+    {"CREATE SCHEMA", CreateDatabase, kAlone},
+    {"DROP DATABASE", DropDatabase, kAlone},
+    {"DROP SCHEMA", DropDatabase, kAlone},
+    {"CREATE MATERIALIZED VIEW", CreateView, kAlone},
+    {"ALTER MATERIALIZED VIEW", AlterView, kAlone},
+    {"DROP MATERIALIZED VIEW", DropView, kAlone},
+    {"SHOW MATERIALIZED VIEWS", ShowViews},
+    {"CREATE", CreateTable, kAlone},
+    {"ALTER TABLE", AlterTable, kAlone},
+    {"DROP TABLE", DropTable, kAlone},
+    {"ANALYZE TABLE", Analyze, kAlone},
+    {"DESCRIBE", Describe},
+    {"DESC", Describe},
+    {"SHOW CREATE TABLE", ShowCreateTable},
+    {"SHOW DATABASES", ShowDatabases},
+    {"SHOW SCHEMAS", ShowDatabases},
+    {"SHOW TABLES", ShowTables},
+    {"SHOW COLUMNS", ShowColumns},
+    {"SHOW PARTITIONS", ShowPartitions},
+    {"SHOW TBLPROPERTIES", ShowProperties},
+    {"SHOW FUNCTIONS", ShowFunctions},
+    {"SHOW TRANSACTIONS", ShowTransactions},
+    {"SHOW LOCKS", ShowLocks},
+    {"SHOW COMPACTIONS", ShowCompactions},
+};
+
+constexpr std::string_view kOtherKeywords =
+    "AND BETWEEN BUCKETS CASE CLUSTERED COMPACT COMPUTE DELETE DISTINCT EXISTS EXTENDED EXTERNAL "
+    "FORMATTED FROM GROUP HAVING INSERT INTO JOIN LATERAL LIMIT LOCATION MATCHED MERGE NULL ORDER "
+    "OVERWRITE PARTITION PARTITIONED REBUILD RENAME ROW__ID SELECT STATISTICS STORED THEN UNION "
+    "UPDATE USING VALUES WHEN WHERE WITH";
+
+absl::Status Dispatch(Context& context) {
+  Parser& parser = context.parser;
+  const size_t start = parser.offset();
+  StatementKind kind{"", ExecuteDataStatement};
+  if (!parser.AtDataStatement()) {
+    const auto* found = std::ranges::find_if(
+        kStatements, [&](const StatementKind& known) { return parser.Try(known.keywords); });
+    if (found == std::end(kStatements)) {
+      parser.Fail(start, "unknown or unsupported statement; docs/sql.md lists the statements");
+      return parser.Finish();
+    }
+    kind = *found;
+  }
+  if (context.transactions.failed() && kind.allowed != Allowed::kAlsoAfterError) {
+    return parser.ErrorAt(start,
+                          "the transaction was rolled back after an error; end it with ROLLBACK",
+                          ErrorReason::kOperationNotAllowed);
+  }
+  if (context.transactions.in_block() && kind.allowed == Allowed::kOutsideTransaction) {
+    return parser.ErrorAt(start,
+                          std::string(kind.keywords) + " cannot run inside a transaction",
+                          ErrorReason::kOperationNotAllowed);
+  }
+  return kind.execute(context);
+}
+
+}  // namespace
+
+struct Connection::State {
+  State(Environment given, std::unique_ptr<Engine> opened)
+      : environment(std::move(given)), engine(std::move(opened)), transactions(environment) {}
+
+  const Environment environment;
+  const std::unique_ptr<Engine> engine;
+  TransactionControl transactions;
+  Settings settings;
+  std::atomic<bool> interrupted = false;
+};
+
+Connection::Connection(std::unique_ptr<State> state) : state_(std::move(state)) {}
+Connection::~Connection() = default;
+
+absl::StatusOr<std::unique_ptr<Connection>> Connection::Open(Environment environment) {
+  SKEP_ASSIGN_OR_RETURN(std::unique_ptr<Engine> engine, Engine::Open(environment.fs));
+  auto state = std::make_unique<State>(std::move(environment), std::move(engine));
+  return std::unique_ptr<Connection>(new Connection(std::move(state)));
+}
+
+absl::StatusOr<std::string> Connection::Execute(const StatementText& statement,
+                                                const client::RowSink& sink) {
+  State& state = *state_;
+  state.interrupted = false;
+  Context context{state.environment,
+                  *state.engine,
+                  state.transactions,
+                  state.settings,
+                  state.interrupted,
+                  sink,
+                  Parser(statement.text)};
+  const size_t start = context.parser.offset();
+  absl::Status status = Dispatch(context);
+  if (status.ok()) status = state.transactions.EndStatement();
+  if (status.ok()) return std::move(context.message);
+  state.transactions.Fail();
+  if (state.interrupted && ReasonOf(status) != ErrorReason::kOutcomeUnknown &&
+      !absl::IsCancelled(status)) {
+    status = absl::CancelledError("interrupted");
+  }
+  if (MetadataOf(status).contains("line") && status.message().substr(0, 5) == "line ")
+    return statement.Relocate(status);
+  ErrorMetadata place = MetadataOf(statement.Relocate(context.parser.ErrorAt(start, "")));
+  return Annotate(status, fmt::format("line {}, column {}", place["line"], place["column"]));
+}
+
+absl::Status Connection::Use(const std::string& database) {
+  SKEP_ASSIGN_OR_RETURN(const std::string name, MakeDatabaseName(database));
+  return Execute({"USE `" + name + "`"}, {}).status();
+}
+
+bool Connection::in_transaction() const { return state_->transactions.in_block(); }
+const Settings& Connection::settings() const { return state_->settings; }
+
+std::vector<std::string> Connection::CompletionWords() {
+  std::set<std::string> words;
+  const auto add_keywords = [&](std::string_view list) {
+    for (const std::string_view word : SplitText(list, ' ')) words.emplace(word);
+  };
+  add_keywords(kOtherKeywords);
+  for (const StatementKind& kind : kStatements) add_keywords(kind.keywords);
+  for (const std::string& name : FunctionTable::Get().Names()) words.insert(name);
+  if (const auto tables = state_->environment.session.ListTables(); tables.ok()) {
+    for (const client::TableDescription& table : *tables) {
+      words.insert({table.name.database, table.name.ToString()});
+      if (table.name.database == state_->settings.database) words.insert(table.name.table);
+      for (const client::ColumnSpec& column : table.columns) words.insert(column.name);
+      for (const client::ColumnSpec& column : table.partition_columns) words.insert(column.name);
+    }
+  }
+  return {words.begin(), words.end()};
+}
+
+void Connection::Interrupt() {
+  state_->interrupted = true;
+  state_->engine->Interrupt();
+  state_->transactions.InterruptWait();
+}
+
+Progress Connection::progress() const {
+  const ScanProgress scans = state_->engine->progress();
+  return {state_->transactions.waiting(),
+          scans.rows,
+          static_cast<double>(scans.splits_done) /
+              static_cast<double>(std::max<int64_t>(scans.splits, 1))};
+}
+
+}  // namespace skep::sql

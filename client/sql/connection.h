@@ -1,0 +1,52 @@
+#pragma once
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include <absl/status/statusor.h>
+
+#include "client/sql/environment.h"
+#include "client/sql/syntax/script.h"
+#include "client/table/read_rows.h"
+
+namespace skep::sql {
+
+struct Progress {
+  bool waiting_for_lock = false;
+  int64_t rows_read = 0;
+  double fraction = 0;  // of the scans that have started
+};
+
+// Runs Hive's SQL, one statement at a time. Outside BEGIN ... COMMIT each statement is a
+// transaction. Thread-compatible, except where noted.
+class Connection {
+ public:
+  static absl::StatusOr<std::unique_ptr<Connection>> Open(Environment environment);
+  // Rolls back an open transaction.
+  ~Connection();
+
+  // Sends the result, if there is one, to `sink`, and returns a message such as "2 rows inserted".
+  // An error names its line and rolls the transaction back. If BEGIN opened it, further statements
+  // are refused until ROLLBACK.
+  absl::StatusOr<std::string> Execute(const StatementText& statement, const client::RowSink& sink);
+
+  // As the statement USE.
+  absl::Status Use(const std::string& database);
+  // Between BEGIN and COMMIT or ROLLBACK.
+  bool in_transaction() const;
+  const Settings& settings() const;
+  // Keywords, functions, and the names of databases, tables and columns. Sorted.
+  std::vector<std::string> CompletionWords();
+
+  // These two are thread-safe. Call Interrupt repeatedly until Execute returns.
+  void Interrupt();
+  Progress progress() const;
+
+ private:
+  struct State;
+  explicit Connection(std::unique_ptr<State> state);
+  std::unique_ptr<State> state_;
+};
+
+}  // namespace skep::sql

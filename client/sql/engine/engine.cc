@@ -1,0 +1,189 @@
+#include "client/sql/engine/engine.h"
+
+#include <algorithm>
+#include <filesystem>
+#include <numeric>
+#include <random>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "storage/base/status_macros.h"
+#include "storage/model/errors.h"
+
+namespace skep::sql {
+namespace {
+
+// DuckDB creates it when an operator spills, and removes it at the end.
+std::string SpillDirectory() {
+  std::error_code error;
+  const std::filesystem::path parent = std::filesystem::temp_directory_path(error);
+  std::random_device random;
+  return (error ? "." : parent) / fmt::format("skep-sql-{:08x}{:08x}", random(), random());
+}
+
+}  // namespace
+
+absl::StatusOr<std::unique_ptr<Engine>> Engine::Open(fs::FileSystem& fs) {
+  const std::pair<const char*, std::string> options[] = {
+      {"autoinstall_known_extensions", "false"},
+      {"autoload_known_extensions", "false"},
+      {"preserve_insertion_order", "false"},  // otherwise one thread does a scan
+      {"temp_directory", SpillDirectory()}};
+  Owned<duckdb_config, duckdb_destroy_config> config;
+  duckdb_create_config(&*config);
+  for (const auto& [name, value] : options) duckdb_set_config(*config, name, value.c_str());
+  std::unique_ptr<Engine> engine(new Engine(fs));
+  char* error = nullptr;
+  if (duckdb_open_ext(nullptr, &*engine->database_, *config, &error) == DuckDBError ||
+      duckdb_connect(*engine->database_, &*engine->connection_) == DuckDBError ||
+      !engine->scans_.Register(*engine->connection_)) {
+    const std::unique_ptr<char, void (*)(void*)> owner(error, duckdb_free);
+    return MakeError(
+        ErrorReason::kInternal,
+        fmt::format("cannot start DuckDB: {}", error != nullptr ? error : "no reason"));
+  }
+  SKEP_RETURN_IF_ERROR(engine->FirstRow({"SET max_expression_depth = 5000"}).status());
+  return engine;
+}
+
+std::string Engine::DefineFunction(const std::string& label,
+                                   const std::vector<HiveType>& parameters,
+                                   const HiveType& result,
+                                   Kernel kernel) {
+  std::string key = label + " " + result.ToString();
+  for (const HiveType& parameter : parameters) key += " " + parameter.ToString();
+  const auto [entry, is_new] = functions_.try_emplace(key);
+  Function& function = entry->second;
+  if (!is_new) return function.name;
+  function = {fmt::format("hive_{}_{}", label.substr(0, label.find(' ')), functions_.size()),
+              parameters,
+              result,
+              std::move(kernel)};
+  const Owned<duckdb_scalar_function, duckdb_destroy_scalar_function> definition(
+      duckdb_create_scalar_function());
+  duckdb_scalar_function_set_name(*definition, function.name.c_str());
+  for (const HiveType& parameter : parameters) {
+    duckdb_scalar_function_add_parameter(*definition, *MakeLogicalType(parameter));
+  }
+  duckdb_scalar_function_set_return_type(*definition, *MakeLogicalType(result));
+  duckdb_scalar_function_set_extra_info(*definition, &function, nullptr);
+  duckdb_scalar_function_set_function(*definition, CallFunction);
+  // If this fails, so does the query that names the function.
+  duckdb_register_scalar_function(*connection_, *definition);
+  return function.name;
+}
+
+void Engine::CallFunction(duckdb_function_info info,
+                          duckdb_data_chunk input,
+                          duckdb_vector output) {
+  const auto& function = *static_cast<const Function*>(duckdb_scalar_function_get_extra_info(info));
+  std::vector<VectorReader> readers;
+  for (const HiveType& parameter : function.parameters) {
+    readers.emplace_back(duckdb_data_chunk_get_vector(input, readers.size()), parameter);
+  }
+  std::vector<Scalar> arguments(readers.size());
+  Scalar result;
+  for (idx_t row = 0, size = duckdb_data_chunk_get_size(input); row < size; ++row) {
+    size_t loaded = 0;
+    for (; loaded < readers.size() && !readers[loaded].IsNull(row); ++loaded) {
+      readers[loaded].Load(row, &arguments[loaded]);
+    }
+    const Computed outcome =
+        loaded < readers.size() ? Computed::kNull : function.kernel(arguments, &result);
+    if (outcome == Computed::kError) {
+      return duckdb_scalar_function_set_error(info, result.text.c_str());
+    }
+    StoreScalar(outcome == Computed::kValue ? &result : nullptr, function.result, output, row);
+  }
+}
+
+absl::Status Engine::ErrorOf(std::string_view message) const {
+  SKEP_RETURN_IF_ERROR(scans_.status());
+  // The rest quotes the translated statement, which the user did not write.
+  message = message.substr(0, message.find("\n\nLINE "));
+  if (message.starts_with("INTERRUPT")) return absl::CancelledError("interrupted");
+  for (const std::string_view prefix :
+       {"Invalid Input Error: ", "Out of Range Error: ", "Conversion Error: "}) {
+    if (!message.starts_with(prefix)) continue;
+    message.remove_prefix(prefix.size());
+    return MakeError(
+        ErrorReason::kValueOutOfRange,
+        std::string(message.substr(0, message.find('\n'))) +
+            (message.starts_with("Overflow") ? " CAST an operand to a wider type" : ""));
+  }
+  if (message.starts_with("Out of Memory"))
+    return absl::ResourceExhaustedError(std::string(message));
+  const bool internal = message.starts_with("INTERNAL") || message.starts_with("FATAL");
+  return MakeError(
+      internal ? ErrorReason::kInternal : ErrorReason::kNotSupported,
+      "DuckDB cannot run the statement: " + std::string(message.substr(0, message.find('\n'))));
+}
+
+absl::Status Engine::Run(const Plan& plan,
+                         const std::function<absl::Status(const Chunk&)>& consume) {
+  scans_.StartQuery(&plan.scans);
+  Owned<duckdb_prepared_statement, duckdb_destroy_prepare> statement;
+  if (duckdb_prepare(*connection_, plan.sql.c_str(), &*statement) == DuckDBError) {
+    return ErrorOf(duckdb_prepare_error(*statement));
+  }
+  absl::Status status;
+  {
+    Owned<duckdb_result, duckdb_destroy_result> result;
+    const bool started = duckdb_execute_prepared_streaming(*statement, &*result) == DuckDBSuccess;
+    while (started && status.ok()) {
+      const Owned<duckdb_data_chunk, duckdb_destroy_data_chunk> data(duckdb_fetch_chunk(*result));
+      if (*data == nullptr) break;
+      Chunk chunk{duckdb_data_chunk_get_size(*data)};
+      for (const Column& column : plan.columns) {
+        chunk.columns.emplace_back(duckdb_data_chunk_get_vector(*data, chunk.columns.size()),
+                                   column.type);
+      }
+      status = consume(chunk);
+    }
+    if (const char* error = duckdb_result_error(&*result)) status.Update(ErrorOf(error));
+  }
+  // An abandoned query keeps running, and using `plan`, until the next one starts.
+  if (!status.ok()) duckdb_query(*connection_, "SELECT 1", nullptr);
+  return status;
+}
+
+absl::StatusOr<std::vector<std::optional<Scalar>>> Engine::FirstRow(const Plan& plan) {
+  std::vector<std::optional<Scalar>> row;
+  SKEP_RETURN_IF_ERROR(Run(plan, [&row](const Chunk& chunk) {
+    for (size_t i = row.size(); i < chunk.columns.size(); ++i) {
+      std::optional<Scalar>& value = row.emplace_back();
+      if (!chunk.columns[i].IsNull(0)) chunk.columns[i].Load(0, &value.emplace());
+    }
+    return absl::OkStatus();
+  }));
+  row.resize(plan.columns.size());
+  return row;
+}
+
+absl::StatusOr<std::shared_ptr<arrow::RecordBatch>> ToBatch(const Chunk& chunk,
+                                                            size_t first,
+                                                            const std::vector<Column>& columns,
+                                                            std::span<const idx_t> rows) {
+  format::BatchBuilder builder(columns);
+  for (size_t i = 0; i < columns.size(); ++i) {
+    for (const idx_t row : rows) {
+      if (chunk.columns[first + i].AppendTo(row, builder.column(i))) continue;
+      return MakeError(ErrorReason::kValueOutOfRange,
+                       fmt::format("a value of column `{}` is outside the range of {}",
+                                   columns[i].name,
+                                   columns[i].type.ToString()),
+                       {{"column_name", columns[i].name}});
+    }
+  }
+  return builder.Finish(std::ssize(rows));
+}
+
+absl::StatusOr<std::shared_ptr<arrow::RecordBatch>> ToBatch(const Chunk& chunk,
+                                                            const std::vector<Column>& columns) {
+  std::vector<idx_t> rows(chunk.size);
+  std::iota(rows.begin(), rows.end(), 0);
+  return ToBatch(chunk, 0, columns, rows);
+}
+
+}  // namespace skep::sql

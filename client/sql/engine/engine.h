@@ -1,0 +1,82 @@
+#pragma once
+
+#include <deque>
+#include <functional>
+#include <map>
+#include <memory>
+#include <span>
+#include <string>
+#include <vector>
+
+#include <absl/status/statusor.h>
+
+#include "client/sql/engine/table_scan.h"
+#include "client/sql/engine/vectors.h"
+
+namespace skep::sql {
+
+// A query in DuckDB's SQL.
+struct Plan {
+  std::string sql;
+  std::vector<Column> columns = {};  // of the result
+  std::deque<TableScan> scans = {};
+};
+
+// Some rows of a result. Valid during the call that gets them.
+struct Chunk {
+  idx_t size = 0;
+  std::vector<VectorReader> columns;
+};
+
+// An embedded DuckDB that holds no data. Thread-compatible, except where noted.
+class Engine {
+ public:
+  // `fs` must outlive the engine.
+  static absl::StatusOr<std::unique_ptr<Engine>> Open(fs::FileSystem& fs);
+
+  // Returns the SQL name of a function that runs `kernel`. The label and the types must identify
+  // the kernel: a second definition returns the first.
+  std::string DefineFunction(const std::string& label,
+                             const std::vector<HiveType>& parameters,
+                             const HiveType& result,
+                             Kernel kernel);
+
+  // Streams the result. Errors: those of the scans and of `consume`; kValueOutOfRange for a value
+  // that cannot be computed; CANCELLED after Interrupt.
+  absl::Status Run(const Plan& plan, const std::function<absl::Status(const Chunk&)>& consume);
+  // Returns the first row of a query with primitive columns.
+  absl::StatusOr<std::vector<std::optional<Scalar>>> FirstRow(const Plan& plan);
+
+  // These two are thread-safe.
+  void Interrupt() { duckdb_interrupt(*connection_); }
+  ScanProgress progress() const { return scans_.progress(); }
+
+ private:
+  struct Function {
+    std::string name;
+    std::vector<HiveType> parameters;
+    HiveType result;
+    Kernel kernel;
+  };
+
+  explicit Engine(fs::FileSystem& fs) : scans_(fs) {}
+  static void CallFunction(duckdb_function_info info,
+                           duckdb_data_chunk input,
+                           duckdb_vector output);
+  absl::Status ErrorOf(std::string_view message) const;
+
+  ScanFunction scans_;
+  std::map<std::string, Function> functions_;  // by label and types
+  Owned<duckdb_database, duckdb_close> database_;
+  Owned<duckdb_connection, duckdb_disconnect> connection_;
+};
+
+// Converts `rows` of the chunk, starting at column `first`. Errors: kValueOutOfRange.
+absl::StatusOr<std::shared_ptr<arrow::RecordBatch>> ToBatch(const Chunk& chunk,
+                                                            size_t first,
+                                                            const std::vector<Column>& columns,
+                                                            std::span<const idx_t> rows);
+absl::StatusOr<std::shared_ptr<arrow::RecordBatch>> ToBatch(const Chunk& chunk,
+                                                            const std::vector<Column>& columns);
+
+}  // namespace skep::sql

@@ -1,0 +1,178 @@
+#include "client/sql/engine/table_scan.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include <arrow/api.h>
+
+#include "client/sql/engine/vectors.h"
+#include "client/table/snapshot_scan.h"
+#include "storage/base/status_macros.h"
+#include "storage/base/text.h"
+
+namespace skep::sql {
+namespace {
+
+// The positions of the function's columns. The table's own follow. DuckDB asks for the first when
+// it only counts rows.
+enum Position : idx_t { kPartition, kWriteId, kBucket, kRowId, kFirstTableColumn };
+
+template <class T>
+void Delete(void* object) {
+  delete static_cast<T*>(object);
+}
+
+// Files are read for at least one column.
+const Column& CheapestColumn(const TableScan& scan) {
+  if (scan.table.partitioned()) return scan.columns.back();
+  return *std::ranges::min_element(scan.columns, {}, [](const Column& c) { return c.type.kind; });
+}
+
+template <class T>
+void CopyIds(const std::vector<T>& ids, int64_t first, int64_t count, duckdb_vector vector) {
+  std::copy_n(ids.begin() + first, count, static_cast<T*>(duckdb_vector_get_data(vector)));
+}
+
+}  // namespace
+
+struct ScanFunction::Shared {
+  const TableScan& scan;
+  std::vector<idx_t> positions = {};      // that DuckDB asked for
+  std::vector<std::string> columns = {};  // those of them that are the table's
+  bool row_ids = false;
+  std::atomic<size_t> next_split = 0;
+};
+
+struct ScanFunction::Cursor {
+  std::unique_ptr<client::SnapshotScan> reader;
+  std::optional<client::SnapshotBatch> current;
+  int64_t row = 0;
+
+  int64_t remaining() const { return current ? current->batch->rows->num_rows() - row : 0; }
+  void Emit(const Shared& shared, int64_t count, duckdb_data_chunk output);
+};
+
+void ScanFunction::Cursor::Emit(const Shared& shared, int64_t count, duckdb_data_chunk output) {
+  const table::ScanBatch& batch = *current->batch;
+  const std::vector<std::string>& partitions = shared.scan.partitions;
+  int batch_column = 0;
+  for (size_t i = 0; i < shared.positions.size(); ++i) {
+    duckdb_vector vector = duckdb_data_chunk_get_vector(output, i);
+    const idx_t position = shared.positions[i];
+    if (position == kPartition) {
+      const auto index =
+          std::ranges::lower_bound(partitions, current->partition) - partitions.begin();
+      std::fill_n(static_cast<int32_t*>(duckdb_vector_get_data(vector)), count, index);
+    } else if (position == kBucket) {
+      CopyIds(batch.bucket, row, count, vector);
+    } else if (position < kFirstTableColumn) {
+      CopyIds(position == kWriteId ? batch.write_id : batch.row_id, row, count, vector);
+    } else {
+      const HiveType& type = shared.scan.columns[position - kFirstTableColumn].type;
+      CopyToVector(*batch.rows->column(batch_column++), row, count, type, vector);
+    }
+  }
+  duckdb_data_chunk_set_size(output, count);
+  row += count;
+}
+
+bool ScanFunction::Register(duckdb_connection connection) {
+  const Owned<duckdb_table_function, duckdb_destroy_table_function> function(
+      duckdb_create_table_function());
+  duckdb_table_function_set_name(*function, std::string(kScanFunction).c_str());
+  duckdb_table_function_add_parameter(*function, *MakeLogicalType({TypeKind::kInt}));
+  duckdb_table_function_set_extra_info(*function, this, nullptr);
+  duckdb_table_function_supports_projection_pushdown(*function, true);
+  duckdb_table_function_set_bind(*function, Bind);
+  duckdb_table_function_set_init(*function, Init);
+  duckdb_table_function_set_local_init(*function, [](duckdb_init_info info) {
+    duckdb_init_set_init_data(info, new Cursor, Delete<Cursor>);
+  });
+  duckdb_table_function_set_function(*function, Produce);
+  return duckdb_register_table_function(connection, *function) == DuckDBSuccess;
+}
+
+void ScanFunction::StartQuery(const std::deque<TableScan>* scans) {
+  scans_ = scans;
+  rows_ = splits_done_ = splits_ = 0;
+  const absl::MutexLock lock(&mutex_);
+  status_ = absl::OkStatus();
+}
+
+absl::Status ScanFunction::status() const {
+  const absl::MutexLock lock(&mutex_);
+  return status_;
+}
+
+void ScanFunction::Bind(duckdb_bind_info info) {
+  const auto& self = *static_cast<ScanFunction*>(duckdb_bind_get_extra_info(info));
+  const Owned<duckdb_value, duckdb_destroy_value> index(duckdb_bind_get_parameter(info, 0));
+  const TableScan& scan = self.scans_->at(duckdb_get_int32(*index));
+  const auto add = [info](std::string_view name, const HiveType& type) {
+    duckdb_bind_add_result_column(info, std::string(name).c_str(), *MakeLogicalType(type));
+  };
+  add(kPartitionColumn, {TypeKind::kInt});
+  add(kRowIdColumns[0], {TypeKind::kBigint});
+  add(kRowIdColumns[1], {TypeKind::kInt});
+  add(kRowIdColumns[2], {TypeKind::kBigint});
+  for (const Column& column : scan.columns) add(column.name, column.type);
+  duckdb_bind_set_cardinality(info, scan.estimated_rows, /*is_exact=*/false);
+  duckdb_bind_set_bind_data(info, const_cast<TableScan*>(&scan), nullptr);
+}
+
+void ScanFunction::Init(duckdb_init_info info) {
+  const auto& scan = *static_cast<const TableScan*>(duckdb_init_get_bind_data(info));
+  auto* shared = new Shared{scan};
+  duckdb_init_set_init_data(info, shared, Delete<Shared>);
+  for (idx_t i = 0; i < duckdb_init_get_column_count(info); ++i) {
+    const idx_t position = shared->positions.emplace_back(duckdb_init_get_column_index(info, i));
+    shared->row_ids |= position > kPartition && position < kFirstTableColumn;
+    if (position < kFirstTableColumn) continue;
+    shared->columns.push_back(scan.columns.at(position - kFirstTableColumn).name);
+  }
+  if (shared->columns.empty()) shared->columns.push_back(CheapestColumn(scan).name);
+  duckdb_init_set_max_threads(info, std::max<size_t>(scan.splits.size(), 1));
+  static_cast<ScanFunction*>(duckdb_init_get_extra_info(info))->splits_ += std::ssize(scan.splits);
+}
+
+absl::Status ScanFunction::Advance(Shared& shared, Cursor& cursor) {
+  cursor.current.reset();
+  cursor.row = 0;
+  while (!cursor.current) {
+    if (cursor.reader == nullptr) {
+      const size_t next = shared.next_split++;
+      if (next >= shared.scan.splits.size()) break;
+      client::Split split = shared.scan.splits[next];
+      split.columns = shared.columns;
+      SKEP_ASSIGN_OR_RETURN(
+          cursor.reader,
+          client::SnapshotScan::OpenSplit(fs_, std::move(split), {.row_ids = shared.row_ids}));
+    }
+    SKEP_ASSIGN_OR_RETURN(cursor.current, cursor.reader->Next());
+    if (!cursor.current) {
+      cursor.reader.reset();
+      ++splits_done_;
+    }
+  }
+  rows_ += cursor.remaining();
+  return absl::OkStatus();
+}
+
+void ScanFunction::Produce(duckdb_function_info info, duckdb_data_chunk output) {
+  auto& self = *static_cast<ScanFunction*>(duckdb_function_get_extra_info(info));
+  auto& shared = *static_cast<Shared*>(duckdb_function_get_init_data(info));
+  auto& cursor = *static_cast<Cursor*>(duckdb_function_get_local_init_data(info));
+  if (cursor.remaining() == 0) {
+    if (const absl::Status status = self.Advance(shared, cursor); !status.ok()) {
+      duckdb_function_set_error(info, MessageOf(status).c_str());
+      const absl::MutexLock lock(&self.mutex_);
+      self.status_.Update(status);
+      return;
+    }
+  }
+  const int64_t count = std::min(cursor.remaining(), static_cast<int64_t>(duckdb_vector_size()));
+  if (count > 0) cursor.Emit(shared, count, output);
+}
+
+}  // namespace skep::sql

@@ -1,0 +1,88 @@
+#pragma once
+
+// The table function through which DuckDB reads Skep's tables.
+
+#include <duckdb.h>
+
+#include <atomic>
+#include <cstdint>
+#include <deque>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <absl/status/status.h>
+#include <absl/synchronization/mutex.h>
+
+#include "client/table/split.h"
+#include "storage/fs/file_system.h"
+
+namespace skep::sql {
+
+// `hive_table(N)` reads the Nth scan of the statement. It has the table's columns and these:
+inline constexpr std::string_view kScanFunction = "hive_table";
+inline constexpr std::string_view kPartitionColumn = "#partition";  // index into `partitions`
+inline constexpr std::string_view kRowIdColumns[] = {"#writeid", "#bucketid", "#rowid"};
+
+inline std::vector<Column> AllColumns(const TableSchema& schema) {
+  std::vector<Column> columns = schema.columns;
+  columns.insert(columns.end(), schema.partition_columns.begin(), schema.partition_columns.end());
+  return columns;
+}
+
+// One occurrence of a table in a statement.
+struct TableScan {
+  client::TableInfo table;
+  std::vector<Column> columns = {};  // partition columns last
+  // Rows that fail these are not needed. DuckDB still evaluates the whole predicate.
+  std::vector<client::Condition> where = {};
+  bool null_extended = false;  // by an outer join
+  int64_t min_write_id = 0;    // older rows are not needed
+
+  // Planned before the statement writes, so that it does not read its own rows.
+  std::vector<client::Split> splits = {};
+  std::vector<std::string> partitions = {};  // of the splits, sorted
+  int64_t estimated_rows = 0;
+  bool has_statistics = false;  // the estimate comes from them
+};
+
+struct ScanProgress {
+  int64_t rows = 0;
+  int64_t splits_done = 0;
+  int64_t splits = 0;
+};
+
+// Each of DuckDB's threads reads whole splits.
+class ScanFunction {
+ public:
+  explicit ScanFunction(fs::FileSystem& fs) : fs_(fs) {}
+
+  // This object must outlive the database.
+  bool Register(duckdb_connection connection);
+  // `scans` must stay unchanged while the query runs.
+  void StartQuery(const std::deque<TableScan>* scans);
+  // The first error of a scan since StartQuery. DuckDB would keep only its message.
+  absl::Status status() const;
+  // Thread-safe.
+  ScanProgress progress() const { return {rows_, splits_done_, splits_}; }
+
+ private:
+  struct Shared;
+  struct Cursor;
+
+  static void Bind(duckdb_bind_info info);
+  static void Init(duckdb_init_info info);
+  static void Produce(duckdb_function_info info, duckdb_data_chunk output);
+  // Leaves the cursor without a batch at the end.
+  absl::Status Advance(Shared& shared, Cursor& cursor);
+
+  fs::FileSystem& fs_;
+  const std::deque<TableScan>* scans_ = nullptr;
+  std::atomic<int64_t> rows_ = 0;
+  std::atomic<int64_t> splits_done_ = 0;
+  std::atomic<int64_t> splits_ = 0;
+  mutable absl::Mutex mutex_;
+  absl::Status status_ ABSL_GUARDED_BY(mutex_);
+};
+
+}  // namespace skep::sql

@@ -1,0 +1,69 @@
+#pragma once
+
+// Moves values between Arrow arrays and DuckDB's vectors.
+
+#include <duckdb.h>
+
+#include <cstdint>
+#include <string_view>
+#include <vector>
+
+#include "client/sql/engine/types.h"
+#include "storage/format/column_builder.h"
+
+namespace skep::sql {
+
+// Owns an object of DuckDB's C API.
+template <class Handle, void (*Destroy)(Handle*)>
+class Owned {
+ public:
+  explicit Owned(Handle handle = {}) : handle_(handle) {}
+  ~Owned() { Destroy(&handle_); }
+  Owned(const Owned&) = delete;
+  Owned& operator=(const Owned&) = delete;
+
+  Handle& operator*() { return handle_; }
+  const Handle& operator*() const { return handle_; }
+
+ private:
+  Handle handle_;
+};
+
+using LogicalType = Owned<duckdb_logical_type, duckdb_destroy_logical_type>;
+LogicalType MakeLogicalType(const HiveType& type);
+
+// Copies `count` values of `array`, starting at `first`, to the start of an empty vector.
+void CopyToVector(const arrow::Array& array,
+                  int64_t first,
+                  int64_t count,
+                  const HiveType& type,
+                  duckdb_vector vector);
+// A null pointer stores NULL.
+void StoreScalar(const Scalar* value, const HiveType& type, duckdb_vector vector, idx_t row);
+
+// Reads a flat vector, which must outlive the reader.
+class VectorReader {
+ public:
+  VectorReader(duckdb_vector vector, const HiveType& type);
+
+  bool IsNull(idx_t row) const {
+    return validity_ != nullptr && (validity_[row / 64] >> (row % 64) & 1) == 0;
+  }
+  Int128 Integer(idx_t row) const;
+  void Load(idx_t row, Scalar* value) const;
+  // Returns false, and leaves `builder` unusable, if the value is outside the range of its type.
+  bool AppendTo(idx_t row, format::ColumnBuilder& builder) const;
+
+ private:
+  double Real(idx_t row) const;
+  std::string_view Text(idx_t row) const;
+  bool AppendNested(idx_t row, format::ColumnBuilder& builder) const;
+
+  TypeKind kind_;
+  int width_;  // of an integer
+  void* data_;
+  const uint64_t* validity_;
+  std::vector<VectorReader> children_;  // of a map: its keys and values
+};
+
+}  // namespace skep::sql

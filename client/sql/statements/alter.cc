@@ -1,0 +1,235 @@
+// ALTER TABLE.
+
+#include <algorithm>
+#include <set>
+
+#include <fmt/format.h>
+
+#include "client/ddl/columns.h"
+#include "client/ddl/create_table.h"
+#include "client/sql/statements/statements.h"
+#include "client/sql/statements/views.h"
+#include "storage/base/counted.h"
+#include "storage/base/status_macros.h"
+#include "storage/base/text.h"
+
+namespace skep::sql {
+namespace {
+
+using client::ColumnChange;
+using client::LockOptions;
+
+absl::StatusOr<client::TableInfo> FinishAlter(Context& context, const Name& name) {
+  SKEP_ASSIGN_OR_RETURN(client::TableInfo table, context.FinishWithTable(name));
+  if (IsView(table.properties))
+    return context.parser.ErrorAt(name.offset, "use ALTER MATERIALIZED VIEW");
+  context.message = "altered " + table.name.ToString();
+  return table;
+}
+
+absl::Status Rename(Context& context, const Name& name) {
+  const Name new_name = context.parser.TakeName();
+  const TableName to = context.Qualify(new_name);
+  SKEP_ASSIGN_OR_RETURN(const client::TableInfo table, FinishAlter(context, name));
+  SKEP_RETURN_IF_ERROR(context.CheckDatabase(to.database, new_name.offset));
+  context.message = "renamed " + table.name.ToString() + " to " + to.ToString();
+  return context.WithLock(
+      [&](const LockOptions& lock) { return context.session().RenameTable(table.name, to, lock); });
+}
+
+// CHANGE [COLUMN] old new type [COMMENT text] [FIRST | AFTER column]
+std::vector<ColumnChange> TakeColumnChange(Parser& parser) {
+  parser.Try("COLUMN");
+  const std::string old_name = parser.TakeIdentifier("a column name");
+  client::ColumnSpec column{parser.TakeIdentifier("the column's new name")};
+  column.type = parser.Check(ddl::TakeType(parser.tokens())).ToString();
+  if (parser.Try("COMMENT")) column.comment = parser.TakeString("the comment");
+  std::vector<ColumnChange> changes;
+  if (old_name != column.name)
+    changes.push_back({ColumnChange::Kind::kRename, {old_name}, column.name});
+  changes.push_back({ColumnChange::Kind::kChange, column});
+  if (const std::string_view place = parser.TryOneOf({"FIRST", "AFTER"}); !place.empty()) {
+    changes.push_back({ColumnChange::Kind::kMove,
+                       column,
+                       place == "FIRST" ? "" : parser.TakeIdentifier("a column name")});
+  }
+  return changes;
+}
+
+absl::Status AlterColumns(Context& context, const Name& name) {
+  Parser& parser = context.parser;
+  std::vector<ColumnChange> changes;
+  if (parser.Try("ADD COLUMNS")) {
+    for (const client::ColumnSpec& column : client::ColumnSpecsOf(parser.TakeColumnList())) {
+      changes.push_back({ColumnChange::Kind::kAdd, column});
+    }
+  } else if (parser.Try("DROP COLUMN")) {
+    changes.push_back({ColumnChange::Kind::kDrop, {parser.TakeIdentifier("a column name")}});
+  } else if (parser.Try("CHANGE")) {
+    changes = TakeColumnChange(parser);
+  } else {
+    parser.Expected(
+        "RENAME TO, ADD COLUMNS, CHANGE COLUMN, DROP COLUMN, ADD or DROP PARTITION, SET or UNSET "
+        "TBLPROPERTIES, or COMPACT");
+  }
+  parser.TryOneOf({"CASCADE", "RESTRICT"});
+  SKEP_ASSIGN_OR_RETURN(const client::TableInfo table, FinishAlter(context, name));
+  return context.WithLock([&](const LockOptions& lock) {
+    return context.session().AlterColumns(table.name, changes, lock).status();
+  });
+}
+
+absl::Status AlterProperties(Context& context, const Name& name, bool setting) {
+  Parser& parser = context.parser;
+  Properties set;
+  std::vector<std::string> unset;
+  if (setting) {
+    parser.Check(ddl::TakeProperties(parser.tokens(), &set));
+  } else {
+    parser.Try("IF EXISTS");
+    parser.Expect("(");
+    do {
+      unset.push_back(parser.TakeString("a property's name in quotes"));
+    } while (parser.Try(","));
+    parser.Expect(")");
+  }
+  SKEP_ASSIGN_OR_RETURN(const client::TableInfo table, FinishAlter(context, name));
+  return context.session().SetTableProperties(table.name, set, unset).status();
+}
+
+std::vector<std::vector<PartitionTerm>> TakePartitions(Parser& parser) {
+  std::vector<std::vector<PartitionTerm>> clauses;
+  do {
+    if (!parser.At("PARTITION")) parser.Expected("PARTITION");
+    clauses.push_back(parser.TakePartitionFilter());
+  } while (parser.Try(",") || parser.At("PARTITION"));
+  return clauses;
+}
+
+absl::Status AddPartitions(Context& context, const Name& name) {
+  Parser& parser = context.parser;
+  const bool if_not_exists = parser.Try("IF NOT EXISTS");
+  const auto clauses = TakePartitions(parser);
+  if (parser.At("LOCATION")) {
+    parser.Fail(parser.offset(),
+                "a partition lies below its table; use LOAD DATA to copy files into it",
+                ErrorReason::kNotSupported);
+  }
+  SKEP_ASSIGN_OR_RETURN(const client::TableInfo table, FinishAlter(context, name));
+  std::vector<std::string> names;
+  for (const std::vector<PartitionTerm>& terms : clauses) {
+    SKEP_ASSIGN_OR_RETURN(const std::optional<std::string> partition,
+                          context.NamePartition(table, terms));
+    if (!partition)
+      return parser.ErrorAt(terms[0].column.offset, "give each partition column one value");
+    SKEP_ASSIGN_OR_RETURN(const auto existing, context.MatchPartitions(table, terms));
+    if (existing.empty() || !if_not_exists) names.push_back(*partition);
+  }
+  context.message = "added " + Counted(std::ssize(names), "partition");
+  return names.empty() ? absl::OkStatus() : context.session().AddPartitions(table.name, names);
+}
+
+absl::Status DropPartitions(Context& context, const Name& name) {
+  const bool if_exists = context.parser.Try("IF EXISTS");
+  const auto clauses = TakePartitions(context.parser);
+  context.parser.Try("PURGE");
+  SKEP_ASSIGN_OR_RETURN(const client::TableInfo table, FinishAlter(context, name));
+  std::set<std::string> names;
+  for (const std::vector<PartitionTerm>& terms : clauses) {
+    SKEP_ASSIGN_OR_RETURN(const auto matching, context.MatchPartitions(table, terms));
+    if (matching.empty() && !if_exists) return context.NoSuchPartition(terms);
+    names.insert(matching.begin(), matching.end());
+  }
+  context.message = "dropped " + Counted(std::ssize(names), "partition");
+  if (names.empty()) return absl::OkStatus();
+  return context.WithLock([&](const LockOptions& lock) {
+    return context.session()
+        .DropPartitions(table.name, {names.begin(), names.end()}, lock)
+        .status();
+  });
+}
+
+absl::Status AwaitCompaction(Context& context, CompactionId id) {
+  using State = client::CompactionStatus::State;
+  const std::string name = "compaction " + std::to_string(id.value());
+  while (!context.interrupted) {
+    SKEP_ASSIGN_OR_RETURN(const client::CompactionStatus status,
+                          context.session().WaitForCompaction(id, std::chrono::milliseconds(200)));
+    if (status.state == State::kReadyForCleaning || status.state == State::kSucceeded)
+      return absl::OkStatus();
+    if (status.nothing_to_do) {
+      context.message += "; " + name + " had nothing to do";
+      return absl::OkStatus();
+    }
+    if (status.decided()) return absl::UnknownError(name + " did not succeed: " + status.error);
+  }
+  return absl::CancelledError("interrupted; " + name + " continues");
+}
+
+client::CompactionRequest TakeCompaction(Parser& parser, bool* wait) {
+  static const std::map<std::string, client::CompactionKind> kKinds = {
+      {"major", client::CompactionKind::kMajor},
+      {"minor", client::CompactionKind::kMinor},
+      {"rebalance", client::CompactionKind::kRebalance}};
+  client::CompactionRequest request;
+  *wait = parser.Try("CONCATENATE");
+  if (*wait) return request;
+  parser.Expect("COMPACT");
+  const size_t offset = parser.offset();
+  const auto kind = kKinds.find(AsciiLower(parser.TakeString("'major', 'minor' or 'rebalance'")));
+  if (kind == kKinds.end()) {
+    parser.Fail(offset, "expected 'major', 'minor' or 'rebalance'");
+    return request;
+  }
+  request.kind = kind->second;
+  if (parser.Try("CLUSTERED INTO")) {
+    request.buckets = parser.Check(parser.tokens().ExpectNumber("the number of buckets"));
+    parser.Expect("BUCKETS");
+  }
+  *wait = parser.Try("AND WAIT");
+  if (parser.Try("POOL")) request.pool = parser.TakeString("a pool in quotes");
+  return request;
+}
+
+absl::Status Compact(Context& context, const Name& name) {
+  const std::vector<PartitionTerm> terms = context.parser.TakePartitionFilter();
+  bool wait = false;
+  client::CompactionRequest request = TakeCompaction(context.parser, &wait);
+  SKEP_ASSIGN_OR_RETURN(const client::TableInfo table, context.FinishWithTable(name));
+  SKEP_ASSIGN_OR_RETURN(const std::vector<std::string> partitions,
+                        context.MatchPartitions(table, terms));
+  if (partitions.empty() && !terms.empty()) return context.NoSuchPartition(terms);
+  SKEP_RETURN_IF_ERROR(context.transactions.EndStatement());
+  request.table = table.name;
+  std::vector<CompactionId> ids;
+  for (const std::string& partition : partitions) {
+    request.partition = partition;
+    SKEP_ASSIGN_OR_RETURN(const client::EnqueuedCompaction enqueued,
+                          context.session().EnqueueCompaction(request));
+    if (!enqueued.accepted) context.environment.warn(enqueued.message);
+    ids.push_back(enqueued.id);
+  }
+  context.message = Counted(std::ssize(ids), "compaction") + (wait ? " finished" : " queued");
+  absl::Status status;
+  for (size_t i = 0; wait && status.ok() && i < ids.size(); ++i)
+    status = AwaitCompaction(context, ids[i]);
+  return status;
+}
+
+}  // namespace
+
+absl::Status AlterTable(Context& context) {
+  Parser& parser = context.parser;
+  const Name name = parser.TakeName();
+  if (parser.Try("RENAME TO")) return Rename(context, name);
+  if (parser.Try("SET TBLPROPERTIES")) return AlterProperties(context, name, /*setting=*/true);
+  if (parser.Try("UNSET TBLPROPERTIES")) return AlterProperties(context, name, /*setting=*/false);
+  if (parser.At("PARTITION") || parser.At("COMPACT") || parser.At("CONCATENATE"))
+    return Compact(context, name);
+  const bool about_partitions = parser.At("PARTITION", 1) || parser.At("IF", 1);
+  if (about_partitions && parser.Try("ADD")) return AddPartitions(context, name);
+  if (about_partitions && parser.Try("DROP")) return DropPartitions(context, name);
+  return AlterColumns(context, name);
+}
+
+}  // namespace skep::sql

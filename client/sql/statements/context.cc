@@ -1,0 +1,123 @@
+#include "client/sql/statements/context.h"
+
+#include <algorithm>
+
+#include "client/table/conditions.h"
+#include "client/table/row_json.h"
+#include "storage/base/status_macros.h"
+#include "storage/base/text.h"
+#include "storage/model/partition_value.h"
+#include "storage/table/partition_values.h"
+#include "storage/table/unread_files.h"
+
+namespace skep::sql {
+
+TableName Context::Qualify(const Name& name) {
+  const absl::StatusOr<TableName> full =
+      MakeTableName(name.database.empty() ? settings.database : name.database, name.table);
+  parser.Check(At(name.offset, full.status()));
+  return full.value_or(TableName());
+}
+
+absl::StatusOr<client::TableInfo> Context::FinishWithTable(const Name& name) {
+  const TableName full = Qualify(name);
+  SKEP_RETURN_IF_ERROR(parser.Finish());
+  absl::StatusOr<client::TableInfo> table = DefaultOptions().find_table(full);
+  SKEP_RETURN_IF_ERROR(At(name.offset, table.status()));
+  return table;
+}
+
+absl::Status Context::At(size_t offset, const absl::Status& error) const {
+  if (ReasonOf(error) == ErrorReason::kUnspecified) return error;
+  return parser.ErrorAt(offset, MessageOf(error), ReasonOf(error));
+}
+
+absl::Status Context::CheckDatabase(const std::string& database, size_t offset) const {
+  if (database == Settings().database) return absl::OkStatus();
+  SKEP_ASSIGN_OR_RETURN(const auto databases, session().ListDatabases());
+  if (std::ranges::count(databases, database, &client::DatabaseDescription::name) > 0)
+    return absl::OkStatus();
+  return parser.ErrorAt(offset, "there is no database " + database + "; see SHOW DATABASES");
+}
+
+TranslateOptions Context::DefaultOptions() const {
+  const auto find_table = [this](const TableName& name) -> absl::StatusOr<client::TableInfo> {
+    SKEP_ASSIGN_OR_RETURN(client::Transaction * transaction, transactions.ForReading());
+    return transaction->core()->GetTable(name);
+  };
+  return {settings.database, environment.clock.Now(), find_table};
+}
+
+absl::StatusOr<std::vector<std::string>> Context::MatchPartitions(
+    const client::TableInfo& table, const std::vector<PartitionTerm>& terms) const {
+  Translator translator = NewTranslator();
+  const std::vector<client::Condition> conditions = translator.TranslatePartition(terms, table);
+  SKEP_RETURN_IF_ERROR(translator.status());
+  if (!table.partitioned()) return std::vector<std::string>{""};
+  const std::vector<Column>& keys = table.schema.partition_columns;
+  SKEP_ASSIGN_OR_RETURN(client::Transaction * transaction, transactions.ForReading());
+  SKEP_ASSIGN_OR_RETURN(const std::vector<std::string> all,
+                        table.kind == TableKind::kExternal
+                            ? table::ListPartitionDirectories(environment.fs, table.location, keys)
+                            : transaction->core()->ListPartitions(table.name));
+  std::vector<std::string> matching;
+  for (const std::string& name : all) {
+    SKEP_ASSIGN_OR_RETURN(const auto values, table::PartitionValuesOf(name, keys));
+    // All conditions are on partition columns, so the answer is exact.
+    SKEP_ASSIGN_OR_RETURN(const bool matches, client::PartitionMayMatch(values, conditions));
+    if (matches) matching.push_back(name);
+  }
+  return matching;
+}
+
+absl::StatusOr<std::optional<std::string>> Context::NamePartition(
+    const client::TableInfo& table, const std::vector<PartitionTerm>& terms) const {
+  Translator translator = NewTranslator();
+  const std::vector<client::Condition> conditions = translator.TranslatePartition(terms, table);
+  SKEP_RETURN_IF_ERROR(translator.status());
+  if (conditions.size() != table.schema.partition_columns.size()) return std::nullopt;
+  PartitionSpec spec;
+  for (const Column& key : table.schema.partition_columns) {
+    const auto given = std::ranges::find(conditions, key.name, &client::Condition::column);
+    if (given == conditions.end()) return std::nullopt;
+    auto& value = spec.values.emplace_back(key.name, std::nullopt).second;
+    if (given->comparison == client::Comparison::kIsNull) continue;
+    if (given->comparison != client::Comparison::kEqual) return std::nullopt;
+    value = given->values[0];
+  }
+  return NormalizePartitionName(FormatPartition(spec), table.schema.partition_columns);
+}
+
+absl::Status Context::NoSuchPartition(const std::vector<PartitionTerm>& terms) const {
+  return parser.ErrorAt(terms[0].column.offset, "no partition matches; see SHOW PARTITIONS");
+}
+
+absl::Status Context::WithLock(
+    const std::function<absl::Status(const client::LockOptions&)>& change) const {
+  constexpr std::chrono::milliseconds kSlice{2000};
+  SKEP_RETURN_IF_ERROR(transactions.EndStatement());
+  for (std::chrono::milliseconds left = environment.lock.wait; true; left -= kSlice) {
+    absl::Status status = change({std::min(left, kSlice)});
+    if (!absl::IsDeadlineExceeded(status) || left <= kSlice || interrupted) return status;
+  }
+}
+
+absl::Status Context::Emit(const std::vector<std::string>& columns, const TextTable& rows) const {
+  SKEP_RETURN_IF_ERROR(sink.header(columns));
+  for (const std::vector<std::string>& cells : rows) {
+    client::TextRow row;
+    for (const std::string& cell : cells)
+      client::AppendJsonString(cell, &row.values.emplace_back());
+    SKEP_RETURN_IF_ERROR(sink.row(row));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status Context::EmitLines(const std::string& column,
+                                const std::vector<std::string>& lines) const {
+  TextTable rows;
+  for (const std::string& line : lines) rows.push_back({line});
+  return Emit({column}, rows);
+}
+
+}  // namespace skep::sql

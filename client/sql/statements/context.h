@@ -1,0 +1,68 @@
+#pragma once
+
+#include <atomic>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include <absl/status/statusor.h>
+
+#include "client/sql/environment.h"
+#include "client/sql/statements/transaction_control.h"
+#include "client/sql/syntax/parser.h"
+#include "client/sql/translate/translator.h"
+#include "client/table/read_rows.h"
+
+namespace skep::sql {
+
+using TextTable = std::vector<std::vector<std::string>>;
+
+// Properties that Skep maintains. They are not listed, copied or set through SQL.
+inline bool IsInternalProperty(std::string_view key) {
+  return key.starts_with("_meta") || key.starts_with("skep.view.");
+}
+
+// One statement under way. Its function parses the rest of it, checks Parser::Finish, and then
+// acts.
+struct Context {
+  const Environment& environment;
+  Engine& engine;
+  TransactionControl& transactions;
+  Settings& settings;
+  const std::atomic<bool>& interrupted;
+  const client::RowSink& sink;
+  Parser parser;
+  std::string message = {};  // for the user, if the statement succeeds
+
+  client::Session& session() const { return environment.session; }
+  // Adds the current database. An invalid name is an error of the parser.
+  TableName Qualify(const Name& name);
+  // Calls Parser::Finish, and returns the table as the statement's snapshot has it.
+  absl::StatusOr<client::TableInfo> FinishWithTable(const Name& name);
+  // Gives the position `offset` to an error.
+  absl::Status At(size_t offset, const absl::Status& error) const;
+  absl::Status CheckDatabase(const std::string& database, size_t offset) const;
+
+  TranslateOptions DefaultOptions() const;
+  Translator NewTranslator() const { return {engine, parser.text(), DefaultOptions()}; }
+
+  // The partitions that a PARTITION clause selects, which may leave columns out. {""} for a table
+  // without partitions.
+  absl::StatusOr<std::vector<std::string>> MatchPartitions(
+      const client::TableInfo& table, const std::vector<PartitionTerm>& terms) const;
+  // The name of the partition, or nullopt unless the clause gives each partition column a value.
+  absl::StatusOr<std::optional<std::string>> NamePartition(
+      const client::TableInfo& table, const std::vector<PartitionTerm>& terms) const;
+  absl::Status NoSuchPartition(const std::vector<PartitionTerm>& terms) const;
+
+  // Runs a change of the catalog that waits for its lock as long as it is told to. The wait is cut
+  // into short ones, so that it can be interrupted.
+  absl::Status WithLock(
+      const std::function<absl::Status(const client::LockOptions&)>& change) const;
+
+  // Returns rows of strings.
+  absl::Status Emit(const std::vector<std::string>& columns, const TextTable& rows) const;
+  absl::Status EmitLines(const std::string& column, const std::vector<std::string>& lines) const;
+};
+
+}  // namespace skep::sql

@@ -1,0 +1,165 @@
+// SELECT, INSERT, UPDATE, DELETE and MERGE, and EXPLAIN of them.
+
+#include <algorithm>
+#include <utility>
+
+#include "client/sql/statements/execution.h"
+#include "client/sql/statements/explain.h"
+#include "client/sql/statements/statements.h"
+#include "client/sql/statements/views.h"
+#include "storage/base/counted.h"
+#include "storage/base/status_macros.h"
+#include "storage/base/text.h"
+
+namespace skep::sql {
+namespace {
+
+absl::StatusOr<Plan> PlanQuery(Context& context, const Query& query) {
+  Translator translator = context.NewTranslator();
+  const Relation relation = translator.TranslateQuery(query);
+  SKEP_RETURN_IF_ERROR(translator.status());
+  SKEP_ASSIGN_OR_RETURN(std::optional<Plan> rewritten, PlanFromView(context, translator, relation));
+  if (rewritten) return *std::move(rewritten);
+  return Prepare(context, translator, relation);
+}
+
+absl::StatusOr<Plan> PlanInsert(Context& context, const Insert& insert) {
+  SKEP_ASSIGN_OR_RETURN(const client::TableInfo table, context.FinishWithTable(insert.table));
+  SKEP_RETURN_IF_ERROR(CheckWritable(context, insert.table, table));
+  Translator translator = context.NewTranslator();
+  return Prepare(context, translator, translator.TranslateInsert(insert, table));
+}
+
+absl::StatusOr<Plan> PlanChange(Context& context, const Change& change) {
+  const Name& name = change.target.name;
+  SKEP_ASSIGN_OR_RETURN(const client::TableInfo table, context.FinishWithTable(name));
+  SKEP_RETURN_IF_ERROR(CheckWritable(context, name, table));
+  if (table.kind != TableKind::kFullAcid) {
+    return context.parser.ErrorAt(
+        name.offset,
+        table.name.ToString() + " is insert-only; use INSERT OVERWRITE to change its rows",
+        ErrorReason::kOperationNotAllowed);
+  }
+  Translator translator = context.NewTranslator();
+  return Prepare(context, translator, translator.TranslateChange(change));
+}
+
+// Also returns the position of the first target.
+std::vector<client::LockTarget> LocksOf(Context& context,
+                                        const DataStatement& statement,
+                                        size_t* offset) {
+  std::vector<client::LockTarget> locks;
+  const auto add = [&](const Name& name, bool changes_rows) {
+    if (locks.empty()) *offset = name.offset;
+    locks.push_back(WriteLock(context.Qualify(name), changes_rows));
+  };
+  if (const auto* change = std::get_if<Change>(&statement)) add(change->target.name, true);
+  if (const auto* inserts = std::get_if<std::vector<Insert>>(&statement)) {
+    for (const Insert& insert : *inserts) add(insert.table, insert.overwrite);
+  }
+  return locks;
+}
+
+// One plan for each insert of a multi-table insert. All are made before the first write.
+absl::StatusOr<std::vector<Plan>> PlanAll(Context& context, const DataStatement& statement) {
+  std::vector<Plan> plans;
+  if (const auto* inserts = std::get_if<std::vector<Insert>>(&statement)) {
+    for (const Insert& insert : *inserts) {
+      SKEP_ASSIGN_OR_RETURN(plans.emplace_back(), PlanInsert(context, insert));
+    }
+    return plans;
+  }
+  const auto* query = std::get_if<Query>(&statement);
+  SKEP_ASSIGN_OR_RETURN(
+      plans.emplace_back(),
+      query ? PlanQuery(context, *query) : PlanChange(context, std::get<Change>(statement)));
+  return plans;
+}
+
+absl::StatusOr<std::string> RunInsert(Context& context, const Insert& insert, const Plan& plan) {
+  SKEP_ASSIGN_OR_RETURN(const client::TableInfo table, context.FinishWithTable(insert.table));
+  std::optional<std::string> partition;
+  if (insert.overwrite) {
+    SKEP_ASSIGN_OR_RETURN(partition, context.NamePartition(table, insert.partition));
+  }
+  if (insert.if_not_exists) {
+    if (!partition)
+      return context.parser.ErrorAt(insert.table.offset,
+                                    "IF NOT EXISTS needs a value for each partition column");
+    SKEP_ASSIGN_OR_RETURN(const auto existing, context.MatchPartitions(table, insert.partition));
+    if (!existing.empty()) return "the partition exists; nothing was written";
+  }
+  const auto kind = insert.overwrite ? client::WriteKind::kOverwrite : client::WriteKind::kInsert;
+  SKEP_ASSIGN_OR_RETURN(
+      const int64_t rows,
+      WriteRows(context,
+                plan,
+                table.name,
+                kind,
+                partition ? std::vector{*partition} : std::vector<std::string>()));
+  return Counted(rows, "row") + " inserted";
+}
+
+absl::StatusOr<std::string> RunChange(Context& context, const Change& change, const Plan& plan) {
+  constexpr const char* kVerbs[] = {" updated", " deleted", " inserted"};
+  SKEP_ASSIGN_OR_RETURN(const std::vector<int64_t> counts, ChangeRows(context, plan, change));
+  std::vector<std::string> parts;
+  for (size_t i = 0; i < counts.size(); ++i) {
+    parts.push_back(Counted(counts[i], "row") + kVerbs[static_cast<int>(change.actions[i].kind)]);
+  }
+  return JoinText(parts, ", ");
+}
+
+absl::Status PlanAndRun(Context& context, const DataStatement& statement) {
+  SKEP_ASSIGN_OR_RETURN(const std::vector<Plan> plans, PlanAll(context, statement));
+  if (std::holds_alternative<Query>(statement)) return SendRows(context, plans[0]);
+  for (size_t i = 0; i < plans.size(); ++i) {
+    const auto* change = std::get_if<Change>(&statement);
+    SKEP_ASSIGN_OR_RETURN(
+        const std::string message,
+        change ? RunChange(context, *change, plans[i])
+               : RunInsert(context, std::get<std::vector<Insert>>(statement)[i], plans[i]));
+    context.message += (i > 0 ? ", " : "") + message;
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+absl::Status ExecuteDataStatement(Context& context) {
+  const DataStatement statement = context.parser.TakeDataStatement();
+  size_t offset = 0;
+  const std::vector<client::LockTarget> locks = LocksOf(context, statement, &offset);
+  SKEP_RETURN_IF_ERROR(context.parser.Finish());
+  if (locks.empty()) return PlanAndRun(context, statement);
+  // An insert keeps the snapshot from before its wait, which an ALTER TABLE or an overwrite may
+  // have outdated. A statement that is its own transaction then starts again.
+  constexpr int kMaxAttempts = 5;
+  for (int attempt = 1; true; ++attempt) {
+    absl::Status status = context.At(offset, context.transactions.ForWriting(locks).status());
+    if (status.ok()) status = PlanAndRun(context, statement);
+    if (status.ok()) status = context.transactions.EndStatement();
+    const ErrorReason reason = ReasonOf(status);
+    const bool outdated =
+        reason == ErrorReason::kSnapshotTooOld || reason == ErrorReason::kWriteConflict;
+    if (!outdated || context.transactions.in_block() || attempt == kMaxAttempts) return status;
+    context.transactions.Fail();
+    context.message.clear();
+  }
+}
+
+absl::Status Explain(Context& context) {
+  Parser& parser = context.parser;
+  const bool extended = parser.TryOneOf({"EXTENDED", "LOCKS"}) == "EXTENDED";
+  if (!parser.AtDataStatement()) parser.Expected("SELECT, INSERT, UPDATE, DELETE or MERGE");
+  const DataStatement statement = parser.TakeDataStatement();
+  size_t offset = 0;
+  const std::vector<client::LockTarget> locks = LocksOf(context, statement, &offset);
+  SKEP_RETURN_IF_ERROR(parser.Finish());
+  SKEP_ASSIGN_OR_RETURN(std::vector<Plan> plans, PlanAll(context, statement));
+  SKEP_ASSIGN_OR_RETURN(const std::vector<std::string> lines,
+                        ExplainPlans(context.engine, locks, std::move(plans), extended));
+  return context.EmitLines("explain", lines);
+}
+
+}  // namespace skep::sql

@@ -1,0 +1,126 @@
+// The SHOW statements that list databases, tables, partitions and activity.
+
+#include <fnmatch.h>
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "client/sql/statements/statements.h"
+#include "client/sql/translate/functions.h"
+#include "storage/base/status_macros.h"
+#include "storage/base/text.h"
+
+namespace skep::sql {
+namespace {
+
+// [LIKE] 'pattern', in which % or * is any text, _ any character, and | separates alternatives.
+std::function<bool(const std::string&)> TakePattern(Parser& parser) {
+  std::string pattern = parser.Try("LIKE") || parser.AtString()
+                            ? AsciiLower(parser.TakeString("a pattern in quotes"))
+                            : "*";
+  for (size_t i = 0; i < pattern.size(); ++i) {
+    if (pattern[i] == '%') pattern[i] = '*';
+    if (pattern[i] == '_') pattern[i] = '?';
+    if (pattern[i] == '\\') ++i;
+  }
+  return [pattern](const std::string& name) {
+    return std::ranges::any_of(SplitText(pattern, '|'), [&](std::string_view alternative) {
+      return fnmatch(std::string(alternative).c_str(), name.c_str(), 0) == 0;
+    });
+  };
+}
+
+absl::Status ShowActivity(Context& context, ActivityRequest::Kind kind) {
+  Parser& parser = context.parser;
+  ActivityRequest request{kind};
+  const size_t offset = parser.offset();
+  std::optional<Name> name;
+  std::vector<PartitionTerm> terms;
+  if (!parser.TryOneOf({"DATABASE", "SCHEMA"}).empty()) {
+    request.resource = parser.TakeIdentifier("a database");
+  } else if (!parser.AtEnd() && !parser.At("EXTENDED")) {
+    name = parser.TakeName();
+    terms = parser.TakePartitionFilter();
+  }
+  request.extended = parser.Try("EXTENDED");
+  SKEP_RETURN_IF_ERROR(parser.Finish());
+  if (!request.resource.empty())
+    SKEP_RETURN_IF_ERROR(context.CheckDatabase(request.resource, offset));
+  if (name) {
+    SKEP_ASSIGN_OR_RETURN(const client::TableInfo table, context.FinishWithTable(*name));
+    SKEP_ASSIGN_OR_RETURN(const auto partition, context.NamePartition(table, terms));
+    if (!terms.empty() && !partition)
+      return parser.ErrorAt(terms[0].column.offset, "give each partition column one value");
+    request.resource = table.name.ToString() + (terms.empty() ? "" : "/" + *partition);
+  }
+  return context.environment.show_activity(request);
+}
+
+}  // namespace
+
+absl::StatusOr<std::vector<client::TableDescription>> TakeTableFilter(Context& context) {
+  Parser& parser = context.parser;
+  const bool named = !parser.TryOneOf({"IN", "FROM"}).empty();
+  const size_t offset = parser.offset();
+  const std::string database =
+      named ? parser.TakeIdentifier("a database") : context.settings.database;
+  const auto matches = TakePattern(parser);
+  SKEP_RETURN_IF_ERROR(parser.Finish());
+  SKEP_RETURN_IF_ERROR(context.CheckDatabase(database, offset));
+  SKEP_ASSIGN_OR_RETURN(auto tables, context.session().ListTables(database));
+  std::erase_if(tables,
+                [&](const client::TableDescription& table) { return !matches(table.name.table); });
+  return tables;
+}
+
+absl::Status ShowDatabases(Context& context) {
+  const auto matches = TakePattern(context.parser);
+  SKEP_RETURN_IF_ERROR(context.parser.Finish());
+  SKEP_ASSIGN_OR_RETURN(const auto databases, context.session().ListDatabases());
+  std::set<std::string> names = {Settings().database};
+  for (const client::DatabaseDescription& database : databases) names.insert(database.name);
+  std::erase_if(names, std::not_fn(matches));
+  return context.EmitLines("database_name", {names.begin(), names.end()});
+}
+
+absl::Status ShowTables(Context& context) {
+  SKEP_ASSIGN_OR_RETURN(const auto tables, TakeTableFilter(context));
+  std::vector<std::string> names;
+  for (const client::TableDescription& table : tables) names.push_back(table.name.table);
+  return context.EmitLines("tab_name", names);
+}
+
+absl::Status ShowPartitions(Context& context) {
+  const Name name = context.parser.TakeName();
+  const std::vector<PartitionTerm> terms = context.parser.TakePartitionFilter();
+  SKEP_ASSIGN_OR_RETURN(const client::TableInfo table, context.FinishWithTable(name));
+  if (!table.partitioned())
+    return context.parser.ErrorAt(name.offset, table.name.ToString() + " is not partitioned");
+  SKEP_ASSIGN_OR_RETURN(const std::vector<std::string> partitions,
+                        context.MatchPartitions(table, terms));
+  return context.EmitLines("partition", partitions);
+}
+
+absl::Status ShowFunctions(Context& context) {
+  const auto matches = TakePattern(context.parser);
+  SKEP_RETURN_IF_ERROR(context.parser.Finish());
+  std::vector<std::string> names = FunctionTable::Get().Names();
+  std::erase_if(names, std::not_fn(matches));
+  return context.EmitLines("function", names);
+}
+
+absl::Status ShowTransactions(Context& context) {
+  SKEP_RETURN_IF_ERROR(context.parser.Finish());
+  return context.environment.show_activity({ActivityRequest::Kind::kTransactions});
+}
+
+absl::Status ShowLocks(Context& context) {
+  return ShowActivity(context, ActivityRequest::Kind::kLocks);
+}
+
+absl::Status ShowCompactions(Context& context) {
+  return ShowActivity(context, ActivityRequest::Kind::kCompactions);
+}
+
+}  // namespace skep::sql

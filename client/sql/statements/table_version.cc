@@ -1,0 +1,104 @@
+#include "client/sql/statements/table_version.h"
+
+#include <algorithm>
+
+#include <nlohmann/json.hpp>
+
+#include "storage/base/crc32c.h"
+#include "storage/base/status_macros.h"
+#include "storage/base/text.h"
+
+namespace skep::sql {
+namespace {
+
+using Json = nlohmann::json;
+
+// ALTER TABLE takes no write id, and a copy of the table on another server has the same ones.
+uint32_t DefinitionChecksum(const client::TableInfo& table) {
+  std::string text = table.location;
+  for (const Column& column : AllColumns(table.schema))
+    text += " " + column.name + " " + column.type.ToString();
+  return Crc32c(text);
+}
+
+// Aborted ids are not stored: they never become visible.
+struct Version {
+  int64_t table_id = 0;
+  uint32_t definition = 0;
+  int64_t snapshot = 0;
+  int64_t high = 0;
+  std::vector<std::pair<int64_t, int64_t>> open;  // inclusive ranges
+  std::vector<int64_t> own;
+};
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(Version, table_id, definition, snapshot, high, open, own)
+
+std::optional<Version> ParseVersion(const std::string& text) {
+  try {
+    return Json::parse(text).get<Version>();
+  } catch (const Json::exception&) {
+    return std::nullopt;
+  }
+}
+
+// The server's TableChange message.
+absl::StatusOr<Json> AskServer(const Context& context, TxnId transaction, const Version& version) {
+  Json list = {{"tableId", version.table_id},
+               {"snapshotSeq", version.snapshot},
+               {"highWatermark", version.high},
+               {"own", version.own}};
+  constexpr size_t kMaxOpen = 1'000'000;
+  for (const auto& [first, last] : version.open) {
+    for (int64_t id = first; id <= last && list["open"].size() < kMaxOpen; ++id)
+      list["open"].push_back(id);
+  }
+  const Json request = {{"txnId", transaction.value()}, {"builtFrom", Json::array({list})}};
+  SKEP_ASSIGN_OR_RETURN(const std::string reply,
+                        context.session().Call("TableService.GetTableChanges", request.dump()));
+  return Json::parse(reply)["changes"][0];
+}
+
+}  // namespace
+
+absl::StatusOr<std::string> CurrentVersion(const Context& context, const client::TableInfo& table) {
+  SKEP_ASSIGN_OR_RETURN(client::Transaction * transaction, context.transactions.ForReading());
+  SKEP_ASSIGN_OR_RETURN(const WriteIdSnapshot list,
+                        transaction->core()->GetValidWriteIds(table.name));
+  Version version{table.id.value(),
+                  DefinitionChecksum(table),
+                  transaction->snapshot().value(),
+                  list.ids.high,
+                  {},
+                  list.own};
+  const IdSet open = IdSet::Of(list.ids.open);
+  for (const auto& [first, last] : open.intervals()) version.open.emplace_back(first, last);
+  return Json(version).dump();
+}
+
+absl::StatusOr<TableChange> ChangeSince(const Context& context,
+                                        const client::TableInfo& table,
+                                        const std::string& text) {
+  const std::optional<Version> version = ParseVersion(text);
+  if (!version || version->table_id != table.id.value() ||
+      version->definition != DefinitionChecksum(table))
+    return TableChange();
+  SKEP_ASSIGN_OR_RETURN(client::Transaction * transaction, context.transactions.ForReading());
+  SKEP_ASSIGN_OR_RETURN(const WriteIdSnapshot now,
+                        transaction->core()->GetValidWriteIds(table.name));
+  // Properties can be newer than the snapshot, and the server does not count uncommitted writes.
+  const auto visible = [&now](int64_t id) { return now.IsValid(WriteId(id)); };
+  if (!now.own.empty() || !std::ranges::all_of(version->own, visible)) return TableChange();
+  SKEP_ASSIGN_OR_RETURN(const Json answer, AskServer(context, transaction->id(), *version));
+  if (answer["kind"] == "KIND_UNCHANGED") return TableChange{TableChange::Kind::kNone};
+  // A rebalance gives rows new write ids, and the answer does not say which compaction ran.
+  if (answer["kind"] != "KIND_INSERTS_ONLY" || answer["compacted"] == true ||
+      table.kind != TableKind::kFullAcid)
+    return TableChange();
+  TableChange change{TableChange::Kind::kInserts};
+  for (const Json& range : answer["nowVisible"]) {
+    change.new_write_ids.AddRange(*ParseInt64(range["first"].get<std::string>()),
+                                  *ParseInt64(range["last"].get<std::string>()));
+  }
+  return change;
+}
+
+}  // namespace skep::sql

@@ -1,0 +1,213 @@
+#include "client/sql/statements/views.h"
+
+#include <algorithm>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "client/sql/statements/execution.h"
+#include "client/sql/statements/table_version.h"
+#include "client/sql/translate/functions.h"
+#include "storage/base/counted.h"
+#include "storage/base/status_macros.h"
+#include "storage/base/text.h"
+
+namespace skep::sql {
+namespace {
+
+// The number of tables, or nullopt if the source has anything but tables and inner joins.
+std::optional<size_t> CountInnerJoined(const Source& source) {
+  if (source.kind == Source::Kind::kTable) return 1;
+  if (source.kind != Source::Kind::kJoin || source.join != JoinKind::kInner) return std::nullopt;
+  const std::optional<size_t> left = CountInnerJoined(source.inputs[0]);
+  const std::optional<size_t> right = CountInnerJoined(source.inputs[1]);
+  return left && right ? std::optional(*left + *right) : std::nullopt;
+}
+
+// Whether an insert into a source can only add rows to the result before it is grouped.
+bool GrowsWithItsSources(const Query& query, const Relation& relation, size_t scans) {
+  return query.kind == Query::Kind::kSelect && query.with.empty() && query.from &&
+         CountInnerJoined(*query.from) == scans && !query.distinct && !query.having &&
+         !query.limit && query.grouping_sets.empty() && !relation.windowed &&
+         !(query.items[0].value.kind == Expression::Kind::kCall &&
+           IsGenerator(query.items[0].value.text));
+}
+
+// The SELECT list that merges two results of a grouped query, or nullopt if none can.
+std::optional<std::string> MergedColumns(const Query& query, const Relation& relation) {
+  if (query.items.size() != relation.columns.size()) return std::nullopt;
+  std::set<std::string> hidden_keys = relation.group_keys;
+  std::vector<std::string> columns;
+  for (size_t i = 0; i < query.items.size(); ++i) {
+    const Expression& item = query.items[i].value;
+    const Value& value = relation.columns[i].value;
+    const bool adds = (item.IsCall("sum") || item.IsCall("count")) && !item.distinct;
+    if (relation.group_keys.contains(value.sql)) {
+      hidden_keys.erase(value.sql);
+      columns.push_back(fmt::format("c{}", i));
+    } else if (adds || item.IsCall("min") || item.IsCall("max")) {
+      columns.push_back(
+          fmt::format("CAST({}(c{}) AS {})", adds ? "sum" : item.text, i, TypeSql(value.type)));
+    } else {
+      return std::nullopt;
+    }
+  }
+  return hidden_keys.empty() ? std::optional(JoinText(columns, ", ")) : std::nullopt;
+}
+
+std::string VersionKey(const TableName& table) {
+  return std::string(kViewVersionPrefix) + table.ToString();
+}
+
+}  // namespace
+
+View::View(Context& context, const client::TableInfo& table)
+    : context_(context),
+      table_(table),
+      text_(PropertyIgnoreCase(table.properties, kViewQueryProperty)),
+      translator_(context.engine, text_, Options()) {}
+
+TranslateOptions View::Options() const {
+  TranslateOptions options = context_.DefaultOptions();
+  options.database = PropertyIgnoreCase(table_.properties, kViewDatabaseProperty);
+  return options;
+}
+
+absl::StatusOr<std::unique_ptr<View>> View::Load(Context& context, const client::TableInfo& table) {
+  std::unique_ptr<View> view(new View(context, table));
+  Parser parser(view->text_);
+  view->query_ = parser.TakeQuery();
+  absl::Status status = parser.Finish();
+  if (status.ok()) view->relation_ = view->translator_.TranslateQuery(view->query_);
+  status.Update(view->translator_.status());
+  SKEP_RETURN_IF_ERROR(Annotate(status, "the query of " + table.name.ToString()));
+  std::vector<Column> stored = AllColumns(table.schema);
+  for (Column& column : stored) column.comment.clear();
+  if (!std::ranges::is_permutation(view->relation_.ResultColumns(), stored)) {
+    return MakeError(ErrorReason::kInvalidRequest,
+                     "the query of " + table.name.ToString() +
+                         " now has other columns; drop the view and create it again");
+  }
+  SKEP_RETURN_IF_ERROR(view->Examine());
+  return view;
+}
+
+absl::Status View::Examine() {
+  std::map<TableName, const client::TableInfo*> tables = {{table_.name, &table_}};
+  for (const TableScan& scan : translator_.scans()) tables.emplace(scan.table.name, &scan.table);
+  for (const auto& [name, table] : tables) {
+    SKEP_ASSIGN_OR_RETURN(
+        const TableChange change,
+        ChangeSince(context_, *table, PropertyIgnoreCase(table_.properties, VersionKey(name))));
+    if (change.kind == TableChange::Kind::kNone) continue;
+    if (change.kind == TableChange::Kind::kOther || table == &table_) return absl::OkStatus();
+    new_write_ids_[name] = change.new_write_ids;
+  }
+  if (new_write_ids_.empty()) {
+    state_ = State::kFresh;
+  } else if (GrowsWithItsSources(query_, relation_, translator_.scans().size()) &&
+             (!relation_.grouped || MergedColumns(query_, relation_))) {
+    state_ = State::kIncremental;
+  }
+  return absl::OkStatus();
+}
+
+std::string View::StoredRowsSql(Translator& translator) const {
+  const Relation stored = translator.TranslateTable(table_.name);
+  std::vector<std::string> columns;
+  for (const NamedValue& column : relation_.columns) {
+    const auto position =
+        std::ranges::find(stored.columns, column.name, &NamedValue::name) - stored.columns.begin();
+    columns.push_back(fmt::format("stored.c{} AS c{}", position, columns.size()));
+  }
+  return fmt::format("SELECT {} FROM ({}) stored", JoinText(columns, ", "), stored.sql);
+}
+
+absl::StatusOr<std::string> View::Rebuild() {
+  if (state_ == State::kFresh) return table_.name.ToString() + " is up to date";
+  const bool incremental = state_ == State::kIncremental;
+  TranslateOptions options = Options();
+  if (incremental) options.new_write_ids = new_write_ids_;
+  Translator translator(context_.engine, text_, std::move(options));
+  Relation rows = translator.TranslateQuery(query_);
+  if (incremental && rows.grouped) {
+    rows.sql = fmt::format("SELECT {} FROM (({}) UNION ALL ({})) GROUP BY ALL",
+                           *MergedColumns(query_, relation_),
+                           StoredRowsSql(translator),
+                           rows.sql);
+    rows.order_and_limit.clear();
+  }
+  SKEP_ASSIGN_OR_RETURN(const Plan plan, Prepare(context_, translator, rows));
+  const bool appends = incremental && !rows.grouped;
+  SKEP_ASSIGN_OR_RETURN(
+      const auto replaced,
+      appends ? std::vector<std::string>() : context_.MatchPartitions(table_, {}));
+  SKEP_ASSIGN_OR_RETURN(
+      const int64_t count,
+      WriteRows(context_,
+                plan,
+                table_.name,
+                appends ? client::WriteKind::kInsert : client::WriteKind::kOverwrite,
+                replaced));
+  SKEP_RETURN_IF_ERROR(RecordVersions());
+  return fmt::format("built {}{}: {} {}",
+                     table_.name.ToString(),
+                     incremental ? " incrementally" : "",
+                     Counted(count, "row"),
+                     appends ? "added" : "written");
+}
+
+absl::Status View::RecordVersions() {
+  constexpr size_t kMaxCommitPropertyBytes = 4000;
+  SKEP_ASSIGN_OR_RETURN(client::Transaction * transaction, context_.transactions.ForReading());
+  std::vector<const client::TableInfo*> tables = {&table_};
+  for (const TableScan& scan : translator_.scans()) tables.push_back(&scan.table);
+  for (const client::TableInfo* table : tables) {
+    SKEP_ASSIGN_OR_RETURN(std::string version, CurrentVersion(context_, *table));
+    if (version.size() > kMaxCommitPropertyBytes) {
+      context_.environment.warn("too many writes to " + table->name.ToString() +
+                                " are open to record them; the view will count as stale");
+      version = "unknown";
+    }
+    SKEP_RETURN_IF_ERROR(
+        transaction->SetCommitProperty(table_.name, VersionKey(table->name), version));
+  }
+  return transaction->SetCommitProperty(
+      tables.at(1)->name, std::string(kViewReaderPrefix) + table_.name.ToString(), "true");
+}
+
+bool View::Answers(const Translator& translator, const Relation& relation) const {
+  const auto type_of = [](const NamedValue& column) { return column.value.type; };
+  const auto id_of = [](const TableScan& scan) { return scan.table.id; };
+  return state_ == State::kFresh && !query_.limit && relation.ordered_by_columns &&
+         relation.sql == relation_.sql &&
+         std::ranges::equal(relation.columns, relation_.columns, {}, type_of, type_of) &&
+         std::ranges::equal(translator.scans(), translator_.scans(), {}, id_of, id_of);
+}
+
+absl::StatusOr<Plan> View::PlanInPlaceOf(const Relation& relation) {
+  Translator translator = context_.NewTranslator();
+  Relation rewritten = relation;
+  rewritten.sql = StoredRowsSql(translator);
+  return Prepare(context_, translator, rewritten);
+}
+
+absl::StatusOr<std::optional<Plan>> PlanFromView(Context& context,
+                                                 const Translator& translator,
+                                                 const Relation& relation) {
+  if (!context.settings.rewrite_with_views || translator.scans().empty()) return std::nullopt;
+  for (const auto& [key, unused] : translator.scans()[0].table.properties) {
+    if (!key.starts_with(kViewReaderPrefix)) continue;
+    // A view that is gone or broken does not fail the query.
+    const absl::StatusOr<TableName> name = ParseTableName(key.substr(kViewReaderPrefix.size()));
+    const absl::StatusOr<client::TableInfo> table =
+        name.ok() ? context.DefaultOptions().find_table(*name) : name.status();
+    if (!table.ok() || !IsView(table->properties) || !AllowsRewrite(*table)) continue;
+    const auto view = View::Load(context, *table);
+    if (view.ok() && (*view)->Answers(translator, relation))
+      return (*view)->PlanInPlaceOf(relation);
+  }
+  return std::nullopt;
+}
+
+}  // namespace skep::sql

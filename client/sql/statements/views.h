@@ -1,0 +1,69 @@
+#pragma once
+
+// A materialized view is a full-ACID table with its query in a property. The transaction that
+// builds it also stores the versions of its sources and of the view itself.
+
+#include <map>
+#include <optional>
+#include <string>
+
+#include "client/sql/statements/context.h"
+
+namespace skep::sql {
+
+inline constexpr char kViewQueryProperty[] = "skep.view.query";
+inline constexpr char kViewDatabaseProperty[] = "skep.view.database";  // for names in the query
+inline constexpr char kViewRewriteProperty[] = "skep.view.rewrite";    // "false" disables it
+// Followed by the name of a source, or of the view.
+inline constexpr std::string_view kViewVersionPrefix = "_meta.view.version.";
+// On the first source, followed by the view's name, so that a query finds its candidates without
+// listing all tables.
+inline constexpr std::string_view kViewReaderPrefix = "_meta.view.reader.";
+
+inline bool IsView(const Properties& properties) { return properties.contains(kViewQueryProperty); }
+inline bool AllowsRewrite(const client::TableInfo& view) {
+  return PropertyIgnoreCase(view.properties, kViewRewriteProperty) != "false";
+}
+
+// A view's query, translated in the statement's snapshot.
+class View {
+ public:
+  enum class State { kFresh, kIncremental, kStale };
+
+  // `context` must outlive the view. Errors: those of the query, whose tables may have changed.
+  static absl::StatusOr<std::unique_ptr<View>> Load(Context& context,
+                                                    const client::TableInfo& table);
+
+  // kIncremental: stale, but Rebuild reads only the new rows.
+  State state() const { return state_; }
+  // In the statement's transaction, which must have locked the view. Returns what was done.
+  absl::StatusOr<std::string> Rebuild();
+  // Whether the view has the rows of `relation`, before its ORDER BY and LIMIT.
+  bool Answers(const Translator& translator, const Relation& relation) const;
+  // Reads the view in place of `relation`.
+  absl::StatusOr<Plan> PlanInPlaceOf(const Relation& relation);
+
+ private:
+  View(Context& context, const client::TableInfo& table);
+  absl::Status Examine();
+  TranslateOptions Options() const;
+  // The view's rows, with the columns in the order of its query.
+  std::string StoredRowsSql(Translator& translator) const;
+  absl::Status RecordVersions();
+
+  Context& context_;
+  const client::TableInfo table_;
+  const std::string text_;
+  Translator translator_;
+  Query query_;
+  Relation relation_;
+  State state_ = State::kStale;
+  std::map<TableName, IdSet> new_write_ids_;
+};
+
+// A plan that reads a fresh view instead of computing `relation`, if there is one.
+absl::StatusOr<std::optional<Plan>> PlanFromView(Context& context,
+                                                 const Translator& translator,
+                                                 const Relation& relation);
+
+}  // namespace skep::sql

@@ -1,0 +1,150 @@
+#pragma once
+
+// Syntax trees of Hive's queries and writes. Names are in lower case. An offset is that of the
+// token which errors point to.
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "storage/model/hive_type.h"
+
+namespace skep::sql {
+
+struct Query;
+struct Window;
+
+struct Expression {
+  enum class Kind {
+    kNull,
+    kLiteral,     // `text` is a value of `type`
+    kName,        // a column, or the table before a dot
+    kField,       // arguments[0].text
+    kStar,        // `text` is the table, or empty
+    kCall,        // a function or an operator, named by `text`
+    kCast,        // to `type`
+    kInterval,    // arguments[0] of the unit `text`
+    kSubquery,    // of one value
+    kExists,      // EXISTS (query)
+    kInSubquery,  // arguments[0] IN (query)
+  };
+
+  Kind kind = Kind::kNull;
+  size_t offset = 0;
+  std::string text = {};
+  std::vector<Expression> arguments = {};
+  HiveType type = {};
+  bool distinct = false;
+  std::shared_ptr<const Query> query = {};
+  std::shared_ptr<const Window> window = {};
+
+  bool IsCall(std::string_view name) const { return kind == Kind::kCall && text == name; }
+};
+
+struct OrderKey {
+  Expression value;
+  bool descending = false;
+  bool nulls_first = false;
+};
+
+struct Window {
+  std::string name;  // in a WINDOW clause
+  std::string base;  // the named window that this one extends
+  std::vector<Expression> partition_by;
+  std::vector<OrderKey> order_by;
+  std::string frame;  // in standard SQL, or empty
+};
+
+struct Name {
+  std::string database;  // empty: the current one
+  std::string table;
+  size_t offset = 0;
+};
+
+enum class JoinKind { kInner, kLeft, kRight, kFull, kSemi, kAnti };
+
+// One element of a FROM clause.
+struct Source {
+  enum class Kind { kTable, kSubquery, kJoin, kLateralView };
+
+  Kind kind = Kind::kTable;
+  Name name = {};  // other kinds have only its offset
+  std::string alias = {};
+  std::vector<std::string> columns = {};  // aliases, or the USING list of a join
+  std::shared_ptr<const Query> query = {};
+  std::vector<Source> inputs = {};
+  JoinKind join = JoinKind::kInner;           // kLeft for LATERAL VIEW OUTER
+  std::optional<Expression> expression = {};  // ON, or the function of a lateral view
+};
+
+struct SelectItem {
+  Expression value;
+  std::string alias = {};
+};
+
+struct Query {
+  enum class Kind { kSelect, kValues, kSetOperation };
+
+  Kind kind = Kind::kSelect;
+  size_t offset = 0;
+  std::vector<Source> with;  // subqueries with an alias
+
+  bool distinct = false;
+  std::vector<SelectItem> items;
+  std::optional<Source> from;
+  std::optional<Expression> where;
+  std::vector<Expression> group_by;
+  std::vector<std::vector<Expression>> grouping_sets;  // also those of ROLLUP and CUBE
+  std::optional<Expression> having;
+  std::vector<Window> windows;
+  std::optional<Expression> qualify;
+
+  std::vector<std::vector<Expression>> rows;  // VALUES
+
+  std::string set_operator;  // "UNION ALL"
+  std::vector<Query> inputs;
+
+  std::vector<OrderKey> order_by;
+  std::optional<int64_t> limit;
+  int64_t skip = 0;
+};
+
+// One column of a PARTITION clause.
+struct PartitionTerm {
+  Expression column;
+  std::string comparison = {};  // empty for a dynamic column
+  Expression value = {};
+};
+
+struct Insert {
+  Name table;
+  bool overwrite = false;
+  bool if_not_exists = false;
+  std::vector<PartitionTerm> partition = {};
+  std::vector<Expression> columns = {};  // names; empty: all
+  Query query = {};
+};
+
+// A WHEN clause of MERGE. UPDATE and DELETE consist of one.
+struct Action {
+  enum class Kind { kUpdate, kDelete, kInsert };
+
+  Kind kind = Kind::kUpdate;
+  size_t offset = 0;
+  std::optional<Expression> condition = {};
+  std::vector<Expression> columns = {};  // names; empty in an insert: all
+  std::vector<Expression> values = {};
+};
+
+// UPDATE, DELETE or MERGE.
+struct Change {
+  Source target;
+  std::optional<Source> source = {};         // of MERGE
+  std::optional<Expression> condition = {};  // WHERE or ON
+  std::vector<Action> actions = {};
+  std::vector<Source> with = {};
+};
+
+}  // namespace skep::sql

@@ -1,0 +1,319 @@
+// The expressions of Parser, from the operators that bind least to single values.
+
+#include <algorithm>
+#include <utility>
+
+#include <absl/strings/ascii.h>
+
+#include "client/ddl/columns.h"
+#include "client/sql/syntax/literals.h"
+#include "client/sql/syntax/parser.h"
+#include "storage/base/text.h"
+
+namespace skep::sql {
+namespace {
+
+Expression MakeCall(size_t offset, std::string_view name, Expression operand) {
+  Expression call{Expression::Kind::kCall, offset, AsciiLower(name)};
+  call.arguments.push_back(std::move(operand));
+  return call;
+}
+
+Expression MakeCall(size_t offset, std::string_view name, Expression left, Expression right) {
+  Expression call = MakeCall(offset, name, std::move(left));
+  call.arguments.push_back(std::move(right));
+  return call;
+}
+
+}  // namespace
+
+Expression Parser::TakeExpression() {
+  const Nesting nesting(*this);
+  return TakeLogical("OR");
+}
+
+std::vector<Expression> Parser::TakeExpressions() {
+  std::vector<Expression> list;
+  do {
+    list.push_back(TakeExpression());
+  } while (Try(","));
+  return list;
+}
+
+std::vector<Expression> Parser::TakeArguments() {
+  Expect("(");
+  if (Try(")")) return {};
+  std::vector<Expression> list = TakeExpressions();
+  Expect(")");
+  return list;
+}
+
+Expression Parser::TakeLogical(std::string_view word) {
+  const auto operand = [&] { return word == "OR" ? TakeLogical("AND") : TakeNegation(); };
+  Expression first = operand();
+  if (!At(word)) return first;
+  Expression call = MakeCall(offset(), word, std::move(first));
+  while (Try(word)) call.arguments.push_back(operand());
+  return call;
+}
+
+Expression Parser::TakeNegation() {
+  const size_t start = offset();
+  if (TryOneOf({"NOT", "!"}).empty()) return TakePredicate();
+  const Nesting nesting(*this);
+  return MakeCall(start, "not", TakeNegation());
+}
+
+Expression Parser::TakePredicate() {
+  Nesting nesting(*this);
+  Expression left = TakeBinary(0);
+  while (TakeIsTest(&left) || TakePredicateSuffix(&left)) nesting.Deepen();
+  return left;
+}
+
+bool Parser::TakeIsTest(Expression* left) {
+  const size_t start = offset();
+  if (!Try("IS")) return false;
+  bool negated = Try("NOT");
+  if (Try("DISTINCT FROM")) {
+    *left = MakeCall(start, "<=>", std::move(*left), TakeBinary(0));
+    negated = !negated;
+  } else if (const std::string_view truth = TryOneOf({"TRUE", "FALSE"}); !truth.empty()) {
+    *left = MakeCall(start, "is" + std::string(truth), std::move(*left));
+  } else {
+    Expect("NULL");
+    *left = MakeCall(start, negated ? "isnotnull" : "isnull", std::move(*left));
+    negated = false;
+  }
+  if (negated) *left = MakeCall(start, "not", std::move(*left));
+  return true;
+}
+
+bool Parser::TakePredicateSuffix(Expression* left) {
+  const size_t start = offset();
+  const std::string_view symbol = TryOneOf({"<=>", "==", "=", "<=", "<>", "!=", ">=", "<", ">"});
+  if (!symbol.empty()) {
+    const std::string_view name = symbol == "==" ? "=" : symbol == "!=" ? "<>" : symbol;
+    *left = MakeCall(start, name, std::move(*left), TakeBinary(0));
+    return true;
+  }
+  const bool negated = Try("NOT");
+  if (const std::string_view word = TryOneOf({"LIKE", "RLIKE", "REGEXP"}); !word.empty()) {
+    *left = MakeCall(start, word == "LIKE" ? "like" : "rlike", std::move(*left), TakeBinary(0));
+  } else if (Try("BETWEEN")) {
+    *left = MakeCall(start, "between", std::move(*left), TakeBinary(0));
+    Expect("AND");
+    left->arguments.push_back(TakeBinary(0));
+  } else if (Try("IN")) {
+    *left = MakeCall(start, "in", std::move(*left));
+    Expect("(");
+    if (At("SELECT") || At("WITH")) {
+      left->kind = Expression::Kind::kInSubquery;
+      left->query = std::make_shared<Query>(TakeQuery());
+    } else {
+      std::ranges::move(TakeExpressions(), std::back_inserter(left->arguments));
+    }
+    Expect(")");
+  } else {
+    if (negated) Expected("IN, BETWEEN, LIKE or RLIKE");
+    return false;
+  }
+  if (negated) *left = MakeCall(start, "not", std::move(*left));
+  return true;
+}
+
+Expression Parser::TakeBinary(size_t level) {
+  static const std::initializer_list<std::string_view> kLevels[] = {
+      {"|"}, {"&"}, {"||"}, {"+", "-"}, {"*", "/", "%", "DIV"}, {"^"}};
+  if (level == std::size(kLevels)) return TakeUnary();
+  Expression left = TakeBinary(level + 1);
+  std::optional<Nesting> nesting;
+  while (true) {
+    const size_t start = offset();
+    const std::string_view symbol = TryOneOf(kLevels[level]);
+    if (symbol.empty()) return left;
+    nesting ? nesting->Deepen() : static_cast<void>(nesting.emplace(*this));
+    left = MakeCall(start, symbol, std::move(left), TakeBinary(level + 1));
+  }
+}
+
+Expression Parser::TakeUnary() {
+  const size_t start = offset();
+  if (const std::string_view sign = TryOneOf({"-", "+", "~"}); !sign.empty()) {
+    const Nesting nesting(*this);
+    return MakeCall(start, sign == "-" ? "negative" : sign == "+" ? "positive" : "~", TakeUnary());
+  }
+  Nesting nesting(*this);
+  Expression value = TakePrimary();
+  for (; At("[") || At("."); nesting.Deepen()) {
+    const size_t at = offset();
+    if (Try("[")) {
+      value = MakeCall(at, "[]", std::move(value), TakeExpression());
+      Expect("]");
+    } else if (Try(".") && value.kind == Expression::Kind::kName && Try("*")) {
+      value.kind = Expression::Kind::kStar;
+    } else {
+      value = MakeCall(at + 1, TakeIdentifier("a column or field name"), std::move(value));
+      value.kind = Expression::Kind::kField;
+    }
+  }
+  return value;
+}
+
+Expression Parser::TakePrimary() {
+  Expression value{.offset = offset()};
+  const bool string_follows = tokens_.Peek(1).kind == ddl::TokenKind::kString;
+  if (NumberLength(text_.substr(offset())) > 0 && !AtEnd()) return TakeNumber();
+  if (AtString()) return TakeTypedLiteral(TypeKind::kString);
+  if (string_follows && Try("DATE")) return TakeTypedLiteral(TypeKind::kDate);
+  if (string_follows && Try("TIMESTAMP")) return TakeTypedLiteral(TypeKind::kTimestamp);
+  if (At("(")) return TakeParenthesized();
+  if (At("CASE")) return TakeCase();
+  if (At("INTERVAL")) return TakeInterval();
+  if (const std::string_view truth = TryOneOf({"TRUE", "FALSE"}); !truth.empty()) {
+    return {Expression::Kind::kLiteral, value.offset, AsciiLower(truth), {}, {TypeKind::kBoolean}};
+  }
+  if (Try("*")) {
+    value.kind = Expression::Kind::kStar;
+  } else if (Try("EXISTS")) {
+    value = TakeParenthesized();
+    if (value.query == nullptr) Fail(value.offset, "EXISTS takes a subquery");
+    value.kind = Expression::Kind::kExists;
+  } else if (At("(", 1) && Try("CAST")) {
+    Expect("(");
+    value.kind = Expression::Kind::kCast;
+    value.arguments.push_back(TakeExpression());
+    Expect("AS");
+    value.type = Check(ddl::TakeType(tokens_));
+    Expect(")");
+  } else if (!Try("NULL")) {
+    return TakeNameOrCall();
+  }
+  return value;
+}
+
+Expression Parser::TakeParenthesized() {
+  Expression value{.offset = offset()};
+  Expect("(");
+  if (At("SELECT") || At("WITH")) {
+    value.kind = Expression::Kind::kSubquery;
+    value.query = std::make_shared<Query>(TakeQuery());
+  } else if (std::vector<Expression> list = TakeExpressions(); list.size() == 1) {
+    value = std::move(list[0]);
+  } else {
+    value = {Expression::Kind::kCall, value.offset, "struct", std::move(list)};
+  }
+  Expect(")");
+  return value;
+}
+
+// The lexer knows only runs of digits, so "1.5e-3" is several tokens.
+Expression Parser::TakeNumber() {
+  const size_t start = offset();
+  const std::string_view text = text_.substr(start, NumberLength(text_.substr(start)));
+  while (!AtEnd() && offset() < start + text.size()) tokens_.Take();
+  std::optional<Expression> literal = ParseNumberLiteral(text, start);
+  if (!literal) Fail(start, std::string(text) + " is out of range for its type");
+  return literal.value_or(Expression());
+}
+
+Expression Parser::TakeTypedLiteral(TypeKind kind) {
+  Expression text{Expression::Kind::kLiteral, offset()};
+  while (AtString()) text.text += tokens_.Take().text;
+  text.type.kind = kind;
+  return text;
+}
+
+Expression Parser::TakeInterval() {
+  const size_t start = offset();
+  Expect("INTERVAL");
+  Expression count = TakeUnary();
+  std::string unit = AsciiLower(tokens_.Peek().text);
+  if (unit.ends_with('s')) unit.pop_back();
+  constexpr std::string_view kUnits[] = {
+      "year", "month", "week", "day", "hour", "minute", "second"};
+  if (std::ranges::count(kUnits, unit) == 0 || At("TO", 1)) {
+    Expected("one unit: YEAR, MONTH, WEEK, DAY, HOUR, MINUTE or SECOND");
+  }
+  tokens_.Take();
+  Expression interval = MakeCall(start, unit, std::move(count));
+  interval.kind = Expression::Kind::kInterval;
+  return interval;
+}
+
+// The arguments are pairs of condition and result, followed by the ELSE value.
+Expression Parser::TakeCase() {
+  Expression call{Expression::Kind::kCall, offset(), "case"};
+  Expect("CASE");
+  std::optional<Expression> subject;
+  if (!At("WHEN")) subject = TakeExpression();
+  Expect("WHEN");
+  do {
+    const size_t start = offset();
+    Expression test = TakeExpression();
+    call.arguments.push_back(subject ? MakeCall(start, "=", *subject, std::move(test))
+                                     : std::move(test));
+    Expect("THEN");
+    call.arguments.push_back(TakeExpression());
+  } while (Try("WHEN"));
+  call.arguments.push_back(Try("ELSE") ? TakeExpression() : Expression());
+  Expect("END");
+  return call;
+}
+
+Expression Parser::TakeNameOrCall() {
+  if (!AtIdentifier()) Expected("an expression");
+  const bool needs_no_parentheses = At("CURRENT_DATE") || At("CURRENT_TIMESTAMP");
+  Expression value{Expression::Kind::kName, offset(), TakeIdentifier("an expression")};
+  if (needs_no_parentheses || At("(")) value.kind = Expression::Kind::kCall;
+  if (!Try("(")) return value;
+  if (value.text == "extract") {
+    value.text = TakeIdentifier("a field such as YEAR");
+    if (value.text == "week") value.text = "weekofyear";
+    Expect("FROM");
+  }
+  value.distinct = TryOneOf({"DISTINCT", "ALL"}) == "DISTINCT";
+  if (!At(")")) value.arguments = TakeExpressions();
+  Expect(")");
+  if (Try("OVER")) value.window = std::make_shared<Window>(TakeWindow());
+  return value;
+}
+
+Window Parser::TakeWindow() {
+  Window window;
+  if (!Try("(")) return {.base = TakeIdentifier("a window")};
+  if (AtIdentifier() && !At("ROWS") && !At("RANGE")) window.base = TakeIdentifier("a window");
+  if (Try("PARTITION BY")) window.partition_by = TakeExpressions();
+  if (Try("ORDER BY")) window.order_by = TakeOrderKeys();
+  window.frame = TryOneOf({"ROWS BETWEEN", "RANGE BETWEEN", "ROWS", "RANGE"});
+  const bool two_bounds = window.frame.ends_with("BETWEEN");
+  if (!window.frame.empty()) window.frame += " " + TakeFrameBound();
+  if (two_bounds) {
+    Expect("AND");
+    window.frame += " AND " + TakeFrameBound();
+  }
+  Expect(")");
+  return window;
+}
+
+std::string Parser::TakeFrameBound() {
+  if (Try("CURRENT ROW")) return "CURRENT ROW";
+  const std::string distance =
+      Try("UNBOUNDED") ? "UNBOUNDED" : std::to_string(TakeInteger("a number or UNBOUNDED"));
+  if (Try("FOLLOWING")) return distance + " FOLLOWING";
+  Expect("PRECEDING");
+  return distance + " PRECEDING";
+}
+
+std::vector<OrderKey> Parser::TakeOrderKeys() {
+  std::vector<OrderKey> keys;
+  do {
+    OrderKey& key = keys.emplace_back(OrderKey{TakeExpression()});
+    key.descending = TryOneOf({"ASC", "DESC"}) == "DESC";
+    // As in Hive 4, NULL is the largest value.
+    key.nulls_first = Try("NULLS FIRST") || (!Try("NULLS LAST") && key.descending);
+  } while (Try(","));
+  return keys;
+}
+
+}  // namespace skep::sql

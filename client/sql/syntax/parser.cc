@@ -1,0 +1,194 @@
+#include "client/sql/syntax/parser.h"
+
+#include <algorithm>
+#include <utility>
+
+#include <absl/strings/ascii.h>
+
+#include "client/ddl/columns.h"
+#include "storage/base/text.h"
+
+namespace skep::sql {
+namespace {
+
+constexpr int kMaxDepth = 250;
+
+// Words that are neither a column nor an alias unless they are quoted.
+constexpr std::string_view kReservedWords[] = {
+    "ALL",      "AND",        "AS",      "BETWEEN",   "BY",          "CASE",   "CLUSTER",
+    "CROSS",    "ELSE",       "END",     "EXCEPT",    "FROM",        "FULL",   "GROUP",
+    "DISTINCT", "DISTRIBUTE", "HAVING",  "IN",        "INNER",       "INSERT", "INTO",
+    "IS",       "INTERSECT",  "JOIN",    "LEFT",      "LIKE",        "LIMIT",  "MINUS",
+    "NOT",      "LATERAL",    "NATURAL", "ON",        "OR",          "ORDER",  "OUTER",
+    "QUALIFY",  "RIGHT",      "SELECT",  "SET",       "TABLESAMPLE", "THEN",   "UNION",
+    "USING",    "VALUES",     "WHEN",    "PARTITION", "WHERE",       "WINDOW", "WITH"};
+
+std::vector<ddl::Token> TokensOf(std::string_view text, absl::Status* status) {
+  absl::StatusOr<std::vector<ddl::Token>> tokens = ddl::Tokenize(text);
+  for (const std::string_view line : SplitText(text, '\n')) {
+    if (tokens.ok() || IsValidUtf8(line)) continue;
+    tokens = ddl::ErrorAt(ErrorReason::kInvalidRequest,
+                          text,
+                          line.data() - text.data(),
+                          "this line is not valid UTF-8; save the script as UTF-8");
+    break;
+  }
+  *status = tokens.status();
+  return tokens.ok() ? *std::move(tokens) : std::vector<ddl::Token>(1);
+}
+
+}  // namespace
+
+Parser::Parser(std::string_view text) : text_(text), tokens_(text, TokensOf(text, &status_)) {}
+
+void Parser::Nesting::Deepen() {
+  if (++parser_.depth_ <= kMaxDepth) return;
+  parser_.Fail(parser_.offset(),
+               "operators or subqueries are nested more than 250 deep; split the statement");
+}
+
+absl::Status Parser::Finish() {
+  Try(";");
+  if (!AtEnd()) Expected("the end of the statement");
+  return status_;
+}
+
+absl::Status Parser::ErrorAt(size_t offset, std::string_view message, ErrorReason reason) const {
+  return ddl::ErrorAt(reason, text_, offset, message);
+}
+
+void Parser::Fail(size_t offset, std::string_view message, ErrorReason reason) {
+  if (status_.ok()) Check(ErrorAt(offset, message, reason));
+}
+
+void Parser::Check(const absl::Status& status) {
+  if (status.ok()) return;
+  status_.Update(status);
+  while (!AtEnd()) tokens_.Take();
+}
+
+size_t Parser::Match(std::string_view phrase, size_t ahead) const {
+  const ddl::Token& first = tokens_.Peek(ahead);
+  if (!absl::ascii_isalpha(phrase[0])) {
+    const bool matches =
+        first.kind == ddl::TokenKind::kSymbol && text_.substr(first.offset).starts_with(phrase);
+    return matches ? phrase.size() : 0;
+  }
+  const size_t space = phrase.find(' ');
+  if (!first.IsWord(phrase.substr(0, space))) return 0;
+  if (space == std::string_view::npos) return 1;
+  const size_t rest = Match(phrase.substr(space + 1), ahead + 1);
+  return rest > 0 ? rest + 1 : 0;
+}
+
+bool Parser::Try(std::string_view phrase) {
+  const size_t count = Match(phrase, 0);
+  for (size_t i = 0; i < count; ++i) tokens_.Take();
+  return count > 0;
+}
+
+std::string_view Parser::TryOneOf(std::initializer_list<std::string_view> phrases) {
+  for (const std::string_view phrase : phrases) {
+    if (Try(phrase)) return phrase;
+  }
+  return {};
+}
+
+void Parser::Expect(std::string_view phrase) {
+  if (Try(phrase)) return;
+  Expected(absl::ascii_isalpha(phrase[0]) ? std::string(phrase) : "'" + std::string(phrase) + "'");
+}
+
+bool Parser::AtIdentifier() const {
+  const ddl::Token& token = tokens_.Peek();
+  if (token.kind == ddl::TokenKind::kQuotedName) return true;
+  return token.kind == ddl::TokenKind::kWord && !At("SORT BY") &&
+         std::ranges::none_of(kReservedWords,
+                              [&](std::string_view word) { return token.IsWord(word); });
+}
+
+std::string Parser::TakeAlias() {
+  return Try("AS") || AtIdentifier() ? TakeIdentifier("an alias") : "";
+}
+
+int64_t Parser::TakeInteger(std::string_view what) {
+  const ddl::Token& token = tokens_.Peek();
+  const std::optional<int64_t> value = ParseInt64(token.text);
+  if (token.kind != ddl::TokenKind::kNumber || !value) {
+    Expected(what);
+    return 0;
+  }
+  tokens_.Take();
+  return *value;
+}
+
+Name Parser::TakeName() {
+  Name name{.offset = offset()};
+  if (!AtIdentifier()) Expected("a table name");
+  name.table = TakeIdentifier("a table name");
+  if (Try(".")) name.database = std::exchange(name.table, TakeIdentifier("a table name"));
+  return name;
+}
+
+std::vector<std::string> Parser::TakeIdentifiers() {
+  std::vector<std::string> names;
+  for (Expression& column : TakeColumnNames()) names.push_back(std::move(column.text));
+  return names;
+}
+
+std::vector<Expression> Parser::TakeColumnNames() {
+  std::vector<Expression> names;
+  Expect("(");
+  do {
+    names.push_back({Expression::Kind::kName, offset(), TakeIdentifier("a column name")});
+  } while (Try(","));
+  Expect(")");
+  return names;
+}
+
+std::vector<PartitionTerm> Parser::TakePartition() {
+  std::vector<PartitionTerm> terms;
+  if (!Try("PARTITION")) return terms;
+  Expect("(");
+  do {
+    PartitionTerm& term = terms.emplace_back();
+    term.column = {Expression::Kind::kName, offset(), TakeIdentifier("a partition column")};
+    term.comparison = TryOneOf({"=", "<=", "<>", "!=", ">=", "<", ">"});
+    if (!term.comparison.empty()) term.value = TakeExpression();
+  } while (Try(","));
+  Expect(")");
+  return terms;
+}
+
+std::vector<PartitionTerm> Parser::TakePartitionFilter() {
+  std::vector<PartitionTerm> terms = TakePartition();
+  for (const PartitionTerm& term : terms) {
+    if (term.comparison.empty())
+      Fail(term.column.offset, "`" + term.column.text + "` needs a value");
+  }
+  return terms;
+}
+
+std::vector<Column> Parser::TakeColumnList() {
+  std::optional<size_t> enforced;  // in the current element of the list
+  for (size_t ahead = 1, depth = 1; depth > 0 && tokens_.Peek(ahead).kind != ddl::TokenKind::kEnd;
+       ++ahead) {
+    const bool is_name = At(",", ahead - 1) || At("(", ahead - 1) || At(":", ahead + 1);
+    if (At("NOT NULL", ahead) || (At("CHECK", ahead) && At("(", ahead + 1)) ||
+        (At("DEFAULT", ahead) && !is_name)) {
+      enforced = tokens_.Peek(ahead).offset;
+    }
+    if (At("DISABLE", ahead) || At("NOT ENFORCED", ahead)) enforced.reset();
+    if (At("(", ahead)) ++depth;
+    if (At(")", ahead)) --depth;
+    if (enforced && (depth == 0 || (depth == 1 && At(",", ahead)))) {
+      Fail(
+          *enforced,
+          "Skep does not enforce NOT NULL, DEFAULT or CHECK; remove the constraint, or add DISABLE",
+          ErrorReason::kNotSupported);
+    }
+  }
+  return Check(ddl::TakeColumnList(tokens_));
+}
+
+}  // namespace skep::sql

@@ -1,0 +1,143 @@
+#pragma once
+
+#include <initializer_list>
+#include <span>
+#include <string>
+#include <string_view>
+#include <variant>
+#include <vector>
+
+#include <absl/status/status.h>
+#include <absl/status/statusor.h>
+
+#include "client/ddl/token_stream.h"
+#include "client/sql/syntax/ast.h"
+
+namespace skep::sql {
+
+// A statement that the query engine runs. Several inserts are one multi-table insert.
+using DataStatement = std::variant<Query, std::vector<Insert>, Change>;
+
+// Recursive descent over one statement. The first error is kept and moves the cursor to the end, so
+// callers go on with empty results and check Finish once. Thread-compatible.
+class Parser {
+ public:
+  // `text` must outlive the parser.
+  explicit Parser(std::string_view text);
+
+  // Returns the first error, or one for tokens that are left.
+  absl::Status Finish();
+  absl::Status ErrorAt(size_t offset,
+                       std::string_view message,
+                       ErrorReason reason = ErrorReason::kInvalidRequest) const;
+  void Fail(size_t offset,
+            std::string_view message,
+            ErrorReason reason = ErrorReason::kInvalidRequest);
+  void Expected(std::string_view what) { Check(tokens_.Expected(what)); }
+  // For the functions of client/ddl, whose results go through Check.
+  ddl::TokenStream& tokens() { return tokens_; }
+  void Check(const absl::Status& status);
+  template <class T>
+  T Check(absl::StatusOr<T> result) {
+    Check(result.status());
+    return result.ok() ? *std::move(result) : T();
+  }
+
+  std::string_view text() const { return text_; }
+  size_t offset() const { return tokens_.Peek().offset; }
+  bool AtEnd() const { return tokens_.Peek().kind == ddl::TokenKind::kEnd; }
+  bool AtString() const { return tokens_.Peek().kind == ddl::TokenKind::kString; }
+  // `phrase` is keywords in upper case, separated by spaces, or one operator such as "<=".
+  bool At(std::string_view phrase, size_t ahead = 0) const { return Match(phrase, ahead) > 0; }
+  bool Try(std::string_view phrase);
+  // Returns the first of `phrases` that comes next, or an empty string.
+  std::string_view TryOneOf(std::initializer_list<std::string_view> phrases);
+  void Expect(std::string_view phrase);
+
+  std::string TakeIdentifier(std::string_view what) { return Check(tokens_.ExpectName(what)); }
+  std::string TakeString(std::string_view what) { return Check(tokens_.ExpectString(what)); }
+  int64_t TakeInteger(std::string_view what);
+  Name TakeName();
+  std::vector<std::string> TakeIdentifiers();  // in parentheses
+  // Returns nothing unless a PARTITION clause comes next.
+  std::vector<PartitionTerm> TakePartition();
+  // The same, without dynamic columns.
+  std::vector<PartitionTerm> TakePartitionFilter();
+  // In parentheses. Refuses the constraints that Hive enforces.
+  std::vector<Column> TakeColumnList();
+
+  Expression TakeExpression();
+  Query TakeQuery();
+  bool AtDataStatement() const;
+  DataStatement TakeDataStatement();
+
+ private:
+  class Nesting;
+
+  // Returns the number of tokens that make up `phrase`, or 0.
+  size_t Match(std::string_view phrase, size_t ahead) const;
+  bool AtIdentifier() const;
+  bool AtQuery() const;
+  std::string TakeAlias();
+
+  // expression_parser.cc
+  std::vector<Expression> TakeExpressions();
+  std::vector<Expression> TakeArguments();  // in parentheses
+  Expression TakeLogical(std::string_view word);
+  Expression TakeNegation();
+  Expression TakePredicate();
+  bool TakePredicateSuffix(Expression* left);
+  bool TakeIsTest(Expression* left);
+  Expression TakeBinary(size_t level);
+  Expression TakeUnary();
+  Expression TakePrimary();
+  Expression TakeParenthesized();
+  Expression TakeNumber();
+  Expression TakeTypedLiteral(TypeKind kind);
+  Expression TakeInterval();
+  Expression TakeCase();
+  Expression TakeNameOrCall();
+  Window TakeWindow();
+  std::string TakeFrameBound();
+  std::vector<OrderKey> TakeOrderKeys();
+
+  // query_parser.cc
+  std::vector<Source> TakeWith();
+  Query TakeSetOperations();
+  Query TakeQueryTerm();
+  Query TakeSelect(const Source* leading_from);
+  void TakeGroupBy(Query* query);
+  void TakeOrderAndLimit(Query* query);
+  Source TakeFrom();
+  std::optional<JoinKind> TakeJoinKind();
+  Source TakeSource();
+  Source TakeLateralView(Source input);
+
+  // write_parser.cc
+  std::vector<Expression> TakeColumnNames();
+  Insert TakeInsert(const Source* leading_from);
+  Source TakeTarget();
+  Change TakeChange();
+  Action TakeAssignments(const Source& target);
+  Action TakeWhenClause(const Source& target);
+
+  const std::string_view text_;
+  absl::Status status_;
+  ddl::TokenStream tokens_;
+  int depth_ = 0;
+};
+
+// Limits the depth of the syntax tree, so that walking it cannot overflow the stack.
+class Parser::Nesting {
+ public:
+  explicit Nesting(Parser& parser) : parser_(parser), outer_depth_(parser.depth_) { Deepen(); }
+  ~Nesting() { parser_.depth_ = outer_depth_; }
+  // For each further operand of a left-associative operator.
+  void Deepen();
+
+ private:
+  Parser& parser_;
+  const int outer_depth_;
+};
+
+}  // namespace skep::sql

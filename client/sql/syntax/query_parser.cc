@@ -1,0 +1,250 @@
+// The queries of Parser.
+
+#include <utility>
+
+#include "client/sql/syntax/parser.h"
+
+namespace skep::sql {
+namespace {
+
+constexpr size_t kMaxCubeKeys = 12;
+
+std::vector<std::vector<Expression>> RollupSets(const std::vector<Expression>& keys) {
+  std::vector<std::vector<Expression>> sets(1);
+  for (auto end = keys.end(); end != keys.begin(); --end) sets.emplace_back(keys.begin(), end);
+  return sets;
+}
+
+std::vector<std::vector<Expression>> CubeSets(const std::vector<Expression>& keys) {
+  std::vector<std::vector<Expression>> sets(1);
+  for (const Expression& key : keys) {
+    for (size_t i = 0, count = sets.size(); i < count; ++i) {
+      sets.push_back(sets[i]);
+      sets.back().push_back(key);
+    }
+  }
+  return sets;
+}
+
+Query SelectAllFrom(Query inner) {
+  Query outer{.offset = inner.offset};
+  outer.items.push_back({{Expression::Kind::kStar, inner.offset}});
+  outer.from = {.kind = Source::Kind::kSubquery,
+                .query = std::make_shared<Query>(std::move(inner))};
+  return outer;
+}
+
+}  // namespace
+
+bool Parser::AtQuery() const {
+  size_t ahead = 0;
+  while (At("(", ahead)) ++ahead;
+  return At("SELECT", ahead) || At("WITH", ahead) || At("VALUES", ahead) || At("FROM", ahead);
+}
+
+Query Parser::TakeQuery() {
+  const Nesting nesting(*this);
+  std::vector<Source> with = TakeWith();
+  const bool starts_with_parenthesis = At("(");
+  Query query = TakeSetOperations();
+  // The clauses of a query in parentheses apply before those that follow it.
+  if (starts_with_parenthesis && (query.limit || !query.order_by.empty() || !query.with.empty())) {
+    query = SelectAllFrom(std::move(query));
+  }
+  query.with = std::move(with);
+  TakeOrderAndLimit(&query);
+  return query;
+}
+
+std::vector<Source> Parser::TakeWith() {
+  std::vector<Source> definitions;
+  if (!Try("WITH")) return definitions;
+  do {
+    Source& definition = definitions.emplace_back(Source{Source::Kind::kSubquery});
+    definition.name.offset = offset();
+    definition.alias = TakeIdentifier("a name for the subquery");
+    if (At("(")) definition.columns = TakeIdentifiers();
+    Expect("AS");
+    Expect("(");
+    definition.query = std::make_shared<Query>(TakeQuery());
+    Expect(")");
+  } while (Try(","));
+  return definitions;
+}
+
+// In Hive, INTERSECT binds no tighter than UNION.
+Query Parser::TakeSetOperations() {
+  Nesting nesting(*this);
+  Query left = TakeQueryTerm();
+  for (std::string previous; true;) {
+    const size_t start = offset();
+    std::string name(TryOneOf({"UNION", "INTERSECT", "EXCEPT", "MINUS"}));
+    if (name.empty()) return left;
+    if (name == "MINUS") name = "EXCEPT";
+    if (TryOneOf({"ALL", "DISTINCT"}) == "ALL") name += " ALL";
+    if (name != std::exchange(previous, name)) {
+      nesting.Deepen();
+      Query operation{.kind = Query::Kind::kSetOperation, .offset = start, .set_operator = name};
+      operation.inputs.push_back(std::move(left));
+      left = std::move(operation);
+    }
+    left.inputs.push_back(TakeQueryTerm());
+  }
+}
+
+Query Parser::TakeQueryTerm() {
+  if (Try("(")) {
+    Query query = TakeQuery();
+    Expect(")");
+    return query;
+  }
+  if (Try("FROM")) {
+    const Source from = TakeFrom();
+    return TakeSelect(&from);
+  }
+  Query values{.kind = Query::Kind::kValues, .offset = offset()};
+  if (!Try("VALUES")) return TakeSelect(nullptr);
+  do {
+    if (At(")", 1)) Fail(offset(), "a row of VALUES needs at least one value");
+    values.rows.push_back(TakeArguments());
+  } while (Try(","));
+  return values;
+}
+
+Query Parser::TakeSelect(const Source* leading_from) {
+  Query query{.offset = offset()};
+  Expect("SELECT");
+  query.distinct = TryOneOf({"DISTINCT", "ALL"}) == "DISTINCT";
+  do {
+    query.items.push_back({TakeExpression(), TakeAlias()});
+  } while (Try(","));
+  if (leading_from != nullptr) {
+    query.from = *leading_from;
+  } else if (Try("FROM")) {
+    query.from = TakeFrom();
+  }
+  if (Try("WHERE")) query.where = TakeExpression();
+  if (Try("GROUP BY")) TakeGroupBy(&query);
+  if (Try("HAVING")) query.having = TakeExpression();
+  for (bool more = Try("WINDOW"); more; more = Try(",")) {
+    const std::string name = TakeIdentifier("a window");
+    Expect("AS");
+    query.windows.emplace_back(TakeWindow()).name = name;
+  }
+  if (Try("QUALIFY")) query.qualify = TakeExpression();
+  return query;
+}
+
+void Parser::TakeGroupBy(Query* query) {
+  const size_t start = offset();
+  std::string_view kind = At("(", 1) ? TryOneOf({"ROLLUP", "CUBE"}) : "";
+  if (!kind.empty()) {
+    query->group_by = TakeArguments();
+  } else if (!At("GROUPING SETS")) {
+    query->group_by = TakeExpressions();
+    kind = TryOneOf({"WITH ROLLUP", "WITH CUBE"});
+  }
+  if (kind.ends_with("ROLLUP")) {
+    query->grouping_sets = RollupSets(query->group_by);
+  } else if (kind.ends_with("CUBE") && query->group_by.size() > kMaxCubeKeys) {
+    Fail(start, "CUBE takes at most 12 keys; list the GROUPING SETS that you need");
+  } else if (kind.ends_with("CUBE")) {
+    query->grouping_sets = CubeSets(query->group_by);
+  } else if (Try("GROUPING SETS")) {
+    Expect("(");
+    do {
+      query->grouping_sets.push_back(At("(") ? TakeArguments() : std::vector{TakeExpression()});
+    } while (Try(","));
+    Expect(")");
+  }
+}
+
+// With one reducer, DISTRIBUTE BY has no effect and SORT BY is ORDER BY.
+void Parser::TakeOrderAndLimit(Query* query) {
+  if (Try("DISTRIBUTE BY")) TakeExpressions();
+  if (!TryOneOf({"ORDER BY", "SORT BY", "CLUSTER BY"}).empty()) query->order_by = TakeOrderKeys();
+  if (!Try("LIMIT")) return;
+  query->limit = TakeInteger("a number of rows");
+  if (Try(",")) {
+    query->skip = *std::exchange(query->limit, TakeInteger("a number of rows"));
+  } else if (Try("OFFSET")) {
+    query->skip = TakeInteger("a number of rows");
+  }
+}
+
+Source Parser::TakeFrom() {
+  Nesting nesting(*this);
+  Source left = TakeSource();
+  for (; true; nesting.Deepen()) {
+    if (At("LATERAL VIEW")) {
+      left = TakeLateralView(std::move(left));
+      continue;
+    }
+    Source join{.kind = Source::Kind::kJoin, .name = {.offset = offset()}};
+    const std::optional<JoinKind> kind = TakeJoinKind();
+    if (!kind) return left;
+    join.join = *kind;
+    join.inputs.push_back(std::move(left));
+    join.inputs.push_back(TakeSource());
+    if (Try("ON")) {
+      join.expression = TakeExpression();
+    } else if (Try("USING")) {
+      join.columns = TakeIdentifiers();
+    }
+    left = std::move(join);
+  }
+}
+
+std::optional<JoinKind> Parser::TakeJoinKind() {
+  constexpr std::pair<std::string_view, JoinKind> kJoins[] = {
+      {",", JoinKind::kInner},
+      {"JOIN", JoinKind::kInner},
+      {"INNER JOIN", JoinKind::kInner},
+      {"CROSS JOIN", JoinKind::kInner},
+      {"LEFT JOIN", JoinKind::kLeft},
+      {"LEFT OUTER JOIN", JoinKind::kLeft},
+      {"RIGHT JOIN", JoinKind::kRight},
+      {"RIGHT OUTER JOIN", JoinKind::kRight},
+      {"FULL JOIN", JoinKind::kFull},
+      {"FULL OUTER JOIN", JoinKind::kFull},
+      {"LEFT SEMI JOIN", JoinKind::kSemi},
+      {"LEFT ANTI JOIN", JoinKind::kAnti}};
+  for (const auto& [phrase, kind] : kJoins) {
+    if (Try(phrase)) return kind;
+  }
+  return std::nullopt;
+}
+
+Source Parser::TakeSource() {
+  Source source{.name = {.offset = offset()}};
+  if (!Try("(")) {
+    source.name = TakeName();
+  } else if (AtQuery()) {
+    source.kind = Source::Kind::kSubquery;
+    source.query = std::make_shared<Query>(TakeQuery());
+    Expect(")");
+  } else {
+    source = TakeFrom();
+    Expect(")");
+    return source;
+  }
+  source.alias = TakeAlias();
+  if (source.query != nullptr && At("(")) source.columns = TakeIdentifiers();
+  return source;
+}
+
+Source Parser::TakeLateralView(Source input) {
+  Source view{.kind = Source::Kind::kLateralView, .name = {.offset = offset()}};
+  view.inputs.push_back(std::move(input));
+  Expect("LATERAL VIEW");
+  if (Try("OUTER")) view.join = JoinKind::kLeft;
+  view.expression = TakeNameOrCall();
+  if (!AtIdentifier()) Expected("a name for the lateral view");
+  view.alias = TakeIdentifier("a name for the lateral view");
+  for (bool more = Try("AS"); more; more = Try(",")) {
+    view.columns.push_back(TakeIdentifier("a column name"));
+  }
+  return view;
+}
+
+}  // namespace skep::sql

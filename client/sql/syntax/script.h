@@ -1,0 +1,44 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include <absl/status/status.h>
+
+namespace skep::sql {
+
+// One statement of a script, without its semicolon.
+struct StatementText {
+  // Starts at the beginning of a line; an earlier statement on that line is replaced by spaces.
+  std::string text;
+  int64_t first_line = 1;
+
+  // Turns the line number of an error in `text` into that of the script.
+  absl::Status Relocate(const absl::Status& error) const;
+};
+
+// Splits a script into statements as its lines arrive. Thread-compatible.
+class ScriptSplitter {
+ public:
+  void AddLine(std::string_view line);
+  // Returns the next statement that a semicolon has ended. Empty statements are skipped.
+  std::optional<StatementText> Next();
+  // At the end of the script: returns the last statement if it has no semicolon.
+  std::optional<StatementText> Rest();
+  // Whether a statement has begun and not ended.
+  bool incomplete() const { return has_tokens_ || !closer_.empty(); }
+
+ private:
+  // Removes the text before `end`.
+  StatementText Cut(size_t end);
+
+  std::string buffer_;
+  int64_t first_line_ = 1;
+  size_t scanned_ = 0;
+  std::string_view closer_;  // what ends the current quote or comment
+  bool has_tokens_ = false;
+};
+
+}  // namespace skep::sql

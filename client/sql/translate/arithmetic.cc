@@ -1,0 +1,195 @@
+// Arithmetic operators and mathematical functions.
+
+#include <algorithm>
+#include <cmath>
+
+#include <fmt/format.h>
+
+#include "client/sql/translate/casts.h"
+#include "client/sql/translate/decimals.h"
+#include "client/sql/translate/functions.h"
+#include "storage/format/value_text.h"
+
+namespace skep::sql {
+namespace {
+
+using enum TypeKind;
+
+// Hive computes with a string as a double.
+Value AsNumber(const Site& site, const Value& value) {
+  if (IsNumeric(value.type)) return value;
+  if (value.untyped) return TypedNull({kTinyint});
+  if (format::IsCharacterType(value.type)) return Cast(site, value, kDouble);
+  site.Fail(IsTemporal(value.type)
+                ? "arithmetic on a " + value.type.ToString() +
+                      " needs an INTERVAL, or date_add or datediff"
+                : "expected a number, found a value of type " + value.type.ToString());
+  return TypedNull({kTinyint});
+}
+
+Value DecimalArithmetic(const Site& site, char operation, Value left, Value right) {
+  for (Value* operand : {&left, &right}) {
+    *operand = NarrowLiteral(*operand);
+    *operand = Cast(site, *operand, AsDecimal(operand->type));
+  }
+  const HiveType exact = UnlimitedResultType(operation, left.type, right.type);
+  if (operation == '/' || operation == '%' || exact.precision > kMaxPrecision) {
+    const HiveType result = LimitPrecision(exact);
+    return site.Call(fmt::format("decimal {}", operation),
+                     {left, right},
+                     result,
+                     DecimalOperator(operation, left.type, right.type, result));
+  }
+  // DuckDB does not widen a result beyond the 18 digits of a 64-bit integer by itself.
+  constexpr int32_t kDigitsOfInt64 = 18;
+  if (exact.precision > kDigitsOfInt64 && left.type.precision <= kDigitsOfInt64) {
+    left = Cast(site, left, DecimalType(kDigitsOfInt64 + 1, left.type.scale));
+  }
+  return Expand(fmt::format("{{0}} {} {{1}}", operation), {left, right}, exact);
+}
+
+Value Negate(const Call& call) {
+  const Value value = AsNumber(call.site, call[0]);
+  if (!value.literal) return Expand("-{0}", {value}, value.type);
+  return MakeLiteral(value.type, {-value.literal->integer, -value.literal->real});
+}
+
+Value IntegerOperator(const Call& call) {
+  for (size_t i = 0; i < call.size(); ++i) {
+    if (!IsInteger(call[i].type) && !call[i].untyped) return call.WrongType(i, "an integer");
+  }
+  std::vector<Value> operands;
+  for (const Value& operand : call.arguments) operands.push_back(AsNumber(call.site, operand));
+  operands = Unify(call.site, operands);
+  if (call.name == "div") {
+    return Expand(
+        "CASE WHEN {1} = 0 THEN error('division by zero') ELSE CAST({0} AS BIGINT) // {1} END",
+        operands,
+        {kBigint});
+  }
+  const std::string pattern = call.name == "~"   ? "~{0}"
+                              : call.name == "^" ? "xor({0}, {1})"
+                                                 : "{0} " + call.name + " {1}";
+  return Expand(pattern, operands, operands[0].type);
+}
+
+Value Shift(const Call& call) {
+  if (!IsInteger(call[0].type)) return call.WrongType(0, "an integer");
+  const bool wide = call[0].type.kind == kBigint;
+  const bool left = call.name == "shiftleft";
+  const HiveType type{wide ? kBigint : kInt};
+  const auto kernel = [=](std::span<const Scalar> arguments, Scalar* result) {
+    const auto bits = static_cast<int>(arguments[1].integer & (wide ? 63 : 31));
+    const Int128 shifted = left ? arguments[0].integer << bits : arguments[0].integer >> bits;
+    result->integer = wide ? static_cast<int64_t>(shifted) : static_cast<int32_t>(shifted);
+    return Computed::kValue;
+  };
+  return call.site.Call(call.name, {call[0], call.As(1, kInt)}, type, kernel);
+}
+
+Value Round(const Call& call) {
+  const Value value = AsNumber(call.site, call[0]);
+  const Int128 asked = call.size() > 1 ? call.Constant(1, kInt).integer : 0;
+  const auto digits = static_cast<int32_t>(std::clamp<Int128>(asked, -400, 400));
+  if (IsInteger(value.type) && digits >= 0) return value;
+  HiveType type = value.type;
+  if (IsExact(type)) {
+    const HiveType from = AsDecimal(type);
+    const int32_t whole = from.precision - from.scale + (digits < from.scale ? 1 : 0);
+    const int32_t scale = std::clamp(digits, 0, kMaxPrecision);
+    type = DecimalType(std::clamp(whole + scale, 1, kMaxPrecision), scale);
+  }
+  const Rounding rounding = call.name == "bround" ? Rounding::kHalfEven : Rounding::kHalfUp;
+  const Value rounded = call.site.Call(fmt::format("{} {}", call.name, digits),
+                                       {value},
+                                       type,
+                                       RoundKernel(value.type, digits, rounding, type));
+  return IsInteger(value.type) ? Cast(call.site, rounded, value.type) : rounded;
+}
+
+Value FloorOrCeiling(const Call& call) {
+  const Value value = AsNumber(call.site, call[0]);
+  if (IsInteger(value.type)) return Cast(call.site, value, kBigint);
+  const std::string pattern = call.name + "({0})";
+  if (IsFloating(value.type)) return Cast(call.site, Expand(pattern, {value}, {kDouble}), kBigint);
+  const int32_t digits = std::min(value.type.precision - value.type.scale + 1, kMaxPrecision);
+  return Expand(pattern, {value}, DecimalType(digits, 0));
+}
+
+Value Absolute(const Call& call) {
+  const Value value = AsNumber(call.site, call[0]);
+  const HiveType type = IsFloating(value.type)   ? HiveType{kDouble}
+                        : value.type.kind < kInt ? HiveType{kInt}
+                                                 : value.type;
+  return Expand("abs({0})", {Cast(call.site, value, type)}, type);
+}
+
+Value Sign(const Call& call) {
+  const Value value = AsNumber(call.site, call[0]);
+  return Expand("sign({0})", {value}, {value.type.kind == kDecimal ? kInt : kDouble});
+}
+
+Value PositiveModulo(const Call& call) {
+  const Value remainder = Arithmetic(call.site, '%', call[0], call[1]);
+  const Value shifted = Arithmetic(call.site, '+', remainder, call[1]);
+  return Cast(call.site, Arithmetic(call.site, '%', shifted, call[1]), remainder.type);
+}
+
+Value Logarithm(const Call& call) {
+  if (call.size() == 1)
+    return Expand("CASE WHEN {0} > 0 THEN ln({0}) END", {call.As(0, kDouble)}, {kDouble});
+  return Expand("CASE WHEN {0} > 1 AND {1} > 0 THEN ln({1}) / ln({0}) END",
+                {call.As(0, kDouble), call.As(1, kDouble)},
+                {kDouble});
+}
+
+}  // namespace
+
+Value Arithmetic(const Site& site, char operation, const Value& left, const Value& right) {
+  const Value a = AsNumber(site, left);
+  const Value b = AsNumber(site, right);
+  const HiveType common = *CommonType(a.type, b.type);
+  if (common.kind == kDecimal) return DecimalArithmetic(site, operation, a, b);
+  const HiveType type = operation == '/' ? HiveType{kDouble} : common;
+  const bool divides = operation == '/' || operation == '%';
+  return Expand(fmt::format("{{0}} {} {}", operation, divides ? "nullif({1}, 0)" : "{1}"),
+                {Cast(site, a, type), Cast(site, b, type)},
+                type);
+}
+
+void AddArithmetic(FunctionTable& table) {
+  const auto binary = [](const Call& call) {
+    return Arithmetic(call.site, call.name == "mod" ? '%' : call.name[0], call[0], call[1]);
+  };
+  table.Add("+ - * / % mod", {2, 2, binary});
+  table.Add("div & | ^", {2, 2, IntegerOperator});
+  table.Add("~", {1, 1, IntegerOperator});
+  table.Add("shiftleft shiftright", {2, 2, Shift});
+  table.Add("negative", {1, 1, Negate});
+  table.Add("positive", {1, 1, [](const Call& call) { return AsNumber(call.site, call[0]); }});
+  table.Add("round bround", {1, 2, Round});
+  table.Add("floor ceil ceiling", {1, 1, FloorOrCeiling});
+  table.Add("abs", {1, 1, Absolute});
+  table.Add("sign", {1, 1, Sign});
+  table.Add("pmod", {2, 2, PositiveModulo});
+  table.Add("log", {1, 2, Logarithm});
+  const HiveType real{kDouble};
+  for (const std::string name :
+       {"exp", "cbrt", "sin", "cos", "tan", "atan", "degrees", "radians"}) {
+    table.Add(name, {kDouble}, real, name + "({0})");
+  }
+  for (const std::string name : {"ln", "log2", "log10"}) {
+    table.Add(name, {kDouble}, real, "CASE WHEN {0} > 0 THEN " + name + "({0}) END");
+  }
+  for (const std::string name : {"asin", "acos"}) {
+    table.Add(name, {kDouble}, real, "CASE WHEN abs({0}) <= 1 THEN " + name + "({0}) END");
+  }
+  table.Add("sqrt", {kDouble}, real, "CASE WHEN {0} >= 0 THEN sqrt({0}) END");
+  table.Add("pow power", {kDouble, kDouble}, real, "pow({0}, {1})");
+  table.Add("pi", {}, real, "pi()");
+  table.Add("e", {}, real, "exp(1)");
+  const auto random = [real](const Call&) { return Value{"random()", real}; };
+  table.Add("rand", {0, 0, random, FunctionKind::kVolatile});
+}
+
+}  // namespace skep::sql

@@ -1,0 +1,254 @@
+#include "client/sql/translate/casts.h"
+
+#include <algorithm>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "client/sql/syntax/literals.h"
+#include "client/sql/translate/conversions.h"
+#include "client/sql/translate/decimals.h"
+#include "storage/base/text.h"
+#include "storage/format/value_text.h"
+
+namespace skep::sql {
+namespace {
+
+using format::IsCharacterType;
+
+// Whether every value keeps its meaning and its order.
+bool IsLossless(const HiveType& from, const HiveType& to) {
+  if (IsCharacterType(from) && IsCharacterType(to)) {
+    const bool long_enough = from.length > 0 && from.length <= to.length;
+    return to.kind == TypeKind::kString ||
+           (long_enough && (to.kind == TypeKind::kVarchar || from.kind == TypeKind::kChar));
+  }
+  if (IsInteger(to)) return IsInteger(from) && from.kind <= to.kind;
+  if (!IsExact(from) || to.kind != TypeKind::kDecimal) return false;
+  const HiveType decimal = AsDecimal(from);
+  return decimal.scale <= to.scale && decimal.precision - decimal.scale <= to.precision - to.scale;
+}
+
+// Whether DuckDB's own cast, which is faster than a kernel, gives Hive's result.
+bool IsNative(const HiveType& from, const HiveType& to) {
+  constexpr int32_t kDigitsOfDouble = 15;
+  const bool short_decimal = from.kind == TypeKind::kDecimal && from.precision <= kDigitsOfDouble;
+  return IsLossless(from, to) || (IsInteger(from) && IsFloating(to)) ||
+         (to.kind == TypeKind::kDouble && (short_decimal || from.kind == TypeKind::kFloat));
+}
+
+Kernel AssignKernel(const HiveType& from, const HiveType& to, const std::string& column) {
+  return [=](std::span<const Scalar> arguments, Scalar* result) {
+    const Computed outcome = Overflows(arguments[0], from, to)
+                                 ? Computed::kNull
+                                 : Convert(arguments[0], from, to, result);
+    if (outcome == Computed::kValue) return outcome;
+    if (outcome == Computed::kNull) {
+      result->text = fmt::format("{} does not fit {}; CAST it to store what Hive would",
+                                 format::QuotedValue(ScalarText(arguments[0], from)),
+                                 to.ToString());
+    }
+    result->text = "column `" + column + "`: " + result->text;
+    return Computed::kError;
+  };
+}
+
+// `column` is empty for CAST.
+Value ConvertValue(const Site& site,
+                   const Value& value,
+                   const HiveType& to,
+                   const std::string& column);
+
+Value ConvertNested(const Site& site,
+                    const Value& value,
+                    const HiveType& to,
+                    const std::string& column) {
+  const auto convert_each = [&](const std::string& list, size_t child) {
+    const Value element =
+        ConvertValue(site, {"e", value.type.children[child]}, to.children[child], column);
+    return fmt::format("list_transform({}, lambda e: {})", list, element.sql);
+  };
+  if (to.kind == TypeKind::kList) return {convert_each(value.sql, 0), to};
+  if (to.kind == TypeKind::kMap) {
+    return {fmt::format("map({}, {})",
+                        convert_each("map_keys(" + value.sql + ")", 0),
+                        convert_each("map_values(" + value.sql + ")", 1)),
+            to};
+  }
+  std::vector<Value> fields;
+  for (size_t i = 0; i < to.children.size(); ++i) {
+    const std::string& name = value.type.field_names[i];
+    if (name != to.field_names[i] && name != fmt::format("col{}", i + 1)) {
+      return site.Fail(fmt::format(
+          "the fields of {} are not named as those of {}", value.type.ToString(), to.ToString()));
+    }
+    const Value field{fmt::format("struct_extract_at({}, {})", value.sql, i + 1),
+                      value.type.children[i]};
+    fields.push_back({IdentifierSql(to.field_names[i]) +
+                      " := " + ConvertValue(site, field, to.children[i], column).sql});
+  }
+  return {
+      fmt::format("CASE WHEN {} IS NOT NULL THEN struct_pack({}) END", value.sql, ListSql(fields)),
+      to};
+}
+
+Value ConvertValue(const Site& site,
+                   const Value& value,
+                   const HiveType& to,
+                   const std::string& column) {
+  const HiveType& from = value.type;
+  if (value.untyped) return TypedNull(to);
+  if (from == to) return value;
+  if (from.kind == to.kind && from.children.size() == to.children.size() &&
+      !format::IsPrimitive(to) && to.kind != TypeKind::kUnion) {
+    return ConvertNested(site, value, to, column);
+  }
+  if (!CanConvert(from, to)) {
+    return site.Fail(fmt::format("{}cannot convert {} to {}",
+                                 column.empty() ? "" : "column `" + column + "`: ",
+                                 from.ToString(),
+                                 to.ToString()));
+  }
+  if (!value.literal && IsNative(from, to)) {
+    return {.sql = fmt::format("CAST({} AS {})", value.sql, TypeSql(to)),
+            .type = to,
+            .constant = value.constant,
+            .origin = IsLossless(from, to) ? value.origin : std::nullopt};
+  }
+  if (!column.empty())
+    return site.Call("assign " + column, {value}, to, AssignKernel(from, to, column));
+  return site.Call("cast", {value}, to, [=](std::span<const Scalar> arguments, Scalar* result) {
+    return Convert(arguments[0], from, to, result);
+  });
+}
+
+HiveType CommonNumericType(const HiveType& a, const HiveType& b) {
+  if (a.kind == TypeKind::kDouble || b.kind == TypeKind::kDouble) return {TypeKind::kDouble};
+  if (IsFloating(a) || IsFloating(b)) return {TypeKind::kFloat};
+  if (IsInteger(a) && IsInteger(b)) return a.kind > b.kind ? a : b;
+  const HiveType x = AsDecimal(a);
+  const HiveType y = AsDecimal(b);
+  const int32_t whole = std::max(x.precision - x.scale, y.precision - y.scale);
+  const int32_t scale = std::min(std::max(x.scale, y.scale), kMaxPrecision - whole);
+  return DecimalType(whole + scale, scale);
+}
+
+// A string that is compared with a value of another type is converted to that type.
+Value AdaptString(const Site& site, const Value& text, const HiveType& other) {
+  if (!IsCharacterType(text.type) || text.untyped) return text;
+  if (other.kind == TypeKind::kChar && text.literal) {
+    return Cast(
+        site,
+        text,
+        {TypeKind::kChar, std::max(other.length, static_cast<int32_t>(text.literal->text.size()))});
+  }
+  if (IsTemporal(other)) return Cast(site, text, other);
+  if (!IsNumeric(other)) return text;
+  if (text.literal && text.literal->text.find_first_not_of("-.0123456789") == std::string::npos) {
+    if (const auto number = ParseNumberLiteral(text.literal->text, 0))
+      return Cast(site, text, number->type);
+  }
+  if (other.kind == TypeKind::kBigint || other.kind == TypeKind::kDecimal) {
+    return site.Fail("comparing a string with " + other.ToString() +
+                     " would lose digits; CAST one side to the type of the other");
+  }
+  return Cast(site, text, TypeKind::kDouble);
+}
+
+}  // namespace
+
+Value Cast(const Site& site, const Value& value, const HiveType& to) {
+  return ConvertValue(site, value, to, "");
+}
+
+Value Assign(const Site& site, const Value& value, const Column& column) {
+  Value converted = ConvertValue(site, value, column.type, column.name);
+  if (value.literal) site.Evaluate(converted);  // reports a bad literal at its position
+  return converted;
+}
+
+HiveType AsDecimal(const HiveType& type) {
+  switch (type.kind) {
+    case TypeKind::kTinyint:
+      return DecimalType(3, 0);
+    case TypeKind::kSmallint:
+      return DecimalType(5, 0);
+    case TypeKind::kInt:
+      return DecimalType(10, 0);
+    case TypeKind::kBigint:
+      return DecimalType(19, 0);
+    default:
+      return type;
+  }
+}
+
+std::optional<HiveType> CommonType(const HiveType& a, const HiveType& b) {
+  if (a == b) return a;
+  if (IsNumeric(a) && IsNumeric(b)) return CommonNumericType(a, b);
+  if (IsTemporal(a) && IsTemporal(b)) return a.kind > b.kind ? a : b;
+  if (a.kind == b.kind && a.length > 0) return a.length > b.length ? a : b;
+  const auto has_text_form = [](const HiveType& type) {
+    return IsCharacterType(type) || IsNumeric(type) || IsTemporal(type);
+  };
+  if ((IsCharacterType(a) && has_text_form(b)) || (IsCharacterType(b) && has_text_form(a))) {
+    return HiveType{TypeKind::kString};
+  }
+  if (a.kind != b.kind || a.field_names != b.field_names || a.kind == TypeKind::kUnion)
+    return std::nullopt;
+  HiveType common = a;
+  for (size_t i = 0; i < a.children.size(); ++i) {
+    const std::optional<HiveType> child = CommonType(a.children[i], b.children[i]);
+    if (!child) return std::nullopt;
+    common.children[i] = *child;
+  }
+  return common;
+}
+
+std::vector<Value> Unify(const Site& site, std::vector<Value> values) {
+  std::optional<HiveType> common;
+  for (const Value& value : values) {
+    if (value.untyped) continue;
+    const std::optional<HiveType> next = CommonType(common.value_or(value.type), value.type);
+    if (!next) {
+      site.Fail(fmt::format("{} and {} have no common type; CAST one of them",
+                            common->ToString(),
+                            value.type.ToString()));
+      return values;
+    }
+    common = next;
+  }
+  if (!common) return values;
+  for (Value& value : values) value = Cast(site, value, *common);
+  return values;
+}
+
+std::vector<Value> UnifyForComparison(const Site& site, std::vector<Value> values) {
+  auto other =
+      std::ranges::find_if(values, [](const Value& v) { return !IsCharacterType(v.type); });
+  if (other == values.end()) other = std::ranges::find(values, false, &Value::constant);
+  if (other != values.end()) {
+    const HiveType type = other->type;
+    for (Value& value : values) value = AdaptString(site, value, type);
+  }
+  // An integer literal must not push digits after the point out of the common decimal type.
+  const bool decimal = std::ranges::any_of(values, [](const Value& v) { return v.type.scale > 0; });
+  for (Value& value : values) {
+    if (decimal) value = NarrowLiteral(value);
+  }
+  return Unify(site, std::move(values));
+}
+
+Value NarrowLiteral(const Value& value) {
+  if (!value.literal || !IsInteger(value.type)) return value;
+  const Int128 integer = value.literal->integer;
+  const auto digits = static_cast<int32_t>(DecimalText(integer < 0 ? -integer : integer, 0).size());
+  return MakeLiteral(DecimalType(digits, 0), *value.literal);
+}
+
+Value AsCondition(const Site& site, const Value& value) {
+  if (value.untyped || value.type.kind == TypeKind::kBoolean)
+    return Cast(site, value, TypeKind::kBoolean);
+  return site.Fail("expected a condition, found a value of type " + value.type.ToString());
+}
+
+}  // namespace skep::sql

@@ -1,0 +1,23 @@
+#pragma once
+
+// Hive's CAST between primitive types, one value at a time.
+
+#include <string>
+
+#include "client/sql/engine/types.h"
+
+namespace skep::sql {
+
+bool CanConvert(const HiveType& from, const HiveType& to);
+
+// Needs CanConvert. A value that is none of `to` becomes NULL, and an integer wraps around. A time
+// of day that Hive would drop or misread is an error.
+Computed Convert(const Scalar& value, const HiveType& from, const HiveType& to, Scalar* result);
+
+// Whether converting a number to the integer type `to` would wrap around or saturate.
+bool Overflows(const Scalar& value, const HiveType& from, const HiveType& to);
+
+// CAST(value AS STRING).
+std::string ScalarText(const Scalar& value, const HiveType& type);
+
+}  // namespace skep::sql

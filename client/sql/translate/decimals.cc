@@ -1,0 +1,161 @@
+#include "client/sql/translate/decimals.h"
+
+#include <algorithm>
+#include <cmath>
+#include <cstdlib>
+
+#include <fmt/format.h>
+
+#include "storage/base/text.h"
+
+namespace skep::sql {
+namespace {
+
+using Wide = arrow::BasicDecimal256;
+constexpr int32_t kWidePrecision = 76;
+
+Int128 PowerOfTen(int32_t exponent) {
+  return FromDecimal128(arrow::BasicDecimal128::GetScaleMultiplier(exponent));
+}
+
+// Multiplies by 10^digits, unless the product would be too long.
+bool Shift(Wide* value, int32_t digits) {
+  if (digits == 0 || *value == 0) return true;
+  if (digits >= kWidePrecision || !value->FitsInPrecision(kWidePrecision - digits)) return false;
+  *value = value->IncreaseScaleBy(digits);
+  return true;
+}
+
+// Rounds half up. nullopt for a division by zero.
+std::optional<Wide> Divide(Wide dividend, Wide divisor, int32_t shift) {
+  if (divisor == 0 || !Shift(shift >= 0 ? &dividend : &divisor, std::abs(shift))) {
+    return std::nullopt;
+  }
+  Wide quotient;
+  Wide remainder;
+  dividend.Divide(divisor, &quotient, &remainder);
+  if (remainder.Abs() * 2 >= Wide::Abs(divisor)) quotient += dividend.Sign() * divisor.Sign();
+  return quotient;
+}
+
+std::optional<Wide> Compute(
+    char operation, Wide a, int32_t a_scale, Wide b, int32_t b_scale, int32_t scale) {
+  if (operation == '/') return Divide(a, b, scale - a_scale + b_scale);
+  if (operation == '*') return (a * b).ReduceScaleBy(a_scale + b_scale - scale);
+  const int32_t common = std::max(a_scale, b_scale);
+  a = a.IncreaseScaleBy(common - a_scale);
+  b = b.IncreaseScaleBy(common - b_scale);
+  if (operation != '%') return (operation == '+' ? a + b : a + -b).ReduceScaleBy(common - scale);
+  Wide quotient;
+  Wide remainder;
+  if (a.Divide(b, &quotient, &remainder) != arrow::DecimalStatus::kSuccess) return std::nullopt;
+  return remainder;
+}
+
+// Java rounds the shortest decimal that identifies the double, so 1.005 becomes 1.01.
+double RoundDouble(double value, int32_t digits, Rounding rounding) {
+  if (!std::isfinite(value)) return value;
+  std::string text = fmt::format("{}", value);
+  int32_t scale = 0;
+  if (const size_t e = text.find('e'); e != std::string::npos) {
+    scale = -std::stoi(text.substr(e + 1));
+    text.erase(e);
+  }
+  if (const size_t point = text.find('.'); point != std::string::npos) {
+    scale += static_cast<int32_t>(text.erase(point, 1).size() - point);
+  }
+  if (scale <= digits) return value;
+  const Int128 rounded = *Rescale(std::stoll(text), scale, digits, kMaxPrecision, rounding);
+  return ParseDouble(fmt::format("{}e{}", rounded, -digits)).value_or(value);
+}
+
+}  // namespace
+
+std::optional<Int128> Rescale(
+    Int128 value, int32_t from_scale, int32_t to_scale, int32_t precision, Rounding rounding) {
+  const int32_t shift = to_scale - from_scale;
+  if (value == 0 || shift < -kMaxPrecision) return 0;
+  Int128 magnitude = value < 0 ? -value : value;
+  if (shift >= 0) {
+    if (shift > precision || magnitude >= PowerOfTen(precision - shift)) return std::nullopt;
+    return value * PowerOfTen(shift);
+  }
+  const Int128 unit = PowerOfTen(-shift);
+  const Int128 beyond_half = magnitude % unit - unit / 2;
+  magnitude /= unit;
+  const bool tie_rounds_up = rounding == Rounding::kHalfUp || magnitude % 2 == 1;
+  if (rounding != Rounding::kDown && (beyond_half > 0 || (beyond_half == 0 && tie_rounds_up))) {
+    ++magnitude;
+  }
+  if (magnitude >= PowerOfTen(precision)) return std::nullopt;
+  return value < 0 ? -magnitude : magnitude;
+}
+
+std::string DecimalText(Int128 value, int32_t scale) {
+  if (scale == 0) return fmt::to_string(value);
+  const Int128 magnitude = value < 0 ? -value : value;
+  const Int128 unit = PowerOfTen(scale);
+  return fmt::format(
+      "{}{}.{:0{}}", value < 0 ? "-" : "", magnitude / unit, magnitude % unit, scale);
+}
+
+HiveType UnlimitedResultType(char operation, const HiveType& left, const HiveType& right) {
+  const int32_t left_whole = left.precision - left.scale;
+  const int32_t right_whole = right.precision - right.scale;
+  int32_t scale = std::max(left.scale, right.scale);
+  switch (operation) {
+    case '*':
+      return DecimalType(left.precision + right.precision + 1, left.scale + right.scale);
+    case '/':
+      scale = std::max(6, left.scale + right.precision + 1);
+      return DecimalType(left_whole + right.scale + scale, scale);
+    case '%':
+      return DecimalType(std::min(left_whole, right_whole) + scale, scale);
+    default:
+      return DecimalType(std::max(left_whole, right_whole) + scale + 1, scale);
+  }
+}
+
+HiveType LimitPrecision(const HiveType& type) {
+  if (type.precision <= kMaxPrecision) return type;
+  const int32_t whole = type.precision - type.scale;
+  return DecimalType(kMaxPrecision, std::max(kMaxPrecision - whole, std::min(type.scale, 6)));
+}
+
+Kernel DecimalOperator(char operation,
+                       const HiveType& left,
+                       const HiveType& right,
+                       const HiveType& result) {
+  return [=](std::span<const Scalar> arguments, Scalar* out) {
+    const std::optional<Wide> value = Compute(operation,
+                                              Wide(ToDecimal128(arguments[0].integer)),
+                                              left.scale,
+                                              Wide(ToDecimal128(arguments[1].integer)),
+                                              right.scale,
+                                              result.scale);
+    if (!value || !value->FitsInPrecision(result.precision)) return Computed::kNull;
+    const auto words = value->little_endian_array();
+    out->integer = FromDecimal128({static_cast<int64_t>(words[1]), words[0]});
+    return Computed::kValue;
+  };
+}
+
+Kernel RoundKernel(const HiveType& from,
+                   int32_t digits,
+                   Rounding rounding,
+                   const HiveType& result) {
+  return [=](std::span<const Scalar> arguments, Scalar* out) {
+    if (IsFloating(from)) {
+      out->real = RoundDouble(arguments[0].real, digits, rounding);
+      return Computed::kValue;
+    }
+    const int32_t scale = std::min(digits, from.scale);
+    std::optional<Int128> value =
+        Rescale(arguments[0].integer, from.scale, scale, kMaxPrecision, rounding);
+    if (value) value = Rescale(*value, scale, result.scale, result.precision, rounding);
+    out->integer = value.value_or(0);
+    return value ? Computed::kValue : Computed::kNull;
+  };
+}
+
+}  // namespace skep::sql

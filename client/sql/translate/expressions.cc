@@ -1,0 +1,297 @@
+// The expressions of Translator: names, calls, windows and subqueries.
+
+#include <algorithm>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "client/sql/translate/casts.h"
+#include "client/sql/translate/conversions.h"
+#include "client/sql/translate/functions.h"
+#include "client/sql/translate/translator.h"
+#include "storage/base/counted.h"
+#include "storage/base/text.h"
+#include "storage/format/literal.h"
+
+namespace skep::sql {
+namespace {
+
+// Whether the scan would judge rows as DuckDB does. The column may have been widened for the
+// comparison, so a value need not be one of its type.
+bool CanPushDown(const client::Condition& condition, const TableScan& scan) {
+  if (condition.comparison == client::Comparison::kIsNull && scan.null_extended) return false;
+  const auto column = std::ranges::find(scan.columns, condition.column, &Column::name);
+  if (column == scan.columns.end()) return false;
+  const HiveType& type = column->type;
+  return std::ranges::all_of(condition.values, [&](const std::string& value) {
+    return format::ParseLiteral(value, type) &&
+           !(type.kind == TypeKind::kChar && value.ends_with(' '));
+  });
+}
+
+Value TranslateLiteral(const Site& site, const Expression& literal) {
+  Scalar value;
+  if (Convert({.text = literal.text}, {TypeKind::kString}, literal.type, &value) !=
+      Computed::kValue) {
+    return site.Fail("'" + Printable(literal.text) + "' is not a valid " + literal.type.ToString());
+  }
+  return MakeLiteral(literal.type, std::move(value));
+}
+
+std::string ArityMessage(const std::string& name, const Function& function) {
+  const auto least = static_cast<int64_t>(function.min_arguments);
+  if (function.min_arguments == function.max_arguments)
+    return name + " takes " + Counted(least, "argument");
+  if (function.max_arguments == kAnyNumber)
+    return name + " takes at least " + Counted(least, "argument");
+  return fmt::format("{} takes {} to {} arguments", name, least, function.max_arguments);
+}
+
+// Returns what is wrong with the form of the call, or an empty string.
+std::string CheckCall(const Expression& call, const Function& function, size_t arguments) {
+  if (arguments < function.min_arguments || arguments > function.max_arguments) {
+    return ArityMessage(call.text, function);
+  }
+  if (call.distinct && function.kind != FunctionKind::kAggregate)
+    return call.text + " does not take DISTINCT";
+  if (!call.window && function.kind == FunctionKind::kWindow)
+    return call.text + " needs an OVER clause";
+  if (call.window && function.kind < FunctionKind::kAggregate)
+    return call.text + " is not a window function";
+  return "";
+}
+
+}  // namespace
+
+Value Translator::Translate(const Expression& expression, Scope& scope) {
+  if (!status_.ok()) return UntypedNull();
+  const int64_t variables = variables_;
+  const size_t ungrouped = scope.ungrouped.size();
+  Value value = TranslateNode(expression, scope);
+  value.constant = variables_ == variables;
+  if (scope.group_keys.contains(value.sql)) scope.ungrouped.resize(ungrouped);
+  // Some translations repeat an argument, so nested calls can grow exponentially.
+  constexpr size_t kMaxSqlBytes = 64 << 20;
+  if (value.sql.size() > kMaxSqlBytes) {
+    return At(expression.offset)
+        .Fail("the expression is too complex; compute parts of it in a subquery");
+  }
+  return value;
+}
+
+std::vector<Value> Translator::TranslateAll(const std::vector<Expression>& expressions,
+                                            Scope& scope) {
+  std::vector<Value> values;
+  values.reserve(expressions.size());
+  for (const Expression& expression : expressions) values.push_back(Translate(expression, scope));
+  return values;
+}
+
+Value Translator::TranslateNode(const Expression& expression, Scope& scope) {
+  const Site site = At(expression.offset);
+  switch (expression.kind) {
+    case Expression::Kind::kNull:
+      return UntypedNull();
+    case Expression::Kind::kLiteral:
+      return TranslateLiteral(site, expression);
+    case Expression::Kind::kName:
+      return TranslateName(expression, scope);
+    case Expression::Kind::kField:
+      return TranslateField(expression, scope);
+    case Expression::Kind::kStar:
+      return site.Fail("* is allowed only in a SELECT list and in count(*)");
+    case Expression::Kind::kCall:
+      return TranslateCall(expression, scope);
+    case Expression::Kind::kCast:
+      return Cast(site, Translate(expression.arguments[0], scope), expression.type);
+    case Expression::Kind::kInterval:
+      return site.Fail("an INTERVAL can only be added to or subtracted from a date or timestamp");
+    default:
+      return TranslateSubquery(expression, scope);
+  }
+}
+
+std::string Translator::TranslateFilter(const Expression& condition,
+                                        Scope& scope,
+                                        size_t first,
+                                        size_t end) {
+  const Value value = AsCondition(At(condition.offset), Translate(condition, scope));
+  for (const auto& [scan, implied] : value.implies) {
+    if (scan >= first && scan < end && CanPushDown(implied, scans_[scan]))
+      scans_[scan].where.push_back(implied);
+  }
+  return value.sql;
+}
+
+std::optional<Value> Translator::FindColumn(const Expression& at,
+                                            const std::string& table,
+                                            Scope& scope) {
+  for (Scope* level = &scope; level != nullptr; level = level->outer) {
+    const ScopeColumn* found = nullptr;
+    for (const ScopeColumn& column : level->columns) {
+      const bool visible = table.empty() ? column.visibility != ScopeColumn::Visibility::kQualified
+                                         : column.table == table;
+      if (!visible || column.name != at.text) continue;
+      if (found != nullptr) {
+        return At(at.offset).Fail("column `" + at.text +
+                                  "` is ambiguous; qualify it, or give it an alias");
+      }
+      found = &column;
+    }
+    if (found == nullptr) continue;
+    ++variables_;
+    if (!level->in_aggregate && !level->group_keys.contains(found->value.sql)) {
+      level->ungrouped.emplace_back(at.offset, at.text);
+    }
+    return found->value;
+  }
+  return std::nullopt;
+}
+
+Value Translator::TranslateName(const Expression& name, Scope& scope) {
+  const auto alias = std::ranges::find(scope.aliases, name.text, &NamedValue::name);
+  const bool has_alias = alias != scope.aliases.end() && !scope.in_aggregate;
+  if (!has_alias || !scope.prefer_aliases) {
+    if (std::optional<Value> column = FindColumn(name, "", scope)) return *std::move(column);
+  }
+  if (has_alias) {
+    ++variables_;
+    return alias->value;
+  }
+  std::vector<std::string> known;
+  for (const ScopeColumn& column : scope.columns) {
+    if (column.visibility == ScopeColumn::Visibility::kNormal) known.push_back(column.name);
+  }
+  constexpr size_t kListed = 12;
+  if (known.size() > kListed) known.erase(known.begin() + kListed, known.end() - 1)[0] = "...";
+  return At(name.offset)
+      .Fail("unknown column `" + name.text + "`" +
+            (name.text == "row__id" ? "; only full-ACID tables have it"
+             : known.empty()        ? ""
+                                    : "; the columns are " + JoinText(known, ", ")));
+}
+
+Value Translator::TranslateField(const Expression& field, Scope& scope) {
+  const Expression& parent = field.arguments[0];
+  if (parent.kind == Expression::Kind::kName) {
+    if (std::optional<Value> column = FindColumn(field, parent.text, scope))
+      return *std::move(column);
+    const auto named = [&](auto member) {
+      return std::ranges::count(scope.columns, parent.text, member) > 0;
+    };
+    if (named(&ScopeColumn::table) && !named(&ScopeColumn::name)) {
+      return At(field.offset).Fail("`" + parent.text + "` has no column `" + field.text + "`");
+    }
+  }
+  return Field(At(field.offset), Translate(parent, scope), field.text);
+}
+
+std::optional<Value> Translator::TranslateSessionCall(const Expression& call) {
+  if (!call.arguments.empty()) return std::nullopt;
+  const Int128 nanos = Int128{options_.now.time_since_epoch().count()} * 1'000'000;
+  std::optional<Value> value;
+  if (call.text == "current_timestamp") value = MakeLiteral({TypeKind::kTimestamp}, {nanos});
+  if (call.text == "current_date") value = MakeLiteral({TypeKind::kDate}, {nanos / kNanosPerDay});
+  if (call.text == "unix_timestamp")
+    value = MakeLiteral({TypeKind::kBigint}, {nanos / kNanosPerSecond});
+  if (call.text == "current_database")
+    value = MakeLiteral({TypeKind::kString}, {.text = options_.database});
+  if (value) deterministic_ = false;
+  return value;
+}
+
+Value Translator::TranslateIntervalSum(const Expression& call, Scope& scope) {
+  const size_t side = call.arguments[1].kind == Expression::Kind::kInterval ? 1 : 0;
+  const Expression& interval = call.arguments[side];
+  const Site site = At(interval.offset);
+  if (side == 0 && call.text == "-") return TranslateNode(interval, scope);
+  Value count = Translate(interval.arguments[0], scope);
+  if (count.literal && ParseInt64(count.literal->text))
+    count = Cast(site, count, TypeKind::kBigint);
+  if (!IsInteger(count.type)) return site.Fail("an INTERVAL takes a whole number");
+  if (call.text == "-") count = Expand("-{0}", {count}, count.type);
+  return AddInterval(site, Translate(call.arguments[1 - side], scope), count, interval.text);
+}
+
+Value Translator::TranslateCall(const Expression& call, Scope& scope) {
+  const Site site = At(call.offset);
+  if (std::optional<Value> value = TranslateSessionCall(call)) return *std::move(value);
+  if ((call.text == "+" || call.text == "-") &&
+      std::ranges::count(call.arguments, Expression::Kind::kInterval, &Expression::kind) > 0) {
+    return TranslateIntervalSum(call, scope);
+  }
+  const auto entry = FunctionTable::Get().all().find(call.text);
+  if (entry == FunctionTable::Get().all().end()) {
+    return site.Fail(IsGenerator(call.text)
+                         ? call.text + " must be alone in a SELECT list, or in a LATERAL VIEW"
+                         : "the function " + call.text + " is not supported; see SHOW FUNCTIONS",
+                     ErrorReason::kNotSupported);
+  }
+  const Function& function = entry->second;
+  const bool star = call.text == "count" && call.arguments.size() == 1 && !call.distinct &&
+                    call.arguments[0].kind == Expression::Kind::kStar;
+  if (const std::string problem = CheckCall(call, function, call.arguments.size());
+      !problem.empty()) {
+    return site.Fail(problem);
+  }
+  const bool aggregate = function.kind == FunctionKind::kAggregate && !call.window;
+  if ((aggregate || call.window) && (scope.query == nullptr || scope.in_aggregate)) {
+    return site.Fail(call.text + " is not allowed here; use a subquery, HAVING or QUALIFY");
+  }
+  if (function.kind != FunctionKind::kScalar) ++variables_;
+  if (function.kind == FunctionKind::kVolatile) deterministic_ = false;
+  scope.has_aggregate |= aggregate;
+  const bool was_in_aggregate = std::exchange(scope.in_aggregate, scope.in_aggregate || aggregate);
+  Call translated{site,
+                  call.text,
+                  star ? std::vector<Value>() : TranslateAll(call.arguments, scope),
+                  call.distinct};
+  scope.in_aggregate = was_in_aggregate;
+  if (call.window) translated.over = TranslateWindow(call, scope);
+  return status_.ok() ? function.translate(translated) : UntypedNull();
+}
+
+std::string Translator::TranslateWindow(const Expression& call, Scope& scope) {
+  scope.has_window = true;
+  Window window{.base = call.window->base, .frame = call.window->frame};
+  const std::vector<Window>& named = scope.query->windows;
+  const std::vector<Expression>* partition_by = &call.window->partition_by;
+  const std::vector<OrderKey>* order_by = &call.window->order_by;
+  // A window may extend only one that is defined before it.
+  for (auto end = named.end(); !window.base.empty();) {
+    const auto base = std::ranges::find(named.begin(), end, window.base, &Window::name);
+    if (base == end) return At(call.offset).Fail("unknown window `" + window.base + "`").sql;
+    if (partition_by->empty()) partition_by = &base->partition_by;
+    if (order_by->empty()) order_by = &base->order_by;
+    if (window.frame.empty()) window.frame = base->frame;
+    window.base = base->base;
+    end = base;
+  }
+  std::string sql;
+  if (!partition_by->empty()) sql = "PARTITION BY " + ListSql(TranslateAll(*partition_by, scope));
+  for (const OrderKey& key : *order_by) {
+    sql += (&key == order_by->data() ? " ORDER BY " : ", ") + Translate(key.value, scope).sql +
+           DirectionSql(key);
+  }
+  return " OVER (" + sql + " " + window.frame + ")";
+}
+
+Value Translator::TranslateSubquery(const Expression& expression, Scope& scope) {
+  const Site site = At(expression.offset);
+  ++variables_;
+  const From inner = AsSubquery(TranslateQuery(*expression.query, &scope), {});
+  if (expression.kind == Expression::Kind::kExists) {
+    return {"(EXISTS (SELECT 1 FROM " + inner.sql + "))", {TypeKind::kBoolean}};
+  }
+  if (inner.columns.size() != 1) return site.Fail("this subquery must return one column");
+  const Value& column = inner.columns[0].value;
+  if (expression.kind == Expression::Kind::kSubquery) {
+    return {fmt::format("(SELECT {} FROM {})", column.sql, inner.sql), column.type};
+  }
+  const std::vector<Value> sides =
+      UnifyForComparison(site, {Translate(expression.arguments[0], scope), column});
+  return {fmt::format("({} IN (SELECT {} FROM {}))", sides[0].sql, sides[1].sql, inner.sql),
+          {TypeKind::kBoolean}};
+}
+
+}  // namespace skep::sql

@@ -1,0 +1,100 @@
+#include "client/sql/translate/functions.h"
+
+#include <algorithm>
+#include <set>
+
+#include <absl/strings/ascii.h>
+#include <fmt/format.h>
+
+#include "client/sql/translate/casts.h"
+#include "storage/base/text.h"
+
+namespace skep::sql {
+
+Value Call::As(size_t index, TypeKind kind) const { return Cast(site, arguments[index], kind); }
+
+Scalar Call::Constant(size_t index, TypeKind kind) const {
+  const std::optional<Scalar> value = site.Evaluate(As(index, kind));
+  if (!value) site.Fail(fmt::format("argument {} of {} must be a constant", index + 1, name));
+  return value.value_or(Scalar());
+}
+
+Value Call::WrongType(size_t index, std::string_view expected) const {
+  return site.Fail(fmt::format("argument {} of {} must be {}, not {}",
+                               index + 1,
+                               name,
+                               expected,
+                               arguments[index].type.ToString()));
+}
+
+Value Expand(std::string_view pattern, const std::vector<Value>& arguments, const HiveType& type) {
+  std::string sql = "CAST(";
+  for (size_t open = 0; (open = pattern.find('{')) != std::string_view::npos;) {
+    sql += pattern.substr(0, open);
+    sql += arguments.at(pattern[open + 1] - '0').sql;
+    pattern.remove_prefix(open + 3);
+  }
+  return {.sql = sql.append(pattern) + " AS " + TypeSql(type) + ")",
+          .type = type,
+          .constant = std::ranges::all_of(arguments, &Value::constant)};
+}
+
+const FunctionTable& FunctionTable::Get() {
+  static const FunctionTable kTable = [] {
+    FunctionTable table;
+    AddArithmetic(table);
+    AddPredicates(table);
+    AddStringFunctions(table);
+    AddTimeFunctions(table);
+    AddCollectionFunctions(table);
+    AddAggregates(table);
+    for (const char* name : {"boolean",
+                             "tinyint",
+                             "smallint",
+                             "int",
+                             "bigint",
+                             "float",
+                             "double",
+                             "string",
+                             "binary",
+                             "date",
+                             "timestamp"}) {
+      const TypeKind kind = ParseHiveType(name)->kind;
+      table.Add(name, {1, 1, [kind](const Call& call) { return call.As(0, kind); }});
+    }
+    return table;
+  }();
+  return kTable;
+}
+
+std::vector<std::string> FunctionTable::Names() const {
+  std::set<std::string> names = {
+      "current_database", "current_date", "current_timestamp", "explode", "inline", "posexplode"};
+  for (const auto& [name, function] : functions_) {
+    if (absl::ascii_isalpha(name[0])) names.insert(name);
+  }
+  return {names.begin(), names.end()};
+}
+
+void FunctionTable::Add(std::string_view names, const Function& function) {
+  for (const std::string_view name : SplitText(names, ' ')) functions_.emplace(name, function);
+}
+
+void FunctionTable::Add(std::string_view names,
+                        const std::vector<TypeKind>& parameters,
+                        const HiveType& result,
+                        std::string_view pattern,
+                        const std::vector<std::string>& defaults) {
+  const size_t required = parameters.size() - defaults.size();
+  const auto translate = [=, pattern = std::string(pattern)](const Call& call) {
+    std::vector<Value> arguments;
+    for (size_t i = 0; i < parameters.size(); ++i) {
+      arguments.push_back(i < call.size() ? call.As(i, parameters[i])
+                                          : Value{defaults[i - required]});
+    }
+    return Expand(pattern, arguments, result);
+  };
+  Add(names, {required, parameters.size(), translate});
+}
+
+}  // namespace skep::sql

@@ -1,0 +1,97 @@
+#pragma once
+
+// Hive's operators and functions in DuckDB's SQL. One that is not listed here is refused, because
+// DuckDB's function of the same name may compute something else.
+
+#include <cstddef>
+#include <functional>
+#include <map>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "client/sql/translate/value.h"
+
+namespace skep::sql {
+
+// A call whose arguments are translated.
+struct Call {
+  Site site;
+  std::string name;
+  std::vector<Value> arguments;
+  bool distinct = false;
+  std::string over = {};  // " OVER (...)", or empty
+
+  size_t size() const { return arguments.size(); }
+  const Value& operator[](size_t index) const { return arguments[index]; }
+  Value As(size_t index, TypeKind kind) const;
+  // Fails unless the argument is a constant other than NULL.
+  Scalar Constant(size_t index, TypeKind kind) const;
+  Value WrongType(size_t index, std::string_view expected) const;
+};
+
+// Replaces {0}, {1}, ... in `pattern` and casts the result to `type`.
+Value Expand(std::string_view pattern, const std::vector<Value>& arguments, const HiveType& type);
+
+enum class FunctionKind {
+  kScalar,
+  kVolatile,
+  kAggregate,  // also usable with OVER
+  kWindow,     // needs OVER
+};
+
+struct Function {
+  size_t min_arguments = 0;
+  size_t max_arguments = 0;
+  std::function<Value(const Call&)> translate;
+  FunctionKind kind = FunctionKind::kScalar;
+};
+
+inline constexpr size_t kAnyNumber = SIZE_MAX;
+
+class FunctionTable {
+ public:
+  static const FunctionTable& Get();
+
+  // By name. Operators are named by their symbol.
+  const std::map<std::string, Function>& all() const { return functions_; }
+  // Those that are called by name.
+  std::vector<std::string> Names() const;
+
+  // `names` are separated by spaces.
+  void Add(std::string_view names, const Function& function);
+  // A function that casts its arguments to `parameters` and expands `pattern`. `defaults` are the
+  // SQL of the last parameters, which may then be left out.
+  void Add(std::string_view names,
+           const std::vector<TypeKind>& parameters,
+           const HiveType& result,
+           std::string_view pattern,
+           const std::vector<std::string>& defaults = {});
+
+ private:
+  std::map<std::string, Function> functions_;
+};
+
+void AddArithmetic(FunctionTable& table);
+void AddPredicates(FunctionTable& table);
+void AddStringFunctions(FunctionTable& table);
+void AddTimeFunctions(FunctionTable& table);
+void AddCollectionFunctions(FunctionTable& table);
+void AddAggregates(FunctionTable& table);
+
+// `left operation right` for + - * / and %.
+Value Arithmetic(const Site& site, char operation, const Value& left, const Value& right);
+// A date or timestamp plus `count` of the unit "year", "month", ... "second".
+Value AddInterval(const Site& site, const Value& time, const Value& count, std::string_view unit);
+// A field of a struct, or of each struct in an array.
+Value Field(const Site& site, const Value& value, const std::string& name);
+
+// An output column of EXPLODE, POSEXPLODE or INLINE.
+struct GeneratedColumn {
+  std::string name;
+  Value list;  // one element for each row
+};
+bool IsGenerator(std::string_view name);
+std::vector<GeneratedColumn> Generate(const Call& call);
+
+}  // namespace skep::sql

@@ -1,0 +1,304 @@
+// The queries of Translator: SELECT, VALUES and set operations.
+
+#include <algorithm>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "client/sql/translate/casts.h"
+#include "client/sql/translate/functions.h"
+#include "client/sql/translate/translator.h"
+#include "storage/base/counted.h"
+#include "storage/base/status_macros.h"
+#include "storage/base/text.h"
+
+namespace skep::sql {
+namespace {
+
+// The position, from 1, that a key such as ORDER BY 2 names.
+std::optional<size_t> PositionOf(const Expression& key) {
+  if (key.kind != Expression::Kind::kLiteral || key.type.kind != TypeKind::kInt)
+    return std::nullopt;
+  return *ParseInt64(key.text);
+}
+
+std::string NameOf(const SelectItem& item, size_t position) {
+  const bool named =
+      item.value.kind == Expression::Kind::kName || item.value.kind == Expression::Kind::kField;
+  return !item.alias.empty() ? item.alias : named ? item.value.text : fmt::format("_c{}", position);
+}
+
+// Rewrites SELECT explode(a) FROM t as a lateral view.
+Query GeneratorAsLateralView(Query query) {
+  constexpr char kAlias[] = "#generated";
+  SelectItem& item = query.items[0];
+  Source view{
+      .kind = Source::Kind::kLateralView, .name = {.offset = item.value.offset}, .alias = kAlias};
+  if (query.from) view.inputs.push_back(*std::move(query.from));
+  if (!item.alias.empty()) view.columns.push_back(std::exchange(item.alias, {}));
+  view.expression = std::exchange(item.value, {Expression::Kind::kStar, view.name.offset, kAlias});
+  query.from = std::move(view);
+  return query;
+}
+
+}  // namespace
+
+std::string DirectionSql(const OrderKey& key) {
+  return std::string(key.descending ? " DESC" : "") +
+         (key.nulls_first ? " NULLS FIRST" : " NULLS LAST");
+}
+
+std::vector<Column> Relation::ResultColumns() const {
+  std::vector<Column> result;
+  result.reserve(columns.size());
+  for (const auto& [name, value] : columns) result.push_back({name, value.type});
+  return result;
+}
+
+absl::StatusOr<Plan> Translator::MakePlan(const Relation& relation) const {
+  SKEP_RETURN_IF_ERROR(status_);
+  return Plan{relation.WholeSql(), relation.ResultColumns(), scans_};
+}
+
+std::string Translator::SelectList(const std::vector<NamedValue>& columns) {
+  std::string sql;
+  for (size_t i = 0; i < columns.size(); ++i) {
+    sql += fmt::format("{}{} AS c{}", i > 0 ? ", " : "", columns[i].value.sql, i);
+  }
+  return sql;
+}
+
+Relation Translator::TranslateTable(const TableName& name) {
+  const From from = TranslateScan({.name = {name.database, name.table}});
+  Relation relation;
+  for (const ScopeColumn& column : from.columns) {
+    if (column.visibility == ScopeColumn::Visibility::kNormal)
+      relation.columns.push_back({column.name, column.value});
+  }
+  relation.sql = "SELECT " + SelectList(relation.columns) + " FROM " + from.sql;
+  return relation;
+}
+
+Relation Translator::TranslateQuery(const Query& query, Scope* outer) {
+  // Each use of a WITH name is translated anew, so the parser's limit does not bound these.
+  constexpr int kMaxDepth = 250;
+  constexpr int kMaxSources = 20'000;
+  if (depth_ > kMaxDepth || aliases_ > kMaxSources) {
+    At(query.offset).Fail("the query has too many subqueries; store a part of it in a table");
+  }
+  if (!status_.ok()) return {};
+  ++depth_;
+  const size_t enclosing = common_tables_.size();
+  for (const Source& definition : query.with) common_tables_.push_back(&definition);
+  Relation relation;
+  if (query.kind != Query::Kind::kSelect) {
+    relation = query.kind == Query::Kind::kValues ? TranslateValues(query, outer)
+                                                  : TranslateSetOperation(query, outer);
+    const From result = AsSubquery(relation, {});
+    for (size_t i = 0; i < result.columns.size(); ++i)
+      relation.columns[i].value = result.columns[i].value;
+    relation.sql = "SELECT " + SelectList(relation.columns) + " FROM " + result.sql;
+    Scope scope{result.columns, outer};
+    TranslateOrder(query, scope, &relation);
+  } else if (const Expression& first = query.items[0].value;
+             query.items.size() == 1 && first.kind == Expression::Kind::kCall &&
+             IsGenerator(first.text)) {
+    relation = TranslateSelect(GeneratorAsLateralView(query), outer);
+  } else {
+    relation = TranslateSelect(query, outer);
+  }
+  common_tables_.resize(enclosing);
+  --depth_;
+  return relation;
+}
+
+Relation Translator::TranslateSelect(const Query& query, Scope* outer) {
+  const size_t first_scan = scans_.size();
+  const From from = query.from ? TranslateSource(*query.from, outer) : From{"(SELECT 1)"};
+  Scope rows{from.columns, outer};
+  std::string clauses = " FROM " + from.sql + " WHERE " + NewRowsFilter(from);
+  if (query.where)
+    clauses += " AND " + TranslateFilter(*query.where, rows, first_scan, scans_.size());
+
+  Scope scope{from.columns, outer, &query};
+  clauses += TranslateGroupBy(query, from, scope);
+  Relation relation{.columns = TranslateItems(query, scope)};
+  scope.aliases = relation.columns;
+  if (query.having) clauses += " HAVING " + TranslateFilter(*query.having, scope, 0, 0);
+  if (query.qualify) clauses += " QUALIFY " + TranslateFilter(*query.qualify, scope, 0, 0);
+  TranslateOrder(query, scope, &relation);
+  relation.sql =
+      (query.distinct ? "SELECT DISTINCT " : "SELECT ") + SelectList(relation.columns) + clauses;
+
+  relation.grouped = scope.has_aggregate || query.having || !query.group_by.empty() ||
+                     !query.grouping_sets.empty();
+  relation.windowed = scope.has_window;
+  relation.group_keys = std::move(scope.group_keys);
+  if (relation.grouped && !scope.ungrouped.empty()) {
+    const auto& [offset, column] = scope.ungrouped[0];
+    At(offset).Fail("column `" + column + "` must be in GROUP BY or inside an aggregate function");
+  }
+  // A filter on the result must not remove rows before these have seen them.
+  if (relation.grouped || relation.windowed || query.limit) {
+    for (NamedValue& column : relation.columns) column.value.origin.reset();
+  }
+  return relation;
+}
+
+std::vector<NamedValue> Translator::TranslateItems(const Query& query, Scope& scope) {
+  using Visibility = ScopeColumn::Visibility;
+  std::vector<NamedValue> items;
+  for (const SelectItem& item : query.items) {
+    const Expression& value = item.value;
+    const size_t before = items.size();
+    if (value.kind != Expression::Kind::kStar) {
+      items.push_back({NameOf(item, before), Translate(value, scope)});
+      continue;
+    }
+    for (const ScopeColumn& column : scope.columns) {
+      if (value.text.empty()
+              ? column.visibility != Visibility::kNormal
+              : column.table != value.text || column.visibility == Visibility::kVirtual) {
+        continue;
+      }
+      items.push_back({column.name, column.value});
+      if (!scope.group_keys.contains(column.value.sql)) {
+        scope.ungrouped.emplace_back(value.offset, column.name);
+      }
+    }
+    if (items.size() == before) {
+      At(value.offset)
+          .Fail(value.text.empty() ? "* needs a FROM clause"
+                                   : "`" + value.text + "` is not in the FROM clause");
+    }
+  }
+  return items;
+}
+
+std::string Translator::TranslateGroupBy(const Query& query, const From& from, Scope& scope) {
+  Scope rows{from.columns, scope.outer};
+  const auto translate = [&](const std::vector<Expression>& keys) {
+    std::vector<Value> values;
+    for (const Expression& key : keys) {
+      const size_t position = PositionOf(key).value_or(0);
+      const bool names_item = position >= 1 && position <= query.items.size();
+      values.push_back(Translate(names_item ? query.items[position - 1].value : key, rows));
+      scope.group_keys.insert(values.back().sql);
+    }
+    return ListSql(values);
+  };
+  const std::string keys = translate(query.group_by);
+  std::vector<std::string> sets;
+  sets.reserve(query.grouping_sets.size());
+  for (const std::vector<Expression>& set : query.grouping_sets)
+    sets.push_back("(" + translate(set) + ")");
+  if (!sets.empty()) return " GROUP BY GROUPING SETS (" + JoinText(sets, ", ") + ")";
+  return keys.empty() ? "" : " GROUP BY " + keys;
+}
+
+std::string Translator::NewRowsFilter(const From& from) {
+  std::vector<std::string> tests;
+  std::set<size_t> changed;
+  for (const ScopeColumn& column : from.columns) {
+    if (column.name != kRowIdColumns[0]) continue;
+    const size_t scan = column.value.origin->scan;
+    const auto ids = options_.new_write_ids.find(scans_[scan].table.name);
+    if (ids == options_.new_write_ids.end()) continue;
+    changed.insert(scan);
+    for (const auto& [first, last] : ids->second.intervals()) {
+      tests.push_back(fmt::format("{} BETWEEN {} AND {}", column.value.sql, first, last));
+    }
+  }
+  if (changed.size() == 1) {
+    TableScan& scan = scans_[*changed.begin()];
+    scan.min_write_id = options_.new_write_ids.at(scan.table.name).intervals()[0].first;
+  }
+  return tests.empty() ? "true" : "(" + JoinText(tests, " OR ") + ")";
+}
+
+void Translator::TranslateOrder(const Query& query, Scope& scope, Relation* relation) {
+  const std::vector<NamedValue>& columns = relation->columns;
+  scope.prefer_aliases = true;
+  std::string& sql = relation->order_and_limit;
+  for (const OrderKey& key : query.order_by) {
+    const Site site = At(key.value.offset);
+    std::optional<size_t> position = PositionOf(key.value);
+    const std::string value = position ? "" : Translate(key.value, scope).sql;
+    for (size_t i = 0; i < columns.size() && !position; ++i) {
+      if (columns[i].value.sql == value) position = i + 1;
+    }
+    if (position && (*position < 1 || *position > columns.size())) {
+      site.Fail("the query has " + Counted(std::ssize(columns), "column") + ", numbered from 1");
+    }
+    if (!position && query.distinct)
+      site.Fail("with DISTINCT, ORDER BY takes only selected columns");
+    relation->ordered_by_columns &= position.has_value();
+    sql += (sql.empty() ? " ORDER BY " : ", ") + (position ? std::to_string(*position) : value) +
+           DirectionSql(key);
+  }
+  if (query.limit) sql += fmt::format(" LIMIT {} OFFSET {}", *query.limit, query.skip);
+}
+
+Relation Translator::TranslateValues(const Query& query,
+                                     Scope* outer,
+                                     std::span<const Column> targets) {
+  const std::vector<ScopeColumn> none;
+  Scope scope{none, outer};
+  std::vector<std::vector<Value>> columns(targets.empty() ? query.rows[0].size() : targets.size());
+  for (const std::vector<Expression>& row : query.rows) {
+    if (row.size() != columns.size()) {
+      At(row[0].offset)
+          .Fail(fmt::format(
+              "this row has {}, but needs {}", Counted(std::ssize(row), "value"), columns.size()));
+      return {};
+    }
+    for (size_t i = 0; i < row.size(); ++i) {
+      const Value value = Translate(row[i], scope);
+      columns[i].push_back(targets.empty() ? value : Assign(At(row[i].offset), value, targets[i]));
+    }
+  }
+  Relation relation;
+  for (std::vector<Value>& column : columns) {
+    column = Unify(At(query.offset), std::move(column));
+    relation.columns.push_back({fmt::format("col{}", relation.columns.size() + 1),
+                                {.type = column[0].type, .untyped = column[0].untyped}});
+  }
+  for (size_t row = 0; row < query.rows.size(); ++row) {
+    relation.sql += row == 0 ? "VALUES " : ", ";
+    for (size_t i = 0; i < columns.size(); ++i)
+      relation.sql += (i == 0 ? "(" : ", ") + columns[i][row].sql;
+    relation.sql += ")";
+  }
+  return relation;
+}
+
+Relation Translator::TranslateSetOperation(const Query& query, Scope* outer) {
+  std::vector<From> inputs;
+  for (const Query& input : query.inputs) {
+    inputs.push_back(AsSubquery(TranslateQuery(input, outer), {}));
+    if (inputs.back().columns.size() == inputs[0].columns.size()) continue;
+    At(input.offset)
+        .Fail(fmt::format("each query of {} needs {}",
+                          query.set_operator,
+                          Counted(std::ssize(inputs[0].columns), "column")));
+    return {};
+  }
+  Relation relation;
+  std::vector<std::vector<Value>> lists(inputs.size());
+  for (size_t column = 0; column < inputs[0].columns.size(); ++column) {
+    std::vector<Value> values;
+    values.reserve(inputs.size());
+    for (const From& input : inputs) values.push_back(input.columns[column].value);
+    values = Unify(At(query.offset), std::move(values));
+    for (size_t i = 0; i < inputs.size(); ++i) lists[i].push_back(values[i]);
+    relation.columns.push_back(
+        {inputs[0].columns[column].name, {.type = values[0].type, .untyped = values[0].untyped}});
+  }
+  for (size_t i = 0; i < inputs.size(); ++i) {
+    relation.sql += fmt::format(
+        " {} SELECT {} FROM {}", i > 0 ? query.set_operator : "", ListSql(lists[i]), inputs[i].sql);
+  }
+  return relation;
+}
+
+}  // namespace skep::sql

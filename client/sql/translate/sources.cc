@@ -1,0 +1,202 @@
+// The FROM clauses of Translator: tables, subqueries, joins and lateral views.
+
+#include <algorithm>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "client/sql/translate/casts.h"
+#include "client/sql/translate/functions.h"
+#include "client/sql/translate/translator.h"
+#include "storage/base/counted.h"
+#include "storage/base/text.h"
+
+namespace skep::sql {
+
+Translator::From Translator::TranslateSource(const Source& source, Scope* outer) {
+  switch (source.kind) {
+    case Source::Kind::kSubquery:
+      return AsSubquery(TranslateQuery(*source.query, outer), source);
+    case Source::Kind::kJoin:
+      return TranslateJoin(source, outer);
+    case Source::Kind::kLateralView:
+      return AddGenerator(
+          source.inputs.empty() ? From{"(SELECT 1)"} : TranslateSource(source.inputs[0], outer),
+          source,
+          outer);
+    case Source::Kind::kTable:
+      break;
+  }
+  for (size_t i = common_tables_.size(); i-- > 0 && source.name.database.empty();) {
+    Source definition = *common_tables_[i];
+    if (definition.alias != source.name.table) continue;
+    if (!source.alias.empty()) definition.alias = source.alias;
+    // A definition sees only those before it.
+    const std::vector<const Source*> all = common_tables_;
+    common_tables_.resize(i);
+    From from = TranslateSource(definition, nullptr);
+    common_tables_ = all;
+    return from;
+  }
+  return TranslateScan(source);
+}
+
+Translator::From Translator::TranslateScan(const Source& source) {
+  const Name& name = source.name;
+  const auto full_name =
+      MakeTableName(name.database.empty() ? options_.database : name.database, name.table);
+  const absl::StatusOr<client::TableInfo> table =
+      full_name.ok() ? options_.find_table(*full_name) : full_name.status();
+  At(name.offset).Check(table.status());
+  if (!table.ok()) return {};
+  const size_t index = scans_.size();
+  const TableScan& scan = scans_.emplace_back(TableScan{*table, AllColumns(table->schema)});
+  const std::string alias = NewAlias();
+  From from{fmt::format("{}({}) {}", kScanFunction, index, alias)};
+  const auto add = [&](std::string_view column,
+                       const HiveType& type,
+                       ScopeColumn::Visibility visibility) {
+    const Value value{.sql = alias + "." + IdentifierSql(column),
+                      .type = type,
+                      .origin = {{index, {std::string(column)}}}};
+    from.columns.push_back(
+        {source.alias.empty() ? name.table : source.alias, std::string(column), value, visibility});
+    return value;
+  };
+  for (const Column& column : scan.columns)
+    add(column.name, column.type, ScopeColumn::Visibility::kNormal);
+  if (table->kind != TableKind::kFullAcid) return from;
+
+  constexpr auto kVirtual = ScopeColumn::Visibility::kVirtual;
+  const HiveType id = *ParseHiveType("struct<writeid:bigint,bucketid:int,rowid:bigint>");
+  add(kPartitionColumn, {TypeKind::kInt}, kVirtual);
+  std::vector<Value> parts;
+  for (size_t i = 0; i < id.children.size(); ++i)
+    parts.push_back(add(kRowIdColumns[i], id.children[i], kVirtual));
+  add("row__id", id, kVirtual);
+  from.columns.back().value =
+      Expand("struct_pack(writeid := {0}, bucketid := {1}, rowid := {2})", parts, id);
+  return from;
+}
+
+Translator::From Translator::AsSubquery(const Relation& relation, const Source& source) {
+  if (!source.columns.empty() && source.columns.size() != relation.columns.size()) {
+    At(source.name.offset)
+        .Fail(fmt::format("`{}` has {}, but {}",
+                          source.alias,
+                          Counted(std::ssize(relation.columns), "column"),
+                          Counted(std::ssize(source.columns), "name")));
+    return {};
+  }
+  const std::string alias = NewAlias();
+  From from;
+  std::vector<std::string> names;
+  for (const auto& [name, inner] : relation.columns) {
+    const size_t i = names.size();
+    names.push_back(fmt::format("c{}", i));
+    const Value value{.sql = alias + "." + names[i],
+                      .type = inner.type,
+                      .untyped = inner.untyped,
+                      .origin = inner.origin};
+    from.columns.push_back(
+        {source.alias, source.columns.empty() ? name : source.columns[i], value});
+  }
+  from.sql = fmt::format("({}) {}({})", relation.WholeSql(), alias, JoinText(names, ", "));
+  return from;
+}
+
+Translator::From Translator::TranslateJoin(const Source& join, Scope* outer) {
+  constexpr std::string_view kWords[] = {"INNER", "LEFT", "RIGHT", "FULL", "SEMI", "ANTI"};
+  const size_t first = scans_.size();
+  From left = TranslateSource(join.inputs[0], outer);
+  const size_t middle = scans_.size();
+  From right = TranslateSource(join.inputs[1], outer);
+  const size_t end = scans_.size();
+  std::string condition = MergeUsingColumns(join, &left, &right);
+  From result{.columns = left.columns};
+  result.columns.insert(result.columns.end(), right.columns.begin(), right.columns.end());
+
+  // ON cannot remove the rows of a side that is kept without a match.
+  const bool keeps_right = join.join == JoinKind::kRight || join.join == JoinKind::kFull;
+  const bool extends_right = join.join == JoinKind::kLeft || join.join == JoinKind::kFull;
+  const bool keeps_left = extends_right || join.join == JoinKind::kAnti;
+  if (join.expression) {
+    Scope scope{result.columns, outer};
+    condition = TranslateFilter(
+        *join.expression, scope, keeps_left ? middle : first, keeps_right ? middle : end);
+  }
+  for (size_t i = first; i < end; ++i)
+    scans_[i].null_extended |= i < middle ? keeps_right : extends_right;
+  if (join.join == JoinKind::kSemi || join.join == JoinKind::kAnti)
+    result.columns = std::move(left.columns);
+  result.sql = fmt::format(
+      "({} {} JOIN {} ON {})", left.sql, kWords[static_cast<int>(join.join)], right.sql, condition);
+  return result;
+}
+
+// Returns the join's condition. The merged columns go to the front of `left`.
+std::string Translator::MergeUsingColumns(const Source& join, From* left, From* right) {
+  const Site site = At(join.name.offset);
+  std::string condition = "true";
+  std::vector<ScopeColumn> merged;
+  for (const std::string& name : join.columns) {
+    std::vector<Value> sides;
+    for (From* side : {left, right}) {
+      const size_t before = sides.size();
+      for (ScopeColumn& column : side->columns) {
+        if (column.name != name || column.visibility != ScopeColumn::Visibility::kNormal) continue;
+        column.visibility = ScopeColumn::Visibility::kQualified;
+        sides.push_back(column.value);
+      }
+      if (sides.size() != before + 1)
+        return site.Fail("each side of the join needs one column `" + name + "`").sql;
+    }
+    const std::vector<Value> keys = UnifyForComparison(site, sides);
+    condition += " AND " + keys[0].sql + " = " + keys[1].sql;
+    merged.push_back({"",
+                      name,
+                      join.join == JoinKind::kFull
+                          ? Expand("coalesce({0}, {1})", keys, keys[0].type)
+                          : sides[join.join == JoinKind::kRight ? 1 : 0]});
+  }
+  left->columns.insert(left->columns.begin(), merged.begin(), merged.end());
+  return condition;
+}
+
+Translator::From Translator::AddGenerator(From input, const Source& view, Scope* outer) {
+  const Expression& call = *view.expression;
+  Scope scope{input.columns, outer};
+  const std::vector<GeneratedColumn> generated =
+      Generate({At(call.offset), call.text, TranslateAll(call.arguments, scope)});
+  std::vector<ScopeColumn> columns = std::move(input.columns);
+  if (!view.columns.empty() && view.columns.size() != generated.size()) {
+    At(call.offset)
+        .Fail(call.text + " returns " + Counted(std::ssize(generated), "column") +
+              " here; name each one");
+    return {};
+  }
+  for (size_t i = 0; i < generated.size(); ++i) {
+    const Value& list = generated[i].list;
+    const Value element = Expand(view.join == JoinKind::kLeft
+                                     ? "unnest(CASE WHEN len({0}) > 0 THEN {0} ELSE [NULL] END)"
+                                     : "unnest({0})",
+                                 {list},
+                                 list.type.children[0]);
+    columns.push_back(
+        {view.alias, view.columns.empty() ? generated[i].name : view.columns[i], element});
+  }
+  return Project({std::move(input.sql), std::move(columns)});
+}
+
+Translator::From Translator::Project(From from) {
+  Relation relation;
+  for (const ScopeColumn& column : from.columns)
+    relation.columns.push_back({column.name, column.value});
+  relation.sql = "SELECT " + SelectList(relation.columns) + " FROM " + from.sql;
+  From projected = AsSubquery(relation, {});
+  for (size_t i = 0; i < from.columns.size(); ++i)
+    from.columns[i].value = projected.columns[i].value;
+  return {std::move(projected.sql), std::move(from.columns)};
+}
+
+}  // namespace skep::sql

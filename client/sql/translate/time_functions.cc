@@ -1,0 +1,170 @@
+// Functions of dates and timestamps. The session's time zone is UTC.
+
+#include <algorithm>
+
+#include <absl/strings/ascii.h>
+#include <absl/time/time.h>
+#include <fmt/format.h>
+
+#include "client/sql/translate/casts.h"
+#include "client/sql/translate/functions.h"
+#include "storage/base/text.h"
+#include "storage/format/value_text.h"
+
+namespace skep::sql {
+namespace {
+
+using enum TypeKind;
+
+constexpr std::string_view kDefaultPattern = "%Y-%m-%d %H:%M:%S";
+
+// Whole units of `nanos` since the epoch.
+Value CountUnits(const Site& site, const Value& time, int64_t nanos) {
+  const auto kernel = [nanos](std::span<const Scalar> arguments, Scalar* result) {
+    result->integer = FloorDivide(arguments[0].integer, nanos);
+    return Computed::kValue;
+  };
+  return site.Call(
+      fmt::format("units {}", nanos), {Cast(site, time, kTimestamp)}, {kBigint}, kernel);
+}
+
+// As DuckDB's TIMESTAMP, for functions that need no nanoseconds.
+Value InMicroseconds(const Site& site, const Value& time) {
+  return {"make_timestamp(" + CountUnits(site, time, 1000).sql + ")"};
+}
+
+// Translates a pattern of Java's DateTimeFormatter for strftime and strptime.
+Value TimePattern(const Call& call, size_t index) {
+  if (index >= call.size()) return {StringSql(kDefaultPattern)};
+  static const std::map<std::string_view, std::string_view> kFields = {
+      {"yyyy", "%Y"}, {"uuuu", "%Y"}, {"yy", "%y"},  {"MMMM", "%B"},  {"MMM", "%b"},
+      {"MM", "%m"},   {"M", "%-m"},   {"dd", "%d"},  {"d", "%-d"},    {"DDD", "%j"},
+      {"EEEE", "%A"}, {"EEE", "%a"},  {"E", "%a"},   {"HH", "%H"},    {"H", "%-H"},
+      {"hh", "%I"},   {"h", "%-I"},   {"mm", "%M"},  {"m", "%-M"},    {"ss", "%S"},
+      {"s", "%-S"},   {"a", "%p"},    {"SSS", "%g"}, {"SSSSSS", "%f"}};
+  const std::string java = call.Constant(index, kString).text;
+  std::string pattern;
+  bool quoted = false;
+  for (size_t i = 0; i < java.size(); ++i) {
+    if (java[i] == '\'' && java[i + 1] != '\'') {
+      quoted = !quoted;
+    } else if (quoted || !absl::ascii_isalpha(java[i])) {
+      pattern.append(java[i] == '%' ? 2 : 1, java[i]);
+      if (java[i] == '\'') ++i;
+    } else {
+      const std::string field = java.substr(i, java.find_first_not_of(java[i], i) - i);
+      if (!kFields.contains(field)) {
+        return call.site.Fail(
+            "the pattern letters " + field + " are not supported; see docs/sql-dialect.md",
+            ErrorReason::kNotSupported);
+      }
+      pattern += kFields.at(field);
+      i += field.size() - 1;
+    }
+  }
+  return {StringSql(pattern)};
+}
+
+Value FormatTime(const Call& call) {
+  const Value time = call.name == "date_format"
+                         ? InMicroseconds(call.site, call[0])
+                         : Value{"make_timestamp(" + call.As(0, kBigint).sql + " * 1000000)"};
+  return Expand("strftime({0}, {1})", {time, TimePattern(call, 1)}, {kString});
+}
+
+Value UnixTimestamp(const Call& call) {
+  if (IsTemporal(call[0].type)) return CountUnits(call.site, call[0], kNanosPerSecond);
+  return Expand("floor(epoch(try_strptime({0}, {1})))",
+                {call.As(0, kString), TimePattern(call, 1)},
+                {kBigint});
+}
+
+Value Truncate(const Call& call) {
+  static const std::map<std::string, std::string> kUnits = {{"YEAR", "year"},
+                                                            {"YYYY", "year"},
+                                                            {"YY", "year"},
+                                                            {"QUARTER", "quarter"},
+                                                            {"Q", "quarter"},
+                                                            {"MM", "month"},
+                                                            {"MON", "month"},
+                                                            {"MONTH", "month"}};
+  const auto unit = kUnits.find(call.Constant(1, kString).text);
+  if (unit == kUnits.end())
+    return call.site.Fail("trunc takes a date and 'YEAR', 'QUARTER' or 'MONTH'");
+  return Expand(
+      "CAST(date_trunc('" + unit->second + "', {0}) AS DATE)", {call.As(0, kDate)}, {kString});
+}
+
+// As in Java, a time that is skipped or repeated is read with the earlier offset.
+Value ShiftZone(const Call& call) {
+  const bool from_utc = call.name == "from_utc_timestamp";
+  const auto kernel = [from_utc](std::span<const Scalar> arguments, Scalar* result) {
+    const std::string& name = arguments[1].text;
+    absl::TimeZone zone;
+    if (name.find_first_of(".:") != std::string::npos || name.starts_with('/') ||
+        !absl::LoadTimeZone(name, &zone)) {
+      result->text =
+          "unknown time zone " + format::QuotedValue(name) + "; use a name such as Europe/Berlin";
+      return Computed::kError;
+    }
+    const auto seconds = static_cast<int64_t>(FloorDivide(arguments[0].integer, kNanosPerSecond));
+    const int64_t shift =
+        from_utc ? zone.At(absl::FromUnixSeconds(seconds)).offset
+                 : absl::ToUnixSeconds(zone.At(absl::CivilSecond() + seconds).pre) - seconds;
+    result->integer = arguments[0].integer + Int128{shift} * kNanosPerSecond;
+    return Computed::kValue;
+  };
+  return call.site.Call(
+      call.name, {call.As(0, kTimestamp), call.As(1, kString)}, {kTimestamp}, kernel);
+}
+
+}  // namespace
+
+Value AddInterval(const Site& site, const Value& time, const Value& count, std::string_view unit) {
+  static const std::map<std::string_view, int64_t> kSeconds = {
+      {"week", 7 * 86'400}, {"day", 86'400}, {"hour", 3'600}, {"minute", 60}, {"second", 1}};
+  if (!IsTemporal(time.type) && !time.untyped) {
+    return site.Fail("an INTERVAL is added to a date or timestamp, not to " + time.type.ToString());
+  }
+  const Value stamp = Cast(site, time, kTimestamp);
+  if (kSeconds.contains(unit)) {
+    return Expand(
+        fmt::format("{{0}} + CAST({{1}} AS HUGEINT) * {}", kSeconds.at(unit) * kNanosPerSecond),
+        {stamp, count},
+        {kTimestamp});
+  }
+  const Value day = Cast(site, time, kDate);
+  Value moved = Expand(fmt::format("{{0}} + to_{}s({{1}})", unit), {day, count}, {kDate});
+  if (time.type.kind == kDate) return moved;
+  return Expand(fmt::format("{{0}} + CAST({{1}} - {{2}} AS HUGEINT) * {}", kNanosPerDay),
+                {stamp, moved, day},
+                {kTimestamp});
+}
+
+void AddTimeFunctions(FunctionTable& table) {
+  for (const std::string name : {"year", "quarter", "month", "day", "dayofmonth", "weekofyear"}) {
+    table.Add(name, {kDate}, {kInt}, name + "({0})");
+  }
+  const auto time_field = [](const Call& call) {
+    return Expand(call.name + "({0})", {InMicroseconds(call.site, call[0])}, {kInt});
+  };
+  table.Add("hour minute second", {1, 1, time_field});
+  table.Add("dayofweek", {kDate}, {kInt}, "dayofweek({0}) + 1");
+  table.Add("to_date", {kDate}, {kDate}, "{0}");
+  table.Add("date_add", {kDate, kInt}, {kDate}, "{0} + {1}");
+  table.Add("date_sub", {kDate, kInt}, {kDate}, "{0} - {1}");
+  table.Add("datediff", {kDate, kDate}, {kInt}, "{0} - {1}");
+  table.Add("last_day", {kDate}, {kString}, "last_day({0})");
+  table.Add("add_months",
+            {kDate, kInt},
+            {kString},
+            "CAST(CASE WHEN {0} = last_day({0}) THEN last_day({0} + to_months({1})) "
+            "ELSE {0} + to_months({1}) END AS DATE)");
+  table.Add("trunc", {2, 2, Truncate});
+  table.Add("date_format", {2, 2, FormatTime});
+  table.Add("from_unixtime", {1, 2, FormatTime});
+  table.Add("unix_timestamp to_unix_timestamp", {1, 2, UnixTimestamp});
+  table.Add("from_utc_timestamp to_utc_timestamp", {2, 2, ShiftZone});
+}
+
+}  // namespace skep::sql

@@ -1,0 +1,186 @@
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <map>
+#include <optional>
+#include <set>
+#include <span>
+#include <string>
+#include <vector>
+
+#include <absl/status/statusor.h>
+
+#include "client/sql/syntax/ast.h"
+#include "client/sql/translate/value.h"
+#include "storage/base/clock.h"
+#include "storage/model/id_set.h"
+
+namespace skep::sql {
+
+struct NamedValue {
+  std::string name;
+  Value value;
+};
+
+// A translated query. In `sql` its columns are named c0, c1, ...
+struct Relation {
+  std::string sql;
+  std::string order_and_limit = {};
+  std::vector<NamedValue> columns = {};  // with the expressions that compute them
+  bool ordered_by_columns = true;        // `order_and_limit` refers to nothing else
+  bool grouped = false;
+  bool windowed = false;
+  std::set<std::string> group_keys = {};  // their SQL
+
+  std::string WholeSql() const { return sql + order_and_limit; }
+  std::vector<Column> ResultColumns() const;
+};
+
+// " DESC NULLS FIRST".
+std::string DirectionSql(const OrderKey& key);
+
+// The columns of the query that Translator::TranslateChange returns. The new row follows.
+enum ChangeColumn : size_t {
+  kActionColumn,  // index into Change::actions; NULL for a matched row that no action applies to
+  kPartitionIndexColumn,
+  kWriteIdColumn,
+  kBucketColumn,
+  kRowIdColumn,
+  kFirstNewColumn,
+};
+
+struct TranslateOptions {
+  std::string database;  // for names without one
+  Timestamp now;
+  std::function<absl::StatusOr<client::TableInfo>(const TableName&)> find_table;
+  // If not empty, a SELECT returns only the rows that stem from at least one of these write ids.
+  std::map<TableName, IdSet> new_write_ids = {};
+};
+
+// Resolves names, gives each expression Hive's type, and writes DuckDB's SQL with every conversion
+// spelled out. One translator serves one query. As in Parser, the first error is kept.
+class Translator {
+ public:
+  // `engine` and `text` must outlive the translator.
+  Translator(Engine& engine, std::string_view text, TranslateOptions options)
+      : engine_(engine), text_(text), options_(std::move(options)) {}
+
+  Relation TranslateQuery(const Query& query) { return TranslateQuery(query, nullptr); }
+  // The result has the table's columns, followed by its partition columns.
+  Relation TranslateInsert(const Insert& insert, const client::TableInfo& table);
+  // The first scan is that of the target.
+  Relation TranslateChange(const Change& change);
+  // The conditions of a PARTITION clause, without its dynamic columns.
+  std::vector<client::Condition> TranslatePartition(const std::vector<PartitionTerm>& terms,
+                                                    const client::TableInfo& table);
+  // All rows and columns of a table.
+  Relation TranslateTable(const TableName& name);
+
+  const absl::Status& status() const { return status_; }
+  const std::deque<TableScan>& scans() const { return scans_; }
+  // False if the result depends on the time, on chance or on the session.
+  bool deterministic() const { return deterministic_; }
+  // The scans of the plan have no splits yet.
+  absl::StatusOr<Plan> MakePlan(const Relation& relation) const;
+
+ private:
+  struct ScopeColumn {
+    enum class Visibility {
+      kNormal,
+      kQualified,  // merged by USING
+      kVirtual,    // left out of *
+    };
+    std::string table;
+    std::string name;
+    Value value;
+    Visibility visibility = Visibility::kNormal;
+  };
+
+  // A FROM clause or a part of one.
+  struct From {
+    std::string sql;
+    std::vector<ScopeColumn> columns = {};
+  };
+
+  // What an expression may refer to, and what the expressions of one SELECT have used so far.
+  struct Scope {
+    const std::vector<ScopeColumn>& columns;
+    Scope* outer = nullptr;
+    const Query* query = nullptr;  // set where aggregates and windows are allowed
+    std::span<const NamedValue> aliases = {};
+    bool prefer_aliases = false;
+    std::set<std::string> group_keys = {};
+    // The offsets and names of columns outside aggregates and keys.
+    std::vector<std::pair<size_t, std::string>> ungrouped = {};
+    bool in_aggregate = false;
+    bool has_aggregate = false;
+    bool has_window = false;
+  };
+
+  Site At(size_t offset) { return {engine_, text_, status_, offset}; }
+  std::string NewAlias() { return "t" + std::to_string(aliases_++); }
+
+  // expressions.cc
+  Value Translate(const Expression& expression, Scope& scope);
+  std::vector<Value> TranslateAll(const std::vector<Expression>& expressions, Scope& scope);
+  Value TranslateNode(const Expression& expression, Scope& scope);
+  // Adds the conditions that it implies to the scans numbered `first` up to `end`.
+  std::string TranslateFilter(const Expression& condition, Scope& scope, size_t first, size_t end);
+  // `table` may be empty.
+  std::optional<Value> FindColumn(const Expression& at, const std::string& table, Scope& scope);
+  Value TranslateName(const Expression& name, Scope& scope);
+  Value TranslateField(const Expression& field, Scope& scope);
+  Value TranslateCall(const Expression& call, Scope& scope);
+  std::optional<Value> TranslateSessionCall(const Expression& call);
+  Value TranslateIntervalSum(const Expression& call, Scope& scope);
+  std::string TranslateWindow(const Expression& call, Scope& scope);
+  Value TranslateSubquery(const Expression& expression, Scope& scope);
+
+  // queries.cc
+  Relation TranslateQuery(const Query& query, Scope* outer);
+  Relation TranslateSelect(const Query& query, Scope* outer);
+  std::vector<NamedValue> TranslateItems(const Query& query, Scope& scope);
+  std::string TranslateGroupBy(const Query& query, const From& from, Scope& scope);
+  std::string NewRowsFilter(const From& from);
+  void TranslateOrder(const Query& query, Scope& scope, Relation* relation);
+  // Converts the values to `targets`, or to their common types if there are none.
+  Relation TranslateValues(const Query& query, Scope* outer, std::span<const Column> targets = {});
+  Relation TranslateSetOperation(const Query& query, Scope* outer);
+  static std::string SelectList(const std::vector<NamedValue>& columns);
+
+  // sources.cc
+  From TranslateSource(const Source& source, Scope* outer);
+  From TranslateScan(const Source& source);
+  From TranslateJoin(const Source& join, Scope* outer);
+  std::string MergeUsingColumns(const Source& join, From* left, From* right);
+  From AddGenerator(From input, const Source& view, Scope* outer);
+  // Makes a relation a subquery of a FROM clause, with the alias and column names of `source`.
+  From AsSubquery(const Relation& relation, const Source& source);
+  // Computes the columns once, in a subquery. They keep their names.
+  From Project(From from);
+
+  // writes.cc
+  // The columns that `names` lists, or all of `columns` if it is empty.
+  std::vector<Column> ChooseColumns(const std::vector<Expression>& names,
+                                    const std::vector<Column>& columns,
+                                    const client::TableInfo& table);
+  std::map<std::string, Value> StaticPartition(const std::vector<PartitionTerm>& terms,
+                                               const client::TableInfo& table);
+  From TranslateChangeInput(const Change& change, size_t* target_columns);
+  std::map<std::string, Value> TranslateAssignments(const Action& action, Scope& scope);
+
+  Engine& engine_;
+  const std::string_view text_;
+  const TranslateOptions options_;
+  absl::Status status_;
+  std::deque<TableScan> scans_;
+  std::vector<const Source*> common_tables_;  // of the enclosing WITH clauses, innermost last
+  int aliases_ = 0;
+  int depth_ = 0;          // of queries
+  int64_t variables_ = 0;  // counts the subexpressions that are not constant
+  bool deterministic_ = true;
+};
+
+}  // namespace skep::sql

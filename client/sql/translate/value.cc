@@ -1,0 +1,84 @@
+#include "client/sql/translate/value.h"
+
+#include <algorithm>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "client/ddl/lexer.h"
+#include "client/sql/translate/conversions.h"
+#include "storage/base/text.h"
+
+namespace skep::sql {
+
+Value UntypedNull() {
+  Value null = TypedNull({TypeKind::kString});
+  null.untyped = true;
+  return null;
+}
+
+Value TypedNull(const HiveType& type) {
+  return {.sql = "CAST(NULL AS " + TypeSql(type) + ")", .type = type, .constant = true};
+}
+
+Value MakeLiteral(const HiveType& type, Scalar scalar) {
+  std::string sql;
+  if (type.kind == TypeKind::kBinary) {
+    sql = "unhex('" + BytesToHex(scalar.text) + "')";
+  } else if (IsTimestamp(type)) {
+    sql = fmt::format("CAST('{}' AS HUGEINT)", scalar.integer);
+  } else {
+    sql = "CAST(" + StringSql(ScalarText(scalar, type)) + " AS " + TypeSql(type) + ")";
+  }
+  return {.sql = std::move(sql), .type = type, .constant = true, .literal = std::move(scalar)};
+}
+
+std::string ListSql(const std::vector<Value>& values) {
+  std::string sql;
+  for (const Value& value : values) sql += (sql.empty() ? "" : ", ") + value.sql;
+  return sql;
+}
+
+Value Site::Fail(std::string_view message, ErrorReason reason) const {
+  if (status.ok()) status = ddl::ErrorAt(reason, text, offset, message);
+  return UntypedNull();
+}
+
+void Site::Check(const absl::Status& error) const {
+  if (ReasonOf(error) != ErrorReason::kUnspecified) Fail(MessageOf(error), ReasonOf(error));
+  status.Update(error);
+}
+
+Value Site::Call(const std::string& label,
+                 const std::vector<Value>& arguments,
+                 const HiveType& result,
+                 Kernel kernel) const {
+  std::vector<HiveType> types;
+  std::vector<Scalar> literals;
+  for (const Value& argument : arguments) {
+    types.push_back(argument.type);
+    if (argument.literal) literals.push_back(*argument.literal);
+  }
+  // An error is left to the query, because a CASE may never reach this call.
+  if (Scalar folded; literals.size() == arguments.size()) {
+    const Computed outcome = kernel(literals, &folded);
+    if (outcome == Computed::kNull) return TypedNull(result);
+    if (outcome == Computed::kValue && IsValidUtf8(folded.text)) {
+      return MakeLiteral(result, std::move(folded));
+    }
+  }
+  const std::string name = engine.DefineFunction(label, types, result, std::move(kernel));
+  return {.sql = name + "(" + ListSql(arguments) + ")",
+          .type = result,
+          .constant = std::ranges::all_of(arguments, &Value::constant)};
+}
+
+std::optional<Scalar> Site::Evaluate(const Value& value) const {
+  if (value.literal) return value.literal;
+  if (!value.constant || !value.type.children.empty() || !status.ok()) return std::nullopt;
+  const auto row = engine.FirstRow({"SELECT " + value.sql, {{"constant", value.type}}});
+  Check(row.status());
+  return row.ok() ? row->front() : std::nullopt;
+}
+
+}  // namespace skep::sql

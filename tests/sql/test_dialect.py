@@ -1,0 +1,49 @@
+"""Skep gives Hive's recorded answers."""
+
+import base64
+import re
+
+import hive_answers
+from harness import DaemonTest
+from sql_harness import row_values
+
+
+def skep_value(value, hive):
+    """Rewrites one of Skep's values as Hive's driver prints the same value."""
+    if isinstance(value, str) and value != hive:
+        if value.startswith("base64:"):
+            return base64.b64decode(value.removeprefix("base64:")).decode()
+        if re.fullmatch(r"-?\d+\.\d*0", value):
+            return value.rstrip("0").rstrip(".")
+    return value
+
+
+def typed(rows):
+    """Tells 1 from 1.0 and from true, except inside nested values, where Hive's driver does not."""
+    return [[(type(value).__name__, value) for value in row] for row in rows]
+
+
+class DialectTest(DaemonTest):
+    def run_script(self, name):
+        output = self.ctl("sql", "-o", "jsonl", stdin=hive_answers.marked_script(name))
+        return hive_answers.split_results(row_values(line) for line in output.splitlines())
+
+    def test_statements_give_hives_answers(self):
+        count = 0
+        for name in hive_answers.NAMES:
+            answers = hive_answers.recorded(name)
+            self.assertEqual([answer["sql"] for answer in answers], hive_answers.statements(name), "record them again")
+            for answer, rows in zip(answers, self.run_script(name), strict=True):
+                count += 1
+                with self.subTest(answer["sql"]):
+                    self.assert_same(answer["sql"], rows, answer["rows"])
+        self.assertGreaterEqual(count, 200)
+
+    def assert_same(self, sql, rows, hive):
+        if sql.startswith("DESCRIBE"):
+            hive = [[cell.strip() for cell in row] for row in hive]
+        if "ORDER BY" not in sql and not sql.startswith("DESCRIBE"):
+            rows, hive = sorted(rows, key=str), sorted(hive, key=str)
+        self.assertEqual([len(row) for row in rows], [len(row) for row in hive], f"{rows} != {hive}")
+        rows = [list(map(skep_value, row, expected)) for row, expected in zip(rows, hive, strict=True)]
+        self.assertEqual(typed(rows), typed(hive))

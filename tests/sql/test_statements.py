@@ -1,0 +1,220 @@
+"""What Hive's recorded answers do not cover: refusals, storage, pushdown and definitions."""
+
+import json
+import random
+import shutil
+
+from harness import ALL_TYPES, ALL_VALUES, KINDS, wait_for
+from sql_harness import SqlTest
+
+
+class ErrorTest(SqlTest):
+    def setUp(self):
+        super().setUp()
+        self.sql("""CREATE TABLE t (k INT, b BIGINT, s STRING) PARTITIONED BY (p INT) CLUSTERED BY (k) INTO 2 BUCKETS;
+                    INSERT INTO t VALUES (1, 1, 'x', 1), (2147483647, 2, '7', 1)""")
+
+    def test_refusals_name_the_place_and_change_nothing(self):
+        before = self.sql("SELECT * FROM t ORDER BY k")
+        # The message, and the statement with @ at the position.
+        cases = {
+            "expected an expression": "SELECT k, @FROM t",
+            "unknown column `nope`; the columns are k, b, s, p": "SELECT k,\n  @nope FROM t",
+            "NO_SUCH_TABLE": "SELECT 1 FROM @missing",
+            "is ambiguous": "SELECT @k FROM t a, t b",
+            "must be in GROUP BY": "SELECT @s, count(*) FROM t GROUP BY k",
+            "not allowed here": "SELECT k FROM t WHERE @sum(k) > 1",
+            "the function nope is not supported": "SELECT @nope(1)",
+            "substr takes 2 to 3 arguments": "SELECT @substr('a')",
+            "no closing '": "SELECT 1; SELECT @'é",
+            "is not a valid date": "SELECT DATE @'2023-02-29'",
+            "would lose digits": "SELECT 1 FROM t WHERE b @= s",
+            "cannot convert date to int": "SELECT @CAST(current_date AS INT)",
+            "expected a condition": "DELETE FROM t WHERE @k",
+            "expected 4 values (k, b, s, p), found 1": "INSERT INTO t @SELECT 1",
+            'column `k`: "x" does not fit int': "INSERT INTO t VALUES (3, 3, '', 1), (@'x', 3, '', 1)",
+            '"3000000000" does not fit int': "INSERT INTO t VALUES (@3000000000, 3, '', 1)",
+            'column `b`: "x" does not fit bigint': "@UPDATE t SET b = s",
+            "Overflow in addition": "@UPDATE t SET b = k + 1",
+            "division by zero": "@UPDATE t SET b = b DIV 0",
+            "is not a timestamp": "@UPDATE t SET s = CAST('2024-01-01 10:30' AS TIMESTAMP)",
+            "the partition column `p` cannot be updated": "UPDATE t SET @p = 2",
+            "the bucket column `k` cannot be updated": "UPDATE t SET @k = 2",
+            "more than one row of the source": "@MERGE INTO t USING (SELECT 1 k, 'a' v UNION ALL SELECT 1, 'b') s "
+                                               "ON t.k = s.k WHEN MATCHED AND v = 'a' THEN DELETE",
+            "this is not a value of `p`": "ALTER TABLE t DROP PARTITION (p=@1.5)",
+            "`p` needs a value": "TRUNCATE TABLE t PARTITION (@p)",
+            "no partition matches": "TRUNCATE TABLE t PARTITION (@p=2)",
+            "does not enforce": "CREATE TABLE u (a INT, b DECIMAL(5,2) @NOT NULL)",
+            "always transactional": "CREATE TABLE @u (a INT) TBLPROPERTIES ('transactional'='false')",
+            "there is no database typo": "CREATE TABLE @typo.u (a INT)",
+            "two columns named `k`": "CREATE TABLE u AS @SELECT k, k FROM t",
+            "Overflow in multiplication": "@CREATE TABLE u AS SELECT k * 2 AS v FROM t",
+            "cannot run inside a transaction": "BEGIN; DELETE FROM t; @DROP TABLE t",
+            "read-only": "START TRANSACTION READ ONLY; @DELETE FROM t",
+            "CASCADE drops them": f"DROP DATABASE @{self.database}",
+            "unknown or unsupported statement": "@GRANT ALL ON t TO bob",
+        }
+        for message, marked in cases.items():
+            with self.subTest(marked):
+                head = marked.partition("@")[0].split("\n")
+                error = self.refused(message, "-- a comment\n" + marked.replace("@", ""))
+                self.assertIn(f"line {len(head) + 1}, column {len(head[-1]) + 1}: ", error)
+        self.assertEqual(self.listed("transactions"), [])
+        self.assertEqual(self.sql("SELECT * FROM t ORDER BY k; SHOW TABLES"), [*before, ["t"]])
+
+    def test_deep_nesting_is_refused(self):
+        for script in ("SELECT " + "(" * 50_000, "SELECT 1" + "+1" * 50_000, "SELECT " + "NOT " * 50_000 + "TRUE",
+                       "SELECT * FROM " + "(" * 50_000 + "t", "SELECT 1 FROM t" + ", t" * 50_000):
+            self.refused("nested more than 250 deep", script)
+        self.refused("too complex", "SELECT " + "nullif(" * 60 + "k" + ", 1)" * 60 + " FROM t")
+        self.assertEqual(self.sql("SELECT k FROM t WHERE " + " OR ".join(f"k = {k}" for k in range(2000))), [[1]])
+
+    def test_no_prefix_of_a_statement_crashes(self):
+        statements = (
+            "WITH w AS (SELECT k, ARRAY(b) a FROM t) SELECT x, SUM(k) OVER (ORDER BY x ROWS 1 PRECEDING) FROM w "
+            "LATERAL VIEW EXPLODE(a) v AS x JOIN t USING (k) WHERE x IN (SELECT 1) UNION SELECT 1, 2 ORDER BY 1",
+            "EXPLAIN MERGE INTO t USING t s ON t.k = s.k WHEN MATCHED THEN UPDATE SET s = CASE s.k WHEN 1 THEN 'a' END "
+            "WHEN NOT MATCHED THEN INSERT (k, p) VALUES (1, 2)",
+            "EXPLAIN FROM t INSERT OVERWRITE TABLE t PARTITION (p=1) IF NOT EXISTS SELECT k, b, s GROUP BY k, b, s",
+        )
+        prefixes = [text[:end] for text in statements for end in range(1, len(text)) if text[:end].count("'") % 2 == 0]
+        done = self.try_sql(";\n".join([*prefixes, "SELECT 'end'"]), "--continue-on-error")
+        self.assertEqual((done.returncode, done.stdout.split()[-1]), (1, "end"))
+        self.assertNotIn("DuckDB", done.stderr)
+
+
+class StorageTest(SqlTest):
+    def test_all_types_pass_through_in_every_format(self):
+        for kind, options in KINDS.items():
+            with self.subTest(kind):
+                table = self.create(ALL_TYPES, *options)
+                self.insert(table, ALL_VALUES)
+                self.sql(f"CREATE TABLE {kind} LIKE {table}; INSERT INTO {kind} SELECT * FROM {table}")
+                self.assert_rows(f"{self.database}.{kind}", ALL_VALUES)
+                self.assertEqual(self.sql(f"SELECT count(*) FROM {kind} WHERE st.x = 1 AND c = 'a'"), [[1]])
+
+    def test_update_keeps_the_other_columns_of_many_rows(self):
+        table = self.create(ALL_TYPES)
+        rows = [{**ALL_VALUES[k % 3], "k": k, "ts": f"9999-12-31 23:59:59.{k:08}1"} for k in range(5000)]
+        self.insert(table, rows)
+        self.assertEqual(self.said(f"UPDATE {table} SET k = -k WHERE k % 2 = 1"), "2500 rows updated\n")
+        self.assert_rows(table, [{**row, "k": -row["k"]} if row["k"] % 2 else row for row in rows])
+
+    def test_tables_that_hive_wrote_are_copied_and_updated_without_loss(self):
+        for case in ("a-bucketed4", "b-part-types", "g-types", "h-converted-bucketed", "i-load-data", "l-evolution"):
+            with self.subTest(case):
+                fixture = self.fixture("hive-written/4.1.0") / case
+                name = f"{self.database}.{case.replace('-', '_')}"
+                location = shutil.copytree(fixture / "table", self.home / "warehouse" / case)
+                self.ctl("register", "table", name, location, "--ddl", fixture / "ddl.sql", "--txns", "all")
+                rows = self.read(name)
+                column = list(rows[0])[1]
+                self.sql(f"CREATE TABLE {name}_copy AS SELECT * FROM {name}; UPDATE {name} SET {column} = {column}")
+                self.assert_rows(f"{name}_copy", rows)
+                self.assert_rows(name, rows)
+
+    def test_pushdown_changes_no_result(self):
+        chance = random.Random(7)
+        values = {"i": ["1", "2", "3"], "d": ["1.5", "2", "-0.25"], "c": ["'a'", "'a b'", "''"],
+                  "t": ["'2024-01-01'", "'2024-01-01 00:00:00.000000001'"], "p": ["1", "2", "10"]}
+        rows = ", ".join(f"({k}, {', '.join(chance.choice([*known, 'NULL']) for known in values.values())})"
+                         for k in range(60))
+        self.sql(f"""CREATE TABLE t (k INT, i INT, d DECIMAL(5,2), c CHAR(3), t TIMESTAMP) PARTITIONED BY (p INT);
+                     INSERT INTO t VALUES {rows}""")
+        constants = {**values, "i": ["2", "2.5", "'2'", "3000000000", "1 + 1"], "d": ["1.5", "1.505", "2", "2.0D"],
+                     "c": ["'a'", "'a '", "concat('a', ' ')", "'a b c'"]}
+
+        def condition(alias):
+            column = chance.choice(list(constants))
+            a, b = chance.choices(constants[column], k=2)
+            return chance.choice([f"@ {chance.choice(['=', '<>', '<', '<=', '>', '>='])} {a}", f"{a} < @", "@ IS NULL",
+                                  "@ IS NOT NULL", f"@ IN ({a}, {b})", f"@ BETWEEN {a} AND {b}",
+                                  f"(@ = {a} OR @ = {b})"]).replace("@", f"{alias}.{column}")
+
+        for _ in range(4):
+            queries = []
+            for _ in range(40):
+                join = chance.choice(["INNER", "LEFT", "RIGHT", "FULL"])
+                inner = chance.choice(["t", "(SELECT * FROM t)", "(SELECT * FROM t ORDER BY k LIMIT 30)"])
+                on, where = condition(chance.choice("ab")), condition(chance.choice("ab"))
+                queries.append(f"SELECT count(*), sum(a.k), sum(b.k) FROM t a {join} JOIN {inner} b "
+                               f"ON a.k = b.k + 1 AND [{on}] WHERE [{where}];\n")
+            script = "".join(queries)
+            pushed = self.sql(script.replace("[", "").replace("]", ""))
+            plain = self.sql(script.replace("[", "if(").replace("]", ", TRUE, FALSE)"))
+            self.assertEqual(list(zip(queries, pushed, strict=True)), list(zip(queries, plain, strict=True)))
+
+    def test_explain_shows_locks_directories_and_pushdown(self):
+        self.sql("""CREATE TABLE t (k INT, unread STRING) PARTITIONED BY (day DATE);
+                    INSERT INTO t VALUES (1, '', '2024-01-01'), (2, '', '2024-01-02'); DELETE FROM t WHERE k = 2""")
+        plan = self.explain("DELETE FROM t WHERE day > date_sub('2024-01-03', 2) AND k IN (1, 2)")
+        for text in (f"Lock EXCL_WRITE on {self.database}.t", "pushed down: k IN 1, 2", "pushed down: day > 2024-01-01",
+                     "day=2024-01-02/delta_0000001_0000001_0000", "day=2024-01-02/delete_delta_0000002_0000002_0000"):
+            self.assertIn(text, plan)
+        self.assertNotIn("day=2024-01-01", plan)
+        self.assertNotIn("unread", plan)
+        self.assertIn("Lock SHARED_WRITE", self.explain("INSERT INTO t VALUES (3, '', '2024-01-01')"))
+        self.assertEqual(self.sql("SELECT k FROM t"), [[1]])
+
+    def test_load_data_and_external_tables(self):
+        directory = self.home / "warehouse" / "landing" / "day=1"
+        directory.mkdir(parents=True)
+        (directory / "part-0").write_text("1,a\n2,\\N\n")
+        (directory / "_SUCCESS").touch()
+        layout = "(k INT, s STRING) PARTITIONED BY (day INT) ROW FORMAT DELIMITED FIELDS TERMINATED BY ','"
+        self.assertEqual(self.sql(f"""
+            CREATE EXTERNAL TABLE e {layout} LOCATION '{directory.parent}'; CREATE TABLE t {layout};
+            LOAD DATA INPATH '{directory}' INTO TABLE t PARTITION (day=2);
+            LOAD DATA LOCAL INPATH '{directory}/part-0' OVERWRITE INTO TABLE t PARTITION (day=2);
+            SELECT * FROM e UNION ALL SELECT * FROM t ORDER BY day, k; SHOW PARTITIONS e"""),
+            [[1, "a", 1], [2, None, 1], [1, "a", 2], [2, None, 2], ["day=1"]])
+        self.refused("is external", "INSERT INTO e SELECT * FROM t")
+        self.refused("is insert-only", "DELETE FROM t")
+        self.refused("does not exist", "LOAD DATA INPATH 'missing' INTO TABLE t PARTITION (day=2)")
+        self.sql("DROP TABLE e; DROP TABLE t")
+        wait_for(lambda: not (self.home / f"warehouse/{self.database}.db/t").exists(), "the files to go")
+        self.assertTrue((directory / "part-0").exists())
+
+    def test_a_dropped_table_can_be_created_again_at_once(self):
+        script = "DROP TABLE IF EXISTS t; CREATE TABLE t AS SELECT {} AS k; SELECT * FROM t;"
+        self.assertEqual(self.sql("".join(map(script.format, range(20)))), [[k] for k in range(20)])
+
+    def test_show_create_table_recreates_the_table(self):
+        definitions = (
+            "(`a b` INT COMMENT 'it\\'s', m MAP<STRING,ARRAY<INT>>) COMMENT 'x' PARTITIONED BY (p DATE) "
+            "TBLPROPERTIES ('orc.compress'='ZSTD')",
+            "(a INT, b INT) CLUSTERED BY (a) SORTED BY (b DESC) INTO 4 BUCKETS STORED AS PARQUET",
+            "(a INT) ROW FORMAT DELIMITED FIELDS TERMINATED BY '\\t' NULL DEFINED AS ''",
+            "(a INT NOT NULL DISABLE, PRIMARY KEY (a) DISABLE NOVALIDATE) STORED AS JSONFILE",
+        )
+
+        def show(name):
+            lines = [line for (line,) in self.sql(f"SHOW CREATE TABLE {name}") if not line.startswith("LOCATION")]
+            return "\n".join(lines).replace(f"`{name}`", "`NAME`")
+
+        def describe(name):
+            table = json.loads(self.ctl("show", "table", f"{self.database}.{name}", "--json"))["table"]
+            return [table.get(key) for key in ("columns", "partitionColumns", "bucketing", "kind", "format")]
+
+        for number, definition in enumerate(definitions):
+            self.sql(f"CREATE TABLE a{number} {definition}")
+            self.sql(show(f"a{number}").replace("NAME", f"b{number}"))
+            self.assertEqual(show(f"b{number}"), show(f"a{number}"))
+            self.assertEqual(describe(f"b{number}"), describe(f"a{number}"))
+
+    def test_compact_and_wait(self):
+        self.sql("""CREATE TABLE t (k INT) PARTITIONED BY (p INT); INSERT INTO t VALUES (1, 1), (2, 2);
+                    UPDATE t SET k = k + 10; ALTER TABLE t PARTITION (p=1) COMPACT 'major' AND WAIT""")
+        self.assertRegex(self.explain("SELECT * FROM t"), r"p=1/base_0000002_v\d+\n.*p=2/delete_delta")
+        self.assertIn("\tp=1\tMAJOR\t", self.try_sql("SHOW COMPACTIONS t", "-o", "hive").stdout)
+
+    def test_a_product_of_more_than_38_digits_is_rounded(self):
+        product = "CAST(1.23456789012345678901 AS DECIMAL(38,20)) * CAST(9.87654321098765432109 AS DECIMAL(38,20))"
+        self.assertEqual(self.sql("SELECT " + product), [["12.193263"]])
+
+    def test_syntax_that_hive_lacks(self):
+        self.assertEqual(self.sql("""
+            CREATE TABLE t AS SELECT * FROM (VALUES (1, .5), (2, 1.25), (3, NULL)) v (k, d);
+            SELECT k FROM t a LEFT ANTI JOIN (SELECT 1 k) b ON a.k = b.k QUALIFY rank() OVER (ORDER BY k) = 1;
+            SELECT d FROM t WHERE k = 1"""), [[2], ["0.50"]])
