@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # From a clean Debian 12 machine to a compacted Hive ACID table: installs what is missing, builds, starts skepd on a
-# temporary directory, runs the worked example against it (client/examples/orders.cc), shows it from the operator's
+# temporary directory, runs the worked example against it (client/examples/orders.sql), shows it from the operator's
 # side, stops the daemon. Leaves nothing behind but the build; --keep keeps the temporary directory.
 set -euo pipefail
 root="$(cd "$(dirname "$0")/.." && pwd)"
@@ -19,13 +19,13 @@ show() { printf '$ %s\n' "$*"; "$@"; }
 step "Set-up: Debian packages and Arrow"
 deploy/setup.sh
 
-step "Build: skepd, skepctl and the example (several minutes the first time on two cores)"
+step "Build: skepd and skepctl (several minutes the first time on two cores)"
 # A build directory that is already configured keeps its settings.
 if [[ ! -f build/dev/build.ninja ]]; then
   cmake --preset dev -DSKEP_BUILD_TESTS="${SKEP_BUILD_TESTS:-OFF}" -DCMAKE_COMPILE_WARNING_AS_ERROR=OFF \
     -DSKEP_QUICK_BUILD=ON >/dev/null
 fi
-NINJA_STATUS='[%f/%t, %es] ' cmake --build build/dev -j "$(nproc)" --target skepd skepctl skep_orders
+NINJA_STATUS='[%f/%t, %es] ' cmake --build build/dev -j "$(nproc)" --target skepd skepctl
 bin="$root/build/dev"
 skepctl() { "$bin/client/cli/skepctl" "$@"; }
 
@@ -51,9 +51,8 @@ for _ in $(seq 100); do
 done
 show skepctl status
 
-step "The worked example: insert, update, delete, a long reader, a major compaction"
-echo "\$ skep_orders $SKEP_ENDPOINT"
-"$bin/client/examples/skep_orders" "$SKEP_ENDPOINT"
+step "The worked example: insert, update, delete, a major compaction"
+show skepctl sql --echo -f client/examples/orders.sql 2>&1
 
 step "The same table from the operator's side"
 show skepctl show tables

@@ -97,6 +97,7 @@ absl::Status SnapshotScan::Configure(const SnapshotScanOptions& options) {
   scan_options_.batch_rows = options.batch_rows;
   scan_options_.row_ids = options.row_ids;
   scan_options_.delete_memory = options.delete_memory;
+  scan_options_.filter_rows = options.filter_rows;
   scan_options_.cache = options.cache;
   where_ = options.where;
   on_warning_ = options.on_warning;

@@ -31,6 +31,7 @@ struct SnapshotScanOptions {
   bool row_ids = true;
   int64_t delete_memory = table::kDefaultDeleteMemory;
   std::shared_ptr<table::ScanCache> cache;
+  bool filter_rows = true;  // as in table::ScanOptions
 };
 
 struct SnapshotBatch {

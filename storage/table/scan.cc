@@ -250,7 +250,7 @@ absl::StatusOr<std::unique_ptr<ScanBatch>> Scan::Finish(const DecodedRows& decod
   }
   const auto rows =
       arrow::RecordBatch::Make(arrow::schema(std::move(fields)), length, std::move(columns));
-  if (spec_.predicate) {
+  if (spec_.predicate && options_.filter_rows) {
     SKEP_ASSIGN_OR_RETURN(const auto passes, spec_.predicate->Evaluate(*rows));
     live = PassingRows(live, *passes);
     if (live.empty()) return nullptr;

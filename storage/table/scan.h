@@ -47,6 +47,7 @@ struct ScanOptions {
   std::optional<std::vector<std::string>> columns;
   // Rows for which it is TRUE. May name any column of table and partition.
   std::optional<format::Predicate> predicate;
+  bool filter_rows = true;  // false: the predicate only skips stripes and row groups
   int64_t batch_rows = 16384;
   bool row_ids = true;
   int64_t delete_memory = kDefaultDeleteMemory;

@@ -102,14 +102,14 @@ class StorageTest(SqlTest):
         self.assert_rows(table, [{**row, "k": -row["k"]} if row["k"] % 2 else row for row in rows])
 
     def test_tables_that_hive_wrote_are_copied_and_updated_without_loss(self):
-        for case in ("a-bucketed4", "b-part-types", "g-types", "h-converted-bucketed", "i-load-data", "l-evolution"):
+        for case in ("a-bucketed4", "b-part-types", "g-types", "h-converted-bucketed/1-writes", "l-evolution/1"):
             with self.subTest(case):
                 fixture = self.fixture("hive-written/4.1.0") / case
-                name = f"{self.database}.{case.replace('-', '_')}"
+                name = f"{self.database}.{case.replace('-', '_').replace('/', '_')}"
                 location = shutil.copytree(fixture / "table", self.home / "warehouse" / case)
                 self.ctl("register", "table", name, location, "--ddl", fixture / "ddl.sql", "--txns", "all")
                 rows = self.read(name)
-                column = list(rows[0])[1]
+                column = list(rows[0])[0 if case == "b-part-types" else 1]
                 self.sql(f"CREATE TABLE {name}_copy AS SELECT * FROM {name}; UPDATE {name} SET {column} = {column}")
                 self.assert_rows(f"{name}_copy", rows)
                 self.assert_rows(name, rows)

@@ -34,7 +34,7 @@ inline std::vector<Column> AllColumns(const TableSchema& schema) {
 struct TableScan {
   client::TableInfo table;
   std::vector<Column> columns = {};  // partition columns last
-  // Rows that fail these are not needed. DuckDB still evaluates the whole predicate.
+  // These skip partitions, stripes and row groups. DuckDB filters the rows, which it does faster.
   std::vector<client::Condition> where = {};
   bool null_extended = false;  // by an outer join
   int64_t min_write_id = 0;    // older rows are not needed

@@ -1,5 +1,6 @@
 #include "client/sql/engine/vectors.h"
 
+#include <array>
 #include <cstring>
 
 #include <arrow/api.h>
@@ -95,8 +96,14 @@ void CopyStrings(const arrow::BinaryArray& array,
                  duckdb_vector vector) {
   auto* strings = static_cast<duckdb_string_t*>(duckdb_vector_get_data(vector));
   constexpr size_t kInlineBytes = sizeof(strings->value.inlined.inlined);
+  static constexpr auto kMasks = [] {
+    std::array<unsigned __int128, kInlineBytes + 1> masks{};
+    for (size_t i = 1; i < masks.size(); ++i) masks[i] = masks[i - 1] << 8 | 0xFF;
+    return masks;
+  }();
   const int32_t* offsets = array.raw_value_offsets() + first;
   const auto* bytes = reinterpret_cast<const char*>(array.raw_data());
+  const char* end = bytes + offsets[count];
   for (int64_t i = 0; i < count; ++i) {
     std::string_view text(bytes + offsets[i], offsets[i + 1] - offsets[i]);
     if (trim) text = text.substr(0, text.find_last_not_of(' ') + 1);
@@ -104,9 +111,16 @@ void CopyStrings(const arrow::BinaryArray& array,
       duckdb_unsafe_vector_assign_string_element_len(vector, i, text.data(), text.size());
       continue;
     }
-    strings[i] = {};
-    strings[i].value.inlined.length = text.size();
-    text.copy(strings[i].value.inlined.inlined, text.size());
+    // A load of fixed size is faster than a copy of the string's own length.
+    unsigned __int128 word = 0;
+    if (end - text.data() >= static_cast<ptrdiff_t>(sizeof(word))) {
+      std::memcpy(&word, text.data(), sizeof(word));
+      word &= kMasks[text.size()];
+    } else {
+      text.copy(reinterpret_cast<char*>(&word), text.size());
+    }
+    word = word << 32 | text.size();
+    std::memcpy(&strings[i], &word, sizeof(word));
   }
 }
 

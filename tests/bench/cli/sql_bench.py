@@ -84,7 +84,7 @@ def measure_merge(skepctl: list[str], live: Path, rows: int) -> None:
         run(skepctl, "ingest", "default.changes", changes, "--overwrite")
         theirs.append(seconds(partial(merge_with_delta, delta, changes)))
         ours.append(time_sql(skepctl, MERGE))
-    check_same_rows(skepctl, duckdb.from_arrow(deltalake.DeltaTable(delta).to_pyarrow_table()))
+    check_same_rows(skepctl, duckdb.read_parquet(deltalake.DeltaTable(delta).file_uris()))
     report("MERGE of 1% / deltalake", theirs, ours)
 
 
@@ -109,6 +109,7 @@ def main() -> None:
     parser.add_argument("--rows", type=int, default=10_000_000)
     parser.add_argument("--hive", metavar="PROGRAM", help="runs a script on Hive: PROGRAM SCRIPT WAREHOUSE")
     options = parser.parse_args()
+    duckdb.sql("SET enable_progress_bar = false")
     with daemon(options.build) as (skepctl, home):
         everything, live = home / "all.parquet", home / "live.parquet"
         write_rows(everything, f"SELECT range AS id FROM range({options.rows})", 0)
