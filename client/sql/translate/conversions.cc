@@ -114,7 +114,8 @@ std::string PadFields(std::string_view text) {
 
 Computed ParseTemporal(std::string_view original, const HiveType& to, Scalar* result) {
   const std::string text = PadFields(TrimBlanks(original));
-  const std::optional<int32_t> day = format::ParseDate(text.substr(0, text.find_first_of(" T")));
+  const std::optional<int32_t> day =
+      format::ParseDate(text.substr(0, text.find_first_not_of("0123456789-")));
   if (!day) return Computed::kNull;
   result->integer = *day;
   if (to.kind == TypeKind::kDate) return Computed::kValue;

@@ -146,7 +146,13 @@ Value NullIf(const Call& call) {
 }
 
 Value Extreme(const Call& call) {
-  const std::vector<Value> all = UnifyForComparison(call.site, call.arguments);
+  std::vector<Value> all = call.arguments;
+  const bool numbers = std::ranges::any_of(all, [](const Value& v) { return IsNumeric(v.type); });
+  for (Value& value : all) {
+    if (numbers && !IsNumeric(value.type) && !value.untyped)
+      value = Cast(call.site, value, TypeKind::kDouble);
+  }
+  all = UnifyForComparison(call.site, std::move(all));
   std::vector<std::string> tests;
   tests.reserve(all.size());
   for (const Value& value : all) tests.push_back(value.sql + " IS NOT NULL");

@@ -87,8 +87,10 @@ Value ConcatenateWithSeparator(const Call& call) {
       continue;
     }
     const Value strings = Cast(call.site, call[i], ListType({kString}));
-    parts.push_back(
-        Expand("list_aggregate({0}, 'string_agg', {1})", {strings, separator}, {kString}));
+    parts.push_back(Expand(
+        "list_aggregate(list_transform({0}, lambda e: coalesce(e, 'null')), 'string_agg', {1})",
+        {strings, separator},
+        {kString}));
   }
   return {"concat_ws(" + ListSql(parts) + ")", {kString}};
 }
@@ -125,6 +127,16 @@ Value Hex(const Call& call) {
       "hex({0})", {IsInteger(call[0].type) ? call.As(0, kBigint) : AsBytes(call)}, {kString});
 }
 
+Value GetJsonObject(const Call& call) {
+  const std::string path = call.Constant(1, kString).text;
+  if (!path.starts_with('$') || path.find('*') != std::string::npos) {
+    return call.site.Fail("the path must start with $ and have no *", ErrorReason::kNotSupported);
+  }
+  return Expand("CASE WHEN json_valid({0}) THEN json_extract_string({0}, {1}) END",
+                {call.As(0, kString), {StringSql(path)}},
+                {kString});
+}
+
 }  // namespace
 
 void AddStringFunctions(FunctionTable& table) {
@@ -137,7 +149,8 @@ void AddStringFunctions(FunctionTable& table) {
   table.Add("split",
             {kString, kString},
             ListType(text),
-            "CASE WHEN {1} IS NOT NULL THEN string_split_regex({0}, {1}) END");
+            "CASE WHEN {1} = '' AND {0} <> '' THEN list_append(string_split({0}, ''), '') "
+            "WHEN {1} IS NOT NULL THEN string_split_regex({0}, {1}) END");
   table.Add("concat ||", {1, kAnyNumber, Concatenate});
   table.Add("concat_ws", {2, kAnyNumber, ConcatenateWithSeparator});
   table.Add("upper ucase lower lcase", {1, 1, ChangeCase});
@@ -170,11 +183,13 @@ void AddStringFunctions(FunctionTable& table) {
       "CASE WHEN {2} >= 0 THEN string_split({0}, {1})[:{2}] ELSE string_split({0}, {1})[{2}:] END, "
       "'string_agg', {1}), '') END");
   table.Add("instr", {kString, kString}, {kInt}, "instr({0}, {1})");
-  table.Add("locate",
-            {kString, kString, kInt},
-            {kInt},
-            "instr(substr({1}, {2}), {0}) + ({2} - 1) * sign(instr(substr({1}, {2}), {0}))",
-            {"1"});
+  table.Add(
+      "locate",
+      {kString, kString, kInt},
+      {kInt},
+      "CASE WHEN {0} || {1} IS NULL THEN NULL WHEN {2} > 0 AND contains(substr({1}, {2}), {0}) "
+      "THEN instr(substr({1}, {2}), {0}) + {2} - 1 ELSE 0 END",
+      {"1"});
   table.Add("replace", {kString, kString, kString}, text, "replace({0}, {1}, {2})");
   table.Add("translate", {kString, kString, kString}, text, "translate({0}, {1}, {2})");
   table.Add("repeat", {kString, kInt}, text, "repeat({0}, {1})");
@@ -185,12 +200,9 @@ void AddStringFunctions(FunctionTable& table) {
   table.Add("initcap",
             {kString},
             text,
-            "array_to_string(list_transform(string_split({0}, ' '), lambda w: upper(w[1]) || "
-            "lower(w[2:])), ' ')");
-  table.Add("get_json_object",
-            {kString, kString},
-            text,
-            "CASE WHEN json_valid({0}) THEN json_extract_string({0}, {1}) END");
+            "array_to_string(list_transform(regexp_extract_all({0}, '\\S+|\\s+'), "
+            "lambda w: upper(w[1]) || lower(w[2:])), '')");
+  table.Add("get_json_object", {2, 2, GetJsonObject});
   const auto uuid = [text](const Call&) { return Expand("uuid()", {}, text); };
   table.Add("uuid", {0, 0, uuid, FunctionKind::kVolatile});
 }

@@ -72,9 +72,21 @@ Value FormatTime(const Call& call) {
   return Expand("strftime({0}, {1})", {time, TimePattern(call, 1)}, {kString});
 }
 
+// Also of a string that has no date.
+Value TimeField(const Call& call) {
+  const Value time =
+      !format::IsCharacterType(call[0].type)
+          ? call[0]
+          : Expand(R"(regexp_replace({0}, '^\d+:', '1970-01-01 \0'))", {call[0]}, {kString});
+  return Expand(call.name + "({0})", {InMicroseconds(call.site, time)}, {kInt});
+}
+
 Value UnixTimestamp(const Call& call) {
   if (IsTemporal(call[0].type)) return CountUnits(call.site, call[0], kNanosPerSecond);
-  return Expand("floor(epoch(try_strptime({0}, {1})))",
+  // Hive ignores what follows the seconds.
+  const std::string text =
+      call.size() > 1 ? "{0}" : R"(regexp_extract({0}, '^\s*\d+-\d+-\d+ \d+:\d+:\d+'))";
+  return Expand("floor(epoch(try_strptime(" + text + ", {1})))",
                 {call.As(0, kString), TimePattern(call, 1)},
                 {kBigint});
 }
@@ -145,10 +157,7 @@ void AddTimeFunctions(FunctionTable& table) {
   for (const std::string name : {"year", "quarter", "month", "day", "dayofmonth", "weekofyear"}) {
     table.Add(name, {kDate}, {kInt}, name + "({0})");
   }
-  const auto time_field = [](const Call& call) {
-    return Expand(call.name + "({0})", {InMicroseconds(call.site, call[0])}, {kInt});
-  };
-  table.Add("hour minute second", {1, 1, time_field});
+  table.Add("hour minute second", {1, 1, TimeField});
   table.Add("dayofweek", {kDate}, {kInt}, "dayofweek({0}) + 1");
   table.Add("to_date", {kDate}, {kDate}, "{0}");
   table.Add("date_add", {kDate, kInt}, {kDate}, "{0} + {1}");
