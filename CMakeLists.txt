@@ -4,6 +4,7 @@ project(skep VERSION 0.1.0 LANGUAGES CXX DESCRIPTION "Transaction server and com
 list(APPEND CMAKE_MODULE_PATH "${CMAKE_CURRENT_SOURCE_DIR}/deploy/cmake")
 
 option(SKEP_BUILD_TESTS "Build unit, conformance, end-to-end tests and benchmarks" ON)
+option(SKEP_BUILD_PYTHON "Build the Python package in the build directory; needs deploy/setup-python.sh" OFF)
 set(SKEP_SANITIZE "" CACHE STRING "Sanitizers for every target, as -fsanitize takes them")
 set(SKEP_ARROW_WHEEL "${CMAKE_CURRENT_SOURCE_DIR}/build/deps/pyarrow" CACHE PATH
     "Unpacked pyarrow wheel (its pyarrow/ folder); used where no Arrow C++ is installed")
@@ -32,6 +33,10 @@ if(SKEP_CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
 endif()
 
 include(GNUInstallDirs)
+if(SKBUILD)
+  include(SkepWheel)
+  return()
+endif()
 include(SkepDependencies)
 include(SkepModule)
 
@@ -39,6 +44,9 @@ add_subdirectory(proto)
 add_subdirectory(storage)
 add_subdirectory(server)
 add_subdirectory(client)
+if(SKEP_BUILD_PYTHON)
+  add_subdirectory(client/python)
+endif()
 if(TARGET skepd AND TARGET skepctl AND TARGET skep_client_table)
   include(SkepInstall)
 endif()

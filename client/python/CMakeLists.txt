@@ -1,0 +1,57 @@
+# Assembles the package in skep/ of this build directory, from where it can be imported or installed into a wheel.
+set(package "${CMAKE_CURRENT_BINARY_DIR}/skep")
+set(tools "${PROJECT_SOURCE_DIR}/build/deps/python")  # pip provides them itself
+
+# The python3 of the PATH, for which deploy/setup-python.sh installed its packages.
+set(Python_FIND_UNVERSIONED_NAMES FIRST)
+find_package(Python 3.11 REQUIRED COMPONENTS Interpreter Development.Module)
+find_package(nanobind CONFIG REQUIRED PATHS "${tools}/nanobind/cmake")
+
+file(GLOB sources CONFIGURE_DEPENDS *.cc)
+skep_unity_batches(sources skep_python ${sources})
+nanobind_add_module(skep_python NB_DOMAIN skep NB_SUPPRESS_WARNINGS NOMINSIZE PROTECT_STACK ${sources})
+set_target_properties(skep_python PROPERTIES OUTPUT_NAME _native LIBRARY_OUTPUT_DIRECTORY "${package}")
+target_compile_definitions(skep_python PRIVATE "SKEP_PACKAGE_VERSION=\"${PROJECT_VERSION}\"")
+target_link_libraries(skep_python PRIVATE skep_options skep::client_table skep::arrow)
+target_link_options(skep_python PRIVATE LINKER:--exclude-libs,ALL LINKER:--as-needed)
+set_target_properties(nanobind-static-ps PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 0)
+if(SKEP_QUICK_BUILD)
+  target_compile_options(nanobind-static-ps PUBLIC -O0)
+endif()
+
+# The loader takes two libraries with one soname for the same, so whichever of Skep and pyarrow was imported first would
+# supply Arrow to both. The package has its own copies under other names.
+if(SKEP_ARROW_FROM_WHEEL)
+  find_program(SKEP_PATCHELF patchelf HINTS "${tools}/bin" REQUIRED)
+  set(patch "${SKEP_PATCHELF}" --set-rpath "$ORIGIN")
+  foreach(name arrow parquet)
+    list(APPEND patch --replace-needed lib${name}.so.${ArrowWheel_SOVERSION} libskep_${name}.so)
+  endforeach()
+  # libparquet also exports the C functions of its own OpenSSL. The system's libcrypto, which gRPC loads, would call
+  # them in place of its own and crash, so they get other names too.
+  execute_process(COMMAND "${CMAKE_NM}" --dynamic --defined-only --just-symbols "${ArrowWheel_parquet_LIBRARY}"
+                  COMMAND sed -E "/^_Z/d; s/.*/& skep_&/"
+                  OUTPUT_FILE "${CMAKE_CURRENT_BINARY_DIR}/parquet_symbols.txt" COMMAND_ERROR_IS_FATAL ANY)
+  set(parquet_options --rename-dynamic-symbols parquet_symbols.txt)
+  foreach(name arrow parquet)
+    set(copy "${package}/libskep_${name}.so")
+    add_custom_command(OUTPUT "${copy}"
+      COMMAND ${patch} --set-soname libskep_${name}.so ${${name}_options}
+              --output "${copy}" "${ArrowWheel_${name}_LIBRARY}"
+      DEPENDS "${ArrowWheel_${name}_LIBRARY}" VERBATIM)
+    target_sources(skep_python PRIVATE "${copy}")
+  endforeach()
+  add_custom_command(TARGET skep_python POST_BUILD COMMAND ${patch} "$<TARGET_FILE:skep_python>" VERBATIM)
+endif()
+
+if(SKBUILD)
+  install(DIRECTORY "${package}" DESTINATION .)
+  file(GLOB arrow_notices "${ARROW_WHEEL_DIR}/../pyarrow-*.dist-info/licenses/*")
+  install(FILES ${arrow_notices} DESTINATION "${SKBUILD_METADATA_DIR}/licenses/arrow")
+else()
+  file(GLOB files CONFIGURE_DEPENDS RELATIVE "${CMAKE_CURRENT_SOURCE_DIR}/skep" skep/*.py skep/*.pyi skep/py.typed)
+  file(MAKE_DIRECTORY "${package}")
+  foreach(file IN LISTS files)
+    file(CREATE_LINK "${CMAKE_CURRENT_SOURCE_DIR}/skep/${file}" "${package}/${file}" SYMBOLIC)
+  endforeach()
+endif()

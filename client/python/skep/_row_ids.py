@@ -1,0 +1,54 @@
+"""Finds the rows that the caller names by their ids."""
+
+from collections.abc import Iterable, Iterator
+
+import pyarrow as pa
+import pyarrow.compute as pc
+
+from skep._errors import ConflictError, invalid
+from skep._rows import ROW_ID, ROW_ID_TYPE
+
+_KEYS = [field.name for field in ROW_ID_TYPE]
+
+
+def ids_of(rows: pa.Table) -> pa.Table:
+    """Returns the parts of the ids as columns, and each row's number as "position"."""
+    if ROW_ID not in rows.column_names:
+        raise invalid(f"the rows have no column {ROW_ID}; read them with row_ids=True", column=ROW_ID)
+    try:
+        # By name, because a DataFrame may have reordered or widened the fields.
+        parts = {field.name: pc.struct_field(rows[ROW_ID], field.name).cast(field.type) for field in ROW_ID_TYPE}
+    except (pa.ArrowException, TypeError) as error:
+        raise invalid(f"column {ROW_ID} does not hold row ids: {error}", column=ROW_ID) from None
+    if any(part.null_count > 0 for part in parts.values()):
+        raise invalid(f"column {ROW_ID} has nulls; new rows must be inserted", column=ROW_ID)
+    return pa.table({**parts, "position": _row_numbers(len(rows))})
+
+
+def find(table: str, wanted: pa.Table, batches: Iterable[pa.RecordBatch]) -> Iterator[tuple[pa.RecordBatch, pa.Array]]:
+    """Yields the rows of `batches` whose ids are in `wanted`, each batch with the rows' positions there.
+
+    Raises ConflictError if a row is gone. Updating it would otherwise bring it back or duplicate it.
+    """
+    missing = len(wanted)
+    for batch in batches:
+        ids = pa.Table.from_struct_array(batch[ROW_ID]).append_column("row", _row_numbers(len(batch)))
+        pairs = ids.join(_within_range(wanted, ids), _KEYS, join_type="inner", use_threads=False)
+        if len(pairs) > 0:
+            missing -= len(pairs)
+            yield batch.take(pairs["row"].combine_chunks()), pairs["position"].combine_chunks()
+    if missing > 0:
+        message = f"{missing} of the rows were updated or deleted in {table} since they were read; read them again"
+        raise ConflictError(message, "WRITE_CONFLICT", {"table": table})
+
+
+def _within_range(wanted: pa.Table, ids: pa.Table) -> pa.Table:
+    """Narrows `wanted` by comparisons, which is much cheaper than hashing all of it for every batch."""
+    for key in ("rowid", "writeid"):
+        low, high = pc.min_max(ids[key]).values()
+        wanted = wanted.filter(pc.and_(pc.greater_equal(wanted[key], low), pc.less_equal(wanted[key], high)))
+    return wanted
+
+
+def _row_numbers(count: int) -> pa.Array:
+    return pc.cumulative_sum(pa.repeat(1, count), start=-1)

@@ -1,0 +1,94 @@
+"""The result of a read."""
+
+import warnings
+from collections.abc import Callable, Iterable, Iterator
+from typing import TYPE_CHECKING, Any, Literal, TypeAlias
+
+import pyarrow as pa
+
+from skep import _native
+from skep._errors import InvalidArgumentError, UnreadFileWarning, choose
+
+if TYPE_CHECKING:
+    import pandas
+    import polars
+
+TimeUnit: TypeAlias = Literal["us", "ns"]
+
+ROW_ID = "row__id"
+"""The column that `row_ids=True` adds."""
+
+ROW_ID_TYPE = pa.struct(
+    [("writeid", pa.int64()), ("bucketid", pa.int32()), ("rowid", pa.int64()), ("partition", pa.string())]
+)
+
+
+class Rows:
+    """The rows of a table or split, in no defined order.
+
+    Each use reads the files again, so the rows of a transaction must be used while it is open. Iteration yields
+    `pyarrow.RecordBatch` objects, and libraries that know the Arrow PyCapsule interface accept the object itself.
+    """
+
+    def __init__(self, open_reader: Callable[[], _native.Reader]) -> None:
+        self._open_reader = open_reader
+        self.schema: pa.Schema = pa.record_batch(open_reader().empty_batch()).schema
+
+    def __repr__(self) -> str:
+        return f"<skep.Rows {', '.join(self.schema.names)}>"
+
+    def __iter__(self) -> Iterator[pa.RecordBatch]:
+        return _batches(self._open_reader())
+
+    def __arrow_c_stream__(self, requested_schema: object = None) -> object:
+        return self.to_reader().__arrow_c_stream__(requested_schema)
+
+    def to_reader(self) -> pa.RecordBatchReader:
+        """Returns a stream that holds one batch in memory at a time."""
+        return pa.RecordBatchReader.from_batches(self.schema, iter(self))
+
+    def to_arrow(self) -> pa.Table:
+        return pa.Table.from_batches(self, self.schema)
+
+    def to_pandas(self, **options: Any) -> "pandas.DataFrame":
+        """Returns a DataFrame with Arrow dtypes, because NumPy's would turn integers with nulls into floats.
+
+        `options` go to `pyarrow.Table.to_pandas`. Pass `types_mapper=None` for NumPy dtypes.
+        """
+        import pandas
+
+        return self.to_arrow().to_pandas(**{"types_mapper": pandas.ArrowDtype, **options})
+
+    def to_polars(self) -> "polars.DataFrame":
+        import polars
+
+        return polars.DataFrame(self.to_arrow())
+
+
+def read_split(split: str, *, row_ids: bool = False, timestamps: TimeUnit = "us") -> Rows:
+    """Reads one result of `Transaction.splits`. It needs the table's files but no server."""
+    options = _native.read_options([], [], row_ids, is_nanoseconds(timestamps))
+    return Rows(lambda: _native.open_split(split, options))
+
+
+def is_nanoseconds(unit: TimeUnit) -> bool:
+    return choose("timestamps", unit, {"us": False, "ns": True})
+
+
+def warn_unread(messages: Iterable[str]) -> None:
+    for message in messages:
+        warnings.warn(message, UnreadFileWarning, stacklevel=3)
+
+
+def _batches(reader: _native.Reader) -> Iterator[pa.RecordBatch]:
+    while True:
+        try:
+            batch = reader.next()
+        except InvalidArgumentError as error:
+            if "has nanoseconds" in str(error):
+                error.args = (f'{error}; read it with timestamps="ns"',)
+            raise
+        warn_unread(reader.take_warnings())
+        if batch is None:
+            return
+        yield pa.record_batch(batch)

@@ -1,0 +1,207 @@
+"""The connection to a server: transactions, tables, compaction and listings."""
+
+import getpass
+import json
+import math
+import os
+import sys
+import time
+from collections.abc import Mapping, Sequence
+from typing import Any, Literal, Self
+
+import pyarrow as pa
+
+from skep import _hive_types, _listings, _native
+from skep._convert import Converter
+from skep._errors import CompactionError, TemporaryError, choose, invalid
+from skep._listings import CompactionInfo, DatabaseInfo, Json, LockInfo, TableInfo, TransactionInfo
+from skep._native import CompactionKind
+from skep._stream import StreamWriter
+from skep._transaction import Transaction, as_list
+
+_DEFAULT_ENDPOINT = "unix:/run/skep/skepd.sock"
+
+
+def connect(
+    endpoint: str | None = None,
+    *,
+    user: str | None = None,
+    agent: str | None = None,
+    timeout: float = 10,
+    lock_timeout: float = 60,
+) -> "Session":
+    """Returns a session. It connects when the first call needs the server.
+
+    Args:
+        endpoint: "unix:/path/to/skepd.sock" or "host:port". The default is $SKEP_ENDPOINT, or else the local socket.
+        user: Shown to operators in the listings. The default is the login name.
+        agent: Shown likewise. The default is the program's name.
+        timeout: Seconds that a call to the server may take, with its retries.
+        lock_timeout: Seconds that a write waits for other writers.
+    """
+    endpoint = endpoint or os.environ.get("SKEP_ENDPOINT") or _DEFAULT_ENDPOINT
+    agent = agent or os.path.basename(sys.argv[0]) or "python"
+    lock_wait_ms = math.ceil(lock_timeout * 1000)
+    native = _native.connect(endpoint, user or _login_name(), agent, math.ceil(timeout * 1000), lock_wait_ms)
+    return Session(native, endpoint, lock_wait_ms)
+
+
+class Session:
+    """A connection to one server, made by `connect`. Threads may share it. Tables are named "database.table"."""
+
+    def __init__(self, native: _native.Session, endpoint: str, lock_wait_ms: int) -> None:
+        self._native = native
+        self._lock_wait_ms = lock_wait_ms
+        self.endpoint = endpoint
+
+    def __repr__(self) -> str:
+        return f"<skep.Session {self.endpoint}>"
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
+
+    def close(self) -> None:
+        """Ends the session. Transactions that are still open can commit or abort, but not write."""
+        self._native.close()
+
+    def transaction(self, *, read_only: bool = False) -> Transaction:
+        """Begins a transaction. A background thread keeps its lease until it ends."""
+        return Transaction(self._native.begin(read_only), self._describe, read_only, self._lock_wait_ms)
+
+    def stream(self, table: str, *, source: str | None = None) -> StreamWriter:
+        """Opens a writer for frequent small commits. With a `source`, each commit stores a position with its rows."""
+        converter = Converter(table, self.table(table).columns)
+        return StreamWriter(self._native.stream(table, source or ""), converter, source)
+
+    def create_table(
+        self,
+        table: str,
+        schema: pa.Schema | Mapping[str, str],
+        *,
+        partition_by: Sequence[str] = (),
+        bucket_by: Sequence[str] = (),
+        buckets: int = 0,
+        format: Literal["orc", "parquet", "avro", "text"] = "orc",
+        location: str | os.PathLike[str] | None = None,
+        properties: Mapping[str, str] | None = None,
+    ) -> TableInfo:
+        """Creates a table, and its database if necessary. ORC tables are full ACID, and the others insert-only.
+
+        `schema` is an Arrow schema or a mapping such as {"id": "bigint"}. It includes the partition columns.
+        """
+        if isinstance(schema, Mapping):
+            if not all(isinstance(kind, str) for kind in schema.values()):
+                raise invalid('give an Arrow schema or Hive type names, such as {"id": "bigint"}', field="schema")
+            columns = [(name.lower(), kind) for name, kind in schema.items()]
+        else:
+            columns = [(field.name.lower(), _hive_types.name_of(field.type, field.name)) for field in pa.schema(schema)]
+        keys = [name.lower() for name in as_list(partition_by)]
+        self._native.create_table(
+            table,
+            columns=[(name, kind) for name, kind in columns if name not in keys],
+            partition_columns=[(key, choose("partition_by", key, dict(columns))) for key in keys],
+            format=format,
+            location=os.path.abspath(location) if location else "",
+            properties=dict(properties or {}),
+            bucket_columns=as_list(bucket_by),
+            bucket_count=buckets,
+        )
+        return self.table(table)
+
+    def drop_table(self, table: str, *, purge: bool = False) -> None:
+        """Removes a table from the catalog. With `purge`, the server deletes its files once no reader needs them."""
+        # The drop's own wait cannot be interrupted, so first outwait the table's users in a transaction that can.
+        with self.transaction() as txn:
+            txn.lock(table, exclusive=True)
+        self._native.drop_table(table, purge, self._lock_wait_ms)
+
+    def compact(
+        self,
+        table: str,
+        kind: Literal["major", "minor", "rebalance"] = "major",
+        *,
+        partition: str | None = None,
+        wait: bool = True,
+        timeout: float | None = None,
+    ) -> list[CompactionInfo]:
+        """Queues a compaction of one partition, such as "day=2026-10-01", or by default one for each partition.
+
+        With `wait`, returns when the results are visible and raises `CompactionError` if one failed. After `timeout`
+        seconds it raises `TemporaryError`, and the compactions go on.
+        """
+        native_kind = choose("kind", kind, {member.name.lower(): member for member in CompactionKind})
+        if partition is None and self.table(table).partition_by:
+            partitions = self.partitions(table)
+        else:
+            partitions = [partition or ""]
+        ids = [self._native.compact(table, name, native_kind) for name in partitions]
+        if not wait:
+            return [self.compaction(number) for number in ids]
+        deadline = math.inf if timeout is None else time.monotonic() + timeout
+        return [self._await_compaction(number, deadline) for number in ids]
+
+    def compaction(self, id: int) -> CompactionInfo:
+        return _listings.compaction(self._call("CompactionService.GetCompaction", compactionId=id)["compaction"])
+
+    def table(self, table: str) -> TableInfo:
+        return self._describe(table, txn_id=0)
+
+    def databases(self) -> list[DatabaseInfo]:
+        return [_listings.database(item) for item in self._list("TableService.ListDatabases")["databases"]]
+
+    def tables(self, database: str | None = None) -> list[TableInfo]:
+        return [_listings.table(item) for item in self._list("TableService.ListTables", database=database)["tables"]]
+
+    def partitions(self, table: str) -> list[str]:
+        """Returns names such as "year=2026/month=10"."""
+        return list(self._list("TableService.ListPartitions", table=_name(table))["partitions"])
+
+    def transactions(self, table: str | None = None) -> list[TransactionInfo]:
+        """Returns the open transactions, or those that write to `table`."""
+        reply = self._list("TransactionService.ListTransactions", table=_name(table))
+        return [_listings.transaction(item) for item in reply["transactions"]]
+
+    def locks(self, table: str | None = None) -> list[LockInfo]:
+        """Returns the locks that are held or waited for."""
+        return [_listings.lock(item) for item in self._list("LockService.ListLocks", resource=_name(table))["locks"]]
+
+    def compactions(self, table: str | None = None) -> list[CompactionInfo]:
+        """Returns the queued, running and recently finished compactions."""
+        reply = self._list("CompactionService.ListCompactions", table=_name(table))
+        return [_listings.compaction(item) for item in reply["compactions"]]
+
+    def _call(self, method: str, **request: object) -> Any:
+        return json.loads(self._native.call(method, json.dumps(request)))
+
+    def _list(self, method: str, **request: object) -> Any:
+        return json.loads(self._native.list(method, json.dumps(request)))
+
+    def _describe(self, table: str, txn_id: int) -> TableInfo:
+        return _listings.table(self._call("TableService.GetTable", name=_name(table), txnId=txn_id)["table"])
+
+    def _await_compaction(self, id: int, deadline: float) -> CompactionInfo:
+        pause = 0.02
+        while (status := self.compaction(id)).state in ("initiated", "working"):
+            left = deadline - time.monotonic()
+            if left <= 0:
+                raise TemporaryError(f"compaction {id} is still {status.state}", metadata={"compactionId": str(id)})
+            time.sleep(min(pause, left))
+            pause = min(2 * pause, 1)
+        if status.state in ("ready_for_cleaning", "succeeded") or status.nothing_to_do:
+            return status
+        message = f"compaction {id} of {status.table} ended as {status.state}: {status.error}".removesuffix(": ")
+        raise CompactionError(message, metadata={"compactionId": str(id), "table": status.table})
+
+
+def _name(table: str | None) -> Json | None:
+    return None if table is None else dict(zip(("database", "table"), _native.parse_table_name(table)))
+
+
+def _login_name() -> str:
+    try:
+        return getpass.getuser()
+    except (KeyError, OSError):  # a container's user may have no name
+        return str(os.getuid())

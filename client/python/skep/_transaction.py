@@ -1,0 +1,277 @@
+"""Transactions: reads and write statements."""
+
+import contextlib
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from typing import Literal, NamedTuple, Self, TypeVar, cast
+
+import pyarrow as pa
+
+from skep import _conditions, _native, _row_ids
+from skep._conditions import Condition
+from skep._convert import Converter, Data, open_data, to_array
+from skep._errors import Error, InvalidArgumentError, choose, invalid
+from skep._interrupt import interruptible
+from skep._listings import TableInfo
+from skep._native import LockMode, Matched, WriteKind
+from skep._rows import ROW_ID, Rows, TimeUnit, is_nanoseconds, warn_unread
+
+T = TypeVar("T")
+State = Literal["open", "committed", "aborted", "unknown"]
+
+
+class MergeResult(NamedTuple):
+    inserted: int
+    updated: int
+    deleted: int
+
+
+class Transaction:
+    """One snapshot of all tables, and writes that become visible together. Made by `Session.transaction`.
+
+    As a context manager it commits if the block succeeds and aborts if it raises. After a statement has failed while
+    writing, the transaction can only abort.
+    """
+
+    def __init__(
+        self, native: _native.Transaction, describe: Callable[[str, int], TableInfo], read_only: bool, lock_wait_ms: int
+    ) -> None:
+        self._native = native
+        self._describe = describe
+        self._read_only = read_only
+        self._lock_wait_ms = lock_wait_ms
+        self._locked: set[tuple[str, LockMode]] = set()
+        self._abort_called = False
+        self.id: int = native.id()
+
+    def __repr__(self) -> str:
+        return f"<skep.Transaction {self.id} {self.state}>"
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, error_type: type[BaseException] | None, *_: object) -> None:
+        try:
+            if error_type is None and not self._abort_called:
+                self.commit()
+        finally:
+            self._abort_if_open()
+
+    @property
+    def state(self) -> State:
+        """The state as far as this process knows. It is "unknown" after an `OutcomeUnknownError`."""
+        return cast(State, self._native.state().name.lower())
+
+    def commit(self) -> None:
+        """Makes all writes visible at once. Raises `ConflictError` if the transaction lost and must be rerun."""
+        self._native.commit()
+
+    def abort(self) -> None:
+        """Discards all writes. A `with` block then ends without a commit."""
+        self._abort_called = True
+        self._native.abort()
+
+    def lock(self, table: str, *, exclusive: bool = False) -> None:
+        """Keeps other writers out of the table until the transaction ends, and waits for those that are in it.
+
+        Before the first read or write, this also moves the snapshot past their commits. Updates, deletes and merges
+        lock by themselves; call this if a plain read comes before them. `exclusive` also excludes read locks.
+        """
+        mode = LockMode.EXCLUSIVE if exclusive else LockMode.EXCL_WRITE
+        if (table, mode) not in self._locked:
+            self._wait(lambda: self._native.lock(table, mode, self._lock_wait_ms))
+            self._locked.add((table, mode))
+
+    def read(
+        self,
+        table: str,
+        *,
+        columns: Sequence[str] | None = None,
+        where: Sequence[Condition] = (),
+        row_ids: bool = False,
+        timestamps: TimeUnit = "us",
+    ) -> Rows:
+        """Reads the snapshot, with this transaction's own writes.
+
+        Args:
+            columns: By default all, with the partition columns last.
+            where: Conditions that must all hold.
+            row_ids: Adds the column `row__id` for `update_rows` and `delete_rows`. Like SELECT FOR UPDATE, this locks
+                the table unless the transaction is read-only.
+            timestamps: "us" refuses values with nanoseconds, and "ns" those outside the years 1677 to 2262.
+        """
+        if row_ids and not self._read_only:
+            self.lock(table)
+        options = self._read_options(table, columns, where, row_ids, timestamps)
+        return Rows(lambda: self._native.read(table, options))
+
+    def splits(
+        self,
+        table: str,
+        *,
+        columns: Sequence[str] | None = None,
+        where: Sequence[Condition] = (),
+        split_bytes: int = 128 << 20,
+    ) -> list[str]:
+        """Divides a read into parts of about `split_bytes` of files, for `skep.read_split` in any process.
+
+        Keep the transaction open until they are read, or a compaction may remove their files.
+        """
+        splits, unread = self._native.splits(table, self._read_options(table, columns, where), split_bytes)
+        warn_unread(unread)
+        return splits
+
+    def insert(self, table: str, data: Data, *, overwrite: bool = False) -> int:
+        """Appends rows and returns their number. Columns are matched by name, and absent ones are null.
+
+        `overwrite` replaces the partitions that the rows belong to, or the whole table if it has no partitions.
+        """
+        rows = open_data(data)
+        count = 0
+        with self._statement(table, WriteKind.OVERWRITE if overwrite else WriteKind.INSERT) as writer:
+            for batch in self._converter(table).batches(rows):
+                writer.insert(batch)
+                count += len(batch)
+        return count
+
+    def delete(self, table: str, *, where: Sequence[Condition]) -> int:
+        """Deletes the rows that meet all conditions and returns their number. `where=[]` deletes every row."""
+        self.lock(table)
+        return self._delete(table, self._scan(table, [], where, iter))
+
+    def delete_rows(self, table: str, rows: Data) -> int:
+        """Deletes rows that were read from this table with `row_ids=True`, and returns their number."""
+        given = open_data(rows).read_all()
+        if len(given) == 0:
+            return 0
+        wanted = _row_ids.ids_of(given)
+        self.lock(table)
+        found = self._scan(table, [], (), lambda batches: _row_ids.find(table, wanted, batches))
+        return self._delete(table, [batch for batch, _ in found])
+
+    def update(self, table: str, values: Mapping[str, object], *, where: Sequence[Condition]) -> int:
+        """Sets columns to constants in the rows that meet all conditions, and returns the number of rows."""
+        self.lock(table)
+        converter = self._converter(table)
+        constants = {name: converter.column(name, to_array(value)) for name, value in values.items()}
+        found = self._scan(table, self._other_columns(table, constants), where, iter)
+        return self._update(table, pa.table(constants), [(batch, pa.repeat(0, len(batch))) for batch in found])
+
+    def update_rows(self, table: str, rows: Data) -> int:
+        """Writes back rows that were read from this table with `row_ids=True`, and returns their number.
+
+        The columns of `rows` are set, and the others keep their values.
+        """
+        given = open_data(rows).read_all()
+        if len(given) == 0:
+            return 0
+        wanted = _row_ids.ids_of(given)
+        self.lock(table)
+        converter = self._converter(table)
+        names = [name for name in given.column_names if name != ROW_ID]
+        new = pa.table({name: converter.column(name, given[name].combine_chunks()) for name in names})
+        kept = self._other_columns(table, names)
+        return self._update(table, new, self._scan(table, kept, (), lambda old: _row_ids.find(table, wanted, old)))
+
+    def merge(
+        self,
+        table: str,
+        data: Data,
+        *,
+        on: str | Sequence[str],
+        when_matched: Literal["update", "delete", "ignore"] = "update",
+        insert_unmatched: bool = True,
+    ) -> MergeResult:
+        """Merges rows into the table by the key columns `on`. An update sets the columns that `data` has."""
+        action = choose("when_matched", when_matched, {member.name.lower(): member for member in Matched})
+        rows = open_data(data).read_all()
+        self.lock(table)
+        # In one piece, so that the converted rows have one schema.
+        source = [self._converter(table).batch(batch) for batch in rows.combine_chunks().to_batches()]
+        keys = as_list(on)
+        return MergeResult(*self._wait(lambda: self._native.merge(table, source, keys, action, insert_unmatched)))
+
+    def _abort_if_open(self) -> None:
+        # A failure here must not hide the error that led here. The lease ends the transaction anyway.
+        with contextlib.suppress(Error):
+            if self.state == "open":
+                self._native.abort()
+
+    def _wait(self, call: Callable[[], T]) -> T:
+        return interruptible(call, cancel=self._abort_if_open)
+
+    def _columns(self, table: str) -> dict[str, str]:
+        return self._describe(table, self.id).columns
+
+    def _other_columns(self, table: str, names: Iterable[str]) -> list[str]:
+        given = {name.lower() for name in names}
+        if not given:
+            raise invalid("an update needs at least one column to set", table=table)
+        return [name for name in self._columns(table) if name not in given]
+
+    def _converter(self, table: str) -> Converter:
+        return Converter(table, self._columns(table))
+
+    def _read_options(
+        self,
+        table: str,
+        columns: Sequence[str] | None,
+        where: Sequence[Condition],
+        row_ids: bool = False,
+        timestamps: TimeUnit = "us",
+    ) -> _native.ReadOptions:
+        if columns is not None and len(columns) == 0:
+            raise invalid("columns is empty; pass None to read all columns", field="columns")
+        conditions = _conditions.translate(where, self._columns(table)) if where else []
+        return _native.read_options(as_list(columns or []), conditions, row_ids, is_nanoseconds(timestamps))
+
+    def _scan(
+        self, table: str, columns: list[str], where: Sequence[Condition], select: Callable[[Rows], Iterator[T]]
+    ) -> list[T]:
+        """Collects what `select` picks from the rows, which come with their ids and with exact timestamps."""
+        if not columns:  # a reader needs one, so take one whose values always fit
+            types = self._columns(table)
+            columns = [min(types, key=lambda name: "timestamp" in types[name])]
+        try:
+            return list(select(self.read(table, columns=columns, where=where, row_ids=True, timestamps="us")))
+        except InvalidArgumentError as error:
+            if error.reason != "VALUE_OUT_OF_RANGE":
+                raise
+        return list(select(self.read(table, columns=columns, where=where, row_ids=True, timestamps="ns")))
+
+    @contextlib.contextmanager
+    def _statement(self, table: str, kind: WriteKind) -> Iterator[_native.Writer]:
+        with contextlib.closing(self._wait(lambda: self._native.write(table, kind))) as writer:
+            yield writer
+            writer.finish()
+
+    def _delete(self, table: str, found: list[pa.RecordBatch]) -> int:
+        if found:
+            with self._statement(table, WriteKind.DELETE) as writer:
+                for batch in found:
+                    _delete_batch(writer, batch)
+        return sum(len(batch) for batch in found)
+
+    def _update(self, table: str, new: pa.Table, found: list[tuple[pa.RecordBatch, pa.Array]]) -> int:
+        """Replaces old rows. Each batch of them comes with the positions of its new values in `new`."""
+        changed = {name.lower() for name in new.column_names}
+        if found:
+            with self._statement(table, WriteKind.UPDATE) as writer:
+                for old, positions in found:
+                    _delete_batch(writer, old)
+                    rows = new.take(positions)
+                    for name in old.schema.names:
+                        if name != ROW_ID and name not in changed:
+                            rows = rows.append_column(name, old[name])
+                    for batch in rows.to_batches():
+                        writer.insert(batch)
+        return sum(len(old) for old, _ in found)
+
+
+def as_list(names: str | Sequence[str]) -> list[str]:
+    return [names] if isinstance(names, str) else list(names)
+
+
+def _delete_batch(writer: _native.Writer, batch: pa.RecordBatch) -> None:
+    """A batch from a reader holds rows of one partition."""
+    ids = pa.RecordBatch.from_struct_array(batch[ROW_ID])
+    writer.delete(ids["partition"][0].as_py(), ids)

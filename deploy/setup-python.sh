@@ -1,0 +1,24 @@
+#!/usr/bin/env bash
+# Installs what builds and tests the Python package into build/deps/python. Users of the package do not need this.
+#
+#   deploy/setup-python.sh --spark   also installs PySpark into build/deps/spark
+set -euo pipefail
+root="$(cd "$(dirname "$0")/.." && pwd)"
+
+install() {  # install NAME: deploy/NAME.txt into build/deps/NAME
+  local target="$root/build/deps/$1" pin
+  pin="$(python3 --version; cat "$root/deploy/$1.txt")"
+  [[ -f "$target.pin" && "$(cat "$target.pin")" == "$pin" ]] && return 0
+  echo "setup: fetching the packages of deploy/$1.txt" >&2
+  rm -rf "$target" "$target.pin"
+  python3 -m pip install --quiet --disable-pip-version-check --root-user-action=ignore --no-deps --no-compile \
+    --target "$target" -r "$root/deploy/$1.txt" >&2
+  echo "$pin" > "$target.pin"
+}
+
+case "${1:-}" in
+  "") ;;
+  --spark) install spark ;;
+  *) sed -n '2,4p' "$0"; exit 2 ;;
+esac
+install python
