@@ -3,7 +3,8 @@
 #
 # Runs clang-format and clang-tidy on C++, shellcheck on scripts, and ruff and mypy on Python. Without arguments it
 # checks every file that tests/lint_exempt.txt does not list. Needs `deploy/setup.sh --tests` and, for C++, a configured
-# build directory: SKEP_BUILD_DIR, by default build/dev or else build/debug.
+# build directory: SKEP_BUILD_DIR, by default build/dev or else build/debug. For client/python it must have been
+# configured with -DSKEP_BUILD_PYTHON=ON.
 set -euo pipefail
 root="$(cd "$(dirname "$0")/.." && pwd)"
 files=()
@@ -27,6 +28,7 @@ write_compile_flags() {
     # The static analyzer's deep mode takes minutes per test file; tests/tidy.sh runs it on the product.
     printf '%s\n' -xc++ -std=c++20 -w -Xclang -analyzer-config -Xclang mode=shallow,max-nodes=10000
     grep -oE -- ' (-I|-isystem |-D)[^ ]+' "$build/compile_commands.json" | tr -d '\\ ' | sort -u
+    echo -UNB_BUILD  # only for nanobind's own sources
   } >"$work/compile_flags.txt"
 }
 
@@ -55,7 +57,7 @@ cpp=() shell=() python=()
 for file in "${files[@]}"; do
   case "$file" in
     *.cc | *.h) cpp+=("$file") ;;
-    *.py) python+=("$file") ;;
+    *.py | *.pyi) python+=("$file") ;;
     *) if [[ "$file" == *.sh ]] || head -n 1 "$file" | grep -qaE '^#!.*\b(ba)?sh\b'; then shell+=("$file"); fi ;;
   esac
 done
@@ -67,8 +69,8 @@ if ((${#shell[@]})); then
 fi
 if ((${#python[@]})); then
   build/deps/lint/bin/ruff check --quiet --no-cache "${python[@]}" || failed=1
-  PYTHONPATH=build/deps/lint python3 -m mypy --cache-dir=build/mypy --check-untyped-defs --ignore-missing-imports \
-    --follow-imports=silent "${python[@]}" || failed=1
+  MYPYPATH=client/python PYTHONPATH=build/deps/lint python3 -m mypy --cache-dir=build/mypy --check-untyped-defs \
+    --ignore-missing-imports --follow-imports=silent --no-site-packages "${python[@]}" || failed=1
 fi
 if ((${#cpp[@]})); then
   clang-format-14 --dry-run --Werror "${cpp[@]}" || failed=1

@@ -4,7 +4,7 @@
 #   tests/run.sh            the tests, with short seed loops, and the linters; with CI set, a skipped test is a failure
 #   tests/run.sh --asan     also the tests under AddressSanitizer and UndefinedBehaviorSanitizer
 #   tests/run.sh --tsan     also the tests under ThreadSanitizer
-#   tests/run.sh --interop  also the tests against a real Apache Hive
+#   tests/run.sh --interop  also the tests against a real Apache Hive and Spark, and of installing the Python package
 #   tests/run.sh --all      full seed loops, slow tests, benchmarks, all sanitizers, the Clang build (thread-safety
 #                           analysis, libFuzzer) and clang-tidy on the whole product
 #
@@ -21,11 +21,13 @@ export SKEP_FIXTURES="${SKEP_FIXTURES:-$root/../shared/fixtures}"
 jobs="$(nproc)"
 
 deploy/setup.sh --tests
+if [[ "$mode" == --interop ]]; then deploy/setup-python.sh --spark; else deploy/setup-python.sh; fi
 
 build() {  # build PRESET
-  local quick=OFF
+  local quick=OFF python=ON
   [[ "$1" != dev || "$mode" == --all || "$mode" == --interop ]] || quick=ON
-  cmake --preset "$1" -DSKEP_QUICK_BUILD="$quick" >/dev/null
+  [[ "$1" != *san ]] || python=OFF  # an interpreter that is not instrumented cannot load a module that is
+  cmake --preset "$1" -DSKEP_QUICK_BUILD="$quick" -DSKEP_BUILD_PYTHON="$python" >/dev/null
   cmake --build "build/$1" -j "$jobs"
 }
 

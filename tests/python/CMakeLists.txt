@@ -1,0 +1,15 @@
+set(Python_FIND_UNVERSIONED_NAMES FIRST)
+find_package(Python REQUIRED COMPONENTS Interpreter)
+set(deps "${PROJECT_SOURCE_DIR}/build/deps")
+set(path "${PROJECT_BINARY_DIR}/client/python:${PROJECT_SOURCE_DIR}/tests/tables:${deps}/python:${deps}/spark")
+
+function(skep_python_test name label)
+  add_test(NAME python_${name} COMMAND Python::Interpreter -B -m unittest ${ARGN}
+           WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}")
+  set_tests_properties(python_${name} PROPERTIES LABELS ${label} TIMEOUT 3600
+    ENVIRONMENT "SKEPD=$<TARGET_FILE:skepd>;SKEPCTL=$<TARGET_FILE:skepctl>;PYTHONPATH=${path}")
+endfunction()
+
+skep_python_test(package e2e test_statements test_values test_session test_processes)
+skep_python_test(spark interop test_spark)
+skep_python_test(install interop test_install)
