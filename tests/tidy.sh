@@ -4,7 +4,8 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 command -v clang-tidy-14 >/dev/null || { echo "tidy: install clang-tidy-14" >&2; exit 1; }
-cmake --preset clang >/dev/null
+deploy/setup-python.sh
+cmake --preset clang -DSKEP_BUILD_PYTHON=ON >/dev/null
 cmake --build build/clang --target skep_proto_headers skep_orc_proto_headers >/dev/null
 if (($#)); then
   files=("$@")

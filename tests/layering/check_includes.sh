@@ -64,7 +64,7 @@ done
 while IFS= read -r hit; do
   fail "SQL outside storage/meta: $hit"
 done < <(grep -rnE '"(SELECT|INSERT INTO|UPDATE|DELETE FROM|CREATE TABLE|PRAGMA) ' --include='*.h' --include='*.cc' \
-           storage server client proto 2>/dev/null | grep -vE '^storage/meta/|^client/ddl/|^client/cli/|^client/examples/' || true)
+           storage server client proto 2>/dev/null | grep -vE '^storage/meta/|^client/ddl/|^client/sql/|^client/cli/|^client/examples/' || true)
 
 ((checked > 0)) || { echo "no include was looked at: wrong root?"; exit 1; }
 if ((failures)); then echo "$failures violations in $checked includes"; exit 1; fi

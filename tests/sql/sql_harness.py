@@ -60,7 +60,7 @@ class SqlTest(DaemonTest):
         """Returns the rows of `script` when it has run."""
         session.stdin.write(script + "; SELECT 'done';\n")
         session.stdin.flush()
-        rows = []
+        rows: list = []
         for line in session.stdout:
             if row_values(line) == ["done"]:
                 return rows

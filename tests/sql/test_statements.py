@@ -72,8 +72,8 @@ class ErrorTest(SqlTest):
 
     def test_no_prefix_of_a_statement_crashes(self):
         statements = (
-            "WITH w AS (SELECT k, ARRAY(b) a FROM t) SELECT x, SUM(k) OVER (ORDER BY x ROWS 1 PRECEDING) FROM w "
-            "LATERAL VIEW EXPLODE(a) v AS x JOIN t USING (k) WHERE x IN (SELECT 1) UNION SELECT 1, 2 ORDER BY 1",
+            ("WITH w AS (SELECT k, ARRAY(b) a FROM t) SELECT x, SUM(k) OVER (ORDER BY x ROWS 1 PRECEDING) FROM w "
+             "LATERAL VIEW EXPLODE(a) v AS x JOIN t USING (k) WHERE x IN (SELECT 1) UNION SELECT 1, 2 ORDER BY 1"),
             "EXPLAIN MERGE INTO t USING t s ON t.k = s.k WHEN MATCHED THEN UPDATE SET s = CASE s.k WHEN 1 THEN 'a' END "
             "WHEN NOT MATCHED THEN INSERT (k, p) VALUES (1, 2)",
             "EXPLAIN FROM t INSERT OVERWRITE TABLE t PARTITION (p=1) IF NOT EXISTS SELECT k, b, s GROUP BY k, b, s",
@@ -182,8 +182,8 @@ class StorageTest(SqlTest):
 
     def test_show_create_table_recreates_the_table(self):
         definitions = (
-            "(`a b` INT COMMENT 'it\\'s', m MAP<STRING,ARRAY<INT>>) COMMENT 'x' PARTITIONED BY (p DATE) "
-            "TBLPROPERTIES ('orc.compress'='ZSTD')",
+            ("(`a b` INT COMMENT 'it\\'s', m MAP<STRING,ARRAY<INT>>) COMMENT 'x' PARTITIONED BY (p DATE) "
+             "TBLPROPERTIES ('orc.compress'='ZSTD')"),
             "(a INT, b INT) CLUSTERED BY (a) SORTED BY (b DESC) INTO 4 BUCKETS STORED AS PARQUET",
             "(a INT) ROW FORMAT DELIMITED FIELDS TERMINATED BY '\\t' NULL DEFINED AS ''",
             "(a INT NOT NULL DISABLE, PRIMARY KEY (a) DISABLE NOVALIDATE) STORED AS JSONFILE",

@@ -147,7 +147,8 @@ absl::Status ScanFunction::Advance(Shared& shared, Cursor& cursor) {
       split.columns = shared.columns;
       SKEP_ASSIGN_OR_RETURN(
           cursor.reader,
-          client::SnapshotScan::OpenSplit(fs_, std::move(split), {.row_ids = shared.row_ids, .filter_rows = false}));
+          client::SnapshotScan::OpenSplit(
+              fs_, std::move(split), {.row_ids = shared.row_ids, .filter_rows = false}));
     }
     SKEP_ASSIGN_OR_RETURN(cursor.current, cursor.reader->Next());
     if (!cursor.current) {

@@ -167,7 +167,7 @@ absl::Status AwaitCompaction(Context& context, CompactionId id) {
 }
 
 client::CompactionRequest TakeCompaction(Parser& parser, bool* wait) {
-  static const std::map<std::string, client::CompactionKind> kKinds = {
+  static const std::map<std::string, client::CompactionKind> kinds = {
       {"major", client::CompactionKind::kMajor},
       {"minor", client::CompactionKind::kMinor},
       {"rebalance", client::CompactionKind::kRebalance}};
@@ -176,8 +176,8 @@ client::CompactionRequest TakeCompaction(Parser& parser, bool* wait) {
   if (*wait) return request;
   parser.Expect("COMPACT");
   const size_t offset = parser.offset();
-  const auto kind = kKinds.find(AsciiLower(parser.TakeString("'major', 'minor' or 'rebalance'")));
-  if (kind == kKinds.end()) {
+  const auto kind = kinds.find(AsciiLower(parser.TakeString("'major', 'minor' or 'rebalance'")));
+  if (kind == kinds.end()) {
     parser.Fail(offset, "expected 'major', 'minor' or 'rebalance'");
     return request;
   }

@@ -57,8 +57,8 @@ absl::Status ChangeWriter::Write(const Chunk& chunk,
 }
 
 absl::Status ChangeWriter::CheckMatchedOnce() {
-  std::ranges::sort(matched_);
-  const auto twice = std::ranges::adjacent_find(matched_);
+  std::ranges::sort(matched_, {}, &MatchedRow::key);
+  const auto twice = std::ranges::adjacent_find(matched_, {}, &MatchedRow::key);
   if (twice == matched_.end()) return absl::OkStatus();
   const std::string& partition = target_.partitions[twice->partition];
   return MakeError(

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <tuple>
 #include <vector>
 
 #include <absl/status/status.h>
@@ -29,7 +30,8 @@ class ChangeWriter {
     int32_t bucket;
     int64_t write_id;
     int64_t row_id;
-    friend auto operator<=>(const MatchedRow&, const MatchedRow&) = default;
+
+    auto key() const { return std::tuple(partition, bucket, write_id, row_id); }
   };
 
   static MatchedRow MatchedRowAt(const Chunk& chunk, idx_t row);

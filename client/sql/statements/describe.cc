@@ -43,6 +43,7 @@ void AddList(const std::string& head,
 
 std::vector<std::string> ColumnDefinitions(const std::vector<Column>& columns) {
   std::vector<std::string> items;
+  items.reserve(columns.size());
   for (const auto& [name, type, comment] : columns) {
     items.push_back(HiveName(name) + " " + type.ToString() +
                     (comment.empty() ? "" : " COMMENT " + HiveString(comment)));

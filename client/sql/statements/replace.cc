@@ -24,7 +24,7 @@ absl::StatusOr<std::vector<std::string>> FilesToLoad(const Environment& environm
     if (name.starts_with('.') || name.starts_with('_')) continue;
     if (kind == fs::EntryKind::kDirectory) {
       return MakeError(ErrorReason::kInvalidRequest,
-                       path + " has the subdirectory " + name + "; load each directory by itself");
+                       fs::JoinPath(path, name) + " is a directory; load each directory by itself");
     }
     files.push_back(fs::JoinPath(path, name));
   }

@@ -87,6 +87,7 @@ absl::Status ShowDatabases(Context& context) {
 absl::Status ShowTables(Context& context) {
   SKEP_ASSIGN_OR_RETURN(const auto tables, TakeTableFilter(context));
   std::vector<std::string> names;
+  names.reserve(tables.size());
   for (const client::TableDescription& table : tables) names.push_back(table.name.table);
   return context.EmitLines("tab_name", names);
 }

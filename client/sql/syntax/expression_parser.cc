@@ -123,14 +123,14 @@ bool Parser::TakePredicateSuffix(Expression* left) {
 }
 
 Expression Parser::TakeBinary(size_t level) {
-  static const std::initializer_list<std::string_view> kLevels[] = {
+  static const std::initializer_list<std::string_view> levels[] = {
       {"|"}, {"&"}, {"||"}, {"+", "-"}, {"*", "/", "%", "DIV"}, {"^"}};
-  if (level == std::size(kLevels)) return TakeUnary();
+  if (level == std::size(levels)) return TakeUnary();
   Expression left = TakeBinary(level + 1);
   std::optional<Nesting> nesting;
   while (true) {
     const size_t start = offset();
-    const std::string_view symbol = TryOneOf(kLevels[level]);
+    const std::string_view symbol = TryOneOf(levels[level]);
     if (symbol.empty()) return left;
     nesting ? nesting->Deepen() : static_cast<void>(nesting.emplace(*this));
     left = MakeCall(start, symbol, std::move(left), TakeBinary(level + 1));

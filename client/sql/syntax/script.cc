@@ -32,7 +32,7 @@ std::optional<StatementText> ScriptSplitter::Next() {
   constexpr std::pair<std::string_view, std::string_view> kPairs[] = {
       {"--", "\n"}, {"/*", "*/"}, {"'", "'"}, {"\"", "\""}, {"`", "`"}};
   while (scanned_ < buffer_.size()) {
-    const std::string_view rest = std::string_view(buffer_).substr(scanned_);
+    const std::string_view rest = std::string_view{buffer_}.substr(scanned_);
     if (!closer_.empty()) {
       const bool escape = rest[0] == '\\' && (closer_ == "'" || closer_ == "\"");
       scanned_ += escape ? 2 : rest.starts_with(closer_) ? std::exchange(closer_, {}).size() : 1;
@@ -68,7 +68,7 @@ StatementText ScriptSplitter::Cut(size_t end) {
   StatementText statement{buffer_.substr(0, end), first_line_};
   first_line_ += std::ranges::count(statement.text, '\n');
   const size_t line_start = statement.text.rfind('\n') + 1;
-  scanned_ = format::CharacterCount(std::string_view(statement.text).substr(line_start));
+  scanned_ = format::CharacterCount(statement.text.substr(line_start));
   buffer_.replace(0, end, scanned_, ' ');
   return statement;
 }

@@ -71,14 +71,16 @@ Value Collect(const Call& call) {
 }
 
 Value Statistic(const Call& call) {
-  static const std::map<std::string, std::string> kNames = {{"variance", "var_pop"},
-                                                            {"stddev", "stddev_pop"},
-                                                            {"std", "stddev_pop"},
-                                                            {"percentile", "quantile_cont"}};
+  static const std::map<std::string, std::string> duckdb_names = {{"variance", "var_pop"},
+                                                                  {"stddev", "stddev_pop"},
+                                                                  {"std", "stddev_pop"},
+                                                                  {"percentile", "quantile_cont"}};
   std::vector<Value> arguments;
   for (size_t i = 0; i < call.size(); ++i) arguments.push_back(call.As(i, kDouble));
-  return Aggregate(
-      call, kNames.contains(call.name) ? kNames.at(call.name) : call.name, arguments, {kDouble});
+  return Aggregate(call,
+                   duckdb_names.contains(call.name) ? duckdb_names.at(call.name) : call.name,
+                   arguments,
+                   {kDouble});
 }
 
 Value OfSameType(const Call& call) { return Aggregate(call, call.name, {call[0]}, call[0].type); }

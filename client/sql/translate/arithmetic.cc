@@ -88,7 +88,7 @@ Value Shift(const Call& call) {
 }
 
 Value Round(const Call& call) {
-  const Value value = AsNumber(call.site, call[0]);
+  Value value = AsNumber(call.site, call[0]);
   const Int128 asked = call.size() > 1 ? call.Constant(1, kInt).integer : 0;
   const auto digits = static_cast<int32_t>(std::clamp<Int128>(asked, -400, 400));
   if (IsInteger(value.type) && digits >= 0) return value;

@@ -40,7 +40,7 @@ Value Expand(std::string_view pattern, const std::vector<Value>& arguments, cons
 }
 
 const FunctionTable& FunctionTable::Get() {
-  static const FunctionTable kTable = [] {
+  static const FunctionTable instance = [] {
     FunctionTable table;
     AddArithmetic(table);
     AddPredicates(table);
@@ -64,7 +64,7 @@ const FunctionTable& FunctionTable::Get() {
     }
     return table;
   }();
-  return kTable;
+  return instance;
 }
 
 std::vector<std::string> FunctionTable::Names() const {

@@ -56,9 +56,9 @@ Translator::From Translator::TranslateScan(const Source& source) {
   const auto add = [&](std::string_view column,
                        const HiveType& type,
                        ScopeColumn::Visibility visibility) {
-    const Value value{.sql = alias + "." + IdentifierSql(column),
-                      .type = type,
-                      .origin = {{index, {std::string(column)}}}};
+    Value value{.sql = alias + "." + IdentifierSql(column),
+                .type = type,
+                .origin = {{index, {std::string(column)}}}};
     from.columns.push_back(
         {source.alias.empty() ? name.table : source.alias, std::string(column), value, visibility});
     return value;

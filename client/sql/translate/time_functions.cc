@@ -36,7 +36,7 @@ Value InMicroseconds(const Site& site, const Value& time) {
 // Translates a pattern of Java's DateTimeFormatter for strftime and strptime.
 Value TimePattern(const Call& call, size_t index) {
   if (index >= call.size()) return {StringSql(kDefaultPattern)};
-  static const std::map<std::string_view, std::string_view> kFields = {
+  static const std::map<std::string_view, std::string_view> fields = {
       {"yyyy", "%Y"}, {"uuuu", "%Y"}, {"yy", "%y"},  {"MMMM", "%B"},  {"MMM", "%b"},
       {"MM", "%m"},   {"M", "%-m"},   {"dd", "%d"},  {"d", "%-d"},    {"DDD", "%j"},
       {"EEEE", "%A"}, {"EEE", "%a"},  {"E", "%a"},   {"HH", "%H"},    {"H", "%-H"},
@@ -53,12 +53,12 @@ Value TimePattern(const Call& call, size_t index) {
       if (java[i] == '\'') ++i;
     } else {
       const std::string field = java.substr(i, java.find_first_not_of(java[i], i) - i);
-      if (!kFields.contains(field)) {
+      if (!fields.contains(field)) {
         return call.site.Fail(
             "the pattern letters " + field + " are not supported; see docs/sql-dialect.md",
             ErrorReason::kNotSupported);
       }
-      pattern += kFields.at(field);
+      pattern += fields.at(field);
       i += field.size() - 1;
     }
   }
@@ -92,16 +92,16 @@ Value UnixTimestamp(const Call& call) {
 }
 
 Value Truncate(const Call& call) {
-  static const std::map<std::string, std::string> kUnits = {{"YEAR", "year"},
-                                                            {"YYYY", "year"},
-                                                            {"YY", "year"},
-                                                            {"QUARTER", "quarter"},
-                                                            {"Q", "quarter"},
-                                                            {"MM", "month"},
-                                                            {"MON", "month"},
-                                                            {"MONTH", "month"}};
-  const auto unit = kUnits.find(call.Constant(1, kString).text);
-  if (unit == kUnits.end())
+  static const std::map<std::string, std::string> units = {{"YEAR", "year"},
+                                                           {"YYYY", "year"},
+                                                           {"YY", "year"},
+                                                           {"QUARTER", "quarter"},
+                                                           {"Q", "quarter"},
+                                                           {"MM", "month"},
+                                                           {"MON", "month"},
+                                                           {"MONTH", "month"}};
+  const auto unit = units.find(call.Constant(1, kString).text);
+  if (unit == units.end())
     return call.site.Fail("trunc takes a date and 'YEAR', 'QUARTER' or 'MONTH'");
   return Expand(
       "CAST(date_trunc('" + unit->second + "', {0}) AS DATE)", {call.As(0, kDate)}, {kString});
@@ -133,17 +133,17 @@ Value ShiftZone(const Call& call) {
 }  // namespace
 
 Value AddInterval(const Site& site, const Value& time, const Value& count, std::string_view unit) {
-  static const std::map<std::string_view, int64_t> kSeconds = {
+  static const std::map<std::string_view, int64_t> seconds_per_unit = {
       {"week", 7 * 86'400}, {"day", 86'400}, {"hour", 3'600}, {"minute", 60}, {"second", 1}};
   if (!IsTemporal(time.type) && !time.untyped) {
     return site.Fail("an INTERVAL is added to a date or timestamp, not to " + time.type.ToString());
   }
   const Value stamp = Cast(site, time, kTimestamp);
-  if (kSeconds.contains(unit)) {
-    return Expand(
-        fmt::format("{{0}} + CAST({{1}} AS HUGEINT) * {}", kSeconds.at(unit) * kNanosPerSecond),
-        {stamp, count},
-        {kTimestamp});
+  if (seconds_per_unit.contains(unit)) {
+    return Expand(fmt::format("{{0}} + CAST({{1}} AS HUGEINT) * {}",
+                              seconds_per_unit.at(unit) * kNanosPerSecond),
+                  {stamp, count},
+                  {kTimestamp});
   }
   const Value day = Cast(site, time, kDate);
   Value moved = Expand(fmt::format("{{0}} + to_{}s({{1}})", unit), {day, count}, {kDate});

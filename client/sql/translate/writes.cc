@@ -67,7 +67,7 @@ std::vector<Column> Translator::ChooseColumns(const std::vector<Expression>& nam
 std::vector<client::Condition> Translator::TranslatePartition(
     const std::vector<PartitionTerm>& terms, const client::TableInfo& table) {
   using client::Comparison;
-  static const std::map<std::string, Comparison> kComparisons = {
+  static const std::map<std::string, Comparison> comparisons = {
       {"=", Comparison::kEqual},
       {"<>", Comparison::kNotEqual},
       {"!=", Comparison::kNotEqual},
@@ -99,7 +99,7 @@ std::vector<client::Condition> Translator::TranslatePartition(
                             column[0].name,
                             column[0].type.ToString()));
     }
-    conditions.push_back({column[0].name, kComparisons.at(term.comparison), {text}});
+    conditions.push_back({column[0].name, comparisons.at(term.comparison), {text}});
   }
   return conditions;
 }
