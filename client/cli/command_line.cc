@@ -295,6 +295,7 @@ std::variant<Invocation, CommandLineAnswer> ParseCommandLine(
     return CommandLineAnswer{kUsage, "skepctl: " + misfit + "\n"};
   const Command& command = invocation.command;
   if (invocation.global.dry_run && IsOneOf<CreateTable,
+                                           Backup,
                                            Sql,
                                            SetProperties,
                                            Load,

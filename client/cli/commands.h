@@ -42,6 +42,7 @@ absl::StatusOr<int> RunCommand(Run& run, const UpgradeCheck& options);
 absl::StatusOr<int> RunCommand(Run& run, const ReadSplits& options);
 absl::StatusOr<int> RunCommand(Run& run, const WatchEvents& options);
 absl::StatusOr<int> RunCommand(Run& run, const Read& options);
+absl::StatusOr<int> RunCommand(Run& run, const Backup& options);
 absl::StatusOr<int> RunCommand(Run& run, const Sql& options);
 absl::StatusOr<int> RunCommand(Run& run, const Ingest& options);
 absl::StatusOr<int> RunCommand(Run& run, const Load& options);

@@ -34,6 +34,7 @@ struct GlobalOptions {
 };
 
 struct Status {};
+struct Backup {};
 
 struct ShowTransactions {
   std::vector<std::string> states;  // "open", "aborted"
@@ -249,6 +250,7 @@ struct Orc {
 };
 
 using Command = std::variant<Status,
+                             Backup,
                              ShowTransactions,
                              ShowLocks,
                              ShowCompactions,

@@ -15,6 +15,7 @@ namespace {
 
 // "cannot …": commands are verbs, but for a few.
 std::string Deed(const std::string& words) {
+  if (words == "backup") return "back up the store";
   if (words == "sql") return "run SQL";
   if (words == "compact-dir") return "compact the directory";
   if (words == "read-splits") return "read the splits";

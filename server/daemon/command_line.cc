@@ -53,6 +53,13 @@ CommandLine ParseCommandLine(int argc, const char* const* argv) {
                      "Unique name (default HOST.PID). Restarted under the same name, a worker "
                      "releases its old claim without waiting for the lease");
   worker->add_option("--pool", given["compactor.pool"], "Short for --compactor.pool");
+  RestoreOptions restore;
+  CLI::App* restoring = app.add_subcommand("restore", "Replace the store of a stopped skepd with a backup, reconciled with the warehouse");
+  restoring->fallthrough();
+  restoring->add_option("backup", restore.backup, "A file that `skepctl backup` wrote")->required();
+  restoring->add_option("--aborted", restore.aborted, "Writes since the backup that did not commit")
+      ->type_name("DB.TABLE=5,7-9")->allow_extra_args(false);
+  restoring->add_flag("--dry-run", restore.dry_run, "Print the report and change nothing");
   try {  // CLI11 throws: it stops here
     app.parse(argc, argv);
   } catch (const CLI::CallForHelp&) {
@@ -64,6 +71,7 @@ CommandLine ParseCommandLine(int argc, const char* const* argv) {
     line.exit_code = kExitUsage;
     return line;
   }
+  if (*restoring) line.restore = std::move(restore);
   for (auto& [key, values] : given) {
     if (!values.empty()) line.settings.emplace(key, std::move(values));
   }

@@ -8,6 +8,7 @@
 #include <absl/synchronization/notification.h>
 #include <absl/time/time.h>
 
+#include "server/daemon/restore.h"
 #include "server/daemon/store_options.h"
 #include "server/daemon/unix_socket.h"
 #include "server/daemon/version.h"
@@ -15,6 +16,7 @@
 #include "server/duties/table_survey.h"
 #include "storage/base/log.h"
 #include "storage/base/text.h"
+#include "storage/meta/sqlite/backup.h"
 #include "storage/model/errors.h"
 
 namespace skep::daemon {
@@ -73,9 +75,6 @@ Daemon::Daemon(const Settings& settings, DaemonHooks hooks)
   facts_.store_path = settings.store.path;
   facts_.warehouse_roots = settings.warehouse.roots;
   facts_.txn_timeout = settings.txn.timeout;
-  facts_.initiator = settings.initiator.enabled;
-  facts_.workers = settings.compactor.workers;
-  facts_.cleaner = settings.cleaner.enabled;
 }
 
 Daemon::~Daemon() { Stop(std::chrono::system_clock::now()); }
@@ -95,6 +94,8 @@ Daemon::StartResult Daemon::Start() {
 ExitCode Daemon::OpenStore(absl::Status* status) {
   notifier_.Status("opening the store");
   meta::LogSqliteVersion();
+  *status = CheckNoRestorePending(settings_);
+  if (!status->ok()) return kExitConfig;
   absl::StatusOr<std::unique_ptr<meta::MetaStore>> store =
       meta::OpenStore(FormOf(settings_), StoreOptionsOf(settings_, clock_.Now()));
   if (!store.ok()) {
@@ -149,6 +150,8 @@ ExitCode Daemon::Serve(absl::Status* status) {
       *pool_,
       clock_,
       fs_);
+  restore_unreviewed_ = fs_.Stat(RestoreReportPath(settings_)).ok();
+  DescribeSettings()();
   dependencies_ = std::make_unique<rpc::Dependencies>(
       rpc::Dependencies{server_->port(), *pool_, fs_, *desk_, facts_});
   std::vector<loop::Service> services = rpc::MakeServices(*dependencies_);
@@ -205,15 +208,15 @@ void Daemon::StartDuties() {
   duties::Duties::Options options;
   options.initiator->interval = settings_.initiator.interval;
   options.initiator->rules = Rules();
-  if (!settings_.initiator.enabled) options.initiator.reset();
+  if (!settings_.initiator.enabled || restore_unreviewed_) options.initiator.reset();
   options.cleaner->interval = settings_.cleaner.interval;
   options.cleaner->retry = settings_.cleaner.retry_base;
   options.cleaner->max_retry = 16 * settings_.cleaner.retry_base;
   options.cleaner->use_trash = settings_.cleaner.trash_retention.count() > 0;
-  if (!settings_.cleaner.enabled) options.cleaner.reset();
+  if (!settings_.cleaner.enabled || restore_unreviewed_) options.cleaner.reset();
   options.sweeper = {.interval = std::min<std::chrono::milliseconds>(settings_.cleaner.interval,
                                                                      std::chrono::seconds(5)),
-                     .clean = settings_.cleaner.enabled,
+                     .clean = options.cleaner.has_value(),
                      .trash_retention = settings_.cleaner.trash_retention,
                      .aborted_retention = settings_.cleaner.aborted_retention};
   options.worker = WorkerOptionsOf(settings_, hooks_);
@@ -221,23 +224,52 @@ void Daemon::StartDuties() {
   if (options.cleaner && hooks_.before_removal) {
     options.cleaner->before_removal = [this](const auto&) { hooks_.before_removal(); };
   }
-  duties_ = std::make_unique<duties::Duties>(
+  duties_.push_back(std::make_unique<duties::Duties>(
       options,
       *port_,
       [this](const std::string& name) -> Executor& { return ExecutorFor(name); },
       clock_,
-      fs_);
-  duties_->Start();
+      fs_));
+  duties_.back()->Start();
+}
+
+std::function<void()> Daemon::DescribeSettings() {
+  const std::string report = restore_unreviewed_ ? RestoreReportPath(settings_) : "";
+  if (restore_unreviewed_) {
+    Log(LogLevel::kWarn, "restore.unreviewed", {{"report", report}, {"advice", "the initiator and the cleaner are off until this file is removed and skepd is reloaded"}});
+  }
+  const bool cleaner = settings_.cleaner.enabled && !restore_unreviewed_;
+  desk_->Configure(Rules(), {cleaner, settings_.compactor.workers > 0});
+  const std::string directory = settings_.backup.directory.empty() ? fs::JoinPath(fs::ParentPath(settings_.store.path), "backup") : settings_.backup.directory;
+  return [this, settings = settings_, report, cleaner, directory, last = meta::LastBackupTime(settings_.store.path, directory)] {
+    facts_.initiator = settings.initiator.enabled && report.empty();
+    facts_.workers = settings.compactor.workers;
+    facts_.cleaner = cleaner;
+    facts_.restore_report = report;
+    facts_.backup_directory = directory;
+    facts_.backup_keep = settings.backup.keep;
+    facts_.last_backup = last;
+  };
+}
+
+void Daemon::Reconfigure(const Settings& settings) {
+  const bool unreviewed = fs_.Stat(RestoreReportPath(settings)).ok();
+  const bool restart = unreviewed != restore_unreviewed_ || settings.initiator != settings_.initiator ||
+                       settings.compactor != settings_.compactor || settings.cleaner != settings_.cleaner;
+  if (restart) StopDuties(std::chrono::system_clock::now());
+  settings_ = settings;
+  restore_unreviewed_ = unreviewed;
+  server_->port().Post(DescribeSettings());
+  if (restart) StartDuties();
 }
 
 void Daemon::StopDuties(std::chrono::system_clock::time_point deadline) {
-  if (!duties_) return;
+  if (duties_.empty()) return;
   auto stopped = std::make_shared<absl::Notification>();  // outlives us where a job hangs
-  duties_->Stop([stopped] { stopped->Notify(); });
+  duties_.back()->Stop([stopped] { stopped->Notify(); });
   if (!stopped->WaitForNotificationWithTimeout(Until(deadline) + absl::Seconds(5))) {
     Log(LogLevel::kWarn, "daemon.duty_hangs");
   }
-  for (const auto& [name, executor] : executors_) executor->Stop();
 }
 
 void Daemon::Stop(std::chrono::system_clock::time_point deadline) {
@@ -251,6 +283,7 @@ void Daemon::Stop(std::chrono::system_clock::time_point deadline) {
   });
   server_->Drain();
   StopDuties(deadline);
+  for (const auto& [name, executor] : executors_) executor->Stop();
   pool_->Stop();
   server_->Stop(deadline);
   RemoveUnixSockets(settings_.server.listen);
@@ -268,7 +301,8 @@ void Daemon::ProveLife() {
         unit.Add(ForgetResolved{CommitSeq(0)});
       },
       [this](const absl::Status& status) {
-        if (status.ok()) notifier_.Watchdog();
+        // A restart would not free the disk, and commits go on from the reserve.
+        if (status.ok() || ReasonOf(status) == ErrorReason::kStoreFull) notifier_.Watchdog();
       });
 }
 

@@ -52,6 +52,11 @@ class Daemon {
   // A Stop that runs in another thread ends what it waits for now.
   void Hurry();
 
+  // Applies the settings of PlanReload, and looks again for the report of a restore. If that
+  // changes the background services they restart, and running compactions are given back.
+  void Reconfigure(const Settings& settings);
+  const Settings& settings() const { return settings_; }
+
   // Writes one empty unit through the loop; once it is durable, tells systemd that we live.
   void ProveLife();
   void DumpState();
@@ -61,11 +66,14 @@ class Daemon {
   ExitCode OpenLoop(absl::Status* status);
   ExitCode Serve(absl::Status* status);
   void StartDuties();
+  // Passes the settings that can change to `desk_`, and returns what puts them into `facts_`.
+  std::function<void()> DescribeSettings();
   void StopDuties(std::chrono::system_clock::time_point deadline);
   Executor& ExecutorFor(const std::string& name);
   duties::InitiatorRules Rules() const;
 
-  const Settings settings_;
+  Settings settings_;
+  bool restore_unreviewed_ = false;
   const DaemonHooks hooks_;
   std::function<void()> on_fatal_;
   SystemClock clock_;
@@ -89,7 +97,8 @@ class Daemon {
   std::unique_ptr<rpc::EventService> events_;
   std::unique_ptr<rpc::LockWatch> lock_watch_;
   std::map<std::string, std::unique_ptr<ThreadExecutor>> executors_;
-  std::unique_ptr<duties::Duties> duties_;
+  // The last one runs. Earlier ones stay because the loop may still hold their callbacks.
+  std::vector<std::unique_ptr<duties::Duties>> duties_;
 };
 
 }  // namespace skep::daemon

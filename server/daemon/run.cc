@@ -19,6 +19,8 @@
 #include "server/daemon/config.h"
 #include "server/daemon/config_check.h"
 #include "server/daemon/daemon.h"
+#include "server/daemon/reload.h"
+#include "server/daemon/restore.h"
 #include "server/daemon/signals.h"
 #include "server/daemon/store_options.h"
 #include "server/daemon/version.h"
@@ -70,8 +72,20 @@ void StopOnSignal(Daemon& daemon, std::chrono::milliseconds timeout) {
   stopper.join();
 }
 
+// A configuration with errors changes nothing.
+void ReloadConfig(Daemon& daemon, const CommandLine& line) {
+  const Config config = LoadConfig(line, ProcessEnvironment());
+  for (const std::string& problem : config.problems) Log(LogLevel::kError, "config.reload_failed", {{"error", problem}});
+  if (!config.problems.empty()) return;
+  const Reload reload = PlanReload(daemon.settings(), config.settings);
+  if (reload.settings.log != daemon.settings().log) ConfigureLog(reload.settings.log);
+  daemon.Reconfigure(reload.settings);
+  if (!reload.need_restart.empty()) Log(LogLevel::kWarn, "config.needs_restart", {{"keys", JoinText(reload.need_restart, ",")}});
+  Log(LogLevel::kInfo, "config.reloaded", {{"changed", JoinText(reload.applied, ",")}});
+}
+
 // Until it is told to end.
-int Serve(Daemon& daemon, const Settings& settings) {
+int Serve(Daemon& daemon, const CommandLine& line) {
   const auto interval = Notifier::WatchdogInterval();
   SystemClock clock;
   MonoTime next_proof = clock.MonoNow();
@@ -85,13 +99,10 @@ int Serve(Daemon& daemon, const Settings& settings) {
     switch (Signals::Wait(std::max(wait, std::chrono::nanoseconds(0)))) {
       case Signal::kStop:
         Log(LogLevel::kInfo, "daemon.stopping");
-        StopOnSignal(daemon, settings.server.drain_timeout);
+        StopOnSignal(daemon, daemon.settings().server.drain_timeout);
         return kExitOk;
       case Signal::kReload:
-        Log(LogLevel::kWarn,
-            "config.reload_not_supported",
-            {{"message",
-              "this version reads its configuration at the start only: nothing was changed"}});
+        ReloadConfig(daemon, line);
         break;
       case Signal::kReopenLog:
         ReopenLogFile();
@@ -120,7 +131,7 @@ void WarnOfMissingRoots(const Settings& settings) {
   }
 }
 
-int RunDaemon(const Settings& settings, DaemonHooks hooks) {
+int RunDaemon(const CommandLine& line, const Settings& settings, DaemonHooks hooks) {
   ConfigureLog(settings.log);
   // A distribution's Abseil may follow the order of all locks, which costs a tenth of a call: gRPC
   // takes some thirty. What it would find, the tests under ThreadSanitizer find.
@@ -144,7 +155,7 @@ int RunDaemon(const Settings& settings, DaemonHooks hooks) {
       "daemon.ready",
       {{"endpoints", JoinText(daemon.endpoints(), ",")},
        {"took_ms", static_cast<double>(took.count()) / 1000}});
-  return Serve(daemon, settings);
+  return Serve(daemon, line);
 }
 
 }  // namespace
@@ -178,6 +189,7 @@ int Run(int argc, char** argv, DaemonHooks hooks) {
     return CheckStoreFiles(config.settings,
                            line.check_store == "deep" ? CheckDepth::kDeep : CheckDepth::kQuick);
   }
+  if (line.restore) return RestoreStore(config.settings, *line.restore);
   Signals::Block();
   if (!line.worker_server.empty()) {
     ConfigureLog(config.settings.log);
@@ -185,7 +197,7 @@ int Run(int argc, char** argv, DaemonHooks hooks) {
     FlushLog();
     return kExitOk;
   }
-  const int code = RunDaemon(config.settings, std::move(hooks));
+  const int code = RunDaemon(line, config.settings, std::move(hooks));
   FlushLog();
   return code;
 }

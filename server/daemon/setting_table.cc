@@ -284,6 +284,19 @@ void AddServerKeys(std::vector<Setting>* table) {
       [](Settings & s) -> auto& { return s.store.reserve; },
       1 << 20,
       1 << 30));
+  table->push_back(TextKey(
+      "backup.directory",
+      "",
+      "Where `skepctl backup` writes; empty: the directory backup beside the store.",
+      [](Settings & s) -> auto& { return s.backup.directory; },
+      [](const std::string& path) { return path.empty() ? "" : CheckPath(path); }));
+  table->push_back(IntegerKey(
+      "backup.keep",
+      "14",
+      "How many backups stay when a new one is made; 0: all.",
+      [](Settings & s) -> auto& { return s.backup.keep; },
+      0,
+      100'000));
   table->push_back(ListKey(
       "warehouse.roots",
       {},

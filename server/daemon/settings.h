@@ -24,6 +24,10 @@ struct Settings {
     bool auto_migrate = false;
     int64_t reserve = 0;  // bytes
   } store;
+  struct Backup {
+    std::string directory;  // empty: "backup" beside the store
+    int64_t keep = 0;
+  } backup;
   struct Warehouse {
     std::vector<std::string> roots;  // normalised
   } warehouse;
@@ -46,6 +50,7 @@ struct Settings {
   struct Initiator {
     bool enabled = false;
     std::chrono::milliseconds interval{0};
+    bool operator==(const Initiator&) const = default;
   } initiator;
   struct Compactor {
     int64_t workers = 0;
@@ -60,6 +65,7 @@ struct Settings {
     std::chrono::milliseconds pool_timeout{0};
     int64_t aborted_count_threshold = 0;
     std::chrono::milliseconds aborted_age_threshold{0};
+    bool operator==(const Compactor&) const = default;
   } compactor;
   struct Cleaner {
     bool enabled = false;
@@ -68,6 +74,7 @@ struct Settings {
     int64_t retry_max = 0;
     std::chrono::milliseconds trash_retention{0};
     std::chrono::milliseconds aborted_retention{0};
+    bool operator==(const Cleaner&) const = default;
   } cleaner;
   struct History {
     int64_t succeeded = 0;
@@ -80,6 +87,7 @@ struct Settings {
     std::string level;   // a LogLevel's name
     std::string format;  // "auto", "text", "json"
     std::string target;  // "auto", "stderr" or a file's path
+    bool operator==(const Log&) const = default;
   } log;
 };
 

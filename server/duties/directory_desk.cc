@@ -67,6 +67,22 @@ DirectoryDesk::DirectoryDesk(InitiatorRules rules,
       clock_(clock),
       fs_(fs) {}
 
+void DirectoryDesk::Configure(InitiatorRules rules, DutiesAtWork at_work) {
+  const absl::MutexLock lock(&mutex_);
+  rules_ = rules;
+  at_work_ = at_work;
+}
+
+InitiatorRules DirectoryDesk::rules() const {
+  const absl::MutexLock lock(&mutex_);
+  return rules_;
+}
+
+DutiesAtWork DirectoryDesk::at_work() const {
+  const absl::MutexLock lock(&mutex_);
+  return at_work_;
+}
+
 void DirectoryDesk::ScanForRegister(RegisterScanRequest request, Done<RegisterScanResult> done) {
   executor_.Post([this, request = std::move(request), done = std::move(done)]() mutable {
     done(duties::ScanForRegister(fs_, request));
@@ -104,7 +120,7 @@ void DirectoryDesk::ExplainCleaner(std::optional<TableName> table,
         if (!tasks.ok()) return done(tasks.status());
         std::vector<CleanerEntry> entries;
         for (state::CleanTask& task : *tasks) {
-          entries.push_back(ExplainClean(fs_, std::move(task), at_work_, clock_.Now()));
+          entries.push_back(ExplainClean(fs_, std::move(task), at_work(), clock_.Now()));
         }
         done(std::move(entries));
       });
@@ -122,7 +138,7 @@ void DirectoryDesk::ExplainCompactions(TableName table,
       },
       [this, done = std::move(done)](absl::StatusOr<CompactionFacts> facts) mutable {
         if (!facts.ok()) return done(facts.status());
-        done(ExplainCompaction(fs_, *facts, rules_, at_work_, clock_.Now()));
+        done(ExplainCompaction(fs_, *facts, rules(), at_work(), clock_.Now()));
       });
 }
 

@@ -7,6 +7,7 @@
 
 #include <absl/functional/any_invocable.h>
 #include <absl/status/statusor.h>
+#include <absl/synchronization/mutex.h>
 
 #include "server/duties/command_port.h"
 #include "server/duties/directory_port.h"
@@ -35,6 +36,9 @@ class DirectoryDesk final : public DirectoryPort {
                 Clock& clock,
                 fs::FileSystem& fs);
 
+  // Replaces what the constructor was given.
+  void Configure(InitiatorRules rules, DutiesAtWork at_work);
+
   // The caller holds name and location reserved. Errors: those of ScanForRegister.
   void ScanForRegister(RegisterScanRequest request, Done<RegisterScanResult> done) override;
   // `partition` empty: all of a partitioned table. Errors: kNoSuchTable, those of
@@ -56,8 +60,12 @@ class DirectoryDesk final : public DirectoryPort {
                       Done<state::PlannedCompaction> done) override;
 
  private:
-  const InitiatorRules rules_;
-  const DutiesAtWork at_work_;
+  InitiatorRules rules() const;
+  DutiesAtWork at_work() const;
+
+  mutable absl::Mutex mutex_;
+  InitiatorRules rules_ ABSL_GUARDED_BY(mutex_);
+  DutiesAtWork at_work_ ABSL_GUARDED_BY(mutex_);
   CommandPort& port_;
   Executor& executor_;
   Clock& clock_;

@@ -18,6 +18,7 @@
 #include "storage/base/text.h"
 
 #include "proto/skep/v1/admin_service.pb.h"
+#include "storage/meta/sqlite/backup.h"
 
 namespace skep::rpc {
 namespace {
@@ -52,6 +53,8 @@ absl::Status GetStatus(const ServerFacts& facts,
   response->mutable_duties()->set_workers(facts.workers);
   response->mutable_duties()->set_cleaner(facts.cleaner);
   response->mutable_duties()->set_active_workers(totals.active_workers);
+  response->set_restore_report_path(facts.restore_report);
+  if (facts.last_backup != Timestamp()) wire::ToProto(facts.last_backup, response->mutable_last_backup_time());
   response->set_store_full(!context.call.core.HasRoom());
   const meta::MetaStore::Lag lag = context.call.core.StoreLag();
   response->set_log_backlog_bytes(lag.bytes);
@@ -218,6 +221,22 @@ absl::Status ExplainCompaction(const Dependencies& d,
   return absl::OkStatus();
 }
 
+absl::Status CreateBackup(const Dependencies& d, Context& context) {
+  const meta::BackupOptions options{d.facts.store_path, d.facts.backup_directory, d.facts.backup_keep,
+                                    context.state.Summary(context.now).seq, context.now.wall};
+  context.release = loop::Release::kLater;
+  d.pool.Post([&d, options, ticket = Ticket(context.call.call, d.port)]() mutable {
+    const absl::StatusOr<meta::Backup> backup = meta::BackUpStore(options);
+    if (!backup.ok()) return ticket.Refuse(backup.status());
+    d.port.Post([&d, time = options.now] { d.facts.last_backup = time; });
+    v1::CreateBackupResponse response;
+    response.set_path(backup->path);
+    response.set_size_bytes(backup->bytes);
+    ticket.Reply(std::move(response));
+  });
+  return absl::OkStatus();
+}
+
 std::string Path(std::string_view method) { return "/skep.v1.AdminService/" + std::string(method); }
 
 }  // namespace
@@ -243,6 +262,8 @@ loop::Service MakeAdminService(const Dependencies& d) {
       Path("ExplainCompaction"), {}, [&d](const auto& request, Context& context, auto*) {
         return ExplainCompaction(d, request, context);
       }));
+  methods.push_back(MakeMethod<v1::CreateBackupRequest, v1::CreateBackupResponse>(
+      Path("CreateBackup"), {}, [&d](const auto&, Context& context, auto*) { return CreateBackup(d, context); }));
   return service;
 }
 

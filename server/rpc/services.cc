@@ -7,8 +7,8 @@ namespace skep::rpc {
 
 absl::Status NoRoom() {
   return MakeError(ErrorReason::kStoreFull,
-                   "the disk of the store is full, and what is left of it is for transactions to "
-                   "end: free space on the filesystem of the data directory",
+                   "disk full: rejecting new transactions; commits and aborts continue. Free space "
+                   "on the filesystem of the data directory",
                    {{"limit", "free space on the filesystem of the data directory"}});
 }
 

@@ -25,15 +25,19 @@ struct ServerFacts {
   int64_t workers = 0;
   bool cleaner = false;
   bool draining = false;
+  std::string restore_report;  // set while it keeps the initiator and the cleaner off
+  std::string backup_directory;
+  int64_t backup_keep = 0;
+  Timestamp last_backup{};
 };
 
-// What the services stand on. All must outlive them; `facts` is read on the loop's thread.
+// What the services stand on. All must outlive them; `facts` is used on the loop's thread.
 struct Dependencies {
   loop::LoopPort& port;
   Executor& pool;  // for what touches the filesystem
   fs::FileSystem& fs;
   duties::DirectoryPort& directories;
-  const ServerFacts& facts;
+  ServerFacts& facts;
 };
 
 // Every service of skep.v1 with unary methods. A set of its own for each caller: SessionService

@@ -51,12 +51,16 @@ absl::StatusOr<int> RunCommand(Run& run, const Status&) {
   block.Add("store", Text(reply, "storePath") + ", commit sequence " + Text(reply, "commitSeq"));
   if (Flag(reply, "storeFull")) {
     block.Add("disk full",
-              "opens, tables, locks and other new work are refused (STORE_FULL); commits, aborts, "
-              "heartbeats and releases go on: free space on the filesystem of the store");
+              "rejecting new transactions; commits and aborts continue. Free space on the "
+              "filesystem of the store");
   }
   if (const std::string behind = TablesBehind(reply, times); !behind.empty()) {
     block.Add("tables behind", behind);
   }
+  if (const std::string report = Text(reply, "restoreReportPath"); !report.empty()) {
+    block.Add("restored", "check the tables, remove " + report + " and reload skepd");
+  }
+  block.Add("last backup", times.Show(reply, "lastBackupTime"));
   block.Add("tables", Text(reply, "tableCount"));
   std::string transactions = Text(reply, "openTransactionCount") + " open";
   if (std::optional<std::chrono::milliseconds> lease = Span(reply, "txnTimeout")) {

@@ -22,7 +22,7 @@ int Database::NoteCommit(void* wal, sqlite3*, const char*, int frames) {
 absl::StatusOr<std::unique_ptr<Database>> Database::Open(const DatabaseOptions& options) {
   sqlite3* handle = nullptr;
   // NOMUTEX: one thread at a time is this class's contract, so SQLite need not lock each call.
-  const int flags = SQLITE_OPEN_READWRITE | (options.create ? SQLITE_OPEN_CREATE : 0) |
+  const int flags = (options.read_only ? SQLITE_OPEN_READONLY : SQLITE_OPEN_READWRITE) | (options.create ? SQLITE_OPEN_CREATE : 0) |
                     SQLITE_OPEN_NOMUTEX | SQLITE_OPEN_EXRESCODE;
   const int code = sqlite3_open_v2(
       options.path.c_str(), &handle, flags, options.vfs.empty() ? nullptr : options.vfs.c_str());
@@ -122,6 +122,10 @@ int Database::Checkpoint() {
   const int code =
       sqlite3_wal_checkpoint_v2(db_, "main", SQLITE_CHECKPOINT_PASSIVE, nullptr, nullptr);
   return code == SQLITE_BUSY ? SQLITE_OK : code;
+}
+
+int Database::CheckpointAll() {
+  return sqlite3_wal_checkpoint_v2(db_, "main", SQLITE_CHECKPOINT_FULL, nullptr, nullptr);
 }
 
 void Database::LeaveFilesAlone() {

@@ -17,6 +17,7 @@ struct DatabaseOptions {
   std::string path;
   std::string vfs;      // name of a registered VFS; empty: the default one
   bool create = false;  // a file that is absent; else it is kStorageUnwritable
+  bool read_only = false;
   bool extra_sync = false;
   int busy_timeout_ms = 5'000;
 };
@@ -54,6 +55,8 @@ class Database {
   // Copies the log into the database file and syncs both. Frames that a reader still needs stay for
   // the next time. SQLITE_OK, also if they did, or the error's code.
   int Checkpoint();
+  // Copies the whole log, and waits for readers up to the busy timeout. SQLITE_BUSY if one stays.
+  int CheckpointAll();
 
   // Nothing is to be written any more: what the files hold is for the next start to find out.
   void LeaveFilesAlone();

@@ -10,7 +10,7 @@
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/fs/posix_file_system.h"
-#include "storage/fs/posix_in_place_file.h"
+#include "storage/meta/sqlite/backup.h"
 #include "storage/meta/sqlite/column_io.h"
 #include "storage/meta/sqlite/file_care.h"
 #include "storage/model/errors.h"
@@ -105,24 +105,6 @@ absl::Status CheckHistory(Database& db, std::span<const MigrationStep> steps, in
   return absl::OkStatus();
 }
 
-// "20261001T120000Z"
-std::string CompactTime(Timestamp t) {
-  std::string text = FormatRfc3339(t).substr(0, 19);
-  std::erase_if(text, [](char c) { return c == '-' || c == ':'; });
-  return text + "Z";
-}
-
-absl::Status CheckCopy(const std::string& path) {
-  DatabaseOptions options;
-  options.path = path;
-  SKEP_ASSIGN_OR_RETURN(const std::unique_ptr<Database> copy, Database::Open(options));
-  SKEP_ASSIGN_OR_RETURN(const std::string check, copy->QueryText("PRAGMA quick_check"));
-  if (check == "ok") return absl::OkStatus();
-  return MakeError(ErrorReason::kCorruptStore,
-                   fmt::format("the copy {} is damaged: {}", Printable(path), check),
-                   {{"path", path}});
-}
-
 // Copies every "<store>-log.*" to "<copy>-log.*". Adds each file it starts to `made`.
 absl::Status CopyLogFiles(fs::FileSystem& fs,
                           const std::string& store,
@@ -140,19 +122,6 @@ absl::Status CopyLogFiles(fs::FileSystem& fs,
     SKEP_RETURN_IF_ERROR(fs::WriteSmallFile(fs, made.back(), bytes));
   }
   return absl::OkStatus();
-}
-
-absl::Status CopyTables(fs::FileSystem& fs, Database& db, const std::string& copy) {
-  for (const char* suffix : {"", "-journal"}) SKEP_RETURN_IF_ERROR(fs.RemoveFile(copy + suffix));
-  SKEP_ASSIGN_OR_RETURN(Statement vacuum, db.Prepare("VACUUM INTO ?1"));
-  ColumnBinder bind(vacuum.get());
-  bind.Bind(copy);
-  if (const int code = vacuum.Run(); code != SQLITE_OK) {
-    return db.Error(code, fmt::format("copy the store to {} before migrating", Printable(copy)));
-  }
-  SKEP_RETURN_IF_ERROR(CheckCopy(copy));
-  fs::PosixInPlaceFiles files;
-  return SyncFileAndName(fs, files, copy);
 }
 
 // The tables get their final name last, so a backup that exists is complete.

@@ -98,7 +98,15 @@ absl::StatusOr<std::unique_ptr<SqliteStore>> SqliteStore::OpenLocked(const Sqlit
 SqliteStore::SqliteStore(const SqliteOptions& options, LockFile lock, std::unique_ptr<Database> db)
     : checkpoint_frames_(options.checkpoint_frames), lock_(std::move(lock)), db_(std::move(db)) {}
 
-SqliteStore::~SqliteStore() = default;
+// Closing checkpoints only if no other program has the file open.
+SqliteStore::~SqliteStore() {
+  if (!broken_.ok()) return;
+  const int code = db_->CheckpointAll();
+  if (code == SQLITE_OK) return;
+  if (code != SQLITE_BUSY) db_->LeaveFilesAlone();
+  Log(LogLevel::kWarn, "store.checkpoint_incomplete",
+      {{"path", db_->path()}, {"error", sqlite3_errstr(code)}, {"advice", "a copy of the store needs its -wal file too"}});
+}
 
 absl::Status SqliteStore::Recover() {
   SKEP_RETURN_IF_ERROR(CheckIsStore(*db_));

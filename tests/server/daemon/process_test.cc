@@ -221,7 +221,7 @@ TEST_F(ProcessTest, CheckingTheConfigurationTouchesNothing) {
   EXPECT_THAT(missing->Output(), HasSubstr("warehouse.roots"));
 }
 
-TEST_F(ProcessTest, ReloadIsNotThereYetAndSaysSo) {
+TEST_F(ProcessTest, SignalsReloadDumpAndReopenTheLog) {
   auto skepd = StartAndAwait({"--log.target", dir_.path() + "/skepd.log"});
   skepd->Signal(SIGHUP);
   skepd->Signal(SIGUSR2);
@@ -237,7 +237,7 @@ TEST_F(ProcessTest, ReloadIsNotThereYetAndSaysSo) {
     std::ifstream file(dir_.path() + "/" + name);
     return std::string((std::istreambuf_iterator<char>(file)), std::istreambuf_iterator<char>());
   };
-  EXPECT_THAT(read("skepd.log.1"), HasSubstr("config.reload_not_supported"));
+  EXPECT_THAT(read("skepd.log.1"), HasSubstr("config.reloaded"));
   EXPECT_THAT(read("skepd.log.1"), HasSubstr("daemon.state"));
   EXPECT_THAT(read("skepd.log"), HasSubstr("daemon.stopped"));
 }

@@ -1,0 +1,170 @@
+#include "server/daemon/restore.h"
+
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <cstdio>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "server/daemon/exit_codes.h"
+#include "server/daemon/store_options.h"
+#include "server/duties/reconcile.h"
+#include "storage/base/status_macros.h"
+#include "storage/base/text.h"
+#include "storage/fs/posix_file_system.h"
+#include "storage/meta/check_store.h"
+#include "storage/meta/sqlite/backup.h"
+#include "storage/model/errors.h"
+
+namespace skep::daemon {
+namespace {
+
+std::string WorkDirectory(const Settings& settings) { return settings.store.path + "-restore.new"; }
+// Exists while the store's files are being replaced.
+std::string InstallMarker(const Settings& settings) { return settings.store.path + "-restoring"; }
+
+absl::StatusOr<std::map<TableName, IdSet>> ParseAborted(const std::vector<std::string>& entries) {
+  std::map<TableName, IdSet> aborted;
+  for (const std::string_view entry : entries) {
+    const size_t equals = std::min(entry.find('='), entry.size());
+    SKEP_ASSIGN_OR_RETURN(const TableName table, ParseTableName(entry.substr(0, equals)));
+    for (const std::string_view range : SplitText(entry.substr(std::min(equals + 1, entry.size())), ',')) {
+      const int64_t first = ParseInt64(range.substr(0, range.find('-'))).value_or(0);
+      const int64_t last = ParseInt64(range.substr(range.find('-') + 1)).value_or(0);
+      if (first < 1 || last < first || last == INT64_MAX) {
+        return MakeError(ErrorReason::kInvalidRequest, "--aborted " + Printable(entry) + ": expected DB.TABLE=5,7-9");
+      }
+      aborted[table].AddRange(first, last);
+    }
+  }
+  return aborted;
+}
+
+// Files that root creates could not be opened by the daemon's user.
+absl::Status CheckOwner(const std::string& directory) {
+  struct stat info {};
+  if (::geteuid() != 0 || ::stat(directory.c_str(), &info) != 0 || info.st_uid == 0) return absl::OkStatus();
+  return MakeError(ErrorReason::kInvalidRequest, "run this as the user who owns " + Printable(directory) + ", for example with sudo -u skep");
+}
+
+absl::Status CopyFile(fs::FileSystem& fs, const std::string& from, const std::string& to) {
+  SKEP_ASSIGN_OR_RETURN(const auto source, fs.OpenForRead(from));
+  SKEP_ASSIGN_OR_RETURN(const auto copy, fs.Create(to));
+  SKEP_RETURN_IF_ERROR(copy->AppendFrom(*source, 0, source->size()));
+  SKEP_RETURN_IF_ERROR(copy->Sync());
+  return copy->Close();
+}
+
+// With the log of a backup that was taken before a migration.
+absl::Status CopyBackup(fs::FileSystem& fs, const std::string& backup, const std::string& store) {
+  SKEP_RETURN_IF_ERROR(CopyFile(fs, backup, store));
+  const std::string name = fs::BaseName(backup);
+  const std::string directory = backup.find('/') == std::string::npos ? "." : fs::ParentPath(backup);
+  SKEP_ASSIGN_OR_RETURN(const std::vector<fs::DirEntry> entries, fs.List(directory));
+  for (const fs::DirEntry& entry : entries) {
+    if (!entry.name.starts_with(name + "-log.") && entry.name != name + "-wal") continue;
+    SKEP_RETURN_IF_ERROR(CopyFile(fs, fs::JoinPath(directory, entry.name), store + entry.name.substr(name.size())));
+  }
+  return absl::OkStatus();
+}
+
+class Restore {
+ public:
+  Restore(const Settings& settings, const RestoreOptions& options)
+      : settings_(settings), options_(options), store_(StoreOptionsOf(settings, SystemClock().Now())),
+        name_(fs::BaseName(settings.store.path)), directory_(fs::ParentPath(settings.store.path)) {}
+
+  // Returns the report.
+  absl::StatusOr<std::string> Run() {
+    SKEP_RETURN_IF_ERROR(CheckOwner(directory_));
+    SKEP_ASSIGN_OR_RETURN(const meta::LockFile lock, meta::SqliteStore::Lock(store_.tables));
+    const std::string work = WorkDirectory(settings_);
+    SKEP_RETURN_IF_ERROR(fs_.RemoveTree(work));
+    SKEP_RETURN_IF_ERROR(fs_.CreateDirectories(work));
+    absl::Status status = CopyBackup(fs_, options_.backup, fs::JoinPath(work, name_));
+    if (status.ok()) status = Annotate(ReconcileCopy(fs::JoinPath(work, name_)), Printable(options_.backup));
+    if (status.ok() && !options_.dry_run) status = Install();
+    status.Update(fs_.RemoveTree(work));
+    SKEP_RETURN_IF_ERROR(status);
+    return report_;
+  }
+
+ private:
+  absl::Status ReconcileCopy(const std::string& path) {
+    SKEP_ASSIGN_OR_RETURN(const auto aborted, ParseAborted(options_.aborted));
+    meta::LogStoreOptions copy = store_;
+    copy.tables.path = path;
+    copy.tables.auto_migrate = true;
+    copy.reserve_bytes = 0;
+    SKEP_ASSIGN_OR_RETURN(const auto findings, meta::CheckStore(copy, meta::SqliteStore::Depth::kDeep));
+    if (!findings.empty()) return MakeError(ErrorReason::kCorruptStore, findings.front() + "; use an older backup");
+    SKEP_ASSIGN_OR_RETURN(const auto store, meta::OpenStore(meta::StoreForm::kTables, copy));
+    SKEP_ASSIGN_OR_RETURN(StoredState state, store->Load());
+    SKEP_ASSIGN_OR_RETURN(const duties::Reconciliation result, duties::Reconcile(fs_, state, aborted));
+    ApplyEffects(state, result.effects);
+    SKEP_RETURN_IF_ERROR(meta::RequireSound(state));
+    for (const std::string& line : result.report) report_ += line + "\n";
+    return store->Append(result.effects);
+  }
+
+  // The store and its logs go to a directory beside it. Nothing is deleted.
+  absl::Status SetAsideOldStore() {
+    const std::string stem = settings_.store.path + "-replaced-" + meta::CompactTime(store_.tables.now);
+    std::string aside = stem;
+    for (int n = 2; fs_.Stat(aside).ok(); ++n) aside = fmt::format("{}-{}", stem, n);
+    SKEP_ASSIGN_OR_RETURN(const std::vector<fs::DirEntry> entries, fs_.List(directory_));
+    for (const auto& [name, kind] : entries) {
+      if (name != name_ && name != name_ + "-wal" && name != name_ + "-shm" && !name.starts_with(name_ + "-log.")) continue;
+      SKEP_RETURN_IF_ERROR(fs_.CreateDirectories(aside));
+      SKEP_RETURN_IF_ERROR(fs_.RenameNoReplace(fs::JoinPath(directory_, name), fs::JoinPath(aside, name)));
+    }
+    if (!fs_.Stat(aside).ok()) return absl::OkStatus();
+    report_ += "The previous store is in " + Printable(aside) + ".\n";
+    return fs_.SyncDirectory(aside);
+  }
+
+  absl::Status Install() {
+    const std::string marker = InstallMarker(settings_);
+    if (!fs_.Stat(marker).ok()) SKEP_RETURN_IF_ERROR(fs::WriteSmallFile(fs_, marker, ""));
+    SKEP_RETURN_IF_ERROR(SetAsideOldStore());
+    const std::string report_path = RestoreReportPath(settings_);
+    report_ += fmt::format("Restored {}. Automatic compaction and cleaning stay off until you have checked the tables, removed {} and reloaded skepd.\n",
+                           Printable(options_.backup), Printable(report_path));
+    SKEP_RETURN_IF_ERROR(fs_.RemoveFile(report_path));
+    SKEP_RETURN_IF_ERROR(fs::WriteSmallFile(fs_, report_path, report_));
+    SKEP_RETURN_IF_ERROR(fs_.RenameNoReplace(fs::JoinPath(WorkDirectory(settings_), name_), settings_.store.path));
+    SKEP_RETURN_IF_ERROR(fs_.SyncDirectory(directory_));
+    SKEP_RETURN_IF_ERROR(fs_.RemoveFile(marker));
+    return fs_.SyncDirectory(directory_);
+  }
+
+  const Settings& settings_;
+  const RestoreOptions& options_;
+  const meta::LogStoreOptions store_;
+  const std::string name_;
+  const std::string directory_;
+  fs::PosixFileSystem fs_{fs::NewFileAccess::kUmask};
+  std::string report_;
+};
+
+}  // namespace
+
+int RestoreStore(const Settings& settings, const RestoreOptions& options) {
+  const absl::StatusOr<std::string> report = Restore(settings, options).Run();
+  if (!report.ok()) {
+    fmt::print(stderr, "skepd: cannot restore: {}\n", MessageOf(report.status()));
+    const bool usage = ReasonOf(report.status()) == ErrorReason::kInvalidRequest || absl::IsNotFound(report.status());
+    return usage ? kExitUsage : ExitCodeOfStore(report.status());
+  }
+  fmt::print("{}{}", *report, options.dry_run ? "Dry run: nothing was changed.\n" : "");
+  return kExitOk;
+}
+
+absl::Status CheckNoRestorePending(const Settings& settings) {
+  if (::access(InstallMarker(settings).c_str(), F_OK) != 0) return absl::OkStatus();
+  return MakeError(ErrorReason::kCorruptStore, "a restore was interrupted while it replaced the store; run `skepd restore` again");
+}
+
+}  // namespace skep::daemon

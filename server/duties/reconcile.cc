@@ -1,0 +1,229 @@
+#include "server/duties/reconcile.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "server/duties/table_facts.h"
+#include "server/duties/table_survey.h"
+#include "storage/base/status_macros.h"
+#include "storage/base/text.h"
+#include "storage/compact/manifest.h"
+#include "storage/model/errors.h"
+#include "storage/table/sources.h"
+
+namespace skep::duties {
+namespace {
+
+// More than a server issues between two backups.
+constexpr int64_t kTransactionGap = 1'000'000'000;  // also of locks and write batches
+constexpr int64_t kCatalogGap = 1'000'000;          // of tables and compactions
+// Above the highest write id on disk; several batches may have been open without files.
+constexpr int64_t kWriteIdGap = 10'000;
+constexpr size_t kNewestListed = 5;
+
+std::string RangesText(const IdSet& ids) {
+  std::vector<std::string> parts;
+  for (const auto& [first, last] : ids.intervals()) {
+    parts.push_back(first == last ? std::to_string(first) : fmt::format("{}-{}", first, last));
+  }
+  return JoinText(parts, ",");
+}
+
+// A directory of a table.
+struct Found {
+  std::string partition;
+  std::string parent;
+  acid::AcidDirName name;
+
+  std::string path() const { return fs::JoinPath(parent, name.name); }
+};
+
+class Reconciler {
+ public:
+  Reconciler(fs::FileSystem& fs, const StoredState& backup) : fs_(fs), backup_(backup), counters_(backup.counters) {
+    counters_.seq = CommitSeq(counters_.seq.value() + kTransactionGap);
+    for (const auto& [first, range] : backup.aborted_txns) aborted_txns_.AddRange(first.value(), range.last.value());
+  }
+
+  absl::StatusOr<Reconciliation> Run(std::map<TableName, IdSet> aborted) {
+    EndWhatWasRunning();
+    for (const auto& [id, table] : backup_.tables) {
+      if (backup_.dropped_tables.contains(id) || table.kind == TableKind::kExternal) continue;
+      const auto given = aborted.extract(table.name);
+      SKEP_RETURN_IF_ERROR(Annotate(ReconcileTable(table, given ? given.mapped() : IdSet()), table.name.ToString()));
+    }
+    if (!aborted.empty()) {
+      return MakeError(ErrorReason::kInvalidRequest, "the backup has no transactional table " + aborted.begin()->first.ToString());
+    }
+    for (const TxnId id : abandoned_compactions_) Add(Put<AbortedTxnsRow>{{id, id, AbortCause::kCompaction}});
+    counters_.next_txn = TxnId(counters_.next_txn.value() + kTransactionGap);
+    counters_.next_lock = LockId(counters_.next_lock.value() + kTransactionGap);
+    counters_.next_table = TableId(counters_.next_table.value() + kCatalogGap);
+    counters_.next_compaction = CompactionId(counters_.next_compaction.value() + kCatalogGap);
+    Add(Put<CounterRow>{counters_});
+    return std::move(result_);
+  }
+
+ private:
+  void Add(Effect effect) { result_.effects.push_back(std::move(effect)); }
+  void Report(const TableName& table, const std::string& text) {
+    result_.report.push_back(table.ToString() + ": " + Printable(text));
+  }
+
+  void EndWhatWasRunning() {
+    for (const auto& [key, lock] : backup_.locks) Add(EraseLock{lock.lock});
+    for (const auto& [key, row] : backup_.write_ids) Add(EraseWriteId{row.table, row.write_id});
+    for (const auto& [key, replica] : backup_.replicas) Add(EraseReplica{replica.policy, replica.source});
+    for (const auto& [view, lock] : backup_.view_locks) Add(EraseViewLock{view});
+    for (const auto& [id, txn] : backup_.txns) {
+      Add(EraseComponents{id});
+      Add(EraseTxn{id});
+    }
+    Add(ForgetResolved{counters_.seq});
+    for (const auto& [id, compaction] : backup_.compactions) {
+      if (compaction.state == CompactionState::kWorking) Add(EraseCompaction{id});
+    }
+    for (auto [id, dropped] : backup_.dropped_tables) {
+      if (!std::exchange(dropped.purge, false)) continue;
+      Report(dropped.name, "was dropped; " + dropped.location + " is not purged, because another table may be there now");
+      Add(Put<DroppedTableRow>{dropped});
+    }
+  }
+
+  // The write ids whose outcome the backup does not know.
+  IdSet Undecided(const TableRow& table) const {
+    IdSet ids;
+    for (const auto& [key, row] : backup_.write_ids) {
+      if (row.table == table.id) ids.Add(row.write_id.value());
+    }
+    ids.AddRange(table.next_write_id.value(), INT64_MAX - 1);
+    return ids;
+  }
+
+  absl::Status ReconcileTable(TableRow table, IdSet aborted) {
+    const state::SweepTarget target{table.id, table.name, table.location, table.schema.partition_columns.size()};
+    const absl::StatusOr<TableSurvey> survey = SurveyTable(fs_, target, [] { return false; });
+    if (absl::IsNotFound(survey.status())) {
+      Report(table.name, table.location + " is missing; drop the table, or mount the warehouse and restore again");
+      return absl::OkStatus();
+    }
+    SKEP_RETURN_IF_ERROR(survey.status());
+    const IdSet undecided = Undecided(table);
+    const std::vector<Found> writes = ExamineDirectories(table, *survey, undecided);
+    int64_t next = table.next_write_id.value();
+    for (const Found& write : writes) {
+      next = std::max(next, write.name.max_write_id + 1);
+      if (!IsIncomplete(table, write)) continue;
+      Report(table.name, write.path() + " has an incomplete file, so its write counts as aborted");
+      aborted.Add(write.name.max_write_id);
+    }
+    if (!aborted.Without(undecided).empty() || !aborted.LiesWithin(1, next - 1)) {
+      return MakeError(ErrorReason::kInvalidRequest, "only write ids that the report lists can be declared aborted, not " + RangesText(aborted));
+    }
+    for (const auto& [first, last] : aborted.intervals()) Add(Put<AbortedWriteIdsRow>{{table.id, WriteId(first), WriteId(last)}});
+    ReportAdopted(table, writes, undecided.Without(aborted), next - 1);
+    ReconcilePartitions(table, *survey, writes);
+    table.next_write_id = WriteId(next + kWriteIdGap);
+    Add(Put<TableChangeRow>{{table.id, counters_.seq, counters_.seq}});
+    Add(Put<TableRow>{std::move(table)});
+    return absl::OkStatus();
+  }
+
+  // Decides the compactions, and returns the directories with undecided write ids.
+  std::vector<Found> ExamineDirectories(const TableRow& table, const TableSurvey& survey, const IdSet& undecided) {
+    std::vector<Found> writes;
+    for (const auto& [partition, directory] : survey) {
+      std::map<TxnId, bool> committed;  // by compaction
+      for (const acid::AcidDir& listed : directory.listing.dirs) {
+        const Found found{partition, DirectoryOf(table, partition), listed.name};
+        if (undecided.CountWithin(found.name.min_write_id, found.name.max_write_id) > 0) writes.push_back(found);
+        const TxnId txn = found.name.visibility;
+        if (txn > table.adopted_txn_bound && (txn >= backup_.counters.next_txn || backup_.txns.contains(txn))) {
+          committed[txn] |= MustCount(found);
+        } else if (IsKnownAborted(table, found.name)) {
+          Report(table.name, found.path() + " is aborted in the backup, and the cleaner will remove it");
+        }
+      }
+      for (const auto& [txn, counts] : committed) {
+        counters_.next_txn = std::max(counters_.next_txn, TxnId(txn.value() + 1));
+        if (!counts) abandoned_compactions_.insert(txn);
+      }
+    }
+    return writes;
+  }
+
+  bool IsKnownAborted(const TableRow& table, const acid::AcidDirName& name) const {
+    if (name.visibility > table.adopted_txn_bound) return aborted_txns_.Contains(name.visibility.value());
+    auto after = backup_.aborted_write_ids.upper_bound({table.id, WriteId(name.min_write_id)});
+    if (after == backup_.aborted_write_ids.begin()) return false;
+    const AbortedWriteIdsRow& range = std::prev(after)->second;
+    return range.table == table.id && name.max_write_id <= range.last.value();
+  }
+
+  // A base appears whole, and later deletes may refer to the row ids of a rebalance. A minor
+  // compaction has two outputs, of which one may be missing: it counts only once cleaning has shown
+  // that it committed, and is redundant until then.
+  bool MustCount(const Found& output) const {
+    if (output.name.kind == acid::DirKind::kBase) return true;
+    const auto manifest = compact::ReadManifest(fs_, output.path());
+    if (!manifest.ok() || !manifest->has_value()) return true;
+    return std::ranges::any_of(**manifest, [&](const auto& input) { return !fs_.Stat(fs::JoinPath(output.parent, input.first)).ok(); });
+  }
+
+  // A writer finishes its files before it commits.
+  bool IsIncomplete(const TableRow& table, const Found& write) const {
+    if (table.kind != TableKind::kFullAcid || !write.name.visibility.is_none() || write.name.min_write_id != write.name.max_write_id) return false;
+    acid::Selection selection;
+    (write.name.kind == acid::DirKind::kBase ? selection.base.emplace() : selection.deltas.emplace_back()).name = write.name;
+    return ReasonOf(table::CollectSources(fs_, write.parent, selection).status()) == ErrorReason::kCorruptFile;
+  }
+
+  void ReportAdopted(const TableRow& table, const std::vector<Found>& writes, IdSet adopted, int64_t highest) {
+    adopted.RemoveAbove(highest);
+    if (writes.empty() || adopted.empty()) return;
+    Report(table.name, "write ids " + RangesText(adopted) + " ended after the backup and count as committed");
+    std::vector<std::pair<Timestamp, std::string>> newest;
+    for (const Found& write : writes) {
+      if (!write.name.visibility.is_none() || !adopted.Contains(write.name.max_write_id)) continue;
+      newest.emplace_back(fs_.Stat(write.path()).value_or(fs::FileInfo()).modified, write.path());
+    }
+    std::ranges::sort(newest, std::greater());
+    newest.resize(std::min(newest.size(), kNewestListed));
+    for (const auto& [time, path] : newest) Report(table.name, "  " + FormatRfc3339(time) + " " + path);
+    for (const auto& [key, value] : table.properties) {
+      if (key.starts_with("_meta.ingest.")) Report(table.name, "the position " + key + " is that of the backup; resuming from it repeats rows");
+    }
+  }
+
+  void ReconcilePartitions(const TableRow& table, const TableSurvey& survey, const std::vector<Found>& writes) {
+    if (table.schema.partition_columns.empty()) return;
+    std::set<std::string> written;
+    for (const Found& write : writes) written.insert(write.partition);
+    for (const std::string& name : written) {
+      const auto known = backup_.partitions.find({table.id, name});
+      if (known == backup_.partitions.end() || known->second.dropped_seq != CommitSeq()) Add(Put<PartitionRow>{{table.id, name, counters_.seq, {}}});
+    }
+    for (auto it = backup_.partitions.lower_bound({table.id, ""}); it != backup_.partitions.end() && it->second.table == table.id; ++it) {
+      if (survey.contains(it->second.name) || it->second.dropped_seq != CommitSeq()) continue;
+      Report(table.name, DirectoryOf(table, it->second.name) + " is missing; if the partition was dropped, create the empty directory and drop it again");
+    }
+  }
+
+  fs::FileSystem& fs_;
+  const StoredState& backup_;
+  CounterRow counters_;
+  IdSet aborted_txns_;
+  std::set<TxnId> abandoned_compactions_;
+  Reconciliation result_;
+};
+
+}  // namespace
+
+absl::StatusOr<Reconciliation> Reconcile(fs::FileSystem& fs, const StoredState& backup, const std::map<TableName, IdSet>& aborted) {
+  return Reconciler(fs, backup).Run(aborted);
+}
+
+}  // namespace skep::duties

@@ -1,0 +1,31 @@
+#pragma once
+
+// Brings the state of an old backup up to what the table directories show.
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include <absl/status/statusor.h>
+
+#include "storage/fs/file_system.h"
+#include "storage/model/effect.h"
+#include "storage/model/id_set.h"
+#include "storage/model/stored_state.h"
+
+namespace skep::duties {
+
+struct Reconciliation {
+  Effects effects;                  // one write batch
+  std::vector<std::string> report;  // lines for the operator
+};
+
+// Files do not say whether their transaction committed. A write that the backup does not know to
+// have ended counts as committed, unless it is in `aborted` or one of its files is incomplete. All
+// counters jump, so that ids which left no file are not issued again. Changes no file.
+//
+// Errors: kInvalidRequest for an entry of `aborted` that is not such a write; those of listing,
+// except for a table whose directory is missing, which is reported.
+absl::StatusOr<Reconciliation> Reconcile(fs::FileSystem& fs, const StoredState& backup, const std::map<TableName, IdSet>& aborted);
+
+}  // namespace skep::duties

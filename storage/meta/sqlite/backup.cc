@@ -1,0 +1,133 @@
+#include "storage/meta/sqlite/backup.h"
+
+#include <algorithm>
+#include <memory>
+#include <mutex>
+#include <thread>
+#include <vector>
+
+#include <fmt/format.h>
+
+#include "storage/base/log.h"
+#include "storage/base/status_macros.h"
+#include "storage/base/text.h"
+#include "storage/fs/posix_file_system.h"
+#include "storage/fs/posix_in_place_file.h"
+#include "storage/meta/sqlite/column_io.h"
+#include "storage/meta/sqlite/database.h"
+#include "storage/meta/sqlite/file_care.h"
+#include "storage/model/errors.h"
+
+namespace skep::meta {
+namespace {
+
+constexpr std::string_view kBackupSuffix = ".backup";
+
+absl::Status CheckCopy(const std::string& path) {
+  SKEP_ASSIGN_OR_RETURN(const std::unique_ptr<Database> copy, Database::Open({.path = path}));
+  SKEP_ASSIGN_OR_RETURN(const std::string check, copy->QueryText("PRAGMA quick_check"));
+  if (check == "ok") return absl::OkStatus();
+  return MakeError(ErrorReason::kCorruptStore,
+                   fmt::format("the copy {} is damaged: {}", Printable(path), check),
+                   {{"path", path}});
+}
+
+// A batch is acknowledged when it is in the log, and reaches the tables shortly after.
+absl::Status AwaitSequence(Database& db, CommitSeq seq) {
+  constexpr std::chrono::milliseconds kPause{20};
+  for (auto left = std::chrono::milliseconds(10'000); left.count() > 0; left -= kPause) {
+    SKEP_ASSIGN_OR_RETURN(const int64_t applied, db.QueryInt("SELECT seq FROM counters"));
+    if (applied >= seq.value()) return absl::OkStatus();
+    std::this_thread::sleep_for(kPause);
+  }
+  return MakeError(ErrorReason::kStoreBusy, "the store's tables are behind its log; see `skepctl status`");
+}
+
+// "skep.db.20261001T120000.250Z.backup". A copy made before a migration has "v6-" before the time.
+std::string BackupName(const std::string& store_path, Timestamp time) {
+  std::string stamp = CompactTime(time);
+  stamp.insert(stamp.size() - 1, fmt::format(".{:03}", time.time_since_epoch().count() % 1000));
+  return fmt::format("{}.{}{}", fs::BaseName(store_path), stamp, kBackupSuffix);
+}
+
+// The paths of this store's backups, oldest first.
+absl::StatusOr<std::vector<std::string>> ListBackups(fs::FileSystem& fs, const std::string& store_path, const std::string& directory) {
+  const std::string model = BackupName(store_path, Timestamp());
+  const size_t prefix = fs::BaseName(store_path).size();
+  const auto same = [](char a, char b) { return a == b || (a >= '0' && a <= '9' && b >= '0' && b <= '9'); };
+  SKEP_ASSIGN_OR_RETURN(const std::vector<fs::DirEntry> entries, fs.List(directory));
+  std::vector<std::string> paths;
+  for (const fs::DirEntry& entry : entries) {
+    if (entry.name.starts_with(model.substr(0, prefix)) && std::ranges::equal(entry.name, model, same)) {
+      paths.push_back(fs::JoinPath(directory, entry.name));
+    }
+  }
+  std::ranges::sort(paths);
+  return paths;
+}
+
+// `newest` stays even if the clock has gone back.
+absl::Status RemoveOldBackups(fs::FileSystem& fs, const BackupOptions& options, const std::string& newest) {
+  if (options.keep == 0) return absl::OkStatus();
+  SKEP_ASSIGN_OR_RETURN(std::vector<std::string> others, ListBackups(fs, options.store_path, options.directory));
+  std::erase(others, newest);
+  for (int64_t i = 0; i + options.keep <= std::ssize(others); ++i) SKEP_RETURN_IF_ERROR(fs.RemoveFile(others[i]));
+  return absl::OkStatus();
+}
+
+absl::Status WriteBackup(fs::FileSystem& fs, const BackupOptions& options, const std::string& path) {
+  SKEP_ASSIGN_OR_RETURN(const auto db, Database::Open({.path = options.store_path, .read_only = true}));
+  SKEP_RETURN_IF_ERROR(AwaitSequence(*db, options.seq));
+  const std::string temporary = fs::JoinPath(options.directory, fs::BaseName(options.store_path) + ".backup.new");
+  absl::Status status = CopyTables(fs, *db, temporary);
+  if (status.ok()) status = fs.RenameNoReplace(temporary, path);
+  if (status.ok()) return fs.SyncDirectory(options.directory);
+  fs.RemoveFile(temporary).IgnoreError();
+  return status;
+}
+
+}  // namespace
+
+std::string CompactTime(Timestamp time) {
+  std::string text = FormatRfc3339(time).substr(0, 19);
+  std::erase_if(text, [](char c) { return c == '-' || c == ':'; });
+  return text + "Z";
+}
+
+absl::Status CopyTables(fs::FileSystem& fs, Database& db, const std::string& copy) {
+  for (const char* suffix : {"", "-journal"}) SKEP_RETURN_IF_ERROR(fs.RemoveFile(copy + suffix));
+  SKEP_ASSIGN_OR_RETURN(Statement vacuum, db.Prepare("VACUUM INTO ?1"));
+  ColumnBinder bind(vacuum.get());
+  bind.Bind(copy);
+  if (const int code = vacuum.Run(); code != SQLITE_OK) {
+    return db.Error(code, fmt::format("copy the store to {}", Printable(copy)));
+  }
+  SKEP_RETURN_IF_ERROR(CheckCopy(copy));
+  fs::PosixInPlaceFiles files;
+  return SyncFileAndName(fs, files, copy);
+}
+
+absl::StatusOr<Backup> BackUpStore(const BackupOptions& options) {
+  static std::mutex running;
+  const std::unique_lock lock(running, std::try_to_lock);
+  if (!lock) return MakeError(ErrorReason::kStoreBusy, "another backup is running");
+  fs::PosixFileSystem fs{fs::NewFileAccess::kUmask};
+  SKEP_RETURN_IF_ERROR(fs.CreateDirectories(options.directory));
+  const std::string path = fs::JoinPath(options.directory, BackupName(options.store_path, options.now));
+  SKEP_RETURN_IF_ERROR(WriteBackup(fs, options, path));
+  SKEP_ASSIGN_OR_RETURN(const fs::FileInfo info, fs.Stat(path));
+  Log(LogLevel::kInfo, "store.backup", {{"path", path}, {"bytes", info.size}});
+  if (const absl::Status removed = RemoveOldBackups(fs, options, path); !removed.ok()) {
+    Log(LogLevel::kWarn, "store.backup_cleanup_failed", {{"error", MessageOf(removed)}});
+  }
+  return Backup{path, info.size};
+}
+
+Timestamp LastBackupTime(const std::string& store_path, const std::string& directory) {
+  fs::PosixFileSystem fs;
+  const auto paths = ListBackups(fs, store_path, directory);
+  if (!paths.ok() || paths->empty()) return {};
+  return fs.Stat(paths->back()).value_or(fs::FileInfo()).modified;
+}
+
+}  // namespace skep::meta
