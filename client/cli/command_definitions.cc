@@ -100,12 +100,19 @@ void DefineShow(CLI::App& app, const Choose& choose) {
       [](CLI::App& command, auto& draft) {
         command.add_option(
             "resource", draft.options.resource, "DB, DB.TABLE or DB.TABLE/PARTITION");
+        command.add_option("extended", draft.span, "the word EXTENDED: all columns, as -o wide")
+            ->check(CLI::IsMember({"extended"}, CLI::ignore_case));
         command.add_flag("--waiting", draft.options.waiting, "waiting ones only");
         command.add_option("--txn", draft.id, "of this transaction")
             ->type_name("ID")
             ->check(CheckId);
       },
-      [](auto& draft) { draft.options.txn = IdOf(draft.id); });
+      [](auto& draft) {
+        draft.options.txn = IdOf(draft.id);
+        if (draft.span.empty() && AsciiEqualsIgnoreCase(draft.options.resource, "extended"))
+          std::swap(draft.span, draft.options.resource);
+        draft.options.extended = !draft.span.empty();
+      });
   Add<ShowCompactions>(
       show,
       choose,
@@ -572,6 +579,7 @@ void DefineCommands(CLI::App& app, const Choose& choose) {
   DefineTrash(app, choose);
   DefineTables(app, choose);
   DefineCatalog(app, choose);
+  DefineOperations(app, choose);
 }
 
 }  // namespace skep::cli

@@ -19,7 +19,7 @@
 namespace skep::cli {
 namespace {
 
-constexpr char kPurpose[] = R"(skepctl: look at and steer a Skep server.
+constexpr char kPurpose[] = R"(skepctl: operates a Skep server and its tables.
 
 Examples:
   skepctl status
@@ -85,6 +85,7 @@ struct RawGlobal {
   std::string columns;
   std::string limit;
   std::string timeout;
+  std::string watch;
   bool utc = false;
 };
 
@@ -111,6 +112,8 @@ void DefineGlobals(CLI::App& app, RawGlobal& raw, GlobalOptions& global) {
          "--timeout", raw.timeout, "of each call, as 500ms, 30s, 5m (default 10s; --wait: none)")
       ->type_name("SPAN")
       ->check(CheckSpan);
+  app.add_flag("--watch{2s}", raw.watch, "repeat status, show or explain every 2s, or --watch=SPAN")
+      ->check(CheckSpan);
   app.add_option("--limit", raw.limit, "at most so many rows")->type_name("N")->check(CheckId);
   app.add_option("--columns", raw.columns, "titles to show, as a,b")->type_name("TITLES");
   app.add_option("--sort", global.sort, "by a title; -TITLE descending")->type_name("TITLE");
@@ -131,6 +134,7 @@ void Understand(const RawGlobal& raw, GlobalOptions& global) {
   }
   if (raw.json) global.output = Output::kJson;
   if (!raw.timeout.empty()) global.timeout = ParseSpan(raw.timeout);
+  if (!raw.watch.empty()) global.watch = ParseSpan(raw.watch);
   if (!raw.limit.empty()) global.limit = ParseInt64(raw.limit).value_or(0);
   if (raw.columns.empty()) return;
   for (std::string_view column : SplitText(raw.columns, ',')) {
@@ -160,7 +164,7 @@ bool TakesNextArgument(const CLI::App* app, const std::string& argument) {
 
 const CLI::App* FindCommand(const CLI::App* app, const std::string& name) {
   for (const CLI::App* command : app->get_subcommands([](const CLI::App*) { return true; })) {
-    if (command->get_name() == name) return command;
+    if (AsciiEqualsIgnoreCase(command->get_name(), name)) return command;
   }
   return nullptr;
 }
@@ -265,6 +269,7 @@ std::variant<Invocation, CommandLineAnswer> ParseCommandLine(
   app.name("skepctl");
   app.formatter(std::make_shared<FirstLines>());
   app.fallthrough();
+  app.ignore_case();  // of commands, not of options
   app.require_subcommand(1);
   DefineGlobals(app, raw, invocation.global);
   const Choose choose = [&invocation](Command command, std::string words) {
@@ -294,6 +299,16 @@ std::variant<Invocation, CommandLineAnswer> ParseCommandLine(
   if (const std::string misfit = SortMisfit(invocation); !misfit.empty())
     return CommandLineAnswer{kUsage, "skepctl: " + misfit + "\n"};
   const Command& command = invocation.command;
+  const auto* locks = std::get_if<ShowLocks>(&command);
+  if (locks != nullptr && locks->extended &&
+      invocation.global.OutputOr(Output::kTable) == Output::kTable)
+    invocation.global.output = Output::kWide;
+  constexpr std::string_view kWatchable[] = {"status", "show", "explain", "describe", "doctor"};
+  if (invocation.global.watch &&
+      std::ranges::count(kWatchable, invocation.words.substr(0, invocation.words.find(' '))) == 0) {
+    return CommandLineAnswer{
+        kUsage, "skepctl: --watch is for status, show, explain, describe and doctor.\n"};
+  }
   if (invocation.global.dry_run && IsOneOf<CreateTable,
                                            Backup,
                                            Sql,

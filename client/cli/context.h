@@ -45,6 +45,7 @@ struct Context {
   // Whoever read `out` has closed its end (`| head`); else `out` fails for want of room, for
   // example.
   std::function<bool()> reader_is_gone;
+  bool out_is_terminal = false;
 };
 
 // A command under way: its options, and the server once it is asked for. Thread-compatible.

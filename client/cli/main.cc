@@ -68,6 +68,7 @@ int main(int argc, char** argv) {
       .interrupted = interrupted,
       .catch_interrupts = CatchInterrupts,
       .reader_is_gone = ReaderIsGone,
+      .out_is_terminal = isatty(STDOUT_FILENO) == 1,
   };
   return skep::cli::RunTool(std::vector<std::string>(argv + 1, argv + argc), context);
 }

@@ -29,12 +29,27 @@ struct GlobalOptions {
   bool no_input = false;
   bool dry_run = false;
   std::optional<std::chrono::milliseconds> timeout;
+  std::optional<std::chrono::milliseconds> watch;  // repeat the command at this interval
 
   Output OutputOr(Output fallback) const { return output.value_or(fallback); }
 };
 
 struct Status {};
 struct Backup {};
+struct Doctor {};
+struct Describe {
+  std::string kind;
+  std::string name;
+};
+struct ExplainTransaction {
+  int64_t txn = 0;
+};
+struct ConvertConfig {
+  std::string file;
+};
+struct PrintText {
+  std::string text;
+};
 
 struct ShowTransactions {
   std::vector<std::string> states;  // "open", "aborted"
@@ -47,6 +62,7 @@ struct ShowLocks {
   std::string resource;  // DB[.TABLE[/PART]]
   bool waiting = false;
   int64_t txn = 0;
+  bool extended = false;  // as -o wide
 };
 struct ShowCompactions {
   std::string resource;  // DB[.TABLE[/PART]]
@@ -251,6 +267,11 @@ struct Orc {
 
 using Command = std::variant<Status,
                              Backup,
+                             Doctor,
+                             Describe,
+                             ExplainTransaction,
+                             ConvertConfig,
+                             PrintText,
                              ShowTransactions,
                              ShowLocks,
                              ShowCompactions,

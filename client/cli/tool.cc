@@ -1,5 +1,7 @@
 #include "client/cli/tool.h"
 
+#include <sstream>
+#include <thread>
 #include <variant>
 
 #include "client/cli/command_line.h"
@@ -16,6 +18,8 @@ namespace {
 // "cannot …": commands are verbs, but for a few.
 std::string Deed(const std::string& words) {
   if (words == "backup") return "back up the store";
+  if (words == "doctor") return "examine the server";
+  if (words == "convert-config") return "convert the configuration";
   if (words == "sql") return "run SQL";
   if (words == "compact-dir") return "compact the directory";
   if (words == "read-splits") return "read the splits";
@@ -25,20 +29,7 @@ std::string Deed(const std::string& words) {
   return words == "status" ? "show the status" : words == "orc" ? "show the ORC file" : words;
 }
 
-}  // namespace
-
-int RunTool(const std::vector<std::string>& arguments, Context& context) {
-  for (const std::string& argument : arguments) {
-    if (IsValidUtf8(argument)) continue;
-    context.err << "skepctl: the argument " << Printable(argument) << " is not valid UTF-8\n";
-    return kUsage;
-  }
-  std::variant<Invocation, CommandLineAnswer> parsed = ParseCommandLine(arguments);
-  if (const auto* answer = std::get_if<CommandLineAnswer>(&parsed)) {
-    (answer->exit_code == kDone ? context.out : context.err) << answer->text;
-    return answer->exit_code;
-  }
-  const Invocation& invocation = std::get<Invocation>(parsed);
+int RunOnce(const Invocation& invocation, Context& context) {
   Run run(context, invocation);
   absl::StatusOr<int> code = std::visit(
       [&run](const auto& options) { return RunCommand(run, options); }, invocation.command);
@@ -58,6 +49,56 @@ int RunTool(const std::vector<std::string>& arguments, Context& context) {
                            endpoint,
                            invocation.global.verbose ? Detail::kVerbose : Detail::kShort);
   return IsUsage(code.status()) ? kUsage : ExitCodeOf(code.status());
+}
+
+// Runs until it is interrupted, also while the server is away. A terminal is redrawn; elsewhere the
+// output is repeated when it has changed.
+int Watch(const Invocation& invocation, Context& context) {
+  const auto interval = std::max(*invocation.global.watch, std::chrono::milliseconds(100));
+  for (std::optional<std::string> shown; true; std::this_thread::sleep_for(interval)) {
+    std::ostringstream out;
+    std::ostringstream err;
+    Context captured{context.in,
+                     out,
+                     err,
+                     false,
+                     false,
+                     context.endpoint,
+                     context.user,
+                     context.working_directory,
+                     context.clock,
+                     context.fs,
+                     context.connect,
+                     context.watch_events,
+                     context.interrupted,
+                     context.catch_interrupts,
+                     context.reader_is_gone};
+    const int code = RunOnce(invocation, captured);
+    if (const std::string text = out.str() + err.str(); std::exchange(shown, text) != text) {
+      context.out << (context.out_is_terminal ? "\033[H\033[2J" : "") << out.str() << std::flush;
+      context.err << err.str() << std::flush;
+    }
+    if (code == kUsage) return code;
+    if (context.reader_is_gone()) return kDone;
+    if (!context.out.good()) return kFailed;
+  }
+}
+
+}  // namespace
+
+int RunTool(const std::vector<std::string>& arguments, Context& context) {
+  for (const std::string& argument : arguments) {
+    if (IsValidUtf8(argument)) continue;
+    context.err << "skepctl: the argument " << Printable(argument) << " is not valid UTF-8\n";
+    return kUsage;
+  }
+  std::variant<Invocation, CommandLineAnswer> parsed = ParseCommandLine(arguments);
+  if (const auto* answer = std::get_if<CommandLineAnswer>(&parsed)) {
+    (answer->exit_code == kDone ? context.out : context.err) << answer->text;
+    return answer->exit_code;
+  }
+  const Invocation& invocation = std::get<Invocation>(parsed);
+  return invocation.global.watch ? Watch(invocation, context) : RunOnce(invocation, context);
 }
 
 }  // namespace skep::cli

@@ -12,18 +12,37 @@ install(TARGETS skepd RUNTIME DESTINATION "${CMAKE_INSTALL_SBINDIR}" COMPONENT d
 install(TARGETS skepctl RUNTIME DESTINATION "${CMAKE_INSTALL_BINDIR}" COMPONENT tools)
 set_target_properties(skepd skepctl PROPERTIES INSTALL_RPATH "$ORIGIN/../${SKEP_PRIVATE_LIBDIR}")
 
+# ---- manual pages and completions ----
+set(reference "${CMAKE_BINARY_DIR}/deploy")
+string(CONFIGURE [[
+  set(skepctl "$<TARGET_FILE:skepctl>")
+  execute_process(COMMAND "${skepctl}" man OUTPUT_FILE "@reference@/skepctl.1" COMMAND_ERROR_IS_FATAL ANY)
+  foreach(shell bash fish)
+    execute_process(COMMAND "${skepctl}" completion ${shell} OUTPUT_FILE "@reference@/skepctl.${shell}"
+                    COMMAND_ERROR_IS_FATAL ANY)
+  endforeach()
+]] generate_reference @ONLY)
+install(CODE "${generate_reference}" COMPONENT tools)
+install(FILES "${reference}/skepctl.1" DESTINATION "${CMAKE_INSTALL_MANDIR}/man1" COMPONENT tools)
+install(FILES "${reference}/skepctl.bash" DESTINATION "${CMAKE_INSTALL_DATADIR}/bash-completion/completions"
+        RENAME skepctl COMPONENT tools)
+install(FILES "${reference}/skepctl.fish" DESTINATION "${CMAKE_INSTALL_DATADIR}/fish/vendor_completions.d"
+        COMPONENT tools)
+install(FILES deploy/skepd.8 DESTINATION "${CMAKE_INSTALL_MANDIR}/man8" COMPONENT daemon)
+
 # ---- service ----
-set(SKEP_UNIT_SOURCE "${CMAKE_SOURCE_DIR}/deploy/systemd/skepd.service")
-set(SKEP_UNIT_TARGET "${CMAKE_BINARY_DIR}/deploy/skepd.service")
+set(SKEP_UNIT_SOURCE "${CMAKE_SOURCE_DIR}/deploy/systemd")
+set(SKEP_UNIT_TARGET "${CMAKE_BINARY_DIR}/deploy")
+set(SKEP_UNIT_BINDIR "${CMAKE_INSTALL_BINDIR}")
 set(SKEP_UNIT_SBINDIR "${CMAKE_INSTALL_SBINDIR}")
 set(SKEP_UNIT_CONFDIR "${SKEP_CONFIG_DESTINATION}")
 set(SKEP_UNIT_DOCDIR "${CMAKE_INSTALL_DOCDIR}")
 include(SkepUnit)
-foreach(name SOURCE TARGET SBINDIR CONFDIR DOCDIR)
+foreach(name SOURCE TARGET BINDIR SBINDIR CONFDIR DOCDIR)
   install(CODE "set(SKEP_UNIT_${name} \"${SKEP_UNIT_${name}}\")" COMPONENT daemon)
 endforeach()
 install(SCRIPT deploy/cmake/SkepUnit.cmake COMPONENT daemon)
-install(FILES "${CMAKE_BINARY_DIR}/deploy/skepd.service" DESTINATION lib/systemd/system COMPONENT daemon)
+install(FILES ${SKEP_UNITS} DESTINATION lib/systemd/system COMPONENT daemon)
 install(FILES deploy/systemd/skep.sysusers DESTINATION lib/sysusers.d RENAME skep.conf COMPONENT daemon)
 install(FILES deploy/systemd/skep.tmpfiles DESTINATION lib/tmpfiles.d RENAME skep.conf COMPONENT daemon)
 install(FILES deploy/systemd/warehouse.conf DESTINATION "${CMAKE_INSTALL_DATADIR}/skep" COMPONENT daemon)

@@ -54,11 +54,14 @@ CommandLine ParseCommandLine(int argc, const char* const* argv) {
                      "releases its old claim without waiting for the lease");
   worker->add_option("--pool", given["compactor.pool"], "Short for --compactor.pool");
   RestoreOptions restore;
-  CLI::App* restoring = app.add_subcommand("restore", "Replace the store of a stopped skepd with a backup, reconciled with the warehouse");
+  CLI::App* restoring = app.add_subcommand(
+      "restore",
+      "Replace the store of a stopped skepd with a backup, reconciled with the warehouse");
   restoring->fallthrough();
   restoring->add_option("backup", restore.backup, "A file that `skepctl backup` wrote")->required();
   restoring->add_option("--aborted", restore.aborted, "Writes since the backup that did not commit")
-      ->type_name("DB.TABLE=5,7-9")->allow_extra_args(false);
+      ->type_name("DB.TABLE=5,7-9")
+      ->allow_extra_args(false);
   restoring->add_flag("--dry-run", restore.dry_run, "Print the report and change nothing");
   try {  // CLI11 throws: it stops here
     app.parse(argc, argv);

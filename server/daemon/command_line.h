@@ -18,7 +18,7 @@ struct CommandLine {
   bool version = false;
   std::string worker_server;                                 // set by `skepd worker`
   std::string worker_name;                                   // empty: host name and process id
-  std::optional<RestoreOptions> restore;  // set by `skepd restore`
+  std::optional<RestoreOptions> restore;                     // set by `skepd restore`
   std::map<std::string, std::vector<std::string>> settings;  // by key: the flags that were given
 
   // Not empty: print and end with `exit_code`.

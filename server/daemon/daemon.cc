@@ -236,12 +236,24 @@ void Daemon::StartDuties() {
 std::function<void()> Daemon::DescribeSettings() {
   const std::string report = restore_unreviewed_ ? RestoreReportPath(settings_) : "";
   if (restore_unreviewed_) {
-    Log(LogLevel::kWarn, "restore.unreviewed", {{"report", report}, {"advice", "the initiator and the cleaner are off until this file is removed and skepd is reloaded"}});
+    Log(LogLevel::kWarn,
+        "restore.unreviewed",
+        {{"report", report},
+         {"advice",
+          "the initiator and the cleaner are off until this file is removed and skepd is "
+          "reloaded"}});
   }
   const bool cleaner = settings_.cleaner.enabled && !restore_unreviewed_;
   desk_->Configure(Rules(), {cleaner, settings_.compactor.workers > 0});
-  const std::string directory = settings_.backup.directory.empty() ? fs::JoinPath(fs::ParentPath(settings_.store.path), "backup") : settings_.backup.directory;
-  return [this, settings = settings_, report, cleaner, directory, last = meta::LastBackupTime(settings_.store.path, directory)] {
+  const std::string directory = settings_.backup.directory.empty()
+                                    ? fs::JoinPath(fs::ParentPath(settings_.store.path), "backup")
+                                    : settings_.backup.directory;
+  return [this,
+          settings = settings_,
+          report,
+          cleaner,
+          directory,
+          last = meta::LastBackupTime(settings_.store.path, directory)] {
     facts_.initiator = settings.initiator.enabled && report.empty();
     facts_.workers = settings.compactor.workers;
     facts_.cleaner = cleaner;
@@ -254,8 +266,9 @@ std::function<void()> Daemon::DescribeSettings() {
 
 void Daemon::Reconfigure(const Settings& settings) {
   const bool unreviewed = fs_.Stat(RestoreReportPath(settings)).ok();
-  const bool restart = unreviewed != restore_unreviewed_ || settings.initiator != settings_.initiator ||
-                       settings.compactor != settings_.compactor || settings.cleaner != settings_.cleaner;
+  const bool restart =
+      unreviewed != restore_unreviewed_ || settings.initiator != settings_.initiator ||
+      settings.compactor != settings_.compactor || settings.cleaner != settings_.cleaner;
   if (restart) StopDuties(std::chrono::system_clock::now());
   settings_ = settings;
   restore_unreviewed_ = unreviewed;

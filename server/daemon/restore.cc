@@ -30,11 +30,13 @@ absl::StatusOr<std::map<TableName, IdSet>> ParseAborted(const std::vector<std::s
   for (const std::string_view entry : entries) {
     const size_t equals = std::min(entry.find('='), entry.size());
     SKEP_ASSIGN_OR_RETURN(const TableName table, ParseTableName(entry.substr(0, equals)));
-    for (const std::string_view range : SplitText(entry.substr(std::min(equals + 1, entry.size())), ',')) {
+    for (const std::string_view range :
+         SplitText(entry.substr(std::min(equals + 1, entry.size())), ',')) {
       const int64_t first = ParseInt64(range.substr(0, range.find('-'))).value_or(0);
       const int64_t last = ParseInt64(range.substr(range.find('-') + 1)).value_or(0);
       if (first < 1 || last < first || last == INT64_MAX) {
-        return MakeError(ErrorReason::kInvalidRequest, "--aborted " + Printable(entry) + ": expected DB.TABLE=5,7-9");
+        return MakeError(ErrorReason::kInvalidRequest,
+                         "--aborted " + Printable(entry) + ": expected DB.TABLE=5,7-9");
       }
       aborted[table].AddRange(first, last);
     }
@@ -45,8 +47,11 @@ absl::StatusOr<std::map<TableName, IdSet>> ParseAborted(const std::vector<std::s
 // Files that root creates could not be opened by the daemon's user.
 absl::Status CheckOwner(const std::string& directory) {
   struct stat info {};
-  if (::geteuid() != 0 || ::stat(directory.c_str(), &info) != 0 || info.st_uid == 0) return absl::OkStatus();
-  return MakeError(ErrorReason::kInvalidRequest, "run this as the user who owns " + Printable(directory) + ", for example with sudo -u skep");
+  if (::geteuid() != 0 || ::stat(directory.c_str(), &info) != 0 || info.st_uid == 0)
+    return absl::OkStatus();
+  return MakeError(
+      ErrorReason::kInvalidRequest,
+      "run this as the user who owns " + Printable(directory) + ", for example with sudo -u skep");
 }
 
 absl::Status CopyFile(fs::FileSystem& fs, const std::string& from, const std::string& to) {
@@ -61,11 +66,13 @@ absl::Status CopyFile(fs::FileSystem& fs, const std::string& from, const std::st
 absl::Status CopyBackup(fs::FileSystem& fs, const std::string& backup, const std::string& store) {
   SKEP_RETURN_IF_ERROR(CopyFile(fs, backup, store));
   const std::string name = fs::BaseName(backup);
-  const std::string directory = backup.find('/') == std::string::npos ? "." : fs::ParentPath(backup);
+  const std::string directory =
+      backup.find('/') == std::string::npos ? "." : fs::ParentPath(backup);
   SKEP_ASSIGN_OR_RETURN(const std::vector<fs::DirEntry> entries, fs.List(directory));
   for (const fs::DirEntry& entry : entries) {
     if (!entry.name.starts_with(name + "-log.") && entry.name != name + "-wal") continue;
-    SKEP_RETURN_IF_ERROR(CopyFile(fs, fs::JoinPath(directory, entry.name), store + entry.name.substr(name.size())));
+    SKEP_RETURN_IF_ERROR(
+        CopyFile(fs, fs::JoinPath(directory, entry.name), store + entry.name.substr(name.size())));
   }
   return absl::OkStatus();
 }
@@ -73,8 +80,11 @@ absl::Status CopyBackup(fs::FileSystem& fs, const std::string& backup, const std
 class Restore {
  public:
   Restore(const Settings& settings, const RestoreOptions& options)
-      : settings_(settings), options_(options), store_(StoreOptionsOf(settings, SystemClock().Now())),
-        name_(fs::BaseName(settings.store.path)), directory_(fs::ParentPath(settings.store.path)) {}
+      : settings_(settings),
+        options_(options),
+        store_(StoreOptionsOf(settings, SystemClock().Now())),
+        name_(fs::BaseName(settings.store.path)),
+        directory_(fs::ParentPath(settings.store.path)) {}
 
   // Returns the report.
   absl::StatusOr<std::string> Run() {
@@ -84,7 +94,8 @@ class Restore {
     SKEP_RETURN_IF_ERROR(fs_.RemoveTree(work));
     SKEP_RETURN_IF_ERROR(fs_.CreateDirectories(work));
     absl::Status status = CopyBackup(fs_, options_.backup, fs::JoinPath(work, name_));
-    if (status.ok()) status = Annotate(ReconcileCopy(fs::JoinPath(work, name_)), Printable(options_.backup));
+    if (status.ok())
+      status = Annotate(ReconcileCopy(fs::JoinPath(work, name_)), Printable(options_.backup));
     if (status.ok() && !options_.dry_run) status = Install();
     status.Update(fs_.RemoveTree(work));
     SKEP_RETURN_IF_ERROR(status);
@@ -98,11 +109,14 @@ class Restore {
     copy.tables.path = path;
     copy.tables.auto_migrate = true;
     copy.reserve_bytes = 0;
-    SKEP_ASSIGN_OR_RETURN(const auto findings, meta::CheckStore(copy, meta::SqliteStore::Depth::kDeep));
-    if (!findings.empty()) return MakeError(ErrorReason::kCorruptStore, findings.front() + "; use an older backup");
+    SKEP_ASSIGN_OR_RETURN(const auto findings,
+                          meta::CheckStore(copy, meta::SqliteStore::Depth::kDeep));
+    if (!findings.empty())
+      return MakeError(ErrorReason::kCorruptStore, findings.front() + "; use an older backup");
     SKEP_ASSIGN_OR_RETURN(const auto store, meta::OpenStore(meta::StoreForm::kTables, copy));
     SKEP_ASSIGN_OR_RETURN(StoredState state, store->Load());
-    SKEP_ASSIGN_OR_RETURN(const duties::Reconciliation result, duties::Reconcile(fs_, state, aborted));
+    SKEP_ASSIGN_OR_RETURN(const duties::Reconciliation result,
+                          duties::Reconcile(fs_, state, aborted));
     ApplyEffects(state, result.effects);
     SKEP_RETURN_IF_ERROR(meta::RequireSound(state));
     for (const std::string& line : result.report) report_ += line + "\n";
@@ -111,14 +125,18 @@ class Restore {
 
   // The store and its logs go to a directory beside it. Nothing is deleted.
   absl::Status SetAsideOldStore() {
-    const std::string stem = settings_.store.path + "-replaced-" + meta::CompactTime(store_.tables.now);
+    const std::string stem =
+        settings_.store.path + "-replaced-" + meta::CompactTime(store_.tables.now);
     std::string aside = stem;
     for (int n = 2; fs_.Stat(aside).ok(); ++n) aside = fmt::format("{}-{}", stem, n);
     SKEP_ASSIGN_OR_RETURN(const std::vector<fs::DirEntry> entries, fs_.List(directory_));
     for (const auto& [name, kind] : entries) {
-      if (name != name_ && name != name_ + "-wal" && name != name_ + "-shm" && !name.starts_with(name_ + "-log.")) continue;
+      if (name != name_ && name != name_ + "-wal" && name != name_ + "-shm" &&
+          !name.starts_with(name_ + "-log."))
+        continue;
       SKEP_RETURN_IF_ERROR(fs_.CreateDirectories(aside));
-      SKEP_RETURN_IF_ERROR(fs_.RenameNoReplace(fs::JoinPath(directory_, name), fs::JoinPath(aside, name)));
+      SKEP_RETURN_IF_ERROR(
+          fs_.RenameNoReplace(fs::JoinPath(directory_, name), fs::JoinPath(aside, name)));
     }
     if (!fs_.Stat(aside).ok()) return absl::OkStatus();
     report_ += "The previous store is in " + Printable(aside) + ".\n";
@@ -130,11 +148,15 @@ class Restore {
     if (!fs_.Stat(marker).ok()) SKEP_RETURN_IF_ERROR(fs::WriteSmallFile(fs_, marker, ""));
     SKEP_RETURN_IF_ERROR(SetAsideOldStore());
     const std::string report_path = RestoreReportPath(settings_);
-    report_ += fmt::format("Restored {}. Automatic compaction and cleaning stay off until you have checked the tables, removed {} and reloaded skepd.\n",
-                           Printable(options_.backup), Printable(report_path));
+    report_ += fmt::format(
+        "Restored {}. Automatic compaction and cleaning stay off until you have checked the "
+        "tables, removed {} and reloaded skepd.\n",
+        Printable(options_.backup),
+        Printable(report_path));
     SKEP_RETURN_IF_ERROR(fs_.RemoveFile(report_path));
     SKEP_RETURN_IF_ERROR(fs::WriteSmallFile(fs_, report_path, report_));
-    SKEP_RETURN_IF_ERROR(fs_.RenameNoReplace(fs::JoinPath(WorkDirectory(settings_), name_), settings_.store.path));
+    SKEP_RETURN_IF_ERROR(
+        fs_.RenameNoReplace(fs::JoinPath(WorkDirectory(settings_), name_), settings_.store.path));
     SKEP_RETURN_IF_ERROR(fs_.SyncDirectory(directory_));
     SKEP_RETURN_IF_ERROR(fs_.RemoveFile(marker));
     return fs_.SyncDirectory(directory_);
@@ -155,7 +177,8 @@ int RestoreStore(const Settings& settings, const RestoreOptions& options) {
   const absl::StatusOr<std::string> report = Restore(settings, options).Run();
   if (!report.ok()) {
     fmt::print(stderr, "skepd: cannot restore: {}\n", MessageOf(report.status()));
-    const bool usage = ReasonOf(report.status()) == ErrorReason::kInvalidRequest || absl::IsNotFound(report.status());
+    const bool usage = ReasonOf(report.status()) == ErrorReason::kInvalidRequest ||
+                       absl::IsNotFound(report.status());
     return usage ? kExitUsage : ExitCodeOfStore(report.status());
   }
   fmt::print("{}{}", *report, options.dry_run ? "Dry run: nothing was changed.\n" : "");
@@ -164,7 +187,9 @@ int RestoreStore(const Settings& settings, const RestoreOptions& options) {
 
 absl::Status CheckNoRestorePending(const Settings& settings) {
   if (::access(InstallMarker(settings).c_str(), F_OK) != 0) return absl::OkStatus();
-  return MakeError(ErrorReason::kCorruptStore, "a restore was interrupted while it replaced the store; run `skepd restore` again");
+  return MakeError(
+      ErrorReason::kCorruptStore,
+      "a restore was interrupted while it replaced the store; run `skepd restore` again");
 }
 
 }  // namespace skep::daemon

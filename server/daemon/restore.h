@@ -20,7 +20,9 @@ struct RestoreOptions {
 int RestoreStore(const Settings& settings, const RestoreOptions& options);
 
 // While this file exists, the initiator and the cleaner are off.
-inline std::string RestoreReportPath(const Settings& settings) { return settings.store.path + "-restored"; }
+inline std::string RestoreReportPath(const Settings& settings) {
+  return settings.store.path + "-restored";
+}
 
 // Fails if a restore was interrupted while it replaced the store's files.
 absl::Status CheckNoRestorePending(const Settings& settings);

@@ -75,12 +75,14 @@ void StopOnSignal(Daemon& daemon, std::chrono::milliseconds timeout) {
 // A configuration with errors changes nothing.
 void ReloadConfig(Daemon& daemon, const CommandLine& line) {
   const Config config = LoadConfig(line, ProcessEnvironment());
-  for (const std::string& problem : config.problems) Log(LogLevel::kError, "config.reload_failed", {{"error", problem}});
+  for (const std::string& problem : config.problems)
+    Log(LogLevel::kError, "config.reload_failed", {{"error", problem}});
   if (!config.problems.empty()) return;
   const Reload reload = PlanReload(daemon.settings(), config.settings);
   if (reload.settings.log != daemon.settings().log) ConfigureLog(reload.settings.log);
   daemon.Reconfigure(reload.settings);
-  if (!reload.need_restart.empty()) Log(LogLevel::kWarn, "config.needs_restart", {{"keys", JoinText(reload.need_restart, ",")}});
+  if (!reload.need_restart.empty())
+    Log(LogLevel::kWarn, "config.needs_restart", {{"keys", JoinText(reload.need_restart, ",")}});
   Log(LogLevel::kInfo, "config.reloaded", {{"changed", JoinText(reload.applied, ",")}});
 }
 

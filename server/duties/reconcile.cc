@@ -43,9 +43,11 @@ struct Found {
 
 class Reconciler {
  public:
-  Reconciler(fs::FileSystem& fs, const StoredState& backup) : fs_(fs), backup_(backup), counters_(backup.counters) {
+  Reconciler(fs::FileSystem& fs, const StoredState& backup)
+      : fs_(fs), backup_(backup), counters_(backup.counters) {
     counters_.seq = CommitSeq(counters_.seq.value() + kTransactionGap);
-    for (const auto& [first, range] : backup.aborted_txns) aborted_txns_.AddRange(first.value(), range.last.value());
+    for (const auto& [first, range] : backup.aborted_txns)
+      aborted_txns_.AddRange(first.value(), range.last.value());
   }
 
   absl::StatusOr<Reconciliation> Run(std::map<TableName, IdSet> aborted) {
@@ -53,12 +55,16 @@ class Reconciler {
     for (const auto& [id, table] : backup_.tables) {
       if (backup_.dropped_tables.contains(id) || table.kind == TableKind::kExternal) continue;
       const auto given = aborted.extract(table.name);
-      SKEP_RETURN_IF_ERROR(Annotate(ReconcileTable(table, given ? given.mapped() : IdSet()), table.name.ToString()));
+      SKEP_RETURN_IF_ERROR(
+          Annotate(ReconcileTable(table, given ? given.mapped() : IdSet()), table.name.ToString()));
     }
     if (!aborted.empty()) {
-      return MakeError(ErrorReason::kInvalidRequest, "the backup has no transactional table " + aborted.begin()->first.ToString());
+      return MakeError(
+          ErrorReason::kInvalidRequest,
+          "the backup has no transactional table " + aborted.begin()->first.ToString());
     }
-    for (const TxnId id : abandoned_compactions_) Add(Put<AbortedTxnsRow>{{id, id, AbortCause::kCompaction}});
+    for (const TxnId id : abandoned_compactions_)
+      Add(Put<AbortedTxnsRow>{{id, id, AbortCause::kCompaction}});
     counters_.next_txn = TxnId(counters_.next_txn.value() + kTransactionGap);
     counters_.next_lock = LockId(counters_.next_lock.value() + kTransactionGap);
     counters_.next_table = TableId(counters_.next_table.value() + kCatalogGap);
@@ -76,7 +82,8 @@ class Reconciler {
   void EndWhatWasRunning() {
     for (const auto& [key, lock] : backup_.locks) Add(EraseLock{lock.lock});
     for (const auto& [key, row] : backup_.write_ids) Add(EraseWriteId{row.table, row.write_id});
-    for (const auto& [key, replica] : backup_.replicas) Add(EraseReplica{replica.policy, replica.source});
+    for (const auto& [key, replica] : backup_.replicas)
+      Add(EraseReplica{replica.policy, replica.source});
     for (const auto& [view, lock] : backup_.view_locks) Add(EraseViewLock{view});
     for (const auto& [id, txn] : backup_.txns) {
       Add(EraseComponents{id});
@@ -88,7 +95,9 @@ class Reconciler {
     }
     for (auto [id, dropped] : backup_.dropped_tables) {
       if (!std::exchange(dropped.purge, false)) continue;
-      Report(dropped.name, "was dropped; " + dropped.location + " is not purged, because another table may be there now");
+      Report(dropped.name,
+             "was dropped; " + dropped.location +
+                 " is not purged, because another table may be there now");
       Add(Put<DroppedTableRow>{dropped});
     }
   }
@@ -104,10 +113,13 @@ class Reconciler {
   }
 
   absl::Status ReconcileTable(TableRow table, IdSet aborted) {
-    const state::SweepTarget target{table.id, table.name, table.location, table.schema.partition_columns.size()};
+    const state::SweepTarget target{
+        table.id, table.name, table.location, table.schema.partition_columns.size()};
     const absl::StatusOr<TableSurvey> survey = SurveyTable(fs_, target, [] { return false; });
     if (absl::IsNotFound(survey.status())) {
-      Report(table.name, table.location + " is missing; drop the table, or mount the warehouse and restore again");
+      Report(
+          table.name,
+          table.location + " is missing; drop the table, or mount the warehouse and restore again");
       return absl::OkStatus();
     }
     SKEP_RETURN_IF_ERROR(survey.status());
@@ -121,9 +133,12 @@ class Reconciler {
       aborted.Add(write.name.max_write_id);
     }
     if (!aborted.Without(undecided).empty() || !aborted.LiesWithin(1, next - 1)) {
-      return MakeError(ErrorReason::kInvalidRequest, "only write ids that the report lists can be declared aborted, not " + RangesText(aborted));
+      return MakeError(ErrorReason::kInvalidRequest,
+                       "only write ids that the report lists can be declared aborted, not " +
+                           RangesText(aborted));
     }
-    for (const auto& [first, last] : aborted.intervals()) Add(Put<AbortedWriteIdsRow>{{table.id, WriteId(first), WriteId(last)}});
+    for (const auto& [first, last] : aborted.intervals())
+      Add(Put<AbortedWriteIdsRow>{{table.id, WriteId(first), WriteId(last)}});
     ReportAdopted(table, writes, undecided.Without(aborted), next - 1);
     ReconcilePartitions(table, *survey, writes);
     table.next_write_id = WriteId(next + kWriteIdGap);
@@ -133,18 +148,23 @@ class Reconciler {
   }
 
   // Decides the compactions, and returns the directories with undecided write ids.
-  std::vector<Found> ExamineDirectories(const TableRow& table, const TableSurvey& survey, const IdSet& undecided) {
+  std::vector<Found> ExamineDirectories(const TableRow& table,
+                                        const TableSurvey& survey,
+                                        const IdSet& undecided) {
     std::vector<Found> writes;
     for (const auto& [partition, directory] : survey) {
       std::map<TxnId, bool> committed;  // by compaction
       for (const acid::AcidDir& listed : directory.listing.dirs) {
         const Found found{partition, DirectoryOf(table, partition), listed.name};
-        if (undecided.CountWithin(found.name.min_write_id, found.name.max_write_id) > 0) writes.push_back(found);
+        if (undecided.CountWithin(found.name.min_write_id, found.name.max_write_id) > 0)
+          writes.push_back(found);
         const TxnId txn = found.name.visibility;
-        if (txn > table.adopted_txn_bound && (txn >= backup_.counters.next_txn || backup_.txns.contains(txn))) {
+        if (txn > table.adopted_txn_bound &&
+            (txn >= backup_.counters.next_txn || backup_.txns.contains(txn))) {
           committed[txn] |= MustCount(found);
         } else if (IsKnownAborted(table, found.name)) {
-          Report(table.name, found.path() + " is aborted in the backup, and the cleaner will remove it");
+          Report(table.name,
+                 found.path() + " is aborted in the backup, and the cleaner will remove it");
         }
       }
       for (const auto& [txn, counts] : committed) {
@@ -156,7 +176,8 @@ class Reconciler {
   }
 
   bool IsKnownAborted(const TableRow& table, const acid::AcidDirName& name) const {
-    if (name.visibility > table.adopted_txn_bound) return aborted_txns_.Contains(name.visibility.value());
+    if (name.visibility > table.adopted_txn_bound)
+      return aborted_txns_.Contains(name.visibility.value());
     auto after = backup_.aborted_write_ids.upper_bound({table.id, WriteId(name.min_write_id)});
     if (after == backup_.aborted_write_ids.begin()) return false;
     const AbortedWriteIdsRow& range = std::prev(after)->second;
@@ -170,21 +191,32 @@ class Reconciler {
     if (output.name.kind == acid::DirKind::kBase) return true;
     const auto manifest = compact::ReadManifest(fs_, output.path());
     if (!manifest.ok() || !manifest->has_value()) return true;
-    return std::ranges::any_of(**manifest, [&](const auto& input) { return !fs_.Stat(fs::JoinPath(output.parent, input.first)).ok(); });
+    return std::ranges::any_of(**manifest, [&](const auto& input) {
+      return !fs_.Stat(fs::JoinPath(output.parent, input.first)).ok();
+    });
   }
 
   // A writer finishes its files before it commits.
   bool IsIncomplete(const TableRow& table, const Found& write) const {
-    if (table.kind != TableKind::kFullAcid || !write.name.visibility.is_none() || write.name.min_write_id != write.name.max_write_id) return false;
+    if (table.kind != TableKind::kFullAcid || !write.name.visibility.is_none() ||
+        write.name.min_write_id != write.name.max_write_id)
+      return false;
     acid::Selection selection;
-    (write.name.kind == acid::DirKind::kBase ? selection.base.emplace() : selection.deltas.emplace_back()).name = write.name;
-    return ReasonOf(table::CollectSources(fs_, write.parent, selection).status()) == ErrorReason::kCorruptFile;
+    (write.name.kind == acid::DirKind::kBase ? selection.base.emplace()
+                                             : selection.deltas.emplace_back())
+        .name = write.name;
+    return ReasonOf(table::CollectSources(fs_, write.parent, selection).status()) ==
+           ErrorReason::kCorruptFile;
   }
 
-  void ReportAdopted(const TableRow& table, const std::vector<Found>& writes, IdSet adopted, int64_t highest) {
+  void ReportAdopted(const TableRow& table,
+                     const std::vector<Found>& writes,
+                     IdSet adopted,
+                     int64_t highest) {
     adopted.RemoveAbove(highest);
     if (writes.empty() || adopted.empty()) return;
-    Report(table.name, "write ids " + RangesText(adopted) + " ended after the backup and count as committed");
+    Report(table.name,
+           "write ids " + RangesText(adopted) + " ended after the backup and count as committed");
     std::vector<std::pair<Timestamp, std::string>> newest;
     for (const Found& write : writes) {
       if (!write.name.visibility.is_none() || !adopted.Contains(write.name.max_write_id)) continue;
@@ -192,23 +224,34 @@ class Reconciler {
     }
     std::ranges::sort(newest, std::greater());
     newest.resize(std::min(newest.size(), kNewestListed));
-    for (const auto& [time, path] : newest) Report(table.name, "  " + FormatRfc3339(time) + " " + path);
+    for (const auto& [time, path] : newest)
+      Report(table.name, "  " + FormatRfc3339(time) + " " + path);
     for (const auto& [key, value] : table.properties) {
-      if (key.starts_with("_meta.ingest.")) Report(table.name, "the position " + key + " is that of the backup; resuming from it repeats rows");
+      if (key.starts_with("_meta.ingest."))
+        Report(table.name,
+               "the position " + key + " is that of the backup; resuming from it repeats rows");
     }
   }
 
-  void ReconcilePartitions(const TableRow& table, const TableSurvey& survey, const std::vector<Found>& writes) {
+  void ReconcilePartitions(const TableRow& table,
+                           const TableSurvey& survey,
+                           const std::vector<Found>& writes) {
     if (table.schema.partition_columns.empty()) return;
     std::set<std::string> written;
     for (const Found& write : writes) written.insert(write.partition);
     for (const std::string& name : written) {
       const auto known = backup_.partitions.find({table.id, name});
-      if (known == backup_.partitions.end() || known->second.dropped_seq != CommitSeq()) Add(Put<PartitionRow>{{table.id, name, counters_.seq, {}}});
+      if (known == backup_.partitions.end() || known->second.dropped_seq != CommitSeq())
+        Add(Put<PartitionRow>{{table.id, name, counters_.seq, {}}});
     }
-    for (auto it = backup_.partitions.lower_bound({table.id, ""}); it != backup_.partitions.end() && it->second.table == table.id; ++it) {
+    for (auto it = backup_.partitions.lower_bound({table.id, ""});
+         it != backup_.partitions.end() && it->second.table == table.id;
+         ++it) {
       if (survey.contains(it->second.name) || it->second.dropped_seq != CommitSeq()) continue;
-      Report(table.name, DirectoryOf(table, it->second.name) + " is missing; if the partition was dropped, create the empty directory and drop it again");
+      Report(table.name,
+             DirectoryOf(table, it->second.name) +
+                 " is missing; if the partition was dropped, create the empty directory and drop "
+                 "it again");
     }
   }
 
@@ -222,7 +265,9 @@ class Reconciler {
 
 }  // namespace
 
-absl::StatusOr<Reconciliation> Reconcile(fs::FileSystem& fs, const StoredState& backup, const std::map<TableName, IdSet>& aborted) {
+absl::StatusOr<Reconciliation> Reconcile(fs::FileSystem& fs,
+                                         const StoredState& backup,
+                                         const std::map<TableName, IdSet>& aborted) {
   return Reconciler(fs, backup).Run(aborted);
 }
 

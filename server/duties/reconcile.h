@@ -26,6 +26,8 @@ struct Reconciliation {
 //
 // Errors: kInvalidRequest for an entry of `aborted` that is not such a write; those of listing,
 // except for a table whose directory is missing, which is reported.
-absl::StatusOr<Reconciliation> Reconcile(fs::FileSystem& fs, const StoredState& backup, const std::map<TableName, IdSet>& aborted);
+absl::StatusOr<Reconciliation> Reconcile(fs::FileSystem& fs,
+                                         const StoredState& backup,
+                                         const std::map<TableName, IdSet>& aborted);
 
 }  // namespace skep::duties

@@ -16,9 +16,9 @@
 #include "server/rpc/unary.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/meta/sqlite/backup.h"
 
 #include "proto/skep/v1/admin_service.pb.h"
-#include "storage/meta/sqlite/backup.h"
 
 namespace skep::rpc {
 namespace {
@@ -54,7 +54,8 @@ absl::Status GetStatus(const ServerFacts& facts,
   response->mutable_duties()->set_cleaner(facts.cleaner);
   response->mutable_duties()->set_active_workers(totals.active_workers);
   response->set_restore_report_path(facts.restore_report);
-  if (facts.last_backup != Timestamp()) wire::ToProto(facts.last_backup, response->mutable_last_backup_time());
+  if (facts.last_backup != Timestamp())
+    wire::ToProto(facts.last_backup, response->mutable_last_backup_time());
   response->set_store_full(!context.call.core.HasRoom());
   const meta::MetaStore::Lag lag = context.call.core.StoreLag();
   response->set_log_backlog_bytes(lag.bytes);
@@ -222,8 +223,11 @@ absl::Status ExplainCompaction(const Dependencies& d,
 }
 
 absl::Status CreateBackup(const Dependencies& d, Context& context) {
-  const meta::BackupOptions options{d.facts.store_path, d.facts.backup_directory, d.facts.backup_keep,
-                                    context.state.Summary(context.now).seq, context.now.wall};
+  const meta::BackupOptions options{d.facts.store_path,
+                                    d.facts.backup_directory,
+                                    d.facts.backup_keep,
+                                    context.state.Summary(context.now).seq,
+                                    context.now.wall};
   context.release = loop::Release::kLater;
   d.pool.Post([&d, options, ticket = Ticket(context.call.call, d.port)]() mutable {
     const absl::StatusOr<meta::Backup> backup = meta::BackUpStore(options);
@@ -263,7 +267,9 @@ loop::Service MakeAdminService(const Dependencies& d) {
         return ExplainCompaction(d, request, context);
       }));
   methods.push_back(MakeMethod<v1::CreateBackupRequest, v1::CreateBackupResponse>(
-      Path("CreateBackup"), {}, [&d](const auto&, Context& context, auto*) { return CreateBackup(d, context); }));
+      Path("CreateBackup"), {}, [&d](const auto&, Context& context, auto*) {
+        return CreateBackup(d, context);
+      }));
   return service;
 }
 

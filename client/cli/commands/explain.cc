@@ -85,6 +85,22 @@ std::string LockTree(const Json& reply, const TimeCells& times) {
   return text + ByForce(Holders(List(reply, "steps")));
 }
 
+std::string TransactionText(const Json& txn, const TimeCells& times) {
+  const std::string state = AsciiLower(Enum(txn, "state", "TRANSACTION_STATE_"));
+  const std::string cause = AsciiLower(Enum(txn, "abortCause", "ABORT_CAUSE_"));
+  std::string text = fmt::format("transaction {} is {}{}\n",
+                                 Text(txn, "txnId"),
+                                 state,
+                                 cause.empty() ? "" : " (" + cause + ")");
+  if (state != "open") return text;
+  text += fmt::format("opened {} by {}, last heartbeat {}\n",
+                      times.Show(txn, "openTime"),
+                      OwnerOf(txn),
+                      times.Show(txn, "lastHeartbeatTime"));
+  if (!List(txn, "tables").empty()) text += "writes to " + JoinedTexts(List(txn, "tables")) + "\n";
+  return text;
+}
+
 std::string CleanerText(const Json& reply, const TimeCells& times) {
   std::string text;
   for (const Json& entry : List(reply, "entries")) {
@@ -179,6 +195,38 @@ Json TableJson(const TableName& name) {
 }
 
 }  // namespace
+
+absl::StatusOr<int> RunCommand(Run& run, const ExplainTransaction& options) {
+  SKEP_ASSIGN_OR_RETURN(
+      std::string answer,
+      run.Call("TransactionService.GetTransaction", Json({{"txnId", options.txn}}).dump()));
+  SKEP_ASSIGN_OR_RETURN(Json reply, ParseReply(answer));
+  const Json txn = Object(reply, "transaction");
+  const TimeCells times = TimesOf(run);
+  std::string text = TransactionText(txn, times);
+  reply["locks"] = Json::array();
+  for (const Json& id : List(txn, "lockIds")) {
+    // The lock may have ended meanwhile.
+    const auto lock = ParseReply(
+        run.Call("AdminService.ExplainLock", Json({{"lockId", id}}).dump()).value_or(""));
+    if (!lock.ok()) continue;
+    reply["locks"].push_back(*lock);
+    text += LockTree(*lock, times);
+  }
+  SKEP_ASSIGN_OR_RETURN(answer, run.Call("AdminService.ExplainCleaner", "{}"));
+  SKEP_ASSIGN_OR_RETURN(const Json cleaner, ParseReply(answer));
+  reply["delaysCleaningOf"] = Json::array();
+  for (const Json& entry : List(cleaner, "entries")) {
+    const auto is_this = [&](const Json& pin) { return Number(pin, "txnId") == options.txn; };
+    if (std::ranges::none_of(List(entry, "pins"), is_this)) continue;
+    const Json& compaction = reply["delaysCleaningOf"].emplace_back(Object(entry, "compaction"));
+    text += fmt::format("delays the cleaning of {} (compaction {})\n",
+                        TableOf(Object(compaction, "table")),
+                        Text(compaction, "compactionId"));
+  }
+  SKEP_RETURN_IF_ERROR(PrintReply(run, reply, Safe(text)));
+  return kDone;
+}
 
 absl::StatusOr<int> RunCommand(Run& run, const ExplainLock& options) {
   SKEP_ASSIGN_OR_RETURN(

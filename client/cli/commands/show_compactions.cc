@@ -3,6 +3,7 @@
 #include "client/cli/commands.h"
 #include "client/cli/compaction_text.h"
 #include "client/cli/exit_codes.h"
+#include "client/cli/filter_check.h"
 #include "client/cli/hive_output.h"
 #include "client/cli/print.h"
 #include "client/cli/resource.h"
@@ -188,6 +189,7 @@ absl::StatusOr<int> RunCommand(Run& run, const ShowCompactions& options) {
                  make,
                  HiveCompactions,
                  all ? "no compactions: none is queued, none was run" : "no compactions match"}));
+  if (List(reply, "compactions").empty()) WarnIfUnknown(run, options.resource);
   return kDone;
 }
 

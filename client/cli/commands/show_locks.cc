@@ -1,5 +1,6 @@
 #include "client/cli/commands.h"
 #include "client/cli/exit_codes.h"
+#include "client/cli/filter_check.h"
 #include "client/cli/hive_output.h"
 #include "client/cli/print.h"
 #include "client/cli/resource.h"
@@ -88,6 +89,7 @@ absl::StatusOr<int> RunCommand(Run& run, const ShowLocks& options) {
       run,
       reply,
       {"locks", make, HiveLocks, all ? "no locks are held or waited for" : "no locks match"}));
+  if (List(reply, "locks").empty()) WarnIfUnknown(run, options.resource);
   return kDone;
 }
 

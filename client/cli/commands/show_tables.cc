@@ -1,5 +1,6 @@
 #include "client/cli/commands.h"
 #include "client/cli/exit_codes.h"
+#include "client/cli/filter_check.h"
 #include "client/cli/print.h"
 #include "client/cli/resource.h"
 #include "client/cli/text_block.h"
@@ -89,6 +90,7 @@ absl::StatusOr<int> RunCommand(Run& run, const ShowTables& options) {
   SKEP_ASSIGN_OR_RETURN(Json reply, ParseReply(answer));
   SKEP_RETURN_IF_ERROR(
       PrintList(run, reply, {"tables", MakeTables, nullptr, "no tables are registered"}));
+  if (List(reply, "tables").empty()) WarnIfUnknown(run, options.database);
   return kDone;
 }
 

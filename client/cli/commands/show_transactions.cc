@@ -1,7 +1,9 @@
 #include <algorithm>
+#include <map>
 
 #include "client/cli/commands.h"
 #include "client/cli/exit_codes.h"
+#include "client/cli/filter_check.h"
 #include "client/cli/hive_output.h"
 #include "client/cli/print.h"
 #include "client/cli/resource.h"
@@ -25,7 +27,29 @@ std::string LeaseCell(const Json& txn) {
   return left.has_value() ? FormatSpan(std::max(*left, std::chrono::milliseconds(0))) : "";
 }
 
-Listing MakeListing(const Json& transactions, const TimeCells& times) {
+// By transaction: "sales.orders (lock 7, behind lock 4)".
+using Waits = std::map<int64_t, std::string>;
+
+Waits WaitsOf(Run& run, const Json& transactions) {
+  const Output output = run.global().OutputOr(Output::kTable);
+  const auto has_locks = [](const Json& txn) { return !List(txn, "lockIds").empty(); };
+  if ((output != Output::kTable && output != Output::kWide) ||
+      std::ranges::none_of(transactions, has_locks))
+    return {};
+  const Json reply =
+      ParseReply(run.List("LockService.ListLocks", R"({"waitingOnly":true})", 0).value_or("{}"))
+          .value_or(Json());
+  Waits waits;
+  for (const Json& lock : List(reply, "locks")) {
+    const std::string blocker = IdOrNothing(Number(lock, "blockedByLockId"));
+    waits.emplace(Number(lock, "txnId"),
+                  ResourceOf(Object(lock, "resource")) + " (lock " + Text(lock, "lockId") +
+                      (blocker.empty() ? ")" : ", behind " + blocker + ")"));
+  }
+  return waits;
+}
+
+Listing MakeListing(const Json& transactions, const TimeCells& times, const Waits& waits) {
   Listing listing;
   listing.columns = {{"TXN", false, true},
                      {"STATE"},
@@ -39,6 +63,7 @@ Listing MakeListing(const Json& transactions, const TimeCells& times) {
                      {"TABLES"},
                      {"LOCKS", true},
                      {"SNAPSHOT", true, true}};
+  if (!waits.empty()) listing.columns.push_back({"WAITING FOR"});
   for (const Json& txn : transactions) {
     listing.rows.push_back({Text(txn, "txnId"),
                             StateCell(txn),
@@ -52,6 +77,8 @@ Listing MakeListing(const Json& transactions, const TimeCells& times) {
                             JoinedTexts(List(txn, "tables"), ","),
                             JoinedTexts(List(txn, "lockIds"), ","),
                             IdOrNothing(Number(txn, "snapshotSeq"))});
+    const auto wait = waits.find(Number(txn, "txnId"));
+    if (!waits.empty()) listing.rows.back().push_back(wait == waits.end() ? "" : wait->second);
   }
   return listing;
 }
@@ -111,12 +138,17 @@ absl::StatusOr<int> RunCommand(Run& run, const ShowTransactions& options) {
   SKEP_ASSIGN_OR_RETURN(Json reply, ListTransactions(run, asked));
   const bool all_open = asked.states.empty() && asked.user.empty() && asked.table.empty() &&
                         asked.type.empty() && !asked.older_than.has_value();
+  const Waits waits = WaitsOf(run, List(reply, "transactions"));
+  const auto make = [&waits](const Json& items, const TimeCells& times) {
+    return MakeListing(items, times, waits);
+  };
   SKEP_RETURN_IF_ERROR(PrintList(run,
                                  reply,
                                  {"transactions",
-                                  MakeListing,
+                                  make,
                                   HiveTransactions,
                                   all_open ? "no open transactions" : "no transactions match"}));
+  if (List(reply, "transactions").empty()) WarnIfUnknown(run, options.table);
   return kDone;
 }
 

@@ -40,7 +40,8 @@ absl::Status AwaitSequence(Database& db, CommitSeq seq) {
     if (applied >= seq.value()) return absl::OkStatus();
     std::this_thread::sleep_for(kPause);
   }
-  return MakeError(ErrorReason::kStoreBusy, "the store's tables are behind its log; see `skepctl status`");
+  return MakeError(ErrorReason::kStoreBusy,
+                   "the store's tables are behind its log; see `skepctl status`");
 }
 
 // "skep.db.20261001T120000.250Z.backup". A copy made before a migration has "v6-" before the time.
@@ -51,14 +52,19 @@ std::string BackupName(const std::string& store_path, Timestamp time) {
 }
 
 // The paths of this store's backups, oldest first.
-absl::StatusOr<std::vector<std::string>> ListBackups(fs::FileSystem& fs, const std::string& store_path, const std::string& directory) {
+absl::StatusOr<std::vector<std::string>> ListBackups(fs::FileSystem& fs,
+                                                     const std::string& store_path,
+                                                     const std::string& directory) {
   const std::string model = BackupName(store_path, Timestamp());
   const size_t prefix = fs::BaseName(store_path).size();
-  const auto same = [](char a, char b) { return a == b || (a >= '0' && a <= '9' && b >= '0' && b <= '9'); };
+  const auto same = [](char a, char b) {
+    return a == b || (a >= '0' && a <= '9' && b >= '0' && b <= '9');
+  };
   SKEP_ASSIGN_OR_RETURN(const std::vector<fs::DirEntry> entries, fs.List(directory));
   std::vector<std::string> paths;
   for (const fs::DirEntry& entry : entries) {
-    if (entry.name.starts_with(model.substr(0, prefix)) && std::ranges::equal(entry.name, model, same)) {
+    if (entry.name.starts_with(model.substr(0, prefix)) &&
+        std::ranges::equal(entry.name, model, same)) {
       paths.push_back(fs::JoinPath(directory, entry.name));
     }
   }
@@ -67,18 +73,26 @@ absl::StatusOr<std::vector<std::string>> ListBackups(fs::FileSystem& fs, const s
 }
 
 // `newest` stays even if the clock has gone back.
-absl::Status RemoveOldBackups(fs::FileSystem& fs, const BackupOptions& options, const std::string& newest) {
+absl::Status RemoveOldBackups(fs::FileSystem& fs,
+                              const BackupOptions& options,
+                              const std::string& newest) {
   if (options.keep == 0) return absl::OkStatus();
-  SKEP_ASSIGN_OR_RETURN(std::vector<std::string> others, ListBackups(fs, options.store_path, options.directory));
+  SKEP_ASSIGN_OR_RETURN(std::vector<std::string> others,
+                        ListBackups(fs, options.store_path, options.directory));
   std::erase(others, newest);
-  for (int64_t i = 0; i + options.keep <= std::ssize(others); ++i) SKEP_RETURN_IF_ERROR(fs.RemoveFile(others[i]));
+  for (int64_t i = 0; i + options.keep <= std::ssize(others); ++i)
+    SKEP_RETURN_IF_ERROR(fs.RemoveFile(others[i]));
   return absl::OkStatus();
 }
 
-absl::Status WriteBackup(fs::FileSystem& fs, const BackupOptions& options, const std::string& path) {
-  SKEP_ASSIGN_OR_RETURN(const auto db, Database::Open({.path = options.store_path, .read_only = true}));
+absl::Status WriteBackup(fs::FileSystem& fs,
+                         const BackupOptions& options,
+                         const std::string& path) {
+  SKEP_ASSIGN_OR_RETURN(const auto db,
+                        Database::Open({.path = options.store_path, .read_only = true}));
   SKEP_RETURN_IF_ERROR(AwaitSequence(*db, options.seq));
-  const std::string temporary = fs::JoinPath(options.directory, fs::BaseName(options.store_path) + ".backup.new");
+  const std::string temporary =
+      fs::JoinPath(options.directory, fs::BaseName(options.store_path) + ".backup.new");
   absl::Status status = CopyTables(fs, *db, temporary);
   if (status.ok()) status = fs.RenameNoReplace(temporary, path);
   if (status.ok()) return fs.SyncDirectory(options.directory);
@@ -113,7 +127,8 @@ absl::StatusOr<Backup> BackUpStore(const BackupOptions& options) {
   if (!lock) return MakeError(ErrorReason::kStoreBusy, "another backup is running");
   fs::PosixFileSystem fs{fs::NewFileAccess::kUmask};
   SKEP_RETURN_IF_ERROR(fs.CreateDirectories(options.directory));
-  const std::string path = fs::JoinPath(options.directory, BackupName(options.store_path, options.now));
+  const std::string path =
+      fs::JoinPath(options.directory, BackupName(options.store_path, options.now));
   SKEP_RETURN_IF_ERROR(WriteBackup(fs, options, path));
   SKEP_ASSIGN_OR_RETURN(const fs::FileInfo info, fs.Stat(path));
   Log(LogLevel::kInfo, "store.backup", {{"path", path}, {"bytes", info.size}});

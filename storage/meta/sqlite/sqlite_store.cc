@@ -104,8 +104,11 @@ SqliteStore::~SqliteStore() {
   const int code = db_->CheckpointAll();
   if (code == SQLITE_OK) return;
   if (code != SQLITE_BUSY) db_->LeaveFilesAlone();
-  Log(LogLevel::kWarn, "store.checkpoint_incomplete",
-      {{"path", db_->path()}, {"error", sqlite3_errstr(code)}, {"advice", "a copy of the store needs its -wal file too"}});
+  Log(LogLevel::kWarn,
+      "store.checkpoint_incomplete",
+      {{"path", db_->path()},
+       {"error", sqlite3_errstr(code)},
+       {"advice", "a copy of the store needs its -wal file too"}});
 }
 
 absl::Status SqliteStore::Recover() {

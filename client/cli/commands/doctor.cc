@@ -1,0 +1,173 @@
+// `doctor`: checks what the server reports against the limits at which an operator should act.
+
+#include <map>
+
+#include <fmt/format.h>
+
+#include "client/cli/commands.h"
+#include "client/cli/exit_codes.h"
+#include "client/cli/print.h"
+#include "client/cli/version.h"
+#include "storage/base/status_macros.h"
+#include "storage/base/text.h"
+
+namespace skep::cli {
+namespace {
+
+using std::chrono::hours;
+using std::chrono::minutes;
+
+class Examination {
+ public:
+  Examination(Run& run, Json status)
+      : run_(run),
+        status_(std::move(status)),
+        now_(Time(status_, "nowTime").value_or(Timestamp())) {}
+
+  absl::StatusOr<Json> Findings() {
+    CheckServer();
+    CheckStore();
+    CheckThisHost();
+    SKEP_ASSIGN_OR_RETURN(const std::string locks,
+                          run_.List("LockService.ListLocks", R"({"waitingOnly":true})", 100));
+    SKEP_ASSIGN_OR_RETURN(const std::string compactions,
+                          run_.List("CompactionService.ListCompactions", "{}", 0));
+    CheckWork(ParseReply(locks).value_or(Json()), ParseReply(compactions).value_or(Json()));
+    return std::move(findings_);
+  }
+
+ private:
+  void Add(const std::string& check, const std::string& problem, const std::string& remedy) {
+    findings_.push_back({{"check", check}, {"problem", problem}, {"remedy", remedy}});
+  }
+
+  std::chrono::milliseconds Age(const Json& object, std::string_view field) const {
+    return now_ - Time(object, field).value_or(now_);
+  }
+
+  void CheckServer() {
+    const Json& duties = Object(status_, "duties");
+    if (const std::string report = Text(status_, "restoreReportPath"); !report.empty()) {
+      Add("restore",
+          "automatic compaction and cleaning are off after a restore",
+          "check the tables, remove " + report + " and reload skepd");
+    } else if (!Flag(duties, "cleaner")) {
+      Add("cleaner",
+          "the cleaner is off, so replaced files are never removed",
+          "set cleaner.enabled");
+    }
+    if (List(status_, "warehouseRoots").empty())
+      Add("warehouse", "no table can be created", "set warehouse.roots");
+    if (const Json& oldest = Object(status_, "oldestOpenTransaction");
+        Age(oldest, "openTime") > hours(1)) {
+      Add("transactions",
+          fmt::format("transaction {} has been open for {}",
+                      Text(oldest, "txnId"),
+                      FormatSpan(Age(oldest, "openTime"))),
+          "skepctl explain transaction " + Text(oldest, "txnId"));
+    }
+  }
+
+  void CheckStore() {
+    if (Flag(status_, "storeFull")) {
+      Add("disk",
+          "disk full: rejecting new transactions; commits and aborts continue",
+          "free space on the filesystem of " + Text(status_, "storePath"));
+    }
+    if (const std::string cause = Text(status_, "logBacklogCause"); !cause.empty()) {
+      Add("store", "the store's tables cannot be written: " + cause, "see skepd's log");
+    }
+    const bool never = !Time(status_, "lastBackupTime");
+    if (Number(status_, "tableCount") > 0 &&
+        (never || Age(status_, "lastBackupTime") > hours(48))) {
+      Add("backup",
+          never ? "the store has no backup"
+                : "the newest backup is " + FormatSpan(Age(status_, "lastBackupTime")) + " old",
+          "run `skepctl backup`, and enable skep-backup.timer");
+    }
+  }
+
+  void CheckThisHost() {
+    if (Text(status_, "version") != kVersion) {
+      Add("version",
+          fmt::format("skepd is {} and skepctl is {}", Text(status_, "version"), kVersion),
+          "upgrade the older one");
+    }
+    if (const auto skew = std::chrono::abs(run_.io().clock.Now() - now_); skew > minutes(1)) {
+      Add("clock",
+          "this host's clock differs from the server's by " + FormatSpan(skew),
+          "synchronize both with NTP");
+    }
+    for (const Json& root : List(status_, "warehouseRoots")) {
+      const absl::Status listed = run_.io().fs.List(root.get<std::string>()).status();
+      if (!listed.ok())
+        Add("warehouse",
+            MessageOf(listed),
+            "mount the warehouse here at the same path as on the server");
+    }
+  }
+
+  void CheckWork(const Json& locks, const Json& compactions) {
+    for (const Json& lock : List(locks, "locks")) {
+      if (Age(lock, "requestTime") <= minutes(10) || Number(lock, "component") > 1) continue;
+      Add("locks",
+          fmt::format("lock {} has waited for {}",
+                      Text(lock, "lockId"),
+                      FormatSpan(Age(lock, "requestTime"))),
+          "skepctl explain lock " + Text(lock, "lockId"));
+    }
+    std::map<std::string, const Json*> latest;
+    for (const Json& compaction : List(compactions, "compactions")) {
+      const std::string partition = Text(compaction, "partition");
+      const Json*& known =
+          latest[TableOf(Object(compaction, "table")) + (partition.empty() ? "" : "/" + partition)];
+      if (known == nullptr || Number(*known, "compactionId") < Number(compaction, "compactionId"))
+        known = &compaction;
+    }
+    for (const auto& [resource, compaction] : latest) CheckCompaction(resource, *compaction);
+  }
+
+  void CheckCompaction(const std::string& resource, const Json& compaction) {
+    const std::string state = Enum(compaction, "state", "COMPACTION_STATE_");
+    const std::string name = "compaction " + Text(compaction, "compactionId") + " of " + resource;
+    const Json& duties = Object(status_, "duties");
+    const bool no_worker = Number(duties, "workers") == 0 && Number(duties, "activeWorkers") == 0;
+    if (state == "FAILED" || state == "NOT_INITIATED") {
+      Add("compactions",
+          name + " failed: " + Text(compaction, "errorMessage"),
+          "skepctl explain compaction " + resource);
+    } else if (state == "INITIATED" && (no_worker || Age(compaction, "enqueueTime") > hours(1))) {
+      Add("compactions",
+          name + " is waiting for a worker",
+          "raise compactor.workers, or start `skepd worker` for its pool");
+    } else if (state == "READY_FOR_CLEANING" && Age(compaction, "commitTime") > hours(24)) {
+      Add("cleaner",
+          name + " has not been cleaned for over a day",
+          "skepctl explain cleaner " + TableOf(Object(compaction, "table")));
+    }
+  }
+
+  Run& run_;
+  const Json status_;
+  const Timestamp now_;  // the server's
+  Json findings_ = Json::array();
+};
+
+}  // namespace
+
+absl::StatusOr<int> RunCommand(Run& run, const Doctor&) {
+  SKEP_ASSIGN_OR_RETURN(const std::string answer, run.Call("AdminService.GetStatus", "{}"));
+  SKEP_ASSIGN_OR_RETURN(Json status, ParseReply(answer));
+  SKEP_ASSIGN_OR_RETURN(const Json findings, Examination(run, std::move(status)).Findings());
+  std::string text = findings.empty() ? "no problems found\n" : "";
+  for (const Json& finding : findings) {
+    text += fmt::format("{}: {}\n  {}\n",
+                        Text(finding, "check"),
+                        Printable(Text(finding, "problem")),
+                        Printable(Text(finding, "remedy")));
+  }
+  SKEP_RETURN_IF_ERROR(PrintReply(run, {{"findings", findings}}, text));
+  return findings.empty() ? kDone : kProblemsFound;
+}
+
+}  // namespace skep::cli

@@ -1,0 +1,75 @@
+#include <CLI/CLI.hpp>
+
+#include "client/cli/command_builder.h"
+#include "client/cli/reference.h"
+#include "storage/base/text.h"
+
+namespace skep::cli {
+
+void DefineOperations(CLI::App& app, const Choose& choose) {
+  Add<ExplainTransaction>(
+      *app.get_subcommand("explain"),
+      choose,
+      "transaction",
+      "What a transaction holds, what it waits for, and whom it holds up.\n\nExample:\n  skepctl "
+      "explain transaction 812\n",
+      [](CLI::App& command, auto& draft) {
+        command.add_option("transaction", draft.id, "its id")->required()->check(CheckId);
+      },
+      [](auto& draft) { draft.options.txn = ParseInt64(draft.id).value_or(0); });
+  Add<Describe>(app,
+                choose,
+                "describe",
+                "Everything about one table, transaction, lock or compaction.\n\nExamples:\n"
+                "  skepctl describe sales.orders\n  skepctl describe transaction 812\n",
+                [](CLI::App& command, auto& draft) {
+                  command
+                      .add_option("kind",
+                                  draft.options.kind,
+                                  "table, transaction, lock or compaction; or DB.TABLE")
+                      ->required();
+                  command.add_option("name", draft.options.name, "DB.TABLE, or an id");
+                });
+  Add<Doctor>(app,
+              choose,
+              "doctor",
+              "Looks for trouble on the server and says what to do about it.\n\nExample:\n  "
+              "skepctl doctor\n",
+              [](CLI::App&, auto&) {});
+  Add<Backup>(app,
+              choose,
+              "backup",
+              "Backs up the running server's store into its backup.directory.\n\nExample:\n  "
+              "skepctl backup\n",
+              [](CLI::App&, auto&) {});
+  Add<ConvertConfig>(
+      app,
+      choose,
+      "convert-config",
+      "Prints the settings of a hive-site.xml as a skepd.toml.\n\nExample:\n"
+      "  skepctl convert-config /etc/hive/conf/hive-site.xml > /etc/skep/conf.d/hive.toml\n",
+      [](CLI::App& command, auto& draft) {
+        command.add_option("file", draft.options.file, "- is standard input")->required();
+      });
+  Add<PrintText>(
+      app,
+      choose,
+      "completion",
+      "Prints the script that completes commands in a shell.\n\nExample:\n  source <(skepctl "
+      "completion bash)\n",
+      [](CLI::App& command, auto& draft) {
+        command.add_option("shell", draft.id, "bash, zsh or fish")
+            ->required()
+            ->check(CLI::IsMember({"bash", "zsh", "fish"}));
+      },
+      [&app](auto& draft) { draft.options.text = CompletionScript(app, draft.id); });
+  Add<PrintText>(
+      app,
+      choose,
+      "man",
+      "Prints the manual page.\n\nExample:\n  skepctl man | man -l -\n",
+      [](CLI::App&, auto&) {},
+      [&app](auto& draft) { draft.options.text = ManualPage(app); });
+}
+
+}  // namespace skep::cli
