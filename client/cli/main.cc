@@ -24,7 +24,17 @@ void OnInterrupt(int) {
   if (interrupted.exchange(true)) _exit(skep::cli::kInterrupted);
 }
 
+std::atomic<bool> terminated{false};
+
+void OnTerminate(int signal) {
+  terminated = true;
+  OnInterrupt(signal);
+}
+
+// SIGTERM also ends the process, but only once the command has aborted its transaction.
 void CatchInterrupts(bool on) {
+  signal(SIGTERM, on && !terminated ? OnTerminate : SIG_DFL);
+  if (terminated) raise(SIGTERM);
   if (on) interrupted = false;
   struct sigaction action {};
   action.sa_handler = on ? OnInterrupt : SIG_DFL;

@@ -208,6 +208,7 @@ struct Sql {
   std::vector<std::string> statements;
   std::vector<std::string> files;
   std::string database;
+  std::vector<std::string> variables;  // NAME=VALUE
   bool continue_on_error = false;
   bool echo = false;
   bool timing = false;

@@ -5,6 +5,7 @@
 #include "client/cli/reply.h"
 #include "storage/base/counted.h"
 #include "storage/base/status_macros.h"
+#include "storage/base/text.h"
 
 namespace skep::cli {
 namespace {
@@ -67,6 +68,10 @@ absl::Status RowPrinter::Row(const client::TextRow& row) {
     // Programs read NULL as the empty cell, people as a word.
     cells.push_back(separated && value == "null" ? "" : value == "null" ? "NULL" : Cell(value));
   }
+  if (output_ == Output::kHive) {
+    out_ << JoinText(cells, "\t") << "\n";
+    return CheckOutput();
+  }
   listing_.rows.push_back(std::move(cells));
   if (listing_.rows.size() >= kRowsLaidOutTogether) SKEP_RETURN_IF_ERROR(Flush());
   return CheckOutput();
@@ -83,8 +88,7 @@ absl::Status RowPrinter::End() {
 }
 
 absl::Status RowPrinter::Flush() {
-  const Output output = output_ == Output::kHive ? Output::kTsv : output_;
-  SKEP_ASSIGN_OR_RETURN(std::string text, Render(listing_, layout_, output));
+  SKEP_ASSIGN_OR_RETURN(std::string text, Render(listing_, layout_, output_));
   out_ << text;
   listing_.rows.clear();
   layout_.no_headers = true;

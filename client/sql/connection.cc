@@ -49,6 +49,10 @@ constexpr StatementKind kStatements[] = {
     {"ALTER TABLE", AlterTable, kAlone},
     {"DROP TABLE", DropTable, kAlone},
     {"ANALYZE TABLE", Analyze, kAlone},
+    {"MSCK", RepairTable},
+    {"DROP VIEW IF EXISTS", DropPlainView},
+    {"DESCRIBE DATABASE", DescribeDatabase},
+    {"DESC DATABASE", DescribeDatabase},
     {"DESCRIBE", Describe},
     {"DESC", Describe},
     {"SHOW CREATE TABLE", ShowCreateTable},
@@ -122,15 +126,17 @@ absl::StatusOr<std::string> Connection::Execute(const StatementText& statement,
                                                 const client::RowSink& sink) {
   State& state = *state_;
   state.interrupted = false;
+  const absl::StatusOr<std::string> text =
+      SubstituteVariables(statement.text, state.settings.variables);
   Context context{state.environment,
                   *state.engine,
                   state.transactions,
                   state.settings,
                   state.interrupted,
                   sink,
-                  Parser(statement.text)};
+                  Parser(text.ok() ? *text : statement.text)};
   const size_t start = context.parser.offset();
-  absl::Status status = Dispatch(context);
+  absl::Status status = text.ok() ? Dispatch(context) : text.status();
   if (status.ok()) status = state.transactions.EndStatement();
   if (status.ok()) return std::move(context.message);
   state.transactions.Fail();
@@ -150,7 +156,7 @@ absl::Status Connection::Use(const std::string& database) {
 }
 
 bool Connection::in_transaction() const { return state_->transactions.in_block(); }
-const Settings& Connection::settings() const { return state_->settings; }
+Settings& Connection::settings() { return state_->settings; }
 
 std::vector<std::string> Connection::CompletionWords() {
   std::set<std::string> words;

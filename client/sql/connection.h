@@ -35,7 +35,7 @@ class Connection {
   absl::Status Use(const std::string& database);
   // Between BEGIN and COMMIT or ROLLBACK.
   bool in_transaction() const;
-  const Settings& settings() const;
+  Settings& settings();
   // Keywords, functions, and the names of databases, tables and columns. Sorted.
   std::vector<std::string> CompletionWords();
 

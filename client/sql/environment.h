@@ -5,6 +5,7 @@
 
 #include <absl/status/status.h>
 
+#include "client/sql/syntax/variables.h"
 #include "skep/session.h"
 #include "storage/base/clock.h"
 #include "storage/fs/file_system.h"
@@ -35,6 +36,7 @@ struct Settings {
   std::string database = "default";
   bool rewrite_with_views = true;
   bool timing = false;
+  Variables variables;
 };
 
 }  // namespace skep::sql

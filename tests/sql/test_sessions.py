@@ -82,14 +82,20 @@ class SessionTest(SqlTest):
         self.assertEqual(self.totals(), [[101, 0]])
         self.refused("not found: 999999", "ABORT TRANSACTIONS 999999")
 
-    def test_ctrl_c_ends_a_wait_for_a_lock(self):
+    def test_a_failed_query_is_not_listed_as_aborted(self):
+        before = self.ctl("show", "transactions", "--state", "aborted", "-o", "name").split()
+        self.refused("unknown column", "SELECT nope FROM a")
+        self.assertLessEqual(set(self.ctl("show", "transactions", "--state", "aborted", "-o", "name").split()), set(before))
+
+    def test_a_signal_ends_a_wait_for_a_lock(self):
         holder = self.start()
         self.send(holder, "BEGIN; DELETE FROM a")
-        for statement in ("DELETE FROM a", "DROP TABLE a"):
+        for statement, sent, code in (("DELETE FROM a", signal.SIGINT, 130), ("DROP TABLE a", signal.SIGINT, 130),
+                                      ("DELETE FROM a", signal.SIGTERM, -signal.SIGTERM)):
             waiter = self.start(statement)
             self.wait_for_waiter()
-            waiter.send_signal(signal.SIGINT)
-            self.assertEqual(waiter.wait(timeout=30), 130)
+            waiter.send_signal(sent)
+            self.assertEqual(waiter.wait(timeout=30), code)
             self.assertEqual(len(self.listed("transactions")), 1)
         self.send(holder, "ROLLBACK")
         self.assertEqual(self.totals(), [[100, 0]])

@@ -42,7 +42,15 @@ class ScriptTest(SqlTest):
         self.assertIn("has no effect", self.said("SET hive.exec.dynamic.partition.mode=nonstrict"))
         self.assertIn("Time: ", self.said("SET skep.threads=1; SET skep.memory.limit=1GB; SET skep.timing=true; USE default"))
         self.refused("expected a size", "SET skep.memory.limit=much")
-        self.refused("variables are not supported", "SET hivevar:day=1")
+
+    def test_variables(self):
+        script = "SET n=2; SET hivevar:b=${a}${hiveconf:n};\n-- ${hivevar:c}\nSELECT '${hivevar:b}', ${a}, '${c}'"
+        self.assertEqual(self.ctl("sql", "--hivevar", "a=1", "-o", "hive", stdin=script), "12\t1\t${c}\n")
+        self.refused("line 1, column 9: the variable hivevar:day is not set", "SELECT '${hivevar:day}'")
+
+    def test_every_kind_of_line_end(self):
+        for end in ("\n", "\r\n", "\r"):
+            self.assertEqual(self.sql(f"-- comment{end}SELECT 'a{end}b';{end}"), [["a\nb"]])
 
     def test_the_worked_example(self):
         output = self.ctl("sql", "-f", EXAMPLES / "orders.sql", "-o", "hive")

@@ -81,7 +81,7 @@ class ErrorTest(SqlTest):
         prefixes = [text[:end] for text in statements for end in range(1, len(text)) if text[:end].count("'") % 2 == 0]
         done = self.try_sql(";\n".join([*prefixes, "SELECT 'end'"]), "--continue-on-error")
         self.assertEqual((done.returncode, done.stdout.split()[-1]), (1, "end"))
-        self.assertNotIn("DuckDB", done.stderr)
+        self.assertNotRegex(done.stderr, "DuckDB|query engine")
 
 
 class StorageTest(SqlTest):
@@ -169,6 +169,8 @@ class StorageTest(SqlTest):
             LOAD DATA LOCAL INPATH '{directory}/part-0' OVERWRITE INTO TABLE t PARTITION (day=2);
             SELECT * FROM e UNION ALL SELECT * FROM t ORDER BY day, k; SHOW PARTITIONS e"""),
             [[1, "a", 1], [2, None, 1], [1, "a", 2], [2, None, 2], ["day=1"]])
+        self.assertIn("nothing to repair", self.said("MSCK REPAIR TABLE e; DROP VIEW IF EXISTS v"))
+        self.refused("converts others", f"CREATE TABLE o (k INT); LOAD DATA INPATH '{directory}' INTO TABLE o")
         self.refused("is external", "INSERT INTO e SELECT * FROM t")
         self.refused("is insert-only", "DELETE FROM t")
         self.refused("does not exist", "LOAD DATA INPATH 'missing' INTO TABLE t PARTITION (day=2)")

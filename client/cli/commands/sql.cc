@@ -73,6 +73,11 @@ class SqlShell {
                                                  {run_.global().timeout.value_or(kDefaultLockWait)},
                                                  warn,
                                                  show}));
+    for (const std::string& variable : options_.variables) {
+      const size_t equals = variable.find('=');
+      connection_->settings().variables["hivevar:" + variable.substr(0, equals)] =
+          variable.substr(equals + 1);
+    }
     return options_.database.empty() ? absl::OkStatus() : connection_->Use(options_.database);
   }
 

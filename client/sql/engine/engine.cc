@@ -115,9 +115,12 @@ absl::Status Engine::ErrorOf(std::string_view message) const {
   if (message.starts_with("Out of Memory"))
     return absl::ResourceExhaustedError(std::string(message));
   const bool internal = message.starts_with("INTERNAL") || message.starts_with("FATAL");
-  return MakeError(
-      internal ? ErrorReason::kInternal : ErrorReason::kNotSupported,
-      "DuckDB cannot run the statement: " + std::string(message.substr(0, message.find('\n'))));
+  message = message.substr(0, message.find('\n'));
+  if (internal) return MakeError(ErrorReason::kInternal, "DuckDB failed: " + std::string(message));
+  if (const size_t label = message.find("Error: "); label != message.npos)
+    message.remove_prefix(label + 7);
+  return MakeError(ErrorReason::kNotSupported,
+                   "the query engine refuses the statement: " + std::string(message));
 }
 
 absl::Status Engine::Run(const Plan& plan,

@@ -218,6 +218,20 @@ absl::Status Compact(Context& context, const Name& name) {
 
 }  // namespace
 
+absl::Status RepairTable(Context& context) {
+  context.parser.Try("REPAIR");
+  context.parser.Expect("TABLE");
+  const Name name = context.parser.TakeName();
+  context.parser.TryOneOf({"ADD PARTITIONS", "DROP PARTITIONS", "SYNC PARTITIONS"});
+  SKEP_ASSIGN_OR_RETURN(const client::TableInfo table, context.FinishWithTable(name));
+  context.message = "nothing to repair: an external table's partitions are found when it is read";
+  if (table.kind == TableKind::kExternal) return absl::OkStatus();
+  return context.parser.ErrorAt(
+      name.offset,
+      "a transactional table gets its partitions from writes; use LOAD DATA",
+      ErrorReason::kNotSupported);
+}
+
 absl::Status AlterTable(Context& context) {
   Parser& parser = context.parser;
   const Name name = parser.TakeName();

@@ -29,9 +29,12 @@ absl::StatusOr<client::TableSpec> SpecOf(const Context& context, ddl::CreateTabl
                      "a managed table is always transactional; remove the property, or create an "
                      "EXTERNAL table");
   }
+  if (definition.location.find("://") != std::string::npos) {
+    return MakeError(ErrorReason::kNotSupported, "LOCATION must be a path on a mounted filesystem");
+  }
   if (!definition.comment.empty()) definition.properties["comment"] = definition.comment;
   if (std::string& location = definition.location;
-      !location.empty() && !location.starts_with('/') && location.find(':') == std::string::npos) {
+      !location.empty() && !location.starts_with('/')) {
     location = fs::JoinPath(context.environment.working_directory, location);
   }
   return client::TableSpecOf(definition);

@@ -4,6 +4,7 @@
 #include "client/sql/statements/statements.h"
 #include "storage/base/counted.h"
 #include "storage/base/status_macros.h"
+#include "storage/base/text.h"
 
 namespace skep::sql {
 namespace {
@@ -41,7 +42,14 @@ absl::Status LoadFiles(Context& context,
   SKEP_ASSIGN_OR_RETURN(const auto writer, OpenWriter(context, table, kind));
   for (const std::string& file : files) {
     if (context.interrupted) return absl::CancelledError("interrupted");
-    SKEP_RETURN_IF_ERROR(writer->Load(partition, file));
+    const absl::Status loaded = writer->Load(partition, file);
+    if (ReasonOf(loaded) == ErrorReason::kCorruptFile) {
+      return MakeError(ErrorReason::kInvalidRequest,
+                       MessageOf(loaded) +
+                           "; LOAD DATA takes files in the table's format, and `skepctl ingest` "
+                           "converts others");
+    }
+    SKEP_RETURN_IF_ERROR(loaded);
   }
   context.message = Counted(std::ssize(files), "file") + " loaded";
   return writer->Finish().status();

@@ -37,13 +37,15 @@ absl::Status ApplySetting(Context& context, const std::string& name, std::string
     return MakeError(ErrorReason::kInvalidRequest,
                      threads ? "expected a number from 1 to 1024" : "expected a size such as 4GB");
   }
-  if (name.starts_with("skep.") || name.find('.') == std::string::npos ||
-      name.find(':') != std::string::npos) {
+  if (name.starts_with("skep.") || AsciiEqualsIgnoreCase(name, "autocommit")) {
     return MakeError(ErrorReason::kNotSupported,
                      "the settings are skep.threads, skep.memory.limit, skep.timing and "
-                     "hive.materializedview.rewriting; variables are not supported");
+                     "hive.materializedview.rewriting");
   }
-  context.environment.warn(name + " has no effect in Skep");
+  const bool prefixed = name.find(':') != std::string::npos;
+  context.settings.variables[prefixed ? name : "hiveconf:" + name] = value;
+  if (!prefixed && name.find('.') != std::string::npos)
+    context.environment.warn(name + " has no effect in Skep");
   return absl::OkStatus();
 }
 
@@ -113,11 +115,8 @@ absl::Status Set(Context& context) {
   const size_t equals = text.find('=');
   if (equals == std::string_view::npos)
     return context.parser.ErrorAt(offset, "expected SET name = value");
-  std::string_view value = TrimBlanks(text.substr(equals + 1));
-  if (value.size() >= 2 && value.starts_with('\'') && value.ends_with('\''))
-    value = value.substr(1, value.size() - 2);
-  return context.At(offset,
-                    ApplySetting(context, AsciiLower(TrimBlanks(text.substr(0, equals))), value));
+  const std::string name(TrimBlanks(text.substr(0, equals)));
+  return context.At(offset, ApplySetting(context, name, TrimBlanks(text.substr(equals + 1))));
 }
 
 }  // namespace skep::sql

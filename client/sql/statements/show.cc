@@ -74,6 +74,18 @@ absl::StatusOr<std::vector<client::TableDescription>> TakeTableFilter(Context& c
   return tables;
 }
 
+absl::Status DescribeDatabase(Context& context) {
+  context.parser.Try("EXTENDED");
+  const size_t offset = context.parser.offset();
+  const std::string name = context.parser.TakeIdentifier("a database");
+  SKEP_RETURN_IF_ERROR(context.parser.Finish());
+  SKEP_RETURN_IF_ERROR(context.CheckDatabase(name, offset));
+  SKEP_ASSIGN_OR_RETURN(const auto databases, context.session().ListDatabases());
+  const auto found = std::ranges::find(databases, name, &client::DatabaseDescription::name);
+  return context.Emit({"db_name", "comment"},
+                      {{name, found == databases.end() ? "" : found->comment}});
+}
+
 absl::Status ShowDatabases(Context& context) {
   const auto matches = TakePattern(context.parser);
   SKEP_RETURN_IF_ERROR(context.parser.Finish());

@@ -32,11 +32,13 @@ absl::Status DropTable(Context& context);
 
 // alter.cc
 absl::Status AlterTable(Context& context);
+absl::Status RepairTable(Context& context);
 
 // view_statements.cc
 absl::Status CreateView(Context& context);
 absl::Status AlterView(Context& context);
 absl::Status DropView(Context& context);
+absl::Status DropPlainView(Context& context);
 absl::Status ShowViews(Context& context);
 
 // statistics.cc
@@ -49,6 +51,7 @@ absl::Status ShowColumns(Context& context);
 absl::Status ShowProperties(Context& context);
 
 // show.cc
+absl::Status DescribeDatabase(Context& context);
 absl::Status ShowDatabases(Context& context);
 absl::Status ShowTables(Context& context);
 absl::Status ShowPartitions(Context& context);

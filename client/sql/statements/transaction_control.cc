@@ -28,6 +28,7 @@ absl::Status TransactionControl::RollbackBlock() {
 
 absl::StatusOr<client::Transaction*> TransactionControl::ForReading() {
   if (transaction_ == nullptr) {
+    only_reads_ = true;
     SKEP_ASSIGN_OR_RETURN(transaction_,
                           environment_.session.Begin({.mode = client::TransactionMode::kReadOnly}));
   }
@@ -40,6 +41,7 @@ absl::StatusOr<client::Transaction*> TransactionControl::ForWriting(
     SKEP_RETURN_IF_ERROR(EndStatement());
     SKEP_ASSIGN_OR_RETURN(transaction_, environment_.session.Begin());
   }
+  only_reads_ = false;
   SetWaiter(transaction_.get());
   const absl::Status granted = transaction_->Lock(locks, environment_.lock).status();
   SetWaiter(nullptr);
@@ -50,6 +52,12 @@ absl::StatusOr<client::Transaction*> TransactionControl::ForWriting(
 absl::Status TransactionControl::EndStatement() {
   if (in_block_ || transaction_ == nullptr) return absl::OkStatus();
   return std::exchange(transaction_, nullptr)->Commit();
+}
+
+void TransactionControl::Fail() {
+  // A mistyped query should not be listed among the aborted transactions.
+  if (only_reads_) EndStatement().IgnoreError();
+  transaction_.reset();
 }
 
 void TransactionControl::SetWaiter(client::Transaction* transaction) {

@@ -30,7 +30,7 @@ class TransactionControl {
   // Outside a block, commits.
   absl::Status EndStatement();
   // Aborts the transaction, if there is one.
-  void Fail() { transaction_.reset(); }
+  void Fail();
 
   // These two are thread-safe.
   bool waiting() const;
@@ -42,6 +42,7 @@ class TransactionControl {
   const Environment& environment_;
   std::unique_ptr<client::Transaction> transaction_;
   bool in_block_ = false;
+  bool only_reads_ = false;  // opened by ForReading
   mutable absl::Mutex mutex_;
   client::Transaction* waiter_ ABSL_GUARDED_BY(mutex_) = nullptr;
 };

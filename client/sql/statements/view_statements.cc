@@ -112,6 +112,12 @@ absl::Status DropView(Context& context) {
   return absl::OkStatus();
 }
 
+// There are no such views, so scripts that clean up can go on.
+absl::Status DropPlainView(Context& context) {
+  context.parser.TakeName();
+  return context.parser.Finish();
+}
+
 absl::Status ShowViews(Context& context) {
   SKEP_ASSIGN_OR_RETURN(const auto tables, TakeTableFilter(context));
   TextTable rows;
@@ -120,7 +126,8 @@ absl::Status ShowViews(Context& context) {
     SKEP_ASSIGN_OR_RETURN(const client::TableInfo table,
                           context.DefaultOptions().find_table(listed.name));
     const auto view = View::Load(context, table);
-    if (!view.ok()) context.environment.warn(MessageOf(view.status()));
+    const std::string problem = MessageOf(view.status());
+    if (!view.ok()) context.environment.warn(problem.substr(0, problem.find('\n')));
     constexpr const char* kRebuilds[] = {"not needed", "incremental", "full"};
     rows.push_back({table.name.table,
                     view.ok() && (*view)->state() == View::State::kFresh ? "fresh" : "stale",

@@ -81,7 +81,7 @@ struct Source {
 
 struct SelectItem {
   Expression value;
-  std::string alias = {};
+  std::vector<std::string> aliases = {};  // several for the columns of a generator
 };
 
 struct Query {

@@ -116,7 +116,12 @@ Query Parser::TakeSelect(const Source* leading_from) {
   Expect("SELECT");
   query.distinct = TryOneOf({"DISTINCT", "ALL"}) == "DISTINCT";
   do {
-    query.items.push_back({TakeExpression(), TakeAlias()});
+    SelectItem& item = query.items.emplace_back(SelectItem{TakeExpression()});
+    if (At("(", 1) && Try("AS")) {
+      item.aliases = TakeIdentifiers();
+    } else if (std::string alias = TakeAlias(); !alias.empty()) {
+      item.aliases = {std::move(alias)};
+    }
   } while (Try(","));
   if (leading_from != nullptr) {
     query.from = *leading_from;

@@ -151,8 +151,21 @@ std::optional<Value> Translator::FindColumn(const Expression& at,
 Value Translator::TranslateName(const Expression& name, Scope& scope) {
   const auto alias = std::ranges::find(scope.aliases, name.text, &NamedValue::name);
   const bool has_alias = alias != scope.aliases.end() && !scope.in_aggregate;
+  if (name.text == "grouping__id" && scope.query != nullptr && !scope.query->group_by.empty()) {
+    return Translate({Expression::Kind::kCall, name.offset, "grouping", scope.query->group_by},
+                     scope);
+  }
   if (!has_alias || !scope.prefer_aliases) {
-    if (std::optional<Value> column = FindColumn(name, "", scope)) return *std::move(column);
+    const size_t ungrouped = scope.ungrouped.size();
+    std::optional<Value> column = FindColumn(name, "", scope);
+    // After grouping, an alias may take the name of a column that no key uses.
+    const auto uses_column = [&](const std::string& key) {
+      return key.find(column->sql) != std::string::npos;
+    };
+    const bool grouped = scope.has_aggregate || !scope.group_keys.empty();
+    if (column && !(has_alias && grouped && std::ranges::none_of(scope.group_keys, uses_column)))
+      return *std::move(column);
+    scope.ungrouped.resize(ungrouped);
   }
   if (has_alias) {
     ++variables_;

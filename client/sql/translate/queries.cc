@@ -25,7 +25,9 @@ std::optional<size_t> PositionOf(const Expression& key) {
 std::string NameOf(const SelectItem& item, size_t position) {
   const bool named =
       item.value.kind == Expression::Kind::kName || item.value.kind == Expression::Kind::kField;
-  return !item.alias.empty() ? item.alias : named ? item.value.text : fmt::format("_c{}", position);
+  return !item.aliases.empty() ? item.aliases[0]
+         : named               ? item.value.text
+                               : fmt::format("_c{}", position);
 }
 
 // Rewrites SELECT explode(a) FROM t as a lateral view.
@@ -35,7 +37,7 @@ Query GeneratorAsLateralView(Query query) {
   Source view{
       .kind = Source::Kind::kLateralView, .name = {.offset = item.value.offset}, .alias = kAlias};
   if (query.from) view.inputs.push_back(*std::move(query.from));
-  if (!item.alias.empty()) view.columns.push_back(std::exchange(item.alias, {}));
+  view.columns = std::exchange(item.aliases, {});
   view.expression = std::exchange(item.value, {Expression::Kind::kStar, view.name.offset, kAlias});
   query.from = std::move(view);
   return query;
@@ -151,6 +153,7 @@ std::vector<NamedValue> Translator::TranslateItems(const Query& query, Scope& sc
   for (const SelectItem& item : query.items) {
     const Expression& value = item.value;
     const size_t before = items.size();
+    if (item.aliases.size() > 1) At(value.offset).Fail("an expression takes one alias");
     if (value.kind != Expression::Kind::kStar) {
       items.push_back({NameOf(item, before), Translate(value, scope)});
       continue;

@@ -175,13 +175,13 @@ void AddStringFunctions(FunctionTable& table) {
             "substr({0}, CASE WHEN {1} = 0 THEN 1 ELSE {1} END, "
             "CASE WHEN {2} < 0 OR {1} < -length({0}) THEN 0 ELSE {2} END)",
             {"2147483647"});
-  table.Add(
-      "substring_index",
-      {kString, kString, kInt},
-      text,
-      "CASE WHEN {0} || {1} IS NOT NULL AND {2} IS NOT NULL THEN coalesce(list_aggregate("
-      "CASE WHEN {2} >= 0 THEN string_split({0}, {1})[:{2}] ELSE string_split({0}, {1})[{2}:] END, "
-      "'string_agg', {1}), '') END");
+  table.Add("substring_index",
+            {kString, kString, kInt},
+            text,
+            "CASE WHEN {0} || {1} IS NOT NULL AND {2} IS NOT NULL THEN coalesce(list_aggregate("
+            "CASE WHEN {1} = '' THEN NULL WHEN {2} >= 0 THEN string_split({0}, {1})[:{2}] ELSE "
+            "string_split({0}, {1})[{2}:] END, "
+            "'string_agg', {1}), '') END");
   table.Add("instr", {kString, kString}, {kInt}, "instr({0}, {1})");
   table.Add(
       "locate",
@@ -190,6 +190,11 @@ void AddStringFunctions(FunctionTable& table) {
       "CASE WHEN {0} || {1} IS NULL THEN NULL WHEN {2} > 0 AND contains(substr({1}, {2}), {0}) "
       "THEN instr(substr({1}, {2}), {0}) + {2} - 1 ELSE 0 END",
       {"1"});
+  table.Add("find_in_set",
+            {kString, kString},
+            {kInt},
+            "CASE WHEN {0} || {1} IS NOT NULL THEN coalesce(list_position(string_split({1}, ','), "
+            "{0}), 0) END");
   table.Add("replace", {kString, kString, kString}, text, "replace({0}, {1}, {2})");
   table.Add("translate", {kString, kString, kString}, text, "translate({0}, {1}, {2})");
   table.Add("repeat", {kString, kInt}, text, "repeat({0}, {1})");

@@ -86,9 +86,25 @@ Value UnixTimestamp(const Call& call) {
   // Hive ignores what follows the seconds.
   const std::string text =
       call.size() > 1 ? "{0}" : R"(regexp_extract({0}, '^\s*\d+-\d+-\d+ \d+:\d+:\d+'))";
-  return Expand("floor(epoch(try_strptime(" + text + ", {1})))",
-                {call.As(0, kString), TimePattern(call, 1)},
-                {kBigint});
+  const Value pattern = TimePattern(call, 1);
+  std::string time = "try_strptime(" + text + ", {1})";
+  // In Java a year of two digits is one of 2000 to 2099.
+  if (pattern.sql.find("%y") != std::string::npos)
+    time = fmt::format("{0} + to_years(CASE WHEN year({0}) < 2000 THEN 100 ELSE 0 END)", time);
+  return Expand("floor(epoch(" + time + "))", {call.As(0, kString), pattern}, {kBigint});
+}
+
+// Whole if both are the same day of their months or the last; otherwise a month has 31 days.
+Value MonthsBetween(const Call& call) {
+  const Value months = Expand(
+      "12 * (year({0}) - year({1})) + month({0}) - month({1}) + CASE WHEN day({0}) = day({1}) OR "
+      "(day({0}) = day(last_day({0})) AND day({1}) = day(last_day({1}))) THEN 0 ELSE "
+      "floor(epoch({0} - date_trunc('month', {0}))) / 2678400 - floor(epoch({1} - "
+      "date_trunc('month', {1}))) / 2678400 END",
+      {InMicroseconds(call.site, call[0]), InMicroseconds(call.site, call[1])},
+      {kDouble});
+  return FunctionTable::Get().all().at("round").translate(
+      {call.site, "round", {months, IntegerLiteral(8)}});
 }
 
 Value Truncate(const Call& call) {
@@ -169,6 +185,7 @@ void AddTimeFunctions(FunctionTable& table) {
             {kString},
             "CAST(CASE WHEN {0} = last_day({0}) THEN last_day({0} + to_months({1})) "
             "ELSE {0} + to_months({1}) END AS DATE)");
+  table.Add("months_between", {2, 2, MonthsBetween});
   table.Add("trunc", {2, 2, Truncate});
   table.Add("date_format", {2, 2, FormatTime});
   table.Add("from_unixtime", {1, 2, FormatTime});

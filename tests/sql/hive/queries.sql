@@ -66,3 +66,6 @@ SELECT EXPLODE(tags) AS tag FROM emp WHERE id = 2;
 SELECT id, tags[1], SIZE(tags), ARRAY_CONTAINS(tags, 'a') FROM emp ORDER BY id;
 SELECT ROW__ID, ROW__ID.writeid, id FROM emp ORDER BY id;
 FROM dept SELECT id WHERE budget IS NULL;
+SELECT dept, SUM(pay) pay FROM emp GROUP BY dept HAVING pay > 100;
+SELECT dept, pay, GROUPING__ID FROM emp WHERE id < 3 GROUP BY dept, pay WITH CUBE;
+SELECT EXPLODE(MAP('a', id)) AS (k, v) FROM dept;
