@@ -3,7 +3,8 @@
 # pinned pyarrow wheel, unpacked into build/deps, unless an Arrow C++ is installed; and DuckDB's prebuilt library.
 # Safe to repeat; does nothing when nothing is missing. No Python is needed at run time.
 #
-#   deploy/setup.sh --tests   also installs what the tests and linters need
+#   deploy/setup.sh --tests        also installs what the tests and linters need
+#   deploy/setup.sh --monitoring   installs Chromium and promtool, for tests/run.sh --interop
 set -euo pipefail
 root="$(cd "$(dirname "$0")/.." && pwd)"
 
@@ -94,6 +95,14 @@ install_oracle() {
   echo "$pin" > "$deps/pyorc.pin"
 }
 
+# Unpacked rather than installed: the package would start a Prometheus server.
+install_promtool() {
+  local deps="$root/build/deps"
+  [[ ! -x "$deps/prometheus/usr/bin/promtool" ]] || return 0
+  mkdir -p "$deps/prometheus"
+  (cd "$deps/prometheus" && apt-get download -qq prometheus && dpkg-deb -x prometheus_*.deb . && rm prometheus_*.deb)
+}
+
 install_python_linters() {
   local deps="$root/build/deps"
   cmp -s "$root/deploy/linters.txt" "$deps/lint.pin" && return 0
@@ -111,7 +120,11 @@ case "${1:-}" in
     install_oracle
     install_python_linters
     ;;
-  *) fail "unknown argument $1; usage: deploy/setup.sh [--tests]" ;;
+  --monitoring)
+    install_packages <(echo chromium)
+    install_promtool
+    ;;
+  *) fail "unknown argument $1; usage: deploy/setup.sh [--tests | --monitoring]" ;;
 esac
 install_arrow
 install_duckdb

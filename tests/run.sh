@@ -4,7 +4,7 @@
 #   tests/run.sh            the tests, with short seed loops, and the linters; with CI set, a skipped test is a failure
 #   tests/run.sh --asan     also the tests under AddressSanitizer and UndefinedBehaviorSanitizer
 #   tests/run.sh --tsan     also the tests under ThreadSanitizer
-#   tests/run.sh --interop  also the tests against a real Apache Hive and Spark, and of installing the Python package
+#   tests/run.sh --interop  also the tests with real Apache Hive, Spark, Chromium and promtool, and of the Python wheel
 #   tests/run.sh --all      full seed loops, slow tests, benchmarks, all sanitizers, the Clang build (thread-safety
 #                           analysis, libFuzzer) and clang-tidy on the whole product
 #
@@ -21,6 +21,7 @@ export SKEP_FIXTURES="${SKEP_FIXTURES:-$root/../shared/fixtures}"
 jobs="$(nproc)"
 
 deploy/setup.sh --tests
+[[ "$mode" != --interop ]] || deploy/setup.sh --monitoring
 if [[ "$mode" == --interop ]]; then deploy/setup-python.sh --spark; else deploy/setup-python.sh; fi
 
 build() {  # build PRESET

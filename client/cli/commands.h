@@ -44,7 +44,7 @@ absl::StatusOr<int> RunCommand(Run& run, const WatchEvents& options);
 absl::StatusOr<int> RunCommand(Run& run, const Read& options);
 absl::StatusOr<int> RunCommand(Run& run, const Backup& options);
 absl::StatusOr<int> RunCommand(Run& run, const Doctor& options);
-absl::StatusOr<int> RunCommand(Run& run, const Describe& options);
+absl::StatusOr<int> RunCommand(Run& run, const DescribeObject& options);
 absl::StatusOr<int> RunCommand(Run& run, const ExplainTransaction& options);
 absl::StatusOr<int> RunCommand(Run& run, const ConvertConfig& options);
 absl::StatusOr<int> RunCommand(Run& run, const PrintText& options);

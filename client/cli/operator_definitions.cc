@@ -17,19 +17,19 @@ void DefineOperations(CLI::App& app, const Choose& choose) {
         command.add_option("transaction", draft.id, "its id")->required()->check(CheckId);
       },
       [](auto& draft) { draft.options.txn = ParseInt64(draft.id).value_or(0); });
-  Add<Describe>(app,
-                choose,
-                "describe",
-                "Everything about one table, transaction, lock or compaction.\n\nExamples:\n"
-                "  skepctl describe sales.orders\n  skepctl describe transaction 812\n",
-                [](CLI::App& command, auto& draft) {
-                  command
-                      .add_option("kind",
-                                  draft.options.kind,
-                                  "table, transaction, lock or compaction; or DB.TABLE")
-                      ->required();
-                  command.add_option("name", draft.options.name, "DB.TABLE, or an id");
-                });
+  Add<DescribeObject>(app,
+                      choose,
+                      "describe",
+                      "Everything about one table, transaction, lock or compaction.\n\nExamples:\n"
+                      "  skepctl describe sales.orders\n  skepctl describe transaction 812\n",
+                      [](CLI::App& command, auto& draft) {
+                        command
+                            .add_option("kind",
+                                        draft.options.kind,
+                                        "table, transaction, lock or compaction; or DB.TABLE")
+                            ->required();
+                        command.add_option("name", draft.options.name, "DB.TABLE, or an id");
+                      });
   Add<Doctor>(app,
               choose,
               "doctor",

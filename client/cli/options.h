@@ -37,7 +37,7 @@ struct GlobalOptions {
 struct Status {};
 struct Backup {};
 struct Doctor {};
-struct Describe {
+struct DescribeObject {
   std::string kind;
   std::string name;
 };
@@ -269,7 +269,7 @@ struct Orc {
 using Command = std::variant<Status,
                              Backup,
                              Doctor,
-                             Describe,
+                             DescribeObject,
                              ExplainTransaction,
                              ConvertConfig,
                              PrintText,

@@ -74,17 +74,23 @@ std::string BashCompletion(const CLI::App& root) {
   local node=skepctl word commands options current="${COMP_WORDS[COMP_CWORD]}"
   for word in "${COMP_WORDS[@]:1:COMP_CWORD}"; do
     case "$node" in
-)" + cases + R"(    esac
+)" + cases +
+         R"sh(    esac
     [[ "$commands " == *" $word "* ]] && node+=" $word"
   done
   if [[ "$current" == -* ]]; then
     commands="$options"
   elif [[ -z "$commands" && "$current" != */* ]]; then
-    commands="$(skepctl show tables -o name --timeout 300ms 2>/dev/null)" fi COMPREPLY =
-             ($(compgen - W "$commands" --"$current"))
+    commands="$(skepctl show tables -o name --timeout 300ms 2>/dev/null)"
+  fi
+  # Not compgen -W, which would expand what the server sends.
+  COMPREPLY=()
+  while read -r word; do
+    [[ -n "$word" && "$word" == "$current"* ]] && COMPREPLY+=("$word")
+  done <<< "${commands// /$'\n'}"
 }
 complete -o default -F _skepctl skepctl
-)";
+)sh";
 }
 
 std::string FishCompletion(const CLI::App& root) {

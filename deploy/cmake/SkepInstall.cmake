@@ -45,7 +45,8 @@ install(SCRIPT deploy/cmake/SkepUnit.cmake COMPONENT daemon)
 install(FILES ${SKEP_UNITS} DESTINATION lib/systemd/system COMPONENT daemon)
 install(FILES deploy/systemd/skep.sysusers DESTINATION lib/sysusers.d RENAME skep.conf COMPONENT daemon)
 install(FILES deploy/systemd/skep.tmpfiles DESTINATION lib/tmpfiles.d RENAME skep.conf COMPONENT daemon)
-install(FILES deploy/systemd/warehouse.conf DESTINATION "${CMAKE_INSTALL_DATADIR}/skep" COMPONENT daemon)
+install(FILES deploy/systemd/warehouse.conf deploy/monitoring/alerts.yml deploy/monitoring/dashboard.json
+        DESTINATION "${CMAKE_INSTALL_DATADIR}/skep" COMPONENT daemon)
 # An existing configuration is kept; the current defaults are always in share/skep.
 install(FILES deploy/skepd.toml DESTINATION "${CMAKE_INSTALL_DATADIR}/skep" COMPONENT daemon)
 string(CONFIGURE [[

@@ -81,7 +81,8 @@ Daemon::~Daemon() { Stop(std::chrono::system_clock::now()); }
 
 Daemon::StartResult Daemon::Start() {
   StartResult result;
-  for (const auto step : {&Daemon::OpenStore, &Daemon::OpenLoop, &Daemon::Serve}) {
+  for (const auto step :
+       {&Daemon::OpenStore, &Daemon::OpenLoop, &Daemon::Serve, &Daemon::StartMonitor}) {
     result.code = (this->*step)(&result.status);
     if (result.code != kExitOk) return result;
   }
@@ -121,6 +122,7 @@ ExitCode Daemon::OpenLoop(absl::Status* status) {
   }
   server_ = *std::move(server);
   server_->OnFatal(on_fatal_);
+  server_->core().OnEvents([this](const auto& events) { activity_.Record(events); });
   notifier_.Status("checking tables against the store");
   // The loop's thread has not started yet, so this command runs here and may do I/O.
   server_->core().RunOwned(loop::MakeCommand(
@@ -184,6 +186,38 @@ ExitCode Daemon::Serve(absl::Status* status) {
   server_->port().Post([this, endpoints = server_->endpoints()] { facts_.endpoints = endpoints; });
   *status = OpenUnixSockets(settings_.server.listen);
   return status->ok() ? kExitOk : ExitCodeOfStore(*status);
+}
+
+ExitCode Daemon::StartMonitor(absl::Status* status) {
+  const std::string& listen = settings_.monitor.listen;
+  if (listen.empty()) return kExitOk;
+  const auto facts = [this] {
+    return monitor::DaemonFacts{.version = facts_.version,
+                                .start_time = facts_.start_time,
+                                .last_backup = facts_.last_backup,
+                                .draining = facts_.draining,
+                                .store_full = !server_->core().HasRoom(),
+                                .restore_unreviewed = !facts_.restore_report.empty(),
+                                .calls_in_flight = server_->in_flight(),
+                                .write_batches = server_->core().counts().units,
+                                .failed_write_batches = server_->core().counts().failed_units,
+                                .activity = activity_};
+  };
+  monitor_ = std::make_unique<monitor::AdminServer>(
+      monitor::AdminServer::Options{listen, settings_.monitor.interval, facts},
+      *port_,
+      fs_,
+      clock_);
+  const absl::StatusOr<std::string> address = monitor_->Start();
+  *status = address.status();
+  if (!address.ok()) return kExitUnavailable;
+  Log(LogLevel::kInfo, "monitor.ready", {{"url", "http://" + *address}});
+  if (!IsLoopback(listen)) {
+    Log(LogLevel::kWarn,
+        "monitor.listen_insecure",
+        {{"endpoint", listen}, {"note", "anyone who can connect sees table and user names"}});
+  }
+  return kExitOk;
 }
 
 duties::InitiatorRules Daemon::Rules() const {
@@ -298,6 +332,7 @@ void Daemon::Stop(std::chrono::system_clock::time_point deadline) {
   StopDuties(deadline);
   for (const auto& [name, executor] : executors_) executor->Stop();
   pool_->Stop();
+  monitor_.reset();
   server_->Stop(deadline);
   RemoveUnixSockets(settings_.server.listen);
   store_.reset();  // the rest stays for Hurry, which may come at any time

@@ -17,6 +17,7 @@
 #include "server/duties/directory_desk.h"
 #include "server/duties/duties.h"
 #include "server/loop/loop_server.h"
+#include "server/monitor/admin_server.h"
 #include "server/rpc/event_service.h"
 #include "server/rpc/health_service.h"
 #include "server/rpc/lock_watch.h"
@@ -65,6 +66,7 @@ class Daemon {
   ExitCode OpenStore(absl::Status* status);
   ExitCode OpenLoop(absl::Status* status);
   ExitCode Serve(absl::Status* status);
+  ExitCode StartMonitor(absl::Status* status);
   void StartDuties();
   // Passes the settings that can change to `desk_`, and returns what puts them into `facts_`.
   std::function<void()> DescribeSettings();
@@ -80,6 +82,7 @@ class Daemon {
   fs::PosixFileSystem fs_;
   Notifier notifier_;
   rpc::ServerFacts facts_;
+  monitor::Activity activity_;  // used on the loop's thread
   bool serving_ = false;
   bool stopped_ = false;
   // In the order in which each stands on those before it.
@@ -99,6 +102,7 @@ class Daemon {
   std::map<std::string, std::unique_ptr<ThreadExecutor>> executors_;
   // The last one runs. Earlier ones stay because the loop may still hold their callbacks.
   std::vector<std::unique_ptr<duties::Duties>> duties_;
+  std::unique_ptr<monitor::AdminServer> monitor_;
 };
 
 }  // namespace skep::daemon

@@ -297,6 +297,22 @@ void AddServerKeys(std::vector<Setting>* table) {
       [](Settings & s) -> auto& { return s.backup.keep; },
       0,
       100'000));
+  table->push_back(TextKey(
+      "monitor.listen",
+      "",
+      "HOST:PORT of the status page, metrics and health checks; empty: off.",
+      [](Settings & s) -> auto& { return s.monitor.listen; },
+      [](const std::string& address) {
+        const bool valid = !address.starts_with("unix:") && ReadEndpoint(address).broken.empty();
+        return address.empty() || valid ? "" : "HOST:PORT, as 127.0.0.1:7084";
+      }));
+  table->push_back(DurationKey(
+      "monitor.interval",
+      "1m",
+      "How often the delta directories of changed partitions are counted.",
+      [](Settings & s) -> auto& { return s.monitor.interval; },
+      milliseconds(10),
+      milliseconds(86'400'000)));
   table->push_back(ListKey(
       "warehouse.roots",
       {},

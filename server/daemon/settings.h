@@ -28,6 +28,10 @@ struct Settings {
     std::string directory;  // empty: "backup" beside the store
     int64_t keep = 0;
   } backup;
+  struct Monitor {
+    std::string listen;  // empty: off
+    std::chrono::milliseconds interval{0};
+  } monitor;
   struct Warehouse {
     std::vector<std::string> roots;  // normalised
   } warehouse;

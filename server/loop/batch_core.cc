@@ -186,6 +186,7 @@ void BatchCore::Publish() {
   batch.clear();
   if (batch_.empty()) batch_ = std::move(batch);  // its memory serves the next unit
   if (observer_ != nullptr) observer_->UnitEnded();
+  if (see_events_) see_events_(events);
   if (event_sink_ != nullptr) event_sink_->UnitPublished(seq, clock_.Now(), events);
   events_memory_ = std::move(events);
   if (compactions) compactions_changed_();

@@ -113,6 +113,11 @@ class BatchCore {
   // Called after each durable unit that put a compaction row.
   void OnCompactions(std::function<void()> changed) { compactions_changed_ = std::move(changed); }
 
+  // Called with the events of each durable write batch, before the EventSink takes them.
+  void OnEvents(std::function<void(const std::vector<state::Event>&)> see) {
+    see_events_ = std::move(see);
+  }
+
   // At most one; nullptr: none.
   void Observe(UnitObserver* observer) { observer_ = observer; }
   // At most one; nullptr: events are dropped.
@@ -180,6 +185,7 @@ class BatchCore {
   std::optional<Executor::TimerId> reaper_;
   MonoTime reaper_due_{};
   std::function<void()> compactions_changed_;
+  std::function<void(const std::vector<state::Event>&)> see_events_;
   UnitObserver* observer_ = nullptr;
   EventSink* event_sink_ = nullptr;
   absl::Status fatal_;

@@ -10,11 +10,13 @@ if grep -q '^PrivateUsers=yes' "$unit" || ! grep '^SystemCallFilter=' "$unit" | 
   echo "$unit keeps skepd from giving new files the table's group"
   exit 1
 fi
+grep -q '^StartLimitIntervalSec=0' "$unit" || { echo "$unit stops restarting after repeated failures"; exit 1; }
 command -v systemd-analyze >/dev/null || { echo "systemd-analyze is not here: unit not judged"; exit 77; }
 dir="$(mktemp -d)"
 trap 'rm -rf "$dir"' EXIT
-cp "$unit" "$dir/skepd.service"
+cp "$unit" "$(dirname "$unit")"/skep-*.{service,timer} "$dir"
 # The programs are not installed here: everything else must verify.
-problems="$(systemd-analyze verify --man=no "$dir/skepd.service" 2>&1 | grep -F skepd.service | grep -vE 'is not executable|No such file' || true)"
+problems="$(systemd-analyze verify --man=no "$dir"/* 2>&1 | grep -E 'skep(d|-[a-z]+)\.(service|timer)' | grep -vE 'is not executable|No such file' || true)"
 [[ -z "$problems" ]] || { echo "$problems"; exit 1; }
 systemd-analyze security --offline=yes --threshold=20 "$dir/skepd.service" | tail -1
+systemd-analyze security --offline=yes --threshold=20 "$dir/skep-worker.service" | tail -1

@@ -72,13 +72,19 @@ class DaemonTest(unittest.TestCase):
         for name in ("store", "warehouse"):
             (cls.home / name).mkdir()
         cls.env = {**os.environ, "SKEP_ENDPOINT": f"unix:{cls.home}/socket"}
-        with open(cls.home / "log", "w") as log:
-            cls.daemon = subprocess.Popen(
-                [os.environ["SKEPD"], "--server.listen", cls.env["SKEP_ENDPOINT"], "--store.path",
-                 cls.home / "store/skep.db", "--warehouse.roots", cls.home / "warehouse", "--store.reserve", "1MiB",
-                 "--initiator.enabled", "false", "--cleaner.interval", "50ms", *cls.daemon_options],
-                stdout=log, stderr=log)
         cls.addClassCleanup(cls.stop_daemon)
+        cls.start_daemon()
+
+    @classmethod
+    def skepd_command(cls):
+        return [os.environ["SKEPD"], "--server.listen", cls.env["SKEP_ENDPOINT"], "--store.path",
+                cls.home / "store/skep.db", "--warehouse.roots", cls.home / "warehouse", "--store.reserve", "1MiB",
+                "--initiator.enabled", "false", "--cleaner.interval", "50ms", *cls.daemon_options]
+
+    @classmethod
+    def start_daemon(cls):
+        with open(cls.home / "log", "a") as log:
+            cls.daemon = subprocess.Popen(cls.skepd_command(), stdout=log, stderr=log)
         wait_for(lambda: (cls.home / "socket").exists() and cls.try_ctl("status").returncode == 0, "skepd")
 
     @classmethod

@@ -7,7 +7,7 @@
 
 namespace skep::cli {
 
-absl::StatusOr<int> RunCommand(Run& run, const Describe& options) {
+absl::StatusOr<int> RunCommand(Run& run, const DescribeObject& options) {
   const std::string kind = AsciiLower(options.kind);
   if (options.name.empty() && kind.find('.') != std::string::npos)
     return RunCommand(run, ShowTable{kind});

@@ -226,6 +226,12 @@ TEST_F(ProcessTest, SignalsReloadDumpAndReopenTheLog) {
   skepd->Signal(SIGHUP);
   skepd->Signal(SIGUSR2);
   EXPECT_GT(OpenTxn(), 0);
+  const auto read = [&](const std::string& name) {
+    std::ifstream file(dir_.path() + "/" + name);
+    return std::string((std::istreambuf_iterator<char>(file)), std::istreambuf_iterator<char>());
+  };
+  for (int i = 0; i < 100 && read("skepd.log").find("daemon.state") == std::string::npos; ++i)
+    systemd_.ReceiveUntil("WATCHDOG=1");
   // A rotated log: the old file is moved away, the signal opens a new one.
   std::filesystem::rename(dir_.path() + "/skepd.log", dir_.path() + "/skepd.log.1");
   skepd->Signal(SIGUSR1);
@@ -233,10 +239,6 @@ TEST_F(ProcessTest, SignalsReloadDumpAndReopenTheLog) {
   systemd_.ReceiveUntil("WATCHDOG=1");
   skepd->Signal(SIGTERM);
   EXPECT_EQ(skepd->Wait(), 0);
-  const auto read = [&](const std::string& name) {
-    std::ifstream file(dir_.path() + "/" + name);
-    return std::string((std::istreambuf_iterator<char>(file)), std::istreambuf_iterator<char>());
-  };
   EXPECT_THAT(read("skepd.log.1"), HasSubstr("config.reloaded"));
   EXPECT_THAT(read("skepd.log.1"), HasSubstr("daemon.state"));
   EXPECT_THAT(read("skepd.log"), HasSubstr("daemon.stopped"));

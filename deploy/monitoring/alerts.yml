@@ -1,0 +1,80 @@
+# Prometheus alerting rules. The scrape job must be named skepd.
+groups:
+  - name: skep
+    rules:
+      - alert: SkepDown
+        expr: up{job="skepd"} == 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "skepd is not answering scrapes"
+          action: "systemctl status skepd"
+      - alert: SkepDiskFull
+        expr: skep_store_full == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "Disk full: rejecting new transactions"
+          action: "Free space on the filesystem of the store"
+      - alert: SkepStoreWritesFailing
+        expr: increase(skep_store_batches_total{result="failed"}[10m]) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "Writes to the store are failing"
+          action: "journalctl -u skepd"
+      - alert: SkepTransactionOpenTooLong
+        expr: skep_txn_oldest_open_age_seconds > 3600
+        labels: {severity: warning}
+        annotations:
+          summary: "A transaction has been open for over an hour"
+          action: "skepctl show transactions"
+      - alert: SkepLeasesExpiring
+        expr: increase(skep_txn_aborts_total{reason="timeout"}[15m]) > 5
+        labels: {severity: warning}
+        annotations:
+          summary: "Clients are losing their leases"
+          action: "Search the log for txn.lease_expired"
+      - alert: SkepLockWaitTooLong
+        expr: skep_lock_oldest_wait_seconds > 600
+        labels: {severity: warning}
+        annotations:
+          summary: "A lock has been waiting for over ten minutes"
+          action: "skepctl show locks --waiting"
+      - alert: SkepCompactionFailed
+        expr: increase(skep_compaction_finished_total{result=~"failed|not_initiated"}[1h]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "A compaction failed"
+          action: "skepctl doctor"
+      - alert: SkepCompactionQueueStalled
+        expr: skep_compaction_oldest_age_seconds{state="initiated"} > 3600
+        labels: {severity: warning}
+        annotations:
+          summary: "A compaction has waited over an hour for a worker"
+          action: "skepctl show compactions"
+      - alert: SkepCleanerBlocked
+        expr: skep_compaction_oldest_age_seconds{state="ready_for_cleaning"} > 86400
+        labels: {severity: warning}
+        annotations:
+          summary: "Replaced files have not been cleaned for over a day"
+          action: "skepctl explain cleaner"
+      - alert: SkepTooManyDeltas
+        expr: skep_partition_deltas > 200
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "A partition has over 200 delta directories"
+          action: "skepctl explain compaction DB.TABLE"
+      - alert: SkepBackupTooOld
+        expr: time() - skep_backup_last_success_timestamp_seconds > 172800
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "The store has no backup from the last two days"
+          action: "skepctl backup"
+      - alert: SkepRestoreUnreviewed
+        expr: skep_restore_unreviewed == 1
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "Compaction and cleaning are off after a restore"
+          action: "skepctl doctor"

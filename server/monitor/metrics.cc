@@ -1,0 +1,145 @@
+#include "server/monitor/metrics.h"
+
+#include <sys/resource.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <fstream>
+#include <utility>
+
+#include <prometheus/metric_family.h>
+#include <prometheus/text_serializer.h>
+
+#include "storage/base/text.h"
+
+namespace skep::monitor {
+namespace {
+
+double Seconds(std::chrono::duration<double> span) { return span.count(); }
+
+class Families {
+ public:
+  // Starts a family. By Prometheus's convention, it is a counter if its name ends in "_total".
+  Families& Family(const std::string& name, const std::string& help) {
+    const auto type =
+        name.ends_with("_total") ? prometheus::MetricType::Counter : prometheus::MetricType::Gauge;
+    families_.push_back({name, help, type, {}});
+    return *this;
+  }
+
+  Families& Add(auto value, std::vector<prometheus::ClientMetric::Label> labels = {}) {
+    prometheus::ClientMetric& metric = families_.back().metric.emplace_back();
+    metric.label = std::move(labels);
+    metric.counter.value = metric.gauge.value = static_cast<double>(value);
+    return *this;
+  }
+
+  std::string Text() const { return prometheus::TextSerializer().Serialize(families_); }
+
+ private:
+  std::vector<prometheus::MetricFamily> families_;
+};
+
+template <class Key>
+int64_t CountOf(const std::map<Key, int64_t>& counts, Key key) {
+  return counts.contains(key) ? counts.at(key) : 0;
+}
+
+void AddServer(const DaemonFacts& daemon, Families& out) {
+  out.Family("skep_build_info", "The running version.").Add(1, {{"version", daemon.version}});
+  out.Family("skep_store_full", "1 while a full disk keeps new transactions out.")
+      .Add(daemon.store_full);
+  out.Family("skep_restore_unreviewed", "1 while a restore keeps the initiator and cleaner off.")
+      .Add(daemon.restore_unreviewed);
+  out.Family("skep_backup_last_success_timestamp_seconds", "Time of the newest backup, or 0.")
+      .Add(Seconds(daemon.last_backup.time_since_epoch()));
+  out.Family("skep_rpc_in_flight", "Unary calls being served.").Add(daemon.calls_in_flight);
+  out.Family("skep_store_batches_total", "Write batches sent to the store.")
+      .Add(daemon.write_batches, {{"result", "written"}})
+      .Add(daemon.failed_write_batches, {{"result", "failed"}});
+
+  out.Family("process_start_time_seconds", "Start time of the process.")
+      .Add(Seconds(daemon.start_time.time_since_epoch()));
+  rusage usage{};
+  ::getrusage(RUSAGE_SELF, &usage);
+  out.Family("process_cpu_seconds_total", "User and system CPU time.")
+      .Add(Seconds(std::chrono::seconds(usage.ru_utime.tv_sec + usage.ru_stime.tv_sec) +
+                   std::chrono::microseconds(usage.ru_utime.tv_usec + usage.ru_stime.tv_usec)));
+  int64_t virtual_pages = 0;
+  int64_t resident_pages = 0;
+  std::ifstream("/proc/self/statm") >> virtual_pages >> resident_pages;
+  out.Family("process_resident_memory_bytes", "Resident memory.")
+      .Add(resident_pages * ::sysconf(_SC_PAGESIZE));
+}
+
+void AddTransactions(const Overview& overview, Families& out) {
+  const Activity& activity = overview.daemon.activity;
+  out.Family("skep_txn_open", "Open transactions.").Add(overview.totals.open_txns);
+  out.Family("skep_txn_aborted", "Aborted transactions that snapshots still list.")
+      .Add(overview.totals.aborted_txns);
+  const auto& oldest = overview.totals.oldest_open;
+  out.Family("skep_txn_oldest_open_age_seconds", "Age of the oldest open transaction, or 0.")
+      .Add(oldest && oldest->open ? Seconds(overview.now - oldest->open->open_time) : 0);
+  out.Family("skep_txn_opened_total", "Transactions opened.").Add(activity.opened);
+  out.Family("skep_txn_committed_total", "Transactions committed.").Add(activity.committed);
+  out.Family("skep_txn_aborts_total", "Transactions aborted.");
+  for (int i = 1; i <= static_cast<int>(AbortCause::kCompaction); ++i) {
+    const auto cause = static_cast<AbortCause>(i);
+    out.Add(CountOf(activity.aborted, cause), {{"reason", std::string(AbortCauseName(cause))}});
+  }
+  out.Family("skep_write_ids_allocated_total", "Write ids allocated.").Add(activity.write_ids);
+  out.Family("skep_locks", "Components of lock requests.")
+      .Add(overview.totals.locks_held, {{"state", "acquired"}})
+      .Add(overview.totals.locks_waiting, {{"state", "waiting"}});
+  out.Family("skep_lock_oldest_wait_seconds", "How long the oldest request has waited, or 0.")
+      .Add(overview.waits.empty()
+               ? 0
+               : Seconds(overview.now - overview.waits.front().lock.request_time));
+}
+
+prometheus::ClientMetric::Label StateLabel(const std::string& name, CompactionState state) {
+  return {name, AsciiLower(CompactionStateName(state))};
+}
+
+void AddCompactions(const Overview& overview, Families& out) {
+  using enum CompactionState;
+  const Activity& activity = overview.daemon.activity;
+  out.Family("skep_compaction_queue_length", "Unfinished compactions.")
+      .Add(overview.totals.queued, {StateLabel("state", kInitiated)})
+      .Add(overview.totals.working, {StateLabel("state", kWorking)})
+      .Add(overview.totals.to_clean, {StateLabel("state", kReadyForCleaning)});
+  out.Family("skep_compaction_oldest_age_seconds", "Time in its state of the oldest one, or 0.");
+  for (const auto& [state, since] : {std::pair(kInitiated, &CompactionRow::enqueue_time),
+                                     std::pair(kWorking, &CompactionRow::start_time),
+                                     std::pair(kReadyForCleaning, &CompactionRow::commit_time)}) {
+    Timestamp oldest = overview.now;
+    for (const CompactionRow& row : overview.compactions) {
+      if (row.state == state && row.*since != Timestamp()) oldest = std::min(oldest, row.*since);
+    }
+    out.Add(Seconds(overview.now - oldest), {StateLabel("state", state)});
+  }
+  out.Family("skep_compaction_finished_total", "Compactions finished.");
+  for (const CompactionState result : {kSucceeded, kFailed, kNotInitiated, kRefused, kCancelled})
+    out.Add(CountOf(activity.compactions, result), {StateLabel("result", result)});
+  out.Family("skep_compaction_bytes_total", "Input bytes of committed compactions.")
+      .Add(activity.compacted.copied, {{"method", "copied"}})
+      .Add(activity.compacted.rewritten, {{"method", "rewritten"}});
+  out.Family("skep_compaction_workers", "Workers that asked for work recently.")
+      .Add(overview.totals.active_workers);
+  out.Family("skep_tables", "Registered tables.").Add(overview.totals.tables);
+  out.Family("skep_partition_deltas", "Delta directories of the partitions with most of them.");
+  for (const auto& [table, partition, deltas] : overview.partitions)
+    out.Add(deltas, {{"table", table.ToString()}, {"partition", Printable(partition)}});
+}
+
+}  // namespace
+
+std::string MetricsText(const Overview& overview) {
+  Families out;
+  AddServer(overview.daemon, out);
+  AddTransactions(overview, out);
+  AddCompactions(overview, out);
+  return out.Text();
+}
+
+}  // namespace skep::monitor

@@ -1,0 +1,12 @@
+#pragma once
+
+#include <string>
+
+#include "server/monitor/overview.h"
+
+namespace skep::monitor {
+
+// In Prometheus's text format. docs/monitoring.md lists the metrics.
+std::string MetricsText(const Overview& overview);
+
+}  // namespace skep::monitor

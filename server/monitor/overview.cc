@@ -1,0 +1,54 @@
+#include "server/monitor/overview.h"
+
+#include <algorithm>
+
+namespace skep::monitor {
+namespace {
+
+constexpr size_t kMaxChain = 8;
+
+// The request that the owner of `blocker` is waiting for, if any.
+LockId NextInChain(const state::State& state, const state::Blocker& blocker) {
+  if (blocker.state == LockState::kWaiting) return blocker.lock;
+  if (blocker.txn.is_none()) return {};
+  const std::vector<LockRow> waiting =
+      state.Locks({.txn = blocker.txn, .waiting_only = true, .limit = 1});
+  return waiting.empty() ? LockId() : waiting.front().lock;
+}
+
+std::vector<state::Blocker> ChainOf(const state::State& state, LockId lock, state::Now now) {
+  std::vector<state::Blocker> chain;
+  while (!lock.is_none() && chain.size() < kMaxChain) {
+    const absl::StatusOr<state::LockAnswer> answer = state.ExplainLock(lock, now);
+    if (!answer.ok() || answer->blocked_by.empty()) break;
+    // A holder says more than another waiter.
+    const auto holder =
+        std::ranges::find(answer->blocked_by, LockState::kAcquired, &state::Blocker::state);
+    chain.push_back(holder != answer->blocked_by.end() ? *holder : answer->blocked_by.front());
+    lock = NextInChain(state, chain.back());
+  }
+  return chain;
+}
+
+}  // namespace
+
+Overview ReadOverview(const state::State& state, state::Now now) {
+  Overview overview;
+  overview.now = now.wall;
+  overview.totals = state.Summary(now);
+  overview.transactions = state.Txns({.limit = Overview::kMaxRows}, now);
+  for (const LockRow& lock : state.Locks({.waiting_only = true, .limit = Overview::kMaxRows})) {
+    if (overview.waits.empty() || overview.waits.back().lock.lock != lock.lock)
+      overview.waits.push_back({lock, ChainOf(state, lock.lock, now)});
+  }
+  for (const CompactionState listed : {CompactionState::kWorking,
+                                       CompactionState::kInitiated,
+                                       CompactionState::kReadyForCleaning,
+                                       CompactionState::kFailed}) {
+    for (CompactionRow& row : state.Compactions({.states = {listed}, .limit = Overview::kMaxRows}))
+      overview.compactions.push_back(std::move(row));
+  }
+  return overview;
+}
+
+}  // namespace skep::monitor

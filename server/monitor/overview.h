@@ -1,0 +1,54 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "server/monitor/activity.h"
+#include "server/state/state.h"
+
+namespace skep::monitor {
+
+struct PartitionDeltas {
+  TableName table;
+  std::string partition;
+  int64_t deltas = 0;  // delta and delete delta directories on disk
+};
+
+// What the daemon knows outside the state.
+struct DaemonFacts {
+  std::string version;
+  Timestamp start_time{};
+  Timestamp last_backup{};
+  bool draining = false;
+  bool store_full = false;
+  bool restore_unreviewed = false;
+  int64_t calls_in_flight = 0;
+  int64_t write_batches = 0;
+  int64_t failed_write_batches = 0;
+  Activity activity;
+};
+
+// The server at one moment.
+struct Overview {
+  struct Wait {
+    LockRow lock;
+    // Each one is in the way of the one before it.
+    std::vector<state::Blocker> chain;
+  };
+
+  static constexpr int64_t kMaxRows = 100;  // of each list
+
+  Timestamp now{};
+  DaemonFacts daemon;
+  state::State::Totals totals;
+  std::vector<state::TxnInfo> transactions;  // oldest first
+  std::vector<Wait> waits;                   // oldest first
+  std::vector<CompactionRow> compactions;    // unfinished ones, then failed ones
+  std::vector<PartitionDeltas> partitions;   // most deltas first
+};
+
+// Fills everything but `daemon` and `partitions`.
+Overview ReadOverview(const state::State& state, state::Now now);
+
+}  // namespace skep::monitor

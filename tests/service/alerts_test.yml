@@ -1,0 +1,123 @@
+# For `promtool test rules`. Each series is healthy for an hour and then goes bad.
+rule_files: [../../deploy/monitoring/alerts.yml]
+tests:
+  - interval: 1m
+    input_series:
+      - {series: 'up{job="skepd"}', values: 1x60 0x60}
+    alert_rule_test:
+      - {alertname: SkepDown, eval_time: 59m}
+      - alertname: SkepDown
+        eval_time: 100m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: skepd}
+            exp_annotations: {summary: "skepd is not answering scrapes", action: "systemctl status skepd"}
+  - interval: 1m
+    input_series:
+      - {series: 'skep_store_full', values: 0x60 1x60}
+    alert_rule_test:
+      - {alertname: SkepDiskFull, eval_time: 59m}
+      - alertname: SkepDiskFull
+        eval_time: 100m
+        exp_alerts:
+          - exp_labels: {severity: critical}
+            exp_annotations: {summary: "Disk full: rejecting new transactions", action: "Free space on the filesystem of the store"}
+  - interval: 1m
+    input_series:
+      - {series: 'skep_store_batches_total{result="failed"}', values: 0x60 1+1x60}
+    alert_rule_test:
+      - {alertname: SkepStoreWritesFailing, eval_time: 59m}
+      - alertname: SkepStoreWritesFailing
+        eval_time: 100m
+        exp_alerts:
+          - exp_labels: {severity: critical, result: failed}
+            exp_annotations: {summary: "Writes to the store are failing", action: "journalctl -u skepd"}
+  - interval: 1m
+    input_series:
+      - {series: 'skep_txn_oldest_open_age_seconds', values: 0+60x120}
+    alert_rule_test:
+      - {alertname: SkepTransactionOpenTooLong, eval_time: 59m}
+      - alertname: SkepTransactionOpenTooLong
+        eval_time: 100m
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations: {summary: "A transaction has been open for over an hour", action: "skepctl show transactions"}
+  - interval: 1m
+    input_series:
+      - {series: 'skep_txn_aborts_total{reason="timeout"}', values: 0x60 1+1x60}
+    alert_rule_test:
+      - {alertname: SkepLeasesExpiring, eval_time: 59m}
+      - alertname: SkepLeasesExpiring
+        eval_time: 100m
+        exp_alerts:
+          - exp_labels: {severity: warning, reason: timeout}
+            exp_annotations: {summary: "Clients are losing their leases", action: "Search the log for txn.lease_expired"}
+  - interval: 1m
+    input_series:
+      - {series: 'skep_lock_oldest_wait_seconds', values: 0x60 0+60x60}
+    alert_rule_test:
+      - {alertname: SkepLockWaitTooLong, eval_time: 59m}
+      - alertname: SkepLockWaitTooLong
+        eval_time: 100m
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations: {summary: "A lock has been waiting for over ten minutes", action: "skepctl show locks --waiting"}
+  - interval: 1m
+    input_series:
+      - {series: 'skep_compaction_finished_total{result="failed"}', values: 0x60 1x60}
+    alert_rule_test:
+      - {alertname: SkepCompactionFailed, eval_time: 59m}
+      - alertname: SkepCompactionFailed
+        eval_time: 100m
+        exp_alerts:
+          - exp_labels: {severity: warning, result: failed}
+            exp_annotations: {summary: "A compaction failed", action: "skepctl doctor"}
+  - interval: 1m
+    input_series:
+      - {series: 'skep_compaction_oldest_age_seconds{state="initiated"}', values: 0+60x120}
+    alert_rule_test:
+      - {alertname: SkepCompactionQueueStalled, eval_time: 59m}
+      - alertname: SkepCompactionQueueStalled
+        eval_time: 100m
+        exp_alerts:
+          - exp_labels: {severity: warning, state: initiated}
+            exp_annotations: {summary: "A compaction has waited over an hour for a worker", action: "skepctl show compactions"}
+  - interval: 1m
+    input_series:
+      - {series: 'skep_compaction_oldest_age_seconds{state="ready_for_cleaning"}', values: 82800+60x120}
+    alert_rule_test:
+      - {alertname: SkepCleanerBlocked, eval_time: 59m}
+      - alertname: SkepCleanerBlocked
+        eval_time: 100m
+        exp_alerts:
+          - exp_labels: {severity: warning, state: ready_for_cleaning}
+            exp_annotations: {summary: "Replaced files have not been cleaned for over a day", action: "skepctl explain cleaner"}
+  - interval: 1m
+    input_series:
+      - {series: 'skep_partition_deltas{table="d.t"}', values: 150x60 250x60}
+    alert_rule_test:
+      - {alertname: SkepTooManyDeltas, eval_time: 59m}
+      - alertname: SkepTooManyDeltas
+        eval_time: 100m
+        exp_alerts:
+          - exp_labels: {severity: warning, table: d.t}
+            exp_annotations: {summary: "A partition has over 200 delta directories", action: "skepctl explain compaction DB.TABLE"}
+  - interval: 1m
+    input_series:
+      - {series: 'skep_backup_last_success_timestamp_seconds', values: 0x60 -200000x60}
+    alert_rule_test:
+      - {alertname: SkepBackupTooOld, eval_time: 59m}
+      - alertname: SkepBackupTooOld
+        eval_time: 100m
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations: {summary: "The store has no backup from the last two days", action: "skepctl backup"}
+  - interval: 1m
+    input_series:
+      - {series: 'skep_restore_unreviewed', values: 0x60 1x60}
+    alert_rule_test:
+      - {alertname: SkepRestoreUnreviewed, eval_time: 59m}
+      - alertname: SkepRestoreUnreviewed
+        eval_time: 100m
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations: {summary: "Compaction and cleaning are off after a restore", action: "skepctl doctor"}

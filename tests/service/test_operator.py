@@ -1,0 +1,124 @@
+"""Reloading, and the commands that only operators use."""
+
+import json
+import os
+import signal
+import subprocess
+
+import tomllib
+from harness import SKEPCTL, wait_for
+from sql_harness import SqlTest
+
+
+def hive_site(**properties):
+    entries = (f"<property><name>{name.replace('_', '.')}</name><value>{value}</value></property>"
+               for name, value in properties.items())
+    return "<?xml version='1.0'?>\n<configuration>" + "\n".join(entries) + "</configuration>"
+
+
+class ReloadTest(SqlTest):
+    @classmethod
+    def skepd_command(cls):
+        (cls.home / "skepd.toml").touch()
+        return [*super().skepd_command(), "--config", cls.home / "skepd.toml"]
+
+    def reload(self, configuration, event):
+        seen = len((self.home / "log").read_text())
+        (self.home / "skepd.toml").write_text(configuration)
+        self.daemon.send_signal(signal.SIGHUP)
+        wait_for(lambda: event in (self.home / "log").read_text()[seen:], event)
+        return (self.home / "log").read_text()[seen:]
+
+    def workers(self):
+        return int(json.loads(self.ctl("status", "--json"))["duties"].get("workers", 0))
+
+    def test_reload_applies_what_it_can_and_keeps_transactions(self):
+        self.sql("CREATE TABLE t (k int); INSERT INTO t VALUES (1); INSERT INTO t VALUES (2)")
+        session = self.start()
+        self.send(session, "BEGIN; INSERT INTO t VALUES (3)")
+        log = self.reload('[compactor]\nworkers = 0\n[txn]\ntimeout = "77s"\n', "config.reloaded")
+        self.assertRegex(log, r"config.needs_restart keys=txn.timeout\n")
+        self.assertEqual(self.workers(), 0)
+        self.assertIn("workres", self.reload("[compactor]\nworkres = 3\n", "config.reload_failed"))
+        self.assertEqual(self.workers(), 0)
+        self.send(session, "COMMIT")
+        self.ctl("compact", f"{self.database}.t", "--type", "major")
+        self.assertEqual(self.sql("SELECT count(*) FROM t"), [[3]])
+        self.assertEqual([row["state"] for row in self.listed("compactions")], ["COMPACTION_STATE_INITIATED"])
+        self.reload("[compactor]\nworkers = 2\n", "config.reloaded")
+        self.assertEqual(self.workers(), 2)
+        wait_for(lambda: "SUCCEEDED" in self.ctl("show", "compactions", "--json"), "the compaction")
+        self.assertEqual(self.sql("SELECT sum(k) FROM t"), [[6]])
+
+
+class CommandTest(SqlTest):
+    def test_waiting_is_shown_and_explained(self):
+        self.sql("CREATE TABLE t (k int); INSERT INTO t VALUES (1)")
+        holder = self.start()
+        self.send(holder, "BEGIN; UPDATE t SET k = 2")
+        self.start("UPDATE t SET k = 3")
+        self.wait_for_waiter()
+        waiter = next(lock for lock in self.listed("locks") if lock["state"] == "LOCK_STATE_WAITING")
+        self.assertIn(f"{self.database}.t (lock {waiter['lockId']}, behind ", self.ctl("show", "transactions"))
+        for command in ("explain", "describe"):
+            self.assertRegex(self.ctl(command, "transaction", waiter["txnId"]),
+                             rf"(?s)transaction {waiter['txnId']} is open.*lock {waiter['lockId']} .*{self.database}\.t")
+        titles = self.ctl("show", "locks", "-o", "wide").splitlines()[0].split()
+        for words in ("SHOW LOCKS EXTENDED", f"Show locks {self.database}.t Extended"):
+            self.assertEqual(self.ctl(*words.split()).splitlines()[0].split(), titles)
+        self.send(holder, "COMMIT")
+        wait_for(lambda: not self.listed("locks"), "the second update")
+
+    def test_unknown_names_in_filters_are_reported(self):
+        self.sql("CREATE TABLE orders (k int)")
+        table = f"{self.database}.orders"
+        self.assertIn(f"there is no database orders; did you mean {table}?",
+                      self.try_ctl("show", "locks", "orders").stderr)
+        self.assertIn(f"there is no table {table}x", self.try_ctl("show", "compactions", table + "x").stderr)
+        self.assertNotIn("there is no", self.try_ctl("show", "locks", table).stderr)
+        self.assertEqual(self.ctl("describe", table, "--json"), self.ctl("show", "table", table, "--json"))
+
+    def test_doctor_asks_for_a_backup(self):
+        self.sql("CREATE TABLE t (k int)")
+        self.fails("the store has no backup", "doctor")
+        self.ctl("backup")
+        self.assertEqual(self.ctl("doctor"), "no problems found\n")
+
+    def test_watch_prints_changes(self):
+        watch = self.enterContext(subprocess.Popen([SKEPCTL, "show", "tables", self.database, "--watch=100ms"],
+                                                   env=self.env, stdout=subprocess.PIPE, text=True))
+        self.addCleanup(watch.kill)
+        self.sql("CREATE TABLE watched (k int)")
+        assert watch.stdout
+        self.assertTrue(any("watched" in line for line in watch.stdout))
+        self.fails("--watch is for", "backup", "--watch")
+
+    def test_completion_and_manual_follow_the_commands(self):
+        script = self.ctl("completion", "bash") + """
+            function=$(complete -p skepctl | sed 's/.*-F \\([^ ]*\\).*/\\1/')
+            COMP_WORDS=(skepctl show tra) COMP_CWORD=2
+            $function skepctl tra show
+            echo "${COMPREPLY[@]}"
+        """
+        self.assertEqual(subprocess.check_output(["bash", "-c", script], text=True).split(), ["transactions"])
+        self.assertIn("skepctl explain transaction", self.ctl("man"))
+
+    def test_converted_configuration_is_accepted(self):
+        site = hive_site(hive_txn_timeout="600", metastore_compactor_worker_threads=" 4 ", hive_compactor_worker_threads=1,
+                         hive_compactor_cleaner_run_interval="5000ms", hive_compactor_delta_pct_threshold="0.2f",
+                         hive_metastore_warehouse_dir=f"file://{self.home}/warehouse", hive_compactor_job_queue="q",
+                         hive_txn_manager="org.apache.hadoop.hive.ql.lockmgr.DbTxnManager",
+                         hive_lock_manager="org.apache.hadoop.hive.ql.lockmgr.zookeeper.ZooKeeperHiveLockManager")
+        done = self.try_ctl("convert-config", self.file(site))
+        self.assertEqual(tomllib.loads(done.stdout), {
+            "txn": {"timeout": "600s"}, "compactor": {"workers": 4, "delta_pct_threshold": 0.2},
+            "cleaner": {"interval": "5000ms"}, "warehouse": {"roots": [f"{self.home}/warehouse"]}})
+        self.assertIn("hive.compactor.job.queue has no equivalent", done.stderr)
+        subprocess.run([os.environ["SKEPD"], "--check-config", "--config", self.file(done.stdout), "--store.path",
+                        self.home / "other.db", "--server.listen", f"unix:{self.home}/other"], check=True)
+
+    def test_other_lock_managers_and_bad_files_are_refused(self):
+        for manager in ("ZooKeeperHiveLockManager", "EmbeddedLockManager"):
+            self.fails(manager, "convert-config", self.file(hive_site(hive_lock_manager="org.apache." + manager)))
+        self.fails("line 2", "convert-config", self.file("<configuration>\n<property></configuration>"))
+        self.fails("expected a <configuration>", "convert-config", self.file("<project/>"))
