@@ -34,7 +34,7 @@ build() {  # build PRESET
 
 run() {  # run PRESET CTEST-ARGS...
   local preset="$1"; shift
-  ctest --test-dir "build/$preset" --output-on-failure -j "$jobs" "$@"
+  ctest --test-dir "build/$preset" --output-on-failure -j "$jobs" "$@" || return
   [[ -z "${CI:-}" ]] || no_skips "build/$preset"
 }
 
@@ -51,8 +51,18 @@ build_and_test() {  # build_and_test PRESET
   run "$1" -LE 'slow|interop'
 }
 
-if [[ "$mode" == --all ]]; then SKEP_TEST_ALL_SEEDS=1 build_and_test dev; else build_and_test dev; fi
-tests/lint.sh
+build dev
+# The linters use the time that the tests spend waiting.
+nice -n 19 tests/lint.sh >build/lint.log 2>&1 &
+lint=$!
+failed=0
+(
+  [[ "$mode" != --all ]] || export SKEP_TEST_ALL_SEEDS=1
+  run dev -LE 'slow|interop'
+) || failed=1
+wait "$lint" || failed=1
+cat build/lint.log
+((failed == 0))
 
 case "$mode" in
   --asan | --tsan) build_and_test "${mode#--}" ;;

@@ -112,7 +112,8 @@ void DefineGlobals(CLI::App& app, RawGlobal& raw, GlobalOptions& global) {
          "--timeout", raw.timeout, "of each call, as 500ms, 30s, 5m (default 10s; --wait: none)")
       ->type_name("SPAN")
       ->check(CheckSpan);
-  app.add_flag("--watch{2s}", raw.watch, "repeat status, show or explain every 2s, or --watch=SPAN")
+  app.add_flag(
+         "--watch{2s}", raw.watch, "repeat status, show or explain; --watch=10s sets the interval")
       ->check(CheckSpan);
   app.add_option("--limit", raw.limit, "at most so many rows")->type_name("N")->check(CheckId);
   app.add_option("--columns", raw.columns, "titles to show, as a,b")->type_name("TITLES");

@@ -25,8 +25,8 @@ std::string WorkDirectory(const Settings& settings) { return settings.store.path
 // Exists while the store's files are being replaced.
 std::string InstallMarker(const Settings& settings) { return settings.store.path + "-restoring"; }
 
-absl::StatusOr<std::map<TableName, IdSet>> ParseAborted(const std::vector<std::string>& entries) {
-  std::map<TableName, IdSet> aborted;
+absl::StatusOr<std::map<TableName, IdSet>> ParseWriteIds(const std::vector<std::string>& entries) {
+  std::map<TableName, IdSet> ids;
   for (const std::string_view entry : entries) {
     const size_t equals = std::min(entry.find('='), entry.size());
     SKEP_ASSIGN_OR_RETURN(const TableName table, ParseTableName(entry.substr(0, equals)));
@@ -36,12 +36,12 @@ absl::StatusOr<std::map<TableName, IdSet>> ParseAborted(const std::vector<std::s
       const int64_t last = ParseInt64(range.substr(range.find('-') + 1)).value_or(0);
       if (first < 1 || last < first || last == INT64_MAX) {
         return MakeError(ErrorReason::kInvalidRequest,
-                         "--aborted " + Printable(entry) + ": expected DB.TABLE=5,7-9");
+                         Printable(entry) + ": expected DB.TABLE=5,7-9");
       }
-      aborted[table].AddRange(first, last);
+      ids[table].AddRange(first, last);
     }
   }
-  return aborted;
+  return ids;
 }
 
 // Files that root creates could not be opened by the daemon's user.
@@ -88,6 +88,7 @@ class Restore {
 
   // Returns the report.
   absl::StatusOr<std::string> Run() {
+    SKEP_RETURN_IF_ERROR(ReadDeclarations());
     SKEP_RETURN_IF_ERROR(CheckOwner(directory_));
     SKEP_ASSIGN_OR_RETURN(const meta::LockFile lock, meta::SqliteStore::Lock(store_.tables));
     const std::string work = WorkDirectory(settings_);
@@ -103,8 +104,13 @@ class Restore {
   }
 
  private:
+  absl::Status ReadDeclarations() {
+    SKEP_ASSIGN_OR_RETURN(declared_.aborted, ParseWriteIds(options_.aborted));
+    SKEP_ASSIGN_OR_RETURN(declared_.committed, ParseWriteIds(options_.committed));
+    return absl::OkStatus();
+  }
+
   absl::Status ReconcileCopy(const std::string& path) {
-    SKEP_ASSIGN_OR_RETURN(const auto aborted, ParseAborted(options_.aborted));
     meta::LogStoreOptions copy = store_;
     copy.tables.path = path;
     copy.tables.auto_migrate = true;
@@ -116,7 +122,7 @@ class Restore {
     SKEP_ASSIGN_OR_RETURN(const auto store, meta::OpenStore(meta::StoreForm::kTables, copy));
     SKEP_ASSIGN_OR_RETURN(StoredState state, store->Load());
     SKEP_ASSIGN_OR_RETURN(const duties::Reconciliation result,
-                          duties::Reconcile(fs_, state, aborted));
+                          duties::Reconcile(fs_, state, declared_));
     ApplyEffects(state, result.effects);
     SKEP_RETURN_IF_ERROR(meta::RequireSound(state));
     for (const std::string& line : result.report) report_ += line + "\n";
@@ -168,6 +174,7 @@ class Restore {
   const std::string name_;
   const std::string directory_;
   fs::PosixFileSystem fs_{fs::NewFileAccess::kUmask};
+  duties::Declarations declared_;
   std::string report_;
 };
 

@@ -11,7 +11,8 @@ namespace skep::daemon {
 
 struct RestoreOptions {
   std::string backup;
-  std::vector<std::string> aborted;  // each "DB.TABLE=5,7-9"
+  std::vector<std::string> aborted;    // each "DB.TABLE=5,7-9"
+  std::vector<std::string> committed;  // likewise
   bool dry_run = false;
 };
 

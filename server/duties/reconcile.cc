@@ -8,6 +8,7 @@
 
 #include "server/duties/table_facts.h"
 #include "server/duties/table_survey.h"
+#include "storage/acid/obsolete.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/compact/manifest.h"
@@ -43,26 +44,19 @@ struct Found {
 
 class Reconciler {
  public:
-  Reconciler(fs::FileSystem& fs, const StoredState& backup)
-      : fs_(fs), backup_(backup), counters_(backup.counters) {
+  Reconciler(fs::FileSystem& fs, const StoredState& backup, Declarations declared)
+      : fs_(fs), backup_(backup), declared_(std::move(declared)), counters_(backup.counters) {
     counters_.seq = CommitSeq(counters_.seq.value() + kTransactionGap);
-    for (const auto& [first, range] : backup.aborted_txns)
-      aborted_txns_.AddRange(first.value(), range.last.value());
   }
 
-  absl::StatusOr<Reconciliation> Run(std::map<TableName, IdSet> aborted) {
+  absl::StatusOr<Reconciliation> Run() {
     EndWhatWasRunning();
     for (const auto& [id, table] : backup_.tables) {
       if (backup_.dropped_tables.contains(id) || table.kind == TableKind::kExternal) continue;
-      const auto given = aborted.extract(table.name);
-      SKEP_RETURN_IF_ERROR(
-          Annotate(ReconcileTable(table, given ? given.mapped() : IdSet()), table.name.ToString()));
+      SKEP_RETURN_IF_ERROR(Annotate(ReconcileTable(table), table.name.ToString()));
     }
-    if (!aborted.empty()) {
-      return MakeError(
-          ErrorReason::kInvalidRequest,
-          "the backup has no transactional table " + aborted.begin()->first.ToString());
-    }
+    SKEP_RETURN_IF_ERROR(CheckDeclarations());
+    ReportUnknownDirectories();
     for (const TxnId id : abandoned_compactions_)
       Add(Put<AbortedTxnsRow>{{id, id, AbortCause::kCompaction}});
     counters_.next_txn = TxnId(counters_.next_txn.value() + kTransactionGap);
@@ -112,19 +106,22 @@ class Reconciler {
     return ids;
   }
 
-  absl::Status ReconcileTable(TableRow table, IdSet aborted) {
+  absl::Status ReconcileTable(TableRow table) {
     const state::SweepTarget target{
         table.id, table.name, table.location, table.schema.partition_columns.size()};
     const absl::StatusOr<TableSurvey> survey = SurveyTable(fs_, target, [] { return false; });
     if (absl::IsNotFound(survey.status())) {
-      Report(
-          table.name,
-          table.location + " is missing; drop the table, or mount the warehouse and restore again");
+      Report(table.name,
+             table.location +
+                 " is missing; use `skepctl drop table`, or mount the warehouse and restore again");
       return absl::OkStatus();
     }
     SKEP_RETURN_IF_ERROR(survey.status());
     const IdSet undecided = Undecided(table);
     const std::vector<Found> writes = ExamineDirectories(table, *survey, undecided);
+    IdSet& declared = declared_.aborted[table.name];
+    IdSet aborted = ReviewAborts(table, *survey, declared);
+    declared = declared.Without(aborted);
     int64_t next = table.next_write_id.value();
     for (const Found& write : writes) {
       next = std::max(next, write.name.max_write_id + 1);
@@ -132,14 +129,14 @@ class Reconciler {
       Report(table.name, write.path() + " has an incomplete file, so its write counts as aborted");
       aborted.Add(write.name.max_write_id);
     }
-    if (!aborted.Without(undecided).empty() || !aborted.LiesWithin(1, next - 1)) {
-      return MakeError(ErrorReason::kInvalidRequest,
-                       "only write ids that the report lists can be declared aborted, not " +
-                           RangesText(aborted));
-    }
+    IdSet in_doubt = undecided;
+    in_doubt.RemoveAbove(next - 1);
+    const IdSet unused = declared.Without(in_doubt);
+    const IdSet accepted = std::exchange(declared, unused).Without(unused);
+    for (const auto& [first, last] : accepted.intervals()) aborted.AddRange(first, last);
     for (const auto& [first, last] : aborted.intervals())
       Add(Put<AbortedWriteIdsRow>{{table.id, WriteId(first), WriteId(last)}});
-    ReportAdopted(table, writes, undecided.Without(aborted), next - 1);
+    ReportAdopted(table, writes, in_doubt.Without(aborted));
     ReconcilePartitions(table, *survey, writes);
     table.next_write_id = WriteId(next + kWriteIdGap);
     Add(Put<TableChangeRow>{{table.id, counters_.seq, counters_.seq}});
@@ -162,9 +159,6 @@ class Reconciler {
         if (txn > table.adopted_txn_bound &&
             (txn >= backup_.counters.next_txn || backup_.txns.contains(txn))) {
           committed[txn] |= MustCount(found);
-        } else if (IsKnownAborted(table, found.name)) {
-          Report(table.name,
-                 found.path() + " is aborted in the backup, and the cleaner will remove it");
         }
       }
       for (const auto& [txn, counts] : committed) {
@@ -175,13 +169,90 @@ class Reconciler {
     return writes;
   }
 
-  bool IsKnownAborted(const TableRow& table, const acid::AcidDirName& name) const {
-    if (name.visibility > table.adopted_txn_bound)
-      return aborted_txns_.Contains(name.visibility.value());
-    auto after = backup_.aborted_write_ids.upper_bound({table.id, WriteId(name.min_write_id)});
-    if (after == backup_.aborted_write_ids.begin()) return false;
-    const AbortedWriteIdsRow& range = std::prev(after)->second;
-    return range.table == table.id && name.max_write_id <= range.last.value();
+  // Whether a compaction from before the backup shows that the directory still has the same table.
+  bool IsSameTable(const TableRow& table, const acid::Listing& all) const {
+    return std::ranges::any_of(all.dirs, [&](const acid::AcidDir& dir) {
+      return dir.name.visibility > table.adopted_txn_bound &&
+             dir.name.visibility < backup_.counters.next_txn;
+    });
+  }
+
+  // Removes the backup's aborted write ids, and returns those that stay aborted. They must not hide
+  // the rows of a table that was created at this location later.
+  IdSet ReviewAborts(const TableRow& table, const TableSurvey& survey, const IdSet& confirmed) {
+    IdSet known;
+    for (auto it = backup_.aborted_write_ids.lower_bound({table.id, WriteId()});
+         it != backup_.aborted_write_ids.end() && it->second.table == table.id;
+         ++it) {
+      known.AddRange(it->second.first.value(), it->second.last.value());
+      Add(EraseAbortedWriteIds{table.id, it->second.first});
+    }
+    acid::Listing all;
+    for (const auto& [partition, found] : survey)
+      all.dirs.insert(all.dirs.end(), found.listing.dirs.begin(), found.listing.dirs.end());
+    if (all.dirs.empty() || IsSameTable(table, all)) return known;
+    // A missing partition may be an unmounted one, with files of any write id.
+    const IdSet on_disk =
+        MissingPartitions(table, survey).empty() ? acid::WriteIdsOnDisk(all, known) : known;
+    IdSet& committed = declared_.committed[table.name];
+    IdSet stay = on_disk.Without(committed);
+    committed = committed.Without(known);
+    if (const IdSet doubt = stay.Without(confirmed); !doubt.empty())
+      doubts_.push_back(table.name.ToString() + "=" + RangesText(doubt));
+    return stay;
+  }
+
+  absl::Status CheckDeclarations() const {
+    for (const auto* unused : {&declared_.aborted, &declared_.committed}) {
+      for (const auto& [table, ids] : *unused) {
+        if (ids.empty()) continue;
+        return MakeError(ErrorReason::kInvalidRequest,
+                         fmt::format("write ids {} of {} are not in doubt; declare only those that "
+                                     "the report lists",
+                                     RangesText(ids),
+                                     table.ToString()));
+      }
+    }
+    if (doubts_.empty()) return absl::OkStatus();
+    return MakeError(
+        ErrorReason::kInvalidRequest,
+        "some writes that are aborted in the backup may have files. If a table was dropped and "
+        "created again since the backup, those are the new table's rows: use --committed for it. "
+        "Otherwise confirm with --aborted " +
+            JoinText(doubts_, " --aborted "));
+  }
+
+  // Directories beside the known tables are probably tables that were created since.
+  void ReportUnknownDirectories() {
+    std::set<std::string> known;
+    std::set<std::string> parents;
+    for (const auto& [id, table] : backup_.tables) {
+      known.insert(table.location);
+      parents.insert(fs::ParentPath(table.location));
+    }
+    for (const auto& [id, dropped] : backup_.dropped_tables) known.insert(dropped.location);
+    for (const std::string& parent : parents) {
+      for (const auto& [name, kind] : fs_.List(parent).value_or(std::vector<fs::DirEntry>())) {
+        const std::string path = fs::JoinPath(parent, name);
+        if (kind == fs::EntryKind::kFile || name.starts_with('.') || known.contains(path) ||
+            parents.contains(path))
+          continue;
+        result_.report.push_back(Printable(path) +
+                                 " is not in the backup; if it is a table, register it");
+      }
+    }
+  }
+
+  std::vector<std::string> MissingPartitions(const TableRow& table,
+                                             const TableSurvey& survey) const {
+    std::vector<std::string> missing;
+    for (auto it = backup_.partitions.lower_bound({table.id, ""});
+         it != backup_.partitions.end() && it->second.table == table.id;
+         ++it) {
+      if (!survey.contains(it->second.name) && it->second.dropped_seq == CommitSeq())
+        missing.push_back(it->second.name);
+    }
+    return missing;
   }
 
   // A base appears whole, and later deletes may refer to the row ids of a rebalance. A minor
@@ -211,12 +282,11 @@ class Reconciler {
 
   void ReportAdopted(const TableRow& table,
                      const std::vector<Found>& writes,
-                     IdSet adopted,
-                     int64_t highest) {
-    adopted.RemoveAbove(highest);
+                     const IdSet& adopted) {
     if (writes.empty() || adopted.empty()) return;
     Report(table.name,
-           "write ids " + RangesText(adopted) + " ended after the backup and count as committed");
+           "write ids " + RangesText(adopted) +
+               " ended after the backup; those that have files count as committed");
     std::vector<std::pair<Timestamp, std::string>> newest;
     for (const Found& write : writes) {
       if (!write.name.visibility.is_none() || !adopted.Contains(write.name.max_write_id)) continue;
@@ -244,12 +314,9 @@ class Reconciler {
       if (known == backup_.partitions.end() || known->second.dropped_seq != CommitSeq())
         Add(Put<PartitionRow>{{table.id, name, counters_.seq, {}}});
     }
-    for (auto it = backup_.partitions.lower_bound({table.id, ""});
-         it != backup_.partitions.end() && it->second.table == table.id;
-         ++it) {
-      if (survey.contains(it->second.name) || it->second.dropped_seq != CommitSeq()) continue;
+    for (const std::string& name : MissingPartitions(table, survey)) {
       Report(table.name,
-             DirectoryOf(table, it->second.name) +
+             DirectoryOf(table, name) +
                  " is missing; if the partition was dropped, create the empty directory and drop "
                  "it again");
     }
@@ -257,8 +324,9 @@ class Reconciler {
 
   fs::FileSystem& fs_;
   const StoredState& backup_;
+  Declarations declared_;  // of the tables not yet reconciled
   CounterRow counters_;
-  IdSet aborted_txns_;
+  std::vector<std::string> doubts_;  // each "DB.TABLE=5,7-9"
   std::set<TxnId> abandoned_compactions_;
   Reconciliation result_;
 };
@@ -267,8 +335,8 @@ class Reconciler {
 
 absl::StatusOr<Reconciliation> Reconcile(fs::FileSystem& fs,
                                          const StoredState& backup,
-                                         const std::map<TableName, IdSet>& aborted) {
-  return Reconciler(fs, backup).Run(aborted);
+                                         Declarations declared) {
+  return Reconciler(fs, backup, std::move(declared)).Run();
 }
 
 }  // namespace skep::duties

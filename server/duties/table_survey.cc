@@ -137,9 +137,10 @@ absl::Status JudgeSurvey(fs::FileSystem& fs,
     return absl::OkStatus();
   }
   if (absl::IsNotFound(survey.status())) {
-    return table::MalformedError(target.location,
-                                 "is missing, so the table cannot be checked against the store; "
-                                 "mount the warehouse, put the directory back or drop the table");
+    return table::MalformedError(
+        target.location,
+        "is missing, so the table cannot be checked against the store; "
+        "mount the warehouse, put the directory back or run `skepctl drop table`");
   }
   return MakeError(ErrorReason::kStoreBusy,
                    fmt::format("{} has not been checked against the store since the server "

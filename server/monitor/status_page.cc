@@ -86,6 +86,7 @@ std::string Waits(const Overview& overview) {
   Rows rows;
   for (const auto& [lock, chain] : overview.waits) {
     std::vector<std::string> steps;
+    steps.reserve(chain.size());
     for (const state::Blocker& blocker : chain) {
       steps.push_back(fmt::format("{} {} {} on {}",
                                   Owner(blocker),
@@ -107,6 +108,7 @@ std::string Transactions(const Overview& overview) {
   for (const state::TxnInfo& txn : overview.transactions) {
     if (!txn.open) continue;
     std::vector<std::string> tables;
+    tables.reserve(txn.tables.size());
     for (const TableName& table : txn.tables) tables.push_back(table.ToString());
     rows.push_back({txn.id.ToString(),
                     Age(overview, txn.open->open_time),
@@ -121,6 +123,7 @@ std::string Transactions(const Overview& overview) {
 
 std::string Compactions(const Overview& overview) {
   Rows rows;
+  rows.reserve(overview.compactions.size());
   for (const CompactionRow& row : overview.compactions) {
     rows.push_back({row.id.ToString(),
                     duties::ObjectName(row.name, row.partition),
@@ -139,6 +142,7 @@ std::string Compactions(const Overview& overview) {
 
 std::string StatusPage(const Overview& overview) {
   Rows partitions;
+  partitions.reserve(overview.partitions.size());
   for (const auto& [table, partition, deltas] : overview.partitions)
     partitions.push_back({table.ToString(), partition, std::to_string(deltas)});
   return std::string(kHead) + Summary(overview) + Waits(overview) + Transactions(overview) +

@@ -53,6 +53,10 @@ absl::Status GetStatus(const ServerFacts& facts,
   response->mutable_duties()->set_workers(facts.workers);
   response->mutable_duties()->set_cleaner(facts.cleaner);
   response->mutable_duties()->set_active_workers(totals.active_workers);
+  for (const state::SweepTarget& table : context.state.SweepTargets()) {
+    if (table.suspended_at && response->suspended_tables_size() < 100)
+      response->add_suspended_tables(table.name.ToString());
+  }
   response->set_restore_report_path(facts.restore_report);
   if (facts.last_backup != Timestamp())
     wire::ToProto(facts.last_backup, response->mutable_last_backup_time());

@@ -55,7 +55,9 @@ keys="$(grep -oE '^\[[a-z]+\]|^#?[a-z_]+ = ' deploy/skepd.toml |
         awk '/^\[/ {gsub(/[][]/, ""); section = $0; next} {sub(/^#/, ""); print section "." $1}')"
 sections="$(cut -d. -f1 <<<"$keys" | sort -u | paste -sd'|')"
 while IFS=: read -r file key; do
-  grep -qx "${key//-/_}" <<<"$keys" || grep -qE "(^|/)$key\$" <<<"$listing" || problem "$file: there is no key $key"
+  grep -qx "${key//-/_}" <<<"$keys" || grep -qE "(^|/)$key\$" <<<"$listing" ||
+    grep -rqF "\"$key\"" server/monitor ||  # an event of the log
+    problem "$file: there is no key $key"
 done < <(grep -rHoE "(\`|--)($sections)\.[a-z_-]+(\`| )" --include='*.md' --include='*.sh' README.md docs deploy client server |
          sed -E 's/:[`-]*([a-z]+\.[a-z_-]+).$/:\1/' | sort -u)
 

@@ -163,7 +163,7 @@ TEST_F(BadStorage, AStoreThatIsFullDuringACommit) {
       if (daemon_.Running()) {
         EXPECT_EQ(made.exit_code, 6) << made.err;
         EXPECT_THAT(made.err, HasSubstr("STORE_FULL: "));
-        EXPECT_THAT(made.err, HasSubstr("free space"));
+        EXPECT_THAT(made.err, HasSubstr("Free space"));
         EXPECT_EQ(daemon_.Tool({"show", "table", "d.full"}).exit_code, 0) << "answers go on";
       } else {
         EXPECT_EQ(daemon_.exit_code(), 74) << daemon_.Log();

@@ -86,6 +86,7 @@ class Values(PackageTest):
     def test_unknown_column_and_unknown_data(self):
         table = self.table({"k": "int"})
         self.assertRaisesRegex(skep.InvalidArgumentError, "no column kk", self.append, table, {"kk": [1]})
+        self.assertRaisesRegex(skep.InvalidArgumentError, "column k", self.append, table, pd.DataFrame({"k": [1, "a"]}))
         self.assertRaisesRegex(TypeError, "not list", self.append, table, [1])
 
     def test_producer_with_only_an_array_capsule(self):

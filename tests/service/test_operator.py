@@ -4,8 +4,8 @@ import json
 import os
 import signal
 import subprocess
-
 import tomllib
+
 from harness import SKEPCTL, wait_for
 from sql_harness import SqlTest
 

@@ -15,6 +15,11 @@ from sql_harness import SqlTest
 class RestoreTest(SqlTest):
     daemon_options = ("--backup.keep", "3", "--cleaner.trash-retention", "0s")
 
+    def tearDown(self):
+        # A restore concerns all tables.
+        for table in self.ctl("show", "tables", self.database, "-o", "name").split():
+            self.ctl("drop", "table", table, "--yes")
+
     def status(self):
         return json.loads(self.ctl("status", "--json"))
 
@@ -113,6 +118,54 @@ class RestoreTest(SqlTest):
         self.accept()
         self.assertEqual(self.keys(), [1])
 
+    def recreate_after_backup(self):
+        """Write id 1 is aborted in the backup, and committed in the table that is now at the same path."""
+        self.sql("CREATE TABLE t (k int); BEGIN; INSERT INTO t VALUES (-1); ROLLBACK")
+        backup = self.backup()
+        self.sql("DROP TABLE t")
+        wait_for(lambda: not (self.home / f"warehouse/{self.database}.db/t").exists(), "the purge")
+        wait_for(lambda: self.try_ctl("create", "table", f"{self.database}.t", "--columns", "k int", "--location",
+                                      self.home / f"warehouse/{self.database}.db/t").returncode == 0, "the location")
+        self.sql("INSERT INTO t VALUES (1); INSERT INTO t VALUES (2)")
+        return backup
+
+    def test_old_abort_does_not_hide_rows_of_a_new_table(self):
+        backup = self.recreate_after_backup()
+        self.stop_daemon()
+        refused = self.try_restore(backup)
+        self.start_daemon()
+        self.assertNotEqual(refused.returncode, 0)
+        self.assertIn(f"--aborted {self.database}.t=1", refused.stderr)
+        self.restore(backup, "--committed", f"{self.database}.t=1")
+        self.accept()
+        self.compact(f"{self.database}.t", "major")
+        self.assertEqual(self.keys(), [1, 2])
+
+    def test_old_abort_does_not_hide_compacted_rows_of_a_new_table(self):
+        backup = self.recreate_after_backup()
+        self.compact(f"{self.database}.t", "major")
+        self.restore(backup)
+        self.accept()
+        self.assertEqual(self.keys(), [1, 2])
+
+    def test_confirmed_abort_stays_invisible(self):
+        self.sql("CREATE TABLE t (k int) TBLPROPERTIES ('NO_CLEANUP'='true'); INSERT INTO t VALUES (1);"
+                 "BEGIN; INSERT INTO t VALUES (-1); ROLLBACK")
+        self.restore(self.backup(), "--aborted", f"{self.database}.t=2")
+        self.accept()
+        self.assertEqual(self.keys(), [1])
+
+    def test_created_and_dropped_tables_are_reported(self):
+        self.sql("CREATE TABLE t (k int); INSERT INTO t VALUES (1)")
+        backup = self.backup()
+        self.sql("CREATE TABLE newer (k int); DROP TABLE t")
+        wait_for(lambda: not (self.home / f"warehouse/{self.database}.db/t").exists(), "the purge")
+        report = self.restore(backup)
+        self.assertIn(".db/newer is not in the backup", report)
+        self.assertIn(".db/t is missing", report)
+        self.fails(f"{self.database}.t is suspended", "doctor")
+        self.accept()
+
     def test_refusals_change_nothing(self):
         self.sql("CREATE TABLE t (k int); INSERT INTO t VALUES (1)")
         backup = self.backup()
@@ -124,8 +177,8 @@ class RestoreTest(SqlTest):
             ([self.file("")], "input"),
             ([self.file("not a database" * 999)], "input"),
             ([self.file(Path(backup).read_bytes()[:9000])], "input"),
-            ([backup, "--aborted", f"{self.database}.t=1"], "only write ids that the report lists"),
-            ([backup, "--aborted", "d.absent=1"], "no transactional table d.absent"),
+            ([backup, "--aborted", f"{self.database}.t=1"], "are not in doubt"),
+            ([backup, "--aborted", "d.absent=1"], "of d.absent are not in doubt"),
             ([backup, "--aborted", f"{self.database}.t=x"], "expected DB.TABLE=5,7-9"),
         ):
             with self.subTest(arguments):

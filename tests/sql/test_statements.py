@@ -74,8 +74,8 @@ class ErrorTest(SqlTest):
         statements = (
             ("WITH w AS (SELECT k, ARRAY(b) a FROM t) SELECT x, SUM(k) OVER (ORDER BY x ROWS 1 PRECEDING) FROM w "
              "LATERAL VIEW EXPLODE(a) v AS x JOIN t USING (k) WHERE x IN (SELECT 1) UNION SELECT 1, 2 ORDER BY 1"),
-            "EXPLAIN MERGE INTO t USING t s ON t.k = s.k WHEN MATCHED THEN UPDATE SET s = CASE s.k WHEN 1 THEN 'a' END "
-            "WHEN NOT MATCHED THEN INSERT (k, p) VALUES (1, 2)",
+            ("EXPLAIN MERGE INTO t USING t s ON t.k = s.k WHEN MATCHED THEN UPDATE SET s = CASE s.k WHEN 1 THEN 'a' END "
+             "WHEN NOT MATCHED THEN INSERT (k, p) VALUES (1, 2)"),
             "EXPLAIN FROM t INSERT OVERWRITE TABLE t PARTITION (p=1) IF NOT EXISTS SELECT k, b, s GROUP BY k, b, s",
         )
         prefixes = [text[:end] for text in statements for end in range(1, len(text)) if text[:end].count("'") % 2 == 0]

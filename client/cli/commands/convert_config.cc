@@ -166,8 +166,9 @@ std::map<std::string_view, std::string> ConvertProperties(
   for (const auto& [hive, skep, form] : kEquivalents) {
     if (!converted.contains(hive)) continue;
     std::string& value = settings[skep];
-    value =
-        form == Form::kPath && !value.empty() ? value + ", " + converted[hive] : converted[hive];
+    if (form != Form::kPath) value.clear();
+    if (!value.empty()) value += ", ";
+    value += converted[hive];
   }
   return settings;
 }

@@ -56,6 +56,10 @@ class Examination {
           "the cleaner is off, so replaced files are never removed",
           "set cleaner.enabled");
     }
+    for (const Json& table : List(status_, "suspendedTables")) {
+      const std::string name = table.is_string() ? table.get<std::string>() : "";
+      Add("tables", name + " is suspended", "`skepctl read " + name + " --limit 1` says why");
+    }
     if (List(status_, "warehouseRoots").empty())
       Add("warehouse", "no table can be created", "set warehouse.roots");
     if (const Json& oldest = Object(status_, "oldestOpenTransaction");

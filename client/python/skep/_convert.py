@@ -57,7 +57,10 @@ def _from_pandas(frame: Any) -> pa.Table:
         # pyarrow drops the nanoseconds of Timestamp objects.
         if values.dtype == object and pandas.api.types.infer_dtype(values) == "datetime":
             frame[name] = values.infer_objects()
-    return pa.Table.from_pandas(frame, preserve_index=False)
+    try:
+        return pa.Table.from_pandas(frame, preserve_index=False)
+    except (pa.ArrowInvalid, pa.ArrowTypeError) as error:
+        raise invalid("; ".join(map(str, error.args))) from error
 
 
 def to_array(value: object) -> pa.Array:

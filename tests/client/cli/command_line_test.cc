@@ -268,7 +268,7 @@ TEST(CommandLine, HelpsWithExamplesFirst) {
   for (const Words& arguments : {Words{"--help"}, Words{"-h"}}) {
     CommandLineAnswer help = Answer(arguments);
     EXPECT_EQ(help.exit_code, kDone);
-    EXPECT_THAT(help.text, StartsWith("skepctl: look at and steer a Skep server."));
+    EXPECT_THAT(help.text, StartsWith("skepctl: operates a Skep server and its tables."));
     EXPECT_LT(help.text.find("Examples:"), help.text.find("Usage:"));
     EXPECT_THAT(help.text, HasSubstr("Exit codes: 0 done"));
   }

@@ -91,7 +91,7 @@ TEST(Status, SaysThatAFullDiskTakesNothingNew) {
   });
   EXPECT_EQ(world.Run({"status"}), kDone) << world.err;
   EXPECT_THAT(world.out, HasSubstr("disk full:"));
-  EXPECT_THAT(world.out, HasSubstr("refused (STORE_FULL); commits, aborts"));
+  EXPECT_THAT(world.out, HasSubstr("rejecting new transactions; commits and aborts"));
 }
 
 TEST(Status, PrintsJson) {
