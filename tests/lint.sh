@@ -77,6 +77,10 @@ if ((${#cpp[@]})); then
   write_compile_flags
   export work
   export -f tidy_batch
-  printf '%s\0' "${cpp[@]}" | xargs -0 -n 48 -P "${JOBS:-$(nproc)}" bash -c 'tidy_batch "$@"' tidy || failed=1
+  # Each program is a batch of its own: a second main would fail the batch and have it checked again.
+  {
+    { grep -L '^int main(' "${cpp[@]}" || true; } | xargs -r -n 48
+    grep -l '^int main(' "${cpp[@]}" || true
+  } | xargs -r -L 1 -P "${JOBS:-$(nproc)}" bash -c 'tidy_batch "$@"' tidy || failed=1
 fi
 ((failed == 0))
