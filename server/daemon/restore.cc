@@ -13,6 +13,7 @@
 #include "server/duties/reconcile.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/fs/copy_file.h"
 #include "storage/fs/posix_file_system.h"
 #include "storage/meta/check_store.h"
 #include "storage/meta/sqlite/backup.h"
@@ -54,25 +55,17 @@ absl::Status CheckOwner(const std::string& directory) {
       "run this as the user who owns " + Printable(directory) + ", for example with sudo -u skep");
 }
 
-absl::Status CopyFile(fs::FileSystem& fs, const std::string& from, const std::string& to) {
-  SKEP_ASSIGN_OR_RETURN(const auto source, fs.OpenForRead(from));
-  SKEP_ASSIGN_OR_RETURN(const auto copy, fs.Create(to));
-  SKEP_RETURN_IF_ERROR(copy->AppendFrom(*source, 0, source->size()));
-  SKEP_RETURN_IF_ERROR(copy->Sync());
-  return copy->Close();
-}
-
 // With the log of a backup that was taken before a migration.
 absl::Status CopyBackup(fs::FileSystem& fs, const std::string& backup, const std::string& store) {
-  SKEP_RETURN_IF_ERROR(CopyFile(fs, backup, store));
+  SKEP_RETURN_IF_ERROR(fs::CopyFile(fs, backup, store));
   const std::string name = fs::BaseName(backup);
   const std::string directory =
       backup.find('/') == std::string::npos ? "." : fs::ParentPath(backup);
   SKEP_ASSIGN_OR_RETURN(const std::vector<fs::DirEntry> entries, fs.List(directory));
   for (const fs::DirEntry& entry : entries) {
     if (!entry.name.starts_with(name + "-log.") && entry.name != name + "-wal") continue;
-    SKEP_RETURN_IF_ERROR(
-        CopyFile(fs, fs::JoinPath(directory, entry.name), store + entry.name.substr(name.size())));
+    SKEP_RETURN_IF_ERROR(fs::CopyFile(
+        fs, fs::JoinPath(directory, entry.name), store + entry.name.substr(name.size())));
   }
   return absl::OkStatus();
 }

@@ -132,8 +132,8 @@ class Reconciler {
     IdSet in_doubt = undecided;
     in_doubt.RemoveAbove(next - 1);
     const IdSet unused = declared.Without(in_doubt);
-    const IdSet accepted = std::exchange(declared, unused).Without(unused);
-    for (const auto& [first, last] : accepted.intervals()) aborted.AddRange(first, last);
+    aborted = aborted.With(declared.Without(unused));
+    declared = unused;
     for (const auto& [first, last] : aborted.intervals())
       Add(Put<AbortedWriteIdsRow>{{table.id, WriteId(first), WriteId(last)}});
     ReportAdopted(table, writes, in_doubt.Without(aborted));
@@ -187,9 +187,7 @@ class Reconciler {
       known.AddRange(it->second.first.value(), it->second.last.value());
       Add(EraseAbortedWriteIds{table.id, it->second.first});
     }
-    acid::Listing all;
-    for (const auto& [partition, found] : survey)
-      all.dirs.insert(all.dirs.end(), found.listing.dirs.begin(), found.listing.dirs.end());
+    const acid::Listing all = AllDirectories(survey);
     if (all.dirs.empty() || IsSameTable(table, all)) return known;
     // A missing partition may be an unmounted one, with files of any write id.
     const IdSet on_disk =

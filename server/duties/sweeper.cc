@@ -193,11 +193,7 @@ IdSet Sweeper::TakeExpiredAborts(const TableSurvey& survey,
   if (!visit.aging.empty()) {
     if (visit.began < visit.aging_since + options_.aborted_retention) return {};
     if (!visit.empty_dirs.empty()) return {};
-    acid::Listing all;
-    for (const auto& [partition, found] : survey) {
-      all.dirs.insert(all.dirs.end(), found.listing.dirs.begin(), found.listing.dirs.end());
-    }
-    expired = visit.aging.Without(acid::WriteIdsOnDisk(all, visit.aging));
+    expired = visit.aging.Without(acid::WriteIdsOnDisk(AllDirectories(survey), visit.aging));
   }
   visit.aging = facts.write_ids.ids.aborted.Without(expired);
   visit.aging_since = clock_.MonoNow();

@@ -123,6 +123,13 @@ absl::StatusOr<TableSurvey> SurveyTable(fs::FileSystem& fs,
   return survey;
 }
 
+acid::Listing AllDirectories(const TableSurvey& survey) {
+  acid::Listing all;
+  for (const auto& [partition, found] : survey)
+    all.dirs.insert(all.dirs.end(), found.listing.dirs.begin(), found.listing.dirs.end());
+  return all;
+}
+
 absl::Status JudgeSurvey(fs::FileSystem& fs,
                          const state::SweepTarget& target,
                          const absl::StatusOr<TableSurvey>& survey,

@@ -31,6 +31,9 @@ absl::StatusOr<TableSurvey> SurveyTable(fs::FileSystem& fs,
                                         const state::SweepTarget& target,
                                         const std::function<bool()>& stop);
 
+// The directories of all partitions in one listing.
+acid::Listing AllDirectories(const TableSurvey& survey);
+
 // Why the table must be suspended, or OK. `table` and `txns` must be newer than `survey`.
 absl::Status JudgeSurvey(fs::FileSystem& fs,
                          const state::SweepTarget& target,
