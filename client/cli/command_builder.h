@@ -47,8 +47,8 @@ void DefineWrites(CLI::App& app, const Choose& choose);
 // `create` and `drop` must be defined.
 void DefineCatalog(CLI::App& app, const Choose& choose);
 
-// `explain transaction`, `describe`, `doctor`, `backup`, `convert-config`, `completion` and `man`.
-// `explain` must be defined.
+// `explain transaction`, `describe`, `doctor`, `backup`, `token`, `convert-config`, `completion`
+// and `man`. `explain` must be defined.
 void DefineOperations(CLI::App& app, const Choose& choose);
 
 }  // namespace skep::cli

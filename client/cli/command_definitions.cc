@@ -28,18 +28,17 @@ int64_t IdOf(const std::string& text) { return ParseInt64(text).value_or(0); }
 std::string CheckNotEmpty(const std::string& text) { return text.empty() ? "it is empty" : ""; }
 
 void AddTableDirectory(CLI::App& command, TableDirectory& options) {
-  command.add_option("directory", options.directory, "of a table or partition")
+  command.add_option("directory", options.directory, "a table or partition directory")
       ->required()
       ->check(CheckNotEmpty);
   command
       .add_option("--write-ids",
                   options.write_ids,
-                  "DB.T:HIGH:MIN_OPEN:OPEN,…:ABORTED,…; without it all that is there is visible")
+                  "DB.T:HIGH:MIN_OPEN:OPEN,…:ABORTED,…; default: every write id is visible")
       ->type_name("LIST");
   command
-      .add_option("--txns",
-                  options.txns,
-                  "HIGH:MIN_OPEN:OPEN,…:ABORTED,…; without it every _vN is committed")
+      .add_option(
+          "--txns", options.txns, "HIGH:MIN_OPEN:OPEN,…:ABORTED,…; default: every _vN is committed")
       ->type_name("LIST");
   command.add_option("--ddl", options.ddl_file, "file with Hive's SHOW CREATE TABLE; - for stdin")
       ->type_name("FILE");
@@ -61,29 +60,30 @@ void AddCancel(CLI::App& parent, const Choose& choose, const std::string& name) 
 }
 
 void DefineShow(CLI::App& app, const Choose& choose) {
-  CLI::App& show = *app.add_subcommand("show",
-                                       "Lists what is there.\n\nExamples:\n"
-                                       "  skepctl show transactions\n"
-                                       "  skepctl show locks sales.orders --waiting\n"
-                                       "  skepctl show compactions sales.orders --state failed\n");
+  CLI::App& show =
+      *app.add_subcommand("show",
+                          "Lists transactions, locks, compactions, tables and more.\n\nExamples:\n"
+                          "  skepctl show transactions\n"
+                          "  skepctl show locks sales.orders --waiting\n"
+                          "  skepctl show compactions sales.orders --state failed\n");
   show.require_subcommand(1);
   Add<ShowTransactions>(
       show,
       choose,
       "transactions",
-      "Open transactions (or aborted ones).\n\nExamples:\n"
+      "Lists open or aborted transactions.\n\nExamples:\n"
       "  skepctl show transactions --older-than 1h\n"
       "  skepctl show transactions --state open,aborted -o hive\n",
       [](CLI::App& command, auto& draft) {
         command.add_option("--state", draft.options.states, "open, aborted")
             ->type_name("STATE")
             ->delimiter(',');
-        command.add_option("--user", draft.options.user, "of this user only")->type_name("USER");
-        command.add_option("--table", draft.options.table, "that write DB.TABLE")
+        command.add_option("--user", draft.options.user, "only this user's")->type_name("USER");
+        command.add_option("--table", draft.options.table, "only those that write to DB.TABLE")
             ->type_name("TABLE");
         command.add_option("--type", draft.options.type, "default, read_only, compaction, …")
             ->type_name("TYPE");
-        command.add_option("--older-than", draft.span, "opened longer ago than 30s, 1h, 2d")
+        command.add_option("--older-than", draft.span, "only those older than this, such as 1h")
             ->type_name("SPAN")
             ->check(CheckSpan);
       },
@@ -94,7 +94,7 @@ void DefineShow(CLI::App& app, const Choose& choose) {
       show,
       choose,
       "locks",
-      "Locks held and waited for.\n\nExamples:\n"
+      "Lists held and waiting locks.\n\nExamples:\n"
       "  skepctl show locks\n"
       "  skepctl show locks sales.orders --waiting\n",
       [](CLI::App& command, auto& draft) {
@@ -102,8 +102,8 @@ void DefineShow(CLI::App& app, const Choose& choose) {
             "resource", draft.options.resource, "DB, DB.TABLE or DB.TABLE/PARTITION");
         command.add_option("extended", draft.span, "the word EXTENDED: all columns, as -o wide")
             ->check(CLI::IsMember({"extended"}, CLI::ignore_case));
-        command.add_flag("--waiting", draft.options.waiting, "waiting ones only");
-        command.add_option("--txn", draft.id, "of this transaction")
+        command.add_flag("--waiting", draft.options.waiting, "only waiting locks");
+        command.add_option("--txn", draft.id, "only this transaction's")
             ->type_name("ID")
             ->check(CheckId);
       },
@@ -117,7 +117,7 @@ void DefineShow(CLI::App& app, const Choose& choose) {
       show,
       choose,
       "compactions",
-      "The compaction queue and its history.\n\nExamples:\n"
+      "Lists the compaction queue and its history.\n\nExamples:\n"
       "  skepctl show compactions --state working\n"
       "  skepctl show compactions sales.orders -o wide\n",
       [](CLI::App& command, auto& draft) {
@@ -131,31 +131,36 @@ void DefineShow(CLI::App& app, const Choose& choose) {
             ->delimiter(',');
         command.add_option("--type", draft.options.type, "major, minor, rebalance")
             ->type_name("TYPE");
-        command.add_option("--pool", draft.options.pool, "of this worker pool")->type_name("POOL");
-        command.add_option("--id", draft.id, "this one")->type_name("ID")->check(CheckId);
+        command.add_option("--pool", draft.options.pool, "only this worker pool's")
+            ->type_name("POOL");
+        command.add_option("--id", draft.id, "only this compaction")
+            ->type_name("ID")
+            ->check(CheckId);
       },
       [](auto& draft) { draft.options.id = IdOf(draft.id); });
-  Add<ShowTables>(show,
-                  choose,
-                  "tables",
-                  "Registered tables.\n\nExamples:\n  skepctl show tables\n  skepctl show tables "
-                  "sales -o name\n",
-                  [](CLI::App& command, auto& draft) {
-                    command.add_option("database", draft.options.database, "of this database only");
-                  });
-  Add<ShowTable>(
+  Add<ShowTables>(
       show,
       choose,
-      "table",
-      "One table: columns, location, properties.\n\nExample:\n  skepctl show table sales.orders\n",
+      "tables",
+      "Lists the registered tables.\n\nExamples:\n  skepctl show tables\n  skepctl show tables "
+      "sales -o name\n",
       [](CLI::App& command, auto& draft) {
-        command.add_option("table", draft.options.table, "DB.TABLE")->required();
+        command.add_option("database", draft.options.database, "only this database's");
       });
+  Add<ShowTable>(show,
+                 choose,
+                 "table",
+                 "Shows a table's columns, location and properties.\n\nExample:\n  skepctl show "
+                 "table sales.orders\n",
+                 [](CLI::App& command, auto& draft) {
+                   command.add_option("table", draft.options.table, "DB.TABLE")->required();
+                 });
   Add<ShowDeltas>(
       show,
       choose,
       "deltas",
-      "Directories of a table: live, obsolete, aborted, open, foreign, and why.\n\nExamples:\n"
+      "Lists a table's directories and whether each is live, obsolete, aborted, open or "
+      "foreign.\n\nExamples:\n"
       "  skepctl show deltas sales.orders\n"
       "  skepctl show deltas sales.orders/order_date=2026-10-01\n",
       [](CLI::App& command, auto& draft) {
@@ -166,7 +171,7 @@ void DefineShow(CLI::App& app, const Choose& choose) {
       show,
       choose,
       "snapshot",
-      "What is visible now: transactions, or the write ids of a table.\n\nExamples:\n"
+      "Shows the visible transactions, or a table's visible write ids.\n\nExamples:\n"
       "  skepctl show snapshot\n"
       "  skepctl show snapshot sales.orders -o hive   (the text that dump --write-ids takes)\n"
       "  skepctl show snapshot --txn 812\n",
@@ -180,17 +185,18 @@ void DefineShow(CLI::App& app, const Choose& choose) {
 }
 
 void DefineExplain(CLI::App& app, const Choose& choose) {
-  CLI::App& explain = *app.add_subcommand("explain",
-                                          "Says why not.\n\nExamples:\n"
-                                          "  skepctl explain lock 42\n"
-                                          "  skepctl explain cleaner sales.orders\n"
-                                          "  skepctl explain compaction sales.orders\n");
+  CLI::App& explain = *app.add_subcommand(
+      "explain",
+      "Explains why a lock, transaction, compaction or cleaning is waiting.\n\nExamples:\n"
+      "  skepctl explain lock 42\n"
+      "  skepctl explain cleaner sales.orders\n"
+      "  skepctl explain compaction sales.orders\n");
   explain.require_subcommand(1);
   Add<ExplainLock>(
       explain,
       choose,
       "lock",
-      "Who a lock request waits for, and whom those wait for.\n\nExample:\n  skepctl explain lock "
+      "Shows the chain of locks that a request is waiting for.\n\nExample:\n  skepctl explain lock "
       "42\n",
       [](CLI::App& command, auto& draft) {
         command.add_option("lock", draft.id, "its id")->required()->check(CheckId);
@@ -199,7 +205,7 @@ void DefineExplain(CLI::App& app, const Choose& choose) {
   Add<ExplainCleaner>(explain,
                       choose,
                       "cleaner",
-                      "Why directories that a compaction replaced are still there.\n\nExamples:\n"
+                      "Shows why compacted directories have not been removed yet.\n\nExamples:\n"
                       "  skepctl explain cleaner\n"
                       "  skepctl explain cleaner sales.orders\n",
                       [](CLI::App& command, auto& draft) {
@@ -209,7 +215,7 @@ void DefineExplain(CLI::App& app, const Choose& choose) {
       explain,
       choose,
       "compaction",
-      "What the initiator would decide now, and by which numbers.\n\nExample:\n"
+      "Shows whether a compaction is due, with the counts and thresholds.\n\nExample:\n"
       "  skepctl explain compaction sales.orders\n",
       [](CLI::App& command, auto& draft) {
         command.add_option("resource", draft.options.resource, "DB.TABLE or DB.TABLE/PARTITION")
@@ -224,14 +230,15 @@ void DefineTables(CLI::App& app, const Choose& choose) {
       create,
       choose,
       "table",
-      "Creates a table and its directory; the database comes with its first table.\n\nExamples:\n"
+      "Creates a table and its directory; the database is created if needed.\n\nExamples:\n"
       "  skepctl create table sales.orders --columns 'order_id bigint, status string, amount "
       "decimal(12,2)' \\\n"
       "      --partitioned-by 'order_date date'\n"
       "  skepctl create table logs.raw --columns 'line string' --format text\n",
       [](CLI::App& command, auto& draft) {
         command.add_option("table", draft.options.table, "DB.TABLE")->required();
-        command.add_option("--columns", draft.options.columns, "'name type, …' in Hive's words")
+        command
+            .add_option("--columns", draft.options.columns, "'name type, …' with Hive's type names")
             ->type_name("COLUMNS")
             ->required();
         command.add_option("--partitioned-by", draft.options.partitioned_by, "'name type, …'")
@@ -247,10 +254,11 @@ void DefineTables(CLI::App& app, const Choose& choose) {
                 ->type_name("A,B")
                 ->delimiter(',')
                 ->allow_extra_args(false);
-        clustered->needs(command.add_option("--buckets", draft.options.buckets, "how many")
-                             ->type_name("N")
-                             ->check(CheckId)
-                             ->needs(clustered));
+        clustered->needs(
+            command.add_option("--buckets", draft.options.buckets, "number of buckets")
+                ->type_name("N")
+                ->check(CheckId)
+                ->needs(clustered));
         command
             .add_option("--sorted-by", draft.options.sorted_by, "order of the rows in each file")
             ->type_name("'A,B DESC'");
@@ -263,44 +271,47 @@ void DefineTables(CLI::App& app, const Choose& choose) {
             ->take_all()
             ->expected(1);
       });
-  CLI::App& registering = *app.add_subcommand("register", "Takes over a table that exists.");
+  CLI::App& registering = *app.add_subcommand("register", "Registers an existing table.");
   registering.require_subcommand(1);
   Add<RegisterTable>(
       registering,
       choose,
       "table",
-      "Takes over an existing table directory. Nothing in it is changed.\n\nExamples:\n"
+      "Registers an existing table directory, without changing it.\n\nExamples:\n"
       "  skepctl register table sales.orders /warehouse/sales.db/orders --ddl orders.sql\n"
       "  skepctl register table sales.orders /warehouse/sales.db/orders --write-ids "
       "'sales.orders:9:::4' --txns all\n",
       [](CLI::App& command, auto& draft) {
         command.add_option("table", draft.options.table, "DB.TABLE")->required();
-        command.add_option("directory", draft.options.directory, "of the table")->required();
+        command.add_option("directory", draft.options.directory, "the table's directory")
+            ->required();
         command
             .add_option(
                 "--ddl", draft.options.ddl_file, "file with Hive's SHOW CREATE TABLE; - for stdin")
             ->type_name("FILE");
         command
-            .add_option("--write-ids",
-                        draft.options.write_ids,
-                        "DB.T:HIGH:MIN_OPEN:OPEN,…:ABORTED,…; without it all on disk is committed")
+            .add_option(
+                "--write-ids",
+                draft.options.write_ids,
+                "DB.T:HIGH:MIN_OPEN:OPEN,…:ABORTED,…; default: everything on disk is committed")
             ->type_name("LIST");
         command
-            .add_option("--txns",
-                        draft.options.txns,
-                        "HIGH:MIN_OPEN:OPEN,…:ABORTED,… or all: how _vN directories are judged")
+            .add_option(
+                "--txns",
+                draft.options.txns,
+                "HIGH:MIN_OPEN:OPEN,…:ABORTED,… or all: which _vN directories are committed")
             ->type_name("LIST");
         command.add_flag("--convert",
                          draft.options.convert,
                          "make a non-transactional ORC table full ACID; Hive must stop writing it");
       });
-  CLI::App& setting = *app.add_subcommand("set", "Changes a table.");
+  CLI::App& setting = *app.add_subcommand("set", "Sets table properties.");
   setting.require_subcommand(1);
   Add<SetProperties>(
       setting,
       choose,
       "properties",
-      "Sets and removes properties of a table, and shows what it has then.\n\nExamples:\n"
+      "Sets and removes properties of a table, and prints the result.\n\nExamples:\n"
       "  skepctl set properties sales.orders orc.compress=zstd NO_AUTO_COMPACTION=true\n"
       "  skepctl set properties sales.orders --unset NO_AUTO_COMPACTION\n",
       [](CLI::App& command, auto& draft) {
@@ -350,10 +361,9 @@ void DefineWork(CLI::App& app, const Choose& choose) {
             ->check(CheckId);
         command.add_option("--pool", draft.options.pool, "worker pool; default: the table's")
             ->type_name("POOL");
-        command.add_flag(
-            "--wait",
-            draft.options.wait,
-            "until the result is visible; Ctrl-C detaches, --timeout ends the waiting");
+        command.add_flag("--wait",
+                         draft.options.wait,
+                         "wait until the result is visible, or until Ctrl-C or --timeout");
       },
       [](auto& draft) { draft.options.buckets = IdOf(draft.id); });
   CLI::App& cancel = *app.add_subcommand("cancel", "Cancels compactions.");
@@ -365,17 +375,17 @@ void DefineWork(CLI::App& app, const Choose& choose) {
       abort,
       choose,
       "transactions",
-      "Aborts open transactions: by id, or all of a user or of an age. What they wrote is "
+      "Aborts open transactions: by id, user or age. Their writes are "
       "lost.\n\nExamples:\n"
       "  skepctl abort transactions 812 815\n"
       "  skepctl abort transactions --user etl --older-than 2d --dry-run\n",
       [](CLI::App& command, auto& draft) {
         auto* ids = command.add_option("ids", draft.ids, "transaction ids")->check(CheckId);
-        command.add_option("--user", draft.options.user, "all of this user")
+        command.add_option("--user", draft.options.user, "all of this user's")
             ->type_name("USER")
             ->excludes(ids);
 
-        command.add_option("--older-than", draft.span, "all opened longer ago than 2h, 3d")
+        command.add_option("--older-than", draft.span, "all older than this, such as 2h")
             ->type_name("SPAN")
             ->check(CheckSpan)
             ->excludes(ids);
@@ -391,13 +401,13 @@ void DefineWork(CLI::App& app, const Choose& choose) {
       release,
       choose,
       "lock",
-      "Takes a lock request away: one that waits, or one outside transactions whose owner is "
-      "gone.\n\nExample:\n  skepctl release lock 42\n",
+      "Releases a waiting lock, or one held outside a transaction.\n\nExample:\n  skepctl release "
+      "lock 42\n",
       [](CLI::App& command, auto& draft) {
         command.add_option("lock", draft.id, "its id")->required()->check(CheckId);
         command.add_flag("--force",
                          draft.options.force,
-                         "also one that an open transaction holds, which can only abort then");
+                         "release a lock of an open transaction, which can then only abort");
       },
       [](auto& draft) { draft.options.lock = IdOf(draft.id); });
 }
@@ -406,7 +416,7 @@ void DefineRows(CLI::App& app, const Choose& choose) {
   Add<Read>(app,
             choose,
             "read",
-            "Prints rows of a table as they are now.\n\nExamples:\n"
+            "Prints a table's current rows.\n\nExamples:\n"
             "  skepctl read sales.orders --where 'status = \"NEW\" AND amount > 10' --limit 20\n"
             "  skepctl read sales.orders/order_date=2026-10-01 --row-ids -o jsonl\n"
             "  skepctl read sales.orders --columns order_id,status -o csv\n",
@@ -448,30 +458,28 @@ void DefineRows(CLI::App& app, const Choose& choose) {
             "orders.sql --stats\n",
             [](CLI::App& command, auto& draft) {
               AddTableDirectory(command, draft.options);
-              command.add_flag(
-                  "--stats", draft.options.stats, "say what was read, skipped and why");
+              command.add_flag("--stats", draft.options.stats, "report what was read and skipped");
             });
   Add<Orc>(
       app,
       choose,
       "orc",
-      "Shows what an ORC file says of itself, without a server: schema, metadata, statistics, "
-      "stripes and streams; or its rows.\n\nExamples:\n"
+      "Shows an ORC file's schema, metadata, statistics and stripes, or its rows. Needs no "
+      "server.\n\nExamples:\n"
       "  skepctl orc /warehouse/sales.db/orders/delta_0000001_0000001_0000/bucket_00000\n"
       "  skepctl orc bucket_00000 --rows --columns order_id,status --limit 5\n"
       "  skepctl orc bucket_00000 --json\n",
       [](CLI::App& command, auto& draft) {
-        command.add_option("file", draft.options.file, "of any table, or of none")->required();
-        command.add_flag("--rows",
-                         draft.options.rows,
-                         "its rows as they stand in it, deleted or not, one JSON object a line");
+        command.add_option("file", draft.options.file, "an ORC file")->required();
+        command.add_flag(
+            "--rows", draft.options.rows, "print its rows, including deleted ones, as JSON lines");
         command.add_option("--from", draft.id, "with --rows: position of the first one, from 0")
             ->type_name("POSITION")
             ->check([](const std::string& text) { return text == "0" ? "" : CheckId(text); });
         command
             .add_option("--length",
                         draft.span,
-                        "as if the file ended there; default: what its _flush_length file says")
+                        "read only this many bytes; default: from its _flush_length file")
             ->type_name("BYTES")
             ->check(CheckId);
       },
@@ -514,13 +522,14 @@ void DefineTrash(CLI::App& app, const Choose& choose) {
   static constexpr char kTarget[] = "DB.TABLE[/PARTITION], or a directory (needs no server)";
   CLI::App& trash = *app.add_subcommand("trash", "Lists and restores what the cleaner removed.");
   trash.require_subcommand(1);
-  Add<TrashList>(trash,
-                 choose,
-                 "list",
-                 "The batches in a table's trash.\n\nExample:\n  skepctl trash list sales.orders\n",
-                 [](CLI::App& command, auto& draft) {
-                   command.add_option("table", draft.options.target, kTarget)->required();
-                 });
+  Add<TrashList>(
+      trash,
+      choose,
+      "list",
+      "Lists the batches in a table's trash.\n\nExample:\n  skepctl trash list sales.orders\n",
+      [](CLI::App& command, auto& draft) {
+        command.add_option("table", draft.options.target, kTarget)->required();
+      });
   Add<TrashRestore>(
       trash,
       choose,
@@ -541,24 +550,24 @@ void DefineTrash(CLI::App& app, const Choose& choose) {
 
 void DefineWatch(CLI::App& app, const Choose& choose) {
   CLI::App& watch = *app.add_subcommand("watch",
-                                        "Follows what happens.\n\nExample:\n"
+                                        "Streams events from the server.\n\nExample:\n"
                                         "  skepctl watch events --table sales.orders\n");
   watch.require_subcommand(1);
-  Add<WatchEvents>(watch,
-                   choose,
-                   "events",
-                   "What is committed to the server, one line each, until Ctrl-C.\n\nExamples:\n"
-                   "  skepctl watch events\n"
-                   "  skepctl watch events --table sales.orders --after 41 --json\n",
-                   [](CLI::App& command, auto& draft) {
-                     command
-                         .add_option("--after",
-                                     draft.options.after,
-                                     "go on after this revision; without it from now on")
-                         ->type_name("REVISION");
-                     command.add_option("--table", draft.options.tables, "of DB or DB.TABLE only")
-                         ->type_name("TABLE");
-                   });
+  Add<WatchEvents>(
+      watch,
+      choose,
+      "events",
+      "Prints each event as it is committed, until Ctrl-C.\n\nExamples:\n"
+      "  skepctl watch events\n"
+      "  skepctl watch events --table sales.orders --after 41 --json\n",
+      [](CLI::App& command, auto& draft) {
+        command
+            .add_option(
+                "--after", draft.options.after, "resume after this revision; default: start now")
+            ->type_name("REVISION");
+        command.add_option("--table", draft.options.tables, "only events of DB or DB.TABLE")
+            ->type_name("TABLE");
+      });
 }
 
 }  // namespace
@@ -567,7 +576,7 @@ void DefineCommands(CLI::App& app, const Choose& choose) {
   Add<Status>(app,
               choose,
               "status",
-              "How the server is.\n\nExample:\n  skepctl status --json\n",
+              "Shows the server's status.\n\nExample:\n  skepctl status --json\n",
               [](CLI::App&, auto&) {});
   DefineShow(app, choose);
   DefineExplain(app, choose);

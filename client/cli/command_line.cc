@@ -4,6 +4,7 @@
 #include <memory>
 #include <optional>
 #include <sstream>
+#include <tuple>
 #include <type_traits>
 #include <utility>
 
@@ -95,7 +96,7 @@ std::string CheckOutput(const std::string& text) {
     if (text == name) return "";
     names.push_back(name);
   }
-  return "there are " + JoinText(names, ", ");
+  return "choose from " + JoinText(names, ", ");
 }
 
 void DefineGlobals(CLI::App& app, RawGlobal& raw, GlobalOptions& global) {
@@ -104,28 +105,42 @@ void DefineGlobals(CLI::App& app, RawGlobal& raw, GlobalOptions& global) {
          global.endpoint,
          "unix:/path/to/skepd.sock or HOST:PORT (or SKEP_ENDPOINT; default the local socket)")
       ->type_name("ENDPOINT");
+  for (const auto& [flag, path, help] :
+       {std::tuple("--tls-ca",
+                   &Credentials::tls_ca,
+                   "use TLS, and verify the server with this CA (or SKEP_TLS_CA)"),
+        std::tuple("--tls-cert", &Credentials::tls_cert, "client certificate (or SKEP_TLS_CERT)"),
+        std::tuple("--tls-key", &Credentials::tls_key, "its private key (or SKEP_TLS_KEY)"),
+        std::tuple("--token-file",
+                   &Credentials::token_file,
+                   "file that holds a token (or SKEP_TOKEN_FILE)")})
+    app.add_option(flag, global.credentials.*path, help)->type_name("FILE");
   app.add_option("-o,--output", raw.output, "table, wide, json, jsonl, csv, tsv, hive or name")
       ->type_name("FORM")
       ->check(CheckOutput);
-  app.add_flag("--json", raw.json, "the same as -o json: the server's reply, all pages joined");
-  app.add_option(
-         "--timeout", raw.timeout, "of each call, as 500ms, 30s, 5m (default 10s; --wait: none)")
+  app.add_flag("--json", raw.json, "same as -o json: the server's reply, all pages joined");
+  app.add_option("--timeout",
+                 raw.timeout,
+                 "time limit per call, such as 500ms, 30s, 5m (default 10s; --wait: none)")
       ->type_name("SPAN")
       ->check(CheckSpan);
   app.add_flag(
          "--watch{2s}", raw.watch, "repeat status, show or explain; --watch=10s sets the interval")
       ->check(CheckSpan);
-  app.add_option("--limit", raw.limit, "at most so many rows")->type_name("N")->check(CheckId);
-  app.add_option("--columns", raw.columns, "titles to show, as a,b")->type_name("TITLES");
-  app.add_option("--sort", global.sort, "by a title; -TITLE descending")->type_name("TITLE");
-  app.add_flag("--no-headers", global.no_headers, "no line of titles");
+  app.add_option("--limit", raw.limit, "print at most this many rows")
+      ->type_name("N")
+      ->check(CheckId);
+  app.add_option("--columns", raw.columns, "columns to show, such as a,b")->type_name("TITLES");
+  app.add_option("--sort", global.sort, "sort by a column; -TITLE for descending order")
+      ->type_name("TITLE");
+  app.add_flag("--no-headers", global.no_headers, "omit the header line");
   auto* utc = app.add_flag("--utc", raw.utc, "times in UTC (default)");
   app.add_flag("--local", global.local_time, "times in this machine's zone")->excludes(utc);
   app.add_flag("-y,--yes", global.yes, "answer yes to questions");
-  app.add_flag("--no-input", global.no_input, "ask nothing; what would be asked is an error");
+  app.add_flag("--no-input", global.no_input, "fail instead of asking for confirmation");
   app.add_flag("--dry-run", global.dry_run, "show what would be done, and change nothing");
-  app.add_flag("-q,--quiet", global.quiet, "results only");
-  app.add_flag("-v,--verbose", global.verbose, "details of errors");
+  app.add_flag("-q,--quiet", global.quiet, "print only results");
+  app.add_flag("-v,--verbose", global.verbose, "print the details of errors");
   app.set_version_flag("--version", "skepctl " + std::string(kVersion), "print the version");
 }
 
@@ -255,6 +270,15 @@ std::string SortMisfit(const Invocation& invocation) {
   return {};
 }
 
+// "--watch 5s" becomes "--watch=5s". CLI11 gives a flag its value only after "=".
+std::vector<std::string> JoinWatchInterval(std::vector<std::string> arguments) {
+  const auto watch = std::ranges::find(arguments, "--watch");
+  if (arguments.end() - watch < 2 || !ParseSpan(watch[1]) || ParseInt64(watch[1])) return arguments;
+  *watch += "=" + watch[1];
+  arguments.erase(watch + 1);
+  return arguments;
+}
+
 template <class... Options>
 bool IsOneOf(const Command& command) {
   return (std::holds_alternative<Options>(command) || ...);
@@ -263,7 +287,8 @@ bool IsOneOf(const Command& command) {
 }  // namespace
 
 std::variant<Invocation, CommandLineAnswer> ParseCommandLine(
-    const std::vector<std::string>& arguments) {
+    const std::vector<std::string>& given) {
+  const std::vector<std::string> arguments = JoinWatchInterval(given);
   Invocation invocation;
   RawGlobal raw;
   CLI::App app(kPurpose);
@@ -312,6 +337,7 @@ std::variant<Invocation, CommandLineAnswer> ParseCommandLine(
   }
   if (invocation.global.dry_run && IsOneOf<CreateTable,
                                            Backup,
+                                           CreateToken,
                                            Sql,
                                            SetProperties,
                                            Load,

@@ -15,6 +15,7 @@ absl::StatusOr<client::Session*> Run::session() {
   if (session_ != nullptr) return session_.get();
   client::SessionOptions options;
   options.endpoint = endpoint();
+  options.credentials = global().credentials;
   options.user = context_.user;
   options.agent = "skepctl " + words();
   if (global().timeout.has_value()) options.call_deadline = *global().timeout;

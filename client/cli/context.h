@@ -36,8 +36,10 @@ struct Context {
   std::function<absl::StatusOr<std::unique_ptr<client::Session>>(const client::SessionOptions&)>
       connect;
   // client::WatchEvents.
-  std::function<absl::Status(
-      const std::string& endpoint, std::string_view request_json, const client::ToldEvents& told)>
+  std::function<absl::Status(const std::string& endpoint,
+                             const Credentials& credentials,
+                             std::string_view request_json,
+                             const client::ToldEvents& told)>
       watch_events;
   // Set by Ctrl-C while `catching_interrupts`; otherwise Ctrl-C ends the process as usual.
   const std::atomic<bool>& interrupted;

@@ -1,5 +1,7 @@
 #include "client/cli/error_text.h"
 
+#include <absl/strings/match.h>
+
 #include "client/cli/version.h"
 #include "storage/base/text.h"
 #include "storage/model/errors.h"
@@ -91,6 +93,11 @@ std::string ErrorText(std::string_view what,
   if (reason == ErrorReason::kUnspecified && status.code() == absl::StatusCode::kUnavailable) {
     connection = "No answer from " + std::string(endpoint) +
                  ": is skepd running there (systemctl status skepd)? Another place: --endpoint.";
+    if (!endpoint.starts_with("unix:") && !absl::StrContains(message, "Connection refused")) {
+      connection +=
+          " If the server uses TLS, check --tls-ca, the host name in its certificate, and whether "
+          "it requires --tls-cert.";
+    }
     remedy = connection;
   }
   if (!remedy.empty()) text += (text.back() == '^' ? "\n" : " ") + std::string(remedy);

@@ -1,6 +1,7 @@
 #include <CLI/CLI.hpp>
 
 #include "client/cli/command_builder.h"
+#include "client/cli/human.h"
 #include "client/cli/reference.h"
 #include "storage/base/text.h"
 
@@ -42,6 +43,28 @@ void DefineOperations(CLI::App& app, const Choose& choose) {
               "Backs up the running server's store into its backup.directory.\n\nExample:\n  "
               "skepctl backup\n",
               [](CLI::App&, auto&) {});
+  CLI::App& token = *app.add_subcommand("token", "Creates access tokens.");
+  token.require_subcommand(1);
+  Add<CreateToken>(
+      token,
+      choose,
+      "create",
+      "Prints a new token and adds its hash to the server's token file. Needs no server.\n\n"
+      "Example:\n  skepctl token create etl --role writer --expires 90d > etl.token\n",
+      [](CLI::App& command, auto& draft) {
+        command.add_option("user", draft.options.user, "the user it identifies")->required();
+        command.add_option("--role", draft.options.role, "reader, writer, worker or operator")
+            ->type_name("ROLE")
+            ->required()
+            ->check(CLI::IsMember({"reader", "writer", "worker", "operator"}, CLI::ignore_case));
+        command.add_option("--expires", draft.span, "lifetime, such as 90d; default: unlimited")
+            ->type_name("SPAN")
+            ->check(CheckSpan);
+        command.add_option("--file", draft.options.file, "the server's auth.token_file")
+            ->type_name("FILE")
+            ->capture_default_str();
+      },
+      [](auto& draft) { draft.options.lifetime = ParseSpan(draft.span); });
   Add<ConvertConfig>(
       app,
       choose,

@@ -10,12 +10,15 @@
 #include <variant>
 #include <vector>
 
+#include "storage/model/credentials.h"
+
 namespace skep::cli {
 
 enum class Output { kTable, kWide, kJson, kJsonl, kCsv, kTsv, kHive, kName };
 
 struct GlobalOptions {
   std::string endpoint;
+  Credentials credentials;
   std::optional<Output> output;  // unset: the command's own default
   bool no_headers = false;
   std::vector<std::string>
@@ -37,6 +40,12 @@ struct GlobalOptions {
 struct Status {};
 struct Backup {};
 struct Doctor {};
+struct CreateToken {
+  std::string user;
+  std::string role;
+  std::string file = "/etc/skep/tokens";
+  std::optional<std::chrono::milliseconds> lifetime;
+};
 struct DescribeObject {
   std::string kind;
   std::string name;
@@ -269,6 +278,7 @@ struct Orc {
 using Command = std::variant<Status,
                              Backup,
                              Doctor,
+                             CreateToken,
                              DescribeObject,
                              ExplainTransaction,
                              ConvertConfig,

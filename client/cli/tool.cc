@@ -20,6 +20,7 @@ std::string Deed(const std::string& words) {
   if (words == "backup") return "back up the store";
   if (words == "doctor") return "examine the server";
   if (words == "convert-config") return "convert the configuration";
+  if (words == "token create") return "create a token";
   if (words == "sql") return "run SQL";
   if (words == "compact-dir") return "compact the directory";
   if (words == "read-splits") return "read the splits";

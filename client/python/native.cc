@@ -227,14 +227,20 @@ Session Connect(const std::string& endpoint,
                 const std::string& user,
                 const std::string& agent,
                 int64_t call_timeout_ms,
-                int64_t lock_timeout_ms) {
+                int64_t lock_timeout_ms,
+                const std::string& tls_ca,
+                const std::string& tls_cert,
+                const std::string& tls_key,
+                const std::string& token_file) {
   static const pid_t first_user = getpid();
   CheckNotForked(first_user);
-  return Session(Check(client::Session::Connect({.endpoint = endpoint,
-                                                 .user = user,
-                                                 .agent = agent,
-                                                 .call_deadline = milliseconds(call_timeout_ms),
-                                                 .lock_deadline = milliseconds(lock_timeout_ms)})));
+  return Session(
+      Check(client::Session::Connect({.endpoint = endpoint,
+                                      .user = user,
+                                      .agent = agent,
+                                      .call_deadline = milliseconds(call_timeout_ms),
+                                      .lock_deadline = milliseconds(lock_timeout_ms),
+                                      .credentials = {tls_ca, tls_cert, tls_key, token_file}})));
 }
 
 Transaction Begin(const Session& session, bool read_only) {

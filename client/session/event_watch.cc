@@ -4,7 +4,7 @@
 
 #include "client/session/message_json.h"
 #include "client/session/transport/grpc_transport.h"
-#include "proto/wire/keepalive.h"
+#include "proto/wire/channel.h"
 #include "proto/wire/status_wire.h"
 #include "storage/base/status_macros.h"
 
@@ -13,15 +13,14 @@
 namespace skep::client {
 
 absl::Status WatchEvents(const std::string& endpoint,
+                         const Credentials& credentials,
                          std::string_view request_json,
                          const ToldEvents& told) {
   v1::WatchEventsRequest request;
   SKEP_RETURN_IF_ERROR(MessageFromJson(request_json, "EventService.WatchEvents", &request));
-  grpc::ChannelArguments arguments;
-  wire::EnableKeepalive(arguments);
-  arguments.SetMaxReceiveMessageSize(-1);
-  const auto stub = v1::EventService::NewStub(
-      grpc::CreateCustomChannel(endpoint, grpc::InsecureChannelCredentials(), arguments));
+  SKEP_ASSIGN_OR_RETURN(const Credentials resolved,
+                        wire::ResolveCredentials(endpoint, credentials));
+  const auto stub = v1::EventService::NewStub(wire::OpenChannel(endpoint, resolved, {}));
   grpc::ClientContext context;
   const auto reader = stub->WatchEvents(&context, request);
   v1::WatchEventsResponse response;

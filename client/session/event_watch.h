@@ -6,6 +6,8 @@
 
 #include <absl/status/status.h>
 
+#include "storage/model/credentials.h"
+
 namespace skep::client {
 
 // One message of the stream: a WatchEventsResponse as JSON. False: enough.
@@ -16,6 +18,7 @@ using ToldEvents = std::function<bool(const std::string& response_json)>;
 // breaks is not begun again: the caller has its revision. Errors: kInvalidRequest for a field that
 // does not exist; the server's refusals; UNAVAILABLE.
 absl::Status WatchEvents(const std::string& endpoint,
+                         const Credentials& credentials,
                          std::string_view request_json,
                          const ToldEvents& told);
 

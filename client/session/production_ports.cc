@@ -4,6 +4,8 @@
 #include "client/session/session_impl.h"
 #include "client/session/stream/grpc_session.h"
 #include "client/session/transport/grpc_transport.h"
+#include "proto/wire/channel.h"
+#include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/base/thread_executor.h"
 #include "storage/model/errors.h"
@@ -14,11 +16,11 @@ namespace {
 // The one composition of threads and channels. Goes down in this order: no new work, then the calls
 // under way, then what they used.
 struct ProductionPorts {
-  explicit ProductionPorts(const std::string& endpoint)
+  ProductionPorts(const std::string& endpoint, const Credentials& credentials)
       : executor("skep-client", 1, clock),
         heartbeat_executor("skep-beat", 1, clock),
-        calls(std::make_unique<GrpcTransport>(endpoint, clock)),
-        heartbeats(std::make_unique<GrpcTransport>(endpoint, clock)),
+        calls(std::make_unique<GrpcTransport>(endpoint, clock, credentials)),
+        heartbeats(std::make_unique<GrpcTransport>(endpoint, clock, credentials)),
         connector(calls->channel()) {}
   ~ProductionPorts() {
     executor.Stop();
@@ -53,10 +55,13 @@ absl::Status CheckEndpoint(const std::string& endpoint) {
 
 }  // namespace
 
-absl::StatusOr<SessionPorts> MakeProductionPorts(const std::string& endpoint) {
+absl::StatusOr<SessionPorts> MakeProductionPorts(const std::string& endpoint,
+                                                 const Credentials& credentials) {
   absl::Status valid = CheckEndpoint(endpoint);
   if (!valid.ok()) return valid;
-  auto owned = std::make_shared<ProductionPorts>(endpoint);
+  SKEP_ASSIGN_OR_RETURN(const Credentials resolved,
+                        wire::ResolveCredentials(endpoint, credentials));
+  auto owned = std::make_shared<ProductionPorts>(endpoint, resolved);
   return SessionPorts{*owned->calls,
                       *owned->heartbeats,
                       owned->executor,

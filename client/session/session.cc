@@ -95,7 +95,8 @@ absl::StatusOr<CompactionStatus> FromProto(const v1::Compaction& from) {
 
 absl::StatusOr<std::unique_ptr<Session>> Session::Connect(const SessionOptions& options) {
   SKEP_RETURN_IF_ERROR(CheckOptions(options));
-  SKEP_ASSIGN_OR_RETURN(SessionPorts ports, MakeProductionPorts(options.endpoint));
+  SKEP_ASSIGN_OR_RETURN(SessionPorts ports,
+                        MakeProductionPorts(options.endpoint, options.credentials));
   SessionOptions complete = options;
   if (complete.host.empty()) complete.host = ThisHost();
   return std::make_unique<Session>(
@@ -170,7 +171,8 @@ absl::StatusOr<std::string> Session::List(const std::string& method, const std::
 
 absl::Status Session::WatchEvents(const std::string& request,
                                   const std::function<bool(const std::string&)>& on_events) {
-  return client::WatchEvents(impl_->options().endpoint, request, on_events);
+  return client::WatchEvents(
+      impl_->options().endpoint, impl_->options().credentials, request, on_events);
 }
 
 }  // namespace skep::client

@@ -64,6 +64,7 @@ class SessionImpl {
 
 // Threads, channels and the system's clock for one endpoint. Errors: kInvalidRequest for an
 // endpoint that cannot be one.
-absl::StatusOr<SessionPorts> MakeProductionPorts(const std::string& endpoint);
+absl::StatusOr<SessionPorts> MakeProductionPorts(const std::string& endpoint,
+                                                 const Credentials& credentials);
 
 }  // namespace skep::client

@@ -2,10 +2,6 @@
 include(CMakePackageConfigHelpers)
 
 set(SKEP_PRIVATE_LIBDIR "${CMAKE_INSTALL_LIBDIR}/skep")
-set(SKEP_CONFIG_DESTINATION "${CMAKE_INSTALL_SYSCONFDIR}/skep")
-if(CMAKE_INSTALL_PREFIX STREQUAL "/usr")
-  set(SKEP_CONFIG_DESTINATION "/etc/skep")  # GNUInstallDirs' rule for this prefix
-endif()
 
 # ---- programs ----
 install(TARGETS skepd RUNTIME DESTINATION "${CMAKE_INSTALL_SBINDIR}" COMPONENT daemon)
@@ -35,7 +31,7 @@ set(SKEP_UNIT_SOURCE "${CMAKE_SOURCE_DIR}/deploy/systemd")
 set(SKEP_UNIT_TARGET "${CMAKE_BINARY_DIR}/deploy")
 set(SKEP_UNIT_BINDIR "${CMAKE_INSTALL_BINDIR}")
 set(SKEP_UNIT_SBINDIR "${CMAKE_INSTALL_SBINDIR}")
-set(SKEP_UNIT_CONFDIR "${SKEP_CONFIG_DESTINATION}")
+set(SKEP_UNIT_CONFDIR "${CMAKE_INSTALL_SYSCONFDIR}/skep")
 set(SKEP_UNIT_DOCDIR "${CMAKE_INSTALL_DOCDIR}")
 include(SkepUnit)
 foreach(name SOURCE TARGET BINDIR SBINDIR CONFDIR DOCDIR)
@@ -50,16 +46,18 @@ install(FILES deploy/systemd/warehouse.conf deploy/monitoring/alerts.yml deploy/
 # An existing configuration is kept; the current defaults are always in share/skep.
 install(FILES deploy/skepd.toml DESTINATION "${CMAKE_INSTALL_DATADIR}/skep" COMPONENT daemon)
 string(CONFIGURE [[
-  get_filename_component(directory "@SKEP_CONFIG_DESTINATION@" ABSOLUTE BASE_DIR "${CMAKE_INSTALL_PREFIX}/")
-  set(config "$ENV{DESTDIR}${directory}/skepd.toml")
+  set(config "$ENV{DESTDIR}${SKEP_CONFDIR}/skepd.toml")
   if(EXISTS "${config}" OR IS_SYMLINK "${config}")
     message(STATUS "Keeping: ${config}")
   else()
-    file(INSTALL "@PROJECT_SOURCE_DIR@/deploy/skepd.toml" DESTINATION "${directory}")
+    file(INSTALL "@PROJECT_SOURCE_DIR@/deploy/skepd.toml" DESTINATION "${SKEP_CONFDIR}")
   endif()
 ]] install_config @ONLY)
 install(CODE "${install_config}" COMPONENT daemon)
 install(FILES LICENSE README.md CHANGELOG.md DESTINATION "${CMAKE_INSTALL_DOCDIR}" COMPONENT tools)
+install(FILES client/examples/orders.sql client/examples/customer_history.sql
+        DESTINATION "${CMAKE_INSTALL_DOCDIR}/examples" COMPONENT tools)
+install(DIRECTORY proto/skep proto/google DESTINATION "${CMAKE_INSTALL_DATADIR}/skep/proto" COMPONENT dev)
 install(DIRECTORY docs DESTINATION "${CMAKE_INSTALL_DOCDIR}" COMPONENT tools FILES_MATCHING PATTERN "*.md")
 
 # ---- Arrow from the wheel, private to Skep ----
@@ -84,7 +82,7 @@ install(TARGETS ${SKEP_CLIENT_ROOMS} EXPORT SkepTargets ARCHIVE DESTINATION "${S
 install(EXPORT SkepTargets NAMESPACE Skep:: DESTINATION "${CMAKE_INSTALL_LIBDIR}/cmake/Skep" COMPONENT dev)
 install(DIRECTORY client/include/skep DESTINATION "${CMAKE_INSTALL_INCLUDEDIR}" COMPONENT dev FILES_MATCHING PATTERN "*.h")
 # Public headers say "storage/model/ids.h", as the sources do; the package adds include/skep to the search path.
-install(FILES storage/model/errors.h storage/model/ids.h storage/model/names.h
+install(FILES storage/model/credentials.h storage/model/errors.h storage/model/ids.h storage/model/names.h
         DESTINATION "${CMAKE_INSTALL_INCLUDEDIR}/skep/storage/model" COMPONENT dev)
 configure_package_config_file(deploy/cmake/SkepConfig.cmake.in "${CMAKE_BINARY_DIR}/deploy/SkepConfig.cmake"
   INSTALL_DESTINATION "${CMAKE_INSTALL_LIBDIR}/cmake/Skep" PATH_VARS SKEP_PRIVATE_LIBDIR CMAKE_INSTALL_INCLUDEDIR)

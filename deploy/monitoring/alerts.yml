@@ -78,3 +78,10 @@ groups:
         annotations:
           summary: "Compaction and cleaning are off after a restore"
           action: "skepctl doctor"
+      - alert: SkepCertificateExpiring
+        expr: skep_tls_certificate_expiry_timestamp_seconds - time() < 14 * 86400
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "The TLS certificate expires within two weeks, or cannot be read"
+          action: "replace tls.cert_file and tls.key_file"

@@ -1,3 +1,3 @@
 skep_module(proto_wire PROFILE rpc
   PUBLIC skep::proto skep::storage_base skep::storage_model absl::status absl::statusor
-  PRIVATE fmt::fmt)
+  PRIVATE absl::strings absl::synchronization fmt::fmt OpenSSL::Crypto)

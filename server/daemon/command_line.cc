@@ -41,7 +41,9 @@ CommandLine ParseCommandLine(int argc, const char* const* argv) {
   worker->footer(
       "The warehouse must be mounted at the same path as on the server. Of the settings (skepd "
       "--help),\n"
-      "--compactor.workers, --compactor.threads, --compactor.pool and --log.* apply.");
+      "--compactor.workers, --compactor.threads, --compactor.pool and --log.* apply. Credentials "
+      "come\n"
+      "from SKEP_TLS_CA, SKEP_TLS_CERT, SKEP_TLS_KEY and SKEP_TOKEN_FILE.");
   worker->add_option("--server", line.worker_server, "unix:/absolute/path or HOST:PORT")
       ->required()
       ->check([](const std::string& endpoint) {

@@ -36,6 +36,8 @@ void CheckFiles(Config* config) {
   for (const std::string& root : config->settings.warehouse.roots)
     CheckDirectory("warehouse.roots", root, config);
   CheckDirectory("store.path", fs::ParentPath(config->settings.store.path), config);
+  if (const std::string& audit = config->settings.audit.target; audit.starts_with('/'))
+    CheckDirectory("audit.target", fs::ParentPath(audit), config);
 }
 
 }  // namespace skep::daemon

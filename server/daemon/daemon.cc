@@ -9,12 +9,15 @@
 #include <absl/time/time.h>
 
 #include "server/daemon/restore.h"
+#include "server/daemon/security.h"
 #include "server/daemon/store_options.h"
 #include "server/daemon/unix_socket.h"
 #include "server/daemon/version.h"
 #include "server/daemon/worker_process.h"
 #include "server/duties/table_survey.h"
+#include "storage/base/endpoint.h"
 #include "storage/base/log.h"
+#include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/meta/sqlite/backup.h"
 #include "storage/model/errors.h"
@@ -54,12 +57,10 @@ loop::LoopServer::Options LoopOptions(const Settings& settings) {
   options.transport.max_message = settings.server.max_message;
   options.transport.limits = {settings.server.max_in_flight,
                               settings.server.max_in_flight_per_client};
+  options.transport.tls = TlsFilesOf(settings);
+  options.transport.require_client_certificate = settings.tls.client_auth == "require";
+  options.transport.identify_unix_peers = settings.auth.enabled;
   return options;
-}
-
-bool IsLoopback(const std::string& endpoint) {
-  return endpoint.starts_with("unix:") || endpoint.starts_with("127.") ||
-         endpoint.starts_with("localhost:") || endpoint.starts_with("[::1]:");
 }
 
 absl::Duration Until(std::chrono::system_clock::time_point deadline) {
@@ -81,8 +82,11 @@ Daemon::~Daemon() { Stop(std::chrono::system_clock::now()); }
 
 Daemon::StartResult Daemon::Start() {
   StartResult result;
-  for (const auto step :
-       {&Daemon::OpenStore, &Daemon::OpenLoop, &Daemon::Serve, &Daemon::StartMonitor}) {
+  for (const auto step : {&Daemon::OpenGuard,
+                          &Daemon::OpenStore,
+                          &Daemon::OpenLoop,
+                          &Daemon::Serve,
+                          &Daemon::StartMonitor}) {
     result.code = (this->*step)(&result.status);
     if (result.code != kExitOk) return result;
   }
@@ -90,6 +94,22 @@ Daemon::StartResult Daemon::Start() {
   server_->port().Post([this] { health_->SetServing(true); });
   notifier_.Ready("serving on " + JoinText(server_->endpoints(), ", "));
   return result;
+}
+
+ExitCode Daemon::OpenGuard(absl::Status* status) {
+  absl::StatusOr<std::optional<access::Policy>> policy = LoadSecurity(settings_);
+  *status = policy.status();
+  if (!policy.ok()) return kExitConfig;
+  absl::StatusOr<access::AuditLog> audit = access::AuditLog::Open(settings_.audit.target);
+  *status = audit.status();
+  if (!audit.ok()) return ExitCodeOfStore(*status);
+  guard_ = std::make_unique<access::Guard>(*std::move(policy), *std::move(audit), clock_);
+  return kExitOk;
+}
+
+void Daemon::Wrap(loop::Method& method) {
+  guard_->Protect(method);
+  if (!settings_.monitor.listen.empty()) call_meter_.Measure(method);
 }
 
 ExitCode Daemon::OpenStore(absl::Status* status) {
@@ -114,8 +134,10 @@ ExitCode Daemon::OpenLoop(absl::Status* status) {
     wrapped_store_ = hooks_.wrap_store(*store_);
     store = wrapped_store_.get();
   }
+  loop::LoopServer::Options options = LoopOptions(settings_);
+  options.transport.admit_stream = std::bind_front(&access::Guard::AdmitStream, guard_.get());
   absl::StatusOr<std::unique_ptr<loop::LoopServer>> server =
-      loop::LoopServer::Open(LoopOptions(settings_), *store, clock_);
+      loop::LoopServer::Open(options, *store, clock_);
   if (!server.ok()) {
     *status = server.status();
     return kExitIo;
@@ -134,14 +156,11 @@ ExitCode Daemon::OpenLoop(absl::Status* status) {
 }
 
 ExitCode Daemon::Serve(absl::Status* status) {
+  WarnOfOpenEndpoints(settings_);
   *status = PrepareUnixSockets(settings_.server.listen);
   if (!status->ok()) {
     return ReasonOf(*status) == ErrorReason::kStorageUnwritable ? ExitCodeOfStore(*status)
                                                                 : kExitUnavailable;
-  }
-  for (const std::string& endpoint : settings_.server.listen) {
-    if (!IsLoopback(endpoint))
-      Log(LogLevel::kWarn, "daemon.listen_insecure", {{"endpoint", endpoint}});
   }
   port_ = std::make_unique<LoopCommandPort>(*server_);
   pool_ = std::make_unique<ThreadExecutor>("skep-pool", 2, clock_);
@@ -160,7 +179,10 @@ ExitCode Daemon::Serve(absl::Status* status) {
   queue_ = std::make_unique<duties::LocalQueue>(*port_);
   services.push_back(rpc::MakeWorkerService(*queue_, server_->port()));
   std::vector<std::string> names;
-  for (const loop::Service& service : services) names.push_back(service.name);
+  for (loop::Service& service : services) {
+    names.push_back(service.name);
+    for (loop::Method& method : service.methods) Wrap(method);
+  }
   names.push_back(rpc::kSessionServiceName);
   names.push_back(rpc::kEventServiceName);
   health_ = std::make_unique<rpc::HealthService>(names);
@@ -171,8 +193,10 @@ ExitCode Daemon::Serve(absl::Status* status) {
   streams.push_back(reflection_->MakeStreams());
   loop::Sessions::Options sessions;
   sessions.lease = LoopOptions(settings_).core.state.txn_timeout;
-  sessions_ = std::make_unique<rpc::SessionService>(
-      sessions, rpc::MakeServices(*dependencies_), server_->core());
+  sessions_ = std::make_unique<rpc::SessionService>(sessions,
+                                                    rpc::MakeServices(*dependencies_),
+                                                    server_->core(),
+                                                    std::bind_front(&Daemon::Wrap, this));
   streams.push_back(sessions_->MakeStreams());
   rpc::EventService::Options events;
   events.log = {settings_.events.max_events, settings_.events.max_memory};
@@ -184,7 +208,7 @@ ExitCode Daemon::Serve(absl::Status* status) {
   if (!status->ok()) return kExitUnavailable;
   serving_ = true;
   server_->port().Post([this, endpoints = server_->endpoints()] { facts_.endpoints = endpoints; });
-  *status = OpenUnixSockets(settings_.server.listen);
+  *status = OpenUnixSockets(settings_.server.listen, settings_.auth.enabled ? 0666 : 0660);
   return status->ok() ? kExitOk : ExitCodeOfStore(*status);
 }
 
@@ -201,10 +225,12 @@ ExitCode Daemon::StartMonitor(absl::Status* status) {
                                 .calls_in_flight = server_->in_flight(),
                                 .write_batches = server_->core().counts().units,
                                 .failed_write_batches = server_->core().counts().failed_units,
-                                .activity = activity_};
+                                .activity = activity_,
+                                .calls = call_meter_.counts()};
   };
   monitor_ = std::make_unique<monitor::AdminServer>(
-      monitor::AdminServer::Options{listen, settings_.monitor.interval, facts},
+      monitor::AdminServer::Options{
+          listen, settings_.monitor.interval, facts, settings_.tls.cert_file},
       *port_,
       fs_,
       clock_);
@@ -212,7 +238,7 @@ ExitCode Daemon::StartMonitor(absl::Status* status) {
   *status = address.status();
   if (!address.ok()) return kExitUnavailable;
   Log(LogLevel::kInfo, "monitor.ready", {{"url", "http://" + *address}});
-  if (!IsLoopback(listen)) {
+  if (!IsLocalEndpoint(listen)) {
     Log(LogLevel::kWarn,
         "monitor.listen_insecure",
         {{"endpoint", listen}, {"note", "anyone who can connect sees table and user names"}});
@@ -298,7 +324,25 @@ std::function<void()> Daemon::DescribeSettings() {
   };
 }
 
-void Daemon::Reconfigure(const Settings& settings) {
+void Daemon::AuditReload(const std::string& changed, const absl::Status& outcome) {
+  server_->port().Post([this, changed, outcome] { guard_->Audit("Reload", changed, outcome); });
+}
+
+void Daemon::ReopenAuditLog() {
+  absl::StatusOr<access::AuditLog> audit = access::AuditLog::Open(settings_.audit.target);
+  if (!audit.ok())
+    return Log(LogLevel::kError, "audit.reopen_failed", {{"error", MessageOf(audit.status())}});
+  server_->port().Post(
+      [this, audit = *std::move(audit)]() mutable { guard_->SetAuditLog(std::move(audit)); });
+}
+
+absl::Status Daemon::Reconfigure(const Settings& settings) {
+  SKEP_ASSIGN_OR_RETURN(std::optional<access::Policy> policy, LoadSecurity(settings));
+  SKEP_ASSIGN_OR_RETURN(access::AuditLog audit, access::AuditLog::Open(settings.audit.target));
+  server_->port().Post([this, policy = std::move(policy), audit = std::move(audit)]() mutable {
+    guard_->SetPolicy(std::move(policy));
+    guard_->SetAuditLog(std::move(audit));
+  });
   const bool unreviewed = fs_.Stat(RestoreReportPath(settings)).ok();
   const bool restart =
       unreviewed != restore_unreviewed_ || settings.initiator != settings_.initiator ||
@@ -308,6 +352,7 @@ void Daemon::Reconfigure(const Settings& settings) {
   restore_unreviewed_ = unreviewed;
   server_->port().Post(DescribeSettings());
   if (restart) StartDuties();
+  return absl::OkStatus();
 }
 
 void Daemon::StopDuties(std::chrono::system_clock::time_point deadline) {

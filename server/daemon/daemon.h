@@ -9,6 +9,7 @@
 
 #include <absl/status/status.h>
 
+#include "server/access/guard.h"
 #include "server/daemon/adapters.h"
 #include "server/daemon/exit_codes.h"
 #include "server/daemon/hooks.h"
@@ -18,6 +19,7 @@
 #include "server/duties/duties.h"
 #include "server/loop/loop_server.h"
 #include "server/monitor/admin_server.h"
+#include "server/monitor/call_meter.h"
 #include "server/rpc/event_service.h"
 #include "server/rpc/health_service.h"
 #include "server/rpc/lock_watch.h"
@@ -55,7 +57,10 @@ class Daemon {
 
   // Applies the settings of PlanReload, and looks again for the report of a restore. If that
   // changes the background services they restart, and running compactions are given back.
-  void Reconfigure(const Settings& settings);
+  // Changes nothing if the TLS files, the token file or the audit log cannot be used.
+  absl::Status Reconfigure(const Settings& settings);
+  void AuditReload(const std::string& changed, const absl::Status& outcome);
+  void ReopenAuditLog();
   const Settings& settings() const { return settings_; }
 
   // Writes one empty unit through the loop; once it is durable, tells systemd that we live.
@@ -63,10 +68,13 @@ class Daemon {
   void DumpState();
 
  private:
+  ExitCode OpenGuard(absl::Status* status);
   ExitCode OpenStore(absl::Status* status);
   ExitCode OpenLoop(absl::Status* status);
   ExitCode Serve(absl::Status* status);
   ExitCode StartMonitor(absl::Status* status);
+  // Puts access control and metrics in front of a handler.
+  void Wrap(loop::Method& method);
   void StartDuties();
   // Passes the settings that can change to `desk_`, and returns what puts them into `facts_`.
   std::function<void()> DescribeSettings();
@@ -83,9 +91,11 @@ class Daemon {
   Notifier notifier_;
   rpc::ServerFacts facts_;
   monitor::Activity activity_;  // used on the loop's thread
+  monitor::CallMeter call_meter_{clock_};  // likewise
   bool serving_ = false;
   bool stopped_ = false;
   // In the order in which each stands on those before it.
+  std::unique_ptr<access::Guard> guard_;
   std::unique_ptr<meta::MetaStore> store_;
   std::unique_ptr<meta::MetaStore> wrapped_store_;
   std::unique_ptr<loop::LoopServer> server_;

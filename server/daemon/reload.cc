@@ -13,6 +13,8 @@ Reload PlanReload(const Settings& running, const Settings& configured) {
   next.compactor = configured.compactor;
   next.cleaner = configured.cleaner;
   next.log = configured.log;
+  next.audit = configured.audit;
+  if (configured.auth.enabled == running.auth.enabled) next.auth = configured.auth;
   // The state machine keeps the values that it started with.
   next.compactor.worker_lease = running.compactor.worker_lease;
   next.compactor.failed_threshold = running.compactor.failed_threshold;

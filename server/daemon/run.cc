@@ -21,6 +21,7 @@
 #include "server/daemon/daemon.h"
 #include "server/daemon/reload.h"
 #include "server/daemon/restore.h"
+#include "server/daemon/security.h"
 #include "server/daemon/signals.h"
 #include "server/daemon/store_options.h"
 #include "server/daemon/version.h"
@@ -77,10 +78,15 @@ void ReloadConfig(Daemon& daemon, const CommandLine& line) {
   const Config config = LoadConfig(line, ProcessEnvironment());
   for (const std::string& problem : config.problems)
     Log(LogLevel::kError, "config.reload_failed", {{"error", problem}});
-  if (!config.problems.empty()) return;
+  if (!config.problems.empty())
+    return daemon.AuditReload("", absl::InvalidArgumentError(config.problems.front()));
   const Reload reload = PlanReload(daemon.settings(), config.settings);
-  if (reload.settings.log != daemon.settings().log) ConfigureLog(reload.settings.log);
-  daemon.Reconfigure(reload.settings);
+  const bool log_changed = reload.settings.log != daemon.settings().log;
+  const absl::Status status = daemon.Reconfigure(reload.settings);
+  daemon.AuditReload(JoinText(reload.applied, ","), status);
+  if (!status.ok())
+    return Log(LogLevel::kError, "config.reload_failed", {{"error", MessageOf(status)}});
+  if (log_changed) ConfigureLog(reload.settings.log);
   if (!reload.need_restart.empty())
     Log(LogLevel::kWarn, "config.needs_restart", {{"keys", JoinText(reload.need_restart, ",")}});
   Log(LogLevel::kInfo, "config.reloaded", {{"changed", JoinText(reload.applied, ",")}});
@@ -108,6 +114,7 @@ int Serve(Daemon& daemon, const CommandLine& line) {
         break;
       case Signal::kReopenLog:
         ReopenLogFile();
+        daemon.ReopenAuditLog();
         break;
       case Signal::kDumpState:
         daemon.DumpState();
@@ -177,7 +184,11 @@ int Run(int argc, char** argv, DaemonHooks hooks) {
     return kExitOk;
   }
   Config config = LoadConfig(line, ProcessEnvironment());
-  if (line.check_config && config.problems.empty()) CheckFiles(&config);
+  if (line.check_config && config.problems.empty()) {
+    CheckFiles(&config);
+    if (const absl::Status status = LoadSecurity(config.settings).status(); !status.ok())
+      config.problems.push_back(MessageOf(status));
+  }
   if (!config.problems.empty()) return ReportProblems(config);
   if (!line.print_config.empty()) {
     std::fputs(PrintConfig(config, line.print_config).c_str(), stdout);
@@ -195,9 +206,12 @@ int Run(int argc, char** argv, DaemonHooks hooks) {
   Signals::Block();
   if (!line.worker_server.empty()) {
     ConfigureLog(config.settings.log);
-    RunWorkerProcess(config.settings, line.worker_server, line.worker_name, hooks);
+    const absl::Status status =
+        RunWorkerProcess(config.settings, line.worker_server, line.worker_name, hooks);
     FlushLog();
-    return kExitOk;
+    if (status.ok()) return kExitOk;
+    std::fputs(fmt::format("skepd: cannot start: {}\n", MessageOf(status)).c_str(), stderr);
+    return kExitConfig;
   }
   const int code = RunDaemon(line, config.settings, std::move(hooks));
   FlushLog();

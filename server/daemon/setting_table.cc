@@ -6,7 +6,8 @@
 
 #include <fmt/format.h>
 
-#include "server/daemon/setting_values.h"
+#include "server/daemon/setting_kinds.h"
+#include "storage/base/endpoint.h"
 #include "storage/base/text.h"
 #include "storage/fs/file_system.h"
 
@@ -14,156 +15,9 @@ namespace skep::daemon {
 namespace {
 
 using std::chrono::milliseconds;
-using Type = RawValue::Type;
 
 constexpr milliseconds kSecond{1000};
 constexpr milliseconds kDay{86'400'000};
-
-bool IsText(const RawValue& value) { return value.type == Type::kText && value.items.size() == 1; }
-
-template <class Get>
-Setting DurationKey(std::string key,
-                    std::string fallback,
-                    std::string doc,
-                    Get get,
-                    milliseconds min,
-                    milliseconds max) {
-  Setting setting{std::move(key), Quote(fallback), std::move(doc), {}, {}};
-  setting.set = [=](const RawValue& value, Settings* settings) -> std::string {
-    const auto parsed = IsText(value) ? ParseDuration(value.items[0]) : std::nullopt;
-    if (!parsed) return "a duration with its unit: \"200ms\", \"30s\", \"5m\", \"12h\", \"7d\"";
-    if (*parsed < min || *parsed > max) {
-      return fmt::format("between {} and {}", FormatDuration(min), FormatDuration(max));
-    }
-    get(*settings) = *parsed;
-    return {};
-  };
-  setting.show = [=](const Settings& settings) {
-    return Quote(FormatDuration(get(const_cast<Settings&>(settings))));
-  };
-  return setting;
-}
-
-template <class Get>
-Setting SizeKey(
-    std::string key, std::string fallback, std::string doc, Get get, int64_t min, int64_t max) {
-  Setting setting{std::move(key), Quote(fallback), std::move(doc), {}, {}};
-  setting.set = [=](const RawValue& value, Settings* settings) -> std::string {
-    const auto parsed = IsText(value) ? ParseSize(value.items[0]) : std::nullopt;
-    if (!parsed) return "a size with its unit: \"512KiB\", \"4MiB\"";
-    if (*parsed < min || *parsed > max)
-      return fmt::format("between {} and {}", FormatSize(min), FormatSize(max));
-    get(*settings) = *parsed;
-    return {};
-  };
-  setting.show = [=](const Settings& settings) {
-    return Quote(FormatSize(get(const_cast<Settings&>(settings))));
-  };
-  return setting;
-}
-
-template <class Get>
-Setting IntegerKey(
-    std::string key, std::string fallback, std::string doc, Get get, int64_t min, int64_t max) {
-  Setting setting{std::move(key), std::move(fallback), std::move(doc), {}, {}};
-  setting.set = [=](const RawValue& value, Settings* settings) -> std::string {
-    const bool number = value.type == Type::kInteger || value.type == Type::kText;
-    const auto parsed =
-        number && value.items.size() == 1 ? ParseInt64(value.items[0]) : std::nullopt;
-    if (!parsed || *parsed < min || *parsed > max)
-      return fmt::format("a whole number between {} and {}", min, max);
-    get(*settings) = *parsed;
-    return {};
-  };
-  setting.show = [=](const Settings& settings) {
-    return std::to_string(get(const_cast<Settings&>(settings)));
-  };
-  return setting;
-}
-
-template <class Get>
-Setting RatioKey(
-    std::string key, std::string fallback, std::string doc, Get get, double min, double max) {
-  Setting setting{std::move(key), std::move(fallback), std::move(doc), {}, {}};
-  setting.set = [=](const RawValue& value, Settings* settings) -> std::string {
-    const bool number =
-        value.type != Type::kBoolean && value.type != Type::kOther && value.items.size() == 1;
-    const auto parsed = number ? ParseDouble(value.items[0]) : std::nullopt;
-    if (!parsed || !(*parsed >= min && *parsed <= max))
-      return fmt::format("a ratio between {} and {}", min, max);
-    get(*settings) = *parsed;
-    return {};
-  };
-  setting.show = [=](const Settings& settings) {
-    return fmt::format("{}", get(const_cast<Settings&>(settings)));
-  };
-  return setting;
-}
-
-template <class Get>
-Setting BooleanKey(std::string key, std::string fallback, std::string doc, Get get) {
-  Setting setting{std::move(key), std::move(fallback), std::move(doc), {}, {}};
-  setting.set = [=](const RawValue& value, Settings* settings) -> std::string {
-    const bool readable =
-        (value.type == Type::kBoolean || value.type == Type::kText) && value.items.size() == 1;
-    if (!readable || (value.items[0] != "true" && value.items[0] != "false"))
-      return "true or false";
-    get(*settings) = value.items[0] == "true";
-    return {};
-  };
-  setting.show = [=](const Settings& settings) -> std::string {
-    return get(const_cast<Settings&>(settings)) ? "true" : "false";
-  };
-  return setting;
-}
-
-// Text that `check` accepts: it answers the broken rule, or nothing.
-template <class Get, class Check>
-Setting TextKey(std::string key, std::string fallback, std::string doc, Get get, Check check) {
-  Setting setting{std::move(key), Quote(fallback), std::move(doc), {}, {}};
-  setting.set = [=](const RawValue& value, Settings* settings) -> std::string {
-    if (!IsText(value)) return "a text in quotes";
-    std::string broken = check(value.items[0]);
-    if (broken.empty()) get(*settings) = value.items[0];
-    return broken;
-  };
-  setting.show = [=](const Settings& settings) {
-    return Quote(get(const_cast<Settings&>(settings)));
-  };
-  return setting;
-}
-
-std::string ShowList(const std::vector<std::string>& items) {
-  std::vector<std::string> quoted;
-  for (const std::string& item : items) quoted.push_back(Quote(item));
-  return "[" + JoinText(quoted, ", ") + "]";
-}
-
-// A list of texts. `read` turns an item into what is stored, or answers the broken rule.
-struct Item {
-  std::string value;
-  std::string broken;
-};
-template <class Get, class Read>
-Setting ListKey(
-    std::string key, std::vector<std::string> fallback, std::string doc, Get get, Read read) {
-  Setting setting{std::move(key), ShowList(fallback), std::move(doc), {}, {}};
-  setting.set = [=](const RawValue& value, Settings* settings) -> std::string {
-    if (value.type != Type::kText && value.type != Type::kList) return "a list of texts";
-    std::vector<std::string> read_items;
-    for (const std::string& given : value.items) {
-      Item item = read(given);
-      if (!item.broken.empty()) return item.broken;
-      read_items.push_back(std::move(item.value));
-    }
-    get(*settings) = std::move(read_items);
-    return {};
-  };
-  setting.show = [=](const Settings& settings) {
-    return ShowList(get(const_cast<Settings&>(settings)));
-  };
-  return setting;
-}
 
 std::string CheckPath(const std::string& path) {
   if (!fs::NormalizePath(path).ok() || path == "/") return "an absolute path without \"..\"";
@@ -191,6 +45,12 @@ Item ReadEndpoint(const std::string& endpoint) {
                         : ParseInt64(endpoint.substr(colon + 1));
   if (!port || *port < 0 || *port > 65535) return {"", "unix:/absolute/path or HOST:PORT"};
   return {endpoint, ""};
+}
+
+Item ReadMember(const std::string& member) {
+  if (member.empty() || member == "@" || Printable(member) != member)
+    return {"", "names of users, @groups, or *"};
+  return {member, ""};
 }
 
 auto OneOf(std::vector<std::string> allowed) {
@@ -223,53 +83,54 @@ void AddServerKeys(std::vector<Setting>* table) {
   table->push_back(ListKey(
       "server.listen",
       {"unix:/run/skep/skepd.sock", "127.0.0.1:7083"},
-      "Endpoints of the gRPC services. There is no TLS yet: keep to this host.",
+      "Endpoints of the gRPC services. Set up [tls] and [auth] before adding one for other hosts.",
       [](Settings & s) -> auto& { return s.server.listen; },
       ReadEndpoint));
   table->push_back(DurationKey(
       "server.drain_timeout",
       "20s",
-      "How long running calls may go on after SIGTERM.",
+      "How long running calls may continue after SIGTERM.",
       [](Settings & s) -> auto& { return s.server.drain_timeout; },
       milliseconds(0),
       milliseconds(600'000)));
   table->push_back(SizeKey(
       "server.max_message",
       "4MiB",
-      "Largest message that is taken in.",
+      "Largest request accepted.",
       [](Settings & s) -> auto& { return s.server.max_message; },
       64 << 10,
       64 << 20));
   table->push_back(IntegerKey(
       "server.max_in_flight",
       "512",
-      "Calls at one time; commit, abort, heartbeat and release always get through.",
+      "Maximum concurrent calls; commit, abort, heartbeat and release are always accepted.",
       [](Settings & s) -> auto& { return s.server.max_in_flight; },
       4,
       1'000'000));
   table->push_back(IntegerKey(
       "server.max_in_flight_per_client",
       "64",
-      "Of these, calls of one client process (metadata skep-client-id).",
+      "Maximum concurrent calls of one client process (metadata skep-client-id).",
       [](Settings & s) -> auto& { return s.server.max_in_flight_per_client; },
       1,
       1'000'000));
   table->push_back(TextKey(
       "store.path",
       "/var/lib/skep/skep.db",
-      "The store: a file on a local filesystem; its log and skep.lock lie beside it.",
+      "The store: a file on a local filesystem; its log and skep.lock go beside it.",
       [](Settings & s) -> auto& { return s.store.path; },
       CheckPath));
   table->push_back(TextKey(
       "store.form",
       "log",
-      "log: units go to a log, the tables follow. tables: each unit goes to the tables; slower.",
+      "log: write to a log, and apply it to SQLite later. tables: write straight to SQLite; "
+      "slower.",
       [](Settings & s) -> auto& { return s.store.form; },
       OneOf({"log", "tables"})));
   table->push_back(TextKey(
       "store.synchronous",
       "full",
-      "full: each unit is synced before it is answered. extra: the directory too.",
+      "full: sync every write batch before replying. extra: sync the directory too.",
       [](Settings & s) -> auto& { return s.store.synchronous; },
       CheckSynchronous));
   table->push_back(BooleanKey(
@@ -280,7 +141,8 @@ void AddServerKeys(std::vector<Setting>* table) {
   table->push_back(SizeKey(
       "store.reserve",
       "16MiB",
-      "Room kept for commits and aborts on a full disk: about 160 bytes for each of txn.max_open.",
+      "Space reserved for commits and aborts on a full disk: about 160 bytes for each of "
+      "txn.max_open.",
       [](Settings & s) -> auto& { return s.store.reserve; },
       1 << 20,
       1 << 30));
@@ -316,58 +178,118 @@ void AddServerKeys(std::vector<Setting>* table) {
   table->push_back(ListKey(
       "warehouse.roots",
       {},
-      "Where tables may lie; new ones go to the first. Without one no table can be made.",
+      "Directories that may hold tables; new tables go in the first. Needed to create a table.",
       [](Settings & s) -> auto& { return s.warehouse.roots; },
       ReadRoot));
+}
+
+void AddSecurityKeys(std::vector<Setting>* table) {
+  const auto file = [](const std::string& path) { return path.empty() ? "" : CheckPath(path); };
+  table->push_back(TextKey(
+      "tls.cert_file",
+      "",
+      "The server's certificate chain, in PEM. If it is set, every TCP endpoint uses TLS.",
+      [](Settings & s) -> auto& { return s.tls.cert_file; },
+      file));
+  table->push_back(TextKey(
+      "tls.key_file",
+      "",
+      "Its private key, in PEM, without a passphrase.",
+      [](Settings & s) -> auto& { return s.tls.key_file; },
+      file));
+  table->push_back(TextKey(
+      "tls.client_ca_file",
+      "",
+      "The authorities that sign client certificates. Setting it turns on mutual TLS.",
+      [](Settings & s) -> auto& { return s.tls.client_ca_file; },
+      file));
+  table->push_back(TextKey(
+      "tls.client_auth",
+      "require",
+      "With mutual TLS: require a certificate, or make it optional so that a token is enough.",
+      [](Settings & s) -> auto& { return s.tls.client_auth; },
+      OneOf({"require", "optional"})));
+  table->push_back(BooleanKey(
+      "auth.enabled",
+      "false",
+      "Authenticate clients and enforce roles. Otherwise anyone who can connect is an operator.",
+      [](Settings & s) -> auto& { return s.auth.enabled; }));
+  table->push_back(TextKey(
+      "auth.token_file",
+      "",
+      "The file that `skepctl token create` writes, normally /etc/skep/tokens.",
+      [](Settings & s) -> auto& { return s.auth.token_file; },
+      file));
+  for (const auto& [name, members] : {std::pair("readers", &Settings::Auth::readers),
+                                      std::pair("writers", &Settings::Auth::writers),
+                                      std::pair("workers", &Settings::Auth::workers),
+                                      std::pair("operators", &Settings::Auth::operators)}) {
+    table->push_back(ListKey(
+        fmt::format("auth.{}", name),
+        {},
+        fmt::format("The {}: Unix users, @groups and certificate names, or * for all of them.",
+                    name),
+        [members = members](Settings & s) -> auto& { return s.auth.*members; },
+        ReadMember));
+  }
+  table->push_back(TextKey(
+      "audit.target",
+      "log",
+      "Where audit events go: log, off, or the path of a file of JSON lines.",
+      [](Settings & s) -> auto& { return s.audit.target; },
+      [](const std::string& text) {
+        const bool valid = text == "log" || text == "off" || CheckPath(text).empty();
+        return valid ? "" : "log, off or an absolute path";
+      }));
 }
 
 void AddTxnKeys(std::vector<Setting>* table) {
   table->push_back(DurationKey(
       "txn.timeout",
       "300s",
-      "Lease of a transaction between two heartbeats.",
+      "A transaction is aborted after this long without a heartbeat.",
       [](Settings & s) -> auto& { return s.txn.timeout; },
       kSecond,
       kDay));
   table->push_back(DurationKey(
       "txn.replication_timeout",
       "11d",
-      "Lease of a transaction that stands for one of another server.",
+      "The same for replicated transactions.",
       [](Settings & s) -> auto& { return s.txn.replication_timeout; },
       kSecond,
       100 * kDay));
   table->push_back(DurationKey(
       "txn.reaper_interval",
       "30s",
-      "How often expired transactions are looked for, at least.",
+      "Longest interval between checks for expired transactions.",
       [](Settings & s) -> auto& { return s.txn.reaper_interval; },
       kSecond,
       milliseconds(600'000)));
   table->push_back(IntegerKey(
       "txn.max_open",
       "100000",
-      "Open transactions; more are refused until 90 % are left.",
+      "Maximum open transactions. Once it is reached, opens are refused until 90% remain.",
       [](Settings & s) -> auto& { return s.txn.max_open; },
       10,
       10'000'000));
   table->push_back(IntegerKey(
       "txn.max_open_per_user",
       "0",
-      "Open transactions of one user; 0: no limit but that of all.",
+      "Maximum open transactions per user; 0: no separate limit.",
       [](Settings & s) -> auto& { return s.txn.max_open_per_user; },
       0,
       10'000'000));
   table->push_back(IntegerKey(
       "txn.max_batch",
       "1000",
-      "Transactions opened by one call.",
+      "Maximum transactions opened by one call.",
       [](Settings & s) -> auto& { return s.txn.max_batch; },
       1,
       1000));
   table->push_back(IntegerKey(
       "lock.max_components",
       "10000",
-      "Resources named by one lock request.",
+      "Maximum resources in one lock request.",
       [](Settings & s) -> auto& { return s.lock.max_components; },
       1,
       10'000));
@@ -391,7 +313,7 @@ void AddEventKeys(std::vector<Setting>* table) {
   table->push_back(SizeKey(
       "events.max_memory",
       "16MiB",
-      "Memory that these events may take; the newest unit's are always kept.",
+      "Memory limit for these events; those of the newest write batch are always kept.",
       [](Settings & s) -> auto& { return s.events.max_memory; },
       int64_t{64} << 10,
       int64_t{16} << 30));
@@ -404,49 +326,49 @@ void AddCompactionKeys(std::vector<Setting>* table) {
   table->push_back(DurationKey(
       "initiator.interval",
       "300s",
-      "Between two passes over what was written.",
+      "How often changed partitions are checked.",
       [](Settings & s) -> auto& { return s.initiator.interval; },
       milliseconds(100),
       kDay));
   table->push_back(IntegerKey(
       "compactor.workers",
       DefaultWorkers(),
-      "Compactions that run at once. Default: a quarter of the cores, one at least.",
+      "Concurrent compactions. Default: a quarter of the cores, at least one.",
       [](Settings & s) -> auto& { return s.compactor.workers; },
       0,
       256));
   table->push_back(IntegerKey(
       "compactor.delta_num_threshold",
       "10",
-      "Deltas that make a minor compaction.",
+      "Number of deltas that triggers a minor compaction.",
       [](Settings & s) -> auto& { return s.compactor.delta_num_threshold; },
       2,
       1'000'000));
   table->push_back(RatioKey(
       "compactor.delta_pct_threshold",
       "0.1",
-      "Delta bytes ÷ base bytes that make a major compaction.",
+      "Ratio of delta bytes to base bytes that triggers a major compaction.",
       [](Settings & s) -> auto& { return s.compactor.delta_pct_threshold; },
       0.001,
       1000));
   table->push_back(DurationKey(
       "compactor.worker_lease",
       "10m",
-      "A worker that is silent for so long has lost its compaction.",
+      "A compaction is queued again after this long without a heartbeat from its worker.",
       [](Settings & s) -> auto& { return s.compactor.worker_lease; },
       30 * kSecond,
       kDay));
   table->push_back(IntegerKey(
       "compactor.failed_threshold",
       "2",
-      "Failures in a row after which a partition is left alone.",
+      "Consecutive failures that suspend automatic compaction of a partition.",
       [](Settings & s) -> auto& { return s.compactor.failed_threshold; },
       1,
       1000));
   table->push_back(DurationKey(
       "compactor.failed_retry",
       "7d",
-      "… for so long; 0s: until something changes.",
+      "How long it stays suspended; 0s: until something changes.",
       [](Settings & s) -> auto& { return s.compactor.failed_retry; },
       milliseconds(0),
       365 * kDay));
@@ -500,21 +422,21 @@ void AddCleanerKeys(std::vector<Setting>* table) {
   table->push_back(DurationKey(
       "cleaner.interval",
       "5s",
-      "Between two passes.",
+      "How often the cleaner runs.",
       [](Settings & s) -> auto& { return s.cleaner.interval; },
       milliseconds(10),
       kDay));
   table->push_back(DurationKey(
       "cleaner.retry_base",
       "300s",
-      "Wait after a pass that left something; doubled up to sixteen times that.",
+      "Delay before an incomplete cleaning is retried; doubles up to sixteen times this.",
       [](Settings & s) -> auto& { return s.cleaner.retry_base; },
       kSecond,
       kDay));
   table->push_back(IntegerKey(
       "cleaner.retry_max",
       "5",
-      "Such waits until an entry is given up: it shows as FAILED.",
+      "Retries before the compaction is marked FAILED.",
       [](Settings & s) -> auto& { return s.cleaner.retry_max; },
       0,
       1000));
@@ -535,35 +457,35 @@ void AddCleanerKeys(std::vector<Setting>* table) {
   table->push_back(IntegerKey(
       "history.succeeded",
       "3",
-      "Finished compactions that are kept, per partition.",
+      "Successful compactions kept in the history, per partition.",
       [](Settings & s) -> auto& { return s.history.succeeded; },
       0,
       1000));
   table->push_back(IntegerKey(
       "history.failed",
       "3",
-      "Failed ones.",
+      "Failed compactions kept, per partition.",
       [](Settings & s) -> auto& { return s.history.failed; },
       0,
       1000));
   table->push_back(IntegerKey(
       "history.refused",
       "3",
-      "Refused ones.",
+      "Refused compactions kept, per partition.",
       [](Settings & s) -> auto& { return s.history.refused; },
       0,
       1000));
   table->push_back(IntegerKey(
       "history.not_initiated",
       "2",
-      "Ones that the initiator left out.",
+      "Records kept of compactions that the initiator skipped, per partition.",
       [](Settings & s) -> auto& { return s.history.not_initiated; },
       0,
       1000));
   table->push_back(DurationKey(
       "history.max_age",
       "7d",
-      "Of failures that a newer success outdates.",
+      "How long a failure is kept once a later compaction has succeeded.",
       [](Settings & s) -> auto& { return s.history.max_age; },
       kSecond,
       3650 * kDay));
@@ -590,6 +512,25 @@ void AddLogKeys(std::vector<Setting>* table) {
       CheckTarget));
 }
 
+// A setting that would silently not protect anything is an error.
+void CheckSecurity(const Settings& settings, std::vector<BrokenRule>* broken) {
+  const Settings::Tls& tls = settings.tls;
+  if (tls.key_file.empty() && !tls.cert_file.empty())
+    broken->push_back({"tls.cert_file", "set together with tls.key_file"});
+  if (tls.cert_file.empty() && !tls.key_file.empty())
+    broken->push_back({"tls.key_file", "set together with tls.cert_file"});
+  if (tls.cert_file.empty() && !tls.client_ca_file.empty())
+    broken->push_back({"tls.client_ca_file", "set together with tls.cert_file and tls.key_file"});
+  if (!settings.auth.enabled && settings.auth != Settings::Auth())
+    broken->push_back({"auth.enabled", "true when tokens or roles are configured"});
+  if (settings.auth.enabled && tls.cert_file.empty() &&
+      !std::ranges::all_of(settings.server.listen, IsLocalEndpoint)) {
+    broken->push_back({"server.listen",
+                       "only Unix sockets and loopback addresses when auth.enabled is set without "
+                       "tls.cert_file, so that tokens are not sent unencrypted"});
+  }
+}
+
 std::string Replace(std::string text, char from, char to) {
   std::replace(text.begin(), text.end(), from, to);
   return text;
@@ -611,6 +552,7 @@ const std::vector<Setting>& SettingTable() {
   static const std::vector<Setting>* const table = [] {
     auto* made = new std::vector<Setting>();  // lives as long as the process
     AddServerKeys(made);
+    AddSecurityKeys(made);
     AddTxnKeys(made);
     AddEventKeys(made);
     AddCompactionKeys(made);
@@ -632,6 +574,7 @@ std::vector<BrokenRule> CheckTogether(const Settings& settings) {
   if (settings.server.max_in_flight_per_client > settings.server.max_in_flight) {
     broken.push_back({"server.max_in_flight_per_client", "not above server.max_in_flight"});
   }
+  CheckSecurity(settings, &broken);
   const auto& roots = settings.warehouse.roots;
   for (size_t i = 0; i < roots.size(); ++i) {
     if (fs::IsInside(roots[i], settings.store.path)) {

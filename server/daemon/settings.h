@@ -35,6 +35,24 @@ struct Settings {
   struct Warehouse {
     std::vector<std::string> roots;  // normalised
   } warehouse;
+  struct Tls {
+    std::string cert_file;
+    std::string key_file;
+    std::string client_ca_file;
+    std::string client_auth;  // "require", "optional"
+  } tls;
+  struct Auth {
+    bool enabled = false;
+    std::string token_file;
+    std::vector<std::string> readers;
+    std::vector<std::string> writers;
+    std::vector<std::string> workers;
+    std::vector<std::string> operators;
+    bool operator==(const Auth&) const = default;
+  } auth;
+  struct Audit {
+    std::string target;  // "log", "off" or a file's path
+  } audit;
   struct Txn {
     std::chrono::milliseconds timeout{0};
     std::chrono::milliseconds reaper_interval{0};

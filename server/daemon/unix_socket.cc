@@ -77,9 +77,9 @@ absl::Status PrepareUnixSockets(const std::vector<std::string>& endpoints) {
   return absl::OkStatus();
 }
 
-absl::Status OpenUnixSockets(const std::vector<std::string>& endpoints) {
+absl::Status OpenUnixSockets(const std::vector<std::string>& endpoints, mode_t mode) {
   for (const std::string& path : PathsOf(endpoints)) {
-    if (::chmod(path.c_str(), 0660) != 0) return Unwritable(path, errno, "change server.listen");
+    if (::chmod(path.c_str(), mode) != 0) return Unwritable(path, errno, "change server.listen");
   }
   return absl::OkStatus();
 }

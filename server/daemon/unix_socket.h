@@ -1,5 +1,7 @@
 #pragma once
 
+#include <sys/types.h>
+
 #include <string>
 #include <vector>
 
@@ -14,7 +16,7 @@ namespace skep::daemon {
 absl::Status PrepareUnixSockets(const std::vector<std::string>& endpoints);
 
 // After binding: owner and group may connect (0660).
-absl::Status OpenUnixSockets(const std::vector<std::string>& endpoints);
+absl::Status OpenUnixSockets(const std::vector<std::string>& endpoints, mode_t mode = 0660);
 // At the end: the files go.
 void RemoveUnixSockets(const std::vector<std::string>& endpoints);
 

@@ -9,10 +9,12 @@
 #include <absl/synchronization/blocking_counter.h>
 #include <fmt/format.h>
 
+#include "proto/wire/channel.h"
 #include "server/daemon/notify.h"
 #include "server/daemon/signals.h"
 #include "server/rpc/remote_queue.h"
 #include "storage/base/log.h"
+#include "storage/base/status_macros.h"
 #include "storage/base/thread_executor.h"
 #include "storage/fs/posix_file_system.h"
 
@@ -45,13 +47,14 @@ duties::Worker::Options WorkerOptionsOf(const Settings& settings, const DaemonHo
   return options;
 }
 
-void RunWorkerProcess(const Settings& settings,
-                      const std::string& endpoint,
-                      const std::string& name,
-                      const DaemonHooks& hooks) {
+absl::Status RunWorkerProcess(const Settings& settings,
+                              const std::string& endpoint,
+                              const std::string& name,
+                              const DaemonHooks& hooks) {
   SystemClock clock;
   fs::PosixFileSystem fs;
-  rpc::RemoteQueue queue(endpoint);
+  SKEP_ASSIGN_OR_RETURN(const Credentials credentials, wire::ResolveCredentials(endpoint, {}));
+  rpc::RemoteQueue queue(endpoint, credentials);
   duties::Worker::Options options = WorkerOptionsOf(settings, hooks);
   options.rest = std::chrono::milliseconds(500);
   options.publish_attempts = 600;  // finished work is worth waiting for a server restart
@@ -79,6 +82,7 @@ void RunWorkerProcess(const Settings& settings,
   running.Wait();
   for (ThreadExecutor& executor : executors) executor.Stop();
   Log(LogLevel::kInfo, "worker.stopped");
+  return absl::OkStatus();
 }
 
 }  // namespace skep::daemon

@@ -12,10 +12,11 @@ namespace skep::daemon {
 duties::Worker::Options WorkerOptionsOf(const Settings& settings, const DaemonHooks& hooks);
 
 // `skepd worker`: compacts for the server at `endpoint` until SIGTERM or SIGINT, then returns its
-// running compactions to the queue. Keeps retrying while the server is unreachable.
-void RunWorkerProcess(const Settings& settings,
-                      const std::string& endpoint,
-                      const std::string& name,
-                      const DaemonHooks& hooks);
+// running compactions to the queue. Keeps retrying while the server is unreachable. Fails only
+// if the credentials named in the environment cannot be used.
+absl::Status RunWorkerProcess(const Settings& settings,
+                              const std::string& endpoint,
+                              const std::string& name,
+                              const DaemonHooks& hooks);
 
 }  // namespace skep::daemon

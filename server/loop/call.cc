@@ -18,4 +18,15 @@ void Call::ReplyWith(const google::protobuf::MessageLite& response,
   Reply(*whole);
 }
 
+const Peer& Call::peer() {
+  static const Peer* const unknown = new Peer();
+  return *unknown;
+}
+
+void Call::NotifyObservers(const absl::Status& outcome) {
+  if (observers_.empty()) return;
+  for (Observer& observer : observers_) observer(outcome);
+  observers_.clear();
+}
+
 }  // namespace skep::loop

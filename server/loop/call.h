@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include <absl/container/inlined_vector.h>
 #include <absl/functional/any_invocable.h>
 #include <absl/status/status.h>
 #include <google/protobuf/message_lite.h>
@@ -14,8 +15,13 @@
 #include "server/loop/admission.h"
 #include "server/loop/batch_core.h"
 #include "server/loop/command.h"
+#include "server/loop/peer.h"
 #include "server/state/commands.h"
 #include "storage/base/clock.h"
+
+namespace google::protobuf {
+class Message;
+}
 
 namespace skep::v1 {
 class SessionNotice;
@@ -56,6 +62,7 @@ class Call {
   virtual MonoTime deadline() const = 0;
   // A number for the process that calls, the same for all its calls; 0: it did not say who it is.
   virtual int64_t client() const { return 0; }
+  virtual const Peer& peer();
   // Whether the call must take effect before the client's later ones, as in a session stream.
   virtual bool ordered() const { return false; }
 
@@ -82,8 +89,17 @@ class Call {
   void KeepWaiter(std::unique_ptr<LockWaiter> waiter) { waiter_ = std::move(waiter); }
   LockWaiter* waiter() const { return waiter_.get(); }
 
+  // Runs `observer` with the outcome, just before the reply is sent.
+  using Observer = absl::AnyInvocable<void(const absl::Status&)>;
+  void Observe(Observer observer) { observers_.push_back(std::move(observer)); }
+
+ protected:
+  // For Send. Forgets the observers.
+  void NotifyObservers(const absl::Status& outcome);
+
  private:
   std::unique_ptr<LockWaiter> waiter_;
+  absl::InlinedVector<Observer, 2> observers_;
 };
 
 // Call::client of a process by the name that it gives itself.
@@ -96,6 +112,8 @@ struct CallContext {
   state::State& state;
   state::Now now;
   state::Unit& unit;
+  // If set, the handler calls it with the parsed request, which it may change or refuse.
+  std::function<absl::Status(google::protobuf::Message&)> check_request = nullptr;
 };
 
 // One method of a service. The transport keeps `registered` calls ready for it, so that a burst is
@@ -107,6 +125,9 @@ struct Method {
   bool waits = false;  // may wait for a lock: its calls notice when the client is gone
   absl::AnyInvocable<Verdict(CallContext&)> run;
 };
+
+// Puts something in front of a method's handler: access control, metrics.
+using MethodWrapper = std::function<void(Method&)>;
 
 // The methods of one service, by their order. `name` is the full one: "skep.v1.LockService".
 struct Service {

@@ -5,6 +5,7 @@
 
 #include <utility>
 
+#include "proto/wire/tls.h"
 #include "server/monitor/blocking_read.h"
 #include "server/monitor/metrics.h"
 #include "server/monitor/status_page.h"
@@ -109,6 +110,11 @@ absl::StatusOr<Overview> AdminServer::TakeOverview() {
   };
   SKEP_ASSIGN_OR_RETURN(Overview overview, BlockingRead(port_, read));
   overview.partitions = census_.Leaders();
+  if (!options_.certificate.empty()) {
+    // A certificate that cannot be read raises the same alert as an expired one.
+    overview.daemon.certificate_expiry =
+        wire::CertificateExpiry(options_.certificate).value_or(Timestamp());
+  }
   return overview;
 }
 

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <fstream>
+#include <limits>
 #include <utility>
 
 #include <prometheus/metric_family.h>
@@ -32,6 +33,21 @@ class Families {
     metric.label = std::move(labels);
     metric.counter.value = metric.gauge.value = static_cast<double>(value);
     return *this;
+  }
+
+  // Makes the current family a histogram.
+  void AddLatencies(const CallCounts& calls, std::vector<prometheus::ClientMetric::Label> labels) {
+    families_.back().type = prometheus::MetricType::Histogram;
+    Add(0, std::move(labels));
+    auto& histogram = families_.back().metric.back().histogram;
+    histogram.sample_sum = Seconds(calls.total_time);
+    for (size_t i = 0; i < calls.buckets.size(); ++i) {
+      histogram.sample_count += calls.buckets[i];
+      const double bound = i < CallCounts::kBoundsMicros.size()
+                               ? Seconds(std::chrono::microseconds(CallCounts::kBoundsMicros[i]))
+                               : std::numeric_limits<double>::infinity();
+      histogram.bucket.push_back({histogram.sample_count, bound});
+    }
   }
 
   std::string Text() const { return prometheus::TextSerializer().Serialize(families_); }
@@ -70,6 +86,21 @@ void AddServer(const DaemonFacts& daemon, Families& out) {
   std::ifstream("/proc/self/statm") >> virtual_pages >> resident_pages;
   out.Family("process_resident_memory_bytes", "Resident memory.")
       .Add(resident_pages * ::sysconf(_SC_PAGESIZE));
+}
+
+void AddCalls(const DaemonFacts& daemon, Families& out) {
+  out.Family("skep_rpc_calls_total", "Calls and session operations that reached a handler.");
+  for (const auto& [method, calls] : daemon.calls) {
+    out.Add(calls.succeeded, {{"method", method}, {"code", "OK"}});
+    for (const auto& [code, count] : calls.failed)
+      out.Add(count, {{"method", method}, {"code", absl::StatusCodeToString(code)}});
+  }
+  out.Family("skep_rpc_duration_seconds", "Time from the start of the handler to the reply.");
+  for (const auto& [method, calls] : daemon.calls) out.AddLatencies(calls, {{"method", method}});
+  if (daemon.certificate_expiry) {
+    out.Family("skep_tls_certificate_expiry_timestamp_seconds", "When tls.cert_file expires.")
+        .Add(Seconds(daemon.certificate_expiry->time_since_epoch()));
+  }
 }
 
 void AddTransactions(const Overview& overview, Families& out) {
@@ -137,6 +168,7 @@ void AddCompactions(const Overview& overview, Families& out) {
 std::string MetricsText(const Overview& overview) {
   Families out;
   AddServer(overview.daemon, out);
+  AddCalls(overview.daemon, out);
   AddTransactions(overview, out);
   AddCompactions(overview, out);
   return out.Text();

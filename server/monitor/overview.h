@@ -1,10 +1,13 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "server/monitor/activity.h"
+#include "server/monitor/call_meter.h"
 #include "server/state/state.h"
 
 namespace skep::monitor {
@@ -27,6 +30,8 @@ struct DaemonFacts {
   int64_t write_batches = 0;
   int64_t failed_write_batches = 0;
   Activity activity;
+  std::map<std::string, CallCounts> calls;  // by method
+  std::optional<Timestamp> certificate_expiry;
 };
 
 // The server at one moment.

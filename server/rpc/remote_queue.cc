@@ -9,9 +9,9 @@
 #include <grpcpp/impl/codegen/proto_utils.h>
 
 #include "proto/wire/base_wire.h"
+#include "proto/wire/channel.h"
 #include "proto/wire/compaction_wire.h"
 #include "proto/wire/enums_wire.h"
-#include "proto/wire/keepalive.h"
 #include "proto/wire/snapshot_wire.h"
 #include "proto/wire/status_wire.h"
 #include "proto/wire/table_wire.h"
@@ -22,12 +22,11 @@
 namespace skep::rpc {
 namespace {
 
-std::shared_ptr<grpc::Channel> ConnectWorker(const std::string& endpoint) {
+std::shared_ptr<grpc::Channel> ConnectWorker(const std::string& endpoint,
+                                             const Credentials& credentials) {
   grpc::ChannelArguments arguments;
   arguments.SetInt(GRPC_ARG_MAX_RECONNECT_BACKOFF_MS, 2'000);
-  wire::EnableKeepalive(arguments);
-  arguments.SetMaxReceiveMessageSize(-1);
-  return grpc::CreateCustomChannel(endpoint, grpc::InsecureChannelCredentials(), arguments);
+  return wire::OpenChannel(endpoint, credentials, arguments);
 }
 
 absl::Status CallWorkerService(const std::shared_ptr<grpc::Channel>& channel,
@@ -65,7 +64,8 @@ state::WorkerQueue::ClaimResult ParseClaim(const v1::ClaimCompactionResponse& re
 
 }  // namespace
 
-RemoteQueue::RemoteQueue(const std::string& endpoint) : channel_(ConnectWorker(endpoint)) {}
+RemoteQueue::RemoteQueue(const std::string& endpoint, const Credentials& credentials)
+    : channel_(ConnectWorker(endpoint, credentials)) {}
 
 void RemoteQueue::Claim(const state::ClaimCompaction& command, Claimed done) {
   v1::ClaimCompactionRequest request;

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "server/state/compaction/worker_queue.h"
+#include "storage/model/credentials.h"
 
 namespace grpc {
 class Channel;
@@ -15,7 +16,8 @@ namespace skep::rpc {
 // demand. Each call blocks for at most ten seconds and runs its callback before it returns.
 class RemoteQueue final : public state::WorkerQueue {
  public:
-  explicit RemoteQueue(const std::string& endpoint);
+  // `credentials` come from wire::ResolveCredentials.
+  RemoteQueue(const std::string& endpoint, const Credentials& credentials);
 
   void Claim(const state::ClaimCompaction& command, Claimed done) override;
   void Heartbeat(const state::HeartbeatCompaction& command, Done done) override;

@@ -83,7 +83,8 @@ loop::SessionMethod MethodFor(const FieldDescriptor* field, Methods* methods) {
   return method;
 }
 
-std::vector<loop::SessionMethod> SessionMethods(std::vector<loop::Service> services) {
+std::vector<loop::SessionMethod> SessionMethods(std::vector<loop::Service> services,
+                                                const loop::MethodWrapper& wrap) {
   Methods methods;
   for (loop::Service& service : services) {
     for (loop::Method& method : service.methods) {
@@ -95,6 +96,7 @@ std::vector<loop::SessionMethod> SessionMethods(std::vector<loop::Service> servi
   const auto* const requests = v1::SessionOperation::descriptor()->FindOneofByName("request");
   for (int i = 0; i < requests->field_count(); ++i) {
     operations.push_back(MethodFor(requests->field(i), &methods));
+    if (wrap) wrap(operations.back().method);
   }
   return operations;
 }
@@ -103,8 +105,9 @@ std::vector<loop::SessionMethod> SessionMethods(std::vector<loop::Service> servi
 
 SessionService::SessionService(const loop::Sessions::Options& options,
                                std::vector<loop::Service> services,
-                               loop::BatchCore& core)
-    : sessions_(options, SessionMethods(std::move(services)), core) {}
+                               loop::BatchCore& core,
+                               const loop::MethodWrapper& wrap)
+    : sessions_(options, SessionMethods(std::move(services), wrap), core) {}
 
 std::unique_ptr<loop::StreamService> SessionService::MakeStreams() {
   return std::make_unique<loop::GrpcStreamService>(

@@ -18,7 +18,8 @@ class SessionService {
  public:
   SessionService(const loop::Sessions::Options& options,
                  std::vector<loop::Service> services,
-                 loop::BatchCore& core);
+                 loop::BatchCore& core,
+                 const loop::MethodWrapper& wrap = nullptr);
 
   std::unique_ptr<loop::StreamService> MakeStreams();
   loop::Sessions& sessions() { return sessions_; }

@@ -51,6 +51,12 @@ class Unary {
       call.call.Refuse(wire::NotParsed());
       return {};
     }
+    if (call.check_request) {
+      if (const absl::Status allowed = call.check_request(request_); !allowed.ok()) {
+        call.call.Refuse(allowed);
+        return {};
+      }
+    }
     if (makes_ && !call.core.HasRoom()) {
       call.call.Refuse(NoRoom());
       return {};

@@ -108,6 +108,13 @@ class State {
   absl::Status AbortOne(TxnId txn, AbortCause cause, Now now, Unit& unit);
   HeartbeatResult Beat(const Heartbeat& command, Now now, Unit& unit);
   absl::StatusOr<TxnInfo> GetTxn(TxnId txn, Now now) const;
+  // Of an open transaction or a lock request; nullopt if there is none. Valid until it ends.
+  struct Owner {
+    std::string_view user;
+    bool is_compaction = false;
+  };
+  std::optional<Owner> OwnerOf(TxnId txn) const;
+  std::optional<Owner> OwnerOf(LockId lock) const;
   std::vector<TxnInfo> Txns(const ListTxns& command, Now now) const;
   // The transaction's own snapshot; TxnId() gives the newest published one.
   absl::StatusOr<TxnSnapshot> Snapshot(TxnId txn, Now now, Unit& unit);

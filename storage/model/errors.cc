@@ -71,6 +71,8 @@ constexpr std::array kReasons = {
     ReasonEntry{ErrorReason::kInternal, "INTERNAL", StatusCode::kInternal},
     ReasonEntry{
         ErrorReason::kTableAheadOfStore, "TABLE_AHEAD_OF_STORE", StatusCode::kFailedPrecondition},
+    ReasonEntry{ErrorReason::kUnauthenticated, "UNAUTHENTICATED", StatusCode::kUnauthenticated},
+    ReasonEntry{ErrorReason::kPermissionDenied, "PERMISSION_DENIED", StatusCode::kPermissionDenied},
 };
 
 constexpr bool InEnumOrder() {

@@ -51,6 +51,8 @@ enum class ErrorReason {
   kSessionFenced,
   kInternal,
   kTableAheadOfStore,
+  kUnauthenticated,
+  kPermissionDenied,
 };
 
 using ErrorMetadata = std::map<std::string, std::string>;

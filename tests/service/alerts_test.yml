@@ -121,3 +121,15 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning}
             exp_annotations: {summary: "Compaction and cleaning are off after a restore", action: "skepctl doctor"}
+  - interval: 1m
+    input_series:
+      - {series: 'skep_tls_certificate_expiry_timestamp_seconds', values: 9000000x60 86400x60}
+    alert_rule_test:
+      - {alertname: SkepCertificateExpiring, eval_time: 59m}
+      - alertname: SkepCertificateExpiring
+        eval_time: 100m
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations:
+              summary: "The TLS certificate expires within two weeks, or cannot be read"
+              action: "replace tls.cert_file and tls.key_file"

@@ -205,7 +205,8 @@ absl::StatusOr<int> RunCommand(Run& run, const WatchEvents& options) {
     if (Number(revision, "index") != 0) seen += "." + std::to_string(Number(revision, "index"));
     return true;
   };
-  const absl::Status ended = run.io().watch_events(run.endpoint(), request.dump(), told);
+  const absl::Status ended =
+      run.io().watch_events(run.endpoint(), run.global().credentials, request.dump(), told);
   if (!broken.ok()) return broken;
   if (enough) return kDone;
   if (!seen.empty()) run.Say("go on with --after " + seen);

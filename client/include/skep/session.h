@@ -15,6 +15,7 @@
 #include "skep/table.h"
 #include "skep/transaction.h"
 #include "skep/warehouse.h"
+#include "storage/model/credentials.h"
 #include "storage/model/ids.h"
 #include "storage/model/names.h"
 
@@ -48,6 +49,8 @@ struct SessionOptions {
   // Calls of all threads share one stream, many in one message; where there is none they go one by
   // one. False: always one by one, for programs that make a handful.
   bool stream = true;
+  // A server that authenticates clients records the verified name in place of `user`.
+  Credentials credentials = {};
 };
 
 enum class TransactionMode { kReadWrite, kReadOnly };

@@ -9,6 +9,7 @@ from skep import _native
 from skep._conditions import Condition
 from skep._convert import Data
 from skep._errors import (
+    AccessDeniedError,
     AlreadyExistsError,
     CompactionError,
     ConflictError,
@@ -29,6 +30,7 @@ __version__ = _native.version
 
 __all__ = [
     "ROW_ID",
+    "AccessDeniedError",
     "AlreadyExistsError",
     "CompactionError",
     "CompactionInfo",

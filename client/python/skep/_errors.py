@@ -44,6 +44,10 @@ class InvalidArgumentError(Error, ValueError):
     """An argument is wrong, or a value does not fit its column or the type that it is read as."""
 
 
+class AccessDeniedError(Error):
+    """The server did not accept the credentials, or the user lacks the role."""
+
+
 class CompactionError(Error):
     """A compaction that was waited for failed, or was refused or cancelled."""
 
@@ -53,6 +57,8 @@ class UnreadFileWarning(UserWarning):
 
 
 _BY_STATUS_CODE = {
+    "UNAUTHENTICATED": AccessDeniedError,
+    "PERMISSION_DENIED": AccessDeniedError,
     "NOT_FOUND": NotFoundError,
     "ALREADY_EXISTS": AlreadyExistsError,
     "INVALID_ARGUMENT": InvalidArgumentError,

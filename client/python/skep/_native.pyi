@@ -108,7 +108,18 @@ class Session:
     def list(self, method: str, json: str, /) -> str: ...
     def close(self) -> None: ...
 
-def connect(endpoint: str, user: str, agent: str, call_timeout: int, lock_timeout: int, /) -> Session: ...
+def connect(
+    endpoint: str,
+    user: str,
+    agent: str,
+    call_timeout: int,
+    lock_timeout: int,
+    tls_ca: str,
+    tls_cert: str,
+    tls_key: str,
+    token_file: str,
+    /,
+) -> Session: ...
 def open_split(split: str, options: ReadOptions, /) -> Reader: ...
 def parse_table_name(table: str, /) -> tuple[str, str]: ...
 def read_options(

@@ -29,6 +29,10 @@ def connect(
     agent: str | None = None,
     timeout: float = 10,
     lock_timeout: float = 60,
+    tls_ca: str | os.PathLike[str] = "",
+    tls_cert: str | os.PathLike[str] = "",
+    tls_key: str | os.PathLike[str] = "",
+    token_file: str | os.PathLike[str] = "",
 ) -> "Session":
     """Returns a session. It connects when the first call needs the server.
 
@@ -38,11 +42,16 @@ def connect(
         agent: Shown likewise. The default is the program's name.
         timeout: Seconds that a call to the server may take, with its retries.
         lock_timeout: Seconds that a write waits for other writers.
+        tls_ca: Turns TLS on, and verifies the server. The default is $SKEP_TLS_CA.
+        tls_cert: A client certificate. The default is $SKEP_TLS_CERT.
+        tls_key: Its private key. The default is $SKEP_TLS_KEY.
+        token_file: A file that holds a token. The default is $SKEP_TOKEN_FILE.
     """
+    files = map(os.fspath, (tls_ca, tls_cert, tls_key, token_file))
     endpoint = endpoint or os.environ.get("SKEP_ENDPOINT") or _DEFAULT_ENDPOINT
     agent = agent or os.path.basename(sys.argv[0]) or "python"
     lock_wait_ms = math.ceil(lock_timeout * 1000)
-    native = _native.connect(endpoint, user or _login_name(), agent, math.ceil(timeout * 1000), lock_wait_ms)
+    native = _native.connect(endpoint, user or _login_name(), agent, math.ceil(timeout * 1000), lock_wait_ms, *files)
     return Session(native, endpoint, lock_wait_ms)
 
 

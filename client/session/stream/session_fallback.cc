@@ -106,15 +106,18 @@ void SessionStream::Ended(int64_t connection, const absl::Status& status, bool c
 void SessionStream::LoseConnection(const absl::Status& status, bool connected, Later& later) {
   const ErrorReason reason = ReasonOf(status);
   const bool welcomed = state_ == State::kOpen;
+  // A stream that was open is tried once more, because the token may have been replaced.
+  const bool refused = !welcomed && (reason == ErrorReason::kUnauthenticated ||
+                                     reason == ErrorReason::kPermissionDenied);
   if (connected && !welcomed && !known_) {
     // A session that was refused at its beginning has executed nothing.
-    if (absl::IsUnimplemented(status) || reason == ErrorReason::kOverloaded) {
+    if (absl::IsUnimplemented(status) || reason == ErrorReason::kOverloaded || refused) {
       never_ = absl::IsUnimplemented(status);
       return GoUnary(0, later);
     }
   }
   if (reason == ErrorReason::kNoSuchSession || reason == ErrorReason::kSessionFenced ||
-      reason == ErrorReason::kInvalidRequest) {
+      reason == ErrorReason::kInvalidRequest || refused) {
     Log(LogLevel::kInfo, "session.lost", {{"error", MessageOf(status)}});
     return LoseSession(later);
   }

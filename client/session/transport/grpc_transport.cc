@@ -5,14 +5,15 @@
 #include <grpcpp/impl/codegen/proto_utils.h>
 
 #include "proto/wire/base_wire.h"
-#include "proto/wire/keepalive.h"
+#include "proto/wire/channel.h"
 #include "proto/wire/status_wire.h"
 #include "storage/base/random.h"
 
 namespace skep::client {
 namespace {
 
-std::shared_ptr<grpc::Channel> MakeChannel(const std::string& endpoint) {
+std::shared_ptr<grpc::Channel> MakeChannel(const std::string& endpoint,
+                                           const Credentials& credentials) {
   grpc::ChannelArguments arguments;
   // Without it channels to one address share a connection, and a heartbeat would wait behind a
   // large answer.
@@ -22,9 +23,7 @@ std::shared_ptr<grpc::Channel> MakeChannel(const std::string& endpoint) {
   arguments.SetInt(GRPC_ARG_MAX_RECONNECT_BACKOFF_MS, 2'000);
   arguments.SetInt(GRPC_ARG_ENABLE_RETRIES,
                    0);  // retries are the caller's, who marks them as repeats
-  wire::EnableKeepalive(arguments);
-  arguments.SetMaxReceiveMessageSize(-1);
-  return grpc::CreateCustomChannel(endpoint, grpc::InsecureChannelCredentials(), arguments);
+  return wire::OpenChannel(endpoint, credentials, arguments);
 }
 
 std::string DrawClientId() {
@@ -48,8 +47,13 @@ struct GrpcTransport::Pending {
   Done done;
 };
 
-GrpcTransport::GrpcTransport(const std::string& endpoint, Clock& clock)
-    : clock_(clock), client_id_(DrawClientId()), channel_(MakeChannel(endpoint)), stub_(channel_) {}
+GrpcTransport::GrpcTransport(const std::string& endpoint,
+                             Clock& clock,
+                             const Credentials& credentials)
+    : clock_(clock),
+      client_id_(DrawClientId()),
+      channel_(MakeChannel(endpoint, credentials)),
+      stub_(channel_) {}
 
 GrpcTransport::~GrpcTransport() {
   absl::MutexLock lock(&mutex_);

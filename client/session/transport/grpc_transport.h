@@ -10,6 +10,7 @@
 #include <grpcpp/grpcpp.h>
 
 #include "client/session/transport/transport.h"
+#include "storage/model/credentials.h"
 
 namespace skep::client {
 
@@ -23,8 +24,8 @@ bool FailedBeforeSending(const grpc::Status& status);
 class GrpcTransport final : public Transport {
  public:
   // `endpoint`: "unix:/path" or "host:port". `clock` must outlive the transport and run in real
-  // time.
-  GrpcTransport(const std::string& endpoint, Clock& clock);
+  // time. `credentials` come from wire::ResolveCredentials.
+  GrpcTransport(const std::string& endpoint, Clock& clock, const Credentials& credentials = {});
   ~GrpcTransport() override;
 
   void Call(const std::string& method,

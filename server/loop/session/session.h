@@ -52,6 +52,8 @@ struct Session {
 
   std::string id;
   int64_t client = 0;  // Call::client of its operations
+  Peer peer;           // of its latest stream
+  std::string user;    // who alone may resume or fence it
   int64_t epoch = 0;
   bool fenced = false;
   SessionLedger ledger;

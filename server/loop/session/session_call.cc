@@ -21,7 +21,7 @@ void SessionCall::Clear() {
   bytes_.reset();
   operation_ = {};
   answer_.clear();
-  refused_ = false;
+  status_ = absl::OkStatus();
   opens_ = {};
   asks_ = {};
   ended_txns_.clear();
@@ -38,29 +38,32 @@ bool SessionCall::Read(google::protobuf::MessageLite* request) {
 void SessionCall::Reply(const google::protobuf::MessageLite& response) {
   answer_ = AnswerBytes(number(), method_->field, response);
   ExpectAnswer(answer_.size());
-  refused_ = false;
+  status_ = absl::OkStatus();
 }
 
 void SessionCall::ReplyWith(const google::protobuf::MessageLite& response,
                             const std::shared_ptr<const std::string>& shared) {
   answer_ = AnswerBytes(number(), method_->field, response, *shared);
   ExpectAnswer(answer_.size());
-  refused_ = false;
+  status_ = absl::OkStatus();
 }
 
 void SessionCall::ExpectAnswer(size_t bytes) { session_->ledger.Expect(number(), bytes); }
 
 int64_t SessionCall::client() const { return session_->client; }
 
+const Peer& SessionCall::peer() { return session_->peer; }
+
 void SessionCall::Refuse(const absl::Status& status) {
   answer_ = RefusalBytes(number(), status);
-  refused_ = true;
+  status_ = status;
   // At once, not when the answer leaves: the next operation of the message may be the commit.
   home_.Failed(*this);
 }
 
 void SessionCall::Send() {
-  if (!refused_) {
+  NotifyObservers(status_);
+  if (status_.ok()) {
     if (opens_.second > 0) home_.Opened(*this, opens_.first, opens_.second);
     if (!asks_.is_none()) home_.Asked(*this, asks_);
     if (method_->ends) ended_txns_ = txns();

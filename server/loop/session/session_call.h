@@ -84,6 +84,7 @@ class SessionCall final : public Call, public Command {
   void ExpectAnswer(size_t bytes) override;
   MonoTime deadline() const override { return deadline_; }
   int64_t client() const override;
+  const Peer& peer() override;
   bool ordered() const override { return true; }
   bool WatchLock(LockId lock, WhenLockEnds then) override {
     return home_.WatchLock(*this, lock, std::move(then));
@@ -113,7 +114,7 @@ class SessionCall final : public Call, public Command {
   std::shared_ptr<const std::string> bytes_;
   MonoTime deadline_{};
   std::string answer_;
-  bool refused_ = false;
+  absl::Status status_;
   std::pair<TxnId, int64_t> opens_;  // first, count
   LockId asks_;
   std::vector<TxnId> ended_txns_;

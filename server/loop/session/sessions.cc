@@ -23,6 +23,11 @@ absl::Status BadMessage(std::string_view field, std::string_view what) {
   return MakeError(ErrorReason::kInvalidRequest, what, {{"field", std::string(field)}});
 }
 
+absl::Status CheckSessionUser(const Session& session, const Stream& stream) {
+  if (session.user == stream.user()) return absl::OkStatus();
+  return MakeError(ErrorReason::kPermissionDenied, "the session belongs to another user");
+}
+
 }  // namespace
 
 absl::Status RefusedWhileDraining() {
@@ -98,6 +103,7 @@ absl::Status Sessions::Hello(Stream& stream, const v1::SessionRequest& message) 
   const auto found = sessions_.find(claim.id);
   std::optional<KnownSession> known;
   if (found != sessions_.end()) known = {found->second->epoch, found->second->fenced};
+  if (known) SKEP_RETURN_IF_ERROR(CheckSessionUser(*found->second, stream));
   SKEP_RETURN_IF_ERROR(DecideHello(known, claim));
   SessionPtr session;
   if (known) {
@@ -120,12 +126,14 @@ absl::Status Sessions::Hello(Stream& stream, const v1::SessionRequest& message) 
     }
     session = std::make_shared<Session>(options_.limits);
     session->id = claim.id;
+    session->user = stream.user();
     session->client = stream.client() != 0 ? stream.client() : ClientNumber(claim.id);
     SKEP_RETURN_IF_ERROR(Acknowledge(*session, message));
     sessions_[claim.id] = session;
   }
   session->epoch = claim.epoch;
   session->stream = &stream;
+  session->peer = stream.peer();
   session->welcome = true;
   session->heard = Now();
   streams_[&stream] = session;
@@ -233,7 +241,8 @@ void Sessions::Fence(Stream& stream, const std::string& bytes) {
   const auto found = sessions_.find(request.session_id());
   std::optional<KnownSession> known;
   if (found != sessions_.end()) known = {found->second->epoch, found->second->fenced};
-  absl::Status status = DecideFence(known, request.session_id(), request.epoch());
+  absl::Status status = known ? CheckSessionUser(*found->second, stream) : absl::OkStatus();
+  status.Update(DecideFence(known, request.session_id(), request.epoch()));
   if (status.ok() && !known && sessions_.size() >= options_.max_sessions) {
     status = MakeError(ErrorReason::kOverloaded,
                        "too many sessions to remember another one",
@@ -258,6 +267,7 @@ void Sessions::Fence(Stream& stream, const std::string& bytes) {
   } else {
     session = std::make_shared<Session>(options_.limits);
     session->id = request.session_id();
+    session->user = stream.user();
     sessions_[session->id] = session;
   }
   session->epoch = request.epoch();

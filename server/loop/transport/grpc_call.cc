@@ -116,24 +116,25 @@ bool GrpcCall::Read(google::protobuf::MessageLite* request) {
 void GrpcCall::Reply(const google::protobuf::MessageLite& response) {
   const grpc::Slice slice = SliceOf(response);
   response_ = grpc::ByteBuffer(&slice, 1);
-  status_ = grpc::Status();
+  status_ = absl::OkStatus();
 }
 
 void GrpcCall::ReplyWith(const google::protobuf::MessageLite& response,
                          const std::shared_ptr<const std::string>& shared) {
   const grpc::Slice slices[] = {SliceOf(response), SliceOf(shared)};
   response_ = grpc::ByteBuffer(slices, 2);
-  status_ = grpc::Status();
+  status_ = absl::OkStatus();
 }
 
-void GrpcCall::Refuse(const absl::Status& status) { status_ = wire::ToGrpc(status); }
+void GrpcCall::Refuse(const absl::Status& status) { status_ = status; }
 
 void GrpcCall::Send() {
   sending_ = true;
+  NotifyObservers(status_);
   if (status_.ok()) {
-    writer_->Finish(response_, status_, &sent_);
+    writer_->Finish(response_, grpc::Status::OK, &sent_);
   } else {
-    writer_->FinishWithError(status_, &sent_);
+    writer_->FinishWithError(wire::ToGrpc(status_), &sent_);
   }
 }
 
@@ -148,6 +149,11 @@ Verdict GrpcCall::Decide(state::State& state, state::Now now, state::Unit& unit)
 bool GrpcCall::MayWait() const { return transport_.admission_.MayWait(*client_); }
 
 int64_t GrpcCall::client() const { return ClientNumber(ClientOf(*context_)); }
+
+const Peer& GrpcCall::peer() {
+  if (!peer_) peer_ = transport_.PeerOf(*context_);
+  return *peer_;
+}
 
 void GrpcCall::Failed(const absl::Status& status) {
   Refuse(status);
@@ -178,9 +184,10 @@ void GrpcCall::Leave() {
   client_ = nullptr;
   waits_ = sending_ = false;
   KeepWaiter(nullptr);
+  peer_.reset();
   request_.Clear();
   response_.Clear();
-  status_ = grpc::Status();
+  status_ = absl::OkStatus();
   writer_.reset();
   context_.reset();
   transport_.Recycle(this);

@@ -60,6 +60,7 @@ class GrpcCall final : public Call, public Command {
   void Send() override;
   MonoTime deadline() const override { return deadline_; }
   int64_t client() const override;
+  const Peer& peer() override;
   bool MayWait() const override;
 
   // Command
@@ -92,7 +93,8 @@ class GrpcCall final : public Call, public Command {
   std::optional<grpc::ServerAsyncResponseWriter<grpc::ByteBuffer>> writer_;
   grpc::ByteBuffer request_;
   grpc::ByteBuffer response_;
-  grpc::Status status_;
+  absl::Status status_;
+  std::optional<Peer> peer_;
   MonoTime deadline_{};
   Admission::Client* client_ = nullptr;  // of the admission; none: refused there
   bool waits_ = false;                   // for a lock: without a slot

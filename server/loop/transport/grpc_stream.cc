@@ -44,9 +44,11 @@ class GrpcStreamService::Call final : public Stream {
 
   int64_t client() const override { return ClientNumber(ClientOf(context_)); }
   int method() const override { return method_; }
+  Peer peer() const override { return peer_; }
+  std::string user() const override { return user_; }
 
   void WriteBytes(std::string message) override {
-    if (status_ || over_) return;
+    if (status_ || over_ || !Admit()) return;
     grpc::Slice slice(message);
     queued_.emplace_back(&slice, 1);
     if (queued_.size() > kMaxQueued) return Cut();
@@ -90,7 +92,21 @@ class GrpcStreamService::Call final : public Stream {
       return;
     }
     service_.Register(method_);
-    Read();
+    peer_ = service_.transport_->PeerOf(context_);
+    if (Admit()) Read();
+  }
+
+  // Ends the stream if its client is not allowed to use it, or is no longer allowed to.
+  bool Admit() {
+    const auto& admit = service_.transport_->options().admit_stream;
+    if (!admit) return true;
+    const absl::StatusOr<std::string_view> user = admit(peer_, service_.paths_[method_]);
+    if (user.ok()) {
+      user_ = *user;
+    } else {
+      Finish(wire::ToGrpc(user.status()));
+    }
+    return user.ok();
   }
 
   void Read() {
@@ -102,10 +118,11 @@ class GrpcStreamService::Call final : public Stream {
     --events_;
     if (!over_) {
       const auto size = static_cast<int64_t>(ok ? incoming_.Length() : 0);
-      if (size > service_.max_message_) {
-        Finish(wire::ToGrpc(wire::TooLarge(size, service_.max_message_)));
+      const int64_t limit = service_.transport_->options().max_message;
+      if (size > limit) {
+        Finish(wire::ToGrpc(wire::TooLarge(size, limit)));
       } else if (ok) {
-        service_.handler_.Message(*this, BytesOf(&incoming_));
+        if (Admit()) service_.handler_.Message(*this, BytesOf(&incoming_));
         if (!status_) Read();
       } else {
         service_.handler_.HalfClosed(*this);
@@ -154,6 +171,8 @@ class GrpcStreamService::Call final : public Stream {
 
   GrpcStreamService& service_;
   const int method_;
+  Peer peer_;
+  std::string user_;
   grpc::ServerContext context_;
   grpc::ServerAsyncReaderWriter<grpc::ByteBuffer, grpc::ByteBuffer> stream_{&context_};
   grpc::ByteBuffer incoming_;
@@ -184,9 +203,9 @@ GrpcStreamService::GrpcStreamService(std::vector<std::string> paths, StreamHandl
 
 GrpcStreamService::~GrpcStreamService() = default;
 
-void GrpcStreamService::Start(grpc::ServerCompletionQueue& queue, int64_t max_message) {
+void GrpcStreamService::Start(grpc::ServerCompletionQueue& queue, const GrpcTransport& transport) {
   queue_ = &queue;
-  max_message_ = max_message;
+  transport_ = &transport;
   for (size_t i = 0; i < paths_.size(); ++i) Register(static_cast<int>(i));
 }
 

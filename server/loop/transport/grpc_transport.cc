@@ -6,9 +6,15 @@
 #include <fmt/format.h>
 #include <grpc/support/time.h>
 #include <grpcpp/security/server_credentials.h>
+#include <grpcpp/server_context.h>
+#include <grpcpp/server_posix.h>
 
+#include "proto/wire/token.h"
 #include "server/loop/transport/grpc_call.h"
 #include "server/loop/transport/grpc_deadline.h"
+#include "server/loop/transport/unix_listener.h"
+#include "storage/base/status_macros.h"
+#include "storage/base/text.h"
 #include "storage/model/errors.h"
 
 namespace skep::loop {
@@ -36,6 +42,15 @@ void SetLimits(const GrpcTransport::Options& options, grpc::ServerBuilder* build
   builder->AddChannelArgument(GRPC_ARG_HTTP2_MAX_PINGS_WITHOUT_DATA, 0);
 }
 
+// The common name of the client's verified certificate, or else its first URI or DNS name.
+std::string CertificateName(const grpc::AuthContext& context) {
+  for (const char* property : {"x509_common_name", "peer_uri", "peer_dns"}) {
+    const std::vector<grpc::string_ref> values = context.FindPropertyValues(property);
+    if (!values.empty() && !values[0].empty()) return {values[0].data(), values[0].size()};
+  }
+  return {};
+}
+
 }  // namespace
 
 GrpcTransport::GrpcTransport(const Options& options,
@@ -60,7 +75,20 @@ absl::Status GrpcTransport::Start() {
   SetLimits(options_, &builder);
   std::vector<int> ports(options_.listen.size(), 0);
   for (size_t i = 0; i < options_.listen.size(); ++i) {
-    builder.AddListeningPort(options_.listen[i], grpc::InsecureServerCredentials(), &ports[i]);
+    const std::string& endpoint = options_.listen[i];
+    const bool local = endpoint.starts_with("unix:");
+    if (local && options_.identify_unix_peers) {
+      if (!unix_listener_) unix_listener_ = std::make_unique<UnixListener>();
+      SKEP_RETURN_IF_ERROR(unix_listener_->Listen(endpoint.substr(endpoint.find(':') + 1)));
+      ports[i] = 1;  // as gRPC reports a bound Unix socket
+      continue;
+    }
+    builder.AddListeningPort(
+        endpoint,
+        local || options_.tls.cert.empty()
+            ? grpc::InsecureServerCredentials()
+            : wire::ServerTlsCredentials(options_.tls, options_.require_client_certificate),
+        &ports[i]);
   }
   for (const auto& service : services_) builder.RegisterService(service.get());
   for (const auto& stream : streams_) builder.RegisterService(&stream->grpc_service());
@@ -89,8 +117,25 @@ absl::Status GrpcTransport::Start() {
         Register(*service, static_cast<int>(i));
     }
   }
-  for (const auto& stream : streams_) stream->Start(*queue_, options_.max_message);
+  for (const auto& stream : streams_) stream->Start(*queue_, *this);
+  if (unix_listener_)
+    unix_listener_->Start([this](int fd) { grpc::AddInsecureChannelFromFd(server_.get(), fd); });
   return absl::OkStatus();
+}
+
+Peer GrpcTransport::PeerOf(const grpc::ServerContext& context) const {
+  Peer peer{.address = context.peer()};
+  const auto& metadata = context.client_metadata();
+  if (const auto found = metadata.find(wire::kAuthorizationKey); found != metadata.end())
+    peer.token_digest = wire::BearerTokenDigest({found->second.data(), found->second.size()});
+  // gRPC names a connection that it was handed after its descriptor.
+  if (unix_listener_ && peer.address.starts_with("fd:")) {
+    peer.unix_user = unix_listener_->UserOf(ParseInt64(peer.address.substr(3)).value_or(-1));
+    peer.address = "unix";
+  } else if (!options_.tls.ca.empty() && context.auth_context() != nullptr) {
+    peer.certificate_name = CertificateName(*context.auth_context());
+  }
+  return peer;
 }
 
 Transport::Got GrpcTransport::Next(MonoTime deadline) {
@@ -136,6 +181,7 @@ void GrpcTransport::Close() {
 }
 
 void GrpcTransport::Shutdown(std::chrono::system_clock::time_point deadline) {
+  if (unix_listener_) unix_listener_->Stop();
   server_->Shutdown(deadline);
   server_down_.store(true, std::memory_order_release);
   Wake();

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <atomic>
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
@@ -13,6 +14,7 @@
 #include <grpcpp/server.h>
 #include <grpcpp/server_builder.h>
 
+#include "proto/wire/tls.h"
 #include "server/loop/admission.h"
 #include "server/loop/call.h"
 #include "server/loop/transport/transport.h"
@@ -21,6 +23,8 @@ namespace skep::loop {
 
 class GrpcCall;
 class GrpcService;
+class GrpcTransport;
+class UnixListener;
 
 // What a tag of the completion queue points to.
 class CompletionEvent {
@@ -36,7 +40,7 @@ class StreamService {
   virtual ~StreamService() = default;
   virtual grpc::Service& grpc_service() = 0;
   // The server has started: asks for the first calls. A call with a larger message is refused.
-  virtual void Start(grpc::ServerCompletionQueue& queue, int64_t max_message) = 0;
+  virtual void Start(grpc::ServerCompletionQueue& queue, const GrpcTransport& transport) = 0;
   // From now on only what ends and keeps alive is accepted.
   virtual void Drain() {}
   // The server will be shut down: ends its streams and asks for no more.
@@ -57,6 +61,14 @@ class GrpcTransport final : public Transport {
     int64_t max_message = 4 << 20;               // bytes, incoming
     int64_t spare_streams_per_connection = 128;  // beyond the calls that `limits` admit
     Admission::Limits limits;
+    // With a certificate, every TCP endpoint uses TLS. With a CA, clients are asked for theirs.
+    wire::TlsFiles tls;
+    bool require_client_certificate = true;
+    bool identify_unix_peers = false;
+    // Asked when a stream starts and for each of its messages. Returns the user's name, or the
+    // error that ends the stream.
+    std::function<absl::StatusOr<std::string_view>(const Peer&, const std::string& path)>
+        admit_stream;
   };
 
   // `core` and `clock` must outlive the transport.
@@ -73,6 +85,9 @@ class GrpcTransport final : public Transport {
   absl::Status Start();
   // The endpoints with the ports that were chosen ("127.0.0.1:0" → "127.0.0.1:40123").
   const std::vector<std::string>& endpoints() const { return endpoints_; }
+
+  const Options& options() const { return options_; }
+  Peer PeerOf(const grpc::ServerContext& context) const;
 
   Got Next(MonoTime deadline) override;
   void Dispatch() override;
@@ -121,6 +136,7 @@ class GrpcTransport final : public Transport {
   std::vector<std::unique_ptr<StreamService>> streams_;
   std::unique_ptr<grpc::ServerCompletionQueue> queue_;
   std::unique_ptr<grpc::Server> server_;
+  std::unique_ptr<UnixListener> unix_listener_;  // with identify_unix_peers
   std::vector<std::string> endpoints_;
   bool closing_ = false;
   std::atomic<bool> server_down_{false};

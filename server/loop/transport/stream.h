@@ -7,6 +7,7 @@
 
 #include "proto/wire/base_wire.h"
 #include "proto/wire/status_wire.h"
+#include "server/loop/peer.h"
 
 namespace skep::loop {
 
@@ -17,6 +18,9 @@ class Stream {
   virtual ~Stream() = default;
   virtual int method() const = 0;  // index into the names that the service was made with
   virtual int64_t client() const { return 0; }  // as Call::client
+  virtual Peer peer() const { return {}; }
+  // The authenticated user; empty without authentication.
+  virtual std::string user() const { return {}; }
   // Queued; where too much is queued for a client that does not read, the call is cut.
   virtual void WriteBytes(std::string message) = 0;
   void Write(const google::protobuf::MessageLite& message) {

@@ -174,6 +174,12 @@ std::pair<LockId, int32_t> State::FirstBlockerOf(LockId lock) const {
   return {first.lock, static_cast<int32_t>(held - components.begin()) + 1};
 }
 
+std::optional<State::Owner> State::OwnerOf(LockId lock) const {
+  const LockRows::Request* const request = impl_->lock_rows.Find(lock);
+  if (request == nullptr) return std::nullopt;
+  return request->txn.is_none() ? Owner{request->client->user} : OwnerOf(request->txn);
+}
+
 absl::StatusOr<LockAnswer> State::ExplainLock(LockId lock, Now now) const {
   const Impl& s = *impl_;
   if (s.lock_rows.Find(lock) == nullptr) return NoSuchLock(lock);

@@ -60,6 +60,12 @@ absl::StatusOr<TxnInfo> State::GetTxn(TxnId txn, Now now) const {
   return info;
 }
 
+std::optional<State::Owner> State::OwnerOf(TxnId txn) const {
+  const OpenTxn* const open = impl_->txns.Find(txn);
+  if (open == nullptr) return std::nullopt;
+  return Owner{open->row.client->user, open->row.type == TxnType::kCompaction};
+}
+
 absl::StatusOr<TxnInfo> State::GetReplica(const CommitTxn::Source& source, Now now) const {
   const auto txn = impl_->replicas.Find(source.policy, source.txn);
   if (txn) return GetTxn(*txn, now);

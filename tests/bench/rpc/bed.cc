@@ -65,7 +65,9 @@ std::vector<std::string> DaemonArguments(const Places& places, const std::string
           "false"};
 }
 
-std::unique_ptr<Bed> Bed::Daemon(const Places& places, const std::string& name) {
+std::unique_ptr<Bed> Bed::Daemon(const Places& places,
+                                 const std::string& name,
+                                 const std::map<std::string, std::string>& flags) {
   const int port = FreePort();
   std::vector<std::string> arguments = DaemonArguments(places, name);
   for (const std::string& more : {std::string("--server.listen"),
@@ -73,6 +75,11 @@ std::unique_ptr<Bed> Bed::Daemon(const Places& places, const std::string& name) 
                                   std::string("--log.level"),
                                   std::string("error")})
     arguments.push_back(more);
+  for (const auto& [flag, value] : flags) {
+    const auto given = std::ranges::find(arguments, flag);
+    if (given != arguments.end()) arguments.erase(given, given + 2);
+    arguments.insert(arguments.end(), {flag, value});
+  }
   return std::unique_ptr<Bed>(new Bed(std::move(arguments), SocketOf(places, name), port));
 }
 

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -22,7 +23,9 @@ struct Places {
 class Bed {
  public:
   // A skepd whose limits no line meets, on the store dir/NAME (fresh unless somebody made one).
-  static std::unique_ptr<Bed> Daemon(const Places& places, const std::string& name);
+  static std::unique_ptr<Bed> Daemon(const Places& places,
+                                     const std::string& name,
+                                     const std::map<std::string, std::string>& flags = {});
   // An echo whose GetSnapshot answers with `open` open transactions.
   static std::unique_ptr<Bed> Echo(const Places& places, int64_t open = 0);
 

@@ -23,12 +23,14 @@ constexpr Part kParts[] = {{"calls", CallFigures},
                            {"sessions", SessionFigures},
                            {"open", OpenFigures},
                            {"locks", LockFigures},
-                           {"history", HistoryFigures}};
+                           {"history", HistoryFigures},
+                           {"security", SecurityFigures},
+                           {"overload", OverloadFigures}};
 
 int Usage() {
   std::fputs(
-      "usage: core_bench [--only calls|sessions|open|locks|history] [--rounds N] [--calls N] "
-      "[--open N]\n"
+      "usage: core_bench [--only calls|sessions|open|locks|history|security|overload]\n"
+      "                  [--rounds N] [--calls N] [--open N]\n"
       "                  [--waiters N] [--history N] [--tables N] [--dir DIR] [--skepd PATH]\n"
       "                  [--no-floors]\n",
       stderr);

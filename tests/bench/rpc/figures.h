@@ -27,5 +27,9 @@ std::vector<Figure> OpenFigures(const Places& places, const Effort& effort);
 std::vector<Figure> LockFigures(const Places& places, const Effort& effort);
 // What ten million ended transactions cost: CPU per call, start, bytes.
 std::vector<Figure> HistoryFigures(const Places& places, const Effort& effort);
+// Calls with tokens and metrics against calls without.
+std::vector<Figure> SecurityFigures(const Places& places, const Effort& effort);
+// Goodput and leases with ten times as many callers as the daemon admits.
+std::vector<Figure> OverloadFigures(const Places& places, const Effort& effort);
 
 }  // namespace skep::bench

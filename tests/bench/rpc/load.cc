@@ -55,6 +55,7 @@ LoadResult LoadGenerator::Run(const Workload& workload, int64_t calls, int in_fl
     slot->i = next++;
     slot->context.emplace();
     slot->context->AddMetadata("skep-client-id", ClientId(slot->stub));
+    if (!authorization_.empty()) slot->context->AddMetadata("authorization", authorization_);
     const Request request = workload.request(slot->i);
     slot->method = request.method;
     grpc::Slice slice(request.bytes);

@@ -43,9 +43,11 @@ class LoadGenerator {
 
   LoadResult Run(const Workload& workload, int64_t calls, int in_flight);
 
+  void set_token(const std::string& token) { authorization_ = "Bearer " + token; }
   const std::shared_ptr<grpc::Channel>& channel(size_t i) const { return channels_[i]; }
 
  private:
+  std::string authorization_;
   std::vector<std::shared_ptr<grpc::Channel>> channels_;
   std::vector<std::unique_ptr<grpc::GenericStub>> stubs_;
 };

@@ -93,6 +93,7 @@ struct ToolWorld : client::World {
                   server, server, executor, executor, clock, random, blocker, nullptr}));
         },
         .watch_events = [this](const std::string& endpoint,
+                               const Credentials&,
                                std::string_view request,
                                const client::ToldEvents& told) -> absl::Status {
           watched_endpoint = endpoint;

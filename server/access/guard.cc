@@ -1,0 +1,95 @@
+#include "server/access/guard.h"
+
+#include "storage/base/check.h"
+#include "storage/base/status_macros.h"
+
+namespace skep::access {
+namespace {
+
+const MethodRule& RuleOf(const std::string& path) {
+  const MethodRule* const rule = FindMethodRule(path);
+  SKEP_CHECK(rule != nullptr);
+  return *rule;
+}
+
+std::string MethodName(const std::string& path) { return path.substr(path.rfind('/') + 1); }
+
+AuditEvent EventOf(const std::string& path, const Identity& caller, const loop::Peer& peer) {
+  return {.action = MethodName(path),
+          .user = std::string(caller.user),
+          .role = caller.roles.ToString(),
+          .authentication = std::string(caller.method),
+          .peer = peer.address};
+}
+
+Identity Anonymous() {
+  Identity identity{.method = "none"};
+  identity.roles.Add(Role::kOperator);
+  return identity;
+}
+
+}  // namespace
+
+struct Guard::Request {
+  loop::CallContext& context;
+  const MethodRule& rule;
+  const std::string& path;
+};
+
+absl::Status Guard::Authorize(const loop::Peer& peer,
+                              const MethodRule& rule,
+                              const std::string& path,
+                              Timestamp now,
+                              Identity* caller) const {
+  if (!policy_ || !rule.role) return absl::OkStatus();
+  SKEP_ASSIGN_OR_RETURN(*caller, policy_->Authenticate(peer, now));
+  if (caller->roles.Has(*rule.role)) return absl::OkStatus();
+  return Denied(*caller, *rule.role, "call " + MethodName(path));
+}
+
+absl::Status Guard::CheckRequest(const Request& request, google::protobuf::Message& message) {
+  const auto& [context, rule, path] = request;
+  Identity caller = policy_ ? Identity() : Anonymous();
+  absl::Status status;
+  if (policy_) status = Authorize(context.call.peer(), rule, path, context.now.wall, &caller);
+  RequestCheck check(caller, context.state);
+  if (status.ok() && rule.check != nullptr) status = rule.check(check, message);
+  if (status.ok() && !rule.audited && !check.audited()) return status;
+  AuditEvent event = EventOf(path, caller, context.call.peer());
+  event.target = AuditTarget(message);
+  context.call.Observe([this, event = std::move(event)](const absl::Status& outcome) {
+    audit_.Record(event, outcome, clock_.Now());
+  });
+  return status;
+}
+
+void Guard::Protect(loop::Method& method) {
+  method.run = [this, &rule = RuleOf(method.path), path = method.path, run = std::move(method.run)](
+                   loop::CallContext& context) mutable {
+    const Request request{context, rule, path};
+    context.check_request = [this, &request](google::protobuf::Message& message) {
+      return CheckRequest(request, message);
+    };
+    const loop::Verdict verdict = run(context);
+    context.check_request = nullptr;
+    return verdict;
+  };
+}
+
+absl::StatusOr<std::string_view> Guard::AdmitStream(const loop::Peer& peer,
+                                                    const std::string& path) {
+  const Timestamp now = clock_.Now();
+  Identity caller;
+  const absl::Status status = Authorize(peer, RuleOf(path), path, now, &caller);
+  if (status.ok()) return caller.user;
+  audit_.Record(EventOf(path, caller, peer), status, now);
+  return status;
+}
+
+void Guard::Audit(const std::string& action,
+                  const std::string& target,
+                  const absl::Status& outcome) {
+  audit_.Record({.action = action, .target = target}, outcome, clock_.Now());
+}
+
+}  // namespace skep::access

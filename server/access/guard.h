@@ -1,0 +1,51 @@
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include <absl/status/statusor.h>
+
+#include "server/access/audit_log.h"
+#include "server/access/method_rules.h"
+#include "server/access/policy.h"
+#include "server/loop/call.h"
+
+namespace skep::access {
+
+// Authenticates and authorizes calls, and audits them. Confined to the loop's thread once that
+// runs; must outlive the methods it protects.
+class Guard {
+ public:
+  // Without a policy, everyone is an operator without a name.
+  Guard(std::optional<Policy> policy, AuditLog audit, const Clock& clock)
+      : policy_(std::move(policy)), audit_(std::move(audit)), clock_(clock) {}
+
+  // Puts the checks in front of the method's handler.
+  void Protect(loop::Method& method);
+  // For GrpcTransport::Options::admit_stream.
+  absl::StatusOr<std::string_view> AdmitStream(const loop::Peer& peer, const std::string& path);
+
+  void SetPolicy(std::optional<Policy> policy) { policy_ = std::move(policy); }
+  void SetAuditLog(AuditLog audit) { audit_.Redirect(std::move(audit)); }
+  // Records something that no call asked for.
+  void Audit(const std::string& action, const std::string& target, const absl::Status& outcome);
+
+ private:
+  struct Request;
+
+  // Sets `caller` as far as it is known, also on an error.
+  absl::Status Authorize(const loop::Peer& peer,
+                         const MethodRule& rule,
+                         const std::string& path,
+                         Timestamp now,
+                         Identity* caller) const;
+  absl::Status CheckRequest(const Request& request, google::protobuf::Message& message);
+
+  std::optional<Policy> policy_;
+  AuditLog audit_;
+  const Clock& clock_;
+};
+
+}  // namespace skep::access

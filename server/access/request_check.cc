@@ -1,0 +1,121 @@
+#include "server/access/request_check.h"
+
+#include <fmt/format.h>
+
+#include "storage/base/status_macros.h"
+#include "storage/model/errors.h"
+
+namespace skep::access {
+
+absl::Status Denied(const Identity& caller, Role role, std::string_view action) {
+  return MakeError(ErrorReason::kPermissionDenied,
+                   fmt::format("user {} (role: {}) may not {}; that needs the {} role",
+                               caller.user,
+                               caller.roles.ToString(),
+                               action,
+                               RoleName(role)),
+                   {{"user", std::string(caller.user)}, {"role", std::string(RoleName(role))}});
+}
+
+absl::Status RequestCheck::Needs(Role role, std::string_view action) {
+  audited_ |= role == Role::kOperator;
+  return caller_.roles.Has(role) ? absl::OkStatus() : Denied(caller_, role, action);
+}
+
+absl::Status RequestCheck::OwnsTxn(int64_t txn) {
+  if (!verified()) return absl::OkStatus();
+  const std::optional<state::State::Owner> owner = state_.OwnerOf(TxnId(txn));
+  if (!owner || (!owner->is_compaction && owner->user == caller_.user)) return absl::OkStatus();
+  return Needs(Role::kOperator,
+               fmt::format("use transaction {}, which belongs to {}",
+                           txn,
+                           owner->is_compaction ? "a compaction" : owner->user));
+}
+
+absl::Status RequestCheck::OwnsTxns(const google::protobuf::RepeatedField<int64_t>& txns) {
+  for (const int64_t txn : txns) SKEP_RETURN_IF_ERROR(OwnsTxn(txn));
+  return absl::OkStatus();
+}
+
+absl::Status RequestCheck::OwnsLock(int64_t lock) {
+  if (!verified()) return absl::OkStatus();
+  const std::optional<state::State::Owner> owner = state_.OwnerOf(LockId(lock));
+  if (!owner || (!owner->is_compaction && owner->user == caller_.user)) return absl::OkStatus();
+  return Needs(Role::kOperator,
+               fmt::format("use lock {}, which belongs to {}",
+                           lock,
+                           owner->is_compaction ? "a compaction" : owner->user));
+}
+
+// These calls name a transaction by its source, and choose write ids.
+absl::Status RequestCheck::CheckReplication(const std::string& policy) {
+  if (policy.empty() || caller_.roles.Has(Role::kOperator)) return absl::OkStatus();
+  return Denied(caller_, Role::kOperator, "replicate transactions");
+}
+
+absl::Status RequestCheck::CheckLocks(
+    const google::protobuf::RepeatedPtrField<v1::LockComponent>& locks) {
+  for (const v1::LockComponent& lock : locks) {
+    if (lock.kind() != v1::LOCK_KIND_SHARED_READ ||
+        lock.operation() != v1::WRITE_OPERATION_UNSPECIFIED)
+      return Needs(Role::kWriter, "take a write lock");
+  }
+  return absl::OkStatus();
+}
+
+absl::Status RequestCheck::Check(v1::OpenTransactionsRequest& request) {
+  if (verified()) request.set_user(std::string(caller_.user));
+  if (request.type() != v1::TRANSACTION_TYPE_READ_ONLY)
+    SKEP_RETURN_IF_ERROR(Needs(Role::kWriter, "open a read-write transaction"));
+  return CheckReplication(request.replication_policy());
+}
+
+absl::Status RequestCheck::Check(v1::BeginTransactionRequest& request) {
+  SKEP_RETURN_IF_ERROR(Check(*request.mutable_open()));
+  if (!request.write_tables().empty())
+    SKEP_RETURN_IF_ERROR(Needs(Role::kWriter, "allocate write ids"));
+  return CheckLocks(request.locks());
+}
+
+absl::Status RequestCheck::Check(v1::HeartbeatTransactionsRequest& request) {
+  for (const int64_t lock : request.lock_ids()) SKEP_RETURN_IF_ERROR(OwnsLock(lock));
+  return OwnsTxns(request.txn_ids());
+}
+
+absl::Status RequestCheck::Check(v1::CommitTransactionRequest& request) {
+  audited_ |= !request.alterations().empty();
+  if (!request.write_set().empty() || !request.properties().empty() || audited_)
+    SKEP_RETURN_IF_ERROR(Needs(Role::kWriter, "commit changes"));
+  for (const v1::TableAlteration& alteration : request.alterations()) {
+    if (alteration.purge()) SKEP_RETURN_IF_ERROR(Needs(Role::kOperator, "purge a table"));
+  }
+  SKEP_RETURN_IF_ERROR(CheckReplication(request.replication_policy()));
+  return OwnsTxn(request.txn_id());
+}
+
+absl::Status RequestCheck::Check(v1::AbortTransactionsRequest& request) {
+  if (!caller_.roles.Has(Role::kOperator)) request.set_by_operator(false);
+  audited_ |= request.by_operator();
+  if (!request.user().empty() || request.has_min_age())
+    SKEP_RETURN_IF_ERROR(Needs(Role::kOperator, "abort transactions by user or age"));
+  SKEP_RETURN_IF_ERROR(CheckReplication(request.replication_policy()));
+  return OwnsTxns(request.txn_ids());
+}
+
+absl::Status RequestCheck::Check(v1::AllocateWriteIdsRequest& request) {
+  SKEP_RETURN_IF_ERROR(CheckReplication(request.replication_policy()));
+  return OwnsTxns(request.txn_ids());
+}
+
+absl::Status RequestCheck::Check(v1::AcquireLocksRequest& request) {
+  if (verified()) request.set_user(std::string(caller_.user));
+  SKEP_RETURN_IF_ERROR(CheckLocks(request.components()));
+  return OwnsTxn(request.txn_id());
+}
+
+absl::Status RequestCheck::Check(v1::ReleaseLockRequest& request) {
+  if (request.force()) SKEP_RETURN_IF_ERROR(Needs(Role::kOperator, "force the release of a lock"));
+  return OwnsLock(request.lock_id());
+}
+
+}  // namespace skep::access

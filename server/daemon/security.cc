@@ -1,0 +1,53 @@
+#include "server/daemon/security.h"
+
+#include <utility>
+
+#include "server/access/token_file.h"
+#include "storage/base/endpoint.h"
+#include "storage/base/log.h"
+#include "storage/base/status_macros.h"
+#include "storage/model/errors.h"
+
+namespace skep::daemon {
+
+wire::TlsFiles TlsFilesOf(const Settings& settings) {
+  return {settings.tls.cert_file, settings.tls.key_file, settings.tls.client_ca_file};
+}
+
+absl::StatusOr<std::optional<access::Policy>> LoadSecurity(const Settings& settings) {
+  SKEP_RETURN_IF_ERROR(Annotate(wire::CheckTlsFiles(TlsFilesOf(settings)), "[tls]"));
+  const Settings::Auth& auth = settings.auth;
+  if (!auth.enabled) return std::nullopt;
+  access::Policy policy;
+  for (const auto& [members, role] : {std::pair(&auth.readers, access::Role::kReader),
+                                      std::pair(&auth.writers, access::Role::kWriter),
+                                      std::pair(&auth.workers, access::Role::kWorker),
+                                      std::pair(&auth.operators, access::Role::kOperator)}) {
+    for (const std::string& member : *members) policy.Grant(member, role);
+  }
+  if (!auth.token_file.empty()) {
+    SKEP_RETURN_IF_ERROR(
+        Annotate(access::LoadTokenFile(auth.token_file, &policy), "auth.token_file"));
+  }
+  return std::optional(std::move(policy));
+}
+
+void WarnOfOpenEndpoints(const Settings& settings) {
+  const Settings::Tls& tls = settings.tls;
+  if (settings.auth.enabled || (!tls.client_ca_file.empty() && tls.client_auth == "require"))
+    return;
+  for (const std::string& endpoint : settings.server.listen) {
+    if (IsLocalEndpoint(endpoint)) continue;
+    Log(LogLevel::kWarn,
+        "daemon.listen_insecure",
+        {{"endpoint", endpoint},
+         {"warning",
+          tls.cert_file.empty()
+              ? "NO TLS AND NO AUTHENTICATION: anyone who can reach this port can abort "
+                "transactions and drop tables; set tls.cert_file and auth.enabled"
+              : "NO AUTHENTICATION: anyone who can reach this port can abort transactions and "
+                "drop tables; set auth.enabled"}});
+  }
+}
+
+}  // namespace skep::daemon

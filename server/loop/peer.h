@@ -1,0 +1,29 @@
+#pragma once
+
+#include <sys/types.h>
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "proto/wire/token.h"
+
+namespace skep::loop {
+
+// The account at the other end of a Unix socket, as the kernel reports it.
+struct UnixUser {
+  uid_t uid = 0;
+  std::string name;
+  std::vector<std::string> groups;
+};
+
+// What the transport knows about the sender of a call. `server/access` decides what it may do.
+struct Peer {
+  std::string address;
+  std::optional<wire::TokenDigest> token_digest;  // of the token presented, valid or not
+  std::string certificate_name;                   // from a verified certificate
+  std::shared_ptr<const UnixUser> unix_user;
+};
+
+}  // namespace skep::loop
