@@ -5,6 +5,7 @@
 #   tests/run.sh --asan     also the tests under AddressSanitizer and UndefinedBehaviorSanitizer
 #   tests/run.sh --tsan     also the tests under ThreadSanitizer
 #   tests/run.sh --interop  also the tests with real Apache Hive, Spark, Chromium and promtool, and of the Python wheel
+#   tests/run.sh --packages also builds the Debian packages and tests them in a clean root; needs root
 #   tests/run.sh --all      full seed loops, slow tests, benchmarks, all sanitizers, the Clang build (thread-safety
 #                           analysis, libFuzzer) and clang-tidy on the whole product
 #
@@ -14,8 +15,8 @@ root="$(cd "$(dirname "$0")/.." && pwd)"
 cd "$root"
 mode="${1:-}"
 case "$mode" in
-  "" | --asan | --tsan | --interop | --all) ;;
-  *) sed -n '2,11p' "$0"; exit 2 ;;
+  "" | --asan | --tsan | --interop | --packages | --all) ;;
+  *) sed -n '2,12p' "$0"; exit 2 ;;
 esac
 export SKEP_FIXTURES="${SKEP_FIXTURES:-$root/../shared/fixtures}"
 jobs="$(nproc)"
@@ -67,6 +68,7 @@ cat build/lint.log
 case "$mode" in
   --asan | --tsan) build_and_test "${mode#--}" ;;
   --interop) run dev -L interop --no-tests=error ;;
+  --packages) tests/packaging/clean_root.sh build/dev ;;
   --all)
     SKEP_TEST_ALL_SEEDS=1 run dev -L slow -LE interop
     build_and_test asan

@@ -1,0 +1,50 @@
+#!/usr/bin/env bash
+# Builds the Debian packages into build/packages.
+#
+#   deploy/package.sh [--build DIR] [--output DIR] [--revision N]
+#
+# Without --build, which packages a finished build as it is, the release preset is built first. DEBFULLNAME and DEBEMAIL
+# name the maintainer.
+set -euo pipefail
+root="$(cd "$(dirname "$0")/.." && pwd)"
+build="" output="$root/build/packages" revision=1
+while (($#)); do
+  case "$1:${2:+given}" in
+    --build:given) build="$(realpath -e "$2")" ;;
+    --output:given) output="$2" ;;
+    --revision:given) revision="$2" ;;
+    *) sed -n '2,7p' "$0"; exit 2 ;;
+  esac
+  shift 2
+done
+
+"$root/deploy/setup.sh" --packaging
+if [[ -z "$build" ]]; then
+  "$root/deploy/setup.sh"
+  build="$root/build/release"
+  cmake -S "$root" --preset release >/dev/null
+  cmake --build "$build" -j "$(nproc)"
+fi
+
+version="$(sed -n 's/^CMAKE_PROJECT_VERSION:STATIC=//p' "$build/CMakeCache.txt")"
+maintainer="${DEBFULLNAME:-The Skep authors} <${DEBEMAIL:-packages@skep.invalid}>"
+libraries="$(grep -E -- '-dev$|^pkg-config$|^protobuf-compiler' "$root/deploy/packages.txt" | paste -sd,)"
+time="${SOURCE_DATE_EPOCH:-$(git -C "$root" log -1 --format=%ct 2>/dev/null || date +%s)}"
+
+work="$(mktemp -d)"
+trap 'rm -rf "$work"' EXIT
+mkdir -p "$work/skep" "$output"
+cp -r "$root/deploy/debian" "$work/skep"
+control="$(<"$root/deploy/debian/control")"
+control="${control/@MAINTAINER@/"$maintainer"}"
+echo "${control/@LIBRARIES@/"$libraries"}" >"$work/skep/debian/control"
+cat >"$work/skep/debian/changelog" <<END
+skep ($version-$revision) bookworm; urgency=medium
+
+  * Skep $version.
+
+ -- $maintainer  $(date -R -u -d "@$time")
+END
+(cd "$work/skep" && SKEP_BUILD="$build" DEB_BUILD_OPTIONS=noautodbgsym dpkg-buildpackage --build=binary --no-sign >&2)
+mv "$work"/*.deb "$output"
+ls "$output"/*_"$version-$revision"_*.deb

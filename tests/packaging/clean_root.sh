@@ -1,0 +1,44 @@
+#!/usr/bin/env bash
+# Builds the Debian packages and checks them with lintian. Then, in a new Debian root booted with systemd and without a
+# network: installs them, runs the worked example as an ordinary user, upgrades and purges.
+#
+#   tests/packaging/clean_root.sh BUILD_DIR     as root
+set -euo pipefail
+root="$(cd "$(dirname "$0")/../.." && pwd)"
+(($# == 1 && EUID == 0)) || { sed -n '2,5p' "$0"; exit 2; }
+"$root/deploy/setup.sh" --package-tests
+
+work="$(mktemp -d)"
+container=0
+finish() {
+  if ((container)); then kill "$container" 2>/dev/null || true; wait "$container" || true; fi
+  rm -rf --one-file-system "$work"
+}
+trap finish EXIT
+system="$work/root"
+
+base="$root/build/deps/debian-root.tar"
+if [[ ! -f "$base" ]]; then
+  debootstrap --variant=minbase --include=systemd,systemd-sysv,dbus bookworm "$work/base" >&2
+  tar -C "$work/base" -cf "$base.new" . && mv "$base.new" "$base"
+fi
+mkdir "$system" && tar -C "$system" -xf "$base"
+
+"$root/deploy/package.sh" --build "$1" --output "$system/old"
+lintian --allow-root --fail-on error,warning "$system"/old/*.deb
+"$root/deploy/package.sh" --build "$1" --output "$system/new" --revision 2
+
+# Dependencies are downloaded first, with this machine's proxy settings, and installed after the boot.
+cp /etc/resolv.conf /etc/hosts "$system/etc"
+apt-config dump | { grep '^Acquire::.*::Proxy' || true; } >"$system/etc/apt/apt.conf.d/proxy"
+chroot "$system" sh -c 'apt-get update -qq && apt-get install -qq --download-only --no-install-recommends /old/skep-*.deb'
+
+cp "$root/tests/packaging/lifecycle.sh" "$system"
+systemd-nspawn --quiet --boot --register=no --keep-unit --private-network --console=passive --directory "$system" &
+container=$!
+for _ in $(seq 300); do
+  init="$(pgrep --parent "$container" --exact systemd || true)"
+  [[ -z "$init" || ! -S "/proc/$init/root/run/systemd/private" ]] || break
+  sleep 0.2
+done
+env -i PATH=/usr/sbin:/usr/bin:/sbin:/bin nsenter --all --target "$init" bash /lifecycle.sh

@@ -1,0 +1,65 @@
+#!/usr/bin/env bash
+# Runs inside the root that clean_root.sh boots, where /old and /new hold two revisions of the packages.
+set -euo pipefail
+export DEBIAN_FRONTEND=noninteractive
+trap 'echo "FAILED at line $LINENO: $BASH_COMMAND"; journalctl --no-pager -n 30 -u "skep*"' ERR
+as() { runuser -u "$1" -- "${@:2}"; }
+orders() { as ann skepctl sql "SELECT * FROM sales.orders ORDER BY order_id" -o csv; }
+main_pid() { systemctl show --value --property MainPID skepd; }
+wait_for() { timeout 60 bash -c "until $1; do sleep 0.2; done"; }
+systemctl is-system-running --wait >/dev/null || true
+
+echo "== install"
+apt-get install -qq --no-install-recommends /old/skep-*.deb >/dev/null
+systemctl is-active skepd
+[[ "$(systemctl is-enabled skep-worker skep-backup.timer | sort -u)" == disabled ]]
+
+echo "== the worked example, as an ordinary user"
+useradd --groups skep ann
+useradd stranger
+as ann skepctl sql -f /usr/share/doc/skep/examples/orders.sql
+rows="$(orders)"
+(($(wc -l <<<"$rows") > 1))
+wait_for "skepctl show compactions sales.orders | grep -q SUCCEEDED"
+as stranger skepctl status 2>/dev/null && false
+
+echo "== the worker, backups, a reload and a crash"
+printf '[compactor]\nworkers = 0\n' >/etc/skep/conf.d/local.toml
+systemctl reload skepd
+systemctl start skep-worker skep-backup.service
+ls /var/lib/skep/backup/*.db
+as ann skepctl sql "UPDATE sales.orders SET status = status"
+as ann skepctl compact sales.orders --type major --wait --timeout 60s
+journalctl -u skep-worker | grep compaction
+systemctl kill --signal KILL skepd
+wait_for "skepctl status >/dev/null 2>&1"
+
+echo "== authentication"
+skepctl token create bot --role reader >/tmp/token
+printf '[auth]\nenabled = true\ntoken_file = "/etc/skep/tokens"\nwriters = ["ann"]\n' >>/etc/skep/conf.d/local.toml
+printf '[audit]\ntarget = "/var/log/skep/audit.jsonl"\n' >>/etc/skep/conf.d/local.toml
+systemctl restart skepd
+[[ "$(orders)" == "$rows" ]]
+as stranger skepctl status && false
+as stranger skepctl status --token-file /tmp/token >/dev/null
+grep '"user":"stranger".*PERMISSION_DENIED' /var/log/skep/audit.jsonl
+systemctl start skep-backup.service
+
+echo "== upgrade"
+echo "# mine" >>/etc/skep/skepd.toml
+before="$(main_pid)"
+apt-get install -qq --no-install-recommends /new/skep-*.deb >/dev/null
+systemctl is-active skepd skep-worker
+[[ "$(main_pid)" != "$before" && "$(orders)" == "$rows" ]]
+grep -qx "# mine" /etc/skep/skepd.toml
+
+echo "== purge"
+apt-get purge -qq skep-server skep-client skep-common
+[[ "$(systemctl is-active skepd skep-worker | sort -u)" == inactive ]]
+[[ ! -e /etc/skep/skepd.toml && ! -e /var/log/skep && ! -e /usr/lib/skep && ! -e /usr/sbin/skepd ]]
+[[ -s /var/lib/skep/skep.db && -d /var/lib/skep-warehouse/sales.db/orders ]]
+
+echo "== install again"
+apt-get install -qq --no-install-recommends /new/skep-*.deb >/dev/null
+[[ "$(orders)" == "$rows" ]]
+echo "the packages passed"
