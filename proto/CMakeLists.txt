@@ -83,3 +83,4 @@ if(SKEP_BUILD_TESTS)
 endif()
 
 add_subdirectory(wire)
+add_subdirectory(hive)

@@ -23,7 +23,8 @@ write_compile_flags() {
   local build="${SKEP_BUILD_DIR:-build/dev}"
   [[ -n "${SKEP_BUILD_DIR:-}" || -d "$build" ]] || build=build/debug
   [[ -f "$build/compile_commands.json" ]] || { echo "lint: run 'cmake --preset dev' first" >&2; exit 2; }
-  cmake --build "$build" --target skep_proto_headers skep_orc_proto_headers >"$work/log" || { cat "$work/log"; exit 2; }
+  cmake --build "$build" --target skep_proto_headers skep_orc_proto_headers skep_thrift_headers >"$work/log" ||
+    { cat "$work/log"; exit 2; }
   {
     # The static analyzer's deep mode takes minutes per test file; tests/tidy.sh runs it on the product.
     printf '%s\n' -xc++ -std=c++20 -w -Xclang -analyzer-config -Xclang mode=shallow,max-nodes=10000

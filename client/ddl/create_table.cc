@@ -8,24 +8,11 @@
 #include "client/ddl/transcript.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/model/hive_storage.h"
 #include "storage/model/storage_properties.h"
 
 namespace skep::ddl {
 namespace {
-
-// The last component of a class name decides: packages moved between Hive releases.
-bool EndsWith(std::string_view text, std::string_view suffix) {
-  return text.size() >= suffix.size() && text.substr(text.size() - suffix.size()) == suffix;
-}
-
-FileFormat FormatOfClasses(std::string_view input_format, std::string_view serde) {
-  if (EndsWith(input_format, ".OrcInputFormat")) return FileFormat::kOrc;
-  if (EndsWith(input_format, ".MapredParquetInputFormat")) return FileFormat::kParquet;
-  if (EndsWith(input_format, ".AvroContainerInputFormat")) return FileFormat::kAvro;
-  bool plain_text = serde.empty() || EndsWith(serde, ".LazySimpleSerDe") || IsJsonSerde(serde);
-  if (EndsWith(input_format, ".TextInputFormat") && plain_text) return FileFormat::kText;
-  return FileFormat::kOther;
-}
 
 std::optional<FileFormat> FormatOfWord(std::string_view word) {
   static constexpr std::pair<std::string_view, FileFormat> kWords[] = {
@@ -43,15 +30,6 @@ std::optional<FileFormat> FormatOfWord(std::string_view word) {
     if (AsciiEqualsIgnoreCase(word, name)) return format;
   }
   return std::nullopt;
-}
-
-// Hive prints "file:/dir" for what it was given as a path.
-std::string PathOfLocation(const std::string& location) {
-  static constexpr std::string_view kScheme = "file:";
-  if (location.rfind(kScheme, 0) != 0) return location;
-  std::string path = location.substr(kScheme.size());
-  if (path.rfind("///", 0) == 0) path.erase(0, 2);
-  return path;
 }
 
 class Parser {
@@ -211,7 +189,7 @@ class Parser {
     if (tokens_.TryWords({"SERDE"})) {
       SKEP_ASSIGN_OR_RETURN(result_.serde, tokens_.ExpectString("the SerDe's class"));
       if (result_.format_words.empty()) return absl::OkStatus();
-      if (EndsWith(result_.format_words, "Format")) {
+      if (result_.format_words.ends_with("Format")) {
         result_.format = FormatOfClasses(result_.format_words, result_.serde);
       }
       return absl::OkStatus();

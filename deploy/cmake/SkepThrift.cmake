@@ -1,0 +1,46 @@
+# Apache Thrift: the library as skep::thrift, and code generation.
+find_program(SKEP_THRIFT thrift REQUIRED)
+find_library(SKEP_THRIFT_ARCHIVE libthrift.a REQUIRED)
+
+# libparquet exports symbols of another Thrift version and of its own OpenSSL. So Thrift is linked statically, whole and
+# hidden, and the system's OpenSSL comes first. Link options precede all libraries.
+add_library(skep_thrift INTERFACE)
+add_library(skep::thrift ALIAS skep_thrift)
+target_link_options(skep_thrift INTERFACE
+  "LINKER:--push-state,--whole-archive,${SKEP_THRIFT_ARCHIVE},--pop-state,--exclude-libs,libthrift.a"
+  "LINKER:--push-state,--no-as-needed,-lssl,-lcrypto,--pop-state")
+
+# All generated headers, for the linter.
+add_custom_target(skep_thrift_headers)
+
+# Compiles NAME.thrift of the current directory into the library `target`. SERVICE names its service, if it has one.
+# Its headers are included as "proto/hive/NAME_types.h" and "proto/hive/SERVICE.h".
+#
+#   skep_thrift_library(skep_proto_hive_service metastore SERVICE Metastore DEPS skep_proto_hive_types)
+function(skep_thrift_library target name)
+  cmake_parse_arguments(ARG "" "SERVICE" "DEPS" ${ARGN})
+  set(idl "${PROJECT_SOURCE_DIR}/proto/hive")
+  set(out "${CMAKE_BINARY_DIR}/generated/proto/hive")
+  set(source "${out}/${name}_types.cpp")
+  set(header "${out}/${name}_types.h")
+  if(ARG_SERVICE)  # a service file declares no structures
+    set(source "${out}/${ARG_SERVICE}.cpp")
+    list(APPEND header "${out}/${ARG_SERVICE}.h")
+  endif()
+  add_custom_command(
+    OUTPUT ${source} ${header}
+    COMMAND "${CMAKE_COMMAND}" -E make_directory "${out}"
+    COMMAND "${SKEP_THRIFT}" --gen cpp:no_skeleton,moveable_types -I "${idl}" -out "${out}"
+            "${CMAKE_CURRENT_SOURCE_DIR}/${name}.thrift"
+    DEPENDS ${name}.thrift "${idl}/hive.thrift"
+    VERBATIM)
+  add_custom_target(${target}_headers DEPENDS ${header})
+  add_dependencies(skep_thrift_headers ${target}_headers)
+  add_library(${target} STATIC ${source})
+  add_dependencies(${target} ${target}_headers)
+  skep_generated(${target})
+  # Not -O0: the linker may pick this code's copy of a standard template for the hot paths too.
+  target_compile_options(${target} PRIVATE -w $<$<CONFIG:RelWithDebInfo>:-Og>)
+  target_include_directories(${target} SYSTEM PUBLIC "$<BUILD_INTERFACE:${CMAKE_BINARY_DIR}/generated>")
+  target_link_libraries(${target} PUBLIC skep::thrift ${ARG_DEPS})
+endfunction()
