@@ -84,3 +84,4 @@ endif()
 
 add_subdirectory(wire)
 add_subdirectory(hive)
+add_subdirectory(metastore)

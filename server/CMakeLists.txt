@@ -1,4 +1,4 @@
-foreach(room state loop duties monitor rpc daemon)
+foreach(room state loop duties metastore monitor rpc daemon)
   if(EXISTS "${CMAKE_CURRENT_SOURCE_DIR}/${room}/CMakeLists.txt")
     add_subdirectory(${room})
   endif()

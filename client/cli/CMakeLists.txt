@@ -5,7 +5,7 @@ find_package(pugixml CONFIG REQUIRED GLOBAL)
 skep_module(client_cli PROFILE cold SOURCES *.cc */*.cc EXCLUDE main.cc
   PUBLIC skep::client_session skep::storage_fs nlohmann_json::nlohmann_json
   PRIVATE skep::client_catalog skep::client_ingest skep::client_sql PkgConfig::libedit pugixml::pugixml
-          skep::client_table skep::storage_compact absl::strings absl::time CLI11::CLI11 fmt::fmt)
+          skep::client_metastore skep::client_table skep::storage_compact absl::strings absl::time CLI11::CLI11 fmt::fmt)
 target_compile_definitions(skep_client_cli PRIVATE SKEP_VERSION="${PROJECT_VERSION}")
 
 add_executable(skepctl)

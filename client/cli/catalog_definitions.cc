@@ -133,6 +133,12 @@ void AddImportOptions(CLI::App& command, Draft<Import>& draft) {
   command
       .add_option("--location", options.location, "for an export; default: FIRST_ROOT/DB.db/TABLE")
       ->type_name("DIR");
+  CLI::Option* metastore = hive::AddConnectionFlags(
+      command, options.metastore, "Take the tables from this Hive 4 metastore, not a directory");
+  command.get_option("directory")->required(false);
+  for (const char* name : {"directory", "--ddl", "--write-ids", "--txns", "--as", "--location"}) {
+    metastore->excludes(name);
+  }
 }
 
 void DefineTransfers(CLI::App& app, const Choose& choose) {
@@ -141,6 +147,7 @@ void DefineTransfers(CLI::App& app, const Choose& choose) {
               "import",
               "Registers all tables of a warehouse in place, or copies an export in.\n\nExamples:\n"
               "  skepctl import /warehouse --ddl ddl/ --dry-run\n"
+              "  skepctl import --metastore thrift://hms:9083 --only 'sales.*'\n"
               "  skepctl import /mnt/orders.export --as sales.orders_copy\n",
               AddImportOptions);
   Add<Export>(

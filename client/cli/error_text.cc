@@ -88,7 +88,8 @@ std::string ErrorText(std::string_view what,
   std::string_view remedy = Remedy(status);
   if (SaysIt(message, remedy)) remedy = "";
   std::string connection;
-  if (reason == ErrorReason::kUnspecified && status.code() == absl::StatusCode::kUnavailable) {
+  if (reason == ErrorReason::kUnspecified && status.code() == absl::StatusCode::kUnavailable &&
+      message.find("the metastore at") == std::string::npos) {
     connection = "No answer from " + std::string(endpoint) +
                  ": is skepd running there (systemctl status skepd)? Another place: --endpoint.";
     remedy = connection;

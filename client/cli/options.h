@@ -10,6 +10,8 @@
 #include <variant>
 #include <vector>
 
+#include "proto/metastore/connection_options.h"
+
 namespace skep::cli {
 
 enum class Output { kTable, kWide, kJson, kJsonl, kCsv, kTsv, kHive, kName };
@@ -190,6 +192,7 @@ struct Import {
   std::vector<std::string> only;
   std::string name;
   std::string location;
+  hive::ConnectionOptions metastore;  // instead of the directory
 };
 struct UpgradeCheck {
   std::string directory;

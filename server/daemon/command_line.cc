@@ -36,14 +36,17 @@ CommandLine ParseCommandLine(int argc, const char* const* argv) {
                   std::string("SKEP_SECTION_KEY in the environment, [section] key in the file)"));
     option->expected(1, 1000)->allow_extra_args(false);
   }
-  CLI::App* worker = app.add_subcommand("worker", "Run compactions for another skepd");
+  CLI::App* worker =
+      app.add_subcommand("worker", "Run compactions for another skepd or a Hive metastore");
   worker->fallthrough();
   worker->footer(
       "The warehouse must be mounted at the same path as on the server. Of the settings (skepd "
       "--help),\n"
       "--compactor.workers, --compactor.threads, --compactor.pool and --log.* apply.");
+  MetastoreOptions metastore;
+  CLI::Option* metastore_uris = AddMetastoreFlags(*worker, metastore);
   worker->add_option("--server", line.worker_server, "unix:/absolute/path or HOST:PORT")
-      ->required()
+      ->excludes(metastore_uris)
       ->check([](const std::string& endpoint) {
         const std::string rule = CheckEndpoint(endpoint);
         return rule.empty() ? rule : "'" + endpoint + "' is not valid: " + rule;
@@ -69,6 +72,9 @@ CommandLine ParseCommandLine(int argc, const char* const* argv) {
   restoring->add_flag("--dry-run", restore.dry_run, "Print the report and change nothing");
   try {  // CLI11 throws: it stops here
     app.parse(argc, argv);
+    if (*worker && !*metastore_uris && line.worker_server.empty()) {
+      throw CLI::RequiredError("--server or --metastore");
+    }
   } catch (const CLI::CallForHelp&) {
     line.message = app.help();
     return line;
@@ -78,6 +84,7 @@ CommandLine ParseCommandLine(int argc, const char* const* argv) {
     line.exit_code = kExitUsage;
     return line;
   }
+  if (*metastore_uris) line.metastore = std::move(metastore);
   if (*restoring) line.restore = std::move(restore);
   for (auto& [key, values] : given) {
     if (!values.empty()) line.settings.emplace(key, std::move(values));

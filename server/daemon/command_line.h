@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "server/daemon/metastore_options.h"
 #include "server/daemon/restore.h"
 
 namespace skep::daemon {
@@ -18,6 +19,7 @@ struct CommandLine {
   bool version = false;
   std::string worker_server;                                 // set by `skepd worker`
   std::string worker_name;                                   // empty: host name and process id
+  std::optional<MetastoreOptions> metastore;                 // set by `skepd worker --metastore`
   std::optional<RestoreOptions> restore;                     // set by `skepd restore`
   std::map<std::string, std::vector<std::string>> settings;  // by key: the flags that were given
 

@@ -220,17 +220,7 @@ ExitCode Daemon::StartMonitor(absl::Status* status) {
   return kExitOk;
 }
 
-duties::InitiatorRules Daemon::Rules() const {
-  duties::InitiatorRules rules;
-  rules.thresholds.delta_num = settings_.compactor.delta_num_threshold;
-  rules.thresholds.delta_pct = settings_.compactor.delta_pct_threshold;
-  rules.failed_threshold = settings_.compactor.failed_threshold;
-  rules.failed_retry = settings_.compactor.failed_retry;
-  rules.failed_backoff = settings_.initiator.interval;
-  rules.aborted_count = settings_.compactor.aborted_count_threshold;
-  rules.aborted_age = settings_.compactor.aborted_age_threshold;
-  return rules;
-}
+duties::InitiatorRules Daemon::Rules() const { return InitiatorRulesOf(settings_); }
 
 Executor& Daemon::ExecutorFor(const std::string& name) {
   std::unique_ptr<ThreadExecutor>& executor = executors_[name];

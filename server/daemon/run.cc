@@ -19,6 +19,7 @@
 #include "server/daemon/config.h"
 #include "server/daemon/config_check.h"
 #include "server/daemon/daemon.h"
+#include "server/daemon/metastore_process.h"
 #include "server/daemon/reload.h"
 #include "server/daemon/restore.h"
 #include "server/daemon/signals.h"
@@ -193,6 +194,12 @@ int Run(int argc, char** argv, DaemonHooks hooks) {
   }
   if (line.restore) return RestoreStore(config.settings, *line.restore);
   Signals::Block();
+  if (line.metastore) {
+    ConfigureLog(config.settings.log);
+    const int code = RunMetastoreProcess(config.settings, *line.metastore, line.worker_name, hooks);
+    FlushLog();
+    return code;
+  }
   if (!line.worker_server.empty()) {
     ConfigureLog(config.settings.log);
     RunWorkerProcess(config.settings, line.worker_server, line.worker_name, hooks);

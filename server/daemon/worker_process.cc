@@ -25,6 +25,8 @@ std::string HostName() {
   return name;
 }
 
+}  // namespace
+
 void WaitForStopSignal() {
   while (true) {
     const Signal signal = Signals::Wait(std::chrono::hours(1));
@@ -33,7 +35,17 @@ void WaitForStopSignal() {
   }
 }
 
-}  // namespace
+duties::InitiatorRules InitiatorRulesOf(const Settings& settings) {
+  duties::InitiatorRules rules;
+  rules.thresholds.delta_num = settings.compactor.delta_num_threshold;
+  rules.thresholds.delta_pct = settings.compactor.delta_pct_threshold;
+  rules.failed_threshold = settings.compactor.failed_threshold;
+  rules.failed_retry = settings.compactor.failed_retry;
+  rules.failed_backoff = settings.initiator.interval;
+  rules.aborted_count = settings.compactor.aborted_count_threshold;
+  rules.aborted_age = settings.compactor.aborted_age_threshold;
+  return rules;
+}
 
 duties::Worker::Options WorkerOptionsOf(const Settings& settings, const DaemonHooks& hooks) {
   duties::Worker::Options options;

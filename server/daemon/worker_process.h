@@ -4,12 +4,18 @@
 
 #include "server/daemon/hooks.h"
 #include "server/daemon/settings.h"
+#include "server/duties/initiator_rules.h"
 #include "server/duties/worker.h"
 
 namespace skep::daemon {
 
 // Options shared by the server's own workers and by `skepd worker`. The name is the host's.
 duties::Worker::Options WorkerOptionsOf(const Settings& settings, const DaemonHooks& hooks);
+
+duties::InitiatorRules InitiatorRulesOf(const Settings& settings);
+
+// Until SIGTERM or SIGINT. Reopens the log on request meanwhile.
+void WaitForStopSignal();
 
 // `skepd worker`: compacts for the server at `endpoint` until SIGTERM or SIGINT, then returns its
 // running compactions to the queue. Keeps retrying while the server is unreachable.

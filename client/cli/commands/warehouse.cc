@@ -14,6 +14,7 @@
 #include "client/cli/print.h"
 #include "client/cli/text_file.h"
 #include "client/cli/usage.h"
+#include "client/metastore/import_metastore.h"
 #include "storage/base/counted.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
@@ -82,9 +83,17 @@ std::string ImportedText(const client::ImportedTable& entry, const std::string& 
 
 absl::StatusOr<int> RunCommand(Run& run, const Import& options) {
   SKEP_RETURN_IF_ERROR(CheckReplyOutput(run));
+  const bool from_metastore = !options.metastore.uris.empty();
+  if (!from_metastore && options.directory.empty()) {
+    return UsageError("give a directory or --metastore");
+  }
   SKEP_ASSIGN_OR_RETURN(const client::ImportOptions import, ImportOptionsOf(run, options));
   SKEP_ASSIGN_OR_RETURN(client::Session * session, run.session());
-  SKEP_ASSIGN_OR_RETURN(const auto entries, session->Import(import));
+  SKEP_ASSIGN_OR_RETURN(
+      const auto entries,
+      from_metastore
+          ? client::ImportMetastore(*session, options.metastore, import.only, import.dry_run)
+          : session->Import(import));
   // By ImportedTable::Outcome.
   constexpr std::array<const char*, 4> kOutcomes = {"imported", "present", "skipped", "failed"};
   std::array<int, 4> counts{};

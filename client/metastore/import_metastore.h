@@ -1,0 +1,23 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include <absl/status/statusor.h>
+
+#include "proto/metastore/connection_options.h"
+#include "skep/session.h"
+#include "skep/warehouse.h"
+
+namespace skep::client {
+
+// Registers the metastore's tables that match `only`, as in ImportOptions. A table's own failure is
+// part of the result. Errors: kInvalidRequest for bad options; UNAVAILABLE; NOT_FOUND if no table
+// matches.
+absl::StatusOr<std::vector<ImportedTable>> ImportMetastore(
+    Session& session,
+    const hive::ConnectionOptions& connection,
+    const std::vector<std::string>& only,
+    bool dry_run);
+
+}  // namespace skep::client

@@ -1,0 +1,42 @@
+// The methods of Hive's metastore that Skep calls.
+
+include "hive.thrift"
+
+namespace cpp skep.hive
+namespace py hive_calls
+
+service MetastoreCalls {
+  string getVersion()
+  list<string> set_ugi(1: string user_name, 2: list<string> group_names) throws (1: hive.MetaException o1)
+  string get_config_value(1: string name, 2: string defaultValue) throws (1: hive.ConfigValSecurityException o1)
+
+  list<string> get_all_databases() throws (1: hive.MetaException o1)
+  hive.Database get_database(1: string name) throws (1: hive.NoSuchObjectException o1, 2: hive.MetaException o2)
+  list<string> get_all_tables(1: string db_name) throws (1: hive.MetaException o1)
+  hive.GetTableResult get_table_req(1: hive.GetTableRequest req)
+      throws (1: hive.MetaException o1, 2: hive.NoSuchObjectException o2)
+  list<string> get_partition_names(1: string db_name, 2: string tbl_name, 3: i16 max_parts)
+      throws (1: hive.NoSuchObjectException o1, 2: hive.MetaException o2)
+  hive.GetPartitionsByNamesResult get_partitions_by_names_req(1: hive.GetPartitionsByNamesRequest req)
+      throws (1: hive.MetaException o1, 2: hive.NoSuchObjectException o2, 3: hive.InvalidObjectException o3)
+
+  hive.OpenTxnsResponse open_txns(1: hive.OpenTxnRequest rqst)
+  hive.LockResponse lock(1: hive.LockRequest rqst) throws (1: hive.NoSuchTxnException o1, 2: hive.TxnAbortedException o2)
+  void heartbeat(1: hive.HeartbeatRequest ids)
+      throws (1: hive.NoSuchLockException o1, 2: hive.NoSuchTxnException o2, 3: hive.TxnAbortedException o3)
+  void commit_txn(1: hive.CommitTxnRequest rqst) throws (1: hive.NoSuchTxnException o1, 2: hive.TxnAbortedException o2)
+  void abort_txn(1: hive.AbortTxnRequest rqst) throws (1: hive.NoSuchTxnException o1)
+  hive.GetOpenTxnsResponse get_open_txns_req(1: hive.GetOpenTxnsRequest getOpenTxnsRequest)
+  hive.GetValidWriteIdsResponse get_valid_write_ids(1: hive.GetValidWriteIdsRequest rqst)
+      throws (1: hive.NoSuchTxnException o1, 2: hive.MetaException o2)
+
+  hive.CompactionResponse compact2(1: hive.CompactionRequest rqst)
+  hive.ShowCompactResponse show_compact(1: hive.ShowCompactRequest rqst)
+  hive.OptionalCompactionInfoStruct find_next_compact2(1: hive.FindNextCompactRequest rqst)
+      throws (1: hive.MetaException o1)
+  void update_compactor_state(1: hive.CompactionInfoStruct cr, 2: i64 txn_id)
+  void mark_compacted(1: hive.CompactionInfoStruct cr) throws (1: hive.MetaException o1)
+  void mark_cleaned(1: hive.CompactionInfoStruct cr) throws (1: hive.MetaException o1)
+  void mark_failed(1: hive.CompactionInfoStruct cr) throws (1: hive.MetaException o1)
+  void mark_refused(1: hive.CompactionInfoStruct cr) throws (1: hive.MetaException o1)
+}

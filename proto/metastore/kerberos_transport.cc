@@ -1,0 +1,224 @@
+#include "proto/metastore/kerberos_transport.h"
+
+#include <array>
+#include <cstdint>
+#include <string_view>
+#include <utility>
+
+#include <absl/cleanup/cleanup.h>
+#include <arpa/inet.h>
+#include <gssapi/gssapi_ext.h>
+#include <gssapi/gssapi_krb5.h>
+#include <thrift/transport/TVirtualTransport.h>
+
+namespace skep::hive {
+namespace {
+
+using apache::thrift::transport::TTransport;
+using apache::thrift::transport::TTransportException;
+
+// The first byte of a negotiation message.
+enum class SaslStatus : uint8_t { kStart = 1, kOk = 2, kBad = 3, kError = 4, kComplete = 5 };
+// The bits of RFC 4752's security layers.
+enum Protection : uint8_t { kNone = 1, kIntegrity = 2, kPrivacy = 4 };
+
+gss_buffer_desc BufferOf(std::string_view bytes) {
+  return {bytes.size(), const_cast<char*>(bytes.data())};
+}
+
+std::string TakeBuffer(gss_buffer_desc& buffer) {
+  std::string bytes(static_cast<const char*>(buffer.value), buffer.length);
+  OM_uint32 minor = 0;
+  gss_release_buffer(&minor, &buffer);
+  return bytes;
+}
+
+void CheckGss(OM_uint32 major, OM_uint32 minor, const std::string& action) {
+  if (GSS_ERROR(major) == 0) return;
+  OM_uint32 ignored = 0;
+  OM_uint32 more = 0;
+  gss_buffer_desc text{};
+  gss_display_status(&ignored,
+                     minor != 0 ? minor : major,
+                     minor != 0 ? GSS_C_MECH_CODE : GSS_C_GSS_CODE,
+                     GSS_C_NO_OID,
+                     &more,
+                     &text);
+  throw TTransportException("Kerberos cannot " + action + ": " + TakeBuffer(text));
+}
+
+class KerberosTransport : public apache::thrift::transport::TVirtualTransport<KerberosTransport> {
+ public:
+  explicit KerberosTransport(std::shared_ptr<TTransport> inner) : inner_(std::move(inner)) {}
+  ~KerberosTransport() override {
+    OM_uint32 minor = 0;
+    gss_delete_sec_context(&minor, &context_, GSS_C_NO_BUFFER);
+    gss_release_cred(&minor, &credentials_);
+  }
+
+  // The library gets a new ticket from the keytab whenever the cached one is about to expire.
+  void LogIn(const std::string& keytab) {
+    std::array<gss_key_value_element_desc, 2> elements = {
+        {{"client_keytab", keytab.c_str()}, {"ccache", "MEMORY:skep"}}};
+    const gss_key_value_set_desc store{elements.size(), elements.data()};
+    OM_uint32 minor = 0;
+    const OM_uint32 major = gss_acquire_cred_from(&minor,
+                                                  GSS_C_NO_NAME,
+                                                  GSS_C_INDEFINITE,
+                                                  const_cast<gss_OID_set>(gss_mech_set_krb5),
+                                                  GSS_C_INITIATE,
+                                                  keytab.empty() ? GSS_C_NO_CRED_STORE : &store,
+                                                  &credentials_,
+                                                  nullptr,
+                                                  nullptr);
+    CheckGss(major,
+             minor,
+             keytab.empty() ? "find a ticket (run kinit, or give --keytab)"
+                            : "log in with the keytab " + keytab);
+  }
+
+  void Negotiate(const std::string& principal) {
+    EstablishContext(principal);
+    const std::string offer = Unwrap(Receive(SaslStatus::kOk));
+    const uint8_t layers = offer.size() == 4 ? offer[0] : 0;
+    protection_ = (layers & kPrivacy) != 0     ? kPrivacy
+                  : (layers & kIntegrity) != 0 ? kIntegrity
+                                               : kNone;
+    if ((layers & protection_) == 0) throw TTransportException("SASL: no security layer offered");
+    // The layer, and the largest message that we accept in three bytes.
+    const std::string choice =
+        static_cast<char>(protection_) + std::string(3, protection_ == kNone ? '\0' : '\xff');
+    Send(SaslStatus::kComplete, Wrap(choice, /*encrypt=*/false));
+    Receive(SaslStatus::kComplete);
+  }
+
+  // NOLINTBEGIN(readability-identifier-naming): Thrift's names
+  uint32_t read(uint8_t* out, uint32_t size) {
+    if (consumed_ == input_.size()) {
+      input_ = protection_ == kNone ? ReadFrame() : Unwrap(ReadFrame());
+      consumed_ = 0;
+    }
+    const size_t count = input_.copy(reinterpret_cast<char*>(out), size, consumed_);
+    consumed_ += count;
+    return count;
+  }
+
+  void write(const uint8_t* bytes, uint32_t size) {
+    output_.append(reinterpret_cast<const char*>(bytes), size);
+  }
+  // NOLINTEND(readability-identifier-naming)
+
+  void flush() override {
+    const std::string message = std::exchange(output_, {});
+    WriteFrame(protection_ == kNone ? message : Wrap(message, protection_ == kPrivacy));
+  }
+
+ private:
+  void EstablishContext(const std::string& principal) {
+    OM_uint32 minor = 0;
+    gss_buffer_desc name = BufferOf(principal);
+    gss_name_t server = GSS_C_NO_NAME;
+    OM_uint32 major = gss_import_name(&minor, &name, GSS_KRB5_NT_PRINCIPAL_NAME, &server);
+    CheckGss(major, minor, "parse the principal " + principal);
+    const absl::Cleanup release = [&] { gss_release_name(&minor, &server); };
+    Send(SaslStatus::kStart, "GSSAPI");
+    for (std::string challenge;; challenge = Receive(SaslStatus::kOk)) {
+      gss_buffer_desc in = BufferOf(challenge);
+      gss_buffer_desc out{};
+      major = gss_init_sec_context(&minor,
+                                   credentials_,
+                                   &context_,
+                                   server,
+                                   const_cast<gss_OID>(gss_mech_krb5),
+                                   GSS_C_MUTUAL_FLAG | GSS_C_SEQUENCE_FLAG | GSS_C_REPLAY_FLAG |
+                                       GSS_C_INTEG_FLAG | GSS_C_CONF_FLAG,
+                                   GSS_C_INDEFINITE,
+                                   GSS_C_NO_CHANNEL_BINDINGS,
+                                   &in,
+                                   nullptr,
+                                   &out,
+                                   nullptr,
+                                   nullptr);
+      const std::string response = TakeBuffer(out);
+      CheckGss(major, minor, "authenticate to " + principal);
+      Send(SaslStatus::kOk, response);
+      if ((major & GSS_S_CONTINUE_NEEDED) == 0) return;
+    }
+  }
+
+  std::string Wrap(const std::string& bytes, bool encrypt) {
+    OM_uint32 minor = 0;
+    gss_buffer_desc in = BufferOf(bytes);
+    gss_buffer_desc out{};
+    const OM_uint32 major =
+        gss_wrap(&minor, context_, encrypt ? 1 : 0, GSS_C_QOP_DEFAULT, &in, nullptr, &out);
+    CheckGss(major, minor, "protect a message");
+    return TakeBuffer(out);
+  }
+
+  std::string Unwrap(const std::string& bytes) {
+    OM_uint32 minor = 0;
+    gss_buffer_desc in = BufferOf(bytes);
+    gss_buffer_desc out{};
+    const OM_uint32 major = gss_unwrap(&minor, context_, &in, &out, nullptr, nullptr);
+    std::string message = TakeBuffer(out);
+    // A replayed or reordered message is reported in bits that do not count as an error.
+    CheckGss(major == GSS_S_COMPLETE ? major : GSS_S_FAILURE, minor, "verify a message");
+    return message;
+  }
+
+  void Send(SaslStatus status, std::string_view payload) {
+    const auto byte = static_cast<uint8_t>(status);
+    inner_->write(&byte, 1);
+    WriteFrame(payload);
+  }
+
+  std::string Receive(SaslStatus expected) {
+    uint8_t byte = 0;
+    inner_->readAll(&byte, 1);
+    const auto status = static_cast<SaslStatus>(byte);
+    if (status == expected) return ReadFrame();
+    if (status == SaslStatus::kBad || status == SaslStatus::kError) {
+      throw TTransportException("the metastore rejected the Kerberos login: " + ReadFrame());
+    }
+    throw TTransportException("unexpected reply during the Kerberos login");
+  }
+
+  void WriteFrame(std::string_view payload) {
+    const uint32_t size = htonl(payload.size());
+    inner_->write(reinterpret_cast<const uint8_t*>(&size), sizeof(size));
+    inner_->write(reinterpret_cast<const uint8_t*>(payload.data()), payload.size());
+    inner_->flush();
+  }
+
+  std::string ReadFrame() {
+    uint32_t size = 0;
+    inner_->readAll(reinterpret_cast<uint8_t*>(&size), sizeof(size));
+    size = ntohl(size);
+    checkReadBytesAvailable(size);
+    std::string payload(size, '\0');
+    inner_->readAll(reinterpret_cast<uint8_t*>(payload.data()), size);
+    return payload;
+  }
+
+  const std::shared_ptr<TTransport> inner_;
+  gss_cred_id_t credentials_ = GSS_C_NO_CREDENTIAL;
+  gss_ctx_id_t context_ = GSS_C_NO_CONTEXT;
+  Protection protection_ = kNone;
+  std::string output_;
+  std::string input_;
+  size_t consumed_ = 0;  // of input_
+};
+
+}  // namespace
+
+std::shared_ptr<TTransport> AuthenticateWithKerberos(std::shared_ptr<TTransport> inner,
+                                                     const std::string& principal,
+                                                     const std::string& keytab) {
+  auto transport = std::make_shared<KerberosTransport>(std::move(inner));
+  transport->LogIn(keytab);
+  transport->Negotiate(principal);
+  return transport;
+}
+
+}  // namespace skep::hive

@@ -1,0 +1,345 @@
+#include "proto/metastore/metastore_client.h"
+
+#include <pwd.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <exception>
+#include <utility>
+
+#include <fmt/format.h>
+#include <thrift/TApplicationException.h>
+#include <thrift/protocol/TBinaryProtocol.h>
+
+#include "proto/hive/MetastoreCalls.h"
+#include "proto/hive/id_lists.h"
+#include "proto/metastore/connection.h"
+#include "storage/base/status_macros.h"
+#include "storage/base/text.h"
+#include "storage/model/errors.h"
+
+namespace skep::hive {
+namespace {
+
+using apache::thrift::TApplicationException;
+
+constexpr size_t kBatch = 256;  // tables or partitions per call
+
+template <class T>
+std::span<const T> BatchAt(std::span<const T> all, size_t first) {
+  return all.subspan(first, std::min(kBatch, all.size() - first));
+}
+
+std::shared_ptr<apache::thrift::protocol::TProtocol> ProtocolOf(Connection& connection) {
+  auto protocol =
+      std::make_shared<apache::thrift::protocol::TBinaryProtocol>(connection.transport());
+  protocol->setStrict(true, true);
+  protocol->setStringSizeLimit(apache::thrift::TConfiguration::DEFAULT_MAX_MESSAGE_SIZE);
+  return protocol;
+}
+
+// Call inside a catch block. Errors other than UNAVAILABLE are the metastore's answer.
+absl::Status CurrentExceptionStatus() {
+  try {
+    throw;
+  } catch (const NoSuchObjectException& error) {
+    return MakeError(ErrorReason::kNoSuchTable, Printable(error.message));
+  } catch (const NoSuchTxnException& error) {
+    return MakeError(ErrorReason::kNoSuchTxn, Printable(error.message));
+  } catch (const TxnAbortedException& error) {
+    return MakeError(ErrorReason::kTxnAborted, Printable(error.message));
+  } catch (const NoSuchLockException& error) {
+    return MakeError(ErrorReason::kNoSuchLock, Printable(error.message));
+  } catch (const MetaException& error) {
+    return MakeError(ErrorReason::kInternal, Printable(error.message));
+  } catch (const InvalidObjectException& error) {
+    return MakeError(ErrorReason::kInternal, Printable(error.message));
+  } catch (const ConfigValSecurityException& error) {
+    return MakeError(ErrorReason::kInternal, Printable(error.message));
+  } catch (const TApplicationException& error) {
+    if (error.getType() == TApplicationException::UNKNOWN_METHOD) {
+      return MakeError(ErrorReason::kNotSupported,
+                       "the metastore lacks this method; Skep needs Hive 4.0 or later");
+    }
+    return MakeError(ErrorReason::kInternal, Printable(error.what()) + "; see the metastore's log");
+  } catch (const std::exception& error) {
+    return absl::UnavailableError(Printable(error.what()));
+  }
+}
+
+}  // namespace
+
+struct MetastoreClient::Link {
+  Link(const ConnectionOptions& options, const Address& address)
+      : uri(address.uri), connection(options, address), stub(ProtocolOf(connection)) {}
+
+  const std::string uri;
+  Connection connection;
+  Stub stub;
+};
+
+MetastoreClient::MetastoreClient(ConnectionOptions options) : options_(std::move(options)) {}
+MetastoreClient::~MetastoreClient() = default;
+
+absl::Status MetastoreClient::Connect() {
+  SKEP_ASSIGN_OR_RETURN(const std::vector<Address> addresses, CheckOptions(options_));
+  std::vector<std::string> errors;
+  for (size_t i = 0; i < addresses.size(); ++i, ++preferred_) {
+    const Address& address = addresses[preferred_ % addresses.size()];
+    try {
+      auto link = std::make_unique<Link>(options_, address);
+      std::vector<std::string> groups;
+      if (options_.principal.empty()) link->stub.set_ugi(groups, UserName(::geteuid()), {});
+      link_ = std::move(link);
+      return absl::OkStatus();
+    } catch (const std::exception&) {
+      errors.push_back(Printable(address.uri) + ": " + MessageOf(CurrentExceptionStatus()));
+    }
+  }
+  return absl::UnavailableError(
+      fmt::format("cannot connect to the metastore at {}; check the address, and that the TLS and "
+                  "Kerberos options match the metastore's",
+                  JoinText(errors, "; ")));
+}
+
+absl::Status MetastoreClient::Call(std::string_view method,
+                                   const std::function<void(Stub&)>& call) {
+  if (link_ != nullptr && link_->connection.IsStale()) link_.reset();
+  if (link_ == nullptr) SKEP_RETURN_IF_ERROR(Connect());
+  try {
+    call(link_->stub);
+    return absl::OkStatus();
+  } catch (const std::exception&) {
+    absl::Status status = Annotate(CurrentExceptionStatus(),
+                                   fmt::format("{} in the metastore at {}", method, link_->uri));
+    // After a protocol error, the server may not have read the whole request.
+    if (absl::IsUnavailable(status) || absl::IsInternal(status)) link_.reset();
+    return status;
+  }
+}
+
+// Always into a new object: Thrift does not clear the fields of a previous result.
+template <class Result, class... Parameters, class... Arguments>
+absl::StatusOr<Result> MetastoreClient::Get(std::string_view method,
+                                            void (Stub::*call)(Result&, Parameters...),
+                                            const Arguments&... arguments) {
+  Result result;
+  SKEP_RETURN_IF_ERROR(Call(method, [&](Stub& stub) { (stub.*call)(result, arguments...); }));
+  return result;
+}
+
+absl::StatusOr<std::string> MetastoreClient::Version() {
+  return Get("getVersion", &Stub::getVersion);
+}
+
+absl::StatusOr<std::string> MetastoreClient::ConfigValue(const std::string& name,
+                                                         const std::string& fallback) {
+  return Get("get_config_value", &Stub::get_config_value, name, fallback);
+}
+
+absl::StatusOr<std::vector<std::string>> MetastoreClient::ListDatabases() {
+  return Get("get_all_databases", &Stub::get_all_databases);
+}
+
+absl::StatusOr<Database> MetastoreClient::GetDatabase(const std::string& name) {
+  return Get("get_database", &Stub::get_database, name);
+}
+
+absl::StatusOr<std::vector<TableName>> MetastoreClient::ListTables(const std::string& database) {
+  SKEP_ASSIGN_OR_RETURN(const auto names, Get("get_all_tables", &Stub::get_all_tables, database));
+  std::vector<TableName> tables;
+  for (const std::string& name : names) tables.push_back({database, name});
+  return tables;
+}
+
+absl::StatusOr<Table> MetastoreClient::GetTable(const TableName& name) {
+  ClientCapabilities capabilities;
+  capabilities.__set_values({ClientCapability::INSERT_ONLY_TABLES});
+  GetTableRequest request;
+  request.__set_dbName(name.database);
+  request.__set_tblName(name.table);
+  request.__set_capabilities(capabilities);
+  SKEP_ASSIGN_OR_RETURN(auto result, Get("get_table_req", &Stub::get_table_req, request));
+  return std::move(result.table);
+}
+
+absl::StatusOr<std::vector<Partition>> MetastoreClient::GetPartitions(
+    const TableName& table, std::span<const std::string> names) {
+  GetPartitionsByNamesRequest request;
+  request.__set_db_name(table.database);
+  request.__set_tbl_name(table.table);
+  request.__set_names({names.begin(), names.end()});
+  SKEP_ASSIGN_OR_RETURN(
+      auto result, Get("get_partitions_by_names_req", &Stub::get_partitions_by_names_req, request));
+  return std::move(result.partitions);
+}
+
+absl::StatusOr<Partition> MetastoreClient::GetPartition(const TableName& table,
+                                                        const std::string& name) {
+  SKEP_ASSIGN_OR_RETURN(std::vector<Partition> found, GetPartitions(table, {&name, 1}));
+  if (found.size() == 1) return std::move(found.front());
+  return MakeError(found.empty() ? ErrorReason::kNoSuchTable : ErrorReason::kInternal,
+                   fmt::format("{} has {} partition named {}",
+                               table.ToString(),
+                               found.empty() ? "no" : "more than one",
+                               Printable(name)));
+}
+
+absl::Status MetastoreClient::ForEachPartition(
+    const TableName& table, const std::function<absl::Status(const Partition&)>& visit) {
+  constexpr int16_t kAll = -1;
+  SKEP_ASSIGN_OR_RETURN(
+      const std::vector<std::string> names,
+      Get("get_partition_names", &Stub::get_partition_names, table.database, table.table, kAll));
+  for (size_t first = 0; first < names.size(); first += kBatch) {
+    SKEP_ASSIGN_OR_RETURN(const auto batch, GetPartitions(table, BatchAt(std::span(names), first)));
+    for (const Partition& partition : batch) SKEP_RETURN_IF_ERROR(visit(partition));
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<TxnId> MetastoreClient::OpenTxn(const OpenTxnRequest& request) {
+  SKEP_ASSIGN_OR_RETURN(const auto opened, Get("open_txns", &Stub::open_txns, request));
+  if (opened.txn_ids.size() == 1) return TxnId(opened.txn_ids.front());
+  return MakeError(ErrorReason::kInternal, "open_txns did not return one transaction");
+}
+
+absl::StatusOr<LockResponse> MetastoreClient::Lock(const LockRequest& request) {
+  return Get("lock", &Stub::lock, request);
+}
+
+absl::Status MetastoreClient::Heartbeat(TxnId txn) {
+  HeartbeatRequest request;
+  request.__set_txnid(txn.value());
+  return Call("heartbeat", [&](Stub& stub) { stub.heartbeat(request); });
+}
+
+absl::Status MetastoreClient::Commit(TxnId txn) {
+  CommitTxnRequest request;
+  request.__set_txnid(txn.value());
+  return Call("commit_txn", [&](Stub& stub) { stub.commit_txn(request); });
+}
+
+absl::Status MetastoreClient::Abort(TxnId txn) {
+  AbortTxnRequest request;
+  request.__set_txnid(txn.value());
+  absl::Status status = Call("abort_txn", [&](Stub& stub) { stub.abort_txn(request); });
+  return ReasonOf(status) == ErrorReason::kNoSuchTxn ? absl::OkStatus() : status;
+}
+
+absl::StatusOr<TxnSnapshot> MetastoreClient::GetTxns() {
+  GetOpenTxnsRequest request;
+  request.__set_excludeTxnTypes({});  // the metastore fails without a list
+  SKEP_ASSIGN_OR_RETURN(const auto txns,
+                        Get("get_open_txns_req", &Stub::get_open_txns_req, request));
+  return TxnSnapshot{.ids = FromThrift(txns)};
+}
+
+absl::StatusOr<WriteIdSnapshot> MetastoreClient::GetWriteIds(const TableName& table,
+                                                             const TxnSnapshot& txns) {
+  SKEP_ASSIGN_OR_RETURN(auto lists, GetWriteIds(std::span(&table, 1), txns));
+  return std::move(lists.front());
+}
+
+absl::StatusOr<std::vector<WriteIdSnapshot>> MetastoreClient::GetWriteIds(
+    std::span<const TableName> tables, const TxnSnapshot& txns) {
+  GetValidWriteIdsRequest request;
+  request.__set_validTxnList(FormatTxnList(txns));
+  std::vector<WriteIdSnapshot> lists;
+  for (size_t first = 0; first < tables.size(); first += kBatch) {
+    request.fullTableNames.clear();
+    for (const TableName& table : BatchAt(tables, first)) {
+      request.fullTableNames.push_back(table.ToString());
+    }
+    SKEP_ASSIGN_OR_RETURN(const auto reply,
+                          Get("get_valid_write_ids", &Stub::get_valid_write_ids, request));
+    if (!std::ranges::equal(reply.tblValidWriteIds,
+                            request.fullTableNames,
+                            AsciiEqualsIgnoreCase,
+                            &TableValidWriteIds::fullTableName)) {
+      return MakeError(ErrorReason::kInternal, "get_valid_write_ids answered for other tables");
+    }
+    for (const TableValidWriteIds& list : reply.tblValidWriteIds) {
+      lists.push_back({.table = tables[lists.size()], .ids = FromThrift(list)});
+    }
+  }
+  return lists;
+}
+
+absl::StatusOr<CompactionResponse> MetastoreClient::Compact(const CompactionRequest& request) {
+  return Get("compact2", &Stub::compact2, request);
+}
+
+absl::StatusOr<std::vector<CompactionEntry>> MetastoreClient::ShowCompactions(
+    const ShowCompactRequest& request) {
+  SKEP_ASSIGN_OR_RETURN(auto reply, Get("show_compact", &Stub::show_compact, request));
+  std::ranges::sort(reply.compacts, {}, &CompactionEntry::id);
+  return std::move(reply.compacts);
+}
+
+absl::StatusOr<std::vector<CompactionEntry>> MetastoreClient::CompactionsOf(
+    const TableName& table) {
+  ShowCompactRequest request;
+  request.__set_dbName(table.database);
+  request.__set_tbName(table.table);
+  return ShowCompactions(request);
+}
+
+absl::StatusOr<std::vector<CompactionEntry>> MetastoreClient::CompactionsIn(
+    std::string_view state) {
+  ShowCompactRequest request;
+  request.__set_state(std::string(state.substr(0, 1)));
+  SKEP_ASSIGN_OR_RETURN(std::vector<CompactionEntry> entries, ShowCompactions(request));
+  // Hive 3 ignores the filter.
+  std::erase_if(entries, [&](const CompactionEntry& entry) { return entry.state != state; });
+  return entries;
+}
+
+absl::StatusOr<std::optional<CompactionEntry>> MetastoreClient::FindCompaction(int64_t id) {
+  ShowCompactRequest request;
+  request.__set_id(id);
+  SKEP_ASSIGN_OR_RETURN(const std::vector<CompactionEntry> entries, ShowCompactions(request));
+  const auto found = std::ranges::find(entries, id, &CompactionEntry::id);
+  return found == entries.end() ? std::nullopt : std::optional(*found);
+}
+
+absl::StatusOr<std::optional<CompactionInfoStruct>> MetastoreClient::ClaimCompaction(
+    const FindNextCompactRequest& request) {
+  SKEP_ASSIGN_OR_RETURN(const auto next,
+                        Get("find_next_compact2", &Stub::find_next_compact2, request));
+  return next.__isset.ci ? std::optional(next.ci) : std::nullopt;
+}
+
+absl::Status MetastoreClient::UpdateCompactorState(const CompactionInfoStruct& info, TxnId txn) {
+  return Call("update_compactor_state",
+              [&](Stub& stub) { stub.update_compactor_state(info, txn.value()); });
+}
+
+absl::Status MetastoreClient::MarkCompacted(const CompactionInfoStruct& info) {
+  return Call("mark_compacted", [&](Stub& stub) { stub.mark_compacted(info); });
+}
+
+absl::Status MetastoreClient::MarkCleaned(const CompactionInfoStruct& info) {
+  return Call("mark_cleaned", [&](Stub& stub) { stub.mark_cleaned(info); });
+}
+
+absl::Status MetastoreClient::MarkFailed(CompactionInfoStruct info, std::string_view message) {
+  info.__set_errorMessage(Printable(message));
+  return Call("mark_failed", [&](Stub& stub) { stub.mark_failed(info); });
+}
+
+absl::Status MetastoreClient::MarkRefused(CompactionInfoStruct info, std::string_view message) {
+  info.__set_errorMessage(Printable(message));
+  return Call("mark_refused", [&](Stub& stub) { stub.mark_refused(info); });
+}
+
+std::string UserName(uint32_t uid) {
+  passwd entry{};
+  passwd* found = nullptr;
+  std::array<char, 4096> buffer{};
+  ::getpwuid_r(uid, &entry, buffer.data(), buffer.size(), &found);
+  return found != nullptr ? found->pw_name : std::to_string(uid);
+}
+
+}  // namespace skep::hive

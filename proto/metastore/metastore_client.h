@@ -1,0 +1,105 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <absl/status/statusor.h>
+
+#include "proto/hive/hive_types.h"
+#include "proto/metastore/connection_options.h"
+#include "storage/model/snapshot.h"
+
+namespace skep::hive {
+
+class MetastoreCallsClient;
+
+// A row of SHOW COMPACTIONS. Numbers that the metastore has not recorded are 0.
+using CompactionEntry = ShowCompactResponseElement;
+
+inline constexpr std::string_view kStateInitiated = "initiated";
+inline constexpr std::string_view kStateWorking = "working";
+inline constexpr std::string_view kStateReady = "ready for cleaning";
+inline constexpr std::string_view kStateSucceeded = "succeeded";
+inline constexpr std::string_view kStateFailed = "failed";
+
+// Blocking calls to a Hive 4 metastore over one connection, which is opened on demand to the first
+// address that answers. Thread-compatible.
+//
+// Errors: UNAVAILABLE if the metastore was not reached or did not answer, so that the call may or
+// may not have taken effect; kNoSuchTable for any missing object; kNoSuchTxn, kTxnAborted and
+// kNoSuchLock; kNotSupported if the metastore is too old; otherwise kInternal.
+class MetastoreClient {
+ public:
+  explicit MetastoreClient(ConnectionOptions options);
+  ~MetastoreClient();
+
+  absl::StatusOr<std::string> Version();
+  absl::StatusOr<std::string> ConfigValue(const std::string& name, const std::string& fallback);
+
+  absl::StatusOr<std::vector<std::string>> ListDatabases();
+  absl::StatusOr<Database> GetDatabase(const std::string& name);
+  absl::StatusOr<std::vector<TableName>> ListTables(const std::string& database);
+  absl::StatusOr<Table> GetTable(const TableName& name);
+  absl::StatusOr<Partition> GetPartition(const TableName& table, const std::string& name);
+  // Fetches the partitions in batches, and stops at the first error of `visit`.
+  absl::Status ForEachPartition(const TableName& table,
+                                const std::function<absl::Status(const Partition&)>& visit);
+
+  absl::StatusOr<TxnId> OpenTxn(const OpenTxnRequest& request);
+  absl::StatusOr<LockResponse> Lock(const LockRequest& request);
+  absl::Status Heartbeat(TxnId txn);
+  absl::Status Commit(TxnId txn);
+  // OK also if the transaction has ended, whether it aborted or committed.
+  absl::Status Abort(TxnId txn);
+  // Includes read-only transactions.
+  absl::StatusOr<TxnSnapshot> GetTxns();
+  absl::StatusOr<WriteIdSnapshot> GetWriteIds(const TableName& table, const TxnSnapshot& txns);
+  // In the order of `tables`.
+  absl::StatusOr<std::vector<WriteIdSnapshot>> GetWriteIds(std::span<const TableName> tables,
+                                                           const TxnSnapshot& txns);
+
+  absl::StatusOr<CompactionResponse> Compact(const CompactionRequest& request);
+  // These return entries by ascending id.
+  absl::StatusOr<std::vector<CompactionEntry>> CompactionsOf(const TableName& table);
+  // `state` is kStateWorking or kStateReady.
+  absl::StatusOr<std::vector<CompactionEntry>> CompactionsIn(std::string_view state);
+  absl::StatusOr<std::optional<CompactionEntry>> FindCompaction(int64_t id);
+  absl::StatusOr<std::optional<CompactionInfoStruct>> ClaimCompaction(
+      const FindNextCompactRequest& request);
+  // The metastore checks neither the entry's state nor its worker in these calls.
+  absl::Status UpdateCompactorState(const CompactionInfoStruct& info, TxnId txn);
+  absl::Status MarkCompacted(const CompactionInfoStruct& info);
+  absl::Status MarkCleaned(const CompactionInfoStruct& info);
+  absl::Status MarkFailed(CompactionInfoStruct info, std::string_view message);
+  absl::Status MarkRefused(CompactionInfoStruct info, std::string_view message);
+
+ private:
+  struct Link;
+  using Stub = MetastoreCallsClient;
+
+  absl::Status Connect();
+  absl::Status Call(std::string_view method, const std::function<void(Stub&)>& call);
+  template <class Result, class... Parameters, class... Arguments>
+  absl::StatusOr<Result> Get(std::string_view method,
+                             void (Stub::*call)(Result&, Parameters...),
+                             const Arguments&... arguments);
+  absl::StatusOr<std::vector<Partition>> GetPartitions(const TableName& table,
+                                                       std::span<const std::string> names);
+  absl::StatusOr<std::vector<CompactionEntry>> ShowCompactions(const ShowCompactRequest& request);
+
+  const ConnectionOptions options_;
+  std::unique_ptr<Link> link_;  // null while disconnected
+  size_t preferred_ = 0;        // the address to try first
+};
+
+// The name of the user with this id, or the id in digits.
+std::string UserName(uint32_t uid);
+
+}  // namespace skep::hive

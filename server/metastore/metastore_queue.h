@@ -1,0 +1,67 @@
+#pragma once
+
+#include <chrono>
+#include <optional>
+#include <string>
+
+#include "proto/metastore/metastore_client.h"
+#include "server/metastore/target.h"
+#include "server/state/compaction/worker_queue.h"
+#include "storage/base/thread_executor.h"
+
+namespace skep::metastore {
+
+// A Hive metastore's compaction queue, for one worker. Calls run in order on a thread of their own.
+class MetastoreQueue final : public state::WorkerQueue {
+ public:
+  // `clock` must outlive the queue. `host` is shown with its transactions and locks.
+  MetastoreQueue(const hive::ConnectionOptions& connection, std::string host, Clock& clock);
+
+  // Requests that Skep cannot run are refused or failed here, and never reach the worker.
+  void Claim(const state::ClaimCompaction& command, Claimed done) override;
+  // May be called often: it asks the metastore only as often as its transaction timeout requires.
+  void Heartbeat(const state::HeartbeatCompaction& command, Done done) override;
+  void Publish(const state::PublishCompaction& command, Done done) override;
+  void Fail(const state::FinishCompaction& command, Done done) override;
+
+ private:
+  // Read from the metastore.
+  struct Config {
+    std::string version;
+    std::chrono::milliseconds txn_timeout{0};
+    std::string run_as;  // empty: the directory's owner
+    bool compacts_insert_only = true;
+  };
+  // The claimed entry.
+  struct Held {
+    hive::CompactionInfoStruct info;
+    TxnId txn;  // none until it is opened
+    MonoTime next_heartbeat{};
+    bool mark_sent = false;  // mark_compacted may have taken effect
+    bool marked = false;
+    bool aborted = false;  // the commit found the transaction aborted
+  };
+
+  ClaimResult ClaimNext(const state::ClaimCompaction& command);
+  absl::Status Recover();
+  absl::Status ReadConfig();
+  ClaimResult Prepare();
+  absl::StatusOr<Target> Resolve();
+  absl::Status OpenAndLock();
+  absl::Status CheckHeld(CompactionId id) const;
+  absl::Status Renew();
+  absl::Status MarkCompacted(WriteId highest);
+  absl::Status Commit(WriteId highest);
+  absl::Status Finish(CompactionState state, const std::string& message, bool nothing_to_do);
+
+  const std::string host_;
+  Clock& clock_;
+  hive::MetastoreClient client_;
+  std::string worker_;
+  Config config_;
+  MonoTime next_recovery_{};
+  std::optional<Held> held_;
+  ThreadExecutor executor_;  // last: its tasks use the other members
+};
+
+}  // namespace skep::metastore

@@ -1,0 +1,30 @@
+# Debian's python3-thrift is installed for the system's interpreter, which may not be the first on the PATH.
+function(has_thrift result python)
+  execute_process(COMMAND "${python}" -c "import thrift" RESULT_VARIABLE failed ERROR_QUIET)
+  if(failed)
+    set(${result} FALSE PARENT_SCOPE)
+  endif()
+endfunction()
+find_program(SKEP_THRIFT_PYTHON python3 VALIDATOR has_thrift REQUIRED)
+
+set(proto "${PROJECT_SOURCE_DIR}/proto")
+add_custom_command(
+  OUTPUT hive_setup/Setup.py
+  COMMAND "${SKEP_THRIFT}" -r --gen py -I "${proto}/hive" -I "${proto}/metastore" -out .
+          "${CMAKE_CURRENT_SOURCE_DIR}/setup.thrift"
+  DEPENDS setup.thrift "${proto}/hive/hive.thrift" "${proto}/metastore/calls.thrift"
+  VERBATIM)
+add_custom_target(metastore_python ALL DEPENDS hive_setup/Setup.py)
+
+function(metastore_test name label hive)
+  add_test(NAME metastore_${name} COMMAND "${SKEP_THRIFT_PYTHON}" -B -m unittest ${ARGN}
+           WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}")
+  set(environment "SKEPD=$<TARGET_FILE:skepd>" "SKEPCTL=$<TARGET_FILE:skepctl>" "SKEP_TEST_WITH_HIVE=${hive}"
+                  "PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/tables:${CMAKE_CURRENT_BINARY_DIR}" ${SKEP_TEST_ENVIRONMENT})
+  set_tests_properties(metastore_${name} PROPERTIES LABELS ${label} TIMEOUT 1800 ENVIRONMENT "${environment}")
+endfunction()
+
+set(suites test_worker test_services test_import)
+metastore_test(mock e2e 0 ${suites} test_connection)
+metastore_test(hive interop 1 ${suites} test_hive_compactor test_hive_security)
+set_tests_properties(metastore_hive PROPERTIES RESOURCE_LOCK metastore)

@@ -1,0 +1,192 @@
+"""A metastore in memory. Like Hive's, it checks almost nothing. The suites that use it also run against Hive."""
+
+import shutil
+import time
+from copy import deepcopy
+from pathlib import Path
+from typing import Any
+
+from hive_types import ttypes as hive
+from thrift.Thrift import TApplicationException
+
+QUEUED = ("initiated", "working", "ready for cleaning")
+
+
+def now_ms() -> int:
+    return int(time.time() * 1000)
+
+
+def bit_set(flags: list[bool]) -> bytes:
+    number = sum(flag << i for i, flag in enumerate(flags))
+    return number.to_bytes((number.bit_length() + 7) // 8, "little")
+
+
+class MockMetastore:
+    def __init__(self) -> None:
+        self.config: dict[str, str] = {}
+        self.databases: dict[str, Any] = {}
+        self.tables: dict[str, Any] = {}
+        self.partitions: dict[str, dict[str, Any]] = {}
+        self.txns = ["committed"]  # by id
+        self.locks: dict[int, Any] = {}  # by transaction
+        self.writers: dict[str, list[int]] = {}  # each table's transactions, by write id - 1
+        self.entries: dict[int, Any] = {}
+        self.requests: dict[int, Any] = {}
+
+    def getVersion(self) -> str:
+        return "4.0.1"
+
+    def set_ugi(self, _user: str, groups: list[str]) -> list[str]:
+        return groups
+
+    def get_config_value(self, name: str, default: str) -> str:
+        return self.config.get(name, default)
+
+    def create_database(self, database: Any) -> None:
+        self.databases[database.name] = database
+
+    def drop_database(self, name: str, delete: bool, _cascade: bool) -> None:
+        for table in self.get_all_tables(name):
+            self.drop_table(name, table, delete)
+        del self.databases[name]
+
+    def get_all_databases(self) -> list[str]:
+        return list(self.databases)
+
+    def get_database(self, name: str) -> Any:
+        if name not in self.databases:
+            raise hive.NoSuchObjectException(name)
+        return self.databases[name]
+
+    def create_table(self, table: Any) -> None:
+        name = f"{table.dbName}.{table.tableName}"
+        self.tables[name], self.partitions[name] = deepcopy(table), {}
+
+    def drop_table(self, database: str, name: str, delete: bool) -> None:
+        table = self.tables.pop(f"{database}.{name}")
+        self.entries = {i: e for i, e in self.entries.items() if (e.dbname, e.tablename) != (database, name)}
+        if delete:
+            shutil.rmtree(Path(table.sd.location.removeprefix("file:")))
+
+    def get_all_tables(self, database: str) -> list[str]:
+        return [table.tableName for table in self.tables.values() if table.dbName == database]
+
+    def get_table_req(self, request: Any) -> Any:
+        name = f"{request.dbName}.{request.tblName}"
+        if name not in self.tables:
+            raise hive.NoSuchObjectException(f"{name} table not found")
+        return hive.GetTableResult(self.tables[name])
+
+    def add_partition(self, partition: Any) -> None:
+        self.partitions[f"{partition.dbName}.{partition.tableName}"][f"p={partition.values[0]}"] = partition
+
+    def get_partition_names(self, database: str, table: str, _limit: int) -> list[str]:
+        return list(self.partitions[f"{database}.{table}"])
+
+    def get_partitions_by_names_req(self, request: Any) -> Any:
+        known = self.partitions[f"{request.db_name}.{request.tbl_name}"]
+        return hive.GetPartitionsByNamesResult([known[name] for name in request.names if name in known])
+
+    def open_txns(self, _request: Any) -> Any:
+        self.txns.append("open")
+        return hive.OpenTxnsResponse([len(self.txns) - 1])
+
+    def lock(self, request: Any) -> Any:
+        (mine,) = request.component
+        blocked = any(
+            self.txns[txn] == "open" and hive.LockType.EXCLUSIVE in (mine.type, other.type)
+            and (other.dbname, other.tablename) == (mine.dbname, mine.tablename)
+            for txn, other in self.locks.items())
+        self.locks[request.txnid] = mine
+        return hive.LockResponse(request.txnid, hive.LockState.WAITING if blocked else hive.LockState.ACQUIRED)
+
+    def heartbeat(self, request: Any) -> None:
+        if self.txns[request.txnid] == "aborted":
+            raise hive.TxnAbortedException(f"Transaction txnid:{request.txnid} already aborted")
+
+    def commit_txn(self, request: Any) -> None:
+        self.heartbeat(request)
+        self.txns[request.txnid] = "committed"
+        for entry in self.entries.values():
+            if entry.txnId == request.txnid and entry.type != hive.CompactionType.REBALANCE:
+                entry.nextTxnId = len(self.txns) - 1
+
+    def abort_txn(self, request: Any) -> None:
+        if self.txns[request.txnid] == "committed":
+            raise hive.NoSuchTxnException(f"Transaction txnid:{request.txnid} is already committed")
+        self.txns[request.txnid] = "aborted"
+
+    def get_open_txns_req(self, _request: Any) -> Any:
+        ids = [txn for txn, state in enumerate(self.txns) if state != "committed"]
+        return hive.GetOpenTxnsResponse(len(self.txns) - 1, ids, None, bit_set([self.txns[i] == "aborted" for i in ids]))
+
+    def allocate_table_write_ids(self, request: Any) -> Any:
+        writers = self.writers.setdefault(f"{request.dbName}.{request.tableName}", [])
+        writers += request.txnIds
+        return hive.AllocateTableWriteIdsResponse([hive.TxnToWriteId(writers[-1], len(writers))])
+
+    def get_valid_write_ids(self, request: Any) -> Any:
+        lists = []
+        for name in request.fullTableNames:
+            states = [self.txns[txn] for txn in self.writers.get(name, [])]
+            ids = [i for i, state in enumerate(states, 1) if state != "committed"]
+            lists.append(hive.TableValidWriteIds(name, len(states), ids, None,
+                                                 bit_set([states[i - 1] == "aborted" for i in ids])))
+        return hive.GetValidWriteIdsResponse(lists)
+
+    def compact2(self, request: Any) -> Any:
+        key = (request.dbname, request.tablename, request.partitionname)
+        if any((e.dbname, e.tablename, e.partitionname) == key and e.state in QUEUED[:2] for e in self.entries.values()):
+            return hive.CompactionResponse(-1, "refused", False, "Compaction is already scheduled")
+        number = len(self.requests) + 1
+        self.requests[number] = request
+        self.entries[number] = hive.ShowCompactResponseElement(
+            *key, type=request.type, state="initiated", id=number, enqueueTime=now_ms(),
+            poolName=request.poolName or "default")
+        return hive.CompactionResponse(number, "initiated", True)
+
+    def show_compact(self, request: Any) -> Any:
+        return hive.ShowCompactResponse([
+            deepcopy(e) for e in self.entries.values()
+            if request.id in (None, e.id) and request.dbName in (None, e.dbname)
+            and request.tbName in (None, e.tablename) and (not request.state or e.state in QUEUED
+                                                           and e.state[0] == request.state)])
+
+    def find_next_compact2(self, request: Any) -> Any:
+        for entry in self.entries.values():
+            if entry.state == "initiated" and entry.poolName == (request.poolName or "default"):
+                entry.state, entry.workerid, entry.start = "working", request.workerId, now_ms()
+                asked = self.requests[entry.id]
+                texts = [text for pair in (asked.properties or {}).items() for text in pair]
+                properties = f"{len(texts) // 2}:" + "".join(f"{len(t.encode('utf-16-le')) // 2}:{t}" for t in texts)
+                return hive.OptionalCompactionInfoStruct(hive.CompactionInfoStruct(
+                    entry.id, entry.dbname, entry.tablename, entry.partitionname, entry.type, properties=properties,
+                    poolname=asked.poolName, numberOfBuckets=asked.numberOfBuckets, orderByClause=asked.orderByClause))
+        return hive.OptionalCompactionInfoStruct()
+
+    def queued(self, info: Any) -> Any:
+        if info.id not in self.entries or self.entries[info.id].state not in QUEUED:
+            raise TApplicationException(TApplicationException.INTERNAL_ERROR, "Internal error")
+        return self.entries[info.id]
+
+    def update_compactor_state(self, info: Any, txn: int) -> None:
+        entry = self.queued(info)
+        entry.hightestTxnId, entry.runAs, entry.txnId = info.highestWriteId, info.runas, txn
+
+    def mark_compacted(self, info: Any) -> None:
+        entry = self.queued(info)
+        entry.state, entry.workerid = "ready for cleaning", None
+
+    def mark_failed(self, info: Any, state: str = "failed") -> None:
+        entry = self.queued(info)
+        entry.state, entry.errorMessage, entry.endTime = state, info.errorMessage, now_ms()
+
+    def mark_refused(self, info: Any) -> None:
+        self.mark_failed(info, "refused")
+
+    def mark_cleaned(self, info: Any) -> None:
+        if info.type != hive.CompactionType.ABORT_TXN_CLEANUP:
+            self.queued(info).state = "succeeded"
+        for txn in self.writers[f"{info.dbname}.{info.tablename}"][:info.highestWriteId]:
+            if self.txns[txn] == "aborted":
+                self.txns[txn] = "committed"  # which is how a forgotten transaction reads

@@ -1,0 +1,21 @@
+// Further methods of Hive's metastore, with which the tests set the scene.
+
+include "hive.thrift"
+include "calls.thrift"
+
+namespace py hive_setup
+
+service Setup extends calls.MetastoreCalls {
+  void create_database(1: hive.Database database)
+      throws (1: hive.AlreadyExistsException o1, 2: hive.InvalidObjectException o2, 3: hive.MetaException o3)
+  void drop_database(1: string name, 2: bool deleteData, 3: bool cascade)
+      throws (1: hive.NoSuchObjectException o1, 2: hive.InvalidOperationException o2, 3: hive.MetaException o3)
+  void create_table(1: hive.Table tbl)
+      throws (1: hive.AlreadyExistsException o1, 2: hive.InvalidObjectException o2, 3: hive.MetaException o3)
+  void drop_table(1: string dbname, 2: string name, 3: bool deleteData)
+      throws (1: hive.NoSuchObjectException o1, 2: hive.MetaException o3)
+  hive.Partition add_partition(1: hive.Partition new_part)
+      throws (1: hive.InvalidObjectException o1, 2: hive.AlreadyExistsException o2, 3: hive.MetaException o3)
+  hive.AllocateTableWriteIdsResponse allocate_table_write_ids(1: hive.AllocateTableWriteIdsRequest rqst)
+      throws (1: hive.NoSuchTxnException o1, 2: hive.TxnAbortedException o2, 3: hive.MetaException o3)
+}

@@ -1,0 +1,96 @@
+"""Flags, TLS, failover and the metastore's configuration, against the mock."""
+
+import os
+import socket
+import ssl
+import subprocess
+from pathlib import Path
+
+from metastore_harness import READY, ROWS, MetastoreTest
+from metastore_servers import Proxy
+from thrift.Thrift import TApplicationException
+
+
+class Connection(MetastoreTest):
+    def closed_port(self) -> str:
+        reserved = self.enterContext(socket.socket())
+        reserved.bind(("127.0.0.1", 0))
+        return f"thrift://127.0.0.1:{reserved.getsockname()[1]}"
+
+    def certificate(self, name: str) -> Path:
+        path = self.home / f"{name}.pem"
+        subprocess.run(["openssl", "req", "-x509", "-newkey", "ed25519", "-noenc", "-subj", "/CN=localhost", "-addext",
+                        "subjectAltName=DNS:localhost", "-keyout", f"{path}.key", "-out", path],
+                       check=True, capture_output=True)
+        return path
+
+    def test_bad_flags(self) -> None:
+        uri = self.proxy.uri
+        for message, *flags in (
+            ("--server or --metastore is required",),
+            ("excludes", "--metastore", uri, "--server", "unix:/s"),
+            ("--cleaner requires --metastore", "--server", "unix:/s", "--cleaner"),
+            ("--keytab requires --metastore-principal", "--metastore", uri, "--keytab", "k"),
+            ("cannot read missing.pem", "--metastore", uri, "--metastore-ca", "missing.pem"),
+            *(("thrift://HOST:PORT", "--metastore", bad) for bad in ("", "localhost:1", "thrift://:1", "thrift://h:0", uri + ",")),
+        ):
+            with self.subTest(flags):
+                done = subprocess.run([os.environ["SKEPD"], "worker", *flags], capture_output=True, text=True,
+                                      timeout=60, check=False)
+                self.assertEqual(done.returncode, 64, done.stderr)
+                self.assertIn(message, done.stderr)
+        self.fails("give a directory or --metastore", "import")
+        self.fails("excludes", "import", self.root, "--metastore", uri)
+        self.fails("thrift://HOST:PORT", "import", "--metastore", "localhost")
+
+    def test_an_unreachable_metastore_is_named(self) -> None:
+        uri = self.closed_port()
+        self.start_worker(uri=uri)
+        self.wait_for_log(f"cannot connect to the metastore at {uri}")
+        error = self.try_ctl("import", "--metastore", uri).stderr
+        self.assertIn(uri, error)
+        self.assertNotIn("skepd running", error)
+
+    def test_the_next_address_is_tried(self) -> None:
+        self.filled()
+        self.request()
+        self.start_worker(uri=f"{self.closed_port()},{self.proxy.uri}")
+        self.wait_for_states(READY)
+
+    def test_tls_verifies_the_authority_and_the_host(self) -> None:
+        certificate = self.certificate("server")
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        context.load_cert_chain(certificate, f"{certificate}.key")
+        server = Proxy(self.hms, context)
+        self.addCleanup(server.close)
+        for uri, *flags in ((server.uri,), (server.uri, "--metastore-tls"),
+                            (server.uri, "--metastore-ca", self.certificate("other")),
+                            (server.uri.replace("localhost", "127.0.0.1"), "--metastore-ca", certificate)):
+            with self.subTest(flags):
+                self.assertIn("cannot connect", self.try_ctl("import", "--metastore", uri, *flags).stderr)
+        self.assertEqual(server.calls, [])
+        directory = self.filled()
+        self.request()
+        self.start_worker("--metastore-ca", certificate, uri=server.uri)
+        self.wait_for_states(READY)
+        self.assert_dump(directory, ROWS)
+
+    def test_hive_3_is_named_as_too_old(self) -> None:
+        def unknown_method() -> None:
+            raise TApplicationException(TApplicationException.UNKNOWN_METHOD, "Invalid method name")
+        self.proxy.before["find_next_compact2"] = unknown_method
+        self.start_worker()
+        self.wait_for_log("needs Hive 4.0 or later")
+
+    def test_follows_the_metastores_configuration(self) -> None:
+        self.configure("metastore.compactor.run.as.user", "etl")
+        self.configure("hive.compactor.compact.insert.only", "false")
+        self.configure("metastore.compactor.cleaner.on", "true")
+        self.filled()
+        self.request()
+        self.define("mm", properties={"transactional": "true", "transactional_properties": "insert_only"})
+        self.request("mm")
+        self.start_worker("--cleaner")
+        self.assertIn("compact.insert.only", self.wait_for_states("failed", name="mm").errorMessage)
+        self.wait_for_log("the metastore runs its own cleaner")
+        self.assertEqual(self.wait_for_states(READY).runAs, "etl")
