@@ -123,6 +123,8 @@ class MetastoreImport {
             problem = fmt::format("is at {}; move it to {}", sd.location, expected);
           } else if (sd.inputFormat != source.sd.inputFormat ||
                      sd.serdeInfo.serializationLib != source.sd.serdeInfo.serializationLib ||
+                     (table.format == FileFormat::kText &&
+                      sd.serdeInfo.parameters != source.sd.serdeInfo.parameters) ||
                      std::max(sd.numBuckets, 0) != table.schema.bucketing.count) {
             problem = "differs from the table in its format or buckets; rewrite it in Hive";
           }

@@ -12,6 +12,7 @@
 
 #include "server/daemon/notify.h"
 #include "server/daemon/worker_process.h"
+#include "server/metastore/merge.h"
 #include "server/metastore/metastore_cleaner.h"
 #include "server/metastore/metastore_initiator.h"
 #include "server/metastore/metastore_queue.h"
@@ -73,6 +74,7 @@ ExitCode RunMetastoreProcess(const Settings& settings,
   duties::Worker::Options worker = WorkerOptionsOf(settings, hooks);
   worker.rest = std::chrono::milliseconds(500);
   worker.publish_attempts = 600;  // finished work is worth waiting for a metastore restart
+  worker.merge = metastore::Merge;
   const std::string host = worker.name;
   const std::string prefix = fmt::format(
       "{}{}", metastore::kNamePrefix, name.empty() ? fmt::format("{}.{}", host, ::getpid()) : name);

@@ -19,6 +19,7 @@ from mock_metastore import MockMetastore
 WITH_HIVE = os.environ.get("SKEP_TEST_WITH_HIVE") == "1"
 MAJOR, MINOR, REBALANCE = (getattr(hive.CompactionType, name) for name in ("MAJOR", "MINOR", "REBALANCE"))
 READY = "ready for cleaning"
+INSERT_ONLY = {"transactional": "true", "transactional_properties": "insert_only"}
 
 # The statements behind write ids 1 to 4, and the rows after them.
 WRITES = ("INSERT INTO {} VALUES (1, 'a'), (2, 'b')", "INSERT INTO {} VALUES (3, 'c'), (4, 'd')",

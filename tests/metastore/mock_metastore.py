@@ -145,6 +145,11 @@ class MockMetastore:
             poolName=request.poolName or "default")
         return hive.CompactionResponse(number, "initiated", True)
 
+    def submit_for_cleanup(self, request: Any, highest: int, txn: int) -> bool:
+        entry = self.entries[self.compact2(request).id]
+        entry.state, entry.hightestTxnId, entry.txnId = "ready for cleaning", highest, txn
+        return True
+
     def show_compact(self, request: Any) -> Any:
         return hive.ShowCompactResponse([
             deepcopy(e) for e in self.entries.values()

@@ -16,6 +16,7 @@ service Setup extends calls.MetastoreCalls {
       throws (1: hive.NoSuchObjectException o1, 2: hive.MetaException o3)
   hive.Partition add_partition(1: hive.Partition new_part)
       throws (1: hive.InvalidObjectException o1, 2: hive.AlreadyExistsException o2, 3: hive.MetaException o3)
+  bool submit_for_cleanup(1: hive.CompactionRequest o1, 2: i64 o2, 3: i64 o3) throws (1: hive.MetaException o1)
   hive.AllocateTableWriteIdsResponse allocate_table_write_ids(1: hive.AllocateTableWriteIdsRequest rqst)
       throws (1: hive.NoSuchTxnException o1, 2: hive.TxnAbortedException o2, 3: hive.MetaException o3)
 }

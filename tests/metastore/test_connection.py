@@ -6,7 +6,7 @@ import ssl
 import subprocess
 from pathlib import Path
 
-from metastore_harness import READY, ROWS, MetastoreTest
+from metastore_harness import INSERT_ONLY, READY, ROWS, MetastoreTest
 from metastore_servers import Proxy
 from thrift.Thrift import TApplicationException
 
@@ -88,7 +88,7 @@ class Connection(MetastoreTest):
         self.configure("metastore.compactor.cleaner.on", "true")
         self.filled()
         self.request()
-        self.define("mm", properties={"transactional": "true", "transactional_properties": "insert_only"})
+        self.define("mm", properties=INSERT_ONLY)
         self.request("mm")
         self.start_worker("--cleaner")
         self.assertIn("compact.insert.only", self.wait_for_states("failed", name="mm").errorMessage)

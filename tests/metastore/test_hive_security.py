@@ -70,5 +70,5 @@ class Secured(MetastoreTest):
     def test_kerberos_with_a_ticket_encrypted_and_over_tls(self) -> None:
         server = self.secure("kerberos,privacy,tls")
         self.worker_env["KRB5CCNAME"] = f"FILE:{self.home}/ticket"
-        subprocess.run(["kinit", "-kt", self.keytab, "skep"], env=self.worker_env, check=True)
+        subprocess.run([self.kdc["SKEP_TEST_KINIT"], "-kt", self.keytab, "skep"], env=self.worker_env, check=True)
         self.assert_compacts_and_imports(*PRINCIPAL, "--metastore-ca", server["SKEP_TEST_METASTORE_CA"])

@@ -1,7 +1,7 @@
 """Skep's initiator and cleaner, for a metastore that runs none."""
 
 from hive_types import ttypes as hive
-from metastore_harness import MINOR, READY, ROWS, ROWS_WITHOUT_SECOND, MetastoreTest, names_in, outputs_in
+from metastore_harness import MAJOR, MINOR, READY, ROWS, ROWS_WITHOUT_SECOND, MetastoreTest, names_in, outputs_in
 
 ACID = {"transactional": "true"}
 
@@ -73,6 +73,17 @@ class Cleaner(MetastoreTest):
                 self.wait_until(lambda name=name: self.write_ids(name)[2] == [], "the abort to be forgotten")
                 self.assertEqual((names_in(known), names_in(unknown)), (["delta_0000001_0000001_0000"], []))
                 self.stop_worker(worker)
+
+    def test_a_soft_delete_is_not_taken_for_a_compaction(self) -> None:
+        self.filled()
+        txn = self.begin()
+        request = hive.CompactionRequest(self.db, "t", type=MAJOR, runas="test", properties={"location": "file:/dropped"})
+        self.hms.submit_for_cleanup(request, 4, txn)
+        self.commit(txn)
+        self.start_worker("--cleaner")
+        self.wait_for_passes("show_compact")
+        self.wait_for_states(READY)
+        self.assertEqual(self.proxy.arguments("get_table_req"), [])
 
     def test_leaves_what_it_may_not_remove(self) -> None:
         kept = self.filled("kept", properties={**ACID, "NO_CLEANUP": "true"})

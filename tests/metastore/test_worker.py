@@ -6,6 +6,7 @@ from typing import Any
 
 from hive_types import ttypes as hive
 from metastore_harness import (
+    INSERT_ONLY,
     MAJOR,
     MINOR,
     READY,
@@ -83,8 +84,7 @@ class Compactions(MetastoreTest):
             self.assert_dump(directory, ROWS)
 
     def test_insert_only(self) -> None:
-        directory = self.define("t", stored_as="text",
-                                properties={"transactional": "true", "transactional_properties": "insert_only"})
+        directory = self.define("t", stored_as="text", properties=INSERT_ONLY)
         for write_id, end in enumerate(("commit", "abort", "commit"), 1):
             self.write("t", end=end)
             delta = directory / f"delta_{write_id:07}_{write_id:07}_0000"
@@ -131,8 +131,7 @@ class Compactions(MetastoreTest):
         expect("plain", "refused", "not transactional")
         self.define("iceberg", properties={"EXTERNAL": "TRUE", "storage_handler": "Iceberg"}, kind="EXTERNAL_TABLE")
         expect("iceberg", "refused", "storage handler Iceberg")
-        self.define("sorted", numBuckets=2, bucketCols=["k"], sortCols=[hive.Order("k", 1)],
-                    properties={"transactional": "true", "transactional_properties": "insert_only"})
+        self.define("sorted", numBuckets=2, bucketCols=["k"], sortCols=[hive.Order("k", 1)], properties=INSERT_ONLY)
         expect("sorted", "refused", "sorted")
         self.define("bucketed", numBuckets=2, bucketCols=["k"])
         expect("bucketed", "refused", "without buckets", REBALANCE)
@@ -140,6 +139,9 @@ class Compactions(MetastoreTest):
         expect("ordered", "refused", "ORDER BY", REBALANCE, orderByClause="ORDER BY k")
         self.write("single", self.define("single"))
         expect("single", "refused", "", MINOR)
+        converted = self.define("converted", stored_as="text", properties=INSERT_ONLY)
+        (converted / "000000_0").write_text("1|a\n")
+        expect("converted", "refused", "000000_0 is outside the deltas")
         self.filled("locked")
         self.lock(self.begin(), "locked", hive.LockType.EXCLUSIVE)
         expect("locked", "failed", "SHOW LOCKS")

@@ -1,15 +1,19 @@
 # An MIT Kerberos KDC with the principals hive/localhost and skep. A recipe for tests/interop/servers.sh.
 # shellcheck shell=bash disable=SC2034,SC2154
-pin=system
+pin="$(dpkg-query -W -f='${Version}' libkrb5-dev)"
 
-fetch() { :; }
+# Unpacked rather than installed: the packages would start servers of their own. libkrb5-dev brings their other libraries.
+fetch() (
+  cd "$cache" || return
+  apt-get download -qq krb5-{kdc,admin-server,user} libverto{1,-libev1} libev4 libss2
+  for package in *.deb; do dpkg-deb -x "$package" .; done
+  rm ./*.deb
+)
 
 start() {
   local realm=SKEP.TEST port principal
-  PATH="$PATH:/usr/sbin"
-  need krb5kdc "install the package krb5-kdc"
-  need kadmin.local "install the package krb5-admin-server"
-  need kinit "install the package krb5-user"
+  local lib=("$cache"/usr/lib/*-linux-gnu "$cache"/lib/*-linux-gnu)
+  export PATH="$cache/usr/sbin:$cache/usr/bin:$PATH" LD_LIBRARY_PATH="${lib[0]}:${lib[1]}"
   port="$(free_ports 1)"
   export KRB5_CONFIG="$state/krb5.conf" KRB5_KDC_PROFILE="$state/krb5.conf"
   cat >"$KRB5_CONFIG" <<CONF
@@ -21,6 +25,8 @@ start() {
   qualify_shortname = ""
   rdns = false
   udp_preference_limit = 1
+[dbmodules]
+  db_module_dir = ${lib[0]}/krb5/plugins/kdb
 [realms]
   $realm = {
     kdc = 127.0.0.1:$port
@@ -39,4 +45,5 @@ CONF
   wait_for 30 kinit -c MEMORY: -kt "$state/skep.keytab" skep
   publish KRB5_CONFIG "$KRB5_CONFIG"
   publish SKEP_TEST_KEYTABS "$state"
+  publish SKEP_TEST_KINIT "$cache/usr/bin/kinit"
 }

@@ -1,0 +1,74 @@
+#!/usr/bin/python3
+"""Times a major compaction for Apache Hive's metastore against the same one in skepd.
+
+Usage: metastore_bench.py BUILD_DIRECTORY
+"""
+
+import os
+import shutil
+import statistics
+import sys
+import time
+import unittest
+from pathlib import Path
+
+BUILD = Path(sys.argv.pop()).resolve() if len(sys.argv) == 2 else sys.exit(__doc__)
+TESTS = Path(__file__).parents[2]
+os.environ.update(SKEPD=f"{BUILD}/server/daemon/skepd", SKEPCTL=f"{BUILD}/client/cli/skepctl", SKEP_TEST_WITH_HIVE="1")
+sys.path += [f"{TESTS}/tables", f"{TESTS}/metastore", f"{BUILD}/tests/metastore"]
+
+from harness import wait_for  # noqa: E402
+from metastore_harness import READY, MetastoreTest  # noqa: E402
+
+ROUNDS = 5
+DELTAS = 10
+
+
+class Benchmark(MetastoreTest):
+    def copy_table(self, source: str, directory: Path) -> None:
+        shutil.copytree(self.location(source), directory, dirs_exist_ok=True)
+        os.sync()
+
+    def time_in_skepd(self, source: str) -> float:
+        table = self.new_name()
+        self.copy_table(source, self.location(table))
+        self.ctl("register", "table", table, self.location(table))
+        self.ctl("set", "properties", table, "NO_CLEANUP=true")
+        start = time.perf_counter()
+        self.ctl("compact", table, "--type", "major", "--wait")
+        return time.perf_counter() - start
+
+    def time_for_metastore(self, source: str, writes: int) -> float:
+        name = f"t{next(self.names)}"
+        directory = self.define(name)
+        for _ in range(writes):
+            self.write(name)
+        self.copy_table(source, directory)
+        start = time.perf_counter()
+        done = f"compaction.done compaction_id={self.request(name)} "
+        wait_for(lambda: done in self.log.read_text(), "the compaction")
+        seconds = time.perf_counter() - start
+        self.assertEqual(self.wait_for_states(READY, name=name).hightestTxnId, writes)
+        return seconds
+
+    def measure(self, label: str, source: str, writes: int) -> None:
+        warm_up_and_rounds = [(self.time_in_skepd(source), self.time_for_metastore(source, writes))
+                              for _ in range(1 + ROUNDS)]
+        own, hive = zip(*warm_up_and_rounds[1:], strict=True)
+        print(f"{label:34} metastore {statistics.median(hive):.2f} s ({min(hive):.2f}-{max(hive):.2f})  "
+              f"skepd {statistics.median(own):.2f} s  limit {1.1 * statistics.median(own) + 1:.2f} s")
+
+    def test_compactions(self) -> None:
+        self.start_worker(uri=self.direct_uri)
+        self.measure("3 rows", "d.source", 4)
+        source = self.create("k int, s string")
+        rows = self.file("k,s\n" + "".join(f"{k},{k * 0x9E3779B97F4A7C15 % 2**64:x}\n" for k in range(1_000_000)), ".csv")
+        for _ in range(DELTAS):
+            self.ctl("ingest", source, rows)
+        self.measure("10 million rows", source, DELTAS)
+        self.ctl("sql", f"DELETE FROM {source} WHERE k % 100 = 0")
+        self.measure("10 million rows, 1% deleted", source, DELTAS + 1)
+
+
+if __name__ == "__main__":
+    unittest.main()
