@@ -3,9 +3,9 @@
 #include <unistd.h>
 
 #include <cerrno>
-#include <cstring>
 #include <optional>
 #include <string_view>
+#include <system_error>
 
 #include <fmt/format.h>
 
@@ -35,7 +35,7 @@ std::optional<Address> ParseUri(std::string_view uri) {
 
 absl::Status CheckReadable(std::string_view flag, const std::string& path) {
   if (path.empty() || ::access(path.c_str(), R_OK) == 0) return absl::OkStatus();
-  const std::string reason = std::strerror(errno);
+  const std::string reason = std::generic_category().message(errno);
   return MakeError(ErrorReason::kInvalidRequest,
                    fmt::format("{}: cannot read {}: {}", flag, Printable(path), reason),
                    {{"path", path}});

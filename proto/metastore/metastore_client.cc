@@ -149,6 +149,7 @@ absl::StatusOr<Database> MetastoreClient::GetDatabase(const std::string& name) {
 absl::StatusOr<std::vector<TableName>> MetastoreClient::ListTables(const std::string& database) {
   SKEP_ASSIGN_OR_RETURN(const auto names, Get("get_all_tables", &Stub::get_all_tables, database));
   std::vector<TableName> tables;
+  tables.reserve(names.size());
   for (const std::string& name : names) tables.push_back({database, name});
   return tables;
 }

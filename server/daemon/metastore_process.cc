@@ -51,6 +51,15 @@ struct PeriodicService {
   duties::Pacer pacer;
 };
 
+duties::Worker::Options MetastoreWorkerOptionsOf(const Settings& settings,
+                                                 const DaemonHooks& hooks) {
+  duties::Worker::Options options = WorkerOptionsOf(settings, hooks);
+  options.rest = std::chrono::milliseconds(500);
+  options.publish_attempts = 600;  // finished work is worth waiting for a metastore restart
+  options.merge = metastore::Merge;
+  return options;
+}
+
 metastore::MetastoreCleaner::Options CleanerOptionsOf(const Settings& settings) {
   return {.retry = settings.cleaner.retry_base,
           .max_retries = settings.cleaner.retry_max,
@@ -71,10 +80,7 @@ ExitCode RunMetastoreProcess(const Settings& settings,
   }
   SystemClock clock;
   fs::PosixFileSystem fs;
-  duties::Worker::Options worker = WorkerOptionsOf(settings, hooks);
-  worker.rest = std::chrono::milliseconds(500);
-  worker.publish_attempts = 600;  // finished work is worth waiting for a metastore restart
-  worker.merge = metastore::Merge;
+  duties::Worker::Options worker = MetastoreWorkerOptionsOf(settings, hooks);
   const std::string host = worker.name;
   const std::string prefix = fmt::format(
       "{}{}", metastore::kNamePrefix, name.empty() ? fmt::format("{}.{}", host, ::getpid()) : name);

@@ -70,7 +70,7 @@ absl::Status ReleaseLostEntries(hive::MetastoreClient& client,
   SKEP_ASSIGN_OR_RETURN(const TxnSnapshot txns, client.GetTxns());
   for (const hive::CompactionEntry& entry : working) {
     if (entry.workerid != worker && !IsAbandoned(entry, txns, cutoff)) continue;
-    const absl::Status status = Release(client, entry, worker);
+    absl::Status status = Release(client, entry, worker);
     if (absl::IsUnavailable(status)) return status;
     if (status.ok()) continue;
     // One entry that cannot be released must not stop the worker.

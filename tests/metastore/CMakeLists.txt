@@ -1,3 +1,5 @@
+skep_test(metastore_conversion_test DEPS skep::server_metastore)
+
 # Debian's python3-thrift is installed for the system's interpreter, which may not be the first on the PATH.
 function(has_thrift result python)
   execute_process(COMMAND "${python}" -c "import thrift" RESULT_VARIABLE failed ERROR_QUIET)

@@ -85,11 +85,11 @@ class Proxy(socketserver.ThreadingTCPServer):
         return [arguments for name, arguments in self.calls if name == method]
 
     def finish_request(self, request: Any, client_address: Any) -> None:
-        with contextlib.suppress(TTransportException, OSError):
-            with self.tls.wrap_socket(request, server_side=True) if self.tls else request as connection:
-                protocol, processor = protocol_of(connection), Setup.Processor(self)
-                while True:
-                    processor.process(protocol, protocol)
+        with (contextlib.suppress(TTransportException, OSError),
+              self.tls.wrap_socket(request, server_side=True) if self.tls else request as connection):
+            protocol, processor = protocol_of(connection), Setup.Processor(self)
+            while True:
+                processor.process(protocol, protocol)
 
     def set_ugi(self, _user: str, groups: list[str]) -> list[str]:
         return groups  # the backend's connection is shared, and takes this call only once

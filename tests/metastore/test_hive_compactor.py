@@ -130,12 +130,13 @@ class BesideHive(MetastoreTest):
             print("[  SKIPPED ] set SKEP_HIVE_READ; see tests/interop/README.md")
             self.skipTest("no Hive")
         self.start_worker(uri=self.direct_uri)
-        batch, expected = [], {}
+        batch: list[str] = []
+        expected = {}
         for case, kind in ((case, kind) for case in ("a-bucketed4", "c-merge", "k-aborted") for kind in (MINOR, MAJOR)):
             source, name = self.fixture(f"hive-written/4.1.0/{case}"), f"t{len(batch)}"
             ddl = (source / "ddl.sql").read_text()
-            columns = [hive.FieldSchema(*found) for found in re.findall(r"^ +`(\w+)` (\w+(?:\(.*?\))?)", ddl, re.M)]
-            buckets = {"numBuckets": 4, "bucketCols": [columns[0].name]} if "4 BUCKETS" in ddl else {}
+            columns = [hive.FieldSchema(*found) for found in re.findall(r"\n +`(\w+)` (\w+)", ddl)]
+            buckets: dict[str, Any] = {"numBuckets": 4, "bucketCols": [columns[0].name]} if "4 BUCKETS" in ddl else {}
             directory = self.define(name, properties=MANUAL, cols=columns, **buckets)
             shutil.copytree(source / "table", directory, dirs_exist_ok=True, copy_function=shutil.copyfile)
             for path in (directory, *directory.iterdir()):

@@ -17,8 +17,8 @@ TESTS = Path(__file__).parents[2]
 os.environ.update(SKEPD=f"{BUILD}/server/daemon/skepd", SKEPCTL=f"{BUILD}/client/cli/skepctl", SKEP_TEST_WITH_HIVE="1")
 sys.path += [f"{TESTS}/tables", f"{TESTS}/metastore", f"{BUILD}/tests/metastore"]
 
-from harness import wait_for  # noqa: E402
-from metastore_harness import READY, MetastoreTest  # noqa: E402
+from harness import wait_for
+from metastore_harness import READY, MetastoreTest
 
 ROUNDS = 5
 DELTAS = 10
