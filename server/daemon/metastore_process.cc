@@ -121,6 +121,7 @@ ExitCode RunMetastoreProcess(const Settings& settings,
   const auto stopped = [&running] { running.DecrementCount(); };
   for (duties::Worker& one : workers) one.Stop(stopped);
   for (PeriodicService& service : services) service.pacer.Stop(stopped);
+  Log(LogLevel::kInfo, "worker.stopping");
   running.Wait();
   for (ThreadExecutor& executor : executors) executor.Stop();
   for (PeriodicService& service : services) service.executor.Stop();

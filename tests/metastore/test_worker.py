@@ -107,7 +107,11 @@ class Compactions(MetastoreTest):
     def test_a_stopped_worker_queues_the_request_again_with_its_properties(self) -> None:
         directory = self.filled()
         self.request(properties={"note": "é:😀", "tblprops.orc.compress": "NONE"})
-        self.proxy.after["get_valid_write_ids"] = lambda: first.terminate()
+
+        def stop() -> None:
+            first.terminate()
+            self.wait_for_log("worker.stopping")
+        self.proxy.after["get_valid_write_ids"] = stop
         first = self.start_worker()
         self.assertEqual(first.wait(60), 0)
         self.wait_for_states("refused", "initiated")
