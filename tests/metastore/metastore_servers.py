@@ -24,13 +24,15 @@ SERVERS = Path(__file__).parents[1] / "interop/servers.sh"
 @contextlib.contextmanager
 def running(name: str, options: str = "", env: dict[str, str] | None = None) -> Iterator[dict[str, str]]:
     """Starts a server of servers.sh and yields its variables."""
-    with tempfile.TemporaryDirectory(prefix="skep-") as state:
-        env = {**os.environ, **(env or {}), "SKEP_SERVER_STATE": state, "SKEP_METASTORE_WITH": options}
-        try:
-            text = subprocess.run([SERVERS, "start", name], env=env, stdout=subprocess.PIPE, text=True, check=True).stdout
-            yield dict(word.split("=", 1) for word in shlex.split(text) if word != "export")
-        finally:
-            subprocess.run([SERVERS, "stop", name], env=env, check=True)
+    # A TemporaryDirectory would remove itself at exit, with the pid file, before the server is stopped.
+    state = tempfile.mkdtemp(prefix="skep-")
+    env = {**os.environ, **(env or {}), "SKEP_SERVER_STATE": state, "SKEP_METASTORE_WITH": options}
+    try:
+        text = subprocess.run([SERVERS, "start", name], env=env, stdout=subprocess.PIPE, text=True, check=True).stdout
+        yield dict(word.split("=", 1) for word in shlex.split(text) if word != "export")
+    finally:
+        subprocess.run([SERVERS, "stop", name], env=env, check=True)
+        os.rmdir(state)
 
 
 def protocol_of(connection: socket.socket) -> Any:
