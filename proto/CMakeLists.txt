@@ -83,3 +83,5 @@ if(SKEP_BUILD_TESTS)
 endif()
 
 add_subdirectory(wire)
+add_subdirectory(hive)
+add_subdirectory(metastore)

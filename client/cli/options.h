@@ -10,6 +10,7 @@
 #include <variant>
 #include <vector>
 
+#include "proto/metastore/connection_options.h"
 #include "storage/model/credentials.h"
 
 namespace skep::cli {
@@ -199,6 +200,7 @@ struct Import {
   std::vector<std::string> only;
   std::string name;
   std::string location;
+  hive::ConnectionOptions metastore;  // instead of the directory
 };
 struct UpgradeCheck {
   std::string directory;

@@ -241,7 +241,7 @@ TEST(CommandLine, RefusesWhatCannotBe) {
       {{"-e", "h:1", "shwo", "locks"}, "Did you mean 'show'?"},
       {{"show", "locks", "--waitign"}, "Did you mean --waiting?"},
       {{"status", "--jsno"}, "Did you mean --json?"},
-      {{"status", "-o", "xml"}, "there are table, wide, json"},
+      {{"status", "-o", "xml"}, "choose from table, wide, json"},
       {{"status", "extra"}, "extra"},
       {{"show", "deltas"}, "resource"},
       {{"show", "locks", "--txn", "0"}, "not a number above zero"},
@@ -274,7 +274,7 @@ TEST(CommandLine, HelpsWithExamplesFirst) {
   }
   CommandLineAnswer help = Answer({"show", "locks", "--help"});
   EXPECT_EQ(help.exit_code, kDone);
-  EXPECT_THAT(help.text, StartsWith("Locks held and waited for."));
+  EXPECT_THAT(help.text, StartsWith("Lists held and waiting locks."));
   EXPECT_LT(help.text.find("skepctl show locks sales.orders --waiting"), help.text.find("Usage:"));
 }
 
