@@ -1,0 +1,46 @@
+# HDFS: one NameNode and one DataNode, with WebHDFS. A recipe for tests/interop/servers.sh.
+# shellcheck shell=bash disable=SC2034,SC2154
+pin=3.4.2
+
+fetch() {
+  maven_fetch "$cache/lib" org.apache.hadoop:hadoop-{common,hdfs,hdfs-client}:$pin
+  # The HTTP servers need these pages, which only the test jar has.
+  maven_dependency unpack -f "$cache/pom.xml" -Dartifact="org.apache.hadoop:hadoop-hdfs:$pin:jar:tests" \
+    -Dmdep.unpack.includes='webapps/**' -DoutputDirectory="$cache/pages"
+}
+
+hadoop_site() {  # hadoop_site NAME=VALUE...
+  local property
+  echo '<configuration>'
+  for property; do echo "  <property><name>${property%%=*}</name><value>${property#*=}</value></property>"; done
+  echo '</configuration>'
+}
+
+datanode_is_live() {  # datanode_is_live NAMENODE-URL
+  curl --silent --noproxy '*' "$1/jmx?qry=Hadoop:service=NameNode,name=FSNamesystemState" |
+    grep '"NumLiveDataNodes" : 1'
+}
+
+start() {
+  need java "install the package openjdk-17-jre-headless"
+  local rpc http data data_http data_ipc
+  read -r rpc http data data_http data_ipc < <(free_ports 5)
+  mkdir "$state/conf"
+  hadoop_site "fs.defaultFS=hdfs://127.0.0.1:$rpc" "hadoop.tmp.dir=$state/data" >"$state/conf/core-site.xml"
+  # A short listing limit makes the tests read listings in several pages.
+  hadoop_site "dfs.namenode.http-address=127.0.0.1:$http" "dfs.datanode.address=127.0.0.1:$data" \
+    "dfs.datanode.http.address=127.0.0.1:$data_http" "dfs.datanode.ipc.address=127.0.0.1:$data_ipc" \
+    dfs.datanode.hostname=127.0.0.1 dfs.replication=1 dfs.ls.limit=100 >"$state/conf/hdfs-site.xml"
+  local java=(java -Xmx1g -XX:+UseSerialGC --add-opens java.base/java.lang=ALL-UNNAMED
+    -cp "$state/conf:$cache/pages:$cache/lib/*")
+  local server=org.apache.hadoop.hdfs.server
+  "${java[@]}" -XX:TieredStopAtLevel=1 $server.namenode.NameNode -format >"$state/format.log" 2>&1 ||
+    fail "cannot format the NameNode; see $state/format.log"
+  spawn namenode "${java[@]}" -XX:TieredStopAtLevel=1 $server.namenode.NameNode
+  spawn datanode "${java[@]}" $server.datanode.DataNode
+  wait_for 180 datanode_is_live "http://127.0.0.1:$http"
+  publish HADOOP_CONF_DIR "$state/conf"
+  publish HADOOP_USER_NAME "$(id -un)"
+  publish SKEP_TEST_HDFS "hdfs://127.0.0.1:$rpc"
+  publish SKEP_TEST_WEBHDFS "webhdfs://127.0.0.1:$http"
+}
