@@ -34,7 +34,8 @@ install_arrow() {
   if find /usr/lib /usr/local/lib -maxdepth 4 -name 'ArrowConfig.cmake' 2>/dev/null | grep -q .; then return 0; fi
   local pin
   pin="$(cksum < "$root/deploy/pyarrow.txt")"
-  [[ -f "$deps/pyarrow.pin" && "$(cat "$deps/pyarrow.pin")" == "$pin" ]] && return 0
+  [[ -f "$deps/pyarrow.pin" && "$(cat "$deps/pyarrow.pin")" == "$pin" ]] &&
+    compgen -G "$deps/pyarrow/libarrow_s3.so*" >/dev/null && return 0
   case "$(uname -m)" in x86_64) ;; *) fail "no pinned Arrow wheel for $(uname -m): install Arrow C++ and run again" ;; esac
   say "fetching Arrow C++ (the pyarrow wheel of deploy/pyarrow.txt)"
   local work
@@ -45,7 +46,7 @@ install_arrow() {
   mkdir -p "$deps"
   rm -rf "$deps/pyarrow"
   unzip -q -o "$work"/pyarrow-*.whl 'pyarrow/include/*' 'pyarrow/libarrow.so*' 'pyarrow/libarrow_compute.so*' \
-    'pyarrow/libparquet.so*' 'pyarrow-*.dist-info/*' -d "$deps"
+    'pyarrow/libarrow_s3.so*' 'pyarrow/libparquet.so*' 'pyarrow-*.dist-info/*' -d "$deps"
   rm -rf "$work"
   echo "$pin" > "$deps/pyarrow.pin"
 }

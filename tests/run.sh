@@ -4,7 +4,7 @@
 #   tests/run.sh            the tests, with short seed loops, and the linters; with CI set, a skipped test is a failure
 #   tests/run.sh --asan     also the tests under AddressSanitizer and UndefinedBehaviorSanitizer
 #   tests/run.sh --tsan     also the tests under ThreadSanitizer
-#   tests/run.sh --interop  also the tests with real Apache Hive, Spark, Chromium and promtool, and of the Python wheel
+#   tests/run.sh --interop  also the tests with real Hive, HDFS, MinIO, Spark, Chromium and promtool, and of the Python wheel
 #   tests/run.sh --all      full seed loops, slow tests, benchmarks, all sanitizers, the Clang build (thread-safety
 #                           analysis, libFuzzer) and clang-tidy on the whole product
 #

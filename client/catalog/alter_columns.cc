@@ -14,9 +14,9 @@
 #include "skep/session.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
-#include "storage/fs/posix_file_system.h"
 #include "storage/model/errors.h"
 #include "storage/model/storage_properties.h"
+#include "storage/remote/uri_file_system.h"
 
 namespace skep::client {
 namespace {
@@ -135,7 +135,7 @@ class StoredColumnCheck {
   const ChangedColumns& changed_;
   table::ColumnMatching matching_;
   std::set<std::string> dropped_;
-  fs::PosixFileSystem fs_;
+  fs::UriFileSystem fs_;
   std::unique_ptr<format::DataFormat> format_;
   std::vector<std::vector<Column>> seen_;
 };

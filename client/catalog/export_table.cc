@@ -14,7 +14,8 @@
 #include "storage/base/crc32c.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
-#include "storage/fs/posix_file_system.h"
+#include "storage/fs/location.h"
+#include "storage/remote/uri_file_system.h"
 #include "storage/table/source_errors.h"
 
 namespace skep::client {
@@ -216,7 +217,7 @@ absl::Status ChooseLocation(Session& session, fs::FileSystem& fs, RegisterSpec& 
   // The server judges the name and the place before anything is copied there.
   const absl::Status place = session.RegisterTable(spec).status();
   if (MetadataOf(place)["field"] != "location") SKEP_RETURN_IF_ERROR(place);
-  SKEP_ASSIGN_OR_RETURN(spec.location, fs::NormalizePath(spec.location));
+  SKEP_ASSIGN_OR_RETURN(spec.location, fs::NormalizeLocation(spec.location));
   return CheckAbsentOrEmpty(fs, spec.location);
 }
 
@@ -241,29 +242,30 @@ absl::Status InstallExport(Session& session,
 }  // namespace
 
 bool IsExport(const std::string& directory) {
-  fs::PosixFileSystem posix;
-  return posix.Stat(fs::JoinPath(directory, kExportManifest)).ok() ||
-         posix.Stat(fs::JoinPath(directory, kExportData)).ok();
+  fs::UriFileSystem file_system;
+  return file_system.Stat(fs::JoinPath(directory, kExportManifest)).ok() ||
+         file_system.Stat(fs::JoinPath(directory, kExportData)).ok();
 }
 
 absl::StatusOr<ExportSummary> Session::ExportTable(const TableName& name,
                                                    const std::string& directory) {
-  fs::PosixFileSystem posix;
-  SKEP_RETURN_IF_ERROR(CheckAbsentOrEmpty(posix, directory));
+  fs::UriFileSystem file_system;
+  SKEP_RETURN_IF_ERROR(CheckAbsentOrEmpty(file_system, directory));
   SKEP_ASSIGN_OR_RETURN(const auto txn, Begin({.mode = TransactionMode::kReadOnly}));
-  SKEP_ASSIGN_OR_RETURN(const auto scan, SnapshotScan::Open(txn->core(), posix, name, {}));
+  SKEP_ASSIGN_OR_RETURN(const auto scan, SnapshotScan::Open(txn->core(), file_system, name, {}));
   if (fs::IsInside(scan->table().location, directory)) {
     return MakeError(ErrorReason::kLocationNotAllowed,
                      Printable(directory) + " is inside the table; choose another directory",
                      {{"path", directory}});
   }
   const std::string data_dir = fs::JoinPath(directory, kExportData);
-  SKEP_RETURN_IF_ERROR(posix.CreateDirectories(data_dir));
-  absl::Cleanup undo = [&] { posix.RemoveTree(data_dir).IgnoreError(); };
-  SKEP_ASSIGN_OR_RETURN(const ExportManifest manifest, CopySnapshot(posix, *scan, data_dir));
+  SKEP_RETURN_IF_ERROR(file_system.CreateDirectories(data_dir));
+  absl::Cleanup undo = [&] { file_system.RemoveTree(data_dir).IgnoreError(); };
+  SKEP_ASSIGN_OR_RETURN(const ExportManifest manifest, CopySnapshot(file_system, *scan, data_dir));
   SKEP_ASSIGN_OR_RETURN(const std::string text, EncodeExportManifest(manifest));
   SKEP_RETURN_IF_ERROR(txn->Commit());
-  SKEP_RETURN_IF_ERROR(fs::WriteSmallFile(posix, fs::JoinPath(directory, kExportManifest), text));
+  SKEP_RETURN_IF_ERROR(
+      fs::WriteSmallFile(file_system, fs::JoinPath(directory, kExportManifest), text));
   std::move(undo).Cancel();
   ExportSummary summary{.files = std::ssize(manifest.files)};
   for (const ExportManifest::File& file : manifest.files) summary.bytes += file.bytes;
@@ -271,24 +273,24 @@ absl::StatusOr<ExportSummary> Session::ExportTable(const TableName& name,
 }
 
 absl::StatusOr<ImportedTable> ImportExport(Session& session, const ImportOptions& options) {
-  fs::PosixFileSystem posix;
+  fs::UriFileSystem file_system;
   SKEP_ASSIGN_OR_RETURN(const ExportManifest manifest,
-                        ReadExportManifest(posix, options.directory));
+                        ReadExportManifest(file_system, options.directory));
   RegisterSpec spec{.name = options.name.value_or(manifest.table.name),
                     .location = options.location,
                     .definition = manifest.table,
                     .write_ids = manifest.write_ids,
                     .txns = "all",
                     .dry_run = true};
-  SKEP_RETURN_IF_ERROR(ChooseLocation(session, posix, spec));
+  SKEP_RETURN_IF_ERROR(ChooseLocation(session, file_system, spec));
   ImportedTable entry{spec.name.ToString(), spec.location, ImportedTable::Outcome::kImported};
   const std::string data_dir = fs::JoinPath(options.directory, kExportData);
   if (options.dry_run) {
-    SKEP_RETURN_IF_ERROR(CopyExport(posix, manifest, data_dir, ""));
+    SKEP_RETURN_IF_ERROR(CopyExport(file_system, manifest, data_dir, ""));
     return entry;
   }
 
-  SKEP_RETURN_IF_ERROR(InstallExport(session, posix, manifest, data_dir, spec.location));
+  SKEP_RETURN_IF_ERROR(InstallExport(session, file_system, manifest, data_dir, spec.location));
   spec.dry_run = false;
   absl::StatusOr<RegisteredTable> registered = session.RegisterTable(spec);
   if (!registered.ok()) {

@@ -14,9 +14,9 @@
 #include "storage/acid/names.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
-#include "storage/fs/posix_file_system.h"
 #include "storage/model/errors.h"
 #include "storage/model/snapshot.h"
+#include "storage/remote/uri_file_system.h"
 
 namespace skep::client {
 namespace {
@@ -168,7 +168,7 @@ class WarehouseImport {
 
   Session& session_;
   const ImportOptions& options_;
-  fs::PosixFileSystem fs_;
+  fs::UriFileSystem fs_;
   std::vector<TableDirectory> directories_;
   std::map<std::string, ddl::CreateTable> definitions_;  // by directory
   std::map<std::string, TableName> registered_;          // by directory

@@ -10,9 +10,9 @@
 #include "skep/session.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
-#include "storage/fs/posix_file_system.h"
 #include "storage/model/errors.h"
 #include "storage/model/partition_value.h"
+#include "storage/remote/uri_file_system.h"
 #include "storage/table/partition_values.h"
 #include "storage/table/source_errors.h"
 #include "storage/table/unread_files.h"
@@ -73,9 +73,9 @@ absl::Status WriteEmptyBases(Transaction& txn,
                              const TableName& name,
                              const std::vector<std::string>& partitions,
                              Emptying how) {
-  fs::PosixFileSystem posix;
+  fs::UriFileSystem file_system;
   SKEP_ASSIGN_OR_RETURN(const auto statement,
-                        Statement::Open(txn.core(), posix, name, WriteKind::kOverwrite));
+                        Statement::Open(txn.core(), file_system, name, WriteKind::kOverwrite));
   for (const std::string& partition : partitions) {
     SKEP_RETURN_IF_ERROR(how == Emptying::kDrop ? statement->MarkDropped(partition)
                                                 : statement->Truncate(partition));
@@ -147,13 +147,13 @@ absl::Status CreatePartitions(TransactionCore& core,
 
 absl::Status Session::AddPartitions(const TableName& name,
                                     const std::vector<std::string>& partitions) {
-  fs::PosixFileSystem posix;
+  fs::UriFileSystem file_system;
   SKEP_ASSIGN_OR_RETURN(const auto txn, Begin());
   TransactionCore& core = *txn->core();
   SKEP_ASSIGN_OR_RETURN(const TableInfo table, core.GetTable(name));
   SKEP_RETURN_IF_ERROR(CheckHasPartitions(table));
   SKEP_RETURN_IF_ERROR(
-      table::MissingIfNotFound(posix.Stat(table.location).status(), table.location));
+      table::MissingIfNotFound(file_system.Stat(table.location).status(), table.location));
   SKEP_ASSIGN_OR_RETURN(const std::vector<std::string> listed, core.ListPartitions(name));
   std::set<std::string> existing;
   for (const std::string& partition : listed) {
@@ -162,9 +162,9 @@ absl::Status Session::AddPartitions(const TableName& name,
   std::vector<std::string> added;
   for (const std::string& partition : partitions) {
     SKEP_ASSIGN_OR_RETURN(added.emplace_back(),
-                          CheckNewPartition(posix, table, existing, partition));
+                          CheckNewPartition(file_system, table, existing, partition));
   }
-  SKEP_RETURN_IF_ERROR(CreatePartitions(core, posix, table, added));
+  SKEP_RETURN_IF_ERROR(CreatePartitions(core, file_system, table, added));
   return txn->Commit();
 }
 

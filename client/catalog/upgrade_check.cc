@@ -11,8 +11,8 @@
 #include "skep/warehouse.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
-#include "storage/fs/posix_file_system.h"
 #include "storage/model/errors.h"
+#include "storage/remote/uri_file_system.h"
 #include "storage/table/file_facts.h"
 #include "storage/table/partition_scan.h"
 
@@ -119,9 +119,9 @@ class UpgradeChecker {
 
 absl::StatusOr<UpgradeReport> CheckUpgrade(const std::string& directory,
                                            const std::vector<std::string>& only) {
-  fs::PosixFileSystem posix;
-  SKEP_ASSIGN_OR_RETURN(const auto tables, FindTableDirectories(posix, directory));
-  UpgradeChecker checker(posix);
+  fs::UriFileSystem file_system;
+  SKEP_ASSIGN_OR_RETURN(const auto tables, FindTableDirectories(file_system, directory));
+  UpgradeChecker checker(file_system);
   for (const TableDirectory& table : tables) {
     if (!table.status.ok() || IsSelected(table.name, only)) checker.Check(table);
   }

@@ -1,5 +1,4 @@
 pkg_check_modules(libedit REQUIRED IMPORTED_TARGET GLOBAL libedit)
-find_package(pugixml CONFIG REQUIRED GLOBAL)
 
 # CLI11 is slow to compile: only the files that define and parse commands include it.
 skep_module(client_cli PROFILE cold SOURCES *.cc */*.cc EXCLUDE main.cc
@@ -10,4 +9,4 @@ target_compile_definitions(skep_client_cli PRIVATE SKEP_VERSION="${PROJECT_VERSI
 
 add_executable(skepctl)
 skep_sources(skepctl PROFILE cold SOURCES main.cc)
-target_link_libraries(skepctl PRIVATE skep_options skep::client_cli)
+target_link_libraries(skepctl PRIVATE skep_options skep::client_cli skep::storage_remote)

@@ -4,6 +4,7 @@
 
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/fs/location.h"
 
 namespace skep::cli {
 
@@ -46,7 +47,7 @@ void Run::Warn(const std::string& message) {
 }
 
 std::string Run::AbsolutePath(const std::string& path) const {
-  return path.empty() || path[0] == '/' ? path : context_.working_directory + "/" + path;
+  return fs::AbsoluteLocation(context_.working_directory, path);
 }
 
 }  // namespace skep::cli

@@ -13,7 +13,7 @@
 #include "client/cli/exit_codes.h"
 #include "client/cli/tool.h"
 #include "storage/base/log.h"
-#include "storage/fs/posix_file_system.h"
+#include "storage/remote/uri_file_system.h"
 
 namespace {
 
@@ -59,7 +59,7 @@ int main(int argc, char** argv) {
   std::ios::sync_with_stdio(false);
   skep::ConfigureLogging({.level = skep::LogLevel::kError});
   skep::SystemClock clock;
-  skep::fs::PosixFileSystem files;
+  skep::fs::UriFileSystem files;
   const char* endpoint = std::getenv("SKEP_ENDPOINT");
   std::error_code error;
   skep::cli::Context context{

@@ -15,6 +15,7 @@
 #include "storage/base/counted.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/fs/location.h"
 #include "storage/fs/posix_file_system.h"
 #include "storage/model/errors.h"
 
@@ -47,6 +48,11 @@ class Ingester {
     SKEP_RETURN_IF_ERROR(FindTable());
     for (const std::string& path : options_.inputs) {
       if (path == "-") continue;
+      if (fs::IsUri(path)) {
+        return InputError(fs::PrintableLocation(path),
+                          "ingest reads local files and standard input; download the file, or "
+                          "register its directory as an external table and use INSERT ... SELECT");
+      }
       SKEP_RETURN_IF_ERROR(fs_.Stat(path).status());
     }
     for (const std::string& path : options_.inputs) SKEP_RETURN_IF_ERROR(ReadInput(path));

@@ -24,7 +24,7 @@ endif()
 if(SKEP_ARROW_FROM_WHEEL)
   find_program(SKEP_PATCHELF patchelf HINTS "${tools}/bin" REQUIRED)
   set(patch "${SKEP_PATCHELF}" --set-rpath "$ORIGIN")
-  foreach(name arrow parquet)
+  foreach(name arrow arrow_s3 parquet)
     list(APPEND patch --replace-needed lib${name}.so.${ArrowWheel_SOVERSION} libskep_${name}.so)
   endforeach()
   # libparquet also exports the C functions of its own OpenSSL. The system's libcrypto, which gRPC loads, would call
@@ -33,7 +33,7 @@ if(SKEP_ARROW_FROM_WHEEL)
                   COMMAND sed -E "/^_Z/d; s/.*/& skep_&/"
                   OUTPUT_FILE "${CMAKE_CURRENT_BINARY_DIR}/parquet_symbols.txt" COMMAND_ERROR_IS_FATAL ANY)
   set(parquet_options --rename-dynamic-symbols parquet_symbols.txt)
-  foreach(name arrow parquet)
+  foreach(name arrow arrow_s3 parquet)
     set(copy "${package}/libskep_${name}.so")
     add_custom_command(OUTPUT "${copy}"
       COMMAND ${patch} --set-soname libskep_${name}.so ${${name}_options}

@@ -5,9 +5,7 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <filesystem>
 #include <random>
-#include <system_error>
 #include <utility>
 
 #include <fmt/format.h>
@@ -16,6 +14,7 @@
 #include "storage/base/text.h"
 #include "storage/compact/job.h"
 #include "storage/compact/skipped_files.h"
+#include "storage/fs/location.h"
 #include "storage/fs/posix_error.h"
 #include "storage/model/errors.h"
 #include "storage/table/schema_inference.h"
@@ -49,7 +48,14 @@ absl::StatusOr<std::string> ResolveOutput(fs::FileSystem& fs,
 }
 
 // The copy gets the table's group and mode, so a private table stays private in a place like /tmp.
-absl::Status MakeDirectoryLikeTable(const std::string& path, const std::string& table_dir) {
+absl::Status MakeDirectoryLikeTable(fs::FileSystem& fs,
+                                    const std::string& path,
+                                    const std::string& table_dir) {
+  if (fs::IsUri(path)) return fs.CreateDirectories(path);
+  if (fs::IsUri(table_dir)) {
+    if (::mkdir(path.c_str(), S_IRWXU) == 0) return absl::OkStatus();
+    return fs::PosixError(errno, "create", path, fs::Access::kWrite);
+  }
   struct stat table {};
   if (::stat(table_dir.c_str(), &table) != 0)
     return fs::PosixError(errno, "examine", table_dir, fs::Access::kRead);
@@ -199,11 +205,10 @@ class CompactedCopy {
   }
 
   absl::Status BuildAndPublish(const std::string& output) {
-    SKEP_RETURN_IF_ERROR(MakeDirectoryLikeTable(staging_, local_.directory));
+    SKEP_RETURN_IF_ERROR(MakeDirectoryLikeTable(fs_, staging_, local_.directory));
     SKEP_RETURN_IF_ERROR(CompactPartitions());
     // Removes the directory only if it is still empty; otherwise the rename reports it.
-    std::error_code ignored;
-    if (std::filesystem::is_directory(output, ignored)) std::filesystem::remove(output, ignored);
+    fs_.RemoveEmptyDirectory(output).IgnoreError();
     SKEP_RETURN_IF_ERROR(fs_.RenameNoReplace(staging_, output));
     return fs_.SyncDirectory(fs::ParentPath(output));
   }

@@ -14,7 +14,7 @@
 #include "storage/format/arrow_status.h"
 #include "storage/format/file_errors.h"
 #include "storage/format/vocabulary.h"
-#include "storage/fs/posix_file_system.h"
+#include "storage/remote/uri_file_system.h"
 #include "storage/table/row_filter.h"
 #include "storage/table/row_keys.h"
 
@@ -185,7 +185,7 @@ class Merger {
   Transaction& transaction_;
   const TableInfo table_;
   const MergeOptions& options_;
-  fs::PosixFileSystem fs_;
+  fs::UriFileSystem fs_;
   std::vector<Column> columns_;  // the table's, then its partition columns
   table::RowKeys keys_;
   std::vector<std::string> given_;  // the source's columns

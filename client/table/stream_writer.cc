@@ -8,9 +8,10 @@
 #include "storage/base/log.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
-#include "storage/fs/posix_file_system.h"
+#include "storage/fs/location.h"
 #include "storage/model/errors.h"
 #include "storage/model/storage_properties.h"
+#include "storage/remote/uri_file_system.h"
 
 namespace skep::client {
 
@@ -20,8 +21,9 @@ class StreamWriter::Impl {
       : session_(session),
         table_(table.name),
         options_(std::move(options)),
+        // A batch syncs its files at each commit, which only local files allow.
         may_batch_(table.kind == TableKindName(TableKind::kFullAcid) &&
-                   !IsSorted(table.properties)),
+                   !IsSorted(table.properties) && !fs::IsUri(table.location)),
         size_(may_batch_ ? std::max(1, options_.batch_size) : 1) {
     const auto stored = table.properties.find(SourcePositionKey(options_.source));
     if (stored != table.properties.end()) position_ = stored->second;
@@ -116,7 +118,7 @@ class StreamWriter::Impl {
   }
 
   Session& session_;
-  fs::PosixFileSystem fs_;
+  fs::UriFileSystem fs_;
   const TableName table_;
   const StreamOptions options_;
   const bool may_batch_;

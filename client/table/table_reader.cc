@@ -8,8 +8,8 @@
 #include "storage/base/status_macros.h"
 #include "storage/format/column_builder.h"
 #include "storage/format/vocabulary.h"
-#include "storage/fs/posix_file_system.h"
 #include "storage/model/errors.h"
+#include "storage/remote/uri_file_system.h"
 
 namespace skep::client {
 namespace {
@@ -66,7 +66,7 @@ class TableReader::Impl {
   }
 
  private:
-  fs::PosixFileSystem fs_;
+  fs::UriFileSystem fs_;
   const format::TimestampUnit unit_;
   std::unique_ptr<SnapshotScan> scan_;
   std::shared_ptr<arrow::Schema> schema_;
@@ -88,10 +88,10 @@ absl::StatusOr<std::vector<std::string>> TableReader::PlanSplits(Transaction& tr
                                                                  const TableName& table,
                                                                  const ReadOptions& options,
                                                                  int64_t split_bytes) {
-  fs::PosixFileSystem posix;
+  fs::UriFileSystem file_system;
   SKEP_ASSIGN_OR_RETURN(
       const auto scan,
-      SnapshotScan::Open(transaction.core(), posix, table, ScanOptionsOf(options)));
+      SnapshotScan::Open(transaction.core(), file_system, table, ScanOptionsOf(options)));
   SKEP_ASSIGN_OR_RETURN(const std::vector<Split> splits, scan->PlanSplits(split_bytes));
   std::vector<std::string> texts;
   for (const Split& split : splits) texts.push_back(EncodeSplit(split));

@@ -4,13 +4,13 @@
 
 #include "client/table/statement.h"
 #include "storage/base/status_macros.h"
-#include "storage/fs/posix_file_system.h"
+#include "storage/remote/uri_file_system.h"
 
 namespace skep::client {
 
 class TableWriter::Impl {
  public:
-  fs::PosixFileSystem fs;
+  fs::UriFileSystem fs;
   std::unique_ptr<Statement> statement;
 };
 

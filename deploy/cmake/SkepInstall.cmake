@@ -64,7 +64,7 @@ install(DIRECTORY docs DESTINATION "${CMAKE_INSTALL_DOCDIR}" COMPONENT tools FIL
 
 # ---- Arrow from the wheel, private to Skep ----
 if(SKEP_ARROW_FROM_WHEEL)
-  install(FILES "${ArrowWheel_arrow_LIBRARY}" "${ArrowWheel_parquet_LIBRARY}"
+  install(FILES "${ArrowWheel_arrow_LIBRARY}" "${ArrowWheel_arrow_s3_LIBRARY}" "${ArrowWheel_parquet_LIBRARY}"
           DESTINATION "${SKEP_PRIVATE_LIBDIR}" COMPONENT tools)
   install(DIRECTORY "${ArrowWheel_INCLUDE_DIR}/arrow" DESTINATION "${SKEP_PRIVATE_LIBDIR}/include" COMPONENT dev)
   file(GLOB skep_arrow_notices "${ARROW_WHEEL_DIR}/../pyarrow-*.dist-info/licenses/*"
@@ -79,7 +79,7 @@ install(FILES "${SKEP_DUCKDB_DIR}/LICENSE" DESTINATION "${SKEP_PRIVATE_LIBDIR}/d
 set(SKEP_CLIENT_ROOMS
   skep_arrow skep_parquet skep_storage_base skep_storage_model skep_storage_fs skep_storage_acid skep_storage_format
   skep_storage_table skep_orc_proto skep_proto skep_proto_wire skep_client_ddl skep_client_session
-  skep_storage_compact skep_client_table skep_client_catalog skep_client_ingest)
+  skep_arrow_s3 skep_storage_remote skep_storage_compact skep_client_table skep_client_catalog skep_client_ingest)
 install(TARGETS ${SKEP_CLIENT_ROOMS} EXPORT SkepTargets ARCHIVE DESTINATION "${SKEP_PRIVATE_LIBDIR}" COMPONENT dev)
 install(EXPORT SkepTargets NAMESPACE Skep:: DESTINATION "${CMAKE_INSTALL_LIBDIR}/cmake/Skep" COMPONENT dev)
 install(DIRECTORY client/include/skep DESTINATION "${CMAKE_INSTALL_INCLUDEDIR}" COMPONENT dev FILES_MATCHING PATTERN "*.h")

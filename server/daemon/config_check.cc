@@ -9,6 +9,7 @@
 #include <fmt/format.h>
 
 #include "storage/fs/file_system.h"
+#include "storage/fs/location.h"
 
 namespace skep::daemon {
 namespace {
@@ -33,8 +34,9 @@ void CheckDirectory(const std::string& key, const std::string& dir, Config* conf
 }  // namespace
 
 void CheckFiles(Config* config) {
-  for (const std::string& root : config->settings.warehouse.roots)
-    CheckDirectory("warehouse.roots", root, config);
+  for (const std::string& root : config->settings.warehouse.roots) {
+    if (!fs::IsUri(root)) CheckDirectory("warehouse.roots", root, config);
+  }
   CheckDirectory("store.path", fs::ParentPath(config->settings.store.path), config);
 }
 

@@ -25,8 +25,8 @@
 #include "server/rpc/services.h"
 #include "server/rpc/session_service.h"
 #include "storage/base/thread_executor.h"
-#include "storage/fs/posix_file_system.h"
 #include "storage/meta/open_store.h"
+#include "storage/remote/uri_file_system.h"
 
 namespace skep::daemon {
 
@@ -79,7 +79,7 @@ class Daemon {
   const DaemonHooks hooks_;
   std::function<void()> on_fatal_;
   SystemClock clock_;
-  fs::PosixFileSystem fs_;
+  fs::UriFileSystem fs_;
   Notifier notifier_;
   rpc::ServerFacts facts_;
   monitor::Activity activity_;  // used on the loop's thread

@@ -27,6 +27,7 @@
 #include "server/daemon/worker_process.h"
 #include "storage/base/log.h"
 #include "storage/base/text.h"
+#include "storage/fs/location.h"
 
 namespace skep::daemon {
 namespace {
@@ -125,7 +126,7 @@ int Serve(Daemon& daemon, const CommandLine& line) {
 // Not a reason to refuse the start: what lies elsewhere is served, and it may be mounted later.
 void WarnOfMissingRoots(const Settings& settings) {
   for (const std::string& root : settings.warehouse.roots) {
-    if (::access(root.c_str(), X_OK) == 0) continue;
+    if (fs::IsUri(root) || ::access(root.c_str(), X_OK) == 0) continue;
     const int error = errno;
     Log(LogLevel::kWarn,
         "warehouse.unreachable",

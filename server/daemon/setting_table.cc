@@ -9,6 +9,7 @@
 #include "server/daemon/setting_values.h"
 #include "storage/base/text.h"
 #include "storage/fs/file_system.h"
+#include "storage/fs/location.h"
 
 namespace skep::daemon {
 namespace {
@@ -171,7 +172,8 @@ std::string CheckPath(const std::string& path) {
 }
 
 Item ReadRoot(const std::string& path) {
-  const absl::StatusOr<std::string> normal = fs::NormalizePath(path);
+  const absl::StatusOr<std::string> normal = fs::NormalizeLocation(path);
+  if (!normal.ok() && fs::IsUri(path)) return {"", "locations: " + MessageOf(normal.status())};
   if (!normal.ok() || *normal == "/") return {"", "absolute paths without \"..\", each below /"};
   return {*normal, ""};
 }

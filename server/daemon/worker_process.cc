@@ -14,7 +14,7 @@
 #include "server/rpc/remote_queue.h"
 #include "storage/base/log.h"
 #include "storage/base/thread_executor.h"
-#include "storage/fs/posix_file_system.h"
+#include "storage/remote/uri_file_system.h"
 
 namespace skep::daemon {
 namespace {
@@ -50,7 +50,7 @@ void RunWorkerProcess(const Settings& settings,
                       const std::string& name,
                       const DaemonHooks& hooks) {
   SystemClock clock;
-  fs::PosixFileSystem fs;
+  fs::UriFileSystem fs;
   rpc::RemoteQueue queue(endpoint);
   duties::Worker::Options options = WorkerOptionsOf(settings, hooks);
   options.rest = std::chrono::milliseconds(500);

@@ -8,6 +8,7 @@
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/compact/sizes.h"
+#include "storage/fs/location.h"
 #include "storage/table/source_errors.h"
 #include "storage/table/sources.h"
 
@@ -74,7 +75,7 @@ void WeighAborts(fs::FileSystem& fs,
     const std::string path = fs::JoinPath(dir, name.name);
     if (fs.Stat(fs::JoinPath(path, acid::kManifestFile)).ok()) continue;  // compacted already
     holders.dirs.push_back(listed);
-    if (const auto info = fs.Stat(path); info.ok()) oldest = std::min(oldest, info->modified);
+    oldest = std::min(oldest, fs::DirectoryTime(fs, path).value_or(now));
   }
   outlook->facts.too_many_aborts =
       acid::WriteIdsOnDisk(holders, view.ids.aborted).Count() > rules.aborted_count;

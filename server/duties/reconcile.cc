@@ -12,6 +12,7 @@
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/compact/manifest.h"
+#include "storage/fs/location.h"
 #include "storage/model/errors.h"
 #include "storage/table/sources.h"
 
@@ -288,7 +289,7 @@ class Reconciler {
     std::vector<std::pair<Timestamp, std::string>> newest;
     for (const Found& write : writes) {
       if (!write.name.visibility.is_none() || !adopted.Contains(write.name.max_write_id)) continue;
-      newest.emplace_back(fs_.Stat(write.path()).value_or(fs::FileInfo()).modified, write.path());
+      newest.emplace_back(fs::DirectoryTime(fs_, write.path()).value_or(Timestamp()), write.path());
     }
     std::ranges::sort(newest, std::greater());
     newest.resize(std::min(newest.size(), kNewestListed));

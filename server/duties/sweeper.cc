@@ -10,6 +10,7 @@
 #include "storage/base/text.h"
 #include "storage/compact/replacement.h"
 #include "storage/compact/trash.h"
+#include "storage/fs/location.h"
 
 namespace skep::duties {
 namespace {
@@ -101,7 +102,9 @@ void Sweeper::VisitNext() {
   Visit& visit = visits_[target.id];
   visit.began = clock_.MonoNow();
   auto survey = SurveyTable(fs_, target, [this] { return pacer_.stopping(); });
-  visit.not_before = visit.began + 20 * (clock_.MonoNow() - visit.began);
+  // Waiting for a server that is down is no load to make up for.
+  const int pause = fs::IsUnreachable(survey.status()) ? 2 : 20;
+  visit.not_before = visit.began + pause * (clock_.MonoNow() - visit.began);
   if (pacer_.stopping()) return Finish(absl::OkStatus());
   if (!survey.ok()) return Conclude(target, survey, {});
   Ask<TableFacts>(

@@ -9,6 +9,7 @@
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/compact/manifest.h"
+#include "storage/fs/location.h"
 #include "storage/model/errors.h"
 #include "storage/table/source_errors.h"
 
@@ -140,9 +141,9 @@ absl::Status JudgeSurvey(fs::FileSystem& fs,
         fs, *survey, table, txns, target.suspended_at.value_or(TxnId(txns.ids.high)));
   }
   // A table that has passed once stays in service. So does one that only its clients may list.
-  if (!target.suspended_at || ReasonOf(survey.status()) == ErrorReason::kStorageUnreadable) {
-    return absl::OkStatus();
-  }
+  const bool refused = ReasonOf(survey.status()) == ErrorReason::kStorageUnreadable &&
+                       !fs::IsUnreachable(survey.status());
+  if (!target.suspended_at || refused) return absl::OkStatus();
   if (absl::IsNotFound(survey.status())) {
     return table::MalformedError(
         target.location,

@@ -6,6 +6,7 @@
 
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/fs/location.h"
 #include "storage/model/errors.h"
 
 namespace skep::rpc {
@@ -16,8 +17,8 @@ absl::Status NotAllowed(const std::string& path,
                         std::string_view why) {
   const std::string list = JoinText(roots, ", ");
   return MakeError(ErrorReason::kLocationNotAllowed,
-                   fmt::format("{} {}", Printable(path), why),
-                   {{"path", Printable(path)}, {"roots", list}});
+                   fmt::format("{} {}", fs::PrintableLocation(path), why),
+                   {{"path", fs::PrintableLocation(path)}, {"roots", list}});
 }
 
 // The path with links resolved; what does not exist yet is kept as it is below its nearest existing
@@ -33,7 +34,8 @@ absl::StatusOr<std::string> ResolveLinks(fs::FileSystem& fs, const std::string& 
         resolved = fs::JoinPath(resolved, *it);
       return resolved;
     }
-    if (!absl::IsNotFound(canonical.status()) || existing == "/") return canonical.status();
+    if (!absl::IsNotFound(canonical.status()) || existing == fs::ParentPath(existing))
+      return canonical.status();
     missing.push_back(fs::BaseName(existing));
     existing = fs::ParentPath(existing);
   }
@@ -62,7 +64,7 @@ absl::StatusOr<std::string> ResolveLocation(fs::FileSystem& fs,
         roots,
         "cannot be a table's place: this server has no warehouse; set warehouse.roots");
   }
-  absl::StatusOr<std::string> normal = fs::NormalizePath(location);
+  absl::StatusOr<std::string> normal = fs::NormalizeLocation(location);
   if (!normal.ok())
     return NotAllowed(location, roots, "is no location: " + MessageOf(normal.status()));
   absl::StatusOr<std::string> resolved = ResolveLinks(fs, *normal);

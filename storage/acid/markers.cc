@@ -11,6 +11,7 @@ constexpr std::string_view kMarkerFiles[] = {
     kAcidVersionFile,
     kMetadataFile,
     kManifestFile,
+    kUnfinishedFile,
     "_SUCCESS",          // Hadoop output committers
     "_metadata",         // Parquet summary
     "_common_metadata",  // Parquet summary

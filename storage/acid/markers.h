@@ -6,6 +6,10 @@
 
 namespace skep::acid {
 
+// In a compaction's output on S3 until it is complete. It protects those who read without a server
+// and take every transaction for committed.
+inline constexpr std::string_view kUnfinishedFile = "_skep_unfinished";
+
 // True for the bookkeeping files of Hive, Hadoop, Spark, object stores, NFS, file browsers and
 // Skep. Most are hidden names, but not all: "p=1_$folder$" is a marker too.
 bool IsMarkerFile(std::string_view name);

@@ -8,6 +8,7 @@
 #include "storage/compact/input_check.h"
 #include "storage/compact/replacement.h"
 #include "storage/compact/trash.h"
+#include "storage/fs/location.h"
 #include "storage/model/errors.h"
 #include "storage/table/source_errors.h"
 #include "storage/table/sources.h"
@@ -135,7 +136,7 @@ absl::StatusOr<SweepReport> SweepTemporary(fs::FileSystem& fs,
     // zero keeps the name that of the same transaction for the next sweep.
     std::string doomed = entry.name;
     absl::Status status;
-    if (doomed == acid::CompactorTempDirName(*txn)) {
+    if (doomed == acid::CompactorTempDirName(*txn) && !fs::IsObjectStore(directory)) {
       doomed.insert(doomed.rfind('-') + 1, "0");
       status =
           fs.RenameNoReplace(fs::JoinPath(directory, entry.name), fs::JoinPath(directory, doomed));

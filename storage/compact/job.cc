@@ -7,6 +7,7 @@
 
 #include <fmt/format.h>
 
+#include "storage/acid/markers.h"
 #include "storage/acid/names.h"
 #include "storage/base/log.h"
 #include "storage/base/status_macros.h"
@@ -18,6 +19,7 @@
 #include "storage/compact/row_output.h"
 #include "storage/compact/stripe_plan.h"
 #include "storage/compact/verify.h"
+#include "storage/fs/location.h"
 #include "storage/model/errors.h"
 #include "storage/model/storage_properties.h"
 #include "storage/table/source_errors.h"
@@ -100,6 +102,7 @@ class Job {
         target_dir_(request.output_directory.empty() ? request.directory
                                                      : request.output_directory),
         temp_dir_(fs::JoinPath(target_dir_, acid::CompactorTempDirName(request.txn))),
+        direct_(fs::IsObjectStore(target_dir_)),
         runner_{
             std::min(request.threads > 0 ? static_cast<size_t>(request.threads) : AvailableCores(),
                      kMaxCompactionThreads),
@@ -119,10 +122,8 @@ class Job {
       RemoveOutputs();
       return status;
     }
-    return CompactionResult{.plan = std::move(plan_),
-                            .totals = totals_,
-                            .bytes = progress_.bytes,
-                            .outputs = installed_};
+    return CompactionResult{
+        .plan = std::move(plan_), .totals = totals_, .bytes = progress_.bytes, .outputs = names_};
   }
 
  private:
@@ -143,6 +144,14 @@ class Job {
       if (unmerged.ok() && !unmerged->empty()) return unmerged->front().problem;
     }
     if (plan_.outcome != PlanOutcome::kMerge) return absl::OkStatus();
+    if (direct_ && !has_suffix() && request_.output_directory.empty()) {
+      return MakeError(ErrorReason::kNotSupported,
+                       fmt::format("{} is on S3, where readers would see an output with a Hive 3 "
+                                   "name before it is complete; set the table property "
+                                   "skep.compaction.naming=hive4",
+                                   Printable(target_dir_)),
+                       {{"what", "hive3 naming"}, {"path", target_dir_}});
+    }
     return is_insert_only() ? PlanFiles() : PlanRows();
   }
 
@@ -208,25 +217,42 @@ class Job {
     return request_.on_progress ? request_.on_progress(progress_) : absl::OkStatus();
   }
 
-  std::string InTemp(const std::string& output) const { return fs::JoinPath(temp_dir_, output); }
+  std::string BuildDir(const std::string& output) const {
+    return fs::JoinPath(direct_ ? target_dir_ : temp_dir_, output);
+  }
   bool is_insert_only() const { return request_.kind == TableKind::kInsertOnly; }
   bool is_major() const { return plan_.type != CompactionType::kMinor; }
   bool has_suffix() const {
     return request_.naming == OutputNaming::kHive4 && !plan_.txn.is_none();
+  }
+  // Without renames it is only needed for merging deletes.
+  bool has_temp_dir() const {
+    if (!direct_) return true;
+    return inputs_ && std::ranges::any_of(inputs_->buckets, [](const auto& bucket) {
+             return !bucket.second.deletes.empty();
+           });
   }
   const std::string& insert_output() const { return is_major() ? plan_.base : plan_.delta; }
   int32_t BucketOf(const Task& task) const { return plan_.buckets[task.index].bucket; }
 
   absl::Status Prepare() {
     SKEP_RETURN_IF_ERROR(LogHiddenData(fs_, request_.directory));
-    SKEP_RETURN_IF_ERROR(fs_.RemoveTree(temp_dir_));
+    if (has_temp_dir()) SKEP_RETURN_IF_ERROR(fs_.RemoveTree(temp_dir_));
     for (const std::string& name : prepared_.own_leftovers) {
       SKEP_RETURN_IF_ERROR(fs_.RemoveTree(fs::JoinPath(request_.directory, name)));
     }
-    SKEP_RETURN_IF_ERROR(fs_.CreateDirectories(InTemp(insert_output())));
-    if (!is_major()) SKEP_RETURN_IF_ERROR(fs_.CreateDirectories(InTemp(plan_.delete_delta)));
+    if (direct_ && has_temp_dir()) SKEP_RETURN_IF_ERROR(fs_.CreateDirectories(temp_dir_));
+    SKEP_RETURN_IF_ERROR(CreateOutput(insert_output()));
+    if (!is_major()) SKEP_RETURN_IF_ERROR(CreateOutput(plan_.delete_delta));
     Step(kStepPrepared);
     return absl::OkStatus();
+  }
+
+  absl::Status CreateOutput(const std::string& name) {
+    SKEP_RETURN_IF_ERROR(fs_.CreateDirectories(BuildDir(name)));
+    if (!direct_) return absl::OkStatus();
+    installed_.push_back(name);
+    return fs::WriteSmallFile(fs_, fs::JoinPath(BuildDir(name), acid::kUnfinishedFile), "");
   }
 
   // Brings a bucket's delete events into one file: a minor's output, or what a major applies.
@@ -238,7 +264,7 @@ class Job {
     if (is_major() && files.size() == 1) {
       one = files.front();
     } else if (valid.count > 0) {
-      const std::string path = fs::JoinPath(is_major() ? temp_dir_ : InTemp(plan_.delete_delta),
+      const std::string path = fs::JoinPath(is_major() ? temp_dir_ : BuildDir(plan_.delete_delta),
                                             acid::BucketFileName(BucketOf(task)));
       SKEP_ASSIGN_OR_RETURN(const table::SourceFile merged,
                             MergeDeletes(fs_, files, path, temp_dir_, merge_, task.poll));
@@ -273,7 +299,7 @@ class Job {
     for (const FileGroup& group : groups_) {
       SKEP_ASSIGN_OR_RETURN(
           const int64_t bytes,
-          WriteFileGroup(fs_, *format_, group, InTemp(insert_output()), runner_.poll));
+          WriteFileGroup(fs_, *format_, group, BuildDir(insert_output()), runner_.poll));
       totals_ += {.bytes_written = bytes, .files_written = 1};
       (group.is_copy() ? progress_.bytes.copied : progress_.bytes.rewritten) += group.bytes;
       ++progress_.buckets_merged;
@@ -283,7 +309,7 @@ class Job {
   }
 
   absl::Status MergeRows() {
-    rows_.directory = InTemp(insert_output());
+    rows_.directory = BuildDir(insert_output());
     if (plan_.type == CompactionType::kRebalance) {
       const int32_t asked = request_.rebalance_buckets;
       // Hive skips rows of an aborted write id even in a base.
@@ -317,13 +343,14 @@ class Job {
     manifest.merge(prepared_.empty_originals);
     for (const std::string& name : names_) {
       SKEP_RETURN_IF_ERROR(fs::WriteSmallFile(
-          fs_, fs::JoinPath(InTemp(name), acid::kAcidVersionFile), kAcidVersion));
-      SKEP_RETURN_IF_ERROR(WriteManifest(fs_, InTemp(name), manifest));
+          fs_, fs::JoinPath(BuildDir(name), acid::kAcidVersionFile), kAcidVersion));
+      SKEP_RETURN_IF_ERROR(WriteManifest(fs_, BuildDir(name), manifest));
     }
     if (is_major() && !has_suffix()) {
-      SKEP_RETURN_IF_ERROR(fs::WriteSmallFile(fs_,
-                                              fs::JoinPath(InTemp(plan_.base), acid::kMetadataFile),
-                                              CompactedBaseMetadata(plan_.txn)));
+      SKEP_RETURN_IF_ERROR(
+          fs::WriteSmallFile(fs_,
+                             fs::JoinPath(BuildDir(plan_.base), acid::kMetadataFile),
+                             CompactedBaseMetadata(plan_.txn)));
     }
     Step(kStepSealed);
     return absl::OkStatus();
@@ -372,20 +399,36 @@ class Job {
   // Neither half of a pair counts before the transaction commits, and it commits only after both.
   absl::Status Install() {
     SKEP_RETURN_IF_ERROR(Report());  // the last chance to stop an output with a Hive 3 name
-    for (const std::string& name : names_) {
-      SKEP_RETURN_IF_ERROR(fs_.RenameNoReplace(InTemp(name), fs::JoinPath(target_dir_, name)));
-      installed_.push_back(name);
-      SKEP_RETURN_IF_ERROR(fs_.SyncDirectory(target_dir_));
-      if (name != names_.back()) Step(kStepDeleteDeltaInstalled);
-    }
+    SKEP_RETURN_IF_ERROR(direct_ ? FinishOutputs() : RenameOutputs());
     Step(kStepInstalled);
     // What is left of the temporary directory bothers nobody; the sweep tries again.
-    if (const absl::Status status = fs_.RemoveTree(temp_dir_); !status.ok()) {
+    if (const auto status = has_temp_dir() ? fs_.RemoveTree(temp_dir_) : absl::OkStatus();
+        !status.ok()) {
       Log(LogLevel::kWarn,
           "compaction.leftover",
           {{"path", temp_dir_}, {"error", MessageOf(status)}});
     }
     Step(kStepTidied);
+    return absl::OkStatus();
+  }
+
+  absl::Status RenameOutputs() {
+    for (const std::string& name : names_) {
+      SKEP_RETURN_IF_ERROR(fs_.RenameNoReplace(BuildDir(name), fs::JoinPath(target_dir_, name)));
+      installed_.push_back(name);
+      SKEP_RETURN_IF_ERROR(fs_.SyncDirectory(target_dir_));
+      if (name != names_.back()) Step(kStepDeleteDeltaInstalled);
+    }
+    return absl::OkStatus();
+  }
+
+  absl::Status FinishOutputs() {
+    for (const std::string& name : installed_) {
+      const std::string dir = BuildDir(name);
+      const bool wanted = std::ranges::count(names_, name) > 0;
+      SKEP_RETURN_IF_ERROR(wanted ? fs_.RemoveFile(fs::JoinPath(dir, acid::kUnfinishedFile))
+                                  : fs_.RemoveTree(dir));
+    }
     return absl::OkStatus();
   }
 
@@ -408,6 +451,7 @@ class Job {
   const CompactionRequest& request_;
   const std::string target_dir_;
   const std::string temp_dir_;
+  const bool direct_;  // outputs are built under their final names
   const TaskRunner runner_;
   Prepared prepared_;
   Plan& plan_ = prepared_.plan;
@@ -421,7 +465,7 @@ class Job {
   CompactionProgress progress_;
   MergeTotals totals_;
   std::vector<std::string> names_;  // outputs that will be installed, in order
-  std::vector<std::string> installed_;
+  std::vector<std::string> installed_;  // directories that exist under their final names
 };
 
 }  // namespace

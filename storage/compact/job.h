@@ -11,6 +11,8 @@
 // visibility suffix, so a crash at any point leaves the table as it was; what is left over is
 // removed by SweepTemporary or as an aborted directory. An output with a Hive 3 name is instead
 // live from its rename on, so there is only one and it is never removed.
+//
+// S3 cannot rename, so there outputs are built under their final names, which must have the suffix.
 
 #include <cstdint>
 #include <functional>

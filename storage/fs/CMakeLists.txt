@@ -1,3 +1,3 @@
 skep_module(storage_fs
   PUBLIC skep::storage_base skep::storage_model
-  PRIVATE fmt::fmt)
+  PRIVATE absl::strings fmt::fmt)

@@ -2,6 +2,7 @@
 
 #include "storage/base/text.h"
 #include "storage/fs/file_system.h"
+#include "storage/fs/location.h"
 #include "storage/model/errors.h"
 
 namespace skep::fs {
@@ -39,6 +40,10 @@ std::string JoinPath(std::string_view dir, std::string_view name) {
 }
 
 std::string ParentPath(std::string_view path) {
+  if (const std::optional<Uri> uri = SplitUri(path)) {
+    const std::string parent = ParentPath(uri->path);
+    return fmt::format("{}://{}{}", uri->scheme, uri->authority, parent == "/" ? "" : parent);
+  }
   path = WithoutTrailingSlashes(path);
   const size_t slash = path.rfind('/');
   if (slash == std::string_view::npos) return "";
@@ -46,6 +51,7 @@ std::string ParentPath(std::string_view path) {
 }
 
 std::string BaseName(std::string_view path) {
+  if (const std::optional<Uri> uri = SplitUri(path)) path = uri->path;
   path = WithoutTrailingSlashes(path);
   const size_t slash = path.rfind('/');
   return std::string(slash == std::string_view::npos ? path : path.substr(slash + 1));

@@ -116,7 +116,8 @@ class Checker {
 
   void CheckNesting(const std::map<std::string_view, TableId>& locations) {
     for (const auto& [location, id] : locations) {
-      for (std::string dir = fs::ParentPath(location); dir.size() > 1; dir = fs::ParentPath(dir)) {
+      for (std::string dir = fs::ParentPath(location); !fs::BaseName(dir).empty();
+           dir = fs::ParentPath(dir)) {
         const auto outer = locations.find(dir);
         if (outer != locations.end()) {
           Found("table {} lies inside table {}", id.value(), outer->second.value());

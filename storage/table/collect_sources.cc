@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include "storage/acid/markers.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/format/orc/acid/acid_schema.h"
@@ -33,6 +34,12 @@ absl::Status ListTree(fs::FileSystem& fs,
   auto entries = fs.List(dir);
   SKEP_RETURN_IF_ERROR(GoneIfNotFound(entries.status(), dir));
   for (const fs::DirEntry& entry : *entries) {
+    if (entry.name == acid::kUnfinishedFile) {
+      return MalformedError(dir,
+                            "is the unfinished output of a compaction, whose transaction has not "
+                            "committed; wait for the compaction, or remove the directory if it "
+                            "was interrupted");
+    }
     if (IsSkippedEntry(entry)) continue;
     const std::string path = fs::JoinPath(dir, entry.name);
     const std::string name = prefix.empty() ? entry.name : prefix + "/" + entry.name;

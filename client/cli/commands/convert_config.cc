@@ -12,6 +12,7 @@
 #include "client/cli/text_file.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/fs/location.h"
 #include "storage/model/errors.h"
 
 namespace skep::cli {
@@ -129,9 +130,8 @@ std::optional<std::string> ConvertValue(std::string value, Form form) {
       value = AsciiLower(value);
       return value == "true" || value == "false" ? std::optional(value) : std::nullopt;
     case Form::kPath:
-      if (value.starts_with("file:")) value.erase(0, value.starts_with("file:///") ? 7 : 5);
-      return value.starts_with('/') && value.find("${") == std::string::npos && IsValidUtf8(value)
-                 ? std::optional(Json(value).dump())
+      return fs::NormalizeLocation(value).ok() && value.find("${") == std::string::npos
+                 ? std::optional(Json(fs::AbsoluteLocation("", value)).dump())
                  : std::nullopt;
     default:
       return ConvertDuration(value, form);

@@ -10,6 +10,7 @@
 #include "client/cli/version.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/fs/location.h"
 
 namespace skep::cli {
 namespace {
@@ -107,7 +108,9 @@ class Examination {
       if (!listed.ok())
         Add("warehouse",
             MessageOf(listed),
-            "mount the warehouse here at the same path as on the server");
+            fs::IsUri(root.get<std::string>())
+                ? "create the root, or give this host the server's AWS or Hadoop settings"
+                : "mount the warehouse here at the same path as on the server");
     }
   }
 

@@ -52,8 +52,7 @@ absl::Status PrintRows(Run& run,
 }  // namespace
 
 absl::StatusOr<int> RunCommand(Run& run, const Orc& options) {
-  const std::string path =
-      options.file[0] == '/' ? options.file : run.io().working_directory + "/" + options.file;
+  const std::string path = run.AbsolutePath(options.file);
   const absl::StatusOr<fs::FileInfo> info = run.io().fs.Stat(path);
   if (info.ok() && info->kind != fs::EntryKind::kFile) {
     const char* const what =

@@ -12,6 +12,7 @@
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/compact/manifest.h"
+#include "storage/fs/location.h"
 #include "storage/model/errors.h"
 
 namespace skep::cli {
@@ -89,15 +90,18 @@ Listing MakeTrashListing(const Json& batches, const TimeCells& times) {
 }
 
 // `to` is empty for a restore in place, and need not exist.
-absl::Status CheckRestoreDestination(std::string table_dir,
+absl::Status CheckRestoreDestination(fs::FileSystem& fs,
+                                     std::string table_dir,
                                      const std::string& to,
                                      const compact::TrashBatch& batch) {
   while (fs::BaseName(table_dir).find('=') != std::string::npos)
     table_dir = fs::ParentPath(table_dir);
   std::error_code error;
-  const bool unsafe =
-      to.empty() ? batch.reason == compact::TrashReason::kAborted
-                 : fs::IsInside(table_dir, std::filesystem::weakly_canonical(to, error).string());
+  SKEP_ASSIGN_OR_RETURN(
+      const std::string resolved,
+      fs::IsUri(to) ? fs.Canonical(to) : std::filesystem::weakly_canonical(to, error).string());
+  const bool unsafe = to.empty() ? batch.reason == compact::TrashReason::kAborted
+                                 : fs::IsInside(table_dir, resolved);
   if (!unsafe) return absl::OkStatus();
   return MakeError(ErrorReason::kOperationNotAllowed,
                    "the rows of " + batch.Name() + " could be read as committed data inside " +
@@ -108,7 +112,7 @@ absl::Status CheckRestoreDestination(std::string table_dir,
 absl::StatusOr<Json> RestoreBatch(Run& run, const FoundBatch& found, const std::string& to) {
   std::string destination = to.empty() ? found.dir : to;
   if (!to.empty() && !found.partition.empty()) destination = fs::JoinPath(to, found.partition);
-  SKEP_RETURN_IF_ERROR(CheckRestoreDestination(found.dir, to, found.batch));
+  SKEP_RETURN_IF_ERROR(CheckRestoreDestination(run.io().fs, found.dir, to, found.batch));
   SKEP_ASSIGN_OR_RETURN(Json batch, DescribeBatch(run.io().fs, found));
   batch["destination"] = Printable(destination);
   if (run.global().dry_run) return batch;

@@ -99,12 +99,13 @@ class Session:
         else:
             columns = [(field.name.lower(), _hive_types.name_of(field.type, field.name)) for field in pa.schema(schema)]
         keys = [name.lower() for name in as_list(partition_by)]
+        place = os.fspath(location) if location else ""
         self._native.create_table(
             table,
             columns=[(name, kind) for name, kind in columns if name not in keys],
             partition_columns=[(key, choose("partition_by", key, dict(columns))) for key in keys],
             format=format,
-            location=os.path.abspath(location) if location else "",
+            location=os.path.abspath(place) if place and "://" not in place else place,
             properties=dict(properties or {}),
             bucket_columns=as_list(bucket_by),
             bucket_count=buckets,

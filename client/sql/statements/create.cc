@@ -12,6 +12,7 @@
 #include "storage/base/counted.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/fs/location.h"
 
 namespace skep::sql {
 namespace {
@@ -29,14 +30,9 @@ absl::StatusOr<client::TableSpec> SpecOf(const Context& context, ddl::CreateTabl
                      "a managed table is always transactional; remove the property, or create an "
                      "EXTERNAL table");
   }
-  if (definition.location.find("://") != std::string::npos) {
-    return MakeError(ErrorReason::kNotSupported, "LOCATION must be a path on a mounted filesystem");
-  }
   if (!definition.comment.empty()) definition.properties["comment"] = definition.comment;
-  if (std::string& location = definition.location;
-      !location.empty() && !location.starts_with('/')) {
-    location = fs::JoinPath(context.environment.working_directory, location);
-  }
+  definition.location =
+      fs::AbsoluteLocation(context.environment.working_directory, definition.location);
   return client::TableSpecOf(definition);
 }
 

@@ -5,6 +5,7 @@
 #include "storage/base/counted.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/fs/location.h"
 
 namespace skep::sql {
 namespace {
@@ -12,8 +13,7 @@ namespace {
 // A file, or the visible files of a directory.
 absl::StatusOr<std::vector<std::string>> FilesToLoad(const Environment& environment,
                                                      std::string path) {
-  if (path.starts_with("file:")) path.erase(0, path.starts_with("file:///") ? 7 : 5);
-  if (!path.starts_with('/')) path = fs::JoinPath(environment.working_directory, path);
+  path = fs::AbsoluteLocation(environment.working_directory, path.empty() ? "." : path);
   const absl::StatusOr<fs::FileInfo> info = environment.fs.Stat(path);
   if (absl::IsNotFound(info.status()))
     return MakeError(ErrorReason::kInvalidRequest, path + " does not exist");

@@ -125,7 +125,7 @@ absl::Status Registry::CheckLocation(const TableName& name, const std::string& l
   };
   // Tables do not nest, so a table around the location is an ancestor directory, and one inside it
   // comes right after it among those that begin with it and a slash.
-  for (std::string_view up = location; !up.empty(); up = up.substr(0, up.rfind('/'))) {
+  for (std::string_view up = location; up.find('/') != up.npos; up = up.substr(0, up.rfind('/'))) {
     const auto it = locations_.find(std::string(up));
     if (it != locations_.end()) return taken(it->second);
   }

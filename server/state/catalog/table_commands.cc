@@ -57,7 +57,8 @@ absl::Status CheckForeignId(std::string_view field, int64_t id) {
 }
 
 absl::Status CheckLocationForm(const std::string& location) {
-  if (location.starts_with('/')) return absl::OkStatus();
+  if (location.starts_with('/') || location.find("://") != std::string::npos)
+    return absl::OkStatus();
   return MakeError(
       ErrorReason::kLocationNotAllowed,
       fmt::format("\"{}\" is no absolute path; give one inside a warehouse root", location),

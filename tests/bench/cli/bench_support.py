@@ -12,15 +12,15 @@ ROUNDS = 5
 
 
 @contextlib.contextmanager
-def daemon(build: Path) -> Iterator[tuple[list[str], Path]]:
-    """Yields the command line of skepctl, and a temporary directory."""
+def daemon(build: Path, root: str = "") -> Iterator[tuple[list[str], Path]]:
+    """Yields the command line of skepctl, and a temporary directory, which by default holds the warehouse."""
     with tempfile.TemporaryDirectory() as name:
         home = Path(name)
         (home / "warehouse").mkdir()
         endpoint = f"unix:{home}/socket"
         with subprocess.Popen(
             [build / "server/daemon/skepd", "--server.listen", endpoint, "--store.path", home / "skep.db",
-             "--warehouse.roots", home / "warehouse", "--initiator.enabled", "false"],
+             "--warehouse.roots", root or home / "warehouse", "--initiator.enabled", "false"],
             stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL,
         ) as process:
             try:

@@ -6,6 +6,7 @@
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/format/orc/acid/acid_file.h"
+#include "storage/fs/location.h"
 #include "storage/model/errors.h"
 
 namespace skep::orc {
@@ -89,7 +90,7 @@ class Writer final : public FileWriter<AcidWriter> {
     SKEP_RETURN_IF_ERROR(content_.WriteTail());
     SKEP_RETURN_IF_ERROR(content_.file().Close());  // syncs
     closed_ = true;
-    SKEP_RETURN_IF_ERROR(fs_.RenameNoReplace(temporary_, path_));
+    if (temporary_ != path_) SKEP_RETURN_IF_ERROR(fs_.RenameNoReplace(temporary_, path_));
     renamed_ = true;
     return fs_.SyncDirectory(fs::ParentPath(path_));
   }
@@ -188,10 +189,12 @@ absl::StatusOr<std::unique_ptr<AcidWriter>> CreateAcidWriter(fs::FileSystem& fs,
                                                              const std::string& path,
                                                              const std::vector<Column>& columns,
                                                              const WriterOptions& options) {
-  const std::string temporary =
-      fs::JoinPath(fs::ParentPath(path), "." + fs::BaseName(path) + ".tmp");
-  // What an attempt that crashed left behind under this name is nobody's.
-  SKEP_RETURN_IF_ERROR(fs.RemoveFile(temporary));
+  std::string temporary = path;  // an object appears only when it is complete
+  if (!fs::IsObjectStore(path)) {
+    temporary = fs::JoinPath(fs::ParentPath(path), "." + fs::BaseName(path) + ".tmp");
+    // What an attempt that crashed left behind under this name is nobody's.
+    SKEP_RETURN_IF_ERROR(fs.RemoveFile(temporary));
+  }
   SKEP_ASSIGN_OR_RETURN(std::unique_ptr<fs::WritableFile> file, fs.Create(temporary));
   return std::unique_ptr<AcidWriter>(
       new Writer(fs, path, temporary, std::move(file), columns, options));

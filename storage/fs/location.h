@@ -1,0 +1,48 @@
+#pragma once
+
+// A location is an absolute local path or a URI such as s3://bucket/dir. As in Hadoop, the path of
+// a URI is literal text: it is not percent-decoded and has no query or fragment.
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include <absl/status/statusor.h>
+
+#include "storage/fs/file_system.h"
+
+namespace skep::fs {
+
+// Views into SCHEME://AUTHORITY/PATH.
+struct Uri {
+  std::string_view scheme;
+  std::string_view authority;
+  std::string_view path;  // empty, or begins with a slash
+};
+
+// Returns nullopt for anything else, such as a local path. Does not validate the parts.
+std::optional<Uri> SplitUri(std::string_view location);
+inline bool IsUri(std::string_view location) { return SplitUri(location).has_value(); }
+
+// Whether the location is on S3. There a file appears only when it is closed, and RenameNoReplace
+// copies and deletes, so it is slow and not atomic.
+bool IsObjectStore(std::string_view location);
+
+// NormalizePath for locations. A file: URI becomes a local path. Errors: kLocationNotAllowed, also
+// for an unknown scheme, a malformed host, and credentials in the URI.
+absl::StatusOr<std::string> NormalizeLocation(std::string_view location);
+
+// Resolves a relative local path against `directory`, and takes the scheme off a file: URI.
+std::string AbsoluteLocation(std::string_view directory, std::string_view location);
+
+// Printable, with any credentials replaced. For locations that have not been normalized.
+std::string PrintableLocation(std::string_view location);
+
+// Whether the error says that S3 or HDFS was down or overloaded through all attempts.
+bool IsUnreachable(const absl::Status& status);
+
+// When a directory last changed. S3 does not record that, so there it is the time of the newest
+// file directly inside, or nullopt if there is none. Also nullopt on an error.
+std::optional<Timestamp> DirectoryTime(FileSystem& fs, const std::string& dir);
+
+}  // namespace skep::fs

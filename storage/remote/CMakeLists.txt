@@ -1,0 +1,4 @@
+skep_module(storage_remote PROFILE arrow
+  PUBLIC skep::storage_fs
+  PRIVATE skep::arrow_s3 CURL::libcurl pugixml::pugixml absl::strings absl::synchronization fmt::fmt
+          nlohmann_json::nlohmann_json)

@@ -1,0 +1,186 @@
+#include "storage/remote/http_client.h"
+
+#include <array>
+#include <cstring>
+#include <memory>
+#include <utility>
+
+#include <absl/strings/ascii.h>
+#include <curl/curl.h>
+#include <fmt/format.h>
+
+namespace skep::fs::remote {
+namespace {
+
+using CurlLong = long;  // NOLINT(google-runtime-int): libcurl's type for options
+
+constexpr CurlLong kConnectSeconds = 10;
+constexpr CurlLong kStallSeconds = 60;
+constexpr CurlLong kTransferBufferBytes = 512 << 10;
+constexpr size_t kMaxResponseBytes = size_t{1} << 30;
+
+bool IsConnectionFailure(CURLcode code) {
+  switch (code) {
+    case CURLE_COULDNT_RESOLVE_HOST:
+    case CURLE_COULDNT_CONNECT:
+    case CURLE_OPERATION_TIMEDOUT:
+    case CURLE_PARTIAL_FILE:
+    case CURLE_GOT_NOTHING:
+    case CURLE_SEND_ERROR:
+    case CURLE_SEND_FAIL_REWIND:
+    case CURLE_RECV_ERROR:
+      return true;
+    default:
+      return false;
+  }
+}
+
+// One request on a handle that has no options set.
+class Transfer {
+ public:
+  Transfer(CURL* curl, const HttpRequest& request)
+      : curl_(curl), request_(request), unsent_(request.body) {}
+
+  HttpResponse Run() {
+    SetCommonOptions();
+    SetAuthentication();
+    if (request_.method == "PUT") SetBody();
+    for (const std::string& header : request_.headers) AddHeader(header.c_str());
+    curl_easy_setopt(curl_, CURLOPT_HTTPHEADER, headers_.get());
+    const CURLcode code = curl_easy_perform(curl_);
+    if (code != CURLE_OK) {
+      return {.error = error_[0] != '\0' ? error_.data() : curl_easy_strerror(code),
+              .transient = IsConnectionFailure(code)};
+    }
+    const int status = response_.status = Status();
+    response_.transient = status == 408 || status == 429 || (status >= 500 && status != 501);
+    const char* location = nullptr;
+    curl_easy_getinfo(curl_, CURLINFO_REDIRECT_URL, &location);
+    if (location != nullptr) response_.location = location;
+    return std::move(response_);
+  }
+
+ private:
+  void SetCommonOptions() {
+    curl_easy_setopt(curl_, CURLOPT_URL, request_.url.c_str());
+    curl_easy_setopt(curl_, CURLOPT_CUSTOMREQUEST, request_.method.c_str());
+    curl_easy_setopt(curl_, CURLOPT_PROTOCOLS_STR, "http,https");
+    curl_easy_setopt(curl_, CURLOPT_USERAGENT, "skep");
+    curl_easy_setopt(curl_, CURLOPT_NOSIGNAL, 1L);
+    curl_easy_setopt(curl_, CURLOPT_CONNECTTIMEOUT, kConnectSeconds);
+    curl_easy_setopt(curl_, CURLOPT_LOW_SPEED_LIMIT, 1L);
+    curl_easy_setopt(curl_, CURLOPT_LOW_SPEED_TIME, kStallSeconds);
+    curl_easy_setopt(curl_, CURLOPT_BUFFERSIZE, kTransferBufferBytes);
+    curl_easy_setopt(curl_, CURLOPT_ERRORBUFFER, error_.data());
+    curl_easy_setopt(curl_, CURLOPT_WRITEFUNCTION, &Transfer::Receive);
+    curl_easy_setopt(curl_, CURLOPT_WRITEDATA, this);
+  }
+
+  void SetAuthentication() {
+    if (request_.negotiate) {
+      curl_easy_setopt(curl_, CURLOPT_HTTPAUTH, CURLAUTH_NEGOTIATE);
+      curl_easy_setopt(curl_, CURLOPT_USERPWD, ":");
+    }
+    if (!request_.aws_region.empty()) {
+      const std::string scope = fmt::format("aws:amz:{}:s3", request_.aws_region);
+      curl_easy_setopt(curl_, CURLOPT_AWS_SIGV4, scope.c_str());
+      curl_easy_setopt(curl_, CURLOPT_USERNAME, request_.aws_access_key.c_str());
+      curl_easy_setopt(curl_, CURLOPT_PASSWORD, request_.aws_secret_key.c_str());
+    }
+  }
+
+  void SetBody() {
+    curl_easy_setopt(curl_, CURLOPT_UPLOAD, 1L);
+    curl_easy_setopt(curl_, CURLOPT_UPLOAD_BUFFERSIZE, kTransferBufferBytes);
+    curl_easy_setopt(curl_, CURLOPT_READFUNCTION, &Transfer::Supply);
+    curl_easy_setopt(curl_, CURLOPT_READDATA, this);
+    if (request_.source) return;
+    curl_easy_setopt(curl_, CURLOPT_INFILESIZE_LARGE, static_cast<curl_off_t>(unsent_.size()));
+    AddHeader("Expect:");  // saves a round trip
+  }
+
+  void AddHeader(const char* header) {
+    headers_.reset(curl_slist_append(headers_.release(), header));
+  }
+
+  int Status() const {
+    CurlLong status = 0;
+    curl_easy_getinfo(curl_, CURLINFO_RESPONSE_CODE, &status);
+    return static_cast<int>(status);
+  }
+
+  static size_t Receive(char* data, size_t, size_t count, void* self) {
+    Transfer& transfer = *static_cast<Transfer*>(self);
+    HttpResponse& response = transfer.response_;
+    const std::span<char> into = transfer.request_.into;
+    if (into.empty() || transfer.Status() != 200) {
+      response.body.append(data, count);
+      return response.body.size() <= kMaxResponseBytes ? count : 0;
+    }
+    if (count > into.size() - response.received) return 0;
+    std::memcpy(into.data() + response.received, data, count);
+    response.received += count;
+    return count;
+  }
+
+  static size_t Supply(char* out, size_t, size_t capacity, void* self) {
+    Transfer& transfer = *static_cast<Transfer*>(self);
+    if (transfer.request_.source) {
+      return transfer.request_.source({out, capacity}).value_or(CURL_READFUNC_ABORT);
+    }
+    const size_t count = transfer.unsent_.copy(out, capacity);
+    transfer.unsent_.remove_prefix(count);
+    return count;
+  }
+
+  CURL* const curl_;
+  const HttpRequest& request_;
+  std::string_view unsent_;
+  std::unique_ptr<curl_slist, void (*)(curl_slist*)> headers_{nullptr, curl_slist_free_all};
+  std::array<char, CURL_ERROR_SIZE> error_{};
+  HttpResponse response_;
+};
+
+}  // namespace
+
+HttpClient::HttpClient(std::string ca_file) : ca_file_(std::move(ca_file)) {}
+
+HttpClient::~HttpClient() {
+  for (CURL* curl : idle_) curl_easy_cleanup(curl);
+}
+
+void* HttpClient::TakeHandle() {
+  static const CURLcode kInitialized = curl_global_init(CURL_GLOBAL_DEFAULT);
+  if (kInitialized != CURLE_OK) return nullptr;
+  const absl::MutexLock lock(&mutex_);
+  if (idle_.empty()) return curl_easy_init();
+  CURL* const curl = idle_.back();
+  idle_.pop_back();
+  return curl;
+}
+
+HttpResponse HttpClient::Send(const HttpRequest& request) {
+  CURL* const curl = TakeHandle();
+  if (curl == nullptr) return {.error = "libcurl cannot be initialized"};
+  if (!ca_file_.empty()) curl_easy_setopt(curl, CURLOPT_CAINFO, ca_file_.c_str());
+  HttpResponse response = Transfer(curl, request).Run();
+  curl_easy_reset(curl);
+  const absl::MutexLock lock(&mutex_);
+  idle_.push_back(curl);
+  return response;
+}
+
+std::string UrlEncode(std::string_view text, std::string_view keep) {
+  std::string encoded;
+  for (const char c : text) {
+    if (absl::ascii_isalnum(c) || std::string_view("-._~").find(c) != std::string_view::npos ||
+        keep.find(c) != std::string_view::npos) {
+      encoded += c;
+    } else {
+      encoded += fmt::format("%{:02X}", static_cast<unsigned char>(c));
+    }
+  }
+  return encoded;
+}
+
+}  // namespace skep::fs::remote

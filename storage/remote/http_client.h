@@ -1,0 +1,64 @@
+#pragma once
+
+// Blocking HTTP requests through libcurl.
+
+#include <functional>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <absl/synchronization/mutex.h>
+
+namespace skep::fs::remote {
+
+// Fills the start of `out` and returns the count: 0 at the end, nullopt to break off the request.
+using BodySource = std::function<std::optional<size_t>(std::span<char> out)>;
+
+struct HttpRequest {
+  std::string method = "GET";
+  std::string url;
+  std::vector<std::string> headers;  // "Name: value"
+  std::string_view body;             // of a PUT
+  BodySource source;                 // if set, the body of a PUT, of unknown length
+  std::span<char> into;              // if not empty, takes the body of a 200 response
+  bool negotiate = false;            // authenticate with the user's Kerberos ticket
+  std::string aws_region;            // if not empty, sign for S3 with the two keys
+  std::string aws_access_key;
+  std::string aws_secret_key;
+};
+
+struct HttpResponse {
+  int status = 0;  // 0 if no complete response arrived
+  // Why none arrived. Does not contain the URL, which may hold a token.
+  std::string error;
+  bool transient = false;  // the connection failed, or the status asks for another attempt
+  std::string body;
+  size_t received = 0;  // bytes in HttpRequest::into
+  std::string location;
+
+  bool ok() const { return status >= 200 && status < 300; }
+};
+
+// Keeps connections open between requests. Follows no redirects and does not retry. Thread-safe.
+class HttpClient {
+ public:
+  // `ca_file` holds the trusted certificates; empty for the system's.
+  explicit HttpClient(std::string ca_file);
+  ~HttpClient();
+
+  HttpResponse Send(const HttpRequest& request);
+
+ private:
+  void* TakeHandle();
+
+  const std::string ca_file_;
+  absl::Mutex mutex_;
+  std::vector<void*> idle_ ABSL_GUARDED_BY(mutex_);  // libcurl's handles
+};
+
+// Percent-encodes everything except unreserved characters and those in `keep`.
+std::string UrlEncode(std::string_view text, std::string_view keep = "");
+
+}  // namespace skep::fs::remote

@@ -1,0 +1,38 @@
+#include "storage/remote/remote_error.h"
+
+#include <fmt/format.h>
+
+#include "storage/base/text.h"
+#include "storage/model/errors.h"
+
+namespace skep::fs::remote {
+
+absl::Status RemoteError(Failure failure, const Operation& operation, std::string_view detail) {
+  const std::string message =
+      Printable(fmt::format("cannot {} {}: {}", operation.verb, operation.path, detail));
+  const auto refused = [&](const char* error) {
+    return MakeError(operation.access == Access::kWrite ? ErrorReason::kStorageUnwritable
+                                                        : ErrorReason::kStorageUnreadable,
+                     message,
+                     {{"path", operation.path}, {"errno", error}});
+  };
+  switch (failure) {
+    case Failure::kNotFound:
+      return absl::NotFoundError(message);
+    case Failure::kExists:
+      return MakeError(ErrorReason::kAlreadyExists, message, {{"name", operation.path}});
+    case Failure::kNotEmpty:
+      return absl::FailedPreconditionError(message);
+    case Failure::kDenied:
+      return refused("EACCES");
+    case Failure::kFull:
+      return refused("EDQUOT");
+    case Failure::kUnreachable:
+      return refused("EHOSTUNREACH");
+    case Failure::kOther:
+      break;
+  }
+  return refused("EIO");
+}
+
+}  // namespace skep::fs::remote

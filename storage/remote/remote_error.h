@@ -1,0 +1,26 @@
+#pragma once
+
+// The errors of remote filesystems, with the reasons and metadata of posix_error.h.
+
+#include <string>
+#include <string_view>
+
+#include <absl/status/status.h>
+
+#include "storage/fs/posix_error.h"
+
+namespace skep::fs::remote {
+
+// What a request is for.
+struct Operation {
+  std::string_view verb;  // "list", "create"
+  std::string path;
+  Access access = Access::kRead;
+};
+
+enum class Failure { kNotFound, kExists, kNotEmpty, kDenied, kFull, kUnreachable, kOther };
+
+// "cannot VERB PATH: DETAIL". `detail` must be free of credentials.
+absl::Status RemoteError(Failure failure, const Operation& operation, std::string_view detail);
+
+}  // namespace skep::fs::remote

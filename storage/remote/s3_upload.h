@@ -1,0 +1,18 @@
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "storage/remote/s3_client.h"
+#include "storage/remote/upload.h"
+
+namespace skep::fs::remote {
+
+// Writes an object, which appears only when the upload has finished. `may_publish` is called just
+// before that, and its error aborts the upload. `client` must outlive the result.
+std::unique_ptr<Upload> StartS3Upload(S3Client& client,
+                                      std::string path,
+                                      std::function<absl::Status()> may_publish);
+
+}  // namespace skep::fs::remote

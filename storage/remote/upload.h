@@ -1,0 +1,27 @@
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "storage/fs/file_system.h"
+
+namespace skep::fs::remote {
+
+// The part size of Arrow's S3 uploads.
+inline constexpr size_t kUploadPartBytes = 10 << 20;
+
+// The transfer of one new file. If it is destroyed before Finish has succeeded, it removes what it
+// has sent. No call follows an error.
+class Upload {
+ public:
+  virtual ~Upload() = default;
+  // Takes kUploadPartBytes. May return before they are sent, but limits how many parts are waiting.
+  virtual absl::Status Send(std::string part) = 0;
+  // Takes the remaining bytes, if any. On OK the file is complete and durable.
+  virtual absl::Status Finish(std::string rest) = 0;
+};
+
+// Collects writes into the parts of `upload`. Sync is kNotSupported.
+std::unique_ptr<WritableFile> MakeUploadedFile(std::string path, std::unique_ptr<Upload> upload);
+
+}  // namespace skep::fs::remote

@@ -1,0 +1,117 @@
+"""The part of S3 that Skep uses, in memory, with one bucket. Signatures are not checked."""
+
+import io
+import itertools
+import ssl
+import time
+from email.utils import formatdate
+from urllib.parse import unquote
+from xml.etree import ElementTree
+from xml.sax.saxutils import escape
+
+from mock_server import MockServer, Reply, Request, read_chunks
+
+BUCKET = "skep"
+PAGE_SIZE = 50
+ETAG = {"ETag": '"0"'}
+
+
+def element(name: str, *children: str, **fields: object) -> str:
+    texts = (f"<{key}>{escape(str(value))}</{key}>" for key, value in fields.items())
+    return f"<{name}>{''.join(texts)}{''.join(children)}</{name}>"
+
+
+def document(name: str, *children: str, **fields: object) -> Reply:
+    return Reply(body=element(name, *children, **fields).encode())
+
+
+def s3_error(status: int, code: str, message: str = "") -> Reply:
+    return Reply(status, element("Error", Code=code, Message=message or code).encode())
+
+
+class MockS3(MockServer):
+    def __init__(self, tls: ssl.SSLContext | None = None) -> None:
+        self.objects: dict[str, tuple[bytes, float]] = {}  # with the time of writing
+        self.uploads: dict[str, tuple[str, dict[int, bytes]]] = {}  # key and parts, by upload id
+        self.upload_ids = itertools.count()
+        super().__init__(tls)
+
+    def serve(self, request: Request) -> Reply | None:
+        bucket, _, key = request.path[1:].partition("/")
+        if not request.complete:
+            return None
+        if bucket != BUCKET:
+            return s3_error(404, "NoSuchBucket")
+        if "aws-chunked" in request.headers.get("content-encoding", ""):
+            request.body = read_chunks(io.BytesIO(request.body))[0]
+        if "uploads" in request.query or "uploadId" in request.query:
+            return self.serve_upload(request, key)
+        return self.serve_object(request, key) if key else self.serve_bucket(request)
+
+    def serve_bucket(self, request: Request) -> Reply:
+        if "delete" in request.query:
+            for key in ElementTree.fromstring(request.body).iterfind(".//{*}Key"):
+                self.objects.pop(key.text or "", None)
+            return document("DeleteResult")
+        return self.list_objects(request.query) if request.method == "GET" else Reply()
+
+    def list_objects(self, query: dict[str, str]) -> Reply:
+        prefix = query.get("prefix", "")
+        entries = {}
+        for key, (data, _) in self.objects.items():
+            if not key.startswith(prefix):
+                continue
+            if query.get("delimiter") and (slash := key.find("/", len(prefix))) >= 0:
+                entries[key[: slash + 1]] = element("CommonPrefixes", Prefix=key[: slash + 1])
+            else:
+                entries[key] = element("Contents", Key=key, Size=len(data))
+        names = sorted(name for name in entries if name > query.get("continuation-token", ""))
+        page = names[: min(PAGE_SIZE, int(query.get("max-keys", PAGE_SIZE)))]
+        more = {"IsTruncated": "true", "NextContinuationToken": page[-1]} if page != names else {}
+        return document("ListBucketResult", *(entries[name] for name in page), KeyCount=len(page), **more)
+
+    def serve_object(self, request: Request, key: str) -> Reply:
+        if request.method == "DELETE":
+            self.objects.pop(key, None)
+            return Reply(204)
+        if request.method == "PUT":
+            return self.put_object(request, key)
+        if key not in self.objects:
+            return s3_error(404, "NoSuchKey")
+        data, written = self.objects[key]
+        headers = {"Last-Modified": formatdate(written, usegmt=True), **ETAG}
+        if "range" not in request.headers:
+            return Reply(200, data, headers)
+        first, last = map(int, request.headers["range"].removeprefix("bytes=").split("-"))
+        return Reply(206, data[first : last + 1], {"Content-Range": f"bytes {first}-{last}/{len(data)}", **headers})
+
+    def put_object(self, request: Request, key: str) -> Reply:
+        if "x-amz-copy-source" not in request.headers:
+            self.objects[key] = request.body, time.time()
+            return Reply(headers=ETAG)
+        source = unquote(request.headers["x-amz-copy-source"]).lstrip("/").partition("/")[2]
+        if source not in self.objects:
+            return s3_error(404, "NoSuchKey")
+        self.objects[key] = self.objects[source][0], time.time()
+        return document("CopyObjectResult", **ETAG)
+
+    def serve_upload(self, request: Request, key: str) -> Reply:
+        if request.method == "GET":
+            found = (element("Upload", Key=name, UploadId=upload) for upload, (name, _) in self.uploads.items()
+                     if name.startswith(request.query.get("prefix", "")))
+            return document("ListMultipartUploadsResult", *found)
+        if "uploads" in request.query:
+            upload = str(next(self.upload_ids))
+            self.uploads[upload] = key, {}
+            return document("InitiateMultipartUploadResult", UploadId=upload)
+        upload = request.query["uploadId"]
+        if upload not in self.uploads:
+            return s3_error(404, "NoSuchUpload")
+        if request.method == "PUT":
+            self.uploads[upload][1][int(request.query["partNumber"])] = request.body
+            return Reply(headers=ETAG)
+        parts = self.uploads.pop(upload)[1]
+        if request.method == "DELETE":
+            return Reply(204)
+        self.objects[key] = b"".join(parts[number] for number in sorted(parts)), time.time()
+        return document("CompleteMultipartUploadResult", Key=key, **ETAG)

@@ -1,0 +1,198 @@
+"""The same commands on S3 and HDFS: on mocks, or with SKEP_TEST_REAL_SERVERS=1 on MinIO and Hadoop."""
+
+import json
+import os
+import subprocess
+import sys
+import unittest
+from typing import cast
+from unittest import mock
+
+from harness import KINDS, json_lines, wait_for
+from remote_harness import RemoteTest
+from warehouses import USE_REAL_SERVERS, HdfsWarehouse, S3Warehouse, Warehouse, hdfs_warehouse, s3_warehouse
+
+PYTHON_CLIENT = """
+import sys, pyarrow as pa, pyarrow.fs, skep
+with skep.connect() as session:
+    session.create_table(sys.argv[1], {"k": "int"}, location=sys.argv[2])
+    with session.transaction() as txn:
+        txn.insert(sys.argv[1], pa.table({"k": [1, 2, 3]}))
+        txn.delete(sys.argv[1], where=[("k", "=", 2)])
+    with session.transaction(read_only=True) as txn:
+        print([row["k"] for split in txn.splits(sys.argv[1]) for row in skep.read_split(split).to_arrow().to_pylist()])
+"""
+
+
+class TableCases(RemoteTest):
+    def test_filesystem_conformance(self) -> None:
+        env = {**self.env, "SKEP_TEST_ROOT": self.warehouse.root + "-conformance"}
+        done = subprocess.run([os.environ["SKEP_FS_CONFORMANCE"], "--gtest_filter=Conformance.*"], env=env,
+                              capture_output=True, encoding="utf-8", errors="replace", check=False)
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        self.assertRegex(done.stdout, r"PASSED  \] \d\d tests")
+
+    def test_write_compact_clean_restore_and_purge(self) -> None:
+        table = self.table_with(1, 2, 3)
+        self.ctl("sql", f"UPDATE {table} SET k = 20 WHERE k = 2; DELETE FROM {table} WHERE k = 3")
+        self.compact(table, "minor")
+        self.assertRegex(" ".join(self.entries(table)), r"^.skep-trash delete_delta_0+1_0+5_v\d+ delta_0+1_0+5_v\d+$")
+        self.assertEqual(self.keys(table), [1, 20])
+        self.compact(table, "major")
+        trash, base = self.entries(table)
+        self.assertEqual(self.entries(table, "/" + base), ["_orc_acid_version", "_skep_inputs", "bucket_00000"])
+        self.assertEqual(self.keys(table), [1, 20])
+        self.ctl("check", self.uri(table))
+
+        batch = json.loads(self.ctl("trash", "list", table, "--json"))["batches"][0]["batch"]
+        self.fails("same filesystem", "trash", "restore", table, batch, "--to", self.home / "restored")
+        restored = f"{self.warehouse.root}-restored/{table}"
+        self.ctl("trash", "restore", table, batch, "--to", restored)
+        self.assertEqual(len(self.ctl("dump", restored).splitlines()), 2)
+        self.assertNotIn(batch, self.entries(table, "/" + trash))
+
+        self.ctl("drop", "table", table, "--purge", "--yes")
+        wait_for(lambda: table[2:] not in self.warehouse.names(self.warehouse.root + "/d.db"), "the purge")
+
+    def test_minor_compaction_without_deletes_leaves_one_delta(self) -> None:
+        table = self.table_with(1, 2)
+        self.compact(table, "minor")
+        self.assertRegex(" ".join(self.entries(table)), r"^.skep-trash delta_0+1_0+2_v\d+$")
+
+    def test_insert_only_formats(self) -> None:
+        for kind in KINDS if USE_REAL_SERVERS else ["parquet"]:
+            with self.subTest(kind):
+                table = self.create("k int", *KINDS[kind])
+                self.ctl("sql", f"INSERT INTO {table} VALUES (1); INSERT INTO {table} VALUES (2)")
+                self.compact(table, "major")
+                self.assertEqual(self.keys(table), [1, 2])
+
+    def test_partitions_with_awkward_values(self) -> None:
+        table = self.create("k int", "--partitioned-by", "p string")
+        rows = [{"k": k, "p": p} for k, p in enumerate(["a b+c", "50%/:?#", "é&;=", "plain"])]
+        self.insert(table, rows)
+        self.assert_rows(table, rows)
+        self.assertIn("p=50%25%2F%3A%3F%23", self.entries(table))
+        self.ctl("drop", "partition", f"{table}/p=a b+c", "--yes")
+        self.assert_rows(table, rows[1:])
+        wait_for(lambda: self.entries(table, "/p=a b+c")[:1] == [".skep-trash"], "the cleaner")
+
+    def test_stream_writes_one_file_per_transaction(self) -> None:
+        table = self.create("k int")
+        self.ctl("ingest", table, "--commit-every", "1", "--batch-size", "10",
+                 stdin=json_lines([{"k": 1}, {"k": 2}, {"k": 3}]))
+        self.assertEqual(self.entries(table), [f"delta_000000{i}_000000{i}_0000" for i in (1, 2, 3)])
+        self.assertEqual(self.keys(table), [1, 2, 3])
+
+    def test_file_of_several_parts(self) -> None:
+        table = self.table_for_large_input()
+        self.ctl("ingest", table, self.large_input())
+        self.ctl("sql", f"INSERT INTO {table} VALUES ('last')")
+        self.compact(table, "major")
+        expected = [f"{row:04}{'x' * 10_000}" for row in range(2200)] + ["last"]
+        self.assertTrue([row["s"] for row in self.read(table)] == expected)
+
+    def test_table_that_hive_wrote(self) -> None:
+        source, table = self.fixture("acid/nation-25k-deletes"), self.new_name()
+        for path in source.rglob("*"):
+            if path.is_file():
+                self.warehouse.put(f"{self.uri(table)}/{path.relative_to(source)}", path.read_bytes())
+        rows = self.ctl("dump", source)
+        self.assertTrue(self.ctl("dump", self.uri(table)) == rows)
+        self.ctl("register", "table", table, self.uri(table))
+        self.compact(table, "major")
+        self.assertEqual(self.count(table), len(rows.splitlines()))
+
+    def test_copies_between_filesystems(self) -> None:
+        table, imported = self.table_with(1, 2), self.new_name()
+        copy = f"{self.warehouse.root}-copy"
+        self.ctl("compact-dir", self.uri(table), "--output", "local-copy")
+        self.ctl("compact-dir", "local-copy", "--output", copy)
+        self.assertEqual(self.warehouse.names(copy), ["base_0000002"])
+        self.assertEqual(len(self.ctl("dump", copy).splitlines()), 2)
+        self.assertIn("rows", self.ctl("orc", copy + "/base_0000002/bucket_00000"))
+        self.ctl("export", table, f"{self.warehouse.root}-export")
+        self.ctl("import", f"{self.warehouse.root}-export", "--as", imported)
+        self.assertEqual(self.keys(imported), [1, 2])
+
+    def test_locations(self) -> None:
+        table, local = self.new_name(), self.new_name()
+        place = self.warehouse.root + "/chosen"
+        self.ctl("sql", f"CREATE TABLE {table} (k int) LOCATION '{place.replace('s3a:', 's3:')}//t/'")
+        self.assertIn(place + "/t", self.ctl("describe", "table", table, "--json"))
+        create = ("create", "table", local, "--columns", "k int", "--location")
+        self.fails("the place of", *create, place + "/t/inside")
+        self.fails("outside the warehouse roots", *create, self.warehouse.root + "2/t")
+        self.fails("outside the warehouse roots", *create, "webhdfs://127.0.0.1:1/warehouse/t")
+        self.fails("unsupported filesystem", *create, "gs://bucket/t")
+        self.assertNotIn("hunter", self.fails("contains credentials", *create, "s3a://id:hunter/2@skep/warehouse/t"))
+        self.ctl(*create, f"file://{self.home}/warehouse/t")
+        self.ctl("sql", f"INSERT INTO {local} VALUES (7); INSERT INTO {table} SELECT * FROM {local}")
+        self.assertEqual(self.keys(table), [7])
+        self.fails("reads local files", "ingest", table, place + "/rows.csv")
+
+    def test_store_with_remote_tables_passes_its_check(self) -> None:
+        self.table_with()
+        self.stop_daemon()
+        self.addCleanup(self.start_daemon)
+        done = subprocess.run([*self.skepd_command(), "--check-store=deep"], capture_output=True, timeout=60,
+                              check=False)
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+
+    @unittest.skipUnless(os.environ.get("SKEP_PYTHON_PACKAGE"), "the Python package is not built")
+    def test_python_client(self) -> None:
+        table = self.new_name()
+        env = {**self.env, "PYTHONPATH": os.environ["SKEP_PYTHON_PACKAGE"]}
+        done = subprocess.run([sys.executable, "-c", PYTHON_CLIENT, table, self.uri(table)], env=env,
+                              capture_output=True, encoding="utf-8", check=False)
+        self.assertEqual((done.returncode, done.stdout, done.stderr), (0, "[1, 3]\n", ""))
+
+
+class S3Tables(TableCases):
+    @classmethod
+    def open_warehouse(cls) -> Warehouse:
+        return cls.enterClassContext(s3_warehouse())
+
+    def tearDown(self) -> None:
+        self.assertEqual(cast(S3Warehouse, self.warehouse).uploads(), [])
+
+    def test_hive3_names_are_refused(self) -> None:
+        table = self.table_with(1, 2)
+        self.ctl("set", "properties", table, "skep.compaction.naming=hive3")
+        self.try_ctl("compact", table, "--type", "major", "--wait")
+        self.assertIn("skep.compaction.naming=hive4", self.ctl("show", "compactions", table, "--json"))
+        self.assertEqual(len(self.entries(table)), 2)
+
+    def test_missing_bucket(self) -> None:
+        self.fails("s3://no-such-bucket/t", "check", "s3://no-such-bucket/t")
+        self.fails("the bucket does not exist", "export", self.table_with(), "s3://no-such-bucket/t")
+
+
+class HdfsTables(TableCases):
+    @classmethod
+    def open_warehouse(cls) -> Warehouse:
+        return cls.enterClassContext(hdfs_warehouse())
+
+    def test_hive3_names(self) -> None:
+        table = self.table_with(1, 2)
+        self.ctl("set", "properties", table, "skep.compaction.naming=hive3")
+        self.compact(table, "major")
+        self.assertEqual(self.entries(table), [".skep-trash", "base_0000002"])
+
+    def test_new_files_get_the_mode_of_the_table(self) -> None:
+        hdfs, table = cast(HdfsWarehouse, self.warehouse), self.new_name()
+        hdfs.request(self.uri(table), "op=MKDIRS&permission=770", "--request", "PUT")
+        self.ctl("create", "table", table, "--columns", "k int")
+        self.insert(table, [{"k": 1}])
+        [(delta, status)] = hdfs.statuses(self.uri(table)).items()
+        self.assertEqual(status["permission"], "770")
+        self.assertEqual({file["permission"] for file in hdfs.statuses(f"{self.uri(table)}/{delta}").values()}, {"660"})
+
+    def test_webhdfs_scheme_needs_no_configuration(self) -> None:
+        address = cast(HdfsWarehouse, self.warehouse).url.removeprefix("http://")
+        uri = f"webhdfs://{address}/warehouse/d.db/{self.table_with(5)[2:]}"
+        with mock.patch.dict(self.env, HADOOP_CONF_DIR=os.devnull):
+            self.assertIn('"k":5', self.ctl("dump", uri))
+
+
+del TableCases
