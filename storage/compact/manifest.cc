@@ -5,6 +5,7 @@
 #include "storage/acid/names.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/fs/location.h"
 #include "storage/model/errors.h"
 #include "storage/model/names.h"
 
@@ -21,13 +22,19 @@ absl::Status AddInputFiles(fs::FileSystem& fs,
                            const std::string& relative,
                            Manifest* manifest) {
   const std::string path = fs::JoinPath(dir, relative);
-  SKEP_ASSIGN_OR_RETURN(const fs::FileInfo info, fs.Stat(path));
-  if (info.kind != fs::EntryKind::kDirectory) {
-    manifest->emplace(relative, info.size);
-    return absl::OkStatus();
+  // On S3 it takes three requests to learn that a path is a directory, and one to list it.
+  const bool list_first = fs::IsObjectStore(path) && acid::IsAcidDirName(fs::BaseName(path));
+  auto entries = list_first ? fs.List(path) : absl::NotFoundError("");
+  if (absl::IsNotFound(entries.status())) {
+    SKEP_ASSIGN_OR_RETURN(const fs::FileInfo info, fs.Stat(path));
+    if (info.kind != fs::EntryKind::kDirectory) {
+      manifest->emplace(relative, info.size);
+      return absl::OkStatus();
+    }
+    entries = fs.List(path);
   }
-  SKEP_ASSIGN_OR_RETURN(const std::vector<fs::DirEntry> entries, fs.List(path));
-  for (const fs::DirEntry& entry : entries) {
+  SKEP_RETURN_IF_ERROR(entries.status());
+  for (const fs::DirEntry& entry : *entries) {
     if (acid::IsHiddenName(entry.name)) continue;
     if (acid::ParseFileName(entry.name).kind == acid::FileKind::kFlushLength) continue;
     SKEP_RETURN_IF_ERROR(AddInputFiles(fs, dir, fs::JoinPath(relative, entry.name), manifest));

@@ -96,7 +96,6 @@ class Transfer {
     curl_easy_setopt(curl_, CURLOPT_READDATA, this);
     if (request_.source) return;
     curl_easy_setopt(curl_, CURLOPT_INFILESIZE_LARGE, static_cast<curl_off_t>(unsent_.size()));
-    AddHeader("Expect:");  // saves a round trip
   }
 
   void AddHeader(const char* header) {

@@ -10,7 +10,7 @@
 namespace skep::fs::remote {
 
 // The least that is worth a request: a round trip costs more than these bytes do.
-inline constexpr int64_t kMinFetchBytes = 256 << 10;
+inline constexpr int64_t kMinFetchBytes = 128 << 10;
 
 // Fills `out` from `offset` with one request. Called on any thread.
 using FetchRange = std::function<absl::Status(int64_t offset, std::span<char> out)>;

@@ -53,7 +53,7 @@ TEST_F(RangedFileTest, FooterTakesOneRequest) {
 
 TEST_F(RangedFileTest, SequentialReadsTakeFewRequests) {
   for (int64_t at = 0; at + 50'000 < kSize; at += 50'000) Check(at, 50'000);
-  EXPECT_LE(requests_, 7);
+  EXPECT_LE(requests_, 8);
 }
 
 }  // namespace

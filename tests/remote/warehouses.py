@@ -71,7 +71,8 @@ class HdfsWarehouse:
                     data=data)
 
     def put(self, uri: str, data: bytes) -> None:
-        self.request(uri, "op=CREATE", "--request", "PUT", "--data-binary", "@-", data=data)
+        self.request(uri, "op=CREATE", "--request", "PUT", "--header", "Content-Type: application/octet-stream",
+                     "--data-binary", "@-", data=data)
 
     def statuses(self, uri: str) -> dict[str, dict[str, object]]:
         page = json.loads(self.request(uri, "op=LISTSTATUS_BATCH"))["DirectoryListing"]["partialListing"]
