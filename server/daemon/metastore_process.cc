@@ -19,8 +19,8 @@
 #include "server/metastore/requests.h"
 #include "storage/base/log.h"
 #include "storage/base/text.h"
-#include "storage/fs/posix_file_system.h"
 #include "storage/model/errors.h"
+#include "storage/remote/uri_file_system.h"
 
 namespace skep::daemon {
 namespace {
@@ -79,7 +79,7 @@ ExitCode RunMetastoreProcess(const Settings& settings,
     return kExitUsage;
   }
   SystemClock clock;
-  fs::PosixFileSystem fs;
+  fs::UriFileSystem fs;
   duties::Worker::Options worker = MetastoreWorkerOptionsOf(settings, hooks);
   const std::string host = worker.name;
   const std::string prefix = fmt::format(

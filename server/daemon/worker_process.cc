@@ -16,7 +16,7 @@
 #include "storage/base/log.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/thread_executor.h"
-#include "storage/fs/posix_file_system.h"
+#include "storage/remote/uri_file_system.h"
 
 namespace skep::daemon {
 namespace {
@@ -64,7 +64,7 @@ absl::Status RunWorkerProcess(const Settings& settings,
                               const std::string& name,
                               const DaemonHooks& hooks) {
   SystemClock clock;
-  fs::PosixFileSystem fs;
+  fs::UriFileSystem fs;
   SKEP_ASSIGN_OR_RETURN(const Credentials credentials, wire::ResolveCredentials(endpoint, {}));
   rpc::RemoteQueue queue(endpoint, credentials);
   duties::Worker::Options options = WorkerOptionsOf(settings, hooks);

@@ -66,6 +66,7 @@ class EndpointTest(MonitorTest):
 
     def test_documents_name_the_metrics_that_exist(self):
         served = set(re.findall(r"^# TYPE (\w+)", self.get("/metrics"), re.MULTILINE))
+        served.add("skep_tls_certificate_expiry_timestamp_seconds")  # only with TLS; see test_security
 
         def named(path):
             return set(re.findall(r"\b(?:skep|process)_\w+", (ROOT / path).read_text()))
