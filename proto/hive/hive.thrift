@@ -172,6 +172,36 @@ struct GetPartitionsByNamesResult {
   1: required list<Partition> partitions
 }
 
+struct TableMeta {
+  1: required string dbName
+  2: required string tableName
+  3: required string tableType
+  4: optional string comments
+}
+
+struct AlterTableRequest {
+  2: required string dbName
+  3: required string tableName
+  4: required Table table
+}
+
+struct AlterPartitionsRequest {
+  2: required string dbName
+  3: required string tableName
+  4: required list<Partition> partitions
+}
+
+// Stands for a structure of which no field is used.
+struct Empty {}
+
+struct TableStatsResult {
+  1: required list<Empty> tableStats
+}
+
+struct PartitionsStatsResult {
+  1: required map<string, list<Empty>> partStats
+}
+
 // ---- Transactions ----
 
 struct OpenTxnRequest {
@@ -190,6 +220,7 @@ struct OpenTxnsResponse {
 struct CommitTxnRequest {
   1: required i64 txnid
   2: optional string replPolicy
+  5: optional Empty keyValue
   6: optional bool exclWriteEnabled
   7: optional TxnType txn_type
 }
@@ -199,6 +230,10 @@ struct AbortTxnRequest {
   2: optional string replPolicy
   3: optional TxnType txn_type
   4: optional i64 errorCode
+}
+
+struct AbortTxnsRequest {
+  1: required list<i64> txn_ids
 }
 
 struct HeartbeatRequest {

@@ -10,4 +10,8 @@ namespace skep::hive {
 ValidIds FromThrift(const GetOpenTxnsResponse& txns);
 ValidIds FromThrift(const TableValidWriteIds& write_ids);
 
+// Errors: kValueOutOfRange for more than a million ids; these lists have no ranges.
+absl::StatusOr<GetOpenTxnsResponse> ToThrift(const ValidIds& txns);
+absl::StatusOr<TableValidWriteIds> ToThrift(const WriteIdSnapshot& write_ids);
+
 }  // namespace skep::hive

@@ -147,7 +147,7 @@ StorageDescriptor DescriptorOf(const TableRow& table, const std::string& locatio
   const Bucketing& bucketing = table.schema.bucketing;
   StorageDescriptor sd;
   sd.__set_cols(FieldsOf(table.schema.columns));
-  sd.__set_location(location.starts_with('/') ? "file:" + location : location);
+  sd.__set_location(LocationUri(location));
   sd.__set_inputFormat(classes.input);
   sd.__set_outputFormat(classes.output);
   sd.__set_compressed(false);
@@ -165,6 +165,10 @@ int32_t SecondsOf(Timestamp time) {
 }
 
 }  // namespace
+
+std::string LocationUri(const std::string& location) {
+  return location.starts_with('/') ? "file:" + location : location;
+}
 
 absl::StatusOr<TableRow> FromThrift(const Table& table) {
   TableRow row;

@@ -17,6 +17,9 @@ namespace skep::hive {
 // for a bad name or type.
 absl::StatusOr<TableRow> FromThrift(const Table& table);
 
+// A path becomes a "file:" URI.
+std::string LocationUri(const std::string& location);
+
 Table ToThrift(const TableRow& table);
 
 // The partition's name, "k1=v1/k2=v2". Errors: kInvalidRequest unless it has one value for each of

@@ -2,7 +2,6 @@
 
 #include <poll.h>
 
-#include <mutex>
 #include <string>
 
 #include <absl/strings/str_replace.h>
@@ -10,8 +9,8 @@
 #include <thrift/transport/TBufferTransports.h>
 #include <thrift/transport/TSSLSocket.h>
 
+#include "proto/hive/library.h"
 #include "proto/metastore/kerberos_transport.h"
-#include "storage/base/log.h"
 #include "storage/base/text.h"
 
 namespace skep::hive {
@@ -36,19 +35,10 @@ class TlsSocketFactory : public transport::TSSLSocketFactory {
   }
 };
 
-void ConfigureThrift() {
-  // Otherwise the last factory would shut OpenSSL down for the whole process.
-  transport::TSSLSocketFactory::setManualOpenSSLInitialization(true);
-  apache::thrift::GlobalOutput.setOutputFunction([](const char* text) {
-    Log(LogLevel::kDebug, "thrift.message", {{"text", text}});
-  });
-}
-
 }  // namespace
 
 Connection::Connection(const ConnectionOptions& options, const Address& address) {
-  static std::once_flag configured;
-  std::call_once(configured, ConfigureThrift);
+  InitializeThrift();
   if (options.tls || !options.ca_file.empty()) {
     socket_ = TlsSocketFactory(options.ca_file).createSocket(address.host, address.port);
   } else {

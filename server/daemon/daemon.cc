@@ -10,6 +10,7 @@
 
 #include "server/daemon/restore.h"
 #include "server/daemon/security.h"
+#include "server/daemon/setting_table.h"
 #include "server/daemon/store_options.h"
 #include "server/daemon/unix_socket.h"
 #include "server/daemon/version.h"
@@ -86,7 +87,8 @@ Daemon::StartResult Daemon::Start() {
                           &Daemon::OpenStore,
                           &Daemon::OpenLoop,
                           &Daemon::Serve,
-                          &Daemon::StartMonitor}) {
+                          &Daemon::StartMonitor,
+                          &Daemon::StartThrift}) {
     result.code = (this->*step)(&result.status);
     if (result.code != kExitOk) return result;
   }
@@ -110,6 +112,13 @@ ExitCode Daemon::OpenGuard(absl::Status* status) {
 void Daemon::Wrap(loop::Method& method) {
   guard_->Protect(method);
   if (!settings_.monitor.listen.empty()) call_meter_.Measure(method);
+}
+
+std::vector<loop::Service> Daemon::Wrapped(std::vector<loop::Service> services) {
+  for (loop::Service& service : services) {
+    for (loop::Method& method : service.methods) Wrap(method);
+  }
+  return services;
 }
 
 ExitCode Daemon::OpenStore(absl::Status* status) {
@@ -179,10 +188,7 @@ ExitCode Daemon::Serve(absl::Status* status) {
   queue_ = std::make_unique<duties::LocalQueue>(*port_);
   services.push_back(rpc::MakeWorkerService(*queue_, server_->port()));
   std::vector<std::string> names;
-  for (loop::Service& service : services) {
-    names.push_back(service.name);
-    for (loop::Method& method : service.methods) Wrap(method);
-  }
+  for (const loop::Service& service : services) names.push_back(service.name);
   names.push_back(rpc::kSessionServiceName);
   names.push_back(rpc::kEventServiceName);
   health_ = std::make_unique<rpc::HealthService>(names);
@@ -204,7 +210,10 @@ ExitCode Daemon::Serve(absl::Status* status) {
   streams.push_back(events_->MakeStreams());
   lock_watch_ = std::make_unique<rpc::LockWatch>(server_->core());
   streams.push_back(lock_watch_->MakeStreams());
-  *status = server_->Start(std::move(services), std::move(streams));
+  if (!settings_.thrift.listen.empty())
+    thrift_backend_ = std::make_unique<thrift::Backend>(Wrapped(rpc::MakeServices(*dependencies_)),
+                                                        server_->core());
+  *status = server_->Start(Wrapped(std::move(services)), std::move(streams));
   if (!status->ok()) return kExitUnavailable;
   serving_ = true;
   server_->port().Post([this, endpoints = server_->endpoints()] { facts_.endpoints = endpoints; });
@@ -243,6 +252,25 @@ ExitCode Daemon::StartMonitor(absl::Status* status) {
         "monitor.listen_insecure",
         {{"endpoint", listen}, {"note", "anyone who can connect sees table and user names"}});
   }
+  return kExitOk;
+}
+
+ExitCode Daemon::StartThrift(absl::Status* status) {
+  if (thrift_backend_ == nullptr) return kExitOk;
+  const std::vector<std::string>& roots = settings_.warehouse.roots;
+  thrift_ = std::make_unique<thrift::ThriftServer>(
+      thrift::ThriftServer::Options{
+          .listen = ThriftAddress(settings_.thrift.listen),
+          .max_connections = settings_.thrift.max_connections,
+          .max_message = settings_.server.max_message,
+          .tls = TlsFilesOf(settings_),
+          .require_client_certificate = settings_.tls.client_auth == "require"},
+      thrift::Environment{fs_, roots.empty() ? "" : roots.front(), settings_.txn.timeout},
+      *thrift_backend_);
+  const absl::StatusOr<std::string> address = thrift_->Start();
+  *status = address.status();
+  if (!address.ok()) return kExitUnavailable;
+  Log(LogLevel::kInfo, "thrift.ready", {{"uri", "thrift://" + *address}});
   return kExitOk;
 }
 
@@ -364,6 +392,7 @@ void Daemon::Stop(std::chrono::system_clock::time_point deadline) {
     health_->SetServing(false);
   });
   server_->Drain();
+  thrift_.reset();
   StopDuties(deadline);
   for (const auto& [name, executor] : executors_) executor->Stop();
   pool_->Stop();

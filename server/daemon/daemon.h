@@ -26,6 +26,7 @@
 #include "server/rpc/reflection_service.h"
 #include "server/rpc/services.h"
 #include "server/rpc/session_service.h"
+#include "server/thrift/thrift_server.h"
 #include "storage/base/thread_executor.h"
 #include "storage/meta/open_store.h"
 #include "storage/remote/uri_file_system.h"
@@ -73,8 +74,10 @@ class Daemon {
   ExitCode OpenLoop(absl::Status* status);
   ExitCode Serve(absl::Status* status);
   ExitCode StartMonitor(absl::Status* status);
+  ExitCode StartThrift(absl::Status* status);
   // Puts access control and metrics in front of a handler.
   void Wrap(loop::Method& method);
+  std::vector<loop::Service> Wrapped(std::vector<loop::Service> services);
   void StartDuties();
   // Passes the settings that can change to `desk_`, and returns what puts them into `facts_`.
   std::function<void()> DescribeSettings();
@@ -113,6 +116,8 @@ class Daemon {
   // The last one runs. Earlier ones stay because the loop may still hold their callbacks.
   std::vector<std::unique_ptr<duties::Duties>> duties_;
   std::unique_ptr<monitor::AdminServer> monitor_;
+  std::unique_ptr<thrift::Backend> thrift_backend_;
+  std::unique_ptr<thrift::ThriftServer> thrift_;
 };
 
 }  // namespace skep::daemon

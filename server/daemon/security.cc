@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "server/access/token_file.h"
+#include "server/daemon/setting_table.h"
 #include "storage/base/endpoint.h"
 #include "storage/base/log.h"
 #include "storage/base/status_macros.h"
@@ -36,7 +37,9 @@ void WarnOfOpenEndpoints(const Settings& settings) {
   const Settings::Tls& tls = settings.tls;
   if (settings.auth.enabled || (!tls.client_ca_file.empty() && tls.client_auth == "require"))
     return;
-  for (const std::string& endpoint : settings.server.listen) {
+  std::vector<std::string> endpoints = settings.server.listen;
+  endpoints.push_back(ThriftAddress(settings.thrift.listen));
+  for (const std::string& endpoint : endpoints) {
     if (IsLocalEndpoint(endpoint)) continue;
     Log(LogLevel::kWarn,
         "daemon.listen_insecure",

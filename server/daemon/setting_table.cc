@@ -185,6 +185,25 @@ void AddServerKeys(std::vector<Setting>* table) {
       ReadRoot));
 }
 
+void AddThriftKeys(std::vector<Setting>* table) {
+  table->push_back(TextKey(
+      "thrift.listen",
+      "",
+      "Serve the Hive metastore's protocol on this port of loopback, or on HOST:PORT; empty: off.",
+      [](Settings & s) -> auto& { return s.thrift.listen; },
+      [](const std::string& text) {
+        const bool valid = !text.starts_with("unix:") && CheckEndpoint(ThriftAddress(text)).empty();
+        return text.empty() || valid ? "" : "PORT or HOST:PORT, as \"9083\"";
+      }));
+  table->push_back(IntegerKey(
+      "thrift.max_connections",
+      "1024",
+      "Maximum Thrift connections, each with a thread; further ones wait.",
+      [](Settings & s) -> auto& { return s.thrift.max_connections; },
+      1,
+      100'000));
+}
+
 void AddSecurityKeys(std::vector<Setting>* table) {
   const auto file = [](const std::string& path) { return path.empty() ? "" : CheckPath(path); };
   table->push_back(TextKey(
@@ -523,6 +542,11 @@ void CheckSecurity(const Settings& settings, std::vector<BrokenRule>* broken) {
     broken->push_back({"tls.key_file", "set together with tls.cert_file"});
   if (tls.cert_file.empty() && !tls.client_ca_file.empty())
     broken->push_back({"tls.client_ca_file", "set together with tls.cert_file and tls.key_file"});
+  if (settings.auth.enabled && !settings.thrift.listen.empty() && tls.client_ca_file.empty()) {
+    broken->push_back({"thrift.listen",
+                       "empty, or used with tls.client_ca_file, when auth.enabled is set: Thrift "
+                       "clients authenticate with certificates"});
+  }
   if (!settings.auth.enabled && settings.auth != Settings::Auth())
     broken->push_back({"auth.enabled", "true when tokens or roles are configured"});
   if (settings.auth.enabled && tls.cert_file.empty() &&
@@ -554,6 +578,7 @@ const std::vector<Setting>& SettingTable() {
   static const std::vector<Setting>* const table = [] {
     auto* made = new std::vector<Setting>();  // lives as long as the process
     AddServerKeys(made);
+    AddThriftKeys(made);
     AddSecurityKeys(made);
     AddTxnKeys(made);
     AddEventKeys(made);
@@ -589,6 +614,10 @@ std::vector<BrokenRule> CheckTogether(const Settings& settings) {
     }
   }
   return broken;
+}
+
+std::string ThriftAddress(const std::string& listen) {
+  return listen.find(':') == std::string::npos ? "127.0.0.1:" + listen : listen;
 }
 
 std::string CheckEndpoint(const std::string& endpoint) { return ReadEndpoint(endpoint).broken; }

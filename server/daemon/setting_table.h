@@ -44,6 +44,9 @@ std::vector<BrokenRule> CheckTogether(const Settings& settings);
 // A text in the quotes of the file.
 std::string Quote(const std::string& text);
 
+// The value of thrift.listen as HOST:PORT.
+std::string ThriftAddress(const std::string& listen);
+
 // The rule that `endpoint` breaks; empty if it is valid.
 std::string CheckEndpoint(const std::string& endpoint);
 

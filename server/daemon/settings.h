@@ -32,6 +32,10 @@ struct Settings {
     std::string listen;  // empty: off
     std::chrono::milliseconds interval{0};
   } monitor;
+  struct Thrift {
+    std::string listen;  // PORT or HOST:PORT; empty: off
+    int64_t max_connections = 0;
+  } thrift;
   struct Warehouse {
     std::vector<std::string> roots;  // normalised
   } warehouse;

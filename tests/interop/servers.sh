@@ -5,6 +5,7 @@
 #                                         as in: eval "$(tests/interop/servers.sh start minio)"
 #   tests/interop/servers.sh env NAME     prints those variables again
 #   tests/interop/servers.sh stop NAME    stops the server and removes its data
+#   tests/interop/servers.sh fetch NAME   only downloads it
 #
 # Downloads are kept in SKEP_SERVER_CACHE (default build/deps/servers), data and logs in SKEP_SERVER_STATE
 # (default build/servers).
@@ -86,7 +87,7 @@ stop_processes() {
   done
 }
 
-if (($# != 2)); then sed -n '2,10p' "$0" >&2; exit 2; fi
+if (($# != 2)); then sed -n '2,11p' "$0" >&2; exit 2; fi
 name="$2"
 recipe="$here/servers/$name.sh"
 [[ "$name" != */* && -f "$recipe" ]] ||
@@ -97,15 +98,20 @@ pin=
 # shellcheck source=/dev/null
 source "$recipe"
 
+fetch_once() {
+  if [[ ! -f "$cache/pin" || "$(cat "$cache/pin")" != "$pin" ]]; then
+    say "fetching $name $pin"
+    rm -rf "$cache"
+    mkdir -p "$cache"
+    fetch >&2
+    echo "$pin" >"$cache/pin"
+  fi
+}
+
 case "$1" in
+  fetch) fetch_once ;;
   start)
-    if [[ ! -f "$cache/pin" || "$(cat "$cache/pin")" != "$pin" ]]; then
-      say "fetching $name $pin"
-      rm -rf "$cache"
-      mkdir -p "$cache"
-      fetch >&2
-      echo "$pin" >"$cache/pin"
-    fi
+    fetch_once
     stop_processes
     rm -rf "$state"
     mkdir -p "$state"
@@ -122,5 +128,5 @@ case "$1" in
     stop_processes
     rm -rf "$state"
     ;;
-  *) fail "unknown command '$1'; use start, env or stop" ;;
+  *) fail "unknown command '$1'; use start, env, stop or fetch" ;;
 esac

@@ -20,7 +20,7 @@ useradd stranger
 as ann skepctl sql -f /usr/share/doc/skep/examples/orders.sql
 rows="$(orders)"
 (($(wc -l <<<"$rows") > 1))
-wait_for "skepctl show compactions sales.orders | grep -q SUCCEEDED"
+wait_for "skepctl show compactions sales.orders | grep -qi succeeded"
 as stranger skepctl status 2>/dev/null && false
 
 echo "== the worker, backups, a reload and a crash"

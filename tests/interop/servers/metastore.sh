@@ -4,6 +4,7 @@
 #   compactor   run Hive's own initiator and cleaner; the initiator takes requests back after 20 seconds
 #   tls         serve TLS with a new self-signed certificate
 #   kerberos    authenticate with Kerberos; needs the variables of `servers.sh start kdc`
+#   postgres    for benchmarks: use the database of `servers.sh start postgres` and the optimising compiler
 #   privacy     with kerberos: also encrypt
 # SKEP_METASTORE_DATABASE names a directory for the database, to keep it when the server stops.
 # shellcheck shell=bash disable=SC2034,SC2154
@@ -55,6 +56,13 @@ start() {
   if with compactor; then
     site+=({hive,metastore}.compactor.{{initiator,cleaner}.on=true,check.interval=2s,cleaner.run.interval=500ms}
       hive.compactor.worker.timeout=20s)
+  fi
+  if with postgres; then
+    psql --quiet --output=/dev/null "$SKEP_TEST_POSTGRES" \
+      --file="$cache/hive/scripts/metastore/upgrade/postgres/hive-schema-4.0.0.postgres.sql"
+    site+=(javax.jdo.option.Connection{URL="jdbc:$SKEP_TEST_POSTGRES",DriverName=org.postgresql.Driver,UserName=hive}
+      {hive,metastore}.txn.timeout=300s metastore.acid.housekeeper.interval=60s)
+    options+=(-XX:TieredStopAtLevel=4)
   fi
   if with tls; then
     openssl req -x509 -newkey rsa:2048 -noenc -days 2 -subj /CN=localhost -addext subjectAltName=DNS:localhost \

@@ -1,0 +1,94 @@
+#include "server/thrift/backend.h"
+
+#include <memory>
+#include <utility>
+
+#include <absl/synchronization/notification.h>
+
+namespace skep::thrift {
+namespace {
+
+using google::protobuf::Message;
+using google::protobuf::MessageLite;
+
+// Lives on the stack of the caller, who waits until it is answered.
+class LocalCall final : public loop::Call, public loop::Command {
+ public:
+  struct Arguments {
+    loop::BatchCore& core;
+    loop::Method& method;
+    const loop::Peer& peer;
+    const Message& request;
+    Message& response;
+    const Backend::Prepare& prepare;
+  };
+
+  explicit LocalCall(const Arguments& arguments) : arguments_(arguments) {}
+
+  absl::Status Run() {
+    arguments_.core.executor().Post([this] { arguments_.core.Run(*this); });
+    answered_.WaitForNotification();
+    return status_;
+  }
+
+  bool Read(MessageLite* request) override {
+    request->CheckTypeAndMergeFrom(arguments_.request);
+    return true;
+  }
+  void Reply(const MessageLite& response) override {
+    arguments_.response.Clear();
+    arguments_.response.CheckTypeAndMergeFrom(response);
+    status_ = absl::OkStatus();
+  }
+  void Refuse(const absl::Status& status) override { status_ = status; }
+  void Send() override {
+    NotifyObservers(status_);
+    // A waiter that has just called this may still be running, so the loop frees it.
+    if (waiter() == nullptr) return answered_.Notify();
+    arguments_.core.executor().Post([this] {
+      KeepWaiter(nullptr);
+      answered_.Notify();
+    });
+  }
+  MonoTime deadline() const override { return deadline_; }
+  const loop::Peer& peer() override { return arguments_.peer; }
+
+  loop::Verdict Decide(state::State& state, state::Now now, state::Unit& unit) override {
+    deadline_ = now.mono + Backend::kLockWait;
+    if (arguments_.prepare) arguments_.prepare(state, now);
+    loop::CallContext context{*this, arguments_.core, state, now, unit};
+    return arguments_.method.run(context);
+  }
+  void Durable() override { Send(); }
+  void Failed(const absl::Status& status) override {
+    Refuse(status);
+    Send();
+  }
+
+ private:
+  const Arguments arguments_;
+  MonoTime deadline_;
+  absl::Status status_;
+  absl::Notification answered_;
+};
+
+}  // namespace
+
+Backend::Backend(std::vector<loop::Service> services, loop::BatchCore& core) : core_(core) {
+  for (loop::Service& service : services) {
+    for (loop::Method& method : service.methods) {
+      std::string request = method.path.substr(method.path.rfind('/') + 1) + "Request";
+      methods_.emplace(std::move(request), std::move(method));
+    }
+  }
+}
+
+absl::Status Backend::Call(const loop::Peer& peer,
+                           const Message& request,
+                           Message* response,
+                           const Prepare& prepare) {
+  loop::Method& method = methods_.at(request.GetDescriptor()->name());
+  return LocalCall({core_, method, peer, request, *response, prepare}).Run();
+}
+
+}  // namespace skep::thrift

@@ -1,0 +1,39 @@
+#pragma once
+
+#include <chrono>
+#include <functional>
+#include <string>
+#include <unordered_map>
+#include <vector>
+
+#include <absl/status/status.h>
+#include <google/protobuf/message.h>
+
+#include "server/loop/call.h"
+
+namespace skep::thrift {
+
+// Runs the handlers of gRPC methods for callers on other threads. Thread-safe.
+class Backend {
+ public:
+  // How long a call may wait for a lock before the reply says WAITING.
+  static constexpr std::chrono::seconds kLockWait{1};
+
+  // Runs on the loop's thread just before the handler, and may complete the request.
+  using Prepare = std::function<void(const state::State&, state::Now)>;
+
+  // `core` must outlive the backend and keep running while calls are made.
+  Backend(std::vector<loop::Service> services, loop::BatchCore& core);
+
+  // Calls the method that the type of `request` is named after, and waits for its reply.
+  absl::Status Call(const loop::Peer& peer,
+                    const google::protobuf::Message& request,
+                    google::protobuf::Message* response,
+                    const Prepare& prepare);
+
+ private:
+  std::unordered_map<std::string, loop::Method> methods_;  // by the name of the request
+  loop::BatchCore& core_;
+};
+
+}  // namespace skep::thrift

@@ -1,0 +1,117 @@
+#include <chrono>
+#include <thread>
+
+#include <fmt/format.h>
+
+#include "server/thrift/handler.h"
+#include "storage/model/errors.h"
+
+#include "proto/skep/v1/lock_service.pb.h"
+
+namespace skep::thrift {
+namespace {
+
+// Trino calls check_lock in a loop without a pause.
+constexpr std::chrono::milliseconds kPollPause{50};
+// Below the 10 seconds after which Trino gives up on a call.
+constexpr std::chrono::seconds kExclusiveLockTimeout{6};
+
+v1::LockKind KindOf(const hive::LockComponent& component) {
+  switch (component.type) {
+    case hive::LockType::SHARED_READ:
+      // Trino's writers ask for this, which would not keep them out of an overwrite or a rebalance.
+      return OperationOf(component.operationType) == v1::WRITE_OPERATION_UNSPECIFIED
+                 ? v1::LOCK_KIND_SHARED_READ
+                 : v1::LOCK_KIND_SHARED_WRITE;
+    case hive::LockType::SHARED_WRITE:
+      return v1::LOCK_KIND_SHARED_WRITE;
+    case hive::LockType::EXCL_WRITE:
+      return v1::LOCK_KIND_EXCL_WRITE;
+    case hive::LockType::EXCLUSIVE:
+      return v1::LOCK_KIND_EXCLUSIVE;
+  }
+  return v1::LOCK_KIND_UNSPECIFIED;
+}
+
+template <class Response>
+void SetLockState(const Response& response, hive::LockResponse* result) {
+  if (response.state() == v1::LOCK_STATE_ABORTED)
+    Check(MakeError(ErrorReason::kTxnAborted, response.reason()));
+  result->state = response.state() == v1::LOCK_STATE_ACQUIRED  ? hive::LockState::ACQUIRED
+                  : response.state() == v1::LOCK_STATE_WAITING ? hive::LockState::WAITING
+                                                               : hive::LockState::NOT_ACQUIRED;
+  if (!response.reason().empty()) result->__set_errorMessage(response.reason());
+}
+
+}  // namespace
+
+v1::WriteOperation OperationOf(hive::DataOperationType::type type) {
+  switch (type) {
+    case hive::DataOperationType::INSERT:
+      return v1::WRITE_OPERATION_INSERT;
+    case hive::DataOperationType::UPDATE:
+      return v1::WRITE_OPERATION_UPDATE;
+    case hive::DataOperationType::DELETE:
+      return v1::WRITE_OPERATION_DELETE;
+    default:
+      return v1::WRITE_OPERATION_UNSPECIFIED;
+  }
+}
+
+// isDynamicPartitionWrite is ignored, so that the whole table stays in the write set: Trino passes
+// only new partitions to add_dynamic_partitions, not those that it updated.
+void Handler::lock(hive::LockResponse& result, const hive::LockRequest& given) {
+  v1::AcquireLocksRequest request;
+  request.set_txn_id(given.txnid);
+  request.set_user(given.user);
+  request.set_host(given.hostname);
+  request.set_agent(given.agentInfo);
+  for (const hive::LockComponent& from : given.component) {
+    v1::LockComponent* const to = request.add_components();
+    to->mutable_resource()->set_database(DatabaseName(from.dbname));
+    to->mutable_resource()->set_table(from.tablename);
+    to->mutable_resource()->set_partition(from.partitionname);
+    to->set_kind(KindOf(from));
+    to->set_operation(OperationOf(from.operationType));
+  }
+  const auto response = Call<v1::AcquireLocksResponse>(request);
+  result.lockid = response.lock_id();
+  SetLockState(response, &result);
+}
+
+void Handler::check_lock(hive::LockResponse& result, const hive::CheckLockRequest& given) {
+  v1::CheckLockRequest request;
+  request.set_lock_id(given.lockid);
+  result.lockid = given.lockid;
+  SetLockState(Call<v1::CheckLockResponse>(request), &result);
+  if (result.state == hive::LockState::WAITING) std::this_thread::sleep_for(kPollPause);
+}
+
+void Handler::unlock(const hive::UnlockRequest& given) {
+  v1::ReleaseLockRequest request;
+  request.set_lock_id(given.lockid);
+  Call<v1::ReleaseLockResponse>(request);
+}
+
+void Handler::LockExclusively(int64_t txn, const v1::TableName& table) {
+  hive::LockRequest request;
+  request.txnid = txn;
+  hive::LockComponent& component = request.component.emplace_back();
+  component.type = hive::LockType::EXCLUSIVE;
+  component.dbname = table.database();
+  component.tablename = table.table();
+  const auto deadline = std::chrono::steady_clock::now() + kExclusiveLockTimeout;
+  hive::LockResponse response;
+  lock(response, request);
+  hive::CheckLockRequest check;
+  check.lockid = response.lockid;
+  while (response.state == hive::LockState::WAITING && std::chrono::steady_clock::now() < deadline)
+    check_lock(response, check);
+  if (response.state == hive::LockState::ACQUIRED) return;
+  Check(absl::DeadlineExceededError(fmt::format("{}.{} is in use ({}); try again later",
+                                                table.database(),
+                                                table.table(),
+                                                response.errorMessage)));
+}
+
+}  // namespace skep::thrift

@@ -1,0 +1,54 @@
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <thread>
+
+#include <absl/status/statusor.h>
+
+#include "proto/wire/tls.h"
+#include "server/thrift/backend.h"
+#include "storage/fs/file_system.h"
+
+namespace apache::thrift::server {
+class TThreadedServer;
+}
+
+namespace skep::thrift {
+
+// What the methods need beside the backend.
+struct Environment {
+  fs::FileSystem& fs;
+  std::string warehouse;  // where new databases go; may be empty
+  std::chrono::milliseconds txn_timeout{0};
+};
+
+// Serves the Hive metastore's protocol until it is destroyed.
+class ThriftServer {
+ public:
+  struct Options {
+    std::string listen;  // HOST:PORT; port 0 picks a free one
+    int64_t max_connections = 0;
+    int64_t max_message = 0;
+    wire::TlsFiles tls;  // without a certificate: no TLS
+    bool require_client_certificate = true;
+  };
+
+  ThriftServer(Options options, Environment environment, Backend& backend);
+  // Lets running calls finish, so the loop must still be running.
+  ~ThriftServer();
+
+  // Returns the address that it listens on.
+  absl::StatusOr<std::string> Start();
+
+ private:
+  const Options options_;
+  const Environment environment_;
+  Backend& backend_;
+  std::shared_ptr<apache::thrift::server::TThreadedServer> server_;
+  std::thread thread_;
+};
+
+}  // namespace skep::thrift

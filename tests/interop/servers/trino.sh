@@ -1,0 +1,37 @@
+# Trino with one catalog, `hive`, on the metastore SKEP_TRINO_METASTORE. A recipe for tests/interop/servers.sh.
+#
+# SKEP_TRINO_CATALOG holds more lines for the catalog's properties. Trino needs Java 24 or later: set SKEP_TRINO_JAVA
+# if that is not under /usr/lib/jvm.
+# shellcheck shell=bash disable=SC2034,SC2154
+pin=476
+sha256=cfd5accde17e8ebd251eeeb78aed1f490e77bb3a164d95a0f454bf8a7c1cbd3f
+
+fetch() {
+  need mvn "install the package maven"
+  maven_dependency copy -Dartifact="io.trino:trino-server:$pin:tar.gz" -DoutputDirectory="$cache"
+  sha256sum --quiet --check <<<"$sha256 $cache/trino-server-$pin.tar.gz"
+  # The plugins share their files through hard links, so all must be unpacked.
+  tar -xzf "$cache"/*.tar.gz -C "$cache" --strip-components=1
+  rm "$cache"/*.tar.gz
+  find "$cache/plugin" -mindepth 1 -maxdepth 1 ! -name hive -exec rm -r {} +
+}
+
+is_ready() { curl --silent --noproxy '*' "$1/v1/info" | grep -q '"starting":false'; }
+
+start() {
+  local java="${SKEP_TRINO_JAVA:-}" port
+  [[ -n "$java" ]] || java="$(compgen -G '/usr/lib/jvm/*-2[4-9]-*/bin/java' | tail -n 1)" || true
+  [[ -x "$java" ]] || fail "trino needs Java 24 or later; set SKEP_TRINO_JAVA"
+  port="$(free_ports 1)"
+  mkdir -p "$state/etc/catalog"
+  printf '%s\n' coordinator=true node-scheduler.include-coordinator=true node.environment=test \
+    node.{bind-ip,internal-address}=127.0.0.1 http-server.http.port="$port" discovery.uri="http://127.0.0.1:$port" \
+    plugin.dir="$cache/plugin" >"$state/etc/config.properties"
+  printf '%s\n' connector.name=hive hive.metastore.uri="${SKEP_TRINO_METASTORE:?}" fs.hadoop.enabled=true \
+    "${SKEP_TRINO_CATALOG:-}" >"$state/etc/catalog/hive.properties"
+  cd "$state" || return
+  spawn trino "$java" -Xmx2G -XX:+UseG1GC -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=256M \
+    -Djdk.attach.allowAttachSelf=true -Dconfig=etc/config.properties -cp "$cache/lib/*" io.trino.server.TrinoServer
+  wait_for 300 is_ready "http://127.0.0.1:$port"
+  publish SKEP_TEST_TRINO "http://127.0.0.1:$port"
+}

@@ -1,0 +1,254 @@
+"""The metastore endpoint, called as Trino and Hive's client call it."""
+
+import contextlib
+import json
+import os
+import socket
+import ssl
+import struct
+import subprocess
+
+from certificates import make_certificate
+from harness import wait_for
+from hive_types import ttypes as hive
+from thrift.Thrift import TApplicationException
+from thrift.transport.TSSLSocket import TSSLSocket
+from thrift.transport.TTransport import TTransportException
+from thrift_client import EndpointTest, lock_request, table_of
+
+
+class Transactions(EndpointTest):
+    def write(self, client, table, operation):
+        txn = self.open(client)
+        self.assertEqual(client.lock(lock_request(txn, table, operation=operation, dynamic=True)).state,
+                         hive.LockState.ACQUIRED)
+        client.allocate_table_write_ids(hive.AllocateTableWriteIdsRequest(*table.split("."), [txn]))
+        return txn
+
+    def test_lists_show_open_and_aborted_writes(self):
+        table, client = self.create("k int"), self.connect()
+        txns = [self.write(client, table, "INSERT") for _ in range(11)]
+        for txn in (txns[0], txns[9]):
+            client.commit_txn(hive.CommitTxnRequest(txn))
+        client.abort_txn(hive.AbortTxnRequest(txns[1]))
+        client.abort_txns(hive.AbortTxnsRequest([txns[10]]))
+        (ids,) = client.get_valid_write_ids(hive.GetValidWriteIdsRequest([table])).tblValidWriteIds
+        self.assertEqual(ids, hive.TableValidWriteIds(table, 11, [2, 3, 4, 5, 6, 7, 8, 9, 11], 3, b"\x01\x01"))
+        listed = client.get_open_txns()
+        self.assertEqual([txn for txn in listed.open_txns if txn in txns], txns[1:9] + txns[10:])
+        beat = client.heartbeat_txn_range(hive.HeartbeatTxnRangeRequest(txns[0], txns[2]))
+        self.assertEqual((beat.aborted, beat.nosuch), ({txns[1]}, {txns[0]}))
+        self.assertRaises(hive.TxnAbortedException, client.heartbeat, hive.HeartbeatRequest(txnid=txns[1]))
+        self.assertRaises(hive.TxnAbortedException, client.commit_txn, hive.CommitTxnRequest(txns[1]))
+        self.assertRaises(hive.NoSuchTxnException, client.abort_txn, hive.AbortTxnRequest(txns[0]))
+        self.assertRaises(hive.NoSuchTxnException, client.commit_txn, hive.CommitTxnRequest(10**9))
+        self.assertEqual(client.get_config_value("metastore.txn.timeout", "1"), "300s")
+
+    def test_the_second_update_fails_even_if_it_announces_only_a_new_partition(self):
+        table, client = self.create("k int", "--partitioned-by", "p int"), self.connect()
+        first, second, insert = (self.write(client, table, operation) for operation in ("UPDATE", "UPDATE", "INSERT"))
+        for txn, partition in ((first, "p=1"), (second, "p=2")):
+            client.add_dynamic_partitions(
+                hive.AddDynamicPartitions(txn, 1, *table.split("."), [partition], hive.DataOperationType.UPDATE))
+        client.commit_txn(hive.CommitTxnRequest(first))
+        with self.assertRaisesRegex(hive.TxnAbortedException, "WRITE_CONFLICT"):
+            client.commit_txn(hive.CommitTxnRequest(second))
+        client.commit_txn(hive.CommitTxnRequest(insert))
+        self.assertEqual(client.get_partition_names(*table.split("."), -1), ["p=1"])
+
+    def test_an_update_conflicts_with_one_by_skepctl(self):
+        table, client = self.create("k int"), self.connect()
+        self.insert(table, [{"k": 1}])
+        txn = self.open(client)
+        self.ctl("sql", f"UPDATE {table} SET k = 2")
+        client.lock(lock_request(txn, table, operation="DELETE"))
+        self.assertRaises(hive.TxnAbortedException, client.commit_txn, hive.CommitTxnRequest(txn))
+
+    def test_a_writers_shared_read_lock_waits_for_an_exclusive_writer(self):
+        table, client = self.create("k int"), self.connect()
+        holder, writer, reader = (self.open(client) for _ in range(3))
+        held = client.lock(lock_request(holder, table, "EXCL_WRITE"))
+        self.assertEqual(client.lock(lock_request(reader, table)).state, hive.LockState.ACQUIRED)
+        waiting = client.lock(lock_request(writer, table, operation="INSERT"))
+        check = hive.CheckLockRequest(waiting.lockid)
+        self.assertEqual((waiting.state, client.check_lock(check).state), (hive.LockState.WAITING,) * 2)
+        self.assertRaises(hive.TxnOpenException, client.unlock, hive.UnlockRequest(held.lockid))
+        client.commit_txn(hive.CommitTxnRequest(holder))
+        self.assertEqual(client.check_lock(check).state, hive.LockState.ACQUIRED)
+
+    def test_a_transaction_survives_a_kill_and_an_idle_connection_does_not_delay_a_stop(self):
+        table = self.create("k int")
+        txn = self.write(self.connect(), table, "INSERT")
+        self.daemon.kill()
+        self.daemon.wait()
+        self.start_daemon()
+        self.connect().commit_txn(hive.CommitTxnRequest(txn))
+        self.stop_daemon()
+        self.start_daemon()
+        (ids,) = self.connect().get_valid_write_ids(hive.GetValidWriteIdsRequest([table])).tblValidWriteIds
+        self.assertEqual((ids.writeIdHighWaterMark, ids.invalidWriteIds), (1, []))
+
+
+class Catalog(EndpointTest):
+    def get(self, client, name):
+        return client.get_table_req(hive.GetTableRequest(*name.split("."))).table
+
+    def test_databases(self):
+        client = self.connect()
+        client.create_database(hive.Database("Shop", "a comment"))
+        self.assertRaises(hive.AlreadyExistsException, client.create_database, hive.Database("shop"))
+        self.assertRaises(hive.MetaException, client.create_database, hive.Database("other", locationUri="/elsewhere"))
+        database = client.get_database("@hive#SHOP")
+        self.assertEqual((database.description, database.locationUri), ("a comment", f"file:{self.home}/warehouse/shop.db"))
+        self.assertEqual(client.get_databases("@hive#x|sh.*"), ["shop"])
+        client.drop_database("shop")
+        self.assertRaises(hive.NoSuchObjectException, client.get_database, "shop")
+
+    def test_a_table_is_created_altered_renamed_and_dropped(self):
+        client, name, renamed = self.connect(), self.new_name(), self.new_name()
+        client.create_table(table_of(name))
+        self.assertRaises(hive.AlreadyExistsException, client.create_table, table_of(name))
+        stale = self.get(client, name)
+        self.ctl("ingest", name, "--source", "feed", "--commit-every", "1", self.file('{"k": 1}\n', ".jsonl"))
+        before = self.get(client, name).parameters
+        stale.parameters |= {"numRows": "7", "comment": "new", **{key: "0" for key in before if key.startswith("_meta")}}
+        client.alter_table_req(hive.AlterTableRequest(*name.split("."), stale))
+        self.assertEqual(self.get(client, name).parameters, {**before, "comment": "new"})
+        stale.tableName = renamed.split(".")[1]
+        client.alter_table_with_environment_context(*name.split("."), stale)
+        self.assert_rows(renamed, [{"k": 1}])
+        self.assertEqual(client.get_table_meta("d", stale.tableName, []),
+                         [hive.TableMeta("d", stale.tableName, "MANAGED_TABLE", "new")])
+        stale.sd.cols = [hive.FieldSchema("k", "tinyint")]
+        with self.assertRaisesRegex(hive.MetaException, "skepctl alter table"):
+            client.alter_table_with_environment_context(*renamed.split("."), stale)
+        client.drop_table(*renamed.split("."), True)
+        wait_for(lambda: not self.location(name).exists(), "the purge")
+        for missing in (renamed, "d.t$partitions"):
+            self.assertRaises(hive.NoSuchObjectException, self.get, client, missing)
+
+    def test_tables_that_skep_cannot_keep_are_refused(self):
+        client, outside = self.connect(), table_of(self.new_name())
+        outside.sd.location = f"file:{self.home}/store/t"
+        for message, table in (("transactional = true", table_of(self.new_name(), parameters={})),
+                               ("LOCATION_NOT_ALLOWED", outside), ("INVALID_REQUEST", table_of("d.a b"))):
+            with self.assertRaisesRegex(hive.MetaException, message):
+                client.create_table(table)
+
+    def test_partitions(self):
+        client, table = self.connect(), self.create("k int", "--partitioned-by", "a string, b int").split(".")
+        client.add_partitions([hive.Partition(values, *table) for values in (["x/y", "1"], ["x/y", "2"], ["z", "1"])])
+        client.add_partitions([hive.Partition(["z", "1"], *table)])
+        names = ["a=x%2Fy/b=1", "a=x%2Fy/b=2", "a=z/b=1"]
+        self.assertEqual(client.get_partition_names(*table, -1), names)
+        self.assertEqual(client.get_partition_names_ps(*table, ["", "1"], -1), [names[0], names[2]])
+        self.assertEqual(client.get_partition_names_ps(*table, ["x/y"], 1), names[:1])
+        partition = client.get_partition(*table, ["x/y", "2"])
+        self.assertEqual(partition.sd.location, f"file:{self.location('.'.join(table))}/{names[1]}")
+        self.assertEqual(client.get_partitions_by_names(*table, ["a=q/b=1", names[1]]), [partition])
+        self.assertRaises(hive.NoSuchObjectException, client.get_partition, *table, ["q", "1"])
+        client.alter_partition(*table, partition)
+        partition.sd.location = "/elsewhere"
+        self.assertRaises(hive.MetaException, client.alter_partition, *table, partition)
+        self.assertRaises(hive.MetaException, client.add_partitions, [partition])
+        self.assertTrue(client.compact2(hive.CompactionRequest(*table, names[0], hive.CompactionType.MAJOR)).accepted)
+
+
+def message(name, arguments=b""):
+    return struct.pack(">Ii", 0x80010001, len(name)) + name + bytes(4) + arguments + b"\0"
+
+
+class Limits(EndpointTest):
+    daemon_options = ("--server.max-message", "1MiB")
+
+    def exchange(self, request):
+        with socket.create_connection(("127.0.0.1", self.port()), timeout=60) as connection:
+            with contextlib.suppress(ConnectionError):
+                connection.sendall(request)
+                return connection.recv(1 << 16)
+            return b""
+
+    def test_an_unknown_method_keeps_the_connection(self):
+        client = self.connect()
+        client._oprot.trans.write(message(b"get_functions", b"\x0b\0\1\0\0\0\1x"))
+        client._oprot.trans.flush()
+        with self.assertRaises(TApplicationException) as raised:
+            client.recv_get_all_databases()
+        self.assertEqual(raised.exception.type, TApplicationException.UNKNOWN_METHOD)
+        self.assertEqual(client.get_all_databases(), [])
+
+    def test_a_message_over_a_limit_closes_the_connection(self):
+        def nested(depth):
+            return message(b"get_all_databases", b"\x0c\0\x09" * depth + bytes(depth))
+
+        def strings(count):
+            return message(b"get_all_databases", (b"\x0b\0\x09" + struct.pack(">i", 1000) + bytes(1000)) * count)
+
+        def groups(count):
+            return message(b"set_ugi", b"\x0f\0\2\x0b" + struct.pack(">i", count) + bytes(4 * count))
+
+        for make, within, beyond in ((nested, 20, 100_000), (strings, 1000, 1100), (groups, 100_000, 100_001)):
+            with self.subTest(make.__name__):
+                self.assertEqual(self.exchange(make(within))[:4], b"\x80\x01\0\2")
+                self.assertEqual(self.exchange(make(beyond)), b"")
+        for request in (message(b"add_partitions", b"\x0f\0\1\x0c\x01\0\0\0"), b"GET / HTTP/1.1\r\n\r\n",
+                        message(b"get_database", b"\x0b\0\1\x7f\xff\xff\xff")):
+            self.assertEqual(self.exchange(request), b"")
+        self.assertEqual(self.connect().get_all_databases(), [])
+
+    def test_a_port_in_use_and_authentication_without_certificates_stop_the_start(self):
+        for code, options in ((69, ("--thrift.listen", str(self.port()))),
+                              (64, ("--thrift.listen", "0", "--auth.enabled", "true"))):
+            command = [os.environ["SKEPD"], "--server.listen", "127.0.0.1:0", "--store.path", self.home / "other.db",
+                       "--store.reserve", "1MiB", *options]
+            done = subprocess.run(command, capture_output=True, text=True, timeout=60, check=False)
+            self.assertEqual(done.returncode, code, done.stderr)
+            self.assertIn("thrift.listen", done.stderr)
+
+
+class Roles(EndpointTest):
+    @classmethod
+    def skepd_command(cls):
+        for name, issuer in (("ca", None), ("other", None), *((name, "ca") for name in ("server", "rita", "will", "wanda"))):
+            make_certificate(cls.home, name, issuer)
+        make_certificate(cls.home, "forged", "other", "/CN=will")
+        return [*super().skepd_command(), "--tls.cert-file", cls.home / "server.crt", "--tls.key-file",
+                cls.home / "server.key", "--tls.client-ca-file", cls.home / "ca.crt", "--tls.client-auth", "optional",
+                "--auth.enabled", "true", "--auth.readers", "rita", "--auth.writers", "will,wanda"]
+
+    def connect_as(self, name):
+        context = ssl.create_default_context(cafile=self.home / "ca.crt")
+        if name:
+            context.load_cert_chain(self.home / f"{name}.crt", self.home / f"{name}.key")
+        client = self.connect(TSSLSocket("127.0.0.1", self.port(), ssl_context=context, validate_callback=lambda *_: None))
+        client.set_ugi("root", [])
+        return client
+
+    def test_the_certificate_decides_and_set_ugi_does_not(self):
+        table = self.create("k int", "--partitioned-by", "p int")
+        reader, writer, rival, nobody = map(self.connect_as, ("rita", "will", "wanda", None))
+        txn, reading = self.open(writer), self.open(reader, txn_type=hive.TxnType.READ_ONLY)
+        self.assertEqual(json.loads(self.ctl("show", "transactions", "--json"))["transactions"][0]["user"], "will")
+        reader.get_valid_write_ids(hive.GetValidWriteIdsRequest([table]))
+        for reason, call, *arguments in (
+            ("UNAUTHENTICATED", nobody.get_all_databases),
+            ("UNAUTHENTICATED", nobody.get_open_txns),
+            ("UNAUTHENTICATED", nobody.get_partitions_by_names, *table.split("."), ["p=1"]),
+            ("PERMISSION_DENIED", self.open, reader),
+            ("PERMISSION_DENIED", reader.lock, lock_request(reading, table, operation="UPDATE")),
+            ("PERMISSION_DENIED", reader.create_table, table_of(self.new_name())),
+            ("PERMISSION_DENIED", reader.add_partitions, [hive.Partition(["1"], *table.split("."))]),
+            ("PERMISSION_DENIED", rival.commit_txn, hive.CommitTxnRequest(txn)),
+            ("PERMISSION_DENIED", rival.abort_txn, hive.AbortTxnRequest(txn)),
+            ("PERMISSION_DENIED", writer.drop_table, *table.split("."), True),
+        ):
+            with self.subTest(call.__name__), self.assertRaisesRegex((TApplicationException, hive.MetaException), reason):
+                call(*arguments)
+        writer.commit_txn(hive.CommitTxnRequest(txn))
+        self.assertIn("audit action=DropTable user=will", (self.home / "log").read_text())
+
+    def test_other_connections_fail(self):
+        with self.assertRaises((TTransportException, OSError)):
+            self.connect_as("forged")
+        with self.assertRaises((TTransportException, OSError)):
+            self.connect().get_all_databases()

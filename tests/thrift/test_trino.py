@@ -1,0 +1,134 @@
+"""Trino and Hive's Java client, with Skep as their only metastore."""
+
+import itertools
+import shutil
+import threading
+from concurrent.futures import ThreadPoolExecutor
+
+from harness import wait_for
+from hive_types import ttypes as hive
+from java_client import run_transactions
+from metastore_servers import running
+from thrift_client import EndpointTest
+from trino_client import TrinoError, run_statement
+
+
+class JavaClient(EndpointTest):
+    def test_open_lock_allocate_commit(self):
+        table = self.create("k int")
+        commits, _ = run_transactions(f"thrift://127.0.0.1:{self.port()}", table, 4, 0, 2, "lock")
+        (ids,) = self.connect().get_valid_write_ids(hive.GetValidWriteIdsRequest([table])).tblValidWriteIds
+        self.assertGreater(commits, 0)
+        self.assertEqual((ids.writeIdHighWaterMark, ids.invalidWriteIds), (commits, []))
+
+
+class Trino(EndpointTest):
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        env = {"SKEP_TRINO_METASTORE": f"thrift://127.0.0.1:{cls.port()}",
+               "SKEP_TRINO_CATALOG": "hive.metastore.thrift.client.max-retries=1"}
+        cls.url = cls.enterClassContext(running("trino", env=env))["SKEP_TEST_TRINO"]
+        run_statement(cls.url, "CREATE SCHEMA d")
+
+    def sql(self, statement):
+        return run_statement(self.url, statement)
+
+    def new_table(self, options=", partitioned_by = ARRAY['p']"):
+        table = self.new_name()
+        self.sql(f"CREATE TABLE {table} (k int, v int, p varchar) WITH (transactional = true{options})")
+        return table
+
+    def assert_both_read(self, table, rows):
+        self.assertEqual(self.sql(f"SELECT * FROM {table} ORDER BY k"), rows)
+        self.assert_rows(table, [dict(zip("kvp", row, strict=True)) for row in rows])
+
+    def test_statements_with_compactions_in_between(self):
+        for options in (", partitioned_by = ARRAY['p']", ""):
+            table = self.new_table(options)
+            self.sql(f"INSERT INTO {table} VALUES (1, 0, 'a'), (2, 0, 'a'), (3, 0, 'b/c')")
+            self.sql(f"INSERT INTO {table} VALUES (4, 0, 'a'), (5, 0, 'b/c'), (6, 0, NULL)")
+            self.sql(f"UPDATE {table} SET v = 1 WHERE k IN (1, 3)")
+            self.sql(f"DELETE FROM {table} WHERE k = 2")
+            rows = [[1, 1, "a"], [3, 1, "b/c"], [4, 0, "a"], [5, 0, "b/c"], [6, 0, None]]
+            self.assert_both_read(table, rows)
+            self.compact(table, "minor")
+            self.assertTrue(list(self.location(table).rglob(".skep-trash/*/delta_*/bucket_*")))
+            self.assert_both_read(table, rows)
+            self.sql(f"MERGE INTO {table} t USING (VALUES (1, 7), (4, -1), (8, 8)) s(k, v) ON t.k = s.k "
+                     "WHEN MATCHED AND s.v < 0 THEN DELETE WHEN MATCHED THEN UPDATE SET v = s.v "
+                     "WHEN NOT MATCHED THEN INSERT VALUES (s.k, s.v, 'new')")
+            rows = [[1, 7, "a"], [3, 1, "b/c"], [5, 0, "b/c"], [6, 0, None], [8, 8, "new"]]
+            self.assert_both_read(table, rows)
+            self.compact(table, "major")
+            self.assertFalse(list(self.location(table).glob("p=*/delete_delta_*")))
+            self.assertTrue(list(self.location(table).rglob("base_*")))
+            self.ctl("sql", f"UPDATE {table} SET v = 9 WHERE k = 3")
+            self.sql(f"DELETE FROM {table} WHERE k > 3")
+            self.assert_both_read(table, [[1, 7, "a"], [3, 9, "b/c"]])
+            self.assertEqual(self.sql(f"SELECT k FROM {table} WHERE p = 'b/c'"), [[3]])
+
+    def test_catalog(self):
+        table, renamed = self.new_table(), self.new_name()
+        self.sql(f"INSERT INTO {table} VALUES (1, 1, 'a')")
+        self.sql(f"COMMENT ON TABLE {table} IS 'orders'")
+        self.sql(f"ALTER TABLE {table} RENAME TO {renamed}")
+        self.assertIn(["d"], self.sql("SHOW SCHEMAS"))
+        self.assertIn([renamed.split(".")[1]], self.sql("SHOW TABLES FROM d"))
+        self.assertIn("COMMENT 'orders'", self.sql(f"SHOW CREATE TABLE {renamed}")[0][0])
+        self.assert_both_read(renamed, [[1, 1, "a"]])
+        with self.assertRaisesRegex(TrinoError, "transactional = true"):
+            self.sql(f"CREATE TABLE {self.new_name()} (k int)")
+        self.sql(f"DROP TABLE {renamed}")
+        wait_for(lambda: not self.location(table).exists(), "the purge")
+
+    def test_an_aborted_write_is_not_read(self):
+        table, client = self.new_table(), self.connect()
+        self.sql(f"INSERT INTO {table} VALUES (1, 0, 'a')")
+        txn = self.open(client)
+        client.allocate_table_write_ids(hive.AllocateTableWriteIdsRequest(*table.split("."), [txn]))
+        partition = self.location(table) / "p=a"
+        shutil.copytree(next(partition.glob("delta_*")), partition / "delta_0000002_0000002_0000")
+        self.assert_both_read(table, [[1, 0, "a"]])
+        client.abort_txn(hive.AbortTxnRequest(txn))
+        wait_for(lambda: not (partition / "delta_0000002_0000002_0000").exists(), "the sweeper")
+        self.assert_both_read(table, [[1, 0, "a"]])
+
+    def test_concurrent_updates_lose_no_row_while_skep_compacts_and_cleans(self):
+        table = self.new_table()
+        self.sql(f"INSERT INTO {table} SELECT k, 0, cast(k % 2 AS varchar) FROM UNNEST(sequence(1, 1000)) s(k)")
+        finished, conflicts = threading.Event(), []
+
+        def update():
+            for _ in range(4):
+                while True:
+                    try:
+                        self.sql(f"UPDATE {table} SET v = v + 1")
+                        break
+                    except TrinoError as error:
+                        self.assertRegex(str(error), "WRITE_CONFLICT|TXN_ABORTED")
+                        conflicts.append(error)
+
+        def read():
+            while not finished.is_set():
+                self.assertEqual(self.sql(f"SELECT count(*), count(DISTINCT k), max(v) - min(v) FROM {table}"),
+                                 [[1000, 1000, 0]])
+
+        def compact():
+            for kind in itertools.cycle(("minor", "minor", "minor", "major")):
+                if finished.wait(0.5):
+                    return
+                self.try_ctl("compact", table, "--type", kind, "--wait")
+
+        with ThreadPoolExecutor(4) as pool:
+            others = [pool.submit(read), pool.submit(compact)]
+            try:
+                for writer in [pool.submit(update) for _ in range(2)]:
+                    writer.result()
+            finally:
+                finished.set()
+            for other in others:
+                other.result()
+        self.assertTrue(conflicts)
+        self.assertIn("succeeded", self.ctl("show", "compactions", table))
+        self.assert_both_read(table, [[k, 8, str(k % 2)] for k in range(1, 1001)])

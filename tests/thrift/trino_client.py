@@ -1,0 +1,25 @@
+"""Runs statements through Trino's HTTP protocol."""
+
+import json
+import urllib.request
+
+OPENER = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+
+
+class TrinoError(Exception):
+    pass
+
+
+def run_statement(url, statement):
+    headers = {"X-Trino-User": "ann", "X-Trino-Catalog": "hive"}
+    request = urllib.request.Request(f"{url}/v1/statement", statement.encode(), headers)
+    rows = []
+    while True:
+        with OPENER.open(request, timeout=300) as reply:
+            page = json.load(reply)
+        if "error" in page:
+            raise TrinoError(f"{statement}: {page['error']['message']}")
+        rows += page.get("data", [])
+        if "nextUri" not in page:
+            return rows
+        request = urllib.request.Request(page["nextUri"], headers=headers)
