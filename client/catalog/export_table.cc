@@ -253,7 +253,11 @@ absl::StatusOr<ExportSummary> Session::ExportTable(const TableName& name,
   SKEP_RETURN_IF_ERROR(CheckAbsentOrEmpty(file_system, directory));
   SKEP_ASSIGN_OR_RETURN(const auto txn, Begin({.mode = TransactionMode::kReadOnly}));
   SKEP_ASSIGN_OR_RETURN(const auto scan, SnapshotScan::Open(txn->core(), file_system, name, {}));
-  if (fs::IsInside(scan->table().location, directory)) {
+  // One bucket can be spelled with several schemes.
+  const auto spelling = [&](const std::string& path) {
+    return fs::IsUri(path) ? file_system.Canonical(path).value_or(path) : path;
+  };
+  if (fs::IsInside(spelling(scan->table().location), spelling(directory))) {
     return MakeError(ErrorReason::kLocationNotAllowed,
                      Printable(directory) + " is inside the table; choose another directory",
                      {{"path", directory}});

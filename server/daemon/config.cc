@@ -12,6 +12,7 @@
 #include "server/daemon/setting_table.h"
 #include "server/daemon/setting_values.h"
 #include "storage/base/text.h"
+#include "storage/fs/location.h"
 
 namespace skep::daemon {
 namespace {
@@ -85,7 +86,11 @@ void AddFile(const std::string& path, Layers* layers, Config* config) {
   }
 }
 
-std::string ShowRaw(const RawValue& value) { return Printable(JoinText(value.items, ",")); }
+std::string ShowRaw(const RawValue& value) {
+  std::vector<std::string> shown;
+  for (const std::string& item : value.items) shown.push_back(fs::PrintableLocation(item));
+  return JoinText(shown, ",");
+}
 
 void Apply(const Layers& layers, Config* config) {
   bool others_are_wrong = !config->problems.empty();

@@ -173,7 +173,7 @@ std::string CheckPath(const std::string& path) {
 
 Item ReadRoot(const std::string& path) {
   const absl::StatusOr<std::string> normal = fs::NormalizeLocation(path);
-  if (!normal.ok() && fs::IsUri(path)) return {"", "locations: " + MessageOf(normal.status())};
+  if (!normal.ok() && fs::IsUri(path)) return {"", "valid URIs; " + MessageOf(normal.status())};
   if (!normal.ok() || *normal == "/") return {"", "absolute paths without \"..\", each below /"};
   return {*normal, ""};
 }

@@ -149,8 +149,8 @@ HttpClient::~HttpClient() {
 }
 
 void* HttpClient::TakeHandle() {
-  static const CURLcode kInitialized = curl_global_init(CURL_GLOBAL_DEFAULT);
-  if (kInitialized != CURLE_OK) return nullptr;
+  static const CURLcode initialized = curl_global_init(CURL_GLOBAL_DEFAULT);
+  if (initialized != CURLE_OK) return nullptr;
   const absl::MutexLock lock(&mutex_);
   if (idle_.empty()) return curl_easy_init();
   CURL* const curl = idle_.back();

@@ -89,10 +89,10 @@ class S3Backoff final : public arrow::fs::S3RetryStrategy {
 };
 
 void FinalizeAwsSdkAtExit() {
-  static const pid_t kOwner = ::getpid();
+  static const pid_t owner = ::getpid();
   std::atexit([] {
     // A forked child would wait for threads that it does not have.
-    if (::getpid() == kOwner) ARROW_UNUSED(arrow::fs::EnsureS3Finalized());
+    if (::getpid() == owner) ARROW_UNUSED(arrow::fs::EnsureS3Finalized());
   });
 }
 

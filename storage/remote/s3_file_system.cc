@@ -24,6 +24,7 @@ class S3 final : public RemoteFileSystem {
   absl::StatusOr<std::vector<DirEntry>> List(const std::string& dir) override {
     SKEP_ASSIGN_OR_RETURN(const auto infos, ListObjects({"list", dir}));
     std::vector<DirEntry> entries;
+    entries.reserve(infos.size());
     for (const arrow::fs::FileInfo& info : infos) {
       entries.push_back({info.base_name(), KindOf(info)});
     }
@@ -71,7 +72,7 @@ class S3 final : public RemoteFileSystem {
   absl::Status RenameNoReplace(const std::string& from, const std::string& to) override {
     SKEP_ASSIGN_OR_RETURN(const auto source, Find({"rename", from, Access::kWrite}));
     const Operation operation{"rename to", to, Access::kWrite};
-    const absl::Status target = Find(operation).status();
+    absl::Status target = Find(operation).status();
     if (target.ok()) return RemoteError(Failure::kExists, operation, "it already exists");
     if (!absl::IsNotFound(target)) return target;
     if (IsInside(ArrowPath(from), ArrowPath(to))) {

@@ -73,6 +73,7 @@ class WebHdfsUpload final : public Upload {
                                       mode),
                  .retry_query = "&overwrite=true"} {}
 
+  // NOLINTNEXTLINE(bugprone-exception-escape): only for want of memory
   ~WebHdfsUpload() override {
     queue_.Cancel();
     if (sender_.joinable()) sender_.join();

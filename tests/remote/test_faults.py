@@ -139,6 +139,12 @@ class S3Faults(FaultTest):
             with mock.patch.dict(self.env, {name: value}):
                 self.assertNotIn("hunter2", self.fails(name, "check", "s3://skep/t"))
 
+    def test_root_with_credentials_is_refused(self) -> None:
+        command = [os.environ["SKEPD"], "--check-config", "--warehouse.roots", "/tmp,s3a://id:hunter2@skep/w"]
+        done = subprocess.run(command, capture_output=True, encoding="utf-8", check=False)
+        self.assertIn("contains credentials", done.stderr)
+        self.assertNotIn("hunter2", done.stderr + done.stdout)
+
     def test_tls(self) -> None:
         table = self.table_with(1)
         context, certificate = self.tls_context()

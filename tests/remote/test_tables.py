@@ -10,17 +10,23 @@ from unittest import mock
 
 from harness import KINDS, json_lines, wait_for
 from remote_harness import RemoteTest
-from warehouses import USE_REAL_SERVERS, HdfsWarehouse, S3Warehouse, Warehouse, hdfs_warehouse, s3_warehouse
+from warehouses import USE_REAL_SERVERS, HdfsWarehouse, S3Warehouse, Warehouse, hdfs_warehouse, path_of, s3_warehouse
 
 PYTHON_CLIENT = """
-import sys, pyarrow as pa, pyarrow.fs, skep
+import multiprocessing, sys, pyarrow as pa, pyarrow.fs, skep
 with skep.connect() as session:
     session.create_table(sys.argv[1], {"k": "int"}, location=sys.argv[2])
     with session.transaction() as txn:
         txn.insert(sys.argv[1], pa.table({"k": [1, 2, 3]}))
         txn.delete(sys.argv[1], where=[("k", "=", 2)])
     with session.transaction(read_only=True) as txn:
-        print([row["k"] for split in txn.splits(sys.argv[1]) for row in skep.read_split(split).to_arrow().to_pylist()])
+        splits = txn.splits(sys.argv[1])
+        def show():
+            print([k.as_py() for split in splits for k in skep.read_split(split).to_arrow()["k"]], flush=True)
+        child = multiprocessing.get_context("fork").Process(target=show)
+        child.start()
+        child.join()
+        show()
 """
 
 
@@ -111,6 +117,9 @@ class TableCases(RemoteTest):
         self.assertEqual(self.warehouse.names(copy), ["base_0000002"])
         self.assertEqual(len(self.ctl("dump", copy).splitlines()), 2)
         self.assertIn("rows", self.ctl("orc", copy + "/base_0000002/bucket_00000"))
+        inside = self.uri(table).replace("s3a:", "s3:") + "/inside"
+        self.fails("inside the table", "compact-dir", self.uri(table), "--output", inside)
+        self.fails("inside the table", "export", table, inside)
         self.ctl("export", table, f"{self.warehouse.root}-export")
         self.ctl("import", f"{self.warehouse.root}-export", "--as", imported)
         self.assertEqual(self.keys(imported), [1, 2])
@@ -144,8 +153,8 @@ class TableCases(RemoteTest):
         table = self.new_name()
         env = {**self.env, "PYTHONPATH": os.environ["SKEP_PYTHON_PACKAGE"]}
         done = subprocess.run([sys.executable, "-c", PYTHON_CLIENT, table, self.uri(table)], env=env,
-                              capture_output=True, encoding="utf-8", check=False)
-        self.assertEqual((done.returncode, done.stdout, done.stderr), (0, "[1, 3]\n", ""))
+                              capture_output=True, encoding="utf-8", timeout=120, check=False)
+        self.assertEqual((done.returncode, done.stdout, done.stderr), (0, "[1, 3]\n" * 2, ""))
 
 
 class S3Tables(TableCases):
@@ -162,6 +171,12 @@ class S3Tables(TableCases):
         self.try_ctl("compact", table, "--type", "major", "--wait")
         self.assertIn("skep.compaction.naming=hive4", self.ctl("show", "compactions", table, "--json"))
         self.assertEqual(len(self.entries(table)), 2)
+
+    def test_server_deletes_only_the_marker_of_a_directory(self) -> None:
+        """RemoveEmptyDirectory relies on this."""
+        s3, table = cast(S3Warehouse, self.warehouse), self.table_with(1)
+        s3.request(f"{path_of(self.uri(table))}/{self.entries(table)[0]}/", "--request", "DELETE")
+        self.assertEqual(self.keys(table), [1])
 
     def test_missing_bucket(self) -> None:
         self.fails("s3://no-such-bucket/t", "check", "s3://no-such-bucket/t")

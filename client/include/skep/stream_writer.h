@@ -30,9 +30,9 @@ struct StreamOptions {
   std::optional<std::chrono::milliseconds> lease = std::nullopt;
 };
 
-// In an unsorted full-ACID table, a batch of transactions appends to one file per partition and
-// bucket, as Hive's streaming API does, and readers see each commit at once. In other tables each
-// transaction gets its own delta. A transaction begins with its first rows.
+// In a local unsorted full-ACID table, a batch of transactions appends to one file per partition
+// and bucket, as Hive's streaming API does, and readers see each commit at once. In other tables
+// each transaction gets its own delta. A transaction begins with its first rows.
 //
 // An error aborts the open transaction and ends the batch; the writer can be used again. After
 // OUTCOME_UNKNOWN, open a new writer and resume from its position. Thread-compatible.
