@@ -12,6 +12,8 @@ from harness import KINDS, json_lines, wait_for
 from remote_harness import RemoteTest
 from warehouses import USE_REAL_SERVERS, HdfsWarehouse, S3Warehouse, Warehouse, hdfs_warehouse, path_of, s3_warehouse
 
+only_on_real_servers = unittest.skipUnless(USE_REAL_SERVERS, "runs with --interop")
+
 PYTHON_CLIENT = """
 import multiprocessing, sys, pyarrow as pa, pyarrow.fs, skep
 with skep.connect() as session:
@@ -90,6 +92,7 @@ class TableCases(RemoteTest):
         self.assertEqual(self.entries(table), [f"delta_000000{i}_000000{i}_0000" for i in (1, 2, 3)])
         self.assertEqual(self.keys(table), [1, 2, 3])
 
+    @only_on_real_servers
     def test_file_of_several_parts(self) -> None:
         table = self.table_for_large_input()
         self.ctl("ingest", table, self.large_input())
@@ -98,6 +101,7 @@ class TableCases(RemoteTest):
         expected = [f"{row:04}{'x' * 10_000}" for row in range(2200)] + ["last"]
         self.assertTrue([row["s"] for row in self.read(table)] == expected)
 
+    @only_on_real_servers
     def test_table_that_hive_wrote(self) -> None:
         source, table = self.fixture("acid/nation-25k-deletes"), self.new_name()
         for path in source.rglob("*"):
@@ -172,6 +176,7 @@ class S3Tables(TableCases):
         self.assertIn("skep.compaction.naming=hive4", self.ctl("show", "compactions", table, "--json"))
         self.assertEqual(len(self.entries(table)), 2)
 
+    @only_on_real_servers
     def test_server_deletes_only_the_marker_of_a_directory(self) -> None:
         """RemoveEmptyDirectory relies on this."""
         s3, table = cast(S3Warehouse, self.warehouse), self.table_with(1)
