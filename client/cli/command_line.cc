@@ -211,6 +211,9 @@ std::optional<CommandLineAnswer> CheckWords(const CLI::App& root,
     if (command == nullptr) {
       std::string text = FullName(app) + ": there is no command '" + Printable(argument) + "'.";
       const std::string nearest = Nearest(argument, names);
+      if (names.size() == 1)
+        return CommandLineAnswer{kUsage,
+                                 text + " Use '" + FullName(app) + " " + names[0] + " ...'.\n"};
       text += nearest.empty() ? " There are " + JoinText(names, ", ") + ".\n"
                               : " Did you mean '" + nearest + "'?\n";
       return CommandLineAnswer{kUsage, text};

@@ -99,6 +99,12 @@ std::string ErrorText(std::string_view what,
           " If the server uses TLS, check --tls-ca, the host name in its certificate, and whether "
           "it requires --tls-cert.";
     }
+    if (absl::StrContains(message, "andshake failed") ||
+        absl::StrContains(message, "erification")) {
+      connection =
+          "The server's certificate was not accepted: check --tls-ca, and that --endpoint has a "
+          "host name in its certificate.";
+    }
     remedy = connection;
   }
   if (!remedy.empty()) text += (text.back() == '^' ? "\n" : " ") + std::string(remedy);

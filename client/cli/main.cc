@@ -56,6 +56,7 @@ std::string UserName() {
 int main(int argc, char** argv) {
   // A reader that closes its end is seen as a failed write, not as a signal.
   signal(SIGPIPE, SIG_IGN);
+  setenv("GRPC_VERBOSITY", "NONE", 0);  // its errors reach the user as statuses
   std::ios::sync_with_stdio(false);
   skep::ConfigureLogging({.level = skep::LogLevel::kError});
   skep::SystemClock clock;

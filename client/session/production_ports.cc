@@ -44,7 +44,9 @@ absl::Status CheckEndpoint(const std::string& endpoint) {
   if (endpoint.rfind("unix:", 0) == 0) {
     if (endpoint.size() > 5 && endpoint[5] == '/' && endpoint.size() < 5 + 108)
       return absl::OkStatus();
-  } else if (size_t colon = endpoint.rfind(':'); colon != std::string::npos && colon > 0) {
+  } else if (size_t colon = endpoint.rfind(':'); colon != std::string::npos && colon > 0 &&
+                                                 !endpoint.starts_with("http://") &&
+                                                 !endpoint.starts_with("https://")) {
     std::optional<int64_t> port = ParseInt64(endpoint.substr(colon + 1));
     if (port.has_value() && *port > 0 && *port < 65536) return absl::OkStatus();
   }

@@ -85,3 +85,9 @@ groups:
         annotations:
           summary: "The TLS certificate expires within two weeks, or cannot be read"
           action: "replace tls.cert_file and tls.key_file"
+      - alert: SkepReloadFailed
+        expr: skep_config_reload_failed == 1
+        labels: {severity: warning}
+        annotations:
+          summary: "A reload was rejected; the previous settings and tokens still apply"
+          action: "skepd --check-config"

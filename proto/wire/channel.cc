@@ -39,7 +39,8 @@ absl::StatusOr<std::string> ReadToken(const std::string& path) {
   token.resize(file.read(token.data(), std::ssize(token)).gcount());
   if (token.starts_with("\xEF\xBB\xBF")) token.erase(0, 3);
   absl::StripAsciiWhitespace(&token);
-  if (!token.empty() && file.eof() && std::ranges::all_of(token, absl::ascii_isgraph)) return token;
+  if (token.empty()) return BadCredentials(fmt::format("token file {} is empty", path));
+  if (file.eof() && std::ranges::all_of(token, absl::ascii_isgraph)) return token;
   return BadCredentials(fmt::format(
       "token file {} must hold only the token that `skepctl token create` printed", path));
 }
@@ -98,9 +99,10 @@ absl::StatusOr<Credentials> ResolveCredentials(const std::string& endpoint, Cred
   if (!given.token_file.empty()) SKEP_RETURN_IF_ERROR(ReadToken(given.token_file).status());
   if (endpoint.starts_with("unix:")) return Credentials{.token_file = given.token_file};
   if (given.tls_cert.empty() != given.tls_key.empty())
-    return BadCredentials("a client certificate needs both SKEP_TLS_CERT and SKEP_TLS_KEY");
+    return BadCredentials(
+        "a client certificate needs both its files (SKEP_TLS_CERT, SKEP_TLS_KEY)");
   if (given.tls_ca.empty() && !given.tls_cert.empty())
-    return BadCredentials("a client certificate needs SKEP_TLS_CA, to verify the server");
+    return BadCredentials("a client certificate needs a CA (SKEP_TLS_CA), to verify the server");
   if (given.tls_ca.empty() && !given.token_file.empty() && !IsLocalEndpoint(endpoint)) {
     return BadCredentials(
         fmt::format("refusing to send a token to {} without TLS; set SKEP_TLS_CA", endpoint));

@@ -67,7 +67,7 @@ absl::StatusOr<Identity> Policy::AuthenticateToken(const wire::TokenDigest& dige
   const auto found = tokens_.find(digest);
   if (found == tokens_.end()) {
     return Unauthenticated(
-        "the token is not known; if it is new, reload skepd so that it reads auth.token_file");
+        "the token is not known: it was revoked, or it is new and skepd has not been reloaded");
   }
   const Token& token = found->second;
   if (token.expiry && now >= *token.expiry) {

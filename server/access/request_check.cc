@@ -8,13 +8,15 @@
 namespace skep::access {
 
 absl::Status Denied(const Identity& caller, Role role, std::string_view action) {
-  return MakeError(ErrorReason::kPermissionDenied,
-                   fmt::format("user {} (role: {}) may not {}; that needs the {} role",
-                               caller.user,
-                               caller.roles.ToString(),
-                               action,
-                               RoleName(role)),
-                   {{"user", std::string(caller.user)}, {"role", std::string(RoleName(role))}});
+  return MakeError(
+      ErrorReason::kPermissionDenied,
+      fmt::format(
+          "user {} (role: {}) may not {}; that needs the {} role, which an operator can grant",
+          caller.user,
+          caller.roles.ToString(),
+          action,
+          RoleName(role)),
+      {{"user", std::string(caller.user)}, {"role", std::string(RoleName(role))}});
 }
 
 absl::Status RequestCheck::Needs(Role role, std::string_view action) {
@@ -66,7 +68,7 @@ absl::Status RequestCheck::CheckLocks(
 absl::Status RequestCheck::Check(v1::OpenTransactionsRequest& request) {
   if (verified()) request.set_user(std::string(caller_.user));
   if (request.type() != v1::TRANSACTION_TYPE_READ_ONLY)
-    SKEP_RETURN_IF_ERROR(Needs(Role::kWriter, "open a read-write transaction"));
+    SKEP_RETURN_IF_ERROR(Needs(Role::kWriter, "open a transaction that is not READ ONLY"));
   return CheckReplication(request.replication_policy());
 }
 

@@ -231,6 +231,7 @@ ExitCode Daemon::StartMonitor(absl::Status* status) {
                                 .draining = facts_.draining,
                                 .store_full = !server_->core().HasRoom(),
                                 .restore_unreviewed = !facts_.restore_report.empty(),
+                                .reload_failed = reload_failed_,
                                 .calls_in_flight = server_->in_flight(),
                                 .write_batches = server_->core().counts().units,
                                 .failed_write_batches = server_->core().counts().failed_units,
@@ -342,8 +343,11 @@ std::function<void()> Daemon::DescribeSettings() {
   };
 }
 
-void Daemon::AuditReload(const std::string& changed, const absl::Status& outcome) {
-  server_->port().Post([this, changed, outcome] { guard_->Audit("Reload", changed, outcome); });
+void Daemon::RecordReload(const std::string& changed, const absl::Status& outcome) {
+  server_->port().Post([this, changed, outcome] {
+    reload_failed_ = !outcome.ok();
+    guard_->Audit("Reload", changed, outcome);
+  });
 }
 
 void Daemon::ReopenAuditLog() {

@@ -60,7 +60,7 @@ class Daemon {
   // changes the background services they restart, and running compactions are given back.
   // Changes nothing if the TLS files, the token file or the audit log cannot be used.
   absl::Status Reconfigure(const Settings& settings);
-  void AuditReload(const std::string& changed, const absl::Status& outcome);
+  void RecordReload(const std::string& changed, const absl::Status& outcome);
   void ReopenAuditLog();
   const Settings& settings() const { return settings_; }
 
@@ -95,6 +95,7 @@ class Daemon {
   rpc::ServerFacts facts_;
   monitor::Activity activity_;  // used on the loop's thread
   monitor::CallMeter call_meter_{clock_};  // likewise
+  bool reload_failed_ = false;             // likewise
   bool serving_ = false;
   bool stopped_ = false;
   // In the order in which each stands on those before it.

@@ -57,6 +57,14 @@ absl::Status CheckOwner(const std::string& directory) {
 
 // With the log of a backup that was taken before a migration.
 absl::Status CopyBackup(fs::FileSystem& fs, const std::string& backup, const std::string& store) {
+  SKEP_ASSIGN_OR_RETURN(const auto file, fs.OpenForRead(backup));
+  std::string magic(6, '\0');
+  if (!file->ReadAt(0, std::ssize(magic), magic.data()).ok() || magic != "SQLite") {
+    return MakeError(
+        ErrorReason::kInvalidRequest,
+        Printable(backup) + " is not a backup; give a file that `skepctl backup` wrote",
+        {{"path", backup}});
+  }
   SKEP_RETURN_IF_ERROR(fs::CopyFile(fs, backup, store));
   const std::string name = fs::BaseName(backup);
   const std::string directory =

@@ -81,17 +81,19 @@ void ReloadConfig(Daemon& daemon, const CommandLine& line) {
   for (const std::string& problem : config.problems)
     Log(LogLevel::kError, "config.reload_failed", {{"error", problem}});
   if (!config.problems.empty())
-    return daemon.AuditReload("", absl::InvalidArgumentError(config.problems.front()));
+    return daemon.RecordReload("", absl::InvalidArgumentError(config.problems.front()));
   const Reload reload = PlanReload(daemon.settings(), config.settings);
   const bool log_changed = reload.settings.log != daemon.settings().log;
   const absl::Status status = daemon.Reconfigure(reload.settings);
-  daemon.AuditReload(JoinText(reload.applied, ","), status);
+  daemon.RecordReload(JoinText(reload.applied, ","), status);
   if (!status.ok())
     return Log(LogLevel::kError, "config.reload_failed", {{"error", MessageOf(status)}});
   if (log_changed) ConfigureLog(reload.settings.log);
   if (!reload.need_restart.empty())
     Log(LogLevel::kWarn, "config.needs_restart", {{"keys", JoinText(reload.need_restart, ",")}});
   Log(LogLevel::kInfo, "config.reloaded", {{"changed", JoinText(reload.applied, ",")}});
+  if (const std::string& tokens = reload.settings.auth.token_file; !tokens.empty())
+    Log(LogLevel::kInfo, "auth.tokens_reloaded", {{"path", tokens}});
 }
 
 // Until it is told to end.

@@ -1,5 +1,8 @@
 #include "server/daemon/security.h"
 
+#include <grp.h>
+
+#include <cerrno>
 #include <utility>
 
 #include "server/access/token_file.h"
@@ -10,6 +13,17 @@
 #include "storage/model/errors.h"
 
 namespace skep::daemon {
+namespace {
+
+bool GroupExists(const std::string& name) {
+  group entry{};
+  group* found = nullptr;
+  std::string buffer(64 << 10, '\0');
+  const int error = ::getgrnam_r(name.c_str(), &entry, buffer.data(), buffer.size(), &found);
+  return found != nullptr || error == ERANGE;
+}
+
+}  // namespace
 
 wire::TlsFiles TlsFilesOf(const Settings& settings) {
   return {settings.tls.cert_file, settings.tls.key_file, settings.tls.client_ca_file};
@@ -24,7 +38,12 @@ absl::StatusOr<std::optional<access::Policy>> LoadSecurity(const Settings& setti
                                       std::pair(&auth.writers, access::Role::kWriter),
                                       std::pair(&auth.workers, access::Role::kWorker),
                                       std::pair(&auth.operators, access::Role::kOperator)}) {
-    for (const std::string& member : *members) policy.Grant(member, role);
+    for (const std::string& member : *members) {
+      // Only a warning, because the directory service may be down.
+      if (member.starts_with('@') && !GroupExists(member.substr(1)))
+        Log(LogLevel::kWarn, "auth.unknown_group", {{"group", member.substr(1)}});
+      policy.Grant(member, role);
+    }
   }
   if (!auth.token_file.empty()) {
     SKEP_RETURN_IF_ERROR(

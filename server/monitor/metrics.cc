@@ -67,6 +67,8 @@ void AddServer(const DaemonFacts& daemon, Families& out) {
       .Add(daemon.store_full);
   out.Family("skep_restore_unreviewed", "1 while a restore keeps the initiator and cleaner off.")
       .Add(daemon.restore_unreviewed);
+  out.Family("skep_config_reload_failed", "1 if the last reload was rejected.")
+      .Add(daemon.reload_failed);
   out.Family("skep_backup_last_success_timestamp_seconds", "Time of the newest backup, or 0.")
       .Add(Seconds(daemon.last_backup.time_since_epoch()));
   out.Family("skep_rpc_in_flight", "Unary calls being served.").Add(daemon.calls_in_flight);

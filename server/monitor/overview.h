@@ -26,6 +26,7 @@ struct DaemonFacts {
   bool draining = false;
   bool store_full = false;
   bool restore_unreviewed = false;
+  bool reload_failed = false;
   int64_t calls_in_flight = 0;
   int64_t write_batches = 0;
   int64_t failed_write_batches = 0;

@@ -16,6 +16,8 @@
 #include "proto/wire/status_wire.h"
 #include "proto/wire/table_wire.h"
 #include "storage/base/status_macros.h"
+#include "storage/base/text.h"
+#include "storage/model/errors.h"
 
 #include "proto/skep/v1/worker_service.pb.h"
 
@@ -44,6 +46,8 @@ absl::Status CallWorkerService(const std::shared_ptr<grpc::Channel>& channel,
     finished.Notify();
   });
   finished.WaitForNotification();
+  if (absl::IsUnavailable(result) && MessageOf(result).ends_with("Socket closed"))
+    return Annotate(result, "if the server uses TLS, check SKEP_TLS_CA and SKEP_TLS_CERT");
   return result;
 }
 

@@ -34,11 +34,13 @@ apt-config dump | { grep '^Acquire::.*::Proxy' || true; } >"$system/etc/apt/apt.
 chroot "$system" sh -c 'apt-get update -qq && apt-get install -qq --download-only --no-install-recommends /old/skep-*.deb'
 
 cp "$root/tests/packaging/lifecycle.sh" "$system"
-systemd-nspawn --quiet --boot --register=no --keep-unit --private-network --console=passive --directory "$system" &
+systemd-nspawn --quiet --boot --register=no --keep-unit --private-network --console=passive --directory "$system" \
+  >"$work/boot.log" 2>&1 &
 container=$!
 for _ in $(seq 300); do
   init="$(pgrep --parent "$container" --exact systemd || true)"
   [[ -z "$init" || ! -S "/proc/$init/root/run/systemd/private" ]] || break
   sleep 0.2
 done
+[[ -n "$init" ]] || { cat "$work/boot.log"; exit 1; }
 env -i PATH=/usr/sbin:/usr/bin:/sbin:/bin nsenter --all --target "$init" bash /lifecycle.sh

@@ -4,7 +4,7 @@ set -euo pipefail
 export DEBIAN_FRONTEND=noninteractive
 trap 'echo "FAILED at line $LINENO: $BASH_COMMAND"; journalctl --no-pager -n 30 -u "skep*"' ERR
 as() { runuser -u "$1" -- "${@:2}"; }
-orders() { as ann skepctl sql "SELECT * FROM sales.orders ORDER BY order_id" -o csv; }
+orders() { as ann skepctl sql "SELECT * FROM sales.orders ORDER BY id" -o csv; }
 main_pid() { systemctl show --value --property MainPID skepd; }
 wait_for() { timeout 60 bash -c "until $1; do sleep 0.2; done"; }
 systemctl is-system-running --wait >/dev/null || true
@@ -44,6 +44,10 @@ as stranger skepctl status && false
 as stranger skepctl status --token-file /tmp/token >/dev/null
 grep '"user":"stranger".*PERMISSION_DENIED' /var/log/skep/audit.jsonl
 systemctl start skep-backup.service
+echo mistake >>/etc/skep/tokens
+systemctl reload skepd 2>/dev/null && false
+sed -i /mistake/d /etc/skep/tokens
+systemctl reload skepd
 
 echo "== upgrade"
 echo "# mine" >>/etc/skep/skepd.toml
@@ -62,4 +66,26 @@ apt-get purge -qq skep-server skep-client skep-common
 echo "== install again"
 apt-get install -qq --no-install-recommends /new/skep-*.deb >/dev/null
 [[ "$(orders)" == "$rows" ]]
+
+echo "== a late mount does not end the restarts, and a full disk does not trip the watchdog"
+mkdir /etc/systemd/system/skepd.service.d
+printf '[Service]\nReadWritePaths=/late\nRestartSec=100ms\nWatchdogSec=3s\n' >/etc/systemd/system/skepd.service.d/test.conf
+printf '[monitor]\nlisten = "127.0.0.1:7084"\n' >/etc/skep/conf.d/local.toml
+systemctl stop skepd
+mount -t tmpfs -o size=300m,uid=skep,gid=skep tmpfs /var/lib/skep
+systemctl daemon-reload
+systemctl start skepd 2>/dev/null && false
+wait_for "[ \$(systemctl show --value --property NRestarts skepd) -gt 10 ]"
+mkdir /late
+wait_for "skepctl status >/dev/null 2>&1"
+before="$(main_pid)"
+cat /dev/zero >/var/lib/skep/filler 2>/dev/null || true
+wait_for "skepctl status | grep -q 'disk full'"
+exec 3<>/dev/tcp/127.0.0.1/7084
+printf 'GET /readyz HTTP/1.0\r\n\r\n' >&3
+[[ "$(cat <&3)" == *503*"disk full"* ]]
+sleep 7
+[[ "$(main_pid)" == "$before" ]]
+rm /var/lib/skep/filler
+wait_for "skepctl create database recovered"
 echo "the packages passed"

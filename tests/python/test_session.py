@@ -1,6 +1,8 @@
 """Streams, compaction, the catalog and listings."""
 
+import contextlib
 import pickle
+import signal
 import tomllib
 import unittest
 from pathlib import Path
@@ -134,3 +136,37 @@ class Packaging(unittest.TestCase):
         pins = {pin for pin in settings["build-system"]["requires"] if not pin.startswith("scikit-build-core")}
         self.assertLessEqual(pins, set((root / "deploy/python.txt").read_text().split()))
         self.assertIn((root / "deploy/pyarrow.txt").read_text().split()[0], pins)
+
+
+class Credentials(PackageTest):
+    @classmethod
+    def skepd_command(cls):
+        (cls.home / "tokens").touch()
+        return [*super().skepd_command(), "--auth.enabled", "true", "--auth.token-file", cls.home / "tokens"]
+
+    def replace_tokens(self, client_file):
+        """Revokes all tokens and issues one."""
+        (self.home / "tokens").write_text("")
+        client_file.write_text(self.ctl("token", "create", "etl", "--role", "writer", "--file", "tokens"))
+        self.daemon.send_signal(signal.SIGHUP)
+        wait_for(lambda: self.try_ctl("status", "--token-file", client_file).returncode == 0, "the reload")
+
+    def test_a_session_follows_its_token_file_and_fails_clearly_once_revoked(self):
+        table, token = self.table({"k": "int"}), self.home / "etl.token"
+        self.replace_tokens(token)
+        with skep.connect(self.env["SKEP_ENDPOINT"], token_file=token) as session:
+            txn = session.transaction()
+            txn.insert(table, keys(1))
+            self.assertIn("etl", self.ctl("show", "transactions"))
+            self.replace_tokens(token)
+
+            def accepted():
+                with contextlib.suppress(skep.AccessDeniedError):
+                    return session.table(table)
+
+            wait_for(accepted, "the client to read its token file")
+            txn.commit()
+            self.assertEqual(self.values(table), [1])
+            self.replace_tokens(self.home / "other.token")
+            with self.assertRaisesRegex(skep.AccessDeniedError, "token is not known"):
+                session.transaction()

@@ -133,3 +133,15 @@ tests:
             exp_annotations:
               summary: "The TLS certificate expires within two weeks, or cannot be read"
               action: "replace tls.cert_file and tls.key_file"
+  - interval: 1m
+    input_series:
+      - {series: 'skep_config_reload_failed', values: 0x60 1x60}
+    alert_rule_test:
+      - {alertname: SkepReloadFailed, eval_time: 59m}
+      - alertname: SkepReloadFailed
+        eval_time: 100m
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations:
+              summary: "A reload was rejected; the previous settings and tokens still apply"
+              action: "skepd --check-config"

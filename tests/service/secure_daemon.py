@@ -75,7 +75,7 @@ class Feed:
     """The requests of a stream that stays open until the `with` block ends."""
 
     def __init__(self, first):
-        self.queue = queue.SimpleQueue()
+        self.queue: queue.SimpleQueue = queue.SimpleQueue()
         self.queue.put(first)
 
     def __iter__(self):

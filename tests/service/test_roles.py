@@ -11,7 +11,7 @@ from secure_daemon import METHODS, OPERATIONS, Client, Feed, SecureDaemonTest, h
 ROLES = ("reader", "writer", "worker", "operator")
 DENIED = "PERMISSION_DENIED"
 READ_ONLY = {"type": "TRANSACTION_TYPE_READ_ONLY", "user": "claimed"}
-LEAST_REQUESTS = {"OpenTransactions": READ_ONLY, "BeginTransaction": {"open": READ_ONLY}}
+LEAST_REQUESTS: dict = {"OpenTransactions": READ_ONLY, "BeginTransaction": {"open": READ_ONLY}}
 
 
 def documented_roles():
@@ -49,7 +49,7 @@ class Roles(SecureDaemonTest):
             client = self.client(role)
             for call, methods in ((client.call, METHODS), (client.operation, OPERATIONS)):
                 for method in methods:
-                    request = {"hello": hello()} if method == "Session" else LEAST_REQUESTS.get(method, {})
+                    request: dict = {"hello": hello()} if method == "Session" else LEAST_REQUESTS.get(method, {})
                     code, detail = call(method, **request)
                     with self.subTest(role=role, method=method, call=call.__name__, detail=detail):
                         if role is None:

@@ -99,10 +99,13 @@ class OptionalCertificates(Tls):
 
     def test_metrics_have_the_expiry_and_refusals(self):
         self.try_ctl(*self.remote(), "show", "databases")
-        url = re.search(r"monitor.ready url=(\S+)", (self.home / "log").read_text())[1]
+        self.write_config("mistake = 1")
+        self.reload()
+        url = re.findall(r"monitor.ready url=(\S+)", (self.home / "log").read_text())[0]
         with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(f"{url}/metrics") as reply:
             lines = reply.read().decode().splitlines()
         metrics = {name: float(value) for name, value in (line.rsplit(" ", 1) for line in lines if line[0] != "#")}
+        self.assertEqual(metrics["skep_config_reload_failed"], 1)
         left = metrics["skep_tls_certificate_expiry_timestamp_seconds"] - (self.home / "server.crt").stat().st_mtime
         self.assertAlmostEqual(left, 2 * 86400, delta=60)
         self.assertEqual(metrics['skep_rpc_calls_total{method="ListDatabases",code="UNAUTHENTICATED"}'], 1)
@@ -217,6 +220,13 @@ class Configuration(SecurityTest):
         self.fails("without spaces", "token", "create", "a b", "--role", "reader", "--file", "t")
         self.fails("use --file", "token", "create", "a", "--role", "reader", "--file", "missing/t")
         self.assertFalse((self.home / "t").exists())
+        before = (self.home / "reader.token").read_text()
+        self.fails("not a server's token file", "token", "create", "a", "--role", "reader", "--file", "reader.token")
+        self.assertEqual((self.home / "reader.token").read_text(), before)
+
+    def test_an_unknown_group_is_warned_of(self):
+        done = self.check("--auth.enabled", "true", "--auth.writers", "@root,@no-such-group")
+        self.assertEqual((done.returncode, re.findall(r"unknown_group group=(\S+)", done.stderr)), (0, ["no-such-group"]))
 
     def test_an_open_endpoint_is_warned_of(self):
         # The socket cannot be created, so the daemon stops before it listens anywhere.

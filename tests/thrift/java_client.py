@@ -12,7 +12,7 @@ def run_transactions(uri, table, *arguments):
     subprocess.run([HERE.parent / "interop/servers.sh", "fetch", "metastore"], check=True)
     jars = Path(os.environ.get("SKEP_SERVER_CACHE", HERE.parents[1] / "build/deps/servers")) / "metastore"
     command = ["java", "-XX:+UseSerialGC", "--add-opens=java.base/java.net=ALL-UNNAMED", "-cp",
-               f"{jars}/hive/lib/*:{jars}/lib/*", HERE / "Transactions.java", uri, *table.split("."), *map(str, arguments)]
+               f"{jars}/hive/lib/*:{jars}/lib/*", f"{HERE}/Transactions.java", uri, *table.split("."), *map(str, arguments)]
     done = subprocess.run(command, capture_output=True, text=True, check=False)
     assert done.returncode == 0, done.stderr[-4000:]
     commits, seconds = done.stdout.split()[-2:]

@@ -230,7 +230,7 @@ class Roles(EndpointTest):
         txn, reading = self.open(writer), self.open(reader, txn_type=hive.TxnType.READ_ONLY)
         self.assertEqual(json.loads(self.ctl("show", "transactions", "--json"))["transactions"][0]["user"], "will")
         reader.get_valid_write_ids(hive.GetValidWriteIdsRequest([table]))
-        for reason, call, *arguments in (
+        attempts: tuple = (
             ("UNAUTHENTICATED", nobody.get_all_databases),
             ("UNAUTHENTICATED", nobody.get_open_txns),
             ("UNAUTHENTICATED", nobody.get_partitions_by_names, *table.split("."), ["p=1"]),
@@ -241,7 +241,8 @@ class Roles(EndpointTest):
             ("PERMISSION_DENIED", rival.commit_txn, hive.CommitTxnRequest(txn)),
             ("PERMISSION_DENIED", rival.abort_txn, hive.AbortTxnRequest(txn)),
             ("PERMISSION_DENIED", writer.drop_table, *table.split("."), True),
-        ):
+        )
+        for reason, call, *arguments in attempts:
             with self.subTest(call.__name__), self.assertRaisesRegex((TApplicationException, hive.MetaException), reason):
                 call(*arguments)
         writer.commit_txn(hive.CommitTxnRequest(txn))

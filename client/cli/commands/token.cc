@@ -5,7 +5,9 @@
 
 #include <cerrno>
 #include <cstring>
+#include <fstream>
 
+#include <absl/strings/str_split.h>
 #include <fmt/format.h>
 
 #include "client/cli/commands.h"
@@ -20,6 +22,22 @@
 
 namespace skep::cli {
 namespace {
+
+// A client's token file or a certificate, named by mistake, must not be changed.
+absl::Status CheckHoldsHashes(const std::string& path) {
+  std::ifstream file(path);
+  bool has_entries = false;
+  for (std::string line; std::getline(file, line, '\n');) {
+    if (line.starts_with("\xEF\xBB\xBF")) line.erase(0, 3);
+    for (const absl::string_view word : absl::StrSplit(line, absl::ByAnyChar(" \t\r#"))) {
+      if (wire::ParseDigest({word.data(), word.size()})) return absl::OkStatus();
+    }
+    const std::string_view text = TrimBlanks(line);
+    has_entries |= !text.empty() && !text.starts_with('#') && text != "\r";
+  }
+  if (!has_entries) return absl::OkStatus();
+  return UsageError(Printable(path) + " is not a server's token file; give its auth.token_file");
+}
 
 absl::Status AppendTokenLine(const std::string& path, std::string line) {
   // The hash of a random token is no secret, and skepd runs as another user.
@@ -49,6 +67,7 @@ absl::StatusOr<int> RunCommand(Run& run, const CreateToken& options) {
   if (user.empty() || std::ssize(user) > wire::kMaxUserBytes || Printable(user) != user ||
       user.find_first_of(" #") != std::string::npos)
     return UsageError("a user's name has 1 to 128 bytes, without spaces or \"#\"");
+  SKEP_RETURN_IF_ERROR(CheckHoldsHashes(run.AbsolutePath(options.file)));
   SKEP_ASSIGN_OR_RETURN(const std::string token, wire::NewToken());
   const std::string role = AsciiLower(options.role);
   const std::string expiry =

@@ -47,7 +47,7 @@ def connect(
         tls_key: Its private key. The default is $SKEP_TLS_KEY.
         token_file: A file that holds a token. The default is $SKEP_TOKEN_FILE.
     """
-    files = map(os.fspath, (tls_ca, tls_cert, tls_key, token_file))
+    files = [os.fspath(path) for path in (tls_ca, tls_cert, tls_key, token_file)]
     endpoint = endpoint or os.environ.get("SKEP_ENDPOINT") or _DEFAULT_ENDPOINT
     agent = agent or os.path.basename(sys.argv[0]) or "python"
     lock_wait_ms = math.ceil(lock_timeout * 1000)
