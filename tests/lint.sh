@@ -80,7 +80,7 @@ if ((${#cpp[@]})); then
   export -f tidy_batch
   # Each program is a batch of its own: a second main would fail the batch and have it checked again.
   {
-    { grep -L '^int main(' "${cpp[@]}" || true; } | xargs -r -n 48
+    { grep -L '^int main(' "${cpp[@]}" || true; } | xargs -r -n 115
     grep -l '^int main(' "${cpp[@]}" || true
   } | xargs -r -L 1 -P "${JOBS:-$(nproc)}" bash -c 'tidy_batch "$@"' tidy || failed=1
 fi

@@ -4,8 +4,8 @@
 #include <cerrno>
 #include <chrono>
 #include <cstdlib>
-#include <cstring>
 #include <fstream>
+#include <system_error>
 #include <utility>
 #include <vector>
 
@@ -34,7 +34,9 @@ absl::Status BadCredentials(std::string_view message) {
 
 absl::StatusOr<std::string> ReadToken(const std::string& path) {
   std::ifstream file(path);
-  if (!file) return BadCredentials(fmt::format("token file {}: {}", path, std::strerror(errno)));
+  if (!file)
+    return BadCredentials(
+        fmt::format("token file {}: {}", path, std::generic_category().message(errno)));
   std::string token(1024, '\0');
   token.resize(file.read(token.data(), std::ssize(token)).gcount());
   if (token.starts_with("\xEF\xBB\xBF")) token.erase(0, 3);
@@ -93,6 +95,7 @@ absl::StatusOr<Credentials> ResolveCredentials(const std::string& endpoint, Cred
                                        std::pair(&given.tls_cert, "SKEP_TLS_CERT"),
                                        std::pair(&given.tls_key, "SKEP_TLS_KEY"),
                                        std::pair(&given.token_file, "SKEP_TOKEN_FILE")}) {
+    // NOLINTNEXTLINE(concurrency-mt-unsafe): Skep does not change the environment once threads run
     const char* const value = std::getenv(variable);
     if (path->empty() && value != nullptr) *path = value;
   }

@@ -2,8 +2,8 @@
 
 #include <cerrno>
 #include <cstdio>
-#include <cstring>
 #include <ctime>
+#include <system_error>
 
 #include <fmt/format.h>
 #include <grpcpp/security/credentials.h>
@@ -35,7 +35,7 @@ absl::StatusOr<std::shared_ptr<Object>> ReadPem(
     void (*release)(Object*),
     std::string_view missing) {
   FILE* const file = std::fopen(path.c_str(), "re");
-  if (file == nullptr) return BadTlsFile(path, std::strerror(errno));
+  if (file == nullptr) return BadTlsFile(path, std::generic_category().message(errno));
   char no_password[] = "";  // keeps OpenSSL from prompting for one
   std::shared_ptr<Object> object(read(file, nullptr, nullptr, no_password), release);
   std::fclose(file);

@@ -4,7 +4,7 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <cstring>
+#include <system_error>
 #include <utility>
 #include <vector>
 
@@ -93,11 +93,11 @@ absl::StatusOr<AuditLog> AuditLog::Open(const std::string& target) {
   if (!target.starts_with('/')) return log;
   log.file_ = fs::UniqueFd(::open(target.c_str(), O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0640));
   if (log.file_.is_open()) return log;
-  return MakeError(
-      ErrorReason::kStorageUnwritable,
-      fmt::format(
-          "cannot open the audit log {}: {}; change audit.target", target, std::strerror(errno)),
-      {{"path", target}});
+  return MakeError(ErrorReason::kStorageUnwritable,
+                   fmt::format("cannot open the audit log {}: {}; change audit.target",
+                               target,
+                               std::generic_category().message(errno)),
+                   {{"path", target}});
 }
 
 void AuditLog::Redirect(AuditLog other) {

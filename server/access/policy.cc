@@ -2,8 +2,6 @@
 
 #include <unistd.h>
 
-#include <utility>
-
 #include <fmt/format.h>
 
 #include "proto/wire/base_wire.h"
@@ -52,8 +50,8 @@ void Policy::Grant(const std::string& member, Role role) {
   }
 }
 
-bool Policy::AddToken(const wire::TokenDigest& digest, Token token) {
-  return tokens_.emplace(digest, std::move(token)).second;
+bool Policy::AddToken(const wire::TokenDigest& digest, const Token& token) {
+  return tokens_.emplace(digest, token).second;
 }
 
 Roles Policy::RolesOf(const std::string& user) const {

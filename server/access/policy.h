@@ -51,7 +51,7 @@ class Policy {
   // `member` is a user's name, "@" and a Unix group, or "*". Grants do not apply to tokens.
   void Grant(const std::string& member, Role role);
   // Returns false if the token is already known.
-  bool AddToken(const wire::TokenDigest& digest, Token token);
+  bool AddToken(const wire::TokenDigest& digest, const Token& token);
 
   // A token counts before a certificate or the Unix user. Errors: kUnauthenticated.
   absl::StatusOr<Identity> Authenticate(const loop::Peer& peer, Timestamp now) const;

@@ -1,6 +1,5 @@
 #include "server/access/token_file.h"
 
-#include <utility>
 #include <vector>
 
 #include <absl/strings/str_replace.h>
@@ -42,7 +41,7 @@ std::string_view AddTokenLine(const std::vector<std::string>& fields, Policy* po
     if (!token.expiry)
       return "the expiry must be a date such as 2027-01-31 or 2027-01-31T12:00:00Z";
   }
-  return policy->AddToken(*digest, std::move(token)) ? "" : "this token is listed twice";
+  return policy->AddToken(*digest, token) ? "" : "this token is listed twice";
 }
 
 }  // namespace

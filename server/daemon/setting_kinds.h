@@ -21,7 +21,7 @@ inline bool IsText(const RawValue& value) {
 
 template <class Get>
 Setting DurationKey(std::string key,
-                    std::string fallback,
+                    const std::string& fallback,
                     std::string doc,
                     Get get,
                     std::chrono::milliseconds min,
@@ -43,8 +43,12 @@ Setting DurationKey(std::string key,
 }
 
 template <class Get>
-Setting SizeKey(
-    std::string key, std::string fallback, std::string doc, Get get, int64_t min, int64_t max) {
+Setting SizeKey(std::string key,
+                const std::string& fallback,
+                std::string doc,
+                Get get,
+                int64_t min,
+                int64_t max) {
   Setting setting{std::move(key), Quote(fallback), std::move(doc), {}, {}};
   setting.set = [=](const RawValue& value, Settings* settings) -> std::string {
     const auto parsed = IsText(value) ? ParseSize(value.items[0]) : std::nullopt;
@@ -119,7 +123,8 @@ Setting BooleanKey(std::string key, std::string fallback, std::string doc, Get g
 
 // Text that `check` accepts: it answers the broken rule, or nothing.
 template <class Get, class Check>
-Setting TextKey(std::string key, std::string fallback, std::string doc, Get get, Check check) {
+Setting TextKey(
+    std::string key, const std::string& fallback, std::string doc, Get get, Check check) {
   Setting setting{std::move(key), Quote(fallback), std::move(doc), {}, {}};
   setting.set = [=](const RawValue& value, Settings* settings) -> std::string {
     if (!IsText(value)) return "a text in quotes";
@@ -146,8 +151,11 @@ struct Item {
   std::string broken;
 };
 template <class Get, class Read>
-Setting ListKey(
-    std::string key, std::vector<std::string> fallback, std::string doc, Get get, Read read) {
+Setting ListKey(std::string key,
+                const std::vector<std::string>& fallback,
+                std::string doc,
+                Get get,
+                Read read) {
   Setting setting{std::move(key), ShowList(fallback), std::move(doc), {}, {}};
   setting.set = [=](const RawValue& value, Settings* settings) -> std::string {
     if (value.type != RawValue::Type::kText && value.type != RawValue::Type::kList)

@@ -73,7 +73,8 @@ void Handler::get_partitions_by_names(std::vector<hive::Partition>& result,
     for (const std::string& name : names) {
       if (name.empty()) continue;
       // No valid name sorts between this and `name`.
-      const std::string before = name.substr(0, name.size() - 1) + char(name.back() - 1) + '\xff';
+      const std::string before =
+          name.substr(0, name.size() - 1) + static_cast<char>(name.back() - 1) + '\xff';
       const auto next = state.Partitions(row.name, before, 1);
       if (next.ok() && !next->empty() && next->front() == name) found.push_back(name);
     }

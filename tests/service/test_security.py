@@ -171,7 +171,7 @@ class UnixUsers(SecurityTest):
 
 class Configuration(SecurityTest):
     def check(self, *options):
-        command = [os.environ["SKEPD"], "--check-config", "--store.path", self.home / "store/other.db", *options]
+        command: list = [os.environ["SKEPD"], "--check-config", "--store.path", self.home / "store/other.db", *options]
         return subprocess.run(command, capture_output=True, text=True, check=False)
 
     def test_settings_that_would_protect_nothing_are_errors(self):
@@ -230,7 +230,7 @@ class Configuration(SecurityTest):
 
     def test_an_open_endpoint_is_warned_of(self):
         # The socket cannot be created, so the daemon stops before it listens anywhere.
-        command = [os.environ["SKEPD"], "--store.path", self.home / "other.db", "--store.reserve", "1MiB",
+        command: list = [os.environ["SKEPD"], "--store.path", self.home / "other.db", "--store.reserve", "1MiB",
                    "--server.listen", f"0.0.0.0:0,unix:{self.home}/missing/socket"]
         done = subprocess.run(command, capture_output=True, text=True, timeout=60, check=False)
         self.assertRegex(done.stderr, "warn .*endpoint=0.0.0.0:0 .*NO TLS AND NO AUTHENTICATION")

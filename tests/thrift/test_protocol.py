@@ -196,10 +196,11 @@ class Limits(EndpointTest):
             self.assertEqual(self.exchange(request), b"")
         self.assertEqual(self.connect().get_all_databases(), [])
 
-    def test_a_port_in_use_and_authentication_without_certificates_stop_the_start(self):
-        for code, options in ((69, ("--thrift.listen", str(self.port()))),
-                              (64, ("--thrift.listen", "0", "--auth.enabled", "true"))):
-            command = [os.environ["SKEPD"], "--server.listen", "127.0.0.1:0", "--store.path", self.home / "other.db",
+    def test_a_port_in_use_and_unsafe_settings_stop_the_start(self):
+        hive3 = ("--compactor.naming", "hive3")
+        for code, options in ((69, ("--thrift.listen", str(self.port()), *hive3)), (64, ("--thrift.listen", "0")),
+                              (64, ("--thrift.listen", "0", "--auth.enabled", "true", *hive3))):
+            command: list = [os.environ["SKEPD"], "--server.listen", "127.0.0.1:0", "--store.path", self.home / "other.db",
                        "--store.reserve", "1MiB", *options]
             done = subprocess.run(command, capture_output=True, text=True, timeout=60, check=False)
             self.assertEqual(done.returncode, code, done.stderr)

@@ -23,6 +23,8 @@ class JavaClient(EndpointTest):
 
 
 class Trino(EndpointTest):
+    url: str
+
     @classmethod
     def setUpClass(cls):
         super().setUpClass()
@@ -48,12 +50,14 @@ class Trino(EndpointTest):
             table = self.new_table(options)
             self.sql(f"INSERT INTO {table} VALUES (1, 0, 'a'), (2, 0, 'a'), (3, 0, 'b/c')")
             self.sql(f"INSERT INTO {table} VALUES (4, 0, 'a'), (5, 0, 'b/c'), (6, 0, NULL)")
+            self.compact(table, "minor")
+            self.assertTrue(list(self.location(table).rglob(".skep-trash/*/delta_*/bucket_*")))
+            self.assertEqual(self.sql(f"SELECT count(*) FROM {table}"), [[6]])
             self.sql(f"UPDATE {table} SET v = 1 WHERE k IN (1, 3)")
             self.sql(f"DELETE FROM {table} WHERE k = 2")
             rows = [[1, 1, "a"], [3, 1, "b/c"], [4, 0, "a"], [5, 0, "b/c"], [6, 0, None]]
             self.assert_both_read(table, rows)
             self.compact(table, "minor")
-            self.assertTrue(list(self.location(table).rglob(".skep-trash/*/delta_*/bucket_*")))
             self.assert_both_read(table, rows)
             self.sql(f"MERGE INTO {table} t USING (VALUES (1, 7), (4, -1), (8, 8)) s(k, v) ON t.k = s.k "
                      "WHEN MATCHED AND s.v < 0 THEN DELETE WHEN MATCHED THEN UPDATE SET v = s.v "

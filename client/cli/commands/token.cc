@@ -4,8 +4,8 @@
 #include <sys/stat.h>
 
 #include <cerrno>
-#include <cstring>
 #include <fstream>
+#include <system_error>
 
 #include <absl/strings/str_split.h>
 #include <fmt/format.h>
@@ -55,7 +55,7 @@ absl::Status AppendTokenLine(const std::string& path, std::string line) {
   return MakeError(ErrorReason::kStorageUnwritable,
                    fmt::format("{}: {}; run this as root on the server's host, or use --file",
                                path,
-                               std::strerror(errno)),
+                               std::generic_category().message(errno)),
                    {{"path", path}});
 }
 

@@ -8,7 +8,7 @@
 #include <sys/un.h>
 
 #include <cerrno>
-#include <cstring>
+#include <system_error>
 #include <utility>
 
 #include <fmt/format.h>
@@ -61,11 +61,11 @@ absl::Status UnixListener::Listen(const std::string& path) {
   fs::UniqueFd socket(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
   if (::bind(socket.get(), reinterpret_cast<const sockaddr*>(&address), sizeof(address)) != 0 ||
       ::listen(socket.get(), SOMAXCONN) != 0) {
-    return MakeError(
-        ErrorReason::kOperationNotAllowed,
-        fmt::format(
-            "cannot listen on unix:{}: {}; change server.listen", path, std::strerror(errno)),
-        {{"endpoint", "unix:" + path}});
+    return MakeError(ErrorReason::kOperationNotAllowed,
+                     fmt::format("cannot listen on unix:{}: {}; change server.listen",
+                                 path,
+                                 std::generic_category().message(errno)),
+                     {{"endpoint", "unix:" + path}});
   }
   sockets_.push_back(std::move(socket));
   return absl::OkStatus();
@@ -96,7 +96,9 @@ void UnixListener::AcceptConnections(const std::function<void(int)>& adopt) {
       if (const int fd = Accept(socket.fd); fd >= 0) {
         adopt(fd);
       } else if (errno != EAGAIN && errno != EINTR && errno != ECONNABORTED) {
-        Log(LogLevel::kWarn, "daemon.accept_failed", {{"error", std::strerror(errno)}});
+        Log(LogLevel::kWarn,
+            "daemon.accept_failed",
+            {{"error", std::generic_category().message(errno)}});
         ::poll(nullptr, 0, kAcceptRetryMillis);
       }
     }
