@@ -37,7 +37,9 @@ write_compile_flags() {
 # because their local names collide, the files that the errors name are checked one by one and the rest together again.
 # The static analyzer follows included sources only if the main file's name contains "UnifiedSource".
 tidy_batch() {
-  local tidy=(clang-tidy-14 -p "$work" --quiet --config-file=.clang-tidy)
+  # These three take a third of the time, in third-party headers. tests/tidy.sh runs them on the product.
+  local slow=-bugprone-reserved-identifier,-bugprone-stringview-nullptr,-performance-unnecessary-value-param
+  local tidy=(clang-tidy-14 -p "$work" --quiet --config-file=.clang-tidy --checks="$slow")
   local batch="$work/UnifiedSource$BASHPID.cc" output file blamed=() rest=() status=0
   printf '#include "%s"  // NOLINT(bugprone-suspicious-include)\n' "$@" >"$batch"
   output="$("${tidy[@]}" --header-filter="/($(IFS='|'; echo "$*"))\$" "$batch" 2>&1)" && return 0
@@ -80,7 +82,7 @@ if ((${#cpp[@]})); then
   export -f tidy_batch
   # Each program is a batch of its own: a second main would fail the batch and have it checked again.
   {
-    { grep -L '^int main(' "${cpp[@]}" || true; } | xargs -r -n 115
+    { grep -L '^int main(' "${cpp[@]}" || true; } | xargs -r -n 48
     grep -l '^int main(' "${cpp[@]}" || true
   } | xargs -r -L 1 -P "${JOBS:-$(nproc)}" bash -c 'tidy_batch "$@"' tidy || failed=1
 fi

@@ -6,7 +6,7 @@ trap 'echo "FAILED at line $LINENO: $BASH_COMMAND"; journalctl --no-pager -n 30 
 as() { runuser -u "$1" -- "${@:2}"; }
 orders() { as ann skepctl sql "SELECT * FROM sales.orders ORDER BY id" -o csv; }
 main_pid() { systemctl show --value --property MainPID skepd; }
-wait_for() { timeout 60 bash -c "until $1; do sleep 0.2; done"; }
+wait_for() { timeout 30 bash -c "until $1; do sleep 0.2; done" || { echo "timed out: $1"; journalctl -n 20 -u skepd; false; }; }
 systemctl is-system-running --wait >/dev/null || true
 
 echo "== install"
@@ -27,10 +27,10 @@ echo "== the worker, backups, a reload and a crash"
 printf '[compactor]\nworkers = 0\n' >/etc/skep/conf.d/local.toml
 systemctl reload skepd
 systemctl start skep-worker skep-backup.service
-ls /var/lib/skep/backup/*.db
+ls /var/lib/skep/backup/*.backup
 as ann skepctl sql "UPDATE sales.orders SET status = status"
 as ann skepctl compact sales.orders --type major --wait --timeout 60s
-journalctl -u skep-worker | grep compaction
+journalctl -u skep-worker | grep compaction.done
 systemctl kill --signal KILL skepd
 wait_for "skepctl status >/dev/null 2>&1"
 
@@ -58,7 +58,7 @@ systemctl is-active skepd skep-worker
 grep -qx "# mine" /etc/skep/skepd.toml
 
 echo "== purge"
-apt-get purge -qq skep-server skep-client skep-common
+apt-get purge -qq skep-server skep-client skep-common >/dev/null
 [[ "$(systemctl is-active skepd skep-worker | sort -u)" == inactive ]]
 [[ ! -e /etc/skep/skepd.toml && ! -e /var/log/skep && ! -e /usr/lib/skep && ! -e /usr/sbin/skepd ]]
 [[ -s /var/lib/skep/skep.db && -d /var/lib/skep-warehouse/sales.db/orders ]]
@@ -70,7 +70,8 @@ apt-get install -qq --no-install-recommends /new/skep-*.deb >/dev/null
 echo "== a late mount does not end the restarts, and a full disk does not trip the watchdog"
 mkdir /etc/systemd/system/skepd.service.d
 printf '[Service]\nReadWritePaths=/late\nRestartSec=100ms\nWatchdogSec=3s\n' >/etc/systemd/system/skepd.service.d/test.conf
-printf '[monitor]\nlisten = "127.0.0.1:7084"\n' >/etc/skep/conf.d/local.toml
+# The log has room set aside, which would take long to use up.
+printf '[monitor]\nlisten = "127.0.0.1:7084"\n[store]\nform = "tables"\n' >/etc/skep/conf.d/local.toml
 systemctl stop skepd
 mount -t tmpfs -o size=300m,uid=skep,gid=skep tmpfs /var/lib/skep
 systemctl daemon-reload
