@@ -15,7 +15,7 @@ start() {
     chmod o+x "$state/.."
     as=(setpriv --reuid nobody --regid nogroup --clear-groups)
   fi
-  "${as[@]}" "$bin/initdb" --auth=trust --username=hive --no-sync data
+  "${as[@]}" "$bin/initdb" --auth=trust --username=hive --no-sync data >/dev/null
   spawn postgres "${as[@]}" "$bin/postgres" -D data -h 127.0.0.1 -p "$port" -k ""
   wait_for 60 "$bin/pg_isready" -h 127.0.0.1 -p "$port"
   publish SKEP_TEST_POSTGRES "postgresql://127.0.0.1:$port/postgres?user=hive"
