@@ -58,6 +58,7 @@ class OptionalCertificates(Tls):
         with subprocess.Popen([os.environ["SKEPD"], "worker", "--server", self.tcp()], env=environment, cwd=self.home,
                               stderr=subprocess.DEVNULL) as worker:
             try:
+                wait_for(lambda: "1 active" in self.ctl("status"), "the worker")
                 self.ctl(*ann, "compact", "s.t", "--type", "major", "--wait")
             finally:
                 worker.terminate()
@@ -77,7 +78,7 @@ class OptionalCertificates(Tls):
         self.assertIn(self.try_ctl(*self.remote(*certificate("forged")), "status").returncode, (5, 6))
 
     def test_the_client_verifies_the_server(self):
-        token = ("--token-file", "operator.token", "--timeout", "300ms", "status")
+        token = ("--token-file", "operator.token", "status")
         self.refused(6, "check --tls-ca", *self.remote(ca="other-ca"), *token)
         self.refused(6, "check --tls-ca", "--endpoint", self.tcp(), *token)
         wrong_name = self.tcp().replace("127.0.0.1", "localhost")
@@ -117,13 +118,13 @@ class RequiredCertificates(Tls):
 
     def test_a_token_is_not_enough_and_certificates_rotate_without_a_reload(self):
         for options in (("--token-file", "operator.token"), certificate("forged")):
-            self.refused(6, "requires --tls-cert", *self.remote(*options), "--timeout", "300ms", "status")
+            self.refused(6, "requires --tls-cert", *self.remote(*options), "status")
         self.ctl(*self.remote(*certificate("ann")), "status")
         shutil.copy(self.home / "ca.crt", self.home / "old-ca.crt")
         make_certificate(self.home, "server", "other-ca")
         shutil.copy(self.home / "other-ca.crt", self.home / "ca.crt")
         wait_for(lambda: self.try_ctl(*self.remote(*certificate("forged")), "status").returncode == 0, "the new files")
-        self.refused(6, "UNAVAILABLE", *self.remote(*certificate("ann")), "--timeout", "300ms", "status")
+        self.refused(6, "UNAVAILABLE", *self.remote(*certificate("ann")), "status")
 
 
 class UnixUsers(SecurityTest):
