@@ -37,7 +37,7 @@ TokenDigest BearerTokenDigest(std::string_view header) {
 }
 
 std::string FormatDigest(const TokenDigest& digest) {
-  return absl::BytesToHexString({digest.data(), digest.size()});
+  return BytesToHex({digest.data(), digest.size()});
 }
 
 std::optional<TokenDigest> ParseDigest(std::string_view hex) {

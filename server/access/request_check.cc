@@ -24,14 +24,20 @@ absl::Status RequestCheck::Needs(Role role, std::string_view action) {
   return caller_.roles.Has(role) ? absl::OkStatus() : Denied(caller_, role, action);
 }
 
-absl::Status RequestCheck::OwnsTxn(int64_t txn) {
-  if (!verified()) return absl::OkStatus();
-  const std::optional<state::State::Owner> owner = state_.OwnerOf(TxnId(txn));
+absl::Status RequestCheck::CheckOwner(const std::optional<state::State::Owner>& owner,
+                                      std::string_view kind,
+                                      int64_t id) {
   if (!owner || (!owner->is_compaction && owner->user == caller_.user)) return absl::OkStatus();
   return Needs(Role::kOperator,
-               fmt::format("use transaction {}, which belongs to {}",
-                           txn,
+               fmt::format("use {} {}, which belongs to {}",
+                           kind,
+                           id,
                            owner->is_compaction ? "a compaction" : owner->user));
+}
+
+absl::Status RequestCheck::OwnsTxn(int64_t txn) {
+  if (!verified()) return absl::OkStatus();
+  return CheckOwner(state_.OwnerOf(TxnId(txn)), "transaction", txn);
 }
 
 absl::Status RequestCheck::OwnsTxns(const google::protobuf::RepeatedField<int64_t>& txns) {
@@ -41,12 +47,7 @@ absl::Status RequestCheck::OwnsTxns(const google::protobuf::RepeatedField<int64_
 
 absl::Status RequestCheck::OwnsLock(int64_t lock) {
   if (!verified()) return absl::OkStatus();
-  const std::optional<state::State::Owner> owner = state_.OwnerOf(LockId(lock));
-  if (!owner || (!owner->is_compaction && owner->user == caller_.user)) return absl::OkStatus();
-  return Needs(Role::kOperator,
-               fmt::format("use lock {}, which belongs to {}",
-                           lock,
-                           owner->is_compaction ? "a compaction" : owner->user));
+  return CheckOwner(state_.OwnerOf(LockId(lock)), "lock", lock);
 }
 
 // These calls name a transaction by its source, and choose write ids.

@@ -37,6 +37,9 @@ class RequestCheck {
   absl::Status Needs(Role role, std::string_view action);
   absl::Status CheckReplication(const std::string& policy);
   absl::Status CheckLocks(const google::protobuf::RepeatedPtrField<v1::LockComponent>& locks);
+  absl::Status CheckOwner(const std::optional<state::State::Owner>& owner,
+                          std::string_view kind,
+                          int64_t id);
   absl::Status OwnsTxn(int64_t txn);
   absl::Status OwnsTxns(const google::protobuf::RepeatedField<int64_t>& txns);
   absl::Status OwnsLock(int64_t lock);

@@ -1,13 +1,11 @@
 #include "server/daemon/setting_table.h"
 
 #include <algorithm>
-#include <set>
 #include <thread>
 
 #include <fmt/format.h>
 
 #include "server/daemon/setting_kinds.h"
-#include "storage/base/endpoint.h"
 #include "storage/base/text.h"
 #include "storage/fs/file_system.h"
 #include "storage/fs/location.h"
@@ -533,30 +531,6 @@ void AddLogKeys(std::vector<Setting>* table) {
       CheckTarget));
 }
 
-// A setting that would silently not protect anything is an error.
-void CheckSecurity(const Settings& settings, std::vector<BrokenRule>* broken) {
-  const Settings::Tls& tls = settings.tls;
-  if (tls.key_file.empty() && !tls.cert_file.empty())
-    broken->push_back({"tls.cert_file", "set together with tls.key_file"});
-  if (tls.cert_file.empty() && !tls.key_file.empty())
-    broken->push_back({"tls.key_file", "set together with tls.cert_file"});
-  if (tls.cert_file.empty() && !tls.client_ca_file.empty())
-    broken->push_back({"tls.client_ca_file", "set together with tls.cert_file and tls.key_file"});
-  if (settings.auth.enabled && !settings.thrift.listen.empty() && tls.client_ca_file.empty()) {
-    broken->push_back({"thrift.listen",
-                       "empty, or used with tls.client_ca_file, when auth.enabled is set: Thrift "
-                       "clients authenticate with certificates"});
-  }
-  if (!settings.auth.enabled && settings.auth != Settings::Auth())
-    broken->push_back({"auth.enabled", "true when tokens or roles are configured"});
-  if (settings.auth.enabled && tls.cert_file.empty() &&
-      !std::ranges::all_of(settings.server.listen, IsLocalEndpoint)) {
-    broken->push_back({"server.listen",
-                       "only Unix sockets and loopback addresses when auth.enabled is set without "
-                       "tls.cert_file, so that tokens are not sent unencrypted"});
-  }
-}
-
 std::string Replace(std::string text, char from, char to) {
   std::replace(text.begin(), text.end(), from, to);
   return text;
@@ -588,37 +562,6 @@ const std::vector<Setting>& SettingTable() {
     return made;
   }();
   return *table;
-}
-
-std::vector<BrokenRule> CheckTogether(const Settings& settings) {
-  std::vector<BrokenRule> broken;
-  if (settings.server.listen.empty()) broken.push_back({"server.listen", "one endpoint at least"});
-  const std::set<std::string> endpoints(settings.server.listen.begin(),
-                                        settings.server.listen.end());
-  if (endpoints.size() != settings.server.listen.size()) {
-    broken.push_back({"server.listen", "each endpoint once"});
-  }
-  if (settings.server.max_in_flight_per_client > settings.server.max_in_flight) {
-    broken.push_back({"server.max_in_flight_per_client", "not above server.max_in_flight"});
-  }
-  CheckSecurity(settings, &broken);
-  if (!settings.thrift.listen.empty() && settings.compactor.naming != "hive3") {
-    broken.push_back({"thrift.listen",
-                      "set together with compactor.naming = \"hive3\": Trino would read a _v "
-                      "directory before its compaction has committed"});
-  }
-  const auto& roots = settings.warehouse.roots;
-  for (size_t i = 0; i < roots.size(); ++i) {
-    if (fs::IsInside(roots[i], settings.store.path)) {
-      broken.push_back({"store.path", "outside the warehouse (it is inside " + roots[i] + ")"});
-    }
-    for (size_t j = 0; j < roots.size(); ++j) {
-      if (i != j && fs::IsInside(roots[i], roots[j])) {
-        broken.push_back({"warehouse.roots", roots[j] + " is inside " + roots[i]});
-      }
-    }
-  }
-  return broken;
 }
 
 std::string ThriftAddress(const std::string& listen) {

@@ -9,6 +9,7 @@
 #include "server/monitor/blocking_read.h"
 #include "server/monitor/metrics.h"
 #include "server/monitor/status_page.h"
+#include "storage/base/endpoint.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/model/errors.h"
@@ -63,10 +64,7 @@ absl::StatusOr<std::string> AdminServer::Start() {
            {"Cache-Control", "no-store"}});
   AddRoutes();
 
-  const size_t colon = options_.listen.rfind(':');
-  const std::string named = options_.listen.substr(0, colon);
-  const std::string host = named.starts_with('[') ? named.substr(1, named.size() - 2) : named;
-  int port = static_cast<int>(ParseInt64(options_.listen.substr(colon + 1)).value_or(0));
+  auto [host, port] = SplitAddress(options_.listen);
   if (port == 0) {
     port = http_->bind_to_any_port(host);
   } else if (!http_->bind_to_port(host, port)) {
@@ -83,7 +81,7 @@ absl::StatusOr<std::string> AdminServer::Start() {
   // stop() has no effect before this.
   while (!http_->is_running()) std::this_thread::yield();
   executor_.Post([this] { RunCensus(); });
-  return named + ":" + std::to_string(port);
+  return WithPort(options_.listen, port);
 }
 
 void AdminServer::AddRoutes() {

@@ -13,8 +13,8 @@
 #include "proto/hive/library.h"
 #include "server/thrift/bounded_protocol.h"
 #include "server/thrift/handler.h"
+#include "storage/base/endpoint.h"
 #include "storage/base/log.h"
-#include "storage/base/text.h"
 #include "storage/base/thread_executor.h"
 
 namespace skep::thrift {
@@ -162,12 +162,8 @@ ThriftServer::~ThriftServer() {
 
 absl::StatusOr<std::string> ThriftServer::Start() {
   hive::InitializeThrift();
-  const size_t colon = options_.listen.rfind(':');
-  const std::string named = options_.listen.substr(0, colon);
-  const auto listener = std::make_shared<Listener>(
-      named.starts_with('[') ? named.substr(1, named.size() - 2) : named,
-      static_cast<int>(ParseInt64(options_.listen.substr(colon + 1)).value_or(0)),
-      options_);
+  const auto [host, port] = SplitAddress(options_.listen);
+  const auto listener = std::make_shared<Listener>(host, port, options_);
   server_ = std::make_shared<apache::thrift::server::TThreadedServer>(
       std::make_shared<hive::MetastoreServiceProcessorFactory>(
           std::make_shared<HandlerFactory>(backend_, environment_)),
@@ -186,7 +182,7 @@ absl::StatusOr<std::string> ThriftServer::Start() {
       signal->listening.set_value(false);
     }
   });
-  if (listening.get()) return fmt::format("{}:{}", named, listener->getPort());
+  if (listening.get()) return WithPort(options_.listen, listener->getPort());
   thread_.join();
   return absl::UnavailableError("cannot listen on " + options_.listen +
                                 "; choose another thrift.listen");

@@ -4,6 +4,8 @@
 
 #include <arpa/inet.h>
 
+#include "storage/base/text.h"
+
 namespace skep {
 
 bool IsLocalEndpoint(std::string_view endpoint) {
@@ -13,6 +15,17 @@ bool IsLocalEndpoint(std::string_view endpoint) {
   if (::inet_pton(AF_INET, host.c_str(), &address) == 1)
     return ntohl(address.s_addr) >> IN_CLASSA_NSHIFT == IN_LOOPBACKNET;
   return host == "localhost" || host == "[::1]";
+}
+
+HostAndPort SplitAddress(std::string_view address) {
+  const size_t colon = address.rfind(':');
+  const std::string_view host = address.substr(0, colon);
+  return {std::string(host.starts_with('[') ? host.substr(1, host.size() - 2) : host),
+          static_cast<int>(ParseInt64(address.substr(colon + 1)).value_or(0))};
+}
+
+std::string WithPort(std::string_view address, int port) {
+  return std::string(address.substr(0, address.rfind(':') + 1)) + std::to_string(port);
 }
 
 }  // namespace skep

@@ -13,6 +13,7 @@
 #include "server/loop/transport/grpc_call.h"
 #include "server/loop/transport/grpc_deadline.h"
 #include "server/loop/transport/unix_listener.h"
+#include "storage/base/endpoint.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/model/errors.h"
@@ -107,9 +108,7 @@ absl::Status GrpcTransport::Start() {
   }
   for (size_t i = 0; i < ports.size(); ++i) {
     const std::string& given = options_.listen[i];
-    const size_t colon = given.rfind(':');
-    endpoints_.push_back(
-        given.starts_with("unix:") ? given : given.substr(0, colon + 1) + std::to_string(ports[i]));
+    endpoints_.push_back(given.starts_with("unix:") ? given : WithPort(given, ports[i]));
   }
   for (const auto& service : services_) {
     for (size_t i = 0; i < service->methods().size(); ++i) {
