@@ -124,9 +124,7 @@ class Transfer {
 
   static size_t Supply(char* out, size_t, size_t capacity, void* self) {
     Transfer& transfer = *static_cast<Transfer*>(self);
-    if (transfer.request_.source) {
-      return transfer.request_.source({out, capacity}).value_or(CURL_READFUNC_ABORT);
-    }
+    if (transfer.request_.source) return transfer.request_.source({out, capacity});
     const size_t count = transfer.unsent_.copy(out, capacity);
     transfer.unsent_.remove_prefix(count);
     return count;

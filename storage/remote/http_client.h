@@ -3,7 +3,6 @@
 // Blocking HTTP requests through libcurl.
 
 #include <functional>
-#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -13,8 +12,8 @@
 
 namespace skep::fs::remote {
 
-// Fills the start of `out` and returns the count: 0 at the end, nullopt to break off the request.
-using BodySource = std::function<std::optional<size_t>(std::span<char> out)>;
+// Fills the start of `out` and returns the count: 0 at the end.
+using BodySource = std::function<size_t(std::span<char> out)>;
 
 struct HttpRequest {
   std::string method = "GET";

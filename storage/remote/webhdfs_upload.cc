@@ -30,20 +30,20 @@ class PartQueue {
     return !cancelled_;
   }
 
+  // Ends the body without the parts that are waiting.
   void Cancel() {
     const absl::MutexLock lock(&mutex_);
     cancelled_ = true;
   }
 
   // A BodySource.
-  std::optional<size_t> Read(std::span<char> out) {
+  size_t Read(std::span<char> out) {
     if (position_ == current_.size()) {
       const auto has_news = [this]() ABSL_NO_THREAD_SAFETY_ANALYSIS {
         return cancelled_ || complete_ || !parts_.empty();
       };
       const absl::MutexLock lock(&mutex_, absl::Condition(&has_news));
-      if (cancelled_) return std::nullopt;
-      if (parts_.empty()) return 0;
+      if (cancelled_ || parts_.empty()) return 0;
       current_ = std::move(parts_.front());
       parts_.pop_front();
       position_ = 0;
@@ -75,10 +75,13 @@ class WebHdfsUpload final : public Upload {
 
   // NOLINTNEXTLINE(bugprone-exception-escape): only for want of memory
   ~WebHdfsUpload() override {
+    // The request is completed, not broken off: only the DataNode's reply shows that it will not
+    // create the file after we have removed it.
+    const bool abandoned = sender_.joinable();
     queue_.Cancel();
-    if (sender_.joinable()) sender_.join();
+    if (abandoned) sender_.join();
     // A file that already existed is somebody else's.
-    if (result_.ok() || ReasonOf(result_) == ErrorReason::kAlreadyExists) return;
+    if ((result_.ok() && !abandoned) || ReasonOf(result_) == ErrorReason::kAlreadyExists) return;
     const std::string& path = request_.operation.path;
     const auto removed = client_.Call(
         {.operation = {"remove", path, Access::kWrite}, .method = "DELETE", .query = "op=DELETE"});
