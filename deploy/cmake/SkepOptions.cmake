@@ -8,6 +8,8 @@ if(CMAKE_CXX_COMPILER_ID MATCHES "Clang")
 else()
   # GCC takes the files of a unity batch for headers.
   target_compile_options(skep_options INTERFACE -Wno-subobject-linkage)
+  # No garbage collection below 1 GiB, which saves a sixth of the compile time.
+  add_compile_options(--param=ggc-min-heapsize=1048576)
 endif()
 
 # Libraries and programs can share a precompiled header only if they agree on these flags and on fmt's macros.

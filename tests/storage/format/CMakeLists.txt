@@ -1,4 +1,5 @@
-skep_test(storage_format_test PROFILE test_arrow EXCLUDE counted_memory.cc orc_hostile_test.cc orc_memory_test.cc
+skep_test(storage_format_test PROFILE test_arrow ALONE plain_rows.cc
+  EXCLUDE counted_memory.cc orc_hostile_test.cc orc_memory_test.cc
   DEPS skep::storage_format skep::orc_proto nlohmann_json::nlohmann_json ZLIB::ZLIB)
 
 # Replaces malloc, which sanitizers do too.
