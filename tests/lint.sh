@@ -37,9 +37,7 @@ write_compile_flags() {
 # because their local names collide, the files that the errors name are checked one by one and the rest together again.
 # The static analyzer follows included sources only if the main file's name contains "UnifiedSource".
 tidy_batch() {
-  # These three take a third of the time, in third-party headers. tests/tidy.sh runs them on the product.
-  local slow=-bugprone-reserved-identifier,-bugprone-stringview-nullptr,-performance-unnecessary-value-param
-  local tidy=(clang-tidy-14 -p "$work" --quiet --config-file=.clang-tidy --checks="$slow")
+  local tidy=(clang-tidy-22 -p "$work" --quiet --config-file=.clang-tidy)
   local batch="$work/UnifiedSource$BASHPID.cc" output file blamed=() rest=() status=0
   printf '#include "%s"  // NOLINT(bugprone-suspicious-include)\n' "$@" >"$batch"
   output="$("${tidy[@]}" --header-filter="/($(IFS='|'; echo "$*"))\$" "$batch" 2>&1)" && return 0

@@ -23,6 +23,7 @@ jobs="$(nproc)"
 
 deploy/setup.sh --tests
 [[ "$mode" != --interop ]] || deploy/setup.sh --monitoring
+[[ "$mode" != --all ]] || deploy/setup.sh --clang
 if [[ "$mode" == --interop ]]; then deploy/setup-python.sh --spark; else deploy/setup-python.sh; fi
 
 build() {  # build PRESET

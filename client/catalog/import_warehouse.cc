@@ -40,7 +40,7 @@ class WarehouseImport {
       const TableName name = NameOf(directory);
       if (directory.status.ok() && !IsSelected(name, options_.only)) continue;
       ImportedTable& entry = report_.emplace_back(ImportedTable{name.ToString(), directory.path});
-      const absl::Status status = directory.status.ok() ? Import(name, entry) : directory.status;
+      absl::Status status = directory.status.ok() ? Import(name, entry) : directory.status;
       if (absl::IsUnavailable(status)) return status;
       if (status.ok()) continue;
       const bool plain = ReasonOf(status) == ErrorReason::kTableNotTransactional;

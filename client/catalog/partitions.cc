@@ -112,7 +112,7 @@ absl::StatusOr<std::string> CheckNewPartition(fs::FileSystem& fs,
                                               const std::string& given) {
   const std::vector<Column>& keys = table.schema.partition_columns;
   SKEP_ASSIGN_OR_RETURN(const PartitionSpec spec, ParsePartition(given));
-  const std::string name = NormalizePartitionName(FormatPartition(spec), keys);
+  std::string name = NormalizePartitionName(FormatPartition(spec), keys);
   if (const auto values = table::PartitionValuesOf(name, keys); !values.ok()) {
     return MakeError(
         ErrorReason::kInvalidRequest, MessageOf(values.status()), {{"field", "partition"}});

@@ -185,7 +185,7 @@ absl::Status ValueParser::AppendJson(const format::JsonValue& value, format::Col
 }
 
 std::optional<HiveType> ValueParser::InferNumber(std::span<const std::string_view> values) {
-  const HiveType floating{.kind = TypeKind::kDouble};
+  HiveType floating{.kind = TypeKind::kDouble};
   for (const std::string_view text : values) {
     // Postal codes and phone numbers.
     const bool code =

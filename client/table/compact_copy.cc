@@ -82,7 +82,7 @@ class CompactedCopy {
     SKEP_RETURN_IF_ERROR(ExamineTable());
     staging_ = fs::JoinPath(fs::ParentPath(output),
                             fmt::format(".skep-compact-dir-{:08x}", std::random_device()()));
-    const absl::Status status = options_.dry_run ? CompactPartitions() : BuildAndPublish(output);
+    absl::Status status = options_.dry_run ? CompactPartitions() : BuildAndPublish(output);
     if (status.ok()) return std::move(results_);
     if (!options_.dry_run && !fs_.RemoveTree(staging_).ok()) {
       options_.on_warning("could not remove the unfinished copy " + staging_);

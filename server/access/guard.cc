@@ -80,7 +80,7 @@ absl::StatusOr<std::string_view> Guard::AdmitStream(const loop::Peer& peer,
                                                     const std::string& path) {
   const Timestamp now = clock_.Now();
   Identity caller;
-  const absl::Status status = Authorize(peer, RuleOf(path), path, now, &caller);
+  absl::Status status = Authorize(peer, RuleOf(path), path, now, &caller);
   if (status.ok()) return caller.user;
   audit_.Record(EventOf(path, caller, peer), status, now);
   return status;

@@ -105,7 +105,7 @@ std::string FindCaFile() {
 
 // Empty for Amazon's own servers.
 absl::StatusOr<std::string> FindEndpoint() {
-  const std::string url = FirstVariable({"AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"});
+  std::string url = FirstVariable({"AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"});
   const Uri uri = SplitUri(url).value_or(Uri());
   const bool valid = (uri.scheme == "http" || uri.scheme == "https") && !uri.authority.empty() &&
                      uri.path.size() <= 1 && url.find('@') == std::string::npos;

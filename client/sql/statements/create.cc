@@ -116,7 +116,7 @@ absl::Status DropWithFiles(Context& context, const client::TableDescription& tab
 }  // namespace
 
 absl::StatusOr<bool> TableExists(const Context& context, const TableName& name) {
-  const absl::Status found = context.session().GetTable(name).status();
+  absl::Status found = context.session().GetTable(name).status();
   if (found.ok() || ReasonOf(found) == ErrorReason::kNoSuchTable) return found.ok();
   return found;
 }

@@ -251,8 +251,8 @@ Expression Parser::TakeCase() {
   do {
     const size_t start = offset();
     Expression test = TakeExpression();
-    call.arguments.push_back(subject ? MakeCall(start, "=", *subject, std::move(test))
-                                     : std::move(test));
+    if (subject) test = MakeCall(start, "=", *subject, std::move(test));
+    call.arguments.push_back(std::move(test));
     Expect("THEN");
     call.arguments.push_back(TakeExpression());
   } while (Try("WHEN"));
