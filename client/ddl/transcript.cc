@@ -36,8 +36,9 @@ constexpr LineFrame kLineFrames[] = {
 
 // PowerShell's `>` writes UTF-16. Invalid input is left for the lexer to refuse.
 std::string DecodeTranscript(std::string text) {
-  if (text.starts_with("\xEF\xBB\xBF")) return text.substr(3);
-  if (!text.starts_with("\xFF\xFE") && !text.starts_with("\xFE\xFF")) return text;
+  if (!text.starts_with("\xFF\xFE") && !text.starts_with("\xFE\xFF")) {
+    return std::string(WithoutByteOrderMark(text));
+  }
   iconv_t converter = iconv_open("UTF-8", "UTF-16");
   if (reinterpret_cast<intptr_t>(converter) == -1) return text;
   std::string utf8(2 * text.size(), '\0');

@@ -1,10 +1,8 @@
 #include "proto/metastore/metastore_client.h"
 
-#include <pwd.h>
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
 #include <exception>
 #include <utility>
 
@@ -17,6 +15,7 @@
 #include "proto/metastore/connection.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/base/user_name.h"
 #include "storage/model/errors.h"
 
 namespace skep::hive {
@@ -333,14 +332,6 @@ absl::Status MetastoreClient::MarkFailed(CompactionInfoStruct info, std::string_
 absl::Status MetastoreClient::MarkRefused(CompactionInfoStruct info, std::string_view message) {
   info.__set_errorMessage(Printable(message));
   return Call("mark_refused", [&](Stub& stub) { stub.mark_refused(info); });
-}
-
-std::string UserName(uint32_t uid) {
-  passwd entry{};
-  passwd* found = nullptr;
-  std::array<char, 4096> buffer{};
-  ::getpwuid_r(uid, &entry, buffer.data(), buffer.size(), &found);
-  return found != nullptr ? found->pw_name : std::to_string(uid);
 }
 
 }  // namespace skep::hive

@@ -99,7 +99,4 @@ class MetastoreClient {
   size_t preferred_ = 0;        // the address to try first
 };
 
-// The name of the user with this id, or the id in digits.
-std::string UserName(uint32_t uid);
-
 }  // namespace skep::hive

@@ -20,6 +20,7 @@
 #include "proto/wire/token.h"
 #include "storage/base/endpoint.h"
 #include "storage/base/status_macros.h"
+#include "storage/base/text.h"
 #include "storage/model/errors.h"
 
 namespace skep::wire {
@@ -39,7 +40,7 @@ absl::StatusOr<std::string> ReadToken(const std::string& path) {
         fmt::format("token file {}: {}", path, std::generic_category().message(errno)));
   std::string token(1024, '\0');
   token.resize(file.read(token.data(), std::ssize(token)).gcount());
-  if (token.starts_with("\xEF\xBB\xBF")) token.erase(0, 3);
+  token = WithoutByteOrderMark(token);
   absl::StripAsciiWhitespace(&token);
   if (token.empty()) return BadCredentials(fmt::format("token file {} is empty", path));
   if (file.eof() && std::ranges::all_of(token, absl::ascii_isgraph)) return token;

@@ -27,6 +27,7 @@ void SplitText(std::same_as<std::string> auto&& text, char separator) = delete;
 
 std::string JoinText(std::span<const std::string> parts, std::string_view separator);
 std::string_view TrimBlanks(std::string_view text);
+std::string_view WithoutByteOrderMark(std::string_view utf8);
 
 bool IsValidUtf8(std::string_view bytes);
 // Invalid sequences become U+FFFD; control characters become \xNN: safe to show on a terminal or in

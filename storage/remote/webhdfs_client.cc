@@ -1,9 +1,7 @@
 #include "storage/remote/webhdfs_client.h"
 
-#include <pwd.h>
 #include <unistd.h>
 
-#include <array>
 #include <thread>
 #include <utility>
 
@@ -12,6 +10,7 @@
 
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/base/user_name.h"
 #include "storage/remote/environment.h"
 #include "storage/remote/hadoop_config.h"
 #include "storage/remote/retry.h"
@@ -20,12 +19,8 @@ namespace skep::fs::remote {
 namespace {
 
 std::string HadoopUserName() {
-  if (std::string name = FirstVariable({"HADOOP_USER_NAME"}); !name.empty()) return name;
-  std::array<char, 16384> buffer{};
-  passwd entry{};
-  passwd* found = nullptr;
-  ::getpwuid_r(::geteuid(), &entry, buffer.data(), buffer.size(), &found);
-  return found != nullptr ? found->pw_name : std::to_string(::geteuid());
+  const std::string name = FirstVariable({"HADOOP_USER_NAME"});
+  return name.empty() ? UserName(::geteuid()) : name;
 }
 
 // The first line of a server's message, which may quote a URL or a token.

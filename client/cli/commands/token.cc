@@ -28,7 +28,7 @@ absl::Status CheckHoldsHashes(const std::string& path) {
   std::ifstream file(path);
   bool has_entries = false;
   for (std::string line; std::getline(file, line, '\n');) {
-    if (line.starts_with("\xEF\xBB\xBF")) line.erase(0, 3);
+    line = WithoutByteOrderMark(line);
     for (const absl::string_view word : absl::StrSplit(line, absl::ByAnyChar(" \t\r#"))) {
       if (wire::ParseDigest({word.data(), word.size()})) return absl::OkStatus();
     }

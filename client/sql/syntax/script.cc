@@ -23,8 +23,7 @@ absl::Status StatementText::Relocate(const absl::Status& error) const {
 }
 
 void ScriptSplitter::AddLine(std::string_view line) {
-  constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";
-  if (!incomplete() && line.starts_with(kByteOrderMark)) line.remove_prefix(kByteOrderMark.size());
+  if (!incomplete()) line = WithoutByteOrderMark(line);
   if (line.ends_with('\r')) line.remove_suffix(1);
   std::ranges::replace_copy(line, std::back_inserter(buffer_), '\r', '\n');
   buffer_.push_back('\n');
