@@ -98,7 +98,7 @@ ExitCode RunMetastoreProcess(const Settings& settings,
   for (int i = 1; i <= count; ++i) {
     worker.name = fmt::format("{}-{}", prefix, i);
     Executor& executor = executors.emplace_back(fmt::format("skep-worker-{}", i), 1, clock);
-    metastore::MetastoreQueue& queue = queues.emplace_back(connection, host, clock);
+    metastore::MetastoreQueue& queue = queues.emplace_back(connection, host, clock, fs);
     workers.emplace_back(worker, queue, executor, clock, fs).Start();
   }
   metastore::MetastoreInitiator initiator(

@@ -1,6 +1,5 @@
 #include "server/metastore/metastore_queue.h"
 
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -16,6 +15,7 @@
 #include "storage/base/log.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/base/user_name.h"
 #include "storage/model/errors.h"
 
 namespace skep::metastore {
@@ -32,13 +32,6 @@ std::chrono::milliseconds ParseTimeout(const std::string& text) {
     return kDefaultTxnTimeout;
   }
   return absl::ToChronoMilliseconds(timeout);
-}
-
-// Hive's cleaner deletes as this user. Where the owner is unknown, it is whoever writes the output.
-std::string OwnerOf(const std::string& directory) {
-  struct stat info {};
-  const bool local = directory.starts_with('/') && ::stat(directory.c_str(), &info) == 0;
-  return hive::UserName(local ? info.st_uid : ::geteuid());
 }
 
 absl::Status LostIfEnded(const absl::Status& status) {
@@ -86,9 +79,11 @@ state::ClaimedCompaction ClaimOf(const hive::CompactionInfoStruct& info, const T
 
 MetastoreQueue::MetastoreQueue(const hive::ConnectionOptions& connection,
                                std::string host,
-                               Clock& clock)
+                               Clock& clock,
+                               fs::FileSystem& fs)
     : host_(std::move(host)),
       clock_(clock),
+      fs_(fs),
       client_(connection),
       executor_("skep-metastore", 1, clock) {}
 
@@ -203,11 +198,26 @@ absl::StatusOr<Target> MetastoreQueue::Resolve() {
   return target;
 }
 
+// Hive's cleaner deletes as this user.
+absl::StatusOr<std::string> MetastoreQueue::RunAsUser(const std::string& directory) {
+  if (!config_.run_as.empty()) return config_.run_as;
+  absl::StatusOr<std::string> owner = fs_.Owner(directory);
+  if (owner.ok()) return owner;
+  // The merge reports a missing directory.
+  if (absl::IsUnimplemented(owner.status()) || absl::IsNotFound(owner.status())) {
+    return UserName(::geteuid());
+  }
+  // Not UNAVAILABLE, which would mean that the metastore is.
+  return MakeError(ErrorReason::kOperationNotAllowed,
+                   "cannot find the directory's owner: " + MessageOf(owner.status()));
+}
+
 // No value: the request needed no worker.
 MetastoreQueue::ClaimResult MetastoreQueue::Prepare() {
   hive::CompactionInfoStruct& info = held_->info;
   SKEP_ASSIGN_OR_RETURN(Target target, Resolve());
-  info.__set_runas(config_.run_as.empty() ? OwnerOf(target.directory) : config_.run_as);
+  SKEP_ASSIGN_OR_RETURN(const std::string run_as, RunAsUser(target.directory));
+  info.__set_runas(run_as);
   SKEP_RETURN_IF_ERROR(OpenAndLock());
   SKEP_ASSIGN_OR_RETURN(target, Resolve());  // it could be altered until it was locked
 

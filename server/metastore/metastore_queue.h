@@ -8,14 +8,18 @@
 #include "server/metastore/target.h"
 #include "server/state/compaction/worker_queue.h"
 #include "storage/base/thread_executor.h"
+#include "storage/fs/file_system.h"
 
 namespace skep::metastore {
 
 // A Hive metastore's compaction queue, for one worker. Calls run in order on a thread of their own.
 class MetastoreQueue final : public state::WorkerQueue {
  public:
-  // `clock` must outlive the queue. `host` is shown with its transactions and locks.
-  MetastoreQueue(const hive::ConnectionOptions& connection, std::string host, Clock& clock);
+  // `clock` and `fs` must outlive the queue. `host` is shown with its transactions and locks.
+  MetastoreQueue(const hive::ConnectionOptions& connection,
+                 std::string host,
+                 Clock& clock,
+                 fs::FileSystem& fs);
 
   // Requests that Skep cannot run are refused or failed here, and never reach the worker.
   void Claim(const state::ClaimCompaction& command, Claimed done) override;
@@ -47,6 +51,7 @@ class MetastoreQueue final : public state::WorkerQueue {
   absl::Status ReadConfig();
   ClaimResult Prepare();
   absl::StatusOr<Target> Resolve();
+  absl::StatusOr<std::string> RunAsUser(const std::string& directory);
   absl::Status OpenAndLock();
   absl::Status CheckHeld(CompactionId id) const;
   absl::Status Renew();
@@ -56,6 +61,7 @@ class MetastoreQueue final : public state::WorkerQueue {
 
   const std::string host_;
   Clock& clock_;
+  fs::FileSystem& fs_;
   hive::MetastoreClient client_;
   std::string worker_;
   Config config_;

@@ -98,6 +98,10 @@ class FileSystem {
   virtual absl::Status RemoveEmptyDirectory(const std::string& dir) {
     return absl::UnimplementedError("this filesystem cannot remove " + dir + " atomically");
   }
+  // The name of the user who owns the path. UNIMPLEMENTED where files have no owner, as on S3.
+  virtual absl::StatusOr<std::string> Owner(const std::string& path) {
+    return absl::UnimplementedError("this filesystem records no owner of " + path);
+  }
   virtual absl::Status SyncDirectory(const std::string& dir) = 0;
   // The path with links resolved, for the check against warehouse roots.
   virtual absl::StatusOr<std::string> Canonical(const std::string& path) = 0;

@@ -9,6 +9,7 @@
 #include <memory>
 #include <utility>
 
+#include "storage/base/user_name.h"
 #include "storage/fs/posix_access.h"
 #include "storage/fs/posix_error.h"
 #include "storage/fs/posix_file.h"
@@ -89,6 +90,12 @@ absl::Status PosixFileSystem::SyncDirectory(const std::string& dir) {
   // Some network and FUSE filesystems have nothing to sync in a directory: their server does it.
   if (errno == EINVAL || errno == EOPNOTSUPP) return absl::OkStatus();
   return PosixError(errno, "sync directory", dir, Access::kWrite);
+}
+
+absl::StatusOr<std::string> PosixFileSystem::Owner(const std::string& path) {
+  struct stat info {};
+  if (::stat(path.c_str(), &info) != 0) return PosixError(errno, "stat", path, Access::kRead);
+  return UserName(info.st_uid);
 }
 
 absl::StatusOr<std::string> PosixFileSystem::Canonical(const std::string& path) {

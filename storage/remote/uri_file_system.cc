@@ -111,6 +111,10 @@ absl::Status UriFileSystem::RemoveEmptyDirectory(const std::string& dir) {
   return Forward(&FileSystem::RemoveEmptyDirectory, dir);
 }
 
+absl::StatusOr<std::string> UriFileSystem::Owner(const std::string& path) {
+  return Forward(&FileSystem::Owner, path);
+}
+
 absl::Status UriFileSystem::SyncDirectory(const std::string& dir) {
   return Forward(&FileSystem::SyncDirectory, dir);
 }

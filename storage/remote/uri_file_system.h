@@ -21,6 +21,7 @@ class UriFileSystem final : public FileSystem {
   absl::Status RemoveFile(const std::string& path) override;
   absl::Status RemoveTree(const std::string& path) override;
   absl::Status RemoveEmptyDirectory(const std::string& dir) override;
+  absl::StatusOr<std::string> Owner(const std::string& path) override;
   absl::Status SyncDirectory(const std::string& dir) override;
   absl::StatusOr<std::string> Canonical(const std::string& path) override;
 };

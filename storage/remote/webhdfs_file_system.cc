@@ -20,6 +20,7 @@ struct HdfsStatus {
   FileInfo info;
   int mode = 0;
   int64_t id = 0;
+  std::string owner;
 };
 
 HdfsStatus ParseHdfsStatus(const nlohmann::json& json) {
@@ -32,7 +33,8 @@ HdfsStatus ParseHdfsStatus(const nlohmann::json& json) {
                    .modified = Timestamp(
                        std::chrono::milliseconds(json.at("modificationTime").get<int64_t>()))},
           .mode = std::stoi(json.at("permission").get<std::string>(), nullptr, 8),
-          .id = json.value("fileId", int64_t{0})};
+          .id = json.value("fileId", int64_t{0}),
+          .owner = json.at("owner")};
 }
 
 class WebHdfs final : public RemoteFileSystem {
@@ -70,6 +72,11 @@ class WebHdfs final : public RemoteFileSystem {
   absl::StatusOr<FileInfo> Stat(const std::string& path) override {
     SKEP_ASSIGN_OR_RETURN(const HdfsStatus status, GetStatus({"stat", path}));
     return status.info;
+  }
+
+  absl::StatusOr<std::string> Owner(const std::string& path) override {
+    SKEP_ASSIGN_OR_RETURN(HdfsStatus status, GetStatus({"stat", path}));
+    return std::move(status.owner);
   }
 
   absl::StatusOr<std::unique_ptr<RandomAccessFile>> OpenForRead(const std::string& path) override {

@@ -125,9 +125,9 @@ class BesideHive(MetastoreTest):
         self.assertNotIn("compaction.merged", self.log.read_text())
         self.assertEqual(outputs_in(directory), [])
 
-    def test_hive_reads_the_same_rows_afterwards(self) -> None:
-        if "SKEP_HIVE_READ" not in os.environ:
-            print("[  SKIPPED ] set SKEP_HIVE_READ; see tests/interop/README.md")
+    def test_hive_reads_the_same_rows_as_after_its_own_compaction(self) -> None:
+        if not {"SKEP_HIVE_READ", "SKEP_HIVE_COMPACT"} <= os.environ.keys():
+            print("[  SKIPPED ] set SKEP_HIVE_READ and SKEP_HIVE_COMPACT; see tests/interop/README.md")
             self.skipTest("no Hive")
         self.start_worker(uri=self.direct_uri)
         batch: list[str] = []
@@ -141,16 +141,22 @@ class BesideHive(MetastoreTest):
             shutil.copytree(source / "table", directory, dirs_exist_ok=True, copy_function=shutil.copyfile)
             for path in (directory, *directory.iterdir()):
                 path.chmod(0o755)
-            *_, high, _, _, aborted = (source / "writeids.txt").read_text().splitlines()[0].split(":")
+            before = (source / "writeids.txt").read_text().splitlines()[0]
+            *_, high, _, _, aborted = before.split(":")
             for write_id in range(1, int(high) + 1):
                 self.write(name, end="abort" if str(write_id) in aborted.split(",") else "commit")
             self.request(name, kind)
             self.wait_for_states("succeeded", name=name)
             self.assertEqual(names_in(directory), outputs_in(directory))
-            answer = self.home / f"{name}.jsonl"
-            write_ids = f"{self.db}.{name}:{self.list_text(*self.write_ids(name))}"
-            batch.append(f"{directory}\t{source / 'ddl.sql'}\t{write_ids}\t-\t-\t{answer}\n")
-            expected[answer] = rows_with_ids(source / "expected.jsonl")
+            by_hive = self.home / f"{name}-by-hive"
+            subprocess.run([os.environ["SKEP_HIVE_COMPACT"], source / "table", source / "ddl.sql", before,
+                            "major" if kind == MAJOR else "minor", by_hive], stdout=subprocess.DEVNULL, check=True)
+            ours = f"{self.db}.{name}:{self.list_text(*self.write_ids(name))}"
+            theirs = (by_hive / "writeids.txt").read_text().splitlines()[0]
+            for compactor, table, write_ids in (("skep", directory, ours), ("hive", by_hive / "cleaned", theirs)):
+                answer = self.home / f"{name}-{compactor}.jsonl"
+                batch.append(f"{table}\t{source / 'ddl.sql'}\t{write_ids}\t-\t-\t{answer}\n")
+                expected[answer] = rows_with_ids(source / "expected.jsonl")
         subprocess.run([os.environ["SKEP_HIVE_READ"], "--batch", self.file("".join(batch))], check=True)
         for answer, rows in expected.items():
             self.assertTrue(rows)

@@ -19,6 +19,7 @@ file_ids = itertools.count(1)
 class Node:
     data: bytes | None  # None for a directory
     permission: str = "755"
+    owner: str = "hive"
     unreported: int = 0  # bytes that an open writer has flushed, which the NameNode does not know of
     id: int = field(default_factory=lambda: next(file_ids))
     written: float = field(default_factory=time.time)
@@ -26,7 +27,7 @@ class Node:
     def status(self, name: str) -> dict[str, object]:
         return {"pathSuffix": name, "type": "DIRECTORY" if self.data is None else "FILE", "fileId": self.id,
                 "length": len(self.data or b"") - self.unreported, "permission": self.permission,
-                "modificationTime": int(self.written * 1000)}
+                "owner": self.owner, "modificationTime": int(self.written * 1000)}
 
 
 def json_reply(status: int = 200, **fields: object) -> Reply:
@@ -92,6 +93,10 @@ class MockWebHdfs(MockServer):
             self.nodes[path] = Node(None, request.query.get("permission", "755"))
             path = posixpath.dirname(path)
         return json_reply(boolean=True)
+
+    def setowner(self, path: str, request: Request) -> Reply:
+        self.nodes[path].owner = request.query["owner"]
+        return Reply()
 
     def rename(self, path: str, request: Request) -> Reply:
         target = request.query["destination"]

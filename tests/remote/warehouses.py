@@ -91,9 +91,9 @@ def write_hadoop_config(directory: str | Path, properties: dict[str, str]) -> No
 
 
 @contextlib.contextmanager
-def real_server(name: str) -> Iterator[dict[str, str]]:
+def real_server(name: str, **variables: str) -> Iterator[dict[str, str]]:
     with tempfile.TemporaryDirectory() as state:
-        env = {**os.environ, "SKEP_SERVER_STATE": state}
+        env = {**os.environ, **variables, "SKEP_SERVER_STATE": state}
         try:
             exports = subprocess.check_output([SERVERS, "start", name], env=env, encoding="utf-8")
             yield dict(word.split("=", 1) for word in shlex.split(exports) if word != "export")

@@ -1,4 +1,6 @@
 # HDFS: one NameNode and one DataNode, with WebHDFS. A recipe for tests/interop/servers.sh.
+#
+# With the variables of `servers.sh start kdc`, it authenticates with Kerberos.
 # shellcheck shell=bash disable=SC2034,SC2154
 pin=3.4.2
 
@@ -16,8 +18,8 @@ hadoop_site() {  # hadoop_site NAME=VALUE...
   echo '</configuration>'
 }
 
-datanode_is_live() {  # datanode_is_live NAMENODE-URL
-  curl --silent --noproxy '*' "$1/jmx?qry=Hadoop:service=NameNode,name=FSNamesystemState" |
+datanode_is_live() {  # datanode_is_live NAMENODE-URL CURL...
+  "${@:2}" --silent --noproxy '*' "$1/jmx?qry=Hadoop:service=NameNode,name=FSNamesystemState" |
     grep '"NumLiveDataNodes" : 1'
 }
 
@@ -26,19 +28,32 @@ start() {
   local rpc http data data_http data_ipc
   read -r rpc http data data_http data_ipc < <(free_ports 5)
   mkdir "$state/conf"
-  hadoop_site "fs.defaultFS=hdfs://127.0.0.1:$rpc" "hadoop.tmp.dir=$state/data" >"$state/conf/core-site.xml"
+  local core=("fs.defaultFS=hdfs://127.0.0.1:$rpc" "hadoop.tmp.dir=$state/data")
   # A short listing limit makes the tests read listings in several pages.
-  hadoop_site "dfs.namenode.http-address=127.0.0.1:$http" "dfs.datanode.address=127.0.0.1:$data" \
-    "dfs.datanode.http.address=127.0.0.1:$data_http" "dfs.datanode.ipc.address=127.0.0.1:$data_ipc" \
-    dfs.datanode.hostname=127.0.0.1 dfs.replication=1 dfs.ls.limit=100 >"$state/conf/hdfs-site.xml"
-  local java=(java -Xmx1g -XX:+UseSerialGC --add-opens java.base/java.lang=ALL-UNNAMED
+  local site=("dfs.namenode.http-address=127.0.0.1:$http" "dfs.datanode.address=127.0.0.1:$data"
+    "dfs.datanode.http.address=127.0.0.1:$data_http" "dfs.datanode.ipc.address=127.0.0.1:$data_ipc"
+    dfs.datanode.hostname=127.0.0.1 dfs.replication=1 dfs.ls.limit=100)
+  local java=(java) probe=(curl)
+  if [[ -n "${SKEP_TEST_KEYTABS:-}" ]]; then
+    local spnego=HTTP/localhost@SKEP.TEST keytab="$SKEP_TEST_KEYTABS/HTTP.keytab"
+    core+=(hadoop.security.authentication=kerberos hadoop.http.authentication.{type=kerberos,kerberos.{principal=$spnego,keytab="$keytab"}})
+    site+=("dfs.namenode.http-address=localhost:$http" dfs.{name,data}node.kerberos.principal=hive/localhost@SKEP.TEST
+      dfs.{name,data}node.keytab.file="$SKEP_TEST_KEYTABS/hive.keytab"
+      dfs.web.authentication.kerberos.{principal=$spnego,keytab="$keytab"}
+      dfs.block.access.token.enable=true ignore.secure.ports.for.testing=true)
+    java+=(-Djava.security.krb5.conf="$KRB5_CONFIG")
+    probe=(env KRB5CCNAME=MEMORY: KRB5_CLIENT_KTNAME="$SKEP_TEST_KEYTABS/hive.keytab" curl --negotiate --user :)
+  fi
+  hadoop_site "${core[@]}" >"$state/conf/core-site.xml"
+  hadoop_site "${site[@]}" >"$state/conf/hdfs-site.xml"
+  java+=(-Xmx1g -XX:+UseSerialGC --add-opens java.base/java.lang=ALL-UNNAMED
     -cp "$state/conf:$cache/pages:$cache/lib/*")
   local server=org.apache.hadoop.hdfs.server
   "${java[@]}" -XX:TieredStopAtLevel=1 $server.namenode.NameNode -format >"$state/format.log" 2>&1 ||
     fail "cannot format the NameNode; see $state/format.log"
   spawn namenode "${java[@]}" -XX:TieredStopAtLevel=1 $server.namenode.NameNode
   spawn datanode "${java[@]}" $server.datanode.DataNode
-  wait_for 180 datanode_is_live "http://127.0.0.1:$http"
+  wait_for 180 datanode_is_live "http://localhost:$http" "${probe[@]}"
   publish HADOOP_CONF_DIR "$state/conf"
   publish HADOOP_USER_NAME "$(id -un)"
   publish SKEP_TEST_HDFS "hdfs://127.0.0.1:$rpc"

@@ -1,4 +1,4 @@
-# An MIT Kerberos KDC with the principals hive/localhost and skep. A recipe for tests/interop/servers.sh.
+# An MIT Kerberos KDC with the principals hive/localhost, HTTP/localhost and skep. A recipe for tests/interop/servers.sh.
 # shellcheck shell=bash disable=SC2034,SC2154
 pin="$(dpkg-query -W -f='${Version}' libkrb5-dev)"
 
@@ -37,7 +37,7 @@ start() {
   }
 CONF
   kdb5_util create -s -r $realm -P skeptest
-  for principal in hive/localhost skep; do
+  for principal in {hive,HTTP}/localhost skep; do
     kadmin.local -q "addprinc -randkey $principal"
     kadmin.local -q "ktadd -k $state/${principal%/*}.keytab $principal"
   done

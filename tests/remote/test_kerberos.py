@@ -1,0 +1,30 @@
+"""Tables on a real HDFS that requires Kerberos."""
+
+import os
+from unittest import mock
+
+from remote_harness import RemoteTest
+from warehouses import HdfsWarehouse, Warehouse, real_server
+
+
+class Kerberos(RemoteTest):
+    @classmethod
+    def open_warehouse(cls) -> Warehouse:
+        kdc = cls.enterClassContext(real_server("kdc"))
+        hdfs = cls.enterClassContext(real_server("hdfs", **kdc))
+        login = {"KRB5_CLIENT_KTNAME": kdc["SKEP_TEST_KEYTABS"] + "/hive.keytab", "KRB5CCNAME": "MEMORY:"}
+        return HdfsWarehouse(hdfs["SKEP_TEST_HDFS"] + "/warehouse", {**kdc, **hdfs, **login}, "")
+
+    def test_write_compact_and_clean(self) -> None:
+        table = self.table_with(1, 2)
+        self.compact(table, "major")
+        self.assertEqual(self.keys(table), [1, 2])
+        self.assertIn("succeeded", self.ctl("show", "compactions", table))
+        self.assertNotIn("delegation=", (self.home / "log").read_text())
+
+    def test_a_missing_ticket_and_a_user_without_access(self) -> None:
+        table = self.table_with(1)
+        with mock.patch.dict(self.env, KRB5_CLIENT_KTNAME=os.devnull):
+            self.fails("kinit", "read", table)
+        with mock.patch.dict(self.env, KRB5_CLIENT_KTNAME=self.env["SKEP_TEST_KEYTABS"] + "/skep.keytab"):
+            self.fails("grant the principal access", "ingest", table, stdin='{"k": 2}\n')
