@@ -19,6 +19,8 @@ inline constexpr int kMaxStatements = 4096;        // N-7
 inline constexpr int kMaxBuckets = 4096;           // N-8
 inline constexpr std::string_view kAcidVersionFile = "_orc_acid_version";
 inline constexpr std::string_view kMetadataFile = "_metadata_acid";
+// A file of no bytes in a base without rows. Trino overlooks a base that has only hidden files.
+inline constexpr std::string_view kEmptyBaseFile = "000000_0";
 // The `_metadata_acid` of the empty base in a dropped partition (A-5).
 inline constexpr std::string_view kDroppedMetadata =
     R"({"thisFileVersion":"0","dataFormat":"dropped"})";

@@ -227,6 +227,10 @@ absl::Status PartitionWriter::Close(WriteSummary* summary) {
     SKEP_RETURN_IF_ERROR(fs::WriteSmallFile(
         fs_, fs::JoinPath(data_dir_, acid::kMetadataFile), acid::kDroppedMetadata));
   }
+  if (spec_.overwrite && inserts_.empty() && loaded_files_ == 0) {
+    SKEP_RETURN_IF_ERROR(
+        fs::WriteSmallFile(fs_, fs::JoinPath(data_dir_, acid::kEmptyBaseFile), ""));
+  }
   summary->files += loaded_files_;
   // The version file announces ACID columns. An empty base needs it too: Hive finds directories by
   // their files (H-8).

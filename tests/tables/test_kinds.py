@@ -98,7 +98,8 @@ class Kinds(DaemonTest):
                 self.ctl("truncate", "table", table, "--yes")
                 self.assert_rows(table, [])
                 self.compact(table, "major")
-                self.assertEqual(self.data_files(self.location(table)), [])
+                self.assertEqual(self.data_files(self.location(table)),
+                                 [f"p={p}/base_0000004/000000_0" for p in (1, 2, 3)])
 
     def test_load_copies_files_that_fit(self):
         source = self.create("k int, s string", *KINDS["orc"])

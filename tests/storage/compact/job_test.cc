@@ -215,7 +215,7 @@ TEST_F(JobTest, MakesABaseAlsoWhenNothingIsLeft) {  // OUT-6
   SKEP_ASSERT_OK_AND_ASSIGN(const CompactionResult result, Run(kMajor, 9, "2:::"));
   EXPECT_EQ(result.totals.rows_written, 0);
   EXPECT_THAT(NamesIn(root_ / "base_0000002_v0000009"),
-              ElementsAre("_orc_acid_version", "_skep_inputs"));
+              ElementsAre("000000_0", "_orc_acid_version", "_skep_inputs"));
   EXPECT_THAT(Rows("2:::", "9:::"), IsEmpty());
   // Later data stays readable and compactable.
   Write("delta_0000003_0000003_0000", {{.write_id = 3, .row_id = 0, .id = 3}});
