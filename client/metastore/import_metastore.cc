@@ -21,15 +21,6 @@
 namespace skep::client {
 namespace {
 
-// Hive's statistics, which Skep's writes would not keep up to date.
-constexpr std::string_view kStatistics[] = {"COLUMN_STATS_ACCURATE",
-                                            "numFiles",
-                                            "numFilesErasureCoded",
-                                            "numPartitions",
-                                            "numRows",
-                                            "rawDataSize",
-                                            "totalSize"};
-
 TableSpec DefinitionOf(const TableRow& table) {
   TableSpec spec{.name = table.name,
                  .columns = ColumnSpecsOf(table.schema.columns),
@@ -39,7 +30,7 @@ TableSpec DefinitionOf(const TableRow& table) {
                  .properties = table.properties,
                  .bucket_columns = table.schema.bucketing.columns,
                  .bucket_count = table.schema.bucketing.count};
-  for (const std::string_view key : kStatistics) spec.properties.erase(std::string(key));
+  hive::EraseStatistics(&spec.properties);
   return spec;
 }
 
@@ -58,7 +49,7 @@ class MetastoreImport {
       for (const TableName& name : tables) {
         if (!IsSelected(name, only)) continue;
         ImportedTable& entry = report.emplace_back(ImportedTable{.name = name.ToString()});
-        const absl::Status status = Import(name, entry);
+        absl::Status status = Import(name, entry);
         if (absl::IsUnavailable(status)) return status;
         entry.reason = MessageOf(status);
       }

@@ -166,6 +166,20 @@ int32_t SecondsOf(Timestamp time) {
 
 }  // namespace
 
+void EraseStatistics(Properties* properties) {
+  for (const char* key : {"COLUMN_STATS_ACCURATE",
+                          "STATS_GENERATED_VIA_STATS_TASK",
+                          "numFiles",
+                          "numFilesErasureCoded",
+                          "numPartitions",
+                          "numRows",
+                          "rawDataSize",
+                          "totalSize",
+                          "transient_lastDdlTime"}) {
+    properties->erase(key);
+  }
+}
+
 std::string LocationUri(const std::string& location) {
   return location.starts_with('/') ? "file:" + location : location;
 }

@@ -17,6 +17,9 @@ namespace skep::hive {
 // for a bad name or type.
 absl::StatusOr<TableRow> FromThrift(const Table& table);
 
+// Removes Hive's statistics and DDL time, which Skep's writes would not keep up to date.
+void EraseStatistics(Properties* properties);
+
 // A path becomes a "file:" URI.
 std::string LocationUri(const std::string& location);
 

@@ -46,6 +46,7 @@ state::Options StateOptions(const Settings& settings) {
   options.clean_retries = settings.cleaner.retry_max;
   options.naming =
       settings.compactor.naming == "hive3" ? OutputNaming::kHive3 : OutputNaming::kHive4;
+  options.serves_trino = !settings.thrift.listen.empty();
   options.pool_timeout = settings.compactor.pool_timeout;
   return options;
 }

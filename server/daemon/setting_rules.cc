@@ -48,11 +48,6 @@ std::vector<BrokenRule> CheckTogether(const Settings& settings) {
     broken.push_back({"server.max_in_flight_per_client", "not above server.max_in_flight"});
   }
   CheckSecurity(settings, &broken);
-  if (!settings.thrift.listen.empty() && settings.compactor.naming != "hive3") {
-    broken.push_back({"thrift.listen",
-                      "set together with compactor.naming = \"hive3\": Trino would read a _v "
-                      "directory before its compaction has committed"});
-  }
   const auto& roots = settings.warehouse.roots;
   for (size_t i = 0; i < roots.size(); ++i) {
     if (fs::IsInside(roots[i], settings.store.path)) {

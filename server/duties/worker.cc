@@ -9,6 +9,7 @@
 #include "storage/base/log.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/fs/location.h"
 #include "storage/model/errors.h"
 
 namespace skep::duties {
@@ -42,6 +43,9 @@ compact::CompactionRequest JobOf(const state::ClaimedCompaction& claimed) {
   request.format = claimed.table.format;
   request.bucketed = claimed.table.schema.bucketing.bucketed();
   request.naming = claimed.naming;
+  if (request.naming == OutputNaming::kTrino && !fs::IsObjectStore(claimed.table.location)) {
+    request.naming = OutputNaming::kHive3;
+  }
   request.rebalance_buckets = claimed.row.buckets;
   return request;
 }
@@ -111,7 +115,7 @@ void Worker::Conclude(const absl::StatusOr<compact::CompactionResult>& result,
     return GiveUp(CompactionState::kRefused, result->plan.because, !result->plan.held_back);
   }
   unpublished_.clear();
-  if (request.naming == OutputNaming::kHive4) {
+  if (request.naming != OutputNaming::kHive3) {
     for (const std::string& name : result->outputs) {
       unpublished_.push_back(fs::JoinPath(request.directory, name));
     }

@@ -63,6 +63,7 @@ state::WorkerQueue::ClaimResult ParseClaim(const v1::ClaimCompactionResponse& re
   SKEP_ASSIGN_OR_RETURN(ValidIds txns, wire::FromProto(response.txns()));
   claimed.txns = {write_ids.seq, std::move(txns), claimed.row.txn};
   claimed.naming = response.hive3_names() ? OutputNaming::kHive3 : OutputNaming::kHive4;
+  if (response.trino_readers()) claimed.naming = OutputNaming::kTrino;
   return std::optional(std::move(claimed));
 }
 

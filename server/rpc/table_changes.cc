@@ -77,7 +77,7 @@ absl::Status CheckEmpty(fs::FileSystem& fs, const std::string& location) {
                                  "skepctl register table, or choose another location",
                                  location,
                                  Printable(entry.name)),
-                     {{"path", location}});
+                     {{"path", location}, {"entry", Printable(entry.name)}});
   }
   return absl::OkStatus();
 }

@@ -28,7 +28,8 @@ v1::ClaimCompactionResponse ClaimResponse(const std::optional<state::ClaimedComp
   wire::ToProto(claimed->table, response.mutable_table());
   wire::ToProto(claimed->write_ids, response.mutable_write_ids());
   wire::ToProto(claimed->txns.ids, response.mutable_txns());
-  response.set_hive3_names(claimed->naming == OutputNaming::kHive3);
+  response.set_hive3_names(claimed->naming != OutputNaming::kHive4);
+  response.set_trino_readers(claimed->naming == OutputNaming::kTrino);
   return response;
 }
 

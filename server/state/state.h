@@ -35,6 +35,7 @@ struct Options {
   // Passes that leave something after the first one, until an entry is given up (RB-1).
   int64_t clean_retries = 5;
   OutputNaming naming = OutputNaming::kHive4;  // for tables without skep.compaction.naming
+  bool serves_trino = false;                   // kTrino replaces kHive4
   // After this wait, workers of the default pool take requests of any pool.
   std::chrono::milliseconds pool_timeout = std::chrono::hours(12);
 };
@@ -210,6 +211,8 @@ class State {
                                                       int64_t limit,
                                                       Now now,
                                                       Unit& unit);
+  // Whether Partitions lists this one, in this spelling.
+  bool HasPartition(const TableName& name, const std::string& partition) const;
   // For inspection and for decisions about compaction; pins nothing, so what it names may be
   // cleaned away. Errors: kNoSuchTable, also for a table that the open unit creates.
   absl::StatusOr<TableView> View(TableId table) const;

@@ -140,6 +140,7 @@ class Handler final : public hive::MetastoreServiceIf {
   // Waits for an EXCLUSIVE lock, for a limited time.
   void LockExclusively(int64_t txn, const v1::TableName& table);
   TableRow GetTable(Text database, Text table);
+  Strings ExistingPartitions(const TableName& table, const Strings& names);
   std::string DatabaseLocation(Text name) const;
 
   static constexpr int kPageSize = 1000;

@@ -50,12 +50,12 @@ void Handler::get_partition(hive::Partition& result,
                             Text database,
                             Text table,
                             const Strings& values) {
+  const TableRow row = GetTable(database, table);
   result.values = values;
-  const std::string name = Check(hive::PartitionNameOf(GetTable(database, table), result));
-  std::vector<hive::Partition> found;
-  get_partitions_by_names(found, database, table, {name});
-  if (found.empty()) Check(absl::NotFoundError(table + " has no partition " + name));
-  result = std::move(found.front());
+  const std::string name = Check(hive::PartitionNameOf(row, result));
+  if (ExistingPartitions(row.name, {name}).empty())
+    Check(absl::NotFoundError(table + " has no partition " + name));
+  result = Check(hive::ToThrift(row, name));
 }
 
 void Handler::get_partitions_by_names(std::vector<hive::Partition>& result,
@@ -63,23 +63,23 @@ void Handler::get_partitions_by_names(std::vector<hive::Partition>& result,
                                       Text table,
                                       const Strings& names) {
   const TableRow row = GetTable(database, table);
-  // Trino asks for a few at a time, so listing them all would take quadratic time. The call only
-  // carries the lookups and checks the caller's role.
+  for (const std::string& name : ExistingPartitions(row.name, names))
+    result.push_back(Check(hive::ToThrift(row, name)));
+}
+
+// Trino asks for a few at a time, so listing them all would take quadratic time. The call only
+// carries the lookups and checks the caller's role.
+Handler::Strings Handler::ExistingPartitions(const TableName& table, const Strings& names) {
   v1::ListPartitionsRequest request;
-  wire::ToProto(row.name, request.mutable_table());
+  wire::ToProto(table, request.mutable_table());
   request.set_page_size(1);
   Strings found;
   Call<v1::ListPartitionsResponse>(request, [&](const state::State& state, state::Now) {
     for (const std::string& name : names) {
-      if (name.empty()) continue;
-      // No valid name sorts between this and `name`.
-      const std::string before =
-          name.substr(0, name.size() - 1) + static_cast<char>(name.back() - 1) + '\xff';
-      const auto next = state.Partitions(row.name, before, 1);
-      if (next.ok() && !next->empty() && next->front() == name) found.push_back(name);
+      if (state.HasPartition(table, name)) found.push_back(name);
     }
   });
-  for (const std::string& name : found) result.push_back(Check(hive::ToThrift(row, name)));
+  return found;
 }
 
 // A partition that exists is no error, so that two inserts may both create it.

@@ -4,31 +4,20 @@
 #include "proto/wire/table_wire.h"
 #include "server/thrift/handler.h"
 #include "storage/model/errors.h"
+#include "storage/model/storage_properties.h"
 
 namespace skep::thrift {
 namespace {
 
-// Nothing would keep these up to date when other clients write.
-void EraseStatistics(Properties* properties) {
-  for (const char* key : {"COLUMN_STATS_ACCURATE",
-                          "STATS_GENERATED_VIA_STATS_TASK",
-                          "numFiles",
-                          "numRows",
-                          "rawDataSize",
-                          "totalSize",
-                          "transient_lastDdlTime"})
-    properties->erase(key);
-}
-
 hive::Table ForClient(TableRow table) {
-  EraseStatistics(&table.properties);
+  hive::EraseStatistics(&table.properties);
   return hive::ToThrift(table);
 }
 
 // A client sends back the whole table as it once read it. So properties are not removed, and those
 // that commits maintain are not set.
 v1::SetTablePropertiesRequest ChangedProperties(const TableRow& current, TableRow wanted) {
-  EraseStatistics(&wanted.properties);
+  hive::EraseStatistics(&wanted.properties);
   v1::SetTablePropertiesRequest request;
   wire::ToProto(current.name, request.mutable_name());
   for (const auto& [key, value] : wanted.properties) {
@@ -37,6 +26,37 @@ v1::SetTablePropertiesRequest ChangedProperties(const TableRow& current, TableRo
       (*request.mutable_set())[key] = value;
   }
   return request;
+}
+
+// Sets the fields that CreateTableRequest and RegisterTableRequest share.
+template <class Request>
+Request RequestToDefine(const TableRow& table) {
+  Request request;
+  wire::ToProto(table.name, request.mutable_name());
+  wire::ToProto(table.schema.columns, request.mutable_columns());
+  wire::ToProto(table.schema.partition_columns, request.mutable_partition_columns());
+  wire::ToProto(table.properties, request.mutable_properties());
+  request.set_format(wire::ToProto(table.format));
+  request.set_location(table.location);
+  if (const Bucketing& bucketing = table.schema.bucketing; bucketing.bucketed()) {
+    request.mutable_bucketing()->set_count(bucketing.count);
+    for (const std::string& column : bucketing.columns)
+      request.mutable_bucketing()->add_columns(column);
+  }
+  return request;
+}
+
+// Any other change could alter what stored values mean, which only a look at the files can tell.
+void CheckOnlyAddsOrComments(const TableRow& current, TableSchema wanted) {
+  const std::vector<Column>& columns = current.schema.columns;
+  if (wanted.columns.size() > columns.size()) {
+    if (!DroppedColumnsOf(current.properties).empty())
+      Unsupported("add columns after some were dropped", "use skepctl alter table");
+    wanted.columns.resize(columns.size());
+  }
+  for (size_t i = 0; i < wanted.columns.size(); ++i) wanted.columns[i].comment = columns[i].comment;
+  if (wanted != current.schema)
+    Unsupported("rename, drop or change the type of columns", "use skepctl alter table");
 }
 
 }  // namespace
@@ -54,21 +74,18 @@ void Handler::create_table(const hive::Table& given) {
   if (ReasonOf(converted.status()) == ErrorReason::kTableNotTransactional)
     Unsupported("create a managed table that is not transactional", "set transactional = true");
   TableRow table = Check(std::move(converted));
-  EraseStatistics(&table.properties);
-  v1::CreateTableRequest request;
-  wire::ToProto(table.name, request.mutable_name());
-  wire::ToProto(table.schema.columns, request.mutable_columns());
-  wire::ToProto(table.schema.partition_columns, request.mutable_partition_columns());
-  wire::ToProto(table.properties, request.mutable_properties());
-  request.set_format(wire::ToProto(table.format));
+  hive::EraseStatistics(&table.properties);
+  auto request = RequestToDefine<v1::CreateTableRequest>(table);
   request.set_external(table.kind == TableKind::kExternal);
-  request.set_location(table.location);
-  if (const Bucketing& bucketing = table.schema.bucketing; bucketing.bucketed()) {
-    request.mutable_bucketing()->set_count(bucketing.count);
-    for (const std::string& column : bucketing.columns)
-      request.mutable_bucketing()->add_columns(column);
+  v1::CreateTableResponse response;
+  const absl::Status status = TryCall(request, &response);
+  // For CREATE TABLE AS, Trino writes the files first. It refuses a directory that existed before
+  // the statement, so they cannot be another table's.
+  if (MetadataOf(status).contains("entry") && table.properties.contains("trino_query_id")) {
+    Call<v1::RegisterTableResponse>(RequestToDefine<v1::RegisterTableRequest>(table));
+    return;
   }
-  Call<v1::CreateTableResponse>(request);
+  Check(status);
 }
 
 void Handler::drop_table(Text database, Text table, bool delete_data) {
@@ -97,18 +114,24 @@ void Handler::alter_table_with_environment_context(Text database,
   // Both go through the same conversion, so that only the client's changes differ.
   const TableRow current = Check(hive::FromThrift(ForClient(GetTable(database, table))));
   const TableRow wanted = Check(hive::FromThrift(given));
-  if (wanted.schema != current.schema) Unsupported("change columns", "use skepctl alter table");
+  CheckOnlyAddsOrComments(current, wanted.schema);
   if (wanted.kind != current.kind || wanted.format != current.format ||
       wanted.location != current.location)
     Unsupported("change a table's kind, format or location", "create another table");
   if (const auto request = ChangedProperties(current, wanted); !request.set().empty())
     Call<v1::SetTablePropertiesResponse>(request);
-  if (wanted.name == current.name) return;
+  const bool renamed = wanted.name != current.name;
+  const bool new_columns = wanted.schema != current.schema;
+  if (!renamed && !new_columns) return;
   InTransaction(v1::TRANSACTION_TYPE_DEFAULT, [&](v1::CommitTransactionRequest& commit) {
-    v1::TableAlteration* const rename = commit.add_alterations();
-    wire::ToProto(current.name, rename->mutable_table());
-    wire::ToProto(wanted.name, rename->mutable_new_name());
-    LockExclusively(commit.txn_id(), rename->table());
+    v1::TableAlteration* const alteration = commit.add_alterations();
+    wire::ToProto(current.name, alteration->mutable_table());
+    if (renamed) wire::ToProto(wanted.name, alteration->mutable_new_name());
+    if (new_columns) wire::ToProto(wanted.schema.columns, alteration->mutable_columns());
+    LockExclusively(commit.txn_id(), alteration->table());
+    if (new_columns &&
+        Check(hive::FromThrift(ForClient(GetTable(database, table)))).schema != current.schema)
+      Check(absl::AbortedError(table + " was altered by another client; try again"));
   });
 }
 

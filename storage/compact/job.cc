@@ -152,7 +152,15 @@ class Job {
                                    Printable(target_dir_)),
                        {{"what", "hive3 naming"}, {"path", target_dir_}});
     }
-    return is_insert_only() ? PlanFiles() : PlanRows();
+    SKEP_RETURN_IF_ERROR(is_insert_only() ? PlanFiles() : PlanRows());
+    if (request_.naming != OutputNaming::kTrino || progress_.buckets <= 1) return absl::OkStatus();
+    return MakeError(ErrorReason::kNotSupported,
+                     fmt::format("{} is on S3, where Trino would read an output of {} files before "
+                                 "it is complete; compact it with thrift.listen off, or copy the "
+                                 "rows into a table without buckets",
+                                 Printable(target_dir_),
+                                 progress_.buckets),
+                     {{"what", "output of several files"}, {"path", target_dir_}});
   }
 
   absl::Status PlanFiles() {
@@ -223,7 +231,7 @@ class Job {
   bool is_insert_only() const { return request_.kind == TableKind::kInsertOnly; }
   bool is_major() const { return plan_.type != CompactionType::kMinor; }
   bool has_suffix() const {
-    return request_.naming == OutputNaming::kHive4 && !plan_.txn.is_none();
+    return request_.naming != OutputNaming::kHive3 && !plan_.txn.is_none();
   }
   // Without renames it is only needed for merging deletes.
   bool has_temp_dir() const {
@@ -345,6 +353,10 @@ class Job {
       SKEP_RETURN_IF_ERROR(fs::WriteSmallFile(
           fs_, fs::JoinPath(BuildDir(name), acid::kAcidVersionFile), kAcidVersion));
       SKEP_RETURN_IF_ERROR(WriteManifest(fs_, BuildDir(name), manifest));
+    }
+    if (is_major() && totals_.files_written == 0) {
+      SKEP_RETURN_IF_ERROR(
+          fs::WriteSmallFile(fs_, fs::JoinPath(BuildDir(plan_.base), acid::kEmptyBaseFile), ""));
     }
     if (is_major() && !has_suffix()) {
       SKEP_RETURN_IF_ERROR(

@@ -84,9 +84,13 @@ bool RewritesSingleInput(CompactionType type,
   });
 }
 
-// Why a minor with Hive 3 names has to run as a major. Empty: it does not.
-std::string WhyMajorForHive3(const acid::Selection& selection) {
+// Why a minor has to run as a major. Empty: it does not.
+std::string WhyMajor(OutputNaming naming, const acid::Selection& selection) {
+  if (naming == OutputNaming::kHive4) return {};
   const bool merges = WhyNotEnough(CompactionType::kMinor, selection).empty();
+  if (naming == OutputNaming::kTrino) {
+    return merges ? "Trino would read the deltas of both an aborted and a later compaction" : "";
+  }
   if (merges ? selection.base && HasVisibilitySuffix(*selection.base)
              : AnyHasVisibilitySuffix(selection)) {
     return "a minor would leave a directory whose name Hive 3 cannot read";
@@ -149,8 +153,7 @@ absl::StatusOr<Plan> MakePlan(CompactionType type,
                               const acid::Selection& selection,
                               const WriteIdSnapshot& write_ids,
                               const PlanOptions& options) {
-  const bool hive3 = options.naming == OutputNaming::kHive3;
-  if (type == CompactionType::kRebalance && hive3) {
+  if (type == CompactionType::kRebalance && options.naming != OutputNaming::kHive4) {
     return MakeError(ErrorReason::kNotSupported,
                      "a rebalance changes row ids, which is only safe if its output appears when "
                      "its transaction commits, and Hive 3 names cannot do that; ask for a major "
@@ -158,7 +161,7 @@ absl::StatusOr<Plan> MakePlan(CompactionType type,
                      {{"what", "rebalance compaction"}});
   }
   const std::string why_major =
-      hive3 && type == CompactionType::kMinor ? WhyMajorForHive3(selection) : "";
+      type == CompactionType::kMinor ? WhyMajor(options.naming, selection) : "";
   if (!why_major.empty()) type = CompactionType::kMajor;
   Plan plan{.type = type, .txn = txn};
   const std::vector<const acid::AcidDirName*> straddlers =

@@ -7,10 +7,11 @@ add_custom_command(
 add_custom_target(endpoint_python ALL DEPENDS hive_endpoint/MetastoreService.py)
 
 set(path "${PROJECT_SOURCE_DIR}/tests/tables:${PROJECT_SOURCE_DIR}/tests/service:${PROJECT_SOURCE_DIR}/tests/metastore")
+string(APPEND path ":${PROJECT_SOURCE_DIR}/tests/remote")
 set(environment "SKEPD=$<TARGET_FILE:skepd>" "SKEPCTL=$<TARGET_FILE:skepctl>"
                 "PYTHONPATH=${path}:${CMAKE_CURRENT_BINARY_DIR}:${PROJECT_BINARY_DIR}/tests/metastore"
                 ${SKEP_TEST_ENVIRONMENT})
-foreach(suite protocol trino)
+foreach(suite protocol outputs trino)
   add_test(NAME endpoint_${suite} COMMAND "${SKEP_THRIFT_PYTHON}" -B -m unittest test_${suite}
            WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}")
   set_tests_properties(endpoint_${suite} PROPERTIES LABELS e2e TIMEOUT 1800 ENVIRONMENT "${environment}")

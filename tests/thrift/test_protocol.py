@@ -3,13 +3,14 @@
 import contextlib
 import json
 import os
+import shutil
 import socket
 import ssl
 import struct
 import subprocess
 
 from certificates import make_certificate
-from harness import wait_for
+from harness import KINDS, wait_for
 from hive_types import ttypes as hive
 from thrift.Thrift import TApplicationException
 from thrift.transport.TSSLSocket import TSSLSocket
@@ -127,6 +128,32 @@ class Catalog(EndpointTest):
         for missing in (renamed, "d.t$partitions"):
             self.assertRaises(hive.NoSuchObjectException, self.get, client, missing)
 
+    def test_columns_can_be_added_unless_one_was_dropped(self):
+        client, name = self.connect(), self.create("k int, s string")
+        self.insert(name, [{"k": 1, "s": "a"}])
+        table = self.get(client, name)
+        table.sd.cols[0].comment = "the key"
+        table.sd.cols.append(hive.FieldSchema("n", "int"))
+        client.alter_table_with_environment_context(*name.split("."), table)
+        self.assert_rows(name, [{"k": 1, "s": "a", "n": None}])
+        self.assertEqual(client.get_fields(*name.split("."))[0].comment, "the key")
+        self.ctl("alter", "table", name, "--drop-column", "s", "--drop-column", "n", "--yes")
+        with self.assertRaisesRegex(hive.MetaException, "after some were dropped"):
+            client.alter_table_with_environment_context(*name.split("."), table)
+
+    def test_only_trino_may_create_a_table_over_files(self):
+        client, source, name = self.connect(), self.create("k int", *KINDS["orc"]), self.new_name()
+        self.insert(source, [{"k": 1}])
+        self.location(name).mkdir()
+        shutil.copy(next(self.location(source).glob("delta_*/000000_0")), self.location(name))
+        table = table_of(name)
+        table.sd.location = f"file:{self.location(name)}"
+        with self.assertRaisesRegex(hive.MetaException, "is not empty"):
+            client.create_table(table)
+        table.parameters["trino_query_id"] = "1"
+        client.create_table(table)
+        self.assert_rows(name, [{"k": 1}])
+
     def test_tables_that_skep_cannot_keep_are_refused(self):
         client, outside = self.connect(), table_of(self.new_name())
         outside.sd.location = f"file:{self.home}/store/t"
@@ -197,9 +224,8 @@ class Limits(EndpointTest):
         self.assertEqual(self.connect().get_all_databases(), [])
 
     def test_a_port_in_use_and_unsafe_settings_stop_the_start(self):
-        hive3 = ("--compactor.naming", "hive3")
-        for code, options in ((69, ("--thrift.listen", str(self.port()), *hive3)), (64, ("--thrift.listen", "0")),
-                              (64, ("--thrift.listen", "0", "--auth.enabled", "true", *hive3))):
+        for code, options in ((69, ("--thrift.listen", str(self.port()))),
+                              (64, ("--thrift.listen", "0", "--auth.enabled", "true"))):
             command: list = [os.environ["SKEPD"], "--server.listen", "127.0.0.1:0", "--store.path", self.home / "other.db",
                        "--store.reserve", "1MiB", *options]
             done = subprocess.run(command, capture_output=True, text=True, timeout=60, check=False)

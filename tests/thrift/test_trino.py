@@ -1,6 +1,7 @@
 """Trino and Hive's Java client, with Skep as their only metastore."""
 
 import itertools
+import os
 import shutil
 import threading
 from concurrent.futures import ThreadPoolExecutor
@@ -9,8 +10,10 @@ from harness import wait_for
 from hive_types import ttypes as hive
 from java_client import run_transactions
 from metastore_servers import running
+from remote_harness import RemoteTest
 from thrift_client import EndpointTest
 from trino_client import TrinoError, run_statement
+from warehouses import hdfs_warehouse, s3_warehouse
 
 
 class JavaClient(EndpointTest):
@@ -22,16 +25,23 @@ class JavaClient(EndpointTest):
         self.assertEqual((ids.writeIdHighWaterMark, ids.invalidWriteIds), (commits, []))
 
 
-class Trino(EndpointTest):
+class TrinoCases(EndpointTest):
     url: str
+
+    @classmethod
+    def catalog_properties(cls):
+        return []
 
     @classmethod
     def setUpClass(cls):
         super().setUpClass()
         env = {"SKEP_TRINO_METASTORE": f"thrift://127.0.0.1:{cls.port()}",
-               "SKEP_TRINO_CATALOG": "hive.metastore.thrift.client.max-retries=1"}
+               "SKEP_TRINO_CATALOG": "\n".join(["hive.metastore.thrift.client.max-retries=1", *cls.catalog_properties()])}
         cls.url = cls.enterClassContext(running("trino", env=env))["SKEP_TEST_TRINO"]
         run_statement(cls.url, "CREATE SCHEMA d")
+
+    def entries(self, table, below=""):
+        return sorted(os.listdir(f"{self.location(table)}{below}"))
 
     def sql(self, statement):
         return run_statement(self.url, statement)
@@ -51,7 +61,7 @@ class Trino(EndpointTest):
             self.sql(f"INSERT INTO {table} VALUES (1, 0, 'a'), (2, 0, 'a'), (3, 0, 'b/c')")
             self.sql(f"INSERT INTO {table} VALUES (4, 0, 'a'), (5, 0, 'b/c'), (6, 0, NULL)")
             self.compact(table, "minor")
-            self.assertTrue(list(self.location(table).rglob(".skep-trash/*/delta_*/bucket_*")))
+            self.assertIn(".skep-trash", self.entries(table, "/p=a" if options else ""))
             self.assertEqual(self.sql(f"SELECT count(*) FROM {table}"), [[6]])
             self.sql(f"UPDATE {table} SET v = 1 WHERE k IN (1, 3)")
             self.sql(f"DELETE FROM {table} WHERE k = 2")
@@ -65,38 +75,32 @@ class Trino(EndpointTest):
             rows = [[1, 7, "a"], [3, 1, "b/c"], [5, 0, "b/c"], [6, 0, None], [8, 8, "new"]]
             self.assert_both_read(table, rows)
             self.compact(table, "major")
-            self.assertFalse(list(self.location(table).glob("p=*/delete_delta_*")))
-            self.assertTrue(list(self.location(table).rglob("base_*")))
+            self.assertRegex(" ".join(self.entries(table, "/p=a" if options else "")), r"^.skep-trash base_\w+$")
             self.ctl("sql", f"UPDATE {table} SET v = 9 WHERE k = 3")
             self.sql(f"DELETE FROM {table} WHERE k > 3")
             self.assert_both_read(table, [[1, 7, "a"], [3, 9, "b/c"]])
             self.assertEqual(self.sql(f"SELECT k FROM {table} WHERE p = 'b/c'"), [[3]])
 
-    def test_catalog(self):
-        table, renamed = self.new_table(), self.new_name()
-        self.sql(f"INSERT INTO {table} VALUES (1, 1, 'a')")
-        self.sql(f"COMMENT ON TABLE {table} IS 'orders'")
-        self.sql(f"ALTER TABLE {table} RENAME TO {renamed}")
-        self.assertIn(["d"], self.sql("SHOW SCHEMAS"))
-        self.assertIn([renamed.split(".")[1]], self.sql("SHOW TABLES FROM d"))
-        self.assertIn("COMMENT 'orders'", self.sql(f"SHOW CREATE TABLE {renamed}")[0][0])
-        self.assert_both_read(renamed, [[1, 1, "a"]])
-        with self.assertRaisesRegex(TrinoError, "transactional = true"):
-            self.sql(f"CREATE TABLE {self.new_name()} (k int)")
-        self.sql(f"DROP TABLE {renamed}")
-        wait_for(lambda: not self.location(table).exists(), "the purge")
+    def test_create_table_as_select(self):
+        for options in (", partitioned_by = ARRAY['p']", ""):
+            table = self.new_name()
+            self.sql(f"CREATE TABLE {table} WITH (transactional = true{options}) AS "
+                     "SELECT k, 0 v, cast(p AS varchar) p FROM (VALUES (1, 'a'), (2, 'a'), (3, 'b')) s(k, p)")
+            self.sql(f"UPDATE {table} SET v = 1 WHERE k = 2")
+            rows = [[1, 0, "a"], [2, 1, "a"], [3, 0, "b"]]
+            self.assert_both_read(table, rows)
+            self.compact(table, "major")
+            self.assert_both_read(table, rows)
 
-    def test_an_aborted_write_is_not_read(self):
-        table, client = self.new_table(), self.connect()
-        self.sql(f"INSERT INTO {table} VALUES (1, 0, 'a')")
-        txn = self.open(client)
-        client.allocate_table_write_ids(hive.AllocateTableWriteIdsRequest(*table.split("."), [txn]))
-        partition = self.location(table) / "p=a"
-        shutil.copytree(next(partition.glob("delta_*")), partition / "delta_0000002_0000002_0000")
-        self.assert_both_read(table, [[1, 0, "a"]])
-        client.abort_txn(hive.AbortTxnRequest(txn))
-        wait_for(lambda: not (partition / "delta_0000002_0000002_0000").exists(), "the sweeper")
-        self.assert_both_read(table, [[1, 0, "a"]])
+    def test_a_base_without_rows_hides_what_the_cleaner_has_not_removed(self):
+        for options in ("", ", bucketed_by = ARRAY['k'], bucket_count = 2"):
+            table = self.new_table(options)
+            self.ctl("set", "properties", table, "NO_CLEANUP=true")
+            self.sql(f"INSERT INTO {table} VALUES (1, 0, 'a'), (2, 0, 'a')")
+            self.ctl("truncate", "table", table, "--yes")
+            self.assert_both_read(table, [])
+            self.sql(f"INSERT INTO {table} VALUES (3, 0, 'a')")
+            self.assert_both_read(table, [[3, 0, "a"]])
 
     def test_concurrent_updates_lose_no_row_while_skep_compacts_and_cleans(self):
         table = self.new_table()
@@ -136,3 +140,54 @@ class Trino(EndpointTest):
         self.assertTrue(conflicts)
         self.assertIn("succeeded", self.ctl("show", "compactions", table))
         self.assert_both_read(table, [[k, 8, str(k % 2)] for k in range(1, 1001)])
+
+
+class Local(TrinoCases):
+    def test_catalog(self):
+        table, renamed = self.new_table(), self.new_name()
+        self.sql(f"INSERT INTO {table} VALUES (1, 1, 'a')")
+        self.sql(f"COMMENT ON TABLE {table} IS 'orders'")
+        self.sql(f"ALTER TABLE {table} RENAME TO {renamed}")
+        self.assertIn(["d"], self.sql("SHOW SCHEMAS"))
+        self.assertIn([renamed.split(".")[1]], self.sql("SHOW TABLES FROM d"))
+        self.assertIn("COMMENT 'orders'", self.sql(f"SHOW CREATE TABLE {renamed}")[0][0])
+        self.assert_both_read(renamed, [[1, 1, "a"]])
+        self.sql(f"ALTER TABLE {renamed} ADD COLUMN n int")
+        self.sql(f"INSERT INTO {renamed} VALUES (2, 2, 5, 'a')")
+        self.assertEqual(self.sql(f"SELECT k, n FROM {renamed} ORDER BY k"), [[1, None], [2, 5]])
+        with self.assertRaisesRegex(TrinoError, "transactional = true"):
+            self.sql(f"CREATE TABLE {self.new_name()} (k int)")
+        self.sql(f"DROP TABLE {renamed}")
+        wait_for(lambda: not self.location(table).exists(), "the purge")
+
+    def test_an_aborted_write_is_not_read(self):
+        table, client = self.new_table(), self.connect()
+        self.sql(f"INSERT INTO {table} VALUES (1, 0, 'a')")
+        txn = self.open(client)
+        client.allocate_table_write_ids(hive.AllocateTableWriteIdsRequest(*table.split("."), [txn]))
+        partition = self.location(table) / "p=a"
+        shutil.copytree(next(partition.glob("delta_*")), partition / "delta_0000002_0000002_0000")
+        self.assert_both_read(table, [[1, 0, "a"]])
+        client.abort_txn(hive.AbortTxnRequest(txn))
+        wait_for(lambda: not (partition / "delta_0000002_0000002_0000").exists(), "the sweeper")
+        self.assert_both_read(table, [[1, 0, "a"]])
+
+
+class OnHdfs(RemoteTest, TrinoCases):
+    @classmethod
+    def open_warehouse(cls):
+        return cls.enterClassContext(hdfs_warehouse(real=True))
+
+
+class OnS3(RemoteTest, TrinoCases):
+    @classmethod
+    def open_warehouse(cls):
+        return cls.enterClassContext(s3_warehouse(real=True))
+
+    @classmethod
+    def catalog_properties(cls):
+        return ["fs.native-s3.enabled=true", "s3.path-style-access=true", f"s3.endpoint={cls.env['AWS_ENDPOINT_URL']}",
+                f"s3.region={cls.env['AWS_REGION']}"]
+
+
+del TrinoCases

@@ -28,7 +28,7 @@ def table_of(name, **changes):
 class EndpointTest(DaemonTest):
     @classmethod
     def skepd_command(cls):
-        return [*super().skepd_command(), "--thrift.listen", "0", "--compactor.naming", "hive3"]
+        return [*super().skepd_command(), "--thrift.listen", "0"]
 
     @classmethod
     def port(cls):

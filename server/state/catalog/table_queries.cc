@@ -143,6 +143,13 @@ absl::StatusOr<std::vector<std::string>> State::Partitions(const TableName& name
   return PartitionsAsOf(*impl_, as_of, after, limit);
 }
 
+bool State::HasPartition(const TableName& name, const std::string& partition) const {
+  const auto& registry = impl_->registry;
+  const TableRow* table = registry.Find(name);
+  return table != nullptr && registry.HasPartition(table->id, partition) &&
+         !registry.DroppedPartitions(table->id).contains(partition);
+}
+
 std::vector<State::Changed> State::ChangedSince(CommitSeq since) const {
   const Impl& s = *impl_;
   std::set<ChangeLog::Resource> changed;

@@ -36,6 +36,12 @@ absl::Status CheckRebalance(const TableRow& table, int32_t buckets, const Option
                        "rebalance",
                        "it is bucketed, so a hash decides each row's file; use a major compaction");
   }
+  if (options.serves_trino) {
+    return TableMayNot(table.name,
+                       "rebalance",
+                       "Trino would see the new row ids before the commit; use a major compaction, "
+                       "or turn thrift.listen off for the rebalance");
+  }
   if (NamingOf(table, options) == OutputNaming::kHive3) {
     return TableMayNot(table.name,
                        "rebalance",
@@ -222,7 +228,7 @@ absl::StatusOr<CompactionRow> State::Cancel(CompactionId id, Now now, Unit& unit
   cancelled.state = CompactionState::kCancelled;
   cancelled.end_time = now.wall;
   if (!row->txn.is_none() &&
-      NamingOf(*s.registry.Find(row->table), s.options) == OutputNaming::kHive3) {
+      NamingOf(*s.registry.Find(row->table), s.options) != OutputNaming::kHive4) {
     cancelled.error =
         "a Hive 3 output that the worker completes before it notices stays in use; the next "
         "compaction cleans its inputs";

@@ -100,8 +100,10 @@ Timestamp BirthOf(const CompactionRow& row) {
 OutputNaming NamingOf(const TableRow& table, const Options& options) {
   const std::string property = PropertyIgnoreCase(table.properties, "skep.compaction.naming");
   if (AsciiEqualsIgnoreCase(TrimBlanks(property), "hive3")) return OutputNaming::kHive3;
-  if (AsciiEqualsIgnoreCase(TrimBlanks(property), "hive4")) return OutputNaming::kHive4;
-  return options.naming;
+  const bool hive4 = AsciiEqualsIgnoreCase(TrimBlanks(property), "hive4") ||
+                     options.naming == OutputNaming::kHive4;
+  if (!hive4) return options.naming;
+  return options.serves_trino ? OutputNaming::kTrino : OutputNaming::kHive4;
 }
 
 std::string CanonicalPool(std::string_view pool) {

@@ -16,7 +16,11 @@ fetch() {
   find "$cache/plugin" -mindepth 1 -maxdepth 1 ! -name hive -exec rm -r {} +
 }
 
-is_ready() { curl --silent --noproxy '*' "$1/v1/info" | grep -q '"starting":false'; }
+# Queries fail until the server has also discovered itself as a worker.
+is_ready() {
+  PYTHONPATH="$root/tests/thrift" python3 -B -c 'import sys, trino_client
+trino_client.run_statement(sys.argv[1], "SELECT count(*) FROM system.runtime.nodes GROUP BY state")' "$1"
+}
 
 start() {
   local java="${SKEP_TRINO_JAVA:-}" port
