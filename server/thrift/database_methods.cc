@@ -7,6 +7,7 @@
 #include "proto/hive/table_conversion.h"
 #include "server/thrift/handler.h"
 #include "storage/base/text.h"
+#include "storage/fs/location.h"
 #include "storage/model/errors.h"
 #include "storage/model/hive_storage.h"
 
@@ -50,7 +51,8 @@ void Handler::get_database(hive::Database& result, Text name) {
   if (location.empty()) return;
   result.__set_locationUri(hive::LocationUri(location));
   // Trino creates no table in a database whose directory is missing, and says so if this fails.
-  if (environment_.fs.Stat(environment_.warehouse).ok())
+  // A missing local root may be an unmounted one.
+  if (fs::IsUri(location) || environment_.fs.Stat(environment_.warehouse).ok())
     environment_.fs.CreateDirectories(location).IgnoreError();
 }
 
