@@ -23,6 +23,10 @@ def rows_with_ids(path: Path) -> list[str]:
     return canonical((line["row_id"], line["row"]) for line in map(json.loads, path.read_text().splitlines()))
 
 
+def write_ids_in(directory: Path) -> str:
+    return (directory / "writeids.txt").read_text().splitlines()[0].split()[-1]
+
+
 class BesideHive(MetastoreTest):
     @classmethod
     def open_metastore(cls) -> tuple[Any, str | None]:
@@ -141,7 +145,7 @@ class BesideHive(MetastoreTest):
             shutil.copytree(source / "table", directory, dirs_exist_ok=True, copy_function=shutil.copyfile)
             for path in (directory, *directory.iterdir()):
                 path.chmod(0o755)
-            before = (source / "writeids.txt").read_text().splitlines()[0]
+            before = write_ids_in(source)
             *_, high, _, _, aborted = before.split(":")
             for write_id in range(1, int(high) + 1):
                 self.write(name, end="abort" if str(write_id) in aborted.split(",") else "commit")
@@ -152,8 +156,8 @@ class BesideHive(MetastoreTest):
             subprocess.run([os.environ["SKEP_HIVE_COMPACT"], source / "table", source / "ddl.sql", before,
                             "major" if kind == MAJOR else "minor", by_hive], stdout=subprocess.DEVNULL, check=True)
             ours = f"{self.db}.{name}:{self.list_text(*self.write_ids(name))}"
-            theirs = (by_hive / "writeids.txt").read_text().splitlines()[0]
-            for compactor, table, write_ids in (("skep", directory, ours), ("hive", by_hive / "cleaned", theirs)):
+            for compactor, table, write_ids in (("skep", directory, ours),
+                                                ("hive", by_hive / "cleaned", write_ids_in(by_hive))):
                 answer = self.home / f"{name}-{compactor}.jsonl"
                 batch.append(f"{table}\t{source / 'ddl.sql'}\t{write_ids}\t-\t-\t{answer}\n")
                 expected[answer] = rows_with_ids(source / "expected.jsonl")
