@@ -21,9 +21,11 @@ class StreamWriter::Impl {
       : session_(session),
         table_(table.name),
         options_(std::move(options)),
-        // A batch syncs its files at each commit, which only local files allow.
+        // A batch syncs its files at each commit, which only local files allow. Trino cannot read
+        // its side files.
         may_batch_(table.kind == TableKindName(TableKind::kFullAcid) &&
-                   !IsSorted(table.properties) && !fs::IsUri(table.location)),
+                   !IsSorted(table.properties) && !fs::IsUri(table.location) &&
+                   !table.trino_readers),
         size_(may_batch_ ? std::max(1, options_.batch_size) : 1) {
     const auto stored = table.properties.find(SourcePositionKey(options_.source));
     if (stored != table.properties.end()) position_ = stored->second;

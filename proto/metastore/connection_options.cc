@@ -45,6 +45,11 @@ absl::Status CheckReadable(std::string_view flag, const std::string& path) {
 
 absl::StatusOr<std::vector<Address>> CheckOptions(const ConnectionOptions& options) {
   std::vector<Address> addresses;
+  if (options.uris.find('@') != std::string::npos) {
+    return MakeError(ErrorReason::kInvalidRequest,
+                     "--metastore takes no user or password; write thrift://HOST:PORT",
+                     {{"field", "metastore"}});
+  }
   for (const std::string_view uri : SplitText(options.uris, ',')) {
     const std::optional<Address> address = ParseUri(TrimBlanks(uri));
     if (!address) {

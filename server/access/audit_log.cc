@@ -14,6 +14,7 @@
 
 #include "storage/base/log.h"
 #include "storage/base/text.h"
+#include "storage/fs/location.h"
 #include "storage/model/errors.h"
 
 #include "proto/skep/v1/table.pb.h"
@@ -47,6 +48,9 @@ constexpr std::string_view kTargetFields[] = {"alterations",
 
 // `index` is -1 for a field that is not repeated.
 std::string FieldText(const Message& message, const FieldDescriptor* field, int index) {
+  if (field->name() == "location") {
+    return '"' + fs::PrintableLocation(message.GetReflection()->GetString(message, field)) + '"';
+  }
   if (field->message_type() == nullptr) {
     std::string text;
     google::protobuf::TextFormat::PrintFieldValueToString(message, field, index, &text);

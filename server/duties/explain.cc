@@ -65,9 +65,7 @@ std::string PinText(const state::Pin& pin) {
   // Of one that ended before the last start nothing but its id and its lease is kept.
   if (pin.open_time != Timestamp()) text += ", open since " + FormatRfc3339(pin.open_time);
   if (pin.ended) {
-    text +=
-        ", ended by the server; its reader may not know yet, so its files stay for one more "
-        "lease";
+    text += " (aborted by the server less than one lease ago)";
   } else if (pin.every_table) {
     text +=
         ", which has not named its tables (again after the restart of the server, if it named "

@@ -361,6 +361,7 @@ struct TableInfo {
   TableRow row;
   int64_t partitions = 0;
   int64_t open_write_ids = 0;
+  bool trino_readers = false;
 };
 
 struct DatabaseInfo {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <chrono>
 #include <functional>
 #include <optional>
 #include <string>
@@ -144,6 +145,7 @@ class Handler final : public hive::MetastoreServiceIf {
   std::string DatabaseLocation(Text name) const;
 
   static constexpr int kPageSize = 1000;
+  static constexpr std::chrono::milliseconds kPollPause{50};
 
   Backend& backend_;
   const Environment& environment_;

@@ -11,8 +11,6 @@
 namespace skep::thrift {
 namespace {
 
-// Trino calls check_lock in a loop without a pause.
-constexpr std::chrono::milliseconds kPollPause{50};
 // Below the 10 seconds after which Trino gives up on a call.
 constexpr std::chrono::seconds kExclusiveLockTimeout{6};
 
@@ -84,6 +82,7 @@ void Handler::check_lock(hive::LockResponse& result, const hive::CheckLockReques
   request.set_lock_id(given.lockid);
   result.lockid = given.lockid;
   SetLockState(Call<v1::CheckLockResponse>(request), &result);
+  // Trino calls this in a loop without a pause.
   if (result.state == hive::LockState::WAITING) std::this_thread::sleep_for(kPollPause);
 }
 

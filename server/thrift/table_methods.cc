@@ -1,3 +1,6 @@
+#include <chrono>
+#include <thread>
+
 #include "proto/hive/table_conversion.h"
 #include "proto/wire/base_wire.h"
 #include "proto/wire/enums_wire.h"
@@ -8,6 +11,9 @@
 
 namespace skep::thrift {
 namespace {
+
+// Longer than the default cleaner.interval, and below the 10 seconds that Trino waits for a call.
+constexpr std::chrono::seconds kDropTimeout{8};
 
 hive::Table ForClient(TableRow table) {
   hive::EraseStatistics(&table.properties);
@@ -89,18 +95,24 @@ void Handler::create_table(const hive::Table& given) {
 }
 
 void Handler::drop_table(Text database, Text table, bool delete_data) {
-  const bool external = GetTable(database, table).kind == TableKind::kExternal;
+  const auto deadline = std::chrono::steady_clock::now() + kDropTimeout;
+  const TableRow row = GetTable(database, table);
+  const bool purges = delete_data && row.kind != TableKind::kExternal;
   InTransaction(v1::TRANSACTION_TYPE_DEFAULT, [&](v1::CommitTransactionRequest& commit) {
     v1::DropTableRequest request;
     *request.mutable_name() = NameOf(database, table);
     request.set_txn_id(commit.txn_id());
     LockExclusively(commit.txn_id(), request.name());
     Call<v1::DropTableResponse>(request);
-    if (!delete_data || external) return;
+    if (!purges) return;
     v1::TableAlteration* const purge = commit.add_alterations();
     *purge->mutable_table() = request.name();
     purge->set_purge(true);
   });
+  // Trino does not create the table again while its directory exists.
+  while (purges && std::chrono::steady_clock::now() < deadline &&
+         environment_.fs.Stat(row.location).ok())
+    std::this_thread::sleep_for(kPollPause);
 }
 
 void Handler::alter_table_req(hive::Empty&, const hive::AlterTableRequest& given) {

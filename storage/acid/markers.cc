@@ -11,6 +11,7 @@ constexpr std::string_view kMarkerFiles[] = {
     kAcidVersionFile,
     kMetadataFile,
     kManifestFile,
+    kDroppedFile,
     kUnfinishedFile,
     "_SUCCESS",          // Hadoop output committers
     "_metadata",         // Parquet summary

@@ -21,7 +21,9 @@ inline constexpr std::string_view kAcidVersionFile = "_orc_acid_version";
 inline constexpr std::string_view kMetadataFile = "_metadata_acid";
 // A file of no bytes in a base without rows. Trino overlooks a base that has only hidden files.
 inline constexpr std::string_view kEmptyBaseFile = "000000_0";
-// The `_metadata_acid` of the empty base in a dropped partition (A-5).
+// In the empty base of a dropped partition (A-5).
+inline constexpr std::string_view kDroppedFile = "_skep_dropped";
+// Hive marks that base with this `_metadata_acid` instead, on which Trino fails.
 inline constexpr std::string_view kDroppedMetadata =
     R"({"thisFileVersion":"0","dataFormat":"dropped"})";
 // Key in `_metadata_acid` of a base with a Hive 3 name: the compactor's transaction, as a string.

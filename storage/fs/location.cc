@@ -8,6 +8,7 @@
 
 #include "storage/base/text.h"
 #include "storage/model/errors.h"
+#include "storage/model/hive_storage.h"
 
 namespace skep::fs {
 namespace {
@@ -40,12 +41,6 @@ bool HasCredentials(const Uri& uri) {
          (uri.authority.find(':') != std::string_view::npos &&
           uri.path.find('@') != std::string_view::npos &&
           (!IsHostAndPort(uri.authority) || std::ranges::count(kS3Schemes, uri.scheme) > 0));
-}
-
-std::string_view WithoutFileScheme(std::string_view location) {
-  if (location.starts_with("file:///")) return location.substr(7);
-  if (location.starts_with("file:/") && !IsUri(location)) return location.substr(5);
-  return location;
 }
 
 // Empty if there is none.
@@ -84,8 +79,8 @@ bool IsObjectStore(std::string_view location) {
   return uri && std::ranges::count(kS3Schemes, AsciiLower(uri->scheme)) > 0;
 }
 
-absl::StatusOr<std::string> NormalizeLocation(std::string_view location) {
-  location = WithoutFileScheme(location);
+absl::StatusOr<std::string> NormalizeLocation(std::string_view given) {
+  const std::string location = PathOfLocation(given);
   const std::optional<Uri> uri = SplitUri(location);
   if (!uri) return NormalizePath(location);
   const std::string scheme = AsciiLower(uri->scheme);
@@ -101,11 +96,9 @@ absl::StatusOr<std::string> NormalizeLocation(std::string_view location) {
   return *path == "/" ? root : root + *path;
 }
 
-std::string AbsoluteLocation(std::string_view directory, std::string_view location) {
-  location = WithoutFileScheme(location);
-  if (location.empty() || location.starts_with('/') || IsUri(location)) {
-    return std::string(location);
-  }
+std::string AbsoluteLocation(std::string_view directory, std::string_view given) {
+  std::string location = PathOfLocation(given);
+  if (location.empty() || location.starts_with('/') || IsUri(location)) return location;
   return JoinPath(directory, location);
 }
 

@@ -30,10 +30,10 @@ bool IsObjectStore(std::string_view location);
 
 // NormalizePath for locations. A file: URI becomes a local path. Errors: kLocationNotAllowed, also
 // for an unknown scheme, a malformed host, and credentials in the URI.
-absl::StatusOr<std::string> NormalizeLocation(std::string_view location);
+absl::StatusOr<std::string> NormalizeLocation(std::string_view given);
 
 // Resolves a relative local path against `directory`, and takes the scheme off a file: URI.
-std::string AbsoluteLocation(std::string_view directory, std::string_view location);
+std::string AbsoluteLocation(std::string_view directory, std::string_view given);
 
 // Printable, with any credentials replaced. For locations that have not been normalized.
 std::string PrintableLocation(std::string_view location);

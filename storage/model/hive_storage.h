@@ -22,8 +22,11 @@ inline FileFormat FormatOfClasses(std::string_view input_format, std::string_vie
 
 // "file:/dir" and "file:///dir" become "/dir". Other locations are unchanged.
 inline std::string PathOfLocation(std::string_view location) {
-  if (location.starts_with("file:"))
-    location.remove_prefix(location.starts_with("file:///") ? 7 : 5);
+  if (location.starts_with("file:///")) {
+    location.remove_prefix(7);
+  } else if (location.starts_with("file:/") && !location.starts_with("file://")) {
+    location.remove_prefix(5);
+  }
   return std::string(location);
 }
 

@@ -224,8 +224,7 @@ absl::Status PartitionWriter::Close(WriteSummary* summary) {
     if (file.rows > 0) SKEP_RETURN_IF_ERROR(CloseDataFile(file, summary));
   }
   if (dropped_) {
-    SKEP_RETURN_IF_ERROR(fs::WriteSmallFile(
-        fs_, fs::JoinPath(data_dir_, acid::kMetadataFile), acid::kDroppedMetadata));
+    SKEP_RETURN_IF_ERROR(fs::WriteSmallFile(fs_, fs::JoinPath(data_dir_, acid::kDroppedFile), ""));
   }
   if (spec_.overwrite && inserts_.empty() && loaded_files_ == 0) {
     SKEP_RETURN_IF_ERROR(

@@ -94,7 +94,9 @@ bool IsSkippedEntry(const fs::DirEntry& entry) {
 
 bool IsDropMarker(fs::FileSystem& fs, const std::string& dir, const fs::DirEntry& entry) {
   if (!entry.name.starts_with("base_")) return false;
-  const std::string path = fs::JoinPath(fs::JoinPath(dir, entry.name), acid::kMetadataFile);
+  const std::string base = fs::JoinPath(dir, entry.name);
+  if (fs.Stat(fs::JoinPath(base, acid::kDroppedFile)).ok()) return true;
+  const std::string path = fs::JoinPath(base, acid::kMetadataFile);
   return fs::ReadSmallFile(fs, path, 1024).value_or("") == acid::kDroppedMetadata;
 }
 

@@ -33,6 +33,7 @@ class Connection(MetastoreTest):
             ("--keytab requires --metastore-principal", "--metastore", uri, "--keytab", "k"),
             ("cannot read missing.pem", "--metastore", uri, "--metastore-ca", "missing.pem"),
             *(("thrift://HOST:PORT", "--metastore", bad) for bad in ("", "localhost:1", "thrift://:1", "thrift://h:0", uri + ",")),
+            ("no user or password", "--metastore", "thrift://ann:secret@localhost:1"),
         ):
             with self.subTest(flags):
                 done = subprocess.run([os.environ["SKEPD"], "worker", *flags], capture_output=True, text=True,

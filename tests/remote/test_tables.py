@@ -139,6 +139,7 @@ class TableCases(RemoteTest):
         self.fails("outside the warehouse roots", *create, "webhdfs://127.0.0.1:1/warehouse/t")
         self.fails("unsupported filesystem", *create, "gs://bucket/t")
         self.assertNotIn("hunter", self.fails("contains credentials", *create, "s3a://id:hunter/2@skep/warehouse/t"))
+        self.assertNotIn("hunter", (self.home / "log").read_text())
         self.ctl(*create, f"file://{self.home}/warehouse/t")
         self.ctl("sql", f"INSERT INTO {local} VALUES (7); INSERT INTO {table} SELECT * FROM {local}")
         self.assertEqual(self.keys(table), [7])

@@ -2,11 +2,13 @@
 
 import json
 import os
+import shutil
 import subprocess
 
 from harness import KINDS, wait_for
+from hive_types import ttypes as hive
 from remote_harness import RemoteTest
-from thrift_client import EndpointTest
+from thrift_client import EndpointTest, lock_request
 from warehouses import s3_warehouse
 
 
@@ -31,6 +33,42 @@ class OnAFilesystem(EndpointTest):
             self.insert(table, [{"k": 2}])
             self.compact(table, "major")
             self.assert_rows(table, [{"k": 2}])
+
+    def test_a_stream_writes_no_batches(self):
+        table = self.create("k int")
+        self.insert(table, [{"k": 1}, {"k": 2}], "--commit-every", 1, "--batch-size", 10)
+        self.assertEqual(self.data_files(self.location(table)),
+                         [f"delta_000000{i}_000000{i}_0000/bucket_00000" for i in (1, 2)])
+
+    def test_a_dropped_partition_has_no_metadata_file(self):
+        table = self.create("k int", "--partitioned-by", "p int", "--set", "NO_CLEANUP=true")
+        self.insert(table, [{"k": 1, "p": 1}])
+        self.ctl("drop", "partition", f"{table}/p=1", "--yes")
+        self.assertEqual(sorted(os.listdir(self.location(table) / "p=1/base_0000002")),
+                         ["000000_0", "_orc_acid_version", "_skep_dropped"])
+
+
+class Initiator(EndpointTest):
+    @classmethod
+    def skepd_command(cls):
+        command = super().skepd_command()
+        command[command.index("--initiator.enabled") + 1] = "true"
+        return [*command, "--initiator.interval", "50ms", "--compactor.delta-num-threshold", "2"]
+
+    def test_a_write_that_names_no_partition_starts_compactions(self):
+        client, table, source = self.connect(), self.create("k int", "--partitioned-by", "p int"), self.create("k int")
+        client.add_partitions([hive.Partition(["1"], *table.split("."))])
+        # Once this is compacted, the initiator has also seen the new partition.
+        self.insert(source, [{"k": k} for k in range(3)], "--commit-every", 1)
+        wait_for(lambda: "succeeded" in self.ctl("show", "compactions", source), "the initiator")
+        for delta in sorted(self.location(source).glob(".skep-trash/*/delta_*")):
+            txn = self.open(client)
+            client.lock(lock_request(txn, table, operation="INSERT", dynamic=True))
+            client.allocate_table_write_ids(hive.AllocateTableWriteIdsRequest(*table.split("."), [txn]))
+            shutil.copytree(delta, self.location(table) / "p=1" / delta.name)
+            client.commit_txn(hive.CommitTxnRequest(txn))
+        wait_for(lambda: "succeeded" in self.ctl("show", "compactions", table), "a compaction of the partition")
+        self.assert_rows(table, [{"k": k, "p": 1} for k in range(3)])
 
 
 class OnS3(RemoteTest, EndpointTest):

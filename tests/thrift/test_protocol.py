@@ -10,7 +10,7 @@ import struct
 import subprocess
 
 from certificates import make_certificate
-from harness import KINDS, wait_for
+from harness import KINDS
 from hive_types import ttypes as hive
 from thrift.Thrift import TApplicationException
 from thrift.transport.TSSLSocket import TSSLSocket
@@ -124,7 +124,7 @@ class Catalog(EndpointTest):
         with self.assertRaisesRegex(hive.MetaException, "skepctl alter table"):
             client.alter_table_with_environment_context(*renamed.split("."), stale)
         client.drop_table(*renamed.split("."), True)
-        wait_for(lambda: not self.location(name).exists(), "the purge")
+        self.assertFalse(self.location(name).exists())
         for missing in (renamed, "d.t$partitions"):
             self.assertRaises(hive.NoSuchObjectException, self.get, client, missing)
 

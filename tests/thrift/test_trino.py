@@ -158,7 +158,20 @@ class Local(TrinoCases):
         with self.assertRaisesRegex(TrinoError, "transactional = true"):
             self.sql(f"CREATE TABLE {self.new_name()} (k int)")
         self.sql(f"DROP TABLE {renamed}")
-        wait_for(lambda: not self.location(table).exists(), "the purge")
+        self.sql(f"CREATE TABLE {table} (k int) WITH (transactional = true)")
+        self.sql(f"ALTER TABLE {table} RENAME TO {renamed}")
+        run_statement(self.url, f"CREATE TABLE {table} (k int) WITH (transactional = true)",
+                      "hive.delegate_transactional_managed_table_location_to_metastore=true")
+        self.sql(f"INSERT INTO {table} VALUES 1")
+        self.assertEqual((self.read(table), self.read(renamed)), ([{"k": 1}], []))
+
+    def test_a_dropped_partition_is_written_again(self):
+        table = self.new_table()
+        self.ctl("set", "properties", table, "NO_CLEANUP=true")
+        self.sql(f"INSERT INTO {table} VALUES (1, 0, 'a')")
+        self.ctl("drop", "partition", f"{table}/p=a", "--yes")
+        self.sql(f"INSERT INTO {table} VALUES (2, 0, 'a')")
+        self.assert_both_read(table, [[2, 0, "a"]])
 
     def test_an_aborted_write_is_not_read(self):
         table, client = self.new_table(), self.connect()

@@ -10,8 +10,8 @@ class TrinoError(Exception):
     pass
 
 
-def run_statement(url, statement):
-    headers = {"X-Trino-User": "ann", "X-Trino-Catalog": "hive"}
+def run_statement(url, statement, session=""):
+    headers = {"X-Trino-User": "ann", "X-Trino-Catalog": "hive", "X-Trino-Session": session}
     request = urllib.request.Request(f"{url}/v1/statement", statement.encode(), headers)
     rows = []
     while True:

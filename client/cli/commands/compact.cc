@@ -301,6 +301,8 @@ class Compaction {
       if (fine || ready) line += BytesClause(Object(queued.last, "bytes"));
       if (ready && !fine) {
         line += "; the result is visible, but cleaning failed: " + queued.error;
+      } else if (ready && nothing_to_do) {
+        line += "; files from earlier are waiting for the cleaner";
       } else if (ready) {
         line +=
             "; the result is visible, the replaced files go when nobody reads them any more "

@@ -104,13 +104,14 @@ class Examination {
           "synchronize both with NTP");
     }
     for (const Json& root : List(status_, "warehouseRoots")) {
-      const absl::Status listed = run_.io().fs.List(root.get<std::string>()).status();
-      if (!listed.ok())
-        Add("warehouse",
-            MessageOf(listed),
-            fs::IsUri(root.get<std::string>())
-                ? "create the root, or give this host the server's AWS or Hadoop settings"
-                : "mount the warehouse here at the same path as on the server");
+      const auto path = root.get<std::string>();
+      const absl::Status listed = run_.io().fs.List(path).status();
+      // A root on S3 or HDFS appears with its first table.
+      if (listed.ok() || (fs::IsUri(path) && absl::IsNotFound(listed))) continue;
+      Add("warehouse",
+          MessageOf(listed),
+          fs::IsUri(path) ? "give this host the server's AWS or Hadoop settings"
+                          : "mount the warehouse here at the same path as on the server");
     }
   }
 

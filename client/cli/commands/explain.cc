@@ -126,7 +126,7 @@ std::string CleanerText(const Json& reply, const TimeCells& times) {
           known ? fmt::format(" of {}, opened {}", OwnerOf(pin), times.Show(pin, "openTime")) : "",
           Text(pin, "snapshotSeq"),
           Flag(pin, "everyTable") ? ", pins every table until it names one" : "",
-          Flag(pin, "ended") ? ", ended, its pin lives one more lease" : "");
+          Flag(pin, "ended") ? ", aborted less than one lease ago" : "");
     }
     text += ByForce(open);
     std::string next = times.ShowDue(compaction, "nextCleanTime");

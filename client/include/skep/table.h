@@ -45,6 +45,7 @@ struct TableDescription {
   // CLUSTERED BY: rows lie in the bucket of their hash.
   std::vector<std::string> bucket_columns;
   int32_t bucket_count = 0;  // 0: not bucketed
+  bool trino_readers = false;  // the server also serves Trino
 };
 
 struct DatabaseDescription {

@@ -44,6 +44,7 @@ void ToProto(const state::TableInfo& from, v1::Table* to) {
   ToProto(from.row, to);
   to->set_partition_count(from.partitions);
   to->set_open_write_id_count(from.open_write_ids);
+  to->set_trino_readers(from.trino_readers);
 }
 
 absl::StatusOr<state::CreateTable> FromProto(const v1::CreateTableRequest& from) {

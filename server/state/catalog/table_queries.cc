@@ -76,7 +76,8 @@ std::vector<std::string> PartitionsAsOf(const State::Impl& s,
 TableInfo State::Impl::InfoOf(const TableRow& row) const {
   return {row,
           std::ssize(registry.Partitions(row.id)) - std::ssize(registry.DroppedPartitions(row.id)),
-          write_ids.open_count(row.id)};
+          write_ids.open_count(row.id),
+          options.serves_trino};
 }
 
 absl::StatusOr<TableInfo> State::GetTable(const TableName& name) const {
@@ -160,7 +161,14 @@ std::vector<State::Changed> State::ChangedSince(CommitSeq since) const {
         changed.insert({id, partition});
     }
   }
-  for (const auto& resource : s.changes.Since(since)) changed.insert(resource);
+  for (const auto& resource : s.changes.Since(since)) {
+    if (resource.second != ChangeLog::kEveryPartition) {
+      changed.insert(resource);
+      continue;
+    }
+    for (const auto& [partition, seq] : s.registry.Partitions(resource.first))
+      changed.insert({resource.first, partition});
+  }
   std::vector<Changed> out;
   for (const auto& [table, partition] : changed) {
     if (!s.registry.DroppedPartitions(table).contains(partition)) out.push_back({table, partition});

@@ -14,6 +14,8 @@ namespace skep::state {
 class ChangeLog {
  public:
   using Resource = std::pair<TableId, std::string>;  // an empty partition: the table
+  // In place of a partition, for a write that did not name its partitions.
+  static constexpr char kEveryPartition[] = "*";
 
   // `seq` never falls.
   void Record(TableId table, const std::string& partition, CommitSeq seq) {

@@ -311,6 +311,9 @@ void State::Impl::ApplyWrites(TxnId txn, const std::set<Write>& writes, Now now,
   for (const Write& write : writes) {
     marks.Record(write.table, write.partition, write.op, unit.seq(), txn);
     changes.Record(write.table, write.partition, unit.seq());
+    if (write.partition.empty() && !registry.Partitions(write.table).empty()) {
+      changes.Record(write.table, ChangeLog::kEveryPartition, unit.seq());
+    }
     if (write.op != WriteOp::kInsert) row_changes.RowsChanged(write.table, unit.seq());
   }
   for (const Write& write : writes) {
