@@ -1,16 +1,10 @@
-# Unity builds: several files of one target are compiled as one translation unit, so that their headers are parsed
+# Unity builds: several files of one directory are compiled as one translation unit, so that their headers are parsed
 # and their templates instantiated once.
 #
 # CMake's UNITY_BUILD is not used because it batches files whose anonymous namespaces collide, and because the absolute
 # paths it writes keep ccache from sharing results between checkouts.
 option(SKEP_UNITY "Compile sources in batches" ON)
-# Larger batches build faster from nothing, smaller ones after an edit.
-if(NOT SKEP_UNITY_BATCH_SIZE)
-  set(SKEP_UNITY_BATCH_SIZE 8)
-  if(SKEP_QUICK_BUILD)
-    set(SKEP_UNITY_BATCH_SIZE 16)
-  endif()
-endif()
+set(SKEP_UNITY_BATCH_SIZE 8 CACHE STRING "Maximum number of files in a unity batch")
 
 # Sets `defined` to the names that the file declares in anonymous namespaces and `used` to every name that it mentions
 # unqualified. Relies on the project's style: declarations start in column 0 and names are CamelCase or kCamelCase.
@@ -42,7 +36,8 @@ function(_skep_lists_overlap result first second)
 endfunction()
 
 # Sets `result` to the files to compile in place of the given sources (absolute paths). A source joins the first batch
-# that has room and in which no file mentions another's file-local names.
+# of its directory that has room and in which no file mentions another's file-local names. The quick build doubles the
+# batches and mixes directories, which is faster from nothing and slower after an edit.
 function(skep_unity_batches result prefix)
   set(${result} ${ARGN})
   if(NOT SKEP_UNITY)
@@ -50,12 +45,19 @@ function(skep_unity_batches result prefix)
   endif()
   set(${result})
   set(batches)
+  if(SKEP_QUICK_BUILD)
+    math(EXPR SKEP_UNITY_BATCH_SIZE "2 * ${SKEP_UNITY_BATCH_SIZE}")
+  endif()
   list(LENGTH ARGN count)
   foreach(path IN LISTS ARGN)
     _skep_scan_names("${path}")
     file(RELATIVE_PATH source "${PROJECT_SOURCE_DIR}" "${path}")
+    cmake_path(GET source PARENT_PATH directory)
+    if(SKEP_QUICK_BUILD)
+      set(directory batch)
+    endif()
     foreach(index RANGE ${count})
-      set(batch batch_${index})
+      string(MAKE_C_IDENTIFIER "${directory}_${index}" batch)
       list(LENGTH ${batch}_lines size)
       _skep_lists_overlap(hides "${defined}" "${${batch}_used}")
       _skep_lists_overlap(hidden "${${batch}_defined}" "${used}")

@@ -5,6 +5,7 @@
 #include "proto/wire/snapshot_wire.h"
 #include "server/thrift/handler.h"
 #include "storage/model/errors.h"
+#include "storage/model/storage_properties.h"
 
 #include "proto/skep/v1/compaction_service.pb.h"
 
@@ -25,6 +26,22 @@ void CheckNone(const google::protobuf::RepeatedField<int64_t>& ids,
                ErrorReason reason,
                std::string_view problem) {
   if (!ids.empty()) Check(MakeError(reason, fmt::format("{} {}", problem, ids[0])));
+}
+
+// Trino matches ORC columns by position and Parquet columns by name, whatever the table says.
+void CheckTrinoMatchesColumns(const TableRow& table) {
+  const auto is = [&](std::string_view key, std::string_view value) {
+    return AsciiEqualsIgnoreCase(TrimBlanks(PropertyIgnoreCase(table.properties, key)), value);
+  };
+  const bool by_name = is(kColumnMatchingProperty, "name");
+  const bool by_position = is(kColumnMatchingProperty, "position") ||
+                           (!by_name && is("parquet.column.index.access", "true"));
+  const bool orc = table.format == FileFormat::kOrc;
+  if (orc ? !by_name : table.format != FileFormat::kParquet || !by_position) return;
+  Unsupported(fmt::format("serve {}, whose columns are matched by {}, which Trino would ignore",
+                          table.name.ToString(),
+                          orc ? "name" : "position"),
+              "copy its rows into a new table with skepctl sql");
 }
 
 }  // namespace
@@ -116,8 +133,11 @@ void Handler::get_valid_write_ids(hive::GetValidWriteIdsResponse& result,
   if (given.__isset.writeId) Unsupported("list write ids as of a write id", "leave writeId unset");
   v1::GetValidWriteIdsRequest request;
   request.set_names_all(true);
-  for (const std::string& name : given.fullTableNames)
-    wire::ToProto(Check(ParseTableName(name)), request.add_tables());
+  for (const std::string& text : given.fullTableNames) {
+    const TableName name = Check(ParseTableName(text));
+    CheckTrinoMatchesColumns(GetTable(name.database, name.table));
+    wire::ToProto(name, request.add_tables());
+  }
   InTransaction(v1::TRANSACTION_TYPE_READ_ONLY, [&](const v1::CommitTransactionRequest& commit) {
     request.set_txn_id(commit.txn_id());
     const auto response = Call<v1::GetValidWriteIdsResponse>(request);

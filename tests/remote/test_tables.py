@@ -184,6 +184,20 @@ class S3Tables(TableCases):
         s3.request(f"{path_of(self.uri(table))}/{self.entries(table)[0]}/", "--request", "DELETE")
         self.assertEqual(self.keys(table), [1])
 
+    def test_doctor_accepts_an_unused_root_but_not_a_missing_bucket(self) -> None:
+        self.stop_daemon()
+        self.addCleanup(self.start_daemon)
+        for root, code in ((self.warehouse.root + "-unused", 0), ("s3://no-such-bucket/w", 8)):
+            command = [os.environ["SKEPD"], "--server.listen", self.env["SKEP_ENDPOINT"], "--warehouse.roots", root,
+                       "--store.path", self.home / "store/other.db", "--store.reserve", "1MiB"]
+            with subprocess.Popen(list(map(str, command)), stderr=subprocess.DEVNULL) as daemon:
+                try:
+                    wait_for(lambda: self.try_ctl("status").returncode == 0, "skepd")
+                    done = self.try_ctl("doctor")
+                finally:
+                    daemon.terminate()
+            self.assertEqual(done.returncode, code, done.stdout)
+
     def test_missing_bucket(self) -> None:
         self.fails("s3://no-such-bucket/t", "check", "s3://no-such-bucket/t")
         self.fails("the bucket does not exist", "export", self.table_with(), "s3://no-such-bucket/t")

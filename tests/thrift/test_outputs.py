@@ -53,7 +53,7 @@ class Initiator(EndpointTest):
     def skepd_command(cls):
         command = super().skepd_command()
         command[command.index("--initiator.enabled") + 1] = "true"
-        return [*command, "--initiator.interval", "50ms", "--compactor.delta-num-threshold", "2"]
+        return [*command, "--initiator.interval", "100ms", "--compactor.delta-num-threshold", "2"]
 
     def test_a_write_that_names_no_partition_starts_compactions(self):
         client, table, source = self.connect(), self.create("k int", "--partitioned-by", "p int"), self.create("k int")

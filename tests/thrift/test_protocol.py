@@ -45,6 +45,14 @@ class Transactions(EndpointTest):
         self.assertRaises(hive.NoSuchTxnException, client.commit_txn, hive.CommitTxnRequest(10**9))
         self.assertEqual(client.get_config_value("metastore.txn.timeout", "1"), "300s")
 
+    def test_a_table_whose_columns_trino_would_mismatch_has_no_list(self):
+        client = self.connect()
+        for kind, matching, served in (("acid", "name", False), ("acid", "position", True),
+                                       ("parquet", "name", True), ("parquet", "position", False)):
+            table = self.create("k int", *KINDS[kind], "--set", f"skep.column.matching={matching}")
+            with contextlib.nullcontext() if served else self.assertRaisesRegex(hive.MetaException, f"by {matching}"):
+                client.get_valid_write_ids(hive.GetValidWriteIdsRequest([table]))
+
     def test_the_second_update_fails_even_if_it_announces_only_a_new_partition(self):
         table, client = self.create("k int", "--partitioned-by", "p int"), self.connect()
         first, second, insert = (self.write(client, table, operation) for operation in ("UPDATE", "UPDATE", "INSERT"))

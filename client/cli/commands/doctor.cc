@@ -105,12 +105,14 @@ class Examination {
     }
     for (const Json& root : List(status_, "warehouseRoots")) {
       const auto path = root.get<std::string>();
-      const absl::Status listed = run_.io().fs.List(path).status();
-      // A root on S3 or HDFS appears with its first table.
-      if (listed.ok() || (fs::IsUri(path) && absl::IsNotFound(listed))) continue;
+      absl::Status listed = run_.io().fs.List(path).status();
+      // A root on S3 or HDFS appears with its first table, but its bucket must exist.
+      if (const auto uri = fs::SplitUri(path); uri && absl::IsNotFound(listed))
+        listed = run_.io().fs.List(fmt::format("{}://{}", uri->scheme, uri->authority)).status();
+      if (listed.ok()) continue;
       Add("warehouse",
           MessageOf(listed),
-          fs::IsUri(path) ? "give this host the server's AWS or Hadoop settings"
+          fs::IsUri(path) ? "check the root, and give this host the server's AWS or Hadoop settings"
                           : "mount the warehouse here at the same path as on the server");
     }
   }
