@@ -100,7 +100,7 @@ class BesideHive(MetastoreTest):
 
     def test_a_long_merge_heartbeats_and_stops_when_aborted(self) -> None:
         source = self.create("k int, s string")
-        self.ctl("ingest", source, self.file("k,s\n" + "".join(f"{k},{hash(str(k))}\n" for k in range(3_000_000)), ".csv"))
+        self.ctl("ingest", source, self.file("k,s\n" + "".join(f"{k},{hash(str(k))}\n" for k in range(6_000_000)), ".csv"))
         self.ctl("sql", f"DELETE FROM {source} WHERE k % 100 = 0")
         directory = self.define("t", properties=MANUAL)
         shutil.copytree(self.location(source), directory, dirs_exist_ok=True)
@@ -108,7 +108,7 @@ class BesideHive(MetastoreTest):
             self.write("t")
         self.request()
         self.proxy.after["update_compactor_state"] = lambda: worker.send_signal(signal.SIGSTOP)
-        worker = self.start_worker()
+        worker = self.start_worker("--compactor.threads", 1)
         self.addCleanup(worker.send_signal, signal.SIGCONT)
         self.wait_until(lambda: self.proxy.arguments("update_compactor_state"), "the claim")
         txn = self.entries()[0].txnId
