@@ -85,9 +85,10 @@ void Handler::create_table(const hive::Table& given) {
   request.set_external(table.kind == TableKind::kExternal);
   v1::CreateTableResponse response;
   const absl::Status status = TryCall(request, &response);
-  // For CREATE TABLE AS, Trino writes the files first. It refuses a directory that existed before
+  // For CREATE TABLE AS, Trino writes the files first. It refuses a location that existed before
   // the statement, so they cannot be another table's.
-  if (MetadataOf(status).contains("entry") && table.properties.contains("trino_query_id")) {
+  if (MetadataOf(status).contains("entry") && !table.location.empty() &&
+      table.properties.contains("trino_query_id")) {
     Call<v1::RegisterTableResponse>(RequestToDefine<v1::RegisterTableRequest>(table));
     return;
   }

@@ -154,6 +154,8 @@ class Catalog(EndpointTest):
         self.insert(source, [{"k": 1}])
         self.location(name).mkdir()
         shutil.copy(next(self.location(source).glob("delta_*/000000_0")), self.location(name))
+        with self.assertRaisesRegex(hive.MetaException, "is not empty"):
+            client.create_table(table_of(name, parameters={"transactional": "true", "trino_query_id": "1"}))
         table = table_of(name)
         table.sd.location = f"file:{self.location(name)}"
         with self.assertRaisesRegex(hive.MetaException, "is not empty"):

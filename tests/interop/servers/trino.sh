@@ -19,7 +19,7 @@ fetch() {
 # Queries fail until the server has also discovered itself as a worker.
 is_ready() {
   PYTHONPATH="$root/tests/thrift" python3 -B -c 'import sys, trino_client
-trino_client.run_statement(sys.argv[1], "SELECT count(*) FROM system.runtime.nodes GROUP BY state")' "$1"
+assert trino_client.run_statement(sys.argv[1], "SELECT node_id FROM system.runtime.nodes")' "$1"
 }
 
 start() {
@@ -37,5 +37,6 @@ start() {
   spawn trino "$java" -Xmx2G -XX:+UseG1GC -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=256M \
     -Djdk.attach.allowAttachSelf=true -Dconfig=etc/config.properties -cp "$cache/lib/*" io.trino.server.TrinoServer
   wait_for 300 is_ready "http://127.0.0.1:$port"
+  sleep 11  # the list of workers and the scheduler's copy of it are each refreshed every 5 seconds
   publish SKEP_TEST_TRINO "http://127.0.0.1:$port"
 }
