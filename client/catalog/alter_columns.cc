@@ -26,11 +26,11 @@ class StoredColumnCheck {
   StoredColumnCheck(const TableInfo& table, const ChangedColumns& changed)
       : table_(table),
         changed_(changed),
-        matching_(table::ColumnMatchingOf(table.format, table.properties)),
+        matching_(ColumnMatchingOf(table.format, table.properties)),
         dropped_(DroppedColumnsOf(table.properties)) {
     if (!names_in_files()) {
       const bool json = IsJsonSerde(PropertyIgnoreCase(table.properties, kSerdeProperty));
-      matching_ = json ? table::ColumnMatching::kName : table::ColumnMatching::kPosition;
+      matching_ = json ? ColumnMatching::kName : ColumnMatching::kPosition;
     }
   }
 
@@ -133,7 +133,7 @@ class StoredColumnCheck {
 
   const TableInfo& table_;
   const ChangedColumns& changed_;
-  table::ColumnMatching matching_;
+  ColumnMatching matching_;
   std::set<std::string> dropped_;
   fs::UriFileSystem fs_;
   std::unique_ptr<format::DataFormat> format_;

@@ -267,7 +267,7 @@ ExitCode Daemon::StartThrift(absl::Status* status) {
           .max_message = settings_.server.max_message,
           .tls = TlsFilesOf(settings_),
           .require_client_certificate = settings_.tls.client_auth == "require"},
-      thrift::Environment{fs_, roots.empty() ? "" : roots.front(), settings_.txn.timeout},
+      thrift::Environment{fs_, clock_, roots.empty() ? "" : roots.front(), settings_.txn.timeout},
       *thrift_backend_);
   const absl::StatusOr<std::string> address = thrift_->Start();
   *status = address.status();

@@ -97,6 +97,10 @@ void Handler::InTransaction(v1::TransactionType type,
   std::move(abort).Cancel();
 }
 
+void Handler::Pause() {
+  environment_.clock.SleepUntil(environment_.clock.MonoNow() + std::chrono::milliseconds(50), {});
+}
+
 TableRow Handler::GetTable(Text database, Text table) {
   // Engines also look for names that no table can have, such as "orders$partitions".
   if (const auto name = MakeTableName(DatabaseName(database), table); !name.ok())

@@ -1,6 +1,5 @@
 #pragma once
 
-#include <chrono>
 #include <functional>
 #include <optional>
 #include <string>
@@ -140,12 +139,13 @@ class Handler final : public hive::MetastoreServiceIf {
                      const std::function<void(v1::CommitTransactionRequest&)>& work);
   // Waits for an EXCLUSIVE lock, for a limited time.
   void LockExclusively(int64_t txn, const v1::TableName& table);
+  // Sleeps between two polls.
+  void Pause();
   TableRow GetTable(Text database, Text table);
   Strings ExistingPartitions(const TableName& table, const Strings& names);
   std::string DatabaseLocation(Text name) const;
 
   static constexpr int kPageSize = 1000;
-  static constexpr std::chrono::milliseconds kPollPause{50};
 
   Backend& backend_;
   const Environment& environment_;

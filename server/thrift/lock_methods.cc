@@ -1,5 +1,4 @@
 #include <chrono>
-#include <thread>
 
 #include <fmt/format.h>
 
@@ -83,7 +82,7 @@ void Handler::check_lock(hive::LockResponse& result, const hive::CheckLockReques
   result.lockid = given.lockid;
   SetLockState(Call<v1::CheckLockResponse>(request), &result);
   // Trino calls this in a loop without a pause.
-  if (result.state == hive::LockState::WAITING) std::this_thread::sleep_for(kPollPause);
+  if (result.state == hive::LockState::WAITING) Pause();
 }
 
 void Handler::unlock(const hive::UnlockRequest& given) {
@@ -99,12 +98,12 @@ void Handler::LockExclusively(int64_t txn, const v1::TableName& table) {
   component.type = hive::LockType::EXCLUSIVE;
   component.dbname = table.database();
   component.tablename = table.table();
-  const auto deadline = std::chrono::steady_clock::now() + kExclusiveLockTimeout;
+  const auto deadline = environment_.clock.MonoNow() + kExclusiveLockTimeout;
   hive::LockResponse response;
   lock(response, request);
   hive::CheckLockRequest check;
   check.lockid = response.lockid;
-  while (response.state == hive::LockState::WAITING && std::chrono::steady_clock::now() < deadline)
+  while (response.state == hive::LockState::WAITING && environment_.clock.MonoNow() < deadline)
     check_lock(response, check);
   if (response.state == hive::LockState::ACQUIRED) return;
   Check(absl::DeadlineExceededError(fmt::format("{}.{} is in use ({}); try again later",

@@ -1,5 +1,4 @@
 #include <chrono>
-#include <thread>
 
 #include "proto/hive/table_conversion.h"
 #include "proto/wire/base_wire.h"
@@ -96,7 +95,7 @@ void Handler::create_table(const hive::Table& given) {
 }
 
 void Handler::drop_table(Text database, Text table, bool delete_data) {
-  const auto deadline = std::chrono::steady_clock::now() + kDropTimeout;
+  const auto deadline = environment_.clock.MonoNow() + kDropTimeout;
   const TableRow row = GetTable(database, table);
   const bool purges = delete_data && row.kind != TableKind::kExternal;
   InTransaction(v1::TRANSACTION_TYPE_DEFAULT, [&](v1::CommitTransactionRequest& commit) {
@@ -111,9 +110,9 @@ void Handler::drop_table(Text database, Text table, bool delete_data) {
     purge->set_purge(true);
   });
   // Trino does not create the table again while its directory exists.
-  while (purges && std::chrono::steady_clock::now() < deadline &&
+  while (purges && environment_.clock.MonoNow() < deadline &&
          environment_.fs.Stat(row.location).ok())
-    std::this_thread::sleep_for(kPollPause);
+    Pause();
 }
 
 void Handler::alter_table_req(hive::Empty&, const hive::AlterTableRequest& given) {

@@ -10,6 +10,7 @@
 
 #include "proto/wire/tls.h"
 #include "server/thrift/backend.h"
+#include "storage/base/clock.h"
 #include "storage/fs/file_system.h"
 
 namespace apache::thrift::server {
@@ -21,6 +22,7 @@ namespace skep::thrift {
 // What the methods need beside the backend.
 struct Environment {
   fs::FileSystem& fs;
+  Clock& clock;
   std::string warehouse;  // where new databases go; may be empty
   std::chrono::milliseconds txn_timeout{0};
 };

@@ -4,8 +4,8 @@
 #include "proto/wire/base_wire.h"
 #include "proto/wire/snapshot_wire.h"
 #include "server/thrift/handler.h"
+#include "storage/model/column_matching.h"
 #include "storage/model/errors.h"
-#include "storage/model/storage_properties.h"
 
 #include "proto/skep/v1/compaction_service.pb.h"
 
@@ -30,14 +30,12 @@ void CheckNone(const google::protobuf::RepeatedField<int64_t>& ids,
 
 // Trino matches ORC columns by position and Parquet columns by name, whatever the table says.
 void CheckTrinoMatchesColumns(const TableRow& table) {
-  const auto is = [&](std::string_view key, std::string_view value) {
-    return AsciiEqualsIgnoreCase(TrimBlanks(PropertyIgnoreCase(table.properties, key)), value);
-  };
-  const bool by_name = is(kColumnMatchingProperty, "name");
-  const bool by_position = is(kColumnMatchingProperty, "position") ||
-                           (!by_name && is("parquet.column.index.access", "true"));
+  const ColumnMatching matching = ColumnMatchingOf(table.format, table.properties);
   const bool orc = table.format == FileFormat::kOrc;
-  if (orc ? !by_name : table.format != FileFormat::kParquet || !by_position) return;
+  const bool mismatched =
+      (orc && matching == ColumnMatching::kName) ||
+      (table.format == FileFormat::kParquet && matching == ColumnMatching::kPosition);
+  if (!mismatched) return;
   Unsupported(fmt::format("serve {}, whose columns are matched by {}, which Trino would ignore",
                           table.name.ToString(),
                           orc ? "name" : "position"),

@@ -41,7 +41,7 @@ struct MergeTotals {
 
 struct MergeOptions {
   std::vector<Column> columns;  // of the table, without partition columns
-  table::ColumnMatching matching = table::ColumnMatching::kUnambiguous;
+  ColumnMatching matching = ColumnMatching::kUnambiguous;
   std::set<std::string> dropped_columns;
   orc::WriterOptions orc;
   orc::TimeDefaults time_defaults;  // of the sources

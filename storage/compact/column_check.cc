@@ -36,7 +36,7 @@ absl::StatusOr<bool> ColumnHasValues(fs::FileSystem& fs,
 absl::Status CheckNoValuesDropped(fs::FileSystem& fs,
                                   const table::SourceFile& file,
                                   const std::vector<Column>& columns,
-                                  table::ColumnMatching matching,
+                                  ColumnMatching matching,
                                   const std::set<std::string>& dropped,
                                   const Action& poll) {
   const std::vector<Column> stored = table::ColumnsOfTail(*file.tail);

@@ -21,7 +21,7 @@ namespace skep::compact {
 absl::Status CheckNoValuesDropped(fs::FileSystem& fs,
                                   const table::SourceFile& file,
                                   const std::vector<Column>& columns,
-                                  table::ColumnMatching matching,
+                                  ColumnMatching matching,
                                   const std::set<std::string>& dropped,
                                   const Action& poll);
 

@@ -46,7 +46,7 @@ class EventMerge {
   struct Options {
     EventKind kind = EventKind::kInserts;
     std::vector<Column> columns;  // of the table; inserts only; none: only row ids are read
-    table::ColumnMatching matching = table::ColumnMatching::kUnambiguous;
+    ColumnMatching matching = ColumnMatching::kUnambiguous;
     orc::TimeDefaults time_defaults;
     int64_t batch_rows = 16384;
     // Called with the number of events read so far, after each batch; an error ends the merge.

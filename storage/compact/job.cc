@@ -187,7 +187,7 @@ class Job {
 
   absl::Status PlanRows() {
     merge_ = {.columns = request_.columns,
-              .matching = table::ColumnMatchingOf(FileFormat::kOrc, request_.properties),
+              .matching = ColumnMatchingOf(FileFormat::kOrc, request_.properties),
               .dropped_columns = DroppedColumnsOf(request_.properties),
               .write_ids = request_.write_ids,
               .batch_rows = request_.batch_rows,

@@ -114,21 +114,6 @@ absl::Status CheckUnambiguous(const std::vector<Column>& file_columns,
 
 }  // namespace
 
-ColumnMatching ColumnMatchingOf(FileFormat format, const Properties& properties) {
-  const auto is = [&](std::string_view key, std::string_view value) {
-    return AsciiEqualsIgnoreCase(TrimBlanks(PropertyIgnoreCase(properties, key)), value);
-  };
-  if (is(kColumnMatchingProperty, "name")) return ColumnMatching::kName;
-  if (is(kColumnMatchingProperty, "position")) return ColumnMatching::kPosition;
-  if (format == FileFormat::kOrc) {
-    return is("orc.force.positional.evolution", "true") ? ColumnMatching::kPosition
-                                                        : ColumnMatching::kUnambiguous;
-  }
-  return format == FileFormat::kParquet && is("parquet.column.index.access", "true")
-             ? ColumnMatching::kPosition
-             : ColumnMatching::kName;
-}
-
 absl::StatusOr<ColumnMapping> ColumnMapping::Make(const std::vector<Column>& file_columns,
                                                   const std::vector<Column>& table_columns,
                                                   const std::vector<Column>& wanted,
