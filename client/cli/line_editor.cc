@@ -69,6 +69,8 @@ LineEditor& LineEditor::Of(EditLine* editor) {
 
 LineEditor::Result LineEditor::Read(const std::string& prompt, std::string* line) {
   prompt_ = prompt;
+  // libedit would print the prompt first, and lose a Ctrl-D typed before it enters raw mode.
+  el_set(editor_, EL_PREP_TERM, 1);
   int count = 0;
   const char* text = el_gets(editor_, &count);
   if (text == nullptr) return count < 0 && errno == EINTR ? Result::kInterrupted : Result::kEnd;

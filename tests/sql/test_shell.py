@@ -99,11 +99,11 @@ class PromptTest(SqlTest):
         self.type("\nFROM zeb\t", "...> ", "ras")
         self.type(";\n", "é\t42", "Time: ", "> ")
         self.type("\x04")
-        self.assertEqual(self.shell.wait(), 0)
+        self.assertEqual(self.shell.wait(20), 0)
         self.open_terminal()
         self.type("\x1b[A\n", "é\t42", "> ")
         self.type("exit\n")
-        self.assertEqual(self.shell.wait(), 0)
+        self.assertEqual(self.shell.wait(20), 0)
 
     def test_ctrl_c_aborts_the_statement_and_keeps_the_prompt(self):
         self.sql("CREATE TABLE t AS SELECT pos FROM (SELECT 1) a LATERAL VIEW posexplode(split(space(999), ' ')) v")
