@@ -8,6 +8,7 @@
 #include <absl/synchronization/notification.h>
 #include <absl/time/time.h>
 
+#include "proto/wire/tls.h"
 #include "server/daemon/restore.h"
 #include "server/daemon/security.h"
 #include "server/daemon/setting_table.h"
@@ -218,8 +219,18 @@ ExitCode Daemon::Serve(absl::Status* status) {
   if (!status->ok()) return kExitUnavailable;
   serving_ = true;
   server_->port().Post([this, endpoints = server_->endpoints()] { facts_.endpoints = endpoints; });
+  if (!settings_.tls.cert_file.empty())
+    WatchCertificate(settings_.tls.cert_file, ExecutorFor("tls"));
   *status = OpenUnixSockets(settings_.server.listen, settings_.auth.enabled ? 0666 : 0660);
   return status->ok() ? kExitOk : ExitCodeOfStore(*status);
+}
+
+void Daemon::WatchCertificate(const std::string& path, Executor& executor) {
+  // A certificate that cannot be read raises the same alert as an expired one.
+  const Timestamp expiry = wire::CertificateExpiry(path).value_or(Timestamp());
+  server_->port().Post([this, expiry] { facts_.certificate_expiry = expiry; });
+  executor.PostAt(clock_.MonoNow() + std::chrono::seconds(5),
+                  [this, path, &executor] { WatchCertificate(path, executor); });
 }
 
 ExitCode Daemon::StartMonitor(absl::Status* status) {
@@ -232,16 +243,16 @@ ExitCode Daemon::StartMonitor(absl::Status* status) {
                                 .draining = facts_.draining,
                                 .store_full = !server_->core().HasRoom(),
                                 .restore_unreviewed = !facts_.restore_report.empty(),
-                                .reload_failed = reload_failed_,
+                                .reload_failed = facts_.reload_failed,
                                 .calls_in_flight = server_->in_flight(),
                                 .write_batches = server_->core().counts().units,
                                 .failed_write_batches = server_->core().counts().failed_units,
                                 .activity = activity_,
-                                .calls = call_meter_.counts()};
+                                .calls = call_meter_.counts(),
+                                .certificate_expiry = facts_.certificate_expiry};
   };
   monitor_ = std::make_unique<monitor::AdminServer>(
-      monitor::AdminServer::Options{
-          listen, settings_.monitor.interval, facts, settings_.tls.cert_file},
+      monitor::AdminServer::Options{listen, settings_.monitor.interval, facts},
       *port_,
       fs_,
       clock_);
@@ -346,7 +357,7 @@ std::function<void()> Daemon::DescribeSettings() {
 
 void Daemon::RecordReload(const std::string& changed, const absl::Status& outcome) {
   server_->port().Post([this, changed, outcome] {
-    reload_failed_ = !outcome.ok();
+    facts_.reload_failed = !outcome.ok();
     guard_->Audit("Reload", changed, outcome);
   });
 }

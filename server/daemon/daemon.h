@@ -73,6 +73,8 @@ class Daemon {
   ExitCode OpenStore(absl::Status* status);
   ExitCode OpenLoop(absl::Status* status);
   ExitCode Serve(absl::Status* status);
+  // Keeps the expiry in `facts_` current; the file can be replaced without a reload.
+  void WatchCertificate(const std::string& path, Executor& executor);
   ExitCode StartMonitor(absl::Status* status);
   ExitCode StartThrift(absl::Status* status);
   // Puts access control and metrics in front of a handler.
@@ -95,7 +97,6 @@ class Daemon {
   rpc::ServerFacts facts_;
   monitor::Activity activity_;  // used on the loop's thread
   monitor::CallMeter call_meter_{clock_};  // likewise
-  bool reload_failed_ = false;             // likewise
   bool serving_ = false;
   bool stopped_ = false;
   // In the order in which each stands on those before it.

@@ -1,11 +1,11 @@
 #include "server/monitor/admin_server.h"
 
 #include <httplib.h>
+#undef DELETE  // from <arpa/nameser.h>; Hive's Thrift types use the name
 #include <sys/socket.h>
 
 #include <utility>
 
-#include "proto/wire/tls.h"
 #include "server/monitor/blocking_read.h"
 #include "server/monitor/metrics.h"
 #include "server/monitor/status_page.h"
@@ -108,11 +108,6 @@ absl::StatusOr<Overview> AdminServer::TakeOverview() {
   };
   SKEP_ASSIGN_OR_RETURN(Overview overview, BlockingRead(port_, read));
   overview.partitions = census_.Leaders();
-  if (!options_.certificate.empty()) {
-    // A certificate that cannot be read raises the same alert as an expired one.
-    overview.daemon.certificate_expiry =
-        wire::CertificateExpiry(options_.certificate).value_or(Timestamp());
-  }
   return overview;
 }
 

@@ -22,7 +22,6 @@ class AdminServer {
     std::string listen;  // HOST:PORT; port 0 picks a free one
     std::chrono::milliseconds census_interval{0};
     std::function<DaemonFacts()> facts;  // called on the loop's thread
-    std::string certificate;             // whose expiry is reported; may be empty
   };
 
   // All must outlive the server.

@@ -60,6 +60,9 @@ absl::Status GetStatus(const ServerFacts& facts,
   response->set_restore_report_path(facts.restore_report);
   if (facts.last_backup != Timestamp())
     wire::ToProto(facts.last_backup, response->mutable_last_backup_time());
+  response->set_reload_failed(facts.reload_failed);
+  if (facts.certificate_expiry)
+    wire::ToProto(*facts.certificate_expiry, response->mutable_certificate_expiry_time());
   response->set_store_full(!context.call.core.HasRoom());
   const meta::MetaStore::Lag lag = context.call.core.StoreLag();
   response->set_log_backlog_bytes(lag.bytes);

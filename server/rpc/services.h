@@ -29,6 +29,8 @@ struct ServerFacts {
   std::string backup_directory;
   int64_t backup_keep = 0;
   Timestamp last_backup{};
+  bool reload_failed = false;
+  std::optional<Timestamp> certificate_expiry;
 };
 
 // What the services stand on. All must outlive them; `facts` is used on the loop's thread.

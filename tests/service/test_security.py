@@ -112,6 +112,13 @@ class OptionalCertificates(Tls):
         self.assertEqual(metrics['skep_rpc_calls_total{method="ListDatabases",code="UNAUTHENTICATED"}'], 1)
         self.assertGreaterEqual(metrics['skep_rpc_duration_seconds_bucket{method="ListDatabases",le="+Inf"}'], 1)
 
+    def test_doctor_reports_the_expiry_and_a_rejected_reload(self):
+        self.write_config("mistake = 1")
+        self.reload()
+        report = self.try_ctl("doctor").stdout
+        self.assertIn("the last reload was rejected", report)
+        self.assertIn("the server's certificate expires in 47h", report)
+
 
 class RequiredCertificates(Tls):
     client_auth = "require"

@@ -27,6 +27,7 @@ class Examination {
 
   absl::StatusOr<Json> Findings() {
     CheckServer();
+    CheckConfiguration();
     CheckStore();
     CheckThisHost();
     SKEP_ASSIGN_OR_RETURN(const std::string locks,
@@ -70,6 +71,22 @@ class Examination {
                       Text(oldest, "txnId"),
                       FormatSpan(Age(oldest, "openTime"))),
           "skepctl explain transaction " + Text(oldest, "txnId"));
+    }
+  }
+
+  void CheckConfiguration() {
+    if (Flag(status_, "reloadFailed")) {
+      Add("configuration",
+          "the last reload was rejected, so older settings and tokens still apply",
+          "run `skepd --check-config`, correct the errors and reload skepd");
+    }
+    if (!status_.contains("certificateExpiryTime")) return;
+    const Timestamp expiry = Time(status_, "certificateExpiryTime").value_or(Timestamp());
+    if (expiry < now_ + std::chrono::days(14)) {
+      Add("certificate",
+          expiry > now_ ? "the server's certificate expires in " + FormatSpan(expiry - now_)
+                        : "the server's certificate has expired or cannot be read",
+          "replace the files tls.cert_file and tls.key_file");
     }
   }
 
