@@ -262,8 +262,7 @@ void DefineTables(CLI::App& app, const Choose& choose) {
         command
             .add_option("--sorted-by", draft.options.sorted_by, "order of the rows in each file")
             ->type_name("'A,B DESC'");
-        command.add_flag(
-            "--external", draft.options.external, "its files are never written by Skep");
+        command.add_flag("--external", draft.options.external, "Skep never writes its files");
         command.add_option("--location", draft.options.location, "default: FIRST_ROOT/DB.db/TABLE")
             ->type_name("DIR");
         command.add_option("--set", draft.options.properties, "a table property; may be repeated")
@@ -424,7 +423,7 @@ void DefineRows(CLI::App& app, const Choose& choose) {
               command
                   .add_option("resource", draft.options.resource, "DB.TABLE or DB.TABLE/PARTITION")
                   ->required();
-              command.add_flag("--row-ids", draft.options.row_ids, "with the identity of each row");
+              command.add_flag("--row-ids", draft.options.row_ids, "include each row's id");
               command
                   .add_option("--where",
                               draft.options.where,
@@ -445,8 +444,7 @@ void DefineRows(CLI::App& app, const Choose& choose) {
                   "  skepctl read sales.orders --splits 128M | parallel --pipe -N1 skepctl "
                   "read-splits -o jsonl\n",
                   [](CLI::App& command, auto& draft) {
-                    command.add_flag(
-                        "--row-ids", draft.options.row_ids, "with the identity of each row");
+                    command.add_flag("--row-ids", draft.options.row_ids, "include each row's id");
                   });
   Add<Dump>(app,
             choose,
@@ -518,8 +516,9 @@ void DefineLocal(CLI::App& app, const Choose& choose) {
       });
 }
 
+constexpr char kTrashTarget[] = "DB.TABLE[/PARTITION], or a directory (needs no server)";
+
 void DefineTrash(CLI::App& app, const Choose& choose) {
-  static constexpr char kTarget[] = "DB.TABLE[/PARTITION], or a directory (needs no server)";
   CLI::App& trash = *app.add_subcommand("trash", "Lists and restores what the cleaner removed.");
   trash.require_subcommand(1);
   Add<TrashList>(
@@ -528,7 +527,7 @@ void DefineTrash(CLI::App& app, const Choose& choose) {
       "list",
       "Lists the batches in a table's trash.\n\nExample:\n  skepctl trash list sales.orders\n",
       [](CLI::App& command, auto& draft) {
-        command.add_option("table", draft.options.target, kTarget)->required();
+        command.add_option("table", draft.options.target, kTrashTarget)->required();
       });
   Add<TrashRestore>(
       trash,
@@ -537,7 +536,7 @@ void DefineTrash(CLI::App& app, const Choose& choose) {
       "Moves one batch out of the trash. Never overwrites.\n\nExample:\n"
       "  skepctl trash restore sales.orders 20261001T120000.123Z-replaced\n",
       [](CLI::App& command, auto& draft) {
-        command.add_option("table", draft.options.target, kTarget)->required();
+        command.add_option("table", draft.options.target, kTrashTarget)->required();
         command.add_option("batch", draft.options.batch, "from trash list")->required();
         command
             .add_option("--to",

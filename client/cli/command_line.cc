@@ -262,13 +262,13 @@ std::string SortMisfit(const Invocation& invocation) {
       },
       invocation.command);
   if (!lists) {
-    return "--sort is for show transactions, locks, compactions, tables and deltas; " +
-           invocation.words + " has no order to choose.";
+    return "--sort applies to show transactions, locks, compactions, tables and deltas; " +
+           invocation.words + " cannot be sorted.";
   }
   const Output output = invocation.global.OutputOr(Output::kTable);
   if (output == Output::kJson || output == Output::kJsonl || output == Output::kHive) {
-    return "--sort is for -o table, wide, csv, tsv and name; the other outputs come as the server "
-           "gives them.";
+    return "--sort applies to -o table, wide, csv, tsv and name; other formats keep the server's "
+           "order.";
   }
   return {};
 }

@@ -12,7 +12,7 @@ absl::StatusOr<std::string> Ask(Run& run, const std::string& question) {
   Context& io = run.io();
   if (run.global().no_input || !io.in_is_terminal) {
     return AsUsage(MakeError(ErrorReason::kInvalidRequest,
-                             question + " Nobody is there to answer; give --yes",
+                             question + " There is no terminal to ask on; give --yes",
                              {{"field", "yes"}}));
   }
   io.err << question << " " << std::flush;
@@ -34,7 +34,7 @@ absl::StatusOr<Answer> ConfirmByTyping(Run& run,
                                        const std::string& question,
                                        const std::string& word) {
   if (run.global().yes) return Answer::kYes;
-  SKEP_ASSIGN_OR_RETURN(std::string answer, Ask(run, question + " Type " + word + " to go on:"));
+  SKEP_ASSIGN_OR_RETURN(std::string answer, Ask(run, question + " Type " + word + " to continue:"));
   return answer == word ? Answer::kYes : Answer::kNo;
 }
 

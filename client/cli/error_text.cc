@@ -25,9 +25,9 @@ std::string_view Remedy(const absl::Status& status) {
       return "Run the command again.";
     case ErrorReason::kOutcomeUnknown:
     case ErrorReason::kRequestIdExpired:
-      return "Look what became of it before you repeat it.";
+      return "Check its outcome before you repeat it.";
     case ErrorReason::kWatchTooOld:
-      return "Look at what there is now (skepctl show tables), then watch without --after.";
+      return "List the current state (skepctl show tables), then watch without --after.";
     case ErrorReason::kStoreBusy:
     case ErrorReason::kShuttingDown:
     case ErrorReason::kOverloaded:
@@ -37,15 +37,14 @@ std::string_view Remedy(const absl::Status& status) {
     case ErrorReason::kCorruptFile:
       return "Nothing was changed. Restore the file from a backup.";
     case ErrorReason::kMalformedDirectory:
-      return "Nothing was changed. Restore what is missing from a backup or move out what is "
-             "foreign.";
+      return "Nothing was changed. Restore missing files from a backup, or move foreign ones out.";
     case ErrorReason::kInternal:
       // With an errno it is the system that failed a call: which of the two is at fault is open.
       if (MetadataOf(status).contains("errno")) {
-        return "Look at the filesystem and the kernel's log; if both are sound, please report it "
+        return "Check the filesystem and the kernel log; if both are healthy, please report it "
                "with this line.";
       }
-      return "This is a fault of Skep. Please report it with this line.";
+      return "This is a bug in Skep. Please report it with this line.";
     default:
       return "";
   }
@@ -93,7 +92,8 @@ std::string ErrorText(std::string_view what,
   if (reason == ErrorReason::kUnspecified && status.code() == absl::StatusCode::kUnavailable &&
       message.find("the metastore at") == std::string::npos) {
     connection = "No answer from " + std::string(endpoint) +
-                 ": is skepd running there (systemctl status skepd)? Another place: --endpoint.";
+                 ": is skepd running there (systemctl status skepd)? To use another server, give "
+                 "--endpoint.";
     if (!endpoint.starts_with("unix:") && !absl::StrContains(message, "Connection refused")) {
       connection +=
           " If the server uses TLS, check --tls-ca, the host name in its certificate, and whether "

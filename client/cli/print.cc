@@ -53,7 +53,7 @@ absl::Status PrintList(Run& run, const Json& reply, const ListPrinter& printer) 
   const bool for_people = output == Output::kTable || output == Output::kWide;
   if (listing.rows.empty() && for_people) run.Say(printer.nothing);
   if (!Text(reply, "nextPageToken").empty() && for_people)
-    run.Say("(more are there; --limit cut the list)");
+    run.Say("(there are more rows; the list was cut by --limit)");
   return absl::OkStatus();
 }
 

@@ -37,9 +37,8 @@ int RunOnce(const Invocation& invocation, Context& context) {
   context.out.flush();
   if (!context.out.good()) {
     if (context.reader_is_gone()) return kDone;  // nobody to complain to
-    context.err
-        << "skepctl: the output could not be written to its end: is there room for it? What "
-           "is there is not whole\n";
+    context.err << "skepctl: could not write all of the output, so it is incomplete; check for a "
+                   "full disk\n";
     return kFailed;
   }
   if (code.ok()) return *code;

@@ -45,7 +45,7 @@ class WhereParser {
       return tokens_.Error(
           ErrorReason::kInvalidRequest,
           next,
-          "only conditions joined by AND are understood; " + next.Shown() + " is not");
+          "only conditions joined by AND are supported; " + next.Shown() + " is not");
     }
     return absl::OkStatus();
   }

@@ -106,7 +106,7 @@ absl::Status TakeColumnEnd(TokenStream& tokens, Column* column) {
     bool constraint = std::any_of(std::begin(kConstraints),
                                   std::end(kConstraints),
                                   [&next](std::string_view word) { return next.IsWord(word); });
-    if (!constraint) return tokens.Expected("',' or ')' behind the column");
+    if (!constraint) return tokens.Expected("',' or ')' after the column");
     int depth = 0;
     do {
       if (tokens.Peek().IsSymbol('(')) ++depth;

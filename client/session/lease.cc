@@ -28,7 +28,7 @@ absl::Status Lease::Check() const {
   if (clock_.MonoNow() < renewed_ + timeout_) return absl::OkStatus();
   return MakeError(
       ErrorReason::kTxnAborted,
-      "the lease of transaction " + txn_.ToString() + " ran out: no heartbeat got through for " +
+      "the lease of transaction " + txn_.ToString() + " expired: no heartbeat succeeded for " +
           std::to_string(timeout_.count()) +
           " ms, so the files of its snapshot may be gone. Start the transaction again.",
       {{"txnId", txn_.ToString()}, {"cause", "timeout"}});

@@ -22,7 +22,7 @@ absl::StatusOr<ValidIds> Follow(const v1::ValidIdsChange& wire_change,
   if (found == named.end() || found->second->version != wire_change.since_version()) {
     return MakeError(ErrorReason::kInternal,
                      "the server sent a change of list version " +
-                         std::to_string(wire_change.since_version()) + ", which nobody named");
+                         std::to_string(wire_change.since_version()) + ", which was not requested");
   }
   SKEP_ASSIGN_OR_RETURN(const ValidIdsChange change, wire::FromProto(wire_change, high));
   return ApplyChange(found->second->ids, change, high);

@@ -33,7 +33,7 @@ std::string Describe(const v1::LockBlocker& blocker) {
   absl::StatusOr<LockResource> resource = wire::FromProto(blocker.resource(), "resource");
   std::string text = kind.ok() ? std::string(LockKindName(*kind)) : "a lock";
   if (resource.ok()) text += " on " + resource->ToString();
-  text += blocker.state() == v1::LOCK_STATE_WAITING ? " asked for earlier by " : " held by ";
+  text += blocker.state() == v1::LOCK_STATE_WAITING ? " requested earlier by " : " held by ";
   text += blocker.txn_id() == 0 ? "lock " + std::to_string(blocker.lock_id())
                                 : "transaction " + std::to_string(blocker.txn_id());
   if (!blocker.user().empty()) text += " of " + OwnerText(blocker.user(), blocker.host());

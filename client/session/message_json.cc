@@ -27,7 +27,7 @@ absl::Status MessageFromJson(std::string_view json,
   if (parsed.ok()) return absl::OkStatus();
   return MakeError(
       ErrorReason::kInvalidRequest,
-      "the request of " + Printable(what) + " does not fit: " + Printable(parsed.ToString()),
+      "the request of " + Printable(what) + " is invalid: " + Printable(parsed.ToString()),
       {{"field", "request"}});
 }
 

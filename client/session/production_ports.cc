@@ -51,7 +51,7 @@ absl::Status CheckEndpoint(const std::string& endpoint) {
     if (port.has_value() && *port > 0 && *port < 65536) return absl::OkStatus();
   }
   return MakeError(ErrorReason::kInvalidRequest,
-                   "endpoint '" + Printable(endpoint) + "' is none: " + shape,
+                   "endpoint '" + Printable(endpoint) + "' is not an endpoint: " + shape,
                    {{"field", "endpoint"}, {"endpoint", endpoint}});
 }
 

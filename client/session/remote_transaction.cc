@@ -31,9 +31,9 @@ absl::Status AlreadyCommitted(TxnId txn, std::string_view so) {
                    {{"txnId", txn.ToString()}});
 }
 
-constexpr std::string_view kTakesNoMore = "takes no more operations; begin another one";
+constexpr std::string_view kTakesNoMore = "accepts no more operations; begin another transaction";
 constexpr std::string_view kTooLateToAbort =
-    "cannot be aborted any more; undo what it wrote in another one";
+    "can no longer be aborted; undo its writes in another transaction";
 
 absl::Status AbortedBy(TxnId txn, std::string_view cause) {
   return MakeError(ErrorReason::kTxnAborted,
@@ -189,7 +189,7 @@ absl::Status RemoteTransaction::SettleCommit(absl::Status lost) {
   return MakeError(ErrorReason::kOutcomeUnknown,
                    "whether transaction " + id().ToString() + " is committed is not known (" +
                        MessageOf(lost) +
-                       "). Ask for the outcome or commit again before anything is written anew.",
+                       "). Query the outcome, or commit again, before repeating the writes.",
                    {{"txnId", id().ToString()}});
 }
 
@@ -251,8 +251,8 @@ absl::Status RemoteTransaction::Abort(milliseconds deadline) {
   if (answer.ok()) return absl::OkStatus();
   return Annotate(answer.status(),
                   "transaction " + id().ToString() +
-                      " is given up, but the server was not told; its lease of " +
-                      std::to_string(lease_->timeout().count()) + " ms ends it");
+                      " was abandoned, but the server could not be told; its lease of " +
+                      std::to_string(lease_->timeout().count()) + " ms will end it");
 }
 
 void RemoteTransaction::AbortBatch(std::span<const std::shared_ptr<RemoteTransaction>> batch) {
@@ -276,7 +276,7 @@ void RemoteTransaction::Abandon() {
       phase_ = Phase::kAborted;
       final_ = MakeError(
           ErrorReason::kOutcomeUnknown,
-          "transaction " + id().ToString() + " was left while its commit was not answered",
+          "transaction " + id().ToString() + " was abandoned while its commit was unanswered",
           {{"txnId", id().ToString()}});
     }
   }

@@ -182,7 +182,7 @@ absl::StatusOr<std::shared_ptr<RemoteTransaction>> RemoteTransaction::BeginFused
       session->Call(std::move(abort)).status().IgnoreError();  // its lease ends it as well
       if (session->clock().MonoNow() + kMargin < deadline) {
         open.clear_request_id();
-        return absl::UnimplementedError("the session that would have told of the grant is lost");
+        return absl::UnimplementedError("the session was lost while waiting for the lock");
       }
       return NotGranted(wait, DescribeBlockers(begun.lock().blocked_by()));
     }
@@ -207,7 +207,7 @@ absl::Status RemoteTransaction::Keep(const v1::BeginTransactionResponse& begun,
                                      const BeginOptions& options) {
   if (begun.write_ids_size() != std::ssize(options.writes) ||
       begun.valid_write_ids().lists_size() != std::ssize(options.reads)) {
-    return MakeError(ErrorReason::kInternal, "the server answered a begin by half");
+    return MakeError(ErrorReason::kInternal, "the server's reply to a begin is incomplete");
   }
   absl::MutexLock lock(&mutex_);
   for (size_t i = 0; i < options.writes.size(); ++i) {

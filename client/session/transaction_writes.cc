@@ -21,10 +21,10 @@ absl::Status NotAllowed(const TableName& table, WriteOp op, const std::string& w
 
 absl::Status CheckWritable(const TableInfo& table, WriteOp op, TransactionMode mode) {
   if (mode == TransactionMode::kReadOnly) {
-    return NotAllowed(table.name, op, "the transaction is read-only; begin one that writes");
+    return NotAllowed(table.name, op, "the transaction is read-only; begin a writing transaction");
   }
   if (table.kind == TableKind::kExternal) {
-    return NotAllowed(table.name, op, "the table is external; its files belong to somebody else");
+    return NotAllowed(table.name, op, "the table is external; Skep does not write its files");
   }
   if (table.kind == TableKind::kInsertOnly && (op == WriteOp::kUpdate || op == WriteOp::kDelete)) {
     return NotAllowed(table.name, op, "the table is insert-only; its rows have no ids");

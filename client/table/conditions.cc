@@ -55,12 +55,12 @@ absl::StatusOr<Predicate> LeafOf(const Condition& condition) {
                  .children = {}};
   const auto form = FormOf(condition.comparison);
   if (form ? condition.values.size() != form->values : condition.values.empty()) {
-    return MakeError(ErrorReason::kInvalidRequest,
-                     fmt::format("the condition on `{}` has {} value(s), which its comparison does "
-                                 "not take",
-                                 Printable(condition.column),
-                                 condition.values.size()),
-                     {{"field", "where"}, {"column", condition.column}});
+    return MakeError(
+        ErrorReason::kInvalidRequest,
+        fmt::format("the condition on `{}` has the wrong number of values ({}) for its comparison",
+                    Printable(condition.column),
+                    condition.values.size()),
+        {{"field", "where"}, {"column", condition.column}});
   }
   if (form) leaf.op = form->op;
   if (condition.comparison != Comparison::kIsNotNull) return leaf;

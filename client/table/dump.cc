@@ -152,8 +152,9 @@ std::string FormatDumpReport(const DumpReport& report) {
                         Counted(stats.delete_files_read, "file"),
                         stats.delete_files_skipped);
   }
-  text += Counted(report.rows, "row") +
-          (report.cut ? " printed: the limit; what lies behind was not looked at\n" : " in all\n");
+  text +=
+      Counted(report.rows, "row") +
+      (report.cut ? " printed: the limit was reached, and the rest was not read\n" : " in all\n");
   return text;
 }
 

@@ -28,16 +28,16 @@ absl::Status BadField(std::string_view field, std::string_view what) {
 
 absl::Status NotParsed() {
   return BadField("request",
-                  "its bytes are no message that this method takes, or a text in it is not UTF-8");
+                  "it is not a valid message for this method, or a string in it is not UTF-8");
 }
 
 absl::Status TooLarge(int64_t bytes, int64_t max_bytes) {
   return BadField(
       "request",
-      fmt::format("a message of {} bytes, at most {} are taken in (server.max_message); "
-                  "send it in parts",
-                  bytes,
-                  max_bytes));
+      fmt::format(
+          "a message of {} bytes exceeds the limit of {} (server.max_message); send it in parts",
+          bytes,
+          max_bytes));
 }
 
 std::string FieldOf(std::string_view list, int64_t index, std::string_view field) {
@@ -69,12 +69,12 @@ absl::Status CheckCount(std::string_view field, int64_t count, int64_t min, int6
 
 absl::Status CheckId(std::string_view field, int64_t id) {
   if (id > 0) return absl::OkStatus();
-  return BadField(field, fmt::format("{} is no id: ids begin at 1", id));
+  return BadField(field, fmt::format("{} is not a valid id: ids begin at 1", id));
 }
 
 absl::Status CheckOptionalId(std::string_view field, int64_t id) {
   if (id >= 0) return absl::OkStatus();
-  return BadField(field, fmt::format("{} is no id: ids begin at 1, 0 means none", id));
+  return BadField(field, fmt::format("{} is not a valid id: ids begin at 1, 0 means none", id));
 }
 
 absl::StatusOr<int64_t> PageSizeFromProto(int32_t page_size) {
@@ -108,8 +108,9 @@ absl::StatusOr<std::chrono::milliseconds> FromProto(const google::protobuf::Dura
       from.seconds() == 0 || from.nanos() == 0 || (from.seconds() < 0) == (from.nanos() < 0);
   if (!same_sign || from.nanos() <= -1'000'000'000 || from.nanos() >= 1'000'000'000 ||
       from.seconds() < -kMaxDurationSeconds || from.seconds() > kMaxDurationSeconds) {
-    return BadField(field,
-                    fmt::format("{} s and {} ns are no duration", from.seconds(), from.nanos()));
+    return BadField(
+        field,
+        fmt::format("{} s and {} ns are not a valid duration", from.seconds(), from.nanos()));
   }
   return std::chrono::milliseconds(from.seconds() * 1000 + from.nanos() / 1'000'000);
 }

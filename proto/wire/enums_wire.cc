@@ -101,7 +101,7 @@ absl::StatusOr<Model> In(const Table<Model, Wire, N>& table, Wire from, std::str
     if (wire == from) return model;
   }
   if (from == Wire{}) return BadField(field, "missing");
-  return BadField(field, fmt::format("{} is not known here", static_cast<int>(from)));
+  return BadField(field, fmt::format("{} is not a known value", static_cast<int>(from)));
 }
 
 }  // namespace

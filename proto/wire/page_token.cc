@@ -51,14 +51,14 @@ absl::StatusOr<std::string> ReadPageToken(uint64_t filter_hash, std::string_view
     if (token.substr(0, kHashDigits) == Seal(filter_hash, last)) return std::string(last);
   }
   return BadField("page_token",
-                  "not a token of this list with this filter; begin again without one");
+                  "not a page token for this list and filter; start again without one");
 }
 
 absl::StatusOr<int64_t> ReadIdPageToken(uint64_t filter_hash, std::string_view token) {
   SKEP_ASSIGN_OR_RETURN(const std::string last, ReadPageToken(filter_hash, token));
   if (last.empty()) return 0;
   const std::optional<int64_t> id = ParseInt64(last);
-  if (!id) return BadField("page_token", "not a token of this list; begin again without one");
+  if (!id) return BadField("page_token", "not a page token for this list; start again without one");
   return *id;
 }
 

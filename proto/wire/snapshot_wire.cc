@@ -24,8 +24,8 @@ absl::StatusOr<IdSet> ReadRanges(const google::protobuf::RepeatedPtrField<Range>
   int64_t before = 0;
   for (const Range& range : from) {
     const char* const fault = range.last() < range.first() ? "ends before it begins"
-                              : range.first() <= before    ? "does not lie above the one before it"
-                              : range.last() > high        ? "passes the high mark"
+                              : range.first() <= before    ? "is not above the previous one"
+                              : range.last() > high        ? "exceeds the high mark"
                                                            : nullptr;
     if (fault != nullptr) {
       return BadField(
@@ -59,7 +59,7 @@ absl::StatusOr<ValidIds> ReadIds(const Message& from) {
   if (ids.high < 0) return BadField("high_watermark", fmt::format("{} is negative", ids.high));
   SKEP_ASSIGN_OR_RETURN(ids.open, ReadAscending(from.open(), "open"));
   if (!ids.open.empty() && ids.open.back() > ids.high) {
-    return BadField("open", fmt::format("{} passes the high mark {}", ids.open.back(), ids.high));
+    return BadField("open", fmt::format("{} exceeds the high mark {}", ids.open.back(), ids.high));
   }
   SKEP_ASSIGN_OR_RETURN(ids.aborted, ReadRanges(from.aborted(), ids.high));
   for (const int64_t id : ids.open) {

@@ -46,7 +46,7 @@ absl::StatusOr<Bucketing> ReadBucketing(const v1::Bucketing& from,
   bucketing.count = from.count();
   if (from.count() < 0 || (from.count() == 0) != from.columns().empty()) {
     return BadField("bucketing.count",
-                    fmt::format("{} buckets by {} columns: give one of each at least, or neither",
+                    fmt::format("{} buckets by {} columns: give at least one of each, or neither",
                                 from.count(),
                                 from.columns_size()));
   }
@@ -54,11 +54,11 @@ absl::StatusOr<Bucketing> ReadBucketing(const v1::Bucketing& from,
     const std::string column = AsciiLower(from.columns(i));
     const std::string field = FieldOf("bucketing.columns", i);
     if (!names.contains(column)) {
-      return BadField(field, fmt::format("{} is no column of the table", Printable(column)));
+      return BadField(field, fmt::format("{} is not a column of the table", Printable(column)));
     }
     if (std::find(bucketing.columns.begin(), bucketing.columns.end(), column) !=
         bucketing.columns.end()) {
-      return BadField(field, fmt::format("column {} is there twice", column));
+      return BadField(field, fmt::format("column {} appears twice", column));
     }
     bucketing.columns.push_back(column);
   }
@@ -101,7 +101,7 @@ absl::StatusOr<std::vector<Column>> FromProto(const ProtoColumns& from, std::str
     SKEP_ASSIGN_OR_RETURN(Column column, ReadColumn(from[i], FieldOf(field, i)));
     if (!names.insert(column.name).second) {
       return BadField(FieldOf(field, i, "name"),
-                      fmt::format("column {} is there twice", column.name));
+                      fmt::format("column {} appears twice", column.name));
     }
     columns.push_back(std::move(column));
   }

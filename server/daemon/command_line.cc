@@ -10,15 +10,15 @@ namespace skep::daemon {
 CommandLine ParseCommandLine(int argc, const char* const* argv) {
   CommandLine line;
   CLI::App app("Skep transaction server for Hive ACID tables", "skepd");
-  app.add_option("--config",
-                 line.config,
-                 "Configuration file (default /etc/skep/skepd.toml, where it is there)")
+  app.add_option(
+         "--config", line.config, "Configuration file (default /etc/skep/skepd.toml, if it exists)")
       ->take_last();
-  app.add_flag(
-      "--check-config", line.check_config, "Check the configuration, report every problem, end");
+  app.add_flag("--check-config",
+               line.check_config,
+               "Check the configuration, report every problem and exit");
   app.add_flag("--check-store{quick}",
                line.check_store,
-               "Check the store of a daemon that is stopped, report every problem, end; "
+               "Check the store of a stopped daemon, report every problem and exit; "
                "--check-store=deep reads all of it")
       ->check(CLI::IsMember({"quick", "deep"}));
   app.add_flag("--print-config{toml}",
@@ -80,8 +80,7 @@ CommandLine ParseCommandLine(int argc, const char* const* argv) {
     line.message = app.help();
     return line;
   } catch (const CLI::ParseError& error) {
-    line.message =
-        std::string("skepd: ") + error.what() + "\nRun skepd --help for what is allowed.\n";
+    line.message = std::string("skepd: ") + error.what() + "\nRun skepd --help for usage.\n";
     line.exit_code = kExitUsage;
     return line;
   }

@@ -49,7 +49,7 @@ std::vector<std::string> FilesOf(const CommandLine& line, Config* config) {
   if (!std::filesystem::is_regular_file(path, error)) {
     config->problems.push_back(
         std::filesystem::exists(path, error)
-            ? fmt::format("{}: is no file; give --config the path of a TOML file", path)
+            ? fmt::format("{}: not a file; give --config the path of a TOML file", path)
             : fmt::format("{}: no such file; correct --config", path));
     return {};
   }

@@ -54,8 +54,9 @@ void ConfigureLog(const Settings::Log& log) {
 
 int ReportProblems(const Config& config) {
   for (const std::string& problem : config.problems) std::fputs((problem + "\n").c_str(), stderr);
-  std::fputs("skepd: the configuration is wrong; correct the above and run skepd --check-config\n",
-             stderr);
+  std::fputs(
+      "skepd: the configuration is invalid; correct the above and run skepd --check-config\n",
+      stderr);
   return config.only_flags_are_wrong ? kExitUsage : kExitConfig;
 }
 
@@ -199,7 +200,7 @@ int Run(int argc, char** argv, DaemonHooks hooks) {
     return kExitOk;
   }
   if (line.check_config) {
-    std::fputs("skepd: the configuration is right\n", stdout);
+    std::fputs("skepd: the configuration is valid\n", stdout);
     return kExitOk;
   }
   if (!line.check_store.empty()) {
@@ -210,22 +211,17 @@ int Run(int argc, char** argv, DaemonHooks hooks) {
   Signals::Block();
   if (line.metastore) {
     ConfigureLog(config.settings.log);
-    const int code = RunMetastoreProcess(config.settings, *line.metastore, line.worker_name, hooks);
-    FlushLog();
-    return code;
+    return RunMetastoreProcess(config.settings, *line.metastore, line.worker_name, hooks);
   }
   if (!line.worker_server.empty()) {
     ConfigureLog(config.settings.log);
     const absl::Status status =
         RunWorkerProcess(config.settings, line.worker_server, line.worker_name, hooks);
-    FlushLog();
     if (status.ok()) return kExitOk;
     std::fputs(fmt::format("skepd: cannot start: {}\n", MessageOf(status)).c_str(), stderr);
     return kExitConfig;
   }
-  const int code = RunDaemon(line, config.settings, std::move(hooks));
-  FlushLog();
-  return code;
+  return RunDaemon(line, config.settings, std::move(hooks));
 }
 
 }  // namespace skep::daemon

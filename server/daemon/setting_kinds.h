@@ -127,7 +127,7 @@ Setting TextKey(
     std::string key, const std::string& fallback, std::string doc, Get get, Check check) {
   Setting setting{std::move(key), Quote(fallback), std::move(doc), {}, {}};
   setting.set = [=](const RawValue& value, Settings* settings) -> std::string {
-    if (!IsText(value)) return "a text in quotes";
+    if (!IsText(value)) return "a quoted string";
     std::string broken = check(value.items[0]);
     if (broken.empty()) get(*settings) = value.items[0];
     return broken;
@@ -159,7 +159,7 @@ Setting ListKey(std::string key,
   Setting setting{std::move(key), ShowList(fallback), std::move(doc), {}, {}};
   setting.set = [=](const RawValue& value, Settings* settings) -> std::string {
     if (value.type != RawValue::Type::kText && value.type != RawValue::Type::kList)
-      return "a list of texts";
+      return "a list of strings";
     std::vector<std::string> read_items;
     for (const std::string& given : value.items) {
       Item item = read(given);

@@ -38,7 +38,7 @@ void CheckSecurity(const Settings& settings, std::vector<BrokenRule>* broken) {
 
 std::vector<BrokenRule> CheckTogether(const Settings& settings) {
   std::vector<BrokenRule> broken;
-  if (settings.server.listen.empty()) broken.push_back({"server.listen", "one endpoint at least"});
+  if (settings.server.listen.empty()) broken.push_back({"server.listen", "at least one endpoint"});
   const std::set<std::string> endpoints(settings.server.listen.begin(),
                                         settings.server.listen.end());
   if (endpoints.size() != settings.server.listen.size()) {

@@ -42,7 +42,7 @@ int CheckStoreFiles(const Settings& settings, CheckDepth depth) {
     std::fputs((Printable(finding) + "\n").c_str(), stdout);
   }
   if (!findings->empty()) return kExitIo;
-  std::fputs("skepd: the store is sound\n", stdout);
+  std::fputs("skepd: no problems found in the store\n", stdout);
   return kExitOk;
 }
 

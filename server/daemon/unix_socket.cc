@@ -49,14 +49,14 @@ absl::Status Prepare(const std::string& path) {
     if (errno != ENOENT) return Unwritable(path, errno, "change server.listen");
     const std::string dir = fs::ParentPath(path);
     if (::access(dir.c_str(), W_OK) != 0) {
-      return Unwritable(dir, errno, "make it, or change server.listen");
+      return Unwritable(dir, errno, "create it, or change server.listen");
     }
     return absl::OkStatus();
   }
   if (!S_ISSOCK(info.st_mode)) {
     return MakeError(
         ErrorReason::kAlreadyExists,
-        fmt::format("{} is there and is no socket; remove it, or change server.listen", path),
+        fmt::format("{} exists and is not a socket; remove it, or change server.listen", path),
         {{"path", path}});
   }
   if (Answers(path)) {

@@ -49,14 +49,13 @@ absl::Status CheckForeignIds(const std::string& path, const acid::AcidDir& dir) 
   const int64_t highest =
       std::max({dir.name.max_write_id, dir.name.visibility.value(), dir.compactor.value()});
   if (highest <= state::kMaxForeignId) return absl::OkStatus();
-  return MakeError(
-      ErrorReason::kMalformedDirectory,
-      fmt::format("{} has the id {} in its name, which leaves no room to count on (ids up to {} "
-                  "are taken over): no engine wrote it; move it out of the table directory",
-                  Printable(path),
-                  highest,
-                  state::kMaxForeignId),
-      {{"path", path}});
+  return MakeError(ErrorReason::kMalformedDirectory,
+                   fmt::format("{} has the id {} in its name, which is too large (the limit is "
+                               "{}): no engine wrote it; move it out of the table directory",
+                               Printable(path),
+                               highest,
+                               state::kMaxForeignId),
+                   {{"path", path}});
 }
 
 absl::Status CheckJudged(const std::string& path, TxnId txn, const TxnSnapshot& list) {
@@ -65,11 +64,11 @@ absl::Status CheckJudged(const std::string& path, TxnId txn, const TxnSnapshot& 
   return Refuse(
       "valid_txns",
       fmt::format(
-          "{} was made by transaction {}, which the list of transactions {}: whether its content "
-          "counts is not decided. Wait for its end, or give a list that includes it",
+          "{} was written by transaction {}, which the list of transactions {}, so its outcome is "
+          "unknown. Wait for it to end, or give a list that includes it",
           Printable(path),
           txn.value(),
-          open ? "calls open" : fmt::format("does not reach (its high mark is {})", list.ids.high)),
+          open ? "calls open" : fmt::format("does not cover (its high mark is {})", list.ids.high)),
       {{"path", path}, {"txnId", txn.ToString()}});
 }
 
@@ -82,12 +81,11 @@ absl::Status CheckUnambiguous(const std::string& path,
   return Refuse(
       "valid_txns",
       fmt::format(
-          "{} was written by a compaction in transaction {} of another server, and {}, which "
-          "it replaces, is still there: if that transaction was aborted, reading the result "
-          "would be wrong, if it was committed, reading the input would be. Look transaction "
-          "{} up there (SHOW COMPACTIONS, SHOW TRANSACTIONS) and give the list of "
-          "transactions 'HIGH:MIN_OPEN:OPEN,…:ABORTED,…', or 'all' if every compaction of "
-          "this table was committed",
+          "{} was written by a compaction in transaction {} of another server, and {}, which it "
+          "replaces, still exists. Which of them is valid depends on whether that transaction "
+          "committed. Look up transaction {} on that server (SHOW COMPACTIONS, SHOW TRANSACTIONS) "
+          "and give the list of transactions 'HIGH:MIN_OPEN:OPEN,…:ABORTED,…', or 'all' if every "
+          "compaction of this table was committed",
           Printable(path),
           dir.name.visibility.value(),
           Printable(*input),
@@ -111,8 +109,8 @@ absl::StatusOr<AdoptedWriteIds> AdoptWriteIds(const TableListings& listings,
     if (!parsed->ids.open.empty()) {
       return Refuse(
           "valid_write_ids",
-          fmt::format("the list of write ids has open ones ({}): a table is taken over when nobody "
-                      "writes to it. End their transactions there and give the list again",
+          fmt::format("the list of write ids has open ones ({}): a table cannot be registered "
+                      "while it is being written. End those transactions and give a new list",
                       SomeIds(parsed->ids.open)));
     }
     high = parsed->ids.high;

@@ -24,8 +24,7 @@ std::string ProblemOf(const compact::CleanReport& report) {
                        Printable(first.removal.name),
                        MessageOf(first.status));
   }
-  return fmt::format("{} came back or stayed after it was removed",
-                     Printable(report.left.front().name));
+  return fmt::format("{} still exists after it was removed", Printable(report.left.front().name));
 }
 
 }  // namespace

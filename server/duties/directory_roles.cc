@@ -24,9 +24,10 @@ constexpr int kMaxDepth = 32;  // deeper is a loop of links
 
 absl::Status AddTree(fs::FileSystem& fs, const std::string& path, int depth, TreeSize& size) {
   if (depth > kMaxDepth) {
-    return MakeError(ErrorReason::kMalformedDirectory,
-                     Printable(path) + " lies too deep below its table: a loop of links?",
-                     {{"path", path}});
+    return MakeError(
+        ErrorReason::kMalformedDirectory,
+        Printable(path) + " is nested too deeply below its table: check for a symbolic link loop",
+        {{"path", path}});
   }
   absl::StatusOr<fs::FileInfo> info = fs.Stat(path);
   if (absl::IsNotFound(info.status())) return absl::OkStatus();
@@ -168,7 +169,7 @@ class Inspection {
           Add("",
               entry.name,
               DirectoryRole::kForeign,
-              hidden ? WhyForeign(entry.name) : "leads to no registered partition"));
+              hidden ? WhyForeign(entry.name) : "contains no registered partition"));
     }
     SKEP_ASSIGN_OR_RETURN(
         const auto outside,

@@ -67,9 +67,7 @@ std::string PinText(const state::Pin& pin) {
   if (pin.ended) {
     text += " (aborted by the server less than one lease ago)";
   } else if (pin.every_table) {
-    text +=
-        ", which has not named its tables (again after the restart of the server, if it named "
-        "them before)";
+    text += ", which has not declared its tables since the server started";
   }
   return Printable(text);
 }
@@ -112,7 +110,7 @@ std::string CleanSummary(const state::CleanTask& task,
         FormatRfc3339(task.row.next_clean_time),
         task.row.error.empty() ? "" : "; the last one failed: " + Printable(task.row.error));
   }
-  return fmt::format("{} {} with the cleaner's next pass: nobody reads {} any more.",
+  return fmt::format("{} {} with the cleaner's next pass: no reader needs {} any more.",
                      what,
                      one ? "goes" : "go",
                      one ? "it" : "them");
@@ -152,12 +150,12 @@ std::optional<std::string> UnderWay(std::span<const CompactionRow> of_object,
                          FormatRfc3339(row.start_time));
     }
     if (row.state != CompactionState::kInitiated) continue;
-    std::string why = lock.empty() ? "for a worker" : "with its turn: " + lock;
+    std::string why = lock.empty() ? "for a worker" : "for its lock: " + lock;
     if (!at_work.workers)
       why = "for a `skepd worker`: this server has no workers (compactor.workers = 0)";
     if (lock.empty() && !row.pool.empty()) why = "for a worker of pool " + Printable(row.pool);
     if (row.type == CompactionType::kRebalance) why += ", and for the table's writers to finish";
-    return fmt::format("compaction {} is queued since {} and waits {}{}",
+    return fmt::format("compaction {} has been queued since {} and waits {}{}",
                        row.id.value(),
                        FormatRfc3339(row.enqueue_time),
                        why,

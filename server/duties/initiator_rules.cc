@@ -52,7 +52,7 @@ std::optional<Obstacle> TooManyFailures(std::span<const CompactionRow> of_object
     obstacle.until = latest->enqueue_time + rules.failed_retry;
     if (now >= *obstacle.until) return std::nullopt;
     obstacle.reason +=
-        fmt::format("; tried again at {} or on request", FormatRfc3339(*obstacle.until));
+        fmt::format("; it will be retried at {} or on request", FormatRfc3339(*obstacle.until));
   }
   return obstacle;
 }

@@ -100,7 +100,7 @@ class Scan {
       const auto dir = acid::ParseDirName(part);
       if (!dir.ok() || !dir->has_value()) continue;
       return MakeError(ErrorReason::kLocationNotAllowed,
-                       fmt::format("{} lies in the ACID directory '{}' of a table; give the "
+                       fmt::format("{} is inside the ACID directory '{}' of a table; give the "
                                    "directory of the whole table",
                                    Printable(request_.location),
                                    Printable(part)),
@@ -167,7 +167,7 @@ class Scan {
           write_ids.ids.high));
     }
     if (!txns.committed.empty() && request_.valid_txns.empty()) {
-      Note(fmt::format("Nothing is left of what {} {} made from: {} as committed.",
+      Note(fmt::format("The inputs that {} {} made from are gone: {} as committed.",
                        Printable(JoinText(txns.committed, ", ")),
                        txns.committed.size() == 1 ? "was" : "were",
                        txns.committed.size() == 1 ? "it counts" : "they count"));
@@ -228,10 +228,7 @@ class Scan {
     Note(fmt::format("The columns are those of {}.", Printable(newest.path)));
     Note("Without --ddl the table is taken to be full ACID and not bucketed.");
     if (newest.columns.front().name == "_col0") {
-      Note(
-          "That file does not know the names of its columns (_col0, …): give the table's "
-          "definition to get "
-          "them right.");
+      Note("That file has no column names (_col0, …): give the table's definition to set them.");
     }
     return absl::OkStatus();
   }

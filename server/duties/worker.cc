@@ -78,7 +78,7 @@ void Worker::Pass(Pacer::Finished finished) {
 absl::Status Worker::Progress(const CompactionBytes& bytes) {
   if (pacer_.stopping()) {
     return MakeError(ErrorReason::kShuttingDown,
-                     "the worker was told to stop; another one begins anew");
+                     "the worker was stopped; another one will start over");
   }
   return watch_->Beat(bytes);
 }

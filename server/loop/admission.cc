@@ -39,20 +39,19 @@ absl::StatusOr<Admission::Client*> Admission::Enter(CallClass call_class, std::s
     if (in_flight_ >= ordinary) {
       return Overloaded(
           ordinary,
-          fmt::format("on this server, and the other {} of server.max_in_flight = {} are kept for "
-                      "commits, aborts, heartbeats, releases and operators",
+          fmt::format("on this server, and the other {} of server.max_in_flight = {} are reserved "
+                      "for commits, aborts, heartbeats, releases and operators",
                       kept,
                       limits_.in_flight));
     }
     if (client->in_flight >= limits_.per_client) {
-      return Overloaded(
-          limits_.per_client,
-          "from this client, all that one may have (server.max_in_flight_per_client)");
+      return Overloaded(limits_.per_client,
+                        "from this client, which is its limit (server.max_in_flight_per_client)");
     }
   }
   if (call_class == CallClass::kOperator && in_flight_ >= limits_.in_flight) {
     return Overloaded(limits_.in_flight,
-                      "on this server, all that it takes (server.max_in_flight)");
+                      "on this server, which is its limit (server.max_in_flight)");
   }
   ++in_flight_;
   ++client->in_flight;

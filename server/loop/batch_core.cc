@@ -206,7 +206,7 @@ void BatchCore::Fail(const absl::Status& status) {
   absl::Status answer = status;
   if (!clean) {
     answer = MakeError(ErrorReason::kOutcomeUnknown,
-                       "the sync of the store failed: ask for the outcome after the restart (" +
+                       "syncing the store failed: query the outcome after the restart (" +
                            MessageOf(status) + ")");
     fatal_ = answer;
   }
@@ -216,9 +216,9 @@ void BatchCore::Fail(const absl::Status& status) {
     const absl::Status loaded = LoadState();
     if (!loaded.ok()) {
       Log(LogLevel::kCritical, "store.load_failed", {{"error", MessageOf(loaded)}});
-      fatal_ =
-          MakeError(ErrorReason::kOutcomeUnknown,
-                    "the store cannot be read after a failed unit (" + MessageOf(loaded) + ")");
+      fatal_ = MakeError(
+          ErrorReason::kOutcomeUnknown,
+          "the store cannot be read after a failed write batch (" + MessageOf(loaded) + ")");
     } else {
       ArmReaper();  // what it had ended is there again
     }

@@ -86,8 +86,8 @@ void EventLog::DropOldestUnit() {
 absl::StatusOr<int64_t> EventLog::After(const Revision& revision) const {
   if (revision.seq > newest_) {
     return MakeError(ErrorReason::kInvalidRequest,
-                     fmt::format("after: unit {} is not there yet, {} is the newest; a server that "
-                                 "was restored from a copy counts from the copy on",
+                     fmt::format("after: sequence {} does not exist yet, the newest is {}; a "
+                                 "restored server continues from the sequence of its backup",
                                  revision.seq.value(),
                                  newest_.value()),
                      {{"field", "after"}, {"newestRevision", newest_.ToString()}});
@@ -95,8 +95,8 @@ absl::StatusOr<int64_t> EventLog::After(const Revision& revision) const {
   // Of a unit that is gone, only its end is known.
   if (revision.seq < oldest_ || (revision.seq == oldest_ && revision.index != 0)) {
     return MakeError(ErrorReason::kWatchTooOld,
-                     fmt::format("the events after unit {} are no longer kept, those after {} are; "
-                                 "list what is there now, then watch from there",
+                     fmt::format("the events after sequence {} are no longer kept, only those "
+                                 "after {}; list the current state, then watch from there",
                                  revision.seq.value(),
                                  oldest_.value()),
                      {{"oldestRevision", oldest_.ToString()}});

@@ -228,7 +228,7 @@ absl::Status BeginTransaction(const v1::BeginTransactionRequest& request,
       return absl::OkStatus();
     }
     Undo(*plan, context.state, context.now, context.unit);
-    return MakeError(ErrorReason::kInternal, "a fused begin came by no session");
+    return MakeError(ErrorReason::kInternal, "a fused begin requires a session");
   }
   if (!plan->looks()) {
     *response = plan->response;

@@ -193,7 +193,7 @@ absl::StatusOr<EventFilter> EventFilter::FromProto(const v1::WatchEventsRequest&
     const v1::EventKind kind = request.kinds(i);
     if (kind == v1::EVENT_KIND_UNSPECIFIED || !v1::EventKind_IsValid(kind)) {
       return wire::BadField(wire::FieldOf("kinds", i),
-                            "is no kind of event that this server knows");
+                            "is not an event kind that this server knows");
     }
     filter.kinds_.insert(kind);
   }

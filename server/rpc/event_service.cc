@@ -58,11 +58,11 @@ absl::Status EventService::Begin(loop::Stream& stream, const v1::WatchEventsRequ
                           log_.After({CommitSeq(request.after().seq()), request.after().index()}));
   }
   if (watchers_.size() >= options_.max_watchers) {
-    return MakeError(ErrorReason::kOverloaded,
-                     fmt::format("{} watchers are the most that there can be; end one, or watch "
-                                 "through one stream what many want to know",
-                                 options_.max_watchers),
-                     {{"limit", std::to_string(options_.max_watchers)}});
+    return MakeError(
+        ErrorReason::kOverloaded,
+        fmt::format("the limit of {} watchers is reached; close one, or share one stream",
+                    options_.max_watchers),
+        {{"limit", std::to_string(options_.max_watchers)}});
   }
   Watcher& watcher = watchers_[&stream];
   watcher.filter = std::move(filter);
@@ -144,13 +144,13 @@ void EventService::CutSlow(loop::Stream& stream, Watcher& watcher) {
         watchers_.at(slow).last_words.reset();
         slow->Cut();
       });
-  stream.Finish(wire::ToGrpc(MakeError(
-      ErrorReason::kOverloaded,
-      fmt::format("the watcher did not read, and the events that come next for it are no longer "
-                  "kept: nothing before unit {} is; list what is there now, then watch from there",
-                  log_.oldest().value()),
-      {{"limit", std::to_string(options_.log.max_events)},
-       {"oldestRevision", log_.oldest().ToString()}})));
+  stream.Finish(wire::ToGrpc(
+      MakeError(ErrorReason::kOverloaded,
+                fmt::format("the watcher fell behind: events before sequence {} are no longer "
+                            "kept; list the current state, then watch from there",
+                            log_.oldest().value()),
+                {{"limit", std::to_string(options_.log.max_events)},
+                 {"oldestRevision", log_.oldest().ToString()}})));
 }
 
 void EventService::ArmSignsOfLife() {

@@ -120,11 +120,12 @@ absl::Status LockWatch::Begin(loop::Stream& stream, const v1::WatchLockRequest& 
   std::sort(locks.begin(), locks.end());
   locks.erase(std::unique(locks.begin(), locks.end()), locks.end());
   if (watchers_.size() >= kMaxWatchers) {
-    return MakeError(ErrorReason::kOverloaded,
-                     fmt::format("{} watchers are the most that there can be; watch many requests "
-                                 "through one stream",
-                                 kMaxWatchers),
-                     {{"limit", std::to_string(kMaxWatchers)}});
+    return MakeError(
+        ErrorReason::kOverloaded,
+        fmt::format(
+            "the limit of {} watchers is reached; watch several requests through one stream",
+            kMaxWatchers),
+        {{"limit", std::to_string(kMaxWatchers)}});
   }
   watchers_[&stream];
   core_.RunOwned(std::make_unique<Look>(*this, &stream, std::move(locks)));

@@ -73,8 +73,8 @@ absl::Status CheckEmpty(fs::FileSystem& fs, const std::string& location) {
   for (const fs::DirEntry& entry : entries) {
     if (entry.name.starts_with('.')) continue;
     return MakeError(ErrorReason::kLocationNotAllowed,
-                     fmt::format("{} is not empty: it holds '{}'; take an existing table over with "
-                                 "skepctl register table, or choose another location",
+                     fmt::format("{} is not empty: it holds '{}'; use skepctl register table for "
+                                 "an existing table, or choose another location",
                                  location,
                                  Printable(entry.name)),
                      {{"path", location}, {"entry", Printable(entry.name)}});

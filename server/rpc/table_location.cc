@@ -48,7 +48,7 @@ absl::StatusOr<std::string> DefaultLocation(std::span<const std::string> roots,
   if (roots.empty()) {
     return MakeError(
         ErrorReason::kLocationNotAllowed,
-        fmt::format("no place for {}: this server has no warehouse; set warehouse.roots",
+        fmt::format("no location for {}: this server has no warehouse; set warehouse.roots",
                     name.ToString()),
         {{"path", ""}, {"roots", ""}});
   }
@@ -62,23 +62,24 @@ absl::StatusOr<std::string> ResolveLocation(fs::FileSystem& fs,
     return NotAllowed(
         location,
         roots,
-        "cannot be a table's place: this server has no warehouse; set warehouse.roots");
+        "cannot be a table's location: this server has no warehouse; set warehouse.roots");
   }
   absl::StatusOr<std::string> normal = fs::NormalizeLocation(location);
   if (!normal.ok())
-    return NotAllowed(location, roots, "is no location: " + MessageOf(normal.status()));
+    return NotAllowed(location, roots, "is not a valid location: " + MessageOf(normal.status()));
   absl::StatusOr<std::string> resolved = ResolveLinks(fs, *normal);
   if (!resolved.ok())
     return NotAllowed(*normal, roots, "cannot be reached: " + MessageOf(resolved.status()));
   for (const std::string& root : roots) {
     const absl::StatusOr<std::string> real_root = fs.Canonical(root);
     if (!real_root.ok() && fs::IsInside(root, *normal)) {
-      return NotAllowed(*normal,
-                        roots,
-                        fmt::format("lies in the warehouse root {}, which cannot be reached: {}; "
-                                    "create or mount it",
-                                    root,
-                                    MessageOf(real_root.status())));
+      return NotAllowed(
+          *normal,
+          roots,
+          fmt::format(
+              "is in the warehouse root {}, which cannot be reached: {}; create or mount it",
+              root,
+              MessageOf(real_root.status())));
     }
     if (!real_root.ok() || !fs::IsInside(*real_root, *resolved)) continue;
     if (*resolved == *real_root) {
@@ -90,7 +91,7 @@ absl::StatusOr<std::string> ResolveLocation(fs::FileSystem& fs,
                     roots,
                     *resolved == *normal
                         ? fmt::format("is outside the warehouse roots ({})", JoinText(roots, ", "))
-                        : fmt::format("leads to {}, which is outside the warehouse roots ({})",
+                        : fmt::format("resolves to {}, which is outside the warehouse roots ({})",
                                       *resolved,
                                       JoinText(roots, ", ")));
 }

@@ -74,7 +74,7 @@ absl::Status Heartbeat(const v1::HeartbeatTransactionsRequest& request,
   std::vector<TxnId> left;
   for (const int64_t txn : request.left_txn_ids()) left.emplace_back(txn);
   if (request.session() && !call.AddOwn(left, &command)) {
-    return wire::BadField("session", "a call that comes alone has no session; name the ids");
+    return wire::BadField("session", "a call outside a stream has no session; give the ids");
   }
   const state::HeartbeatResult result = context.state.Beat(command, context.now, context.unit);
   wire::ToProto(result, response);
@@ -164,9 +164,9 @@ absl::Status GetSnapshot(const v1::GetSnapshotRequest& request,
     if (txn.is_none())
       return wire::BadField("refresh", "without a transaction there is nothing to refresh");
     if (request.known_version() != 0) {
-      return wire::BadField("known_version",
-                            "a fresh snapshot is given in whole; leave the version out, or do not "
-                            "ask for a refresh");
+      return wire::BadField(
+          "known_version",
+          "a refreshed snapshot is always complete; omit the version, or do not refresh");
     }
     SKEP_RETURN_IF_ERROR(wire::CheckOptionalId("snapshot_seq", request.snapshot_seq()));
     return Refresh(txn, CommitSeq(request.snapshot_seq()), request.hive_text(), context);

@@ -5,9 +5,10 @@
 namespace skep::state {
 
 absl::Status NoSuchTxn(TxnId txn) {
-  return MakeError(ErrorReason::kNoSuchTxn,
-                   fmt::format("transaction {} was never opened here; open one", txn.value()),
-                   {{"txnId", txn.ToString()}});
+  return MakeError(
+      ErrorReason::kNoSuchTxn,
+      fmt::format("transaction {} was never opened on this server; open one", txn.value()),
+      {{"txnId", txn.ToString()}});
 }
 
 absl::Status TxnAborted(TxnId txn, AbortCause cause, std::string_view detail) {
@@ -20,17 +21,17 @@ absl::Status TxnAborted(TxnId txn, AbortCause cause, std::string_view detail) {
 }
 
 absl::Status TxnAlreadyCommitted(TxnId txn) {
-  return MakeError(ErrorReason::kTxnAlreadyCommitted,
-                   fmt::format("transaction {} is committed and takes no more operations; "
-                               "open another for further work",
-                               txn.value()),
-                   {{"txnId", txn.ToString()}});
+  return MakeError(
+      ErrorReason::kTxnAlreadyCommitted,
+      fmt::format("transaction {} is committed and accepts no more operations; open another one",
+                  txn.value()),
+      {{"txnId", txn.ToString()}});
 }
 
 absl::Status NotPublishedYet(TxnId txn) {
   return MakeError(
       ErrorReason::kStoreBusy,
-      fmt::format("the snapshot of transaction {} is not durable yet; ask again", txn.value()),
+      fmt::format("the snapshot of transaction {} is not durable yet; try again", txn.value()),
       {{"txnId", txn.ToString()}});
 }
 
@@ -48,7 +49,7 @@ absl::Status TableMayNot(const TableName& table, std::string_view operation, std
 
 absl::Status NoSuchTable(const TableName& table, std::string_view why) {
   std::string message = fmt::format("there is no table {}", table.ToString());
-  message += why.empty() ? std::string("; `skepctl show tables` lists those there are")
+  message += why.empty() ? std::string("; `skepctl show tables` lists the tables")
                          : fmt::format(": {}", why);
   return MakeError(ErrorReason::kNoSuchTable, message, {{"table", table.ToString()}});
 }
@@ -75,19 +76,18 @@ absl::Status NotTransactional(const TableName& table, std::string_view operation
 
 absl::Status NoSuchLock(LockId lock) {
   return MakeError(ErrorReason::kNoSuchLock,
-                   fmt::format("there is no lock {}: it was released, or its lease or its "
-                               "transaction is over; ask for it again",
+                   fmt::format("there is no lock {}: it was released, its lease expired or its "
+                               "transaction ended; request it again",
                                lock.value()),
                    {{"lockId", lock.ToString()}});
 }
 
 absl::Status NoSuchCompaction(CompactionId id) {
-  return MakeError(
-      ErrorReason::kNoSuchCompaction,
-      fmt::format("there is no compaction {}: it never was, left the history, or its "
-                  "table was dropped; `skepctl show compactions` lists those there are",
-                  id.value()),
-      {{"compactionId", id.ToString()}});
+  return MakeError(ErrorReason::kNoSuchCompaction,
+                   fmt::format("there is no compaction {}: it never existed, was removed from the "
+                               "history, or its table was dropped; see `skepctl show compactions`",
+                               id.value()),
+                   {{"compactionId", id.ToString()}});
 }
 
 absl::Status InvalidField(std::string_view field, std::string_view message) {

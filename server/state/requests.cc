@@ -58,8 +58,8 @@ absl::StatusOr<const RequestRow*> RequestRing::Find(const RequestKey& key,
   if (it == by_id_.end()) {
     if (!key.repeat) return nullptr;
     return MakeError(ErrorReason::kRequestIdExpired,
-                     fmt::format("request {} is not known, or no longer; ask for the outcome of "
-                                 "what it was to create, and send a new request if it is not there",
+                     fmt::format("request {} is unknown or has expired; check whether it took "
+                                 "effect, and send a new request if not",
                                  FormatUuid(key.id)),
                      {{"requestId", FormatUuid(key.id)}});
   }

@@ -40,7 +40,7 @@ std::optional<int64_t> ParseDigits(std::string_view text) {
 absl::Status Malformed(std::string_view name, std::string_view what) {
   return MakeError(ErrorReason::kMalformedDirectory,
                    fmt::format("directory '{}' begins like an ACID directory but {}; move it out "
-                               "of the table directory or give it a name of another kind",
+                               "of the table directory or rename it",
                                Printable(name),
                                what),
                    {{"path", Printable(name)}});

@@ -35,9 +35,8 @@ absl::StatusOr<Selection> SelectDirectories(const Listing& listing,
     return MakeError(
         ErrorReason::kNotEnoughHistory,
         fmt::format(
-            "not enough history: the snapshot (high mark {}, lowest open: {}) is older than "
-            "the compaction that wrote {}, and what it replaced may be gone; begin again "
-            "with a new transaction",
+            "not enough history: the snapshot (high mark {}, lowest open: {}) is older than the "
+            "compaction that wrote {}, whose inputs may be gone; start a new transaction",
             write_ids.ids.high,
             min_open_text,
             *walked.missed_base),

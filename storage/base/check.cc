@@ -10,7 +10,6 @@ void CheckFailed(const char* condition, const char* file, int line) {
   Log(LogLevel::kCritical,
       "invariant.broken",
       {{"condition", condition}, {"file", file}, {"line", line}});
-  FlushLog();
   std::abort();
 }
 

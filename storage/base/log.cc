@@ -63,7 +63,7 @@ std::shared_ptr<spdlog::logger> MakeLogger(const LogOptions& options) {
   auto logger = std::make_shared<spdlog::logger>("skep", sink);
   logger->set_pattern("%^%v%$");  // the line is complete already
   logger->set_level(SpdlogLevel(options.level));
-  logger->flush_on(spdlog::level::warn);
+  logger->flush_on(spdlog::level::trace);  // a kill must not lose audit events
   return logger;
 }
 
@@ -150,10 +150,7 @@ void ReopenLogFile() {
   LoggerState& state = State();
   absl::MutexLock lock(&state.mutex);
   if (state.logger == nullptr || state.options.file.empty()) return;
-  state.logger->flush();
   state.logger = MakeLogger(state.options);
 }
-
-void FlushLog() { CurrentLogger(nullptr)->flush(); }
 
 }  // namespace skep

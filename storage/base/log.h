@@ -46,6 +46,5 @@ struct LogOptions {
 void ConfigureLogging(const LogOptions& options);
 // Closes and opens the log file again (for log rotation). No effect without a file.
 void ReopenLogFile();
-void FlushLog();
 
 }  // namespace skep

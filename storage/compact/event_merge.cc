@@ -210,15 +210,14 @@ absl::Status EventMerge::CheckOrder(const Cursor& next) {
   if (!any_ || options_.kind == EventKind::kDeletes) return absl::OkStatus();
   const orc::AcidKey key = next.position().key;
   if (last_ < key) return absl::OkStatus();
-  return MakeError(
-      ErrorReason::kCorruptFile,
-      fmt::format("{} has a row with row id {} after row id {} of {}: row ids must be unique and "
-                  "ascend; the inputs stay as they are",
-                  Printable(next.file().path),
-                  FormatKey(key),
-                  FormatKey(last_),
-                  Printable(last_path_)),
-      {{"path", next.file().path}, {"other", last_path_}});
+  return MakeError(ErrorReason::kCorruptFile,
+                   fmt::format("{} has a row with row id {} after row id {} of {}: row ids must be "
+                               "unique and ascend; the inputs are unchanged",
+                               Printable(next.file().path),
+                               FormatKey(key),
+                               FormatKey(last_),
+                               Printable(last_path_)),
+                   {{"path", next.file().path}, {"other", last_path_}});
 }
 
 absl::StatusOr<std::optional<EventRun>> EventMerge::Next() {

@@ -26,11 +26,11 @@ absl::Status Stranger(const std::string& path, std::string_view what) {
 
 absl::Status CheckTree(
     fs::FileSystem& fs, const std::string& path, TableKind kind, int depth, bool* holds_data) {
-  if (depth > kMaxDepth) return Stranger(path, "lies too deep below its table");
+  if (depth > kMaxDepth) return Stranger(path, "is nested too deeply below its table");
   const absl::StatusOr<std::vector<fs::DirEntry>> entries = fs.List(path);
   if (entries.status().code() == absl::StatusCode::kNotFound) {
     return MakeError(ErrorReason::kNotEnoughHistory,
-                     Printable(path) + " is gone: it was removed while it was looked at",
+                     Printable(path) + " was removed while it was being read",
                      {{"path", path}});
   }
   SKEP_RETURN_IF_ERROR(entries.status());

@@ -13,9 +13,10 @@ constexpr int kMaxDepth = 16;  // N-10: union legs, list bucketing; deeper is a 
 
 absl::StatusOr<int64_t> TreeBytes(fs::FileSystem& fs, const std::string& dir, int depth) {
   if (depth > kMaxDepth) {
-    return MakeError(ErrorReason::kMalformedDirectory,
-                     Printable(dir) + " lies too deep below its table: a loop of links?",
-                     {{"path", dir}});
+    return MakeError(
+        ErrorReason::kMalformedDirectory,
+        Printable(dir) + " is nested too deeply below its table: check for a symbolic link loop",
+        {{"path", dir}});
   }
   SKEP_ASSIGN_OR_RETURN(const std::vector<fs::DirEntry> entries, fs.List(dir));
   int64_t bytes = 0;

@@ -17,11 +17,12 @@ namespace skep::compact {
 namespace {
 
 absl::Status Wrong(const std::string& path, std::string_view what) {
-  return MakeError(ErrorReason::kInternal,
-                   fmt::format("the compaction's output {} {}; it is thrown away, the inputs stay",
-                               Printable(path),
-                               what),
-                   {{"path", path}});
+  return MakeError(
+      ErrorReason::kInternal,
+      fmt::format("the compaction's output {} {}; it is discarded, and the inputs are unchanged",
+                  Printable(path),
+                  what),
+      {{"path", path}});
 }
 
 // Finds the valid rows with given ids. The ids must ascend from call to call.

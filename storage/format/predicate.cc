@@ -263,10 +263,10 @@ struct BoundPredicate::Node {
     for (const std::string& text : predicate.literals) {
       std::optional<Literal> literal = ParseLiteral(text, column->type);
       if (!literal) {
-        return MakeError(
-            ErrorReason::kInvalidRequest,
-            "\"" + text + "\" is no " + column->type.ToString() + " (column " + column->name + ")",
-            {{"column", column->name}, {"literal", text}});
+        return MakeError(ErrorReason::kInvalidRequest,
+                         "\"" + text + "\" is not a valid " + column->type.ToString() +
+                             " (column " + column->name + ")",
+                         {{"column", column->name}, {"literal", text}});
       }
       node->literals.push_back(*std::move(literal));
     }

@@ -69,7 +69,7 @@ absl::StatusOr<std::string> NormalizePath(std::string_view path) {
   for (const std::string_view component : SplitText(path, '/')) {
     if (component.empty() || component == ".") continue;
     if (component == "..") {
-      return NotAllowed(path, "contains '..'; give the path it leads to instead");
+      return NotAllowed(path, "contains '..'; give the resolved path instead");
     }
     normal += '/';
     normal += component;

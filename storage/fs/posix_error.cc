@@ -21,9 +21,9 @@ std::string_view WayOut(int error, Access access) {
                  ? "; give the user that runs this program write permission there"
                  : "; give the user that runs this program read permission there";
     case ELOOP:
-      return "; the links there lead in a circle";
+      return "; its symbolic links form a loop";
     case EIO:
-      return "; the device or mount failed, look at the kernel's log";
+      return "; the device or mount failed, check the kernel log";
     case ENOSPC:
       return "; free space or inodes on that filesystem";
     case EDQUOT:
@@ -32,7 +32,7 @@ std::string_view WayOut(int error, Access access) {
     case ENFILE:
       return "; raise the limit of open files (LimitNOFILE)";
     case ESTALE:
-      return "; the server of the mount gave the file up, look at the mount";
+      return "; the file handle is stale, check the mount";
     case EBUSY:
     case ETXTBSY:
       return "; a process still holds it";

@@ -33,7 +33,7 @@ class PosixInPlaceFile final : public InPlaceFile {
     if (got < length) {
       return MakeError(
           ErrorReason::kCorruptFile,
-          fmt::format("{} was cut at {} while it was open", Printable(path_), offset + got),
+          fmt::format("{} was truncated to {} while it was open", Printable(path_), offset + got),
           {{"path", path_}, {"offset", std::to_string(offset + got)}});
     }
     return absl::OkStatus();

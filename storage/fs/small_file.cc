@@ -11,8 +11,7 @@ absl::StatusOr<std::string> ReadSmallFile(FileSystem& fs, const std::string& pat
   SKEP_ASSIGN_OR_RETURN(const std::unique_ptr<RandomAccessFile> file, fs.OpenForRead(path));
   if (file->size() > limit) {
     return MakeError(ErrorReason::kCorruptFile,
-                     fmt::format("{} has {} bytes where at most {} make sense; it is not what its "
-                                 "name says",
+                     fmt::format("{} has {} bytes, but a file of this name has at most {}",
                                  Printable(path),
                                  file->size(),
                                  limit),

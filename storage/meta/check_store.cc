@@ -42,7 +42,7 @@ class Checker {
 
   void RoomToCount(std::string_view counter, int64_t value, int64_t least = 1) {
     if (value >= least && value <= kMaxCounter) return;
-    Found("{} is {}, and no id can be given out from there", counter, value);
+    Found("{} is {}, from which no id can be allocated", counter, value);
   }
   void Below(const std::string& what, int64_t id, std::string_view counter, int64_t next) {
     if (id >= next) Found("{} has id {}, but {} is {}", what, id, counter, next);
@@ -52,7 +52,7 @@ class Checker {
   }
   void Happened(const std::string& what, CommitSeq seq) {
     if (seq > s_.counters.seq) {
-      Found("{} is of sequence {}, but the last unit is {}",
+      Found("{} has sequence {}, but the last write batch is {}",
             what,
             seq.value(),
             s_.counters.seq.value());
@@ -60,7 +60,7 @@ class Checker {
   }
   void HasTable(const std::string& what, TableId table) {
     if (!s_.tables.contains(table))
-      Found("{} names table {}, which is not there", what, table.value());
+      Found("{} refers to table {}, which does not exist", what, table.value());
   }
 
   void CheckCounters() {
@@ -120,7 +120,7 @@ class Checker {
            dir = fs::ParentPath(dir)) {
         const auto outer = locations.find(dir);
         if (outer != locations.end()) {
-          Found("table {} lies inside table {}", id.value(), outer->second.value());
+          Found("table {} is inside table {}", id.value(), outer->second.value());
         }
       }
     }
@@ -136,7 +136,7 @@ class Checker {
     }
     for (const auto& [key, replica] : s_.replicas) {
       if (s_.txns.contains(replica.txn)) continue;
-      Found("transaction {} stands for {} of {} and is not open",
+      Found("transaction {} replicates {} of {} and is not open",
             replica.txn.value(),
             replica.source.value(),
             replica.policy);
@@ -170,7 +170,7 @@ class Checker {
   void GivenOut(const std::string& what, TableId table, WriteId write_id) {
     const auto found = s_.tables.find(table);
     if (found == s_.tables.end()) {
-      Found("{} is of table {}, which is not there", what, table.value());
+      Found("{} belongs to table {}, which does not exist", what, table.value());
     } else {
       Below(
           what, write_id.value(), "the table's next_write_id", found->second.next_write_id.value());
@@ -208,7 +208,7 @@ class Checker {
           fmt::format("ended write id {} of table {}", row.write_id.value(), row.table.value());
       GivenOut(what, row.table, row.write_id);
       Happened(what, row.end_seq);
-      if (row.allocated_seq > row.end_seq) Found("{} ended before it was given out", what);
+      if (row.allocated_seq > row.end_seq) Found("{} ended before it was allocated", what);
       if (s_.write_ids.contains({row.table, row.write_id})) Found("{} is also open", what);
       if (row.committed && IsAborted(row.table, row.write_id)) {
         Found("{} is committed and aborted", what);
@@ -343,13 +343,13 @@ class Checker {
       Happened("the output of " + what, row.published_seq);
       if (!IsTerminal(row.state)) HasTable(what, row.table);
       if (row.state == CompactionState::kWorking && !s_.txns.contains(row.txn)) {
-        Found("{} is worked on outside any transaction", what);
+        Found("{} is running without a transaction", what);
       }
       if (row.state == CompactionState::kWorking && row.claim < 1) {
-        Found("{} is worked on, but nobody claimed it", what);
+        Found("{} is running without a claim", what);
       }
       if (row.state == CompactionState::kWorking && row.worker.empty()) {
-        Found("{} is worked on by nobody", what);
+        Found("{} is running without a worker", what);
       }
     }
   }
@@ -371,11 +371,11 @@ absl::Status RequireSound(const StoredState& state) {
     told += (i == 0 ? "" : "; ") + Printable(findings[i]);
   }
   if (findings.size() > kTold) {
-    told += fmt::format("; and {} more, which skepd --check-store tells", findings.size() - kTold);
+    told += fmt::format("; and {} more, which skepd --check-store lists", findings.size() - kTold);
   }
   return MakeError(ErrorReason::kCorruptStore,
-                   fmt::format("the store contradicts itself: {}. Keep a copy of the data "
-                               "directory and restore the last backup",
+                   fmt::format("the store is inconsistent: {}. Keep a copy of the data directory "
+                               "and restore the last backup",
                                told),
                    {{"what", Printable(findings.front())}});
 }

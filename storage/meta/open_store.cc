@@ -35,9 +35,8 @@ absl::Status WhyItNeedsRoom(const absl::Status& status) {
   return MakeError(
       ErrorReason::kStoreFull,
       MessageOf(status) +
-          "; a start takes what the log holds into the tables, for which there must be "
-          "room: free some, then start again. Nothing is lost, and no file of the "
-          "data directory is to be removed",
+          "; starting applies the log to the tables, which needs disk space: free some, then start "
+          "again. Nothing is lost; do not remove any file from the data directory",
       MetadataOf(status));
 }
 

@@ -69,7 +69,7 @@ ReservedStore::ReservedStore(std::unique_ptr<MetaStore> store,
   if (!held_)
     Log(LogLevel::kWarn,
         "store.no_reserve",
-        {{"message", "nothing new is taken: free space, or lower store.reserve"}});
+        {{"message", "disk full: rejecting new transactions; free space, or lower store.reserve"}});
 }
 
 absl::Status ReservedStore::Append(const Effects& effects) {
@@ -78,7 +78,7 @@ absl::Status ReservedStore::Append(const Effects& effects) {
     if (std::exchange(held_, false)) {
       Log(LogLevel::kWarn,
           "store.full",
-          {{"message", "transactions can end; nothing new is taken until there is room"}});
+          {{"message", "disk full: rejecting new transactions; commits and aborts continue"}});
     }
     tried_ = clock_.MonoNow();
     status = store_->Append(effects);

@@ -201,7 +201,7 @@ class Parser {
       if (text_[at_] == '\\' && at_ + 1 < text_.size()) ++at_;
       value += text_[at_++];
     }
-    if (AtEnd()) return Refuse("has a quoted text without its end");
+    if (AtEnd()) return Refuse("has an unterminated quoted string");
     ++at_;
     return value;
   }

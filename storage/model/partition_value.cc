@@ -151,7 +151,7 @@ absl::Status CheckPartitionValues(const PartitionSpec& spec, const std::vector<C
     if (!value || FitsType(*value, columns[i].type)) continue;
     return MakeError(
         ErrorReason::kInvalidRequest,
-        fmt::format("\"{}\": the value \"{}\" is no {}, which partition column {} holds",
+        fmt::format("\"{}\": the value \"{}\" is not a valid {}, the type of partition column {}",
                     Printable(FormatPartition(spec)),
                     Printable(*value),
                     columns[i].type.ToString(),

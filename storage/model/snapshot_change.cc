@@ -37,11 +37,10 @@ bool AscendsUpTo(const Ids& ids, int64_t high) {
 }
 
 absl::Status DoesNotFit(std::string_view field) {
-  return MakeError(ErrorReason::kInvalidRequest,
-                   fmt::format("the change of a list does not fit the list that it is of ({}); ask "
-                               "for the whole list",
-                               field),
-                   {{"field", std::string(field)}});
+  return MakeError(
+      ErrorReason::kInvalidRequest,
+      fmt::format("the change does not match its base list ({}); request the whole list", field),
+      {{"field", std::string(field)}});
 }
 
 }  // namespace

@@ -30,7 +30,8 @@ absl::Status ListTree(fs::FileSystem& fs,
                       int depth,
                       std::vector<std::string>* out) {
   if (depth > kMaxDepth)
-    return MalformedError(dir, "lies too deep below its table: a loop of links?");
+    return MalformedError(dir,
+                          "is nested too deeply below its table: check for a symbolic link loop");
   auto entries = fs.List(dir);
   SKEP_RETURN_IF_ERROR(GoneIfNotFound(entries.status(), dir));
   for (const fs::DirEntry& entry : *entries) {
@@ -146,8 +147,8 @@ class Collector {
   static absl::Status CheckMayBeEmpty(const SourceFile& file) {
     if (file.dir->kind != acid::DirKind::kDeleteDelta) return absl::OkStatus();
     return CorruptError(file.path,
-                        "a delete delta's file without a byte (RW-7): no writer leaves one, and "
-                        "the rows that it deleted would come back; restore it from a backup");
+                        "an empty file in a delete delta (RW-7): no writer leaves one, and its "
+                        "deleted rows would reappear; restore it from a backup");
   }
 
   absl::Status AddAcidFile(SourceFile file, const acid::DataFileName& name) {

@@ -36,7 +36,7 @@ absl::StatusOr<std::optional<int64_t>> ReadFlushLength(fs::FileSystem& fs,
   SKEP_RETURN_IF_ERROR(file.status());
   const int64_t complete = (*file)->size() / kLengthBytes;
   if (complete == 0) {
-    return CorruptError(path, "a flush-length file of fewer than 8 bytes says nothing");
+    return CorruptError(path, "a flush-length file of fewer than 8 bytes holds no length");
   }
   std::array<unsigned char, kLengthBytes> bytes{};
   SKEP_RETURN_IF_ERROR((*file)->ReadAt((complete - 1) * kLengthBytes, kLengthBytes, bytes.data()));

@@ -79,7 +79,8 @@ class Lister {
   absl::Status AddOriginalsBelow(const std::string& relative, int depth) {
     const std::string path = fs::JoinPath(dir_, relative);
     if (depth > kMaxDepth) {
-      return MalformedError(path, "lies too deep below its table: a loop of links?");
+      return MalformedError(path,
+                            "is nested too deeply below its table: check for a symbolic link loop");
     }
     absl::StatusOr<std::vector<fs::DirEntry>> entries = fs_.List(path);
     SKEP_RETURN_IF_ERROR(GoneIfNotFound(entries.status(), path));
@@ -93,7 +94,7 @@ class Lister {
       const auto parsed = acid::ParseDirName(entry.name);
       if (!parsed.ok() || parsed->has_value()) {
         return MalformedError(fs::JoinPath(dir_, below),
-                              "is an ACID directory below an ordinary one: deltas and bases lie "
+                              "is an ACID directory below an ordinary one: deltas and bases belong "
                               "directly in a table or a leaf partition; is the table partitioned?");
       }
       SKEP_RETURN_IF_ERROR(AddOriginalsBelow(below, depth + 1));
@@ -139,10 +140,11 @@ absl::Status WalkPartitions(fs::FileSystem& fs,
       return MalformedError(path, "is neither a file nor a directory");
     }
     if (entry.name.find('=') == std::string::npos) {
-      return MalformedError(path,
-                            fmt::format("stands where a partition directory column=value has to "
-                                        "be, {} level(s) above the data",
-                                        columns.size()));
+      return MalformedError(
+          path,
+          fmt::format(
+              "is where a partition directory column=value is expected, {} level(s) above the data",
+              columns.size()));
     }
     const std::string name = prefix.empty() ? entry.name : prefix + "/" + entry.name;
     SKEP_RETURN_IF_ERROR(WalkPartitions(fs, path, name, columns.subspan(1), out));

@@ -31,7 +31,8 @@ absl::StatusOr<std::vector<std::string>> DeepestChain(fs::FileSystem& fs,
                                                       const std::string& dir,
                                                       size_t level) {
   if (level > kMaxLevels)
-    return MalformedError(dir, "lies too deep below its table: a loop of links?");
+    return MalformedError(dir,
+                          "is nested too deeply below its table: check for a symbolic link loop");
   SKEP_ASSIGN_OR_RETURN(const std::vector<fs::DirEntry> entries, fs.List(dir));
   std::vector<std::string> deepest;
   std::optional<std::string> partition;  // the first of each kind, for messages
@@ -69,7 +70,7 @@ absl::Status CheckPartitionSpelling(const std::string& table_dir,
     const std::string path = fs::JoinPath(table_dir, partition);
     absl::StatusOr<PartitionSpec> spec = ParsePartition(partition);
     if (!spec.ok())
-      return MalformedError(path, "is no partition directory: " + MessageOf(spec.status()));
+      return MalformedError(path, "is not a partition directory: " + MessageOf(spec.status()));
     for (size_t i = 0; i < columns.size(); ++i) {
       if (i < spec->values.size() && spec->values[i].first == columns[i]) continue;
       return MalformedError(

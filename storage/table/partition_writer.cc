@@ -78,10 +78,10 @@ absl::StatusOr<std::string> PartitionWriter::MakeDirectory(acid::DirKind kind) {
   const std::string path = fs::JoinPath(spec_.directory, name);
   const auto there = fs_.Stat(path);
   if (there.ok()) {
-    return MakeError(
-        ErrorReason::kAlreadyExists,
-        fmt::format("{} is there already: a statement id is used once (W-2)", Printable(path)),
-        {{"name", path}});
+    return MakeError(ErrorReason::kAlreadyExists,
+                     fmt::format("{} already exists: a statement id can be used only once (W-2)",
+                                 Printable(path)),
+                     {{"name", path}});
   }
   if (!absl::IsNotFound(there.status())) return there.status();
   SKEP_RETURN_IF_ERROR(fs_.CreateDirectories(path));

@@ -28,7 +28,7 @@ absl::Status MissingIfNotFound(const absl::Status& status, const std::string& di
   if (!absl::IsNotFound(status) || ReasonOf(status) != ErrorReason::kUnspecified) return status;
   return MalformedError(dir,
                         "is missing: the directory was removed outside Skep, or its partition was "
-                        "declared by a transaction that wrote nothing; put it back, or make it an "
+                        "declared by a transaction that wrote nothing; restore it, or create an "
                         "empty directory to read it as empty");
 }
 

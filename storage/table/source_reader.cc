@@ -188,8 +188,8 @@ absl::StatusOr<std::unique_ptr<SourceReader>> OpenSource(fs::FileSystem& fs,
   if (reader->is_acid() == file.synthetic.has_value()) {
     return CorruptError(file.path,
                         reader->is_acid() ? "holds ACID events where plain rows were expected: it "
-                                            "was replaced while it was looked at"
-                                          : "has not the six ACID columns (RW-2)");
+                                            "was replaced while it was being read"
+                                          : "lacks the six ACID columns (RW-2)");
   }
   if (reader->is_acid()) {
     SKEP_RETURN_IF_ERROR(CheckNotLegacy(reader->tail(), file.dir, file.path));

@@ -39,12 +39,11 @@ absl::Status CheckTarget(const WriteTarget& target) {
     return Refuse(ErrorReason::kOperationNotAllowed, target, "external tables are never written");
   }
   if (target.statement_id < 0 || target.statement_id >= acid::kMaxStatements) {
-    return Refuse(
-        ErrorReason::kOperationNotAllowed,
-        target,
-        fmt::format("a transaction writes a table with at most {} statements (N-7): commit "
-                    "and go on in another",
-                    acid::kMaxStatements));
+    return Refuse(ErrorReason::kOperationNotAllowed,
+                  target,
+                  fmt::format("a transaction writes a table with at most {} statements (N-7): "
+                              "commit and continue in another",
+                              acid::kMaxStatements));
   }
   if (target.write_id.value() <= 0) {
     return Refuse(ErrorReason::kInvalidRequest, target, "a write needs a write id above 0");

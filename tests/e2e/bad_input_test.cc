@@ -43,15 +43,15 @@ TEST_F(BadPlaces, OfATable) {
   Create(daemon_.warehouse(), 1, "is a warehouse root itself");
   Create(In("../outside"), 1, "contains '..'");
   Create(In("x/../../outside"), 1, "contains '..'");
-  Create(In("out"), 1, "leads to " + outside);
-  Create(In("out/deeper/x"), 1, "leads to " + outside);
+  Create(In("out"), 1, "resolves to " + outside);
+  Create(In("out/deeper/x"), 1, "resolves to " + outside);
   Create(In("loop"), 1, reason);
   Create(In("a\nb"), 1, "contains a control character");
   Create(In("a\xff"), 2, "is not valid UTF-8");
   Create(In(std::string(5000, 'a')), 1, "4096 are allowed");
-  Create(In("d.db/full"), 1, "the place of d.full");
-  Create(In("d.db/full/p=1"), 1, "the place of d.full");
-  Create(In("alias/full/inner"), 1, "the place of d.full");
+  Create(In("d.db/full"), 1, "the location of d.full");
+  Create(In("d.db/full/p=1"), 1, "the location of d.full");
+  Create(In("alias/full/inner"), 1, "the location of d.full");
   Create(In("d.db"), 1, "overlaps");
   ExpectToolRefused({"register", "table", "d.new", In("nothing")}, 1, "does not exist");
   EXPECT_EQ(ListTree(outside), std::vector<std::string>());
@@ -62,7 +62,7 @@ TEST_F(BadPlaces, PartOfATableIsNone) {
   const std::string part = In("copy/delta_0000001_0000001_0000");
   std::filesystem::create_directories(In("copy"));
   std::filesystem::copy(In("d.db/full/p=1"), In("copy"), std::filesystem::copy_options::recursive);
-  ExpectToolRefused({"register", "table", "d.new", part}, 1, "lies in the ACID directory");
+  ExpectToolRefused({"register", "table", "d.new", part}, 1, "is inside the ACID directory");
 }
 
 TEST_F(BadPlaces, WordsOfTheTool) {

@@ -134,7 +134,7 @@ class TableCases(RemoteTest):
         self.ctl("sql", f"CREATE TABLE {table} (k int) LOCATION '{place.replace('s3a:', 's3:')}//t/'")
         self.assertIn(place + "/t", self.ctl("describe", "table", table, "--json"))
         create = ("create", "table", local, "--columns", "k int", "--location")
-        self.fails("the place of", *create, place + "/t/inside")
+        self.fails("the location of", *create, place + "/t/inside")
         self.fails("outside the warehouse roots", *create, self.warehouse.root + "2/t")
         self.fails("outside the warehouse roots", *create, "webhdfs://127.0.0.1:1/warehouse/t")
         self.fails("unsupported filesystem", *create, "gs://bucket/t")

@@ -132,7 +132,7 @@ class Catalog(DaemonTest):
         table = self.create("k int", "--partitioned-by", "y int, m int")
         self.ctl("add", "partition", f"{table}/y=1/m=01", f"{table}/y=2/m=1")
         self.fails("has the partition", "add", "partition", f"{table}/y=1/m=1")
-        self.fails("is no int", "add", "partition", f"{table}/y=x/m=1")
+        self.fails("is not a valid int", "add", "partition", f"{table}/y=x/m=1")
         stray = self.location(table) / "y=3/m=1/000000_0"
         stray.parent.mkdir(parents=True)
         stray.write_text("rows")

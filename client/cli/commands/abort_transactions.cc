@@ -102,7 +102,7 @@ absl::StatusOr<int> RunCommand(Run& run, const AbortTransactions& options) {
   const bool bulk = options.ids.empty();
   if (bulk && options.user.empty() && !options.older_than.has_value()) {
     return AsUsage(MakeError(ErrorReason::kInvalidRequest,
-                             "nothing says which ones; give ids, --user or --older-than",
+                             "no transactions specified; give ids, --user or --older-than",
                              {{"field", "ids"}}));
   }
   std::vector<Target> targets;

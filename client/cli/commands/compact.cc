@@ -171,7 +171,8 @@ class Compaction {
         }
       } else if (run_.global().timeout.has_value() && now - start >= *run_.global().timeout) {
         EndProgress();
-        run_.Say("not finished after " + FormatSpan(now - start) + "; it goes on. " + Reattach());
+        run_.Say("not finished after " + FormatSpan(now - start) +
+                 "; it continues in the background. " + Reattach());
         return kWaitTimeout;
       }
       if (run_.io().interrupted) {
@@ -202,7 +203,7 @@ class Compaction {
       }
       return true;
     }
-    run_.Say("nobody works on it: this skepd has no workers (compactor.workers = 0), so " +
+    run_.Say("no worker is available: this skepd has none (compactor.workers = 0), so " +
              std::string(queue_.size() == 1 ? "it stays" : "they stay") + " queued. " + Reattach());
     return false;
   }
@@ -216,7 +217,7 @@ class Compaction {
       line = id + " of " + where + " is " + Words(queued.state) + " already";
       if (IsLess(queued)) {
         line += ", a " + AsciiLower(queued.type) + " one: a " + type_ +
-                " one can be asked for when it has ended";
+                " one can be requested when it has ended";
       }
       if (queued.state == "READY_FOR_CLEANING") line += ", and nothing was written since";
     }
@@ -305,9 +306,8 @@ class Compaction {
         line += "; files from earlier are waiting for the cleaner";
       } else if (ready) {
         line +=
-            "; the result is visible, the replaced files go when nobody reads them any more "
-            "(skepctl "
-            "explain cleaner " +
+            "; the result is visible, and the replaced files are removed when no reader needs them "
+            "(skepctl explain cleaner " +
             resource_.name().ToString() + ")";
         if (!cleaner_) line += "; the cleaner is off (cleaner.enabled = false)";
       } else if (!queued.error.empty()) {
@@ -347,7 +347,7 @@ class Compaction {
   std::string Reattach() const {
     return "To wait again: skepctl compact " + resource_.ToString() + " --type " + type_ +
            (options_.buckets > 0 ? " --buckets " + std::to_string(options_.buckets) : "") +
-           " --wait; to look: skepctl show compactions " + resource_.ToString();
+           " --wait; to check: skepctl show compactions " + resource_.ToString();
   }
 
   Run& run_;

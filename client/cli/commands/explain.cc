@@ -48,7 +48,7 @@ std::set<std::string> Holders(const Json& steps) {
 std::string LockTree(const Json& reply, const TimeCells& times) {
   std::string text = Text(reply, "summary") + "\n";
   for (const Json& lock : List(reply, "locks")) {
-    text += fmt::format("lock {}: {} {} on {}, asked {}\n",
+    text += fmt::format("lock {}: {} {} on {}, requested {}\n",
                         Text(lock, "lockId"),
                         AsciiLower(Enum(lock, "state", "LOCK_STATE_")),
                         Enum(lock, "kind", "LOCK_KIND_"),
@@ -72,12 +72,12 @@ std::string LockTree(const Json& reply, const TimeCells& times) {
                         Text(blocker, "lockId"),
                         Enum(blocker, "kind", "LOCK_KIND_"),
                         ResourceOf(Object(blocker, "resource")),
-                        held ? "taken" : "asked for",
+                        held ? "taken" : "requested",
                         times.Show(blocker, "sinceTime"),
                         owner,
                         OwnerOf(blocker));
     if (Number(step, "queuePosition") > 0) {
-      text += fmt::format(" (place {} in its queue)", Number(step, "queuePosition"));
+      text += fmt::format(" (position {} in its queue)", Number(step, "queuePosition"));
     }
     std::string beat = times.Show(step, "lastHeartbeatTime");
     text += beat.empty() ? "\n" : ", last heartbeat " + beat + "\n";
@@ -132,7 +132,7 @@ std::string CleanerText(const Json& reply, const TimeCells& times) {
     std::string next = times.ShowDue(compaction, "nextCleanTime");
     if (open.empty() && !next.empty()) text += "  next attempt: " + next + "\n";
   }
-  return text.empty() ? "nothing waits for the cleaner\n" : text;
+  return text.empty() ? "nothing is waiting for the cleaner\n" : text;
 }
 
 // "  last: compaction 7, major, failed 3m ago: bucket_00000 is damaged"
@@ -173,7 +173,7 @@ std::string CompactionText(const Json& reply, const TimeCells& times) {
                     Number(entry, "deltaCountThreshold"),
                     threshold * 100);
     if (std::string blocked = Text(entry, "blockedBy"); !blocked.empty()) {
-      text += "  kept from the queue: " + blocked + "\n";
+      text += "  not queued because: " + blocked + "\n";
     }
     if (const Json& latest = Object(entry, "latest"); !latest.empty()) {
       text += LatestText(latest, times);

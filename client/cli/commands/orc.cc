@@ -58,7 +58,7 @@ absl::StatusOr<int> RunCommand(Run& run, const Orc& options) {
     const char* const what =
         info->kind == fs::EntryKind::kDirectory
             ? " is a directory; name one of its files"
-            : " is no regular file, and ORC is read from its end; copy it into one";
+            : " is not a regular file, and ORC needs seeking; copy it to a file";
     return AsUsage(MakeError(ErrorReason::kInvalidRequest, path + what, {{"path", path}}));
   }
   std::optional<int64_t> length = options.length;
@@ -70,8 +70,8 @@ absl::StatusOr<int> RunCommand(Run& run, const Orc& options) {
     return kDone;
   }
   if (options.from > 0) {
-    return AsUsage(MakeError(
-        ErrorReason::kInvalidRequest, "--from chooses rows: add --rows", {{"field", "from"}}));
+    return AsUsage(
+        MakeError(ErrorReason::kInvalidRequest, "--from requires --rows", {{"field", "from"}}));
   }
   SKEP_ASSIGN_OR_RETURN(const std::unique_ptr<fs::RandomAccessFile> file,
                         run.io().fs.OpenForRead(path));

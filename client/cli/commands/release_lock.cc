@@ -49,7 +49,7 @@ absl::StatusOr<int> RunCommand(Run& run, const ReleaseLock& options) {
       Answer yes,
       Confirm(run,
               ends_a_transaction
-                  ? "Release it? Its transaction can only abort then, what it wrote is lost."
+                  ? "Release it? Its transaction will have to abort, and its writes will be lost."
                   : "Release it?"));
   if (yes == Answer::kNo) {
     run.Say("nothing was released");

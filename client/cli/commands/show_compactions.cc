@@ -188,7 +188,7 @@ absl::StatusOr<int> RunCommand(Run& run, const ShowCompactions& options) {
                 {"compactions",
                  make,
                  HiveCompactions,
-                 all ? "no compactions: none is queued, none was run" : "no compactions match"}));
+                 all ? "no compactions are queued or in the history" : "no compactions match"}));
   if (List(reply, "compactions").empty()) WarnIfUnknown(run, options.resource);
   return kDone;
 }

@@ -124,7 +124,7 @@ std::string Sentence(const Json& event) {
     return NameOf(Object(e, "table")) + " partitions added: " + JoinedTexts(List(e, "partitions"));
   }
   if (kind == "COMPACTION_CHANGED") return CompactionText(Object(event, "compactionChanged"));
-  return "something that this skepctl does not know; use --json";
+  return "an event unknown to this skepctl; use --json";
 }
 
 std::string Line(const Json& event, Zone zone) {
@@ -148,7 +148,7 @@ absl::StatusOr<Json> RevisionOf(const std::string& text) {
   }
   return AsUsage(MakeError(ErrorReason::kInvalidRequest,
                            "--after " + Printable(text) +
-                               " is no revision; give its number as printed, such as 41 or 41.3",
+                               " is not a revision; give its number as printed, such as 41 or 41.3",
                            {{"field", "after"}}));
 }
 
@@ -160,10 +160,10 @@ absl::StatusOr<Json> RequestOf(const WatchEvents& options) {
   for (const std::string& text : options.tables) {
     SKEP_ASSIGN_OR_RETURN(const Resource resource, ParseResource(text, Scope::kDatabase));
     if (!resource.partition.empty()) {
-      return AsUsage(MakeError(ErrorReason::kInvalidRequest,
-                               "--table takes DB or DB.TABLE: events of a partition are those of "
-                               "its table",
-                               {{"field", "table"}}));
+      return AsUsage(
+          MakeError(ErrorReason::kInvalidRequest,
+                    "--table takes DB or DB.TABLE: a partition's events are reported for its table",
+                    {{"field", "table"}}));
     }
     if (resource.table.empty()) {
       request["databases"].push_back(resource.database);
@@ -181,7 +181,7 @@ absl::StatusOr<int> RunCommand(Run& run, const WatchEvents& options) {
   const bool json = output == Output::kJson || output == Output::kJsonl;
   if (!json && output != Output::kTable) {
     return AsUsage(MakeError(ErrorReason::kInvalidRequest,
-                             "watch events prints lines for people, or JSON lines with --json",
+                             "watch events prints text, or JSON lines with --json",
                              {{"field", "output"}}));
   }
   SKEP_ASSIGN_OR_RETURN(const Json request, RequestOf(options));
@@ -209,7 +209,7 @@ absl::StatusOr<int> RunCommand(Run& run, const WatchEvents& options) {
       run.io().watch_events(run.endpoint(), run.global().credentials, request.dump(), told);
   if (!broken.ok()) return broken;
   if (enough) return kDone;
-  if (!seen.empty()) run.Say("go on with --after " + seen);
+  if (!seen.empty()) run.Say("resume with --after " + seen);
   if (!ended.ok()) return ended;
   return kDone;
 }

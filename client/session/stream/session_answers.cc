@@ -83,13 +83,14 @@ void SessionStream::Take(v1::SessionAnswer& answer, Later& later) {
   const auto* reflection = answer.GetReflection();
   const FieldDescriptor* const field = ResponseField(operation->field);
   if (!reflection->HasField(answer, field)) {
-    return Finish(*operation,
-                  {MakeError(ErrorReason::kInternal,
-                             "the server's answer to " + operation->method +
-                                 " cannot be read: are server and client of one release?"),
-                   std::nullopt,
-                   true},
-                  later);
+    return Finish(
+        *operation,
+        {MakeError(ErrorReason::kInternal,
+                   "the server's answer to " + operation->method +
+                       " cannot be parsed: check that server and client are the same version"),
+         std::nullopt,
+         true},
+        later);
   }
   operation->response->GetReflection()->Swap(operation->response.get(),
                                              reflection->MutableMessage(&answer, field));

@@ -78,8 +78,8 @@ void SessionStream::LoseSession(Later& later) {
   EndWaits(later);
   for (const auto& [number, operation] : sent_) {
     Finish(*operation,
-           {absl::UnavailableError("the server has lost the session; what was under way may have "
-                                   "been executed"),
+           {absl::UnavailableError(
+                "the server lost the session; pending operations may have been executed"),
             std::nullopt,
             true},
            later);

@@ -40,8 +40,8 @@ void Caller::Start(const std::string& method,
     operation->done(
         MakeError(ErrorReason::kInvalidRequest,
                   "the request of " + method + " has " + std::to_string(size) +
-                      " bytes, and a server takes " + std::to_string(wire::kMaxRequestBytes) +
-                      " at most: give less at once",
+                      " bytes, and the server accepts " + std::to_string(wire::kMaxRequestBytes) +
+                      " at most: split the request",
                   {{"field", "request"}, {"limit", std::to_string(wire::kMaxRequestBytes)}}));
     return;
   }

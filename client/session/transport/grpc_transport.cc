@@ -101,7 +101,7 @@ void GrpcTransport::Finish(Pending* call, const grpc::Status& status) {
     if (!outcome.ok()) {
       outcome = {grpc::StatusCode::INTERNAL,
                  "the server's answer to " + call->method +
-                     " cannot be read: are server and client of one release?"};
+                     " cannot be parsed: check that server and client are the same version"};
     }
   }
   reply.status = wire::FromGrpc(outcome);

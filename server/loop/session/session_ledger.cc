@@ -17,8 +17,8 @@ absl::Status Bad(std::string_view field, std::string what) {
 
 absl::Status Unread(std::string_view what, int64_t limit) {
   return MakeError(ErrorReason::kOverloaded,
-                   fmt::format("{} {} of this session are not acknowledged: read them, say so in "
-                               "the next message, and mind the credit of the welcome",
+                   fmt::format("{} {} of this session are not acknowledged: read and acknowledge "
+                               "them, and stay within the credit given in the welcome",
                                limit,
                                what),
                    {{"limit", std::to_string(limit)}});
@@ -32,7 +32,7 @@ absl::StatusOr<SessionLedger::Taken> SessionLedger::Take(int64_t number,
   const int64_t next = next_number();
   if (number < 1 || number > next) {
     return Bad("operations.number",
-               fmt::format("operation {} cannot come now: {} is the next one", number, next));
+               fmt::format("operation {} is out of order: expected {}", number, next));
   }
   if (number < next) return Taken::kRepeat;
   const int64_t most = limits_.operations * limits_.slack;
@@ -79,7 +79,7 @@ void SessionLedger::Answer(int64_t number, std::string answer) {
 absl::Status SessionLedger::CheckSeen(int64_t number) {
   if (number >= next_number() || (number >= first_ && !At(number).answered)) {
     return Bad("answered_above",
-               fmt::format("operation {} cannot have been seen answered: it was not", number));
+               fmt::format("operation {} is acknowledged but was not answered", number));
   }
   return absl::OkStatus();
 }
@@ -104,7 +104,7 @@ absl::Status SessionLedger::Acknowledge(int64_t below, const std::vector<int64_t
     return Bad(
         "answered_below",
         fmt::format(
-            "{} cannot be: numbers begin at 1, and {} is the next one", below, next_number()));
+            "{} is out of range: numbers begin at 1, and the next is {}", below, next_number()));
   }
   for (int64_t number = first_; number < below; ++number) {
     if (!At(number).answered) {

@@ -52,7 +52,7 @@ void Sessions::Deliver(Session& session) {
         "session.does_not_read",
         {{"epoch", session.epoch}, {"bytes", session.ledger.unsent_bytes()}});
     stream->Cut();
-    return EndStream(*stream, absl::CancelledError("the client does not read"));
+    return EndStream(*stream, absl::CancelledError("the client is not reading"));
   }
   SessionResponseBytes message;
   if (std::exchange(session.welcome, false)) {
@@ -148,8 +148,8 @@ absl::Status Sessions::Admit(const SessionCall& call) {
   if (failure.empty()) return absl::OkStatus();
   return MakeError(
       ErrorReason::kOperationNotAllowed,
-      fmt::format("{} cannot commit: {} came before in the stream and failed, so its write set may "
-                  "not be complete; look at that answer, acknowledge it, then commit or abort",
+      fmt::format("{} cannot commit: {} failed earlier in the stream, so its write set may be "
+                  "incomplete; check that answer, acknowledge it, then commit or abort",
                   txn.is_none() ? "a replicated transaction" : "transaction " + txn.ToString(),
                   failure),
       {{"txnId", txn.ToString()}, {"operation", "commit"}});

@@ -37,7 +37,7 @@ absl::Status CheckShape(std::string_view id, int64_t epoch) {
 absl::Status Fenced(std::string_view id, int64_t epoch, int64_t newest, std::string_view why) {
   return MakeError(
       ErrorReason::kSessionFenced,
-      fmt::format("epoch {} of session {} is over: {} {}", epoch, Text(id), why, newest),
+      fmt::format("epoch {} of session {} has ended: {} {}", epoch, Text(id), why, newest),
       {{"sessionId", Text(id)}, {"epoch", std::to_string(newest)}});
 }
 
@@ -47,22 +47,22 @@ absl::Status DecideHello(const std::optional<KnownSession>& known, const Session
   const absl::Status shape = CheckShape(claim.id, claim.epoch);
   if (!shape.ok()) return shape;
   if (known && known->fenced) {
-    return Fenced(
-        claim.id, claim.epoch, known->epoch, "its client goes on without a stream since epoch");
+    return Fenced(claim.id,
+                  claim.epoch,
+                  known->epoch,
+                  "its client has continued without a stream since epoch");
   }
   if (known && claim.epoch <= known->epoch) {
     return Fenced(claim.id, claim.epoch, known->epoch, "the newest stream has epoch");
   }
   if (known && !claim.resume) {
-    return BadField("session_id",
-                    "a session of this id exists; go on with it (resume), or draw another id");
+    return BadField("session_id", "a session with this id exists; resume it, or choose another id");
   }
   if (!known && claim.resume) {
     return MakeError(
         ErrorReason::kNoSuchSession,
-        fmt::format("session {} is not known: it was silent for longer than its lease, or the "
-                    "server was restarted; begin a new session, and repeat under their request ids "
-                    "the operations that have no answer",
+        fmt::format("session {} is not known: its lease expired, or the server was restarted; "
+                    "begin a new session, and repeat unanswered operations with their request ids",
                     Text(claim.id)),
         {{"sessionId", Text(claim.id)}});
   }

@@ -80,8 +80,8 @@ void Sessions::SessionMessageArrived(Stream& stream, std::string bytes) {
   absl::Status status = ReadSessionMessage(*shared, &message);
   if (status.ok() && first != message.rest.has_hello()) {
     status = BadMessage("hello",
-                        first ? "the first message of a stream says which session it belongs to"
-                              : "only the first message of a stream may say hello");
+                        first ? "the first message of a stream must name its session"
+                              : "only the first message of a stream may contain a hello");
   }
   if (status.ok() && first) status = Hello(stream, message.rest);
   if (!status.ok()) return EndStream(stream, status);
@@ -217,7 +217,7 @@ void Sessions::Run(const SessionPtr& session,
   if (method == nullptr) {
     const absl::Status refusal =
         MakeError(ErrorReason::kNotSupported,
-                  fmt::format("operation {} asks for something that this server does not know",
+                  fmt::format("operation {} is of a kind that this server does not support",
                               operation.number),
                   {{"what", fmt::format("field {} of SessionOperation", operation.field)}});
     session->ledger.Answer(operation.number, RefusalBytes(operation.number, refusal));
@@ -245,7 +245,7 @@ void Sessions::Fence(Stream& stream, const std::string& bytes) {
   status.Update(DecideFence(known, request.session_id(), request.epoch()));
   if (status.ok() && !known && sessions_.size() >= options_.max_sessions) {
     status = MakeError(ErrorReason::kOverloaded,
-                       "too many sessions to remember another one",
+                       "too many sessions to record another one",
                        {{"limit", std::to_string(options_.max_sessions)}});
   }
   if (!status.ok()) return stream.Finish(wire::ToGrpc(status));
@@ -258,7 +258,7 @@ void Sessions::Fence(Stream& stream, const std::string& bytes) {
     if (session->stream != nullptr) {
       EndStream(*session->stream,
                 MakeError(ErrorReason::kSessionFenced,
-                          "the client goes on without the stream",
+                          "the client continues without the stream",
                           {{"epoch", std::to_string(request.epoch())}}));
     }
     // Its waiting requests stay queued: the client asks for them by CheckLock.
@@ -327,11 +327,12 @@ void Sessions::Check(const SessionPtr& session) {
   } else if (stream->busy() && now - session->write_began >= lease / 3) {
     Log(LogLevel::kWarn, "session.does_not_read", {{"epoch", session->epoch}});
     stream->Cut();
-    EndStream(*stream, absl::CancelledError("the client does not read"));
+    EndStream(*stream, absl::CancelledError("the client is not reading"));
     return;
   } else if (now - session->heard >= lease) {
     EndStream(*stream,
-              absl::DeadlineExceededError("nothing was heard from the client for one lease"));
+              absl::DeadlineExceededError(
+                  "the session's lease expired without a message from the client"));
     return;
   }
   Arm(session);

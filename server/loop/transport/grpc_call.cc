@@ -103,7 +103,7 @@ absl::Status GrpcCall::Admit() {
   } else {
     deadline_ = FromGrpcDeadline(deadline, now);
     if (deadline_ <= now)
-      return absl::DeadlineExceededError("the deadline passed before the call was begun");
+      return absl::DeadlineExceededError("the deadline passed before the call started");
   }
   return absl::OkStatus();
 }

@@ -60,7 +60,7 @@ class GrpcStreamService::Call final : public Stream {
   void Cut() override {
     if (over_) return;
     queued_.clear();
-    status_ = {grpc::StatusCode::RESOURCE_EXHAUSTED, "the client does not read"};
+    status_ = {grpc::StatusCode::RESOURCE_EXHAUSTED, "the client is not reading"};
     context_.TryCancel();  // a write that the client does not take would hold up the status too
   }
 

@@ -18,7 +18,7 @@ absl::StatusOr<state::EnqueueCompaction> FromProto(const v1::EnqueueCompactionRe
   command.pool = from.pool();
   command.buckets = from.bucket_count();
   command.initiator = from.initiator().empty() ? "manual" : from.initiator() + "-manual";
-  command.reason = "asked for by " + (from.initiator().empty() ? "a client" : from.initiator());
+  command.reason = "requested by " + (from.initiator().empty() ? "a client" : from.initiator());
   SKEP_ASSIGN_OR_RETURN(command.request, RequestKeyFromProto(from.request_id(), from.repeat()));
   return command;
 }

@@ -59,7 +59,7 @@ absl::StatusOr<state::AcquireLocks> FromProto(const v1::AcquireLocksRequest& fro
   }
   command.wait = !from.no_wait();
   if (command.txn.is_none() && from.user().empty()) {
-    return BadField("user", "missing: a lock outside transactions says whose it is");
+    return BadField("user", "missing: a lock outside a transaction needs an owner");
   }
   SKEP_RETURN_IF_ERROR(CheckText("user", from.user(), kMaxUserBytes));
   SKEP_RETURN_IF_ERROR(CheckText("host", from.host(), kMaxHostBytes));
@@ -110,7 +110,7 @@ absl::StatusOr<state::ListLocks> FromProto(const v1::ListLocksRequest& from) {
     const auto component =
         ParseInt64(std::string_view(after).substr(std::min(dot + 1, after.size())));
     if (!lock || (dot < after.size() && !component)) {
-      return BadField("page_token", "is damaged; begin the list again without one");
+      return BadField("page_token", "is damaged; start the list again without one");
     }
     command.after = LockId(*lock);
     if (component) command.after_component = static_cast<int32_t>(*component);

@@ -53,7 +53,7 @@ absl::StatusOr<state::CreateTable> FromProto(const v1::CreateTableRequest& from)
   SKEP_ASSIGN_OR_RETURN(
       command.schema, SchemaFromProto(from.columns(), from.partition_columns(), from.bucketing()));
   if (command.schema.columns.empty())
-    return BadField("columns", "missing: a table has one column at least");
+    return BadField("columns", "missing: a table needs at least one column");
   SKEP_ASSIGN_OR_RETURN(command.format, FromProto(from.format(), "format"));
   command.external = from.external();
   SKEP_RETURN_IF_ERROR(
@@ -67,7 +67,7 @@ absl::StatusOr<state::CreateTable> FromProto(const v1::CreateTableRequest& from)
 absl::StatusOr<state::ReserveTable> FromProto(const v1::RegisterTableRequest& from) {
   state::ReserveTable command;
   SKEP_ASSIGN_OR_RETURN(command.name, FromProto(from.name(), "name"));
-  if (from.location().empty()) return BadField("location", "missing: the directory to take over");
+  if (from.location().empty()) return BadField("location", "missing: the directory to register");
   SKEP_RETURN_IF_ERROR(
       CheckCount("location", static_cast<int64_t>(from.location().size()), 1, kMaxLocationBytes));
   command.location = from.location();

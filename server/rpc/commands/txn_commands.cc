@@ -129,7 +129,8 @@ absl::StatusOr<std::optional<state::CommitTxn::Source>> SourceFromProto(const st
     SKEP_RETURN_IF_ERROR(CheckId("txn_id", txn));
     return std::nullopt;
   }
-  if (txn != 0) return BadField("txn_id", "given beside replication_policy: one of them names it");
+  if (txn != 0)
+    return BadField("txn_id", "given together with replication_policy: use only one of them");
   SKEP_RETURN_IF_ERROR(CheckPolicy(policy));
   SKEP_RETURN_IF_ERROR(CheckId("source_txn_id", source_txn));
   return state::CommitTxn::Source{policy, TxnId(source_txn)};
@@ -161,7 +162,7 @@ absl::StatusOr<state::OpenTxns> FromProto(const v1::OpenTransactionsRequest& fro
   command.count = std::max(from.count(), 1);
   SKEP_ASSIGN_OR_RETURN(command.type, FromProto(from.type(), "type"));
   if (command.type == TxnType::kCompaction || command.type == TxnType::kRebalanceCompaction) {
-    return BadField("type", "transactions of compactions are opened by the server alone");
+    return BadField("type", "only the server opens compaction transactions");
   }
   if (from.user().empty()) return BadField("user", "missing");
   SKEP_RETURN_IF_ERROR(CheckText("user", from.user(), kMaxUserBytes));
@@ -176,7 +177,7 @@ absl::StatusOr<state::OpenTxns> FromProto(const v1::OpenTransactionsRequest& fro
     if (timeout <= std::chrono::milliseconds(0) || timeout > kMaxTimeout) {
       return BadField(
           "txn_timeout",
-          fmt::format("{} ms given, above zero to one day is allowed", timeout.count()));
+          fmt::format("{} ms given; it must be above zero and at most one day", timeout.count()));
     }
     command.timeout = timeout;
   }
@@ -185,7 +186,8 @@ absl::StatusOr<state::OpenTxns> FromProto(const v1::OpenTransactionsRequest& fro
       command.sources,
       ReadSources(from.replication_policy(), from.source_txn_ids(), kMaxOpenPerCall));
   if (command.sources && from.count() != 0) {
-    return BadField("count", "given beside source_txn_ids, each of which gets a transaction");
+    return BadField("count",
+                    "given together with source_txn_ids, each of which gets a transaction");
   }
   SKEP_ASSIGN_OR_RETURN(command.request, RequestKeyFromProto(from.request_id(), from.repeat()));
   return command;
@@ -232,7 +234,7 @@ absl::StatusOr<state::ListTxns> FromProto(const v1::ListTransactionsRequest& fro
     SKEP_ASSIGN_OR_RETURN(const TxnState state, FromProto(from.states(i), FieldOf("states", i)));
     if (state == TxnState::kCommitted) {
       return BadField(FieldOf("states", i),
-                      "committed transactions are not listed: ask GetTransaction for one");
+                      "committed transactions are not listed: use GetTransaction");
     }
     command.states.push_back(state);
   }
@@ -375,7 +377,7 @@ absl::StatusOr<state::ReplicateWriteIds> ReplicateFromProto(
     const v1::AllocateWriteIdsRequest& from) {
   SKEP_RETURN_IF_ERROR(CheckPolicy(from.replication_policy()));
   if (!from.txn_ids().empty() || !from.replace_write_ids().empty()) {
-    return BadField("txn_ids", "or replace_write_ids given beside replication_policy");
+    return BadField("txn_ids", "or replace_write_ids given together with replication_policy");
   }
   SKEP_RETURN_IF_ERROR(CheckCount("sources", from.sources_size(), 1, kMaxAllocatePerCall));
   state::ReplicateWriteIds command;
@@ -397,7 +399,7 @@ absl::StatusOr<state::AdoptWriteIds> FromProto(const v1::AdoptWriteIdsRequest& f
   if (!list.ids.open.empty()) {
     return BadField(
         "valid_write_ids",
-        fmt::format("{} is open there: wait until it has ended", list.ids.open.front()));
+        fmt::format("{} is open on the source: wait until it has ended", list.ids.open.front()));
   }
   command.highest = WriteId(list.ids.high);
   command.aborted = std::move(list.ids.aborted);

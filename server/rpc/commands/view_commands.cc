@@ -29,7 +29,8 @@ absl::StatusOr<WriteIdSnapshot> ReadSource(const v1::WriteIdList& from, int64_t 
   const auto field = [index](std::string_view name) { return FieldOf("built_from", index, name); };
   SKEP_RETURN_IF_ERROR(CheckId(field("table_id"), from.table_id()));
   SKEP_RETURN_IF_ERROR(CheckId(field("snapshot_seq"), from.snapshot_seq()));
-  if (from.has_change()) return BadField(field("change"), "is no list; give the list in whole");
+  if (from.has_change())
+    return BadField(field("change"), "is not a complete list; give the whole list");
   absl::StatusOr<WriteIdSnapshot> list = FromProto(from);
   if (!list.ok()) return Inside(list.status(), FieldOf("built_from", index));
   return list;

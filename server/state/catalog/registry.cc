@@ -57,7 +57,7 @@ absl::StatusOr<std::string> CanonicalPartition(const TableRow& table, std::strin
                                  : fmt::format("its partitions are {}", PartitionForm(table));
   return InvalidField(
       "partition",
-      fmt::format("\"{}\" is no partition of {}: {}", partition, table.name.ToString(), wanted));
+      fmt::format("\"{}\" is not a partition of {}: {}", partition, table.name.ToString(), wanted));
 }
 
 const TableRow* Registry::Find(TableId id) const {
@@ -121,7 +121,7 @@ absl::Status Registry::CheckLocation(const TableName& name, const std::string& l
   const auto taken = [&](TableId id) {
     const TableRow& row = tables_.at(id).row;
     return LocationTaken(
-        location, row.location, fmt::format("the place of {}", row.name.ToString()));
+        location, row.location, fmt::format("the location of {}", row.name.ToString()));
   };
   // Tables do not nest, so a table around the location is an ancestor directory, and one inside it
   // comes right after it among those that begin with it and a slash.
@@ -135,10 +135,10 @@ absl::Status Registry::CheckLocation(const TableName& name, const std::string& l
     if (!IsInside(location, row.location) && !IsInside(row.location, location)) continue;
     return MakeError(
         ErrorReason::kLocationNotAllowed,
-        fmt::format("{} cannot be given to {} yet: {} was dropped there at sequence {} and a "
-                    "transaction with an older snapshot may still read it; wait for its end "
-                    "(`skepctl show transactions`; where that shows none, one that the server "
-                    "ended keeps its files for one more lease) or choose another directory",
+        fmt::format("{} cannot be used for {} yet: {} was dropped there at sequence {} and a "
+                    "transaction with an older snapshot may still read it; wait for it to end (see "
+                    "`skepctl show transactions`; one that the server aborted keeps its files for "
+                    "one more lease) or choose another directory",
                     location,
                     name.ToString(),
                     row.name.ToString(),

@@ -58,7 +58,7 @@ absl::Status CheckSchema(const TableSchema& schema) {
   }
   if (schema.bucketing.count > kMaxBuckets) {
     return InvalidField("bucketing.count",
-                        fmt::format("{} buckets are more than the {} that row ids can name",
+                        fmt::format("{} buckets exceed the {} that row ids can address",
                                     schema.bucketing.count,
                                     kMaxBuckets));
   }

@@ -41,19 +41,16 @@ int64_t RegistrationFingerprint(const Registration& c) {
 }
 
 absl::Status StillUnderWay(const TableName& name) {
-  return MakeError(
-      ErrorReason::kStoreBusy,
-      fmt::format("this request for {} is being worked on; ask again", name.ToString()),
-      {{"table", name.ToString()}});
+  return MakeError(ErrorReason::kStoreBusy,
+                   fmt::format("this request for {} is in progress; try again", name.ToString()),
+                   {{"table", name.ToString()}});
 }
 
 // A counter raised near its end would come round to negative ids.
 absl::Status CheckForeignId(std::string_view field, int64_t id) {
   if (id <= kMaxForeignId) return absl::OkStatus();
-  return InvalidField(
-      field,
-      fmt::format(
-          "the id {} leaves no room to count on: ids up to {} are taken over", id, kMaxForeignId));
+  return InvalidField(field,
+                      fmt::format("the id {} is too large: the limit is {}", id, kMaxForeignId));
 }
 
 absl::Status CheckLocationForm(const std::string& location) {
@@ -61,7 +58,7 @@ absl::Status CheckLocationForm(const std::string& location) {
     return absl::OkStatus();
   return MakeError(
       ErrorReason::kLocationNotAllowed,
-      fmt::format("\"{}\" is no absolute path; give one inside a warehouse root", location),
+      fmt::format("\"{}\" is not an absolute path; give one inside a warehouse root", location),
       {{"path", location}});
 }
 
@@ -71,8 +68,8 @@ absl::Status CheckManaged(const TableName& name, const Properties& properties) {
   }
   return MakeError(
       ErrorReason::kNotSupported,
-      fmt::format("{} would be managed and not transactional (transactional=false), which "
-                  "Skep does not do; leave the property out or make it external",
+      fmt::format("{} would be managed and not transactional (transactional=false), which is not "
+                  "supported; omit the property or make the table external",
                   name.ToString()),
       {{"what", "managed tables that are not transactional"}});
 }
@@ -82,8 +79,8 @@ absl::Status CheckKindStays(const TableRow& table, const Properties& properties)
   const TableKind kind = ManagedKind(table.format, properties);
   if (kind == table.kind) return absl::OkStatus();
   return MakeError(ErrorReason::kOperationNotAllowed,
-                   fmt::format("{} is {}: transactional_properties would make it {}, and its files "
-                               "stay what they are; create another table and copy the rows",
+                   fmt::format("{} is {}: transactional_properties would make it {} without "
+                               "converting its files; create another table and copy the rows",
                                table.name.ToString(),
                                TableKindName(table.kind),
                                TableKindName(kind)),
@@ -117,11 +114,12 @@ absl::StatusOr<const TableRow*> State::Impl::ResolveFor(const TxnFacts& txn,
     return SnapshotTooOld(
         txn.id,
         name,
-        fmt::format("the table was dropped at sequence {}, after the snapshot at {}{} (one that "
-                    "has the name now is another)",
-                    dropped->dropped_seq.value(),
-                    txn.snapshot_seq.value(),
-                    readable ? "; it can still be read under it, not locked or written" : ""));
+        fmt::format(
+            "the table was dropped at sequence {}, after the snapshot at {}{} (a table that now "
+            "has this name is a different one)",
+            dropped->dropped_seq.value(),
+            txn.snapshot_seq.value(),
+            readable ? "; it can still be read in that snapshot, but not locked or written" : ""));
   }
   const TableRow* table = registry.Find(name);
   if (table == nullptr) return NoSuchTable(name);
@@ -189,9 +187,10 @@ absl::StatusOr<TableInfo> State::Impl::CreatedBefore(const RequestRow& request,
                                                      const TableName& name) const {
   if (const TableRow* row = registry.Find(TableId(request.first_id))) return InfoOf(*row);
   // dropped since; a repeat must not bring it back.
-  return NoSuchTable(name,
-                     fmt::format("this request made it as table id {}, and it was dropped since",
-                                 request.first_id));
+  return NoSuchTable(
+      name,
+      fmt::format("this request created it as table id {}, and it has since been dropped",
+                  request.first_id));
 }
 
 TableId State::Impl::AddTable(TableRow row, Added how, const IdSet& aborted, Now now, Unit& unit) {
@@ -330,12 +329,14 @@ void State::Impl::DropTable(TableId id, TxnId by, Now now, Unit& unit) {
     txn.write_ids.Erase(id);
     write_ids.Resolve(id, row.write_id, WriteIds::Outcome::kCommitted, unit);
   }
-  EndWaiters(*registry.Find(id),
-             fmt::format("{} was dropped by transaction {}; a table of that name now is another",
-                         name.ToString(),
-                         by.value()),
-             now,
-             unit);
+  EndWaiters(
+      *registry.Find(id),
+      fmt::format(
+          "{} was dropped by transaction {}; a table that now has this name is a different one",
+          name.ToString(),
+          by.value()),
+      now,
+      unit);
   unit.events().Add(TableDroppedEvent{EventTableOf(id), by});
   changes.DropTable(id);
   KeepDatabase(name.database, unit);

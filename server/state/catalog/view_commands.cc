@@ -76,41 +76,40 @@ TableChange Unknown(const WriteIdSnapshot& list, std::string reason) {
 TableChange State::Impl::ChangeSince(const WriteIdSnapshot& list, CommitSeq seq) const {
   const TableRow* table = registry.Find(list.table_id);
   if (table == nullptr) {
-    return Unknown(list,
-                   fmt::format("there is no table with id {} (any more); one that has its name is "
-                               "another",
-                               list.table_id.value()));
+    return Unknown(
+        list,
+        fmt::format(
+            "there is no table with id {}; a table that now has its name is a different one",
+            list.table_id.value()));
   }
   if (table->created_seq > seq) {
     return Unknown(list,
-                   fmt::format("{} was created at sequence {}, after {}, which the question is of",
+                   fmt::format("{} was created at sequence {}, after the requested sequence {}",
                                table->name.ToString(),
                                table->created_seq.value(),
                                seq.value()));
   }
   if (list.seq > seq) {
-    return Unknown(
-        list,
-        fmt::format("the list is of sequence {}, newer than {}, which the question is of",
-                    list.seq.value(),
-                    seq.value()));
+    return Unknown(list,
+                   fmt::format("the list is from sequence {}, after the requested sequence {}",
+                               list.seq.value(),
+                               seq.value()));
   }
   if (list.seq < table->created_seq) {
     return Unknown(list,
-                   fmt::format("the list is of sequence {}, before {} was created at {}",
+                   fmt::format("the list is from sequence {}, before {} was created at {}",
                                list.seq.value(),
                                table->name.ToString(),
                                table->created_seq.value()));
   }
   const auto current = write_ids.At(table->id, seq, table->next_write_id);
   if (list.ids.high > current->high) {
-    return Unknown(
-        list,
-        fmt::format("the list reaches to write id {}, and {} was the highest at sequence "
-                    "{}: it is of another server or of a copy of this one",
-                    list.ids.high,
-                    current->high,
-                    seq.value()));
+    return Unknown(list,
+                   fmt::format("the list reaches write id {}, but {} was the highest at sequence "
+                               "{}: it comes from another server or a copy of this one",
+                               list.ids.high,
+                               current->high,
+                               seq.value()));
   }
   TableChange change;
   change.table = table->id;
@@ -122,8 +121,7 @@ TableChange State::Impl::ChangeSince(const WriteIdSnapshot& list, CommitSeq seq)
   if (lost != list.own.end()) {
     change.kind = TableChange::Kind::kRowsChanged;
     change.reason = fmt::format(
-        "the rows of write id {}, which the list has for its own, went with their transaction",
-        *lost);
+        "the rows of the list's own write id {} were discarded with their transaction", *lost);
   } else if (change.now_visible.empty()) {
     change.kind = TableChange::Kind::kUnchanged;
   } else if (newest.rows_changed_seq <= list.seq) {
@@ -133,8 +131,7 @@ TableChange State::Impl::ChangeSince(const WriteIdSnapshot& list, CommitSeq seq)
     // Only the newest one is on record, so one before it may have been within the time asked of.
     if (newest.rows_changed_seq > seq) {
       change.reason = fmt::format(
-          "rows were changed at sequence {}, after {}; whether some were "
-          "changed before is not on record",
+          "rows were changed at sequence {}, after {}; earlier changes are not recorded",
           newest.rows_changed_seq.value(),
           seq.value());
     }

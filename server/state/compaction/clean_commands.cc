@@ -39,13 +39,12 @@ void FillViews(const State::Impl& s,
 }
 
 absl::Status NothingToClean(const CompactionRow& row) {
-  return MakeError(
-      ErrorReason::kOperationNotAllowed,
-      fmt::format("cannot clean after compaction {}: it is {}, and only after a published one "
-                  "there is something to clean",
-                  row.id.value(),
-                  CompactionStateName(row.state)),
-      {{"compactionId", row.id.ToString()}, {"operation", "clean"}});
+  return MakeError(ErrorReason::kOperationNotAllowed,
+                   fmt::format("cannot clean after compaction {}: it is {}, and only a published "
+                               "compaction can be cleaned",
+                               row.id.value(),
+                               CompactionStateName(row.state)),
+                   {{"compactionId", row.id.ToString()}, {"operation", "clean"}});
 }
 
 // `row` is published, and its table is there.
@@ -152,8 +151,8 @@ absl::Status State::FinishCleaning(const FinishClean& command, Now now, Unit& un
   if (row.clean_attempts > s.options.clean_retries) {
     row.next_clean_time = Timestamp();
     row.error = fmt::format(
-        "cleaning was given up after {} attempts: {}; the compaction's result is in use, what it "
-        "replaced still takes up space: put the cause right and compact again, which cleans both",
+        "cleaning failed after {} attempts: {}; the compaction's result is in use, but its inputs "
+        "still take up space: fix the cause and compact again, which cleans both",
         row.clean_attempts,
         command.error);
     s.FinishRow(std::move(row), CompactionState::kFailed, now, unit);

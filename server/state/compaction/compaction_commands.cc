@@ -64,7 +64,7 @@ absl::Status CheckTarget(const State::Impl& s,
   if (!partition.empty() && !s.registry.HasPartition(table.id, partition)) {
     return InvalidField(
         "partition",
-        fmt::format("{} has no partition {}; `skepctl show deltas {}` shows those there are",
+        fmt::format("{} has no partition {}; `skepctl show deltas {}` lists its partitions",
                     table.name.ToString(),
                     partition,
                     table.name.ToString()));
@@ -295,12 +295,11 @@ absl::StatusOr<CompactionRow> State::Impl::Claimed(CompactionId id,
   const CompactionRow* row = queue.Find(id);
   if (row == nullptr) return NoSuchCompaction(id);
   const auto lost = [&](std::string_view how) {
-    return NotPossible(
-        id, "go on with", fmt::format("claim {} {}; throw away what it made", claim, how));
+    return NotPossible(id, "continue", fmt::format("claim {} {}; discard its output", claim, how));
   };
-  if (row->claim != claim) return lost(fmt::format("was followed by claim {}", row->claim));
+  if (row->claim != claim) return lost(fmt::format("was superseded by claim {}", row->claim));
   if (row->state != CompactionState::kWorking) {
-    return lost(fmt::format("is over, the compaction is {}", CompactionStateName(row->state)));
+    return lost(fmt::format("has ended, the compaction is {}", CompactionStateName(row->state)));
   }
   if (!Use(row->txn, now, unit).ok()) return lost("was not renewed in time");
   return *queue.Find(id);
@@ -386,7 +385,7 @@ absl::Status State::Publish(const PublishCompaction& command, Now now, Unit& uni
   }
   if (s.txns.Find(row.txn)->row.abort_only) {
     return NotPossible(
-        command.id, "publish", "an operator released its lock by force; give the claim back");
+        command.id, "publish", "an operator released its lock by force; return the claim");
   }
   if (row.type == CompactionType::kRebalance && !command.nothing_to_do) {
     // Row ids change, so it conflicts both ways like an update of every row.

@@ -32,18 +32,19 @@ int64_t FingerprintOf(const AcquireLocks& c) {
 absl::Status CheckForm(const LockComponent& c, bool in_txn) {
   if (c.resource.database.empty()) return InvalidField("resource.database", "is missing");
   if (c.resource.table.empty() && !c.resource.partition.empty()) {
-    return InvalidField("resource.partition", "has no table to belong to");
+    return InvalidField("resource.partition", "requires a table");
   }
   if (!c.op) {
     return c.dynamic ? InvalidField("operation", "is missing for dynamic partitions")
                      : absl::OkStatus();
   }
   if (c.resource.table.empty()) {
-    return InvalidField("operation", "a write is to a table; a lock on a database declares none");
+    return InvalidField("operation",
+                        "a write needs a table; a lock on a database cannot declare one");
   }
   if (!in_txn) {
     return InvalidField("operation",
-                        "a write needs a transaction; a lock outside any declares none");
+                        "a write needs a transaction; a lock without one cannot declare a write");
   }
   return absl::OkStatus();
 }
@@ -87,7 +88,7 @@ absl::StatusOr<LockRows::Request> State::Impl::MakeLockRequest(const AcquireLock
     return InvalidField(
         "components",
         fmt::format(
-            "{} in one request are not possible, 1 to {} are", count, options.max_lock_components));
+            "{} in one request, but 1 to {} are allowed", count, options.max_lock_components));
   }
   LockRows::Request request;
   request.txn = command.txn;
@@ -273,7 +274,7 @@ absl::Status State::Impl::UseLock(LockId lock, Now now, Unit& unit) {
   if (request == nullptr) return NoSuchLock(lock);
   if (!request->txn.is_none()) return Use(request->txn, now, unit).status();
   if (lock_leases.IsOver(lock, now.mono)) {
-    EndRequest(lock, LockState::kNotAcquired, "its lease was over", now, unit);
+    EndRequest(lock, LockState::kNotAcquired, "its lease expired", now, unit);
     return NoSuchLock(lock);
   }
   lock_leases.Renew(lock, now.mono, options.txn_timeout);
@@ -292,7 +293,7 @@ absl::Status State::Release(const ReleaseLock& command, Now now, Unit& unit) {
   if (request == nullptr) return absl::OkStatus();  // LCU-3
   const TxnId owner = request->txn;
   if (request->state() == LockState::kWaiting || owner.is_none()) {
-    s.EndRequest(command.lock, LockState::kNotAcquired, "it was given up", now, unit);
+    s.EndRequest(command.lock, LockState::kNotAcquired, "it was abandoned", now, unit);
     return absl::OkStatus();
   }
   if (s.txn_leases.IsOver(owner, now.mono)) {
@@ -301,15 +302,14 @@ absl::Status State::Release(const ReleaseLock& command, Now now, Unit& unit) {
   }
   if (!command.force) {
     const LockRows::Component& first = request->components.front();
-    return MakeError(
-        ErrorReason::kTxnOpen,
-        fmt::format("lock {} ({} on {}) belongs to transaction {}, which is open, and goes "
-                    "when it ends; commit or abort it",
-                    command.lock.value(),
-                    LockKindName(first.kind),
-                    first.resource->ToString(),
-                    owner.value()),
-        {{"lockId", command.lock.ToString()}, {"txnId", owner.ToString()}});
+    return MakeError(ErrorReason::kTxnOpen,
+                     fmt::format("lock {} ({} on {}) belongs to open transaction {} and is "
+                                 "released when that ends; commit or abort it",
+                                 command.lock.value(),
+                                 LockKindName(first.kind),
+                                 first.resource->ToString(),
+                                 owner.value()),
+                     {{"lockId", command.lock.ToString()}, {"txnId", owner.ToString()}});
   }
   OpenTxn& txn = *s.txns.Find(owner);
   txn.row.abort_only = true;

@@ -118,7 +118,7 @@ class Search {
       deadlock.text +=
           Text(step.owner) + " waits for " + step.blocker.wanted.ToString() + " (lock " +
           step.waiting.ToString() + ") behind " + step.blocker.held.ToString() +
-          (step.blocker.state == LockState::kAcquired ? " held by " : " asked for earlier by ") +
+          (step.blocker.state == LockState::kAcquired ? " held by " : " requested earlier by ") +
           Text(step.blocker.owner) + " (lock " + step.blocker.lock.ToString() + ")";
     }
     return deadlock;
@@ -126,7 +126,7 @@ class Search {
 
   // A client process has no number that people know.
   static std::string Text(const LockOwner& owner) {
-    return owner.kind() == LockOwner::Kind::kSession ? "a client outside transactions"
+    return owner.kind() == LockOwner::Kind::kSession ? "a client without a transaction"
                                                      : owner.ToString();
   }
 

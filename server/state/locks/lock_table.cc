@@ -77,10 +77,9 @@ struct LockTable::Impl {
       if (other == nullptr || conflicts == Conflicts::kKeep) return absl::OkStatus();
       return MakeError(
           ErrorReason::kCorruptStore,
-          "the store holds two granted locks that exclude each other: lock " +
-              other->id().ToString() + " of " + other->owner().ToString() + " and lock " +
-              record.id().ToString() + " of " + record.owner().ToString() +
-              "; restore the data directory from a backup",
+          "the store holds two granted locks that conflict: lock " + other->id().ToString() +
+              " of " + other->owner().ToString() + " and lock " + record.id().ToString() + " of " +
+              record.owner().ToString() + "; restore the data directory from a backup",
           {{"lockId", record.id().ToString()}, {"otherLockId", other->id().ToString()}});
     }
     std::vector<LockId> now = queue.Settle({record.id()});

@@ -45,8 +45,8 @@ absl::Status LostAgainst(const TxnFacts& txn, const TableName& table, const Conf
   return MakeError(
       ErrorReason::kWriteConflict,
       fmt::format(
-          "transaction {} ({} of {}) came second: transaction {} {} it at sequence {}, after "
-          "the snapshot of {} at {}; {} is aborted, run it again as a new transaction",
+          "transaction {} ({} of {}) has a write conflict: transaction {} {} it at sequence {}, "
+          "after the snapshot of {} at {}; {} is aborted, run it again as a new transaction",
           txn.id.value(),
           WriteOpName(conflict.own.op),
           resource,
@@ -63,14 +63,13 @@ absl::Status LostAgainst(const TxnFacts& txn, const TableName& table, const Conf
 }
 
 absl::Status LostToDrop(TxnId txn, const std::string& table) {
-  return MakeError(
-      ErrorReason::kWriteConflict,
-      fmt::format("transaction {} wrote to {}, which was dropped meanwhile (a table of "
-                  "that name now is another one); {} is aborted",
-                  txn.value(),
-                  table,
-                  txn.value()),
-      {{"txnId", txn.ToString()}, {"table", table}, {"partition", ""}});
+  return MakeError(ErrorReason::kWriteConflict,
+                   fmt::format("transaction {} wrote to {}, which has since been dropped (a table "
+                               "that now has this name is a different one); {} is aborted",
+                               txn.value(),
+                               table,
+                               txn.value()),
+                   {{"txnId", txn.ToString()}, {"table", table}, {"partition", ""}});
 }
 
 // Tables by name as this transaction knows them: one it writes to keeps its id, whatever the name
@@ -265,7 +264,7 @@ absl::StatusOr<Write> State::Impl::CheckWrite(const TxnFacts& txn,
     return TxnMayNot(txn.id, "write to " + table.name.ToString(), "it belongs to a compaction");
   }
   if (op == WriteOp::kDrop) {
-    return InvalidField("operation", "a drop is no write that is declared; use DropTable");
+    return InvalidField("operation", "a drop cannot be declared as a write; use DropTable");
   }
   if (table.kind == TableKind::kExternal) {
     return TableMayNot(

@@ -36,7 +36,7 @@ void State::Impl::EndExpired(TxnId id, Now now, Unit& unit) {
   EndTxn(id,
          {compacts ? AbortCause::kCompaction : AbortCause::kTimeout,
           EndedBy::kServer,
-          "its lease was over"},
+          "its lease expired"},
          now,
          unit);
 }
@@ -143,7 +143,7 @@ void State::Reap(Now now, Unit& unit) {
   for (TxnId id : s.txn_leases.Over(now.mono, kMaxEndedAtOnce)) s.EndExpired(id, now, unit);
   for (LockId lock : s.lock_leases.Over(now.mono, kMaxEndedAtOnce)) {
     s.expired_locks.push_back(lock);
-    s.EndRequest(lock, LockState::kNotAcquired, "its lease was over", now, unit);
+    s.EndRequest(lock, LockState::kNotAcquired, "its lease expired", now, unit);
   }
   for (TxnId id : s.lingering_leases.Over(now.mono, kMaxEndedAtOnce)) s.StopLingering(id);
   s.ForgetOutdated(now, unit);

@@ -15,8 +15,8 @@ absl::Status OpenLimit::Admit(const std::string& user, int64_t count) {
   if (per_user_ > 0 && own + count > per_user_) {
     return MakeError(
         ErrorReason::kTooManyOpenTxns,
-        fmt::format("{} has {} open transactions and the limit of one user is {} ({} asked for): "
-                    "end some (`skepctl show transactions --user {}`) and try again later",
+        fmt::format("{} has {} open transactions and the limit per user is {} ({} requested): end "
+                    "some (`skepctl show transactions --user {}`) and try again later",
                     user,
                     own,
                     per_user_,
@@ -38,8 +38,8 @@ absl::Status OpenLimit::Admit(const std::string& user, int64_t count) {
           "by {}: end some (`skepctl show transactions`) and try again later",
           open_,
           limit_,
-          tripped_ ? "until fewer than 90 % of it are open"
-                   : fmt::format("that would exceed it ({} asked for)", count),
+          tripped_ ? "until the count is below 90% of it"
+                   : fmt::format("that would exceed it ({} requested)", count),
           holders),
       {{"limit", std::to_string(limit_)}, {"open", std::to_string(open_)}, {"holders", holders}});
 }

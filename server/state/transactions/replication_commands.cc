@@ -24,11 +24,11 @@ absl::Status CheckConsecutive(const std::vector<std::pair<TxnId, WriteId>>& sour
       return InvalidField("sources", fmt::format("names transaction {} twice", txn.value()));
     }
     if (write_id.value() <= 0 || write_id.value() > kMaxForeignId) {
-      return InvalidField("sources", fmt::format("{} is no write id", write_id.value()));
+      return InvalidField("sources", fmt::format("{} is not a valid write id", write_id.value()));
     }
     if (i > 0 && write_id != sources[i - 1].second.Next()) {
       return InvalidField("sources",
-                          fmt::format("has write id {} after {}: ids follow one another",
+                          fmt::format("has write id {} after {}: ids must be consecutive",
                                       write_id.value(),
                                       sources[i - 1].second.value()));
     }
@@ -112,8 +112,8 @@ absl::StatusOr<AllocatedWriteIds> State::Replicate(const ReplicateWriteIds& comm
     return TableMayNot(
         table.name,
         fmt::format("get write id {} of another server for", wanted.front().second.value()),
-        fmt::format("ids below {} were given out here already; a table that is replicated is "
-                    "written by its source alone",
+        fmt::format("ids below {} were already allocated here; only its source may write a "
+                    "replicated table",
                     table.next_write_id.value()));
   }
   s.SkipWriteIds(table.id, WriteId(wanted.front().second.value() - 1), unit);
@@ -129,8 +129,7 @@ absl::StatusOr<AdoptedWriteIds> State::Adopt(const AdoptWriteIds& command, Now n
     return NotTransactional(found->name, "take over the write ids of");
   }
   if (command.highest.value() < 0 || command.highest.value() > kMaxForeignId) {
-    return InvalidField("valid_write_ids",
-                        fmt::format("{} leaves no ids to go on with", command.highest.value()));
+    return InvalidField("valid_write_ids", fmt::format("{} is too large", command.highest.value()));
   }
   const TableId table = found->id;
   if (found->next_write_id != WriteId(1) || command.highest.is_none()) {
@@ -161,11 +160,12 @@ absl::StatusOr<AdoptedWriteIds> State::Adopt(const AdoptWriteIds& command, Now n
 absl::Status State::SeedTxnIds(TxnId first, Now /*now*/, Unit& unit) {
   Impl& s = *impl_;
   if (first < s.txns.next() || first.value() > kMaxForeignId) {
-    return InvalidField("first_txn_id",
-                        fmt::format("ids up to {} were given out, those from there to {} can be "
-                                    "asked for",
-                                    s.txns.next().value() - 1,
-                                    kMaxForeignId));
+    return InvalidField(
+        "first_txn_id",
+        fmt::format(
+            "ids up to {} were already allocated; the new start must be above that and at most {}",
+            s.txns.next().value() - 1,
+            kMaxForeignId));
   }
   s.txns.Skip(TxnId(first.value() - 1), unit);
   // Nothing else changes, and a unit without effects is none.

@@ -28,11 +28,10 @@ constexpr std::string_view kFreshSnapshot = "take a fresh snapshot";
 
 absl::Status CheckNothingGiven(const OpenTxn& txn) {
   if (!txn.row.list_given && txn.write_ids.empty()) return absl::OkStatus();
-  return TxnMayNot(
-      txn.row.id,
-      kFreshSnapshot,
-      "a write-id list or a write id was given to it, so something may have been read or "
-      "written under the old one (R-3); run it again as a new transaction");
+  return TxnMayNot(txn.row.id,
+                   kFreshSnapshot,
+                   "it already has a write id or a write-id list, so it may have read or written "
+                   "under the old snapshot (R-3); run it again as a new transaction");
 }
 
 // The owner of a request that is granted now has no answer yet, and so no list.
@@ -40,8 +39,8 @@ absl::Status CheckNothingGivenBefore(const OpenTxn& txn) {
   if (!txn.row.loaded) return absl::OkStatus();
   return TxnMayNot(txn.row.id,
                    kFreshSnapshot,
-                   "it is older than the server's last start, and what it was given before that is "
-                   "not on record (R-3); run it again as a new transaction");
+                   "it was opened before the server restarted, and its earlier reads are not "
+                   "recorded (R-3); run it again as a new transaction");
 }
 
 CommitSeq MoveSnapshot(State::Impl& s, OpenTxn& txn, Unit& unit) {
@@ -157,9 +156,8 @@ absl::StatusOr<ValidWriteIds> State::ValidWriteIdsOf(const GetValidWriteIds& com
           command.txn,
           name,
           fmt::format(
-              "files that it needs were cleaned away at sequence {}, before the transaction "
-              "named the table (name all tables in the first call, or open it with all "
-              "tables pinned)",
+              "files that it needs were cleaned at sequence {}, before the transaction named the "
+              "table (name all tables in the first call, or open it with all tables pinned)",
               table->cleaned_seq.value()));
     }
     tables.push_back(table);
@@ -168,8 +166,7 @@ absl::StatusOr<ValidWriteIds> State::ValidWriteIdsOf(const GetValidWriteIds& com
   size_t entries = 0;
   for (const TableRow* table : tables) {
     if (entries > kMostEntriesOfAnswer) {
-      return InvalidField("tables",
-                          "their lists are too long for one answer; ask in several calls");
+      return InvalidField("tables", "their lists are too long for one reply; use several calls");
     }
     s.pins.Name(command.txn, txn->row.snapshot_seq, table->id);
     const auto known = command.known.find(table->id);

@@ -20,17 +20,18 @@ absl::Status CheckSources(const OpenTxns& command, const Options& options) {
   const bool replicates = command.type == TxnType::kReplCreated;
   if (!command.sources) {
     if (!replicates) return absl::OkStatus();
-    return InvalidField("replication_policy",
-                        "is missing: a REPL_CREATED transaction stands for one of another server");
+    return InvalidField(
+        "replication_policy",
+        "is missing: a REPL_CREATED transaction replicates a transaction of another server");
   }
   if (!replicates || command.sources->policy.empty()) {
-    return InvalidField("replication_policy", "goes with type REPL_CREATED and source_txn_ids");
+    return InvalidField("replication_policy", "requires type REPL_CREATED and source_txn_ids");
   }
   const std::vector<TxnId>& txns = command.sources->txns;
   if (txns.empty() || std::ssize(txns) > options.max_batch) {
     return InvalidField(
         "source_txn_ids",
-        fmt::format("{} at once are not possible, 1 to {} are", txns.size(), options.max_batch));
+        fmt::format("{} at once, but 1 to {} are allowed", txns.size(), options.max_batch));
   }
   const bool ascending =
       std::adjacent_find(txns.begin(), txns.end(), std::greater_equal<>()) == txns.end();
@@ -42,22 +43,23 @@ absl::Status CheckSources(const OpenTxns& command, const Options& options) {
 
 absl::Status CheckOpen(const OpenTxns& command, const Options& options) {
   if (command.count <= 0 || command.count > options.max_batch) {
-    return InvalidField("count",
-                        fmt::format("{} transactions at once are not possible, 1 to {} are",
-                                    command.count,
-                                    options.max_batch));
+    return InvalidField(
+        "count",
+        fmt::format(
+            "{} transactions at once, but 1 to {} are allowed", command.count, options.max_batch));
   }
   if (command.timeout && (command.timeout->count() <= 0 || *command.timeout > kMaxTimeout)) {
-    return InvalidField("txn_timeout",
-                        fmt::format("{} ms is no lease: more than 0 and at most one day are",
-                                    command.timeout->count()));
+    return InvalidField(
+        "txn_timeout",
+        fmt::format("{} ms is not a valid lease: it must be above 0 and at most one day",
+                    command.timeout->count()));
   }
   if (command.type == TxnType::kCompaction || command.type == TxnType::kRebalanceCompaction) {
     return MakeError(
         ErrorReason::kOperationNotAllowed,
-        fmt::format("a {} transaction comes with the claim of a compaction; enqueue one "
-                    "(`skepctl compact`)",
-                    TxnTypeName(command.type)),
+        fmt::format(
+            "a {} transaction is opened by claiming a compaction; enqueue one (`skepctl compact`)",
+            TxnTypeName(command.type)),
         {{"operation", "open"}, {"type", std::string(TxnTypeName(command.type))}});
   }
   return CheckSources(command, options);

@@ -70,8 +70,8 @@ absl::StatusOr<TxnInfo> State::GetReplica(const CommitTxn::Source& source, Now n
   const auto txn = impl_->replicas.Find(source.policy, source.txn);
   if (txn) return GetTxn(*txn, now);
   return MakeError(ErrorReason::kNoSuchTxn,
-                   fmt::format("no open transaction stands for transaction {} of {}; it may have "
-                               "ended, or never came here",
+                   fmt::format("no open transaction replicates transaction {} of {}; it may have "
+                               "ended, or was never replicated",
                                source.txn.value(),
                                source.policy),
                    {{"txnId", source.txn.ToString()}, {"policy", source.policy}});

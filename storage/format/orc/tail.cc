@@ -155,7 +155,7 @@ absl::Status TakeStripes(const std::string& path,
       if (part > body || end > body || end + part > body) {
         return CorruptFile(
             path,
-            "stripe " + std::to_string(out->stripes.size()) + " reaches behind the file's end",
+            "stripe " + std::to_string(out->stripes.size()) + " extends past the end of the file",
             stripe.offset);
       }
       end += part;

@@ -110,7 +110,7 @@ absl::Status LogStore::MakeRoom(int64_t bytes) {
   while (log_->backlog() > 0 && log_->backlog() + bytes > options_.backlog_bytes) {
     const absl::StatusOr<bool> applied = ApplySlice();
     if (!applied.ok()) {
-      return Annotate(applied.status(), "the tables cannot follow the log, and the log is full");
+      return Annotate(applied.status(), "the log is full, and it cannot be applied to the tables");
     }
   }
   return absl::OkStatus();

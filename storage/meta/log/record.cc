@@ -132,16 +132,15 @@ void PutHeader(std::string& bytes, const RecordHeader& header, uint64_t salt) {
 }
 
 absl::Status Unstorable(std::string_view why) {
-  return MakeError(ErrorReason::kInternal, fmt::format("cannot store a unit {}", why));
+  return MakeError(ErrorReason::kInternal, fmt::format("cannot store a write batch {}", why));
 }
 
 // Its checksum is right: it is no damage, but the work of a program that this one does not know.
 absl::Status Foreign(const RecordHeader& header, std::string_view what) {
   return MakeError(
       ErrorReason::kCorruptStore,
-      fmt::format("unit {} in the log holds {}, which this program does not write; "
-                  "start the program that wrote it and stop it in order, which empties "
-                  "the log",
+      fmt::format("write batch {} in the log holds {}, which this version does not write; start "
+                  "the version that wrote it and stop it cleanly, which empties the log",
                   header.seq.value(),
                   what),
       {{"seq", header.seq.ToString()}});

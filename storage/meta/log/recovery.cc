@@ -30,46 +30,43 @@ absl::StatusOr<std::string> ReadFront(fs::FileSystem& fs, const std::string& pat
 absl::Status OfAnotherStore(const std::string& path) {
   return MakeError(
       ErrorReason::kCorruptStore,
-      fmt::format("{} belongs to another store than the tables beside it; move it away "
-                  "if they were put here on purpose, else bring back what was here",
+      fmt::format("{} belongs to a different store than the tables beside it; move it away if they "
+                  "were put here on purpose, otherwise restore the original tables",
                   Printable(path)),
       {{"path", path}});
 }
 
 absl::Status LogIsMissing(const std::string& store_path) {
   const std::string mark = OpenMarkPath(store_path);
-  return MakeError(
-      ErrorReason::kCorruptStore,
-      fmt::format("the log of store {} is missing, and the store was not stopped in order: its "
-                  "newest units are in no other file; bring back {}-log.<number>, or remove {} to "
-                  "go on without them",
-                  Printable(store_path),
-                  Printable(store_path),
-                  Printable(mark)),
-      {{"path", mark}});
+  return MakeError(ErrorReason::kCorruptStore,
+                   fmt::format("the log of store {} is missing, and the store was not stopped "
+                               "cleanly: its newest write batches are in no other file; restore "
+                               "{}-log.<number>, or remove {} to continue without them",
+                               Printable(store_path),
+                               Printable(store_path),
+                               Printable(mark)),
+                   {{"path", mark}});
 }
 
 absl::Status SegmentIsMissing(const std::string& store_path, uint64_t number) {
   const std::string path = SegmentPath(store_path, number);
-  return MakeError(
-      ErrorReason::kCorruptStore,
-      fmt::format("{} is missing, and with it the newest units of the store; bring it back, or "
-                  "remove {} to go on without them",
-                  Printable(path),
-                  Printable(OpenMarkPath(store_path))),
-      {{"path", path}});
+  return MakeError(ErrorReason::kCorruptStore,
+                   fmt::format("{} is missing, and with it the store's newest write batches; "
+                               "restore it, or remove {} to continue without them",
+                               Printable(path),
+                               Printable(OpenMarkPath(store_path))),
+                   {{"path", path}});
 }
 
 absl::Status DoesNotFollow(const std::string& path, const RecordHeader& header, CommitSeq last) {
-  return MakeError(
-      ErrorReason::kCorruptStore,
-      fmt::format("{} goes on after unit {}, but the tables and the log before it end at unit {}; "
-                  "if the tables are a backup that was put back, move the files of the log away, "
-                  "else bring back the files that are missing",
-                  Printable(path),
-                  header.before.value(),
-                  last.value()),
-      {{"path", path}, {"seq", last.ToString()}});
+  return MakeError(ErrorReason::kCorruptStore,
+                   fmt::format("{} starts after write batch {}, but the tables and the earlier log "
+                               "end at write batch {}; if the tables were restored from a backup, "
+                               "move the log files away, otherwise restore the missing files",
+                               Printable(path),
+                               header.before.value(),
+                               last.value()),
+                   {{"path", path}, {"seq", last.ToString()}});
 }
 
 // The same refusal, with the place that it speaks of.
@@ -98,8 +95,8 @@ void WarnOfBrokenTail(const std::string& path,
        {"bytes_not_zero", tail->bytes_not_zero},
        {"after_seq", last.value()},
        {"message",
-        "the last unit is not whole and is left out: the power went while it was written, or the "
-        "file was damaged since"}});
+        "the last write batch is incomplete and is skipped: power was lost while it was written, "
+        "or the file was damaged later"}});
 }
 
 // Takes the units that the tables lack.

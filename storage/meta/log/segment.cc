@@ -32,19 +32,17 @@ absl::Status OfAnotherProgram(const std::string& path,
                               std::string_view what,
                               uint32_t found,
                               uint32_t known) {
-  return MakeError(
-      ErrorReason::kNotSupported,
-      fmt::format(
-          "{} has {} {}, this program reads {}; start the program that wrote it and stop it "
-          "in order, which empties the log",
-          Printable(path),
-          what,
-          found,
-          known),
-      {{"what", fmt::format("{} {}", what, found)},
-       {"found", std::to_string(found)},
-       {"known", std::to_string(known)},
-       {"path", path}});
+  return MakeError(ErrorReason::kNotSupported,
+                   fmt::format("{} has {} {}, this program reads {}; start the version that wrote "
+                               "it and stop it cleanly, which empties the log",
+                               Printable(path),
+                               what,
+                               found,
+                               known),
+                   {{"what", fmt::format("{} {}", what, found)},
+                    {"found", std::to_string(found)},
+                    {"known", std::to_string(known)},
+                    {"path", path}});
 }
 
 std::optional<ScannedRecord> RecordAt(std::string_view bytes, size_t at, uint64_t salt) {
@@ -86,7 +84,7 @@ std::string EncodeSegmentHeader(const SegmentHeader& header) {
 
 absl::StatusOr<SegmentHeader> DecodeSegmentHeader(std::string_view bytes, const std::string& path) {
   if (bytes.size() < kSegmentHeaderSize || !bytes.starts_with(kMagic)) {
-    return Damaged(path, 0, "no header of a log");
+    return Damaged(path, 0, "no log header");
   }
   if (GetNumber<uint32_t>(bytes, kCrcAt) != Crc32c(bytes.substr(0, kCrcAt))) {
     return Damaged(path, 0, "a damaged header");
@@ -119,7 +117,7 @@ absl::StatusOr<std::vector<ScannedRecord>> ScanSegment(std::string_view bytes,
     const std::optional<ScannedRecord> record = RecordAt(bytes, at, header.salt);
     if (!record) break;
     if (!records.empty() && record->header.before != records.back().header.seq) {
-      return Damaged(path, static_cast<int64_t>(at), "a unit that does not follow the one before");
+      return Damaged(path, static_cast<int64_t>(at), "a write batch out of sequence");
     }
     records.push_back(*record);
     at += static_cast<size_t>(record->header.size());
@@ -129,7 +127,7 @@ absl::StatusOr<std::vector<ScannedRecord>> ScanSegment(std::string_view bytes,
     if (ReadRecordHeader(bytes.substr(later), header.salt)) {
       return Damaged(path,
                      static_cast<int64_t>(at),
-                     fmt::format("a damaged unit (a later one begins at offset {})", later));
+                     fmt::format("a damaged write batch (a later one begins at offset {})", later));
     }
   }
   return records;

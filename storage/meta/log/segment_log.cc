@@ -95,7 +95,7 @@ absl::Status SegmentLog::Append(RecordWriter& record) {
   SKEP_RETURN_IF_ERROR(broken_);
   if (record.header().seq <= last_) {
     return MakeError(ErrorReason::kInternal,
-                     fmt::format("unit {} comes after unit {}; this is a fault of the program",
+                     fmt::format("write batch {} comes after write batch {}; this is a bug in Skep",
                                  record.header().seq.value(),
                                  last_.value()));
   }
@@ -120,10 +120,11 @@ absl::Status SegmentLog::Append(RecordWriter& record) {
 }
 
 absl::Status SegmentLog::GiveUp(const absl::Status& cause) {
-  broken_ = MakeError(
-      ErrorReason::kOutcomeUnknown,
-      fmt::format("{}; whether the unit is stored shows after a restart", MessageOf(cause)),
-      MetadataOf(cause));
+  broken_ =
+      MakeError(ErrorReason::kOutcomeUnknown,
+                fmt::format("{}; whether the write batch was stored is unknown until a restart",
+                            MessageOf(cause)),
+                MetadataOf(cause));
   return broken_;
 }
 
@@ -227,13 +228,12 @@ absl::StatusOr<SegmentLog::Piece> SegmentLog::Read(Place from, int64_t bytes) co
     if (!header && !first && static_cast<int64_t>(rest.size()) < kRecordHeaderSize) break;
     const std::optional<std::string_view> body = header ? BodyOf(*header, rest) : std::nullopt;
     if (!body) {
-      return MakeError(
-          ErrorReason::kCorruptStore,
-          fmt::format("{}: the unit at offset {} is not what was written there; look at the disk "
-                      "and the kernel's log before starting again",
-                      Printable(segment->path),
-                      begin + piece.bytes),
-          {{"path", segment->path}, {"offset", std::to_string(begin + piece.bytes)}});
+      return MakeError(ErrorReason::kCorruptStore,
+                       fmt::format("{}: the write batch at offset {} differs from what was "
+                                   "written; check the disk and the kernel log before restarting",
+                                   Printable(segment->path),
+                                   begin + piece.bytes),
+                       {{"path", segment->path}, {"offset", std::to_string(begin + piece.bytes)}});
     }
     SKEP_RETURN_IF_ERROR(DecodeBody(*header, *body, piece.effects));
     piece.bytes += header->size();

@@ -19,8 +19,8 @@ absl::Status CheckFound(fs::InPlaceFiles& files,
                         const fs::FileInfo& info) {
   if (info.kind == fs::EntryKind::kFile && info.size == 0) {
     return MakeError(ErrorReason::kCorruptStore,
-                     fmt::format("store {} is empty, which no store ever is; keep a copy of the "
-                                 "data directory and restore the last backup",
+                     fmt::format("store {} is an empty file; keep a copy of the data directory and "
+                                 "restore the last backup",
                                  Printable(path)),
                      {{"path", path}});
   }
@@ -42,13 +42,12 @@ absl::Status CheckNothingIsLeft(fs::FileSystem& fs, const std::string& path) {
   for (const fs::DirEntry& entry : entries) {
     const std::string_view found = entry.name;
     if (!found.starts_with(name) || !HoldsUnits(found.substr(name.size()))) continue;
-    return MakeError(
-        ErrorReason::kCorruptStore,
-        fmt::format("store {} is missing, but {} of it is there; bring the store back, or move "
-                    "the files of the old one away to begin a new one",
-                    Printable(path),
-                    Printable(entry.name)),
-        {{"path", path}, {"left", entry.name}});
+    return MakeError(ErrorReason::kCorruptStore,
+                     fmt::format("store {} is missing, but its file {} exists; restore the store, "
+                                 "or move the old files away to start a new one",
+                                 Printable(path),
+                                 Printable(entry.name)),
+                     {{"path", path}, {"left", entry.name}});
   }
   return absl::OkStatus();
 }

@@ -172,11 +172,12 @@ absl::Status CheckIsStore(Database& db) {
   if (application == kApplicationId) return absl::OkStatus();
   SKEP_ASSIGN_OR_RETURN(const bool empty, IsEmpty(db));
   if (empty) {
-    return MakeError(ErrorReason::kCorruptStore,
-                     fmt::format("store {} holds no tables, which no store ever does; keep a copy "
-                                 "of the data directory and restore the last backup",
-                                 Printable(db.path())),
-                     {{"path", db.path()}});
+    return MakeError(
+        ErrorReason::kCorruptStore,
+        fmt::format(
+            "store {} has no tables; keep a copy of the data directory and restore the last backup",
+            Printable(db.path())),
+        {{"path", db.path()}});
   }
   return MakeError(ErrorReason::kCorruptStore,
                    fmt::format("{} is an SQLite database of another program (application id {}); "

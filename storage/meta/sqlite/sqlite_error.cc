@@ -51,10 +51,9 @@ Meaning MeaningOf(int code, sqlite3* db) {
       return {ErrorReason::kCorruptStore,
               "keep a copy of the data directory and restore the last backup"};
     case SQLITE_IOERR:
-      return {ErrorReason::kCorruptStore,
-              "look at the disk and the kernel's log before starting again"};
+      return {ErrorReason::kCorruptStore, "check the disk and the kernel log before restarting"};
     default:
-      return {ErrorReason::kInternal, "this is a fault of the program"};
+      return {ErrorReason::kInternal, "this is a bug in Skep"};
   }
 }
 
@@ -64,12 +63,11 @@ absl::Status SqliteError(int code, std::string_view doing, const std::string& pa
   const int known = db != nullptr ? sqlite3_extended_errcode(db) : SQLITE_OK;
   // The connection's words belong to its last call only.
   const std::string words = known == code ? sqlite3_errmsg(db) : sqlite3_errstr(code);
-  const Meaning meaning =
-      MeansChangedSchema(code, words)
-          ? Meaning{ErrorReason::kCorruptStore,
-                    "the store lacks a table or column that it was made with: keep a copy of the "
-                    "data directory and restore the last backup"}
-          : MeaningOf(code, db);
+  const Meaning meaning = MeansChangedSchema(code, words)
+                              ? Meaning{ErrorReason::kCorruptStore,
+                                        "the store lacks a table or column of its schema: keep a "
+                                        "copy of the data directory and restore the last backup"}
+                              : MeaningOf(code, db);
   return MakeError(meaning.reason,
                    fmt::format("cannot {} in store {}: {} (SQLite {}); {}",
                                doing,

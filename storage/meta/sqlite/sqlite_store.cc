@@ -139,7 +139,7 @@ absl::Status SqliteStore::Append(const Effects& effects) {
   if (db_->uncopied_frames() > checkpoint_frames_) SKEP_RETURN_IF_ERROR(Checkpoint());
   const std::vector<const Effect*> net = NetEffects(effects, stored_ids_);
   if (const int code = begin_.Run(); code != SQLITE_OK) {
-    return RollBack(db_->Error(code, "begin a unit"));
+    return RollBack(db_->Error(code, "begin a write batch"));
   }
   if (absl::Status status = writer_->Write(net); !status.ok()) return RollBack(std::move(status));
   SKEP_RETURN_IF_ERROR(Commit());
@@ -150,15 +150,16 @@ absl::Status SqliteStore::Append(const Effects& effects) {
 absl::Status SqliteStore::Commit() {
   const int code = commit_.Run();
   if (code == SQLITE_OK) return absl::OkStatus();
-  absl::Status cause = db_->Error(code, "commit a unit");
+  absl::Status cause = db_->Error(code, "commit a write batch");
   // The unit ends with the frame that carries its commit mark, and the sync comes after it. A full
   // disk stops the writing at that frame or before: the unit is surely not there. Any other failure
   // may come from the sync or from behind it.
   if ((code & 0xff) == SQLITE_FULL) return RollBack(std::move(cause));
-  return GiveUp(MakeError(
-      ErrorReason::kOutcomeUnknown,
-      fmt::format("{}; whether the unit is stored shows after a restart", MessageOf(cause)),
-      MetadataOf(cause)));
+  return GiveUp(
+      MakeError(ErrorReason::kOutcomeUnknown,
+                fmt::format("{}; whether the write batch was stored is unknown until a restart",
+                            MessageOf(cause)),
+                MetadataOf(cause)));
 }
 
 absl::Status SqliteStore::RollBack(absl::Status cause) {
@@ -166,9 +167,9 @@ absl::Status SqliteStore::RollBack(absl::Status cause) {
     const int code = rollback_.Run();
     if (code != SQLITE_OK || db_->InTransaction()) {
       return GiveUp(MakeError(ErrorReason::kCorruptStore,
-                              fmt::format("{}; and the unit cannot be rolled back: {}",
+                              fmt::format("{}; and the write batch cannot be rolled back: {}",
                                           MessageOf(cause),
-                                          MessageOf(db_->Error(code, "roll back a unit"))),
+                                          MessageOf(db_->Error(code, "roll back a write batch"))),
                               MetadataOf(cause)));
     }
   }

@@ -89,7 +89,7 @@ TEST(AbortTransactions, WantsTheCountTypedWhenThereAreMany) {
   AbortWorld world;
   world.open = 11;
   EXPECT_EQ(world.Run({"abort", "transactions", "--user", "etl"}, "y\n"), kFailed);
-  EXPECT_THAT(world.err, HasSubstr("Abort 11 transactions? Type 11 to go on:"));
+  EXPECT_THAT(world.err, HasSubstr("Abort 11 transactions? Type 11 to continue:"));
   EXPECT_EQ(world.Run({"abort", "transactions", "--user", "etl"}, "11\n"), kDone);
   EXPECT_EQ(world.server.RequestsOf<Abort>().at(0).txn_ids_size(), 11);
   EXPECT_EQ(world.server.RequestsOf<v1::ListTransactionsRequest>().at(0).user(), "etl");
@@ -163,7 +163,7 @@ TEST(ReleaseLock, ByForceSaysWhatBecomesOfTheTransaction) {
   world.txn = 7;
   EXPECT_EQ(world.Run({"release", "lock", "42", "--force"}, "n\n"), kFailed);
   EXPECT_THAT(world.err, HasSubstr("transaction 7"));
-  EXPECT_THAT(world.err, HasSubstr("can only abort then"));
+  EXPECT_THAT(world.err, HasSubstr("will have to abort"));
   EXPECT_TRUE(world.server.RequestsOf<v1::ReleaseLockRequest>().empty());
   EXPECT_EQ(world.Run({"release", "lock", "42", "--force", "--dry-run"}), kDone);
   EXPECT_TRUE(world.server.RequestsOf<v1::ReleaseLockRequest>().empty());
@@ -265,7 +265,7 @@ TEST(Output, ThatCannotBeWrittenIsAFailureUnlessItsReaderLeft) {
   ToolWorld world;
   world.out_fails = true;
   EXPECT_EQ(world.Run({"status"}), kFailed);
-  EXPECT_THAT(world.err, HasSubstr("is there room for it?"));
+  EXPECT_THAT(world.err, HasSubstr("check for a full disk"));
   world.reader_is_gone = true;
   EXPECT_EQ(world.Run({"status"}), kDone);
   EXPECT_EQ(world.err, "");
@@ -289,9 +289,9 @@ TEST(Compact, DoesNotWaitWhereNobodyWorks) {
   const MonoTime start = world.clock.MonoNow();
   EXPECT_EQ(world.Run({"compact", "d.t", "--type", "major", "--wait"}), kFailed);
   EXPECT_EQ(world.err,
-            "nobody works on it: this skepd has no workers (compactor.workers = 0), so it stays "
-            "queued. To wait again: skepctl compact d.t --type major --wait; to look: skepctl show "
-            "compactions d.t\n");
+            "no worker is available: this skepd has none (compactor.workers = 0), so it stays "
+            "queued. To wait again: skepctl compact d.t --type major --wait; to check: skepctl "
+            "show compactions d.t\n");
   EXPECT_LT(world.clock.MonoNow() - start, seconds(1));
   workers = 1;
   world.final_state = v1::COMPACTION_STATE_READY_FOR_CLEANING;
@@ -411,8 +411,7 @@ TEST(Compact, DetachesOnCtrlC) {
   EXPECT_EQ(world.Run({"compact", "d.t", "--type", "major", "--wait"}), kInterrupted);
   EXPECT_EQ(world.err,
             "detached; compaction 12 goes on. To wait again: skepctl compact d.t --type major "
-            "--wait; to look: "
-            "skepctl show compactions d.t\n");
+            "--wait; to check: skepctl show compactions d.t\n");
 }
 
 TEST(Compact, EndsTheWaitingAtItsTimeout) {
@@ -423,7 +422,7 @@ TEST(Compact, EndsTheWaitingAtItsTimeout) {
   });
   EXPECT_EQ(world.Run({"compact", "d.t", "--type", "major", "--wait", "--timeout", "3s"}),
             kWaitTimeout);
-  EXPECT_THAT(world.err, HasSubstr("it goes on"));
+  EXPECT_THAT(world.err, HasSubstr("it continues in the background"));
 }
 
 TEST(Compact, PassesRefusalsOn) {

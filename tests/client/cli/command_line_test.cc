@@ -127,12 +127,12 @@ TEST(CommandLine, RefusesAnOrderThatNothingIsListedIn) {
     Words arguments = command;
     arguments.insert(arguments.end(), {"--sort", "name"});
     EXPECT_EQ(Answer(arguments).exit_code, kUsage);
-    EXPECT_THAT(Answer(arguments).text, HasSubstr("--sort is for show transactions"));
+    EXPECT_THAT(Answer(arguments).text, HasSubstr("--sort applies to show transactions"));
   }
   EXPECT_THAT(Answer({"show", "tables", "--json", "--sort", "name"}).text,
-              HasSubstr("--sort is for -o table, wide, csv, tsv and name"));
+              HasSubstr("--sort applies to -o table, wide, csv, tsv and name"));
   EXPECT_THAT(Answer({"show", "transactions", "-o", "hive", "--sort", "txn"}).text,
-              HasSubstr("--sort is for -o table"));
+              HasSubstr("--sort applies to -o table"));
 }
 
 TEST(CommandLine, ReadsTheOptionsOfCommands) {

@@ -32,20 +32,19 @@ TEST(ErrorText, SaysWhatFailedWhyAndWhatToTry) {
                       Detail::kShort),
             "skepctl: cannot explain lock: NO_SUCH_LOCK: there is no lock 7. Held and waiting "
             "ones: skepctl show locks.\n");
-  EXPECT_EQ(
-      ErrorText("show table",
-                MakeError(ErrorReason::kNoSuchTable,
-                          "there is no table d.t; `skepctl show tables` lists those there are"),
-                kSocket,
-                Detail::kShort),
-      "skepctl: cannot show table: NO_SUCH_TABLE: there is no table d.t; `skepctl show "
-      "tables` lists those there are.\n")
+  EXPECT_EQ(ErrorText("show table",
+                      MakeError(ErrorReason::kNoSuchTable,
+                                "there is no table d.t; `skepctl show tables` lists the tables"),
+                      kSocket,
+                      Detail::kShort),
+            "skepctl: cannot show table: NO_SUCH_TABLE: there is no table d.t; `skepctl show "
+            "tables` lists the tables.\n")
       << "the way out is said once";
   EXPECT_EQ(
       ErrorText("status", absl::UnavailableError("connection refused"), kSocket, Detail::kShort),
       "skepctl: cannot status: UNAVAILABLE: connection refused. No answer from "
-      "unix:/run/skep/skepd.sock: is skepd running there (systemctl status skepd)? Another place: "
-      "--endpoint.\n");
+      "unix:/run/skep/skepd.sock: is skepd running there (systemctl status skepd)? To use another "
+      "server, give --endpoint.\n");
 }
 
 TEST(ErrorText, AddsDetailsWhenAskedAndForOurOwnFaults) {
@@ -67,7 +66,7 @@ TEST(ErrorText, DoesNotCallWhatTheSystemRefusesAFaultOfSkep) {
       const std::string text =
           ErrorText("dump", fs::PosixError(error, "list", "/w/t", access), kSocket, Detail::kShort);
       EXPECT_THAT(text, HasSubstr("cannot list /w/t"));
-      EXPECT_THAT(text, Not(HasSubstr("fault of Skep")));
+      EXPECT_THAT(text, Not(HasSubstr("bug in Skep")));
     }
   }
   EXPECT_EQ(

@@ -159,13 +159,12 @@ TEST(ExplainLock, PrintsTheChain) {
   EXPECT_EQ(world.Run({"explain", "lock", "32"}), kDone) << world.err;
   EXPECT_EQ(world.out,
             "lock 32 waits for transaction 812, which holds sales.orders\n"
-            "lock 32: waiting EXCLUSIVE on sales.orders, asked 30s ago\n"
+            "lock 32: waiting EXCLUSIVE on sales.orders, requested 30s ago\n"
             "waiting requests before it: 1\n"
-            "  32 waits for lock 31: SHARED_WRITE on sales.orders, asked for 3m ago by transaction "
-            "812 of "
-            "ann@host1, last heartbeat 4s ago\n"
-            "    31 waits for lock 30: EXCL_WRITE on sales.orders, taken 1h ago by transaction "
-            "800 of bob@host2 (nightly)\n"
+            "  32 waits for lock 31: SHARED_WRITE on sales.orders, requested 3m ago by transaction "
+            "812 of ann@host1, last heartbeat 4s ago\n"
+            "    31 waits for lock 30: EXCL_WRITE on sales.orders, taken 1h ago by transaction 800 "
+            "of bob@host2 (nightly)\n"
             "  by force: skepctl abort transactions 800 (what it wrote is lost)\n");
   EXPECT_EQ(world.Run({"explain", "lock", "33"}), kNotFound);
 }
@@ -229,7 +228,7 @@ TEST(ExplainCleaner, NamesWhoPinsWhat) {
             "names one\n"
             "  by force: skepctl abort transactions 700 (what it wrote is lost)\n");
   EXPECT_EQ(world.Run({"explain", "cleaner"}), kDone);
-  EXPECT_EQ(world.out, "nothing waits for the cleaner\n");
+  EXPECT_EQ(world.out, "nothing is waiting for the cleaner\n");
 }
 
 TEST(ExplainCompaction, ShowsTheNumbers) {
@@ -263,7 +262,7 @@ TEST(ExplainCompaction, ShowsTheNumbers) {
             "  base 4.0 MB, deltas 1.0 MB in 3 (thresholds: 10 deltas, 10 % of the base)\n"
             "p=2: nothing to do: 1 delta\n"
             "  base 0 B, deltas 0 B in 0 (thresholds: 10 deltas, 10 % of the base)\n"
-            "  kept from the queue: NO_AUTO_COMPACTION\n"
+            "  not queued because: NO_AUTO_COMPACTION\n"
             "  last: compaction 7, minor, failed 3m ago: bucket_00000 is damaged\n");
 }
 

@@ -99,7 +99,7 @@ TEST(WatchEvents, PrintsALineForEachEvent) {
                 "sales.orders properties: a=\\x1b[31m1, b removed\n" + "41.9" + time +
                 "sales.orders partitions added: p=1, p=2\n" + "41.10" + time +
                 "compaction 5 (major of sales.orders/p=1) is ready_for_cleaning\n");
-  EXPECT_EQ(world.err, "go on with --after 41\n");
+  EXPECT_EQ(world.err, "resume with --after 41\n");
   EXPECT_EQ(world.watched_endpoint, "unix:/run/skep/skepd.sock");
   EXPECT_THAT(world.watched, ElementsAre("{}"));
 }
@@ -143,11 +143,11 @@ TEST(WatchEvents, AsksForWhatTheLineSays) {
 
 TEST(WatchEvents, RefusesWhatIsNoRevisionNoTableNoOutput) {
   const std::vector<std::pair<std::vector<std::string>, std::string>> cases = {
-      {{"--after", "yesterday"}, "is no revision"},
-      {{"--after", "-1"}, "is no revision"},
-      {{"--after", "4.x"}, "is no revision"},
+      {{"--after", "yesterday"}, "is not a revision"},
+      {{"--after", "-1"}, "is not a revision"},
+      {{"--after", "4.x"}, "is not a revision"},
       {{"--table", "sales.orders/p=1"}, "DB or DB.TABLE"},
-      {{"-o", "csv"}, "lines for people"},
+      {{"-o", "csv"}, "prints text"},
   };
   for (const auto& [arguments, text] : cases) {
     SCOPED_TRACE(text);
@@ -168,7 +168,7 @@ TEST(WatchEvents, SaysHowToGoOnWhereItBreaks) {
   world.told_events = {JsonOf(progress)};
   world.watch_end = absl::UnavailableError("the server went");
   EXPECT_EQ(world.Run({"watch", "events"}), kUnavailable);
-  EXPECT_THAT(world.err, HasSubstr("go on with --after 12.2\n"));
+  EXPECT_THAT(world.err, HasSubstr("resume with --after 12.2\n"));
 }
 
 TEST(WatchEvents, SaysWhatToDoWhereTheEventsAreGone) {

@@ -65,7 +65,7 @@ TEST(ParseWhere, ShowsThePlaceOfAnError) {
       {"= 1", "expected a column name"},
       {"a = b", "expected a value (a number, quoted text, true or false), found b\na = b\n    ^"},
       {"a = 1 OR b = 2",
-       "only conditions joined by AND are understood; OR is not\na = 1 OR b = 2\n      ^"},
+       "only conditions joined by AND are supported; OR is not\na = 1 OR b = 2\n      ^"},
       {"NOT a = 1", "NOT is not"},
       {"a NOT IN (1)", "NOT is not"},
       {"(a = 1)", "'(' is not"},

@@ -22,7 +22,7 @@ TEST(ParseCreateTableErrors, ShowThePlace) {
        "line 2, column 8: expected a type, found ','\n  `id` ,\n       ^"},
       {"comma missing",
        "CREATE TABLE t (\r\n  a int\r\n  b int)",
-       "line 3, column 3: expected ',' or ')' behind the column, found b\n  b int)\n  ^"},
+       "line 3, column 3: expected ',' or ')' after the column, found b\n  b int)\n  ^"},
       {"columns after a letter of two bytes",
        "CREATE TABLE t (a int) COMMENT '\xC3\xA9' 7",
        "line 1, column 36: expected a clause of CREATE TABLE or its end, found 7\n"

@@ -138,7 +138,7 @@ TEST_F(ConfigTest, RulesBetweenKeys) {
     const char* problem;
   };
   const Case cases[] = {
-      {"no endpoint", {"--server.listen", ""}, "one endpoint at least"},
+      {"no endpoint", {"--server.listen", ""}, "at least one endpoint"},
       {"one twice", {"--server.listen", "unix:/a,unix:/a"}, "each endpoint once"},
       {"a client above all",
        {"--server.max-in-flight", "10", "--server.max-in-flight-per-client", "20"},

@@ -132,7 +132,7 @@ TEST_F(ProcessTest, ChecksAStoreThatIsNotInUse) {
   skepd->Kill();
   auto sound = Start({"--check-store=deep"}, "sound");
   EXPECT_EQ(sound->Wait(), 0) << sound->Output();
-  EXPECT_THAT(sound->Output(), HasSubstr("the store is sound"));
+  EXPECT_THAT(sound->Output(), HasSubstr("no problems found in the store"));
 }
 
 TEST_F(ProcessTest, TheWatchdogIsFedByUnitsThatWereStored) {

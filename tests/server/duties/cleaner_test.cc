@@ -101,7 +101,7 @@ TEST_F(CleanerTest, TriesAgainLaterAndLaterWhatWouldNotGo) {  // RB-1, RB-2
   // The sixth failure was one too many.
   const CompactionRow given_up = world_.Compaction(id_);
   EXPECT_EQ(given_up.state, CompactionState::kFailed);
-  EXPECT_THAT(given_up.error, HasSubstr("given up after 6 attempts"));
+  EXPECT_THAT(given_up.error, HasSubstr("failed after 6 attempts"));
   EXPECT_THAT(given_up.error, HasSubstr("permission denied"));
   EXPECT_THAT(world_.Names("t"), SizeIs(4)) << "and nothing is lost by it";
   // Once the cause is gone, the next compaction cleans for both.

@@ -161,7 +161,7 @@ TEST_F(DirectoryDeskTest, SaysThatADirectoryIsMissing) {
     const std::string dir = world_.Dir(c.name, c.partition);
     std::filesystem::remove_all(dir);
     const auto words = AllOf(HasSubstr(dir + " is missing: the directory was removed outside Skep"),
-                             HasSubstr("put it back, or make it an empty directory"));
+                             HasSubstr("restore it, or create an empty directory"));
 
     const auto listed = List(c.name);
     EXPECT_THAT(listed, HasReason(ErrorReason::kMalformedDirectory));
@@ -200,7 +200,7 @@ TEST_F(DirectoryDeskTest, ExplainsWhatTheCleanerGaveUp) {  // RB-1
   EXPECT_THAT(entries[0].directories,
               ElementsAre("delta_0000001_0000001_0000", "delta_0000002_0000002_0000"));
   EXPECT_THAT(entries[0].summary, HasSubstr("2 directories"));
-  EXPECT_THAT(entries[0].summary, HasSubstr("given up after 6 attempts"));
+  EXPECT_THAT(entries[0].summary, HasSubstr("failed after 6 attempts"));
   EXPECT_THAT(entries[0].summary, HasSubstr("permission denied"));
   // The next compaction takes it over.
   world_.InsertOne("t");
@@ -332,7 +332,7 @@ TEST_F(DirectoryDeskTest, ExplainsWhatTheInitiatorWouldDo) {
   world_.Enqueue("t", "p=a", CompactionType::kMajor);
   SKEP_ASSERT_OK_AND_ASSIGN(entries, WhyNotCompacted("t", "p=a"));
   ASSERT_THAT(entries, SizeIs(1));
-  EXPECT_THAT(entries[0].blocked_by, HasSubstr("compaction 1 is queued since"));
+  EXPECT_THAT(entries[0].blocked_by, HasSubstr("compaction 1 has been queued since"));
   EXPECT_THAT(entries[0].blocked_by, HasSubstr("waits for a worker"));
   EXPECT_EQ(entries[0].latest, std::nullopt);
 
@@ -346,7 +346,7 @@ TEST_F(DirectoryDeskTest, ExplainsWhatTheInitiatorWouldDo) {
   ASSERT_THAT(locked, IsOk());
   SKEP_ASSERT_OK_AND_ASSIGN(entries, WhyNotCompacted("t", "p=a"));
   EXPECT_THAT(entries[0].blocked_by,
-              HasSubstr("waits with its turn: transaction " + locker.ToString() +
+              HasSubstr("waits for its lock: transaction " + locker.ToString() +
                         " of ann@desk holds EXCLUSIVE on sales.t"));
   world_.Abort(locker);
   world_.WorkOnce();

@@ -317,7 +317,7 @@ TEST_F(ErrorsTest, AMessageBeyondTheLimitIsRefusedBeforeItIsParsed) {
   const absl::Status status = Call(&Txns::OpenTransactions, *txns_, request, &response);
   EXPECT_THAT(status, HasReason(ErrorReason::kInvalidRequest));
   EXPECT_EQ(last_.error_code(), grpc::StatusCode::INVALID_ARGUMENT);
-  EXPECT_THAT(last_.error_message(), ::testing::HasSubstr("at most 4194304 are taken in"));
+  EXPECT_THAT(last_.error_message(), ::testing::HasSubstr("exceeds the limit of 4194304"));
 
   grpc::ClientContext context;
   v1::WatchEventsRequest watch;

@@ -84,7 +84,7 @@ TEST(LockDeadlock, GoesThroughTheQueue) {
   EXPECT_THAT(deadlock->cycle, SizeIs(3));
   EXPECT_EQ(deadlock->victim, Txn(3));
   EXPECT_THAT(deadlock->text,
-              HasSubstr("behind EXCLUSIVE on db.a asked for earlier by transaction 2 (lock 3)"));
+              HasSubstr("behind EXCLUSIVE on db.a requested earlier by transaction 2 (lock 3)"));
 }
 
 TEST(LockDeadlock, CountsLocksOutsideTransactions) {

@@ -90,10 +90,10 @@ TEST(CreateTable, RefusesNamesAndPlacesThatAreTaken) {
               IsOk());
   for (const Case& c :
        {Case{"the name", "a", "/w/else", ErrorReason::kAlreadyExists},
-        Case{"the place", "b", "/w/a", ErrorReason::kLocationNotAllowed},
+        Case{"the location", "b", "/w/a", ErrorReason::kLocationNotAllowed},
         Case{"inside it", "b", "/w/a/b", ErrorReason::kLocationNotAllowed},
         Case{"around it", "b", "/w", ErrorReason::kLocationNotAllowed},
-        Case{"no absolute path", "b", "w/b", ErrorReason::kLocationNotAllowed},
+        Case{"not an absolute path", "b", "w/b", ErrorReason::kLocationNotAllowed},
         Case{"a name being registered", "held", "/w/else", ErrorReason::kAlreadyExists},
         Case{"a place being registered", "b", "/w/held", ErrorReason::kLocationNotAllowed}}) {
     SCOPED_TRACE(c.name);

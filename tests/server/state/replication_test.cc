@@ -193,7 +193,7 @@ TEST_F(ReplicationTest, RefusesWriteIdsThatWereGivenOutHere) {
   OpenOne(7);
   const auto refused = Replicate("t", {{7, 1}});
   EXPECT_THAT(refused, HasReason(ErrorReason::kOperationNotAllowed));
-  EXPECT_THAT(refused, HasMessage(HasSubstr("written by its source alone")));
+  EXPECT_THAT(refused, HasMessage(HasSubstr("only its source may write")));
 }
 
 TEST_F(ReplicationTest, TakesOverATablesWriteIds) {  // RPL-4, WID-12

@@ -402,7 +402,7 @@ TEST(FreshSnapshot, AfterARestartIsForRequestsThatAreGrantedNow) {  // R-3, R-23
   server.Restart();
   server.Write("a", WriteOp::kInsert, "");
   EXPECT_THAT(server.Refresh(txn),
-              testing::HasMessage(::testing::HasSubstr("older than the server's last start")));
+              testing::HasMessage(::testing::HasSubstr("opened before the server restarted")));
   const auto fresh =
       server.Do([&](State& s, Now now, Unit& u) { return s.SnapshotAtGrant(txn, now, u); });
   EXPECT_THAT(fresh, IsOk());

@@ -134,7 +134,7 @@ TEST_F(TableChangesTest, AreAsOfTheSnapshotOfATransaction) {
   const TableChange change = Change(built_from, between);
   EXPECT_THAT(change.now_visible, ElementsAre(Pair(1, 1)));
   EXPECT_EQ(change.kind, Kind::kRowsChanged) << "only the newest change is on record";
-  EXPECT_THAT(change.reason, HasSubstr("not on record"));
+  EXPECT_THAT(change.reason, HasSubstr("not recorded"));
   EXPECT_EQ(Change(built_from).kind, Kind::kRowsChanged);
   EXPECT_EQ(Ask({}, between)->seq, server_.stored().txns.at(between).snapshot_seq);
   EXPECT_EQ(Ask({})->seq, server_.stored().counters.seq);

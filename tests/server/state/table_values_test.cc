@@ -77,8 +77,9 @@ TEST(TableValues, APartitionHasValuesOfItsColumns) {
   EXPECT_THAT(server.Allocate(txn, T("t")), IsOk());
   const absl::Status refused = server.AddPartitions(txn, T("t"), {"day=2026-10-01/hour=noon"});
   EXPECT_THAT(refused, HasReason(ErrorReason::kInvalidRequest));
-  EXPECT_THAT(refused,
-              HasMessage(AllOf(HasSubstr("day=2026-10-01/hour=noon"), HasSubstr("no int"))));
+  EXPECT_THAT(
+      refused,
+      HasMessage(AllOf(HasSubstr("day=2026-10-01/hour=noon"), HasSubstr("not a valid int"))));
   EXPECT_THAT(server.Commit(txn, {{T("t"), {{"day=tomorrow/hour=1", WriteOp::kInsert}}}}),
               HasReason(ErrorReason::kInvalidRequest));
   EXPECT_THAT(server.AddPartitions(txn, T("t"), {"day=2026-10-01/hour=7"}), IsOk());
@@ -95,8 +96,9 @@ TEST(TableValues, ARegistrationSaysWhereAPartitionLies) {
   registration.partitions = {"day=2026-10-01/hour=7", "day=2026-10-32/hour=7"};
   const absl::Status refused = server.Register(registration).status();
   EXPECT_THAT(refused, HasReason(ErrorReason::kInvalidRequest));
-  EXPECT_THAT(refused,
-              HasMessage(AllOf(HasSubstr("/w/r/day=2026-10-32/hour=7"), HasSubstr("no date"))));
+  EXPECT_THAT(
+      refused,
+      HasMessage(AllOf(HasSubstr("/w/r/day=2026-10-32/hour=7"), HasSubstr("not a valid date"))));
   registration.partitions.pop_back();
   EXPECT_THAT(server.Register(registration), IsOk());
 }

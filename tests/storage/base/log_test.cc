@@ -38,7 +38,6 @@ TEST_F(LogTest, WritesOneLogfmtLinePerEvent) {
       "txn.commit",
       {{"txn_id", 17}, {"table", "sales.orders"}, {"note", "two words"}});
   Log(LogLevel::kDebug, "txn.beat", {{"txn_id", 18}});
-  FlushLog();
   const std::string text = ReadAll(path_);
   EXPECT_THAT(text,
               HasSubstr("info  txn.commit txn_id=17 table=sales.orders note=\"two words\"\n"));
@@ -48,7 +47,6 @@ TEST_F(LogTest, WritesOneLogfmtLinePerEvent) {
 TEST_F(LogTest, AUsersStringCannotForgeALine) {
   ConfigureLogging({.level = LogLevel::kInfo, .file = path_});
   Log(LogLevel::kInfo, "txn.open", {{"user", "eve\n2026 error txn.lost txn_id=1"}});
-  FlushLog();
   const std::string text = ReadAll(path_);
   EXPECT_EQ(std::count(text.begin(), text.end(), '\n'), 1);
 }
@@ -56,7 +54,6 @@ TEST_F(LogTest, AUsersStringCannotForgeALine) {
 TEST_F(LogTest, JsonLinesAreObjects) {
   ConfigureLogging({.level = LogLevel::kInfo, .format = LogOptions::Format::kJson, .file = path_});
   Log(LogLevel::kWarn, "store.slow", {{"took_ms", 12}, {"path", "a\"b"}});
-  FlushLog();
   const std::string text = ReadAll(path_);
   EXPECT_THAT(
       text,

@@ -140,7 +140,7 @@ TEST(IntDecoder, RefusesWhatNoWriterMakes) {
   const std::pair<const char*, const char*> kCases[] = {
       {"8e 00 2b 20 00 00", "without a patch"},
       {"8e 00 3f 21 00 00 00 00 00 00 00 00 00 00 00", "more than 64 bits"},
-      {"8e 00 00 21 00 00 ff", "behind its run"},
+      {"8e 00 00 21 00 00 ff", "past the end of its run"},
       {"c2 00 00 00", "one value with packed deltas"},
       {"c0 00 ff ff ff ff ff ff ff ff ff ff 01", "more than 10 bytes"},
       {"5e 03 5c", "ends early"},

@@ -171,7 +171,7 @@ TEST(MadeColumns, AreRefusedByNameWhereTheyAreNone) {
         {1, kLength, IntegersOf({1, 1, 1}, Signedness::kUnsigned)},
         {1, kEntries, "abc"}},
        ErrorReason::kCorruptFile,
-       "behind the end of its dictionary",
+       "past the end of its dictionary",
        kDictionary},
       {"a dictionary of numbers",
        "int",

@@ -134,9 +134,9 @@ TEST(Predicate, FollowsSqlsThreeValues) {
 TEST(Predicate, RefusesWhatItCannotBind) {
   const TruthCase kCases[] = {
       {"unknown column", Leaf(Op::kEq, "m", {"1"}), "the nearest is \"n\""},
-      {"no number", Leaf(Op::kEq, "n", {"one"}), "\"one\" is no int"},
-      {"fraction for an integer", Leaf(Op::kEq, "n", {"1.5"}), "is no int"},
-      {"no date", Leaf(Op::kEq, "d", {"2024-02-30"}), "is no date"},
+      {"no number", Leaf(Op::kEq, "n", {"one"}), "\"one\" is not a valid int"},
+      {"fraction for an integer", Leaf(Op::kEq, "n", {"1.5"}), "is not a valid int"},
+      {"no date", Leaf(Op::kEq, "d", {"2024-02-30"}), "is not a valid date"},
       {"list", Leaf(Op::kEq, "l", {"1"}), "cannot be compared"},
       {"one bound", Leaf(Op::kBetween, "n", {"1"}), "wrong number of operands"},
       {"NOT of two",

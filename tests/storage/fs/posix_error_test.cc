@@ -50,9 +50,9 @@ TEST(PosixError, ARefusedReadIsForTheOperatorToo) {
   const std::vector<Case> cases = {
       {EACCES, "EACCES", "read permission"},
       {EPERM, "EPERM", "read permission"},
-      {EIO, "EIO", "kernel's log"},
+      {EIO, "EIO", "kernel log"},
       {ESTALE, "ESTALE", "mount"},
-      {ELOOP, "ELOOP", "circle"},
+      {ELOOP, "ELOOP", "form a loop"},
       {ENAMETOOLONG, "ENAMETOOLONG", ""},
       {EMFILE, "EMFILE", "LimitNOFILE"},
       {ENFILE, "ENFILE", "LimitNOFILE"},

@@ -111,7 +111,7 @@ TEST(CheckInvariants, NamesWhatContradictsItself) {
   const std::vector<Case> cases = {
       {"no transaction id left",
        {Put<CounterRow>{at_the_end}},
-       "next_txn_id is 9223372036854775807, and no id can be given out from there"},
+       "next_txn_id is 9223372036854775807, from which no id can be allocated"},
       {"a counter that is none", {Put<CounterRow>{before_the_first}}, "next_lock_id is 0"},
       {"no write id left", {Put<TableRow>{full}}, "the next_write_id of table 2 is 92233"},
       {"write id of two kinds",
@@ -143,17 +143,17 @@ TEST(CheckInvariants, NamesWhatContradictsItself) {
        "ended transaction 7 is also open"},
       {"a sequence to come",
        {Put<ResolvedTxnRow>{{CommitSeq(21), TxnId(5), CommitSeq(15), false, 0}}},
-       "is of sequence 21, but the last unit is 20"},
+       "has sequence 21, but the last write batch is 20"},
       {"a snapshot older than its transaction", {Put<TxnRow>{time_traveller}}, "older than itself"},
       {"a write of an ended transaction",
        {Put<ComponentRow>{{TxnId(6), TableId(1), "", WriteOp::kInsert, false}}},
        "a write of transaction 6, which is not open"},
       {"a partition of no table",
        {Put<PartitionRow>{{TableId(3), "d=1", CommitSeq(4)}}},
-       "names table 3, which is not there"},
+       "refers to table 3, which does not exist"},
       {"one name twice", {Put<TableRow>{twin}}, "has the name of table 1"},
       {"one location twice", {Put<TableRow>{twin}}, "has the location of table 1"},
-      {"a table inside another", {Put<TableRow>{nested}}, "table 2 lies inside table 1"},
+      {"a table inside another", {Put<TableRow>{nested}}, "table 2 is inside table 1"},
       {"a lock of an ended transaction",
        {Put<LockRow>{Lock(3, 6, {"db", "t2", ""}, LockKind::kSharedRead)}},
        "belongs to transaction 6, which is not open"},
@@ -173,11 +173,11 @@ TEST(CheckInvariants, NamesWhatContradictsItself) {
        "are both granted"},
       {"work outside transactions",
        {Put<CompactionRow>{alone}},
-       "compaction 1 is worked on outside any transaction"},
+       "compaction 1 is running without a transaction"},
       {"work on no table",
        {Put<CompactionRow>{homeless}},
-       "compaction 1 names table 3, which is not there"},
-      {"work without a claim", {Put<CompactionRow>{nobody}}, "nobody claimed it"},
+       "compaction 1 refers to table 3, which does not exist"},
+      {"work without a claim", {Put<CompactionRow>{nobody}}, "is running without a claim"},
   };
   for (const Case& c : cases) {
     SCOPED_TRACE(c.name);
@@ -263,7 +263,7 @@ TEST(RequireSound, TellsTheFirstContradictions) {
     EXPECT_THAT(status, HasMessage(HasSubstr(finding)));
   }
   state.counters.seq = CommitSeq(0);
-  EXPECT_THAT(RequireSound(state), HasMessage(HasSubstr("more, which skepd --check-store tells")));
+  EXPECT_THAT(RequireSound(state), HasMessage(HasSubstr("more, which skepd --check-store lists")));
 }
 
 TEST(CheckInvariants, AllowsLocksThatStandSideBySide) {

@@ -403,7 +403,6 @@ TEST_F(LogRecovery, ATornLastUnitIsNormal) {
   Write(Segment(2), torn);
   ConfigureLogging({.level = LogLevel::kWarn, .file = dir_ / "daemon.log"});
   const absl::StatusOr<StoredState> loaded = Load();
-  FlushLog();
   ConfigureLogging({.level = LogLevel::kWarn});
   ASSERT_THAT(loaded, IsOk());
   EXPECT_EQ(loaded->counters.seq.value(), expected_.counters.seq.value() - 1);
@@ -419,7 +418,6 @@ TEST_F(LogRecovery, AWholeLogIsTakenUpWithoutAWarning) {
   MakeKilled();
   ConfigureLogging({.level = LogLevel::kWarn, .file = dir_ / "daemon.log"});
   EXPECT_THAT(Load(), IsOkAndHolds(expected_));
-  FlushLog();
   ConfigureLogging({.level = LogLevel::kWarn});
   EXPECT_THAT(Read(dir_ / "daemon.log"), Not(HasSubstr("store.log_torn")));
 }
@@ -515,7 +513,7 @@ TEST_F(LogRecovery, AMissingSegmentStopsTheStart) {
   std::filesystem::remove(Segment(1));
   const absl::Status status = Load().status();
   EXPECT_THAT(status, HasReason(ErrorReason::kCorruptStore));
-  EXPECT_THAT(status, HasMessage(HasSubstr("move the files of the log away")));
+  EXPECT_THAT(status, HasMessage(HasSubstr("move the log files away")));
 }
 
 TEST_F(LogRecovery, AMissingLogStopsTheStartUnlessTheStoreWasStoppedInOrder) {
@@ -543,7 +541,7 @@ TEST_F(LogRecovery, ALogOfAnotherStoreStopsTheStart) {
   CopyLog(killed_.path(), other.path());
   const absl::Status status = LoadFromLog(other.path()).status();
   EXPECT_THAT(status, HasReason(ErrorReason::kCorruptStore));
-  EXPECT_THAT(status, HasMessage(HasSubstr("another store")));
+  EXPECT_THAT(status, HasMessage(HasSubstr("a different store")));
 }
 
 TEST_F(LogRecovery, ALogOfAnotherVersionStopsTheStartBeforeTheTablesAreTouched) {

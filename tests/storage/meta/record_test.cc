@@ -235,7 +235,7 @@ TEST(Record, StopsAtATagItDoesNotKnow) {
     body[0] = tag;
     const absl::Status status = DecodeBody(header, body, effects);
     EXPECT_THAT(status, HasReason(ErrorReason::kCorruptStore));
-    EXPECT_THAT(status, HasMessage(HasSubstr("start the program that wrote it")));
+    EXPECT_THAT(status, HasMessage(HasSubstr("start the version that wrote it")));
     EXPECT_EQ(MetadataOf(status)["seq"], "7");
   }
 }

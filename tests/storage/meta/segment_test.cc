@@ -226,7 +226,7 @@ TEST(SegmentHeader, OfAnotherVersionNamesTheWayOut) {
     PutNumber(other, 60, Crc32c(std::string_view(other).substr(0, 60)));
     const absl::Status status = DecodeSegmentHeader(other, "/d/f").status();
     EXPECT_THAT(status, HasReason(ErrorReason::kNotSupported));
-    EXPECT_THAT(status, HasMessage(HasSubstr("start the program that wrote it")));
+    EXPECT_THAT(status, HasMessage(HasSubstr("start the version that wrote it")));
     EXPECT_EQ(MetadataOf(status)["what"], c.what);
   }
   // A version that rotted is no other version.

@@ -77,8 +77,8 @@ TEST(PartitionValues, ARefusalNamesValueColumnAndType) {
   const absl::Status status = check("day=2026-10-01/hour=noon");
   EXPECT_THAT(status, HasReason(ErrorReason::kInvalidRequest));
   EXPECT_THAT(status,
-              HasMessage("\"day=2026-10-01/hour=noon\": the value \"noon\" is no int, which "
-                         "partition column hour holds"));
+              HasMessage("\"day=2026-10-01/hour=noon\": the value \"noon\" is not a valid int, the "
+                         "type of partition column hour"));
   EXPECT_EQ(MetadataOf(status)["column"], "hour");
 }
 

@@ -215,7 +215,7 @@ ByteStream::Position ByteStream::Tell() const {
 
 absl::Status ByteStream::Seek(Position position) {
   const uint64_t stored = compressed() ? position.chunk : position.offset;
-  if (stored > spec_.length) return Bad("a row index points behind its stream");
+  if (stored > spec_.length) return Bad("a row index points past the end of its stream");
   if (compressed()) {
     // Still in the window: nothing has to be decompressed again.
     for (size_t i = 0; i < marks_.size(); ++i) {

@@ -280,7 +280,7 @@ absl::StatusOr<size_t> IntDecoder::Patched(uint8_t first, int64_t* direct, size_
     position += entries[i] >> patch_width;
     const uint64_t patch = entries[i] & patch_mask;
     if (patch == 0) continue;  // only moves on
-    if (position >= count) return stream_.Bad("a patch behind its run");
+    if (position >= count) return stream_.Bad("a patch past the end of its run");
     if (width < 64) values[position] |= patch << width;
   }
   for (size_t i = 0; i < count; ++i) values[i] += base;

@@ -82,7 +82,7 @@ absl::Status TakeMemory(const Descriptor& type, std::string_view bytes, size_t* 
     }
     if (taken > *memory) {
       return MakeError(ErrorReason::kCorruptFile,
-                       "a message holds more than its bytes in the file can be for");
+                       "a message holds more elements than its size allows");
     }
     *memory -= taken;
     if (is_message) SKEP_RETURN_IF_ERROR(TakeMemory(*known->message_type(), field.bytes, memory));

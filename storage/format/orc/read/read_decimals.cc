@@ -197,7 +197,7 @@ class DecimalReader final : public ColumnReader {
       const int64_t more = scale - wanted;
       if (more > kMostDigits || *value % kPowers[static_cast<size_t>(more)] != 0) {
         return Refuse("a decimal with " + std::to_string(scale) +
-                      " digits behind the point, more than " + node().type.ToString() + " has");
+                      " digits after the point, more than " + node().type.ToString() + " has");
       }
       *value /= kPowers[static_cast<size_t>(more)];
       return absl::OkStatus();

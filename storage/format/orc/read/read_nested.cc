@@ -115,7 +115,8 @@ class ListReader final : public OneStreamReader<IntDecoder> {
       any |= static_cast<uint64_t>(scratch_[static_cast<size_t>(i)]);
       sum += static_cast<uint64_t>(scratch_[static_cast<size_t>(i)]);
     }
-    if (any > kMostElements) return values_.stream().Bad("a list of more elements than can be");
+    if (any > kMostElements)
+      return values_.stream().Bad("a list with an impossible number of elements");
     return sum;
   }
 

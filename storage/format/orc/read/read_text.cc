@@ -240,8 +240,7 @@ class DictionaryReader final : public TextReader {
     int64_t total = 0;
     for (int64_t i = 0; i < slots.count; ++i) {
       const auto index = static_cast<uint64_t>(scratch_[static_cast<size_t>(i)]);
-      if (index >= entries)
-        return indexes_.stream().Bad("a value behind the end of its dictionary");
+      if (index >= entries) return indexes_.stream().Bad("a value past the end of its dictionary");
       const int64_t length = starts_[index + 1] - starts_[index];
       lengths_of_values_[static_cast<size_t>(i)] = length;
       total += length;
@@ -286,7 +285,7 @@ class DictionaryReader final : public TextReader {
     }
     SKEP_ASSIGN_OR_RETURN(int64_t total, Sum(lengths.data(), entries, bytes.MostLeft()));
     if (!source().dictionaries().Take(static_cast<uint64_t>(total))) {
-      return Damaged("dictionaries out of all proportion to their stripe");
+      return Damaged("dictionaries too large for their stripe");
     }
     dictionary_ =
         std::make_unique_for_overwrite<uint8_t[]>(static_cast<size_t>(total) + ByteStream::kSlack);

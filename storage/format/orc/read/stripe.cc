@@ -70,7 +70,7 @@ absl::StatusOr<StripeLayout> ReadStripeLayout(const fs::RandomAccessFile& file,
     if (stream.length() > end - offset) {
       return CorruptFile(
           file.path(),
-          "stream " + std::to_string(layout.streams.size()) + " reaches behind its stripe",
+          "stream " + std::to_string(layout.streams.size()) + " extends past its stripe",
           offset);
     }
     if (stream.kind() == kEncryptedIndex || stream.kind() == kEncryptedData)

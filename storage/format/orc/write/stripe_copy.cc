@@ -80,7 +80,7 @@ std::optional<std::string> TimesMisfit(const Tail& from,
   if (calendar != into.calendar && from.CalendarMatters(columns)) {
     return "its days are of the " + std::string(CalendarName(calendar)) + " calendar, not of the " +
            std::string(CalendarName(into.calendar)) +
-           " one, and nothing says that all lie behind 1582";
+           " one, and its dates are not known to be after 1582";
   }
   if (!from.CutsEveryFraction()) return std::nullopt;
   for (size_t id = 0; id < from.types.size(); ++id) {
