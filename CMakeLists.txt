@@ -19,8 +19,8 @@ endif()
 
 # Line tables are what a backtrace and a profile need; full debug information costs a third of the compile time.
 set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-O2 -g1 -DNDEBUG" CACHE STRING "Flags of the dev build" FORCE)
-# For the quick start and the normal test run. Code that handles table files stays fully optimised.
-option(SKEP_QUICK_BUILD "Build faster: no line tables or benchmarks, and the transaction server at -O1" OFF)
+# For the quick start and the normal test run. The file formats stay fully optimised.
+option(SKEP_QUICK_BUILD "Build faster: no line tables or benchmarks, and less optimisation" OFF)
 if(SKEP_QUICK_BUILD)
   string(REPLACE " -g1" "" CMAKE_CXX_FLAGS_RELWITHDEBINFO "${CMAKE_CXX_FLAGS_RELWITHDEBINFO}")
 endif()

@@ -14,7 +14,7 @@ say() { printf 'setup: %s\n' "$*" >&2; }
 fail() { printf 'setup: %s\n' "$*" >&2; exit 1; }
 
 install_packages() {  # install_packages LIST...
-  command -v dpkg-query >/dev/null || fail "this is no Debian system: install the packages of deploy/packages.txt by hand"
+  command -v dpkg-query >/dev/null || fail "this is not a Debian system: install the packages of deploy/packages.txt by hand"
   local missing=() package
   while read -r package; do
     [[ -z "$package" || "$package" == \#* ]] && continue
@@ -132,5 +132,6 @@ case "${1:-}" in
   --package-tests) install_packages <(printf '%s\n' debootstrap lintian systemd-container) ;;
   *) fail "unknown argument $1; usage: deploy/setup.sh [--tests | --monitoring | --clang | --packaging | --package-tests]" ;;
 esac
-install_arrow
+install_arrow &
 install_duckdb
+wait $!

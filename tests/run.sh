@@ -36,7 +36,8 @@ build() {  # build PRESET
 
 run() {  # run PRESET CTEST-ARGS...
   local preset="$1"; shift
-  ctest --test-dir "build/$preset" --output-on-failure -j "$jobs" "$@" || return
+  # One more job than cores, because many tests wait for a daemon.
+  ctest --test-dir "build/$preset" --output-on-failure -j "$((jobs + 1))" "$@" || return
   [[ -z "${CI:-}" ]] || no_skips "build/$preset"
 }
 

@@ -22,20 +22,20 @@ struct Draft {
   std::vector<std::string> ids;
 };
 
-// Adds one command: `define` names its options, `finish` turns text into values.
-template <class Options>
+// Adds one command: `define(app, draft)` names its options, `finish(draft)` turns text into values.
+template <class Options, class Define, class Finish = std::identity>
 void Add(CLI::App& parent,
          const Choose& choose,
          const std::string& name,
          const std::string& help,
-         const std::function<void(CLI::App&, Draft<Options>&)>& define,
-         const std::function<void(Draft<Options>&)>& finish = {}) {
+         const Define& define,
+         Finish finish = {}) {
   CLI::App* command = parent.add_subcommand(name, help);
   auto draft = std::make_shared<Draft<Options>>();
   define(*command, *draft);
   const std::string words = parent.get_parent() == nullptr ? name : parent.get_name() + " " + name;
   command->callback([draft, finish, &choose, words] {
-    if (finish) finish(*draft);
+    static_cast<void>(finish(*draft));
     choose(Command(draft->options), words);
   });
 }

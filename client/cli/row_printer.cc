@@ -54,7 +54,7 @@ absl::Status RowPrinter::Row(const client::TextRow& row) {
     if (output_ == Output::kJson) out_ << (rows_ > 1 ? ",\n " : "\n ");
     out_ << line;
     if (output_ == Output::kJsonl) out_ << "\n";
-    return CheckOutput();
+    return CheckWritten();
   }
   std::vector<std::string> cells;
   if (row_ids_) {
@@ -70,11 +70,11 @@ absl::Status RowPrinter::Row(const client::TextRow& row) {
   }
   if (output_ == Output::kHive) {
     out_ << JoinText(cells, "\t") << "\n";
-    return CheckOutput();
+    return CheckWritten();
   }
   listing_.rows.push_back(std::move(cells));
   if (listing_.rows.size() >= kRowsLaidOutTogether) SKEP_RETURN_IF_ERROR(Flush());
-  return CheckOutput();
+  return CheckWritten();
 }
 
 absl::Status RowPrinter::End() {
@@ -96,7 +96,7 @@ absl::Status RowPrinter::Flush() {
 }
 
 // Nobody reads any more (`| head`): no reason to go on.
-absl::Status RowPrinter::CheckOutput() const {
+absl::Status RowPrinter::CheckWritten() const {
   return out_.good() ? absl::OkStatus() : absl::CancelledError("the output is closed");
 }
 

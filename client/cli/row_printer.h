@@ -24,7 +24,7 @@ class RowPrinter {
   absl::Status Header(const std::vector<std::string>& columns);
   absl::Status Row(const client::TextRow& row);
   absl::Status Flush();
-  absl::Status CheckOutput() const;
+  absl::Status CheckWritten() const;
 
   Run& run_;
   std::ostream& out_;

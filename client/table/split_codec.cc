@@ -44,7 +44,7 @@ SplitJson EncodeFile(const table::SourceFile& file) {
   return json;
 }
 
-absl::StatusOr<table::SourceFile> DecodeFile(const SplitJson& json) {
+absl::StatusOr<table::SourceFile> DecodeSplitFile(const SplitJson& json) {
   table::SourceFile file{.path = json.at("path"), .bucket = json.at("bucket")};
   if (json.contains("dir")) {
     SKEP_ASSIGN_OR_RETURN(file.dir, acid::ParseDirName(json["dir"].get<std::string>()));
@@ -84,14 +84,14 @@ absl::StatusOr<Split::Partition> DecodePartition(const SplitJson& json, TableKin
   for (const SplitJson& list : json.at("deletes")) {
     DeleteFiles files;
     for (const SplitJson& file : list) {
-      SKEP_ASSIGN_OR_RETURN(files.emplace_back(), DecodeFile(file));
+      SKEP_ASSIGN_OR_RETURN(files.emplace_back(), DecodeSplitFile(file));
     }
     lists.push_back(std::make_shared<const DeleteFiles>(std::move(files)));
   }
   Split::Partition partition{.name = json.at("name")};
   for (const SplitJson& one : json.at("pieces")) {
     table::ScanPiece& piece = partition.pieces.emplace_back();
-    SKEP_ASSIGN_OR_RETURN(piece.file, DecodeFile(one));
+    SKEP_ASSIGN_OR_RETURN(piece.file, DecodeSplitFile(one));
     piece.in_base = one.at("inBase");
     if (one.contains("rows")) piece.rows = orc::RowRange{one["rows"].at(0), one["rows"].at(1)};
     if (one.contains("size")) piece.file_size = one["size"].get<int64_t>();

@@ -1,8 +1,11 @@
 # Compiler and linker flags of all targets.
 add_library(skep_options INTERFACE)
 target_include_directories(skep_options INTERFACE "$<BUILD_INTERFACE:${CMAKE_SOURCE_DIR}>")
-# Options structs are filled with designated initialisers: what is not named keeps its default.
-target_compile_options(skep_options INTERFACE -Wall -Wextra -Wno-missing-field-initializers)
+# The quick start leaves out the warnings, which take a twentieth of the compile time.
+if(CMAKE_COMPILE_WARNING_AS_ERROR OR NOT SKEP_QUICK_BUILD)
+  # Options structs are filled with designated initialisers: what is not named keeps its default.
+  target_compile_options(skep_options INTERFACE -Wall -Wextra -Wno-missing-field-initializers)
+endif()
 if(CMAKE_CXX_COMPILER_ID MATCHES "Clang")
   target_compile_options(skep_options INTERFACE -Wthread-safety)
 else()
@@ -17,7 +20,7 @@ add_compile_options(-fPIC -pthread)
 target_link_libraries(skep_options INTERFACE fmt::fmt)
 
 if(SKEP_QUICK_BUILD)
-  set(SKEP_QUICK_OPTIONS -O1)
+  set(SKEP_QUICK_OPTIONS -Og)
 endif()
 
 include(CheckLinkerFlag)

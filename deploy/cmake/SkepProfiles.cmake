@@ -2,7 +2,8 @@
 # built once and shared by all targets of its profile. It holds third-party headers only, so no edit invalidates it.
 #
 #   core, arrow, rpc             fully optimised; the standard library, Abseil and fmt, plus Arrow or gRPC
-#                                (core and rpc at -O1 with SKEP_QUICK_BUILD)
+#                                (with SKEP_QUICK_BUILD, core and rpc at -Og and arrow at -O1)
+#   codec                        as arrow, but fully optimised with SKEP_QUICK_BUILD too
 #   cold                         command line and configuration code; lightly optimised except in a release build
 #   test, test_arrow, test_rpc   not optimised; as the first three, plus GoogleTest
 
@@ -20,6 +21,11 @@ function(_skep_define_profile name)
 endfunction()
 
 function(skep_use_profile target name)
+  if(name STREQUAL "codec")
+    set(name arrow)
+  elseif(name STREQUAL "arrow" AND SKEP_QUICK_BUILD)
+    target_compile_options(${target} PRIVATE -O1)
+  endif()
   get_property(options TARGET skep_pch_${name} PROPERTY COMPILE_OPTIONS)
   target_compile_options(${target} PRIVATE ${options})
   target_link_libraries(${target} PRIVATE "$<BUILD_INTERFACE:skep_options>")

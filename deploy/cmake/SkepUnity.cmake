@@ -14,7 +14,7 @@ function(_skep_scan_names path)
   string(REGEX REPLACE "\"[^\"\n]*\"|[][@`\\]" " " text "${text}")
   string(REPLACE ";" " =" text "${text}")
   string(REPLACE "\n}  // namespace\n" "\n@\n" text "${text}")
-  string(REGEX REPLACE "//[^\n]*|\n(TEST|INSTANTIATE_|template |static_assert)[^\n]*" "" text "${text}")
+  string(REGEX REPLACE "//[^\n]*|\n(TEST|INSTANTIATE_|template |static_assert|using enum )[^\n]*" "" text "${text}")
   string(REGEX REPLACE "\nMATCHER[_P0-9]*\\((${name})" "\nauto \\1(" text "${text}")
 
   string(REGEX MATCHALL "[^A-Za-z0-9_.>:]${name}" used "${text}")
@@ -36,8 +36,8 @@ function(_skep_lists_overlap result first second)
 endfunction()
 
 # Sets `result` to the files to compile in place of the given sources (absolute paths). A source joins the first batch
-# of its directory that has room and in which no file mentions another's file-local names. The quick build doubles the
-# batches and mixes directories, which is faster from nothing and slower after an edit.
+# of its directory that has room and in which no file mentions another's file-local names. The quick build has four
+# times the room and mixes directories, which is faster from nothing and slower after an edit.
 function(skep_unity_batches result prefix)
   set(${result} ${ARGN})
   if(NOT SKEP_UNITY)
@@ -46,7 +46,7 @@ function(skep_unity_batches result prefix)
   set(${result})
   set(batches)
   if(SKEP_QUICK_BUILD)
-    math(EXPR SKEP_UNITY_BATCH_SIZE "2 * ${SKEP_UNITY_BATCH_SIZE}")
+    math(EXPR SKEP_UNITY_BATCH_SIZE "4 * ${SKEP_UNITY_BATCH_SIZE}")
   endif()
   list(LENGTH ARGN count)
   foreach(path IN LISTS ARGN)

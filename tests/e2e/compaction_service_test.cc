@@ -15,6 +15,7 @@
 #include "storage/base/text.h"
 #include "tests/e2e/processes.h"
 #include "tests/testing/fixture_root.h"
+#include "tests/testing/seeds.h"
 #include "tests/testing/temp_dir.h"
 
 namespace skep::e2e {
@@ -144,6 +145,7 @@ TEST_F(CompactionServiceTest, TwoRemoteWorkersRaceForOneRequest) {
 }
 
 TEST_F(CompactionServiceTest, SurvivesAWorkerKilledAtEveryStep) {
+  bool hive3 = false;  // the short run alternates between the two namings
   for (const char* step : {"planned",
                            "prepared",
                            "bucket-merged",
@@ -152,8 +154,9 @@ TEST_F(CompactionServiceTest, SurvivesAWorkerKilledAtEveryStep) {
                            "installed",
                            "tidied",
                            "published"}) {
-    KillWorkerAt(step, "hive3");
-    KillWorkerAt(step, "hive4");
+    hive3 = !hive3;
+    if (hive3 || testing::AllSeeds()) KillWorkerAt(step, "hive3");
+    if (!hive3 || testing::AllSeeds()) KillWorkerAt(step, "hive4");
   }
   KillWorkerAt("delete-delta-installed", "hive4");
 }

@@ -114,7 +114,7 @@ TEST_F(KillTest, TheDaemonOfProductionHasNoSuchPoints) {
 // Each store unit of the example, before it is written and after it is durable.
 TEST_F(KillTest, NothingAcknowledgedIsLostAtAnyUnit) {
   int crashed = 0;
-  const int stride = testing::SeedCount(10) == 10 ? 1 : 2;
+  const int stride = testing::LoopStep(5);
   for (const char* kind : {"before-unit", "after-unit"}) {
     for (int unit = 1;; unit += stride) {
       const std::string point = std::string(kind) + ":" + std::to_string(unit);

@@ -83,9 +83,9 @@ Relation Translator::TranslateTable(const TableName& name) {
 
 Relation Translator::TranslateQuery(const Query& query, Scope* outer) {
   // Each use of a WITH name is translated anew, so the parser's limit does not bound these.
-  constexpr int kMaxDepth = 250;
+  constexpr int kMaxQueryDepth = 250;
   constexpr int kMaxSources = 20'000;
-  if (depth_ > kMaxDepth || aliases_ > kMaxSources) {
+  if (depth_ > kMaxQueryDepth || aliases_ > kMaxSources) {
     At(query.offset).Fail("the query has too many subqueries; store a part of it in a table");
   }
   if (!status_.ok()) return {};

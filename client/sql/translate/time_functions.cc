@@ -107,7 +107,7 @@ Value MonthsBetween(const Call& call) {
       {call.site, "round", {months, IntegerLiteral(8)}});
 }
 
-Value Truncate(const Call& call) {
+Value TruncateTime(const Call& call) {
   static const std::map<std::string, std::string> units = {{"YEAR", "year"},
                                                            {"YYYY", "year"},
                                                            {"YY", "year"},
@@ -186,7 +186,7 @@ void AddTimeFunctions(FunctionTable& table) {
             "CAST(CASE WHEN {0} = last_day({0}) THEN last_day({0} + to_months({1})) "
             "ELSE {0} + to_months({1}) END AS DATE)");
   table.Add("months_between", {2, 2, MonthsBetween});
-  table.Add("trunc", {2, 2, Truncate});
+  table.Add("trunc", {2, 2, TruncateTime});
   table.Add("date_format", {2, 2, FormatTime});
   table.Add("from_unixtime", {1, 2, FormatTime});
   table.Add("unix_timestamp to_unix_timestamp", {1, 2, UnixTimestamp});

@@ -34,11 +34,11 @@ absl::Status CheckCopy(const std::string& path) {
 
 // A batch is acknowledged when it is in the log, and reaches the tables shortly after.
 absl::Status AwaitSequence(Database& db, CommitSeq seq) {
-  constexpr std::chrono::milliseconds kPause{20};
-  for (auto left = std::chrono::milliseconds(10'000); left.count() > 0; left -= kPause) {
+  constexpr std::chrono::milliseconds kPollInterval{20};
+  for (auto left = std::chrono::milliseconds(10'000); left.count() > 0; left -= kPollInterval) {
     SKEP_ASSIGN_OR_RETURN(const int64_t applied, db.QueryInt("SELECT seq FROM counters"));
     if (applied >= seq.value()) return absl::OkStatus();
-    std::this_thread::sleep_for(kPause);
+    std::this_thread::sleep_for(kPollInterval);
   }
   return MakeError(ErrorReason::kStoreBusy,
                    "the store's tables are behind its log; see `skepctl status`");

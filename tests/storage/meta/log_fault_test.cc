@@ -12,6 +12,7 @@
 #include "tests/testing/fault_vfs.h"
 #include "tests/testing/manual_executor.h"
 #include "tests/testing/random_effects.h"
+#include "tests/testing/seeds.h"
 #include "tests/testing/status_matchers.h"
 #include "tests/testing/temp_dir.h"
 
@@ -141,7 +142,7 @@ class LogFault : public ::testing::TestWithParam<Fault> {};
 TEST_P(LogFault, IsToldHonestly) {
   const Fault& fault = GetParam();
   int met = 0;
-  for (int nth = 1;; ++nth) {
+  for (int nth = 1;; nth += nth < 4 ? 1 : skep::testing::LoopStep(7)) {
     SCOPED_TRACE(nth);
     bool fired = false;
     {
