@@ -19,7 +19,7 @@ endif()
 
 # Line tables are what a backtrace and a profile need; full debug information costs a third of the compile time.
 set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-O2 -g1 -DNDEBUG" CACHE STRING "Flags of the dev build" FORCE)
-# For the quick start and the normal test run. The file formats stay fully optimised.
+# For the quick start and the normal test run.
 option(SKEP_QUICK_BUILD "Build faster: no line tables or benchmarks, and less optimisation" OFF)
 if(SKEP_QUICK_BUILD)
   string(REPLACE " -g1" "" CMAKE_CXX_FLAGS_RELWITHDEBINFO "${CMAKE_CXX_FLAGS_RELWITHDEBINFO}")

@@ -5,6 +5,8 @@ target_include_directories(skep_options INTERFACE "$<BUILD_INTERFACE:${CMAKE_SOU
 if(CMAKE_COMPILE_WARNING_AS_ERROR OR NOT SKEP_QUICK_BUILD)
   # Options structs are filled with designated initialisers: what is not named keeps its default.
   target_compile_options(skep_options INTERFACE -Wall -Wextra -Wno-missing-field-initializers)
+elseif(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+  target_compile_options(skep_options INTERFACE -ftrack-macro-expansion=0)
 endif()
 if(CMAKE_CXX_COMPILER_ID MATCHES "Clang")
   target_compile_options(skep_options INTERFACE -Wthread-safety)
@@ -16,7 +18,7 @@ else()
 endif()
 
 # Libraries and programs can share a precompiled header only if they agree on these flags and on fmt's macros.
-add_compile_options(-fPIC -pthread)
+add_compile_options(-fPIC -pthread -pipe)
 target_link_libraries(skep_options INTERFACE fmt::fmt)
 
 if(SKEP_QUICK_BUILD)

@@ -3,7 +3,6 @@
 #
 #   core, arrow, rpc             fully optimised; the standard library, Abseil and fmt, plus Arrow or gRPC
 #                                (with SKEP_QUICK_BUILD, core and rpc at -Og and arrow at -O1)
-#   codec                        as arrow, but fully optimised with SKEP_QUICK_BUILD too
 #   cold                         command line and configuration code; lightly optimised except in a release build
 #   test, test_arrow, test_rpc   not optimised; as the first three, plus GoogleTest
 
@@ -21,11 +20,6 @@ function(_skep_define_profile name)
 endfunction()
 
 function(skep_use_profile target name)
-  if(name STREQUAL "codec")
-    set(name arrow)
-  elseif(name STREQUAL "arrow" AND SKEP_QUICK_BUILD)
-    target_compile_options(${target} PRIVATE -O1)
-  endif()
   get_property(options TARGET skep_pch_${name} PROPERTY COMPILE_OPTIONS)
   target_compile_options(${target} PRIVATE ${options})
   target_link_libraries(${target} PRIVATE "$<BUILD_INTERFACE:skep_options>")
@@ -38,7 +32,8 @@ block()
   set(rpc ${hash} <google/protobuf/generated_message_reflection.h> <google/protobuf/map_entry.h>
           <google/protobuf/map_field_inl.h> <google/protobuf/message.h> <grpcpp/grpcpp.h>)
   _skep_define_profile(core HEADERS ${hash} OPTIONS ${SKEP_QUICK_OPTIONS})
-  _skep_define_profile(arrow HEADERS ${arrow} DEPS skep::arrow protobuf::libprotobuf)
+  _skep_define_profile(arrow HEADERS ${arrow} DEPS skep::arrow protobuf::libprotobuf
+                       OPTIONS $<$<BOOL:${SKEP_QUICK_BUILD}>:-O1>)
   _skep_define_profile(rpc HEADERS ${rpc} DEPS gRPC::grpc++ OPTIONS ${SKEP_QUICK_OPTIONS})
   # Not -O0: the linker may pick this code's copy of a template for the hot paths too.
   _skep_define_profile(cold HEADERS <nlohmann/json.hpp> DEPS nlohmann_json::nlohmann_json

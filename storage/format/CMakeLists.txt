@@ -16,7 +16,7 @@ skep_generated(skep_orc_proto)
 target_include_directories(skep_orc_proto SYSTEM PUBLIC "$<BUILD_INTERFACE:${CMAKE_BINARY_DIR}/generated>")
 target_link_libraries(skep_orc_proto PUBLIC protobuf::libprotobuf)
 
-skep_module(storage_format PROFILE codec SOURCES *.cc */*.cc orc/*/*.cc
+skep_module(storage_format PROFILE arrow SOURCES *.cc */*.cc orc/*/*.cc
   # The loops of the decoders gain a third from being vectorised.
   VECTORIZED orc/encoding/bit_unpack.cc orc/encoding/rle.cc orc/read/read_decimals.cc orc/read/read_numbers.cc
              orc/read/read_text.cc orc/read/read_timestamps.cc orc/read/spread.cc
