@@ -124,8 +124,9 @@ void DefineGlobals(CLI::App& app, RawGlobal& raw, GlobalOptions& global) {
                  "time limit per call, such as 500ms, 30s, 5m (default 10s; --wait: none)")
       ->type_name("SPAN")
       ->check(CheckSpan);
-  app.add_flag(
-         "--watch{2s}", raw.watch, "repeat status, show or explain; --watch=10s sets the interval")
+  app.add_flag("--watch{2s}",
+               raw.watch,
+               "repeat status, show, explain, describe or doctor; --watch=10s sets the interval")
       ->check(CheckSpan);
   app.add_option("--limit", raw.limit, "print at most this many rows")
       ->type_name("N")

@@ -58,7 +58,7 @@ int main(int argc, char** argv) {
   signal(SIGPIPE, SIG_IGN);
   setenv("GRPC_VERBOSITY", "NONE", 0);  // its errors reach the user as statuses
   std::ios::sync_with_stdio(false);
-  skep::ConfigureLogging({.level = skep::LogLevel::kError});
+  skep::ConfigureLogging({.level = skep::LogLevel::kError}).IgnoreError();
   skep::SystemClock clock;
   skep::fs::UriFileSystem files;
   const char* endpoint = std::getenv("SKEP_ENDPOINT");

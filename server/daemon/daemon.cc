@@ -8,7 +8,6 @@
 #include <absl/synchronization/notification.h>
 #include <absl/time/time.h>
 
-#include "proto/wire/tls.h"
 #include "server/daemon/restore.h"
 #include "server/daemon/security.h"
 #include "server/daemon/setting_table.h"
@@ -220,17 +219,22 @@ ExitCode Daemon::Serve(absl::Status* status) {
   serving_ = true;
   server_->port().Post([this, endpoints = server_->endpoints()] { facts_.endpoints = endpoints; });
   if (!settings_.tls.cert_file.empty())
-    WatchCertificate(settings_.tls.cert_file, ExecutorFor("tls"));
+    WatchCertificate(TlsFilesOf(settings_), true, ExecutorFor("tls"));
   *status = OpenUnixSockets(settings_.server.listen, settings_.auth.enabled ? 0666 : 0660);
   return status->ok() ? kExitOk : ExitCodeOfStore(*status);
 }
 
-void Daemon::WatchCertificate(const std::string& path, Executor& executor) {
-  // A certificate that cannot be read raises the same alert as an expired one.
-  const Timestamp expiry = wire::CertificateExpiry(path).value_or(Timestamp());
+void Daemon::WatchCertificate(const wire::TlsFiles& files, bool was_valid, Executor& executor) {
+  const absl::Status status = wire::CheckTlsFiles(files);
+  const bool valid = status.ok();
+  if (was_valid && !valid)
+    Log(LogLevel::kError, "tls.files_invalid", {{"error", MessageOf(status)}});
+  // Files that cannot be used raise the same alert as an expired certificate.
+  const Timestamp expiry =
+      valid ? wire::CertificateExpiry(files.cert).value_or(Timestamp()) : Timestamp();
   server_->port().Post([this, expiry] { facts_.certificate_expiry = expiry; });
-  executor.PostAt(clock_.MonoNow() + std::chrono::seconds(5),
-                  [this, path, &executor] { WatchCertificate(path, executor); });
+  executor.PostAt(clock_.MonoNow() + std::chrono::seconds(2),
+                  [this, files, valid, &executor] { WatchCertificate(files, valid, executor); });
 }
 
 ExitCode Daemon::StartMonitor(absl::Status* status) {

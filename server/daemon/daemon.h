@@ -9,6 +9,7 @@
 
 #include <absl/status/status.h>
 
+#include "proto/wire/tls.h"
 #include "server/access/guard.h"
 #include "server/daemon/adapters.h"
 #include "server/daemon/exit_codes.h"
@@ -74,7 +75,7 @@ class Daemon {
   ExitCode OpenLoop(absl::Status* status);
   ExitCode Serve(absl::Status* status);
   // Keeps the expiry in `facts_` current; the file can be replaced without a reload.
-  void WatchCertificate(const std::string& path, Executor& executor);
+  void WatchCertificate(const wire::TlsFiles& files, bool was_valid, Executor& executor);
   ExitCode StartMonitor(absl::Status* status);
   ExitCode StartThrift(absl::Status* status);
   // Puts access control and metrics in front of a handler.

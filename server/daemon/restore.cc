@@ -3,6 +3,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <climits>
 #include <cstdio>
 #include <utility>
 
@@ -23,7 +24,7 @@ namespace skep::daemon {
 namespace {
 
 std::string WorkDirectory(const Settings& settings) { return settings.store.path + "-restore.new"; }
-// Exists while the store's files are being replaced.
+// Exists while the store's files are being replaced, and names the directory that they move to.
 std::string InstallMarker(const Settings& settings) { return settings.store.path + "-restoring"; }
 
 absl::StatusOr<std::map<TableName, IdSet>> ParseWriteIds(const std::vector<std::string>& entries) {
@@ -116,10 +117,12 @@ class Restore {
     copy.tables.path = path;
     copy.tables.auto_migrate = true;
     copy.reserve_bytes = 0;
-    SKEP_ASSIGN_OR_RETURN(const auto findings,
-                          meta::CheckStore(copy, meta::SqliteStore::Depth::kDeep));
-    if (!findings.empty())
-      return MakeError(ErrorReason::kCorruptStore, findings.front() + "; use an older backup");
+    const auto findings = meta::CheckStore(copy, meta::SqliteStore::Depth::kDeep);
+    if (ReasonOf(findings.status()) == ErrorReason::kCorruptStore)
+      return MakeError(ErrorReason::kCorruptStore, "the backup is damaged; use an older one");
+    SKEP_RETURN_IF_ERROR(findings.status());
+    if (!findings->empty())
+      return MakeError(ErrorReason::kCorruptStore, findings->front() + "; use an older backup");
     SKEP_ASSIGN_OR_RETURN(const auto store, meta::OpenStore(meta::StoreForm::kTables, copy));
     SKEP_ASSIGN_OR_RETURN(StoredState state, store->Load());
     SKEP_ASSIGN_OR_RETURN(const duties::Reconciliation result,
@@ -130,12 +133,25 @@ class Restore {
     return store->Append(result.effects);
   }
 
+  // Writes the marker. An interrupted attempt's directory is used again, unless that attempt had
+  // already installed its store.
+  absl::StatusOr<std::string> BeginInstall() {
+    const std::string marker = InstallMarker(settings_);
+    const std::string stem = settings_.store.path + "-replaced-";
+    std::string aside = fs::ReadSmallFile(fs_, marker, PATH_MAX).value_or("");
+    const bool installed =
+        fs_.Stat(settings_.store.path).ok() && fs_.Stat(fs::JoinPath(aside, name_)).ok();
+    if (aside.starts_with(stem) && !installed) return aside;
+    const std::string first = stem + meta::CompactTime(store_.tables.now);
+    aside = first;
+    for (int n = 2; fs_.Stat(aside).ok(); ++n) aside = fmt::format("{}-{}", first, n);
+    SKEP_RETURN_IF_ERROR(fs_.RemoveFile(marker));
+    SKEP_RETURN_IF_ERROR(fs::WriteSmallFile(fs_, marker, aside));
+    return aside;
+  }
+
   // The store and its logs go to a directory beside it. Nothing is deleted.
-  absl::Status SetAsideOldStore() {
-    const std::string stem =
-        settings_.store.path + "-replaced-" + meta::CompactTime(store_.tables.now);
-    std::string aside = stem;
-    for (int n = 2; fs_.Stat(aside).ok(); ++n) aside = fmt::format("{}-{}", stem, n);
+  absl::Status SetAsideOldStore(const std::string& aside) {
     SKEP_ASSIGN_OR_RETURN(const std::vector<fs::DirEntry> entries, fs_.List(directory_));
     for (const auto& [name, kind] : entries) {
       if (name != name_ && name != name_ + "-wal" && name != name_ + "-shm" &&
@@ -151,9 +167,8 @@ class Restore {
   }
 
   absl::Status Install() {
-    const std::string marker = InstallMarker(settings_);
-    if (!fs_.Stat(marker).ok()) SKEP_RETURN_IF_ERROR(fs::WriteSmallFile(fs_, marker, ""));
-    SKEP_RETURN_IF_ERROR(SetAsideOldStore());
+    SKEP_ASSIGN_OR_RETURN(const std::string aside, BeginInstall());
+    SKEP_RETURN_IF_ERROR(SetAsideOldStore(aside));
     const std::string report_path = RestoreReportPath(settings_);
     report_ += fmt::format(
         "Restored {}. Automatic compaction and cleaning stay off until you have checked the "
@@ -165,7 +180,7 @@ class Restore {
     SKEP_RETURN_IF_ERROR(
         fs_.RenameNoReplace(fs::JoinPath(WorkDirectory(settings_), name_), settings_.store.path));
     SKEP_RETURN_IF_ERROR(fs_.SyncDirectory(directory_));
-    SKEP_RETURN_IF_ERROR(fs_.RemoveFile(marker));
+    SKEP_RETURN_IF_ERROR(fs_.RemoveFile(InstallMarker(settings_)));
     return fs_.SyncDirectory(directory_);
   }
 

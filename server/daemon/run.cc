@@ -30,13 +30,14 @@
 #include "storage/base/log.h"
 #include "storage/base/text.h"
 #include "storage/fs/location.h"
+#include "storage/model/errors.h"
 
 namespace skep::daemon {
 namespace {
 
 constexpr std::chrono::seconds kTick{1};
 
-void ConfigureLog(const Settings::Log& log) {
+absl::Status ConfigureLog(const Settings::Log& log) {
   LogOptions options;
   const char* const names[] = {"trace", "debug", "info", "warn", "error", "critical"};
   for (int i = 0; i < 6; ++i) {
@@ -44,12 +45,12 @@ void ConfigureLog(const Settings::Log& log) {
   }
   options.format = log.format == "json" ? LogOptions::Format::kJson : LogOptions::Format::kText;
   if (log.target.starts_with('/')) options.file = log.target;
-  ConfigureLogging(options);
   // What gRPC says is of use when something is wrong only.
   gpr_set_log_verbosity(GPR_LOG_SEVERITY_ERROR);
   gpr_set_log_function([](gpr_log_func_args* args) {
     Log(LogLevel::kWarn, "grpc.message", {{"text", args->message}});
   });
+  return Annotate(ConfigureLogging(options), "log.target");
 }
 
 int ReportProblems(const Config& config) {
@@ -85,11 +86,12 @@ void ReloadConfig(Daemon& daemon, const CommandLine& line) {
     return daemon.RecordReload("", absl::InvalidArgumentError(config.problems.front()));
   const Reload reload = PlanReload(daemon.settings(), config.settings);
   const bool log_changed = reload.settings.log != daemon.settings().log;
-  const absl::Status status = daemon.Reconfigure(reload.settings);
+  absl::Status status = log_changed ? ConfigureLog(reload.settings.log) : absl::OkStatus();
+  if (status.ok()) status = daemon.Reconfigure(reload.settings);
+  if (!status.ok() && log_changed) ConfigureLog(daemon.settings().log).IgnoreError();
   daemon.RecordReload(JoinText(reload.applied, ","), status);
   if (!status.ok())
     return Log(LogLevel::kError, "config.reload_failed", {{"error", MessageOf(status)}});
-  if (log_changed) ConfigureLog(reload.settings.log);
   if (!reload.need_restart.empty())
     Log(LogLevel::kWarn, "config.needs_restart", {{"keys", JoinText(reload.need_restart, ",")}});
   Log(LogLevel::kInfo, "config.reloaded", {{"changed", JoinText(reload.applied, ",")}});
@@ -146,7 +148,6 @@ void WarnOfMissingRoots(const Settings& settings) {
 }
 
 int RunDaemon(const CommandLine& line, const Settings& settings, DaemonHooks hooks) {
-  ConfigureLog(settings.log);
   // A distribution's Abseil may follow the order of all locks, which costs a tenth of a call: gRPC
   // takes some thirty. What it would find, the tests under ThreadSanitizer find.
   absl::SetMutexDeadlockDetectionMode(absl::OnDeadlockCycle::kIgnore);
@@ -209,12 +210,14 @@ int Run(int argc, char** argv, DaemonHooks hooks) {
   }
   if (line.restore) return RestoreStore(config.settings, *line.restore);
   Signals::Block();
+  if (const absl::Status status = ConfigureLog(config.settings.log); !status.ok()) {
+    std::fputs(fmt::format("skepd: cannot start: {}\n", MessageOf(status)).c_str(), stderr);
+    return kExitCannotCreate;
+  }
   if (line.metastore) {
-    ConfigureLog(config.settings.log);
     return RunMetastoreProcess(config.settings, *line.metastore, line.worker_name, hooks);
   }
   if (!line.worker_server.empty()) {
-    ConfigureLog(config.settings.log);
     const absl::Status status =
         RunWorkerProcess(config.settings, line.worker_server, line.worker_name, hooks);
     if (status.ok()) return kExitOk;

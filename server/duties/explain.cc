@@ -98,7 +98,7 @@ std::string CleanSummary(const state::CleanTask& task,
                        one ? "it" : "them");
   }
   if (!at_work.cleaner) {
-    return fmt::format("{} {}: this server's cleaner is off (cleaner.enabled = false).",
+    return fmt::format("{} {}: this server's cleaner is off (skepctl doctor says why).",
                        what,
                        one ? "stays" : "stay");
   }

@@ -133,6 +133,7 @@ class Reconciler {
     IdSet in_doubt = undecided;
     in_doubt.RemoveAbove(next - 1);
     const IdSet unused = declared.Without(in_doubt);
+    ReportCompactedAborts(table, writes, declared.Without(unused));
     aborted = aborted.With(declared.Without(unused));
     declared = unused;
     for (const auto& [first, last] : aborted.intervals())
@@ -279,13 +280,24 @@ class Reconciler {
            ErrorReason::kCorruptFile;
   }
 
+  void ReportCompactedAborts(const TableRow& table,
+                             const std::vector<Found>& writes,
+                             const IdSet& declared) {
+    for (const Found& write : writes) {
+      if (write.name.kind != acid::DirKind::kBase || write.name.visibility.is_none() ||
+          declared.CountWithin(1, write.name.max_write_id) == 0)
+        continue;
+      Report(table.name, "--aborted cannot remove rows that were compacted into " + write.path());
+    }
+  }
+
   void ReportAdopted(const TableRow& table,
                      const std::vector<Found>& writes,
                      const IdSet& adopted) {
     if (writes.empty() || adopted.empty()) return;
     Report(table.name,
            "write ids " + RangesText(adopted) +
-               " ended after the backup; those that have files count as committed");
+               " are not decided in the backup; those that have files count as committed");
     std::vector<std::pair<Timestamp, std::string>> newest;
     for (const Found& write : writes) {
       if (!write.name.visibility.is_none() || !adopted.Contains(write.name.max_write_id)) continue;

@@ -5,10 +5,9 @@
 namespace skep::state {
 
 absl::Status NoSuchTxn(TxnId txn) {
-  return MakeError(
-      ErrorReason::kNoSuchTxn,
-      fmt::format("transaction {} was never opened on this server; open one", txn.value()),
-      {{"txnId", txn.ToString()}});
+  return MakeError(ErrorReason::kNoSuchTxn,
+                   fmt::format("transaction {} was never opened on this server", txn.value()),
+                   {{"txnId", txn.ToString()}});
 }
 
 absl::Status TxnAborted(TxnId txn, AbortCause cause, std::string_view detail) {
@@ -77,7 +76,7 @@ absl::Status NotTransactional(const TableName& table, std::string_view operation
 absl::Status NoSuchLock(LockId lock) {
   return MakeError(ErrorReason::kNoSuchLock,
                    fmt::format("there is no lock {}: it was released, its lease expired or its "
-                               "transaction ended; request it again",
+                               "transaction ended",
                                lock.value()),
                    {{"lockId", lock.ToString()}});
 }

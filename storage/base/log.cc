@@ -139,18 +139,28 @@ void Log(LogLevel level, std::string_view event, std::initializer_list<LogField>
   logger->log(SpdlogLevel(level), spdlog::string_view_t(line.data(), line.size()));
 }
 
-void ConfigureLogging(const LogOptions& options) {
+absl::Status ConfigureLogging(const LogOptions& options) {
   LoggerState& state = State();
   absl::MutexLock lock(&state.mutex);
+  try {
+    state.logger = MakeLogger(options);
+  } catch (const spdlog::spdlog_ex& error) {
+    return absl::FailedPreconditionError(error.what());
+  }
   state.options = options;
-  state.logger = MakeLogger(options);
+  return absl::OkStatus();
 }
 
 void ReopenLogFile() {
-  LoggerState& state = State();
-  absl::MutexLock lock(&state.mutex);
-  if (state.logger == nullptr || state.options.file.empty()) return;
-  state.logger = MakeLogger(state.options);
+  LogOptions options;
+  {
+    LoggerState& state = State();
+    absl::MutexLock lock(&state.mutex);
+    options = state.options;
+  }
+  if (options.file.empty()) return;
+  if (const absl::Status status = ConfigureLogging(options); !status.ok())
+    Log(LogLevel::kError, "log.reopen_failed", {{"error", std::string(status.message())}});
 }
 
 }  // namespace skep

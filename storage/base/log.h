@@ -6,6 +6,8 @@
 #include <string_view>
 #include <variant>
 
+#include <absl/status/status.h>
+
 namespace skep {
 
 enum class LogLevel { kTrace, kDebug, kInfo, kWarn, kError, kCritical };
@@ -42,8 +44,8 @@ struct LogOptions {
 };
 
 // Replaces the process's logger. Called by main() programs only; libraries and tests log to stderr
-// at warn until then.
-void ConfigureLogging(const LogOptions& options);
+// at warn until then. If the file cannot be opened, the previous logger stays.
+absl::Status ConfigureLogging(const LogOptions& options);
 // Closes and opens the log file again (for log rotation). No effect without a file.
 void ReopenLogFile();
 

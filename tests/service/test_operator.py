@@ -50,6 +50,26 @@ class ReloadTest(SqlTest):
         wait_for(lambda: "SUCCEEDED" in self.ctl("show", "compactions", "--json"), "the compaction")
         self.assertEqual(self.sql("SELECT sum(k) FROM t"), [[6]])
 
+    def test_a_log_file_that_cannot_be_opened_is_refused(self):
+        self.assertIn("log.target", self.reload(f'[log]\ntarget = "{self.home}"\n', "config.reload_failed"))
+        for options, code in (([], 73), (["--check-config"], 78)):
+            done = subprocess.run([*self.skepd_command(), *options], capture_output=True, text=True, check=False)
+            self.assertEqual(done.returncode, code)
+            self.assertIn("log.target", done.stderr)
+        log = self.home / "rotated"
+        (self.home / "skepd.toml").write_text(f'[log]\ntarget = "{log}"\n')
+        self.daemon.send_signal(signal.SIGHUP)
+        wait_for(lambda: log.exists() and "config.reloaded" in log.read_text(), "the new log")
+        old = log.rename(self.home / "rotated.1")
+        log.mkdir()
+        self.daemon.send_signal(signal.SIGUSR1)
+        wait_for(lambda: "log.reopen_failed" in old.read_text(), "the error in the old log")
+        self.reload("", "config.reloaded")
+
+    def test_an_unusable_backup_directory_is_named(self):
+        self.reload(f'[backup]\ndirectory = "{self.home}/log/below"\n', "config.reloaded")
+        self.fails("check backup.directory", "backup")
+
 
 class CommandTest(SqlTest):
     def test_waiting_is_shown_and_explained(self):

@@ -102,7 +102,7 @@ class RestoreTest(SqlTest):
         backup = self.backup()
         self.sql("INSERT INTO t VALUES (2)")
         self.send(self.start(), "BEGIN; INSERT INTO t VALUES (-1)")
-        self.assertIn("write ids 2-3 ended after the backup", self.restore(backup))
+        self.assertIn("write ids 2-3 are not decided in the backup", self.restore(backup))
         self.assertEqual(self.keys(), [-1, 1, 2])
         self.restore(backup, "--aborted", f"{self.database}.t=3")
         self.accept()
@@ -166,6 +166,29 @@ class RestoreTest(SqlTest):
         self.fails(f"{self.database}.t is suspended", "doctor")
         self.accept()
 
+    def test_aborting_a_compacted_write_is_reported(self):
+        self.sql("CREATE TABLE t (k int); INSERT INTO t VALUES (1)")
+        backup = self.backup()
+        self.sql("INSERT INTO t VALUES (2)")
+        self.ctl("compact", f"{self.database}.t", "--type", "major", "--wait")
+        self.assertIn("--aborted cannot remove rows", self.restore(backup, "--aborted", f"{self.database}.t=2"))
+        self.accept()
+        self.assertEqual(self.keys(), [1, 2])
+
+    def test_interrupted_restore_keeps_the_previous_store_together(self):
+        backup = self.backup()
+        self.daemon.kill()
+        self.daemon.wait()
+        store = self.home / "store"
+        files = {path.name for pattern in ("skep.db", "skep.db-log.*") for path in store.glob(pattern)}
+        aside = store / "skep.db-replaced-earlier"
+        aside.mkdir()
+        (store / "skep.db-restoring").write_text(str(aside))
+        (store / "skep.db").rename(aside / "skep.db")
+        self.assertIn(f"The previous store is in {aside}.", self.restore(backup))
+        self.accept()
+        self.assertLessEqual(files, {path.name for path in aside.iterdir()})
+
     def test_refusals_change_nothing(self):
         self.sql("CREATE TABLE t (k int); INSERT INTO t VALUES (1)")
         backup = self.backup()
@@ -176,7 +199,7 @@ class RestoreTest(SqlTest):
             ([self.home / "absent"], "absent"),
             ([self.file("")], "input"),
             ([self.file("not a database" * 999)], "input"),
-            ([self.file(Path(backup).read_bytes()[:9000])], "input"),
+            ([self.file(Path(backup).read_bytes()[:9000])], "the backup is damaged"),
             ([backup, "--aborted", f"{self.database}.t=1"], "are not in doubt"),
             ([backup, "--aborted", "d.absent=1"], "of d.absent are not in doubt"),
             ([backup, "--aborted", f"{self.database}.t=x"], "expected DB.TABLE=5,7-9"),

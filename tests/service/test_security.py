@@ -132,6 +132,9 @@ class RequiredCertificates(Tls):
         shutil.copy(self.home / "other-ca.crt", self.home / "ca.crt")
         wait_for(lambda: self.try_ctl(*self.remote(*certificate("forged")), "status").returncode == 0, "the new files")
         self.refused(6, "UNAVAILABLE", *self.remote(*certificate("ann")), "status")
+        shutil.copy(self.home / "ann.crt", self.home / "server.crt")
+        wait_for(lambda: "does not match its key" in self.try_ctl("doctor").stdout, "the mismatch")
+        self.assertIn("tls.files_invalid", (self.home / "log").read_text())
 
 
 class UnixUsers(SecurityTest):

@@ -187,7 +187,7 @@ int Main(int argc, char** argv) {
   LogOptions log;
   log.level = LogLevel::kCritical;
   log.file = "/dev/null";
-  ConfigureLogging(log);
+  ConfigureLogging(log).IgnoreError();
   const auto begin = std::chrono::steady_clock::now();
   int64_t runs = 0;
   Figures figures;

@@ -309,7 +309,7 @@ class Compaction {
             "; the result is visible, and the replaced files are removed when no reader needs them "
             "(skepctl explain cleaner " +
             resource_.name().ToString() + ")";
-        if (!cleaner_) line += "; the cleaner is off (cleaner.enabled = false)";
+        if (!cleaner_) line += "; the cleaner is off (skepctl doctor says why)";
       } else if (!queued.error.empty()) {
         line += ": " + queued.error;
       }

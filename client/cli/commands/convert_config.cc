@@ -93,11 +93,12 @@ absl::Status CheckLockManager(const std::map<std::string, std::string>& properti
     return absl::OkStatus();
   return MakeError(
       ErrorReason::kNotSupported,
-      fmt::format("this Hive keeps its locks with {}{}. Skep replaces DbTxnManager, and cannot "
-                  "share locks with ZooKeeper or an "
-                  "in-memory manager; set hive.txn.manager to it, or remove both settings",
-                  Printable(locks.empty() ? "ZooKeeperHiveLockManager" : locks),
-                  manager.empty() ? "" : " (" + Printable(manager) + ")"));
+      fmt::format(
+          "this Hive keeps its locks with {}{}. Skep replaces DbTxnManager, and cannot "
+          "share locks with ZooKeeper or an "
+          "in-memory manager; set hive.txn.manager to DbTxnManager, or remove both settings",
+          Printable(locks.empty() ? "ZooKeeperHiveLockManager" : locks),
+          manager.empty() ? "" : " (" + Printable(manager) + ")"));
 }
 
 std::optional<std::string> ConvertDuration(const std::string& value, Form form) {

@@ -84,8 +84,9 @@ class Examination {
     const Timestamp expiry = Time(status_, "certificateExpiryTime").value_or(Timestamp());
     if (expiry < now_ + std::chrono::days(14)) {
       Add("certificate",
-          expiry > now_ ? "the server's certificate expires in " + FormatSpan(expiry - now_)
-                        : "the server's certificate has expired or cannot be read",
+          expiry > now_
+              ? "the server's certificate expires in " + FormatSpan(expiry - now_)
+              : "the server's certificate has expired, is unreadable or does not match its key",
           "replace the files tls.cert_file and tls.key_file");
     }
   }

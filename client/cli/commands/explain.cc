@@ -59,7 +59,7 @@ std::string LockTree(const Json& reply, const TimeCells& times) {
     text += fmt::format("waiting requests before it: {}\n", Number(reply, "queuePosition") - 1);
   }
   if (const Json& waiters = List(reply, "waitingLockIds"); !waiters.empty()) {
-    text += "waited for by: " + JoinedTexts(waiters) + "\n";
+    text += "blocks locks: " + JoinedTexts(waiters) + "\n";
   }
   for (const Json& step : List(reply, "steps")) {
     const Json& blocker = Object(step, "blocker");

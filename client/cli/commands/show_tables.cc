@@ -89,7 +89,12 @@ absl::StatusOr<int> RunCommand(Run& run, const ShowTables& options) {
                         run.List("TableService.ListTables", request.dump(), run.global().limit));
   SKEP_ASSIGN_OR_RETURN(Json reply, ParseReply(answer));
   SKEP_RETURN_IF_ERROR(
-      PrintList(run, reply, {"tables", MakeTables, nullptr, "no tables are registered"}));
+      PrintList(run,
+                reply,
+                {"tables",
+                 MakeTables,
+                 nullptr,
+                 options.database.empty() ? "no tables are registered" : "no tables match"}));
   if (List(reply, "tables").empty()) WarnIfUnknown(run, options.database);
   return kDone;
 }

@@ -126,7 +126,11 @@ absl::StatusOr<Backup> BackUpStore(const BackupOptions& options) {
   const std::unique_lock lock(running, std::try_to_lock);
   if (!lock) return MakeError(ErrorReason::kStoreBusy, "another backup is running");
   fs::PosixFileSystem fs{fs::NewFileAccess::kUmask};
-  SKEP_RETURN_IF_ERROR(fs.CreateDirectories(options.directory));
+  if (const absl::Status status = fs.CreateDirectories(options.directory); !status.ok()) {
+    return MakeError(ErrorReason::kStorageUnwritable,
+                     MessageOf(status) + "; check backup.directory",
+                     {{"path", options.directory}});
+  }
   const std::string path =
       fs::JoinPath(options.directory, BackupName(options.store_path, options.now));
   SKEP_RETURN_IF_ERROR(WriteBackup(fs, options, path));

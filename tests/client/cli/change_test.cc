@@ -296,7 +296,7 @@ TEST(Compact, DoesNotWaitWhereNobodyWorks) {
   workers = 1;
   world.final_state = v1::COMPACTION_STATE_READY_FOR_CLEANING;
   EXPECT_EQ(world.Run({"compact", "d.t", "--type", "major", "--wait"}), kDone);
-  EXPECT_THAT(world.err, HasSubstr("; the cleaner is off (cleaner.enabled = false)\n"));
+  EXPECT_THAT(world.err, HasSubstr("; the cleaner is off (skepctl doctor says why)\n"));
   EXPECT_LT(world.clock.MonoNow() - start, seconds(5)) << "no moment for a cleaner that is off";
 }
 

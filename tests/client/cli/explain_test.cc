@@ -178,7 +178,7 @@ TEST(ExplainLock, SaysWhoWaitsForAHeldOne) {
     return Ok();
   });
   EXPECT_EQ(world.Run({"explain", "lock", "31"}), kDone) << world.err;
-  EXPECT_EQ(world.out, "lock 31 is held\nwaited for by: 32, 35\n");
+  EXPECT_EQ(world.out, "lock 31 is held\nblocks locks: 32, 35\n");
 }
 
 TEST(ExplainCleaner, TellsTheNextAttempt) {

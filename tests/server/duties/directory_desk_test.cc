@@ -228,7 +228,7 @@ TEST_F(DirectoryDeskTest, SaysWhichDutiesAreOff) {
       [&](auto done) { idle.ExplainCleaner(NameOf("t"), std::move(done)); });
   ASSERT_THAT(cleaner, IsOk());
   ASSERT_THAT(*cleaner, SizeIs(1));
-  EXPECT_THAT(cleaner->front().summary, HasSubstr("cleaner is off (cleaner.enabled = false)"));
+  EXPECT_THAT(cleaner->front().summary, HasSubstr("cleaner is off (skepctl doctor says why)"));
   const auto compaction = Answer<std::vector<CompactionEntry>>(
       [&](auto done) { idle.ExplainCompactions(NameOf("u"), "", std::move(done)); });
   ASSERT_THAT(compaction, IsOk());

@@ -26,14 +26,14 @@ std::string ReadAll(const std::string& path) {
 class LogTest : public ::testing::Test {
  protected:
   ~LogTest() override {
-    ConfigureLogging({.level = LogLevel::kWarn});
+    ConfigureLogging({.level = LogLevel::kWarn}).IgnoreError();
     std::remove(path_.c_str());
   }
   const std::string path_ = ::testing::TempDir() + "skep_log_" + std::to_string(getpid());
 };
 
 TEST_F(LogTest, WritesOneLogfmtLinePerEvent) {
-  ConfigureLogging({.level = LogLevel::kInfo, .file = path_});
+  ConfigureLogging({.level = LogLevel::kInfo, .file = path_}).IgnoreError();
   Log(LogLevel::kInfo,
       "txn.commit",
       {{"txn_id", 17}, {"table", "sales.orders"}, {"note", "two words"}});
@@ -45,14 +45,15 @@ TEST_F(LogTest, WritesOneLogfmtLinePerEvent) {
 }
 
 TEST_F(LogTest, AUsersStringCannotForgeALine) {
-  ConfigureLogging({.level = LogLevel::kInfo, .file = path_});
+  ConfigureLogging({.level = LogLevel::kInfo, .file = path_}).IgnoreError();
   Log(LogLevel::kInfo, "txn.open", {{"user", "eve\n2026 error txn.lost txn_id=1"}});
   const std::string text = ReadAll(path_);
   EXPECT_EQ(std::count(text.begin(), text.end(), '\n'), 1);
 }
 
 TEST_F(LogTest, JsonLinesAreObjects) {
-  ConfigureLogging({.level = LogLevel::kInfo, .format = LogOptions::Format::kJson, .file = path_});
+  ConfigureLogging({.level = LogLevel::kInfo, .format = LogOptions::Format::kJson, .file = path_})
+      .IgnoreError();
   Log(LogLevel::kWarn, "store.slow", {{"took_ms", 12}, {"path", "a\"b"}});
   const std::string text = ReadAll(path_);
   EXPECT_THAT(

@@ -401,9 +401,9 @@ TEST_F(LogRecovery, ATornLastUnitIsNormal) {
   std::string torn = bytes;
   torn[static_cast<size_t>(records->back().body.data() - bytes.data())] ^= 1;
   Write(Segment(2), torn);
-  ConfigureLogging({.level = LogLevel::kWarn, .file = dir_ / "daemon.log"});
+  ConfigureLogging({.level = LogLevel::kWarn, .file = dir_ / "daemon.log"}).IgnoreError();
   const absl::StatusOr<StoredState> loaded = Load();
-  ConfigureLogging({.level = LogLevel::kWarn});
+  ConfigureLogging({.level = LogLevel::kWarn}).IgnoreError();
   ASSERT_THAT(loaded, IsOk());
   EXPECT_EQ(loaded->counters.seq.value(), expected_.counters.seq.value() - 1);
   // A unit that rotted would look the same.
@@ -416,9 +416,9 @@ TEST_F(LogRecovery, ATornLastUnitIsNormal) {
 
 TEST_F(LogRecovery, AWholeLogIsTakenUpWithoutAWarning) {
   MakeKilled();
-  ConfigureLogging({.level = LogLevel::kWarn, .file = dir_ / "daemon.log"});
+  ConfigureLogging({.level = LogLevel::kWarn, .file = dir_ / "daemon.log"}).IgnoreError();
   EXPECT_THAT(Load(), IsOkAndHolds(expected_));
-  ConfigureLogging({.level = LogLevel::kWarn});
+  ConfigureLogging({.level = LogLevel::kWarn}).IgnoreError();
   EXPECT_THAT(Read(dir_ / "daemon.log"), Not(HasSubstr("store.log_torn")));
 }
 
