@@ -248,7 +248,7 @@ TEST_F(ConfigTest, FilesAreLookedAtWhenAsked) {
   CheckFiles(&config);
   EXPECT_THAT(
       config.problems,
-      UnorderedElementsAre(HasSubstr("/nothing cannot be used"), HasSubstr("is no directory")));
+      UnorderedElementsAre(HasSubstr("/nothing cannot be used"), HasSubstr("not a directory")));
 }
 
 TEST(CommandLine, UnknownFlagsAreBadUsage) {
