@@ -133,5 +133,6 @@ case "${1:-}" in
   *) fail "unknown argument $1; usage: deploy/setup.sh [--tests | --monitoring | --clang | --packaging | --package-tests]" ;;
 esac
 install_arrow &
+arrow=$!
 install_duckdb
-wait $!
+wait "$arrow"
