@@ -130,7 +130,7 @@ std::set<Write> Alterations::ConflictingAs() const {
 void Alterations::Apply(State::Impl& s, TxnId txn, Now now, Unit& unit) const {
   for (const Checked& one : checked_) {
     if (one.purge) {
-      s.registry.SetPurge(one.id, true, unit);
+      s.registry.SchedulePurge(one.id, unit);
       continue;
     }
     using Changes = TableAlteredEvent::Changes;

@@ -56,7 +56,7 @@ std::vector<PurgeTarget> State::PurgeTargets() const {
 void State::FinishPurge(const PurgeTarget& target, Unit& unit) {
   Registry& registry = impl_->registry;
   if (target.partition.empty()) {
-    if (registry.Dropped(target.table) != nullptr) registry.SetPurge(target.table, false, unit);
+    if (registry.Dropped(target.table) != nullptr) registry.FinishPurge(target.table, unit);
     return;
   }
   if (registry.Find(target.table) == nullptr) return;

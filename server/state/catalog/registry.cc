@@ -190,15 +190,16 @@ void Registry::Alter(TableId id, const TableName& name, std::vector<Column> colu
   Save(id, unit);
 }
 
-void Registry::SetPurge(TableId id, bool purge, Unit& unit) {
+void Registry::SchedulePurge(TableId id, Unit& unit) {
   DroppedTableRow& row = dropped_.at(id);
-  row.purge = purge;
-  if (purge) {
-    dropped_by_age_.erase({row.dropped_seq, id});
-  } else {
-    dropped_by_age_.insert({row.dropped_seq, id});
-  }
+  row.purge = true;
+  dropped_by_age_.erase({row.dropped_seq, id});
   unit.Add(Put<DroppedTableRow>{row});
+}
+
+void Registry::FinishPurge(TableId id, Unit& unit) {
+  dropped_by_age_.insert({dropped_.at(id).dropped_seq, id});
+  unit.Add(EraseDroppedTable{id});
 }
 
 const DroppedTableRow* Registry::DroppedAfter(const TableName& name, CommitSeq seq) const {

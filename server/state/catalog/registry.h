@@ -63,7 +63,9 @@ class Registry {
   // When any table that a live snapshot may know was last altered.
   CommitSeq last_altered() const { return last_altered_; }
   // A dropped table is kept, with its location, while it is to be purged.
-  void SetPurge(TableId id, bool purge, Unit& unit);
+  void SchedulePurge(TableId id, Unit& unit);
+  // The purge counts as pending until Seal forgets the table and frees its location.
+  void FinishPurge(TableId id, Unit& unit);
   const std::map<TableId, DroppedTableRow>& dropped() const { return dropped_; }
   // A table of this name was dropped after `seq`.
   const DroppedTableRow* DroppedAfter(const TableName& name, CommitSeq seq) const;

@@ -135,6 +135,20 @@ TEST_F(AlterationTest, APurgeWaitsForOlderSnapshotsAndSurvivesARestart) {
   EXPECT_THAT(server.Create(Server::TableOf("a")), IsOk());
 }
 
+TEST_F(AlterationTest, TheDefaultLocationIsUsableInTheBatchThatFinishesAPurge) {
+  server.MakeTable("a");
+  const TxnId txn = OpenLocked("a");
+  ASSERT_THAT(server.Do([&](State& s, Now now, Unit& u) { return s.Drop(txn, T("a"), now, u); }),
+              IsOk());
+  ASSERT_THAT(Alter(txn, {.table = T("a"), .purge = true}), IsOk());
+  EXPECT_THAT(server.Do([&](State& s, Now, Unit& u) {
+    s.FinishPurge(s.PurgeTargets().at(0), u);
+    return s.CheckFree(T("a"), s.FreeDefaultLocation(T("a"), "/w/a"));
+  }),
+              IsOk());
+  EXPECT_EQ(server.state().FreeDefaultLocation(T("a"), "/w/a"), "/w/a");
+}
+
 TEST_F(AlterationTest, ADatabaseOutlivesItsTables) {
   const auto drop = [&] {
     return server.Do([](State& s, Now, Unit& u) { return s.DropDatabase("db", u); });
