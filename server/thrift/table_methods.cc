@@ -13,6 +13,12 @@ namespace {
 
 // Longer than the default cleaner.interval, and below the 10 seconds that Trino waits for a call.
 constexpr std::chrono::seconds kDropTimeout{8};
+constexpr std::chrono::seconds kLocationTimeout{2};
+
+bool IsHeldByDroppedTable(const absl::Status& status) {
+  return ReasonOf(status) == ErrorReason::kLocationNotAllowed &&
+         MetadataOf(status).contains("table");
+}
 
 hive::Table ForClient(TableRow table) {
   hive::EraseStatistics(&table.properties);
@@ -83,7 +89,13 @@ void Handler::create_table(const hive::Table& given) {
   auto request = RequestToDefine<v1::CreateTableRequest>(table);
   request.set_external(table.kind == TableKind::kExternal);
   v1::CreateTableResponse response;
-  const absl::Status status = TryCall(request, &response);
+  // A dropped table holds its location for a moment after its directory is gone.
+  const auto deadline = environment_.clock.MonoNow() + kLocationTimeout;
+  absl::Status status = TryCall(request, &response);
+  while (IsHeldByDroppedTable(status) && environment_.clock.MonoNow() < deadline) {
+    Pause();
+    status = TryCall(request, &response);
+  }
   // For CREATE TABLE AS, Trino writes the files first. It refuses a location that existed before
   // the statement, so they cannot be another table's.
   if (MetadataOf(status).contains("entry") && !table.location.empty() &&

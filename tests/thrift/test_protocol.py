@@ -8,6 +8,7 @@ import socket
 import ssl
 import struct
 import subprocess
+import threading
 
 from certificates import make_certificate
 from harness import KINDS
@@ -135,6 +136,19 @@ class Catalog(EndpointTest):
         self.assertFalse(self.location(name).exists())
         for missing in (renamed, "d.t$partitions"):
             self.assertRaises(hive.NoSuchObjectException, self.get, client, missing)
+
+    def test_create_waits_briefly_for_a_dropped_table_to_free_its_location(self):
+        client, reader, name = self.connect(), self.connect(), self.new_name()
+        client.create_table(table_of(name))
+        older = hive.CommitTxnRequest(self.open(reader))
+        client.drop_table(*name.split("."), False)
+        with self.assertRaisesRegex(hive.MetaException, "was dropped there"):
+            client.create_table(table_of(name))
+        commit = threading.Timer(0.1, reader.commit_txn, [older])
+        commit.start()
+        client.create_table(table_of(name))
+        commit.join()
+        self.assert_rows(name, [])
 
     def test_columns_can_be_added_unless_one_was_dropped(self):
         client, name = self.connect(), self.create("k int, s string")
