@@ -7,9 +7,10 @@ target_link_libraries(skep_bench_parts PUBLIC skep_options skep::server_loop ske
 add_executable(skep_bench)
 skep_sources(skep_bench PROFILE rpc SOURCES skep_bench.cc workloads.cc)
 target_link_libraries(skep_bench PRIVATE skep_bench_parts nlohmann_json::nlohmann_json)
+pkg_check_modules(nghttp2 REQUIRED IMPORTED_TARGET libnghttp2)
 add_executable(core_bench)
-skep_sources(core_bench PROFILE rpc SOURCES core_bench.cc *_figures.cc session_load.cc)
-target_link_libraries(core_bench PRIVATE skep_bench_parts skep::storage_meta)
+skep_sources(core_bench PROFILE rpc SOURCES core_bench.cc *_figures.cc http2_load.cc session_load.cc)
+target_link_libraries(core_bench PRIVATE skep_bench_parts skep::storage_meta PkgConfig::nghttp2)
 
 # The numbers are read by people; that the programs work is tested, with few calls.
 foreach(program skep_bench core_bench)

@@ -53,16 +53,21 @@ int64_t Child::ResidentKilobytes() const {
   return 0;
 }
 
-double AwaitSocket(const std::string& path) {
-  const auto begin = std::chrono::steady_clock::now();
+fs::UniqueFd ConnectToSocket(const std::string& path) {
   sockaddr_un address{};
   address.sun_family = AF_UNIX;
   path.copy(address.sun_path, sizeof(address.sun_path) - 1);
+  fs::UniqueFd fd(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0));
+  if (::connect(fd.get(), reinterpret_cast<const sockaddr*>(&address), sizeof(address)) != 0)
+    fd.Reset();
+  return fd;
+}
+
+double AwaitSocket(const std::string& path) {
+  const auto begin = std::chrono::steady_clock::now();
   SystemClock clock;
   for (;;) {
-    const fs::UniqueFd fd(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0));
-    const bool there =
-        ::connect(fd.get(), reinterpret_cast<const sockaddr*>(&address), sizeof(address)) == 0;
+    const bool there = ConnectToSocket(path).is_open();
     const double took =
         std::chrono::duration<double, std::milli>(std::chrono::steady_clock::now() - begin).count();
     if (there) return took;

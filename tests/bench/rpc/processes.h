@@ -5,6 +5,8 @@
 #include <string>
 #include <vector>
 
+#include "storage/fs/unique_fd.h"
+
 namespace skep::bench {
 
 // A child process; ended by SIGTERM and waited for.
@@ -22,6 +24,9 @@ class Child {
  private:
   pid_t pid_ = 0;
 };
+
+// Not open if nothing accepts at the Unix socket `path`.
+fs::UniqueFd ConnectToSocket(const std::string& path);
 
 // Milliseconds from the start of the process until the socket at `path` accepts; negative after 20
 // s.

@@ -9,6 +9,7 @@
 #include "proto/wire/token.h"
 #include "tests/bench/rpc/cycles.h"
 #include "tests/bench/rpc/figures.h"
+#include "tests/bench/rpc/http2_load.h"
 #include "tests/bench/rpc/measure.h"
 #include "tests/bench/rpc/methods.h"
 
@@ -20,6 +21,7 @@ namespace {
 constexpr char kToken[] = "skep_0123456789abcdefghijklmnopqrstuvwxyzABCDEFG";
 constexpr int kServerLimit = 512;  // the defaults of server.max_in_flight and its limit per client
 constexpr int kClientLimit = 64;
+constexpr int kTurnsPerRound = 10;
 constexpr int kLeases = 1000;
 constexpr std::chrono::seconds kLease{1};
 
@@ -93,6 +95,12 @@ class Bystander {
   std::jthread prober_;
 };
 
+void Add(const LoadResult& turn, LoadResult* total) {
+  total->calls += turn.calls;
+  total->errors += turn.errors;
+  total->seconds += turn.seconds;
+}
+
 double Goodput(const LoadResult& result) {
   return static_cast<double>(result.calls - result.errors) / result.seconds;
 }
@@ -136,22 +144,27 @@ std::vector<Figure> OverloadFigures(const Places& places, const Effort& effort) 
                   {{"--server.max-in-flight", std::to_string(kServerLimit)},
                    {"--server.max-in-flight-per-client", std::to_string(kClientLimit)}});
   constexpr int kCallers = 10 * kServerLimit;
-  LoadGenerator crowd(bed->endpoint(), kCallers / kClientLimit);
+  Http2Load few(bed->endpoint(), kServerLimit / kClientLimit);
+  Http2Load many(bed->endpoint(), kCallers / kClientLimit);
   Bystander bystander(bed->endpoint());
   Cycles cycles(false);
   Figure goodput{"goodput at ten times the call limit ÷ best", Figure::Bound::kAtLeast, 0.9, 0.95};
-  for (int round = -1; round < effort.rounds; ++round) {
-    double best = Goodput(bed->load().Run(cycles.Calls(), effort.calls, 4 * kClientLimit));
-    best = std::max(best, Goodput(crowd.Run(cycles.Calls(), effort.calls, kServerLimit)));
-    const LoadResult run = crowd.Run(cycles.Calls(), 2 * effort.calls, kCallers);
+  for (int round = -1; round < effort.rounds; ++round) {  // the first one warms up
+    // The loads take short turns, so that a change in the machine's speed affects them alike.
+    LoadResult half, full, overloaded;
+    for (int turn = 0; turn < kTurnsPerRound; ++turn) {
+      Add(few.Run(cycles.Calls(), effort.calls / 2, kServerLimit / 2), &half);
+      Add(many.Run(cycles.Calls(), effort.calls / 2, kCallers), &overloaded);
+      Add(few.Run(cycles.Calls(), effort.calls / 2, kServerLimit), &full);
+    }
     if (round < 0) continue;
-    goodput.values.push_back(Goodput(run) / best);
-    goodput.note = fmt::format("{:.0f}/s of {:.0f}/s, {} of {} refused, p99 {} ms",
-                               Goodput(run),
+    const double best = std::max(Goodput(half), Goodput(full));
+    goodput.values.push_back(Goodput(overloaded) / best);
+    goodput.note = fmt::format("{:.0f}/s of {:.0f}/s, {} of {} refused",
+                               Goodput(overloaded),
                                best,
-                               run.errors,
-                               run.calls,
-                               run.latency.Percentile(0.99) / 1'000'000);
+                               overloaded.errors,
+                               overloaded.calls);
   }
   bystander.Stop();
   return {goodput,
