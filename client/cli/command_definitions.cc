@@ -18,7 +18,7 @@ std::string CheckId(const std::string& text) {
 std::string CheckSpan(const std::string& text) {
   return ParseSpan(text).has_value()
              ? ""
-             : "'" + Printable(text) + "' is not a span of time such as 500ms, 30s, 2h";
+             : "'" + Printable(text) + "' is not a span of time above zero, such as 500ms, 30s, 2h";
 }
 
 namespace {

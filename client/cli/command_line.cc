@@ -9,6 +9,7 @@
 #include <utility>
 
 #include <CLI/CLI.hpp>
+#include <fmt/format.h>
 
 #include "client/cli/command_definitions.h"
 #include "client/cli/exit_codes.h"
@@ -186,6 +187,27 @@ const CLI::App* FindCommand(const CLI::App* app, const std::string& name) {
   return nullptr;
 }
 
+const CLI::App* InnermostCommand(const CLI::App& root, const std::vector<std::string>& arguments) {
+  const CLI::App* innermost = &root;
+  for (const std::string& argument : arguments) {
+    if (const CLI::App* command = FindCommand(innermost, argument)) innermost = command;
+  }
+  return innermost;
+}
+
+// Rewords CLI11's "x not in {a,b}".
+std::string ParseErrorText(const CLI::ParseError& error) {
+  const std::string_view text = error.what();
+  constexpr std::string_view kNotIn = " not in {";
+  const size_t at = text.rfind(kNotIn);
+  if (at == text.npos || !text.ends_with('}')) return std::string(text);
+  const size_t choices = at + kNotIn.size();
+  return fmt::format(
+      "{} is not valid; use one of {}",
+      text.substr(0, at),
+      fmt::join(SplitText(text.substr(choices, text.size() - choices - 1), ','), ", "));
+}
+
 std::vector<std::string> NamesOfCommands(const CLI::App* app) {
   std::vector<std::string> names;
   for (const CLI::App* command : app->get_subcommands([](const CLI::App*) { return true; })) {
@@ -312,18 +334,15 @@ std::variant<Invocation, CommandLineAnswer> ParseCommandLine(
   try {
     app.parse(std::vector<std::string>(arguments.rbegin(), arguments.rend()));
   } catch (const CLI::CallForHelp&) {
-    // The innermost command on the line is the one that is asked about.
-    const CLI::App* asked = &app;
-    for (const std::string& argument : arguments) {
-      if (const CLI::App* command = FindCommand(asked, argument)) asked = command;
-    }
-    return CommandLineAnswer{kDone, HelpOf(asked)};
+    return CommandLineAnswer{kDone, HelpOf(InnermostCommand(app, arguments))};
   } catch (const CLI::CallForVersion& version) {
     return CommandLineAnswer{kDone, std::string(version.what()) + "\n"};
   } catch (const CLI::ParseError& error) {
     return CommandLineAnswer{kUsage,
-                             "skepctl: " + Printable(error.what()) + "." +
-                                 NearestFlag(app, arguments) + " Help: skepctl --help\n"};
+                             fmt::format("skepctl: {}.{} Help: {} --help\n",
+                                         Printable(ParseErrorText(error)),
+                                         NearestFlag(app, arguments),
+                                         FullName(InnermostCommand(app, arguments)))};
   }
   Understand(raw, invocation.global);
   if (const std::string misfit = SortMisfit(invocation); !misfit.empty())

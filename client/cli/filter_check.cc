@@ -7,8 +7,23 @@
 #include "client/cli/resource.h"
 #include "storage/base/text.h"
 #include "storage/model/errors.h"
+#include "storage/model/quote.h"
 
 namespace skep::cli {
+namespace {
+
+void WarnIfUnknownColumn(Run& run,
+                         const client::TableDescription& table,
+                         const std::string& partition) {
+  if (partition.empty()) return;
+  for (const std::string_view level : SplitText(partition, '/')) {
+    const std::string column(level.substr(0, level.find('=')));
+    if (std::ranges::count(table.partition_columns, column, &client::ColumnSpec::name) == 0)
+      return run.Warn(table.name.ToString() + " has no partition column " + Printable(column));
+  }
+}
+
+}  // namespace
 
 void WarnIfUnknown(Run& run, const std::string& filter) {
   if (filter.empty()) return;
@@ -16,9 +31,11 @@ void WarnIfUnknown(Run& run, const std::string& filter) {
   const absl::StatusOr<client::Session*> session = run.session();
   if (!resource.ok() || !session.ok()) return;
   const bool is_table = !resource->table.empty();
-  if (is_table &&
-      ReasonOf((*session)->GetTable(resource->name()).status()) != ErrorReason::kNoSuchTable)
-    return;
+  if (is_table) {
+    const auto table = (*session)->GetTable(resource->name());
+    if (table.ok()) return WarnIfUnknownColumn(run, *table, resource->partition);
+    if (ReasonOf(table.status()) != ErrorReason::kNoSuchTable) return;
+  }
   const auto databases = (*session)->ListDatabases();
   if (!databases.ok() ||
       (!is_table &&

@@ -6,8 +6,8 @@
 
 namespace skep::cli {
 
-// For a listing that is empty: warns if its filter, DB[.TABLE[/PARTITION]], names a database or
-// table that does not exist.
+// For a listing that is empty: warns if its filter, DB[.TABLE[/PARTITION]], names a database,
+// table or partition column that does not exist.
 void WarnIfUnknown(Run& run, const std::string& filter);
 
 }  // namespace skep::cli

@@ -95,6 +95,7 @@ class CommandTest(SqlTest):
         self.assertIn(f"there is no database orders; did you mean {table}?",
                       self.try_ctl("show", "locks", "orders").stderr)
         self.assertIn(f"there is no table {table}x", self.try_ctl("show", "compactions", table + "x").stderr)
+        self.assertIn("has no partition column day", self.try_ctl("show", "locks", table + "/day=1").stderr)
         self.assertNotIn("there is no", self.try_ctl("show", "locks", table).stderr)
         self.assertEqual(self.ctl("describe", table, "--json"), self.ctl("show", "table", table, "--json"))
 

@@ -9,6 +9,7 @@
 #include "client/cli/print.h"
 #include "client/cli/resource.h"
 #include "client/cli/usage.h"
+#include "storage/base/counted.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/model/quote.h"
@@ -165,13 +166,12 @@ std::string CompactionText(const Json& reply, const TimeCells& times) {
                         partition.empty() ? "" : partition + ": ",
                         decision.empty() ? "nothing to do" : decision,
                         Text(entry, "reason"));
-    text +=
-        fmt::format("  base {}, deltas {} in {} (thresholds: {} deltas, {:.0f} % of the base)\n",
-                    FormatBytes(Number(entry, "baseBytes")),
-                    FormatBytes(Number(entry, "deltaBytes")),
-                    Number(entry, "deltaCount"),
-                    Number(entry, "deltaCountThreshold"),
-                    threshold * 100);
+    text += fmt::format("  base {}, {} with {} (thresholds: {} deltas, {:.0f} % of the base)\n",
+                        FormatBytes(Number(entry, "baseBytes")),
+                        Counted(Number(entry, "deltaCount"), "delta"),
+                        FormatBytes(Number(entry, "deltaBytes")),
+                        Number(entry, "deltaCountThreshold"),
+                        threshold * 100);
     if (std::string blocked = Text(entry, "blockedBy"); !blocked.empty()) {
       text += "  not queued because: " + blocked + "\n";
     }

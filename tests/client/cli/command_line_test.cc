@@ -251,6 +251,8 @@ TEST(CommandLine, RefusesWhatCannotBe) {
       {{"abort", "transactions", "-4"}, "-4"},
       {{"compact", "d.t"}, "--type"},
       {{"compact", "d.t", "--type", "tiny"}, "tiny"},
+      {{"compact", "d.t", "--type", "tiny"},
+       "use one of major, minor, rebalance. Help: skepctl compact --help"},
       {{"create", "table", "d.t"}, "--columns"},
       {{"status", "--timeout", "soon"}, "not a span of time"},
       {{"status", "--utc", "--local"}, "excludes"},

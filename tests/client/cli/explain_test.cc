@@ -259,9 +259,9 @@ TEST(ExplainCompaction, ShowsTheNumbers) {
   EXPECT_EQ(world.Run({"explain", "compaction", "d.t"}), kDone);
   EXPECT_EQ(world.out,
             "p=1: major: deltas hold 25 % of the base\n"
-            "  base 4.0 MB, deltas 1.0 MB in 3 (thresholds: 10 deltas, 10 % of the base)\n"
+            "  base 4.0 MB, 3 deltas with 1.0 MB (thresholds: 10 deltas, 10 % of the base)\n"
             "p=2: nothing to do: 1 delta\n"
-            "  base 0 B, deltas 0 B in 0 (thresholds: 10 deltas, 10 % of the base)\n"
+            "  base 0 B, 0 deltas with 0 B (thresholds: 10 deltas, 10 % of the base)\n"
             "  not queued because: NO_AUTO_COMPACTION\n"
             "  last: compaction 7, minor, failed 3m ago: bucket_00000 is damaged\n");
 }
