@@ -78,6 +78,7 @@ void SessionStream::Stop() {
     }
     state_ = State::kStopped;
     alive_->store(false);
+    ++connections_;  // an event that is already waiting for the mutex is ignored
     if (timer_) ports_.executor.Cancel(*timer_);
     timer_.reset();
     open = std::move(connection_);
