@@ -38,10 +38,11 @@ function(skep_sources target)
   skep_use_profile(${target} ${ARG_PROFILE})
 endfunction()
 
-# Generated code is not ours to check, and instrumented it takes twice as long to compile.
+# Generated code is not ours to check, and instrumented it takes twice as long to compile. ThreadSanitizer
+# needs it instrumented: the linker may take its copies of inline functions, and their atomics, for the whole program.
 function(skep_generated target)
   target_compile_options(${target} PRIVATE -g0 ${SKEP_QUICK_OPTIONS})
-  if(SKEP_SANITIZE)
+  if(SKEP_SANITIZE AND NOT SKEP_SANITIZE MATCHES "thread")
     target_compile_options(${target} PRIVATE -fno-sanitize=all)
   endif()
 endfunction()

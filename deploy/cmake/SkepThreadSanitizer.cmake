@@ -9,9 +9,10 @@ target_link_libraries(skep_tsan_sync PUBLIC absl::synchronization)
 # The linker also wraps references from shared libraries, and rejects those to a hidden symbol.
 set_target_properties(skep_tsan_sync PROPERTIES CXX_VISIBILITY_PRESET default)
 link_libraries("$<BUILD_INTERFACE:skep_tsan_sync>")
-# The same for gRPC's callbacks. Nothing but the shared library refers to this, so the linker must be told to take it.
-target_sources(skep_tsan_sync PRIVATE "${CMAKE_SOURCE_DIR}/tests/testing/tsan_grpc.cc")
-add_link_options("LINKER:--undefined=grpc_call_start_batch")
+# The same for gRPC's callbacks and for shared_ptr. Both must be linked whole, and before any other library.
+target_sources(skep_tsan_sync PRIVATE "${CMAKE_SOURCE_DIR}/tests/testing/tsan_grpc.cc"
+                                      "${CMAKE_SOURCE_DIR}/tests/testing/tsan_shared_ptr.cc")
+add_link_options("LINKER:--push-state,--whole-archive,$<TARGET_FILE:skep_tsan_sync>,--pop-state")
 set(mutex _ZN4absl7debian35Mutex)
 set(notification 4absl7debian312Notification)
 foreach(symbol ${mutex}4LockEv ${mutex}6UnlockEv ${mutex}10ReaderLockEv ${mutex}12ReaderUnlockEv

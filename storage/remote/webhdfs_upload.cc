@@ -24,7 +24,8 @@ class PartQueue {
     const auto has_room = [this]() ABSL_NO_THREAD_SAFETY_ANALYSIS {
       return cancelled_ || parts_.size() < kMaxQueuedParts;
     };
-    const absl::MutexLock lock(&mutex_, absl::Condition(&has_room));
+    const absl::MutexLock lock(&mutex_);
+    mutex_.Await(absl::Condition(&has_room));
     if (!part.empty()) parts_.push_back(std::move(part));
     complete_ = last;
     return !cancelled_;
@@ -42,7 +43,8 @@ class PartQueue {
       const auto has_news = [this]() ABSL_NO_THREAD_SAFETY_ANALYSIS {
         return cancelled_ || complete_ || !parts_.empty();
       };
-      const absl::MutexLock lock(&mutex_, absl::Condition(&has_news));
+      const absl::MutexLock lock(&mutex_);
+      mutex_.Await(absl::Condition(&has_news));
       if (cancelled_ || parts_.empty()) return 0;
       current_ = std::move(parts_.front());
       parts_.pop_front();

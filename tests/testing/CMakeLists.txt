@@ -1,5 +1,5 @@
 add_library(skep_testing STATIC)
-skep_sources(skep_testing PROFILE test EXCLUDE fault_vfs.cc tsan_grpc.cc tsan_sync.cc)
+skep_sources(skep_testing PROFILE test EXCLUDE fault_vfs.cc tsan_*.cc)
 add_library(skep::testing ALIAS skep_testing)
 target_include_directories(skep_testing PUBLIC "${CMAKE_SOURCE_DIR}")
 target_link_libraries(skep_testing PUBLIC skep::storage_base skep::storage_fs skep::storage_model GTest::gmock)
