@@ -41,6 +41,7 @@ if(SKEP_SANITIZE)
   # For every test and the programs it starts. What ThreadSanitizer sees inside libraries that are not instrumented
   # (gRPC, Arrow) says nothing.
   set(SKEP_TEST_ENVIRONMENT
+    "SKEP_SANITIZE=${SKEP_SANITIZE}"
     "ASAN_OPTIONS=detect_stack_use_after_return=1:strict_string_checks=1:check_initialization_order=1"
     "LSAN_OPTIONS=print_suppressions=0:suppressions=${CMAKE_SOURCE_DIR}/tests/lsan.supp"
     "UBSAN_OPTIONS=print_stacktrace=1"

@@ -1,6 +1,8 @@
 """Transactions, and sessions that run at the same time."""
 
+import os
 import signal
+import unittest
 
 from harness import wait_for
 from sql_harness import SqlTest
@@ -87,6 +89,7 @@ class SessionTest(SqlTest):
         self.refused("unknown column", "SELECT nope FROM a")
         self.assertLessEqual(set(self.ctl("show", "transactions", "--state", "aborted", "-o", "name").split()), set(before))
 
+    @unittest.skipIf(os.environ.get("SKEP_SANITIZE") == "thread", "ThreadSanitizer delays signals during a futex wait")
     def test_a_signal_ends_a_wait_for_a_lock(self):
         holder = self.start()
         self.send(holder, "BEGIN; DELETE FROM a")
