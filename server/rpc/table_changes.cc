@@ -82,11 +82,20 @@ absl::Status CheckEmpty(fs::FileSystem& fs, const std::string& location) {
   return absl::OkStatus();
 }
 
+absl::Status CreateLocation(fs::FileSystem& fs, const std::string& location) {
+  absl::Status status = fs.CreateDirectories(location);
+  if (!absl::IsNotFound(status) && ReasonOf(status) != ErrorReason::kAlreadyExists) return status;
+  return MakeError(
+      ErrorReason::kLocationNotAllowed,
+      MessageOf(status) + "; move the file that is in the way, or choose another location",
+      {{"path", location}});
+}
+
 void MakeDirectory(const Creation& change) {
   change->dependencies.pool.Post([change] {
     fs::FileSystem& fs = change->dependencies.fs;
     const std::string& location = change->command.location;
-    absl::Status made = fs.CreateDirectories(location);
+    absl::Status made = CreateLocation(fs, location);
     if (made.ok() && !change->command.external) made = CheckEmpty(fs, location);
     if (!made.ok()) return GiveUp(change, made);
     Create(change);

@@ -99,6 +99,14 @@ class CommandTest(SqlTest):
         self.assertNotIn("there is no", self.try_ctl("show", "locks", table).stderr)
         self.assertEqual(self.ctl("describe", table, "--json"), self.ctl("show", "table", table, "--json"))
 
+    def test_a_file_in_the_way_of_a_location_is_reported(self):
+        file = self.home / "warehouse/file"
+        file.write_text("kept")
+        for location in (file, file / "t"):
+            self.fails("LOCATION_NOT_ALLOWED", "create", "table", "d.t", "--columns", "k int", "--location", location)
+            self.refused("in the way", f"CREATE EXTERNAL TABLE IF NOT EXISTS t (k int) LOCATION '{location}'")
+        self.assertEqual(file.read_text(), "kept")
+
     def test_doctor_asks_for_a_backup(self):
         self.sql("CREATE TABLE t (k int)")
         self.fails("the store has no backup", "doctor")
