@@ -296,8 +296,8 @@ class Reconciler {
                      const IdSet& adopted) {
     if (writes.empty() || adopted.empty()) return;
     Report(table.name,
-           "write ids " + RangesText(adopted) +
-               " are not decided in the backup; those that have files count as committed");
+           "write ids not decided in the backup: " + RangesText(adopted) +
+               "; those that have files count as committed");
     std::vector<std::pair<Timestamp, std::string>> newest;
     for (const Found& write : writes) {
       if (!write.name.visibility.is_none() || !adopted.Contains(write.name.max_write_id)) continue;

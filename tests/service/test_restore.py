@@ -102,7 +102,7 @@ class RestoreTest(SqlTest):
         backup = self.backup()
         self.sql("INSERT INTO t VALUES (2)")
         self.send(self.start(), "BEGIN; INSERT INTO t VALUES (-1)")
-        self.assertIn("write ids 2-3 are not decided in the backup", self.restore(backup))
+        self.assertIn("write ids not decided in the backup: 2-3;", self.restore(backup))
         self.assertEqual(self.keys(), [-1, 1, 2])
         self.restore(backup, "--aborted", f"{self.database}.t=3")
         self.accept()
