@@ -198,8 +198,10 @@ void Registry::SchedulePurge(TableId id, Unit& unit) {
 }
 
 void Registry::FinishPurge(TableId id, Unit& unit) {
-  dropped_by_age_.insert({dropped_.at(id).dropped_seq, id});
-  unit.Add(EraseDroppedTable{id});
+  DroppedTableRow stored = dropped_.at(id);
+  stored.purge = false;
+  dropped_by_age_.insert({stored.dropped_seq, id});
+  unit.Add(Put<DroppedTableRow>{std::move(stored)});
 }
 
 const DroppedTableRow* Registry::DroppedAfter(const TableName& name, CommitSeq seq) const {
