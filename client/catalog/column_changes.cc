@@ -10,6 +10,7 @@
 #include "storage/base/text.h"
 #include "storage/format/cast.h"
 #include "storage/model/errors.h"
+#include "storage/model/field_names.h"
 #include "storage/table/row_keys.h"
 
 namespace skep::client {
@@ -99,7 +100,7 @@ class ColumnEditor {
 
   absl::Status Change(Column& column, const ColumnSpec& spec) const {
     SKEP_ASSIGN_OR_RETURN(HiveType type, ParseHiveType(spec.type));
-    if (type != column.type) SKEP_RETURN_IF_ERROR(CheckNotFixed(column.name));
+    if (!SameTypeIgnoreCase(type, column.type)) SKEP_RETURN_IF_ERROR(CheckNotFixed(column.name));
     if (!format::HoldsAllValues(column.type, type)) {
       return CannotAlter(
           table_,

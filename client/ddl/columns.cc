@@ -21,7 +21,7 @@ absl::StatusOr<HiveType> TakeNested(
   SKEP_RETURN_IF_ERROR(tokens.ExpectSymbol('<'));
   do {
     if (kind == TypeKind::kStruct) {
-      SKEP_ASSIGN_OR_RETURN(std::string name, tokens.ExpectName("a field name"));
+      SKEP_ASSIGN_OR_RETURN(std::string name, tokens.ExpectNameAsWritten("a field name"));
       SKEP_RETURN_IF_ERROR(tokens.ExpectSymbol(':'));
       type.field_names.push_back(std::move(name));
     }

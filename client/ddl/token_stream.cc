@@ -48,12 +48,17 @@ absl::Status TokenStream::ExpectSymbol(char symbol) {
 }
 
 absl::StatusOr<std::string> TokenStream::ExpectName(std::string_view what) {
+  SKEP_ASSIGN_OR_RETURN(const std::string name, ExpectNameAsWritten(what));
+  return AsciiLower(name);
+}
+
+absl::StatusOr<std::string> TokenStream::ExpectNameAsWritten(std::string_view what) {
   const Token& token = Peek();
   if (token.kind != TokenKind::kWord && token.kind != TokenKind::kQuotedName) return Expected(what);
   if (token.text.empty()) {
     return Error(ErrorReason::kInvalidRequest, token, std::string(what) + " is empty");
   }
-  return AsciiLower(Take().text);
+  return Take().text;
 }
 
 absl::StatusOr<std::string> TokenStream::ExpectString(std::string_view what) {

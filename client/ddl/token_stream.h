@@ -30,6 +30,7 @@ class TokenStream {
   absl::Status ExpectSymbol(char symbol);
   // A plain or backquoted name, lower-cased. `what` is for the message: "a column name".
   absl::StatusOr<std::string> ExpectName(std::string_view what);
+  absl::StatusOr<std::string> ExpectNameAsWritten(std::string_view what);
   absl::StatusOr<std::string> ExpectString(std::string_view what);
   absl::StatusOr<int> ExpectNumber(std::string_view what);
 

@@ -155,7 +155,8 @@ class JsonSource final : public RowSource {
       SKEP_ASSIGN_OR_RETURN(type.children.emplace_back(), InferType(name, std::move(elements)));
       return type;
     }
-    for (const auto& [field, members] : GroupMembers(values, AsciiLower)) {
+    for (const auto& [lower_case, members] : GroupMembers(values, AsciiLower)) {
+      const std::string& field = members.front()->key;
       SKEP_ASSIGN_OR_RETURN(type.children.emplace_back(),
                             InferType(fmt::format("{}.{}", name, field), members));
       type.field_names.push_back(field);

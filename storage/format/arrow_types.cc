@@ -3,7 +3,6 @@
 #include <arrow/type.h>
 
 #include "storage/base/status_macros.h"
-#include "storage/base/text.h"
 #include "storage/format/timestamp_type.h"
 #include "storage/format/vocabulary.h"
 #include "storage/model/errors.h"
@@ -52,7 +51,7 @@ absl::StatusOr<HiveType> HiveStructOf(const arrow::StructType& type) {
   for (int i = is_union ? 1 : 0; i < type.num_fields(); ++i) {
     SKEP_ASSIGN_OR_RETURN(HiveType child, HiveTypeOf(*type.field(i)->type()));
     out.children.push_back(std::move(child));
-    if (!is_union) out.field_names.push_back(AsciiLower(type.field(i)->name()));
+    if (!is_union) out.field_names.push_back(type.field(i)->name());
   }
   return out;
 }

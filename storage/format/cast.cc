@@ -1,14 +1,17 @@
 #include "storage/format/cast.h"
 
-#include <algorithm>
 #include <limits>
 #include <utility>
 
 #include <arrow/array.h>
+#include <arrow/array/util.h>
 #include <fmt/format.h>
 
+#include "storage/format/retype.h"
 #include "storage/format/value_text.h"
+#include "storage/format/vocabulary.h"
 #include "storage/model/errors.h"
+#include "storage/model/field_names.h"
 
 namespace skep::format {
 namespace {
@@ -65,16 +68,19 @@ bool HoldsAllPrimitives(const HiveType& from, const HiveType& to) {
   return DigitsOf(from) <= DigitsOf(to) && from.scale <= to.scale;
 }
 
+// The child of `to` that takes child `source` of `from`; past the last one if there is none.
+size_t TargetOf(const HiveType& from, size_t source, const HiveType& to) {
+  if (SameFieldNames(from.field_names, to.field_names)) return source;
+  return FindFieldName(to.field_names, from.field_names[source]).value_or(to.children.size());
+}
+
 }  // namespace
 
 bool HoldsAllValues(const HiveType& from, const HiveType& to) {
   if (IsPrimitive(from) && IsPrimitive(to)) return HoldsAllPrimitives(from, to);
   if (from.kind != to.kind) return false;
   for (size_t source = 0; source < from.children.size(); ++source) {
-    size_t target = source;
-    if (to.kind == TypeKind::kStruct) {
-      target = std::ranges::find(to.field_names, from.field_names[source]) - to.field_names.begin();
-    }
+    const size_t target = TargetOf(from, source, to);
     if (target >= to.children.size()) return false;
     if (!HoldsAllValues(from.children[source], to.children[target])) return false;
   }
@@ -92,10 +98,7 @@ std::optional<Cast> Cast::Make(const HiveType& from, const HiveType& to, CastRul
   if (from.kind != to.kind) return std::nullopt;
   cast.children_.resize(to.children.size());
   for (size_t source = 0; source < from.children.size(); ++source) {
-    size_t target = source;
-    if (to.kind == TypeKind::kStruct && from.field_names != to.field_names) {
-      target = std::ranges::find(to.field_names, from.field_names[source]) - to.field_names.begin();
-    }
+    const size_t target = TargetOf(from, source, to);
     if (target >= to.children.size() || cast.children_[target].source_field_ >= 0) {
       return std::nullopt;
     }
@@ -161,6 +164,9 @@ bool Cast::Append(const arrow::Array& array,
 absl::StatusOr<std::shared_ptr<arrow::Array>> Cast::Apply(
     const std::shared_ptr<arrow::Array>& array) const {
   if (from_ == to_) return array;
+  if (SameTypeIgnoreCase(from_, to_)) {
+    return arrow::MakeArray(Retype(*array->data(), ArrowTypeOf(to_)));
+  }
   ColumnBuilder builder(to_);
   std::string text;
   for (int64_t row = 0; row < array->length(); ++row) {

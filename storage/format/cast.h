@@ -24,7 +24,7 @@ enum class CastRule {
 // float or double.
 bool HoldsAllValues(const HiveType& from, const HiveType& to);
 
-// Struct fields are matched by name, and fields that the source lacks become null. Immutable.
+// Struct fields are matched by name in any case; those that the source lacks are null. Immutable.
 class Cast {
  public:
   // Returns nullopt if `rule` forbids the change or a struct would lose a field.

@@ -18,6 +18,7 @@
 #include "storage/format/timestamp_type.h"
 #include "storage/format/vocabulary.h"
 #include "storage/model/errors.h"
+#include "storage/model/field_names.h"
 
 namespace skep::format {
 
@@ -138,21 +139,24 @@ class Inward {
   absl::StatusOr<ArrayPtr> Struct(const ArrayPtr& array, const HiveType& to) {
     if (array->type_id() != arrow::Type::STRUCT) return Unfit(*array->type(), to);
     const auto& from = static_cast<const arrow::StructArray&>(*array);
-    for (const auto& field : from.type()->fields()) {
-      const std::string name = AsciiLower(field->name());
-      if (std::find(to.field_names.begin(), to.field_names.end(), name) == to.field_names.end()) {
+    std::vector<std::string> names;
+    for (const auto& field : from.type()->fields()) names.push_back(field->name());
+    const bool by_position = names == to.field_names;
+    arrow::ArrayVector given(to.children.size());
+    for (size_t f = 0; f < names.size(); ++f) {
+      const std::optional<size_t> i = by_position ? f : FindFieldName(to.field_names, names[f]);
+      if (!i || given[*i] != nullptr) {
         return MakeError(ErrorReason::kInvalidRequest,
-                         to.ToString() + " has no field \"" + name + "\"");
+                         i ? "the field \"" + names[f] + "\" is given twice"
+                           : to.ToString() + " has no field \"" + names[f] + "\"");
       }
+      given[*i] = from.field(static_cast<int>(f));
     }
     auto out = array->data()->Copy();
     out->type = WithoutExtensions(ArrowTypeOf(to));
     out->child_data.clear();
     for (size_t i = 0; i < to.children.size(); ++i) {
-      ArrayPtr child;
-      for (int f = 0; f < from.num_fields(); ++f) {
-        if (AsciiLower(from.type()->field(f)->name()) == to.field_names[i]) child = from.field(f);
-      }
+      ArrayPtr child = given[i];
       SKEP_ASSIGN_OR_RETURN(child,
                             child == nullptr ? Nulls(to.children[i], array->length())
                                              : Convert(child, to.children[i]));

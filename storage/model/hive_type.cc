@@ -86,7 +86,8 @@ class Parser {
     if (AtEnd()) return columns;
     do {
       Column column;
-      SKEP_ASSIGN_OR_RETURN(column.name, Name());
+      SKEP_ASSIGN_OR_RETURN(const std::string name, Name());
+      column.name = AsciiLower(name);
       SKEP_ASSIGN_OR_RETURN(column.type, Type());
       if (SkipWords({"comment"})) {
         SKEP_ASSIGN_OR_RETURN(column.comment, Quoted());
@@ -170,7 +171,7 @@ class Parser {
     size_t end = text_.find("`:", at_);
     while (end != text_.npos && !StartsType(end + 2)) end = text_.find("`:", end + 1);
     if (end == text_.npos) return Refuse("has a name without its closing backquote");
-    std::string name = AsciiLower(text_.substr(at_, end - at_));
+    std::string name(text_.substr(at_, end - at_));
     at_ = end + 1;
     return name;
   }
@@ -181,13 +182,13 @@ class Parser {
     if (!AtEnd() && text_[at_] == '`') {
       const size_t end = text_.find('`', at_ + 1);
       if (end == std::string_view::npos) return Refuse("has a name without its closing backquote");
-      const std::string name = AsciiLower(text_.substr(at_ + 1, end - at_ - 1));
+      std::string name(text_.substr(at_ + 1, end - at_ - 1));
       at_ = end + 1;
       if (name.empty() || !IsValidUtf8(name))
         return Refuse("has a name that is empty or not UTF-8");
       return name;
     }
-    const std::string name = AsciiLower(Word());
+    std::string name(Word());
     if (name.empty() || !IsValidUtf8(name)) return Refuse("needs a name");
     return name;
   }

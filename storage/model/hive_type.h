@@ -51,7 +51,7 @@ struct HiveType {
 // than 64.
 absl::StatusOr<HiveType> ParseHiveType(std::string_view text);
 
-// Reads back the result of HiveType::ToString, with field names in lower case. A type taken from an
+// Reads back the result of HiveType::ToString. Field names keep their case. A type taken from an
 // ORC file may be one that Hive's DDL cannot declare, such as varchar(100000) or a struct with an
 // empty field name, so the limits of ParseHiveType do not apply. Errors: kInvalidRequest.
 absl::StatusOr<HiveType> ParseStoredType(std::string_view text);

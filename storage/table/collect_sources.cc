@@ -55,11 +55,6 @@ absl::Status ListTree(fs::FileSystem& fs,
   return absl::OkStatus();
 }
 
-void LowerFieldNames(HiveType* type) {
-  for (std::string& name : type->field_names) name = AsciiLower(name);
-  for (HiveType& child : type->children) LowerFieldNames(&child);
-}
-
 bool IsStreamingDelta(const acid::AcidDirName& dir) {
   return dir.kind == acid::DirKind::kDelta && dir.min_write_id != dir.max_write_id &&
          dir.visibility.is_none();
@@ -273,11 +268,10 @@ bool RowsNeedCheck(const SourceFile& file, const WriteIdSnapshot& write_ids) {
 
 std::vector<Column> ColumnsOfTail(const orc::Tail& tail) {
   HiveType root = orc::HasAcidSchema(tail) ? tail.root.children[orc::kRowField] : tail.root;
-  LowerFieldNames(&root);
   if (root.kind != TypeKind::kStruct) return {Column{.name = "value", .type = root, .comment = ""}};
   std::vector<Column> columns;
   for (size_t i = 0; i < root.children.size(); ++i) {
-    columns.push_back({std::move(root.field_names[i]), std::move(root.children[i]), ""});
+    columns.push_back({AsciiLower(root.field_names[i]), std::move(root.children[i]), ""});
   }
   return columns;
 }

@@ -10,6 +10,7 @@
 #include "storage/base/text.h"
 #include "storage/format/vocabulary.h"
 #include "storage/model/errors.h"
+#include "storage/model/field_names.h"
 #include "storage/model/storage_properties.h"
 
 namespace skep::table {
@@ -61,7 +62,7 @@ absl::Status CheckPositionsFit(const std::vector<Column>& file_columns,
           column.name,
           "is one more than the table has, and the file has no names to show which was dropped");
     }
-    if (column.type != table_columns[i].type) {
+    if (!SameTypeIgnoreCase(column.type, table_columns[i].type)) {
       return Evolved(path, table_columns[i].name, TypeChange(column, table_columns[i]));
     }
   }
@@ -139,7 +140,7 @@ absl::StatusOr<ColumnMapping> ColumnMapping::Make(const std::vector<Column>& fil
           std::ranges::find(table_columns, column.name, &Column::name) - table_columns.begin();
       source = position < file_columns.size() ? &file_columns[position] : nullptr;
     }
-    const bool retyped = source != nullptr && source->type != column.type;
+    const bool retyped = source != nullptr && !SameTypeIgnoreCase(source->type, column.type);
     mapping.by_name_ &= source == namesake && !retyped;
     mapping.evolved_ |= retyped || (source != namesake && !unnamed);
     mapping.source_.emplace_back();

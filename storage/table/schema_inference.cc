@@ -8,6 +8,7 @@
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/model/errors.h"
+#include "storage/model/field_names.h"
 #include "storage/table/column_mapping.h"
 #include "storage/table/file_facts.h"
 #include "storage/table/source_errors.h"
@@ -145,7 +146,14 @@ absl::StatusOr<FileSchema> SchemaInference::Infer() const {
             "was loaded with the columns ({}), which differ from those of the table's ACID files",
             DescribeColumns(newest.columns)));
   }
-  return newest;
+  FileSchema inferred = newest;
+  for (const FileSchema& file : schemas_) {
+    for (size_t i = 0; i < std::min(file.columns.size(), inferred.columns.size()); ++i) {
+      HiveType& type = inferred.columns[i].type;
+      type = WithCapitalsOf(std::move(type), file.columns[i].type);
+    }
+  }
+  return inferred;
 }
 
 absl::Status SchemaInference::CheckColumns(const std::vector<Column>& columns,

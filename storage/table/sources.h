@@ -105,7 +105,7 @@ bool RowsNeedCheck(const SourceFile& file, const WriteIdSnapshot& write_ids);
 // where there is no file.
 std::vector<Column> NewestColumns(const std::map<int32_t, BucketSources>& sources);
 // The table's columns in a file of this tail: the fields of `row`, or of the root of a non-ACID
-// file. Names are in lower case at every level.
+// file. Column names are in lower case.
 std::vector<Column> ColumnsOfTail(const orc::Tail& tail);
 
 absl::StatusOr<std::unique_ptr<SourceReader>> OpenSource(fs::FileSystem& fs,

@@ -39,8 +39,8 @@ class Catalog(DaemonTest):
                 self.insert(table, [{"k": 1, "v": "ab", "st": {"a": 1}}])
                 self.ctl("alter", "table", table, "--add-columns", "n date", "--change-columns",
                          "k bigint, v string, st struct<A:bigint,b:string>")
-                rows = [{"k": 1, "v": "ab", "st": {"a": 1, "b": None}, "n": None},
-                        {"k": 2**40, "v": "abc", "st": {"a": 2**40, "b": "x"}, "n": "2024-01-31"}]
+                rows = [{"k": 1, "v": "ab", "st": {"A": 1, "b": None}, "n": None},
+                        {"k": 2**40, "v": "abc", "st": {"A": 2**40, "b": "x"}, "n": "2024-01-31"}]
                 self.insert(table, rows[1:])
                 self.assert_rows(table, rows)
                 self.compact(table, "major")

@@ -172,7 +172,7 @@ class Kinds(DaemonTest):
             self.insert(source, [{"s": text, "n": {"a": 1}}])
         table = self.register(self.copy(self.location(source)), "CREATE TABLE t (s varchar(3), n struct<b:date,A:double>)"
                               " STORED AS ORC TBLPROPERTIES ('transactional'='true')")
-        self.assert_rows(table, [{"n": {"b": None, "a": 1.0}}] * 2, "--columns", "n")
+        self.assert_rows(table, [{"n": {"b": None, "A": 1.0}}] * 2, "--columns", "n")
         self.fails('"abcdef" does not fit varchar(3)', "read", table)
         self.fails('"abcdef" does not fit varchar(3)', "compact", table, "--type", "major", "--wait")
 

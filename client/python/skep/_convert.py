@@ -131,7 +131,7 @@ def _offsets(lists: pa.Array) -> pa.Array:
 
 
 def _convert_struct(array: pa.StructArray, to: HiveType) -> pa.Array:
-    types = dict(zip(to.field_names, to.children))
+    types = {name.lower(): child for name, child in zip(to.field_names, to.children)}
     names = [child.name for child in array.type]
     children = [
         _convert(child, types[name.lower()]) if name.lower() in types else child

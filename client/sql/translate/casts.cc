@@ -10,6 +10,7 @@
 #include "client/sql/translate/decimals.h"
 #include "storage/base/text.h"
 #include "storage/format/value_text.h"
+#include "storage/model/field_names.h"
 
 namespace skep::sql {
 namespace {
@@ -78,7 +79,7 @@ Value ConvertNested(const Site& site,
   std::vector<Value> fields;
   for (size_t i = 0; i < to.children.size(); ++i) {
     const std::string& name = value.type.field_names[i];
-    if (name != to.field_names[i] && name != fmt::format("col{}", i + 1)) {
+    if (!AsciiEqualsIgnoreCase(name, to.field_names[i]) && name != fmt::format("col{}", i + 1)) {
       return site.Fail(fmt::format(
           "the fields of {} are not named as those of {}", value.type.ToString(), to.ToString()));
     }
@@ -193,7 +194,8 @@ std::optional<HiveType> CommonType(const HiveType& a, const HiveType& b) {
   if ((IsCharacterType(a) && has_text_form(b)) || (IsCharacterType(b) && has_text_form(a))) {
     return HiveType{TypeKind::kString};
   }
-  if (a.kind != b.kind || a.field_names != b.field_names || a.kind == TypeKind::kUnion)
+  if (a.kind != b.kind || !SameFieldNames(a.field_names, b.field_names) ||
+      a.kind == TypeKind::kUnion)
     return std::nullopt;
   HiveType common = a;
   for (size_t i = 0; i < a.children.size(); ++i) {

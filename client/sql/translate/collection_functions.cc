@@ -7,6 +7,7 @@
 #include "client/sql/translate/casts.h"
 #include "client/sql/translate/functions.h"
 #include "storage/base/text.h"
+#include "storage/model/field_names.h"
 
 namespace skep::sql {
 namespace {
@@ -97,12 +98,10 @@ Value Field(const Site& site, const Value& value, const std::string& name) {
     const Value field = Field(site, {"e", value.type.children[0]}, name);
     return Expand("list_transform({0}, lambda e: {1})", {value, field}, ListType(field.type));
   }
-  const std::vector<std::string>& names = value.type.field_names;
-  const size_t index = std::ranges::find(names, name) - names.begin();
-  if (index == names.size())
-    return site.Fail(value.type.ToString() + " has no field `" + name + "`");
-  return {fmt::format("struct_extract_at({}, {})", value.sql, index + 1),
-          value.type.children[index]};
+  const std::optional<size_t> index = FindFieldName(value.type.field_names, name);
+  if (!index) return site.Fail(value.type.ToString() + " has no field `" + name + "`");
+  return {fmt::format("struct_extract_at({}, {})", value.sql, *index + 1),
+          value.type.children[*index]};
 }
 
 bool IsGenerator(std::string_view name) {
@@ -122,7 +121,7 @@ std::vector<GeneratedColumn> Generate(const Call& call) {
   std::vector<GeneratedColumn> columns;
   if (call.name == "inline" && type.kind == kList) {
     for (const std::string& name : type.children[0].field_names) {
-      columns.push_back({name, Field(call.site, call[0], name)});
+      columns.push_back({AsciiLower(name), Field(call.site, call[0], name)});
     }
   }
   if (columns.empty()) {

@@ -29,7 +29,7 @@ absl::StatusOr<std::vector<Column>> CheckNewColumns(TableRow table, std::vector<
   }
   table.schema.columns = std::move(columns);
   SKEP_RETURN_IF_ERROR(CheckSchema(table.schema));
-  SKEP_RETURN_IF_ERROR(MakeStorable(table));
+  SKEP_RETURN_IF_ERROR(CheckStorable(table));
   return std::move(table.schema.columns);
 }
 

@@ -25,13 +25,7 @@ absl::Status CheckStorableText(std::string_view field, std::string_view text) {
                                   Quoted(text, kShownTableText)));
 }
 
-void LowerStructFields(HiveType& type) {
-  for (std::string& name : type.field_names) name = AsciiLower(name);
-  for (HiveType& child : type.children) LowerStructFields(child);
-}
-
-absl::Status MakeColumnStorable(std::string_view field, Column& column) {
-  LowerStructFields(column.type);
+absl::Status CheckStorableColumn(std::string_view field, const Column& column) {
   const std::string type = column.type.ToString();
   SKEP_RETURN_IF_ERROR(CheckStorableText(field, column.name));
   SKEP_RETURN_IF_ERROR(CheckStorableText(field, column.comment));
@@ -65,13 +59,13 @@ absl::Status CheckSchema(const TableSchema& schema) {
   return absl::OkStatus();
 }
 
-absl::Status MakeStorable(TableRow& table) {
+absl::Status CheckStorable(const TableRow& table) {
   SKEP_RETURN_IF_ERROR(CheckStorableText("location", table.location));
-  for (Column& column : table.schema.columns) {
-    SKEP_RETURN_IF_ERROR(MakeColumnStorable("columns", column));
+  for (const Column& column : table.schema.columns) {
+    SKEP_RETURN_IF_ERROR(CheckStorableColumn("columns", column));
   }
-  for (Column& column : table.schema.partition_columns) {
-    SKEP_RETURN_IF_ERROR(MakeColumnStorable("partition_columns", column));
+  for (const Column& column : table.schema.partition_columns) {
+    SKEP_RETURN_IF_ERROR(CheckStorableColumn("partition_columns", column));
   }
   for (const std::string& name : table.schema.bucketing.columns) {
     SKEP_RETURN_IF_ERROR(CheckStorableText("bucketing.columns", name));

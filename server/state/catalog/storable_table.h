@@ -6,10 +6,9 @@
 
 namespace skep::state {
 
-// Brings a new table into the form in which the store will load it, using the store's own type
-// parser. Only the case of struct field names can change.
+// Checks that the store will load the table as it is, using the store's own type parser.
 // Errors: kInvalidRequest for text that is not UTF-8 and for a type that would load as another.
-absl::Status MakeStorable(TableRow& table);
+absl::Status CheckStorable(const TableRow& table);
 
 // Errors: kInvalidRequest for no columns, a repeated name or too many buckets.
 absl::Status CheckSchema(const TableSchema& schema);

@@ -177,7 +177,7 @@ absl::StatusOr<TableInfo> State::Create(const CreateTable& command, Now now, Uni
   row.location = command.location;
   row.schema = command.schema;
   row.properties = command.properties;
-  SKEP_RETURN_IF_ERROR(MakeStorable(row));
+  SKEP_RETURN_IF_ERROR(CheckStorable(row));
   const TableId id = s.AddTable(std::move(row), Impl::Added::kCreated, {}, now, unit);
   s.Remember(command.request, RequestKind::kCreateTable, fingerprint, id.value(), 1, now, unit);
   return s.InfoOf(*s.registry.Find(id));
@@ -267,7 +267,7 @@ absl::StatusOr<TableInfo> State::Register(const RegisterTable& command, Now now,
   row.location = command.location;
   row.schema = command.schema;
   row.properties = command.properties;
-  SKEP_RETURN_IF_ERROR(MakeStorable(row));
+  SKEP_RETURN_IF_ERROR(CheckStorable(row));
   row.next_write_id = command.highest_write_id.Next();
   row.adopted_txn_bound = command.adopted_txn_bound;
   row.adopted_aborted_txns = command.adopted_aborted_txns;

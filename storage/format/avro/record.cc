@@ -7,6 +7,7 @@
 #include <arrow/api.h>
 
 #include "storage/base/status_macros.h"
+#include "storage/base/text.h"
 #include "storage/format/file_errors.h"
 #include "storage/format/timestamp_type.h"
 #include "storage/format/value_text.h"
@@ -207,7 +208,7 @@ absl::StatusOr<std::unique_ptr<AvroRecord>> AvroRecord::Make(const std::string& 
   SKEP_ASSIGN_OR_RETURN(record->type_, ParseAvroSchema(path, schema));
   const HiveType& row = record->type_.hive;
   for (size_t i = 0; i < row.children.size(); ++i) {
-    record->columns_.push_back({.name = row.field_names[i], .type = row.children[i]});
+    record->columns_.push_back({.name = AsciiLower(row.field_names[i]), .type = row.children[i]});
   }
   avro_schema_t parsed = nullptr;
   if (avro_schema_from_json_length(schema.data(), schema.size(), &parsed) == 0) {

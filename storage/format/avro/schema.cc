@@ -85,7 +85,7 @@ class AvroSchemaParser {
       for (const SchemaJson& field : schema.at("fields")) {
         SKEP_ASSIGN_OR_RETURN(AvroType child, Parse(field.at("type"), depth + 1));
         AddChild(std::move(child), &type);
-        type.hive.field_names.push_back(AsciiLower(field.at("name").get<std::string>()));
+        type.hive.field_names.push_back(field.at("name").get<std::string>());
       }
       return type;
     }

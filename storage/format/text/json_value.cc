@@ -9,6 +9,7 @@
 #include "storage/base/text.h"
 #include "storage/format/value_text.h"
 #include "storage/model/errors.h"
+#include "storage/model/field_names.h"
 
 namespace skep::format {
 namespace {
@@ -75,7 +76,7 @@ absl::Status JsonMismatch(const std::string& problem) {
 absl::Status AppendJsonStruct(const JsonValue& object, const JsonRules& rules, ColumnBuilder& out) {
   const std::vector<std::string>& names = out.type().field_names;
   for (const JsonValue& member : object.children) {
-    const size_t field = std::ranges::find(names, AsciiLower(member.key)) - names.begin();
+    const size_t field = FindFieldName(names, member.key).value_or(names.size());
     if (field == names.size()) {
       if (rules.ignore_unknown_fields) continue;
       return JsonMismatch(out.type().ToString() + " has no field " + QuotedValue(member.key));

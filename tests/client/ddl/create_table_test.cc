@@ -162,7 +162,7 @@ TEST(ParseCreateTable, ReadsEveryType) {
       {"decimal( 38 , 18 )", "decimal(38,18)"},
       {"varchar(20)", "varchar(20)"},
       {"array<struct<`x`:int, `y`:map<string,int>>>", "array<struct<x:int,y:map<string,int>>>"},
-      {"struct<A:int comment 'x', b:string>", "struct<a:int,b:string>"},
+      {"struct<A:int comment 'x', b:string>", "struct<A:int,b:string>"},
       {"uniontype<int,string>", "uniontype<int,string>"},
       {"map < string , array < array < int > > >", "map<string,array<array<int>>>"},
   };

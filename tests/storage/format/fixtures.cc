@@ -16,6 +16,7 @@
 #include "storage/base/text.h"
 #include "storage/format/vocabulary.h"
 #include "storage/fs/posix_file_system.h"
+#include "storage/model/field_names.h"
 
 namespace skep::testing {
 
@@ -186,11 +187,10 @@ std::string DifferentMap(const json& expected, const json& actual, const HiveTyp
 std::string DifferentStruct(const json& expected, const json& actual, const HiveType& type) {
   if (expected.size() != actual.size()) return Mismatch(expected, actual);
   for (const auto& item : expected.items()) {
-    const std::string name = AsciiLower(item.key());
-    const auto at = std::find(type.field_names.begin(), type.field_names.end(), name);
-    if (at == type.field_names.end() || !actual.contains(name)) return "no field " + name;
-    const auto child = static_cast<size_t>(at - type.field_names.begin());
-    if (std::string found = Difference(item.value(), actual[name], type.children[child]);
+    const std::optional<size_t> child = FindFieldName(type.field_names, item.key());
+    const std::string name = child ? type.field_names[*child] : item.key();
+    if (!child || !actual.contains(name)) return "no field " + name;
+    if (std::string found = Difference(item.value(), actual[name], type.children[*child]);
         !found.empty()) {
       return name + ": " + found;
     }

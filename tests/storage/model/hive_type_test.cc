@@ -19,7 +19,7 @@ TEST(ParseHiveType, PrintsBackInHivesWords) {
       {"double precision", "double"},
       {"timestamp with local time zone", "timestamp with local time zone"},
       {"array < struct<a:int, B:map<string,varchar(7)>> >",
-       "array<struct<a:int,b:map<string,varchar(7)>>>"},
+       "array<struct<a:int,B:map<string,varchar(7)>>>"},
       {"uniontype<int,string>", "uniontype<int,string>"},
       {"struct<>", "struct<>"},
       {"struct<`odd name`:int>", "struct<`odd name`:int>"},

@@ -11,6 +11,7 @@
 #include "storage/format/orc/acid/acid_schema.h"
 #include "storage/format/orc/errors.h"
 #include "storage/model/errors.h"
+#include "storage/model/field_names.h"
 
 namespace skep::orc {
 
@@ -23,7 +24,7 @@ std::string ChildName(const TypeNode& node, const std::string& name, size_t chil
       name.size() <= kMostAbove ? name : "…" + name.substr(name.size() - kMostAbove);
   switch (node.type.kind) {
     case TypeKind::kStruct:
-      return above + "." + AsciiLower(node.field_names[child]);
+      return above + "." + node.field_names[child];
     case TypeKind::kMap:
       return above + (child == 0 ? ".key" : ".value");
     case TypeKind::kUnion:
@@ -41,8 +42,7 @@ PlanNode NodeOf(const Tail& tail, uint32_t column, std::string name) {
   for (size_t i = 0; i < node.subtypes.size(); ++i) {
     out.children.push_back(NodeOf(tail, node.subtypes[i], ChildName(node, name, i)));
     out.type.children.push_back(out.children.back().type);
-    if (node.type.kind == TypeKind::kStruct)
-      out.type.field_names.push_back(AsciiLower(node.field_names[i]));
+    if (node.type.kind == TypeKind::kStruct) out.type.field_names.push_back(node.field_names[i]);
   }
   out.name = std::move(name);
   return out;
@@ -60,12 +60,11 @@ Route Before(size_t step, Route rest) {
 // Names may hold points: a whole name goes before a path.
 Route RouteTo(const PlanNode& parent, std::string_view path) {
   const std::vector<std::string>& fields = parent.type.field_names;
+  if (const std::optional<size_t> whole = FindFieldName(fields, path)) return {*whole};
   for (size_t i = 0; i < fields.size(); ++i) {
-    if (fields[i] == path) return {i};
-  }
-  for (size_t i = 0; i < fields.size(); ++i) {
-    if (!path.starts_with(fields[i]) || path[fields[i].size()] != '.') continue;
-    Route rest = RouteTo(parent.children[i], path.substr(fields[i].size() + 1));
+    const std::string prefix = fields[i] + ".";
+    if (!AsciiEqualsIgnoreCase(path.substr(0, prefix.size()), prefix)) continue;
+    Route rest = RouteTo(parent.children[i], path.substr(prefix.size()));
     if (!rest.empty()) return Before(i, std::move(rest));
   }
   return {};

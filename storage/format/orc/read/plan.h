@@ -15,7 +15,7 @@ namespace skep::orc {
 
 struct PlanNode {
   uint32_t column = 0;  // id in the file
-  HiveType type;        // with children and lower-case field names, as of the file
+  HiveType type;        // with children and field names, as of the file
   std::string name;     // "st.a": the column for people
   std::vector<PlanNode> children;
 
@@ -29,7 +29,7 @@ struct ReadPlan {
 };
 
 // The table's columns in the file: the fields of `row` or of the root; one column `value` for any
-// other root. Names lower case, also inside structs. Errors: kCorruptFile where the six ACID names
+// other root. Column names are in lower case. Errors: kCorruptFile where the six ACID names
 // have other types.
 absl::StatusOr<std::vector<PlanNode>> ColumnsOf(const Tail& tail, const std::string& path);
 
