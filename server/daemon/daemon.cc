@@ -181,7 +181,7 @@ ExitCode Daemon::Serve(absl::Status* status) {
       *pool_,
       clock_,
       fs_);
-  restore_unreviewed_ = fs_.Stat(RestoreReportPath(settings_)).ok();
+  restore_unreviewed_ = unconfined_fs_.Stat(RestoreReportPath(settings_)).ok();
   DescribeSettings()();
   dependencies_ = std::make_unique<rpc::Dependencies>(
       rpc::Dependencies{server_->port(), *pool_, fs_, *desk_, facts_});
@@ -381,7 +381,7 @@ absl::Status Daemon::Reconfigure(const Settings& settings) {
     guard_->SetPolicy(std::move(policy));
     guard_->SetAuditLog(std::move(audit));
   });
-  const bool unreviewed = fs_.Stat(RestoreReportPath(settings)).ok();
+  const bool unreviewed = unconfined_fs_.Stat(RestoreReportPath(settings)).ok();
   const bool restart =
       unreviewed != restore_unreviewed_ || settings.initiator != settings_.initiator ||
       settings.compactor != settings_.compactor || settings.cleaner != settings_.cleaner;

@@ -29,6 +29,7 @@
 #include "server/rpc/session_service.h"
 #include "server/thrift/thrift_server.h"
 #include "storage/base/thread_executor.h"
+#include "storage/fs/confined_file_system.h"
 #include "storage/meta/open_store.h"
 #include "storage/remote/uri_file_system.h"
 
@@ -93,7 +94,8 @@ class Daemon {
   const DaemonHooks hooks_;
   std::function<void()> on_fatal_;
   SystemClock clock_;
-  fs::UriFileSystem fs_;
+  fs::UriFileSystem unconfined_fs_;
+  fs::ConfinedFileSystem fs_{unconfined_fs_, [roots = settings_.warehouse.roots] { return roots; }};
   Notifier notifier_;
   rpc::ServerFacts facts_;
   monitor::Activity activity_;  // used on the loop's thread

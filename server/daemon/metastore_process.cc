@@ -6,6 +6,7 @@
 #include <chrono>
 #include <cstdio>
 #include <deque>
+#include <functional>
 
 #include <absl/synchronization/blocking_counter.h>
 #include <fmt/format.h>
@@ -18,8 +19,11 @@
 #include "server/metastore/metastore_queue.h"
 #include "server/metastore/requests.h"
 #include "storage/base/log.h"
+#include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/fs/confined_file_system.h"
 #include "storage/model/errors.h"
+#include "storage/model/hive_storage.h"
 #include "storage/remote/uri_file_system.h"
 
 namespace skep::daemon {
@@ -67,6 +71,16 @@ metastore::MetastoreCleaner::Options CleanerOptionsOf(const Settings& settings) 
           .aborted_retention = settings.cleaner.aborted_retention};
 }
 
+absl::StatusOr<std::vector<std::string>> MetastoreRoots(const Settings& settings,
+                                                        const hive::ConnectionOptions& connection) {
+  SKEP_ASSIGN_OR_RETURN(
+      const std::string warehouse,
+      hive::MetastoreClient(connection).ConfigValue("metastore.warehouse.dir", ""));
+  std::vector<std::string> roots = settings.warehouse.roots;
+  roots.push_back(PathOfLocation(warehouse));
+  return roots;
+}
+
 }  // namespace
 
 ExitCode RunMetastoreProcess(const Settings& settings,
@@ -79,7 +93,8 @@ ExitCode RunMetastoreProcess(const Settings& settings,
     return kExitUsage;
   }
   SystemClock clock;
-  fs::UriFileSystem fs;
+  fs::UriFileSystem remote;
+  fs::ConfinedFileSystem fs(remote, std::bind_front(MetastoreRoots, settings, connection));
   duties::Worker::Options worker = MetastoreWorkerOptionsOf(settings, hooks);
   const std::string host = worker.name;
   const std::string prefix = fmt::format(
@@ -118,7 +133,7 @@ ExitCode RunMetastoreProcess(const Settings& settings,
   notifier.Stopping();
 
   absl::BlockingCounter running(count + static_cast<int>(services.size()));
-  const auto stopped = [&running] { running.DecrementCount(); };
+  const auto stopped = std::bind_front(&absl::BlockingCounter::DecrementCount, &running);
   for (duties::Worker& one : workers) one.Stop(stopped);
   for (PeriodicService& service : services) service.pacer.Stop(stopped);
   Log(LogLevel::kInfo, "worker.stopping");

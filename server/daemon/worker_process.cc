@@ -16,6 +16,7 @@
 #include "storage/base/log.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/thread_executor.h"
+#include "storage/fs/confined_file_system.h"
 #include "storage/remote/uri_file_system.h"
 
 namespace skep::daemon {
@@ -64,9 +65,10 @@ absl::Status RunWorkerProcess(const Settings& settings,
                               const std::string& name,
                               const DaemonHooks& hooks) {
   SystemClock clock;
-  fs::UriFileSystem fs;
   SKEP_ASSIGN_OR_RETURN(const Credentials credentials, wire::ResolveCredentials(endpoint, {}));
   rpc::RemoteQueue queue(endpoint, credentials);
+  fs::UriFileSystem remote;
+  fs::ConfinedFileSystem fs(remote, [&queue] { return queue.WarehouseRoots(); });
   duties::Worker::Options options = WorkerOptionsOf(settings, hooks);
   options.rest = std::chrono::milliseconds(500);
   options.publish_attempts = 600;  // finished work is worth waiting for a server restart

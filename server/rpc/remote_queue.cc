@@ -19,6 +19,7 @@
 #include "storage/base/text.h"
 #include "storage/model/errors.h"
 
+#include "proto/skep/v1/admin_service.pb.h"
 #include "proto/skep/v1/worker_service.pb.h"
 
 namespace skep::rpc {
@@ -31,14 +32,14 @@ std::shared_ptr<grpc::Channel> ConnectWorker(const std::string& endpoint,
   return wire::OpenChannel(endpoint, credentials, arguments);
 }
 
-absl::Status CallWorkerService(const std::shared_ptr<grpc::Channel>& channel,
-                               const std::string& method,
-                               const google::protobuf::Message& request,
-                               google::protobuf::Message* response) {
+absl::Status CallServer(const std::shared_ptr<grpc::Channel>& channel,
+                        const std::string& method,
+                        const google::protobuf::Message& request,
+                        google::protobuf::Message* response) {
   grpc::TemplatedGenericStub<google::protobuf::Message, google::protobuf::Message> stub(channel);
   grpc::ClientContext context;
   context.set_deadline(std::chrono::system_clock::now() + std::chrono::seconds(10));
-  const std::string path = "/skep.v1.WorkerService/" + method;
+  const std::string path = "/skep.v1." + method;
   absl::Status result;
   absl::Notification finished;
   stub.UnaryCall(&context, path, {}, &request, response, [&](const grpc::Status& status) {
@@ -77,7 +78,8 @@ void RemoteQueue::Claim(const state::ClaimCompaction& command, Claimed done) {
   request.set_worker(command.worker);
   request.set_pool(command.pool);
   v1::ClaimCompactionResponse response;
-  const absl::Status status = CallWorkerService(channel_, "ClaimCompaction", request, &response);
+  const absl::Status status =
+      CallServer(channel_, "WorkerService/ClaimCompaction", request, &response);
   done(status.ok() ? ParseClaim(response) : ClaimResult(status));
 }
 
@@ -87,7 +89,7 @@ void RemoteQueue::Heartbeat(const state::HeartbeatCompaction& command, Done done
   request.set_claim(command.claim);
   wire::ToProto(command.bytes, request.mutable_bytes());
   v1::HeartbeatCompactionResponse response;
-  done(CallWorkerService(channel_, "HeartbeatCompaction", request, &response));
+  done(CallServer(channel_, "WorkerService/HeartbeatCompaction", request, &response));
 }
 
 void RemoteQueue::Publish(const state::PublishCompaction& command, Done done) {
@@ -99,7 +101,7 @@ void RemoteQueue::Publish(const state::PublishCompaction& command, Done done) {
   request.set_nothing_to_do(command.nothing_to_do);
   request.set_promoted(command.promoted);
   v1::PublishCompactionResponse response;
-  done(CallWorkerService(channel_, "PublishCompaction", request, &response));
+  done(CallServer(channel_, "WorkerService/PublishCompaction", request, &response));
 }
 
 void RemoteQueue::Fail(const state::FinishCompaction& command, Done done) {
@@ -110,7 +112,15 @@ void RemoteQueue::Fail(const state::FinishCompaction& command, Done done) {
   request.set_message(wire::WireText(command.message));
   request.set_nothing_to_do(command.nothing_to_do);
   v1::FailCompactionResponse response;
-  done(CallWorkerService(channel_, "FailCompaction", request, &response));
+  done(CallServer(channel_, "WorkerService/FailCompaction", request, &response));
+}
+
+absl::StatusOr<std::vector<std::string>> RemoteQueue::WarehouseRoots() {
+  v1::GetStatusResponse response;
+  SKEP_RETURN_IF_ERROR(
+      CallServer(channel_, "AdminService/GetStatus", v1::GetStatusRequest(), &response));
+  return std::vector<std::string>(response.warehouse_roots().begin(),
+                                  response.warehouse_roots().end());
 }
 
 }  // namespace skep::rpc

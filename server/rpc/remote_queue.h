@@ -2,6 +2,7 @@
 
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "server/state/compaction/worker_queue.h"
 #include "storage/model/credentials.h"
@@ -23,6 +24,8 @@ class RemoteQueue final : public state::WorkerQueue {
   void Heartbeat(const state::HeartbeatCompaction& command, Done done) override;
   void Publish(const state::PublishCompaction& command, Done done) override;
   void Fail(const state::FinishCompaction& command, Done done) override;
+
+  absl::StatusOr<std::vector<std::string>> WarehouseRoots();
 
  private:
   const std::shared_ptr<grpc::Channel> channel_;

@@ -23,14 +23,23 @@ constexpr char kAccessAcl[] = "system.posix_acl_access";
 constexpr char kDefaultAcl[] = "system.posix_acl_default";
 constexpr auto kKeepOwner = static_cast<uid_t>(-1);
 
-void WarnNotInherited(const std::string& path, int error, std::string_view advice) {
+void WarnNotInherited(const PathAt& path, int error, std::string_view advice) {
   Log(LogLevel::kWarn,
       "file.access_not_inherited",
-      {{"path", path}, {"error", std::generic_category().message(error)}, {"advice", advice}});
+      {{"path", path.path()},
+       {"error", std::generic_category().message(error)},
+       {"advice", advice}});
 }
 
-bool HasDefaultAcl(const std::string& dir) {
-  return ::getxattr(dir.c_str(), kDefaultAcl, nullptr, 0) > 0;
+UniqueFd OpenParent(const PathAt& path) {
+  const std::string dir = ParentPath(path.name());
+  return UniqueFd(RetryOnEintr([&] {
+    return ::openat(path.fd(), dir.empty() ? "." : dir.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  }));
+}
+
+bool HasDefaultAcl(const UniqueFd& dir) {
+  return ::fgetxattr(dir.get(), kDefaultAcl, nullptr, 0) > 0;
 }
 
 // Returns whether there was an ACL and it was copied.
@@ -59,9 +68,9 @@ int InheritOwnership(const UniqueFd& fd, const struct stat& entry, const struct 
 
 // The umask is shared by the whole process, so it is cleared in a thread that has detached its own
 // copy. Where that is not possible the umask applies. Returns 0 or an errno.
-int MakeDirectoryIgnoringUmask(const std::string& path, mode_t mode) {
+int MakeDirectoryIgnoringUmask(const PathAt& path, mode_t mode) {
   int error = 0;
-  const auto make = [&] { error = ::mkdir(path.c_str(), mode) == 0 ? 0 : errno; };
+  const auto make = [&] { error = ::mkdirat(path.fd(), path.name(), mode) == 0 ? 0 : errno; };
   try {
     std::thread([&] {
       if (::unshare(CLONE_FS) == 0) ::umask(0);
@@ -75,10 +84,10 @@ int MakeDirectoryIgnoringUmask(const std::string& path, mode_t mode) {
 
 }  // namespace
 
-int MakeDirectoryLikeParent(const std::string& path) {
-  const std::string dir = ParentPath(path);
+int MakeDirectoryLikeParent(const PathAt& path) {
+  const UniqueFd dir = OpenParent(path);
   struct stat parent {};
-  if (::stat(dir.c_str(), &parent) != 0) return errno;
+  if (!dir.is_open() || ::fstat(dir.get(), &parent) != 0) return errno;
   // Get the mode right at once. A later chmod cannot keep the inherited setgid bit if the process
   // is not in the group or runs under systemd's RestrictSUIDSGID, which also forbids naming it
   // here.
@@ -88,11 +97,10 @@ int MakeDirectoryLikeParent(const std::string& path) {
   return error;
 }
 
-void InheritParentAccess(const std::string& path) {
-  const std::string dir = ParentPath(path);
-  const std::string name = BaseName(path);
-  const UniqueFd dir_fd(RetryOnEintr(
-      [&] { return ::open(dir.empty() ? "." : dir.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC); }));
+void InheritParentAccess(const PathAt& path) {
+  const std::string dir = ParentPath(path.path());
+  const std::string name = BaseName(path.path());
+  const UniqueFd dir_fd = OpenParent(path);
   if (!dir_fd.is_open()) return WarnNotInherited(path, errno, "make its directory readable");
   const UniqueFd fd(RetryOnEintr([&] {
     return ::openat(dir_fd.get(), name.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
@@ -113,7 +121,7 @@ void InheritParentAccess(const std::string& path) {
     WarnNotInherited(path, group_error, "add this user to the table's group, or chmod g+s " + dir);
     mode &= ~group_only;
   }
-  if (HasDefaultAcl(dir)) return;
+  if (HasDefaultAcl(dir_fd)) return;
   // Copying an ACL copies the directory's execute bits too.
   const bool copied_acl = group_error == 0 && CopyAccessAcl(dir_fd, fd);
   const bool needs_chmod = (entry.st_mode & 07777) != mode || (copied_acl && !is_directory);

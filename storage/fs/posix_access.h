@@ -3,12 +3,12 @@
 // Gives new files and directories the permissions of the directory they are created in, so that
 // everyone who can use a table can also use what another user adds to it.
 
-#include <string>
+#include "storage/fs/path_at.h"
 
 namespace skep::fs {
 
 // Like mkdir(2) followed by InheritParentAccess. Returns 0 or an errno.
-int MakeDirectoryLikeParent(const std::string& path);
+int MakeDirectoryLikeParent(const PathAt& path);
 
 // Applies the parent directory's access rules to `path`, which the caller has just created:
 //
@@ -19,6 +19,6 @@ int MakeDirectoryLikeParent(const std::string& path);
 // - If the group cannot be set, the group that the entry has gets no more access than others.
 //
 // Some filesystems have no Unix permissions, so a failure is logged and is not an error.
-void InheritParentAccess(const std::string& path);
+void InheritParentAccess(const PathAt& path);
 
 }  // namespace skep::fs

@@ -10,6 +10,7 @@
 #include "storage/base/log.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/fs/posix_access.h"
 #include "storage/fs/posix_error.h"
 #include "storage/fs/posix_regular_file.h"
 #include "storage/fs/posix_retry.h"
@@ -56,7 +57,7 @@ class PosixRandomAccessFile final : public RandomAccessFile {
 
 class PosixWritableFile final : public WritableFile {
  public:
-  PosixWritableFile(UniqueFd fd, std::string path) : fd_(std::move(fd)), path_(std::move(path)) {}
+  PosixWritableFile(UniqueFd fd, PathAt entry) : fd_(std::move(fd)), entry_(std::move(entry)) {}
   PosixWritableFile(const PosixWritableFile&) = delete;
   PosixWritableFile& operator=(const PosixWritableFile&) = delete;
   ~PosixWritableFile() override {
@@ -157,20 +158,21 @@ class PosixWritableFile final : public WritableFile {
   // The name may lead to another file by now (a sweep, then another writer): only the own one goes.
   void RemoveOwnFile() {
     struct stat named {};
-    if (::lstat(path_.c_str(), &named) != 0) return;
+    if (::fstatat(entry_.fd(), entry_.name(), &named, AT_SYMLINK_NOFOLLOW) != 0) return;
     if (fd_.is_open()) {
       struct stat own {};
       if (::fstat(fd_.get(), &own) != 0) return;
       if (own.st_ino != named.st_ino || own.st_dev != named.st_dev) return;
     }
-    if (::unlink(path_.c_str()) != 0 && errno != ENOENT) {
+    if (::unlinkat(entry_.fd(), entry_.name(), 0) != 0 && errno != ENOENT) {
       const absl::Status status = PosixError(errno, "remove", path_, Access::kWrite);
       Log(LogLevel::kWarn, "file.abandon", {{"path", path_}, {"error", MessageOf(status)}});
     }
   }
 
   UniqueFd fd_;
-  const std::string path_;
+  const PathAt entry_;
+  const std::string& path_ = entry_.path();
   std::string buffer_;
   int64_t size_ = 0;
   int64_t written_ = 0;  // size_ without the buffer
@@ -182,16 +184,19 @@ class PosixWritableFile final : public WritableFile {
 
 }  // namespace
 
-absl::StatusOr<std::unique_ptr<RandomAccessFile>> OpenPosixFileForRead(const std::string& path) {
-  SKEP_ASSIGN_OR_RETURN(RegularFile file, OpenRegularFile(path, O_RDONLY, Access::kRead));
+absl::StatusOr<std::unique_ptr<RandomAccessFile>> OpenPosixFileForRead(UniqueFd fd,
+                                                                       const std::string& path) {
+  SKEP_ASSIGN_OR_RETURN(RegularFile file, CheckRegularFile(std::move(fd), path, Access::kRead));
   return std::make_unique<PosixRandomAccessFile>(std::move(file.fd), path, file.size);
 }
 
-absl::StatusOr<std::unique_ptr<WritableFile>> CreatePosixFile(const std::string& path) {
-  UniqueFd fd(RetryOnEintr(
-      [&] { return ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0666); }));
-  if (!fd.is_open()) return PosixError(errno, "create", path, Access::kWrite);
-  return std::make_unique<PosixWritableFile>(std::move(fd), path);
+absl::StatusOr<std::unique_ptr<WritableFile>> CreatePosixFile(PathAt entry, NewFileAccess access) {
+  UniqueFd fd(RetryOnEintr([&] {
+    return ::openat(entry.fd(), entry.name(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0666);
+  }));
+  if (!fd.is_open()) return PosixError(errno, "create", entry.path(), Access::kWrite);
+  if (access == NewFileAccess::kInherit) InheritParentAccess(entry);
+  return std::make_unique<PosixWritableFile>(std::move(fd), std::move(entry));
 }
 
 }  // namespace skep::fs

@@ -4,6 +4,8 @@
 
 namespace skep::fs {
 
+class Confinement;
+
 // What decides the permissions of new files and directories.
 enum class NewFileAccess {
   kInherit,  // the parent directory (posix_access.h): for tables, which several users share
@@ -15,6 +17,8 @@ class PosixFileSystem final : public FileSystem {
  public:
   PosixFileSystem() = default;
   explicit PosixFileSystem(NewFileAccess access) : access_(access) {}
+  // Follows only the links that `confinement` allows, which must outlive this.
+  explicit PosixFileSystem(Confinement& confinement) : confinement_(&confinement) {}
 
   absl::StatusOr<std::vector<DirEntry>> List(const std::string& dir) override;
   absl::StatusOr<FileInfo> Stat(const std::string& path) override;
@@ -31,6 +35,7 @@ class PosixFileSystem final : public FileSystem {
 
  private:
   NewFileAccess access_ = NewFileAccess::kInherit;
+  Confinement* confinement_ = nullptr;
 };
 
 }  // namespace skep::fs

@@ -20,6 +20,10 @@ absl::StatusOr<RegularFile> OpenRegularFile(const std::string& path, int flags, 
   // files.
   UniqueFd fd(RetryOnEintr([&] { return ::open(path.c_str(), flags | O_CLOEXEC | O_NONBLOCK); }));
   if (!fd.is_open()) return PosixError(errno, "open", path, access);
+  return CheckRegularFile(std::move(fd), path, access);
+}
+
+absl::StatusOr<RegularFile> CheckRegularFile(UniqueFd fd, const std::string& path, Access access) {
   struct stat info {};
   if (::fstat(fd.get(), &info) != 0) return PosixError(errno, "stat", path, Access::kRead);
   if (!S_ISREG(info.st_mode)) {

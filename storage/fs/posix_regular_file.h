@@ -19,6 +19,9 @@ struct RegularFile {
 // waited for. Errors of the system: as PosixError, the file's use being `access`.
 absl::StatusOr<RegularFile> OpenRegularFile(const std::string& path, int flags, Access access);
 
+// The same for a file that is open already.
+absl::StatusOr<RegularFile> CheckRegularFile(UniqueFd fd, const std::string& path, Access access);
+
 // How many of `length` bytes from `offset` there are; fewer only where the file ends.
 absl::StatusOr<int64_t> ReadUpTo(
     const UniqueFd& fd, const std::string& path, int64_t offset, int64_t length, void* out);

@@ -16,39 +16,42 @@
 namespace skep::fs {
 namespace {
 
-absl::Status RenameError(int error, const std::string& from, const std::string& to) {
-  return PosixError(error, fmt::format("rename {} to", Printable(from)), to, Access::kWrite);
+absl::Status RenameError(int error, const PathAt& from, const PathAt& to) {
+  return PosixError(
+      error, fmt::format("rename {} to", Printable(from.path())), to.path(), Access::kWrite);
 }
 
-absl::Status RenameDirectoryIfAbsent(const std::string& from, const std::string& to) {
+absl::Status RenameDirectoryIfAbsent(const PathAt& from, const PathAt& to) {
   struct stat info {};
-  if (::lstat(to.c_str(), &info) == 0) return RenameError(EEXIST, from, to);
-  if (errno == ENOENT && ::rename(from.c_str(), to.c_str()) == 0) return absl::OkStatus();
+  if (::fstatat(to.fd(), to.name(), &info, AT_SYMLINK_NOFOLLOW) == 0)
+    return RenameError(EEXIST, from, to);
+  if (errno == ENOENT && ::renameat(from.fd(), from.name(), to.fd(), to.name()) == 0)
+    return absl::OkStatus();
   return RenameError(errno, from, to);
 }
 
-absl::Status RenameFileByClaim(const std::string& from, const std::string& to) {
-  if (::link(from.c_str(), to.c_str()) == 0) {
-    if (::unlink(from.c_str()) == 0) return absl::OkStatus();
+absl::Status RenameFileByClaim(const PathAt& from, const PathAt& to) {
+  if (::linkat(from.fd(), from.name(), to.fd(), to.name(), 0) == 0) {
+    if (::unlinkat(from.fd(), from.name(), 0) == 0) return absl::OkStatus();
     const int error = errno;
-    ::unlink(to.c_str());
+    ::unlinkat(to.fd(), to.name(), 0);
     return RenameError(error, from, to);
   }
   const bool no_links = errno == EPERM || errno == EOPNOTSUPP || errno == ENOSYS || errno == EMLINK;
   if (!no_links) return RenameError(errno, from, to);
   const UniqueFd claim(RetryOnEintr(
-      [&] { return ::open(to.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0666); }));
+      [&] { return ::openat(to.fd(), to.name(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0666); }));
   if (!claim.is_open()) return RenameError(errno, from, to);
-  if (::rename(from.c_str(), to.c_str()) == 0) return absl::OkStatus();
+  if (::renameat(from.fd(), from.name(), to.fd(), to.name()) == 0) return absl::OkStatus();
   const int error = errno;
-  ::unlink(to.c_str());
+  ::unlinkat(to.fd(), to.name(), 0);
   return RenameError(error, from, to);
 }
 
 }  // namespace
 
-absl::Status RenameWithoutReplacing(const std::string& from, const std::string& to) {
-  if (::renameat2(AT_FDCWD, from.c_str(), AT_FDCWD, to.c_str(), RENAME_NOREPLACE) == 0) {
+absl::Status RenameWithoutReplacing(const PathAt& from, const PathAt& to) {
+  if (::renameat2(from.fd(), from.name(), to.fd(), to.name(), RENAME_NOREPLACE) == 0) {
     return absl::OkStatus();
   }
   // EINVAL is also what moving a directory into itself gives; RenameByClaim answers that one again.
@@ -56,9 +59,10 @@ absl::Status RenameWithoutReplacing(const std::string& from, const std::string& 
   return RenameError(errno, from, to);
 }
 
-absl::Status RenameByClaim(const std::string& from, const std::string& to) {
+absl::Status RenameByClaim(const PathAt& from, const PathAt& to) {
   struct stat info {};
-  if (::lstat(from.c_str(), &info) != 0) return RenameError(errno, from, to);
+  if (::fstatat(from.fd(), from.name(), &info, AT_SYMLINK_NOFOLLOW) != 0)
+    return RenameError(errno, from, to);
   return S_ISDIR(info.st_mode) ? RenameDirectoryIfAbsent(from, to) : RenameFileByClaim(from, to);
 }
 

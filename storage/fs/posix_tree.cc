@@ -13,9 +13,7 @@
 
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
-#include "storage/fs/posix_access.h"
 #include "storage/fs/posix_error.h"
-#include "storage/fs/posix_file_system.h"
 #include "storage/fs/posix_retry.h"
 #include "storage/model/errors.h"
 
@@ -146,34 +144,8 @@ absl::StatusOr<std::vector<DirEntry>> ListOpenDirectory(UniqueFd fd, const std::
   return entries;
 }
 
-absl::Status RemovePosixTree(const std::string& path) {
-  std::string clean = path;
-  while (clean.size() > 1 && clean.back() == '/') clean.pop_back();  // "link/" would be followed
-  const absl::Status status = RemoveAt(AT_FDCWD, clean, clean, 0);
-  return absl::IsNotFound(status) ? absl::OkStatus() : status;
-}
-
-absl::Status CreatePosixDirectories(const std::string& dir, NewFileAccess access) {
-  struct stat info {};
-  if (::stat(dir.c_str(), &info) == 0) {
-    if (S_ISDIR(info.st_mode)) return absl::OkStatus();
-    return PosixError(EEXIST, "create directory", dir, Access::kWrite);
-  }
-  if (errno != ENOENT) return PosixError(errno, "create directory", dir, Access::kWrite);
-  const std::string parent = ParentPath(dir);
-  if (parent.empty()) return PosixError(ENOENT, "create directory", dir, Access::kWrite);
-  SKEP_RETURN_IF_ERROR(CreatePosixDirectories(parent, access));
-  int error = 0;
-  if (access == NewFileAccess::kInherit) {
-    error = MakeDirectoryLikeParent(dir);
-  } else if (::mkdir(dir.c_str(), 0777) != 0) {
-    error = errno;
-  }
-  // Somebody else may make it at the same moment: that is as good.
-  if (error != 0 && error != EEXIST) {
-    return PosixError(error, "create directory", dir, Access::kWrite);
-  }
-  return PosixFileSystem().SyncDirectory(parent);
+absl::Status RemovePosixTree(const PathAt& entry) {
+  return RemoveAt(entry.fd(), entry.name(), entry.path(), 0);
 }
 
 }  // namespace skep::fs

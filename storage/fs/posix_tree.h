@@ -10,7 +10,7 @@
 #include <absl/status/statusor.h>
 
 #include "storage/fs/file_system.h"
-#include "storage/fs/posix_file_system.h"
+#include "storage/fs/path_at.h"
 #include "storage/fs/unique_fd.h"
 
 namespace skep::fs {
@@ -21,12 +21,9 @@ EntryKind KindOfMode(mode_t mode);
 // counts as what it points to, one that points nowhere as kOther.
 absl::StatusOr<std::vector<DirEntry>> ListOpenDirectory(UniqueFd fd, const std::string& dir);
 
-// Removes `path` and, if it is a directory, everything below it. Each level is opened relative to
+// Removes `entry` and, if it is a directory, everything below it. Each level is opened relative to
 // its parent with O_NOFOLLOW: a link, or a directory that is swapped for a link meanwhile, is
-// removed or refused, never entered. Absent: OK.
-absl::Status RemovePosixTree(const std::string& path);
-
-// mkdir with all missing parents; syncs the parent of each directory it makes.
-absl::Status CreatePosixDirectories(const std::string& dir, NewFileAccess access);
+// removed or refused, never entered.
+absl::Status RemovePosixTree(const PathAt& entry);
 
 }  // namespace skep::fs

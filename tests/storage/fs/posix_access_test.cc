@@ -57,7 +57,7 @@ TEST(PosixAccess, LeavesAnExistingDirectoryAlone) {
   const testing::TempDir dir;
   ASSERT_EQ(::chmod(dir.path().c_str(), 0775), 0);
   ASSERT_EQ(::mkdir((dir / "private").c_str(), 0700), 0);
-  EXPECT_EQ(MakeDirectoryLikeParent(dir / "private"), EEXIST);
+  EXPECT_EQ(MakeDirectoryLikeParent(PathAt(dir / "private")), EEXIST);
   EXPECT_EQ(PermissionBits(dir / "private"), 0700U);
 }
 

@@ -25,13 +25,13 @@ using skep::testing::TempDir;
 // Both ways must keep the same promise.
 struct Way {
   std::string name;
-  absl::Status (*rename)(const std::string& from, const std::string& to);
+  absl::Status (*rename)(const PathAt& from, const PathAt& to);
 };
 
 class Rename : public ::testing::TestWithParam<Way> {
  protected:
   absl::Status Move(const std::string& from, const std::string& to) {
-    return GetParam().rename(dir_ / from, dir_ / to);
+    return GetParam().rename(PathAt(dir_ / from), PathAt(dir_ / to));
   }
   void Write(const std::string& name, const std::string& bytes) {
     ASSERT_THAT(WriteSmallFile(fs_, dir_ / name, bytes), IsOk());
