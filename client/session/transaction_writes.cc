@@ -102,18 +102,24 @@ absl::StatusOr<WriteId> RemoteTransaction::AllocateWriteId(const TableName& name
 
 absl::Status RemoteTransaction::DeclarePartitions(const WriteStatement& statement,
                                                   const std::vector<std::string>& partitions) {
-  v1::AddPartitionsRequest request;
+  // So many names of the greatest length fit into a request.
+  constexpr int kPartitionsPerCall = 1000;
+  std::vector<std::string> names;
   {
     absl::MutexLock lock(&mutex_);
-    for (const std::string& partition : write_set_.Undeclared(statement, partitions)) {
-      request.add_partitions(partition);
-    }
+    names = write_set_.Undeclared(statement, partitions);
   }
-  if (request.partitions_size() == 0) return CheckOpen();
-  request.set_txn_id(id().value());
-  wire::ToProto(statement.table.name, request.mutable_table());
-  request.set_operation(wire::ToProto(statement.op));
-  SKEP_RETURN_IF_ERROR(Call(std::move(request)).status());
+  if (names.empty()) return CheckOpen();
+  for (auto name = names.begin(); name != names.end();) {
+    v1::AddPartitionsRequest request;
+    request.set_txn_id(id().value());
+    wire::ToProto(statement.table.name, request.mutable_table());
+    request.set_operation(wire::ToProto(statement.op));
+    while (name != names.end() && request.partitions_size() < kPartitionsPerCall) {
+      request.add_partitions(*name++);
+    }
+    SKEP_RETURN_IF_ERROR(Call(std::move(request)).status());
+  }
   absl::MutexLock lock(&mutex_);
   write_set_.Declare(statement, partitions);
   return absl::OkStatus();

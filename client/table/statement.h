@@ -45,6 +45,8 @@ class Statement {
 
   // After Finish: goes on in the next transaction of the batch.
   absl::Status Continue(std::shared_ptr<TransactionCore> core);
+  // Whether the statement has written more files than a batch can keep open.
+  bool outgrew_batch() const { return writer_ != nullptr && writer_->deferred_rows(); }
   // After Finish: closes the batch's files. Their rows are readable without this.
   absl::Status CloseBatch();
 

@@ -39,7 +39,16 @@ absl::Status MixedLoadError() {
 
 }  // namespace
 
-PartitionWriter::PartitionWriter(fs::FileSystem& fs, Spec spec) : fs_(fs), spec_(std::move(spec)) {}
+PartitionWriter::PartitionWriter(fs::FileSystem& fs,
+                                 const WriteTarget& target,
+                                 const orc::WriterOptions& orc,
+                                 format::DataFormat* plain_format,
+                                 std::string directory)
+    : fs_(fs),
+      target_(target),
+      orc_(orc),
+      plain_format_(plain_format),
+      directory_(std::move(directory)) {}
 
 PartitionWriter::~PartitionWriter() {
   inserts_.clear();
@@ -54,13 +63,13 @@ PartitionWriter::~PartitionWriter() {
 
 // A base hides the deltas of its own write id, also those that come after it (S-6).
 absl::Status PartitionWriter::CheckNotOverwritten() {
-  const std::string base = fs::JoinPath(spec_.directory, acid::BaseDirName(spec_.write_id));
+  const std::string base = fs::JoinPath(directory_, acid::BaseDirName(target_.write_id));
   const absl::Status there = fs_.Stat(base).status();
   if (!there.ok()) return absl::IsNotFound(there) ? absl::OkStatus() : there;
   return MakeError(ErrorReason::kOperationNotAllowed,
                    fmt::format("this transaction has overwritten {}, which would hide any further "
                                "write; commit it and use another",
-                               Printable(spec_.directory)),
+                               Printable(directory_)),
                    {{"path", base}, {"operation", "write"}});
 }
 
@@ -69,13 +78,13 @@ absl::StatusOr<std::string> PartitionWriter::MakeDirectory(acid::DirKind kind) {
   if (base) SKEP_RETURN_IF_ERROR(CheckNotOverwritten());
   std::string name;
   if (base) {
-    name = acid::BaseDirName(spec_.write_id);
-  } else if (spec_.batch) {
-    name = acid::DeltaDirName(kind, spec_.batch->first, spec_.batch->last, {});
+    name = acid::BaseDirName(target_.write_id);
+  } else if (target_.batch) {
+    name = acid::DeltaDirName(kind, target_.batch->first, target_.batch->last, {});
   } else {
-    name = acid::DeltaDirName(kind, spec_.write_id, spec_.write_id, spec_.statement_id);
+    name = acid::DeltaDirName(kind, target_.write_id, target_.write_id, target_.statement_id);
   }
-  const std::string path = fs::JoinPath(spec_.directory, name);
+  const std::string path = fs::JoinPath(directory_, name);
   const auto there = fs_.Stat(path);
   if (there.ok()) {
     return MakeError(ErrorReason::kAlreadyExists,
@@ -89,44 +98,45 @@ absl::StatusOr<std::string> PartitionWriter::MakeDirectory(acid::DirKind kind) {
   return path;
 }
 
-absl::Status PartitionWriter::MakeDataDirectory() {
-  if (!data_dir_.empty()) return absl::OkStatus();
+absl::StatusOr<std::string> PartitionWriter::DataDirectory() {
+  if (!data_dir_.empty()) return data_dir_;
   SKEP_ASSIGN_OR_RETURN(
-      data_dir_, MakeDirectory(spec_.overwrite ? acid::DirKind::kBase : acid::DirKind::kDelta));
-  return absl::OkStatus();
+      data_dir_, MakeDirectory(target_.overwrite ? acid::DirKind::kBase : acid::DirKind::kDelta));
+  return data_dir_;
 }
 
 absl::Status PartitionWriter::OpenDataFile(int32_t bucket, DataFile* file) {
   if (loaded_files_ > 0) return MixedLoadError();
-  SKEP_RETURN_IF_ERROR(MakeDataDirectory());
-  if (spec_.plain_format != nullptr) {
+  SKEP_RETURN_IF_ERROR(DataDirectory().status());
+  if (plain_format_ != nullptr) {
     file->path = fs::JoinPath(data_dir_, PlainFileName(bucket));
-    SKEP_ASSIGN_OR_RETURN(file->plain, spec_.plain_format->CreateWriter(file->path, spec_.columns));
-  } else if (spec_.batch) {
+    SKEP_ASSIGN_OR_RETURN(file->plain,
+                          plain_format_->CreateWriter(file->path, target_.schema.columns));
+  } else if (target_.batch) {
     file->path = fs::JoinPath(data_dir_, acid::BucketFileName(bucket));
     SKEP_ASSIGN_OR_RETURN(
         auto writer,
         orc::CreateStreamingAcidWriter(
-            fs_, file->path, acid::FlushLengthFileName(file->path), spec_.columns, spec_.orc));
+            fs_, file->path, acid::FlushLengthFileName(file->path), target_.schema.columns, orc_));
     file->streaming = writer.get();
     file->acid = std::move(writer);
   } else {
     file->path = fs::JoinPath(data_dir_, acid::BucketFileName(bucket));
     SKEP_ASSIGN_OR_RETURN(file->acid,
-                          orc::CreateAcidWriter(fs_, file->path, spec_.columns, spec_.orc));
+                          orc::CreateAcidWriter(fs_, file->path, target_.schema.columns, orc_));
   }
   return absl::OkStatus();
 }
 
 absl::Status PartitionWriter::Load(const std::string& source) {
-  if (!inserts_.empty()) return MixedLoadError();
-  const bool acid = spec_.plain_format == nullptr;
+  if (has_inserts_) return MixedLoadError();
+  const bool acid = plain_format_ == nullptr;
   if (acid && loaded_files_ == acid::kMaxBuckets) {
     return MakeError(ErrorReason::kOperationNotAllowed,
                      "a statement can load at most 4096 files into a partition; use several",
                      {{"path", source}, {"operation", "load"}});
   }
-  SKEP_RETURN_IF_ERROR(MakeDataDirectory());
+  SKEP_RETURN_IF_ERROR(DataDirectory().status());
   const std::string path =
       fs::JoinPath(data_dir_, PlainFileName(loaded_files_++, 0, acid ? "" : source));
   return fs::CopyFile(fs_, source, path);
@@ -135,20 +145,7 @@ absl::Status PartitionWriter::Load(const std::string& source) {
 absl::Status PartitionWriter::Insert(const std::shared_ptr<arrow::RecordBatch>& rows,
                                      int32_t bucket) {
   if (rows->num_rows() == 0) return absl::OkStatus();
-  if (spec_.sort == nullptr) return Append(rows, bucket);
-  SKEP_RETURN_IF_ERROR(MakeDataDirectory());
-  const std::string prefix = fs::JoinPath(data_dir_, fmt::format("_sort_{}_", bucket));
-  sorters_.try_emplace(bucket, fs_, *spec_.sort, prefix).first->second.Add(rows);
-  return absl::OkStatus();
-}
-
-absl::Status PartitionWriter::Spill() {
-  for (auto& [bucket, sorter] : sorters_) SKEP_RETURN_IF_ERROR(sorter.Spill());
-  return absl::OkStatus();
-}
-
-absl::Status PartitionWriter::Append(const std::shared_ptr<arrow::RecordBatch>& rows,
-                                     int32_t bucket) {
+  has_inserts_ = true;
   DataFile& file = inserts_[bucket];
   if (file.rows == 0) SKEP_RETURN_IF_ERROR(OpenDataFile(bucket, &file));
   const int64_t first = std::exchange(file.rows, file.rows + rows->num_rows());
@@ -158,9 +155,9 @@ absl::Status PartitionWriter::Append(const std::shared_ptr<arrow::RecordBatch>& 
   batch.length = rows->num_rows();
   batch.rows = rows;
   batch.operation.assign(count, kInsert);
-  batch.original_write_id.assign(count, spec_.write_id.value());
-  batch.current_write_id.assign(count, spec_.write_id.value());
-  batch.bucket.assign(count, acid::EncodeBucket(bucket, spec_.statement_id));
+  batch.original_write_id.assign(count, target_.write_id.value());
+  batch.current_write_id.assign(count, target_.write_id.value());
+  batch.bucket.assign(count, acid::EncodeBucket(bucket, target_.statement_id));
   batch.row_id.resize(count);
   std::iota(batch.row_id.begin(), batch.row_id.end(), first - file.flushed_rows);
   return format::RenumberRow(file.acid->Append(batch),
@@ -186,7 +183,8 @@ absl::Status PartitionWriter::Delete(const RowIds& victims) {
   return absl::OkStatus();
 }
 
-absl::Status PartitionWriter::CloseDataFile(DataFile& file, WriteSummary* summary) {
+absl::Status PartitionWriter::CloseBucket(int32_t bucket, WriteSummary* summary) {
+  const DataFile file = std::move(inserts_.extract(bucket).mapped());
   if (file.acid != nullptr) {
     SKEP_ASSIGN_OR_RETURN(const orc::FileSummary closed, file.acid->Close());
     AddSummary(closed, summary);
@@ -197,6 +195,11 @@ absl::Status PartitionWriter::CloseDataFile(DataFile& file, WriteSummary* summar
   summary->inserted += file.rows;
   summary->bytes += closed.size;
   ++summary->files;
+  return absl::OkStatus();
+}
+
+absl::Status PartitionWriter::CloseBuckets(WriteSummary* summary) {
+  while (!inserts_.empty()) SKEP_RETURN_IF_ERROR(CloseBucket(inserts_.begin()->first, summary));
   return absl::OkStatus();
 }
 
@@ -212,29 +215,19 @@ absl::Status PartitionWriter::Flush(WriteSummary* summary) {
 }
 
 absl::Status PartitionWriter::Close(WriteSummary* summary) {
-  SKEP_RETURN_IF_ERROR(spec_.overwrite ? MakeDataDirectory() : CheckNotOverwritten());
-  // One bucket at a time, so that only one file buffers rows.
-  for (auto& [number, sorter] : sorters_) {
-    const int32_t bucket = number;
-    SKEP_RETURN_IF_ERROR(sorter.Drain([&](const auto& rows) { return Append(rows, bucket); }));
-    SKEP_RETURN_IF_ERROR(CloseDataFile(inserts_[bucket], summary));
-    inserts_[bucket] = {};
-  }
-  for (auto& [bucket, file] : inserts_) {
-    if (file.rows > 0) SKEP_RETURN_IF_ERROR(CloseDataFile(file, summary));
-  }
+  SKEP_RETURN_IF_ERROR(target_.overwrite ? DataDirectory().status() : CheckNotOverwritten());
+  SKEP_RETURN_IF_ERROR(CloseBuckets(summary));
   if (dropped_) {
     SKEP_RETURN_IF_ERROR(fs::WriteSmallFile(fs_, fs::JoinPath(data_dir_, acid::kDroppedFile), ""));
   }
-  if (spec_.overwrite && inserts_.empty() && loaded_files_ == 0) {
+  if (target_.overwrite && !has_inserts_ && loaded_files_ == 0) {
     SKEP_RETURN_IF_ERROR(
         fs::WriteSmallFile(fs_, fs::JoinPath(data_dir_, acid::kEmptyBaseFile), ""));
   }
   summary->files += loaded_files_;
   // The version file announces ACID columns. An empty base needs it too: Hive finds directories by
   // their files (H-8).
-  const bool plain = loaded_files_ > 0 || (spec_.plain_format != nullptr && !inserts_.empty());
-  inserts_.clear();
+  const bool plain = loaded_files_ > 0 || (plain_format_ != nullptr && has_inserts_);
   if (!data_dir_.empty() && !sealed_) {
     SKEP_RETURN_IF_ERROR(plain ? fs_.SyncDirectory(data_dir_) : Seal(data_dir_));
   }
@@ -270,16 +263,19 @@ absl::Status PartitionWriter::WriteDeletesOfBucket(const std::string& directory,
                                                    int32_t bucket,
                                                    const std::vector<orc::AcidKey>& keys,
                                                    WriteSummary* summary) {
-  SKEP_ASSIGN_OR_RETURN(
-      auto writer,
-      orc::CreateAcidWriter(
-          fs_, fs::JoinPath(directory, acid::BucketFileName(bucket)), spec_.columns, spec_.orc));
+  orc::WriterOptions options = orc_;
+  options.budget = nullptr;
+  SKEP_ASSIGN_OR_RETURN(auto writer,
+                        orc::CreateAcidWriter(fs_,
+                                              fs::JoinPath(directory, acid::BucketFileName(bucket)),
+                                              target_.schema.columns,
+                                              options));
   for (size_t first = 0; first < keys.size(); first += kDeletesPerBatch) {
     const size_t count = std::min(kDeletesPerBatch, keys.size() - first);
     orc::Batch batch;
     batch.length = static_cast<int64_t>(count);
     batch.operation.assign(count, kDelete);
-    batch.current_write_id.assign(count, spec_.write_id.value());
+    batch.current_write_id.assign(count, target_.write_id.value());
     for (size_t i = first; i < first + count; ++i) {
       batch.original_write_id.push_back(keys[i].original_write_id);
       batch.bucket.push_back(keys[i].bucket);

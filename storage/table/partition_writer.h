@@ -6,7 +6,6 @@
 #include <cstdint>
 #include <map>
 #include <memory>
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -20,7 +19,6 @@
 #include "storage/fs/file_system.h"
 #include "storage/model/hive_type.h"
 #include "storage/model/ids.h"
-#include "storage/table/row_sorter.h"
 #include "storage/table/writer.h"
 
 namespace arrow {
@@ -32,38 +30,38 @@ namespace skep::table {
 // Thread-compatible. The destructor removes what was written unless Keep was called.
 class PartitionWriter {
  public:
-  struct Spec {
-    std::string directory;  // of the partition; made when the first file needs it
-    std::vector<Column> columns;
-    orc::WriterOptions orc;
-    WriteId write_id;
-    int32_t statement_id = 0;
-    bool overwrite = false;  // write a base, even without rows
-    // Set for an insert-only table; must outlive the writer.
-    format::DataFormat* plain_format = nullptr;
-    std::optional<WriteIdBatch> batch;
-    const SortOrder* sort = nullptr;  // must outlive the writer
-  };
-
-  PartitionWriter(fs::FileSystem& fs, Spec spec);
+  // The arguments must outlive the writer, which always uses the target's current write id.
+  // `plain_format` is set for an insert-only table. `directory` is the partition's; it is made when
+  // the first file needs it.
+  PartitionWriter(fs::FileSystem& fs,
+                  const WriteTarget& target,
+                  const orc::WriterOptions& orc,
+                  format::DataFormat* plain_format,
+                  std::string directory);
   ~PartitionWriter();
+
+  const std::string& directory() const { return directory_; }
+  // Makes the delta or base unless it is there, and returns its path.
+  absl::StatusOr<std::string> DataDirectory();
 
   // An unbucketed table has as many buckets as a statement has writers: one here (P-7). The row in
   // the metadata of a value's error is an index into `rows`.
   absl::Status Insert(const std::shared_ptr<arrow::RecordBatch>& rows, int32_t bucket);
+  bool IsOpen(int32_t bucket) const { return inserts_.contains(bucket); }
+  // Completes the open file of `bucket`, which can take no more rows then.
+  absl::Status CloseBucket(int32_t bucket, WriteSummary* summary);
+  absl::Status CloseBuckets(WriteSummary* summary);
   // Copies a file in as it is. Not together with Insert.
   absl::Status Load(const std::string& source);
   absl::Status Delete(const RowIds& victims);
   // Data files, their directories and version files are durable; the partition's own directory is
-  // not synced. Adds what was written to `summary`.
+  // not synced. Adds what was written to `summary`. After CloseBuckets it no longer uses the
+  // statement's memory budget, so several writers may close at once.
   absl::Status Close(WriteSummary* summary);
   void MarkDropped() { dropped_ = true; }
-  // Moves the rows that wait to be sorted to temporary files.
-  absl::Status Spill();
 
   // For a batch: makes the rows of the current write id durable and readable.
   absl::Status Flush(WriteSummary* summary);
-  void SetWriteId(WriteId write_id) { spec_.write_id = write_id; }
 
   void Keep() { made_.clear(); }
 
@@ -78,10 +76,7 @@ class PartitionWriter {
   };
 
   absl::Status CheckNotOverwritten();
-  absl::Status MakeDataDirectory();
-  absl::Status Append(const std::shared_ptr<arrow::RecordBatch>& rows, int32_t bucket);
   absl::Status OpenDataFile(int32_t bucket, DataFile* file);
-  absl::Status CloseDataFile(DataFile& file, WriteSummary* summary);
   absl::StatusOr<std::string> MakeDirectory(acid::DirKind kind);
   absl::Status WriteDeletes(WriteSummary* summary);
   absl::Status WriteDeletesOfBucket(const std::string& directory,
@@ -91,11 +86,14 @@ class PartitionWriter {
   absl::Status Seal(const std::string& directory);
 
   fs::FileSystem& fs_;
-  Spec spec_;
+  const WriteTarget& target_;
+  const orc::WriterOptions& orc_;
+  format::DataFormat* const plain_format_;
+  const std::string directory_;
   std::vector<std::string> made_;  // directories to remove unless they are kept
   std::string data_dir_;           // the delta or base
-  std::map<int32_t, DataFile> inserts_;  // by bucket
-  std::map<int32_t, RowSorter> sorters_;  // by bucket
+  std::map<int32_t, DataFile> inserts_;  // the open files, by bucket
+  bool has_inserts_ = false;
   bool sealed_ = false;
   bool dropped_ = false;
   int32_t loaded_files_ = 0;

@@ -2,53 +2,124 @@
 
 #include <algorithm>
 #include <numeric>
+#include <utility>
 
-#include <arrow/record_batch.h>
+#include <arrow/api.h>
+#include <arrow/io/interfaces.h>
+#include <arrow/ipc/api.h>
 #include <arrow/util/byte_size.h>
 
 #include "storage/base/status_macros.h"
+#include "storage/format/arrow_files.h"
 #include "storage/format/arrow_status.h"
-#include "storage/table/plain_files.h"
+#include "storage/format/vocabulary.h"
 #include "storage/table/row_filter.h"
 
 namespace skep::table {
 namespace {
 
-// The unread rows of one sorted file.
-struct SortedFile {
-  PlainFileReader reader;
-  format::BatchPtr rows;  // null at the end
-  std::vector<std::string> keys;
+constexpr size_t kMaxOpenRuns = 32;
+constexpr int64_t kRunBatchBytes = 1 << 20;
+// Above the nesting of any Hive type, in which a map takes two of Arrow's levels.
+constexpr int kMaxArrowDepth = 256;
+
+using SortKey = std::pair<int64_t, std::string>;
+
+const int64_t* GroupsOf(const arrow::RecordBatch& rows) {
+  return rows.column_data(rows.num_columns() - 1)->GetValues<int64_t>(1);
+}
+
+std::vector<SortKey> SortKeysOf(const arrow::RecordBatch& rows, const RowKeys& order) {
+  const int64_t* group = GroupsOf(rows);
+  std::vector<SortKey> keys;
+  keys.reserve(rows.num_rows());
+  for (std::string& key : order.Encode(rows)) keys.emplace_back(*group++, std::move(key));
+  return keys;
+}
+
+// An estimate that includes the keys, the concatenated copy and the bookkeeping of small arrays.
+int64_t MemoryToSort(const arrow::RecordBatch& rows) {
+  return 2 * arrow::util::TotalBufferSize(rows) + 88 * rows.num_rows() +
+         int64_t{512} * rows.num_columns();
+}
+
+std::shared_ptr<arrow::Schema> SchemaWithGroup(const std::vector<Column>& columns) {
+  arrow::FieldVector fields = format::ArrowSchemaOf(columns)->fields();
+  fields.push_back(arrow::field("GROUP", arrow::int64()));  // column names are in lower case
+  return arrow::schema(std::move(fields));
+}
+
+// The unread rows of a run, which is a series of Arrow IPC record batches without a schema.
+struct RunReader {
+  std::string path;
+  std::shared_ptr<arrow::io::RandomAccessFile> file;
+  format::BatchPtr rows = nullptr;  // null at the end
+  std::vector<SortKey> keys = {};
   int64_t next = 0;
 
-  absl::Status Refill(const RowKeys& order) {
-    while (next == std::ssize(keys)) {
-      SKEP_ASSIGN_OR_RETURN(rows, reader.Next());
-      if (rows == nullptr) break;
-      keys = order.Encode(*rows);
-      next = 0;
-    }
+  absl::Status Refill(const std::shared_ptr<arrow::Schema>& schema, const RowKeys& order) {
+    if (next < std::ssize(keys)) return absl::OkStatus();
+    rows = nullptr;
+    SKEP_ASSIGN_OR_RETURN(const auto message,
+                          format::FileStatus(path, arrow::ipc::ReadMessage(file.get())));
+    if (message == nullptr) return absl::OkStatus();
+    arrow::ipc::IpcReadOptions options;
+    options.max_recursion_depth = kMaxArrowDepth;
+    options.use_threads = false;
+    const arrow::ipc::DictionaryMemo no_dictionaries;
+    SKEP_ASSIGN_OR_RETURN(
+        rows,
+        format::FileStatus(
+            path, arrow::ipc::ReadRecordBatch(*message, schema, &no_dictionaries, options)));
+    keys = SortKeysOf(*rows, order);
+    next = 0;
     return absl::OkStatus();
   }
 };
 
 }  // namespace
 
-int64_t RowSorter::MemoryToSort(const arrow::RecordBatch& rows) {
-  return 2 * arrow::util::ReferencedBufferSize(rows).ValueOr(0) + 48 * rows.num_rows();
+RowSorter::RowSorter(fs::FileSystem& fs, Options options)
+    : fs_(fs), options_(std::move(options)), schema_(SchemaWithGroup(options_.columns)) {}
+
+RowSorter::~RowSorter() {
+  // Readers skip a file that stays, and it goes with its directory.
+  for (const std::string& path : runs_) fs_.RemoveFile(path).IgnoreError();
 }
 
-absl::Status RowSorter::DrainPending(const Sink& sink) {
-  if (pending_.empty()) return absl::OkStatus();
+absl::Status RowSorter::Add(const format::BatchPtr& rows, const std::vector<int64_t>& groups) {
+  arrow::ArrayVector columns = rows->columns();
+  columns.push_back(
+      std::make_shared<arrow::Int64Array>(rows->num_rows(), arrow::Buffer::Wrap(groups)));
+  const auto grouped = arrow::RecordBatch::Make(schema_, rows->num_rows(), std::move(columns));
+  for (int64_t first = 0; first < rows->num_rows(); first += format::kReadBatchRows) {
+    // Concatenation copies; a slice would keep the caller's whole batch in memory.
+    SKEP_ASSIGN_OR_RETURN(format::BatchPtr copy,
+                          format::FromArrow(arrow::ConcatenateRecordBatches(
+                              {grouped->Slice(first, format::kReadBatchRows)})));
+    pending_bytes_ += MemoryToSort(*copy);
+    pending_.push_back(std::move(copy));
+    if (pending_bytes_ >= options_.memory) SKEP_RETURN_IF_ERROR(Spill());
+  }
+  return absl::OkStatus();
+}
+
+absl::Status RowSorter::SortBatches(std::vector<format::BatchPtr> batches,
+                                    const BatchSink& sink) const {
+  if (batches.empty()) return absl::OkStatus();
   SKEP_ASSIGN_OR_RETURN(const format::BatchPtr rows,
-                        format::FromArrow(arrow::ConcatenateRecordBatches(pending_)));
-  pending_.clear();
-  const std::vector<std::string> keys = order_.keys->Encode(*rows);
+                        format::FromArrow(arrow::ConcatenateRecordBatches(batches)));
+  batches.clear();
+  const std::vector<SortKey> keys = SortKeysOf(*rows, options_.keys);
   std::vector<int64_t> order(keys.size());
   std::iota(order.begin(), order.end(), 0);
   std::ranges::stable_sort(order, [&](int64_t a, int64_t b) { return keys[a] < keys[b]; });
+  const int64_t step =
+      std::clamp<int64_t>(kRunBatchBytes * rows->num_rows() / arrow::util::TotalBufferSize(*rows),
+                          1,
+                          format::kReadBatchRows);
   for (auto first = order.begin(); first != order.end();) {
-    const auto last = first + std::min(format::kReadBatchRows, order.end() - first);
+    const auto last = first + std::min(step, order.end() - first);
     SKEP_ASSIGN_OR_RETURN(const format::BatchPtr part, TakeRows(rows, {first, last}));
     SKEP_RETURN_IF_ERROR(sink(part));
     first = last;
@@ -56,48 +127,98 @@ absl::Status RowSorter::DrainPending(const Sink& sink) {
   return absl::OkStatus();
 }
 
-absl::Status RowSorter::Spill() {
-  if (pending_.empty()) return absl::OkStatus();
-  files_.push_back(prefix_ + std::to_string(files_.size()));
-  SKEP_ASSIGN_OR_RETURN(const auto file,
-                        order_.format->CreateWriter(files_.back(), order_.columns));
-  SKEP_RETURN_IF_ERROR(DrainPending([&](const auto& rows) { return file->Append(rows); }));
-  return file->Close();
-}
-
-// Each round emits, from every file, the rows up to the lowest last key of the current batches. No
+// Each round emits, from every run, the rows up to the lowest last key of the current batches. No
 // later batch can have a lower key.
-absl::Status RowSorter::MergeFiles(const Sink& sink) {
-  std::vector<SortedFile> inputs;
-  for (const std::string& path : files_) {
-    SKEP_ASSIGN_OR_RETURN(
-        PlainFileReader reader,
-        PlainFileReader::Open(
-            *order_.format, path, order_.columns, order_.columns, ColumnMatching::kPosition));
-    inputs.push_back({std::move(reader)});
+absl::Status RowSorter::MergeRuns(std::span<const std::string> paths, const BatchSink& sink) const {
+  std::vector<RunReader> inputs;
+  for (const std::string& path : paths) {
+    SKEP_ASSIGN_OR_RETURN(auto file, format::OpenArrowFile(fs_, path));
+    inputs.push_back({path, std::move(file)});
   }
   while (true) {
-    for (SortedFile& input : inputs) SKEP_RETURN_IF_ERROR(input.Refill(*order_.keys));
-    std::erase_if(inputs, [](const SortedFile& input) { return input.rows == nullptr; });
+    for (RunReader& input : inputs) SKEP_RETURN_IF_ERROR(input.Refill(schema_, options_.keys));
+    std::erase_if(inputs, [](const RunReader& input) { return input.rows == nullptr; });
     if (inputs.empty()) return absl::OkStatus();
-    std::string bound = inputs.front().keys.back();
-    for (const SortedFile& input : inputs) bound = std::min(bound, input.keys.back());
-    for (SortedFile& input : inputs) {
-      const int64_t end = std::ranges::upper_bound(input.keys, bound) - input.keys.begin();
-      if (end > input.next) pending_.push_back(input.rows->Slice(input.next, end - input.next));
-      input.next = end;
+    const auto lowest = std::ranges::min_element(
+        inputs, [](const auto& a, const auto& b) { return a.keys.back() < b.keys.back(); });
+    const SortKey& bound = lowest->keys.back();
+    std::vector<format::BatchPtr> batches;
+    for (auto input = inputs.begin(); input != inputs.end(); ++input) {
+      // Equal keys of later runs wait, because the lowest run's next batch may have more of them.
+      const auto stop = input <= lowest ? std::ranges::upper_bound(input->keys, bound)
+                                        : std::ranges::lower_bound(input->keys, bound);
+      const int64_t count = stop - input->keys.begin() - input->next;
+      if (count <= 0) continue;
+      batches.push_back(input->rows->Slice(input->next, count));
+      input->next += count;
     }
-    SKEP_RETURN_IF_ERROR(DrainPending(sink));
+    SKEP_RETURN_IF_ERROR(SortBatches(std::move(batches), sink));
   }
+}
+
+absl::Status RowSorter::WriteRun(const std::function<absl::Status(const BatchSink&)>& produce) {
+  SKEP_ASSIGN_OR_RETURN(const std::string directory, options_.directory());
+  const std::string path = fs::JoinPath(directory, "_sort_" + std::to_string(runs_written_++));
+  SKEP_ASSIGN_OR_RETURN(const std::shared_ptr<fs::WritableFile> file, fs_.Create(path));
+  const auto stream = format::AsArrowStream(file);
+  arrow::ipc::IpcWriteOptions options;
+  options.max_recursion_depth = kMaxArrowDepth;
+  options.use_threads = false;
+  SKEP_RETURN_IF_ERROR(produce([&](const format::BatchPtr& rows) {
+    return format::FileStatus(path, arrow::ipc::SerializeRecordBatch(*rows, options, stream.get()));
+  }));
+  SKEP_RETURN_IF_ERROR(file->Close());
+  runs_.push_back(path);
+  return absl::OkStatus();
+}
+
+absl::Status RowSorter::Spill() {
+  if (pending_.empty()) return absl::OkStatus();
+  pending_bytes_ = 0;
+  return WriteRun(
+      [&](const BatchSink& sink) { return SortBatches(std::exchange(pending_, {}), sink); });
+}
+
+absl::Status RowSorter::ReduceRuns() {
+  // Neighbours are merged, from left to right and then again, which keeps the sort stable.
+  for (size_t first = 0; runs_.size() > kMaxOpenRuns; ++first) {
+    if (first + 1 >= runs_.size()) first = 0;
+    const size_t count =
+        std::min({kMaxOpenRuns, runs_.size() - first, runs_.size() - kMaxOpenRuns + 1});
+    SKEP_RETURN_IF_ERROR(WriteRun([&](const BatchSink& sink) {
+      return MergeRuns(std::span(runs_).subspan(first, count), sink);
+    }));
+    const auto merged = runs_.begin() + static_cast<int64_t>(first);
+    const auto merged_end = merged + static_cast<int64_t>(count);
+    for (auto run = merged; run != merged_end; ++run) SKEP_RETURN_IF_ERROR(fs_.RemoveFile(*run));
+    *merged = runs_.back();
+    runs_.erase(merged + 1, merged_end);
+    runs_.pop_back();
+  }
+  return absl::OkStatus();
 }
 
 absl::Status RowSorter::Drain(const Sink& sink) {
-  if (files_.empty()) return DrainPending(sink);
-  SKEP_RETURN_IF_ERROR(Spill());
-  SKEP_RETURN_IF_ERROR(MergeFiles(sink));
-  for (const std::string& path : std::exchange(files_, {})) {
-    SKEP_RETURN_IF_ERROR(fs_.RemoveFile(path));
+  const BatchSink by_group = [&](const format::BatchPtr& grouped) -> absl::Status {
+    SKEP_ASSIGN_OR_RETURN(const format::BatchPtr rows,
+                          format::FromArrow(grouped->RemoveColumn(grouped->num_columns() - 1)));
+    const int64_t* const groups = GroupsOf(*grouped);
+    const int64_t* const end = groups + rows->num_rows();
+    for (const int64_t* first = groups; first != end;) {
+      const int64_t* const last = std::upper_bound(first, end, *first);
+      SKEP_RETURN_IF_ERROR(sink(*first, rows->Slice(first - groups, last - first)));
+      first = last;
+    }
+    return absl::OkStatus();
+  };
+  if (runs_.empty()) {
+    pending_bytes_ = 0;
+    return SortBatches(std::exchange(pending_, {}), by_group);
   }
+  SKEP_RETURN_IF_ERROR(Spill());
+  SKEP_RETURN_IF_ERROR(ReduceRuns());
+  SKEP_RETURN_IF_ERROR(MergeRuns(runs_, by_group));
+  for (; !runs_.empty(); runs_.pop_back()) SKEP_RETURN_IF_ERROR(fs_.RemoveFile(runs_.back()));
   return absl::OkStatus();
 }
 

@@ -2,8 +2,9 @@
 
 #include <cstdint>
 #include <functional>
+#include <memory>
+#include <span>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include <absl/status/statusor.h>
@@ -13,40 +14,51 @@
 
 namespace skep::table {
 
-struct SortOrder {
-  std::vector<Column> columns;
-  absl::StatusOr<RowKeys> keys;          // an error refuses new rows, but not deletes
-  format::DataFormat* format = nullptr;  // of temporary files: the table's, which fits its values
-};
-
-// An external merge sort. Thread-compatible.
+// A stable external merge sort of rows by a group number, and within a group by optional keys. The
+// open files and the memory do not depend on the number of rows or groups. Thread-compatible.
 class RowSorter {
  public:
-  using Sink = std::function<absl::Status(const format::BatchPtr&)>;
+  struct Options {
+    std::vector<Column> columns;
+    RowKeys keys;        // may have no columns
+    int64_t memory = 0;  // bytes of rows that are held before they go to a temporary file
+    // Returns an existing directory for temporary files. It is not called if all rows fit.
+    std::function<absl::StatusOr<std::string>()> directory;
+  };
+  // Takes consecutive rows of one group.
+  using Sink = std::function<absl::Status(int64_t group, const format::BatchPtr& rows)>;
 
-  // `fs` and `order` must outlive the sorter, and `order.keys` must be OK. The paths of temporary
-  // files begin with `prefix`; after an error the caller removes them.
-  RowSorter(fs::FileSystem& fs, const SortOrder& order, std::string prefix)
-      : fs_(fs), order_(order), prefix_(std::move(prefix)) {}
+  // `fs` must outlive the sorter.
+  RowSorter(fs::FileSystem& fs, Options options);
+  // Removes the temporary files.
+  ~RowSorter();
+  RowSorter(const RowSorter&) = delete;
+  RowSorter& operator=(const RowSorter&) = delete;
 
-  // An estimate, with the keys and the sorted copy.
-  static int64_t MemoryToSort(const arrow::RecordBatch& rows);
-
-  void Add(format::BatchPtr rows) { pending_.push_back(std::move(rows)); }
-  // Writes the rows in memory to a sorted temporary file.
-  absl::Status Spill();
-  // Passes all rows to `sink` in order, and removes the temporary files.
+  // Copies `rows`. `groups` has one number for each.
+  absl::Status Add(const format::BatchPtr& rows, const std::vector<int64_t>& groups);
+  // Passes all rows to `sink` in order, and leaves the sorter empty.
   absl::Status Drain(const Sink& sink);
 
  private:
-  absl::Status DrainPending(const Sink& sink);
-  absl::Status MergeFiles(const Sink& sink);
+  // These batches have the group as a last column.
+  using BatchSink = std::function<absl::Status(const format::BatchPtr&)>;
+
+  absl::Status SortBatches(std::vector<format::BatchPtr> batches, const BatchSink& sink) const;
+  absl::Status MergeRuns(std::span<const std::string> paths, const BatchSink& sink) const;
+  // Writes what `produce` passes on to a new temporary file at the end of `runs_`.
+  absl::Status WriteRun(const std::function<absl::Status(const BatchSink&)>& produce);
+  absl::Status Spill();
+  // Merges runs until they can all be open at once.
+  absl::Status ReduceRuns();
 
   fs::FileSystem& fs_;
-  const SortOrder& order_;
-  const std::string prefix_;
+  const Options options_;
+  const std::shared_ptr<arrow::Schema> schema_;  // with the group
   std::vector<format::BatchPtr> pending_;
-  std::vector<std::string> files_;
+  int64_t pending_bytes_ = 0;
+  std::vector<std::string> runs_;  // sorted temporary files; earlier rows are in earlier files
+  int64_t runs_written_ = 0;
 };
 
 }  // namespace skep::table

@@ -17,15 +17,19 @@
 #include "storage/model/partition_value.h"
 #include "storage/model/storage_properties.h"
 #include "storage/table/bucket_hash.h"
+#include "storage/table/for_each.h"
 #include "storage/table/partition_values.h"
 #include "storage/table/partition_writer.h"
 #include "storage/table/plain_files.h"
 #include "storage/table/row_filter.h"
+#include "storage/table/trial_write.h"
 
 namespace skep::table {
 namespace {
 
 constexpr size_t kMaxNameBytes = 255;
+// A file number is the index of the partition's writer times this, plus the bucket.
+constexpr int64_t kFilesPerPartition = int64_t{1} << 32;
 
 absl::Status Refuse(ErrorReason reason, const WriteTarget& target, std::string_view why) {
   return MakeError(
@@ -79,9 +83,6 @@ absl::Status CheckRows(const arrow::RecordBatch& rows,
   return absl::OkStatus();
 }
 
-// Numbers of the rows that go to each partition, by its canonical name.
-using Routes = std::map<std::string, std::vector<int64_t>>;
-
 absl::Status CheckPartitionText(const Column& column, const std::string& text, int64_t row) {
   const bool fits = EscapePathComponent(text).size() + column.name.size() + 1 <= kMaxNameBytes;
   if (fits && IsValidUtf8(text)) return absl::OkStatus();
@@ -99,22 +100,12 @@ std::vector<int64_t> AllRows(const arrow::RecordBatch& rows) {
   return indices;
 }
 
-absl::StatusOr<Routes> Route(const arrow::RecordBatch& rows, const TableSchema& schema) {
-  if (schema.partition_columns.empty()) return Routes{{"", AllRows(rows)}};
-  Routes routes;
-  const int first = static_cast<int>(schema.columns.size());
-  for (int64_t row = 0; row < rows.num_rows(); ++row) {
-    PartitionSpec spec;
-    for (size_t i = 0; i < schema.partition_columns.size(); ++i) {
-      const Column& column = schema.partition_columns[i];
-      SKEP_ASSIGN_OR_RETURN(
-          auto text, PartitionText(*rows.column(first + static_cast<int>(i)), row, column.type));
-      if (text) SKEP_RETURN_IF_ERROR(CheckPartitionText(column, *text, row));
-      spec.values.emplace_back(column.name, std::move(text));
-    }
-    routes[FormatPartition(spec)].push_back(row);
-  }
-  return routes;
+// Replaces the row of a value's error, which counts within TakeRows(rows, indices), by that of
+// `rows`.
+absl::Status WithOriginalRow(const absl::Status& status, const std::vector<int64_t>& indices) {
+  return format::RenumberRow(status, [&](int64_t row) {
+    return row >= 0 && row < std::ssize(indices) ? indices[row] : row;
+  });
 }
 
 orc::WriterOptions WithBudget(orc::WriterOptions options, orc::MemoryBudget* budget) {
@@ -155,43 +146,31 @@ absl::StatusOr<std::unique_ptr<StatementWriter>> StatementWriter::Open(fs::FileS
   std::unique_ptr<StatementWriter> writer(new StatementWriter(fs, std::move(target), *options));
   writer->format_ = *std::move(format);
   if (IsSorted(writer->target_.properties)) {
-    const WriteTarget& sorted = writer->target_;
-    writer->sort_ = SortOrder{sorted.schema.columns,
-                              RowKeys::SortOrderOf(sorted.schema.columns, sorted.properties),
-                              writer->format_.get()};
+    writer->sort_keys_ =
+        RowKeys::SortOrderOf(writer->target_.schema.columns, writer->target_.properties);
   }
   return writer;
 }
 
-absl::Status StatementWriter::Touch(const std::vector<std::string>& partitions) {
-  std::vector<std::string> fresh;
-  for (const std::string& partition : partitions) {
-    std::string directory = DirectoryOf(partition);
-    if (!touched_.contains(directory)) fresh.push_back(std::move(directory));
-  }
-  if (fresh.empty()) return absl::OkStatus();
-  if (target_.declare_partitions && !target_.schema.partition_columns.empty()) {
-    SKEP_RETURN_IF_ERROR(target_.declare_partitions(fresh));
-  }
-  const bool insert_only = target_.kind == TableKind::kInsertOnly;
-  for (const std::string& partition : fresh) {
-    touched_.insert(partition);
-    if (writers_.contains(partition)) continue;
-    const std::string directory =
-        partition.empty() ? target_.location : fs::JoinPath(target_.location, partition);
-    writers_[partition] = std::make_unique<PartitionWriter>(
+size_t StatementWriter::Touch(const std::string& partition) {
+  const std::string name = DirectoryOf(partition);
+  if (touched_.insert(name).second) undeclared_.push_back(name);
+  const auto [entry, added] = writer_index_.try_emplace(name, writers_.size());
+  if (added) {
+    writers_.push_back(std::make_unique<PartitionWriter>(
         fs_,
-        PartitionWriter::Spec{.directory = directory,
-                              .columns = target_.schema.columns,
-                              .orc = options_,
-                              .write_id = target_.write_id,
-                              .statement_id = target_.statement_id,
-                              .overwrite = target_.overwrite,
-                              .plain_format = insert_only ? format_.get() : nullptr,
-                              .batch = target_.batch,
-                              .sort = sort_ ? &*sort_ : nullptr});
+        target_,
+        options_,
+        target_.kind == TableKind::kInsertOnly ? format_.get() : nullptr,
+        name.empty() ? target_.location : fs::JoinPath(target_.location, name)));
   }
-  return absl::OkStatus();
+  return entry->second;
+}
+
+absl::Status StatementWriter::Declare() {
+  const std::vector<std::string> partitions = std::exchange(undeclared_, {});
+  const bool wanted = target_.declare_partitions && !target_.schema.partition_columns.empty();
+  return wanted && !partitions.empty() ? target_.declare_partitions(partitions) : absl::OkStatus();
 }
 
 absl::Status StatementWriter::CheckGivenPartition(const std::string& partition) const {
@@ -223,34 +202,114 @@ absl::StatusOr<std::vector<int32_t>> StatementWriter::BucketsOf(
   return hash->BucketsOf(rows);
 }
 
-absl::Status StatementWriter::WriteRows(const std::string& partition,
-                                        const std::shared_ptr<arrow::RecordBatch>& rows,
-                                        const std::vector<int64_t>& indices,
-                                        const std::vector<int32_t>& buckets) {
-  if (sort_) SKEP_RETURN_IF_ERROR(Annotate(sort_->keys.status(), target_.name.ToString()));
-  std::map<int32_t, std::vector<int64_t>> by_bucket;
-  if (buckets.empty()) {
-    by_bucket[0] = indices;
-  } else {
-    for (const int64_t row : indices) by_bucket[buckets[row]].push_back(row);
+absl::StatusOr<StatementWriter::Routes> StatementWriter::Route(
+    const arrow::RecordBatch& rows) const {
+  const TableSchema& schema = target_.schema;
+  if (schema.partition_columns.empty()) return Routes{{"", AllRows(rows)}};
+  Routes routes;
+  const int first = static_cast<int>(schema.columns.size());
+  for (int64_t row = 0; row < rows.num_rows(); ++row) {
+    PartitionSpec spec;
+    for (size_t i = 0; i < schema.partition_columns.size(); ++i) {
+      const Column& column = schema.partition_columns[i];
+      SKEP_ASSIGN_OR_RETURN(
+          auto text, PartitionText(*rows.column(first + static_cast<int>(i)), row, column.type));
+      if (text) SKEP_RETURN_IF_ERROR(CheckPartitionText(column, *text, row));
+      spec.values.emplace_back(column.name, std::move(text));
+    }
+    routes[FormatPartition(spec)].push_back(row);
   }
-  PartitionWriter& writer = *writers_[DirectoryOf(partition)];
-  for (const auto& bucket : by_bucket) {
-    SKEP_ASSIGN_OR_RETURN(const auto part, TakeRows(rows, bucket.second));
-    SKEP_RETURN_IF_ERROR(format::RenumberRow(writer.Insert(part, bucket.first), [&](int64_t row) {
-      return row >= 0 && row < std::ssize(bucket.second) ? bucket.second[row] : row;
-    }));
-    if (sort_) SKEP_RETURN_IF_ERROR(SpillIfFull(*part));
-  }
-  return absl::OkStatus();
+  return routes;
 }
 
-absl::Status StatementWriter::SpillIfFull(const arrow::RecordBatch& added) {
-  unsorted_bytes_ += RowSorter::MemoryToSort(added);
-  if (unsorted_bytes_ < target_.sort_memory) return absl::OkStatus();
-  unsorted_bytes_ = 0;
-  for (const auto& [partition, writer] : writers_) SKEP_RETURN_IF_ERROR(writer->Spill());
-  return absl::OkStatus();
+std::map<int64_t, std::vector<int64_t>> StatementWriter::RowsByFile(
+    const Routes& routes, const std::vector<int32_t>& buckets) {
+  std::map<int64_t, std::vector<int64_t>> by_file;
+  for (const auto& [partition, indices] : routes) {
+    const int64_t first_file = static_cast<int64_t>(Touch(partition)) * kFilesPerPartition;
+    if (buckets.empty()) {
+      std::vector<int64_t>& all = by_file[first_file];
+      all.insert(all.end(), indices.begin(), indices.end());
+    } else {
+      for (const int64_t row : indices) by_file[first_file + buckets[row]].push_back(row);
+    }
+  }
+  return by_file;
+}
+
+absl::Status StatementWriter::WriteRows(const std::shared_ptr<arrow::RecordBatch>& rows,
+                                        const Routes& routes) {
+  if (sort_keys_) SKEP_RETURN_IF_ERROR(Annotate(sort_keys_->status(), target_.name.ToString()));
+  SKEP_ASSIGN_OR_RETURN(const std::vector<int32_t> buckets, BucketsOf(*rows));
+  std::vector<int64_t> deferred;
+  std::vector<int64_t> deferred_files;
+  for (const auto& [file, indices] : RowsByFile(routes, buckets)) {
+    PartitionWriter& writer = *writers_[file / kFilesPerPartition];
+    const auto bucket = static_cast<int32_t>(file % kFilesPerPartition);
+    if (!writer.IsOpen(bucket) && (sort_keys_ || open_files_ >= target_.max_open_files)) {
+      deferred.insert(deferred.end(), indices.begin(), indices.end());
+      deferred_files.resize(deferred.size(), file);
+      waiting_.insert(file / kFilesPerPartition);
+      continue;
+    }
+    if (!writer.IsOpen(bucket)) ++open_files_;
+    // A batch's open file gets rows of this write id only after it is declared for it.
+    if (!writer.IsOpen(bucket) || target_.batch) SKEP_RETURN_IF_ERROR(Declare());
+    SKEP_ASSIGN_OR_RETURN(const auto part, TakeRows(rows, indices));
+    SKEP_RETURN_IF_ERROR(WithOriginalRow(writer.Insert(part, bucket), indices));
+  }
+  if (deferred.empty()) return absl::OkStatus();
+  SKEP_ASSIGN_OR_RETURN(const auto part, TakeRows(rows, deferred));
+  return WithOriginalRow(Defer(part, deferred_files), deferred);
+}
+
+absl::Status StatementWriter::Defer(const std::shared_ptr<arrow::RecordBatch>& rows,
+                                    const std::vector<int64_t>& files) {
+  SKEP_RETURN_IF_ERROR(
+      TrialWrite(target_.format, target_.properties, target_.schema.columns, rows));
+  if (sorter_ == nullptr) {
+    // What a killed writer leaves in its delta or base is removed with that directory.
+    PartitionWriter* const host = writers_[files.front() / kFilesPerPartition].get();
+    const auto directory = [this, host]() -> absl::StatusOr<std::string> {
+      SKEP_RETURN_IF_ERROR(Declare());
+      return host->DataDirectory();
+    };
+    sorter_ = std::make_unique<RowSorter>(
+        fs_,
+        RowSorter::Options{.columns = target_.schema.columns,
+                           .keys = sort_keys_ ? **sort_keys_ : RowKeys(),
+                           .memory = target_.sort_memory,
+                           .directory = directory});
+  }
+  return sorter_->Add(rows, files);
+}
+
+absl::Status StatementWriter::WriteDeferred(WriteSummary* summary) {
+  SKEP_RETURN_IF_ERROR(Declare());
+  if (sorter_ == nullptr) return absl::OkStatus();
+  const std::vector<size_t> waiting(waiting_.begin(), waiting_.end());
+  // Shared parents come first. A directory inherits its parent's owner, which is set after mkdir.
+  std::set<std::string> parents;
+  for (const size_t index : waiting) parents.insert(fs::ParentPath(writers_[index]->directory()));
+  for (const std::string& parent : parents) {
+    if (parent.size() > target_.location.size())
+      SKEP_RETURN_IF_ERROR(fs_.CreateDirectories(parent));
+  }
+  SKEP_RETURN_IF_ERROR(ForEachIndex(
+      waiting.size(), [&](size_t i) { return writers_[waiting[i]]->DataDirectory().status(); }));
+  PartitionWriter* writer = nullptr;
+  int32_t bucket = 0;
+  const auto close = [&] {
+    return writer == nullptr ? absl::OkStatus() : writer->CloseBucket(bucket, summary);
+  };
+  SKEP_RETURN_IF_ERROR(sorter_->Drain([&](int64_t file, const format::BatchPtr& rows) {
+    PartitionWriter* const next = writers_[file / kFilesPerPartition].get();
+    if (next != writer || file % kFilesPerPartition != bucket) SKEP_RETURN_IF_ERROR(close());
+    writer = next;
+    bucket = static_cast<int32_t>(file % kFilesPerPartition);
+    return writer->Insert(rows, bucket);
+  }));
+  return close();
 }
 
 absl::Status StatementWriter::Insert(const std::shared_ptr<arrow::RecordBatch>& rows) {
@@ -259,11 +318,7 @@ absl::Status StatementWriter::Insert(const std::shared_ptr<arrow::RecordBatch>& 
   columns.insert(columns.end(), keys.begin(), keys.end());
   SKEP_RETURN_IF_ERROR(CheckRows(*rows, columns, target_));
   if (rows->num_rows() == 0) return absl::OkStatus();
-  SKEP_ASSIGN_OR_RETURN(const std::vector<int32_t> buckets, BucketsOf(*rows));
-  SKEP_ASSIGN_OR_RETURN(const Routes routes, Route(*rows, target_.schema));
-  std::vector<std::string> partitions;
-  for (const auto& [partition, indices] : routes) partitions.push_back(partition);
-  SKEP_RETURN_IF_ERROR(Touch(partitions));
+  SKEP_ASSIGN_OR_RETURN(const Routes routes, Route(*rows));
 
   const int width = static_cast<int>(target_.schema.columns.size());
   std::vector<std::shared_ptr<arrow::Field>> fields(rows->schema()->fields().begin(),
@@ -272,10 +327,7 @@ absl::Status StatementWriter::Insert(const std::shared_ptr<arrow::RecordBatch>& 
                                                     rows->columns().begin() + width);
   const auto stored = arrow::RecordBatch::Make(
       arrow::schema(std::move(fields)), rows->num_rows(), std::move(arrays));
-  for (const auto& [partition, indices] : routes) {
-    SKEP_RETURN_IF_ERROR(WriteRows(partition, stored, indices, buckets));
-  }
-  return absl::OkStatus();
+  return WriteRows(stored, routes);
 }
 
 absl::Status StatementWriter::InsertInto(const std::string& partition,
@@ -283,19 +335,18 @@ absl::Status StatementWriter::InsertInto(const std::string& partition,
   SKEP_RETURN_IF_ERROR(CheckGivenPartition(partition));
   SKEP_RETURN_IF_ERROR(CheckRows(*rows, target_.schema.columns, target_));
   if (rows->num_rows() == 0) return absl::OkStatus();
-  SKEP_ASSIGN_OR_RETURN(const std::vector<int32_t> buckets, BucketsOf(*rows));
-  SKEP_RETURN_IF_ERROR(Touch({partition}));
-  return WriteRows(partition, rows, AllRows(*rows), buckets);
+  return WriteRows(rows, {{partition, AllRows(*rows)}});
 }
 
 absl::Status StatementWriter::Truncate(const std::string& partition) {
   SKEP_RETURN_IF_ERROR(CheckGivenPartition(partition));
-  return Touch({partition});
+  Touch(partition);
+  return absl::OkStatus();
 }
 
 absl::Status StatementWriter::MarkDropped(const std::string& partition) {
   SKEP_RETURN_IF_ERROR(Truncate(partition));
-  writers_[DirectoryOf(partition)]->MarkDropped();
+  writers_[Touch(partition)]->MarkDropped();
   return absl::OkStatus();
 }
 
@@ -322,15 +373,16 @@ absl::Status StatementWriter::VerifyLoaded(const std::string& path) {
 
 absl::Status StatementWriter::Load(const std::string& partition, const std::string& path) {
   SKEP_RETURN_IF_ERROR(CheckGivenPartition(partition));
-  if (target_.schema.bucketing.bucketed() || sort_) {
+  if (target_.schema.bucketing.bucketed() || sort_keys_) {
     return Refuse(ErrorReason::kNotSupported,
                   target_,
                   "the rows of a bucketed or sorted table have to be placed one by one; use "
                   "`skepctl ingest`");
   }
   SKEP_RETURN_IF_ERROR(VerifyLoaded(path));
-  SKEP_RETURN_IF_ERROR(Touch({partition}));
-  return writers_[DirectoryOf(partition)]->Load(path);
+  PartitionWriter& writer = *writers_[Touch(partition)];
+  SKEP_RETURN_IF_ERROR(Declare());
+  return writer.Load(path);
 }
 
 absl::Status StatementWriter::Delete(const std::string& partition, const RowIds& victims) {
@@ -341,8 +393,7 @@ absl::Status StatementWriter::Delete(const std::string& partition, const RowIds&
                      {{"field", "row_id"}});
   }
   if (victims.size() == 0) return absl::OkStatus();
-  SKEP_RETURN_IF_ERROR(Touch({partition}));
-  return writers_[DirectoryOf(partition)]->Delete(victims);
+  return writers_[Touch(partition)]->Delete(victims);
 }
 
 absl::Status StatementWriter::Update(const std::string& partition,
@@ -361,45 +412,52 @@ absl::Status StatementWriter::Update(const std::string& partition,
 
 absl::Status StatementWriter::SyncParents() const {
   // Deepest first: a directory's name is in its parent.
-  std::set<std::pair<size_t, std::string>, std::greater<>> directories;
-  for (const auto& [partition, writer] : writers_) {
-    std::string path =
-        partition.empty() ? target_.location : fs::JoinPath(target_.location, partition);
+  std::map<size_t, std::set<std::string>, std::greater<>> by_depth;
+  for (const auto& writer : writers_) {
+    std::string path = writer->directory();
     for (; path.size() > target_.location.size(); path = fs::ParentPath(path)) {
-      directories.emplace(path.size(), path);
+      by_depth[std::ranges::count(path, '/')].insert(path);
     }
-    directories.emplace(target_.location.size(), target_.location);
+    by_depth[0].insert(target_.location);
   }
-  for (const auto& [length, path] : directories) SKEP_RETURN_IF_ERROR(fs_.SyncDirectory(path));
+  for (const auto& [depth, level] : by_depth) {
+    const std::vector<std::string> paths(level.rbegin(), level.rend());
+    SKEP_RETURN_IF_ERROR(
+        ForEachIndex(paths.size(), [&](size_t i) { return fs_.SyncDirectory(paths[i]); }));
+  }
   return absl::OkStatus();
 }
 
 absl::StatusOr<WriteSummary> StatementWriter::Flush() {
   WriteSummary summary;
+  SKEP_RETURN_IF_ERROR(WriteDeferred(&summary));
   for (const std::string& partition : std::exchange(touched_, {})) {
-    SKEP_RETURN_IF_ERROR(writers_[partition]->Flush(&summary));
+    SKEP_RETURN_IF_ERROR(writers_[writer_index_[partition]]->Flush(&summary));
     summary.partitions.push_back(partition);
   }
   if (std::exchange(synced_partitions_, writers_.size()) < writers_.size()) {
     SKEP_RETURN_IF_ERROR(SyncParents());
   }
-  for (const std::string& partition : summary.partitions) writers_[partition]->Keep();
+  for (const std::string& partition : summary.partitions)
+    writers_[writer_index_[partition]]->Keep();
   return summary;
-}
-
-void StatementWriter::SetWriteId(WriteId write_id) {
-  target_.write_id = write_id;
-  for (const auto& [partition, writer] : writers_) writer->SetWriteId(write_id);
 }
 
 absl::StatusOr<WriteSummary> StatementWriter::Close() {
   WriteSummary summary{.inserted = loaded_rows_};
-  for (const auto& [partition, writer] : writers_) {
-    SKEP_RETURN_IF_ERROR(writer->Close(&summary));
+  SKEP_RETURN_IF_ERROR(WriteDeferred(&summary));
+  for (const auto& writer : writers_) SKEP_RETURN_IF_ERROR(writer->CloseBuckets(&summary));
+  std::vector<WriteSummary> parts(writers_.size());
+  SKEP_RETURN_IF_ERROR(
+      ForEachIndex(writers_.size(), [&](size_t i) { return writers_[i]->Close(&parts[i]); }));
+  for (const auto& [partition, index] : writer_index_) {
+    summary.deleted += parts[index].deleted;
+    summary.files += parts[index].files;
+    summary.bytes += parts[index].bytes;
     summary.partitions.push_back(partition);
   }
   SKEP_RETURN_IF_ERROR(SyncParents());
-  for (const auto& [partition, writer] : writers_) writer->Keep();
+  for (const auto& writer : writers_) writer->Keep();
   writers_.clear();
   return summary;
 }

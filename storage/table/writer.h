@@ -55,8 +55,10 @@ struct WriteTarget {
   bool overwrite = false;
   // Only for inserts into an unsorted full-ACID table. It must have at least two ids.
   std::optional<WriteIdBatch> batch;
-  // A sorted table's rows are spilled to files once they take this much memory.
+  // Rows that wait to be written are spilled to files once they take this much memory.
   int64_t sort_memory = 128 << 20;
+  // The data files that are written as their rows arrive. In a batch each has a side file open too.
+  int32_t max_open_files = 128;
 };
 
 // Victims of a delete or update: row ids of one partition, in any order, each once.
@@ -78,8 +80,12 @@ struct WriteSummary {
 
 class PartitionWriter;
 
-// Thread-compatible. Memory: the row ids of all deletes, and what the ORC writers of the open
-// partitions buffer.
+// Each partition and bucket gets one data file, whatever the order of the rows. The first
+// `max_open_files` of them stay open. The rows of the others, and all rows of a sorted table, wait
+// in an external sort, and their files are written one after another at the end.
+//
+// Thread-compatible. Memory: the row ids of all deletes, what the open files buffer, `sort_memory`,
+// and about a kilobyte per partition.
 //
 // Order of durability (W-14): data file, its directory, `_orc_acid_version`, the directories above
 // up to the table. Close returns only after all of it. Not closed, or closed with an error: what
@@ -122,25 +128,36 @@ class StatementWriter {
   // For a batch: makes the current write id's rows durable. They stay whatever happens next.
   absl::StatusOr<WriteSummary> Flush();
   // For a batch, after Flush: the next rows belong to `write_id`.
-  void SetWriteId(WriteId write_id);
+  void SetWriteId(WriteId write_id) { target_.write_id = write_id; }
+  // Whether rows had to wait for their file. Flush closes those files, so a batch cannot go on.
+  bool deferred_rows() const { return sorter_ != nullptr; }
 
   // Makes everything durable. After it, and after any error, only the destructor may follow.
   absl::StatusOr<WriteSummary> Close();
 
  private:
+  // Numbers of the rows that go to each partition, by its canonical name.
+  using Routes = std::map<std::string, std::vector<int64_t>>;
+
   StatementWriter(fs::FileSystem& fs, WriteTarget target, orc::WriterOptions options);
-  // Declares the partitions that are new, then makes their writers.
-  absl::Status Touch(const std::vector<std::string>& partitions);
+  // Adds the partition to the statement, and returns its index in `writers_`.
+  size_t Touch(const std::string& partition);
+  // Declares the partitions touched so far. Must precede the making of any directory.
+  absl::Status Declare();
   std::string DirectoryOf(const std::string& partition) const;
   absl::Status CheckGivenPartition(const std::string& partition) const;
   absl::Status SyncParents() const;
-  // Writes the rows `indices` of `rows`, which has the table's columns, to their buckets.
-  absl::Status WriteRows(const std::string& partition,
-                         const std::shared_ptr<arrow::RecordBatch>& rows,
-                         const std::vector<int64_t>& indices,
-                         const std::vector<int32_t>& buckets);
+  absl::StatusOr<Routes> Route(const arrow::RecordBatch& rows) const;
+  // Touches the partitions. `buckets` has one for each row, or none if the table has no buckets.
+  std::map<int64_t, std::vector<int64_t>> RowsByFile(const Routes& routes,
+                                                     const std::vector<int32_t>& buckets);
+  // `rows` has the table's columns.
+  absl::Status WriteRows(const std::shared_ptr<arrow::RecordBatch>& rows, const Routes& routes);
   absl::StatusOr<std::vector<int32_t>> BucketsOf(const arrow::RecordBatch& rows) const;
-  absl::Status SpillIfFull(const arrow::RecordBatch& added);
+  // Keeps `rows` for WriteDeferred. `files` has the file number of each.
+  absl::Status Defer(const std::shared_ptr<arrow::RecordBatch>& rows,
+                     const std::vector<int64_t>& files);
+  absl::Status WriteDeferred(WriteSummary* summary);
   absl::Status VerifyLoaded(const std::string& path);
 
   fs::FileSystem& fs_;
@@ -149,12 +166,17 @@ class StatementWriter {
   orc::MemoryBudget budget_;
   const orc::WriterOptions options_;
   std::unique_ptr<format::DataFormat> format_;  // for files without ACID columns
-  std::optional<SortOrder> sort_;               // of a sorted table
-  int64_t unsorted_bytes_ = 0;
+  // Of a sorted table. An error refuses new rows, but not deletes.
+  std::optional<absl::StatusOr<RowKeys>> sort_keys_;
   std::set<std::string> touched_;  // by the current write id
+  std::vector<std::string> undeclared_;
+  std::set<size_t> waiting_;  // of `writers_`, those with rows in `sorter_`
   size_t synced_partitions_ = 0;
   int64_t loaded_rows_ = 0;
-  std::map<std::string, std::unique_ptr<PartitionWriter>> writers_;
+  int32_t open_files_ = 0;
+  std::vector<std::unique_ptr<PartitionWriter>> writers_;
+  std::map<std::string, size_t> writer_index_;      // by directory name
+  std::unique_ptr<RowSorter> sorter_;               // its files lie in a directory of `writers_`
   std::map<std::string, std::string> directories_;  // by their own and their normalized names
 };
 

@@ -80,6 +80,14 @@ class Hive(DaemonTest):
         self.ctl("drop", "partition", f"{table}/p=1.5", "--yes")
         keep(table, ddl, "merged-and-dropped", [{**rows[0], "s": "b"}, rows[2], rows[4]])
 
+        table = self.create("k int", "--partitioned-by", "p int", "--clustered-by", "k", "--buckets", 64)
+        ddl = ("CREATE TABLE t (k int) PARTITIONED BY (p int) CLUSTERED BY (k) INTO 64 BUCKETS STORED AS ORC "
+               "TBLPROPERTIES ('transactional'='true')")
+        rows = [{"k": k, "p": k % 3} for k in range(900)]
+        self.insert(table, rows)
+        self.insert(table, rows, "--commit-every", 100, "--batch-size", 5)
+        keep(table, ddl, "more-files-than-stay-open", rows * 2)
+
         subprocess.run([os.environ["SKEP_HIVE_READ"], "--batch", self.file("".join(line for line, _, _ in readings))],
                        check=False)
         for _, name, rows in readings:

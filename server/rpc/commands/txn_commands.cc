@@ -19,12 +19,15 @@ namespace {
 constexpr std::chrono::hours kMaxTimeout{24};
 constexpr int64_t kMaxCommitProperties = 100;
 constexpr int64_t kMaxPropertyBytes = 4000;
+// Of one table. A commit cannot be split into several calls.
+constexpr int64_t kMaxPartitionsPerCommit = 100'000;
 
 absl::StatusOr<state::TableWrites> ReadWrites(const v1::TableWrites& from,
                                               const std::string& field) {
   state::TableWrites writes;
   SKEP_ASSIGN_OR_RETURN(writes.table, FromProto(from.table(), field + ".table"));
-  SKEP_RETURN_IF_ERROR(CheckCount(field + ".writes", from.writes_size(), 0, kMaxPartitionsPerCall));
+  SKEP_RETURN_IF_ERROR(
+      CheckCount(field + ".writes", from.writes_size(), 0, kMaxPartitionsPerCommit));
   writes.writes.reserve(from.writes_size());
   for (int i = 0; i < from.writes_size(); ++i) {
     const v1::PartitionWrite& write = from.writes(i);
@@ -112,7 +115,7 @@ absl::StatusOr<state::TableAlteration> ReadAlteration(const v1::TableAlteration&
   SKEP_ASSIGN_OR_RETURN(alteration.columns, FromProto(from.columns(), field + ".columns"));
   const std::string partitions = field + ".dropped_partitions";
   SKEP_RETURN_IF_ERROR(
-      CheckCount(partitions, from.dropped_partitions_size(), 0, kMaxPartitionsPerCall));
+      CheckCount(partitions, from.dropped_partitions_size(), 0, kMaxPartitionsPerCommit));
   for (const std::string& partition : from.dropped_partitions()) {
     SKEP_ASSIGN_OR_RETURN(alteration.dropped_partitions.emplace_back(),
                           PartitionFromProto(partition, partitions));

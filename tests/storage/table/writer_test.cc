@@ -414,7 +414,10 @@ TEST(StatementWriter, ReportsEveryFailureAndRemovesWhatItWrote) {
     faults.FailAnyCall(nth, MakeError(ErrorReason::kStorageUnwritable, "No space left on device"));
     absl::Status status;
     {
-      auto writer = table::StatementWriter::Open(faults, PartitionedTarget(table, 1));
+      table::WriteTarget target = PartitionedTarget(table, 1);
+      target.max_open_files = 1;  // the row of p=b goes through a temporary file
+      target.sort_memory = 1;
+      auto writer = table::StatementWriter::Open(faults, target);
       status = writer.status();
       if (status.ok()) status = (*writer)->Insert(IdsWithPartition({1, 2}, {"a", "b"}));
       if (status.ok()) status = (*writer)->Delete("p=a", {{1}, {536870912}, {0}});

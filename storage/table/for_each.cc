@@ -1,0 +1,29 @@
+#include "storage/table/for_each.h"
+
+#include <atomic>
+#include <thread>
+#include <vector>
+
+namespace skep::table {
+
+absl::Status ForEachIndex(size_t count, const std::function<absl::Status(size_t)>& work) {
+  constexpr size_t kMinCountForThreads = 150;
+  constexpr size_t kThreads = 16;
+  std::vector<absl::Status> results(count < kMinCountForThreads ? 1 : kThreads);
+  std::atomic<size_t> next = 0;
+  const auto run = [&](absl::Status* result) {
+    for (size_t index = next++; index < count; index = next++) {
+      *result = work(index);
+      if (!result->ok()) next = count;
+    }
+  };
+  std::vector<std::thread> threads;
+  for (size_t i = 1; i < results.size(); ++i) threads.emplace_back(run, &results[i]);
+  run(results.data());
+  for (std::thread& thread : threads) thread.join();
+  absl::Status first;
+  for (const absl::Status& result : results) first.Update(result);
+  return first;
+}
+
+}  // namespace skep::table
