@@ -12,14 +12,26 @@ std::string Run::endpoint() const {
   return global().endpoint.empty() ? context_.endpoint : global().endpoint;
 }
 
-absl::StatusOr<client::Session*> Run::session() {
-  if (session_ != nullptr) return session_.get();
+client::SessionOptions Run::session_options() const {
   client::SessionOptions options;
   options.endpoint = endpoint();
   options.credentials = global().credentials;
   options.user = context_.user;
   options.agent = "skepctl " + words();
   if (global().timeout.has_value()) options.call_deadline = *global().timeout;
+  return options;
+}
+
+absl::StatusOr<client::Session*> Run::streaming_session() {
+  client::SessionOptions options = session_options();
+  options.lock_deadline = lock_options().wait;
+  SKEP_ASSIGN_OR_RETURN(session_, context_.connect(options));
+  return session_.get();
+}
+
+absl::StatusOr<client::Session*> Run::session() {
+  if (session_ != nullptr) return session_.get();
+  client::SessionOptions options = session_options();
   options.stream = false;  // one call or two
   // A person waits: a second and a half of attempts tells enough.
   options.retry.max_attempts = 6;

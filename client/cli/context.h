@@ -69,6 +69,9 @@ class Run {
   std::string endpoint() const;
   // Connects at the first use. Errors: kInvalidRequest for an endpoint that is none.
   absl::StatusOr<client::Session*> session();
+  // The same for a command that writes for a long time. Each call waits up to --timeout for a
+  // server that is down, or for a lock. Must come before any call of session().
+  absl::StatusOr<client::Session*> streaming_session();
   // JSON in, JSON out (client/session/json_calls.h).
   absl::StatusOr<std::string> Call(std::string_view method, const std::string& request);
   absl::StatusOr<std::string> List(std::string_view method,
@@ -83,6 +86,8 @@ class Run {
   std::string AbsolutePath(const std::string& path) const;
 
  private:
+  client::SessionOptions session_options() const;
+
   Context& context_;
   const Invocation& invocation_;
   std::unique_ptr<client::Session> session_;

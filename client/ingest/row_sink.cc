@@ -4,6 +4,8 @@
 
 #include <arrow/api.h>
 
+#include "client/session/lease.h"
+#include "client/session/transaction_core.h"
 #include "skep/stream_writer.h"
 #include "skep/table_writer.h"
 #include "storage/base/status_macros.h"
@@ -82,7 +84,8 @@ class OverwriteSink final : public RowSink {
           txn_,
           session_.Begin(
               {.agent = kIngestAgent,
-               .locks = {{table.database, table.table, "", client::LockMode::kExclWrite}}}));
+               .locks = {{table.database, table.table, "", client::LockMode::kExclWrite}},
+               .lock_options = options_.overwrite_lock}));
       SKEP_ASSIGN_OR_RETURN(writer_,
                             client::TableWriter::Open(*txn_, table, client::WriteKind::kOverwrite));
     }
@@ -121,14 +124,10 @@ class MergeSink final : public RowSink {
   }
 
   absl::StatusOr<client::MergeResult> Commit(const std::string& position) override {
-    SKEP_ASSIGN_OR_RETURN(const auto txn, session_.Begin({.agent = kIngestAgent}));
-    auto result = client::Merge(*txn, options_.table, rows_, *options_.merge);
-    if (!result.ok()) return WithPlaces(result.status());
-    if (!options_.source.empty()) {
-      SKEP_RETURN_IF_ERROR(txn->CompareAndSetCommitProperty(
-          options_.table, client::SourcePositionKey(options_.source), position_, position));
-    }
-    SKEP_RETURN_IF_ERROR(txn->Commit());
+    absl::StatusOr<client::MergeResult> result = MergeAndCommit(position);
+    // The lease may run out while the server is out of reach.
+    if (client::IsLeaseExpiry(result.status())) result = MergeAndCommit(position);
+    SKEP_RETURN_IF_ERROR(result.status());
     position_ = position;
     rows_.clear();
     places_.clear();
@@ -136,6 +135,31 @@ class MergeSink final : public RowSink {
   }
 
  private:
+  absl::StatusOr<client::MergeResult> MergeAndCommit(const std::string& position) {
+    const TableName& table = options_.table;
+    SKEP_ASSIGN_OR_RETURN(
+        const auto txn,
+        session_.Begin({.agent = kIngestAgent,
+                        .locks = {{table.database, table.table, "", client::LockMode::kExclWrite}},
+                        .lock_options = options_.merge->lock}));
+    SKEP_ASSIGN_OR_RETURN(const client::TableInfo info, txn->core()->GetTable(table));
+    if (!table_id_.is_none() && table_id_ != info.id) {
+      return MakeError(ErrorReason::kWriteConflict,
+                       table.ToString() + " is now a different table; start the merge again",
+                       {{"table", table.ToString()}});
+    }
+    table_id_ = info.id;
+    auto result = client::Merge(*txn, table, rows_, *options_.merge);
+    if (!result.ok()) return WithPlaces(result.status());
+    if (!options_.source.empty()) {
+      SKEP_RETURN_IF_ERROR(txn->CompareAndSetCommitProperty(
+          table, client::SourcePositionKey(options_.source), position_, position));
+    }
+    SKEP_RETURN_IF_ERROR(txn->Commit());
+    table_id_ = TableId();
+    return result;
+  }
+
   absl::Status WithPlaces(const absl::Status& status) const {
     std::vector<std::string> found;
     for (const char* key : {"otherRow", "row"}) {
@@ -151,6 +175,7 @@ class MergeSink final : public RowSink {
   client::Session& session_;
   const IngestOptions& options_;
   std::string position_;
+  TableId table_id_;  // that an unfinished merge of `rows_` began on
   std::vector<format::BatchPtr> rows_;
   std::vector<RowPlaces> places_;  // one for each of `rows_`
 };

@@ -34,4 +34,8 @@ absl::Status Lease::Check() const {
       {{"txnId", txn_.ToString()}, {"cause", "timeout"}});
 }
 
+bool IsLeaseExpiry(const absl::Status& status) {
+  return ReasonOf(status) == ErrorReason::kTxnAborted && MetadataOf(status)["cause"] == "timeout";
+}
+
 }  // namespace skep::client

@@ -47,4 +47,7 @@ class Lease {
   absl::Status final_ ABSL_GUARDED_BY(mutex_);
 };
 
+// Whether `status` says that a transaction was aborted because its lease ran out.
+bool IsLeaseExpiry(const absl::Status& status);
+
 }  // namespace skep::client

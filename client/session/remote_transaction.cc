@@ -15,9 +15,6 @@ namespace {
 
 using std::chrono::milliseconds;
 
-// How long a vanishing handle may hold up its owner.
-constexpr milliseconds kAbandonDeadline{2'000};
-
 bool IsAmbiguous(const absl::Status& status) {
   return status.code() == absl::StatusCode::kUnavailable ||
          status.code() == absl::StatusCode::kDeadlineExceeded ||
@@ -255,16 +252,16 @@ absl::Status RemoteTransaction::Abort(milliseconds deadline) {
                       std::to_string(lease_->timeout().count()) + " ms will end it");
 }
 
-void RemoteTransaction::AbortBatch(std::span<const std::shared_ptr<RemoteTransaction>> batch) {
-  if (batch.empty()) return;
+absl::Status RemoteTransaction::AbortBatch(
+    std::span<const std::shared_ptr<RemoteTransaction>> batch, milliseconds deadline) {
+  if (batch.empty()) return absl::OkStatus();
   v1::AbortTransactionsRequest request;
   for (const auto& txn : batch) {
     request.add_txn_ids(txn->id().value());
     txn->End(Phase::kAborted, AbortedBy(txn->id(), AbortCauseName(AbortCause::kUser)));
   }
   SessionImpl& session = *batch.front()->session_;
-  const MonoTime deadline = session.clock().MonoNow() + kAbandonDeadline;
-  session.caller().Call(std::move(request), deadline).IgnoreError();
+  return session.caller().Call(std::move(request), session.clock().MonoNow() + deadline).status();
 }
 
 void RemoteTransaction::Abandon() {
@@ -294,6 +291,8 @@ absl::StatusOr<LockGrant> RemoteTransaction::Lock(const std::vector<LockTarget>&
   v1::AcquireLocksRequest request;
   request.set_txn_id(id().value());
   AddComponents(targets, request.mutable_components());
+  // The server answers the waiting call when its transaction is aborted.
+  const std::stop_callback on_stop(options.stop, [this] { Abort(kAbandonDeadline).IgnoreError(); });
   absl::StatusOr<LockGrant> grant = AcquireAndWait(
       session_->caller(), std::move(request), options.wait, session_->options().call_deadline);
   if (!grant.ok()) return Learn(grant.status());

@@ -25,6 +25,9 @@ namespace skep::client {
 // behind everything opened on it. Thread-safe; no mutex is held over a call.
 class RemoteTransaction final : public TransactionCore {
  public:
+  // How long a vanishing handle may hold up its owner.
+  static constexpr std::chrono::milliseconds kAbandonDeadline{2'000};
+
   // Opens one, with all that is asked for or not at all. A lost answer is asked for again under the
   // same request id; if the server has forgotten the id, a new transaction is opened and the lost
   // one, if there is one, ends by its lease.
@@ -35,17 +38,20 @@ class RemoteTransaction final : public TransactionCore {
   using Batch = std::vector<std::shared_ptr<RemoteTransaction>>;
   static absl::StatusOr<Batch> BeginBatch(const std::shared_ptr<SessionImpl>& session,
                                           const BeginOptions& options,
-                                          const TableInfo& table,
+                                          const TableName& table,
                                           int32_t count,
                                           WriteId* first_write_id);
   // With one call. If that fails, their leases end them.
-  static void AbortBatch(std::span<const std::shared_ptr<RemoteTransaction>> batch);
+  static absl::Status AbortBatch(std::span<const std::shared_ptr<RemoteTransaction>> batch,
+                                 std::chrono::milliseconds deadline);
   ~RemoteTransaction() override;
 
   // ---- the handle's part ----
   TransactionState state() const;
   CommitSeq snapshot() const;
   std::chrono::milliseconds call_deadline() const { return session_->options().call_deadline; }
+  // Whether it began in one operation, which takes the snapshot when the locks are granted.
+  bool fused() const { return fused_; }
   absl::Status Commit();
   absl::Status Abort(std::chrono::milliseconds deadline);
   absl::StatusOr<TransactionState> QueryOutcome();
@@ -132,6 +138,7 @@ class RemoteTransaction final : public TransactionCore {
       session_;                         // shared with the session and its other transactions
   const std::shared_ptr<Lease> lease_;  // shared with the heartbeater
   const TransactionMode mode_;
+  bool fused_ = false;  // constant after Begin
 
   mutable absl::Mutex mutex_;
   Phase phase_ ABSL_GUARDED_BY(mutex_) = Phase::kOpen;

@@ -10,16 +10,13 @@
 
 namespace skep::client {
 
-// Begins a transaction that holds SHARED_WRITE on `table` and has the snapshot of that grant, so
-// that it does not conflict with an overwrite or ALTER TABLE that it waited for.
-absl::StatusOr<std::unique_ptr<Transaction>> BeginWithWriteLock(Session& session,
-                                                                const TableName& table,
-                                                                BeginOptions options);
-
-// Transactions with consecutive write ids of one table, to be used one after another (T-1). A
-// further transaction holds SHARED_WRITE for all of them, so that an overwrite waits for the end of
-// the batch; one that came in between would conflict with the rest. The destructor aborts those
-// that were not used. Thread-compatible.
+// Transactions that insert into one table, to be used one after another. Their snapshot is taken
+// after SHARED_WRITE on the table is granted, so they do not conflict with an overwrite or ALTER
+// TABLE that they waited for.
+//
+// If there are several, they have consecutive write ids (T-1), and a further transaction holds the
+// lock for all of them. An overwrite that came in between would conflict with the rest.
+// Thread-compatible.
 class TransactionBatch {
  public:
   // Of `options`, the agent and the lease are used.
@@ -27,20 +24,25 @@ class TransactionBatch {
                                                                 const TableName& table,
                                                                 int32_t size,
                                                                 const BeginOptions& options);
+  // Aborts what Close has not ended, without waiting long for the server.
   ~TransactionBatch();
   TransactionBatch(const TransactionBatch&) = delete;
   TransactionBatch& operator=(const TransactionBatch&) = delete;
 
+  // Only if there are several.
   WriteId first_write_id() const { return first_write_id_; }
   WriteId last_write_id() const { return WriteId(first_write_id_.value() + std::ssize(txns_) - 1); }
   bool used_up() const { return used_ == txns_.size(); }
   // Must not be used up.
   std::unique_ptr<Transaction> Next() { return std::make_unique<Transaction>(txns_[used_++]); }
+  // Aborts the unused transactions and releases the lock. It waits for a server that restarts,
+  // because both would otherwise stay until their lease ends.
+  void Close();
 
  private:
   TransactionBatch() = default;
 
-  std::unique_ptr<Transaction> lock_holder_;
+  std::shared_ptr<RemoteTransaction> lock_holder_;  // null if the only transaction has the lock
   WriteId first_write_id_;
   std::vector<std::shared_ptr<RemoteTransaction>> txns_;
   size_t used_ = 0;

@@ -56,7 +56,10 @@ absl::StatusOr<std::shared_ptr<RemoteTransaction>> RemoteTransaction::Begin(
     }
     const MonoTime until = session->clock().MonoNow() + options.lock_options.wait;
     const MonoTime give_up = std::max(until, session->CallDeadline());
-    while (session->stream() != nullptr && session->stream()->streaming()) {
+    // A fused begin that waits has no transaction yet that a stop request could abort.
+    const bool may_fuse =
+        session->stream() != nullptr && !options.lock_options.stop.stop_possible();
+    while (may_fuse && session->stream()->streaming()) {
       const Uuid id = MakeUuid(session->caller().random());
       open.set_request_id(std::string(id.begin(), id.end()));
       auto begun = BeginFused(session, open, options);
@@ -113,7 +116,7 @@ absl::StatusOr<std::shared_ptr<RemoteTransaction>> RemoteTransaction::Open(
 absl::StatusOr<RemoteTransaction::Batch> RemoteTransaction::BeginBatch(
     const std::shared_ptr<SessionImpl>& session,
     const BeginOptions& options,
-    const TableInfo& table,
+    const TableName& name,
     int32_t count,
     WriteId* first_write_id) {
   v1::OpenTransactionsRequest open = OpenRequest(session->options(), options);
@@ -121,6 +124,12 @@ absl::StatusOr<RemoteTransaction::Batch> RemoteTransaction::BeginBatch(
   Batch batch(1);
   SKEP_ASSIGN_OR_RETURN(auto first, Open(session, std::move(open), options.mode, &batch));
   batch.front() = std::move(first);
+  const absl::StatusOr<TableInfo> found = batch.front()->GetTable(name);
+  if (!found.ok()) {
+    AbortBatch(batch, kAbandonDeadline).IgnoreError();
+    return found.status();
+  }
+  const TableInfo& table = *found;
   v1::AllocateWriteIdsRequest request;
   wire::ToProto(table.name, request.mutable_table());
   for (const auto& txn : batch) request.add_txn_ids(txn->id().value());
@@ -133,7 +142,7 @@ absl::StatusOr<RemoteTransaction::Batch> RemoteTransaction::BeginBatch(
                        "the server sent no consecutive write ids of " + table.name.ToString());
   }
   if (!answer.ok()) {
-    AbortBatch(batch);
+    AbortBatch(batch, kAbandonDeadline).IgnoreError();
     return answer.status();
   }
   *first_write_id = WriteId(answer->allocations(0).write_id());
@@ -196,6 +205,7 @@ absl::StatusOr<std::shared_ptr<RemoteTransaction>> RemoteTransaction::BeginFused
   }
   SKEP_ASSIGN_OR_RETURN(std::shared_ptr<RemoteTransaction> transaction,
                         Adopt(session, begun.transaction(), sent, options.mode));
+  transaction->fused_ = true;
   absl::Status kept = transaction->Keep(begun, options);
   if (kept.ok()) kept = transaction->RenewAfter(sent, LockId(begun.lock().lock_id()));
   if (kept.ok()) return transaction;
@@ -260,7 +270,7 @@ absl::Status RemoteTransaction::TakeInSteps(const BeginOptions& options, MonoTim
   if (!options.locks.empty()) {
     const auto left = std::chrono::ceil<milliseconds>(until - session_->clock().MonoNow());
     // Who was to wait and has waited already asks once more without.
-    const LockOptions wait{std::max(left, milliseconds(0))};
+    const LockOptions wait{std::max(left, milliseconds(0)), options.lock_options.stop};
     SKEP_ASSIGN_OR_RETURN(const LockGrant grant, Lock(options.locks, wait));
     if (grant.snapshot_stale) {  // a fresh one was refused: the server has started again
       return MakeError(ErrorReason::kSnapshotTooOld,

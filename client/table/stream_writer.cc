@@ -1,10 +1,17 @@
 #include "skep/stream_writer.h"
 
 #include <algorithm>
+#include <functional>
 #include <utility>
+#include <vector>
 
+#include <arrow/record_batch.h>
+#include <arrow/util/byte_size.h>
+
+#include "client/session/lease.h"
 #include "client/session/transaction_batch.h"
 #include "client/table/statement.h"
+#include "skep/errors.h"
 #include "storage/base/log.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
@@ -14,6 +21,41 @@
 #include "storage/remote/uri_file_system.h"
 
 namespace skep::client {
+namespace {
+
+// A copy of the open transaction's rows, to write them again if its lease runs out.
+class UncommittedRows {
+ public:
+  struct Insert {
+    std::optional<std::string> partition;
+    std::shared_ptr<arrow::RecordBatch> rows;
+  };
+
+  // False once the rows have outgrown the limit.
+  bool complete() const { return bytes_ <= kMaxBytes; }
+  const std::vector<Insert>& inserts() const { return inserts_; }
+
+  void Add(const std::optional<std::string>& partition, const arrow::RecordBatch& rows) {
+    if (!complete()) return;
+    bytes_ += arrow::util::ReferencedBufferSize(rows).ValueOr(0) + kArrayBytes * rows.num_columns();
+    if (complete()) {
+      // Concatenation copies, so the caller may reuse its buffers.
+      auto copy = arrow::ConcatenateRecordBatches({rows.Slice(0)});
+      if (copy.ok()) return inserts_.push_back({partition, *std::move(copy)});
+    }
+    bytes_ = kMaxBytes + 1;
+    inserts_.clear();
+  }
+
+ private:
+  static constexpr int64_t kMaxBytes = 64 << 20;
+  static constexpr int64_t kArrayBytes = 512;  // what even an empty array takes
+
+  std::vector<Insert> inserts_;
+  int64_t bytes_ = 0;
+};
+
+}  // namespace
 
 class StreamWriter::Impl {
  public:
@@ -36,42 +78,52 @@ class StreamWriter::Impl {
 
   const std::string& position() const { return position_; }
 
-  absl::Status Insert(const std::string* partition, const arrow::RecordBatch& rows) {
-    absl::Status status = Begin();
-    if (status.ok()) {
-      status = partition ? statement_->InsertInto(*partition, rows) : statement_->Insert(rows);
-    }
-    if (!status.ok()) EndBatch();
-    return status;
+  absl::Status Insert(const std::optional<std::string>& partition, const arrow::RecordBatch& rows) {
+    SKEP_RETURN_IF_ERROR(InTransaction([&] { return Write(partition, rows); }));
+    uncommitted_.Add(partition, rows);
+    return absl::OkStatus();
   }
 
   absl::Status Commit(const std::string& position) {
     const bool moves = !options_.source.empty() && position != position_;
     if (txn_ == nullptr && !moves) return absl::OkStatus();
-    absl::Status status = TryCommit(position);
-    if (!status.ok() || batch_ == nullptr || batch_->used_up() || IsOld()) EndBatch();
-    return status;
+    SKEP_RETURN_IF_ERROR(InTransaction([&] { return TryCommit(position); }));
+    uncommitted_ = {};
+    if (batch_->used_up() || statement_->outgrew_batch() || IsOld()) EndBatch();
+    return absl::OkStatus();
+  }
+
+  void Abort() {
+    uncommitted_ = {};
+    EndBatch();
   }
 
   void Idle() {
     if (txn_ == nullptr && IsOld()) EndBatch();
   }
 
-  void EndBatch() {
-    if (statement_ == nullptr && batch_ == nullptr && txn_ == nullptr) return;
-    if (txn_ == nullptr && batch_ != nullptr && statement_ != nullptr) {
+ private:
+  // `cause` is the error that ends it, if any.
+  void EndBatch(const absl::Status& cause = absl::OkStatus()) {
+    if (batch_ == nullptr) return;
+    const bool outgrown = statement_ != nullptr && statement_->outgrew_batch();
+    if (txn_ == nullptr && size_ > 1 && statement_ != nullptr) {
       // The side files stay if this fails, and say how much of each file is committed.
       const absl::Status closed = statement_->CloseBatch();
       if (!closed.ok()) Log(LogLevel::kWarn, "stream.close_failed", {{"error", MessageOf(closed)}});
     }
     statement_.reset();
     txn_.reset();
+    if (!IsServerAway(cause)) batch_->Close();
     batch_.reset();
-    if (may_batch_ && options_.batch_size == 0) size_ = NextSize();
+    if (may_batch_ && options_.batch_size == 0) size_ = outgrown ? 1 : NextSize();
     commits_ = 0;
   }
 
- private:
+  static bool IsServerAway(const absl::Status& status) {
+    return IsWorthARetry(status) || ReasonOf(status) == ErrorReason::kOutcomeUnknown;
+  }
+
   bool IsOld() const { return std::chrono::steady_clock::now() - opened_ >= options_.batch_age; }
 
   // What would have fit into the batch's time. Growth is limited so that a short stream leaves few
@@ -83,30 +135,63 @@ class StreamWriter::Impl {
     return static_cast<int32_t>(std::clamp(fits, 1.0, std::min(10.0 * size_, kLargestBatch)));
   }
 
-  absl::Status Begin() {
-    if (txn_ != nullptr) return absl::OkStatus();
+  // Runs `step` in the open transaction, or begins one. A transaction whose lease ran out, as it
+  // may while the server is out of reach, has not committed, so its rows go into another.
+  absl::Status InTransaction(const std::function<absl::Status()>& step) {
+    constexpr int kMaxAttempts = 3;
+    TableId expected;
+    for (int attempt = 1; true; ++attempt) {
+      absl::Status status = txn_ == nullptr ? Begin(expected) : absl::OkStatus();
+      if (status.ok()) status = step();
+      if (status.ok()) return status;
+      // The error may also be that the cleaner has removed the expired transaction's directory.
+      const bool expired = IsLeaseExpiry(status) || (txn_ != nullptr && !IsServerAway(status) &&
+                                                     IsLeaseExpiry(txn_->core()->CheckLease()));
+      EndBatch(status);
+      if (!expired || !uncommitted_.complete() || attempt == kMaxAttempts) {
+        uncommitted_ = {};
+        return status;
+      }
+      expected = table_id_;
+    }
+  }
+
+  // Unless `expected` is none, the name must still mean that table.
+  absl::Status Begin(TableId expected) {
     if (IsOld()) EndBatch();
     if (batch_ != nullptr) {
       txn_ = batch_->Next();
       return statement_->Continue(txn_->core());
     }
-    const BeginOptions begin{.agent = options_.agent, .lease = options_.lease};
-    std::optional<table::WriteIdBatch> write_ids;
-    if (size_ > 1) {
-      SKEP_ASSIGN_OR_RETURN(batch_, TransactionBatch::Open(session_, table_, size_, begin));
-      write_ids = {batch_->first_write_id(), batch_->last_write_id()};
-      txn_ = batch_->Next();
-    } else {
-      SKEP_ASSIGN_OR_RETURN(txn_, BeginWithWriteLock(session_, table_, begin));
-    }
+    SKEP_ASSIGN_OR_RETURN(
+        batch_,
+        TransactionBatch::Open(
+            session_, table_, size_, {.agent = options_.agent, .lease = options_.lease}));
+    txn_ = batch_->Next();
     opened_ = std::chrono::steady_clock::now();
+    SKEP_ASSIGN_OR_RETURN(const TableInfo table, txn_->core()->GetTable(table_));
+    table_id_ = table.id;
+    if (!expected.is_none() && table.id != expected) {
+      return MakeError(ErrorReason::kWriteConflict,
+                       "the lease of the stream's transaction ran out, and " + table_.ToString() +
+                           " is now a different table; start the stream again to write to it",
+                       {{"table", table_.ToString()}});
+    }
+    std::optional<table::WriteIdBatch> write_ids;
+    if (size_ > 1) write_ids = {batch_->first_write_id(), batch_->last_write_id()};
     SKEP_ASSIGN_OR_RETURN(
         statement_, Statement::Open(txn_->core(), fs_, table_, WriteKind::kInsert, write_ids));
+    for (const auto& [partition, rows] : uncommitted_.inserts()) {
+      SKEP_RETURN_IF_ERROR(Write(partition, *rows));
+    }
     return absl::OkStatus();
   }
 
+  absl::Status Write(const std::optional<std::string>& partition, const arrow::RecordBatch& rows) {
+    return partition ? statement_->InsertInto(*partition, rows) : statement_->Insert(rows);
+  }
+
   absl::Status TryCommit(const std::string& position) {
-    SKEP_RETURN_IF_ERROR(Begin());
     SKEP_RETURN_IF_ERROR(statement_->Finish().status());
     if (!options_.source.empty()) {
       SKEP_RETURN_IF_ERROR(txn_->CompareAndSetCommitProperty(
@@ -128,7 +213,9 @@ class StreamWriter::Impl {
   int32_t size_;  // of the current or next batch
   int32_t commits_ = 0;
   std::chrono::steady_clock::time_point opened_;
-  std::unique_ptr<TransactionBatch> batch_;  // null if the size is 1
+  TableId table_id_;  // of the current or last batch
+  UncommittedRows uncommitted_;
+  std::unique_ptr<TransactionBatch> batch_;
   std::unique_ptr<Transaction> txn_;
   std::unique_ptr<Statement> statement_;
 };
@@ -153,16 +240,16 @@ absl::StatusOr<std::unique_ptr<StreamWriter>> StreamWriter::Open(Session& sessio
 const std::string& StreamWriter::position() const { return impl_->position(); }
 
 absl::Status StreamWriter::Insert(const arrow::RecordBatch& rows) {
-  return impl_->Insert(nullptr, rows);
+  return impl_->Insert(std::nullopt, rows);
 }
 
 absl::Status StreamWriter::InsertInto(const std::string& partition,
                                       const arrow::RecordBatch& rows) {
-  return impl_->Insert(&partition, rows);
+  return impl_->Insert(partition, rows);
 }
 
 absl::Status StreamWriter::Commit(const std::string& position) { return impl_->Commit(position); }
-void StreamWriter::Abort() { impl_->EndBatch(); }
+void StreamWriter::Abort() { impl_->Abort(); }
 void StreamWriter::Idle() { impl_->Idle(); }
 
 }  // namespace skep::client

@@ -3,6 +3,7 @@
 import contextlib
 import pickle
 import signal
+import threading
 import tomllib
 import unittest
 from pathlib import Path
@@ -48,6 +49,21 @@ class Streams(PackageTest):
             rival.insert(keys(2))
             self.assertRaises(skep.ConflictError, rival.commit, "offset 2")
         self.assertEqual(self.values(table), [1, 2])
+
+    def test_outlasts_a_crash_of_the_daemon(self):
+        table = self.table({"k": "int"})
+        with skep.connect(self.env["SKEP_ENDPOINT"], timeout=120, lock_timeout=0.5) as session, \
+                session.stream(table) as stream:
+            for step in (lambda: stream.insert(keys(1)), stream.commit):
+                self.daemon.kill()
+                self.daemon.wait()
+                restart = threading.Timer(1, self.start_daemon)
+                restart.start()
+                try:
+                    step()
+                finally:
+                    restart.join()
+        self.assertEqual(self.values(table), [1])
 
     def test_error_discards_the_uncommitted_rows(self):
         table = self.table({"k": "int"})

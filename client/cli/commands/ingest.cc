@@ -1,11 +1,11 @@
 #include "skep/ingest.h"
 
-#include <sys/resource.h>
-
 #include <algorithm>
 #include <map>
 #include <string>
+#include <thread>
 
+#include <absl/synchronization/notification.h>
 #include <fmt/format.h>
 
 #include "client/cli/commands.h"
@@ -83,7 +83,8 @@ absl::StatusOr<ingest::IngestOptions> IngestOptionsOf(Run& run, const Ingest& op
                             .overwrite = options.overwrite,
                             .batch_size = options.batch_size,
                             .source = options.source,
-                            .dry_run = run.global().dry_run};
+                            .dry_run = run.global().dry_run,
+                            .overwrite_lock = run.lock_options()};
   if (!run.global().columns.empty() || run.global().limit > 0) {
     return UsageError("ingest does not take --columns or --limit");
   }
@@ -150,13 +151,31 @@ class IngestProgressLine {
   MonoTime due_;
 };
 
-// A statement keeps one file open per partition and bucket.
-void RaiseOpenFileLimit() {
-  rlimit limit{};
-  if (getrlimit(RLIMIT_NOFILE, &limit) != 0) return;
-  limit.rlim_cur = limit.rlim_max;
-  setrlimit(RLIMIT_NOFILE, &limit);
-}
+// An interrupted ingest first finishes its call to the server, which may take until --timeout.
+// After a few seconds of that, signals end the process again.
+class InterruptWatcher {
+ public:
+  explicit InterruptWatcher(Run& run) : thread_([this, &run] { Watch(run); }) {}
+  ~InterruptWatcher() {
+    done_.Notify();
+    thread_.join();
+  }
+  InterruptWatcher(const InterruptWatcher&) = delete;
+  InterruptWatcher& operator=(const InterruptWatcher&) = delete;
+
+ private:
+  void Watch(Run& run) {
+    while (!run.io().interrupted) {
+      if (done_.WaitForNotificationWithTimeout(absl::Milliseconds(100))) return;
+    }
+    if (done_.WaitForNotificationWithTimeout(absl::Seconds(5))) return;
+    run.Warn("the open transaction has not ended yet; another Ctrl-C leaves it to its lease");
+    run.io().catch_interrupts(false);
+  }
+
+  absl::Notification done_;
+  std::thread thread_;
+};
 
 absl::Status PrintIngested(Run& run,
                            const ingest::IngestOptions& ingesting,
@@ -213,9 +232,11 @@ absl::StatusOr<int> RunCommand(Run& run, const Ingest& options) {
     line.Show(progress);
     return run.io().interrupted ? absl::CancelledError("interrupted") : absl::OkStatus();
   };
-  RaiseOpenFileLimit();
-  SKEP_ASSIGN_OR_RETURN(client::Session * session, run.session());
-  const auto done = session->Ingest(ingesting);
+  SKEP_ASSIGN_OR_RETURN(client::Session * session, run.streaming_session());
+  const auto done = [&] {
+    const InterruptWatcher watcher(run);
+    return session->Ingest(ingesting);
+  }();
   run.io().catch_interrupts(false);
   line.Clear();
   SKEP_RETURN_IF_ERROR(done.status());

@@ -69,6 +69,8 @@ struct IngestOptions {
   std::function<absl::Status(const IngestProgress&)> on_progress = [](const auto&) {
     return absl::OkStatus();
   };
+
+  client::LockOptions overwrite_lock = {};
 };
 
 }  // namespace skep::ingest

@@ -34,6 +34,9 @@ struct StreamOptions {
 // and bucket, as Hive's streaming API does, and readers see each commit at once. In other tables
 // each transaction gets its own delta. A transaction begins with its first rows.
 //
+// Each call waits for an unreachable server until the session's call deadline. If the lease of the
+// open transaction runs out meanwhile, up to 64 MiB of its rows are written again in another.
+//
 // An error aborts the open transaction and ends the batch; the writer can be used again. After
 // OUTCOME_UNKNOWN, open a new writer and resume from its position. Thread-compatible.
 class StreamWriter {

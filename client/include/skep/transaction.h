@@ -3,6 +3,7 @@
 #include <chrono>
 #include <cstdint>
 #include <memory>
+#include <stop_token>
 #include <string>
 #include <vector>
 
@@ -36,6 +37,8 @@ struct LockTarget {
 struct LockOptions {
   // How long to wait; 0: not at all. A request that was not granted in time leaves the queue.
   std::chrono::milliseconds wait{60'000};
+  // A stop request during the wait aborts the transaction.
+  std::stop_token stop = {};
 };
 
 struct LockGrant {

@@ -18,6 +18,7 @@ using google::protobuf::Message;
 
 constexpr char kFenceMethod[] = "/skep.v1.SessionService/FenceSession";
 constexpr std::chrono::milliseconds kLongestPause{2'000};
+constexpr std::chrono::milliseconds kLongestPauseUnconnected{200};
 constexpr std::chrono::milliseconds kFirstPause{50};
 constexpr std::chrono::milliseconds kFencePause{200};
 constexpr std::chrono::seconds kFenceDeadline{2};
@@ -130,6 +131,8 @@ void SessionStream::LoseConnection(const absl::Status& status, bool connected, L
   }
   pause_ = std::min<std::chrono::nanoseconds>(
       std::max<std::chrono::nanoseconds>(pause_ * 2, kFirstPause), kLongestPause);
+  // While nothing is connected gRPC paces the attempts, and a call should not wait for a pause.
+  if (!connected) pause_ = std::min<std::chrono::nanoseconds>(pause_, kLongestPauseUnconnected);
   retry_at_ = now + pause_;
   if (connected) return;
   // Nobody is there. What was never sent is its caller's again, who pauses and comes back.

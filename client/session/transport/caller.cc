@@ -11,6 +11,8 @@ namespace skep::client {
 
 using google::protobuf::Message;
 
+constexpr std::chrono::milliseconds kTimeForLastAttempt{250};
+
 struct Caller::Operation {
   std::string method;
   std::shared_ptr<Message> request;
@@ -75,8 +77,11 @@ void Caller::Answered(std::shared_ptr<Operation> operation, TransportReply reply
   operation->pause = std::min(
       std::chrono::duration_cast<std::chrono::milliseconds>(operation->pause * retry_.growth),
       retry_.longest_pause);
-  const MonoTime when =
-      ports_.clock.MonoNow() + std::chrono::duration_cast<std::chrono::nanoseconds>(pause);
+  const MonoTime now = ports_.clock.MonoNow();
+  MonoTime when = now + std::chrono::duration_cast<std::chrono::nanoseconds>(pause);
+  // The last pause is cut short, so that a server that is back before the deadline is found.
+  const MonoTime last_attempt = operation->deadline - kTimeForLastAttempt;
+  if (now < last_attempt && !reply.retry_after.has_value()) when = std::min(when, last_attempt);
   const bool exhausted = retry_.max_attempts > 0 && operation->attempts >= retry_.max_attempts;
   if (exhausted || when >= operation->deadline) {
     operation->done(std::move(reply.status));
