@@ -2,6 +2,7 @@
 
 import os
 import signal
+import time
 import unittest
 
 from harness import wait_for
@@ -48,6 +49,27 @@ class SessionTest(SqlTest):
         self.send(holder, "COMMIT")
         self.assertEqual((alter.wait(), insert.wait()), (0, 0), insert.stderr.read())
         self.assertEqual(self.sql("SELECT * FROM a ORDER BY n"), [[1, None], [2, None]])
+
+    def test_a_waiting_change_keeps_its_place_and_can_be_interrupted(self):
+        def waiting():
+            return {lock["lockId"] for lock in self.listed("locks") if lock["state"] == "LOCK_STATE_WAITING"}
+
+        self.sql("CREATE TABLE c (n INT) PARTITIONED BY (p INT); INSERT INTO c VALUES (1, 1)")
+        holder = self.start()
+        self.send(holder, "BEGIN; INSERT INTO a VALUES (1); INSERT INTO b VALUES (1); INSERT INTO c VALUES (1, 1)")
+        changes = [self.start(statement) for statement in (
+            "DROP TABLE a", "ALTER TABLE a ADD COLUMNS (s STRING)", "ALTER TABLE b RENAME TO d",
+            "ALTER TABLE c DROP PARTITION (p = 1)", "TRUNCATE TABLE c")]
+        wait_for(lambda: len(waiting()) == len(changes), "all changes")
+        queue = waiting()
+        time.sleep(2.5)
+        self.assertEqual(waiting(), queue)
+        changes[0].send_signal(signal.SIGINT)
+        self.assertIn("interrupted", changes[0].communicate()[1])
+        self.assertEqual(len(waiting()), len(changes) - 1)
+        self.send(holder, "COMMIT")
+        self.assertEqual([change.wait() for change in changes[1:]], [0] * 4)
+        self.assertEqual(self.sql("SELECT count(*), count(s) FROM a; SELECT count(*) FROM d"), [[2, 0], [2]])
 
     def test_a_stale_transaction_cannot_lose_an_update(self):
         session = self.start()

@@ -94,12 +94,8 @@ absl::Status Context::NoSuchPartition(const std::vector<PartitionTerm>& terms) c
 
 absl::Status Context::WithLock(
     const std::function<absl::Status(const client::LockOptions&)>& change) const {
-  constexpr std::chrono::milliseconds kSlice{2000};
   SKEP_RETURN_IF_ERROR(transactions.EndStatement());
-  for (std::chrono::milliseconds left = environment.lock.wait; true; left -= kSlice) {
-    absl::Status status = change({std::min(left, kSlice)});
-    if (!absl::IsDeadlineExceeded(status) || left <= kSlice || interrupted) return status;
-  }
+  return transactions.WaitForLocks(change);
 }
 
 absl::Status Context::Emit(const std::vector<std::string>& columns, const TextTable& rows) const {

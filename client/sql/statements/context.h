@@ -55,8 +55,7 @@ struct Context {
       const client::TableInfo& table, const std::vector<PartitionTerm>& terms) const;
   absl::Status NoSuchPartition(const std::vector<PartitionTerm>& terms) const;
 
-  // Runs a change of the catalog that waits for its lock as long as it is told to. The wait is cut
-  // into short ones, so that it can be interrupted.
+  // Runs a change of the catalog that opens its own transaction and waits for its lock.
   absl::Status WithLock(
       const std::function<absl::Status(const client::LockOptions&)>& change) const;
 

@@ -42,11 +42,19 @@ absl::StatusOr<client::Transaction*> TransactionControl::ForWriting(
     SKEP_ASSIGN_OR_RETURN(transaction_, environment_.session.Begin());
   }
   only_reads_ = false;
-  SetWaiter(transaction_.get());
-  const absl::Status granted = transaction_->Lock(locks, environment_.lock).status();
-  SetWaiter(nullptr);
-  SKEP_RETURN_IF_ERROR(granted);
+  SKEP_RETURN_IF_ERROR(WaitForLocks([&](const client::LockOptions& options) {
+    return transaction_->Lock(locks, options).status();
+  }));
   return transaction_.get();
+}
+
+absl::Status TransactionControl::WaitForLocks(
+    const std::function<absl::Status(const client::LockOptions&)>& request) {
+  const std::stop_source wait;
+  SetWait(wait);
+  absl::Status status = request({.wait = environment_.lock.wait, .stop = wait.get_token()});
+  SetWait(std::nullopt);
+  return status;
 }
 
 absl::Status TransactionControl::EndStatement() {
@@ -60,19 +68,19 @@ void TransactionControl::Fail() {
   transaction_.reset();
 }
 
-void TransactionControl::SetWaiter(client::Transaction* transaction) {
+void TransactionControl::SetWait(std::optional<std::stop_source> wait) {
   const absl::MutexLock lock(&mutex_);
-  waiter_ = transaction;
+  wait_ = std::move(wait);
 }
 
 bool TransactionControl::waiting() const {
   const absl::MutexLock lock(&mutex_);
-  return waiter_ != nullptr;
+  return wait_.has_value();
 }
 
 void TransactionControl::InterruptWait() {
   const absl::MutexLock lock(&mutex_);
-  if (waiter_ != nullptr) waiter_->Abort().IgnoreError();
+  if (wait_) wait_->request_stop();
 }
 
 }  // namespace skep::sql

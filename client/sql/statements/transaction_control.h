@@ -1,6 +1,9 @@
 #pragma once
 
+#include <functional>
 #include <memory>
+#include <optional>
+#include <stop_token>
 #include <vector>
 
 #include <absl/status/statusor.h>
@@ -27,6 +30,9 @@ class TransactionControl {
   // Waits for the locks. After EXCL_WRITE, a transaction that has read nothing yet sees the writes
   // that it waited for.
   absl::StatusOr<client::Transaction*> ForWriting(const std::vector<client::LockTarget>& locks);
+  // Runs `request`, which waits for locks with the options it is given. InterruptWait ends the
+  // wait.
+  absl::Status WaitForLocks(const std::function<absl::Status(const client::LockOptions&)>& request);
   // Outside a block, commits.
   absl::Status EndStatement();
   // Aborts the transaction, if there is one.
@@ -37,14 +43,14 @@ class TransactionControl {
   void InterruptWait();
 
  private:
-  void SetWaiter(client::Transaction* transaction);
+  void SetWait(std::optional<std::stop_source> wait);
 
   const Environment& environment_;
   std::unique_ptr<client::Transaction> transaction_;
   bool in_block_ = false;
   bool only_reads_ = false;  // opened by ForReading
   mutable absl::Mutex mutex_;
-  client::Transaction* waiter_ ABSL_GUARDED_BY(mutex_) = nullptr;
+  std::optional<std::stop_source> wait_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace skep::sql
