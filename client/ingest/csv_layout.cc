@@ -30,7 +30,8 @@ std::vector<SampleRow> SplitSample(std::string_view sample, const arrow::csv::Pa
     if (at == std::string_view::npos) break;
     arrow::csv::BlockParser parser(parse, -1, -1, 1);
     uint32_t size = 0;
-    if (!parser.Parse(sample.substr(at, 1 << 20), &size).ok() || parser.num_rows() == 0) break;
+    if (!parser.Parse(sample.substr(at, kMaxLayoutRowBytes), &size).ok()) break;
+    if (parser.num_rows() == 0 || parser.num_cols() > kMaxCsvFields) break;
     SampleRow row{.begin = at, .end = at + size};
     const arrow::Status visited =
         parser.VisitLastRow([&](const uint8_t* data, uint32_t length, auto...) {

@@ -12,6 +12,10 @@
 
 namespace skep::ingest {
 
+inline constexpr int32_t kMaxCsvFields = 65'536;
+// Longer rows play no part in the layout, so the header, or else the first row, has to fit.
+inline constexpr size_t kMaxLayoutRowBytes = 1 << 20;
+
 struct CsvLayout {
   arrow::csv::ParseOptions parse;
   std::vector<std::string> first_row;  // the header, or else the first data row

@@ -27,7 +27,8 @@ struct CsvBlock {
   std::unique_ptr<arrow::csv::BlockParser> parser;  // owns the fields' bytes
   std::vector<std::string_view> fields;             // row by row
   size_t rows = 0;
-  size_t bytes = 0;  // of the text; 0 if it has no complete row
+  size_t bytes = 0;       // of the text; 0 if it has no complete row
+  bool too_wide = false;  // the first row has too many fields, and was not parsed
 
   Fields Row(size_t row) const {
     const size_t width = fields.size() / rows;
@@ -53,6 +54,7 @@ absl::StatusOr<CsvBlock> ParseCsvBlock(std::string_view text,
   const arrow::Status status = block.parser->Parse(text, &bytes);
   if (odd_row) {
     const bool first = text.find_first_not_of("\r\n") >= odd_row->first;
+    if (first && odd_row->second > kMaxCsvFields) return CsvBlock{.too_wide = true};
     if (first) *width = odd_row->second;
     return ParseCsvBlock(first ? text : text.substr(0, odd_row->first), layout, max_rows, width);
   }
@@ -140,6 +142,13 @@ class CsvSource final : public RowSource {
         continue;
       }
       if (!lines_.empty()) break;
+      if (block.too_wide) {
+        return InputError(
+            NextRowLine(),
+            fmt::format("the row has more than {} fields; check the delimiter and the line breaks",
+                        kMaxCsvFields));
+      }
+      if (input_->full()) return LongRow("row", kMaxRowBytes);
       if (input_->at_end()) {
         if (TrimBlanks(input_->text()).empty()) return nullptr;
         return InputError(Line(line_),
@@ -170,22 +179,61 @@ class CsvSource final : public RowSource {
     input_->Consume(bytes);
   }
 
+  std::string NextRowLine() const {
+    const std::string_view text = input_->text();
+    return Line(line_ +
+                std::ranges::count(text.substr(0, text.find_first_not_of("\r\n")), newline_));
+  }
+
+  absl::Status LongRow(std::string_view what, size_t limit) const {
+    return InputError(
+        NextRowLine(),
+        fmt::format("the {} is longer than the limit of {} MiB; look for missing line breaks{}",
+                    what,
+                    limit >> 20,
+                    options_.quoting ? " or a quote that is not closed, and give --no-quoting if "
+                                       "quotes are ordinary text"
+                                     : ""));
+  }
+
+  // Consumes the blank lines at the start, however many there are.
+  absl::Status SkipBlankLines() {
+    while (true) {
+      const std::string_view text = input_->text();
+      const size_t filled = text.find_first_not_of(" \t\r\n");
+      const size_t line_end = text.substr(0, filled).rfind('\n');
+      Skip(line_end == std::string_view::npos ? 0 : line_end + 1);
+      if (filled != std::string_view::npos || input_->at_end()) return absl::OkStatus();
+      if (input_->full()) return LongRow("row", kMaxRowBytes);
+      SKEP_RETURN_IF_ERROR(input_->Fill().status());
+    }
+  }
+
+  absl::Status NoHeader() const {
+    const std::string_view text = input_->text();
+    InputOptions positional = options_;
+    positional.header = false;
+    if (text.size() >= kMaxLayoutRowBytes && !DetectCsvLayout(text, delimiter_, {}, positional)) {
+      return LongRow("first row", kMaxLayoutRowBytes);
+    }
+    return InputError(input_->name(),
+                      "found no header that names the table's columns; the input begins with " +
+                          format::QuotedValue(text.substr(0, text.find_first_of("\r\n"))) +
+                          ". Give --no-header to take fields by position, or --delimiter");
+  }
+
   // Leaves `layout_` unset if the input is empty.
   absl::Status ReadHeader(const std::vector<Column>& columns) {
     constexpr int64_t kHeaderLines = 20;
+    SKEP_RETURN_IF_ERROR(SkipBlankLines());
     for (int64_t lines = 1; true; ++lines) {
       layout_ = DetectCsvLayout(input_->text(), delimiter_, columns, options_);
       if (layout_ || input_->at_end() || lines > kHeaderLines) break;
       SKEP_RETURN_IF_ERROR(input_->FillSample(kConventionSampleBytes, lines + 1));
     }
     const std::string_view text = input_->text();
-    if (!layout_) {
-      if (TrimBlanks(text).empty()) return absl::OkStatus();
-      return InputError(input_->name(),
-                        "found no header that names the table's columns; the input begins with " +
-                            format::QuotedValue(text.substr(0, text.find_first_of("\r\n"))) +
-                            ". Give --no-header to take fields by position, or --delimiter");
-    }
+    if (!layout_)
+      return input_->at_end() && TrimBlanks(text).empty() ? absl::OkStatus() : NoHeader();
     newline_ = text[layout_->first_row_end - 1];
     if (layout_->parse.delimiter == ';') values_.DoubtDecimalPoint();
     width_ = static_cast<int32_t>(layout_->first_row.size());

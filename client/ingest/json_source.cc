@@ -26,11 +26,21 @@ class JsonSource final : public RowSource {
 
   absl::StatusOr<std::vector<Column>> InferColumns() override {
     SKEP_RETURN_IF_ERROR(input_->FillSample(kInferenceSampleBytes, 1));
-    const std::vector<JsonValue> sample = ParseSample();
-    if (sample.empty()) {
-      const std::string_view text = TrimBlanks(input_->text());
-      if (!text.empty()) return ParseLine(text.substr(0, text.find('\n')), 1).status();
+    // The first object may be longer than the sample.
+    for (bool filled = false; !filled && !(input_->at_end() && input_->text().empty());) {
+      const std::string_view text = input_->text();
+      const size_t end = text.find('\n');
+      if (end == std::string_view::npos) {
+        SKEP_RETURN_IF_ERROR(FillLine().status());
+      } else if (TrimBlanks(text.substr(0, end)).empty()) {
+        input_->Consume(end + 1);
+        ++line_;
+      } else {
+        SKEP_RETURN_IF_ERROR(ParseLine(text.substr(0, end), line_ + 1).status());
+        filled = true;
+      }
     }
+    const std::vector<JsonValue> sample = ParseSample();
     JsonValues objects;
     for (const JsonValue& object : sample) objects.push_back(&object);
     std::vector<Column> columns;
@@ -72,7 +82,7 @@ class JsonSource final : public RowSource {
       if (end == std::string_view::npos) {
         if (!lines_.empty()) break;
         if (input_->at_end()) return nullptr;
-        SKEP_ASSIGN_OR_RETURN(const bool arrived, input_->Fill());
+        SKEP_ASSIGN_OR_RETURN(const bool arrived, FillLine());
         if (!arrived) break;
         continue;
       }
@@ -92,8 +102,17 @@ class JsonSource final : public RowSource {
  private:
   std::string Line(int64_t line) const { return fmt::format("{}, line {}", input_->name(), line); }
 
+  // Reads more of a line that is not complete.
+  absl::StatusOr<bool> FillLine() {
+    if (!input_->full()) return input_->Fill();
+    return InputError(Line(line_ + 1),
+                      fmt::format("the line is longer than the limit of {} MiB; each line must "
+                                  "hold one object (`jq -c '.[]'` converts an array)",
+                                  kMaxRowBytes >> 20));
+  }
+
   absl::StatusOr<JsonValue> ParseLine(std::string_view text, int64_t line) const {
-    absl::StatusOr<JsonValue> value = format::ParseJson(text);
+    absl::StatusOr<JsonValue> value = format::ParseJson(text, kMaxJsonValues);
     if (value.ok() && value->kind == JsonValue::Kind::kObject) return value;
     if (!IsValidUtf8(text)) {
       return InputError(Line(line), "not valid UTF-8; give --encoding, for example windows-1252");

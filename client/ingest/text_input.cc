@@ -21,8 +21,8 @@ namespace skep::ingest {
 namespace {
 
 constexpr size_t kInputBlockBytes = 256 << 10;
-constexpr size_t kMaxBufferedBytes = 64 << 20;
 constexpr int kPollMilliseconds = 100;
+constexpr std::chrono::milliseconds kLongRowFillTime{500};
 constexpr std::chrono::seconds kStreamSampleTime{1};
 
 }  // namespace
@@ -49,18 +49,30 @@ TextInput::~TextInput() {
 }
 
 absl::StatusOr<bool> TextInput::Fill() {
-  if (at_end_) return false;
   buffer_.erase(0, std::exchange(consumed_, 0));
-  if (buffer_.size() > kMaxBufferedBytes) {
-    return InputError(name_, "a row is longer than 64 MiB; look for a quote that is not closed");
+  // The caller scans an incomplete row again after each call, so a long one has to double.
+  const size_t wanted = buffer_.size() < kInputBlockBytes ? 0 : 2 * buffer_.size();
+  const auto until = std::chrono::steady_clock::now() + kLongRowFillTime;
+  bool any = false;
+  while (!at_end_ && !full()) {
+    SKEP_ASSIGN_OR_RETURN(const bool arrived, ReadBlock());
+    if (!arrived) break;
+    any = true;
+    SKEP_RETURN_IF_ERROR(Decompress());
+    SKEP_RETURN_IF_ERROR(Decode());
+    if (at_end_ && !buffer_.empty() && !buffer_.ends_with('\n')) buffer_ += '\n';
+    if (buffer_.size() >= wanted || std::chrono::steady_clock::now() >= until) break;
   }
+  return any;
+}
+
+absl::StatusOr<bool> TextInput::ReadBlock() {
+  if (more_to_decompress_) return true;
   pollfd ready{fd_.get(), POLLIN, 0};
   if (::poll(&ready, 1, kPollMilliseconds) <= 0) return false;
   const size_t before = raw_.size();
   raw_.resize(before + kInputBlockBytes);
-  // Gzip can expand a thousandfold, so it is read in smaller steps.
-  const size_t step = checked_gzip_ && decompressor_ == nullptr ? kInputBlockBytes : 16 << 10;
-  const ssize_t count = ::read(fd_.get(), raw_.data() + before, step);
+  const ssize_t count = ::read(fd_.get(), raw_.data() + before, kInputBlockBytes);
   raw_.resize(before + std::max<ssize_t>(count, 0));
   if (count < 0 && (errno == EINTR || errno == EAGAIN)) return false;
   if (count < 0) return fs::PosixError(errno, "read", name_, fs::Access::kRead);
@@ -68,9 +80,6 @@ absl::StatusOr<bool> TextInput::Fill() {
     sample_deadline_ = std::chrono::steady_clock::now() + kStreamSampleTime;
   bytes_read_ += count;
   at_end_ = count == 0;
-  SKEP_RETURN_IF_ERROR(Decompress());
-  SKEP_RETURN_IF_ERROR(Decode());
-  if (at_end_ && !buffer_.empty() && !buffer_.ends_with('\n')) buffer_ += '\n';
   return true;
 }
 
@@ -96,7 +105,9 @@ absl::Status TextInput::Decompress() {
     return absl::OkStatus();
   }
   std::vector<uint8_t> block(kInputBlockBytes);
-  for (bool full = false; !raw_.empty() || (full && !decompressor_->IsFinished());) {
+  more_to_decompress_ |= !raw_.empty();
+  // Gzip can expand a thousandfold, so the rest waits once there is a block of output.
+  while (more_to_decompress_ && encoded_.size() < kInputBlockBytes) {
     if (decompressor_->IsFinished())
       SKEP_RETURN_IF_ERROR(format::FromArrow(decompressor_->Reset()));
     const auto step = decompressor_->Decompress(std::ssize(raw_),
@@ -106,7 +117,8 @@ absl::Status TextInput::Decompress() {
     if (!step.ok()) return InputError(name_, "damaged gzip data: " + step.status().message());
     raw_.erase(0, step->bytes_read);
     encoded_.append(reinterpret_cast<const char*>(block.data()), step->bytes_written);
-    full = step->bytes_written == std::ssize(block);
+    const bool filled = step->bytes_written == std::ssize(block);
+    more_to_decompress_ = !raw_.empty() || (filled && !decompressor_->IsFinished());
   }
   if (!at_end_ || decompressor_->IsFinished()) return absl::OkStatus();
   return InputError(name_, "the gzip data is truncated");

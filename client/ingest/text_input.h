@@ -16,6 +16,9 @@
 
 namespace skep::ingest {
 
+// The longest row of a text input, without its line break.
+inline constexpr size_t kMaxRowBytes = 64 << 20;
+
 // A file or pipe as a buffer of UTF-8 text without a byte order mark. Gzip is recognised by its
 // signature. The text always ends with a line break. Thread-compatible.
 class TextInput {
@@ -32,10 +35,15 @@ class TextInput {
   bool is_plain_file() const { return regular_ && decompressor_ == nullptr; }
   int64_t bytes_read() const { return bytes_read_; }
 
-  // What has been read and not consumed; valid until the next Fill.
-  std::string_view text() const { return std::string_view{buffer_}.substr(consumed_); }
+  // What has been read and not consumed, but no more than the longest row and its line break. It is
+  // valid until the next Fill.
+  std::string_view text() const {
+    return std::string_view{buffer_}.substr(consumed_, kMaxRowBytes + 1);
+  }
   void Consume(size_t bytes) { consumed_ += bytes; }
-  bool at_end() const { return at_end_; }
+  bool at_end() const { return at_end_ && consumed_ + text().size() == buffer_.size(); }
+  // If so, Fill adds nothing: unless the text has a complete row, its row is too long.
+  bool full() const { return text().size() > kMaxRowBytes; }
 
   // Reads more. Returns false if nothing arrived within a tenth of a second.
   absl::StatusOr<bool> Fill();
@@ -45,6 +53,7 @@ class TextInput {
 
  private:
   TextInput() = default;
+  absl::StatusOr<bool> ReadBlock();
   absl::Status Decompress();
   absl::Status Decode();
   absl::Status Transcode();
@@ -61,6 +70,7 @@ class TextInput {
   std::string encoded_;  // decompressed, and not yet converted
   bool checked_gzip_ = false;
   std::shared_ptr<arrow::util::Decompressor> decompressor_;
+  bool more_to_decompress_ = false;  // without reading
   bool checked_mark_ = false;
   std::string encoding_;
   iconv_t converter_ = nullptr;

@@ -176,7 +176,7 @@ absl::Status ValueParser::AppendField(std::string_view text, format::ColumnBuild
     return absl::OkStatus();
   }
   if (format::IsPrimitive(out.type())) return AppendPrimitive(text, out);
-  const absl::StatusOr<format::JsonValue> json = format::ParseJson(text);
+  const absl::StatusOr<format::JsonValue> json = format::ParseJson(text, kMaxJsonValues);
   return json.ok() ? AppendJson(*json, out) : NotOfType(text, out.type(), "; write it as JSON");
 }
 

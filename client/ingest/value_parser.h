@@ -12,6 +12,9 @@
 
 namespace skep::ingest {
 
+// In a JSON line, or in a CSV field that holds JSON.
+inline constexpr size_t kMaxJsonValues = 4'000'000;
+
 // Turns the text of one input into values. It learns the input's decimal mark and date order from
 // the first value that allows only one, and holds later values to them. Thread-compatible.
 class ValueParser {

@@ -97,6 +97,32 @@ class Inputs(DaemonTest):
                 self.assertIn("No rows were committed", self.fails(message, "ingest", table, self.file(content)))
         self.assert_rows(table, [])
 
+    def test_rows_past_a_limit_are_refused_with_their_line(self):
+        def long_row(start, filler):
+            """A gzip file with a row of 4 GiB."""
+            return gzip.compress(start) + gzip.compress(filler * (16 << 20)) * 256
+
+        table = self.create(COLUMNS)
+        for message, content in [
+            ("line 3: the row is longer than the limit of 64 MiB", long_row(b"name\na\n", b"x")),
+            ("line 4: the row is longer than the limit of 64 MiB", long_row(b'name\na\n\n"', b"\n")),
+            ("line 2: the first row is longer than the limit of 1 MiB", long_row(b"\n", b"x")),
+            ("line 1: the row is longer than the limit of 64 MiB", long_row(b"", b" ")),
+            ("line 2: the line is longer than the limit of 64 MiB", long_row(b'{}\n{"name":"', b"x")),
+            ("line 2: the row has more than 65536 fields", "name\n" + "," * 65536 + "\n"),
+        ]:
+            with self.subTest(message):
+                path = self.file(content)
+                self.fails(f"{path}, {message}", "ingest", table, path)
+        self.fails("line 2 is longer than the limit of 256 MiB", "load", self.create("s string", "--format", "text"),
+                   self.file(long_row(b"a\n", b"x"), ".gz"))
+        self.assert_rows(table, [])
+
+    def test_rows_after_more_blank_lines_than_the_sample_holds_are_loaded(self):
+        table = self.create(COLUMNS)
+        self.ctl("ingest", table, self.file((" " * 1000 + "\n") * 2000 + CLEAN))
+        self.assert_rows(table, ROWS)
+
     def test_a_header_that_lacks_a_name_is_not_taken_for_a_title(self):
         self.fails("line 2: 3 fields where the header has 2", "ingest", self.new_name(), "--create",
                    stdin="name,city\nann,london,uk\nbob,paris,fr\ncarl,rome,it\n")

@@ -18,6 +18,8 @@ using JsonKind = JsonValue::Kind;
 
 class JsonTreeBuilder final : public nlohmann::json::json_sax_t {
  public:
+  explicit JsonTreeBuilder(size_t max_values) : max_values_(max_values) {}
+
   JsonValue root;
   std::string error = "nested too deeply";
 
@@ -54,16 +56,22 @@ class JsonTreeBuilder final : public nlohmann::json::json_sax_t {
   static constexpr size_t kMaxNesting = 64;
 
   bool Add(JsonKind kind, std::string text) {
+    if (++values_ > max_values_) {
+      error = "more than the limit of " + std::to_string(max_values_) + " values";
+      return false;
+    }
     last_ = open_.empty() ? &root : &open_.back()->children.emplace_back();
     *last_ = {.kind = kind, .key = std::exchange(key_, {}), .text = std::move(text)};
     return true;
   }
   bool Open(JsonKind kind) {
-    Add(kind, "");
+    if (!Add(kind, "")) return false;
     open_.push_back(last_);
     return open_.size() <= kMaxNesting;
   }
 
+  const size_t max_values_;
+  size_t values_ = 0;
   std::vector<JsonValue*> open_;
   JsonValue* last_ = nullptr;
   std::string key_;
@@ -105,8 +113,8 @@ absl::Status AppendJsonUnion(const JsonValue& object, const JsonRules& rules, Co
 
 }  // namespace
 
-absl::StatusOr<JsonValue> ParseJson(std::string_view text) {
-  JsonTreeBuilder builder;
+absl::StatusOr<JsonValue> ParseJson(std::string_view text, size_t max_values) {
+  JsonTreeBuilder builder(max_values);
   if (nlohmann::json::sax_parse(text, &builder)) return std::move(builder.root);
   return MakeError(ErrorReason::kInvalidRequest, "invalid JSON: " + builder.error);
 }

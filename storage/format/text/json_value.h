@@ -2,6 +2,7 @@
 
 // JSON documents as rows. Numbers are kept as text, so decimals and large integers stay exact.
 
+#include <cstdint>
 #include <functional>
 #include <string>
 #include <string_view>
@@ -22,8 +23,8 @@ struct JsonValue {
   std::vector<JsonValue> children;
 };
 
-// Errors: kInvalidRequest.
-absl::StatusOr<JsonValue> ParseJson(std::string_view text);
+// Each value takes about 100 bytes, however short its text. Errors: kInvalidRequest.
+absl::StatusOr<JsonValue> ParseJson(std::string_view text, size_t max_values = SIZE_MAX);
 
 struct JsonRules {
   // Appends a boolean, number or string to a primitive column.

@@ -79,7 +79,6 @@ class LineReader final : public RowReader {
   absl::Status Fill() {
     if (at_end_) return absl::OkStatus();
     buffer_.erase(0, std::exchange(position_, 0));
-    if (buffer_.size() > kMaxLineBytes) return DamagedFile(path_, "a line exceeds 256 MiB");
     SKEP_ASSIGN_OR_RETURN(const auto block, FileStatus(path_, input_->Read(kTextBlockBytes)));
     at_end_ = block->size() == 0;
     buffer_ += static_cast<std::string_view>(*block);
@@ -90,9 +89,18 @@ class LineReader final : public RowReader {
   absl::Status ParseBufferedLines() {
     while (position_ < buffer_.size() && rows_.column(0).length() < kReadBatchRows) {
       const std::string_view rest = std::string_view{buffer_}.substr(position_);
-      const size_t end =
-          std::ranges::find_if(rest, [](char c) { return c == '\n' || c == '\r'; }) - rest.begin();
-      if (end + 1 >= rest.size() && !at_end_) break;
+      const auto is_break = [](char c) { return c == '\n' || c == '\r'; };
+      const size_t end = std::find_if(rest.begin() + scanned_, rest.end(), is_break) - rest.begin();
+      if (end > kMaxLineBytes) {
+        return DamagedFile(path_,
+                           fmt::format("line {} is longer than the limit of {} MiB; check that it "
+                                       "is a text file with line breaks, and replace or remove it",
+                                       line_ + 1,
+                                       kMaxLineBytes >> 20));
+      }
+      const bool complete = end + 1 < rest.size() || at_end_;
+      scanned_ = complete ? 0 : end;
+      if (!complete) break;
       position_ += std::min(rest.size(), end + (rest.substr(end, 2) == "\r\n" ? 2 : 1));
       if (++line_ <= header_lines_) continue;
       const absl::Status status = codec_->Parse(rest.substr(0, end), rows_);
@@ -112,6 +120,7 @@ class LineReader final : public RowReader {
   std::shared_ptr<arrow::io::InputStream> input_;
   std::string buffer_;
   size_t position_ = 0;
+  size_t scanned_ = 0;  // bytes from `position_` that are known to hold no line break
   bool at_end_ = false;
   int64_t line_ = 0;
 };
@@ -124,7 +133,15 @@ class LineWriter final : public RowWriter {
   absl::Status Append(const BatchPtr& rows) override {
     std::string text;
     for (int64_t row = 0; row < rows->num_rows(); ++row) {
+      const size_t start = text.size();
       SKEP_RETURN_IF_ERROR(codec_->Format(*rows, row, &text));
+      if (text.size() - start > kMaxLineBytes) {
+        return MakeError(
+            ErrorReason::kValueOutOfRange,
+            fmt::format("a row of a text table is limited to {} MiB; store longer ones as ORC",
+                        kMaxLineBytes >> 20),
+            {{"row", std::to_string(row)}});
+      }
       text += '\n';
     }
     return file_->Append(text);
