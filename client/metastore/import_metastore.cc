@@ -9,6 +9,7 @@
 #include <fmt/format.h>
 
 #include "client/catalog/warehouse_layout.h"
+#include "client/metastore/all_write_ids.h"
 #include "client/session/table_info.h"
 #include "proto/hive/table_conversion.h"
 #include "proto/metastore/metastore_client.h"
@@ -32,6 +33,21 @@ TableSpec DefinitionOf(const TableRow& table) {
                  .bucket_count = table.schema.bucketing.count};
   hive::EraseStatistics(&spec.properties);
   return spec;
+}
+
+// The server asks for a newer list of write ids, which the user of an import cannot give.
+absl::Status ExplainShortList(const absl::Status& status) {
+  ErrorMetadata metadata = MetadataOf(status);
+  if (metadata["field"] != "valid_write_ids" || !metadata.contains("highWatermark")) return status;
+  return MakeError(
+      ReasonOf(status),
+      fmt::format(
+          "the metastore's list of write ids ends at {}, but {} has a higher one. Hive cuts "
+          "the list short after an aborted write: commit one more write to the table in "
+          "Hive, such as an INSERT of no rows, then stop its writers and import again",
+          metadata["highWatermark"],
+          Printable(metadata["path"])),
+      metadata);
 }
 
 class MetastoreImport {
@@ -88,7 +104,9 @@ class MetastoreImport {
     if (table->kind != TableKind::kExternal) SKEP_RETURN_IF_ERROR(AddLists(spec));
     spec.dry_run = dry_run_;
     if (!dry_run_) SKEP_RETURN_IF_ERROR(CreateDatabase(name.database));
-    SKEP_ASSIGN_OR_RETURN(entry.found, session_.RegisterTable(spec));
+    auto found = session_.RegisterTable(spec);
+    SKEP_RETURN_IF_ERROR(ExplainShortList(found.status()));
+    entry.found = *std::move(found);
     entry.outcome = Outcome::kImported;
     if (!table->schema.partition_columns.empty() && entry.found.partitions != partitions) {
       entry.found.notes.push_back(fmt::format(
@@ -136,7 +154,8 @@ class MetastoreImport {
                                    entry.state));
     }
     SKEP_ASSIGN_OR_RETURN(const TxnSnapshot txns, metastore_.GetTxns());
-    SKEP_ASSIGN_OR_RETURN(const WriteIdSnapshot write_ids, metastore_.GetWriteIds(spec.name, txns));
+    SKEP_ASSIGN_OR_RETURN(const WriteIdSnapshot write_ids,
+                          GetAllWriteIds(metastore_, spec.name, txns));
     spec.txns = FormatTxnList(txns);
     spec.write_ids = FormatWriteIdList(write_ids);
     return absl::OkStatus();

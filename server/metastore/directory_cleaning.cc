@@ -56,6 +56,9 @@ absl::StatusOr<int64_t> CleanDirectory(fs::FileSystem& fs,
   }
   duties::RemoveAbandonedWork(fs, request.directory, scope.visibility.txns);
 
+  // The list says nothing of the ids above its end. Once Hive has pruned a table's committed
+  // writes, it ends the list at the first aborted or open one.
+  limit = std::min(limit, scope.write_ids.ids.high);
   SKEP_ASSIGN_OR_RETURN(const acid::Listing listing, table::ListDirectory(fs, request.directory));
   const IdSet on_disk = acid::WriteIdsOnDisk(listing, scope.write_ids.ids.aborted);
   if (!on_disk.empty()) limit = std::min(limit, on_disk.intervals().front().first - 1);
@@ -94,7 +97,7 @@ absl::StatusOr<int64_t> CleanAbortedWrites(hive::MetastoreClient& client,
         CleanDirectory(
             fs, {.directory = directory, .kind = table.table.kind, .aborted = scope}, limit));
   }
-  return limit;
+  return std::min(limit, scope.write_ids.ids.high);
 }
 
 }  // namespace skep::metastore

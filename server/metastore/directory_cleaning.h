@@ -11,8 +11,9 @@
 
 namespace skep::metastore {
 
-// Both return the highest write id, at most `limit`, up to which no data of an aborted or
-// unfinished transaction is left, so that the metastore may forget those aborts.
+// Both return the highest write id, at most `limit` and within the scope's list, up to which no
+// data of an aborted or unfinished transaction is left, so that the metastore may forget those
+// aborts.
 
 // Runs `request`, which must have an aborted scope. It is an error if anything could not be
 // removed.

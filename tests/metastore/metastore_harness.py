@@ -26,6 +26,7 @@ WRITES = ("INSERT INTO {} VALUES (1, 'a'), (2, 'b')", "INSERT INTO {} VALUES (3,
           "UPDATE {} SET s = 'x' WHERE k = 1", "DELETE FROM {} WHERE k = 2")
 ROWS = [{"k": 1, "s": "x"}, {"k": 3, "s": "c"}, {"k": 4, "s": "d"}]
 ROWS_WITHOUT_SECOND = ROWS[:1]
+ROWS_OF_INSERTS = [{"k": 1, "s": "a"}, {"k": 2, "s": "b"}, *ROWS[1:]]
 
 IO = "org.apache.hadoop.hive.ql.io."
 FORMATS = {
@@ -171,9 +172,10 @@ class MetastoreTest(DaemonTest):
         self.assertEqual(self.hms.lock(hive.LockRequest([component], txn, "test", "localhost")).state,
                          hive.LockState.ACQUIRED)
 
-    def write(self, name: str, *directories: Path, end: str = "commit", partition: str | None = None) -> int:
+    def write(self, name: str, *directories: Path, end: str = "commit", partition: str | None = None,
+              txn: int = 0) -> int:
         """Takes the table's next write id and copies that statement's files. Returns the transaction."""
-        txn = self.begin()
+        txn = txn or self.begin()
         request = hive.AllocateTableWriteIdsRequest(self.db, name, [txn])
         write_id = self.hms.allocate_table_write_ids(request).txnToWriteIds[0].writeId
         self.lock(txn, name, hive.LockType.SHARED_READ, partition)
@@ -223,6 +225,11 @@ class MetastoreTest(DaemonTest):
         request = hive.GetValidWriteIdsRequest([f"{self.db}.{name}"], self.list_text(*self.txns()))
         (reply,) = self.hms.get_valid_write_ids(request).tblValidWriteIds
         return reply.writeIdHighWaterMark, *self.split(reply.invalidWriteIds, reply.abortedBits)
+
+    def wait_for_short_list(self, last: int, name: str = "t") -> None:
+        """Until housekeeping has pruned the committed writes, after which the list ends at the first aborted id."""
+        self.commit(self.begin())  # Hive never forgets its newest transaction
+        self.wait_until(lambda: self.write_ids(name) == (last, [], [last]), "the list of write ids to be shortened")
 
     @staticmethod
     def list_text(high: int, still_open: list[int], aborted: list[int]) -> str:

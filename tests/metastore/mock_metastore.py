@@ -21,6 +21,11 @@ def bit_set(flags: list[bool]) -> bytes:
     return number.to_bytes((number.bit_length() + 7) // 8, "little")
 
 
+def parse_ids(text: str) -> set[int]:
+    ranges = ([int(end) for end in item.split("-")] for item in text.split(",") if item)
+    return {one for ends in ranges for one in range(ends[0], ends[-1] + 1)}
+
+
 class MockMetastore:
     def __init__(self) -> None:
         self.config: dict[str, str] = {}
@@ -28,6 +33,7 @@ class MockMetastore:
         self.tables: dict[str, Any] = {}
         self.partitions: dict[str, dict[str, Any]] = {}
         self.txns = ["committed"]  # by id
+        self.oldest_seen: dict[int, int] = {}  # the oldest transaction that was open when each began
         self.locks: dict[int, Any] = {}  # by transaction
         self.writers: dict[str, list[int]] = {}  # each table's transactions, by write id - 1
         self.entries: dict[int, Any] = {}
@@ -89,6 +95,7 @@ class MockMetastore:
 
     def open_txns(self, _request: Any) -> Any:
         self.txns.append("open")
+        self.oldest_seen[len(self.txns) - 1] = self.txns.index("open")
         return hive.OpenTxnsResponse([len(self.txns) - 1])
 
     def lock(self, request: Any) -> Any:
@@ -125,13 +132,24 @@ class MockMetastore:
         writers += request.txnIds
         return hive.AllocateTableWriteIdsResponse([hive.TxnToWriteId(writers[-1], len(writers))])
 
+    def recorded_writers(self, name: str) -> dict[int, int]:
+        """By write id: those that Hive's housekeeping would have kept, had it just run with no other table."""
+        writers = self.writers.get(name, [])
+        needed = [self.oldest_seen[txn] for txn, state in enumerate(self.txns) if state == "open"]
+        needed += [txn for txn in writers if self.txns[txn] == "aborted"]
+        return {write_id: txn for write_id, txn in enumerate(writers, 1) if txn >= min(needed, default=len(self.txns))}
+
     def get_valid_write_ids(self, request: Any) -> Any:
+        last, _, still_open, aborted = map(parse_ids, request.validTxnList.split(":"))
         lists = []
         for name in request.fullTableNames:
-            states = [self.txns[txn] for txn in self.writers.get(name, [])]
-            ids = [i for i, state in enumerate(states, 1) if state != "committed"]
-            lists.append(hive.TableValidWriteIds(name, len(states), ids, None,
-                                                 bit_set([states[i - 1] == "aborted" for i in ids])))
+            writers = self.recorded_writers(name)
+            high = max((i for i, txn in writers.items() if txn <= max(last)), default=len(self.writers.get(name, [])))
+            recorded = [i for i in writers if i <= high]
+            ids = [i for i in recorded if writers[i] > max(last) or writers[i] in still_open | aborted]
+            if ids and ids == recorded:  # Hive then ends the list at the first of them
+                high, ids = ids[0], ids[:1]
+            lists.append(hive.TableValidWriteIds(name, high, ids, None, bit_set([writers[i] in aborted for i in ids])))
         return hive.GetValidWriteIdsResponse(lists)
 
     def compact2(self, request: Any) -> Any:

@@ -3,7 +3,7 @@
 import json
 from typing import Any
 
-from metastore_harness import ROWS, ROWS_WITHOUT_SECOND, MetastoreTest
+from metastore_harness import ROWS, ROWS_OF_INSERTS, ROWS_WITHOUT_SECOND, MetastoreTest
 
 
 class Import(MetastoreTest):
@@ -41,6 +41,30 @@ class Import(MetastoreTest):
         self.assertRegex(self.ctl("show", "databases"), f"{self.db}.*a comment")
         self.insert(f"{self.db}.t", [{"k": 9, "s": "new"}])
         self.assertTrue(list((self.root / "t").glob("delta_0000006_*")))
+
+    def test_finds_the_write_ids_beyond_a_shortened_list(self) -> None:
+        directory = self.define("t")
+        for end in ("commit", "commit", "abort", "abort"):
+            self.write("t", directory, end=end)
+        self.wait_for_short_list(3)
+        writer = self.write("t", end="open")
+        self.assertIn("has open ones (5)", self.run_import(code=8)["t"]["reason"])
+        self.abort(writer)
+        self.run_import()
+        self.assert_rows(f"{self.db}.t", ROWS_OF_INSERTS)
+        self.insert(f"{self.db}.t", [{"k": 9, "s": "new"}])
+        self.assertTrue(list(directory.glob("delta_0000006_*")))
+
+    def test_names_the_way_out_when_the_metastore_hides_a_committed_write(self) -> None:
+        directory = self.define("t")
+        older = self.begin()
+        self.write("t", directory, end="abort")
+        self.write("t", directory, txn=older)
+        self.wait_for_short_list(1)
+        self.assertIn("commit one more write", self.run_import(code=8)["t"]["reason"])
+        self.write("t")
+        self.run_import()
+        self.assert_rows(f"{self.db}.t", ROWS[1:])
 
     def test_judges_compactions_by_the_metastores_transactions(self) -> None:
         directory = self.filled()

@@ -1,7 +1,8 @@
 """Skep's initiator and cleaner, for a metastore that runs none."""
 
 from hive_types import ttypes as hive
-from metastore_harness import MAJOR, MINOR, READY, ROWS, ROWS_WITHOUT_SECOND, MetastoreTest, names_in, outputs_in
+from metastore_harness import (MAJOR, MINOR, READY, ROWS, ROWS_OF_INSERTS, ROWS_WITHOUT_SECOND, MetastoreTest, names_in,
+                               outputs_in)
 
 ACID = {"transactional": "true"}
 
@@ -57,6 +58,24 @@ class Cleaner(MetastoreTest):
         self.assertEqual(names_in(directory), outputs_in(directory))
         self.assertEqual(self.proxy.arguments("mark_cleaned")[0][0].highestWriteId, 1)
         self.assertEqual(self.write_ids()[2], [2])
+
+    def test_aborts_beyond_a_shortened_list_are_not_forgotten(self) -> None:
+        reader = self.begin(hive.TxnType.READ_ONLY)  # holds back housekeeping until the compaction has run
+        directory = self.define("t")
+        for end in ("commit", "commit", "abort", "abort"):
+            self.write("t", directory, end=end)
+        self.request()
+        worker = self.start_worker()
+        self.assertEqual(self.wait_for_states(READY).hightestTxnId, 4)
+        self.stop_worker(worker)
+        self.commit(reader)
+        self.wait_for_short_list(3)
+        self.start_worker("--cleaner")
+        self.wait_for_states("succeeded")
+        self.assertIn("delete_delta_0000004_0000004_0000", names_in(directory))
+        self.assertEqual(self.proxy.arguments("mark_cleaned")[0][0].highestWriteId, 3)
+        self.wait_until(lambda: self.write_ids() == (4, [], [4]), "only write 3 to be forgotten")
+        self.assert_dump(directory, ROWS_OF_INSERTS)
 
     def test_aborted_writes_to_unregistered_partitions(self) -> None:
         for name in ("swept", "requested"):
