@@ -69,9 +69,10 @@ class TreeCopy {
 };
 
 absl::Status CheckAbsentOrEmpty(fs::FileSystem& fs, const std::string& dir) {
+  const absl::Status found = fs.Stat(dir).status();
+  if (!found.ok()) return absl::IsNotFound(found) ? absl::OkStatus() : found;
   const auto entries = fs.List(dir);
-  if (entries.ok() ? entries->empty() : absl::IsNotFound(fs.Stat(dir).status()))
-    return absl::OkStatus();
+  if (entries.ok() && entries->empty()) return absl::OkStatus();
   return MakeError(ErrorReason::kAlreadyExists,
                    Printable(dir) + " exists and is not an empty directory; choose another",
                    {{"name", dir}});
