@@ -1,4 +1,4 @@
 skep_module(storage_remote PROFILE arrow
   PUBLIC skep::storage_fs
   PRIVATE skep::arrow_s3 CURL::libcurl pugixml::pugixml absl::strings absl::synchronization fmt::fmt
-          nlohmann_json::nlohmann_json)
+          absl::time nlohmann_json::nlohmann_json OpenSSL::Crypto)

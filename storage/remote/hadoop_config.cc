@@ -141,4 +141,10 @@ absl::StatusOr<std::vector<std::string>> FindNameNodes(const HadoopConfig& confi
   return urls;
 }
 
+std::string FindDataPort(const HadoopConfig& config) {
+  const std::string address = HadoopProperty(config, "dfs.datanode.address");
+  const std::string_view port = SplitAddress(address, "").port;
+  return std::string(ParseInt64(port) ? port : "9866");
+}
+
 }  // namespace skep::fs::remote

@@ -25,4 +25,7 @@ std::string HadoopProperty(const HadoopConfig& config, const std::string& name);
 // swebhdfs URI. Errors: kInvalidRequest if a nameservice lacks an address.
 absl::StatusOr<std::vector<std::string>> FindNameNodes(const HadoopConfig& config, const Uri& uri);
 
+// The port on which DataNodes transfer blocks.
+std::string FindDataPort(const HadoopConfig& config);
+
 }  // namespace skep::fs::remote

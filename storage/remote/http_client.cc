@@ -43,20 +43,30 @@ class Transfer {
 
   HttpResponse Run() {
     SetCommonOptions();
-    SetAuthentication();
-    if (request_.method == "PUT") SetBody();
+    if (request_.negotiate) {
+      curl_easy_setopt(curl_, CURLOPT_HTTPAUTH, CURLAUTH_NEGOTIATE);
+      curl_easy_setopt(curl_, CURLOPT_USERPWD, ":");
+    }
+    if (!request_.use_proxy) curl_easy_setopt(curl_, CURLOPT_PROXY, "");
+    if (request_.method == "HEAD") curl_easy_setopt(curl_, CURLOPT_NOBODY, 1L);
+    if (request_.method == "PUT" || request_.method == "POST") SetBody();
     for (const std::string& header : request_.headers) AddHeader(header.c_str());
     curl_easy_setopt(curl_, CURLOPT_HTTPHEADER, headers_.get());
     const CURLcode code = curl_easy_perform(curl_);
     if (code != CURLE_OK) {
       return {.error = error_[0] != '\0' ? error_.data() : curl_easy_strerror(code),
-              .transient = IsConnectionFailure(code)};
+              .transient = IsConnectionFailure(code),
+              .unsent = code == CURLE_COULDNT_RESOLVE_HOST || code == CURLE_COULDNT_CONNECT};
     }
     const int status = response_.status = Status();
     response_.transient = status == 408 || status == 429 || (status >= 500 && status != 501);
     const char* location = nullptr;
     curl_easy_getinfo(curl_, CURLINFO_REDIRECT_URL, &location);
     if (location != nullptr) response_.location = location;
+    for (curl_header* header = nullptr;
+         (header = curl_easy_nextheader(curl_, CURLH_HEADER, -1, header)) != nullptr;) {
+      response_.headers[absl::AsciiStrToLower(header->name)] = header->value;
+    }
     return std::move(response_);
   }
 
@@ -74,19 +84,6 @@ class Transfer {
     curl_easy_setopt(curl_, CURLOPT_ERRORBUFFER, error_.data());
     curl_easy_setopt(curl_, CURLOPT_WRITEFUNCTION, &Transfer::Receive);
     curl_easy_setopt(curl_, CURLOPT_WRITEDATA, this);
-  }
-
-  void SetAuthentication() {
-    if (request_.negotiate) {
-      curl_easy_setopt(curl_, CURLOPT_HTTPAUTH, CURLAUTH_NEGOTIATE);
-      curl_easy_setopt(curl_, CURLOPT_USERPWD, ":");
-    }
-    if (!request_.aws_region.empty()) {
-      const std::string scope = fmt::format("aws:amz:{}:s3", request_.aws_region);
-      curl_easy_setopt(curl_, CURLOPT_AWS_SIGV4, scope.c_str());
-      curl_easy_setopt(curl_, CURLOPT_USERNAME, request_.aws_access_key.c_str());
-      curl_easy_setopt(curl_, CURLOPT_PASSWORD, request_.aws_secret_key.c_str());
-    }
   }
 
   void SetBody() {
@@ -139,6 +136,11 @@ class Transfer {
 };
 
 }  // namespace
+
+std::string HttpResponse::Header(const std::string& name) const {
+  const auto found = headers.find(name);
+  return found == headers.end() ? "" : found->second;
+}
 
 HttpClient::HttpClient(std::string ca_file) : ca_file_(std::move(ca_file)) {}
 

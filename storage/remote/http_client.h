@@ -3,6 +3,7 @@
 // Blocking HTTP requests through libcurl.
 
 #include <functional>
+#include <map>
 #include <span>
 #include <string>
 #include <string_view>
@@ -19,13 +20,11 @@ struct HttpRequest {
   std::string method = "GET";
   std::string url;
   std::vector<std::string> headers;  // "Name: value"
-  std::string_view body;             // of a PUT
+  std::string_view body;             // of a PUT or POST
   BodySource source;                 // if set, the body of a PUT, of unknown length
   std::span<char> into;              // if not empty, takes the body of a 200 response
   bool negotiate = false;            // authenticate with the user's Kerberos ticket
-  std::string aws_region;            // if not empty, sign for S3 with the two keys
-  std::string aws_access_key;
-  std::string aws_secret_key;
+  bool use_proxy = true;             // the one in http_proxy or https_proxy
 };
 
 struct HttpResponse {
@@ -33,11 +32,15 @@ struct HttpResponse {
   // Why none arrived. Does not contain the URL, which may hold a token.
   std::string error;
   bool transient = false;  // the connection failed, or the status asks for another attempt
+  bool unsent = false;     // no connection was made, so the server has done nothing
+  std::map<std::string, std::string> headers;  // with names in lower case
   std::string body;
   size_t received = 0;  // bytes in HttpRequest::into
   std::string location;
 
   bool ok() const { return status >= 200 && status < 300; }
+  // Empty if there is none.
+  std::string Header(const std::string& name) const;
 };
 
 // Keeps connections open between requests. Follows no redirects and does not retry. Thread-safe.

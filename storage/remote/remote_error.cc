@@ -29,10 +29,14 @@ absl::Status RemoteError(Failure failure, const Operation& operation, std::strin
       return refused("EDQUOT");
     case Failure::kUnreachable:
       return refused("EHOSTUNREACH");
+    case Failure::kUnsupported:
+      return MakeError(ErrorReason::kNotSupported, message, {{"path", operation.path}});
     case Failure::kOther:
       break;
   }
   return refused("EIO");
 }
+
+bool IsDenied(const absl::Status& status) { return MetadataOf(status)["errno"] == "EACCES"; }
 
 }  // namespace skep::fs::remote

@@ -18,9 +18,21 @@ struct Operation {
   Access access = Access::kRead;
 };
 
-enum class Failure { kNotFound, kExists, kNotEmpty, kDenied, kFull, kUnreachable, kOther };
+enum class Failure {
+  kNotFound,
+  kExists,
+  kNotEmpty,
+  kDenied,
+  kFull,
+  kUnreachable,
+  kUnsupported,
+  kOther
+};
 
 // "cannot VERB PATH: DETAIL". `detail` must be free of credentials.
 absl::Status RemoteError(Failure failure, const Operation& operation, std::string_view detail);
+
+// Whether this is the error of Failure::kDenied.
+bool IsDenied(const absl::Status& status);
 
 }  // namespace skep::fs::remote

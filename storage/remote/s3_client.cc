@@ -2,26 +2,28 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstdlib>
 #include <thread>
 #include <utility>
 
+#include <absl/strings/ascii.h>
 #include <absl/strings/str_replace.h>
-#include <arrow/util/io_util.h>
+#include <absl/time/clock.h>
+#include <arrow/filesystem/s3fs.h>
+#include <arrow/io/interfaces.h>
 #include <fmt/format.h>
-#include <pugixml.hpp>
 
-#include "storage/base/log.h"
 #include "storage/base/status_macros.h"
-#include "storage/base/text.h"
-#include "storage/fs/file_system.h"
 #include "storage/fs/location.h"
-#include "storage/model/errors.h"
 #include "storage/remote/environment.h"
 #include "storage/remote/retry.h"
+#include "storage/remote/s3_reply.h"
 
 namespace skep::fs::remote {
 namespace {
+
+constexpr int64_t kMaxAttemptsWithoutResult = 3;
 
 // A server or proxy may quote the request in its message.
 std::string WithoutKeys(std::string text) {
@@ -32,35 +34,88 @@ std::string WithoutKeys(std::string text) {
   return text;
 }
 
-absl::Status S3Error(const std::string& message, const Operation& operation) {
+// A failed attempt, described by the SDK or in its words.
+struct S3Failure {
+  Failure kind = Failure::kOther;
+  std::string text;
+
+  absl::Status ToStatus(const Operation& operation) const {
+    const char* advice = "check AWS_REGION, AWS_ENDPOINT_URL and the bucket";
+    if (kind == Failure::kNotFound) return RemoteError(kind, operation, text);
+    if (kind == Failure::kUnreachable) {
+      advice = "check the server and AWS_ENDPOINT_URL, or raise AWS_MAX_ATTEMPTS";
+    } else if (kind == Failure::kDenied) {
+      advice = operation.access == Access::kRead
+                   ? "check the AWS credentials and the bucket's policy"
+                   : "check the AWS credentials and the bucket's policy, and whether it demands "
+                     "AWS_SERVER_SIDE_ENCRYPTION";
+    }
+    return RemoteError(kind, operation, fmt::format("{}; {}", WithoutKeys(text), advice));
+  }
+};
+
+// Only `name` decides the kind, since the server's message may quote a key.
+S3Failure Classify(std::string_view name, std::string text) {
   const auto mentions = [&](std::initializer_list<std::string_view> words) {
-    return std::ranges::any_of(words,
-                               [&](auto word) { return message.find(word) != message.npos; });
+    return std::ranges::any_of(words, [&](auto word) { return name.find(word) != name.npos; });
   };
-  const auto error = [&](Failure failure, std::string_view advice) {
-    return RemoteError(failure, operation, fmt::format("{}; {}", WithoutKeys(message), advice));
-  };
-  if (mentions({"Error NO_SUCH_KEY", "Error RESOURCE_NOT_FOUND"})) {
-    return RemoteError(Failure::kNotFound, operation, "no such file or directory");
+  if (mentions({"NO_SUCH_BUCKET"})) {
+    return {Failure::kNotFound, "the bucket does not exist; create it"};
   }
-  if (mentions({"Error NO_SUCH_BUCKET", "allow_bucket_creation"})) {
-    return RemoteError(Failure::kNotFound, operation, "the bucket does not exist; create it");
+  if (mentions({"NO_SUCH_KEY", "RESOURCE_NOT_FOUND", "HTTP status 404"})) {
+    return {Failure::kNotFound, "no such file or directory"};
   }
-  if (mentions({"ACCESS_DENIED", "ACCESS_KEY_ID", "SIGNATURE", "Token", "HTTP status 403"})) {
-    return error(Failure::kDenied, "check the AWS credentials and the bucket's policy");
+  if (mentions({"ACCESS_DENIED", "ACCESS_KEY_ID", "SIGNATURE", "Token", "TOKEN", "status 403"})) {
+    return {Failure::kDenied, std::move(text)};
   }
-  if (mentions({"NETWORK_CONNECTION",
-                "SLOW_DOWN",
-                "SlowDown",
-                "THROTTLING",
-                "SERVICE_UNAVAILABLE",
-                "INTERNAL_FAILURE",
-                "REQUEST_TIMEOUT",
-                "HTTP status 5"})) {
-    return error(Failure::kUnreachable,
-                 "check the server and AWS_ENDPOINT_URL, or raise AWS_MAX_ATTEMPTS");
+  const bool unreachable = mentions({"NETWORK_CONNECTION",
+                                     "SLOW_DOWN",
+                                     "SlowDown",
+                                     "THROTTLING",
+                                     "SERVICE_UNAVAILABLE",
+                                     "INTERNAL_FAILURE",
+                                     "INTERNAL_ERROR",
+                                     "REQUEST_TIMEOUT",
+                                     "HTTP status 5"});
+  return {unreachable ? Failure::kUnreachable : Failure::kOther, std::move(text)};
+}
+
+absl::Status FromArrow(const arrow::Status& status, const Operation& operation) {
+  if (status.ok()) return absl::OkStatus();
+  // The text before repeats the path, whose words must not be taken for the error's.
+  const std::string& message = status.message();
+  const size_t begin = message.rfind("': AWS Error");
+  const std::string text = begin == std::string::npos ? message : message.substr(begin + 3);
+  return Classify(text, text).ToStatus(operation);
+}
+
+// "AccessDenied" becomes "ACCESS_DENIED".
+std::string SdkErrorName(std::string_view code) {
+  std::string name;
+  for (size_t i = 0; i < code.size(); ++i) {
+    if (i > 0 && absl::ascii_isupper(code[i]) && absl::ascii_islower(code[i - 1])) name += '_';
+    name += absl::ascii_toupper(code[i]);
   }
-  return error(Failure::kOther, "check AWS_REGION, AWS_ENDPOINT_URL and the bucket");
+  return name;
+}
+
+// No value if the request succeeded.
+std::optional<S3Failure> FailureOf(const S3Request& request, const HttpResponse& response) {
+  if (response.status == 0) {
+    return S3Failure{response.transient ? Failure::kUnreachable : Failure::kOther, response.error};
+  }
+  const std::optional<S3Fault> fault = ParseS3Fault(response.body);
+  if (response.ok() && !fault) {
+    if (request.result.empty() || IsS3Document(response.body, request.result)) return std::nullopt;
+    return S3Failure{Failure::kUnreachable, fmt::format("the reply lacks its {}", request.result)};
+  }
+  const std::string status = fmt::format("HTTP status {}", response.status);
+  const std::string name =
+      fault ? fmt::format("AWS Error {} ({})", SdkErrorName(fault->code), status) : status;
+  S3Failure failure = Classify(name, fault ? name + ": " + fault->message : name);
+  if (response.transient) return S3Failure{Failure::kUnreachable, std::move(failure.text)};
+  if (response.status == 501) failure.kind = Failure::kOther;
+  return failure;
 }
 
 class S3Backoff final : public arrow::fs::S3RetryStrategy {
@@ -96,152 +151,120 @@ void FinalizeAwsSdkAtExit() {
   });
 }
 
-// Arrow's binary packages look for certificates where the system that built them has them.
-std::string FindCaFile() {
-  constexpr char kSystemFile[] = "/etc/ssl/certs/ca-certificates.crt";
-  const std::string file = FirstVariable({"AWS_CA_BUNDLE", "SSL_CERT_FILE"});
-  return file.empty() && ::access(kSystemFile, R_OK) == 0 ? kSystemFile : file;
-}
-
-// Empty for Amazon's own servers.
-absl::StatusOr<std::string> FindEndpoint() {
-  std::string url = FirstVariable({"AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"});
-  const Uri uri = SplitUri(url).value_or(Uri());
-  const bool valid = (uri.scheme == "http" || uri.scheme == "https") && !uri.authority.empty() &&
-                     uri.path.size() <= 1 && url.find('@') == std::string::npos;
-  if (url.empty() || valid) return url;
-  return MakeError(ErrorReason::kInvalidRequest,
-                   "AWS_ENDPOINT_URL is not valid; set it to http://HOST:PORT or "
-                   "https://HOST:PORT, without a path or credentials",
-                   {{"field", "AWS_ENDPOINT_URL"}});
-}
-
-arrow::fs::S3Options MakeS3Options(const std::string& endpoint, int64_t max_attempts) {
+arrow::fs::S3Options MakeS3Options(const S3Settings& settings) {
   arrow::fs::S3Options options = arrow::fs::S3Options::Defaults();
-  if (const std::optional<Uri> uri = SplitUri(endpoint)) {
+  if (const std::optional<Uri> uri = SplitUri(settings.endpoint)) {
     options.scheme = uri->scheme;
     options.endpoint_override = uri->authority;
   }
-  options.region = FirstVariable({"AWS_REGION", "AWS_DEFAULT_REGION"});
-  options.tls_ca_file_path = FindCaFile();
-  options.retry_strategy = std::make_shared<S3Backoff>(max_attempts);
+  options.region = settings.region;
+  options.tls_ca_file_path = settings.ca_file;
+  options.retry_strategy = std::make_shared<S3Backoff>(settings.max_attempts);
   options.connect_timeout = 10;
   options.request_timeout = 60;
-  options.allow_delayed_open = true;                         // one request for a small file
-  options.check_directory_existence_before_creation = true;  // ancestors may be read-only
   return options;
 }
 
 }  // namespace
 
-std::string ArrowPath(const std::string& uri) { return uri.substr(uri.find("://") + 3); }
-
-absl::Status FromS3(const arrow::Status& status, const Operation& operation) {
-  if (status.ok()) return absl::OkStatus();
-  const int error = arrow::internal::ErrnoFromStatus(status);
-  if (error == ENOENT || error == ENOTDIR) {
-    return RemoteError(Failure::kNotFound, operation, "no such file or directory");
-  }
-  // The text before repeats the path, whose words must not be taken for the error's.
-  const std::string& message = status.message();
-  const size_t begin = message.rfind("': AWS Error");
-  return S3Error(begin == std::string::npos ? message : message.substr(begin + 3), operation);
+std::string S3Key(std::string_view uri) {
+  const std::string_view path = SplitUri(uri).value_or(Uri()).path;
+  return std::string(path.empty() ? path : path.substr(1));
 }
 
 absl::StatusOr<std::unique_ptr<S3Client>> S3Client::Make() {
   const Operation operation{"connect to", "S3"};
-  SKEP_ASSIGN_OR_RETURN(const int64_t max_attempts,
-                        ParseMaxAttempts("AWS_MAX_ATTEMPTS", FirstVariable({"AWS_MAX_ATTEMPTS"})));
-  SKEP_ASSIGN_OR_RETURN(const std::string endpoint, FindEndpoint());
+  SKEP_ASSIGN_OR_RETURN(S3Settings settings, ReadS3Settings());
   const bool owns_sdk = !arrow::fs::IsS3Initialized();  // a program that links Skep may own it
   if (owns_sdk) {
     // The SDK's log shows request headers.
     const arrow::fs::S3GlobalOptions quiet{.log_level = arrow::fs::S3LogLevel::Off};
-    SKEP_RETURN_IF_ERROR(FromS3(arrow::fs::InitializeS3(quiet), operation));
+    SKEP_RETURN_IF_ERROR(FromArrow(arrow::fs::InitializeS3(quiet), operation));
   }
-  auto made = arrow::fs::S3FileSystem::Make(MakeS3Options(endpoint, max_attempts));
+  auto made = arrow::fs::S3FileSystem::Make(MakeS3Options(settings));
   // Only now: the handler needs the static objects of Make, which must be destroyed after it runs.
   if (owns_sdk) FinalizeAwsSdkAtExit();
-  SKEP_ASSIGN_OR_RETURN(auto arrow, FromS3(std::move(made), operation));
-  return std::make_unique<S3Client>(std::move(arrow), max_attempts);
+  SKEP_RETURN_IF_ERROR(FromArrow(made.status(), operation));
+  settings.region = (*made)->region();
+  return std::make_unique<S3Client>(std::move(settings), std::move(made).ValueUnsafe());
 }
 
-S3Client::S3Client(std::shared_ptr<arrow::fs::S3FileSystem> arrow, int64_t max_attempts)
-    : arrow_(std::move(arrow)),
-      max_attempts_(max_attempts),
-      http_(arrow_->options().tls_ca_file_path) {}
+S3Client::S3Client(S3Settings settings, std::shared_ptr<arrow::fs::S3FileSystem> arrow)
+    : settings_(std::move(settings)), arrow_(std::move(arrow)), http_(settings_.ca_file) {}
 
-absl::StatusOr<std::string> S3Client::Send(const Operation& operation,
-                                           const std::string& method,
-                                           const std::string& target) {
+S3Credentials S3Client::CurrentCredentials() const {
   const arrow::fs::S3Options options = arrow_->options();
-  const std::string region = arrow_->region();
-  std::string host = options.endpoint_override;
+  S3Credentials credentials;
+  // Temporary credentials may be replaced between the calls.
+  for (std::string key; (key = options.GetAccessKey()) != credentials.access_key;) {
+    credentials = {key, options.GetSecretKey(), options.GetSessionToken()};
+  }
+  return credentials;
+}
+
+HttpRequest S3Client::Sign(const S3Request& request, S3Fields headers) const {
+  const std::string_view bucket = SplitUri(request.operation.path).value_or(Uri()).authority;
+  const std::string& region = settings_.region;
+  const Uri endpoint = SplitUri(settings_.endpoint).value_or(Uri{.scheme = "https"});
+  std::string host(endpoint.authority);
+  std::string target = fmt::format("/{}{}", bucket, request.key.empty() ? "" : "/");
   if (host.empty()) {
     host = fmt::format("s3.{}.amazonaws.com{}", region, region.starts_with("cn-") ? ".cn" : "");
+    // Amazon's certificates cover only buckets whose name is a single DNS label.
+    const auto in_label = [](char c) {
+      return absl::ascii_islower(c) || absl::ascii_isdigit(c) || c == '-';
+    };
+    if (std::ranges::all_of(bucket, in_label)) {
+      host = fmt::format("{}.{}", bucket, host);
+      target = "/";
+    }
   }
-  HttpRequest request{.method = method,
-                      .url = fmt::format("{}://{}/{}", options.scheme, host, target),
-                      .headers = {"x-amz-content-sha256: UNSIGNED-PAYLOAD"},
-                      .aws_access_key = options.GetAccessKey(),
-                      .aws_secret_key = options.GetSecretKey()};
-  if (!request.aws_access_key.empty()) request.aws_region = region;
-  if (const std::string token = options.GetSessionToken(); !token.empty()) {
-    request.headers.push_back("x-amz-security-token: " + token);
+  target += UrlEncode(request.key, "/");
+  if (!request.query.empty()) target += "?" + EncodeS3Query(request.query);
+  headers["host"] = host;
+  headers["x-amz-content-sha256"] = "UNSIGNED-PAYLOAD";
+  SignS3Request(request.method, target, CurrentCredentials(), region, absl::Now(), headers);
+
+  HttpRequest http{.method = request.method,
+                   .url = fmt::format("{}://{}{}", endpoint.scheme, host, target),
+                   .headers = {"Expect:"},  // saves a round trip
+                   .body = request.body,
+                   .use_proxy = false};  // like the SDK
+  for (const auto& [name, value] : headers) {
+    http.headers.push_back(fmt::format("{}: {}", name, value));
+  }
+  return http;
+}
+
+absl::StatusOr<HttpResponse> S3Client::Send(const S3Request& request) {
+  S3Fields headers = request.headers;
+  if (!request.body.empty() || (request.method == "PUT" && request.result.empty())) {
+    const std::string md5 = ContentMd5(request.body);
+    if (!md5.empty()) headers["content-md5"] = md5;
   }
   for (int64_t attempt = 1;; ++attempt) {
-    HttpResponse response = http_.Send(request);
-    if (response.ok()) return std::move(response.body);
-    if (response.status == 404) return RemoteError(Failure::kNotFound, operation, "it is gone");
-    const std::string error = response.status == 0 ? "NETWORK_CONNECTION: " + response.error
-                                                   : fmt::format("HTTP status {}", response.status);
-    if (!response.transient || attempt == max_attempts_) return S3Error(error, operation);
-    std::this_thread::sleep_for(NoteRetry(attempt, "S3: " + error));
-  }
-}
-
-absl::Status S3Client::DeleteDirectoryMarker(const std::string& dir) {
-  const Operation operation{"remove", dir, Access::kWrite};
-  const auto marker = [](const std::string& path) { return UrlEncode(ArrowPath(path), "/") + "/"; };
-  // Without a marker of its own, the parent would vanish with its last entry.
-  if (const std::string parent = ParentPath(dir); parent != ParentPath(parent)) {
-    SKEP_RETURN_IF_ERROR(Send(operation, "PUT", marker(parent)).status());
-  }
-  return Send(operation, "DELETE", marker(dir)).status();
-}
-
-void S3Client::AbortUploads(const std::string& path, bool is_directory) {
-  const absl::Status status = TryAbortUploads(path, is_directory);
-  if (status.ok()) return;
-  Log(LogLevel::kWarn, "upload.left", {{"path", path}, {"error", MessageOf(status)}});
-}
-
-absl::Status S3Client::TryAbortUploads(const std::string& path, bool is_directory) {
-  const Operation operation{"abort the uploads to", path, Access::kWrite};
-  const Uri uri = SplitUri(path).value_or(Uri());
-  const std::string prefix = std::string(uri.path.substr(1)) + (is_directory ? "/" : "");
-  const std::string query = fmt::format("{}?prefix={}&uploads=", uri.authority, UrlEncode(prefix));
-  // Each round aborts one page, so the next one lists from the start again.
-  for (bool more = true; more;) {
-    SKEP_ASSIGN_OR_RETURN(const std::string body, Send(operation, "GET", query));
-    pugi::xml_document document;
-    document.load_buffer(body.data(), body.size());
-    const pugi::xml_node page = document.child("ListMultipartUploadsResult");
-    bool aborted = false;
-    for (const pugi::xml_node upload : page.children("Upload")) {
-      const std::string_view key = upload.child_value("Key");
-      if (is_directory ? !key.starts_with(prefix) : key != prefix) continue;
-      const std::string target = fmt::format("{}/{}?uploadId={}",
-                                             uri.authority,
-                                             UrlEncode(key, "/"),
-                                             UrlEncode(upload.child_value("UploadId")));
-      const absl::Status status = Send(operation, "DELETE", target).status();
-      if (!absl::IsNotFound(status)) SKEP_RETURN_IF_ERROR(status);
-      aborted |= status.ok();
+    HttpResponse response = http_.Send(Sign(request, headers));
+    const std::optional<S3Failure> failure = FailureOf(request, response);
+    if (!failure) return response;
+    if (failure->kind != Failure::kUnreachable || attempt == settings_.max_attempts ||
+        (response.ok() && attempt >= kMaxAttemptsWithoutResult)) {
+      return failure->ToStatus(request.operation);
     }
-    more = aborted && page.child("IsTruncated").text().as_bool();
+    std::this_thread::sleep_for(NoteRetry(attempt, "S3: " + WithoutKeys(failure->text)));
   }
-  return absl::OkStatus();
+}
+
+absl::StatusOr<FetchRange> S3Client::OpenObject(const std::string& path, int64_t size) {
+  const Operation operation{"read", path};
+  arrow::fs::FileInfo info(path.substr(path.find("://") + 3), arrow::fs::FileType::File);
+  info.set_size(size);
+  const auto opened = arrow_->OpenInputFile(info);
+  SKEP_RETURN_IF_ERROR(FromArrow(opened.status(), operation));
+  return FetchRange([file = *opened, operation](int64_t offset, std::span<char> out) {
+    const auto count = file->ReadAt(offset, std::ssize(out), out.data());
+    if (!count.ok() || *count == std::ssize(out)) return FromArrow(count.status(), operation);
+    return RemoteError(Failure::kOther, operation, "it was replaced while it was being read");
+  });
 }
 
 }  // namespace skep::fs::remote

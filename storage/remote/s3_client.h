@@ -1,29 +1,40 @@
 #pragma once
 
-// The connection to S3: Arrow's filesystem, and signed requests for what that does not offer.
+// The connection to S3. Arrow's filesystem finds the credentials and reads objects. Other requests
+// go through libcurl, because Arrow cannot name an encryption key, needs access to the whole
+// bucket, and takes a reply without a result for success.
 
 #include <memory>
 #include <string>
+#include <string_view>
 
 #include <absl/status/statusor.h>
-#include <arrow/filesystem/s3fs.h>
 
 #include "storage/remote/http_client.h"
+#include "storage/remote/ranged_file.h"
 #include "storage/remote/remote_error.h"
+#include "storage/remote/s3_settings.h"
+
+namespace arrow::fs {
+class S3FileSystem;
+}
 
 namespace skep::fs::remote {
 
-// "BUCKET/KEY", as Arrow names the object of a normalized URI.
-std::string ArrowPath(const std::string& uri);
+// The key of a normalized URI; empty for a bucket.
+std::string S3Key(std::string_view uri);
 
-// Translates one of Arrow's errors. OK stays OK.
-absl::Status FromS3(const arrow::Status& status, const Operation& operation);
-
-template <typename T>
-absl::StatusOr<T> FromS3(arrow::Result<T> result, const Operation& operation) {
-  if (!result.ok()) return FromS3(result.status(), operation);
-  return std::move(result).ValueUnsafe();
-}
+struct S3Request {
+  Operation operation;  // its path names the bucket
+  std::string method = "GET";
+  std::string key;  // empty for the bucket
+  S3Fields query;
+  S3Fields headers;  // with names in lower case
+  std::string_view body;
+  // The root element that the reply must have, if any. S3 sends the status 200 before it knows the
+  // outcome of a long operation, so only this element shows success.
+  std::string_view result;
+};
 
 // Thread-safe.
 class S3Client {
@@ -31,26 +42,22 @@ class S3Client {
   // Takes its settings from the AWS_* variables and files. Sends no request to S3. Not thread-safe.
   static absl::StatusOr<std::unique_ptr<S3Client>> Make();
 
-  S3Client(std::shared_ptr<arrow::fs::S3FileSystem> arrow, int64_t max_attempts);
+  S3Client(S3Settings settings, std::shared_ptr<arrow::fs::S3FileSystem> arrow);
 
-  arrow::fs::S3FileSystem& arrow() { return *arrow_; }
+  const S3Settings& settings() const { return settings_; }
 
-  // Deletes the empty object that stands for a directory, but nothing below it. Its parent stays.
-  absl::Status DeleteDirectoryMarker(const std::string& dir);
+  // Signs the request and retries it. Errors: those of RemoteError.
+  absl::StatusOr<HttpResponse> Send(const S3Request& request);
 
-  // Aborts the unfinished multipart uploads of `path` and below it. A failure is only logged,
-  // because such uploads take space but are never read.
-  void AbortUploads(const std::string& path, bool is_directory);
+  // Sends no request until the result is called.
+  absl::StatusOr<FetchRange> OpenObject(const std::string& path, int64_t size);
 
  private:
-  // `target` is "BUCKET/KEY?QUERY", encoded and with the parameters in order. Returns the body.
-  absl::StatusOr<std::string> Send(const Operation& operation,
-                                   const std::string& method,
-                                   const std::string& target);
-  absl::Status TryAbortUploads(const std::string& path, bool is_directory);
+  S3Credentials CurrentCredentials() const;
+  HttpRequest Sign(const S3Request& request, S3Fields headers) const;
 
+  const S3Settings settings_;
   const std::shared_ptr<arrow::fs::S3FileSystem> arrow_;
-  const int64_t max_attempts_;
   HttpClient http_;
 };
 

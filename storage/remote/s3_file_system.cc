@@ -3,13 +3,11 @@
 #include <algorithm>
 #include <utility>
 
-#include <arrow/io/interfaces.h>
-
 #include "storage/base/status_macros.h"
 #include "storage/fs/copy_file.h"
 #include "storage/remote/ranged_file.h"
 #include "storage/remote/remote_file_system.h"
-#include "storage/remote/s3_client.h"
+#include "storage/remote/s3_objects.h"
 #include "storage/remote/s3_upload.h"
 
 namespace skep::fs::remote {
@@ -17,38 +15,27 @@ namespace {
 
 constexpr int64_t kMaxServerCopyBytes = 5'000'000'000;
 
+// The credentials may be limited to a prefix. So no operation fails merely because it may not see
+// the bucket, or a directory above the one that it works on.
 class S3 final : public RemoteFileSystem {
  public:
   explicit S3(std::unique_ptr<S3Client> client) : client_(std::move(client)) {}
 
   absl::StatusOr<std::vector<DirEntry>> List(const std::string& dir) override {
-    SKEP_ASSIGN_OR_RETURN(const auto infos, ListObjects({"list", dir}));
+    SKEP_ASSIGN_OR_RETURN(std::vector<Child> children, ListChildren({"list", dir}));
     std::vector<DirEntry> entries;
-    entries.reserve(infos.size());
-    for (const arrow::fs::FileInfo& info : infos) {
-      entries.push_back({info.base_name(), KindOf(info)});
-    }
+    entries.reserve(children.size());
+    for (Child& child : children) entries.push_back({std::move(child.name), child.info.kind});
     std::ranges::sort(entries, {}, &DirEntry::name);
     return entries;
   }
 
-  absl::StatusOr<FileInfo> Stat(const std::string& path) override {
-    SKEP_ASSIGN_OR_RETURN(const arrow::fs::FileInfo info, Find({"stat", path}));
-    if (!info.IsFile()) return FileInfo{.kind = EntryKind::kDirectory};
-    return FileInfo{.size = info.size(),
-                    .modified = std::chrono::floor<std::chrono::milliseconds>(info.mtime())};
-  }
+  absl::StatusOr<FileInfo> Stat(const std::string& path) override { return Find({"stat", path}); }
 
   absl::StatusOr<std::unique_ptr<RandomAccessFile>> OpenForRead(const std::string& path) override {
-    const Operation operation{"read", path};
-    SKEP_ASSIGN_OR_RETURN(const auto file,
-                          FromS3(arrow().OpenInputFile(ArrowPath(path)), operation));
-    SKEP_ASSIGN_OR_RETURN(const int64_t size, FromS3(file->GetSize(), operation));
-    return MakeRangedFile(path, size, [file, operation](int64_t offset, std::span<char> out) {
-      const auto count = FromS3(file->ReadAt(offset, std::ssize(out), out.data()), operation);
-      if (!count.ok() || *count == std::ssize(out)) return count.status();
-      return RemoteError(Failure::kOther, operation, "it was replaced while it was being read");
-    });
+    SKEP_ASSIGN_OR_RETURN(const S3Object object, HeadS3Object(*client_, {"read", path}));
+    SKEP_ASSIGN_OR_RETURN(FetchRange fetch, client_->OpenObject(path, object.info.size));
+    return MakeRangedFile(path, object.info.size, std::move(fetch));
   }
 
   // The second check stops a stalled writer whose directory the cleaner has removed.
@@ -60,25 +47,28 @@ class S3 final : public RemoteFileSystem {
 
   absl::Status CreateDirectories(const std::string& dir) override {
     const Operation operation{"create", dir, Access::kWrite};
-    const absl::StatusOr<arrow::fs::FileInfo> found = Find(operation);
-    if (found.ok() && found->IsFile()) {
+    const absl::StatusOr<FileInfo> found = Find(operation);
+    if (found.ok() && found->kind == EntryKind::kFile) {
       return RemoteError(Failure::kExists, operation, "a file has that name");
     }
-    if (!absl::IsNotFound(found.status())) return found.status();
-    return FromS3(arrow().CreateDir(ArrowPath(dir), /*recursive=*/true), operation);
+    if (!absl::IsNotFound(found.status()) || IsBucket(dir)) return found.status();
+    const absl::Status parent = CreateDirectories(ParentPath(dir));
+    if (!IsDenied(parent)) SKEP_RETURN_IF_ERROR(parent);
+    return PutMarker(operation);
   }
 
   // Deletes nothing until everything has been copied.
   absl::Status RenameNoReplace(const std::string& from, const std::string& to) override {
-    SKEP_ASSIGN_OR_RETURN(const auto source, Find({"rename", from, Access::kWrite}));
+    SKEP_ASSIGN_OR_RETURN(const FileInfo source, Find({"rename", from, Access::kWrite}));
     const Operation operation{"rename to", to, Access::kWrite};
     absl::Status target = Find(operation).status();
     if (target.ok()) return RemoteError(Failure::kExists, operation, "it already exists");
     if (!absl::IsNotFound(target)) return target;
-    if (IsInside(ArrowPath(from), ArrowPath(to))) {
+    if (IsInside(from.substr(from.find("://") + 3), to.substr(to.find("://") + 3))) {
       return RemoteError(Failure::kOther, operation, "it is inside the directory being moved");
     }
-    SKEP_RETURN_IF_ERROR(Find({"rename into", ParentPath(to), Access::kWrite}).status());
+    const absl::Status parent = Find({"rename into", ParentPath(to), Access::kWrite}).status();
+    if (!IsDenied(parent)) SKEP_RETURN_IF_ERROR(parent);
     if (absl::Status copied = Copy(source, from, to); !copied.ok()) {
       RemoveTree(to).IgnoreError();  // the source is complete
       return copied;
@@ -87,82 +77,142 @@ class S3 final : public RemoteFileSystem {
   }
 
   absl::Status RemoveFile(const std::string& path) override {
-    return OkIfAbsent(
-        FromS3(arrow().DeleteFile(ArrowPath(path)), {"remove", path, Access::kWrite}));
+    const Operation operation{"remove", path, Access::kWrite};
+    const absl::Status found = HeadS3Object(*client_, operation).status();
+    return OkIfAbsent(found.ok() ? DeleteKey(operation, S3Key(path)) : found);
   }
 
   absl::Status RemoveTree(const std::string& path) override {
-    const absl::StatusOr<arrow::fs::FileInfo> found = Find({"remove", path, Access::kWrite});
+    const absl::StatusOr<FileInfo> found = Find({"remove", path, Access::kWrite});
     return OkIfAbsent(found.ok() ? Remove(*found, path) : found.status());
   }
 
-  // Arrow's DeleteDir would also delete what is added after the listing.
+  // Deletes only the marker, so what is added after the listing stays.
   absl::Status RemoveEmptyDirectory(const std::string& dir) override {
     const Operation operation{"remove", dir, Access::kWrite};
-    const auto infos = ListObjects(operation);
-    if (!infos.ok()) return OkIfAbsent(infos.status());
-    if (!infos->empty()) {
+    const auto children = ListChildren(operation);
+    if (!children.ok()) return OkIfAbsent(children.status());
+    if (!children->empty()) {
       return RemoteError(Failure::kNotEmpty, operation, "the directory is not empty");
     }
-    if (ParentPath(dir) == dir) return RemoteError(Failure::kOther, operation, "it is a bucket");
-    return OkIfAbsent(client_->DeleteDirectoryMarker(dir));
+    if (IsBucket(dir)) return RemoteError(Failure::kOther, operation, "it is a bucket");
+    return OkIfAbsent(DeleteKey(operation, PrefixOf(dir)));
   }
 
  private:
-  static EntryKind KindOf(const arrow::fs::FileInfo& info) {
-    return info.IsFile() ? EntryKind::kFile : EntryKind::kDirectory;
+  struct Child {
+    std::string name;
+    FileInfo info;
+  };
+
+  static bool IsBucket(const std::string& path) { return ParentPath(path) == path; }
+
+  // Also the key of the directory's marker.
+  static std::string PrefixOf(const std::string& dir) {
+    return IsBucket(dir) ? "" : S3Key(dir) + "/";
   }
 
   static absl::Status OkIfAbsent(const absl::Status& status) {
     return absl::IsNotFound(status) ? absl::OkStatus() : status;
   }
 
-  arrow::fs::S3FileSystem& arrow() { return client_->arrow(); }
-
-  absl::StatusOr<arrow::fs::FileInfo> Find(const Operation& operation) {
-    SKEP_ASSIGN_OR_RETURN(arrow::fs::FileInfo info,
-                          FromS3(arrow().GetFileInfo(ArrowPath(operation.path)), operation));
-    if (info.type() != arrow::fs::FileType::NotFound) return info;
+  // NOT_FOUND if nothing is below the path, not even a marker.
+  absl::StatusOr<S3Listing> ListBelow(const Operation& operation, S3Scope scope) {
+    SKEP_ASSIGN_OR_RETURN(S3Listing listing,
+                          ListS3Objects(*client_, operation, PrefixOf(operation.path), scope));
+    if (!listing.objects.empty() || !listing.prefixes.empty() || IsBucket(operation.path)) {
+      return listing;
+    }
     return RemoteError(Failure::kNotFound, operation, "no such file or directory");
   }
 
-  absl::StatusOr<std::vector<arrow::fs::FileInfo>> ListObjects(const Operation& operation) {
-    arrow::fs::FileSelector selector;
-    selector.base_dir = ArrowPath(operation.path);
-    return FromS3(arrow().GetFileInfo(selector), operation);
+  absl::StatusOr<FileInfo> Find(const Operation& operation) {
+    const absl::StatusOr<S3Object> object = HeadS3Object(*client_, operation);
+    if (object.ok()) return object->info;
+    // A grant for "dir/*" does not cover the key "dir".
+    if (!absl::IsNotFound(object.status()) && !IsDenied(object.status())) return object.status();
+    absl::Status below = ListBelow(operation, S3Scope::kFirstKey).status();
+    if (below.ok() || (IsBucket(operation.path) && IsDenied(below))) {
+      return FileInfo{.kind = EntryKind::kDirectory};
+    }
+    // Unless it is the top of the grant, the refusal may hide a file.
+    if (absl::IsNotFound(below) && IsDenied(object.status()) && MayListParent(operation.path)) {
+      return object.status();
+    }
+    return below;
+  }
+
+  bool MayListParent(const std::string& path) {
+    return !IsDenied(ListBelow({"list", ParentPath(path)}, S3Scope::kFirstKey).status());
+  }
+
+  absl::StatusOr<std::vector<Child>> ListChildren(const Operation& operation) {
+    SKEP_ASSIGN_OR_RETURN(const S3Listing listing, ListBelow(operation, S3Scope::kChildren));
+    const size_t skip = PrefixOf(operation.path).size();
+    std::vector<Child> children;
+    const auto add = [&](const std::string& key, int64_t size) {
+      const std::string name = key.substr(skip, key.find('/', skip) - skip);
+      const EntryKind kind = key.ends_with('/') ? EntryKind::kDirectory : EntryKind::kFile;
+      if (!name.empty()) children.push_back({name, {.kind = kind, .size = size}});
+    };
+    for (const auto& [key, size] : listing.objects) add(key, size);
+    for (const std::string& prefix : listing.prefixes) add(prefix, 0);
+    return children;
   }
 
   // One listing shows both that the parent exists and that the name is not in it.
   absl::Status CheckNameIsFree(const std::string& path) {
     SKEP_ASSIGN_OR_RETURN(const auto siblings,
-                          ListObjects({"create a file in", ParentPath(path), Access::kWrite}));
-    if (std::ranges::count(siblings, ArrowPath(path), &arrow::fs::FileInfo::path) == 0) {
-      return absl::OkStatus();
-    }
+                          ListChildren({"create a file in", ParentPath(path), Access::kWrite}));
+    if (std::ranges::count(siblings, BaseName(path), &Child::name) == 0) return absl::OkStatus();
     return RemoteError(Failure::kExists, {"create", path}, "it already exists");
   }
 
-  absl::Status Copy(const arrow::fs::FileInfo& source,
-                    const std::string& from,
-                    const std::string& to) {
+  absl::Status PutMarker(const Operation& operation) {
+    S3Request request{.operation = operation,
+                      .method = "PUT",
+                      .key = PrefixOf(operation.path),
+                      .headers = client_->settings().encryption};
+    request.headers["content-type"] = "application/x-directory";
+    return client_->Send(request).status();
+  }
+
+  // Without a marker of its own, the parent would vanish with its last entry.
+  absl::Status KeepParent(const std::string& path) {
+    const std::string parent = ParentPath(path);
+    if (IsBucket(parent)) return absl::OkStatus();
+    const absl::Status status = PutMarker({"remove from", parent, Access::kWrite});
+    return IsDenied(status) && !MayListParent(path) ? absl::OkStatus() : status;
+  }
+
+  absl::Status DeleteKey(const Operation& operation, const std::string& key) {
+    SKEP_RETURN_IF_ERROR(KeepParent(operation.path));
+    return client_->Send({.operation = operation, .method = "DELETE", .key = key}).status();
+  }
+
+  absl::Status Copy(const FileInfo& source, const std::string& from, const std::string& to) {
     const Operation operation{"copy to", to, Access::kWrite};
-    if (source.IsFile()) {
-      if (source.size() > kMaxServerCopyBytes) return CopyFile(*this, from, to);
-      return FromS3(arrow().CopyFile(ArrowPath(from), ArrowPath(to)), operation);
+    if (source.kind == EntryKind::kFile) {
+      if (source.size > kMaxServerCopyBytes) return CopyFile(*this, from, to);
+      return CopyS3Object(*client_, from, operation);
     }
-    SKEP_ASSIGN_OR_RETURN(const auto children, ListObjects({"list", from}));
-    SKEP_RETURN_IF_ERROR(FromS3(arrow().CreateDir(ArrowPath(to), /*recursive=*/false), operation));
-    for (const arrow::fs::FileInfo& child : children) {
-      const std::string name = child.base_name();
-      SKEP_RETURN_IF_ERROR(Copy(child, JoinPath(from, name), JoinPath(to, name)));
+    SKEP_ASSIGN_OR_RETURN(const auto children, ListChildren({"list", from}));
+    SKEP_RETURN_IF_ERROR(PutMarker(operation));
+    for (const auto& [name, info] : children) {
+      SKEP_RETURN_IF_ERROR(Copy(info, JoinPath(from, name), JoinPath(to, name)));
     }
     return absl::OkStatus();
   }
 
-  absl::Status Remove(const arrow::fs::FileInfo& info, const std::string& path) {
-    if (info.IsFile()) return RemoveFile(path);
-    client_->AbortUploads(path, /*is_directory=*/true);  // of writers that were killed
-    return FromS3(arrow().DeleteDir(ArrowPath(path)), {"remove", path, Access::kWrite});
+  absl::Status Remove(const FileInfo& info, const std::string& path) {
+    const Operation operation{"remove", path, Access::kWrite};
+    if (info.kind == EntryKind::kFile) return DeleteKey(operation, S3Key(path));
+    if (IsBucket(path)) return RemoteError(Failure::kOther, operation, "it is a bucket");
+    AbortS3Uploads(*client_, path);  // of writers that were killed
+    SKEP_ASSIGN_OR_RETURN(S3Listing tree, ListBelow(operation, S3Scope::kTree));
+    SKEP_RETURN_IF_ERROR(KeepParent(path));
+    std::ranges::reverse(tree.objects);  // each marker after its directory's contents
+    return DeleteS3Objects(*client_, operation, tree.objects);
   }
 
   const std::unique_ptr<S3Client> client_;

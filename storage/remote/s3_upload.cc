@@ -1,27 +1,25 @@
 #include "storage/remote/s3_upload.h"
 
+#include <deque>
+#include <future>
+#include <sstream>
 #include <utility>
-#include <vector>
 
-#include <arrow/buffer.h>
-#include <arrow/io/interfaces.h>
+#include <pugixml.hpp>
 
 #include "storage/base/log.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/remote/s3_objects.h"
 
 namespace skep::fs::remote {
 namespace {
 
-// Arrow sends parts in the background and would queue any number of them.
-constexpr int64_t kMaxPartsInFlight = 4;
+constexpr size_t kMaxPartsInFlight = 4;
 
-// The destructor of an open stream publishes what has been written so far.
-void NeverDestroy(std::shared_ptr<arrow::io::OutputStream> stream) {
-  static absl::Mutex mutex(absl::kConstInit);
-  static auto* const streams = new std::vector<std::shared_ptr<arrow::io::OutputStream>>();
-  const absl::MutexLock lock(&mutex);
-  streams->push_back(std::move(stream));
+void LogIfUploadIsLeft(const std::string& path, const absl::Status& status) {
+  if (status.ok() || absl::IsNotFound(status)) return;
+  Log(LogLevel::kWarn, "upload.left", {{"path", path}, {"error", MessageOf(status)}});
 }
 
 class S3Upload final : public Upload {
@@ -31,52 +29,132 @@ class S3Upload final : public Upload {
         operation_{"write", std::move(path), Access::kWrite},
         may_publish_(std::move(may_publish)) {}
 
+  // NOLINTNEXTLINE(bugprone-exception-escape): only for want of memory
   ~S3Upload() override {
-    if (stream_ == nullptr) return;
-    if (stream_->closed()) {
-      // After a failed Close, Arrow has forgotten the upload.
-      if (parts_ > 0) client_.AbortUploads(operation_.path, /*is_directory=*/false);
-      return;
-    }
-    ARROW_UNUSED(stream_->Flush());  // a part that arrived after the abort would stay
-    const absl::Status aborted = FromS3(stream_->Abort(), operation_);
-    if (aborted.ok()) return;
-    Log(LogLevel::kWarn, "upload.left", {{"path", operation_.path}, {"error", MessageOf(aborted)}});
-    NeverDestroy(std::move(stream_));
+    in_flight_.clear();  // waits, since a part that arrived after the abort would stay
+    if (id_.empty()) return;
+    LogIfUploadIsLeft(operation_.path, client_.Send(UploadRequest("DELETE")).status());
   }
 
   absl::Status Send(std::string part) override {
-    if (parts_ > 0 && parts_ % kMaxPartsInFlight == 0) {
-      SKEP_RETURN_IF_ERROR(FromS3(stream_->Flush(), operation_));
-    }
-    ++parts_;
-    return Write(std::move(part));
+    if (id_.empty()) SKEP_RETURN_IF_ERROR(Begin());
+    if (in_flight_.size() == kMaxPartsInFlight) SKEP_RETURN_IF_ERROR(AwaitPart());
+    size_ += std::ssize(part);
+    const size_t number = etags_.size() + in_flight_.size() + 1;
+    in_flight_.push_back(
+        std::async(std::launch::async, &S3Upload::PutPart, this, number, std::move(part)));
+    return absl::OkStatus();
   }
 
   absl::Status Finish(std::string rest) override {
-    SKEP_RETURN_IF_ERROR(Write(std::move(rest)));
+    if (id_.empty()) {
+      SKEP_RETURN_IF_ERROR(may_publish_());
+      S3Request request = NewObjectRequest("PUT");
+      request.body = rest;
+      return client_.Send(request).status();
+    }
+    if (!rest.empty()) SKEP_RETURN_IF_ERROR(Send(std::move(rest)));
+    while (!in_flight_.empty()) SKEP_RETURN_IF_ERROR(AwaitPart());
     SKEP_RETURN_IF_ERROR(may_publish_());
-    SKEP_RETURN_IF_ERROR(FromS3(stream_->Close(), operation_));
-    stream_.reset();
+    // The upload is not found if an attempt whose reply was lost has completed it.
+    const absl::Status completed = Complete();
+    if (!absl::IsNotFound(completed)) SKEP_RETURN_IF_ERROR(completed);
+    SKEP_RETURN_IF_ERROR(ConfirmS3Object(client_, operation_, size_));
+    id_.clear();
     return absl::OkStatus();
   }
 
  private:
-  absl::Status Write(std::string bytes) {
-    if (stream_ == nullptr) {
-      SKEP_ASSIGN_OR_RETURN(
-          stream_,
-          FromS3(client_.arrow().OpenOutputStream(ArrowPath(operation_.path)), operation_));
+  S3Request NewObjectRequest(const char* method) const {
+    S3Request request{.operation = operation_,
+                      .method = method,
+                      .key = S3Key(operation_.path),
+                      .headers = client_.settings().encryption};
+    request.headers["content-type"] = "application/octet-stream";
+    return request;
+  }
+
+  S3Request UploadRequest(const char* method) const {
+    return {.operation = operation_,
+            .method = method,
+            .key = S3Key(operation_.path),
+            .query = {{"uploadId", id_}}};
+  }
+
+  absl::Status Begin() {
+    S3Request request = NewObjectRequest("POST");
+    request.query["uploads"] = "";
+    request.result = "InitiateMultipartUploadResult";
+    SKEP_ASSIGN_OR_RETURN(const HttpResponse reply, client_.Send(request));
+    id_ = ParseS3UploadId(reply.body).value_or("");
+    if (!id_.empty()) return absl::OkStatus();
+    return RemoteError(Failure::kOther, operation_, "the reply has no upload id; try again");
+  }
+
+  // Returns the part's ETag. Runs on a thread of its own.
+  absl::StatusOr<std::string> PutPart(size_t number, const std::string& bytes) const {
+    S3Request request = UploadRequest("PUT");
+    request.query["partNumber"] = std::to_string(number);
+    request.body = bytes;
+    SKEP_ASSIGN_OR_RETURN(const HttpResponse reply, client_.Send(request));
+    return reply.Header("etag");
+  }
+
+  absl::Status AwaitPart() {
+    const absl::StatusOr<std::string> etag = in_flight_.front().get();
+    in_flight_.pop_front();
+    if (etag.ok()) etags_.push_back(*etag);
+    return etag.status();
+  }
+
+  absl::Status Complete() {
+    pugi::xml_document document;
+    pugi::xml_node root = document.append_child("CompleteMultipartUpload");
+    for (size_t i = 0; i < etags_.size(); ++i) {
+      pugi::xml_node part = root.append_child("Part");
+      part.append_child("ETag").text() = etags_[i].c_str();
+      part.append_child("PartNumber").text() = i + 1;
     }
-    return FromS3(stream_->Write(arrow::Buffer::FromString(std::move(bytes))), operation_);
+    std::ostringstream body;
+    document.save(body, "", pugi::format_raw);
+    S3Request request = UploadRequest("POST");
+    request.headers["content-type"] = "application/xml";
+    request.body = body.view();
+    request.result = "CompleteMultipartUploadResult";
+    return client_.Send(request).status();
   }
 
   S3Client& client_;
   const Operation operation_;
   const std::function<absl::Status()> may_publish_;
-  std::shared_ptr<arrow::io::OutputStream> stream_;  // null before the first write and when done
-  int64_t parts_ = 0;
+  std::string id_;  // of the multipart upload, while there is one
+  int64_t size_ = 0;
+  std::vector<std::string> etags_;  // of the parts before those in flight
+  std::deque<std::future<absl::StatusOr<std::string>>> in_flight_;
 };
+
+absl::Status TryAbortUploads(S3Client& client, const std::string& dir) {
+  const Operation operation{"abort the uploads to", dir, Access::kWrite};
+  const std::string prefix = S3Key(dir) + "/";
+  // Each round aborts one page, so the next one lists from the start again.
+  for (bool more = true; more;) {
+    SKEP_ASSIGN_OR_RETURN(const HttpResponse reply,
+                          client.Send({.operation = operation,
+                                       .query = {{"prefix", prefix}, {"uploads", ""}},
+                                       .result = "ListMultipartUploadsResult"}));
+    const std::optional<S3UploadListing> page = ParseS3UploadListing(reply.body);
+    if (!page) return RemoteError(Failure::kOther, operation, "the reply is malformed");
+    more = false;
+    for (const auto& [key, id] : page->uploads) {
+      if (!key.starts_with(prefix)) continue;
+      const auto aborted = client.Send(
+          {.operation = operation, .method = "DELETE", .key = key, .query = {{"uploadId", id}}});
+      if (!absl::IsNotFound(aborted.status())) SKEP_RETURN_IF_ERROR(aborted.status());
+      more |= aborted.ok() && page->truncated;
+    }
+  }
+  return absl::OkStatus();
+}
 
 }  // namespace
 
@@ -84,6 +162,10 @@ std::unique_ptr<Upload> StartS3Upload(S3Client& client,
                                       std::string path,
                                       std::function<absl::Status()> may_publish) {
   return std::make_unique<S3Upload>(client, std::move(path), std::move(may_publish));
+}
+
+void AbortS3Uploads(S3Client& client, const std::string& dir) {
+  LogIfUploadIsLeft(dir, TryAbortUploads(client, dir));
 }
 
 }  // namespace skep::fs::remote

@@ -15,4 +15,8 @@ std::unique_ptr<Upload> StartS3Upload(S3Client& client,
                                       std::string path,
                                       std::function<absl::Status()> may_publish);
 
+// Aborts the unfinished multipart uploads below `dir`. A failure is only logged, because such
+// uploads take space but are never read.
+void AbortS3Uploads(S3Client& client, const std::string& dir);
+
 }  // namespace skep::fs::remote

@@ -7,7 +7,7 @@
 
 namespace skep::fs::remote {
 
-// The part size of Arrow's S3 uploads.
+// S3 allows 10,000 parts of at least 5 MiB.
 inline constexpr size_t kUploadPartBytes = 10 << 20;
 
 // The transfer of one new file. If it is destroyed before Finish has succeeded, it removes what it

@@ -2,11 +2,11 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <thread>
 #include <utility>
 
 #include <fmt/format.h>
-#include <nlohmann/json.hpp>
 
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
@@ -18,67 +18,37 @@
 namespace skep::fs::remote {
 namespace {
 
+using Refusal = WebHdfsAttempt::Refusal;
+
+// A token lasts a day by default. One that is replaced early also outlasts a long upload.
+constexpr std::chrono::hours kTokenUseTime(6);
+// Without a nameservice there is no failover, so a lone NameNode is rarely demoted while in use.
+constexpr std::chrono::seconds kLoneNodeCheckInterval(1);
+
 std::string HadoopUserName() {
   const std::string name = FirstVariable({"HADOOP_USER_NAME"});
   return name.empty() ? UserName(::geteuid()) : name;
 }
 
-// The first line of a server's message, which may quote a URL or a token.
-std::string WithoutTokens(std::string text) {
-  text.resize(std::min({text.size(), text.find('\n'), size_t{500}}));
-  constexpr std::string_view kParameter = "delegation=";
-  for (size_t at = 0; (at = text.find(kParameter, at)) != std::string::npos;) {
-    at += kParameter.size();
-    text.replace(at, text.find_first_of("& ", at) - at, "***");
-  }
-  return text;
+bool UsesDataNode(const WebHdfsRequest& request) {
+  return request.query.starts_with("op=OPEN") || request.query.starts_with("op=CREATE");
+}
+
+// HttpFS has no DataNode to name, and marks its redirect to itself with this parameter.
+bool IsHttpFsRedirect(std::string_view location) {
+  const std::string query = AsciiLower(location.substr(location.find('?') + 1));
+  return std::ranges::count(SplitText(query, '&'), "data=true") > 0;
 }
 
 }  // namespace
-
-struct WebHdfsClient::Attempt {
-  HttpResponse response;
-  std::string server;  // that answered, or did not
-  bool redirected = false;
-  bool source_read = false;
-  std::string exception;  // the Java class without its package
-  std::string message;
-
-  void ParseException() {
-    const auto json = nlohmann::json::parse(response.body, nullptr, /*allow_exceptions=*/false);
-    if (!json.contains("RemoteException")) return;
-    const nlohmann::json& remote = json["RemoteException"];
-    const auto text = [&](const char* key) {
-      return remote.contains(key) && remote[key].is_string() ? remote[key].get<std::string>() : "";
-    };
-    exception = text("exception");
-    message = WithoutTokens(text("message"));
-  }
-
-  // With Kerberos, a standby reports its state inside a SecurityException.
-  bool IsStandby() const {
-    return exception == "StandbyException" || exception == "ObserverRetryOnActiveException" ||
-           (exception == "SecurityException" &&
-            message.find("StandbyException") != std::string::npos);
-  }
-
-  bool IsTransient() const {
-    return response.transient || IsStandby() || exception == "RetriableException" ||
-           exception == "SafeModeException";
-  }
-
-  std::string Describe() const {
-    if (!exception.empty()) return fmt::format("{} answered {}: {}", server, exception, message);
-    if (response.status == 0) return fmt::format("{}: {}", server, response.error);
-    return fmt::format("{} answered with HTTP status {}", server, response.status);
-  }
-};
 
 absl::StatusOr<WebHdfsClient::Options> WebHdfsClient::OptionsFor(const Uri& uri) {
   const std::string dir = FirstVariable({"HADOOP_CONF_DIR"});
   SKEP_ASSIGN_OR_RETURN(const HadoopConfig config,
                         ReadHadoopConfig(dir.empty() ? "/etc/hadoop/conf" : dir));
-  Options options{.user = HadoopUserName(), .ca_file = FirstVariable({"SSL_CERT_FILE"})};
+  Options options{.user = HadoopUserName(),
+                  .ca_file = FirstVariable({"SSL_CERT_FILE"}),
+                  .data_port = FindDataPort(config)};
   options.kerberos =
       AsciiEqualsIgnoreCase(HadoopProperty(config, "hadoop.security.authentication"), "kerberos");
   SKEP_ASSIGN_OR_RETURN(options.name_nodes, FindNameNodes(config, uri));
@@ -89,43 +59,165 @@ absl::StatusOr<WebHdfsClient::Options> WebHdfsClient::OptionsFor(const Uri& uri)
 }
 
 WebHdfsClient::WebHdfsClient(Options options)
-    : options_(std::move(options)), http_(options_.ca_file) {}
+    : options_(std::move(options)),
+      http_(options_.ca_file),
+      state_http_(options_.ca_file),
+      failed_data_nodes_(options_.data_port) {}
 
 absl::StatusOr<std::string> WebHdfsClient::Call(const WebHdfsRequest& request) {
+  Attempt attempt = TryUntilDone(request);
+  if (attempt.ok()) return std::move(attempt.response.body);
+  return attempt.ToStatus(request.operation, options_.kerberos);
+}
+
+absl::Status WebHdfsClient::RefuseHttpFs(const Operation& operation) {
+  if (has_data_nodes_) return absl::OkStatus();
+  const Attempt attempt = TryUntilDone({.operation = operation,
+                                        .method = "PUT",
+                                        .query = "op=CREATE&overwrite=false",
+                                        .follow_redirect = false});
+  // HttpFS always redirects, so any other answer, even an error, is not from it.
+  if (attempt.refusal == Refusal::kNone && !attempt.IsTransient()) return absl::OkStatus();
+  return attempt.ToStatus(operation, options_.kerberos);
+}
+
+WebHdfsAttempt WebHdfsClient::TryUntilDone(const WebHdfsRequest& request) {
+  // Given no token, the NameNode would issue one for each redirect.
+  std::string token;
+  if (options_.kerberos && UsesDataNode(request)) {
+    if (auto failed = NextToken(request.operation, token)) return *std::move(failed);
+  }
   const size_t count = options_.name_nodes.size();
-  size_t node = active_;
+  size_t node = first_node_;
   size_t failovers = 0;
-  bool repeat = false;
+  bool may_replace_token = !token.empty();
+  std::string query = request.query;
+  std::optional<Attempt> transient;  // in this round
   for (int64_t number = 1;;) {
-    Attempt attempt = Try(request, options_.name_nodes[node], repeat);
-    const bool absent = attempt.IsStandby() || (!attempt.redirected && attempt.response.transient);
-    if (!absent) active_ = node;
-    if (attempt.response.ok()) return std::move(attempt.response.body);
-    if (!attempt.IsTransient() || attempt.source_read) return ErrorOf(request.operation, attempt);
-    repeat |= attempt.redirected;
-    if (absent) node = (node + 1) % count;
-    // One attempt tries every NameNode.
-    if (absent && ++failovers % count != 0) continue;
-    if (number == options_.max_attempts) return ErrorOf(request.operation, attempt);
-    std::this_thread::sleep_for(NoteRetry(number++, attempt.Describe()));
+    Attempt attempt = TryDataNodes(
+        request, node, token.empty() ? query : query + "&delegation=" + UrlEncode(token));
+    const bool failover = attempt.NeedsFailover();
+    if (!failover) first_node_ = node;
+    if (attempt.ok() || attempt.source_read) return attempt;
+    if (attempt.IsTokenRefused() && std::exchange(may_replace_token, false)) {
+      if (auto failed = NextToken(request.operation, token)) return *std::move(failed);
+      continue;
+    }
+    if (!failover && !attempt.IsTransient()) return attempt;
+    if (attempt.redirected && !attempt.response.unsent && !request.retry_query.empty()) {
+      query = request.retry_query;
+    }
+    if (failover) {
+      confirmed_node_ = SIZE_MAX;
+      node = (node + 1) % count;
+    }
+    if (attempt.IsTransient()) transient = attempt;
+    // One round tries every NameNode.
+    if (failover && ++failovers % count != 0) continue;
+    if (!transient || number == options_.max_attempts) return transient.value_or(attempt);
+    std::this_thread::sleep_for(NoteRetry(number++, transient->Describe()));
+    transient.reset();
   }
 }
 
-WebHdfsClient::Attempt WebHdfsClient::Try(const WebHdfsRequest& request,
-                                          const std::string& name_node,
-                                          bool repeat) {
+std::optional<WebHdfsAttempt> WebHdfsClient::NextToken(const Operation& operation,
+                                                       std::string& token) {
+  const absl::MutexLock lock(&token_mutex_);
+  const auto now = std::chrono::steady_clock::now();
+  if (now >= token_expiry_ || (!token.empty() && token == token_)) {
+    Attempt attempt = TryUntilDone({.operation = operation, .query = "op=GETDELEGATIONTOKEN"});
+    if (!attempt.ok() && !attempt.IsUnsupported()) return attempt;
+    token_ = ParseHdfsToken(attempt.response.body).value_or("");
+    token_expiry_ = now + kTokenUseTime;
+  }
+  token = token_;
+  return std::nullopt;
+}
+
+WebHdfsAttempt WebHdfsClient::TryDataNodes(const WebHdfsRequest& request,
+                                           size_t node,
+                                           const std::string& query) {
+  const std::string excluded = UsesDataNode(request) ? failed_data_nodes_.Exclusions() : "";
+  Attempt attempt = TryIfActive(
+      request, node, excluded.empty() ? query : query + "&excludedatanodes=" + UrlEncode(excluded));
+  // This is how the NameNode says that no other DataNode is left.
+  if (!excluded.empty() && !attempt.redirected && attempt.exception.name == "IOException") {
+    failed_data_nodes_.Clear();
+    attempt = TryIfActive(request, node, query);
+  }
+  if (attempt.redirected && attempt.response.transient) {
+    failed_data_nodes_.Add(SplitUri(attempt.server).value_or(Uri()).authority);
+  }
+  return attempt;
+}
+
+// An Observer NameNode answers reads from a state that may be minutes old, and the active one can
+// become an Observer at any time. So an answer counts only if the node is active after it, too.
+WebHdfsAttempt WebHdfsClient::TryIfActive(const WebHdfsRequest& request,
+                                          size_t node,
+                                          const std::string& query) {
+  if (options_.name_nodes.size() > 1 && confirmed_node_ != node) {
+    if (auto refused = CheckActive(node)) return *std::move(refused);
+  }
+  Attempt attempt = Send(request, node, query);
+  if (request.method == "GET" && !attempt.redirected && attempt.response.status != 0 &&
+      !attempt.IsTransient()) {
+    if (auto refused = CheckActive(node)) return *std::move(refused);
+  }
+  return attempt;
+}
+
+std::optional<WebHdfsAttempt> WebHdfsClient::CheckActive(size_t node) {
+  const bool lone = options_.name_nodes.size() == 1;
+  const auto now = std::chrono::steady_clock::now();
+  if (lone && now < next_check_.load()) return std::nullopt;
+  Attempt attempt{.server = options_.name_nodes[node]};
+  const auto get = [&](std::string_view target) {
+    attempt.response = state_http_.Send(
+        {.url = fmt::format("{}{}", attempt.server, target), .negotiate = options_.kerberos});
+    return attempt.response.status;
+  };
+  const std::string user = UserParameter();
+  int status = get(user.empty() ? "/isActive" : "/isActive?" + user.substr(1));
+  if (status == 404) {  // an older Hadoop, or a gateway, which has no state
+    status = get("/jmx?qry=Hadoop:service=NameNode,name=NameNodeStatus" + user);
+    const std::optional<std::string> state = ParseNameNodeState(attempt.response.body);
+    if (status == 200) status = !state ? 0 : state->empty() || state == "active" ? 200 : 405;
+  }
+  if (status == 405) {
+    attempt.refusal = Refusal::kNotActive;
+    return attempt;
+  }
+  if (status != 200 && status != 404 && !lone) {
+    attempt.refusal = Refusal::kStateUnknown;
+    return attempt;
+  }
+  confirmed_node_ = node;
+  next_check_ = now + kLoneNodeCheckInterval;
+  return std::nullopt;
+}
+
+WebHdfsAttempt WebHdfsClient::Send(const WebHdfsRequest& request,
+                                   size_t node,
+                                   const std::string& query) {
+  const std::string& name_node = options_.name_nodes[node];
   const std::string_view path = SplitUri(request.operation.path).value_or(Uri()).path;
-  HttpRequest http{.method = request.method, .negotiate = options_.kerberos};
-  http.url = fmt::format("{}/webhdfs/v1{}?{}{}{}",
+  HttpRequest http{.method = request.method, .into = request.into};
+  http.negotiate = options_.kerberos && query.find("&delegation=") == std::string::npos;
+  http.url = fmt::format("{}/webhdfs/v1{}?{}{}",
                          name_node,
                          UrlEncode(path.empty() ? "/" : path, "/"),
-                         request.query,
-                         repeat ? request.retry_query : "",
-                         options_.kerberos ? "" : "&user.name=" + UrlEncode(options_.user));
-  http.into = request.into;
+                         query,
+                         UserParameter());
   Attempt attempt{.response = http_.Send(http), .server = name_node};
   const bool has_data = !request.body.empty() || request.source;
   if (attempt.response.status == 307) {
+    if (request.method == "PUT" && IsHttpFsRedirect(attempt.response.location)) {
+      attempt.refusal = Refusal::kHttpFs;
+      return attempt;
+    }
+    if (request.method == "PUT") has_data_nodes_ = true;
+    if (!request.follow_redirect) return attempt;
     http.url = std::move(attempt.response.location);
     const Uri target = SplitUri(http.url).value_or(Uri());
     attempt.server = fmt::format("{}://{}", target.scheme, target.authority);
@@ -148,45 +240,14 @@ WebHdfsClient::Attempt WebHdfsClient::Try(const WebHdfsRequest& request,
   if (attempt.response.ok() && attempt.response.received != request.into.size()) {
     attempt.response = {.error = "the response is too short", .transient = true};
   }
-  if (!attempt.response.ok()) attempt.ParseException();
+  if (!attempt.response.ok()) {
+    attempt.exception = ParseHdfsException(attempt.response.body).value_or(HdfsException());
+  }
   return attempt;
 }
 
-absl::Status WebHdfsClient::ErrorOf(const Operation& operation, const Attempt& attempt) const {
-  const std::string& exception = attempt.exception;
-  const auto error = [&](Failure failure, std::string_view advice) {
-    return RemoteError(failure, operation, fmt::format("{}; {}", attempt.Describe(), advice));
-  };
-  if (exception == "FileNotFoundException" || exception == "ParentNotDirectoryException" ||
-      (exception == "AccessControlException" &&
-       attempt.message.find("is not a directory") != std::string::npos)) {
-    return RemoteError(Failure::kNotFound, operation, "no such file or directory");
-  }
-  if (exception == "FileAlreadyExistsException" || exception == "AlreadyBeingCreatedException") {
-    return RemoteError(Failure::kExists, operation, "it already exists");
-  }
-  if (exception == "PathIsNotEmptyDirectoryException") {
-    return RemoteError(Failure::kNotEmpty, operation, "the directory is not empty");
-  }
-  if (exception.ends_with("QuotaExceededException")) {
-    return error(Failure::kFull, "raise the quota or remove files");
-  }
-  if (attempt.IsTransient()) {
-    return error(Failure::kUnreachable,
-                 "check that HDFS is up, and the NameNode's HTTP address in HADOOP_CONF_DIR");
-  }
-  if (attempt.response.status == 401) {
-    return error(Failure::kDenied,
-                 "for Kerberos, run kinit and set HADOOP_CONF_DIR to the cluster's configuration");
-  }
-  if (exception == "AccessControlException" || exception == "SecurityException") {
-    return error(Failure::kDenied,
-                 options_.kerberos ? "grant the principal access in HDFS"
-                                   : "grant the user access in HDFS, or set HADOOP_USER_NAME");
-  }
-  return error(Failure::kOther,
-               exception.empty() ? "check that this is a WebHDFS address, and its certificate"
-                                 : "see the server's log");
+std::string WebHdfsClient::UserParameter() const {
+  return options_.kerberos ? "" : "&user.name=" + UrlEncode(options_.user);
 }
 
 }  // namespace skep::fs::remote

@@ -1,12 +1,14 @@
 #include "storage/remote/webhdfs_file_system.h"
 
 #include <algorithm>
+#include <atomic>
+#include <iterator>
 #include <utility>
 
 #include <fmt/format.h>
-#include <nlohmann/json.hpp>
 
 #include "storage/base/status_macros.h"
+#include "storage/model/errors.h"
 #include "storage/remote/ranged_file.h"
 #include "storage/remote/remote_file_system.h"
 #include "storage/remote/webhdfs_client.h"
@@ -15,57 +17,20 @@
 namespace skep::fs::remote {
 namespace {
 
-struct HdfsStatus {
-  std::string name;
-  FileInfo info;
-  int mode = 0;
-  int64_t id = 0;
-  std::string owner;
-};
-
-HdfsStatus ParseHdfsStatus(const nlohmann::json& json) {
-  const std::string type = json.at("type");
-  return {.name = json.at("pathSuffix"),
-          .info = {.kind = type == "FILE"        ? EntryKind::kFile
-                           : type == "DIRECTORY" ? EntryKind::kDirectory
-                                                 : EntryKind::kOther,
-                   .size = json.at("length"),
-                   .modified = Timestamp(
-                       std::chrono::milliseconds(json.at("modificationTime").get<int64_t>()))},
-          .mode = std::stoi(json.at("permission").get<std::string>(), nullptr, 8),
-          .id = json.value("fileId", int64_t{0}),
-          .owner = json.at("owner")};
-}
-
 class WebHdfs final : public RemoteFileSystem {
  public:
   explicit WebHdfs(WebHdfsClient::Options options) : client_(std::move(options)) {}
 
   absl::StatusOr<std::vector<DirEntry>> List(const std::string& dir) override {
     const Operation operation{"list", dir};
-    std::vector<DirEntry> entries;
-    for (bool more = true; more;) {
-      const std::string last = entries.empty() ? "" : entries.back().name;
-      const std::string query =
-          "op=LISTSTATUS_BATCH" + (last.empty() ? "" : "&startAfter=" + UrlEncode(last));
-      SKEP_RETURN_IF_ERROR(
-          CallAndParse({.operation = operation, .query = query}, [&](const nlohmann::json& json) {
-            const nlohmann::json& page = json.at("DirectoryListing");
-            for (const auto& item : page.at("partialListing").at("FileStatuses").at("FileStatus")) {
-              HdfsStatus status = ParseHdfsStatus(item);
-              entries.push_back({std::move(status.name), status.info.kind});
-            }
-            more = page.at("remainingEntries").get<int64_t>() > 0;
-          }));
-      if (more && (entries.empty() || entries.back().name == last)) {
-        return RemoteError(Failure::kOther, operation, "the listing does not advance");
-      }
-    }
+    SKEP_ASSIGN_OR_RETURN(std::vector<DirEntry> entries, ListEntries(operation));
     // A file lists itself, without a name.
     if (!entries.empty() && entries.front().name.empty()) {
       return RemoteError(Failure::kNotFound, operation, "not a directory");
     }
     std::ranges::sort(entries, {}, &DirEntry::name);
+    // A Router can list a mount point once for each page or subcluster.
+    entries.erase(std::ranges::unique(entries).begin(), entries.end());
     return entries;
   }
 
@@ -126,6 +91,7 @@ class WebHdfs final : public RemoteFileSystem {
   absl::Status RenameNoReplace(const std::string& from, const std::string& to) override {
     const Operation operation{"rename", from, Access::kWrite};
     SKEP_ASSIGN_OR_RETURN(const HdfsStatus source, GetStatus(operation));
+    SKEP_RETURN_IF_ERROR(client_.RefuseHttpFs(operation));
     // Without the option, a rename onto a directory moves the source into it.
     const std::string query =
         "op=RENAME&renameoptions=NONE&destination=" + UrlEncode(SplitUri(to).value_or(Uri()).path);
@@ -146,25 +112,44 @@ class WebHdfs final : public RemoteFileSystem {
   absl::Status RemoveEmptyDirectory(const std::string& dir) override { return Delete(dir, false); }
 
  private:
-  template <typename Parse>
-  absl::Status CallAndParse(const WebHdfsRequest& request, const Parse& parse) {
-    SKEP_ASSIGN_OR_RETURN(const std::string body, client_.Call(request));
-    try {
-      parse(nlohmann::json::parse(body));
-      return absl::OkStatus();
-    } catch (const std::exception&) {
-      return RemoteError(Failure::kOther,
-                         request.operation,
-                         "the response is not WebHDFS; check the NameNode's HTTP address");
-    }
+  template <typename Reply>
+  absl::StatusOr<Reply> Get(const Operation& operation,
+                            const std::string& query,
+                            std::optional<Reply> (*parse)(std::string_view)) {
+    SKEP_ASSIGN_OR_RETURN(const std::string body,
+                          client_.Call({.operation = operation, .query = query}));
+    if (std::optional<Reply> reply = parse(body)) return *std::move(reply);
+    return RemoteError(Failure::kOther,
+                       operation,
+                       "the response is not WebHDFS; check the NameNode's HTTP address");
   }
 
   absl::StatusOr<HdfsStatus> GetStatus(const Operation& operation) {
-    HdfsStatus status;
-    SKEP_RETURN_IF_ERROR(CallAndParse(
-        {.operation = operation, .query = "op=GETFILESTATUS"},
-        [&](const nlohmann::json& json) { status = ParseHdfsStatus(json.at("FileStatus")); }));
-    return status;
+    return Get(operation, "op=GETFILESTATUS", ParseHdfsStatus);
+  }
+
+  absl::StatusOr<std::vector<DirEntry>> ListEntries(const Operation& operation) {
+    if (lists_in_pages_) {
+      auto entries = ListInPages(operation);
+      if (ReasonOf(entries.status()) != ErrorReason::kNotSupported) return entries;
+      lists_in_pages_ = false;
+    }
+    SKEP_ASSIGN_OR_RETURN(HdfsListing all, Get(operation, "op=LISTSTATUS", ParseHdfsListing));
+    return std::move(all.entries);
+  }
+
+  absl::StatusOr<std::vector<DirEntry>> ListInPages(const Operation& operation) {
+    std::vector<DirEntry> entries;
+    for (std::string last;; last = entries.back().name) {
+      const std::string query =
+          "op=LISTSTATUS_BATCH" + (last.empty() ? "" : "&startAfter=" + UrlEncode(last));
+      SKEP_ASSIGN_OR_RETURN(HdfsListing page, Get(operation, query, ParseHdfsListing));
+      std::ranges::move(page.entries, std::back_inserter(entries));
+      if (!page.more) return entries;
+      if (entries.empty() || entries.back().name <= last) {
+        return RemoteError(Failure::kOther, operation, "the listing does not advance");
+      }
+    }
   }
 
   absl::Status CheckAbsent(const Operation& operation) {
@@ -201,6 +186,7 @@ class WebHdfs final : public RemoteFileSystem {
   }
 
   WebHdfsClient client_;
+  std::atomic<bool> lists_in_pages_ = true;  // a Router does not
 };
 
 }  // namespace

@@ -16,6 +16,13 @@ namespace {
 
 constexpr size_t kMaxQueuedParts = 2;
 
+std::string CreateQuery(int mode, bool overwrite) {
+  return fmt::format(
+      "op=CREATE&createparent=false&createflag=create,sync_block&permission={:o}&overwrite={}",
+      mode,
+      overwrite);
+}
+
 // Passes parts from the writer to the thread that sends them.
 class PartQueue {
  public:
@@ -70,10 +77,8 @@ class WebHdfsUpload final : public Upload {
       : client_(client),
         request_{.operation = {"write", std::move(path), Access::kWrite},
                  .method = "PUT",
-                 .query = fmt::format("op=CREATE&createparent=false&createflag=create,sync_block"
-                                      "&permission={:o}",
-                                      mode),
-                 .retry_query = "&overwrite=true"} {}
+                 .query = CreateQuery(mode, /*overwrite=*/false),
+                 .retry_query = CreateQuery(mode, /*overwrite=*/true)} {}
 
   // NOLINTNEXTLINE(bugprone-exception-escape): only for want of memory
   ~WebHdfsUpload() override {
@@ -82,8 +87,12 @@ class WebHdfsUpload final : public Upload {
     const bool abandoned = sender_.joinable();
     queue_.Cancel();
     if (abandoned) sender_.join();
-    // A file that already existed is somebody else's.
-    if ((result_.ok() && !abandoned) || ReasonOf(result_) == ErrorReason::kAlreadyExists) return;
+    // A file that already existed is somebody else's, and HttpFS was sent nothing.
+    const ErrorReason reason = ReasonOf(result_);
+    if ((result_.ok() && !abandoned) || reason == ErrorReason::kAlreadyExists ||
+        reason == ErrorReason::kNotSupported) {
+      return;
+    }
     const std::string& path = request_.operation.path;
     const auto removed = client_.Call(
         {.operation = {"remove", path, Access::kWrite}, .method = "DELETE", .query = "op=DELETE"});

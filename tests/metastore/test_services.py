@@ -1,8 +1,17 @@
 """Skep's initiator and cleaner, for a metastore that runs none."""
 
 from hive_types import ttypes as hive
-from metastore_harness import (MAJOR, MINOR, READY, ROWS, ROWS_OF_INSERTS, ROWS_WITHOUT_SECOND, MetastoreTest, names_in,
-                               outputs_in)
+from metastore_harness import (
+    MAJOR,
+    MINOR,
+    READY,
+    ROWS,
+    ROWS_OF_INSERTS,
+    ROWS_WITHOUT_SECOND,
+    MetastoreTest,
+    names_in,
+    outputs_in,
+)
 
 ACID = {"transactional": "true"}
 

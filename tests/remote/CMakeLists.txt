@@ -1,4 +1,4 @@
-skep_test(storage_remote_test DEPS skep::storage_remote)
+skep_test(storage_remote_test DEPS skep::storage_remote absl::time)
 
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 set(environment "SKEPD=$<TARGET_FILE:skepd>" "SKEPCTL=$<TARGET_FILE:skepctl>" ${SKEP_TEST_ENVIRONMENT}
@@ -16,6 +16,8 @@ endfunction()
 
 skep_remote_test(tables e2e test_tables)
 skep_remote_test(faults e2e test_faults)
-skep_remote_test(minio interop test_tables.S3Tables SKEP_TEST_REAL_SERVERS=1)
+skep_remote_test(setups e2e "test_s3_setups;test_hdfs_setups")
+skep_remote_test(minio interop "test_tables.S3Tables;test_minio_policy" SKEP_TEST_REAL_SERVERS=1)
 skep_remote_test(hdfs interop test_tables.HdfsTables SKEP_TEST_REAL_SERVERS=1)
+skep_remote_test(observer interop test_observer)
 skep_remote_test(kerberos interop test_kerberos)

@@ -1,6 +1,7 @@
 """The part of S3 that Skep uses, in memory, with one bucket. Signatures are not checked."""
 
-import io
+import base64
+import hashlib
 import itertools
 import ssl
 import time
@@ -9,11 +10,14 @@ from urllib.parse import unquote
 from xml.etree import ElementTree
 from xml.sax.saxutils import escape
 
-from mock_server import MockServer, Reply, Request, read_chunks
+from mock_server import MockServer, Reply, Request
 
 BUCKET = "skep"
 PAGE_SIZE = 50
 ETAG = {"ETag": '"0"'}
+ALGORITHM, KMS_KEY = "x-amz-server-side-encryption", "x-amz-server-side-encryption-aws-kms-key-id"
+# What arrives when S3 has sent the status of a long operation and then gives up.
+NO_RESULT = Reply(body=b'<?xml version="1.0" encoding="UTF-8"?>\n   ')
 
 
 def element(name: str, *children: str, **fields: object) -> str:
@@ -29,11 +33,33 @@ def s3_error(status: int, code: str, message: str = "") -> Reply:
     return Reply(status, element("Error", Code=code, Message=message or code).encode())
 
 
+def encryption_of(request: Request) -> dict[str, str]:
+    return {name: request.headers[name] for name in (ALGORITHM, KMS_KEY) if name in request.headers}
+
+
+def creates_object(request: Request) -> bool:
+    return (request.method, "uploads" in request.query, "uploadId" in request.query) in (
+        ("PUT", False, False), ("POST", True, False))
+
+
+def find_protocol_error(request: Request) -> Reply | None:
+    md5 = base64.b64encode(hashlib.md5(request.body).digest()).decode()
+    if request.headers.get("content-md5", None if "delete" in request.query else md5) != md5:
+        return s3_error(400, "BadDigest")
+    if encryption_of(request) and not creates_object(request):
+        return s3_error(400, "InvalidArgument", "this operation takes no encryption header")
+    return None
+
+
 class MockS3(MockServer):
     def __init__(self, tls: ssl.SSLContext | None = None) -> None:
         self.objects: dict[str, tuple[bytes, float]] = {}  # with the time of writing
         self.uploads: dict[str, tuple[str, dict[int, bytes]]] = {}  # key and parts, by upload id
         self.upload_ids = itertools.count()
+        self.encryption: dict[str, dict[str, str]] = {}  # the headers that each key was last written with
+        # The policy.
+        self.granted_prefix = ""
+        self.required_encryption: dict[str, str] = {}
         super().__init__(tls)
 
     def serve(self, request: Request) -> Reply | None:
@@ -42,17 +68,30 @@ class MockS3(MockServer):
             return None
         if bucket != BUCKET:
             return s3_error(404, "NoSuchBucket")
-        if "aws-chunked" in request.headers.get("content-encoding", ""):
-            request.body = read_chunks(io.BytesIO(request.body))[0]
+        if error := find_protocol_error(request):
+            return error
+        if not self.is_allowed(request, key):
+            return s3_error(403, "AccessDenied")
+        if creates_object(request):
+            self.encryption[key] = encryption_of(request)
         if "uploads" in request.query or "uploadId" in request.query:
             return self.serve_upload(request, key)
         return self.serve_object(request, key) if key else self.serve_bucket(request)
 
+    def is_allowed(self, request: Request, key: str) -> bool:
+        if creates_object(request) and self.required_encryption not in ({}, encryption_of(request)):
+            return False
+        if key and request.method in ("GET", "HEAD") and key not in self.objects:
+            return not self.granted_prefix  # only those who may list the bucket learn that a key is missing
+        return "delete" in request.query or (key or request.query.get("prefix", "")).startswith(self.granted_prefix)
+
     def serve_bucket(self, request: Request) -> Reply:
         if "delete" in request.query:
-            for key in ElementTree.fromstring(request.body).iterfind(".//{*}Key"):
-                self.objects.pop(key.text or "", None)
-            return document("DeleteResult")
+            keys = [key.text or "" for key in ElementTree.fromstring(request.body).iterfind(".//{*}Key")]
+            refused = [key for key in keys if not key.startswith(self.granted_prefix)]
+            for key in set(keys) - set(refused):
+                self.objects.pop(key, None)
+            return document("DeleteResult", *(element("Error", Key=key, Code="AccessDenied") for key in refused))
         return self.list_objects(request.query) if request.method == "GET" else Reply()
 
     def list_objects(self, query: dict[str, str]) -> Reply:
@@ -79,7 +118,7 @@ class MockS3(MockServer):
         if key not in self.objects:
             return s3_error(404, "NoSuchKey")
         data, written = self.objects[key]
-        headers = {"Last-Modified": formatdate(written, usegmt=True), **ETAG}
+        headers = {"Last-Modified": formatdate(written, usegmt=True), **ETAG, **self.encryption.get(key, {})}
         if "range" not in request.headers:
             return Reply(200, data, headers)
         first, last = map(int, request.headers["range"].removeprefix("bytes=").split("-"))
@@ -113,5 +152,6 @@ class MockS3(MockServer):
         parts = self.uploads.pop(upload)[1]
         if request.method == "DELETE":
             return Reply(204)
-        self.objects[key] = b"".join(parts[number] for number in sorted(parts)), time.time()
+        numbers = (int(part.text or 0) for part in ElementTree.fromstring(request.body).iterfind(".//{*}PartNumber"))
+        self.objects[key] = b"".join(parts[number] for number in numbers), time.time()
         return document("CompleteMultipartUploadResult", Key=key, **ETAG)

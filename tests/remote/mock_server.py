@@ -102,11 +102,11 @@ def read_chunks(source: Any) -> tuple[bytes, bool]:
 class MockServer(ThreadingHTTPServer):
     request_queue_size = socket.SOMAXCONN
 
-    def __init__(self, tls: ssl.SSLContext | None = None) -> None:
-        super().__init__(("127.0.0.1", 0), Handler)
+    def __init__(self, tls: ssl.SSLContext | None = None, host: str = "127.0.0.1") -> None:
+        super().__init__((host, 0), Handler)
         if tls:
             self.socket = tls.wrap_socket(self.socket, server_side=True)
-        self.address = f"127.0.0.1:{self.server_port}"
+        self.address = f"{host}:{self.server_port}"
         self.url = f"{'https' if tls else 'http'}://{self.address}"
         self.lock = threading.Lock()
         self.faults: list[Fault] = []

@@ -1,12 +1,16 @@
 """A daemon whose first warehouse root is remote."""
 
 import os
+import ssl
 import subprocess
+import tempfile
+import threading
 from typing import Any
 from unittest import mock
 
 from harness import SKEPCTL, DaemonTest
-from warehouses import Warehouse, environment_without_settings
+from mock_server import MockServer, Reply, Serve
+from warehouses import Warehouse, environment_without_settings, write_hadoop_config
 
 
 class RemoteTest(DaemonTest):
@@ -59,7 +63,48 @@ class RemoteTest(DaemonTest):
     def count(self, table: str) -> int:
         return int(self.ctl("sql", f"SELECT count(*) FROM {table}", "-o", "csv", "--no-headers"))
 
+    def configure_client(self, properties: dict[str, str]) -> None:
+        directory = self.enterContext(tempfile.TemporaryDirectory())
+        write_hadoop_config(directory, properties)
+        self.enterContext(mock.patch.dict(self.env, HADOOP_CONF_DIR=directory))
+
+    def run_conformance(self, root: str, cases: str = "*") -> subprocess.CompletedProcess[str]:
+        command = [os.environ["SKEP_FS_CONFORMANCE"], f"--gtest_filter=Conformance.{cases}"]
+        return subprocess.run(command, env={**self.env, "SKEP_TEST_ROOT": root}, capture_output=True,
+                              encoding="utf-8", errors="replace", check=False)
+
     def start_ctl(self, *args: str) -> subprocess.Popen[bytes]:
         process = self.enterContext(subprocess.Popen([SKEPCTL, *args], env=self.env, stdout=subprocess.DEVNULL))
         self.addCleanup(process.kill)
         return process
+
+
+class FaultTest(RemoteTest):
+    server: MockServer
+
+    def tearDown(self) -> None:
+        faults, self.server.faults = self.server.faults, []
+        self.assertEqual([fault.pattern for fault in faults if fault.hits == 0], [])
+
+    def stall(self, pattern: str) -> tuple[threading.Event, threading.Event]:
+        """Holds the next matching request. Returns the event of its arrival, and one that lets it go on."""
+        arrived, released = threading.Event(), threading.Event()
+        self.addCleanup(released.set)
+
+        def hold(serve: Serve) -> Reply | None:
+            arrived.set()
+            released.wait()
+            return serve()
+
+        self.server.inject(pattern, hold)
+        return arrived, released
+
+    def tls_context(self) -> tuple[ssl.SSLContext, str]:
+        """Also returns the file of the self-signed certificate."""
+        key, certificate = str(self.home / "key.pem"), str(self.home / "certificate.pem")
+        subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
+                        "-subj", "/CN=test", "-addext", "subjectAltName=IP:127.0.0.1", "-keyout", key,
+                        "-out", certificate], check=True, capture_output=True)
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        context.load_cert_chain(certificate, key)
+        return context, certificate

@@ -1,49 +1,16 @@
 """Throttling, lost replies, crashes and refusals, on mock servers."""
 
 import os
-import ssl
 import subprocess
 import tempfile
-import threading
 from unittest import mock
 
 from harness import wait_for
 from mock_s3 import MockS3, s3_error
-from mock_server import MockServer, Reply, Serve, cut_off, lose_reply
+from mock_server import Reply, cut_off, lose_reply
 from mock_webhdfs import TOKEN, MockWebHdfs, hdfs_error
-from remote_harness import RemoteTest
-from warehouses import Warehouse, path_of, warehouse_on_mock_hdfs, warehouse_on_mock_s3, write_hadoop_config
-
-
-class FaultTest(RemoteTest):
-    server: MockServer
-
-    def tearDown(self) -> None:
-        faults, self.server.faults = self.server.faults, []
-        self.assertEqual([fault.pattern for fault in faults if fault.hits == 0], [])
-
-    def stall(self, pattern: str) -> tuple[threading.Event, threading.Event]:
-        """Holds the next matching request. Returns the event of its arrival, and one that lets it go on."""
-        arrived, released = threading.Event(), threading.Event()
-        self.addCleanup(released.set)
-
-        def hold(serve: Serve) -> Reply | None:
-            arrived.set()
-            released.wait()
-            return serve()
-
-        self.server.inject(pattern, hold)
-        return arrived, released
-
-    def tls_context(self) -> tuple[ssl.SSLContext, str]:
-        """Also returns the file of the self-signed certificate."""
-        key, certificate = str(self.home / "key.pem"), str(self.home / "certificate.pem")
-        subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
-                        "-subj", "/CN=test", "-addext", "subjectAltName=IP:127.0.0.1", "-keyout", key,
-                        "-out", certificate], check=True, capture_output=True)
-        context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-        context.load_cert_chain(certificate, key)
-        return context, certificate
+from remote_harness import FaultTest
+from warehouses import Warehouse, path_of, warehouse_on_mock_hdfs, warehouse_on_mock_s3
 
 
 class S3Faults(FaultTest):
@@ -165,24 +132,19 @@ class HdfsFaults(FaultTest):
         cls.server = cls.enterClassContext(MockWebHdfs())
         return warehouse_on_mock_hdfs(cls.server, cls.enterClassContext(tempfile.TemporaryDirectory()))
 
-    def configure_client(self, properties: dict[str, str]) -> None:
-        directory = self.enterContext(tempfile.TemporaryDirectory())
-        write_hadoop_config(directory, properties)
-        self.enterContext(mock.patch.dict(self.env, HADOOP_CONF_DIR=directory))
-
     def test_overload_and_lost_replies_are_retried(self) -> None:
         table = self.table_with(1)
         self.server.inject("op=MKDIRS", lambda _: hdfs_error("RetriableException"), times=2)
-        self.server.inject("op=CREATE.*delegation", lose_reply, times=3)
+        self.server.inject("op=CREATE.*namenoderpcaddress", lose_reply, times=3)
         self.server.inject("op=RENAME", lose_reply, times=2)
-        self.server.inject("op=OPEN.*delegation", cut_off)
+        self.server.inject("op=OPEN.*namenoderpcaddress", cut_off)
         self.insert(table, [{"k": 2}])
         self.assertEqual(self.keys(table), [1, 2])
 
     def test_failover(self) -> None:
         path = path_of(self.uri(self.table_with(1)))
         with MockWebHdfs() as standby, MockWebHdfs() as dead:
-            standby.inject("", lambda _: hdfs_error("StandbyException"), times=99)
+            standby.state = "standby"
             dead.inject("", lambda _: None, times=99)
             nodes = {f"dfs.namenode.http-address.ha.{name}": server.address
                      for name, server in {"a": standby, "b": dead, "c": self.server}.items()}
@@ -201,7 +163,7 @@ class HdfsFaults(FaultTest):
         for exception, advice in {"AccessControlException": "HADOOP_USER_NAME",
                                   "DSQuotaExceededException": "raise the quota"}.items():
             refusal = hdfs_error(exception, f"refused ?op=CREATE&delegation={TOKEN}&x=1")
-            self.server.inject("op=CREATE.*delegation", mock.Mock(return_value=refusal))
+            self.server.inject("op=CREATE.*namenoderpcaddress", mock.Mock(return_value=refusal))
             self.assertNotIn(TOKEN, self.fails(advice, "sql", f"INSERT INTO {table} VALUES (2)"))
         self.assertEqual(len(self.entries(table)), 1)
 
@@ -211,7 +173,7 @@ class HdfsFaults(FaultTest):
 
     def test_broken_stream_fails_the_write(self) -> None:
         table = self.table_for_large_input()
-        self.server.inject("op=CREATE.*delegation", lose_reply)
+        self.server.inject("op=CREATE.*namenoderpcaddress", lose_reply)
         self.fails("cannot write", "ingest", table, self.large_input())
         self.assertEqual(self.entries(table), [])
 
@@ -248,5 +210,5 @@ class HdfsFaults(FaultTest):
             self.fails("certificate", "dump", f"swebhdfs://{server.address}{path}")
             self.enterContext(mock.patch.dict(self.env, SSL_CERT_FILE=certificate))
             self.assertIn('"k":1', self.ctl("dump", f"swebhdfs://{server.address}{path}"))
-            server.url = self.server.url
+            server.data_nodes = self.server.data_nodes
             self.fails("does not use TLS", "dump", f"swebhdfs://{server.address}{path}")

@@ -34,9 +34,7 @@ with skep.connect() as session:
 
 class TableCases(RemoteTest):
     def test_filesystem_conformance(self) -> None:
-        env = {**self.env, "SKEP_TEST_ROOT": self.warehouse.root + "-conformance"}
-        done = subprocess.run([os.environ["SKEP_FS_CONFORMANCE"], "--gtest_filter=Conformance.*"], env=env,
-                              capture_output=True, encoding="utf-8", errors="replace", check=False)
+        done = self.run_conformance(self.warehouse.root + "-conformance")
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
         self.assertRegex(done.stdout, r"PASSED  \] \d\d tests")
 

@@ -1,6 +1,8 @@
 # HDFS: one NameNode and one DataNode, with WebHDFS. A recipe for tests/interop/servers.sh.
 #
 # With the variables of `servers.sh start kdc`, it authenticates with Kerberos.
+# With SKEP_HDFS_WITH=observer it is the nameservice `ha`: the NameNode `first`, an Observer that lags by an hour, and
+# the active one, `second`. SKEP_TEST_HAADMIN is then Hadoop's `hdfs haadmin`.
 # shellcheck shell=bash disable=SC2034,SC2154
 pin=3.4.2
 
@@ -25,10 +27,12 @@ datanode_is_live() {  # datanode_is_live NAMENODE-URL CURL...
 
 start() {
   need java "install the package openjdk-17-jre-headless"
-  local rpc http data data_http data_ipc
-  read -r rpc http data data_http data_ipc < <(free_ports 5)
+  local rpc http data data_http data_ipc observer_rpc observer_http
+  read -r rpc http data data_http data_ipc observer_rpc observer_http < <(free_ports 7)
+  local authority="127.0.0.1:$rpc"
+  if [[ "${SKEP_HDFS_WITH:-}" == observer ]]; then authority=ha; fi
   mkdir "$state/conf"
-  local core=("fs.defaultFS=hdfs://127.0.0.1:$rpc" "hadoop.tmp.dir=$state/data")
+  local core=("fs.defaultFS=hdfs://$authority" "hadoop.tmp.dir=$state/data")
   # A short listing limit makes the tests read listings in several pages.
   local site=("dfs.namenode.http-address=127.0.0.1:$http" "dfs.datanode.address=127.0.0.1:$data"
     "dfs.datanode.http.address=127.0.0.1:$data_http" "dfs.datanode.ipc.address=127.0.0.1:$data_ipc"
@@ -44,6 +48,13 @@ start() {
     java+=(-Djava.security.krb5.conf="$KRB5_CONFIG")
     probe=(env KRB5CCNAME=MEMORY: KRB5_CLIENT_KTNAME="$SKEP_TEST_KEYTABS/hive.keytab" curl --negotiate --user :)
   fi
+  if [[ "$authority" == ha ]]; then
+    site+=(dfs.nameservices=ha "dfs.ha.namenodes.ha=first,second" dfs.ha.namenode.id=second
+      dfs.namenode.{rpc-address.ha.{first=127.0.0.1:"$observer_rpc",second=127.0.0.1:"$rpc"},shared.edits.dir="file:$state/edits"}
+      dfs.namenode.http-address.ha.{first=127.0.0.1:"$observer_http",second=127.0.0.1:"$http"}
+      dfs.ha.tail-edits.period=3600s dfs.namenode.state.context.enabled=true
+      dfs.client.failover.proxy.provider.ha=org.apache.hadoop.hdfs.server.namenode.ha.ConfiguredFailoverProxyProvider)
+  fi
   hadoop_site "${core[@]}" >"$state/conf/core-site.xml"
   hadoop_site "${site[@]}" >"$state/conf/hdfs-site.xml"
   java+=(-Xmx1g -XX:+UseSerialGC --add-opens java.base/java.lang=ALL-UNNAMED
@@ -51,11 +62,23 @@ start() {
   local server=org.apache.hadoop.hdfs.server
   "${java[@]}" -XX:TieredStopAtLevel=1 $server.namenode.NameNode -format >"$state/format.log" 2>&1 ||
     fail "cannot format the NameNode; see $state/format.log"
+  if [[ "$authority" == ha ]]; then
+    cp -r "$state/data" "$state/observer"
+    spawn observer "${java[@]}" -XX:TieredStopAtLevel=1 $server.namenode.NameNode -Dhadoop.tmp.dir="$state/observer" \
+      -Ddfs.ha.namenode.id=first -Ddfs.namenode.observer.enabled=true
+  fi
   spawn namenode "${java[@]}" -XX:TieredStopAtLevel=1 $server.namenode.NameNode
   spawn datanode "${java[@]}" $server.datanode.DataNode
   wait_for 180 datanode_is_live "http://localhost:$http" "${probe[@]}"
+  if [[ "$authority" == ha ]]; then
+    wait_for 180 datanode_is_live "http://localhost:$observer_http" "${probe[@]}"
+    local haadmin=("${java[@]}" -XX:TieredStopAtLevel=1 org.apache.hadoop.hdfs.tools.DFSHAAdmin)
+    "${haadmin[@]}" -transitionToActive second
+    publish SKEP_TEST_HAADMIN "${haadmin[*]@Q}"
+    publish SKEP_TEST_OBSERVER "webhdfs://127.0.0.1:$observer_http"
+  fi
   publish HADOOP_CONF_DIR "$state/conf"
   publish HADOOP_USER_NAME "$(id -un)"
-  publish SKEP_TEST_HDFS "hdfs://127.0.0.1:$rpc"
+  publish SKEP_TEST_HDFS "hdfs://$authority"
   publish SKEP_TEST_WEBHDFS "webhdfs://127.0.0.1:$http"
 }

@@ -1,4 +1,4 @@
-# MinIO, an S3 server, with one empty bucket. A recipe for tests/interop/servers.sh.
+# MinIO, an S3 server, with one empty bucket and the KMS key `skep`. A recipe for tests/interop/servers.sh.
 # shellcheck shell=bash disable=SC2034,SC2154
 pin=2025.01.20.14.49.07=hbcca054_1
 
@@ -17,7 +17,8 @@ start() {
   address="127.0.0.1:$(free_ports 1)"
   mkdir "$state/data"
   spawn minio env MINIO_ROOT_USER=$key MINIO_ROOT_PASSWORD=$secret MINIO_UPDATE=off MINIO_BROWSER=off \
-    MINIO_CALLHOME_ENABLE=off "$cache/minio" server --certs-dir "$state/certs" --address "$address" "$state/data"
+    MINIO_CALLHOME_ENABLE=off MINIO_KMS_SECRET_KEY="skep:$(head -c 32 /dev/urandom | base64)" \
+    "$cache/minio" server --certs-dir "$state/certs" --address "$address" "$state/data"
   wait_for 60 curl --fail --noproxy '*' --aws-sigv4 aws:amz:us-east-1:s3 --user $key:$secret \
     --header 'x-amz-content-sha256: UNSIGNED-PAYLOAD' --request PUT "http://$address/skep"
   publish AWS_ENDPOINT_URL "http://$address"

@@ -1,0 +1,80 @@
+#include "storage/remote/s3_reply.h"
+
+#include <pugixml.hpp>
+
+#include "storage/base/text.h"
+
+namespace skep::fs::remote {
+namespace {
+
+// Returns the root element, or a null node if the body is malformed.
+pugi::xml_node LoadXml(pugi::xml_document& document, std::string_view body) {
+  // A key may consist of blanks, and may hold a carriage return.
+  constexpr unsigned kOptions =
+      (pugi::parse_default | pugi::parse_ws_pcdata_single) & ~pugi::parse_eol;
+  if (!document.load_buffer(body.data(), body.size(), kOptions, pugi::encoding_utf8)) return {};
+  return document.document_element();
+}
+
+bool IsElement(pugi::xml_node node, std::string_view name) { return node && node.name() == name; }
+
+}  // namespace
+
+bool IsS3Document(std::string_view body, std::string_view root) {
+  pugi::xml_document document;
+  return IsElement(LoadXml(document, body), root);
+}
+
+std::optional<S3Fault> ParseS3Fault(std::string_view body) {
+  pugi::xml_document document;
+  pugi::xml_node node = LoadXml(document, body);
+  if (IsElement(node, "DeleteResult")) node = node.child("Error");
+  if (!IsElement(node, "Error")) return std::nullopt;
+  return S3Fault{node.child_value("Code"), node.child_value("Message")};
+}
+
+std::optional<S3Listing> ParseS3Listing(std::string_view body, std::string_view prefix) {
+  pugi::xml_document document;
+  const pugi::xml_node page = LoadXml(document, body);
+  if (!IsElement(page, "ListBucketResult")) return std::nullopt;
+  S3Listing listing;
+  for (const pugi::xml_node object : page.children("Contents")) {
+    const std::string_view key = object.child_value("Key");
+    const int64_t size = ParseInt64(object.child_value("Size")).value_or(-1);
+    if (key.empty() || !key.starts_with(prefix) || size < 0) return std::nullopt;
+    listing.objects.push_back({std::string(key), size});
+  }
+  for (const pugi::xml_node common : page.children("CommonPrefixes")) {
+    const std::string_view key = common.child_value("Prefix");
+    if (!key.starts_with(prefix) || !key.ends_with('/')) return std::nullopt;
+    listing.prefixes.emplace_back(key);
+  }
+  if (page.child("IsTruncated").text().as_bool()) {
+    listing.next_token = page.child_value("NextContinuationToken");
+    if (listing.next_token.empty()) return std::nullopt;
+  }
+  return listing;
+}
+
+std::optional<S3UploadListing> ParseS3UploadListing(std::string_view body) {
+  pugi::xml_document document;
+  const pugi::xml_node page = LoadXml(document, body);
+  if (!IsElement(page, "ListMultipartUploadsResult")) return std::nullopt;
+  S3UploadListing listing{.truncated = page.child("IsTruncated").text().as_bool()};
+  for (const pugi::xml_node upload : page.children("Upload")) {
+    listing.uploads.push_back({upload.child_value("Key"), upload.child_value("UploadId")});
+    // Without an id, the request to abort the upload could delete the object.
+    if (listing.uploads.back().id.empty()) return std::nullopt;
+  }
+  return listing;
+}
+
+std::optional<std::string> ParseS3UploadId(std::string_view body) {
+  pugi::xml_document document;
+  const pugi::xml_node result = LoadXml(document, body);
+  std::string id = result.child_value("UploadId");
+  if (!IsElement(result, "InitiateMultipartUploadResult") || id.empty()) return std::nullopt;
+  return id;
+}
+
+}  // namespace skep::fs::remote

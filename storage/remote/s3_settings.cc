@@ -1,0 +1,77 @@
+#include "storage/remote/s3_settings.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+
+#include <absl/strings/ascii.h>
+#include <fmt/format.h>
+
+#include "storage/base/status_macros.h"
+#include "storage/fs/location.h"
+#include "storage/model/errors.h"
+#include "storage/remote/environment.h"
+#include "storage/remote/retry.h"
+
+namespace skep::fs::remote {
+namespace {
+
+// The value is left out, because it may be a secret.
+absl::Status InvalidVariable(const char* name, std::string_view advice) {
+  return MakeError(ErrorReason::kInvalidRequest,
+                   fmt::format("{} is not valid; {}", name, advice),
+                   {{"field", name}});
+}
+
+// Arrow's binary packages look for certificates where the system that built them has them.
+std::string FindCaFile() {
+  constexpr char kSystemFile[] = "/etc/ssl/certs/ca-certificates.crt";
+  const std::string file = FirstVariable({"AWS_CA_BUNDLE", "SSL_CERT_FILE"});
+  return file.empty() && ::access(kSystemFile, R_OK) == 0 ? kSystemFile : file;
+}
+
+absl::StatusOr<std::string> FindEndpoint() {
+  std::string url = FirstVariable({"AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"});
+  const Uri uri = SplitUri(url).value_or(Uri());
+  const bool valid = (uri.scheme == "http" || uri.scheme == "https") && !uri.authority.empty() &&
+                     uri.path.size() <= 1 && url.find('@') == std::string::npos;
+  if (url.empty() || valid) return url;
+  return InvalidVariable(
+      "AWS_ENDPOINT_URL",
+      "set it to http://HOST:PORT or https://HOST:PORT, without a path or credentials");
+}
+
+absl::StatusOr<S3Fields> FindEncryption() {
+  constexpr char kAlgorithm[] = "AWS_SERVER_SIDE_ENCRYPTION";
+  constexpr char kKey[] = "AWS_SSE_KMS_KEY_ID";
+  const std::string algorithm = FirstVariable({kAlgorithm});
+  const std::string key = FirstVariable({kKey});
+  const bool kms = algorithm == "aws:kms" || algorithm == "aws:kms:dsse";
+  if (!kms && algorithm != "AES256" && !algorithm.empty()) {
+    return InvalidVariable(kAlgorithm, "set it to AES256, aws:kms or aws:kms:dsse");
+  }
+  if (!std::ranges::all_of(key, absl::ascii_isgraph)) {
+    return InvalidVariable(kKey, "set it to the id or ARN of a KMS key");
+  }
+  if (!key.empty() && !kms) {
+    return InvalidVariable(kKey, fmt::format("unset it, or set {} to aws:kms", kAlgorithm));
+  }
+  S3Fields headers;
+  if (!algorithm.empty()) headers[kS3EncryptionHeader] = algorithm;
+  if (!key.empty()) headers[kS3KmsKeyHeader] = key;
+  return headers;
+}
+
+}  // namespace
+
+absl::StatusOr<S3Settings> ReadS3Settings() {
+  S3Settings settings{.region = FirstVariable({"AWS_REGION", "AWS_DEFAULT_REGION"}),
+                      .ca_file = FindCaFile()};
+  SKEP_ASSIGN_OR_RETURN(settings.max_attempts,
+                        ParseMaxAttempts("AWS_MAX_ATTEMPTS", FirstVariable({"AWS_MAX_ATTEMPTS"})));
+  SKEP_ASSIGN_OR_RETURN(settings.endpoint, FindEndpoint());
+  SKEP_ASSIGN_OR_RETURN(settings.encryption, FindEncryption());
+  return settings;
+}
+
+}  // namespace skep::fs::remote

@@ -1,0 +1,86 @@
+#include "storage/remote/s3_signature.h"
+
+#include <array>
+#include <vector>
+
+#include <fmt/format.h>
+#include <openssl/evp.h>
+#include <openssl/hmac.h>
+
+#include "storage/base/text.h"
+#include "storage/remote/http_client.h"
+
+namespace skep::fs::remote {
+namespace {
+
+using DigestBuffer = std::array<unsigned char, EVP_MAX_MD_SIZE>;
+
+std::string Digest(const EVP_MD* algorithm, std::string_view bytes) {
+  DigestBuffer out{};
+  unsigned size = 0;
+  if (EVP_Digest(bytes.data(), bytes.size(), out.data(), &size, algorithm, nullptr) != 1) return "";
+  return {out.begin(), out.begin() + size};
+}
+
+std::string HmacSha256(std::string_view key, std::string_view text) {
+  DigestBuffer out{};
+  unsigned size = 0;
+  HMAC(EVP_sha256(),
+       key.data(),
+       static_cast<int>(key.size()),
+       reinterpret_cast<const unsigned char*>(text.data()),
+       text.size(),
+       out.data(),
+       &size);
+  return {out.begin(), out.begin() + size};
+}
+
+}  // namespace
+
+std::string EncodeS3Query(const S3Fields& query) {
+  std::vector<std::string> parameters;
+  for (const auto& [name, value] : query) parameters.push_back(name + "=" + UrlEncode(value));
+  return JoinText(parameters, "&");
+}
+
+void SignS3Request(std::string_view method,
+                   std::string_view target,
+                   const S3Credentials& credentials,
+                   std::string_view region,
+                   absl::Time now,
+                   S3Fields& headers) {
+  if (credentials.access_key.empty()) return;
+  const std::string time = absl::FormatTime("%Y%m%dT%H%M%SZ", now, absl::UTCTimeZone());
+  headers["x-amz-date"] = time;
+  if (!credentials.session_token.empty()) {
+    headers["x-amz-security-token"] = credentials.session_token;
+  }
+  const size_t mark = target.find('?');
+  std::string canonical = fmt::format("{}\n{}\n{}\n",
+                                      method,
+                                      target.substr(0, mark),
+                                      mark == target.npos ? "" : target.substr(mark + 1));
+  std::vector<std::string> names;
+  for (const auto& [name, value] : headers) {
+    canonical += fmt::format("{}:{}\n", name, value);
+    names.push_back(name);
+  }
+  const std::string signed_names = JoinText(names, ";");
+  canonical += fmt::format("\n{}\n{}", signed_names, headers["x-amz-content-sha256"]);
+
+  const std::string scope = fmt::format("{}/{}/s3/aws4_request", time.substr(0, 8), region);
+  std::string key = "AWS4" + credentials.secret_key;
+  for (const std::string_view part : SplitText(scope, '/')) key = HmacSha256(key, part);
+  const std::string to_sign = fmt::format(
+      "AWS4-HMAC-SHA256\n{}\n{}\n{}", time, scope, BytesToHex(Digest(EVP_sha256(), canonical)));
+  headers["authorization"] =
+      fmt::format("AWS4-HMAC-SHA256 Credential={}/{}, SignedHeaders={}, Signature={}",
+                  credentials.access_key,
+                  scope,
+                  signed_names,
+                  BytesToHex(HmacSha256(key, to_sign)));
+}
+
+std::string ContentMd5(std::string_view body) { return Base64Encode(Digest(EVP_md5(), body)); }
+
+}  // namespace skep::fs::remote

@@ -1,0 +1,62 @@
+"""Tables on a real MinIO, with credentials for one prefix and a KMS key."""
+
+import json
+from unittest import mock
+from urllib.parse import urlencode
+from xml.etree import ElementTree
+
+from remote_harness import RemoteTest
+from warehouses import S3Warehouse, Warehouse, curl, path_of, real_server
+
+OBJECTS = "arn:aws:s3:::skep/teams/sales/*"
+POLICY = {"Version": "2012-10-17", "Statement": [
+    {"Effect": "Allow", "Action": "s3:ListBucket", "Resource": "arn:aws:s3:::skep",
+     "Condition": {"StringLike": {"s3:prefix": "teams/sales/*"}}},
+    {"Effect": "Allow", "Action": ["s3:GetObject", "s3:PutObject", "s3:DeleteObject", "s3:AbortMultipartUpload"],
+     "Resource": OBJECTS},
+]}
+
+
+class MinioPolicy(RemoteTest):
+    admin: S3Warehouse
+
+    @classmethod
+    def open_warehouse(cls) -> Warehouse:
+        env = cls.enterClassContext(real_server("minio"))
+        form = urlencode({"Action": "AssumeRole", "Version": "2011-06-15", "Policy": json.dumps(POLICY)})
+        reply = ElementTree.fromstring(curl(
+            "--aws-sigv4", "aws:amz:us-east-1:sts", "--user", f"{env['AWS_ACCESS_KEY_ID']}:{env['AWS_SECRET_ACCESS_KEY']}",
+            "--data", form, env["AWS_ENDPOINT_URL"] + "/"))
+        cls.admin = S3Warehouse("s3://skep", env)
+        fields = {"AWS_ACCESS_KEY_ID": "AccessKeyId", "AWS_SECRET_ACCESS_KEY": "SecretAccessKey",
+                  "AWS_SESSION_TOKEN": "SessionToken"}
+        limited = {name: reply.findtext(".//{*}" + field, "") for name, field in fields.items()}
+        return S3Warehouse("s3://skep/teams/sales",
+                           {**env, **limited, "AWS_SERVER_SIDE_ENCRYPTION": "aws:kms", "AWS_SSE_KMS_KEY_ID": "skep"})
+
+    def assert_encrypted(self, directory: str) -> None:
+        (name,) = (name for name in self.admin.names(directory) if name.startswith("bucket"))
+        headers = self.admin.request(f"{path_of(directory)}/{name}", "--head").decode().lower()
+        self.assertIn("x-amz-server-side-encryption-aws-kms-key-id: arn:aws:kms:skep", headers)
+
+    def test_filesystem_conformance(self) -> None:
+        done = self.run_conformance(self.warehouse.root, "*-*SeveralPages")
+        self.assertEqual(done.returncode, 0, done.stdout)
+
+    def test_files_keep_their_key(self) -> None:
+        table = self.table_for_large_input()
+        self.ctl("ingest", table, self.large_input())
+        self.insert(table, [{"s": "small"}])
+        self.compact(table, "major")
+        self.assertEqual(self.count(table), 2201)
+        trash, base = self.admin.names(self.uri(table))
+        self.assert_encrypted(f"{self.uri(table)}/{base}")
+        (batch,) = self.admin.names(f"{self.uri(table)}/{trash}")
+        restored = self.warehouse.root + "/restored"
+        with mock.patch.dict(self.env, AWS_SERVER_SIDE_ENCRYPTION="", AWS_SSE_KMS_KEY_ID=""):
+            self.ctl("trash", "restore", table, batch, "--to", restored)
+        for delta in ("delta_0000001_0000001_0000", "delta_0000002_0000002_0000"):
+            self.assert_encrypted(f"{restored}/{delta}")
+
+    def test_other_prefixes_are_refused(self) -> None:
+        self.fails("the bucket's policy", "export", self.table_with(1), "s3://skep/teams/other/t")
