@@ -63,11 +63,12 @@ CommandLine ParseCommandLine(int argc, const char* const* argv) {
       "Replace the store of a stopped skepd with a backup, reconciled with the warehouse");
   restoring->fallthrough();
   restoring->add_option("backup", restore.backup, "A file that `skepctl backup` wrote")->required();
-  restoring->add_option("--aborted", restore.aborted, "Write ids that did not commit")
+  restoring
+      ->add_option("--aborted", restore.aborted, "Writes that did not commit; also DB.TABLE or all")
       ->type_name("DB.TABLE=5,7-9")
       ->allow_extra_args(false);
   restoring
-      ->add_option("--committed", restore.committed, "Write ids of a table that was created again")
+      ->add_option("--committed", restore.committed, "Writes that committed; also DB.TABLE or all")
       ->type_name("DB.TABLE=5,7-9")
       ->allow_extra_args(false);
   restoring->add_flag("--dry-run", restore.dry_run, "Print the report and change nothing");

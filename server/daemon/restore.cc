@@ -5,6 +5,7 @@
 
 #include <climits>
 #include <cstdio>
+#include <optional>
 #include <utility>
 
 #include <fmt/format.h>
@@ -17,8 +18,10 @@
 #include "storage/fs/copy_file.h"
 #include "storage/fs/posix_file_system.h"
 #include "storage/meta/check_store.h"
+#include "storage/meta/log/recovery.h"
 #include "storage/meta/sqlite/backup.h"
 #include "storage/model/errors.h"
+#include "storage/remote/uri_file_system.h"
 
 namespace skep::daemon {
 namespace {
@@ -27,23 +30,30 @@ std::string WorkDirectory(const Settings& settings) { return settings.store.path
 // Exists while the store's files are being replaced, and names the directory that they move to.
 std::string InstallMarker(const Settings& settings) { return settings.store.path + "-restoring"; }
 
-absl::StatusOr<std::map<TableName, IdSet>> ParseWriteIds(const std::vector<std::string>& entries) {
-  std::map<TableName, IdSet> ids;
+absl::StatusOr<duties::Declaration> ParseDeclaration(const std::vector<std::string>& entries) {
+  duties::Declaration declaration;
   for (const std::string_view entry : entries) {
-    const size_t equals = std::min(entry.find('='), entry.size());
+    if (entry == "all") {
+      declaration.all = true;
+      continue;
+    }
+    const size_t equals = entry.find('=');
     SKEP_ASSIGN_OR_RETURN(const TableName table, ParseTableName(entry.substr(0, equals)));
-    for (const std::string_view range :
-         SplitText(entry.substr(std::min(equals + 1, entry.size())), ',')) {
+    if (equals == std::string_view::npos) {
+      declaration.tables.insert(table);
+      continue;
+    }
+    for (const std::string_view range : SplitText(entry.substr(equals + 1), ',')) {
       const int64_t first = ParseInt64(range.substr(0, range.find('-'))).value_or(0);
       const int64_t last = ParseInt64(range.substr(range.find('-') + 1)).value_or(0);
       if (first < 1 || last < first || last == INT64_MAX) {
         return MakeError(ErrorReason::kInvalidRequest,
-                         Printable(entry) + ": expected DB.TABLE=5,7-9");
+                         Printable(entry) + ": expected DB.TABLE=5,7-9, DB.TABLE or all");
       }
-      ids[table].AddRange(first, last);
+      declaration.ids[table].AddRange(first, last);
     }
   }
-  return ids;
+  return declaration;
 }
 
 // Files that root creates could not be opened by the daemon's user.
@@ -79,6 +89,32 @@ absl::Status CopyBackup(fs::FileSystem& fs, const std::string& backup, const std
   return absl::OkStatus();
 }
 
+struct LoadedStore {
+  std::unique_ptr<meta::SqliteStore> store;
+  StoredState state;
+  uint64_t id = 0;
+};
+
+// Checks, migrates and loads a private copy of a store. `damaged` is the message for a damaged one.
+absl::StatusOr<LoadedStore> LoadCopy(fs::FileSystem& fs,
+                                     meta::LogStoreOptions options,
+                                     const std::string& path,
+                                     const std::string& damaged) {
+  options.tables.path = path;
+  options.tables.auto_migrate = true;
+  const auto findings = meta::CheckStore(options, meta::SqliteStore::Depth::kDeep);
+  if (ReasonOf(findings.status()) == ErrorReason::kCorruptStore)
+    return MakeError(ErrorReason::kCorruptStore, damaged);
+  SKEP_RETURN_IF_ERROR(findings.status());
+  if (!findings->empty())
+    return MakeError(ErrorReason::kCorruptStore, damaged + " (" + findings->front() + ")");
+  SKEP_ASSIGN_OR_RETURN(meta::RecoveredTables opened, meta::OpenTablesAfterLog(fs, options.tables));
+  LoadedStore loaded{.store = std::move(opened.tables)};
+  SKEP_ASSIGN_OR_RETURN(loaded.state, loaded.store->Load());
+  SKEP_ASSIGN_OR_RETURN(loaded.id, loaded.store->StoreId());
+  return loaded;
+}
+
 class Restore {
  public:
   Restore(const Settings& settings, const RestoreOptions& options)
@@ -107,43 +143,83 @@ class Restore {
 
  private:
   absl::Status ReadDeclarations() {
-    SKEP_ASSIGN_OR_RETURN(declared_.aborted, ParseWriteIds(options_.aborted));
-    SKEP_ASSIGN_OR_RETURN(declared_.committed, ParseWriteIds(options_.committed));
-    return absl::OkStatus();
+    SKEP_ASSIGN_OR_RETURN(reconcile_.aborted, ParseDeclaration(options_.aborted));
+    SKEP_ASSIGN_OR_RETURN(reconcile_.committed, ParseDeclaration(options_.committed));
+    bool both = reconcile_.aborted.all && reconcile_.committed.all;
+    for (const TableName& table : reconcile_.aborted.tables)
+      both |= reconcile_.committed.tables.contains(table);
+    if (!both) return absl::OkStatus();
+    return MakeError(ErrorReason::kInvalidRequest,
+                     "--aborted and --committed name the same writes; choose one");
+  }
+
+  bool IsStoreFile(const std::string& name) const {
+    return name == name_ || name == name_ + "-wal" || name == name_ + "-shm" ||
+           name.starts_with(name_ + "-log.");
+  }
+
+  // The state of the store that is being replaced, if it continues the backup. Reads a copy,
+  // because opening a store changes its files.
+  absl::StatusOr<StoredState> LoadPrevious(const LoadedStore& backup) {
+    const std::string work = fs::JoinPath(WorkDirectory(settings_), "previous.d");
+    SKEP_RETURN_IF_ERROR(fs_.CreateDirectories(work));
+    for (const std::string& directory : {directory_, InterruptedInstall().value_or("")}) {
+      for (const auto& [name, kind] : fs_.List(directory).value_or(std::vector<fs::DirEntry>())) {
+        if (!IsStoreFile(name) || name.ends_with("-shm")) continue;
+        SKEP_RETURN_IF_ERROR(
+            fs::CopyFile(fs_, fs::JoinPath(directory, name), fs::JoinPath(work, name)));
+      }
+    }
+    const std::string copy = fs::JoinPath(work, name_);
+    if (!fs_.Stat(copy).ok()) return absl::NotFoundError("it is missing");
+    SKEP_ASSIGN_OR_RETURN(LoadedStore previous, LoadCopy(fs_, store_, copy, "it is damaged"));
+    if (previous.id != backup.id)
+      return absl::FailedPreconditionError("the backup is of another store");
+    if (previous.state.counters.seq <= backup.state.counters.seq)
+      return absl::FailedPreconditionError("it is no newer than the backup");
+    return std::move(previous.state);
   }
 
   absl::Status ReconcileCopy(const std::string& path) {
-    meta::LogStoreOptions copy = store_;
-    copy.tables.path = path;
-    copy.tables.auto_migrate = true;
-    copy.reserve_bytes = 0;
-    const auto findings = meta::CheckStore(copy, meta::SqliteStore::Depth::kDeep);
-    if (ReasonOf(findings.status()) == ErrorReason::kCorruptStore)
-      return MakeError(ErrorReason::kCorruptStore, "the backup is damaged; use an older one");
-    SKEP_RETURN_IF_ERROR(findings.status());
-    if (!findings->empty())
-      return MakeError(ErrorReason::kCorruptStore, findings->front() + "; use an older backup");
-    SKEP_ASSIGN_OR_RETURN(const auto store, meta::OpenStore(meta::StoreForm::kTables, copy));
-    SKEP_ASSIGN_OR_RETURN(StoredState state, store->Load());
+    SKEP_ASSIGN_OR_RETURN(LoadedStore backup,
+                          LoadCopy(fs_, store_, path, "the backup is damaged; use an older one"));
+    const absl::StatusOr<StoredState> previous = LoadPrevious(backup);
+    duties::ReconcileOptions options = reconcile_;
+    options.now = store_.tables.now;
+    if (previous.ok()) {
+      options.previous = &*previous;
+    } else {
+      fmt::print(stderr,
+                 "skepd: the previous store cannot say which writes committed: {}\n",
+                 MessageOf(previous.status()));
+    }
+    fs::UriFileSystem warehouse;
     SKEP_ASSIGN_OR_RETURN(const duties::Reconciliation result,
-                          duties::Reconcile(fs_, state, declared_));
-    ApplyEffects(state, result.effects);
-    SKEP_RETURN_IF_ERROR(meta::RequireSound(state));
+                          duties::Reconcile(warehouse, backup.state, options));
+    ApplyEffects(backup.state, result.effects);
+    SKEP_RETURN_IF_ERROR(meta::RequireSound(backup.state));
     for (const std::string& line : result.report) report_ += line + "\n";
-    return store->Append(result.effects);
+    return backup.store->Append(result.effects);
   }
 
-  // Writes the marker. An interrupted attempt's directory is used again, unless that attempt had
-  // already installed its store.
-  absl::StatusOr<std::string> BeginInstall() {
-    const std::string marker = InstallMarker(settings_);
-    const std::string stem = settings_.store.path + "-replaced-";
-    std::string aside = fs::ReadSmallFile(fs_, marker, PATH_MAX).value_or("");
+  std::string AsideStem() const { return settings_.store.path + "-replaced-"; }
+
+  // The directory to which an interrupted attempt was moving the store's files, unless that attempt
+  // had already installed its store.
+  std::optional<std::string> InterruptedInstall() {
+    std::string aside = fs::ReadSmallFile(fs_, InstallMarker(settings_), PATH_MAX).value_or("");
     const bool installed =
         fs_.Stat(settings_.store.path).ok() && fs_.Stat(fs::JoinPath(aside, name_)).ok();
-    if (aside.starts_with(stem) && !installed) return aside;
-    const std::string first = stem + meta::CompactTime(store_.tables.now);
-    aside = first;
+    if (!aside.starts_with(AsideStem()) || installed) return std::nullopt;
+    return aside;
+  }
+
+  // Writes the marker, and returns the directory for the previous store.
+  absl::StatusOr<std::string> BeginInstall() {
+    if (const std::optional<std::string> aside = InterruptedInstall()) return *aside;
+    const std::string marker = InstallMarker(settings_);
+    const std::string first = AsideStem() + meta::CompactTime(store_.tables.now);
+    std::string aside = first;
     for (int n = 2; fs_.Stat(aside).ok(); ++n) aside = fmt::format("{}-{}", first, n);
     SKEP_RETURN_IF_ERROR(fs_.RemoveFile(marker));
     SKEP_RETURN_IF_ERROR(fs::WriteSmallFile(fs_, marker, aside));
@@ -154,9 +230,7 @@ class Restore {
   absl::Status SetAsideOldStore(const std::string& aside) {
     SKEP_ASSIGN_OR_RETURN(const std::vector<fs::DirEntry> entries, fs_.List(directory_));
     for (const auto& [name, kind] : entries) {
-      if (name != name_ && name != name_ + "-wal" && name != name_ + "-shm" &&
-          !name.starts_with(name_ + "-log."))
-        continue;
+      if (!IsStoreFile(name)) continue;
       SKEP_RETURN_IF_ERROR(fs_.CreateDirectories(aside));
       SKEP_RETURN_IF_ERROR(
           fs_.RenameNoReplace(fs::JoinPath(directory_, name), fs::JoinPath(aside, name)));
@@ -190,7 +264,7 @@ class Restore {
   const std::string name_;
   const std::string directory_;
   fs::PosixFileSystem fs_{fs::NewFileAccess::kUmask};
-  duties::Declarations declared_;
+  duties::ReconcileOptions reconcile_;
   std::string report_;
 };
 

@@ -3,11 +3,13 @@
 // Brings the state of an old backup up to what the table directories show.
 
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
 #include <absl/status/statusor.h>
 
+#include "storage/base/clock.h"
 #include "storage/fs/file_system.h"
 #include "storage/model/effect.h"
 #include "storage/model/id_set.h"
@@ -20,22 +22,31 @@ struct Reconciliation {
   std::vector<std::string> report;  // lines for the operator
 };
 
-// What the operator says of write ids, by table.
-struct Declarations {
-  std::map<TableName, IdSet> aborted;
-  std::map<TableName, IdSet> committed;
+// The writes to which the operator gives one outcome. Ids override the previous store; `tables` and
+// `all` only answer what would otherwise be asked. The more specific declaration wins.
+struct Declaration {
+  std::map<TableName, IdSet> ids;
+  std::set<TableName> tables;
+  bool all = false;
 };
 
-// Files do not say whether their transaction committed. A write that the backup does not know to
-// have ended counts as committed, unless it is declared aborted or one of its files is incomplete.
-// Nor do they say which table they belong to: a write id that is aborted in the backup may have
-// committed in a newer table at the same location, so the operator must decide those that have
-// files. All counters jump, so that ids which left no file are not issued again. Changes no file.
+struct ReconcileOptions {
+  // A later state of the store that was backed up, or null.
+  const StoredState* previous = nullptr;
+  Declaration aborted;
+  Declaration committed;
+  Timestamp now{};
+};
+
+// Files do not say whether their transaction committed. The outcome of a write that the backup does
+// not know to have ended comes from the previous store, unless some table is ahead of that too;
+// from an unfinished file; from a compaction that merged it; or else from the operator. All
+// counters jump past every id that may have been issued. Changes no file.
 //
-// Errors: kInvalidRequest for a declaration that is missing or not needed; those of listing, except
-// for a table whose directory is missing, which is reported.
+// Errors: kInvalidRequest for a declaration that is missing, not needed or contradicted; those of
+// listing, except for a missing directory, which is reported.
 absl::StatusOr<Reconciliation> Reconcile(fs::FileSystem& fs,
                                          const StoredState& backup,
-                                         Declarations declared);
+                                         const ReconcileOptions& options);
 
 }  // namespace skep::duties

@@ -17,6 +17,7 @@
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/meta/sqlite/backup.h"
+#include "storage/model/errors.h"
 
 #include "proto/skep/v1/admin_service.pb.h"
 
@@ -230,6 +231,9 @@ absl::Status ExplainCompaction(const Dependencies& d,
 }
 
 absl::Status CreateBackup(const Dependencies& d, Context& context) {
+  // A backup copies the tables, and would lack what is only in the log.
+  SKEP_RETURN_IF_ERROR(Annotate(context.call.core.StoreLag().cause,
+                                "no backup is possible while the store's tables are behind"));
   const meta::BackupOptions options{d.facts.store_path,
                                     d.facts.backup_directory,
                                     d.facts.backup_keep,

@@ -2,17 +2,20 @@
 
 import contextlib
 import json
+import os
 import shutil
 import signal
 import sqlite3
 import subprocess
 from pathlib import Path
 
-from harness import wait_for
+from harness import KINDS, DaemonTest, wait_for
+from remote_harness import RemoteTest
 from sql_harness import SqlTest
+from warehouses import s3_warehouse
 
 
-class RestoreTest(SqlTest):
+class RestoreCase(SqlTest):
     daemon_options = ("--backup.keep", "3", "--cleaner.trash-retention", "0s")
 
     def tearDown(self):
@@ -30,10 +33,24 @@ class RestoreTest(SqlTest):
         return subprocess.run([*self.skepd_command(), "restore", *arguments], capture_output=True, text=True,
                               timeout=60, check=False)
 
-    def restore(self, *arguments):
-        """Kills the daemon, restores, starts it again and returns the report."""
+    def crash(self):
         self.daemon.kill()
         self.daemon.wait()
+
+    def lose_store(self):
+        self.crash()
+        for path in (self.home / "store").glob("skep.db*"):
+            if path.is_file():
+                path.unlink()
+
+    def refusal(self, *arguments):
+        done = self.try_restore(*arguments)
+        self.assertEqual(done.returncode, 64, done.stdout + done.stderr)
+        return done.stderr
+
+    def restore(self, *arguments):
+        """Kills the daemon, restores, starts it again and returns the report."""
+        self.crash()
         done = self.try_restore(*arguments)
         self.start_daemon()
         self.assertEqual(done.returncode, 0, done.stderr)
@@ -47,9 +64,17 @@ class RestoreTest(SqlTest):
     def keys(self, table="t"):
         return [key for (key,) in self.sql(f"SELECT k FROM {table} ORDER BY k")]
 
-    def directories(self):
-        return sorted(path.name for path in (self.home / f"warehouse/{self.database}.db/t").glob("[bd]*"))
+    def directory(self, table="t"):
+        return self.home / f"warehouse/{self.database}.db/{table}"
 
+    def directories(self):
+        return sorted(path.name for path in self.directory().glob("[bd]*"))
+
+    def leave_open(self, script):
+        self.send(self.start(), "BEGIN; " + script)
+
+
+class RestoreTest(RestoreCase):
     def test_writes_aborts_and_compactions_after_the_backup(self):
         for kind, properties in (("t", ""), ("io", "TBLPROPERTIES ('transactional_properties'='insert_only')")):
             self.sql(f"CREATE TABLE {kind} (k int) {properties}; INSERT INTO {kind} VALUES (1), (2);"
@@ -65,7 +90,8 @@ class RestoreTest(SqlTest):
         before = self.sql("SELECT ROW__ID, k FROM t ORDER BY k")
         newest = int(self.listed_ids()[-1])
 
-        self.assertIn("count as committed", self.restore(backup))
+        self.lose_store()
+        self.assertIn("count as committed", self.restore(backup, "--committed", "all"))
         self.assertEqual(self.sql("SELECT ROW__ID, k FROM t ORDER BY k"), before)
         self.assertEqual(self.keys("io"), [1, 2, 3, 4])
         self.assertFalse(self.status()["duties"].get("cleaner"))
@@ -74,8 +100,9 @@ class RestoreTest(SqlTest):
         write_ids = [row_id["writeid"] for (row_id,) in self.sql("SELECT ROW__ID FROM t ORDER BY k")]
         self.assertGreater(write_ids[-1], max(write_ids[:-1]))
         self.accept()
-        self.compact(f"{self.database}.t", "major")
-        self.assertEqual(self.keys(), [1, 3, 4, 6, 7])
+        for kind in ("minor", "major"):
+            self.compact(f"{self.database}.t", kind)
+            self.assertEqual(self.keys(), [1, 3, 4, 6, 7])
         self.assertEqual(len(self.directories()), 1)
 
     def listed_ids(self):
@@ -97,16 +124,184 @@ class RestoreTest(SqlTest):
         self.assertEqual(self.sql("SELECT * FROM t ORDER BY k"), [[1, "a"], [2, "b"], [3, "c"]])
         self.assertEqual(self.listed("locks"), [])
 
-    def test_uncommitted_write_can_be_declared_aborted(self):
-        self.sql("CREATE TABLE t (k int); INSERT INTO t VALUES (1)")
+    def test_previous_store_decides_every_write(self):
+        self.sql("CREATE TABLE t (k int) PARTITIONED BY (p int); INSERT INTO t VALUES (1, 1), (2, 2);"
+                 "CREATE TABLE u (k int) STORED AS TEXTFILE TBLPROPERTIES ('NO_CLEANUP'='true')")
+        self.leave_open("INSERT INTO t VALUES (-1, 1), (-2, 3); INSERT INTO u VALUES (-1)")
         backup = self.backup()
-        self.sql("INSERT INTO t VALUES (2)")
-        self.send(self.start(), "BEGIN; INSERT INTO t VALUES (-1)")
-        self.assertIn("write ids not decided in the backup: 2-3;", self.restore(backup))
-        self.assertEqual(self.keys(), [-1, 1, 2])
+        self.sql("INSERT INTO t VALUES (3, 2); INSERT INTO u VALUES (3); BEGIN; INSERT INTO u VALUES (-3); ROLLBACK")
+        self.assertIn("2-3; all but 2 count as committed", self.restore(backup))
+        self.assertEqual((self.keys(), self.keys("u")), ([1, 2, 3], [3]))
+        self.assertEqual(self.sql("SHOW PARTITIONS t"), [["p=1"], ["p=2"]])
+
+        self.sql("INSERT OVERWRITE TABLE u VALUES (4)")
+        self.leave_open("TRUNCATE TABLE t; INSERT OVERWRITE TABLE u VALUES (-4)")
+        self.restore(backup)
+        self.assertEqual((self.keys(), self.keys("u")), ([1, 2, 3], [4]))
+        self.assertIn("to override one, name its write id", self.restore(backup, "--aborted", "all"))
         self.restore(backup, "--aborted", f"{self.database}.t=3")
         self.accept()
         self.assertEqual(self.keys(), [1, 2])
+
+    def test_without_the_previous_store_the_operator_decides(self):
+        t, u = f"{self.database}.t", f"{self.database}.u"
+        self.sql("CREATE TABLE t (k int); CREATE TABLE u (k int); INSERT INTO u VALUES (1)")
+        backup = self.backup()
+        self.sql("INSERT INTO t VALUES (1); INSERT INTO t VALUES (2); INSERT INTO u VALUES (2)")
+        self.leave_open("INSERT INTO t VALUES (-1); TRUNCATE TABLE u")
+        self.lose_store()
+        question = self.refusal(backup)
+        for line in (f"--aborted {t}=1-3\n", f"--aborted {u}=2\n", f"--aborted {u}=3 (warning: an overwrite"):
+            self.assertIn(line, question)
+        question = self.refusal(backup, "--committed", "all")
+        self.assertEqual([line.split()[3] for line in question.splitlines() if line.startswith("  --")], [f"{u}=3"])
+        self.restore(backup, "--committed", "all", "--aborted", f"{t}=3", "--aborted", f"{u}=3")
+        self.assertEqual((self.keys(), self.keys("u")), ([1, 2], [1, 2]))
+        self.lose_store()
+        self.restore(backup, "--aborted", "all", "--committed", t)
+        self.accept()
+        self.assertEqual((self.keys(), self.keys("u")), ([-1, 1, 2], [1]))
+
+    def test_damaged_old_or_foreign_store_is_not_believed(self):
+        self.sql("CREATE TABLE t (k int)")
+        backup = self.backup()
+        session = self.start()
+        self.send(session, "BEGIN; INSERT INTO t VALUES (1)")
+        newer = self.backup()
+        self.send(session, "COMMIT; INSERT INTO t VALUES (2)")
+        store = self.home / "store/skep.db"
+        for content in (Path(newer).read_bytes(), Path(backup).read_bytes(), Path(newer).read_bytes()[:9000]):
+            self.lose_store()
+            store.write_bytes(content)
+            self.assertIn(f"--aborted {self.database}.t=1-2\n", self.refusal(backup))
+        self.lose_store()
+        self.start_daemon()
+        self.crash()
+        self.assertIn("the backup is of another store", self.refusal(backup))
+        self.restore(backup, "--committed", "all")
+        self.accept()
+        self.assertEqual(self.keys(), [1, 2])
+
+    def test_half_written_files_never_count(self):
+        def halve(file):
+            os.truncate(file, file.stat().st_size // 2)
+
+        damages = {"half": halve, "empty": lambda file: file.write_bytes(b""), "absent": Path.unlink,
+                   "temporary": lambda file: file.rename(file.with_name(f".{file.name}.tmp"))}
+        tables = {f"{kind}_{damage}": options for kind, options in KINDS.items() for damage in damages}
+        for table, options in tables.items():
+            self.ctl("create", "table", f"{self.database}.{table}", "--columns", "k int", "--partitioned-by", "p int",
+                     *options)
+        backup = self.backup()
+        self.leave_open(";".join(f"INSERT INTO {table} VALUES (-1, 1), (-2, 2)" for table in tables))
+        self.lose_store()
+        for table in tables:
+            (delta,) = self.directory(table).glob("p=2/delta*")
+            (delta / "_orc_acid_version").unlink(missing_ok=True)
+            (file,) = delta.iterdir()
+            damages[table.split("_")[1]](file)
+
+        asked = [line.split()[3] for line in self.refusal(backup, "--committed", "all").splitlines()
+                 if line.startswith("  --")]
+        certain = {"acid_half", "orc_half", "parquet_half", *(f"{kind}_temporary" for kind in KINDS)}
+        self.assertCountEqual(asked, [f"{self.database}.{table}=1" for table in tables.keys() - certain])
+        self.assertIn("cannot count as committed", self.refusal(backup, "--committed", f"{self.database}.orc_half=1"))
+        self.restore(backup, "--committed", "all", *(f"--aborted={ids}" for ids in asked))
+        self.accept()
+        self.assertEqual(self.sql(";".join(f"SELECT * FROM {table}" for table in tables)), [])
+
+    def test_stream_batch(self):
+        table = f"{self.database}.t"
+        self.sql("CREATE TABLE t (k int)")
+        backup = self.backup()
+        ingest = ["ingest", table, "--format", "jsonl", "--commit-every", "1", "--batch-size", "5", "--source", "s"]
+        with subprocess.Popen([os.environ["SKEPCTL"], *ingest], env=self.env, stdin=subprocess.PIPE) as stream:
+            assert stream.stdin
+            stream.stdin.write(b'{"k": 1}\n{"k": 2}\n')
+            stream.stdin.flush()
+            wait_for(lambda: self.keys() == [1, 2], "two commits")
+            stream.kill()
+        self.assertIn("1-5; all but 3-5 count", self.restore(backup))
+        self.ctl(*ingest, stdin='{"k": 1}\n{"k": 2}\n{"k": 3}\n')
+        self.assertEqual(self.keys(), [1, 2, 3])
+        self.lose_store()
+        self.assertRegex(self.refusal(backup, "--committed", "all"), rf"{table}=1-5\S* \(warning: the files may be")
+        self.assertIn("none count as committed", self.restore(backup, "--aborted", "all"))
+        self.accept()
+        self.assertEqual(self.keys(), [])
+
+    def test_compaction_shows_that_its_inputs_committed(self):
+        self.sql("CREATE TABLE t (k int) PARTITIONED BY (p int)")
+        backup = self.backup()
+        self.sql("INSERT INTO t VALUES (1, 1), (2, 2); INSERT INTO t VALUES (3, 1)")
+        self.compact(f"{self.database}.t/p=1", "major")
+        self.lose_store()
+        self.restore(backup)
+        self.accept()
+        self.assertEqual(self.keys(), [1, 2, 3])
+
+    def test_compaction_that_nothing_depends_on_is_discarded(self):
+        self.sql("CREATE TABLE t (k int) TBLPROPERTIES ('NO_CLEANUP'='true');"
+                 "INSERT INTO t VALUES (1); INSERT INTO t VALUES (2)")
+        backup = self.backup()
+        self.ctl("compact", f"{self.database}.t", "--type", "major", "--wait")
+        self.lose_store()
+        (output,) = self.directory().glob("base_*/bucket_*")
+        output.unlink()
+        self.restore(backup)
+        self.accept()
+        self.assertEqual(self.keys(), [1, 2])
+
+    def test_no_id_is_issued_twice(self):
+        self.sql("CREATE TABLE t (k int)")
+        backup = self.backup()
+        issued = [(0, 0)]
+        for lose in (False, False, True, True, False):
+            self.sql("INSERT INTO t VALUES (1)")
+            ((row_id,),) = self.sql("SELECT ROW__ID FROM t")
+            issued.append((row_id["writeid"], int(self.listed_ids()[-1])))
+            self.assertTrue(all(new > old for old, new in zip(*issued[-2:])), issued)
+            self.crash()
+            shutil.rmtree(self.directory() / self.directories()[0])
+            if lose:
+                self.lose_store()
+            self.restore(backup, *([] if lose else ["--aborted", f"{self.database}.t={row_id['writeid']}"]))
+        self.accept()
+
+    def test_old_backup_after_write_ids_have_jumped(self):
+        self.sql("CREATE TABLE t (k int)")
+        backup = self.backup()
+        for key in (1, 2):
+            self.sql(f"INSERT INTO t VALUES ({key})")
+            self.lose_store()
+            self.restore(backup, "--committed", "all")
+        self.accept()
+        self.assertEqual(self.keys(), [1, 2])
+        with contextlib.closing(sqlite3.connect(f"file:{self.backup()}?mode=ro", uri=True)) as store:
+            (aborted,) = store.execute("SELECT max(last_write_id - first_write_id) FROM aborted_write_ids").fetchone()
+        self.assertLess(aborted, 20_000)
+
+    def test_surviving_client_cannot_commit(self):
+        self.sql("CREATE TABLE t (k int)")
+        backup = self.backup()
+        session = self.start()
+        self.send(session, "BEGIN; INSERT INTO t VALUES (-1)")
+        self.restore(backup)
+        self.assertIn("TXN_ABORTED", session.communicate("COMMIT;", timeout=60)[1])
+        self.assertEqual(self.keys(), [])
+        self.accept()
+
+    def test_files_that_a_surviving_writer_adds_stay_invisible(self):
+        self.sql("CREATE TABLE t (k int)")
+        backup = self.backup()
+        self.leave_open("INSERT INTO t VALUES (-1)")
+        self.lose_store()
+        (delta,) = self.directories()
+        late = (self.directory() / delta).rename(self.home / delta)
+        self.restore(backup)
+        late.rename(self.directory() / delta)
+        self.assertEqual(self.keys(), [])
+        self.accept()
 
     def test_incomplete_file_counts_as_aborted(self):
         self.sql("CREATE TABLE t (k int); INSERT INTO t VALUES (1)")
@@ -114,6 +309,7 @@ class RestoreTest(SqlTest):
         self.send(self.start(), "BEGIN; INSERT INTO t VALUES (-1)")
         (file,) = (self.home / f"warehouse/{self.database}.db/t").glob("delta_0000002*/bucket*")
         file.write_bytes(file.read_bytes()[:100])
+        self.lose_store()
         self.assertIn("counts as aborted", self.restore(backup))
         self.accept()
         self.assertEqual(self.keys(), [1])
@@ -131,12 +327,11 @@ class RestoreTest(SqlTest):
 
     def test_old_abort_does_not_hide_rows_of_a_new_table(self):
         backup = self.recreate_after_backup()
-        self.stop_daemon()
-        refused = self.try_restore(backup)
-        self.start_daemon()
-        self.assertNotEqual(refused.returncode, 0)
-        self.assertIn(f"--aborted {self.database}.t=1", refused.stderr)
-        self.restore(backup, "--committed", f"{self.database}.t=1")
+        self.restore(backup)
+        self.assertEqual(self.keys(), [1, 2])
+        self.lose_store()
+        self.assertIn(f"--aborted {self.database}.t=1 (warning: aborted in the backup", self.refusal(backup))
+        self.restore(backup, "--committed", f"{self.database}.t=1", "--committed", "all")
         self.accept()
         self.compact(f"{self.database}.t", "major")
         self.assertEqual(self.keys(), [1, 2])
@@ -144,6 +339,7 @@ class RestoreTest(SqlTest):
     def test_old_abort_does_not_hide_compacted_rows_of_a_new_table(self):
         backup = self.recreate_after_backup()
         self.compact(f"{self.database}.t", "major")
+        self.lose_store()
         self.restore(backup)
         self.accept()
         self.assertEqual(self.keys(), [1, 2])
@@ -151,7 +347,9 @@ class RestoreTest(SqlTest):
     def test_confirmed_abort_stays_invisible(self):
         self.sql("CREATE TABLE t (k int) TBLPROPERTIES ('NO_CLEANUP'='true'); INSERT INTO t VALUES (1);"
                  "BEGIN; INSERT INTO t VALUES (-1); ROLLBACK")
-        self.restore(self.backup(), "--aborted", f"{self.database}.t=2")
+        backup = self.backup()
+        self.lose_store()
+        self.restore(backup, "--aborted", f"{self.database}.t=2")
         self.accept()
         self.assertEqual(self.keys(), [1])
 
@@ -164,6 +362,9 @@ class RestoreTest(SqlTest):
         self.assertIn(".db/newer is not in the backup", report)
         self.assertIn(".db/t is missing", report)
         self.fails(f"{self.database}.t is suspended", "doctor")
+        self.lose_store()
+        self.assertIn("directory is missing; mount it", self.refusal(backup, "--committed", "all"))
+        self.restore(backup, "--aborted", f"{self.database}.t")
         self.accept()
 
     def test_aborting_a_compacted_write_is_reported(self):
@@ -176,9 +377,10 @@ class RestoreTest(SqlTest):
         self.assertEqual(self.keys(), [1, 2])
 
     def test_interrupted_restore_keeps_the_previous_store_together(self):
+        self.sql("CREATE TABLE t (k int)")
         backup = self.backup()
-        self.daemon.kill()
-        self.daemon.wait()
+        self.sql("INSERT INTO t VALUES (1)")
+        self.crash()
         store = self.home / "store"
         files = {path.name for pattern in ("skep.db", "skep.db-log.*") for path in store.glob(pattern)}
         aside = store / "skep.db-replaced-earlier"
@@ -188,6 +390,7 @@ class RestoreTest(SqlTest):
         self.assertIn(f"The previous store is in {aside}.", self.restore(backup))
         self.accept()
         self.assertLessEqual(files, {path.name for path in aside.iterdir()})
+        self.assertEqual(self.keys(), [1])
 
     def test_refusals_change_nothing(self):
         self.sql("CREATE TABLE t (k int); INSERT INTO t VALUES (1)")
@@ -202,6 +405,9 @@ class RestoreTest(SqlTest):
             ([self.file(Path(backup).read_bytes()[:9000])], "the backup is damaged"),
             ([backup, "--aborted", f"{self.database}.t=1"], "are not in doubt"),
             ([backup, "--aborted", "d.absent=1"], "of d.absent are not in doubt"),
+            ([backup, "--committed", "d.absent"], "no transactional table d.absent"),
+            ([backup, "--committed", "all", "--aborted", "all"], "choose one"),
+            ([backup, "--committed", f"{self.database}.t=2", "--aborted", f"{self.database}.t=2"], "choose one"),
             ([backup, "--aborted", f"{self.database}.t=x"], "expected DB.TABLE=5,7-9"),
         ):
             with self.subTest(arguments):
@@ -228,3 +434,64 @@ class RestoreTest(SqlTest):
         self.start_daemon()
         with contextlib.closing(sqlite3.connect(copy)) as store:
             self.assertIn(("checkpointed",), store.execute("SELECT table_name FROM tables").fetchall())
+
+
+class RemoteRestoreTest(RemoteTest, RestoreCase):
+    @classmethod
+    def open_warehouse(cls):
+        return cls.enterClassContext(s3_warehouse())
+
+    def test_tables_on_s3_are_reconciled(self):
+        table = self.table_with(1)
+        backup = self.backup()
+        self.insert(table, [{"k": 2}])
+        self.leave_open(f"INSERT INTO {table} VALUES (-1)")
+        self.lose_store()
+        self.assertIn(f"--aborted {table}=2-3\n", self.refusal(backup))
+        self.restore(backup, "--committed", table, "--aborted", f"{table}=3")
+        self.assertEqual(self.keys(table), [1, 2])
+
+
+class FullDiskTest(DaemonTest):
+    daemon_options = ("--backup.keep", "1")
+
+    def mount(self, directory):
+        directory.mkdir(exist_ok=True)
+        if subprocess.run(["mount", "-t", "tmpfs", "-o", "size=8m", "skep-test", directory], check=False).returncode:
+            print("[  SKIPPED ] mounting is not permitted here")
+            self.skipTest("mounting is not permitted here")
+        self.addCleanup(subprocess.run, ["umount", "--lazy", directory], check=True)
+
+    def fill(self, directory):
+        with contextlib.suppress(OSError), open(directory / "filler", "ab", buffering=0) as filler:
+            while filler.write(bytes(65536)):
+                pass
+
+    def assert_backup_fails(self, message):
+        backups = self.home / "store/backup"
+        before = sorted(backups.iterdir())
+        done = self.try_ctl("backup")
+        self.assertIn("STORE_FULL", done.stderr)
+        self.assertIn(message, done.stderr)
+        self.assertEqual(sorted(backups.iterdir()), before)
+
+    def test_backup_fails_and_keeps_the_older_one(self):
+        store, backups = self.home / "store", self.home / "store/backup"
+        self.stop_daemon()
+        self.mount(store)
+        self.mount(backups)
+        self.start_daemon()
+        self.ctl("backup")
+        self.fill(backups)
+        self.assert_backup_fails(f"the disk of {backups} is too full for a backup")
+        (backups / "filler").unlink()
+
+        def tables_are_stuck():
+            self.fill(store)
+            self.try_ctl("create", "table", self.new_name(), "--columns", "k int", "--set", "note=" + "x" * 3000)
+            return json.loads(self.ctl("status", "--json")).get("logBacklogCause")
+
+        wait_for(tables_are_stuck, "a full store")
+        self.assert_backup_fails("no backup is possible")
+        (store / "filler").unlink()
+        wait_for(lambda: self.try_ctl("backup").returncode == 0, "a backup")

@@ -1,6 +1,7 @@
 #include "storage/meta/sqlite/backup.h"
 
 #include <algorithm>
+#include <filesystem>
 #include <memory>
 #include <mutex>
 #include <thread>
@@ -23,6 +24,11 @@ namespace {
 
 constexpr std::string_view kBackupSuffix = ".backup";
 
+absl::Status RemoveCopy(fs::FileSystem& fs, const std::string& path) {
+  SKEP_RETURN_IF_ERROR(fs.RemoveFile(path));
+  return fs.RemoveFile(path + "-journal");
+}
+
 absl::Status CheckCopy(const std::string& path) {
   SKEP_ASSIGN_OR_RETURN(const std::unique_ptr<Database> copy, Database::Open({.path = path}));
   SKEP_ASSIGN_OR_RETURN(const std::string check, copy->QueryText("PRAGMA quick_check"));
@@ -32,10 +38,11 @@ absl::Status CheckCopy(const std::string& path) {
                    {{"path", path}});
 }
 
-// A batch is acknowledged when it is in the log, and reaches the tables shortly after.
+// A batch is acknowledged when it is in the log, and reaches the tables shortly after. The wait is
+// short, so that the caller's next attempt finds out if they have stopped following.
 absl::Status AwaitSequence(Database& db, CommitSeq seq) {
   constexpr std::chrono::milliseconds kPollInterval{20};
-  for (auto left = std::chrono::milliseconds(10'000); left.count() > 0; left -= kPollInterval) {
+  for (auto left = std::chrono::milliseconds(2'000); left.count() > 0; left -= kPollInterval) {
     SKEP_ASSIGN_OR_RETURN(const int64_t applied, db.QueryInt("SELECT seq FROM counters"));
     if (applied >= seq.value()) return absl::OkStatus();
     std::this_thread::sleep_for(kPollInterval);
@@ -85,19 +92,45 @@ absl::Status RemoveOldBackups(fs::FileSystem& fs,
   return absl::OkStatus();
 }
 
+absl::Status NoRoomForBackup(const std::string& directory, const std::string& detail) {
+  return MakeError(ErrorReason::kStoreFull,
+                   fmt::format("the disk of {} is too full for a backup{}; free space there or "
+                               "change backup.directory. No older backup was removed",
+                               Printable(directory),
+                               detail),
+                   {{"path", directory}});
+}
+
+// A copy that cannot fit would first take the last space from a store on the same disk.
+absl::Status CheckRoomForBackup(Database& db, const std::string& directory) {
+  SKEP_ASSIGN_OR_RETURN(const int64_t pages, db.QueryInt("PRAGMA page_count"));
+  SKEP_ASSIGN_OR_RETURN(const int64_t unused, db.QueryInt("PRAGMA freelist_count"));
+  SKEP_ASSIGN_OR_RETURN(const int64_t page_size, db.QueryInt("PRAGMA page_size"));
+  const auto needed = static_cast<uintmax_t>((pages - unused) * page_size);
+  std::error_code error;
+  const std::filesystem::space_info space = std::filesystem::space(directory, error);
+  // Some FUSE filesystems report no capacity at all.
+  if (error || space.capacity == 0 || space.available >= needed) return absl::OkStatus();
+  return NoRoomForBackup(directory,
+                         fmt::format(" ({} bytes needed, {} free)", needed, space.available));
+}
+
 absl::Status WriteBackup(fs::FileSystem& fs,
                          const BackupOptions& options,
                          const std::string& path) {
   SKEP_ASSIGN_OR_RETURN(const auto db,
                         Database::Open({.path = options.store_path, .read_only = true}));
-  SKEP_RETURN_IF_ERROR(AwaitSequence(*db, options.seq));
   const std::string temporary =
       fs::JoinPath(options.directory, fs::BaseName(options.store_path) + ".backup.new");
+  SKEP_RETURN_IF_ERROR(RemoveCopy(fs, temporary));  // of a daemon that was killed
+  SKEP_RETURN_IF_ERROR(CheckRoomForBackup(*db, options.directory));
+  SKEP_RETURN_IF_ERROR(AwaitSequence(*db, options.seq));
   absl::Status status = CopyTables(fs, *db, temporary);
   if (status.ok()) status = fs.RenameNoReplace(temporary, path);
   if (status.ok()) return fs.SyncDirectory(options.directory);
-  fs.RemoveFile(temporary).IgnoreError();
-  return status;
+  RemoveCopy(fs, temporary).IgnoreError();  // the next backup tries again
+  return ReasonOf(status) == ErrorReason::kStoreFull ? NoRoomForBackup(options.directory, "")
+                                                     : status;
 }
 
 }  // namespace
@@ -109,7 +142,7 @@ std::string CompactTime(Timestamp time) {
 }
 
 absl::Status CopyTables(fs::FileSystem& fs, Database& db, const std::string& copy) {
-  for (const char* suffix : {"", "-journal"}) SKEP_RETURN_IF_ERROR(fs.RemoveFile(copy + suffix));
+  SKEP_RETURN_IF_ERROR(RemoveCopy(fs, copy));
   SKEP_ASSIGN_OR_RETURN(Statement vacuum, db.Prepare("VACUUM INTO ?1"));
   ColumnBinder bind(vacuum.get());
   bind.Bind(copy);

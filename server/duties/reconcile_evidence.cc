@@ -1,0 +1,165 @@
+#include "server/duties/reconcile_evidence.h"
+
+#include <algorithm>
+#include <functional>
+#include <optional>
+#include <utility>
+
+#include "server/duties/table_facts.h"
+#include "server/duties/write_inspection.h"
+#include "storage/acid/markers.h"
+#include "storage/acid/obsolete.h"
+#include "storage/base/status_macros.h"
+#include "storage/compact/manifest.h"
+
+namespace skep::duties {
+namespace {
+
+// The directory of a file in a manifest. An original file counts as part of base 0.
+acid::AcidDirName DirectoryOfInput(const std::string& file) {
+  const acid::AcidDirName original{.kind = acid::DirKind::kBase};
+  return acid::ParseDirName(file.substr(0, file.find('/'))).value_or(original).value_or(original);
+}
+
+// Adds the evidence of one table or partition directory.
+class DirectoryExaminer {
+ public:
+  DirectoryExaminer(fs::FileSystem& fs,
+                    const StoredState& backup,
+                    const TableRow& table,
+                    const std::string& partition,
+                    TableEvidence& evidence)
+      : fs_(fs),
+        backup_(backup),
+        table_(table),
+        partition_(partition),
+        dir_(DirectoryOf(table, partition)),
+        evidence_(evidence) {
+    for (const acid::AcidDir& listed : evidence.survey.at(partition).listing.dirs)
+      names_.push_back(listed.name);
+    // Whether an output is needed depends on the later ones.
+    std::ranges::stable_sort(names_, std::greater(), &acid::AcidDirName::visibility);
+  }
+
+  void Run() {
+    for (const acid::AcidDirName& name : names_) {
+      const FoundDirectory found{partition_, fs::JoinPath(dir_, name.name), name};
+      std::optional<compact::Manifest> manifest;
+      if (!name.statement) manifest = compact::ReadManifest(fs_, found.path).value_or(std::nullopt);
+      const bool is_output = manifest.has_value() || !name.visibility.is_none();
+      const bool from_start = is_output && name.kind == acid::DirKind::kBase;
+      const int64_t first = from_start ? 1 : std::max<int64_t>(name.min_write_id, 1);
+      evidence_.covered.AddRange(first, name.max_write_id);
+      evidence_.highest_write_id = std::max(evidence_.highest_write_id, name.max_write_id);
+      if (is_output) AddOutput(found, manifest);
+      if (evidence_.undecided.CountWithin(first, name.max_write_id) == 0) continue;
+      (is_output ? evidence_.outputs : evidence_.writes).push_back(found);
+      if (!is_output) AddWrite(found);
+    }
+  }
+
+ private:
+  void AddWrite(const FoundDirectory& write) {
+    const acid::AcidDirName& name = write.name;
+    evidence_.written.AddRange(name.min_write_id, name.max_write_id);
+    if (name.kind == acid::DirKind::kBase) evidence_.overwrites.Add(name.max_write_id);
+    const WriteProgress progress = InspectWrite(fs_, table_, dir_, name);
+    if (progress == WriteProgress::kUnclear)
+      evidence_.unclear.AddRange(name.min_write_id, name.max_write_id);
+    if (progress == WriteProgress::kUnfinished)
+      evidence_.unfinished.try_emplace(name.max_write_id, write.path);
+  }
+
+  void AddOutput(const FoundDirectory& output, const std::optional<compact::Manifest>& manifest) {
+    for (const auto& [file, size] : manifest.value_or(compact::Manifest())) {
+      const acid::AcidDirName input = DirectoryOfInput(file);
+      // The id in the name of a compacted base may have aborted, as may some of a stream batch.
+      if (input.statement && input.min_write_id == input.max_write_id)
+        evidence_.merged.Add(input.max_write_id);
+    }
+    const TxnId txn = output.name.visibility;
+    if (txn <= table_.adopted_txn_bound ||
+        (txn < backup_.counters.next_txn && !backup_.txns.contains(txn)))
+      return;
+    const bool needed = IsNeeded(output, manifest);
+    evidence_.compactions[txn] |= needed;
+    if (needed) needed_.push_back(output.name);
+  }
+
+  bool IsNeeded(const FoundDirectory& output,
+                const std::optional<compact::Manifest>& manifest) const {
+    if (fs_.Stat(fs::JoinPath(output.path, acid::kUnfinishedFile)).ok()) return false;
+    if (!manifest) return !fs_.List(output.path).value_or(std::vector<fs::DirEntry>()).empty();
+    const auto was_cleaned_for_it = [&](const auto& input) {
+      const auto replaces = [&](const acid::AcidDirName& later) {
+        return acid::Covers(later, DirectoryOfInput(input.first));
+      };
+      return !fs_.Stat(fs::JoinPath(dir_, input.first)).ok() &&
+             std::ranges::none_of(needed_, replaces);
+    };
+    // After a rebalance, deletes refer to its row ids.
+    const auto may_refer_to_it = [&](const acid::AcidDirName& other) {
+      return output.name.kind == acid::DirKind::kBase &&
+             other.kind == acid::DirKind::kDeleteDelta &&
+             other.min_write_id > output.name.max_write_id;
+    };
+    return std::ranges::any_of(*manifest, was_cleaned_for_it) ||
+           std::ranges::any_of(names_, may_refer_to_it);
+  }
+
+  fs::FileSystem& fs_;
+  const StoredState& backup_;
+  const TableRow& table_;
+  const std::string& partition_;
+  const std::string dir_;
+  TableEvidence& evidence_;
+  std::vector<acid::AcidDirName> names_;
+  std::vector<acid::AcidDirName> needed_;
+};
+
+}  // namespace
+
+absl::StatusOr<TableEvidence> GatherEvidence(fs::FileSystem& fs,
+                                             const StoredState& backup,
+                                             const TableRow& table) {
+  TableEvidence evidence;
+  evidence.undecided = OpenWriteIdsOf(backup, table.id);
+  evidence.undecided.AddRange(table.next_write_id.value(), INT64_MAX - 1);
+  const state::SweepTarget target{
+      table.id, table.name, table.location, table.schema.partition_columns.size()};
+  absl::StatusOr<TableSurvey> survey = SurveyTable(fs, target, [] { return false; });
+  evidence.table_missing = absl::IsNotFound(survey.status());
+  if (evidence.table_missing) return evidence;
+  SKEP_ASSIGN_OR_RETURN(evidence.survey, std::move(survey));
+  for (const auto& [partition, found] : evidence.survey)
+    DirectoryExaminer(fs, backup, table, partition, evidence).Run();
+  for (auto it = backup.partitions.lower_bound({table.id, ""});
+       it != backup.partitions.end() && it->second.table == table.id;
+       ++it) {
+    if (!evidence.survey.contains(it->second.name) && it->second.dropped_seq.is_none())
+      evidence.missing_partitions.push_back(it->second.name);
+  }
+  return evidence;
+}
+
+IdSet OpenWriteIdsOf(const StoredState& state, TableId table) {
+  IdSet ids;
+  for (auto it = state.write_ids.lower_bound({table, WriteId()});
+       it != state.write_ids.end() && it->second.table == table;
+       ++it) {
+    ids.Add(it->second.write_id.value());
+  }
+  return ids;
+}
+
+IdSet AbortedWriteIdsOf(const StoredState& state, TableId table) {
+  IdSet ids;
+  for (auto it = state.aborted_write_ids.lower_bound({table, WriteId()});
+       it != state.aborted_write_ids.end() && it->second.table == table;
+       ++it) {
+    ids.AddRange(it->second.first.value(), it->second.last.value());
+  }
+  return ids;
+}
+
+}  // namespace skep::duties

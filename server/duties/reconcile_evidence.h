@@ -1,0 +1,56 @@
+#pragma once
+
+// What the directories of a table show of the writes and compactions since a backup.
+
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include <absl/status/statusor.h>
+
+#include "server/duties/table_survey.h"
+#include "storage/fs/file_system.h"
+#include "storage/model/id_set.h"
+#include "storage/model/stored_state.h"
+
+namespace skep::duties {
+
+struct FoundDirectory {
+  std::string partition;
+  std::string path;
+  acid::AcidDirName name;
+};
+
+struct TableEvidence {
+  TableSurvey survey;
+  bool table_missing = false;
+  std::vector<std::string> missing_partitions;
+  IdSet undecided;  // the write ids that were open in the backup or not yet issued
+  int64_t highest_write_id = 0;
+
+  // Directories with undecided write ids.
+  std::vector<FoundDirectory> writes;
+  std::vector<FoundDirectory> outputs;  // of compactions
+
+  IdSet written;                              // the write ids in the names of `writes`
+  IdSet overwrites;                           // of those, the ones with a base
+  IdSet unclear;                              // WriteProgress::kUnclear
+  std::map<int64_t, std::string> unfinished;  // with one of its directories
+  IdSet merged;                               // a compaction read them, so they committed
+  IdSet covered;                              // the write ids that any directory may hold
+
+  // The compactions that the backup does not know to have ended, and whether readers need their
+  // output. The others can be discarded, whether they committed or not.
+  std::map<TxnId, bool> compactions;
+};
+
+// Errors: those of listing, except for a missing directory.
+absl::StatusOr<TableEvidence> GatherEvidence(fs::FileSystem& fs,
+                                             const StoredState& backup,
+                                             const TableRow& table);
+
+IdSet OpenWriteIdsOf(const StoredState& state, TableId table);
+IdSet AbortedWriteIdsOf(const StoredState& state, TableId table);
+
+}  // namespace skep::duties
