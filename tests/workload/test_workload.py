@@ -1,0 +1,81 @@
+"""The workload on real processes, and its checker on made-up histories. README.md has the parameters."""
+
+import math
+import os
+import shutil
+import tempfile
+import time
+import unittest
+from pathlib import Path
+
+from model import Change, Operation, Row, Table, Violation, check
+from workload import Workload
+
+
+class WorkloadTest(unittest.TestCase):
+    def test_no_row_is_lost_doubled_or_resurrected(self):
+        seed = int(os.environ.get("SKEP_WORKLOAD_SEED", "1"))
+        home = Path(tempfile.mkdtemp(prefix="skep-workload-")).resolve()
+        workload, start = Workload(home, seed), time.monotonic()
+        journal = workload.journal
+        self.addCleanup(journal.file.close)
+        try:
+            workload.run(int(os.environ.get("SKEP_WORKLOAD_KILLS", "30")))
+        except Exception as error:
+            error.add_note(f"Seed {seed}, after {journal.kills()} kills. The history, logs and tables are in {home}.")
+            raise
+        finally:
+            workload.close()
+            print(f"{journal.kills()} kills in {time.monotonic() - start:.0f} s:",
+                  ", ".join(f"{count} {name}" for name, count in sorted(journal.counts.items())))
+        for name in ("commits", "reads", "daemon kills", "restores", "restores without the store"):
+            self.assertGreater(journal.counts[name], 0, name)
+        shutil.rmtree(home)
+
+
+A, B, C = (Row(k, 0, 0) for k in (1, 2, 3))
+
+
+def write(start, end, *changes):
+    return Operation("write", start, end, list(changes))
+
+
+def insert(table, *rows, chunk=None):
+    return Change(table, inserted=frozenset(rows), chunk=chunk)
+
+
+def read(start, end, **seen):
+    return Operation("read", start, end, seen=seen)
+
+
+class CheckerTest(unittest.TestCase):
+    initial = frozenset({"t": Table(frozenset([A])), "u": Table()}.items())
+    increment = Change("t", incremented=frozenset([A.k]))
+
+    def test_allowed_histories(self):
+        for name, history in {
+            "concurrent read": [write(0, 9, insert("t", B)), read(1, 2, t=[A]), read(3, 4, t=[A, B])],
+            "unknown and lost": [write(0, math.inf, insert("t", B)), read(1, 2, t=[A])],
+            "unknown and late": [write(0, math.inf, self.increment), read(1, 2, t=[A]), read(3, 4, t=[Row(1, 1, 0)])],
+            "replayed stream": [write(0, math.inf, insert("u", B, chunk=("s", 0))), read(1, 2, u=[B]),
+                                write(3, 4, insert("u", B, chunk=("s", 0))), read(5, 6, u=[B])],
+        }.items():
+            with self.subTest(name):
+                check(self.initial, history)
+
+    def test_forbidden_histories(self):
+        for name, history in {
+            "lost": [write(0, 1, insert("t", B)), read(2, 3, t=[A])],
+            "doubled": [read(0, 1, t=[A, A])],
+            "never committed": [read(0, 1, t=[A, B])],
+            "resurrected": [write(0, 1, Change("t", deleted=frozenset([A.k]))), read(2, 3, t=[A])],
+            "survived a drop": [write(0, 1, Change("t", "drop")), write(2, 3, Change("t", "create")),
+                                read(4, 5, t=[A])],
+            "lost update": [write(0, 2, self.increment), write(1, 3, self.increment), read(4, 5, t=[Row(1, 1, 0)])],
+            "torn": [write(0, math.inf, insert("t", B), insert("u", C)), read(1, 2, t=[A, B], u=[])],
+            "seen and then lost": [write(0, math.inf, insert("u", B)), read(1, 2, u=[B]), read(3, 4, u=[])],
+            "gap in a stream": [write(0, math.inf, insert("u", B, chunk=("s", 0))),
+                                write(0, math.inf, insert("u", C, chunk=("s", 1))), read(1, 2, u=[C])],
+        }.items():
+            with self.subTest(name), self.assertRaises(Violation):
+                check(self.initial, history)

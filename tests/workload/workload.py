@@ -1,0 +1,174 @@
+"""Runs rounds of concurrent clients and faults, and checks each round against the model."""
+
+import itertools
+import threading
+import time
+from functools import partial
+from pathlib import Path
+from random import Random
+
+import model
+from cluster import LEASE, PATIENCE, WORKER_LEASE, Cluster, Server, wait_for
+from model import Row, Table, Violation
+from sql_client import Client, Round
+from statements import TABLES, Generator
+
+CLIENTS = 5
+KILLS_PER_ROUND = 12
+# What each round has beside the random operations. Even the shortest run has the first three.
+SCHEDULE = ("stalled writer", "restore", "restore without the store", "", "", "", "")
+
+
+class Workload:
+    def __init__(self, home: Path, seed: int) -> None:
+        self.seed = seed
+        self.cluster = Cluster(home)
+        self.journal = self.cluster.journal
+        self.random = Random(seed)
+        self.finished = threading.Event()
+        self.restoring = threading.Lock()  # no worker starts meanwhile
+        keys = itertools.count(1)
+        known: dict[str, list[int]] = {}
+        self.clients = [Client(f"client{n}", self.cluster, Generator(self.random_for(f"client{n}"), keys, known),
+                               self.random_for(f"faults{n}")) for n in range(CLIENTS)]
+        self.auditor = Client("auditor", self.cluster, Generator(self.random_for("auditor"), keys, known), None)
+        self.state: model.State = frozenset()
+
+    def random_for(self, name: str) -> Random:
+        return Random(f"{self.seed} {name}")
+
+    def run(self, kills: int) -> None:
+        self.cluster.start_daemon()
+        workers = self.journal.spawn(self.harass_workers)
+        try:
+            self.audit(Round())
+            for number in itertools.count():
+                if number >= 3 and self.journal.kills() >= kills:
+                    break
+                self.journal.note("workload", f"round {number}", "rounds")
+                self.run_round(SCHEDULE[number % len(SCHEDULE)])
+            self.finished.set()
+            self.join([workers])
+            self.compact_everything()
+        finally:
+            self.finished.set()
+            workers.join(PATIENCE)
+
+    def close(self) -> None:
+        for client in (*self.clients, self.auditor):
+            client.round.over.set()
+        self.cluster.close()
+        for client in (*self.clients, self.auditor):
+            client.close()
+
+    def raise_failures(self) -> None:
+        if self.journal.failures:
+            raise self.journal.failures[0]
+
+    def join(self, threads: list[threading.Thread]) -> None:
+        for thread in threads:
+            thread.join(PATIENCE)
+            self.raise_failures()
+            if thread.is_alive():
+                raise Violation("an operation hangs; see the end of the history")
+
+    def run_round(self, feature: str) -> None:
+        restore = feature.startswith("restore")
+        current = Round(may_change_tables=not restore)
+        if restore:
+            wait_for(self.cluster.back_up, "a backup")
+        target = self.journal.kills() + KILLS_PER_ROUND
+        deadline = time.monotonic() + 6
+        threads = [self.journal.spawn(partial(client.run, current, n == 0 and feature == "stalled writer"))
+                   for n, client in enumerate(self.clients)]
+        if restore:
+            delay = self.random.uniform(0, 2)
+            backup = self.journal.spawn(lambda: current.over.wait(delay) or self.cluster.back_up())
+        while self.journal.kills() < target and time.monotonic() < deadline:
+            self.harass_daemon()
+            self.raise_failures()
+        if restore:
+            time.sleep(self.random.uniform(0.2, 0.6))
+        current.over.set()
+        if restore:
+            self.crash_and_restore(lose_store=feature != "restore")
+            threads.append(backup)
+        self.join(threads)
+        self.audit(current)
+
+    def harass_daemon(self) -> None:
+        """A restart renews all leases, so the daemon often stays up long enough for them to end."""
+        daemon = self.cluster.daemon
+        time.sleep(self.random.choice([0.2, 1.2, 1.2]) * LEASE)
+        event = self.random.choice(["compaction.start", "compaction.merged", "clean.delete", "purge.delete", "$^"])
+        daemon.wait_for_line(event, self.random.uniform(0, 0.6))
+        time.sleep(self.random.choice([0, self.random.uniform(0, 0.01)]))
+        if self.random.random() < 0.1:
+            daemon.pause(self.random.uniform(1.2, 2) * LEASE)
+        else:
+            daemon.kill()
+            self.cluster.start_daemon()
+
+    def harass_workers(self) -> None:
+        """A new worker of the same name takes a paused one's claim, as the end of its lease would."""
+        random = self.random_for("workers")
+        names = (f"worker{n}" for n in itertools.count())
+        name = next(names)
+        while not self.finished.is_set():
+            with self.restoring:
+                worker = self.cluster.start_worker(name)
+            for _ in range(8):  # an idle worker is seldom worth killing
+                if worker.wait_for_line("compaction.start", 1) or self.finished.is_set():
+                    break
+            time.sleep(random.choice([random.uniform(0, 0.03), random.uniform(0, 0.5)]))
+            if random.random() < 0.75:
+                worker.kill()
+                continue
+            seconds = random.uniform(1.5, 4)
+            if random.random() < 0.03:
+                name, seconds = next(names), WORKER_LEASE + 3
+            worker.stop()
+
+            def wake(stale: Server = worker, seconds: float = seconds) -> None:
+                self.finished.wait(seconds)
+                stale.resume()
+                time.sleep(0.3)
+                stale.kill()
+
+            self.journal.spawn(wake)
+        # Releases the last claim.
+        self.cluster.start_worker(name)
+
+    def crash_and_restore(self, lose_store: bool) -> None:
+        """If the store survives, so do clients and workers, which go on after the restore."""
+        with self.restoring:
+            self.cluster.daemon.kill()
+            survivors = self.cluster.running()
+            for process in survivors:
+                process.kill(counted=False) if lose_store else process.stop()
+            self.cluster.restore(lose_store)
+            self.cluster.start_daemon()
+            for process in [] if lose_store else survivors:
+                process.resume()
+
+    def audit(self, current: Round) -> None:
+        """Reads every table, checks the round, and makes what it read the start of the next."""
+        self.cluster.end_client_transactions()
+        auditor = self.auditor
+        auditor.round = current
+        for table in TABLES:
+            wait_for(partial(auditor.write, [auditor.generate.create(table)]), f"the creation of {table}")
+        seen: dict[str, list[Row]] = {}
+        wait_for(lambda: seen.update(auditor.read(TABLES) or {}) or seen, "a read of all tables")
+        model.check(self.state, current.history)
+        self.state = frozenset((table, Table(frozenset(rows))) for table, rows in seen.items())
+
+    def compact_everything(self) -> None:
+        """Whatever the faults left behind, compaction works again."""
+        for table in TABLES:
+            wait_for(partial(self.try_compact, table), f"a major compaction of {table}")
+        self.audit(Round())
+
+    def try_compact(self, table: str) -> bool:
+        return self.cluster.try_ctl("compact", f"default.{table}", "--type", "major", "--pool", "default", "--wait",
+                                    "--timeout", "20s").returncode == 0
