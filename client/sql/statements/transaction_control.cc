@@ -48,6 +48,11 @@ absl::StatusOr<client::Transaction*> TransactionControl::ForWriting(
   return transaction_.get();
 }
 
+// GCC 12 takes every new std::stop_source for uninitialized.
+#pragma GCC diagnostic push
+#ifndef __clang__
+#pragma GCC diagnostic ignored "-Wmaybe-uninitialized"
+#endif
 absl::Status TransactionControl::WaitForLocks(
     const std::function<absl::Status(const client::LockOptions&)>& request) {
   const std::stop_source wait;
@@ -56,6 +61,7 @@ absl::Status TransactionControl::WaitForLocks(
   SetWait(std::nullopt);
   return status;
 }
+#pragma GCC diagnostic pop
 
 absl::Status TransactionControl::EndStatement() {
   if (in_block_ || transaction_ == nullptr) return absl::OkStatus();
