@@ -99,6 +99,11 @@ class Checker {
       Below(what, id.value(), kNextTable, s_.counters.next_table.value());
       Happened(what, dropped.dropped_seq);
     }
+    for (const auto& [key, size] : s_.files) {
+      const auto& [table, partition, path] = key;
+      if (!s_.tables.contains(table)) HasTable("file " + path, table);
+    }
+    for (const auto& [key, row] : s_.unrecorded) HasTable("an unrecorded write", row.table);
     for (const auto& [id, change] : s_.table_changes) {
       const std::string what = fmt::format("the newest change of table {}", id.value());
       HasTable(what, id);

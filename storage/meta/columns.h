@@ -100,6 +100,10 @@ void Columns(Io& io, Row& row) {
   io("adopted_txn_bound", row.adopted_txn_bound);
   io("adopted_aborted_txns", row.adopted_aborted_txns);
   if (Since(io, 8)) io("altered_seq", row.altered_seq);
+  if (Since(io, 9)) {
+    io("first_write_id", row.first_write_id);
+    io("files_recorded", row.files_recorded);
+  }
 }
 
 template <class Io, RowOf<DroppedTableRow> Row>
@@ -118,6 +122,30 @@ void Columns(Io& io, Row& row) {
   io("partition_name", row.name);
   io("created_seq", row.created_seq);
   if (Since(io, 8)) io("dropped_seq", row.dropped_seq);
+}
+
+template <class Io, RowOf<RetiredLocationRow> Row>
+void Columns(Io& io, Row& row) {
+  io("location", row.location);
+  io("next_write_id", row.next_write_id);
+  io("aborted_write_ids", row.aborted_write_ids);
+  io("retired_seq", row.retired_seq);
+}
+
+template <class Io, RowOf<FileRow> Row>
+void Columns(Io& io, Row& row) {
+  io("table_id", row.table);
+  io("partition_name", row.partition);
+  io("path", row.path);
+  io("size", row.size);
+}
+
+template <class Io, RowOf<UnrecordedRow> Row>
+void Columns(Io& io, Row& row) {
+  io("table_id", row.table);
+  io("partition_name", row.partition);
+  io("first_write_id", row.first);
+  io("last_write_id", row.last);
 }
 
 template <class Io, RowOf<WriteIdRow> Row>
@@ -276,6 +304,21 @@ template <class Io, RowOf<ErasePartition> Erase>
 void Columns(Io& io, Erase& erase) {
   io("table_id", erase.table);
   io("partition_name", erase.name);
+}
+template <class Io, RowOf<EraseRetiredLocation> Erase>
+void Columns(Io& io, Erase& erase) {
+  io("location", erase.location);
+}
+template <class Io, RowOf<EraseFile> Erase>
+void Columns(Io& io, Erase& erase) {
+  io("table_id", erase.table);
+  io("partition_name", erase.partition);
+  io("path", erase.path);
+}
+template <class Io, RowOf<EraseUnrecorded> Erase>
+void Columns(Io& io, Erase& erase) {
+  io("table_id", erase.table);
+  io("partition_name", erase.partition);
 }
 template <class Io, RowOf<EraseWriteId> Erase>
 void Columns(Io& io, Erase& erase) {

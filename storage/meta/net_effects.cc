@@ -29,6 +29,9 @@ enum class Kind : uint8_t {
   kTableChange,
   kViewLock,
   kDatabase,
+  kFile,
+  kUnrecorded,
+  kRetiredLocation,
   kAllOfLock,
   kAllOfTxnComponents,
   kAllOfTable,
@@ -126,6 +129,17 @@ class BackwardWalk {
   bool operator()(const Put<DatabaseRow>& e) {
     return First({Kind::kDatabase, 0, 0, 0, e.row.name});
   }
+  bool operator()(const Put<FileRow>& e) {
+    return !Dropped(e.row.table) &&
+           First({Kind::kFile, e.row.table.value(), 0, 0, e.row.partition, e.row.path});
+  }
+  bool operator()(const Put<UnrecordedRow>& e) {
+    return !Dropped(e.row.table) &&
+           First({Kind::kUnrecorded, e.row.table.value(), 0, 0, e.row.partition});
+  }
+  bool operator()(const Put<RetiredLocationRow>& e) {
+    return First({Kind::kRetiredLocation, 0, 0, 0, e.row.location});
+  }
 
   bool operator()(const EraseTxn& e) {
     return First({Kind::kTxn, e.id.value()}) && e.id <= stored_.txn;
@@ -145,6 +159,15 @@ class BackwardWalk {
   bool operator()(const EraseDroppedTable& e) { return First({Kind::kDroppedTable, e.id.value()}); }
   bool operator()(const ErasePartition& e) {
     return First({Kind::kPartition, e.table.value(), 0, 0, e.name});
+  }
+  bool operator()(const EraseFile& e) {
+    return First({Kind::kFile, e.table.value(), 0, 0, e.partition, e.path});
+  }
+  bool operator()(const EraseUnrecorded& e) {
+    return First({Kind::kUnrecorded, e.table.value(), 0, 0, e.partition});
+  }
+  bool operator()(const EraseRetiredLocation& e) {
+    return First({Kind::kRetiredLocation, 0, 0, 0, e.location});
   }
   bool operator()(const EraseWriteId& e) {
     return First({Kind::kWriteId, e.table.value(), e.write_id.value()});

@@ -36,13 +36,25 @@ struct EraseAbortedTxns {
 };
 struct EraseTable {
   TableId id;
-};  // with its partitions, write ids, marks, changes and aborted intervals
+};  // with its partitions, files, write ids, marks, changes and aborted intervals
 struct EraseDroppedTable {
   TableId id;
 };
 struct ErasePartition {
   TableId table;
   std::string name;
+};
+struct EraseFile {
+  TableId table;
+  std::string partition;
+  std::string path;
+};
+struct EraseUnrecorded {
+  TableId table;
+  std::string partition;
+};
+struct EraseRetiredLocation {
+  std::string location;
 };
 struct EraseWriteId {
   TableId table;
@@ -114,7 +126,13 @@ using Effect = std::variant<Put<CounterRow>,
                             EraseReplica,
                             EraseViewLock,
                             Put<DatabaseRow>,
-                            EraseDatabase>;
+                            EraseDatabase,
+                            Put<FileRow>,
+                            EraseFile,
+                            Put<UnrecordedRow>,
+                            EraseUnrecorded,
+                            Put<RetiredLocationRow>,
+                            EraseRetiredLocation>;
 
 using Effects = std::vector<Effect>;
 

@@ -105,6 +105,9 @@ struct TableRow {
   TxnId adopted_txn_bound;
   std::vector<int64_t> adopted_aborted_txns;
   CommitSeq altered_seq;  // last rename or change of columns; older snapshots get SNAPSHOT_TOO_OLD
+  WriteId first_write_id{1};  // lower ids were issued to earlier tables at this location
+  // False after an upgrade or a restore: any write id may have files that no FileRow lists.
+  bool files_recorded = false;
   friend bool operator==(const TableRow&, const TableRow&) = default;
 };
 
@@ -117,6 +120,35 @@ struct DroppedTableRow {
   CommitSeq dropped_seq;
   bool purge = false;  // its directory has yet to be deleted
   friend bool operator==(const DroppedTableRow&, const DroppedTableRow&) = default;
+};
+
+// Where a dropped table was. Its writers may still be running, so a later table there must not use
+// its write ids again. Key: location; the empty one stands for every location.
+struct RetiredLocationRow {
+  std::string location;
+  WriteId next_write_id;
+  std::vector<int64_t> aborted_write_ids;  // the newest ones, ascending
+  CommitSeq retired_seq;
+  friend bool operator==(const RetiredLocationRow&, const RetiredLocationRow&) = default;
+};
+
+// An entry of a FileRecord (file_record.h). Key: table, partition, path.
+struct FileRow {
+  TableId table;
+  std::string partition;
+  std::string path;
+  int64_t size = 0;
+  friend bool operator==(const FileRow&, const FileRow&) = default;
+};
+
+// A range that includes all committed write ids whose files have yet to be recorded. Key: table,
+// partition ("" = every partition).
+struct UnrecordedRow {
+  TableId table;
+  std::string partition;
+  WriteId first;
+  WriteId last;
+  friend bool operator==(const UnrecordedRow&, const UnrecordedRow&) = default;
 };
 
 // Key: table, name.

@@ -25,6 +25,15 @@ class Applier {
   void operator()(const Put<TableRow>& e) { s_.tables[e.row->id] = *e.row; }
   void operator()(const Put<DroppedTableRow>& e) { s_.dropped_tables[e.row.id] = e.row; }
   void operator()(const Put<PartitionRow>& e) { s_.partitions[{e.row.table, e.row.name}] = e.row; }
+  void operator()(const Put<RetiredLocationRow>& e) {
+    s_.retired_locations[e.row.location] = e.row;
+  }
+  void operator()(const Put<FileRow>& e) {
+    s_.files[{e.row.table, e.row.partition, e.row.path}] = e.row.size;
+  }
+  void operator()(const Put<UnrecordedRow>& e) {
+    s_.unrecorded[{e.row.table, e.row.partition}] = e.row;
+  }
   void operator()(const Put<WriteIdRow>& e) { s_.write_ids[{e.row.table, e.row.write_id}] = e.row; }
   void operator()(const Put<ResolvedWriteIdRow>& e) {
     s_.resolved_write_ids[{e.row.end_seq, e.row.table, e.row.write_id}] = e.row;
@@ -53,10 +62,16 @@ class Applier {
     EraseWhere(s_.resolved_write_ids, [&](const auto& key) { return std::get<1>(key) == e.id; });
     EraseWhere(s_.aborted_write_ids, [&](const auto& key) { return key.first == e.id; });
     EraseWhere(s_.write_marks, [&](const auto& key) { return key.first == e.id; });
+    EraseWhere(s_.unrecorded, [&](const auto& key) { return key.first == e.id; });
+    s_.files.erase(s_.files.lower_bound({e.id, "", ""}),
+                   s_.files.lower_bound({e.id.Next(), "", ""}));
     s_.table_changes.erase(e.id);
   }
   void operator()(const EraseDroppedTable& e) { s_.dropped_tables.erase(e.id); }
   void operator()(const ErasePartition& e) { s_.partitions.erase({e.table, e.name}); }
+  void operator()(const EraseRetiredLocation& e) { s_.retired_locations.erase(e.location); }
+  void operator()(const EraseFile& e) { s_.files.erase({e.table, e.partition, e.path}); }
+  void operator()(const EraseUnrecorded& e) { s_.unrecorded.erase({e.table, e.partition}); }
   void operator()(const EraseWriteId& e) { s_.write_ids.erase({e.table, e.write_id}); }
   void operator()(const EraseAbortedWriteIds& e) { s_.aborted_write_ids.erase({e.table, e.first}); }
   void operator()(const EraseComponents& e) {

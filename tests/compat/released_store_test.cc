@@ -7,6 +7,7 @@
 #include <memory>
 #include <sstream>
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include <absl/strings/ascii.h>
@@ -53,16 +54,17 @@ void ExpectIncludes(const json& actual, const json& expected, const std::string&
   }
 }
 
-class ReleasedStore : public ::testing::TestWithParam<std::string> {
+// A release's commit, and how its daemon ended.
+class ReleasedStore : public ::testing::TestWithParam<std::tuple<std::string, std::string>> {
  protected:
   void SetUp() override {
     const auto fixtures = testing::FixtureRoot();
     if (!fixtures) GTEST_SKIP() << "no fixtures: set SKEP_FIXTURES";
-    const std::string release = *fixtures + "/../releases/d27ee33/";
+    const std::string release = *fixtures + "/../releases/" + std::get<0>(GetParam()) + "/";
     const std::string expected = release + "expected.json";
     if (!std::filesystem::exists(expected)) GTEST_SKIP() << expected << " is missing";
     release_ = json::parse(e2e::ReadWholeFile(expected));
-    const std::string archive = "store-" + GetParam() + ".tar.gz";
+    const std::string archive = "store-" + std::get<1>(GetParam()) + ".tar.gz";
     store_ = release_["stores"][archive];
     const auto tar = e2e::RunProgram("/bin/tar", {"xzf", release + archive, "-C", dir_.path()});
     ASSERT_EQ(tar.exit_code, 0) << tar.err;
@@ -171,7 +173,7 @@ TEST_P(ReleasedStore, LeavesABackupThatHoldsEverything) {
   ASSERT_TRUE(std::filesystem::remove(daemon_->store()));
   const std::string suffix = ".backup";
   for (const std::string& name : e2e::ListTree(dir_ / "store")) {
-    if (!name.starts_with("skep.db.v6-")) continue;
+    if (!name.starts_with("skep.db.v")) continue;
     std::filesystem::rename(dir_ / ("store/" + name),
                             daemon_->store() + name.substr(name.find(suffix) + suffix.size()));
   }
@@ -187,7 +189,10 @@ TEST_P(ReleasedStore, ResumesAnInterruptedUpgrade) {
   StartAndCompareListings();
 }
 
-INSTANTIATE_TEST_SUITE_P(Stores, ReleasedStore, ::testing::Values("clean", "killed"));
+INSTANTIATE_TEST_SUITE_P(Stores,
+                         ReleasedStore,
+                         ::testing::Combine(::testing::Values("d27ee33", "98ade6d"),
+                                            ::testing::Values("clean", "killed")));
 
 }  // namespace
 }  // namespace skep::compat

@@ -105,6 +105,8 @@ TableRow RandomEffects::Table() {
   row.adopted_txn_bound = TxnId(Below(50));
   row.adopted_aborted_txns = Ids();
   row.altered_seq = CommitSeq(Below(50));
+  row.first_write_id = WriteId(1 + Below(50));
+  row.files_recorded = Coin();
   return row;
 }
 
@@ -229,6 +231,12 @@ Effect RandomEffects::NextPut(int kind) {
       return Put<ViewLockRow>{{Name(), NextId<TxnId>(), Time()}};
     case 16:
       return Put<DatabaseRow>{{Name().database, Text()}};
+    case 17:
+      return Put<FileRow>{{NextId<TableId>(), Partition(), Text(), Below(99)}};
+    case 18:
+      return Put<UnrecordedRow>{{NextId<TableId>(), Partition(), NextId<WriteId>(), WriteId(9)}};
+    case 19:
+      return Put<RetiredLocationRow>{{"/w/" + Text(), NextId<WriteId>(), {1, 2 + Below(9)}, seq()}};
     default:
       return Put<RequestRow>{Request()};
   }
@@ -266,6 +274,12 @@ Effect RandomEffects::NextErase(int kind) {
       return EraseViewLock{Name()};
     case 14:
       return EraseDatabase{Name().database};
+    case 15:
+      return EraseFile{NextId<TableId>(), Partition(), Text()};
+    case 16:
+      return EraseUnrecorded{NextId<TableId>(), Partition()};
+    case 17:
+      return EraseRetiredLocation{"/w/" + Text()};
     default:
       return ForgetResolved{CommitSeq(Below(12))};
   }
@@ -275,8 +289,8 @@ Effects RandomEffects::NextUnit(int size) {
   Effects unit;
   for (int i = 0; i < size; ++i) {
     // Puts twice as often as erases, so that there is something to erase.
-    unit.push_back(Below(3) < 2 ? NextPut(static_cast<int>(Below(18)))
-                                : NextErase(static_cast<int>(Below(16))));
+    unit.push_back(Below(3) < 2 ? NextPut(static_cast<int>(Below(21)))
+                                : NextErase(static_cast<int>(Below(19))));
   }
   ++seq_;
   unit.push_back(Put<CounterRow>{{CommitSeq(seq_),

@@ -62,6 +62,12 @@ inline constexpr uint8_t kTagOf<Put<ViewLockRow>> = 18;
 template <>
 inline constexpr uint8_t kTagOf<Put<DatabaseRow>> = 19;
 template <>
+inline constexpr uint8_t kTagOf<Put<FileRow>> = 20;
+template <>
+inline constexpr uint8_t kTagOf<Put<UnrecordedRow>> = 21;
+template <>
+inline constexpr uint8_t kTagOf<Put<RetiredLocationRow>> = 22;
+template <>
 inline constexpr uint8_t kTagOf<EraseTxn> = 33;
 template <>
 inline constexpr uint8_t kTagOf<EraseAbortedTxns> = 34;
@@ -93,6 +99,12 @@ template <>
 inline constexpr uint8_t kTagOf<EraseViewLock> = 47;
 template <>
 inline constexpr uint8_t kTagOf<EraseDatabase> = 48;
+template <>
+inline constexpr uint8_t kTagOf<EraseFile> = 49;
+template <>
+inline constexpr uint8_t kTagOf<EraseUnrecorded> = 50;
+template <>
+inline constexpr uint8_t kTagOf<EraseRetiredLocation> = 51;
 
 using ReadEffect = void (*)(FieldReader&, Effects&);
 

@@ -252,6 +252,34 @@ CREATE TABLE databases (
 ) STRICT, WITHOUT ROWID;
 )sql";
 
+constexpr std::string_view kFiles = R"sql(
+ALTER TABLE tables ADD COLUMN first_write_id INTEGER NOT NULL DEFAULT 1;
+ALTER TABLE tables ADD COLUMN files_recorded INTEGER NOT NULL DEFAULT 0;
+
+CREATE TABLE files (
+  table_id INTEGER NOT NULL,
+  partition_name TEXT NOT NULL,
+  path TEXT NOT NULL,
+  size INTEGER NOT NULL,
+  PRIMARY KEY (table_id, partition_name, path)
+) STRICT, WITHOUT ROWID;
+
+CREATE TABLE unrecorded_writes (
+  table_id INTEGER NOT NULL,
+  partition_name TEXT NOT NULL,
+  first_write_id INTEGER NOT NULL,
+  last_write_id INTEGER NOT NULL,
+  PRIMARY KEY (table_id, partition_name)
+) STRICT, WITHOUT ROWID;
+
+CREATE TABLE retired_locations (
+  location TEXT NOT NULL PRIMARY KEY,
+  next_write_id INTEGER NOT NULL,
+  aborted_write_ids TEXT NOT NULL,
+  retired_seq INTEGER NOT NULL
+) STRICT, WITHOUT ROWID;
+)sql";
+
 constexpr MigrationStep kSteps[] = {
     {1, "first schema", kFirstSchema},
     {2, "store identity", kStoreIdentity},
@@ -261,6 +289,7 @@ constexpr MigrationStep kSteps[] = {
     {6, "sessions of locks", kLockSessions},
     {7, "compaction options and progress", kCompactionProgress},
     {8, "databases and altered tables", kCatalog},
+    {9, "files and retired locations", kFiles},
 };
 
 }  // namespace

@@ -30,6 +30,12 @@ inline constexpr std::string_view kTableOf<DroppedTableRow> = "dropped_tables";
 template <>
 inline constexpr std::string_view kTableOf<PartitionRow> = "partitions";
 template <>
+inline constexpr std::string_view kTableOf<RetiredLocationRow> = "retired_locations";
+template <>
+inline constexpr std::string_view kTableOf<FileRow> = "files";
+template <>
+inline constexpr std::string_view kTableOf<UnrecordedRow> = "unrecorded_writes";
+template <>
 inline constexpr std::string_view kTableOf<WriteIdRow> = "open_write_ids";
 template <>
 inline constexpr std::string_view kTableOf<ResolvedWriteIdRow> = "ended_write_ids";

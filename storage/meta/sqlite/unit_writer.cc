@@ -62,6 +62,8 @@ std::vector<std::string> SqlOf(const EraseDatabase&) {
 std::vector<std::string> SqlOf(const EraseTable&) {
   return DeleteFrom({kTableOf<TableRow>,
                      kTableOf<PartitionRow>,
+                     kTableOf<FileRow>,
+                     kTableOf<UnrecordedRow>,
                      kTableOf<WriteIdRow>,
                      kTableOf<ResolvedWriteIdRow>,
                      kTableOf<AbortedWriteIdsRow>,
@@ -74,6 +76,15 @@ std::vector<std::string> SqlOf(const EraseDroppedTable&) {
 }
 std::vector<std::string> SqlOf(const ErasePartition&) {
   return DeleteFrom({kTableOf<PartitionRow>}, "table_id = ?1 AND partition_name = ?2");
+}
+std::vector<std::string> SqlOf(const EraseRetiredLocation&) {
+  return DeleteFrom({kTableOf<RetiredLocationRow>}, "location = ?1");
+}
+std::vector<std::string> SqlOf(const EraseFile&) {
+  return DeleteFrom({kTableOf<FileRow>}, "table_id = ?1 AND partition_name = ?2 AND path = ?3");
+}
+std::vector<std::string> SqlOf(const EraseUnrecorded&) {
+  return DeleteFrom({kTableOf<UnrecordedRow>}, "table_id = ?1 AND partition_name = ?2");
 }
 std::vector<std::string> SqlOf(const EraseWriteId&) {
   return DeleteFrom({kTableOf<WriteIdRow>}, "table_id = ?1 AND write_id = ?2");
