@@ -169,6 +169,11 @@ absl::StatusOr<std::optional<AcidDirName>> ParseDirName(std::string_view name) {
   return std::optional<AcidDirName>(*std::move(parsed));
 }
 
+bool IsStreamingDelta(const AcidDirName& dir) {
+  return dir.kind == DirKind::kDelta && dir.min_write_id != dir.max_write_id &&
+         dir.visibility.is_none();
+}
+
 bool IsAcidDirName(std::string_view name) {
   const auto parsed = ParseDirName(name);
   return parsed.ok() && parsed->has_value();
@@ -188,6 +193,11 @@ DataFileName ParseFileName(std::string_view name) {
     file.kind = FileKind::kOriginal;
   }
   return file;
+}
+
+bool IsDataFileName(std::string_view name) {
+  const FileKind kind = ParseFileName(name).kind;
+  return kind == FileKind::kBucket || kind == FileKind::kOriginal;
 }
 
 std::string BucketFileName(int32_t bucket) { return fmt::format("{}{:05}", kBucketPrefix, bucket); }

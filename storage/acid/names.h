@@ -61,6 +61,8 @@ std::string DeltaDirName(DirKind kind,
 absl::StatusOr<std::optional<AcidDirName>> ParseDirName(std::string_view name);
 // True if `name` parses as a base, delta or delete delta.
 bool IsAcidDirName(std::string_view name);
+// Whether the name is that of a stream's batch, whose files grow with each commit.
+bool IsStreamingDelta(const AcidDirName& dir);
 
 enum class FileKind { kBucket, kOriginal, kFlushLength, kOther };
 
@@ -74,6 +76,8 @@ struct DataFileName {
 };
 
 DataFileName ParseFileName(std::string_view name);
+// A bucket file or an original file: what a full-ACID table reads.
+bool IsDataFileName(std::string_view name);
 std::string BucketFileName(int32_t bucket);  // bucket_00003
 std::string FlushLengthFileName(std::string_view data_file);
 

@@ -55,14 +55,10 @@ absl::Status ListTree(fs::FileSystem& fs,
   return absl::OkStatus();
 }
 
-bool IsStreamingDelta(const acid::AcidDirName& dir) {
-  return dir.kind == acid::DirKind::kDelta && dir.min_write_id != dir.max_write_id &&
-         dir.visibility.is_none();
-}
-
 class Collector {
  public:
-  Collector(fs::FileSystem& fs, std::string dir) : fs_(fs), dir_(std::move(dir)) {}
+  Collector(fs::FileSystem& fs, std::string dir, FileSizes* found)
+      : fs_(fs), dir_(std::move(dir)), found_(found) {}
 
   absl::StatusOr<std::map<int32_t, BucketSources>> Run(const acid::Selection& selection) {
     SKEP_RETURN_IF_ERROR(AddOriginals(selection.originals));
@@ -88,6 +84,7 @@ class Collector {
       const acid::DataFileName name = acid::ParseFileName(fs::BaseName(original.relative_path));
       SKEP_ASSIGN_OR_RETURN(auto tail, ReadFileTail(fs_, path, std::nullopt));
       if (tail == nullptr) continue;
+      if (acid::IsDataFileName(name.name)) NoteFound(original.relative_path, *tail);
       SourceFile file{.path = path, .tail = tail};
       if (orc::HasAcidSchema(*tail)) {
         SKEP_RETURN_IF_ERROR(AddWithOwnIdentity(std::move(file)));
@@ -115,7 +112,7 @@ class Collector {
       const acid::DataFileName name = acid::ParseFileName(fs::BaseName(relative));
       if (name.kind != acid::FileKind::kBucket && name.kind != acid::FileKind::kOriginal) continue;
       SourceFile file{.path = fs::JoinPath(path, relative), .dir = dir.name};
-      if (IsStreamingDelta(dir.name)) {
+      if (acid::IsStreamingDelta(dir.name)) {
         SKEP_ASSIGN_OR_RETURN(file.logical_length, ReadFlushLength(fs_, file.path));
       }
       SKEP_ASSIGN_OR_RETURN(file.tail, ReadFileTail(fs_, file.path, file.logical_length));
@@ -123,6 +120,7 @@ class Collector {
         SKEP_RETURN_IF_ERROR(CheckMayBeEmpty(file));
         continue;
       }
+      NoteFound(fs::JoinPath(dir.name.name, relative), *file.tail);
       const bool is_acid = orc::HasAcidSchema(*file.tail);
       (is_acid ? acid_file : raw_file) = file.path;
       if (!acid_file.empty() && !raw_file.empty()) {
@@ -136,6 +134,10 @@ class Collector {
                                    : AddRawFile(std::move(file), name, dir, &counts));
     }
     return absl::OkStatus();
+  }
+
+  void NoteFound(const std::string& relative, const orc::Tail& tail) {
+    if (found_ != nullptr) found_->emplace(relative, static_cast<int64_t>(tail.file_length));
   }
 
   // Inserts of none leave a file without bytes behind, deletes of none no file at all.
@@ -229,6 +231,7 @@ class Collector {
 
   fs::FileSystem& fs_;
   const std::string dir_;
+  FileSizes* const found_;
   std::map<int32_t, BucketSources> buckets_;
 };
 
@@ -256,8 +259,9 @@ absl::Status CheckNoNestedCopy(const std::string& dir, const std::vector<std::st
 
 absl::StatusOr<std::map<int32_t, BucketSources>> CollectSources(fs::FileSystem& fs,
                                                                 const std::string& dir,
-                                                                const acid::Selection& selection) {
-  return Collector(fs, dir).Run(selection);
+                                                                const acid::Selection& selection,
+                                                                FileSizes* found) {
+  return Collector(fs, dir, found).Run(selection);
 }
 
 bool RowsNeedCheck(const SourceFile& file, const WriteIdSnapshot& write_ids) {

@@ -13,15 +13,20 @@ namespace skep::table {
 namespace {
 
 absl::Status AddNonEmptyFiles(fs::FileSystem& fs,
-                              const std::string& dir,
-                              std::vector<std::string>* paths) {
+                              const std::string& parent,
+                              const std::string& name,
+                              std::vector<std::string>* paths,
+                              FileSizes* found) {
+  const std::string dir = fs::JoinPath(parent, name);
   SKEP_ASSIGN_OR_RETURN(const std::vector<std::string> files, ListVisibleFiles(fs, dir));
   SKEP_RETURN_IF_ERROR(CheckNoNestedCopy(dir, files));
   for (const std::string& file : files) {
     const std::string path = fs::JoinPath(dir, file);
     const absl::StatusOr<fs::FileInfo> info = fs.Stat(path);
     SKEP_RETURN_IF_ERROR(GoneIfNotFound(info.status(), path));
-    if (info->size > 0) paths->push_back(path);
+    if (info->size == 0) continue;
+    paths->push_back(path);
+    if (found != nullptr) found->emplace(fs::JoinPath(name, file), info->size);
   }
   return absl::OkStatus();
 }
@@ -30,18 +35,18 @@ absl::Status AddNonEmptyFiles(fs::FileSystem& fs,
 
 absl::StatusOr<std::vector<std::string>> ListInsertOnlyFiles(fs::FileSystem& fs,
                                                              const std::string& dir,
-                                                             const acid::Selection& selection) {
+                                                             const acid::Selection& selection,
+                                                             FileSizes* found) {
   std::vector<std::string> paths;
   if (selection.base) {
-    SKEP_RETURN_IF_ERROR(
-        AddNonEmptyFiles(fs, fs::JoinPath(dir, selection.base->name.name), &paths));
+    SKEP_RETURN_IF_ERROR(AddNonEmptyFiles(fs, dir, selection.base->name.name, &paths, found));
   }
   for (const acid::AcidDir& delta : selection.deltas) {
     const std::string path = fs::JoinPath(dir, delta.name.name);
     if (delta.name.kind == acid::DirKind::kDeleteDelta) {
       return MalformedError(path, "is a delete delta in an insert-only table; check the DDL");
     }
-    SKEP_RETURN_IF_ERROR(AddNonEmptyFiles(fs, path, &paths));
+    SKEP_RETURN_IF_ERROR(AddNonEmptyFiles(fs, dir, delta.name.name, &paths, found));
   }
   return paths;
 }

@@ -10,6 +10,7 @@
 
 #include "storage/acid/selection.h"
 #include "storage/format/data_format.h"
+#include "storage/model/file_record.h"
 #include "storage/table/column_mapping.h"
 
 namespace skep::table {
@@ -18,7 +19,8 @@ namespace skep::table {
 // files are not read. Errors: kMalformedDirectory for a delete delta or a nested copy.
 absl::StatusOr<std::vector<std::string>> ListInsertOnlyFiles(fs::FileSystem& fs,
                                                              const std::string& dir,
-                                                             const acid::Selection& selection);
+                                                             const acid::Selection& selection,
+                                                             FileSizes* found = nullptr);
 
 // The same for everything below `dir`. Errors: kMalformedDirectory if it has bases or deltas.
 absl::StatusOr<std::vector<std::string>> ListExternalFiles(fs::FileSystem& fs,

@@ -12,6 +12,7 @@
 #include "storage/model/errors.h"
 #include "storage/table/column_mapping.h"
 #include "storage/table/file_facts.h"
+#include "storage/table/recorded_files.h"
 #include "storage/table/row_filter.h"
 
 namespace skep::table {
@@ -134,13 +135,33 @@ absl::Status Scan::FindPieces(const std::string& dir, const acid::Visibility& vi
       acid::SelectDirectories(listing, write_ids_, visibility);
   if (!selection.ok()) return Annotate(selection.status(), Printable(dir));
   selection_ = *std::move(selection);
+  if (!options_.record) return CollectPieces(dir, nullptr);
+  FileSizes found;
+  absl::Status collected = CollectPieces(dir, &found);
+  if (!collected.ok()) {
+    // The record explains a file that is cut short better than its format can.
+    const auto listed = ListDataFiles(fs_, dir, selection_, options_.kind);
+    if (!listed.ok()) return collected;
+    found = *listed;
+  }
+  AddEmptyDirectories(selection_, found);
+  const std::vector<FileProblem> problems =
+      CompareWithRecord(*options_.record, listing, selection_, found, write_ids_, visibility)
+          .problems;
+  if (problems.empty()) return collected;
+  if (problems.front().kind == FileProblem::Kind::kUnexpected) SKEP_RETURN_IF_ERROR(collected);
+  SKEP_RETURN_IF_ERROR(CheckAlive());
+  return problems.front().ToStatus(dir, write_ids_.table, options_.record->partition);
+}
+
+absl::Status Scan::CollectPieces(const std::string& dir, FileSizes* found) {
   if (options_.kind == TableKind::kInsertOnly) {
-    SKEP_ASSIGN_OR_RETURN(const auto paths, ListInsertOnlyFiles(fs_, dir, selection_));
+    SKEP_ASSIGN_OR_RETURN(const auto paths, ListInsertOnlyFiles(fs_, dir, selection_, found));
     pieces_ = PiecesOfPlainFiles(
         paths, selection_.base ? fs::JoinPath(dir, selection_.base->name.name) : "");
     return CheckAlive();
   }
-  SKEP_ASSIGN_OR_RETURN(sources_, CollectSources(fs_, dir, selection_));
+  SKEP_ASSIGN_OR_RETURN(sources_, CollectSources(fs_, dir, selection_, found));
   for (const auto& [bucket, files] : sources_) {
     if (files.inserts.empty()) continue;
     const auto deletes = std::make_shared<const std::vector<SourceFile>>(RelevantDeletes(files));

@@ -56,6 +56,8 @@ struct ScanOptions {
   // Asked after the listing and after each open; an error ends the scan with it. A reader's lease
   // goes in here: rows are returned only from files that were opened while it held.
   std::function<absl::Status()> check_alive;
+  // If set, Open fails unless the directory has exactly these files for the snapshot.
+  std::optional<FileRecord> record;
 };
 
 // `rows` in the vocabulary; the row ids have as many entries as it has rows, and none unless the
@@ -111,6 +113,7 @@ class Scan {
  private:
   Scan(fs::FileSystem& fs, WriteIdSnapshot write_ids, ScanOptions options);
   absl::Status FindPieces(const std::string& dir, const acid::Visibility& visibility);
+  absl::Status CollectPieces(const std::string& dir, FileSizes* found);
   absl::Status ResolveColumns();
   absl::Status LoadDeletes(const ScanPiece& piece);
   absl::Status StartPiece(const ScanPiece& piece);

@@ -16,6 +16,7 @@
 #include "storage/acid/selection.h"
 #include "storage/format/orc/read/reader.h"
 #include "storage/fs/file_system.h"
+#include "storage/model/file_record.h"
 #include "storage/model/hive_type.h"
 #include "storage/model/snapshot.h"
 
@@ -79,10 +80,11 @@ struct BucketSources {
 // statistics of the operation column show them (OpenSource finds the others); kMalformedDirectory
 // for raw and ACID files in one directory and originals whose name gives no bucket (O-5);
 // the same for a base or delta nested in another; kCorruptFile, also for a copy of another file;
-// kNotEnoughHistory for what is gone (D-14).
+// kNotEnoughHistory for what is gone (D-14). The files and their sizes are added to `found`.
 absl::StatusOr<std::map<int32_t, BucketSources>> CollectSources(fs::FileSystem& fs,
                                                                 const std::string& dir,
-                                                                const acid::Selection& selection);
+                                                                const acid::Selection& selection,
+                                                                FileSizes* found = nullptr);
 
 // An opened source: batches whose ACID vectors are always filled. A file that is gone is
 // kNotEnoughHistory (D-14); an event in the wrong bucket's file (D-5), out of order (RW-8) or of

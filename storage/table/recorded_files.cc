@@ -1,0 +1,308 @@
+#include "storage/table/recorded_files.h"
+
+#include <algorithm>
+#include <map>
+#include <optional>
+#include <set>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "storage/acid/obsolete.h"
+#include "storage/base/status_macros.h"
+#include "storage/base/text.h"
+#include "storage/model/errors.h"
+#include "storage/table/file_facts.h"
+#include "storage/table/source_errors.h"
+#include "storage/table/sources.h"
+
+namespace skep::table {
+namespace {
+
+using ProblemKind = FileProblem::Kind;
+
+std::vector<const acid::AcidDir*> ChosenDirectories(const acid::Selection& selection) {
+  std::vector<const acid::AcidDir*> dirs;
+  if (selection.base) dirs.push_back(&*selection.base);
+  for (const acid::AcidDir& delta : selection.deltas) dirs.push_back(&delta);
+  return dirs;
+}
+
+// By base or delta; originals are under the empty name. Empty directories have no files.
+using FilesByDirectory = std::map<std::string_view, FileSizes>;
+
+FilesByDirectory GroupByDirectory(const FileSizes& files) {
+  FilesByDirectory groups;
+  for (const auto& [path, size] : files) {
+    FileSizes& group = groups[DirectoryOfFile(path)];
+    if (size > 0) group.emplace(path, size);
+  }
+  return groups;
+}
+
+// Whether readers skip any of `others` because of `dir`.
+bool HidesAny(const acid::AcidDirName& dir, const FilesByDirectory& others) {
+  if (dir.statement) return false;
+  return std::ranges::any_of(others, [&](const auto& other) {
+    if (other.second.empty() || other.first == dir.name) return false;
+    if (other.first.empty()) return dir.kind == acid::DirKind::kBase;
+    return acid::Covers(dir, acid::ParseDirName(other.first).value().value());
+  });
+}
+
+class RecordComparer {
+ public:
+  RecordComparer(const FileRecord& record,
+                 const FileSizes& found,
+                 const WriteIdSnapshot& write_ids,
+                 const acid::Visibility& visibility)
+      : record_(record),
+        write_ids_(write_ids),
+        visibility_(visibility),
+        recorded_(GroupByDirectory(record.files)),
+        found_(GroupByDirectory(found)) {}
+
+  FileComparison Run(const acid::Listing& listing, const acid::Selection& selection) {
+    // What the snapshot would read if nothing were missing.
+    const acid::Listing complete = WithRecordedFiles(listing, record_.files, write_ids_);
+    std::optional<acid::Selection> reselected;
+    if (complete.dirs.size() > listing.dirs.size()) {
+      reselected = acid::SelectDirectories(complete, write_ids_, visibility_).value_or(selection);
+    }
+    const acid::Selection& expected = reselected ? *reselected : selection;
+    std::set<std::string_view> chosen;
+    for (const acid::AcidDir* dir : ChosenDirectories(selection)) chosen.insert(dir->name.name);
+    for (const acid::AcidDir* dir : ChosenDirectories(expected)) {
+      if (chosen.contains(dir->name.name)) {
+        ComparePresent(*dir);
+      } else {
+        CompareAbsent(dir->name);
+      }
+    }
+    if (!expected.base) {
+      CompareFiles("", record_.unrecorded.Contains(0) ? Extra::kRecord : Extra::kReport, false);
+    }
+    std::ranges::stable_partition(result_.problems, [](const FileProblem& problem) {
+      return problem.kind != ProblemKind::kUnexpected;
+    });
+    return std::move(result_);
+  }
+
+ private:
+  // What to do with a file that the record lacks.
+  enum class Extra { kReport, kRecord, kIgnore };
+
+  // An empty directory is missed only by the rows that it replaced.
+  void CompareAbsent(const acid::AcidDirName& dir) {
+    const auto recorded = recorded_.find(dir.name);
+    if (recorded == recorded_.end()) return;
+    if (!recorded->second.empty() || HidesAny(dir, found_)) {
+      result_.problems.push_back({ProblemKind::kMissing, dir.name});
+    }
+  }
+
+  void ComparePresent(const acid::AcidDir& dir) {
+    const std::string& name = dir.name.name;
+    const bool is_recorded = recorded_.contains(name);
+    const bool grows = acid::IsStreamingDelta(dir.name);
+    const Extra extra = is_recorded && !grows ? Extra::kReport : ExtraIn(dir);
+    const bool is_empty = found_[name].empty();
+    if (is_recorded || (extra != Extra::kReport && !is_empty)) {
+      CompareFiles(name, extra, grows);
+    } else if (extra == Extra::kRecord) {
+      result_.unrecorded.emplace(name + "/", 0);
+    } else if (extra == Extra::kReport && (!is_empty || HidesAny(dir.name, recorded_))) {
+      result_.problems.push_back({ProblemKind::kUnexpected, name});
+    }
+  }
+
+  Extra ExtraIn(const acid::AcidDir& dir) const {
+    const int64_t first = std::max<int64_t>(dir.name.min_write_id, 0);
+    const int64_t last = std::max<int64_t>(dir.name.max_write_id, 0);
+    if (record_.unrecorded.CountWithin(first, last) > 0) return Extra::kRecord;
+    // A base with a Hive 3 name is in use from its rename on, even if its compaction never commits.
+    if (visibility_.Judge(dir.compactor) != acid::Visibility::Answer::kVisible) {
+      return Extra::kRecord;
+    }
+    const auto within = [&](int64_t id) { return first <= id && id <= last; };
+    if (std::ranges::any_of(write_ids_.own, within)) return Extra::kIgnore;
+    // Open and aborted transactions of a batch create files that no commit lists.
+    const bool unfinished = acid::IsStreamingDelta(dir.name) &&
+                            write_ids_.ids.RangeValidity(first, last) != RangeAnswer::kAll;
+    return unfinished ? Extra::kIgnore : Extra::kReport;
+  }
+
+  void CompareFiles(std::string_view dir, Extra extra, bool grows) {
+    const FileSizes& recorded = recorded_[dir];
+    const FileSizes& found = found_[dir];
+    for (const auto& [path, size] : recorded) {
+      const auto file = found.find(path);
+      if (file == found.end()) {
+        result_.problems.push_back({ProblemKind::kMissing, path, size});
+      } else if (grows ? file->second < size : file->second != size) {
+        result_.problems.push_back({ProblemKind::kResized, path, size, file->second});
+      } else if (file->second > size && extra == Extra::kRecord) {
+        result_.unrecorded.insert(*file);
+      }
+    }
+    for (const auto& [path, size] : found) {
+      if (extra == Extra::kIgnore || recorded.contains(path)) continue;
+      if (extra == Extra::kRecord) {
+        result_.unrecorded.emplace(path, size);
+      } else {
+        result_.problems.push_back({ProblemKind::kUnexpected, path, 0, size});
+      }
+    }
+  }
+
+  const FileRecord& record_;
+  const WriteIdSnapshot& write_ids_;
+  const acid::Visibility& visibility_;
+  FilesByDirectory recorded_;
+  FilesByDirectory found_;
+  FileComparison result_;
+};
+
+}  // namespace
+
+absl::Status FileProblem::ToStatus(const std::string& dir,
+                                   const TableName& table,
+                                   const std::string& partition) const {
+  const std::string file = fs::JoinPath(dir, path);
+  const std::string object = table.ToString() + (partition.empty() ? "" : "/" + partition);
+  std::string what;
+  switch (kind) {
+    case Kind::kMissing:
+      what = fmt::format("is missing{}", recorded_size > 0 ? " or empty" : "");
+      break;
+    case Kind::kResized:
+      what = fmt::format("has {} bytes instead of {}", size, recorded_size);
+      break;
+    case Kind::kUnexpected:
+      what = "was not written by any commit or compaction";
+      break;
+  }
+  const std::string way_out =
+      kind == Kind::kUnexpected
+          ? "Move it out of the table, or make its rows part of the table"
+          : fmt::format(
+                "Check that the warehouse is mounted, or put it back from a backup. Failing that, "
+                "restore what `skepctl trash list {}` has, and accept any remaining loss",
+                Printable(object));
+  return MakeError(
+      kind == Kind::kResized ? ErrorReason::kCorruptFile : ErrorReason::kMalformedDirectory,
+      fmt::format("{0} {1}, so {2} is not read, compacted or cleaned. {3} with `skepctl "
+                  "accept-files {2}`",
+                  Printable(file),
+                  what,
+                  Printable(object),
+                  way_out),
+      {{"path", file}, {"table", table.ToString()}, {"partition", partition}});
+}
+
+absl::StatusOr<FileSizes> ListDataFiles(fs::FileSystem& fs,
+                                        const std::string& dir,
+                                        const acid::AcidDirName& name,
+                                        TableKind kind) {
+  FileSizes files;
+  SKEP_ASSIGN_OR_RETURN(const auto visible, ListVisibleFiles(fs, fs::JoinPath(dir, name.name)));
+  for (const std::string& file : visible) {
+    if (kind == TableKind::kFullAcid && !acid::IsDataFileName(fs::BaseName(file))) continue;
+    const std::string relative = fs::JoinPath(name.name, file);
+    const std::string path = fs::JoinPath(dir, relative);
+    std::optional<int64_t> flushed;
+    if (kind == TableKind::kFullAcid && acid::IsStreamingDelta(name)) {
+      SKEP_ASSIGN_OR_RETURN(flushed, ReadFlushLength(fs, path));
+    }
+    const absl::StatusOr<fs::FileInfo> info = fs.Stat(path);
+    if (absl::IsNotFound(info.status())) continue;
+    SKEP_RETURN_IF_ERROR(info.status());
+    const int64_t size = std::min(info->size, flushed.value_or(info->size));
+    if (size > 0) files.emplace(relative, size);
+  }
+  if (files.empty()) files.emplace(name.name + "/", 0);
+  return files;
+}
+
+absl::StatusOr<FileSizes> ListDataFiles(fs::FileSystem& fs,
+                                        const std::string& dir,
+                                        const acid::Selection& selection,
+                                        TableKind kind) {
+  FileSizes files;
+  for (const acid::OriginalFile& file : selection.originals) {
+    if (kind == TableKind::kFullAcid && acid::IsDataFileName(fs::BaseName(file.relative_path))) {
+      files.emplace(file.relative_path, file.size);
+    }
+  }
+  for (const acid::AcidDir* chosen : ChosenDirectories(selection)) {
+    SKEP_ASSIGN_OR_RETURN(FileSizes more, ListDataFiles(fs, dir, chosen->name, kind));
+    files.merge(more);
+  }
+  return files;
+}
+
+void AddEmptyDirectories(const acid::Selection& selection, FileSizes& files) {
+  for (const acid::AcidDir* dir : ChosenDirectories(selection)) {
+    if (FilesUnder(files, dir->name.name).empty()) files.emplace(dir->name.name + "/", 0);
+  }
+}
+
+FileComparison CompareWithRecord(const FileRecord& record,
+                                 const acid::Listing& listing,
+                                 const acid::Selection& selection,
+                                 const FileSizes& found,
+                                 const WriteIdSnapshot& write_ids,
+                                 const acid::Visibility& visibility) {
+  if (found == record.files) return {};
+  return RecordComparer(record, found, write_ids, visibility).Run(listing, selection);
+}
+
+absl::StatusOr<std::vector<FileProblem>> FindFileProblems(fs::FileSystem& fs,
+                                                          const std::string& dir,
+                                                          TableKind kind,
+                                                          const FileRecord& record,
+                                                          const WriteIdSnapshot& write_ids,
+                                                          const acid::Visibility& visibility) {
+  absl::StatusOr<acid::Listing> listing = ListDirectory(fs, dir);
+  if (absl::IsNotFound(listing.status())) listing = acid::Listing();
+  SKEP_RETURN_IF_ERROR(listing.status());
+  SKEP_ASSIGN_OR_RETURN(const acid::Selection selection,
+                        acid::SelectDirectories(*listing, write_ids, visibility));
+  SKEP_ASSIGN_OR_RETURN(const FileSizes found, ListDataFiles(fs, dir, selection, kind));
+  return CompareWithRecord(record, *listing, selection, found, write_ids, visibility).problems;
+}
+
+acid::Listing WithRecordedFiles(acid::Listing listing,
+                                const FileSizes& recorded,
+                                const WriteIdSnapshot& write_ids) {
+  std::set<std::string, std::less<>> present;
+  for (const acid::AcidDir& dir : listing.dirs) present.insert(dir.name.name);
+  for (const acid::OriginalFile& file : listing.originals) present.insert(file.relative_path);
+  for (const auto& [path, size] : recorded) {
+    const std::string_view dir = DirectoryOfFile(path);
+    if (!present.emplace(dir.empty() ? path : dir).second) continue;
+    if (dir.empty()) {
+      listing.originals.push_back({path, size});
+      continue;
+    }
+    acid::AcidDir& added = listing.dirs.emplace_back();
+    added.name = acid::ParseDirName(dir).value().value();
+    // A recorded base whose write id was aborted can only be a compaction's.
+    if (write_ids.IsAborted(WriteId(added.name.max_write_id))) added.metadata = "compacted";
+  }
+  return listing;
+}
+
+std::string_view DirectoryOfFile(std::string_view path) {
+  const std::string_view first = path.substr(0, path.find('/'));
+  return first.size() < path.size() && acid::IsAcidDirName(first) ? first : std::string_view();
+}
+
+FileSizes FilesUnder(const FileSizes& files, const std::string& name) {
+  // '0' follows '/'.
+  FileSizes under(files.lower_bound(name + "/"), files.lower_bound(name + "0"));
+  if (const auto itself = files.find(name); itself != files.end()) under.insert(*itself);
+  return under;
+}
+
+}  // namespace skep::table
