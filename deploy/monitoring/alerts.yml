@@ -21,6 +21,12 @@ groups:
         annotations:
           summary: "Writes to the store are failing"
           action: "journalctl -u skepd"
+      - alert: SkepFilesDamaged
+        expr: skep_damaged_partitions > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "Table files are missing, changed or unexpected"
+          action: "skepctl doctor"
       - alert: SkepTransactionOpenTooLong
         expr: skep_txn_oldest_open_age_seconds > 3600
         labels: {severity: warning}

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "server/duties/ask.h"
+#include "server/duties/file_audit.h"
 #include "server/duties/table_facts.h"
 #include "storage/base/log.h"
 #include "storage/base/status_macros.h"
@@ -25,6 +26,23 @@ std::string ProblemOf(const compact::CleanReport& report) {
                        MessageOf(first.status));
   }
   return fmt::format("{} still exists after it was removed", Printable(report.left.front().name));
+}
+
+// Includes those that an interrupted pass has removed.
+std::vector<std::string> ReplacedFiles(const state::CleanTask& task,
+                                       acid::Listing listing,
+                                       const FileRecord& record) {
+  std::vector<std::string> paths;
+  for (const acid::Removal& removal : acid::SelectObsolete(
+           table::WithRecordedFiles(std::move(listing), record.files, task.write_ids),
+           task.write_ids,
+           VisibilityOf(task.table, task.txns),
+           task.row.highest_write_id)) {
+    for (const auto& [path, size] : table::FilesUnder(record.files, removal.name)) {
+      paths.push_back(path);
+    }
+  }
+  return paths;
 }
 
 }  // namespace
@@ -66,9 +84,9 @@ void Cleaner::NextEntry() {
       [id](state::State& state, state::Now now, state::Unit& unit) -> absl::StatusOr<Task> {
         Task task;
         SKEP_ASSIGN_OR_RETURN(task.clean, state.BeginClean(id, now, unit));
-        if (absl::StatusOr<state::TableView> view = state.View(task.clean.table.id); view.ok()) {
-          task.now = *std::move(view);
-        }
+        const TableId table = task.clean.table.id;
+        SKEP_ASSIGN_OR_RETURN(task.now, state.View(table));
+        SKEP_ASSIGN_OR_RETURN(task.record, state.RecordOf(table, task.clean.row.partition));
         return task;
       },
       [this](absl::StatusOr<Task> task) {
@@ -81,7 +99,20 @@ void Cleaner::NextEntry() {
 
 void Cleaner::CleanEntry(const Task& task) {
   const std::string dir = DirectoryOf(task.clean.table, task.clean.row.partition);
+  // The replaced files may be the only copy of rows that are missing from their replacement.
+  absl::StatusOr<PartitionAudit> audit =
+      AuditPartition(fs_, task.now, task.record, AuditMode::kVerify);
+  if (!audit.ok()) return Retry(task.clean, dir, MessageOf(audit.status()));
+  update_ = std::move(audit->update);
+  if (update_.damage && !update_.damage->ok()) {
+    return Retry(task.clean, dir, MessageOf(*update_.damage));
+  }
   const absl::StatusOr<compact::CleanReport> report = compact::Clean(fs_, RequestOf(task, dir));
+  if (report.ok() && report->IsDone()) {
+    for (std::string& path : ReplacedFiles(task.clean, std::move(audit->listing), task.record)) {
+      update_.erase.push_back(std::move(path));
+    }
+  }
   if (report.ok()) return Conclude(task.clean, dir, *report);
   if (ReasonOf(report.status()) == ErrorReason::kShuttingDown) return Finish(absl::OkStatus());
   Retry(task.clean, dir, MessageOf(report.status()));
@@ -96,10 +127,8 @@ compact::CleanRequest Cleaner::RequestOf(const Task& task, const std::string& di
   request.expect_output = !clean.row.nothing_to_do;
   request.obsolete = compact::ObsoleteScope{
       clean.write_ids, VisibilityOf(clean.table, clean.txns), clean.row.highest_write_id};
-  if (task.now) {
-    request.aborted =
-        compact::AbortedScope{task.now->write_ids, VisibilityOf(clean.table, task.now->txns)};
-  }
+  request.aborted =
+      compact::AbortedScope{task.now.write_ids, VisibilityOf(clean.table, task.now.txns)};
   request.before_removal = [this, &clean, dir](const acid::Removal& removal) {
     return BeforeRemoval(clean, dir, removal);
   };
@@ -161,7 +190,9 @@ void Cleaner::Report(state::FinishClean command) {
   AskStatus(
       port_,
       executor_,
-      [command = std::move(command)](state::State& state, state::Now now, state::Unit& unit) {
+      [command = std::move(command), update = std::exchange(update_, {})](
+          state::State& state, state::Now now, state::Unit& unit) {
+        state.UpdateRecord(update, unit);
         return state.FinishCleaning(command, now, unit);
       },
       [this, done](const absl::Status& status) {

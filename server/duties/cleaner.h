@@ -16,7 +16,7 @@ namespace skep::duties {
 
 // Removes what compactions replaced, once nobody can read it any more.
 //
-//   ReadyToClean ─▶ each: BeginClean ─▶ remove, verify ─▶ FinishCleaning
+//   ReadyToClean ─▶ each: BeginClean ─▶ audit ─▶ remove, verify ─▶ FinishCleaning
 //                             └─ pinned: the entry waits, the others go on
 //
 // BeginClean is durable before the first file goes, and what goes is selected with the list
@@ -48,7 +48,8 @@ class Cleaner {
   // What one entry is cleaned by.
   struct Task {
     state::CleanTask clean;
-    std::optional<state::TableView> now;  // for aborted directories
+    state::TableView now;  // for aborted directories and the audit
+    FileRecord record;
   };
 
   void Pass(Pacer::Finished finished);
@@ -75,6 +76,7 @@ class Cleaner {
   Pacer::Finished finished_;
   std::deque<CompactionId> todo_;
   bool cleaned_any_ = false;
+  state::RecordUpdate update_;  // stored with the outcome of the current entry
 
   Pacer pacer_;  // last: it calls the others
 };

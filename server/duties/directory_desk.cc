@@ -105,6 +105,29 @@ void DirectoryDesk::ListDirectories(TableName table,
       });
 }
 
+void DirectoryDesk::AuditTable(TableName table,
+                               std::string partition,
+                               AuditMode mode,
+                               Done<AuditReport> done) {
+  Ask<AuditRequest>(
+      port_,
+      executor_,
+      [table = std::move(table), partition = std::move(partition), mode](
+          state::State& state, state::Now, state::Unit&) -> absl::StatusOr<AuditRequest> {
+        SKEP_ASSIGN_OR_RETURN(TableFacts facts, ReadTableFacts(state, table, partition));
+        const TableId id = facts.table.id;
+        if (facts.table.kind == TableKind::kExternal) return AuditRequest{.table = id};
+        // The store may be the wrong one, so its view of the directories means nothing.
+        SKEP_RETURN_IF_ERROR(state.CheckNotSuspended(id));
+        return AuditRequest{
+            id, partition.empty() ? state.StoredPartitions(id) : std::move(facts.partitions), mode};
+      },
+      [this, done = std::move(done)](absl::StatusOr<AuditRequest> request) mutable {
+        if (!request.ok()) return done(request.status());
+        AuditFiles(port_, executor_, fs_, *std::move(request), std::move(done));
+      });
+}
+
 void DirectoryDesk::ExplainCleaner(std::optional<TableName> table,
                                    Done<std::vector<CleanerEntry>> done) {
   Ask<std::vector<state::CleanTask>>(

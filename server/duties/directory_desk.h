@@ -46,6 +46,11 @@ class DirectoryDesk final : public DirectoryPort {
   void ListDirectories(TableName table,
                        std::string partition,
                        Done<std::vector<DirectoryInfo>> done) override;
+  // Errors: those of ReadTableFacts and AuditFiles. An external table has no problems.
+  void AuditTable(TableName table,
+                  std::string partition,
+                  AuditMode mode,
+                  Done<AuditReport> done) override;
   // nullopt: every table with something to clean. Oldest compaction first, at most 1 000. Errors:
   // kNoSuchTable.
   void ExplainCleaner(std::optional<TableName> table,

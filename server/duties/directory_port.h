@@ -11,6 +11,7 @@
 
 #include "server/duties/directory_roles.h"
 #include "server/duties/explain.h"
+#include "server/duties/file_audit.h"
 #include "server/duties/register_scan.h"
 #include "server/state/commands.h"
 
@@ -28,6 +29,11 @@ class DirectoryPort {
   virtual void ListDirectories(TableName table,
                                std::string partition,
                                Done<std::vector<DirectoryInfo>> done) = 0;
+  // An empty partition: all.
+  virtual void AuditTable(TableName table,
+                          std::string partition,
+                          AuditMode mode,
+                          Done<AuditReport> done) = 0;
   // No table: every one with something to clean.
   virtual void ExplainCleaner(std::optional<TableName> table,
                               Done<std::vector<CleanerEntry>> done) = 0;

@@ -14,6 +14,7 @@
 #include "storage/base/text.h"
 #include "storage/fs/location.h"
 #include "storage/model/errors.h"
+#include "storage/table/recorded_files.h"
 
 namespace skep::duties {
 namespace {
@@ -98,6 +99,7 @@ class Reconciler {
               "`all` answers for many at once, but --committed must name the ids that have a "
               "warning");
     }
+    RetireLaterLocations();
     ReportUnknownDirectories();
     AbortTransactions();
     Add(Put<CounterRow>{counters_});
@@ -258,10 +260,45 @@ class Reconciler {
     ReportWrites(table, evidence, aborted);
     ReconcilePartitions(table, later, evidence, aborted);
     ReconcileStreamPositions(table, later, evidence);
+    ReconcileFiles(table, later, aborted);
+    table.files_recorded = false;
     table.next_write_id = WriteId(findings.next_write_id);
     Add(Put<TableChangeRow>{{table.id, counters_.seq, counters_.seq}});
     Add(Put<TableRow>{std::move(table)});
     return absl::OkStatus();
+  }
+
+  // Keeps the newest known record, so that lost files are still noticed. The sweeper adds the
+  // directories that were written since.
+  void ReconcileFiles(const TableRow& table, const TableRow* later, const IdSet& aborted) {
+    if (later == nullptr) return;
+    const auto for_each_file = [](const StoredState& store, TableId id, const auto& visit) {
+      const auto end = store.files.lower_bound({id.Next(), "", ""});
+      for (auto it = store.files.lower_bound({id, "", ""}); it != end; ++it) {
+        visit(std::get<1>(it->first), std::get<2>(it->first), it->second);
+      }
+    };
+    for_each_file(backup_, table.id, [&](const auto& partition, const auto& path, int64_t) {
+      Add(EraseFile{table.id, partition, path});
+    });
+    const IdSet overridden = aborted.Without(AbortedWriteIdsOf(*previous_, later->id));
+    for_each_file(*previous_, later->id, [&](const auto& partition, const auto& path, auto size) {
+      const auto dir = acid::ParseDirName(table::DirectoryOfFile(path)).value_or(std::nullopt);
+      if (dir && overridden.CountWithin(dir->min_write_id, dir->max_write_id) > 0) return;
+      Add(Put<FileRow>{{table.id, partition, path, size}});
+    });
+  }
+
+  // Writers of the tables that the backup does not know may still be running.
+  void RetireLaterLocations() {
+    if (options_.previous == nullptr) return;
+    for (const auto& [location, row] : options_.previous->retired_locations) {
+      Add(Put<RetiredLocationRow>{row});
+    }
+    for (const auto& [id, table] : options_.previous->tables) {
+      if (backup_.tables.contains(id) || table.next_write_id == WriteId(1)) continue;
+      Add(Put<RetiredLocationRow>{{table.location, table.next_write_id, {}, counters_.seq}});
+    }
   }
 
   static IdSet UnfinishedIds(const TableEvidence& evidence) {

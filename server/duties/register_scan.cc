@@ -15,6 +15,7 @@
 #include "storage/model/errors.h"
 #include "storage/table/file_facts.h"
 #include "storage/table/partition_scan.h"
+#include "storage/table/recorded_files.h"
 #include "storage/table/schema_inference.h"
 #include "storage/table/sources.h"
 #include "storage/table/unread_files.h"
@@ -184,6 +185,7 @@ class Scan {
     visibility.txns = AllTxnsVisible();
     visibility.adopted_bound = result_.command.adopted_txn_bound;
     visibility.adopted_aborted = result_.command.adopted_aborted_txns;
+    result_.command.files.emplace();
     table::SchemaInference inference(fs_, request_.location);
     for (const auto& [partition, listing] : listings_) {
       SKEP_ASSIGN_OR_RETURN(const acid::Selection selection,
@@ -192,11 +194,17 @@ class Scan {
       SKEP_RETURN_IF_ERROR(NoteUnread(compact::FindSkippedFiles(
           fs_, PathOf(partition), selection, write_ids, visibility, kind)));
       if (kind == TableKind::kInsertOnly) {
+        SKEP_ASSIGN_OR_RETURN(FileSizes found,
+                              table::ListDataFiles(fs_, PathOf(partition), selection, kind));
+        Record(partition, std::move(found));
         SKEP_RETURN_IF_ERROR(table::CheckInsertOnly(fs_, PathOf(partition), listing));
         continue;
       }
-      auto sources = table::CollectSources(fs_, PathOf(partition), selection);
+      FileSizes found;
+      auto sources = table::CollectSources(fs_, PathOf(partition), selection, &found);
       if (!sources.ok()) return WithWayOut(sources.status());
+      table::AddEmptyDirectories(selection, found);
+      Record(partition, std::move(found));
       inference.Add(PathOf(partition), *sources);
       for (const auto& [bucket, files] : *sources) {
         for (const auto* list : {&files.inserts, &files.deletes}) {
@@ -211,6 +219,15 @@ class Scan {
                                                      request_.definition->properties);
     if (!fits.ok()) Note(MessageOf(fits) + ".");
     return absl::OkStatus();
+  }
+
+  // The files go into one write batch. If they are too many, the sweeper records them instead.
+  void Record(const std::string& partition, FileSizes found) {
+    constexpr size_t kMaxFiles = 100'000;
+    auto& files = result_.command.files;
+    file_count_ += found.size();
+    if (file_count_ > kMaxFiles) files.reset();
+    if (files) files->emplace(partition, std::move(found));
   }
 
   absl::Status WithWayOut(const absl::Status& status) {
@@ -243,6 +260,7 @@ class Scan {
   std::vector<std::string> directories_;  // partitions as listed; one empty name without
   TableListings listings_;
   size_t unread_ = 0;
+  size_t file_count_ = 0;
 };
 
 }  // namespace

@@ -11,6 +11,7 @@
 #include "storage/compact/replacement.h"
 #include "storage/compact/trash.h"
 #include "storage/fs/location.h"
+#include "storage/model/errors.h"
 
 namespace skep::duties {
 namespace {
@@ -89,7 +90,7 @@ bool Sweeper::IsDue(const state::SweepTarget& target, const Visit& last) const {
     const auto entries = fs_.List(dir);
     return entries.ok() && !entries->empty();
   };
-  return target.suspended_at || !last.problem.empty() ||
+  return target.suspended_at || target.damaged || target.has_unrecorded || !last.problem.empty() ||
          target.aborted_write_ids != last.aborted_count || now >= last.began + period ||
          std::ranges::any_of(last.empty_dirs, has_filled);
 }
@@ -97,36 +98,97 @@ bool Sweeper::IsDue(const state::SweepTarget& target, const Visit& last) const {
 void Sweeper::VisitNext() {
   if (pacer_.stopping()) return Finish(absl::OkStatus());
   if (due_.empty()) return UnlistAbortedTxns();
-  const state::SweepTarget target = std::move(due_.front());
+  current_ = {.target = std::move(due_.front())};
   due_.pop_front();
+  const state::SweepTarget& target = current_.target;
   Visit& visit = visits_[target.id];
   visit.began = clock_.MonoNow();
-  auto survey = SurveyTable(fs_, target, [this] { return pacer_.stopping(); });
+  current_.survey = SurveyTable(fs_, target, [this] { return pacer_.stopping(); });
   // Waiting for a server that is down is no load to make up for.
-  const int pause = fs::IsUnreachable(survey.status()) ? 2 : 20;
+  const int pause = fs::IsUnreachable(current_.survey.status()) ? 2 : 20;
   visit.not_before = visit.began + pause * (clock_.MonoNow() - visit.began);
   if (pacer_.stopping()) return Finish(absl::OkStatus());
-  if (!survey.ok()) return Conclude(target, survey, {});
+  if (!current_.survey.ok()) return Judge();
   Ask<TableFacts>(
       port_,
       executor_,
       [name = target.name](state::State& state, state::Now, state::Unit&) {
         return ReadTableFacts(state, name, "");
       },
-      [this, target, survey = std::move(survey)](const absl::StatusOr<TableFacts>& facts) {
+      [this](absl::StatusOr<TableFacts> facts) {
         if (WasNotTaken(facts.status())) return Finish(facts.status());
-        if (!facts.ok() || facts->table.id != target.id) return VisitNext();
-        Conclude(target, survey, *facts);
+        if (!facts.ok() || facts->table.id != current_.target.id) return VisitNext();
+        current_.facts = *std::move(facts);
+        Judge();
       });
 }
 
-void Sweeper::Conclude(const state::SweepTarget& target,
-                       const absl::StatusOr<TableSurvey>& survey,
-                       const TableFacts& facts) {
+void Sweeper::Judge() {
+  auto& [target, survey, facts, suspension, damaged] = current_;
+  suspension = JudgeSurvey(fs_, target, survey, facts.table, facts.txns);
+  if (!survey.ok() || !suspension.ok()) return Conclude();
+  Audit();
+}
+
+// All files are verified hourly. In between, only a partition with trash is, because its trash may
+// hold the last copy of missing rows.
+void Sweeper::Audit() {
+  const TableId table = current_.target.id;
+  const Visit& visit = visits_[table];
+  const bool all = !visit.verified || visit.began >= *visit.verified + std::chrono::hours(1);
+  AuditRequest request{.table = table,
+                       .mode = all ? AuditMode::kVerify : AuditMode::kRecord,
+                       .stop = [this] { return pacer_.stopping(); }};
+  for (const auto& [partition, found] : *current_.survey) {
+    if (found.has_trash && options_.clean) request.verify.insert(partition);
+  }
+  Ask<std::vector<std::string>>(
+      port_,
+      executor_,
+      [table](state::State& state, state::Now, state::Unit& unit) {
+        state.SuspendTable(table, absl::OkStatus());
+        state.BeginRecording(table, unit);
+        return state.StoredPartitions(table);
+      },
+      [this,
+       request = std::move(request)](absl::StatusOr<std::vector<std::string>> partitions) mutable {
+        const AuditMode mode = request.mode;
+        if (!partitions.ok()) return FinishAudit(mode, partitions.status());
+        request.partitions = *std::move(partitions);
+        AuditFiles(port_, executor_, fs_, std::move(request), [this, mode](auto report) {
+          FinishAudit(mode, std::move(report));
+        });
+      });
+}
+
+void Sweeper::FinishAudit(AuditMode mode, absl::StatusOr<AuditReport> report) {
+  if (pacer_.stopping()) return Finish(absl::OkStatus());
+  if (ReasonOf(report.status()) == ErrorReason::kNoSuchTable) return VisitNext();
+  const TableId table = current_.target.id;
+  Visit& visit = visits_[table];
+  visit.aborted_count = -1;  // keeps the table due unless the visit gets to Conclude
+  if (!report.ok()) return Finish(report.status());
+  if (mode == AuditMode::kVerify) visit.verified = visit.began;
+  Ask<std::set<std::string>>(
+      port_,
+      executor_,
+      [table, unseen = std::move(report->unseen)](
+          state::State& state, state::Now, state::Unit& unit) {
+        state.FinishRecording(table, unseen, unit);
+        return state.DamagedPartitions(table);
+      },
+      [this](absl::StatusOr<std::set<std::string>> damaged) {
+        if (!damaged.ok()) return Finish(damaged.status());
+        current_.damaged = *std::move(damaged);
+        Conclude();
+      });
+}
+
+void Sweeper::Conclude() {
+  const auto& [target, survey, facts, suspension, damaged] = current_;
   Visit& visit = visits_[target.id];
   visit.aborted_count = target.aborted_write_ids;
   if (survey.ok()) visit.empty_dirs = EmptyDirectories(*survey, facts);
-  const absl::Status suspension = JudgeSurvey(fs_, target, survey, facts.table, facts.txns);
   if (!suspension.ok()) visit.free_of_aborted_outputs = false;
   absl::Status problem = suspension.ok() ? survey.status() : suspension;
   IdSet expired;
@@ -145,13 +207,14 @@ void Sweeper::Conclude(const state::SweepTarget& target,
 
 absl::Status Sweeper::CleanTable(const TableSurvey& survey, const TableFacts& facts, Visit& visit) {
   const TableRow& table = facts.table;
-  const bool may_remove =
+  const bool may_clean =
       !AsciiEqualsIgnoreCase(PropertyIgnoreCase(table.properties, "NO_CLEANUP"), "true");
   const compact::AbortedScope scope{facts.write_ids, VisibilityOf(table, facts.txns)};
   absl::Status first_error;
   bool aborted_output_left = false;
   for (const auto& [partition, found] : survey) {
     const std::string dir = DirectoryOf(table, partition);
+    const bool may_remove = may_clean && !current_.damaged.contains(partition);
     absl::Status removed;
     if (may_remove) {
       if (!acid::SelectAborted(found.listing, scope.write_ids, scope.visibility).removals.empty()) {
@@ -242,6 +305,7 @@ void Sweeper::UnlistAbortedTxns() {
 
 void Sweeper::Finish(absl::Status status) {
   due_.clear();
+  current_ = {};
   // The next pass may begin inside the call.
   Pacer::Finished finished = std::move(finished_);
   finished({std::move(status)});

@@ -3,10 +3,13 @@
 #include <chrono>
 #include <deque>
 #include <map>
+#include <optional>
+#include <set>
 #include <string>
 #include <utility>
 
 #include "server/duties/command_port.h"
+#include "server/duties/file_audit.h"
 #include "server/duties/pacer.h"
 #include "server/duties/table_survey.h"
 #include "storage/compact/clean.h"
@@ -14,9 +17,10 @@
 namespace skep::duties {
 
 // Table upkeep that needs no compaction. Each visit lists a whole table, suspends or resumes it
-// (table_survey.h), removes aborted directories, expires the trash and forgets aborted write ids.
-// A table is visited at the start, after new aborts, while it is suspended, when an empty directory
-// fills, and at least hourly.
+// (table_survey.h), audits its files (file_audit.h), removes aborted directories, expires the trash
+// and forgets aborted write ids. A table is visited at the start, after new aborts and commits that
+// listed no files, while it is suspended or damaged, when an empty directory fills, and at least
+// hourly.
 //
 // Must share a single-threaded executor with the cleaner. Start and Stop are thread-safe.
 class Sweeper {
@@ -41,6 +45,7 @@ class Sweeper {
     MonoTime began{};
     MonoTime not_before{};  // keeps a large table from being listed back to back
     int64_t aborted_count = -1;
+    std::optional<MonoTime> verified;  // when all its files were last verified
     bool free_of_aborted_outputs = false;
     std::vector<std::string> empty_dirs;  // each may be a mount point that is not mounted yet
     IdSet aging;                          // write ids that were already aborted at `aging_since`
@@ -48,12 +53,22 @@ class Sweeper {
     std::string problem;  // last one logged
   };
 
+  // The visit under way.
+  struct Current {
+    state::SweepTarget target;
+    absl::StatusOr<TableSurvey> survey = TableSurvey();
+    TableFacts facts;
+    absl::Status suspension;
+    std::set<std::string> damaged;
+  };
+
   void Pass(Pacer::Finished finished);
   bool IsDue(const state::SweepTarget& target, const Visit& last) const;
   void VisitNext();
-  void Conclude(const state::SweepTarget& target,
-                const absl::StatusOr<TableSurvey>& survey,
-                const TableFacts& facts);
+  void Judge();
+  void Audit();
+  void FinishAudit(AuditMode mode, absl::StatusOr<AuditReport> report);
+  void Conclude();
   absl::Status CleanTable(const TableSurvey& survey, const TableFacts& facts, Visit& visit);
   absl::Status RemoveAborted(const std::string& dir,
                              TableKind kind,
@@ -71,6 +86,7 @@ class Sweeper {
 
   std::map<TableId, Visit> visits_;
   std::deque<state::SweepTarget> due_;  // in the running pass
+  Current current_;
   Pacer::Finished finished_;
   Pacer pacer_;  // last, because it calls the other members
 };

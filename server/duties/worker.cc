@@ -11,6 +11,7 @@
 #include "storage/base/text.h"
 #include "storage/fs/location.h"
 #include "storage/model/errors.h"
+#include "storage/table/recorded_files.h"
 
 namespace skep::duties {
 namespace {
@@ -26,6 +27,20 @@ bool IsRefusal(const absl::Status& status) {
 
 int64_t MillisecondsSince(const Clock& clock, MonoTime began) {
   return std::chrono::duration_cast<std::chrono::milliseconds>(clock.MonoNow() - began).count();
+}
+
+// Unset if they cannot be listed; the server then records them later.
+std::optional<FileSizes> ListOutputs(fs::FileSystem& fs,
+                                     const compact::CompactionRequest& request,
+                                     const std::vector<std::string>& outputs) {
+  FileSizes files;
+  for (const std::string& output : outputs) {
+    absl::StatusOr<FileSizes> listed = table::ListDataFiles(
+        fs, request.directory, acid::ParseDirName(output).value().value(), request.kind);
+    if (!listed.ok()) return std::nullopt;
+    files.merge(*listed);
+  }
+  return files;
 }
 
 }  // namespace
@@ -80,7 +95,24 @@ absl::Status Worker::Progress(const CompactionBytes& bytes) {
     return MakeError(ErrorReason::kShuttingDown,
                      "the worker was stopped; another one will start over");
   }
+  SKEP_RETURN_IF_ERROR(refusal_);
   return watch_->Beat(bytes);
+}
+
+absl::Status Worker::VerifyFiles(const state::ClaimedCompaction& claimed) {
+  if (!claimed.files) return absl::OkStatus();
+  const TableRow& table = claimed.table;
+  const std::string dir = DirectoryOf(table, claimed.row.partition);
+  SKEP_ASSIGN_OR_RETURN(const std::vector<table::FileProblem> problems,
+                        table::FindFileProblems(fs_,
+                                                dir,
+                                                table.kind,
+                                                *claimed.files,
+                                                claimed.write_ids,
+                                                VisibilityOf(table, claimed.txns)));
+  damaged_ = !problems.empty();
+  if (!damaged_) return absl::OkStatus();
+  return problems.front().ToStatus(dir, table.name, claimed.row.partition);
 }
 
 void Worker::Work(const state::ClaimedCompaction& claimed) {
@@ -89,7 +121,13 @@ void Worker::Work(const state::ClaimedCompaction& claimed) {
   compact::CompactionRequest request = JobOf(claimed);
   request.threads = options_.threads;
   request.on_progress = [this](const compact::CompactionProgress& p) { return Progress(p.bytes); };
-  request.at_step = options_.at_step;
+  // From its plan on, the job itself notices any change to its inputs.
+  request.at_step = [this, &claimed](std::string_view step) {
+    if (step == compact::kStepPlanned) refusal_ = VerifyFiles(claimed);
+    if (options_.at_step) options_.at_step(step);
+  };
+  refusal_ = absl::OkStatus();
+  damaged_ = false;
   watch_ = std::make_shared<ClaimWatch>(queue_, clock_, row_.id, row_.claim, options_.beat);
   Log(LogLevel::kInfo,
       "compaction.start",
@@ -99,7 +137,13 @@ void Worker::Work(const state::ClaimedCompaction& claimed) {
        {"txn_id", row_.txn.value()},
        {"highest_write_id", row_.highest_write_id.value()}});
   RemoveAbandonedWork(fs_, request.directory, claimed.txns);
-  Conclude(options_.merge(fs_, request), request);
+  const absl::StatusOr<compact::CompactionResult> result = options_.merge(fs_, request);
+  if (refusal_.ok() && ReasonOf(result.status()) == ErrorReason::kCorruptFile) {
+    // The record explains a file that is cut short better than its format can.
+    if (const absl::Status verified = VerifyFiles(claimed); damaged_) refusal_ = verified;
+  }
+  if (!refusal_.ok()) return GiveUp(CompactionState::kFailed, MessageOf(refusal_));
+  Conclude(result, request);
 }
 
 void Worker::Conclude(const absl::StatusOr<compact::CompactionResult>& result,
@@ -136,7 +180,8 @@ void Worker::Conclude(const absl::StatusOr<compact::CompactionResult>& result,
                   .highest_write_id = result->plan.highest_write_id,
                   .bytes = result->bytes,
                   .nothing_to_do = result->plan.outcome != compact::PlanOutcome::kMerge,
-                  .promoted = result->plan.type != row_.type};
+                  .promoted = result->plan.type != row_.type,
+                  .files = ListOutputs(fs_, request, result->outputs)};
   Publish(1);
 }
 
@@ -194,7 +239,8 @@ void Worker::GiveUp(CompactionState state, const std::string& message, bool noth
     if (IsClaimLost(status)) return Finish(absl::OkStatus(), PassResult::Next::kRest);
     Finish(status, PassResult::Next::kGoOn);
   };
-  queue_.Fail({row_.id, row_.claim, state, message, nothing_to_do}, OnExecutor(executor_, finish));
+  queue_.Fail({row_.id, row_.claim, state, message, nothing_to_do, damaged_},
+              OnExecutor(executor_, finish));
 }
 
 void Worker::Finish(absl::Status status, PassResult::Next next) {

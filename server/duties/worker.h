@@ -62,6 +62,7 @@ class Worker {
   void Pass(Pacer::Finished finished);
   void Work(const state::ClaimedCompaction& claimed);
   absl::Status Progress(const CompactionBytes& bytes);
+  absl::Status VerifyFiles(const state::ClaimedCompaction& claimed);
   void Conclude(const absl::StatusOr<compact::CompactionResult>& result,
                 const compact::CompactionRequest& request);
   void Publish(int attempt);
@@ -79,6 +80,8 @@ class Worker {
   Pacer::Finished finished_;
   CompactionRow row_;
   MonoTime began_{};
+  absl::Status refusal_;  // why the job must not go on
+  bool damaged_ = false;  // the directory differs from the claim's record
   state::PublishCompaction publication_;
   std::vector<std::string> unpublished_;  // paths that are invisible until the publication
   std::shared_ptr<ClaimWatch> watch_;

@@ -160,6 +160,8 @@ void AddCompactions(const Overview& overview, Families& out) {
   out.Family("skep_compaction_workers", "Workers that asked for work recently.")
       .Add(overview.totals.active_workers);
   out.Family("skep_tables", "Registered tables.").Add(overview.totals.tables);
+  out.Family("skep_damaged_partitions", "Partitions whose files differ from the recorded ones.")
+      .Add(overview.totals.damaged_partitions);
   out.Family("skep_partition_deltas", "Delta directories of the partitions with most of them.");
   for (const auto& [table, partition, deltas] : overview.partitions)
     out.Add(deltas, {{"table", table.ToString()}, {"partition", Printable(partition)}});

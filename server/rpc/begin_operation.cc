@@ -67,6 +67,7 @@ absl::StatusOr<PlanPtr> ReadPlan(const v1::BeginTransactionRequest& request) {
   SKEP_RETURN_IF_ERROR(ReadTables(request.write_tables(), "write_tables", &plan->write_tables));
   SKEP_RETURN_IF_ERROR(ReadTables(request.read_tables(), "read_tables", &plan->lists.tables));
   plan->lists.names_all = request.names_all();
+  plan->lists.checks_files = request.checks_files();
   plan->with_snapshot = request.with_snapshot();
   return plan;
 }

@@ -12,6 +12,7 @@
 #include "proto/wire/channel.h"
 #include "proto/wire/compaction_wire.h"
 #include "proto/wire/enums_wire.h"
+#include "proto/wire/file_wire.h"
 #include "proto/wire/snapshot_wire.h"
 #include "proto/wire/status_wire.h"
 #include "proto/wire/table_wire.h"
@@ -65,6 +66,9 @@ state::WorkerQueue::ClaimResult ParseClaim(const v1::ClaimCompactionResponse& re
   claimed.txns = {write_ids.seq, std::move(txns), claimed.row.txn};
   claimed.naming = response.hive3_names() ? OutputNaming::kHive3 : OutputNaming::kHive4;
   if (response.trino_readers()) claimed.naming = OutputNaming::kTrino;
+  if (response.has_files()) {
+    SKEP_ASSIGN_OR_RETURN(claimed.files, wire::FromProto(response.files()));
+  }
   return std::optional(std::move(claimed));
 }
 
@@ -100,6 +104,8 @@ void RemoteQueue::Publish(const state::PublishCompaction& command, Done done) {
   wire::ToProto(command.bytes, request.mutable_bytes());
   request.set_nothing_to_do(command.nothing_to_do);
   request.set_promoted(command.promoted);
+  request.set_files_listed(command.files.has_value());
+  if (command.files) wire::ToProto(*command.files, request.mutable_files());
   v1::PublishCompactionResponse response;
   done(CallServer(channel_, "WorkerService/PublishCompaction", request, &response));
 }
@@ -111,6 +117,7 @@ void RemoteQueue::Fail(const state::FinishCompaction& command, Done done) {
   request.set_state(wire::ToProto(command.state));
   request.set_message(wire::WireText(command.message));
   request.set_nothing_to_do(command.nothing_to_do);
+  request.set_damaged(command.damaged);
   v1::FailCompactionResponse response;
   done(CallServer(channel_, "WorkerService/FailCompaction", request, &response));
 }

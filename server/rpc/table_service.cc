@@ -6,6 +6,7 @@
 #include "proto/wire/table_wire.h"
 #include "server/rpc/commands/table_commands.h"
 #include "server/rpc/database_methods.h"
+#include "server/rpc/file_methods.h"
 #include "server/rpc/services.h"
 #include "server/rpc/table_changes.h"
 #include "server/rpc/ticket.h"
@@ -211,6 +212,7 @@ loop::Service MakeTableService(const Dependencies& d) {
       }));
   AddWriteIdMethods(&service);
   AddDatabaseMethods(&service);
+  AddFileMethods(d, &service);
   return service;
 }
 

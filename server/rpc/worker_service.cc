@@ -5,6 +5,7 @@
 
 #include "proto/wire/compaction_wire.h"
 #include "proto/wire/enums_wire.h"
+#include "proto/wire/file_wire.h"
 #include "proto/wire/snapshot_wire.h"
 #include "proto/wire/table_wire.h"
 #include "server/rpc/services.h"
@@ -30,6 +31,7 @@ v1::ClaimCompactionResponse ClaimResponse(const std::optional<state::ClaimedComp
   wire::ToProto(claimed->txns.ids, response.mutable_txns());
   response.set_hive3_names(claimed->naming != OutputNaming::kHive4);
   response.set_trino_readers(claimed->naming == OutputNaming::kTrino);
+  if (claimed->files) wire::ToProto(*claimed->files, response.mutable_files());
   return response;
 }
 
@@ -66,12 +68,17 @@ class WorkerHandlers {
   absl::Status operator()(const v1::PublishCompactionRequest& request, Context& context, auto*) {
     SKEP_RETURN_IF_ERROR(wire::CheckOptionalId("highest_write_id", request.highest_write_id()));
     SKEP_ASSIGN_OR_RETURN(const CompactionBytes bytes, CheckedBytes(request.bytes()));
+    std::optional<FileSizes> files;
+    if (request.files_listed()) {
+      SKEP_ASSIGN_OR_RETURN(files, wire::FromProto(request.files(), "files"));
+    }
     queue_.Publish({.id = CompactionId(request.compaction_id()),
                     .claim = request.claim(),
                     .highest_write_id = WriteId(request.highest_write_id()),
                     .bytes = bytes,
                     .nothing_to_do = request.nothing_to_do(),
-                    .promoted = request.promoted()},
+                    .promoted = request.promoted(),
+                    .files = std::move(files)},
                    Acknowledge<v1::PublishCompactionResponse>(context));
     return absl::OkStatus();
   }
@@ -83,7 +90,8 @@ class WorkerHandlers {
                  .claim = request.claim(),
                  .state = state,
                  .message = Quoted(request.message(), kMaxMessageBytes),
-                 .nothing_to_do = request.nothing_to_do()},
+                 .nothing_to_do = request.nothing_to_do(),
+                 .damaged = request.damaged()},
                 Acknowledge<v1::FailCompactionResponse>(context));
     return absl::OkStatus();
   }

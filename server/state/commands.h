@@ -15,6 +15,9 @@
 #include <utility>
 #include <vector>
 
+#include <absl/status/status.h>
+
+#include "storage/model/file_record.h"
 #include "storage/model/rows.h"
 #include "storage/model/snapshot.h"
 #include "storage/model/snapshot_change.h"
@@ -61,11 +64,13 @@ struct OpenedTxns {
 struct PartitionWrite {
   std::string partition;  // empty: the table (all partitions of a partitioned one)
   WriteOp op = WriteOp::kInsert;
+  FileSizes files = {};
 };
 // Everything the transaction wrote to one table.
 struct TableWrites {
   TableName table;
   std::vector<PartitionWrite> writes;  // empty: wrote nothing
+  bool files_listed = false;           // `writes` name every file
 };
 // Catalog changes that take effect with a commit.
 struct TableAlteration {
@@ -198,6 +203,7 @@ struct GetValidWriteIds {
   std::vector<TableName> tables;
   bool names_all = false;  // "these are all tables I hold": ends the pin on every table
   std::map<TableId, CommitSeq> known;  // versions of lists that the asker has
+  bool checks_files = false;           // if not, a table with a damaged partition is refused
 };
 // How a list compares with one that the asker knows.
 struct ListVersion {
@@ -356,6 +362,8 @@ struct RegisterTable {
   TxnId adopted_txn_bound;  // highest `_vN` found; the transaction counter is raised above it
   std::vector<int64_t> adopted_aborted_txns;
   RequestKey request;
+  // By partition. Unset: they are recorded in the background.
+  std::optional<std::map<std::string, FileSizes>> files;
 };
 struct TableInfo {
   TableRow row;
@@ -382,6 +390,16 @@ struct TableView {
   TableRow table;
   WriteIdSnapshot write_ids;  // the reader's form
   TxnSnapshot txns;           // of the same sequence
+};
+
+// What a look at one partition's directory changes.
+struct RecordUpdate {
+  TableId table;
+  std::string partition;
+  FileSizes put;
+  std::vector<std::string> erase;
+  std::optional<absl::Status> damage;  // OK: there is none; unset: not verified
+  bool rows_changed = false;           // an operator accepted missing or unknown files
 };
 
 // ---- compaction ----
@@ -430,6 +448,7 @@ struct ClaimedCompaction {
   WriteIdSnapshot write_ids;  // compactor's view
   TxnSnapshot txns;
   OutputNaming naming = OutputNaming::kHive4;
+  std::optional<FileRecord> files = {};  // unset: the server keeps no record
 };
 struct HeartbeatCompaction {
   CompactionId id;
@@ -443,6 +462,7 @@ struct PublishCompaction {
   CompactionBytes bytes;
   bool nothing_to_do = false;  // published only so that the cleaner runs
   bool promoted = false;       // a minor compaction ran as a major one
+  std::optional<FileSizes> files = {};  // of the outputs; unset: the worker does not say
 };
 struct FinishCompaction {  // failed, or refused because there is nothing to do
   CompactionId id;
@@ -451,6 +471,7 @@ struct FinishCompaction {  // failed, or refused because there is nothing to do
       CompactionState::kFailed;  // kFailed, kRefused, kInitiated (give the claim back)
   std::string message;
   bool nothing_to_do = false;
+  bool damaged = false;  // the partition's files differ from the record
 };
 
 // ---- cleaning ----
@@ -488,6 +509,8 @@ struct SweepTarget {
   int64_t aborted_write_ids = 0;
   // Set while the table is suspended: the highest transaction id at the time it was suspended.
   std::optional<TxnId> suspended_at;
+  bool has_unrecorded = false;  // committed files await recording
+  bool damaged = false;
 };
 
 }  // namespace skep::state

@@ -13,7 +13,9 @@
 #include <string_view>
 #include <vector>
 
+#include "server/state/catalog/file_records.h"
 #include "server/state/catalog/registry.h"
+#include "server/state/catalog/retired_locations.h"
 #include "server/state/catalog/row_changes.h"
 #include "server/state/compaction/changes.h"
 #include "server/state/compaction/compaction_queue.h"
@@ -58,6 +60,8 @@ struct State::Impl {
   RowChanges row_changes;
   state::ViewLocks view_locks;
   Registry registry;
+  FileRecords files;
+  RetiredLocations retired;
   std::map<std::string, DatabaseRow> databases;
   LiveSnapshots live;
   Pins pins;
@@ -73,6 +77,7 @@ struct State::Impl {
     TxnId highest_txn;
   };
   std::map<TableId, Suspension> suspended;
+  std::map<std::pair<TableId, std::string>, absl::Status> damaged;  // by partition
   ChangeLog changes;
   LockTable lock_table;
   LockRows lock_rows;
@@ -181,6 +186,13 @@ struct State::Impl {
   TableInfo InfoOf(const TableRow& row) const;
   // Lets the database outlive its last table (database_commands.cc).
   void KeepDatabase(const std::string& name, Unit& unit);
+
+  // -- files (file_commands.cc)
+
+  // An OK status clears it.
+  void SetDamage(TableId table, const std::string& partition, const absl::Status& why);
+  // The error of the first damaged partition.
+  absl::Status CheckNotDamaged(TableId table) const;
 
   // -- locks (lock_commands.cc, lock_queries.cc)
 

@@ -101,6 +101,8 @@ absl::StatusOr<std::unique_ptr<State>> State::Load(const Options& options,
   s.next_compaction = stored.counters.next_compaction;
   s.next_table = stored.counters.next_table;
   s.registry.Load(stored);
+  s.files.Load(stored);
+  s.retired.Load(stored);
   s.databases = stored.databases;
   s.write_ids.Load(stored);
   s.marks.Load(stored);

@@ -22,7 +22,10 @@ void State::Seal(Unit& unit) {
   if (forget_txns || forget_write_ids) unit.Add(ForgetResolved{oldest});
   s.marks.Seal(oldest, unit);
   s.row_changes.Seal(unit);
-  for (TableId id : s.registry.Seal(oldest, unit)) {
+  for (const TableRow& table : s.registry.Seal(oldest, unit)) {
+    const TableId id = table.id;
+    s.retired.Retire(table, s.write_ids.AbortedOf(id), unit);
+    s.files.ForgetTable(id);
     s.write_ids.ForgetTable(id);
     s.marks.DropTable(id);
     s.row_changes.DropTable(id);
@@ -58,6 +61,8 @@ StoredState State::ToStored() const {
   s.row_changes.Store(stored);
   s.view_locks.Store(stored);
   s.registry.Store(stored);
+  s.files.Store(stored);
+  s.retired.Store(stored);
   stored.databases = s.databases;
   s.lock_rows.Store(stored);
   s.requests.Store(stored);

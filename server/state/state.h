@@ -1,6 +1,7 @@
 #pragma once
 
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -231,6 +232,19 @@ class State {
   // The target's directory is gone. No-op for a partition that has been written again since.
   void FinishPurge(const PurgeTarget& target, Unit& unit);
 
+  // -- files
+  // Also of a dropped table that a snapshot can still read. Errors: kNoSuchTable.
+  absl::StatusOr<FileRecord> RecordOf(TableId table, const std::string& partition) const;
+  // Including dropped ones that await their purge; one empty name for an unpartitioned table.
+  std::vector<std::string> StoredPartitions(TableId table) const;
+  // No-op if the table or the partition is gone.
+  void UpdateRecord(const RecordUpdate& update, Unit& unit);
+  // Bracket a pass that records the unrecorded files of all partitions but the `unseen` ones.
+  void BeginRecording(TableId table, Unit& unit);
+  void FinishRecording(TableId table, std::set<std::string> unseen, Unit& unit);
+  // Not stored: all files are verified after each start.
+  std::set<std::string> DamagedPartitions(TableId table) const;
+
   // -- databases
   // Returns false if it exists.
   bool CreateDatabase(const DatabaseRow& row, Unit& unit);
@@ -271,6 +285,7 @@ class State {
   // Snapshots, write ids, compaction and cleaning of the table fail with `why` until this is called
   // with OK. Not stored: the table's directories are checked again at every start.
   void SuspendTable(TableId table, const absl::Status& why);
+  absl::Status CheckNotSuspended(TableId table) const;
   // From now on `ids` count as committed. No directory may hold rows of them.
   void ForgetAbortedWriteIds(TableId table, const IdSet& ids, Unit& unit);
   // If snapshots list many aborted transactions, stops listing those below the oldest open one,
@@ -290,6 +305,7 @@ class State {
     int64_t open_txns = 0, aborted_txns = 0, tables = 0, locks_held = 0, locks_waiting = 0;
     int64_t queued = 0, working = 0, to_clean = 0;
     int64_t active_workers = 0;
+    int64_t damaged_partitions = 0;
     std::optional<TxnInfo> oldest_open;
   };
   Totals Summary(Now now) const;

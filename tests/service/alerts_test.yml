@@ -33,6 +33,16 @@ tests:
             exp_annotations: {summary: "Writes to the store are failing", action: "journalctl -u skepd"}
   - interval: 1m
     input_series:
+      - {series: 'skep_damaged_partitions', values: 0x60 1x60}
+    alert_rule_test:
+      - {alertname: SkepFilesDamaged, eval_time: 59m}
+      - alertname: SkepFilesDamaged
+        eval_time: 100m
+        exp_alerts:
+          - exp_labels: {severity: critical}
+            exp_annotations: {summary: "Table files are missing, changed or unexpected", action: "skepctl doctor"}
+  - interval: 1m
+    input_series:
       - {series: 'skep_txn_oldest_open_age_seconds', values: 0+60x120}
     alert_rule_test:
       - {alertname: SkepTransactionOpenTooLong, eval_time: 59m}

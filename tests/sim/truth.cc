@@ -200,6 +200,9 @@ std::string Differences(const StoredState& a, const StoredState& b) {
   compare(a.aborted_write_ids == b.aborted_write_ids, "aborted_write_ids");
   compare(a.components == b.components, "components");
   compare(a.write_marks == b.write_marks, "write_marks");
+  compare(a.files == b.files, "files");
+  compare(a.unrecorded == b.unrecorded, "unrecorded");
+  compare(a.retired_locations == b.retired_locations, "retired_locations");
   compare(a.locks == b.locks, "locks");
   compare(a.compactions == b.compactions, "compactions");
   compare(a.requests == b.requests, "requests");

@@ -8,6 +8,7 @@
 
 #include "proto/wire/base_wire.h"
 #include "proto/wire/enums_wire.h"
+#include "proto/wire/file_wire.h"
 #include "proto/wire/page_token.h"
 #include "proto/wire/snapshot_wire.h"
 #include "proto/wire/table_wire.h"
@@ -29,12 +30,17 @@ absl::StatusOr<state::TableWrites> ReadWrites(const v1::TableWrites& from,
   SKEP_RETURN_IF_ERROR(
       CheckCount(field + ".writes", from.writes_size(), 0, kMaxPartitionsPerCommit));
   writes.writes.reserve(from.writes_size());
+  writes.files_listed = from.files_listed();
   for (int i = 0; i < from.writes_size(); ++i) {
     const v1::PartitionWrite& write = from.writes(i);
     state::PartitionWrite& to = writes.writes.emplace_back();
     SKEP_ASSIGN_OR_RETURN(
         to.partition,
         PartitionFromProto(write.partition(), FieldOf(field + ".writes", i, "partition")));
+    if (!write.files().empty()) {
+      SKEP_ASSIGN_OR_RETURN(to.files,
+                            FromProto(write.files(), FieldOf(field + ".writes", i, "files")));
+    }
     // The most restrictive where the caller does not say.
     to.op = WriteOp::kUpdate;
     if (write.operation() != v1::WRITE_OPERATION_UNSPECIFIED) {
@@ -436,6 +442,7 @@ absl::StatusOr<state::GetValidWriteIds> FromProto(const v1::GetValidWriteIdsRequ
     command.tables.push_back(std::move(name));
   }
   command.names_all = from.names_all();
+  command.checks_files = from.checks_files();
   SKEP_RETURN_IF_ERROR(CheckCount("known", from.known_size(), 0, kMaxTablesPerCall));
   for (const auto& known : from.known()) {
     command.known[TableId(known.table_id())] = CommitSeq(known.version());

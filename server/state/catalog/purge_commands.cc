@@ -64,6 +64,8 @@ void State::FinishPurge(const PurgeTarget& target, Unit& unit) {
   const auto found = dropped.find(target.partition);
   if (found != dropped.end() && found->second == target.dropped_seq) {
     registry.ForgetPartition(target.table, target.partition, unit);
+    impl_->files.ErasePartition(target.table, target.partition, unit);
+    impl_->SetDamage(target.table, target.partition, absl::OkStatus());
   }
 }
 

@@ -314,7 +314,7 @@ const Registry::PartitionMap& Registry::DroppedPartitions(TableId table) const {
   return LiveOrKept(table).dropped_partitions;
 }
 
-std::vector<TableId> Registry::Seal(CommitSeq oldest, Unit& unit) {
+std::vector<TableRow> Registry::Seal(CommitSeq oldest, Unit& unit) {
   for (TableId id : changed_) unit.Add(Put<TableRow>{tables_.at(id).row});
   changed_.clear();
   if (oldest < unit.seq()) {
@@ -323,13 +323,15 @@ std::vector<TableId> Registry::Seal(CommitSeq oldest, Unit& unit) {
       unit.Add(Put<DroppedTableRow>{dropped_.at(it->second)});
     }
   }
-  std::vector<TableId> forgotten;
+  std::vector<TableRow> forgotten;
   while (!dropped_by_age_.empty() && dropped_by_age_.begin()->first <= oldest) {
     const auto [seq, id] = *dropped_by_age_.begin();
     dropped_by_age_.erase(dropped_by_age_.begin());
     unit.Add(EraseTable{id});
     if (seq < unit.seq()) unit.Add(EraseDroppedTable{id});
-    forgotten.push_back(id);
+    // An old store may know a dropped table by its DroppedTableRow alone.
+    forgotten.push_back(std::move(kept_[id].row));
+    forgotten.back().id = id;
     kept_.erase(id);
     const auto name = dropped_names_.find(dropped_.at(id).name);
     name->second.erase(id);

@@ -97,7 +97,7 @@ class Registry {
 
   // Writes changed rows; forgets dropped tables that no snapshot at or above `oldest` can know, in
   // the store with all their rows (EraseTable). Returns them.
-  std::vector<TableId> Seal(CommitSeq oldest, Unit& unit);
+  std::vector<TableRow> Seal(CommitSeq oldest, Unit& unit);
 
   void Load(const StoredState& stored);
   void Store(StoredState& out) const;

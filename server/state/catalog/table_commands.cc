@@ -177,6 +177,7 @@ absl::StatusOr<TableInfo> State::Create(const CreateTable& command, Now now, Uni
   row.location = command.location;
   row.schema = command.schema;
   row.properties = command.properties;
+  row.files_recorded = true;
   SKEP_RETURN_IF_ERROR(CheckStorable(row));
   const TableId id = s.AddTable(std::move(row), Impl::Added::kCreated, {}, now, unit);
   s.Remember(command.request, RequestKind::kCreateTable, fingerprint, id.value(), 1, now, unit);
@@ -200,9 +201,10 @@ TableId State::Impl::AddTable(TableRow row, Added how, const IdSet& aborted, Now
   row.created_seq = unit.seq();
   const TableId id = row.id;
   const bool registered = how == Added::kRegistered;
+  const IdSet inherited = row.kind == TableKind::kExternal ? IdSet() : retired.Inherit(row, unit);
   registry.Add(std::move(row), unit);
   unit.events().Add(TableAddedEvent{EventTableOf(id), registered});
-  write_ids.AddTable(id, aborted, unit);
+  write_ids.AddTable(id, aborted.With(inherited), unit);
   return id;
 }
 
@@ -271,6 +273,7 @@ absl::StatusOr<TableInfo> State::Register(const RegisterTable& command, Now now,
   row.next_write_id = command.highest_write_id.Next();
   row.adopted_txn_bound = command.adopted_txn_bound;
   row.adopted_aborted_txns = command.adopted_aborted_txns;
+  row.files_recorded = command.files.has_value();
   std::vector<std::string> partitions;
   for (const std::string& partition : command.partitions) {
     SKEP_ASSIGN_OR_RETURN(partitions.emplace_back(), CanonicalPartition(row, partition));
@@ -279,6 +282,12 @@ absl::StatusOr<TableInfo> State::Register(const RegisterTable& command, Now now,
   const TableId id =
       s.AddTable(std::move(row), Impl::Added::kRegistered, command.aborted_write_ids, now, unit);
   for (const std::string& partition : partitions) s.registry.AddPartition(id, partition, unit);
+  if (command.files) {
+    for (const auto& [partition, files] : *command.files) {
+      const auto name = CanonicalPartition(*s.registry.Find(id), partition);
+      s.files.Put(id, name.value_or(partition), files, unit);
+    }
+  }
   s.txns.Skip(command.adopted_txn_bound, unit);
   s.changes.Record(id, "", unit.seq());
   for (const std::string& partition : partitions) s.changes.Record(id, partition, unit.seq());
@@ -339,6 +348,7 @@ void State::Impl::DropTable(TableId id, TxnId by, Now now, Unit& unit) {
       unit);
   unit.events().Add(TableDroppedEvent{EventTableOf(id), by});
   changes.DropTable(id);
+  damaged.erase(damaged.lower_bound({id, ""}), damaged.lower_bound({id.Next(), ""}));
   KeepDatabase(name.database, unit);
   registry.Drop(id, unit);
 }

@@ -319,6 +319,7 @@ absl::StatusOr<ClaimedCompaction> State::ClaimView(CompactionId id,
   view.txns = {txn.row.snapshot_seq, *s.txns.At(txn.row.snapshot_seq), row.txn};
   view.table = table;
   view.naming = NamingOf(table, s.options);
+  view.files = s.files.Of(table, row.partition);
   const WriteId high(view.write_ids.ids.high);
   if (row.highest_write_id != high) {
     row.highest_write_id = high;
@@ -343,7 +344,8 @@ absl::StatusOr<ClaimedCompaction> State::PreviewClaim(const EnqueueCompaction& c
                            *table,
                            view.write_ids.ForCompactor(),
                            std::move(view.txns),
-                           NamingOf(*table, s.options)};
+                           NamingOf(*table, s.options),
+                           s.files.Of(*table, partition)};
 }
 
 bool State::WakesCompactors(const Unit& unit) const {
@@ -387,6 +389,11 @@ absl::Status State::Publish(const PublishCompaction& command, Now now, Unit& uni
     return NotPossible(
         command.id, "publish", "an operator released its lock by force; return the claim");
   }
+  // A worker that lists no files has not verified its inputs either.
+  if (const auto damage = s.damaged.find({row.table, row.partition});
+      !command.files && damage != s.damaged.end()) {
+    return NotPossible(command.id, "publish", std::string(damage->second.message()));
+  }
   if (row.type == CompactionType::kRebalance && !command.nothing_to_do) {
     // Row ids change, so it conflicts both ways like an update of every row.
     const std::set<Write> writes = {{row.table, row.partition, WriteOp::kUpdate}};
@@ -403,6 +410,12 @@ absl::Status State::Publish(const PublishCompaction& command, Now now, Unit& uni
   if (command.promoted && row.type == CompactionType::kMinor) {
     row.type = CompactionType::kMajor;
     row.reason += "; ran as a major compaction because of Hive 3 names";
+  }
+  if (command.files) {
+    s.files.Put(row.table, row.partition, *command.files, unit);
+  } else {
+    const WriteId id = command.highest_write_id;
+    s.files.AddUnrecorded({row.table, row.partition, id, id}, unit);
   }
   row.bytes = command.bytes;
   row.nothing_to_do = command.nothing_to_do;
@@ -436,6 +449,10 @@ absl::Status State::Finish(const FinishCompaction& command, Now now, Unit& unit)
   const TxnId txn = row.txn;
   row.error = command.message;
   row.nothing_to_do = command.nothing_to_do && command.state == CompactionState::kRefused;
+  if (command.damaged) {
+    s.SetDamage(
+        row.table, row.partition, MakeError(ErrorReason::kMalformedDirectory, command.message));
+  }
   // Brings the initiator back without a new write.
   if (command.state == CompactionState::kFailed)
     s.changes.Record(row.table, row.partition, unit.seq());

@@ -16,7 +16,9 @@ std::vector<SweepTarget> State::SweepTargets() const {
                        .name = name,
                        .location = table.location,
                        .partition_levels = table.schema.partition_columns.size(),
-                       .aborted_write_ids = s.write_ids.aborted_count(id)});
+                       .aborted_write_ids = s.write_ids.aborted_count(id),
+                       .has_unrecorded = !table.files_recorded || s.files.HasNewUnrecorded(id),
+                       .damaged = !s.CheckNotDamaged(id).ok()});
     if (const auto it = s.suspended.find(id); it != s.suspended.end()) {
       targets.back().suspended_at = it->second.highest_txn;
     }
@@ -33,6 +35,10 @@ void State::SuspendTable(TableId table, const absl::Status& why) {
   const auto [it, is_new] = s.suspended.try_emplace(table);
   it->second.why = why;
   if (is_new) it->second.highest_txn = TxnId(s.txns.next().value() - 1);
+}
+
+absl::Status State::CheckNotSuspended(TableId table) const {
+  return impl_->CheckNotSuspended(table);
 }
 
 absl::Status State::Impl::CheckNotSuspended(TableId table) const {

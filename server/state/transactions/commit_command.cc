@@ -239,6 +239,37 @@ bool NamesOnlyListedPartitions(const Registry& registry,
                              [&](const ComponentRow& c) { return listed(c.table, c.partition); });
 }
 
+// Records the files that the commit lists, and notes where the sweeper must look for the others.
+// `declared` corresponds to `command.write_set`, entry by entry.
+void RecordFiles(State::Impl& s,
+                 const OpenTxn& txn,
+                 const CommitTxn& command,
+                 const std::vector<DeclaredTable>& declared,
+                 const PartitionDirectories& directories,
+                 const std::set<Write>& new_partitions,
+                 Unit& unit) {
+  std::set<TableId> listed;
+  for (size_t i = 0; i < declared.size(); ++i) {
+    const TableWrites& table = command.write_set[i];
+    if (!table.files_listed || s.registry.Find(declared[i].table) == nullptr) continue;
+    listed.insert(declared[i].table);
+    for (size_t j = 0; j < table.writes.size(); ++j) {
+      const Write& write = declared[i].writes[j];
+      s.files.Put(write.table, directories.Of(write), table.writes[j].files, unit);
+    }
+  }
+  for (const auto& [table, id] : txn.write_ids.all()) {
+    if (listed.contains(table) || s.registry.Find(table) == nullptr) continue;
+    s.files.AddUnrecorded({table, "", id, id}, unit);
+  }
+  // An engine may add a partition after it has committed the files.
+  for (const Write& write : new_partitions) {
+    if (listed.contains(write.table)) continue;
+    const WriteId last(s.registry.Find(write.table)->next_write_id.value() - 1);
+    s.files.AddUnrecorded({write.table, directories.Of(write), WriteId(0), last}, unit);
+  }
+}
+
 absl::Status CheckNoLockWaits(const State::Impl& s, TxnId txn) {
   const std::vector<LockId> waiting = s.lock_table.WaitingOf(LockOwner::OfTxn(txn));
   if (waiting.empty()) return absl::OkStatus();
@@ -382,9 +413,11 @@ absl::StatusOr<CommittedTxn> State::Commit(const CommitTxn& command, Now now, Un
   }
   const TxnType type = txn->row.type;
   std::vector<TableCommit> told = s.TablesOfCommit(*txn, writes);
-  for (const Write& write : NewPartitionsOf(s.registry, *txn, declared, writes)) {
+  const std::set<Write> new_partitions = NewPartitionsOf(s.registry, *txn, declared, writes);
+  for (const Write& write : new_partitions) {
     s.registry.AddPartition(write.table, directories.Of(write), unit);
   }
+  RecordFiles(s, *txn, command, declared, directories, new_partitions, unit);
   writes = directories.Of(std::move(writes));
   s.ApplyWrites(id, writes, now, unit);
   alterations.Apply(s, id, now, unit);

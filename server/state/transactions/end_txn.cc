@@ -159,6 +159,7 @@ void State::KeepLeases(const State& before, Now now) {
   Impl& s = *impl_;
   const Impl& was = *before.impl_;
   s.suspended = was.suspended;
+  s.damaged = was.damaged;
   for (const auto& [id, loaded] : s.txns.open()) {
     const OpenTxn* const known = was.txns.Find(id);
     if (known == nullptr) continue;

@@ -36,6 +36,16 @@ absl::Status CheckConsecutive(const std::vector<std::pair<TxnId, WriteId>>& sour
   return absl::OkStatus();
 }
 
+// A replica must use its source's write ids, even those that an earlier table had at its location.
+void ReleaseInheritedIds(State::Impl& s, TableId id, Unit& unit) {
+  const TableRow& table = *s.registry.Find(id);
+  if (table.first_write_id == WriteId(1) || table.next_write_id != table.first_write_id) return;
+  s.write_ids.ForgetAborted(id, s.write_ids.AbortedOf(id), unit);
+  TableRow& changed = *s.registry.Change(id);
+  changed.first_write_id = changed.next_write_id = WriteId(1);
+  s.registry.Save(id, unit);
+}
+
 }  // namespace
 
 absl::StatusOr<OpenedTxns> State::Impl::OpenReplicas(const SourceTxns& sources,
@@ -73,6 +83,7 @@ void State::Impl::SkipWriteIds(TableId table, WriteId last, Unit& unit) {
   WriteId& next = registry.Change(table)->next_write_id;
   if (last < next) return;
   write_ids.Skip(table, next, unit);
+  files.AddUnrecorded({table, "", next == WriteId(1) ? WriteId(0) : next, last}, unit);
   unit.events().Add(TakenOverEvent{EventTableOf(table), next, last});
   next = last.Next();
   row_changes.RowsChanged(table, unit.seq());  // whatever was written there, it may be that
@@ -107,6 +118,7 @@ absl::StatusOr<AllocatedWriteIds> State::Replicate(const ReplicateWriteIds& comm
   }
   std::sort(answer.ids.begin(), answer.ids.end());
   if (wanted.empty()) return answer;
+  ReleaseInheritedIds(s, answer.table, unit);
   const TableRow& table = *s.registry.Find(answer.table);
   if (wanted.front().second < table.next_write_id || wanted.size() != sources.size()) {
     return TableMayNot(
@@ -132,9 +144,10 @@ absl::StatusOr<AdoptedWriteIds> State::Adopt(const AdoptWriteIds& command, Now n
     return InvalidField("valid_write_ids", fmt::format("{} is too large", command.highest.value()));
   }
   const TableId table = found->id;
-  if (found->next_write_id != WriteId(1) || command.highest.is_none()) {
+  if (found->next_write_id != found->first_write_id || command.highest.is_none()) {
     return AdoptedWriteIds{false, found->next_write_id, {}};
   }
+  ReleaseInheritedIds(s, table, unit);
   s.SkipWriteIds(table, command.highest, unit);
   s.write_ids.AbortSkipped(table, command.aborted, unit);
   s.changes.Record(table, "", unit.seq());

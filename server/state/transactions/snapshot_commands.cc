@@ -151,6 +151,7 @@ absl::StatusOr<ValidWriteIds> State::ValidWriteIdsOf(const GetValidWriteIds& com
   for (const TableName& name : command.tables) {
     SKEP_ASSIGN_OR_RETURN(const TableRow* table, s.ResolveAsOf(txn->row, name));
     SKEP_RETURN_IF_ERROR(s.CheckNotSuspended(table->id));
+    if (!command.checks_files) SKEP_RETURN_IF_ERROR(s.CheckNotDamaged(table->id));
     if (txn->row.snapshot_seq < table->cleaned_seq) {
       return SnapshotTooOld(
           command.txn,

@@ -118,6 +118,7 @@ State::Totals State::Summary(Now now) const {
   totals.open_txns = s.txns.open_count();
   totals.aborted_txns = s.txns.aborted_count();
   totals.tables = s.registry.count();
+  totals.damaged_partitions = std::ssize(s.damaged);
   totals.locks_held = s.lock_rows.held_components();
   totals.locks_waiting = s.lock_rows.waiting_components();
   for (const auto& [name, until] : s.active_workers) totals.active_workers += until > now.mono;

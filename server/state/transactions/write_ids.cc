@@ -93,6 +93,11 @@ void WriteIds::ForgetAborted(TableId table, const IdSet& ids, Unit& unit) {
   }
 }
 
+IdSet WriteIds::AbortedOf(TableId table) const {
+  const auto it = tables_.find(table);
+  return it == tables_.end() ? IdSet() : it->second.aborted.IdsUpTo(INT64_MAX, {});
+}
+
 int64_t WriteIds::open_count(TableId table) const {
   const auto it = tables_.find(table);
   return it == tables_.end() ? 0 : static_cast<int64_t>(it->second.open.size());

@@ -45,6 +45,7 @@ class WriteIds {
   void Resolve(TableId table, WriteId id, Outcome outcome, Unit& unit);
 
   void ForgetAborted(TableId table, const IdSet& ids, Unit& unit);
+  IdSet AbortedOf(TableId table) const;  // empty for an unknown table
   int64_t aborted_count(TableId table) const { return tables_.at(table).aborted.count(); }
   int64_t open_count(TableId table) const;
   // The list of published sequence `seq`, not older than the oldest live snapshot nor than the

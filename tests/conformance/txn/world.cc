@@ -127,6 +127,12 @@ class World::NoDirectories final : public duties::DirectoryPort {
                        Done<duties::RegisterScanResult> done) override {
     done(None());
   }
+  void AuditTable(TableName,
+                  std::string,
+                  duties::AuditMode,
+                  Done<duties::AuditReport> done) override {
+    done(duties::AuditReport());
+  }
   void ListDirectories(TableName,
                        std::string,
                        Done<std::vector<duties::DirectoryInfo>> done) override {

@@ -28,6 +28,12 @@ class FakeDirectories final : public duties::DirectoryPort {
                        Done<std::vector<duties::DirectoryInfo>> done) override {
     done(entries);
   }
+  void AuditTable(TableName,
+                  std::string,
+                  duties::AuditMode,
+                  Done<duties::AuditReport> done) override {
+    done(duties::AuditReport());
+  }
   void ExplainCleaner(std::optional<TableName>,
                       Done<std::vector<duties::CleanerEntry>> done) override {
     done(cleaner);

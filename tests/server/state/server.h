@@ -53,6 +53,10 @@ class Server {
     EXPECT_EQ(memory.tables == stored_.tables, true) << "tables differ";
     EXPECT_EQ(memory.dropped_tables == stored_.dropped_tables, true) << "dropped_tables differ";
     EXPECT_EQ(memory.partitions == stored_.partitions, true) << "partitions differ";
+    EXPECT_EQ(memory.files == stored_.files, true) << "files differ";
+    EXPECT_EQ(memory.unrecorded == stored_.unrecorded, true) << "unrecorded differ";
+    EXPECT_EQ(memory.retired_locations == stored_.retired_locations, true)
+        << "retired_locations differ";
     EXPECT_EQ(memory.write_ids == stored_.write_ids, true) << "write_ids differ";
     EXPECT_EQ(memory.resolved_write_ids == stored_.resolved_write_ids, true)
         << "resolved_write_ids differ";

@@ -1,0 +1,127 @@
+#include "server/state/catalog/file_records.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace skep::state {
+namespace {
+
+// Makes the partition's range include `range`, and returns the result.
+const UnrecordedRow& Widen(std::map<std::string, UnrecordedRow>& ranges,
+                           const UnrecordedRow& range) {
+  UnrecordedRow& known = ranges.try_emplace(range.partition, range).first->second;
+  known.first = std::min(known.first, range.first);
+  known.last = std::max(known.last, range.last);
+  return known;
+}
+
+}  // namespace
+
+FileRecord FileRecords::Of(const TableRow& table, const std::string& partition) const {
+  FileRecord record{.partition = partition};
+  if (!table.files_recorded) record.unrecorded.AddRange(0, table.next_write_id.value() - 1);
+  const auto found = tables_.find(table.id);
+  if (found == tables_.end()) return record;
+  const Table& known = found->second;
+  if (const auto files = known.files.find(partition); files != known.files.end()) {
+    record.files = files->second;
+  }
+  for (const std::string& scope : {std::string(), partition}) {
+    const auto range = known.unrecorded.find(scope);
+    if (range == known.unrecorded.end()) continue;
+    record.unrecorded.AddRange(range->second.first.value(), range->second.last.value());
+  }
+  return record;
+}
+
+void FileRecords::Put(TableId table,
+                      const std::string& partition,
+                      const FileSizes& files,
+                      Unit& unit) {
+  if (files.empty()) return;
+  FileSizes& known = tables_[table].files[partition];
+  for (const auto& [path, size] : files) {
+    known.insert_or_assign(known.end(), path, size);
+    unit.Add(skep::Put<FileRow>{{table, partition, path, size}});
+  }
+}
+
+void FileRecords::Erase(TableId table,
+                        const std::string& partition,
+                        const std::string& path,
+                        Unit& unit) {
+  auto& partitions = tables_[table].files;
+  const auto files = partitions.find(partition);
+  if (files == partitions.end() || files->second.erase(path) == 0) return;
+  unit.Add(EraseFile{table, partition, path});
+  if (files->second.empty()) partitions.erase(files);
+}
+
+void FileRecords::ErasePartition(TableId table, const std::string& partition, Unit& unit) {
+  Table& known = tables_[table];
+  if (const auto files = known.files.extract(partition)) {
+    for (const auto& [path, size] : files.mapped()) unit.Add(EraseFile{table, partition, path});
+  }
+  if (known.unrecorded.erase(partition) > 0) unit.Add(EraseUnrecorded{table, partition});
+  if (known.added) known.added->erase(partition);
+}
+
+void FileRecords::AddUnrecorded(const UnrecordedRow& range, Unit& unit) {
+  Table& known = tables_[range.table];
+  unit.Add(skep::Put<UnrecordedRow>{Widen(known.unrecorded, range)});
+  if (known.added) Widen(*known.added, range);
+}
+
+bool FileRecords::HasNewUnrecorded(TableId table) const {
+  const auto found = tables_.find(table);
+  if (found == tables_.end()) return false;
+  const Table& known = found->second;
+  return !(known.added ? *known.added : known.unrecorded).empty();
+}
+
+void FileRecords::BeginRecording(TableId table) { tables_[table].added.emplace(); }
+
+void FileRecords::FinishRecording(TableId table, const std::set<std::string>& unseen, Unit& unit) {
+  Table& known = tables_[table];
+  if (!known.added) return;  // the state was loaded again during the pass
+  Ranges left = *known.added;
+  for (const std::string& partition : unseen) {
+    for (const std::string& scope : {std::string(), partition}) {
+      const auto range = known.unrecorded.find(scope);
+      if (range == known.unrecorded.end()) continue;
+      Widen(left, {table, partition, range->second.first, range->second.last});
+    }
+  }
+  for (const auto& [partition, range] : known.unrecorded) {
+    if (!left.contains(partition)) unit.Add(EraseUnrecorded{table, partition});
+  }
+  for (const auto& [partition, range] : left) {
+    const auto before = known.unrecorded.find(partition);
+    if (before == known.unrecorded.end() || before->second != range) {
+      unit.Add(skep::Put<UnrecordedRow>{range});
+    }
+  }
+  known.unrecorded = std::move(left);
+}
+
+void FileRecords::Load(const StoredState& stored) {
+  for (const auto& [key, size] : stored.files) {
+    const auto& [table, partition, path] = key;
+    FileSizes& files = tables_[table].files[partition];
+    files.emplace_hint(files.end(), path, size);
+  }
+  for (const auto& [key, row] : stored.unrecorded) {
+    tables_[row.table].unrecorded[row.partition] = row;
+  }
+}
+
+void FileRecords::Store(StoredState& out) const {
+  for (const auto& [table, known] : tables_) {
+    for (const auto& [partition, files] : known.files) {
+      for (const auto& [path, size] : files) out.files[{table, partition, path}] = size;
+    }
+    for (const auto& [partition, row] : known.unrecorded) out.unrecorded[{table, partition}] = row;
+  }
+}
+
+}  // namespace skep::state

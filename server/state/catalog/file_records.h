@@ -1,0 +1,49 @@
+#pragma once
+
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "server/state/state.h"
+#include "storage/model/file_record.h"
+
+namespace skep::state {
+
+// The data files of every transactional table, and the write ids whose files are not known yet.
+// Paths are opaque here; storage/table/recorded_files.h interprets them. Confined to the loop
+// thread.
+class FileRecords {
+ public:
+  FileRecord Of(const TableRow& table, const std::string& partition) const;
+
+  void Put(TableId table, const std::string& partition, const FileSizes& files, Unit& unit);
+  void Erase(TableId table, const std::string& partition, const std::string& path, Unit& unit);
+  void ErasePartition(TableId table, const std::string& partition, Unit& unit);
+  // Has no effects, because EraseTable covers these rows.
+  void ForgetTable(TableId table) { tables_.erase(table); }
+
+  // The files of these write ids must be looked for. An empty partition stands for all.
+  void AddUnrecorded(const UnrecordedRow& range, Unit& unit);
+  // Whether ranges were added since the last BeginRecording.
+  bool HasNewUnrecorded(TableId table) const;
+  // Brackets a pass over all partitions. Afterwards only the ranges added during the pass remain,
+  // and those of the `unseen` partitions.
+  void BeginRecording(TableId table);
+  void FinishRecording(TableId table, const std::set<std::string>& unseen, Unit& unit);
+
+  void Load(const StoredState& stored);
+  void Store(StoredState& out) const;
+
+ private:
+  using Ranges = std::map<std::string, UnrecordedRow>;  // by partition
+  struct Table {
+    std::map<std::string, FileSizes> files;  // by partition
+    Ranges unrecorded;
+    std::optional<Ranges> added;  // since BeginRecording; not stored
+  };
+
+  std::map<TableId, Table> tables_;
+};
+
+}  // namespace skep::state

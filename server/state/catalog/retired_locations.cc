@@ -1,0 +1,68 @@
+#include "server/state/catalog/retired_locations.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+namespace skep::state {
+namespace {
+
+// Hive's lists name each aborted id, so they must stay short.
+std::vector<int64_t> NewestIds(const IdSet& ids) {
+  constexpr size_t kMaxIds = 500;
+  std::vector<int64_t> newest;
+  for (auto it = ids.intervals().rbegin(); it != ids.intervals().rend(); ++it) {
+    for (int64_t id = it->last; id >= it->first && newest.size() < kMaxIds; --id) {
+      newest.push_back(id);
+    }
+  }
+  std::ranges::reverse(newest);
+  return newest;
+}
+
+}  // namespace
+
+void RetiredLocations::Retire(const TableRow& table, const IdSet& aborted, Unit& unit) {
+  if (table.next_write_id == WriteId(1)) return;
+  Save({table.location, table.next_write_id, NewestIds(aborted), unit.seq()}, unit);
+  if (rows_.size() <= kMaxLocations) return;
+  const auto oldest =
+      std::min_element(rows_.upper_bound(""), rows_.end(), [](const auto& a, const auto& b) {
+        return a.second.retired_seq < b.second.retired_seq;
+      });
+  Save({"", oldest->second.next_write_id, {}, unit.seq()}, unit);
+  unit.Add(EraseRetiredLocation{oldest->first});
+  rows_.erase(oldest);
+}
+
+IdSet RetiredLocations::Inherit(TableRow& table, Unit& unit) {
+  const WriteId own_next = table.next_write_id;
+  IdSet aborted;
+  const auto inherit = [&](const RetiredLocationRow& row) {
+    table.next_write_id = std::max(table.next_write_id, row.next_write_id);
+    for (const int64_t id : row.aborted_write_ids) {
+      if (id >= own_next.value()) aborted.Add(id);
+    }
+  };
+  const std::string below = table.location + "/";
+  for (size_t end = 0; end < below.size(); ++end) {
+    if (end > 0 && below[end] != '/') continue;
+    if (const auto row = rows_.find(below.substr(0, end)); row != rows_.end()) inherit(row->second);
+  }
+  for (auto it = rows_.lower_bound(below); it != rows_.end(); ++it) {
+    if (!it->first.starts_with(below)) break;
+    inherit(it->second);
+  }
+  if (own_next == WriteId(1)) table.first_write_id = table.next_write_id;
+  if (rows_.erase(table.location) > 0) unit.Add(EraseRetiredLocation{table.location});
+  return aborted;
+}
+
+void RetiredLocations::Save(RetiredLocationRow row, Unit& unit) {
+  RetiredLocationRow& known = rows_[row.location];
+  row.next_write_id = std::max(row.next_write_id, known.next_write_id);
+  known = row;
+  unit.Add(Put<RetiredLocationRow>{std::move(row)});
+}
+
+}  // namespace skep::state

@@ -1,0 +1,35 @@
+#pragma once
+
+#include <cstddef>
+#include <map>
+#include <string>
+
+#include "server/state/state.h"
+
+namespace skep::state {
+
+// Keeps write ids unique per location. File names consist of location and write id, so a process
+// that still works on a dropped table would otherwise read, replace or delete the files of the next
+// table there. Confined to the loop thread.
+class RetiredLocations {
+ public:
+  // Beyond this many, the oldest location's ids are retired for all locations.
+  static constexpr size_t kMaxLocations = 10'000;
+
+  // Call it when a dropped table gives up its location.
+  void Retire(const TableRow& table, const IdSet& aborted, Unit& unit);
+  // Raises the write ids of a new table above those of earlier tables in, at or around its
+  // location. Returns the skipped ids that their writers may still create files under; the new
+  // table must treat them as aborted.
+  IdSet Inherit(TableRow& table, Unit& unit);
+
+  void Load(const StoredState& stored) { rows_ = stored.retired_locations; }
+  void Store(StoredState& out) const { out.retired_locations = rows_; }
+
+ private:
+  void Save(RetiredLocationRow row, Unit& unit);
+
+  std::map<std::string, RetiredLocationRow> rows_;
+};
+
+}  // namespace skep::state
