@@ -135,11 +135,12 @@ absl::Status CreatePartitions(TransactionCore& core,
                               fs::FileSystem& fs,
                               const TableInfo& table,
                               const std::vector<std::string>& names) {
-  SKEP_ASSIGN_OR_RETURN(const WriteStatement write, core.BeginWrite(table.name, WriteOp::kInsert));
+  SKEP_ASSIGN_OR_RETURN(WriteStatement write, core.BeginWrite(table.name, WriteOp::kInsert));
   SKEP_RETURN_IF_ERROR(core.DeclarePartitions(write, names));
   for (const std::string& partition : names) {
     SKEP_RETURN_IF_ERROR(fs.CreateDirectories(fs::JoinPath(table.location, partition)));
   }
+  write.files.emplace();
   return core.EndWrite(write, TransactionCore::Wrote::kNothing);
 }
 

@@ -5,6 +5,7 @@
 #include "client/session/lock_wait.h"
 #include "proto/wire/base_wire.h"
 #include "proto/wire/enums_wire.h"
+#include "proto/wire/file_wire.h"
 #include "storage/base/log.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
@@ -37,6 +38,20 @@ absl::Status AbortedBy(TxnId txn, std::string_view cause) {
                    "transaction " + txn.ToString() + " was aborted (" + std::string(cause) +
                        "). Start the transaction again.",
                    {{"txnId", txn.ToString()}, {"cause", std::string(cause)}});
+}
+
+// If the list of files makes the request too large, the server finds them itself.
+absl::Status SendCommit(Caller& caller, v1::CommitTransactionRequest request, MonoTime deadline) {
+  constexpr size_t kAlwaysAccepted = 32 << 10;
+  if (request.ByteSizeLong() > kAlwaysAccepted) {
+    absl::Status status = caller.Call(request, deadline).status();
+    if (ReasonOf(status) != ErrorReason::kInvalidRequest) return status;
+    for (v1::TableWrites& table : *request.mutable_write_set()) {
+      table.set_files_listed(false);
+      for (v1::PartitionWrite& write : *table.mutable_writes()) write.clear_files();
+    }
+  }
+  return caller.Call(std::move(request), deadline).status();
 }
 
 }  // namespace
@@ -100,6 +115,22 @@ absl::Status RemoteTransaction::CheckLease() const {
   return lease_->Check();
 }
 
+absl::Status RemoteTransaction::CheckMayWrite(bool ask) {
+  absl::Status lease = lease_->Check();
+  if (lease.ok() || state() == TransactionState::kCommitted) return absl::OkStatus();
+  if (!ask) return lease;
+  // Leases start over when the server does, so the transaction may well be open.
+  v1::HeartbeatTransactionsRequest request;
+  request.add_txn_ids(id().value());
+  const MonoTime sent = session_->clock().MonoNow();
+  SKEP_ASSIGN_OR_RETURN(const v1::HeartbeatTransactionsResponse beat, Call(std::move(request)));
+  if (!beat.aborted().empty() || !beat.not_found().empty() || !beat.committed().empty()) {
+    return lease;
+  }
+  lease_->Renew(sent);
+  return absl::OkStatus();
+}
+
 void RemoteTransaction::End(Phase phase, absl::Status final) {
   session_->heartbeater().Remove(id());
   absl::MutexLock lock(&mutex_);
@@ -146,19 +177,24 @@ absl::Status RemoteTransaction::CommitOnce(MonoTime deadline) {
   request.set_txn_id(id().value());
   {
     absl::MutexLock lock(&mutex_);
-    for (const WriteSet::TableWrites& table : write_set_.Tables()) {
+    for (WriteSet::TableWrites& table : write_set_.Tables()) {
       v1::TableWrites* writes = request.add_write_set();
       wire::ToProto(table.table, writes->mutable_table());
+      writes->set_files_listed(table.files.has_value());
       for (const auto& [partition, op] : table.writes) {
         v1::PartitionWrite* write = writes->add_writes();
         write->set_partition(partition);
         write->set_operation(wire::ToProto(op));
+        if (!table.files) continue;
+        if (const auto files = table.files->extract(partition)) {
+          wire::ToProto(files.mapped(), write->mutable_files());
+        }
       }
     }
     for (const auto& [key, property] : commit_properties_) *request.add_properties() = property;
     for (const auto& alteration : alterations_) *request.add_alterations() = alteration;
   }
-  absl::Status status = session_->caller().Call(std::move(request), deadline).status();
+  absl::Status status = SendCommit(session_->caller(), std::move(request), deadline);
   if (status.ok() || ReasonOf(status) == ErrorReason::kTxnAlreadyCommitted) {
     End(Phase::kCommitted, absl::OkStatus());
     return absl::OkStatus();

@@ -70,11 +70,15 @@ class RemoteTransaction final : public TransactionCore {
   // ---- TransactionCore ----
   TxnId id() const override { return lease_->txn(); }
   absl::Status CheckLease() const override;
+  absl::Status CheckMayWrite(bool ask) override;
   absl::StatusOr<TableInfo> GetTable(const TableName& name) override;
   absl::StatusOr<std::vector<std::string>> ListPartitions(const TableName& name) override;
   absl::StatusOr<std::vector<std::string>> ListCommittedPartitions(const TableName& name) override;
   absl::StatusOr<WriteIdSnapshot> GetValidWriteIds(const TableName& name) override;
   absl::StatusOr<TxnSnapshot> GetTxnSnapshot() override;
+  absl::StatusOr<std::vector<FileRecord>> GetFiles(
+      TableId table, const std::vector<std::string>& partitions) override;
+  void ReportDamage(const TableName& table, const std::string& partition) override;
   absl::StatusOr<WriteStatement> BeginWrite(const TableName& name, WriteOp op) override;
   absl::Status DeclarePartitions(const WriteStatement& statement,
                                  const std::vector<std::string>& partitions) override;

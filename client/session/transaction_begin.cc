@@ -41,6 +41,7 @@ v1::BeginTransactionRequest FusedRequest(const v1::OpenTransactionsRequest& open
   for (const TableName& table : options.writes) wire::ToProto(table, request.add_write_tables());
   for (const TableName& table : options.reads) wire::ToProto(table, request.add_read_tables());
   request.set_names_all(!options.reads.empty());
+  request.set_checks_files(!options.reads.empty());
   request.set_with_snapshot(!options.reads.empty());
   return request;
 }

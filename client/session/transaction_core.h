@@ -4,6 +4,8 @@
 // which talks to the server, and client/table, which touches files.
 
 #include <cstdint>
+#include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -11,6 +13,7 @@
 #include <absl/status/statusor.h>
 
 #include "client/session/table_info.h"
+#include "storage/model/file_record.h"
 #include "storage/model/ids.h"
 #include "storage/model/names.h"
 #include "storage/model/snapshot.h"
@@ -25,6 +28,8 @@ struct WriteStatement {
   WriteId write_id;
   int32_t statement_id = 0;  // from 0, per table of the transaction
   WriteOp op = WriteOp::kInsert;
+  // By partition; set before EndWrite. If unset, the server has to find them.
+  std::optional<std::map<std::string, FileSizes>> files = {};
 };
 
 // A transaction as its readers and writers see it. Shared by the Transaction handle and by
@@ -44,6 +49,9 @@ class TransactionCore {
   // reader asks after each listing and after its last open and fails otherwise: without it
   // rows could be missing. Never a round trip.
   virtual absl::Status CheckLease() const = 0;
+  // OK while the transaction's directories are certainly still its own: its lease lasts, or it has
+  // committed. With `ask`, a lease that has run out is renewed if the server still can.
+  virtual absl::Status CheckMayWrite(bool ask) = 0;
 
   // The table as of the snapshot. Errors: NO_SUCH_TABLE.
   virtual absl::StatusOr<TableInfo> GetTable(const TableName& name) = 0;
@@ -58,6 +66,12 @@ class TransactionCore {
   virtual absl::StatusOr<WriteIdSnapshot> GetValidWriteIds(const TableName& name) = 0;
   // The transactions that the snapshot sees, for judging `_vN`; `own` is this transaction.
   virtual absl::StatusOr<TxnSnapshot> GetTxnSnapshot() = 0;
+  // The recorded files of the first of `partitions`, and perhaps of further ones in order. Empty if
+  // the server keeps no record.
+  virtual absl::StatusOr<std::vector<FileRecord>> GetFiles(
+      TableId table, const std::vector<std::string>& partitions) = 0;
+  // Has the server verify a partition that could not be read, so that it raises its alert.
+  virtual void ReportDamage(const TableName& table, const std::string& partition) = 0;
 
   // Starts a statement: takes the lock that `op` needs and holds not yet (SHARED_WRITE; EXCL_WRITE
   // for overwrite), waiting for it until the session's lock deadline; allocates the write id (once

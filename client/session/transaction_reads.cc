@@ -5,6 +5,7 @@
 #include "client/session/remote_transaction.h"
 #include "client/session/table_wire.h"
 #include "proto/wire/base_wire.h"
+#include "proto/wire/file_wire.h"
 #include "proto/wire/snapshot_wire.h"
 #include "storage/base/status_macros.h"
 #include "storage/model/errors.h"
@@ -63,6 +64,7 @@ absl::StatusOr<WriteIdSnapshot> RemoteTransaction::GetValidWriteIds(const TableN
   SKEP_RETURN_IF_ERROR(CheckOpen());
   v1::GetValidWriteIdsRequest request;
   request.set_txn_id(id().value());
+  request.set_checks_files(true);
   wire::ToProto(name, request.add_tables());
   {
     absl::MutexLock lock(&mutex_);
@@ -109,6 +111,28 @@ absl::StatusOr<TxnSnapshot> RemoteTransaction::GetTxnSnapshot() {
   absl::MutexLock lock(&mutex_);
   txns_ = txns;
   return txns;
+}
+
+absl::StatusOr<std::vector<FileRecord>> RemoteTransaction::GetFiles(
+    TableId table, const std::vector<std::string>& partitions) {
+  v1::GetFilesRequest request;
+  request.set_table_id(table.value());
+  for (const std::string& partition : partitions) request.add_partitions(partition);
+  const absl::StatusOr<v1::GetFilesResponse> answer = Call(std::move(request));
+  std::vector<FileRecord> records;
+  if (absl::IsUnimplemented(answer.status())) return records;
+  SKEP_RETURN_IF_ERROR(answer.status());
+  for (const v1::FileRecord& record : answer->records()) {
+    SKEP_ASSIGN_OR_RETURN(records.emplace_back(), wire::FromProto(record));
+  }
+  return records;
+}
+
+void RemoteTransaction::ReportDamage(const TableName& table, const std::string& partition) {
+  v1::CheckFilesRequest request;
+  wire::ToProto(table, request.mutable_table());
+  request.set_partition(partition);
+  Call(std::move(request)).IgnoreError();
 }
 
 }  // namespace skep::client

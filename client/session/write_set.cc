@@ -65,6 +65,13 @@ absl::Status WriteSet::End(const WriteStatement& statement, TransactionCore::Wro
   } else if (wrote == TransactionCore::Wrote::kRows || statement.op == WriteOp::kOverwrite) {
     table.writes.emplace("", statement.op);
   }
+  if (statement.files && table.files) {
+    for (const auto& [partition, files] : *statement.files) {
+      for (const auto& [path, size] : files) (*table.files)[partition][path] = size;
+    }
+  } else {
+    table.files.reset();
+  }
   table.open.erase(open);
   return absl::OkStatus();
 }
@@ -92,7 +99,7 @@ absl::Status WriteSet::CheckComplete() const {
 
 std::vector<WriteSet::TableWrites> WriteSet::Tables() const {
   std::vector<TableWrites> result;
-  for (const auto& [name, table] : tables_) result.push_back({name, table.writes});
+  for (const auto& [name, table] : tables_) result.push_back({name, table.writes, table.files});
   return result;
 }
 

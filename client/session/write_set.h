@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -19,10 +20,14 @@ namespace skep::client {
 // Pure values; thread-compatible.
 class WriteSet {
  public:
+  // By partition. Unset if a statement did not list its files.
+  using Files = std::optional<std::map<std::string, FileSizes>>;
+
   struct TableWrites {
     TableName table;
     std::set<std::pair<std::string, WriteOp>>
         writes;  // partition ("" = the table) and what was done to it
+    Files files;
   };
 
   // The next statement id of the table, from 0. Errors: VALUE_OUT_OF_RANGE above 4095, the most
@@ -50,6 +55,7 @@ class WriteSet {
     int32_t next_statement = 0;
     std::map<int32_t, Statement> open;
     std::set<std::pair<std::string, WriteOp>> writes;
+    Files files{std::in_place};
   };
   std::map<TableName, Table> tables_;
   std::string failure_;  // of the first failed statement

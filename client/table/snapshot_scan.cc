@@ -1,6 +1,7 @@
 #include "client/table/snapshot_scan.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include <fmt/format.h>
@@ -131,6 +132,32 @@ absl::Status SnapshotScan::ChoosePartitions(const SnapshotScanOptions& options) 
   return absl::OkStatus();
 }
 
+absl::StatusOr<bool> SnapshotScan::MayMatch(const std::string& partition) const {
+  SKEP_ASSIGN_OR_RETURN(const auto values,
+                        table::PartitionValuesOf(partition, table_.schema.partition_columns));
+  return PartitionMayMatch(values, where_);
+}
+
+// The record of the current partition. Unset if the server keeps none.
+absl::StatusOr<std::optional<FileRecord>> SnapshotScan::TakeRecord() {
+  constexpr size_t kPartitionsPerCall = 200;
+  if (table_.kind == TableKind::kExternal) return std::nullopt;
+  if (records_.empty()) {
+    std::vector<std::string> names = {partitions_[next_partition_]};
+    for (size_t i = next_partition_ + 1; i < partitions_.size(); ++i) {
+      if (names.size() == kPartitionsPerCall) break;
+      SKEP_ASSIGN_OR_RETURN(const bool may_match, MayMatch(partitions_[i]));
+      if (may_match) names.push_back(partitions_[i]);
+    }
+    SKEP_ASSIGN_OR_RETURN(auto records, core_->GetFiles(write_ids_.table_id, names));
+    std::ranges::move(records, std::back_inserter(records_));
+    if (records_.empty()) return std::nullopt;
+  }
+  std::optional<FileRecord> record = std::move(records_.front());
+  records_.pop_front();
+  return record;
+}
+
 absl::Status SnapshotScan::StartPartition() {
   const std::string& name = partitions_[next_partition_];
   const std::string dir = name.empty() ? table_.location : fs::JoinPath(table_.location, name);
@@ -145,7 +172,14 @@ absl::Status SnapshotScan::StartPartition() {
   }
   SKEP_ASSIGN_OR_RETURN(const bool may_match, PartitionMayMatch(scan_options_.partition, where_));
   if (!may_match) return absl::OkStatus();
-  auto scan = table::Scan::Open(fs_, dir, write_ids_, visibility_, scan_options_);
+  table::ScanOptions options = scan_options_;
+  SKEP_ASSIGN_OR_RETURN(options.record, TakeRecord());
+  auto scan = table::Scan::Open(fs_, dir, write_ids_, visibility_, std::move(options));
+  if (!scan.ok()) records_.clear();  // in case the caller tries this partition again
+  const ErrorReason reason = ReasonOf(scan.status());
+  if (reason == ErrorReason::kMalformedDirectory || reason == ErrorReason::kCorruptFile) {
+    core_->ReportDamage(table_.name, name);
+  }
   SKEP_RETURN_IF_ERROR(table::MissingIfNotFound(scan.status(), dir));
   scan_ = *std::move(scan);
   if (!on_warning_) return absl::OkStatus();

@@ -4,6 +4,7 @@
 // share.
 
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -73,6 +74,8 @@ class SnapshotScan {
   absl::Status Configure(const SnapshotScanOptions& options);
   absl::Status ChoosePartitions(const SnapshotScanOptions& options);
   absl::Status StartPartition();
+  absl::StatusOr<bool> MayMatch(const std::string& partition) const;
+  absl::StatusOr<std::optional<FileRecord>> TakeRecord();
 
   const std::shared_ptr<TransactionCore> core_;  // null for a split
   fs::FileSystem& fs_;
@@ -86,6 +89,7 @@ class SnapshotScan {
   std::vector<std::string> partitions_;
   std::vector<Split::Partition> planned_;  // of a split, one for each of `partitions_`
   size_t next_partition_ = 0;
+  std::deque<FileRecord> records_;  // of the next partitions that may match
   std::unique_ptr<table::Scan> scan_;
 };
 

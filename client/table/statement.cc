@@ -50,6 +50,7 @@ Statement::Statement(std::shared_ptr<TransactionCore> core, WriteStatement write
 Statement::~Statement() {
   // The files go before the transaction hears of it: what the writer cannot remove is an aborted
   // directory.
+  abandoned_ = true;
   writer_.reset();
   if (ended_) return;
   core_->FailWrite(write_,
@@ -99,8 +100,13 @@ absl::Status Statement::Start(fs::FileSystem& fs) {
   if (!HasOneSpelling(table.schema.partition_columns)) {
     SKEP_ASSIGN_OR_RETURN(existing, core_->ListPartitions(table.name));
   }
+  fenced_.emplace(fs, [this] {
+    absl::Status may_write = core_->CheckMayWrite(!abandoned_);
+    if (!may_write.ok()) abandoned_ = true;
+    return may_write;
+  });
   SKEP_ASSIGN_OR_RETURN(writer_,
-                        table::StatementWriter::Open(fs,
+                        table::StatementWriter::Open(*fenced_,
                                                      {.name = table.name,
                                                       .location = table.location,
                                                       .kind = table.kind,
@@ -145,6 +151,7 @@ absl::Status Statement::Check(Part part) const {
 absl::Status Statement::Note(absl::Status status) {
   if (!status.ok() && !ended_) {
     ended_ = status;
+    abandoned_ = true;
     writer_.reset();
     core_->FailWrite(write_, status);
   }
@@ -256,6 +263,7 @@ absl::StatusOr<WriteResult> Statement::Finish() {
   const auto wrote =
       summary->files > 0 ? TransactionCore::Wrote::kRows : TransactionCore::Wrote::kNothing;
   // The files are whole now; from here on only the transaction's end decides about them.
+  write_.files = std::move(summary->written);
   ended_ = core_->EndWrite(write_, wrote);
   SKEP_RETURN_IF_ERROR(*ended_);
   return WriteResult{.inserted = summary->inserted,

@@ -4,6 +4,7 @@
 // files of storage/table. TableWriter without its handle, so that tests bring their own transaction
 // and filesystem.
 
+#include <atomic>
 #include <memory>
 #include <optional>
 #include <string>
@@ -15,6 +16,7 @@
 #include "skep/rows.h"
 #include "skep/table_writer.h"
 #include "storage/fs/file_system.h"
+#include "storage/table/fenced_file_system.h"
 #include "storage/table/writer.h"
 
 namespace skep::client {
@@ -74,6 +76,8 @@ class Statement {
   WriteStatement write_;
   std::optional<table::WriteIdBatch> batch_;
   const WriteKind kind_;
+  std::atomic<bool> abandoned_ = false;  // cleaning up does not wait for the server
+  std::optional<table::FencedFileSystem> fenced_;
   std::unique_ptr<table::StatementWriter> writer_;
   std::optional<std::vector<std::string>> committed_partitions_;  // listed when first needed
   std::optional<absl::Status> ended_;  // OK after Finish

@@ -37,9 +37,13 @@ struct Witness {
   // Strikes the files that the manifest lists from `path`.
   bool VouchFor(ObsoletePath& path) const {
     if (!manifest) return CoversByName(path);
+    // A batch is compacted only after all its transactions have ended. Whatever a stalled writer
+    // appends later is not committed.
+    const bool grows = path.dir != nullptr && acid::IsStreamingDelta(path.dir->name);
     std::erase_if(path.unread, [&](const auto& file) {
       const auto listed = manifest->find(file.first);
-      return file.second == 0 || (listed != manifest->end() && listed->second == file.second);
+      if (file.second == 0 || listed == manifest->end()) return file.second == 0;
+      return grows ? listed->second <= file.second : listed->second == file.second;
     });
     return path.unread.empty();
   }

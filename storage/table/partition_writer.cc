@@ -55,7 +55,7 @@ PartitionWriter::~PartitionWriter() {
   for (const std::string& directory : made_) {
     const absl::Status removed = fs_.RemoveTree(directory);
     // What stays belongs to an aborted write id: readers ignore it, the cleaner removes it (W-12).
-    if (!removed.ok()) {
+    if (!removed.ok() && ReasonOf(removed) != ErrorReason::kTxnAborted) {
       Log(LogLevel::kWarn, "write.leave", {{"path", directory}, {"error", MessageOf(removed)}});
     }
   }
@@ -139,7 +139,10 @@ absl::Status PartitionWriter::Load(const std::string& source) {
   SKEP_RETURN_IF_ERROR(DataDirectory().status());
   const std::string path =
       fs::JoinPath(data_dir_, PlainFileName(loaded_files_++, 0, acid ? "" : source));
-  return fs::CopyFile(fs_, source, path);
+  SKEP_RETURN_IF_ERROR(fs::CopyFile(fs_, source, path));
+  SKEP_ASSIGN_OR_RETURN(const fs::FileInfo copy, fs_.Stat(path));
+  NoteWritten(path, copy.size);
+  return absl::OkStatus();
 }
 
 absl::Status PartitionWriter::Insert(const std::shared_ptr<arrow::RecordBatch>& rows,
@@ -188,10 +191,12 @@ absl::Status PartitionWriter::CloseBucket(int32_t bucket, WriteSummary* summary)
   if (file.acid != nullptr) {
     SKEP_ASSIGN_OR_RETURN(const orc::FileSummary closed, file.acid->Close());
     AddSummary(closed, summary);
+    NoteWritten(file.path, closed.bytes);
     return absl::OkStatus();
   }
   SKEP_RETURN_IF_ERROR(file.plain->Close());
   SKEP_ASSIGN_OR_RETURN(const fs::FileInfo closed, fs_.Stat(file.path));
+  NoteWritten(file.path, closed.size);
   summary->inserted += file.rows;
   summary->bytes += closed.size;
   ++summary->files;
@@ -206,7 +211,8 @@ absl::Status PartitionWriter::CloseBuckets(WriteSummary* summary) {
 absl::Status PartitionWriter::Flush(WriteSummary* summary) {
   for (auto& [bucket, file] : inserts_) {
     if (file.rows == file.flushed_rows) continue;
-    SKEP_RETURN_IF_ERROR(file.streaming->Flush().status());
+    SKEP_ASSIGN_OR_RETURN(const int64_t length, file.streaming->Flush());
+    NoteWritten(file.path, length);
     summary->inserted += file.rows - file.flushed_rows;
     file.flushed_rows = file.rows;
     ++summary->files;
@@ -224,6 +230,7 @@ absl::Status PartitionWriter::Close(WriteSummary* summary) {
     SKEP_RETURN_IF_ERROR(
         fs::WriteSmallFile(fs_, fs::JoinPath(data_dir_, acid::kEmptyBaseFile), ""));
   }
+  if (target_.overwrite && written_.empty()) written_[fs::BaseName(data_dir_) + "/"] = 0;
   summary->files += loaded_files_;
   // The version file announces ACID columns. An empty base needs it too: Hive finds directories by
   // their files (H-8).
@@ -265,11 +272,9 @@ absl::Status PartitionWriter::WriteDeletesOfBucket(const std::string& directory,
                                                    WriteSummary* summary) {
   orc::WriterOptions options = orc_;
   options.budget = nullptr;
+  const std::string path = fs::JoinPath(directory, acid::BucketFileName(bucket));
   SKEP_ASSIGN_OR_RETURN(auto writer,
-                        orc::CreateAcidWriter(fs_,
-                                              fs::JoinPath(directory, acid::BucketFileName(bucket)),
-                                              target_.schema.columns,
-                                              options));
+                        orc::CreateAcidWriter(fs_, path, target_.schema.columns, options));
   for (size_t first = 0; first < keys.size(); first += kDeletesPerBatch) {
     const size_t count = std::min(kDeletesPerBatch, keys.size() - first);
     orc::Batch batch;
@@ -285,7 +290,12 @@ absl::Status PartitionWriter::WriteDeletesOfBucket(const std::string& directory,
   }
   SKEP_ASSIGN_OR_RETURN(const orc::FileSummary file, writer->Close());
   AddSummary(file, summary);
+  NoteWritten(path, file.bytes);
   return absl::OkStatus();
+}
+
+void PartitionWriter::NoteWritten(const std::string& path, int64_t size) {
+  if (size > 0) written_[path.substr(directory_.size() + 1)] = size;
 }
 
 absl::Status PartitionWriter::Seal(const std::string& directory) {

@@ -7,6 +7,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include <absl/status/status.h>
@@ -64,6 +65,8 @@ class PartitionWriter {
   absl::Status Flush(WriteSummary* summary);
 
   void Keep() { made_.clear(); }
+  // The files that were completed or flushed since the last call.
+  FileSizes TakeWritten() { return std::exchange(written_, {}); }
 
  private:
   struct DataFile {
@@ -84,6 +87,7 @@ class PartitionWriter {
                                     const std::vector<orc::AcidKey>& keys,
                                     WriteSummary* summary);
   absl::Status Seal(const std::string& directory);
+  void NoteWritten(const std::string& path, int64_t size);
 
   fs::FileSystem& fs_;
   const WriteTarget& target_;
@@ -98,6 +102,7 @@ class PartitionWriter {
   bool dropped_ = false;
   int32_t loaded_files_ = 0;
   std::vector<orc::AcidKey> victims_;
+  FileSizes written_;
 };
 
 }  // namespace skep::table

@@ -433,6 +433,7 @@ absl::StatusOr<WriteSummary> StatementWriter::Flush() {
   SKEP_RETURN_IF_ERROR(WriteDeferred(&summary));
   for (const std::string& partition : std::exchange(touched_, {})) {
     SKEP_RETURN_IF_ERROR(writers_[writer_index_[partition]]->Flush(&summary));
+    summary.written[partition] = writers_[writer_index_[partition]]->TakeWritten();
     summary.partitions.push_back(partition);
   }
   if (std::exchange(synced_partitions_, writers_.size()) < writers_.size()) {
@@ -454,6 +455,7 @@ absl::StatusOr<WriteSummary> StatementWriter::Close() {
     summary.deleted += parts[index].deleted;
     summary.files += parts[index].files;
     summary.bytes += parts[index].bytes;
+    summary.written[partition] = writers_[index]->TakeWritten();
     summary.partitions.push_back(partition);
   }
   SKEP_RETURN_IF_ERROR(SyncParents());

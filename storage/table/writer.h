@@ -19,6 +19,7 @@
 #include "storage/format/data_format.h"
 #include "storage/format/orc/write/writer.h"
 #include "storage/fs/file_system.h"
+#include "storage/model/file_record.h"
 #include "storage/model/ids.h"
 #include "storage/model/names.h"
 #include "storage/model/table.h"
@@ -76,6 +77,7 @@ struct WriteSummary {
   int64_t bytes = 0;
   std::vector<std::string>
       partitions;  // that got a file, canonical, in byte order; "" for the table itself
+  std::map<std::string, FileSizes> written;  // by partition
 };
 
 class PartitionWriter;

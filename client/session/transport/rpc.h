@@ -87,6 +87,16 @@ struct Rpc<v1::ListPartitionsRequest> {
   static constexpr char kMethod[] = "/skep.v1.TableService/ListPartitions";
 };
 template <>
+struct Rpc<v1::GetFilesRequest> {
+  using Response = v1::GetFilesResponse;
+  static constexpr char kMethod[] = "/skep.v1.TableService/GetFiles";
+};
+template <>
+struct Rpc<v1::CheckFilesRequest> {
+  using Response = v1::CheckFilesResponse;
+  static constexpr char kMethod[] = "/skep.v1.TableService/CheckFiles";
+};
+template <>
 struct Rpc<v1::DropTableRequest> {
   using Response = v1::DropTableResponse;
   static constexpr char kMethod[] = "/skep.v1.TableService/DropTable";

@@ -29,6 +29,7 @@ class FakeTransaction final : public client::TransactionCore {
   std::vector<std::string> partitions;
   int64_t write_id = 1;
   int leases_left = 1'000'000;  // CheckLease is OK so many times
+  absl::Status may_write;
 
   // What was done.
   std::vector<std::string> calls;
@@ -40,6 +41,12 @@ class FakeTransaction final : public client::TransactionCore {
     if (self->leases_left-- > 0) return absl::OkStatus();
     return MakeError(ErrorReason::kTxnAborted, "the lease ran out", {{"cause", "timeout"}});
   }
+  absl::Status CheckMayWrite(bool) override { return may_write; }
+  absl::StatusOr<std::vector<FileRecord>> GetFiles(TableId,
+                                                   const std::vector<std::string>&) override {
+    return std::vector<FileRecord>();
+  }
+  void ReportDamage(const TableName&, const std::string&) override {}
   absl::StatusOr<client::TableInfo> GetTable(const TableName& name) override {
     if (name == table.name) return table;
     return MakeError(ErrorReason::kNoSuchTable, name.ToString());
