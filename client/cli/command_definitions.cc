@@ -492,7 +492,9 @@ void DefineLocal(CLI::App& app, const Choose& choose) {
       app,
       choose,
       "check",
-      "Reads a whole table directory, without a server, and reports problems (exit code 8).\n\n"
+      "Reads a whole table directory and reports problems (exit code 8). Needs no server, but only "
+      "a "
+      "server knows which files are missing.\n\n"
       "Example:\n  skepctl check /warehouse/sales.db/orders --ddl orders.sql\n",
       [](CLI::App& command, auto& draft) { AddTableDirectory(command, draft.options); });
   Add<CompactDirectory>(

@@ -45,6 +45,7 @@ absl::StatusOr<int> RunCommand(Run& run, const Read& options);
 absl::StatusOr<int> RunCommand(Run& run, const Backup& options);
 absl::StatusOr<int> RunCommand(Run& run, const CreateToken& options);
 absl::StatusOr<int> RunCommand(Run& run, const Doctor& options);
+absl::StatusOr<int> RunCommand(Run& run, const AcceptFiles& options);
 absl::StatusOr<int> RunCommand(Run& run, const DescribeObject& options);
 absl::StatusOr<int> RunCommand(Run& run, const ExplainTransaction& options);
 absl::StatusOr<int> RunCommand(Run& run, const ConvertConfig& options);

@@ -37,6 +37,16 @@ void DefineOperations(CLI::App& app, const Choose& choose) {
               "Looks for trouble on the server and says what to do about it.\n\nExample:\n  "
               "skepctl doctor\n",
               [](CLI::App&, auto&) {});
+  Add<AcceptFiles>(
+      app,
+      choose,
+      "accept-files",
+      "Accepts that files of a table are missing, changed or new, so that it can be read again. "
+      "Deletes nothing.\n\nExamples:\n  skepctl accept-files sales.orders --dry-run\n"
+      "  skepctl accept-files sales.orders/day=2024-01-31\n",
+      [](CLI::App& command, auto& draft) {
+        command.add_option("table", draft.options.target, "DB.TABLE[/PARTITION]")->required();
+      });
   Add<Backup>(app,
               choose,
               "backup",

@@ -41,6 +41,9 @@ struct GlobalOptions {
 struct Status {};
 struct Backup {};
 struct Doctor {};
+struct AcceptFiles {
+  std::string target;  // DB.TABLE[/PARTITION]
+};
 struct CreateToken {
   std::string user;
   std::string role;
@@ -280,6 +283,7 @@ struct Orc {
 using Command = std::variant<Status,
                              Backup,
                              Doctor,
+                             AcceptFiles,
                              CreateToken,
                              DescribeObject,
                              ExplainTransaction,

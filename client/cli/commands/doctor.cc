@@ -1,16 +1,19 @@
 // `doctor`: checks what the server reports against the limits at which an operator should act.
 
+#include <algorithm>
 #include <map>
 
 #include <fmt/format.h>
 
 #include "client/cli/commands.h"
 #include "client/cli/exit_codes.h"
+#include "client/cli/file_auditor.h"
 #include "client/cli/print.h"
 #include "client/cli/version.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/fs/location.h"
+#include "storage/model/errors.h"
 
 namespace skep::cli {
 namespace {
@@ -30,6 +33,7 @@ class Examination {
     CheckConfiguration();
     CheckStore();
     CheckThisHost();
+    SKEP_RETURN_IF_ERROR(CheckFiles());
     SKEP_ASSIGN_OR_RETURN(const std::string locks,
                           run_.List("LockService.ListLocks", R"({"waitingOnly":true})", 100));
     SKEP_ASSIGN_OR_RETURN(const std::string compactions,
@@ -72,6 +76,33 @@ class Examination {
                       FormatSpan(Age(oldest, "openTime"))),
           "skepctl explain transaction " + Text(oldest, "txnId"));
     }
+  }
+
+  absl::Status CheckFiles() {
+    constexpr size_t kProblemsPerTable = 5;
+    SKEP_ASSIGN_OR_RETURN(const std::string answer, run_.List("TableService.ListTables", "{}", 0));
+    SKEP_ASSIGN_OR_RETURN(const Json tables, ParseReply(answer));
+    FileAuditor auditor(run_);
+    for (const Json& table : List(tables, "tables")) {
+      const Json& name = Object(table, "name");
+      const Json& suspended = List(status_, "suspendedTables");
+      if (std::find(suspended.begin(), suspended.end(), TableOf(name)) != suspended.end()) continue;
+      const auto reply = auditor.Check({Text(name, "database"), Text(name, "table")});
+      if (ReasonOf(reply.status()) == ErrorReason::kNoSuchTable) continue;
+      if (!reply.ok()) {
+        Add("files",
+            "the files of " + TableOf(name) + " cannot be verified: " + MessageOf(reply.status()),
+            "skepctl check " + Text(table, "location"));
+        continue;
+      }
+      const Json& problems = List(*reply, "problems");
+      for (size_t i = 0; i < std::min(problems.size(), kProblemsPerTable); ++i) {
+        Add("files",
+            Text(problems[i], "message"),
+            "`skepctl accept-files " + TableOf(name) + " --dry-run` lists all differences");
+      }
+    }
+    return absl::OkStatus();
   }
 
   void CheckConfiguration() {

@@ -1,10 +1,15 @@
 // `check` and `compact-dir`: commands on a table directory that need no server.
 
+#include <algorithm>
+#include <optional>
+#include <utility>
+
 #include <fmt/format.h>
 
 #include "client/cli/commands.h"
 #include "client/cli/compaction_text.h"
 #include "client/cli/exit_codes.h"
+#include "client/cli/file_auditor.h"
 #include "client/cli/print.h"
 #include "client/cli/text_file.h"
 #include "client/table/check_table.h"
@@ -12,6 +17,7 @@
 #include "storage/base/counted.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/fs/location.h"
 #include "storage/model/errors.h"
 
 namespace skep::cli {
@@ -26,6 +32,47 @@ absl::StatusOr<client::LocalTable> OpenTableDirectory(Run& run, const TableDirec
     SKEP_ASSIGN_OR_RETURN(options.ddl, ReadTextFile(arguments.ddl_file));
   }
   return client::OpenLocalTable(run.io().fs, options);
+}
+
+// The table and partition in `directory`, if a server is running here and has one there.
+std::optional<std::pair<TableName, std::string>> FindRegistered(Run& run,
+                                                                const std::string& directory) {
+  fs::FileSystem& file_system = run.io().fs;
+  const std::string endpoint = run.endpoint();
+  if (endpoint.starts_with("unix:") && !file_system.Stat(endpoint.substr(5)).ok()) {
+    return std::nullopt;
+  }
+  const absl::StatusOr<std::string> answer = run.List("TableService.ListTables", "{}", 0);
+  if (!answer.ok()) {
+    run.Say("note: missing files cannot be detected without the server: " +
+            MessageOf(answer.status()));
+    return std::nullopt;
+  }
+  const std::string path = file_system.Canonical(directory).value_or(directory);
+  const Json tables = ParseReply(*answer).value_or(Json());
+  for (const Json& table : List(tables, "tables")) {
+    std::string location = Text(table, "location");
+    if (!fs::IsUri(location)) location = file_system.Canonical(location).value_or(location);
+    if (location.empty() || !fs::IsInside(location, path)) continue;
+    const Json& name = Object(table, "name");
+    return std::pair(TableName{Text(name, "database"), Text(name, "table")},
+                     path.substr(std::min(path.size(), location.size() + 1)));
+  }
+  return std::nullopt;
+}
+
+void CheckAgainstServer(Run& run, const std::string& directory, client::CheckReport& report) {
+  const auto registered = FindRegistered(run, directory);
+  if (!registered) return;
+  const absl::StatusOr<Json> reply = FileAuditor(run).Check(registered->first, registered->second);
+  if (!reply.ok()) {
+    report.warnings.push_back(
+        {directory, "the server cannot verify the files: " + MessageOf(reply.status())});
+    return;
+  }
+  for (const Json& problem : List(*reply, "problems")) {
+    report.problems.push_back({Text(problem, "path"), Text(problem, "message")});
+  }
 }
 
 Json FindingsJson(const std::vector<client::CheckFinding>& findings) {
@@ -86,6 +133,7 @@ absl::StatusOr<int> RunCommand(Run& run, const CheckDirectory& options) {
     SKEP_RETURN_IF_ERROR(local.status());
     report = client::CheckTable(run.io().fs, *local);
   }
+  CheckAgainstServer(run, run.AbsolutePath(options.directory), report);
   std::string text;
   for (const auto& problem : report.problems)
     text += "problem: " + Printable(problem.message) + "\n";

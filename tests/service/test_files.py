@@ -1,0 +1,243 @@
+"""Files that go missing, change or appear behind the server's back, and writers that outlive their lease."""
+
+import contextlib
+import json
+import os
+import shutil
+import signal
+import sqlite3
+import subprocess
+
+from harness import SKEPCTL, wait_for
+from monitor_harness import MonitorTest
+
+
+class FilesCase(MonitorTest):
+    def path(self, table):
+        return self.home / f"warehouse/{self.database}.db" / table
+
+    def one(self, table, pattern):
+        (found,) = self.path(table).glob(pattern)
+        return found
+
+    def ids(self, table, where="true"):
+        return [k for (k,) in self.sql(f"SELECT k FROM {table} WHERE {where} ORDER BY k")]
+
+    def select_fails(self, message, table):
+        return self.fails(message, "sql", "-d", self.database, f"SELECT k FROM {table}")
+
+    def stored(self, query, table):
+        with contextlib.closing(sqlite3.connect(f"file:{self.home}/store/skep.db?mode=ro", uri=True)) as store:
+            scope = f"(SELECT table_id FROM tables WHERE database_name = '{self.database}' AND table_name = '{table}')"
+            return sorted(value for (value,) in store.execute(f"{query} WHERE table_id = {scope}"))
+
+    def wait_until_recorded(self, table):
+        """Waits until the store lists exactly the files on disk."""
+        def matches():
+            recorded = self.stored("SELECT ltrim(partition_name || '/' || path, '/') FROM files", table)
+            return recorded == self.data_files(self.path(table)) and not self.stored(
+                "SELECT 1 FROM unrecorded_writes", table)
+        wait_for(matches, "the record of " + table)
+
+    def tearDown(self):
+        for table in self.ctl("show", "tables", self.database, "-o", "name").split():
+            self.ctl("drop", "table", table, "--yes")
+
+
+class DamageTest(FilesCase):
+    @contextlib.contextmanager
+    def moved_away(self, path):
+        aside = self.home / f"aside{next(self.names)}"
+        path.rename(aside)
+        yield aside
+        aside.rename(path)
+
+    def test_every_missing_directory_and_file_stops_reads_until_it_is_back(self):
+        self.sql("CREATE TABLE a (k int) CLUSTERED BY (k) INTO 2 BUCKETS;"
+                 "INSERT INTO a VALUES (1), (2), (3), (4); INSERT INTO a VALUES (7), (8), (9), (10), (11), (12)")
+        self.compact(f"{self.database}.a", "major")
+        self.sql("INSERT INTO a VALUES (5); DELETE FROM a WHERE k = 1")
+        self.compact(f"{self.database}.a", "minor")
+        self.sql("INSERT INTO a VALUES (6); DELETE FROM a WHERE k = 2")
+        self.wait_until_recorded("a")
+        files = [self.path("a") / name for name in self.data_files(self.path("a"))]
+        self.assertEqual(len(files), 6, files)
+        for path in [*files, *{file.parent for file in files}]:
+            with self.subTest(path=path), self.moved_away(path):
+                self.assertIn("accept-files", self.select_fails(f"{path} is missing", "a"))
+        self.assertEqual(self.ids("a"), list(range(3, 13)))
+
+    def test_a_file_of_another_size_stops_reads_in_every_format(self):
+        for table, stored_as in enumerate(("ORC", "TEXTFILE", "PARQUET", "AVRO", "JSONFILE")):
+            self.sql(f"CREATE TABLE t{table} (k int) STORED AS {stored_as}; INSERT INTO t{table} VALUES (1), (2)")
+            file = self.one(f"t{table}", "delta_*/[b0]*")
+            content = file.read_bytes()
+            for changed, message in ((content[:-2], "bytes instead of"), (content * 2, "bytes instead of"),
+                                     (b"", "is missing or empty")):
+                with self.subTest(stored_as=stored_as, size=len(changed)):
+                    file.write_bytes(changed)
+                    self.assertIn(str(file), self.select_fails(message, f"t{table}"))
+
+    def test_files_under_a_finished_write_id_are_refused(self):
+        self.sql("CREATE TABLE a (k int) STORED AS TEXTFILE; INSERT INTO a VALUES (1); INSERT INTO a VALUES (2)")
+        delta = self.one("a", "delta_0000001_*")
+        for name in (f"{delta.name}/000001_0", "delta_0000001_0000001_0001/000000_0", "base_0000002/000000_0"):
+            with self.subTest(name=name):
+                stray = self.path("a") / name
+                stray.parent.mkdir(exist_ok=True)
+                stray.write_text("9\n")
+                self.select_fails("was not written by any commit", "a")
+                stray.unlink()
+                if stray.parent != delta:
+                    stray.parent.rmdir()
+        self.assertEqual(self.ids("a"), [1, 2])
+        (delta / "000001_0").write_text("9\n")
+        self.assertIn("unexpected", self.ctl("accept-files", f"{self.database}.a", "--yes"))
+        self.assertEqual(self.ids("a"), [1, 2, 9])
+
+    def test_damage_stops_one_partition_and_raises_the_alert_until_it_is_accepted(self):
+        table = f"{self.database}.a"
+        self.sql("CREATE TABLE a (k int) PARTITIONED BY (p int); INSERT INTO a VALUES (1, 1), (2, 2);"
+                 "INSERT INTO a VALUES (3, 1); INSERT INTO a VALUES (4, 1)")
+        lost = self.one("a", "p=1/delta_0000002_*")
+        shutil.rmtree(lost)
+        self.select_fails(str(lost), "a")
+        wait_for(lambda: self.metrics()["skep_damaged_partitions"] == 1, "the alert")
+        self.assertEqual(self.ids("a", "p = 2"), [2])
+        self.fails(str(lost), "compact", f"{table}/p=1", "--type", "major", "--wait")
+        self.fails(str(lost), "check", self.path("a"))
+        self.fails(str(lost), "doctor")
+        self.fails(str(lost), "export", table, self.home / "export")
+        self.assertIn(str(lost), self.ctl("accept-files", table, "--dry-run"))
+        self.fails("--yes", "accept-files", table)
+        self.select_fails(str(lost), "a")
+
+        accepted = json.loads(self.ctl("accept-files", f"{table}/p=1", "--yes", "--json"))
+        self.assertEqual([(one["kind"], one["path"]) for one in accepted["problems"]], [("KIND_MISSING", str(lost))])
+        self.assertEqual(self.ids("a"), [1, 2, 4])
+        wait_for(lambda: self.metrics()["skep_damaged_partitions"] == 0, "the end of the alert")
+        self.compact(f"{table}/p=1", "major")
+        self.wait_until_recorded("a")
+
+    def test_the_cleaner_keeps_the_inputs_of_a_lost_output(self):
+        table = f"{self.database}.a"
+        self.sql("CREATE TABLE a (k int); INSERT INTO a VALUES (1); INSERT INTO a VALUES (2)")
+        reader = self.start()
+        self.send(reader, "BEGIN; SELECT * FROM a")
+        self.ctl("compact", table, "--type", "major", "--wait")
+        self.one("a", "base_*/bucket_00000").unlink()
+        self.send(reader, "COMMIT")
+        wait_for(lambda: "is missing" in self.ctl("show", "compactions", table, "--json"), "the cleaner")
+        shutil.rmtree(self.one("a", "base_*"))
+        self.ctl("accept-files", table, "--yes")
+        self.assertEqual(self.ids("a"), [1, 2])
+
+    def test_the_trash_brings_back_the_rows_of_a_lost_base(self):
+        table = f"{self.database}.a"
+        self.sql("CREATE TABLE a (k int); INSERT INTO a VALUES (1); INSERT INTO a VALUES (2)")
+        self.compact(table, "major")
+        shutil.rmtree(self.one("a", "base_*"))
+        self.select_fails("skepctl trash list", "a")
+        (batch,) = json.loads(self.ctl("trash", "list", table, "--json"))["batches"]
+        self.ctl("trash", "restore", table, batch["batch"])
+        self.ctl("accept-files", table, "--yes")
+        self.assertEqual(self.ids("a"), [1, 2])
+
+    def test_a_registered_table_is_recorded_as_it_is_found(self):
+        source = self.fixture("hive-written/4.1.0/h-converted-unbucketed/1-converted")
+        shutil.copytree(source / "table", self.path("a"), copy_function=shutil.copyfile)
+        self.path("a").chmod(0o755)
+        self.ctl("register", "table", f"{self.database}.a", self.path("a"), "--ddl", source / "ddl.sql")
+        (self.path("a") / "000000_0").unlink()
+        self.fails("000000_0 is missing", "read", f"{self.database}.a")
+
+    def test_files_that_no_commit_listed_are_recorded_when_first_seen(self):
+        self.sql("CREATE TABLE a (k int) PARTITIONED BY (p int); INSERT INTO a VALUES (1, 1), (2, 2)")
+        self.stop_daemon()
+        with contextlib.closing(sqlite3.connect(self.home / "store/skep.db")) as store, store:
+            store.execute("DELETE FROM files")  # as the migration from schema 8 leaves it
+            store.execute("UPDATE tables SET files_recorded = 0")
+        self.start_daemon()
+        self.assertEqual(self.ids("a"), [1, 2])
+        self.wait_until_recorded("a")
+        shutil.rmtree(self.one("a", "p=2/delta_*"))
+        self.stop_daemon()
+        self.start_daemon()
+        wait_for(lambda: self.metrics()["skep_damaged_partitions"] == 1, "the alert, without any reader")
+
+    def test_a_shortened_stream_batch_stops_reads(self):
+        self.sql("CREATE TABLE a (k int)")
+        self.ctl("ingest", f"{self.database}.a", "--format", "csv", "--commit-every", "1", "--batch-size", "5",
+                 stdin="k\n1\n2\n3\n")
+        self.assertEqual(self.ids("a"), [1, 2, 3])
+        file = self.one("a", "delta_*/bucket_00000")
+        os.truncate(file, file.stat().st_size // 2)
+        self.select_fails("bytes instead of", "a")
+
+
+class SmallRequestTest(FilesCase):
+    daemon_options = (*FilesCase.daemon_options, "--server.max-message", "64KiB")
+
+    def test_a_commit_whose_files_do_not_fit_into_a_request(self):
+        rows = ", ".join(f"({k}, {k % 2})" for k in range(4000))
+        self.sql("CREATE TABLE a (k int) PARTITIONED BY (p int) CLUSTERED BY (k) INTO 1024 BUCKETS STORED AS TEXTFILE;"
+                 f"INSERT INTO a VALUES {rows}")
+        self.assertEqual(self.sql("SELECT count(*) FROM a"), [[4000]])
+        self.wait_until_recorded("a")
+
+
+class StalledWriterTest(FilesCase):
+    daemon_options = (*FilesCase.daemon_options, "--txn.timeout", "2s", "--txn.reaper-interval", "1s",
+                      "--cleaner.aborted-retention", "1s", "--cleaner.trash-retention", "0s")
+
+    def stall(self, table, *options):
+        """Starts an ingest and stops it once it has created a file."""
+        writer = self.enterContext(subprocess.Popen(
+            [SKEPCTL, "ingest", f"{self.database}.{table}", "--format", "csv", *options], env=self.env, text=True,
+            stdin=subprocess.PIPE, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE))
+        self.addCleanup(writer.kill)
+        writer.stdin.write("k,p\n" + "".join(f"{k},1\n" for k in range(1000, 20000)))
+        writer.stdin.flush()
+        wait_for(lambda: any(path.is_file() for path in self.path(table).rglob("*")), "the writer's file")
+        writer.send_signal(signal.SIGSTOP)
+        return writer
+
+    def wake(self, writer):
+        writer.send_signal(signal.SIGCONT)
+        _, error = writer.communicate("".join(f"{k},2\n" for k in range(20000, 40000)), timeout=60)
+        return error
+
+    def test_writers_of_dropped_tables_leave_the_new_ones_alone(self):
+        tables = {"a": ("(k int, p int)", ()), "b": ("(k int) PARTITIONED BY (p int)", ()),
+                  "c": ("(k int, p int) STORED AS TEXTFILE", ()), "d": ("(k int, p int)", ("--overwrite",))}
+        writers = []
+        for name, (definition, options) in tables.items():
+            self.sql(f"CREATE TABLE {name} {definition}")
+            writers.append(self.stall(name, *options))
+        for name in tables:
+            self.sql(f"DROP TABLE {name}")
+        wait_for(lambda: not any(self.path(name).exists() for name in tables), "the purge")
+        for name, (definition, options) in tables.items():
+            wait_for(lambda n=name: not self.stored("SELECT 1 FROM dropped_tables", n), "the location")
+            self.sql(f"CREATE TABLE {name} {definition};"
+                     f"INSERT {'OVERWRITE' if options else 'INTO'} TABLE {name} VALUES (1, 1), (2, 1)")
+            self.assertEqual(len(list(self.path(name).rglob("*_0000002*"))), 1, "write id 1 was used again")
+        before = {name: sorted(self.path(name).rglob("*")) for name in tables}
+        for writer in writers:
+            error = self.wake(writer)
+            self.assertNotEqual(writer.returncode, 0, error)
+        for name in tables:
+            self.assertEqual(self.ids(name), [1, 2], name)
+            self.assertEqual(sorted(self.path(name).rglob("*")), before[name])
+
+    def test_a_writer_whose_write_id_is_forgotten_does_not_use_it(self):
+        self.sql("CREATE TABLE a (k int) PARTITIONED BY (p int)")
+        writer = self.stall("a")
+        self.sql("INSERT INTO a VALUES (1, 1)")
+        wait_for(lambda: not list(self.path("a").glob("*/delta_0000001_*")), "the removal of its files")
+        wait_for(lambda: not self.stored("SELECT 1 FROM aborted_write_ids", "a"), "the write id to be forgotten")
+        error = self.wake(writer)
+        self.assertEqual(list(self.path("a").glob("*/delta_0000001_*")), [])
+        # It writes its rows again in a new transaction.
+        self.assertEqual(writer.returncode, 0, error)
+        self.assertEqual(self.ids("a"), [1, *range(1000, 40000)])
