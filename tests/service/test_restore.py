@@ -19,6 +19,8 @@ class RestoreCase(SqlTest):
     daemon_options = ("--backup.keep", "3", "--cleaner.trash-retention", "0s")
 
     def tearDown(self):
+        if self.daemon.poll() is not None:
+            self.start_daemon()
         # A restore concerns all tables.
         for table in self.ctl("show", "tables", self.database, "-o", "name").split():
             self.ctl("drop", "table", table, "--yes")
@@ -315,7 +317,7 @@ class RestoreTest(RestoreCase):
         self.assertEqual(self.keys(), [1])
 
     def recreate_after_backup(self):
-        """Write id 1 is aborted in the backup, and committed in the table that is now at the same path."""
+        """Write id 1 is aborted in the backup, and another table is now at the same path."""
         self.sql("CREATE TABLE t (k int); BEGIN; INSERT INTO t VALUES (-1); ROLLBACK")
         backup = self.backup()
         self.sql("DROP TABLE t")
@@ -328,8 +330,16 @@ class RestoreTest(RestoreCase):
     def test_old_abort_does_not_hide_rows_of_a_new_table(self):
         backup = self.recreate_after_backup()
         self.restore(backup)
+        self.accept()
         self.assertEqual(self.keys(), [1, 2])
+
+    def test_old_abort_is_asked_about_if_its_write_id_has_files(self):
+        self.sql("CREATE TABLE t (k int); BEGIN; INSERT INTO t VALUES (-1); ROLLBACK")
+        backup = self.backup()
+        self.sql("CREATE TABLE newer (k int); INSERT INTO newer VALUES (1); INSERT INTO newer VALUES (2)")
         self.lose_store()
+        shutil.rmtree(self.directory())
+        self.directory("newer").rename(self.directory())
         self.assertIn(f"--aborted {self.database}.t=1 (warning: aborted in the backup", self.refusal(backup))
         self.restore(backup, "--committed", f"{self.database}.t=1", "--committed", "all")
         self.accept()
