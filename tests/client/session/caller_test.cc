@@ -86,6 +86,9 @@ TEST(Caller, PausesLongerEachTimeUpToALimit) {
   EXPECT_THAT(world.Call(seconds(30)), StatusIs(absl::StatusCode::kUnavailable));
   std::vector<milliseconds> pauses = world.Pauses();
   ASSERT_GT(pauses.size(), 10u);
+  // The last pause is cut short for an attempt just before the deadline.
+  EXPECT_EQ(world.server.seen.back().time, world.server.seen.back().deadline - milliseconds(250));
+  pauses.pop_back();
   double expected = 50;
   for (milliseconds pause : pauses) {
     EXPECT_GE(pause.count(), expected * 0.8 - 1);
