@@ -74,9 +74,10 @@ size_t AppendEscape(std::string_view rest, std::string* out) {
 
 class Lexer {
  public:
-  explicit Lexer(std::string_view source) : source_(source) {}
+  explicit Lexer(std::string_view source)
+      : source_(source), last_comment_end_(source.rfind("*/")) {}
 
-  absl::StatusOr<std::vector<Token>> Run() {
+  absl::StatusOr<std::vector<Token>> Run(size_t max_tokens) {
     if (!IsValidUtf8(source_)) {
       return MakeError(
           ErrorReason::kInvalidRequest, "the text is not valid UTF-8", {{"field", "ddl"}});
@@ -85,6 +86,13 @@ class Lexer {
     while (true) {
       SkipBlanksAndComments();
       if (at_ == source_.size()) break;
+      if (tokens.size() == max_tokens) {
+        return ErrorAt(ErrorReason::kInvalidRequest,
+                       source_,
+                       at_,
+                       "the statement has more than " + std::to_string(max_tokens) +
+                           " words, values and symbols; split it");
+      }
       Token token;
       token.offset = at_;
       SKEP_RETURN_IF_ERROR(Next(&token));
@@ -105,7 +113,8 @@ class Lexer {
         at_ += 2;
       } else if (source_.substr(at_, 2) == "--") {
         at_ = std::min(source_.find('\n', at_), source_.size());
-      } else if (source_.substr(at_, 2) == "/*" && source_.find("*/", at_ + 2) != source_.npos) {
+      } else if (source_.substr(at_, 2) == "/*" && last_comment_end_ != source_.npos &&
+                 last_comment_end_ >= at_ + 2) {
         at_ = source_.find("*/", at_ + 2) + 2;
       } else {
         return;
@@ -181,6 +190,7 @@ class Lexer {
   }
 
   std::string_view source_;
+  size_t last_comment_end_;
   size_t at_ = 0;
 };
 
@@ -215,12 +225,25 @@ absl::Status ErrorAt(ErrorReason reason,
   size_t end = std::min(source.find('\n', offset), source.size());
   std::string line_number = std::to_string(
       1 + std::count(source.begin(), source.begin() + static_cast<long>(begin), '\n'));
-  std::string below;
-  for (char c : source.substr(begin, offset - begin)) {
+  const std::string_view before = source.substr(begin, offset - begin);
+  std::string column =
+      std::to_string(1 + std::ssize(before) - std::ranges::count_if(before, IsContinuation));
+  constexpr size_t kMaxLineBytes = 1000;
+  constexpr size_t kContextBytes = 60;
+  size_t first = begin;
+  size_t last = end;
+  if (end - begin > kMaxLineBytes) {
+    first = offset - std::min(before.size(), kContextBytes);
+    last = std::min(end, offset + kContextBytes);
+    while (first < offset && IsContinuation(source[first])) ++first;
+    while (last > offset && last < end && IsContinuation(source[last])) --last;
+  }
+  std::string line = first > begin ? "..." : "";
+  std::string below(line.size(), ' ');
+  for (char c : source.substr(first, offset - first)) {
     if (!IsContinuation(c)) below += c == '\t' ? '\t' : ' ';
   }
-  std::string column = std::to_string(below.size() + 1);
-  std::string line(source.substr(begin, end - begin));
+  line.append(source.substr(first, last - first)).append(last < end ? "..." : "");
   while (!line.empty() && IsBlank(line.back())) line.pop_back();
   return MakeError(reason,
                    "line " + line_number + ", column " + column + ": " + std::string(what) + "\n" +
@@ -228,6 +251,8 @@ absl::Status ErrorAt(ErrorReason reason,
                    {{"field", "text"}, {"line", line_number}, {"column", column}});
 }
 
-absl::StatusOr<std::vector<Token>> Tokenize(std::string_view source) { return Lexer(source).Run(); }
+absl::StatusOr<std::vector<Token>> Tokenize(std::string_view source, size_t max_tokens) {
+  return Lexer(source).Run(max_tokens);
+}
 
 }  // namespace skep::ddl

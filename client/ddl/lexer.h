@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -25,7 +26,7 @@ struct Token {
 };
 
 // An error at a place of `source`: "line 3, column 5: WHAT", the line, a caret. Columns count
-// characters.
+// characters. Of a long line only the part around the place is shown.
 absl::Status ErrorAt(ErrorReason reason,
                      std::string_view source,
                      size_t offset,
@@ -34,7 +35,7 @@ absl::Status ErrorAt(ErrorReason reason,
 // Splits Hive's SQL text; the last token is kEnd. Strings resolve Hive's escapes (\n \t \'
 // \\ \uXXXX \ooo …;
 // \% and \_ keep their backslash). Errors: kInvalidRequest for an open quote, a character that
-// starts nothing, text that is not UTF-8.
-absl::StatusOr<std::vector<Token>> Tokenize(std::string_view source);
+// starts nothing, text that is not UTF-8, more than `max_tokens` tokens.
+absl::StatusOr<std::vector<Token>> Tokenize(std::string_view source, size_t max_tokens = SIZE_MAX);
 
 }  // namespace skep::ddl

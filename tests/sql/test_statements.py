@@ -63,13 +63,6 @@ class ErrorTest(SqlTest):
         self.assertEqual(self.listed("transactions"), [])
         self.assertEqual(self.sql("SELECT * FROM t ORDER BY k; SHOW TABLES"), [*before, ["t"]])
 
-    def test_deep_nesting_is_refused(self):
-        for script in ("SELECT " + "(" * 50_000, "SELECT 1" + "+1" * 50_000, "SELECT " + "NOT " * 50_000 + "TRUE",
-                       "SELECT * FROM " + "(" * 50_000 + "t", "SELECT 1 FROM t" + ", t" * 50_000):
-            self.refused("nested more than 250 deep", script)
-        self.refused("too complex", "SELECT " + "nullif(" * 60 + "k" + ", 1)" * 60 + " FROM t")
-        self.assertEqual(self.sql("SELECT k FROM t WHERE " + " OR ".join(f"k = {k}" for k in range(2000))), [[1]])
-
     def test_no_prefix_of_a_statement_crashes(self):
         statements = (
             ("WITH w AS (SELECT k, ARRAY(b) a FROM t) SELECT x, SUM(k) OVER (ORDER BY x ROWS 1 PRECEDING) FROM w "

@@ -45,7 +45,7 @@ TranslateOptions Context::DefaultOptions() const {
     SKEP_ASSIGN_OR_RETURN(client::Transaction * transaction, transactions.ForReading());
     return transaction->core()->GetTable(name);
   };
-  return {settings.database, environment.clock.Now(), find_table};
+  return {settings.database, now, find_table};
 }
 
 absl::StatusOr<std::vector<std::string>> Context::MatchPartitions(

@@ -33,6 +33,8 @@ struct Context {
   const client::RowSink& sink;
   Parser parser;
   std::string message = {};  // for the user, if the statement succeeds
+  // What current_timestamp returns throughout the statement.
+  const Timestamp now = environment.clock.Now();
 
   client::Session& session() const { return environment.session; }
   // Adds the current database. An invalid name is an error of the parser.

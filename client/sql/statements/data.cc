@@ -1,10 +1,12 @@
 // SELECT, INSERT, UPDATE, DELETE and MERGE, and EXPLAIN of them.
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 
 #include "client/sql/statements/execution.h"
 #include "client/sql/statements/explain.h"
+#include "client/sql/statements/shared_rows.h"
 #include "client/sql/statements/statements.h"
 #include "client/sql/statements/views.h"
 #include "storage/base/counted.h"
@@ -23,11 +25,20 @@ absl::StatusOr<Plan> PlanQuery(Context& context, const Query& query) {
   return Prepare(context, translator, relation);
 }
 
-absl::StatusOr<Plan> PlanInsert(Context& context, const Insert& insert) {
-  SKEP_ASSIGN_OR_RETURN(const client::TableInfo table, context.FinishWithTable(insert.table));
-  SKEP_RETURN_IF_ERROR(CheckWritable(context, insert.table, table));
-  Translator translator = context.NewTranslator();
-  return Prepare(context, translator, translator.TranslateInsert(insert, table));
+absl::StatusOr<std::vector<Plan>> PlanInserts(Context& context,
+                                              const std::vector<Insert>& inserts,
+                                              SharedRows& shared) {
+  TranslateOptions options = context.DefaultOptions();
+  if (inserts.size() > 1) options.store = std::bind_front(&SharedRows::Add, &shared);
+  Translator translator(context.engine, context.parser.text(), std::move(options));
+  std::vector<Plan> plans;
+  for (const Insert& insert : inserts) {
+    SKEP_ASSIGN_OR_RETURN(const client::TableInfo table, context.FinishWithTable(insert.table));
+    SKEP_RETURN_IF_ERROR(CheckWritable(context, insert.table, table));
+    SKEP_ASSIGN_OR_RETURN(plans.emplace_back(),
+                          Prepare(context, translator, translator.TranslateInsert(insert, table)));
+  }
+  return plans;
 }
 
 absl::StatusOr<Plan> PlanChange(Context& context, const Change& change) {
@@ -61,14 +72,12 @@ std::vector<client::LockTarget> LocksOf(Context& context,
 }
 
 // One plan for each insert of a multi-table insert. All are made before the first write.
-absl::StatusOr<std::vector<Plan>> PlanAll(Context& context, const DataStatement& statement) {
+absl::StatusOr<std::vector<Plan>> PlanAll(Context& context,
+                                          const DataStatement& statement,
+                                          SharedRows& shared) {
+  if (const auto* inserts = std::get_if<std::vector<Insert>>(&statement))
+    return PlanInserts(context, *inserts, shared);
   std::vector<Plan> plans;
-  if (const auto* inserts = std::get_if<std::vector<Insert>>(&statement)) {
-    for (const Insert& insert : *inserts) {
-      SKEP_ASSIGN_OR_RETURN(plans.emplace_back(), PlanInsert(context, insert));
-    }
-    return plans;
-  }
   const auto* query = std::get_if<Query>(&statement);
   SKEP_ASSIGN_OR_RETURN(
       plans.emplace_back(),
@@ -111,7 +120,9 @@ absl::StatusOr<std::string> RunChange(Context& context, const Change& change, co
 }
 
 absl::Status PlanAndRun(Context& context, const DataStatement& statement) {
-  SKEP_ASSIGN_OR_RETURN(const std::vector<Plan> plans, PlanAll(context, statement));
+  SharedRows shared(context);
+  SKEP_ASSIGN_OR_RETURN(const std::vector<Plan> plans, PlanAll(context, statement, shared));
+  SKEP_RETURN_IF_ERROR(shared.Fill());
   if (std::holds_alternative<Query>(statement)) return SendRows(context, plans[0]);
   for (size_t i = 0; i < plans.size(); ++i) {
     const auto* change = std::get_if<Change>(&statement);
@@ -156,7 +167,9 @@ absl::Status Explain(Context& context) {
   size_t offset = 0;
   const std::vector<client::LockTarget> locks = LocksOf(context, statement, &offset);
   SKEP_RETURN_IF_ERROR(parser.Finish());
-  SKEP_ASSIGN_OR_RETURN(std::vector<Plan> plans, PlanAll(context, statement));
+  SharedRows shared(context);
+  SKEP_ASSIGN_OR_RETURN(std::vector<Plan> plans, PlanAll(context, statement, shared));
+  plans.insert(plans.begin(), shared.plans().begin(), shared.plans().end());
   SKEP_ASSIGN_OR_RETURN(const std::vector<std::string> lines,
                         ExplainPlans(context.engine, locks, std::move(plans), extended));
   return context.EmitLines("explain", lines);

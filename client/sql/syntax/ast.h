@@ -7,6 +7,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "storage/model/hive_type.h"
@@ -15,6 +16,9 @@ namespace skep::sql {
 
 struct Query;
 struct Window;
+
+// The call that `CASE subject WHEN ...` becomes. The subject is its first argument.
+inline constexpr std::string_view kSimpleCase = "#case";
 
 struct Expression {
   enum class Kind {
@@ -77,12 +81,18 @@ struct Source {
   std::vector<Source> inputs = {};
   JoinKind join = JoinKind::kInner;           // kLeft for LATERAL VIEW OUTER
   std::optional<Expression> expression = {};  // ON, or the function of a lateral view
+  // How often the statement names a WITH definition, or how many inserts follow a FROM clause.
+  // Copies share the counter, which thus identifies them.
+  std::shared_ptr<int> uses = {};
 };
 
 struct SelectItem {
   Expression value;
   std::vector<std::string> aliases = {};  // several for the columns of a generator
 };
+
+// Indexes into Query::group_by followed by Query::set_keys.
+using GroupingSet = std::vector<size_t>;
 
 struct Query {
   enum class Kind { kSelect, kValues, kSetOperation };
@@ -96,7 +106,8 @@ struct Query {
   std::optional<Source> from;
   std::optional<Expression> where;
   std::vector<Expression> group_by;
-  std::vector<std::vector<Expression>> grouping_sets;  // also those of ROLLUP and CUBE
+  std::vector<Expression> set_keys;        // as GROUPING SETS lists them
+  std::vector<GroupingSet> grouping_sets;  // also those of ROLLUP and CUBE
   std::optional<Expression> having;
   std::vector<Window> windows;
   std::optional<Expression> qualify;

@@ -6,6 +6,7 @@
 #include <absl/strings/ascii.h>
 
 #include "client/ddl/columns.h"
+#include "client/sql/syntax/limits.h"
 #include "client/sql/syntax/literals.h"
 #include "client/sql/syntax/parser.h"
 #include "storage/base/text.h"
@@ -53,7 +54,11 @@ Expression Parser::TakeLogical(std::string_view word) {
   Expression first = operand();
   if (!At(word)) return first;
   Expression call = MakeCall(offset(), word, std::move(first));
-  while (Try(word)) call.arguments.push_back(operand());
+  while (Try(word)) {
+    call.arguments.push_back(operand());
+    // The translator counts all operators; this spares parsing the rest.
+    if (call.arguments.size() > kMaxOperators) Fail(offset(), kTooManyOperators);
+  }
   return call;
 }
 
@@ -126,13 +131,13 @@ Expression Parser::TakeBinary(size_t level) {
   static const std::initializer_list<std::string_view> levels[] = {
       {"|"}, {"&"}, {"||"}, {"+", "-"}, {"*", "/", "%", "DIV"}, {"^"}};
   if (level == std::size(levels)) return TakeUnary();
+  Nesting nesting(*this, /*levels=*/0);
   Expression left = TakeBinary(level + 1);
-  std::optional<Nesting> nesting;
   while (true) {
     const size_t start = offset();
     const std::string_view symbol = TryOneOf(levels[level]);
     if (symbol.empty()) return left;
-    nesting ? nesting->Deepen() : static_cast<void>(nesting.emplace(*this));
+    nesting.Deepen();
     left = MakeCall(start, symbol, std::move(left), TakeBinary(level + 1));
   }
 }
@@ -241,18 +246,14 @@ Expression Parser::TakeInterval() {
   return interval;
 }
 
-// The arguments are pairs of condition and result, followed by the ELSE value.
+// The arguments are the subject, if any, pairs of test and result, and the ELSE value.
 Expression Parser::TakeCase() {
   Expression call{Expression::Kind::kCall, offset(), "case"};
   Expect("CASE");
-  std::optional<Expression> subject;
-  if (!At("WHEN")) subject = TakeExpression();
+  if (!At("WHEN")) call = MakeCall(call.offset, kSimpleCase, TakeExpression());
   Expect("WHEN");
   do {
-    const size_t start = offset();
-    Expression test = TakeExpression();
-    if (subject) test = MakeCall(start, "=", *subject, std::move(test));
-    call.arguments.push_back(std::move(test));
+    call.arguments.push_back(TakeExpression());
     Expect("THEN");
     call.arguments.push_back(TakeExpression());
   } while (Try("WHEN"));

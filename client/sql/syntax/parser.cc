@@ -4,14 +4,14 @@
 #include <utility>
 
 #include <absl/strings/ascii.h>
+#include <fmt/format.h>
 
 #include "client/ddl/columns.h"
+#include "client/sql/syntax/limits.h"
 #include "storage/base/text.h"
 
 namespace skep::sql {
 namespace {
-
-constexpr int kMaxDepth = 250;
 
 // Words that are neither a column nor an alias unless they are quoted.
 constexpr std::string_view kReservedWords[] = {
@@ -23,16 +23,24 @@ constexpr std::string_view kReservedWords[] = {
     "QUALIFY",  "RIGHT",      "SELECT",  "SET",       "TABLESAMPLE", "THEN",   "UNION",
     "USING",    "VALUES",     "WHEN",    "PARTITION", "WHERE",       "WINDOW", "WITH"};
 
-std::vector<ddl::Token> TokensOf(std::string_view text, absl::Status* status) {
-  absl::StatusOr<std::vector<ddl::Token>> tokens = ddl::Tokenize(text);
-  for (const std::string_view line : SplitText(text, '\n')) {
-    if (tokens.ok() || IsValidUtf8(line)) continue;
-    tokens = ddl::ErrorAt(ErrorReason::kInvalidRequest,
-                          text,
-                          line.data() - text.data(),
-                          "this line is not valid UTF-8; save the script as UTF-8");
-    break;
+absl::StatusOr<std::vector<ddl::Token>> CheckedTokens(std::string_view text) {
+  const auto error_at = [text](size_t offset, std::string_view message) {
+    return ddl::ErrorAt(ErrorReason::kInvalidRequest, text, offset, message);
+  };
+  if (text.size() > kMaxStatementBytes) {
+    return error_at(0,
+                    fmt::format("the statement is longer than {} MiB; split it, or use LOAD DATA",
+                                kMaxStatementBytes >> 20));
   }
+  if (IsValidUtf8(text)) return ddl::Tokenize(text, kMaxTokens);
+  const auto lines = SplitText(text, '\n');
+  const std::string_view line = *std::ranges::find_if_not(lines, IsValidUtf8);
+  return error_at(line.data() - text.data(),
+                  "this line is not valid UTF-8; save the script as UTF-8");
+}
+
+std::vector<ddl::Token> TokensOf(std::string_view text, absl::Status* status) {
+  absl::StatusOr<std::vector<ddl::Token>> tokens = CheckedTokens(text);
   *status = tokens.status();
   return tokens.ok() ? *std::move(tokens) : std::vector<ddl::Token>(1);
 }
@@ -41,10 +49,25 @@ std::vector<ddl::Token> TokensOf(std::string_view text, absl::Status* status) {
 
 Parser::Parser(std::string_view text) : text_(text), tokens_(text, TokensOf(text, &status_)) {}
 
+Parser::Nesting::Nesting(Parser& parser, int levels)
+    : parser_(parser),
+      outer_depth_(parser.depth_),
+      outer_height_(std::exchange(parser.height_, parser.depth_)) {
+  if (levels > 0) Deepen();
+}
+
+Parser::Nesting::~Nesting() {
+  parser_.depth_ = outer_depth_;
+  parser_.height_ = std::max(parser_.height_, outer_height_);
+}
+
 void Parser::Nesting::Deepen() {
-  if (++parser_.depth_ <= kMaxDepth) return;
+  ++parser_.height_;
+  if (++parser_.depth_ <= kMaxNesting && parser_.height_ <= kMaxHeight) return;
   parser_.Fail(parser_.offset(),
-               "operators or subqueries are nested more than 250 deep; split the statement");
+               fmt::format("operators or subqueries are nested more than {} deep; split the "
+                           "statement",
+                           kMaxNesting));
 }
 
 absl::Status Parser::Finish() {

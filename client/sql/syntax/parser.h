@@ -124,20 +124,24 @@ class Parser {
   const std::string_view text_;
   absl::Status status_;
   ddl::TokenStream tokens_;
+  std::vector<Source> common_tables_;  // of the enclosing WITH clauses, innermost last
   int depth_ = 0;
+  int height_ = 0;  // the lowest level of the tree that the innermost Nesting has reached
 };
 
 // Limits the depth of the syntax tree, so that walking it cannot overflow the stack.
 class Parser::Nesting {
  public:
-  explicit Nesting(Parser& parser) : parser_(parser), outer_depth_(parser.depth_) { Deepen(); }
-  ~Nesting() { parser_.depth_ = outer_depth_; }
-  // For each further operand of a left-associative operator.
+  // With `levels` 0, only Deepen nests.
+  explicit Nesting(Parser& parser, int levels = 1);
+  ~Nesting();
+  // For each left-associative operator, which moves all that came before it one level down.
   void Deepen();
 
  private:
   Parser& parser_;
   const int outer_depth_;
+  const int outer_height_;
 };
 
 }  // namespace skep::sql

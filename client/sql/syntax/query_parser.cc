@@ -1,23 +1,30 @@
 // The queries of Parser.
 
+#include <algorithm>
+#include <numeric>
 #include <utility>
 
+#include "client/sql/syntax/limits.h"
 #include "client/sql/syntax/parser.h"
 
 namespace skep::sql {
 namespace {
 
 constexpr size_t kMaxCubeKeys = 12;
+constexpr size_t kMaxRollupKeys = 64;
 
-std::vector<std::vector<Expression>> RollupSets(const std::vector<Expression>& keys) {
-  std::vector<std::vector<Expression>> sets(1);
-  for (auto end = keys.end(); end != keys.begin(); --end) sets.emplace_back(keys.begin(), end);
+std::vector<GroupingSet> RollupSets(size_t keys) {
+  std::vector<GroupingSet> sets(1);
+  for (size_t size = keys; size > 0; --size) {
+    GroupingSet& set = sets.emplace_back(size);
+    std::iota(set.begin(), set.end(), 0);
+  }
   return sets;
 }
 
-std::vector<std::vector<Expression>> CubeSets(const std::vector<Expression>& keys) {
-  std::vector<std::vector<Expression>> sets(1);
-  for (const Expression& key : keys) {
+std::vector<GroupingSet> CubeSets(size_t keys) {
+  std::vector<GroupingSet> sets(1);
+  for (size_t key = 0; key < keys; ++key) {
     for (size_t i = 0, count = sets.size(); i < count; ++i) {
       sets.push_back(sets[i]);
       sets.back().push_back(key);
@@ -44,6 +51,7 @@ bool Parser::AtQuery() const {
 
 Query Parser::TakeQuery() {
   const Nesting nesting(*this);
+  const size_t enclosing = common_tables_.size();
   std::vector<Source> with = TakeWith();
   const bool starts_with_parenthesis = At("(");
   Query query = TakeSetOperations();
@@ -53,6 +61,7 @@ Query Parser::TakeQuery() {
   }
   query.with = std::move(with);
   TakeOrderAndLimit(&query);
+  common_tables_.resize(enclosing);
   return query;
 }
 
@@ -68,6 +77,10 @@ std::vector<Source> Parser::TakeWith() {
     Expect("(");
     definition.query = std::make_shared<Query>(TakeQuery());
     Expect(")");
+    definition.uses = std::make_shared<int>(0);
+    common_tables_.push_back(definition);
+    if (common_tables_.size() > kMaxSources)
+      Fail(definition.name.offset, "WITH defines too many names; store some results in tables");
   } while (Try(","));
   return definitions;
 }
@@ -88,6 +101,8 @@ Query Parser::TakeSetOperations() {
       operation.inputs.push_back(std::move(left));
       left = std::move(operation);
     }
+    if (name.starts_with("EXCEPT") && left.inputs.size() > kMaxHeight)
+      Fail(start, "too many EXCEPTs follow each other; subtract the UNION ALL of the queries");
     left.inputs.push_back(TakeQueryTerm());
   }
 }
@@ -149,16 +164,22 @@ void Parser::TakeGroupBy(Query* query) {
     query->group_by = TakeExpressions();
     kind = TryOneOf({"WITH ROLLUP", "WITH CUBE"});
   }
-  if (kind.ends_with("ROLLUP")) {
-    query->grouping_sets = RollupSets(query->group_by);
+  if (kind.ends_with("ROLLUP") && query->group_by.size() > kMaxRollupKeys) {
+    Fail(start, "ROLLUP takes at most 64 keys; list the GROUPING SETS that you need");
+  } else if (kind.ends_with("ROLLUP")) {
+    query->grouping_sets = RollupSets(query->group_by.size());
   } else if (kind.ends_with("CUBE") && query->group_by.size() > kMaxCubeKeys) {
     Fail(start, "CUBE takes at most 12 keys; list the GROUPING SETS that you need");
   } else if (kind.ends_with("CUBE")) {
-    query->grouping_sets = CubeSets(query->group_by);
+    query->grouping_sets = CubeSets(query->group_by.size());
   } else if (Try("GROUPING SETS")) {
     Expect("(");
     do {
-      query->grouping_sets.push_back(At("(") ? TakeArguments() : std::vector{TakeExpression()});
+      GroupingSet& set = query->grouping_sets.emplace_back();
+      for (Expression& key : At("(") ? TakeArguments() : std::vector{TakeExpression()}) {
+        set.push_back(query->group_by.size() + query->set_keys.size());
+        query->set_keys.push_back(std::move(key));
+      }
     } while (Try(","));
     Expect(")");
   }
@@ -224,6 +245,9 @@ Source Parser::TakeSource() {
   Source source{.name = {.offset = offset()}};
   if (!Try("(")) {
     source.name = TakeName();
+    const auto definition = std::ranges::find(
+        common_tables_.rbegin(), common_tables_.rend(), source.name.table, &Source::alias);
+    if (definition != common_tables_.rend() && source.name.database.empty()) ++*definition->uses;
   } else if (AtQuery()) {
     source.kind = Source::Kind::kSubquery;
     source.query = std::make_shared<Query>(TakeQuery());

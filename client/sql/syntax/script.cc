@@ -39,11 +39,15 @@ std::optional<StatementText> ScriptSplitter::Next() {
       scanned_ += escape ? 2 : rest.starts_with(closer_) ? std::exchange(closer_, {}).size() : 1;
       continue;
     }
+    if (rest[0] == ';' && !has_tokens_) {
+      buffer_[scanned_++] = ' ';
+      continue;
+    }
     if (rest[0] == ';') {
       StatementText statement = Cut(scanned_ + 1);
       statement.text.pop_back();
-      if (std::exchange(has_tokens_, false)) return statement;
-      continue;
+      has_tokens_ = false;
+      return statement;
     }
     const auto* pair = std::ranges::find_if(
         kPairs, [&](const auto& candidate) { return rest.starts_with(candidate.first); });

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "client/sql/syntax/limits.h"
 #include "client/sql/syntax/parser.h"
 
 namespace skep::sql {
@@ -12,6 +13,7 @@ bool Parser::AtDataStatement() const {
 
 DataStatement Parser::TakeDataStatement() {
   const ddl::TokenStream start = At("WITH") || At("FROM") ? tokens_ : ddl::TokenStream("", {});
+  const size_t first = offset();
   std::vector<Source> with = TakeWith();
   if (At("UPDATE") || At("DELETE") || At("MERGE")) {
     Change change = TakeChange();
@@ -22,10 +24,16 @@ DataStatement Parser::TakeDataStatement() {
   if (Try("FROM")) from = TakeFrom();
   if (!At("INSERT")) {
     if (status_.ok() && (from || !with.empty())) tokens_ = start;
+    common_tables_.clear();
     return TakeQuery();
   }
   std::vector<Insert> inserts;
+  if (from) from->uses = std::make_shared<int>(0);
+  const size_t shared_bytes = offset() - first;
   do {
+    // Each insert gets a copy of what precedes them.
+    if (from && ++*from->uses * shared_bytes > kMaxStatementBytes)
+      Fail(offset(), "too many inserts share this FROM clause; store its rows in a table");
     std::vector<Source>& own = inserts.emplace_back(TakeInsert(from ? &*from : nullptr)).query.with;
     own.insert(own.begin(), with.begin(), with.end());
   } while (from && At("INSERT"));

@@ -7,7 +7,7 @@
 #include "client/sql/translate/casts.h"
 #include "client/sql/translate/decimals.h"
 #include "client/sql/translate/functions.h"
-#include "storage/base/text.h"
+#include "client/sql/translate/single_evaluation.h"
 
 namespace skep::sql {
 namespace {
@@ -17,13 +17,11 @@ using enum TypeKind;
 Value Aggregate(const Call& call,
                 std::string_view name,
                 const std::vector<Value>& arguments,
-                const HiveType& type,
-                const std::string& filter = "") {
-  return {fmt::format("CAST({}({}{}){}{} AS {})",
+                const HiveType& type) {
+  return {fmt::format("CAST({}({}{}){} AS {})",
                       name,
                       call.distinct ? "DISTINCT " : "",
                       ListSql(arguments),
-                      filter.empty() ? "" : " FILTER (" + filter + ")",
                       call.over,
                       TypeSql(type)),
           type};
@@ -32,10 +30,10 @@ Value Aggregate(const Call& call,
 // Counts the rows in which no argument is NULL.
 Value Count(const Call& call) {
   if (call.size() <= 1) return Aggregate(call, "count", call.arguments, {kBigint});
-  std::vector<std::string> tests;
-  for (const Value& value : call.arguments) tests.push_back(value.sql + " IS NOT NULL");
-  const Value row{"row(" + ListSql(call.arguments) + ")"};
-  return Aggregate(call, "count", {row}, {kBigint}, JoinText(tests, " AND "));
+  const Value row = EvaluateOnce(call.arguments, call.size(), [](const std::vector<Value>& all) {
+    return Value{fmt::format("CASE WHEN {} THEN row({}) END", NoneNullSql(all), ListSql(all))};
+  });
+  return Aggregate(call, "count", {row}, {kBigint});
 }
 
 Value Sum(const Call& call) {
@@ -55,18 +53,28 @@ Value Average(const Call& call) {
   const int32_t whole = type.precision - type.scale;
   const int32_t scale = std::min(type.scale + 4, kMaxPrecision - whole);
   const HiveType average = DecimalType(whole + scale, scale);
+  const auto divide = [&](const Value& sum, const Value& count) {
+    return call.site.Call(
+        "decimal /", {sum, count}, average, DecimalOperator('/', sum.type, count.type, average));
+  };
   const Value sum = Sum(call);
-  const Value count = Count(call);
-  return call.site.Call(
-      "decimal /", {sum, count}, average, DecimalOperator('/', sum.type, count.type, average));
+  // Two aggregates compute the argument twice. A list does not, but keeps every value in memory.
+  constexpr size_t kMaxRepeatedBytes = 20'000;
+  if (!IsRandom(call[0]) && call[0].sql.size() <= kMaxRepeatedBytes)
+    return divide(sum, Count(call));
+  return BindArguments({Aggregate(call, "list", {call[0]}, ListType(type))},
+                       [&](const std::vector<Value>& list) {
+                         return divide(Expand("list_sum({0})", list, sum.type),
+                                       Expand("list_count({0})", list, {kBigint}));
+                       });
 }
 
 Value Collect(const Call& call) {
   Call collect = call;
   collect.distinct |= call.name == "collect_set";
   const HiveType type = ListType(call[0].type);
-  return Expand("coalesce({0}, [])",
-                {Aggregate(collect, "list", {call[0]}, type, call[0].sql + " IS NOT NULL")},
+  return Expand("coalesce(list_filter({0}, lambda e: e IS NOT NULL), [])",
+                {Aggregate(collect, "list", {call[0]}, type)},
                 type);
 }
 

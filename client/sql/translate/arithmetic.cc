@@ -8,6 +8,7 @@
 #include "client/sql/translate/casts.h"
 #include "client/sql/translate/decimals.h"
 #include "client/sql/translate/functions.h"
+#include "client/sql/translate/single_evaluation.h"
 #include "storage/format/value_text.h"
 
 namespace skep::sql {
@@ -130,9 +131,12 @@ Value Sign(const Call& call) {
 }
 
 Value PositiveModulo(const Call& call) {
-  const Value remainder = Arithmetic(call.site, '%', call[0], call[1]);
-  const Value shifted = Arithmetic(call.site, '+', remainder, call[1]);
-  return Cast(call.site, Arithmetic(call.site, '%', shifted, call[1]), remainder.type);
+  return EvaluateOnce({call[1], call[0]}, 1, [&](const std::vector<Value>& operands) {
+    const Value& divisor = operands[0];
+    const Value remainder = Arithmetic(call.site, '%', operands[1], divisor);
+    const Value shifted = Arithmetic(call.site, '+', remainder, divisor);
+    return Cast(call.site, Arithmetic(call.site, '%', shifted, divisor), remainder.type);
+  });
 }
 
 Value Logarithm(const Call& call) {
@@ -152,9 +156,10 @@ Value Arithmetic(const Site& site, char operation, const Value& left, const Valu
   if (common.kind == kDecimal) return DecimalArithmetic(site, operation, a, b);
   const HiveType type = operation == '/' ? HiveType{kDouble} : common;
   const bool divides = operation == '/' || operation == '%';
-  return Expand(fmt::format("{{0}} {} {}", operation, divides ? "nullif({1}, 0)" : "{1}"),
-                {Cast(site, a, type), Cast(site, b, type)},
-                type);
+  return Expand(
+      fmt::format("{{0}} {} {}", operation, divides ? "CASE WHEN {1} <> 0 THEN {1} END" : "{1}"),
+      {Cast(site, a, type), Cast(site, b, type)},
+      type);
 }
 
 void AddArithmetic(FunctionTable& table) {

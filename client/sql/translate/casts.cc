@@ -6,8 +6,10 @@
 #include <fmt/format.h>
 
 #include "client/sql/syntax/literals.h"
+#include "client/sql/translate/budget.h"
 #include "client/sql/translate/conversions.h"
 #include "client/sql/translate/decimals.h"
+#include "client/sql/translate/single_evaluation.h"
 #include "storage/base/text.h"
 #include "storage/format/value_text.h"
 #include "storage/model/field_names.h"
@@ -102,7 +104,11 @@ Value ConvertValue(const Site& site,
   if (from == to) return value;
   if (from.kind == to.kind && from.children.size() == to.children.size() &&
       !format::IsPrimitive(to) && to.kind != TypeKind::kUnion) {
-    return ConvertNested(site, value, to, column);
+    if (!CheckListNesting(site, to)) return TypedNull(to);
+    const size_t repeated = to.kind == TypeKind::kList ? 0 : 1;
+    return EvaluateOnce({value}, repeated, [&](const std::vector<Value>& nested) {
+      return ConvertNested(site, nested[0], to, column);
+    });
   }
   if (!CanConvert(from, to)) {
     return site.Fail(fmt::format("{}cannot convert {} to {}",

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "client/sql/translate/budget.h"
 #include "client/sql/translate/casts.h"
 #include "client/sql/translate/functions.h"
 #include "storage/base/text.h"
@@ -46,7 +47,10 @@ Value MakeStruct(const Call& call) {
     type.children.push_back(call[i].type);
     fields.push_back({IdentifierSql(name) + " := " + call[i].sql});
   }
-  return {"struct_pack(" + ListSql(fields) + ")", type};
+  Value result{"struct_pack(" + ListSql(fields) + ")", type};
+  if (!named) result.fields = call.arguments;
+  for (Value& field : result.fields) field.fields.clear();
+  return result;
 }
 
 // Casts the elements or keys of the first argument, and the second, to the type they compare in.
@@ -95,6 +99,7 @@ Value MapPart(const Call& call) {
 
 Value Field(const Site& site, const Value& value, const std::string& name) {
   if (value.type.kind == kList) {
+    if (!CheckListNesting(site, value.type)) return UntypedNull();
     const Value field = Field(site, {"e", value.type.children[0]}, name);
     return Expand("list_transform({0}, lambda e: {1})", {value, field}, ListType(field.type));
   }

@@ -5,10 +5,12 @@
 
 #include <fmt/format.h>
 
+#include "client/sql/syntax/limits.h"
 #include "client/sql/translate/casts.h"
 #include "client/sql/translate/conversions.h"
 #include "client/sql/translate/functions.h"
 #include "client/sql/translate/translator.h"
+#include "client/sql/translate/tuples.h"
 #include "storage/base/counted.h"
 #include "storage/base/text.h"
 #include "storage/format/literal.h"
@@ -61,20 +63,50 @@ std::string CheckCall(const Expression& call, const Function& function, size_t a
   return "";
 }
 
+void AddConjuncts(const Expression& condition, std::set<const Expression*>* conjuncts) {
+  conjuncts->insert(&condition);
+  if (!condition.IsCall("and")) return;
+  for (const Expression& operand : condition.arguments) AddConjuncts(operand, conjuncts);
+}
+
+// Whether Hive would join on `left = right`, where both are nested values.
+bool AreJoinKeys(const Value& left, const Value& right, std::set<std::string> excluded) {
+  const auto is_new = [&](const std::string& table) { return excluded.insert(table).second; };
+  return !left.tables.empty() && !right.tables.empty() &&
+         std::ranges::all_of(left.tables, is_new) && std::ranges::all_of(right.tables, is_new);
+}
+
+// Whether the result can depend on the order in which threads deliver the rows.
+bool DependsOnRowOrder(const Expression& call, const Function& function, const Value& result) {
+  if (function.kind < FunctionKind::kAggregate) return false;
+  const bool rounds = IsFloating(result.type) && call.text != "min" && call.text != "max";
+  return call.window || rounds || call.text.starts_with("collect_");
+}
+
 }  // namespace
 
 Value Translator::Translate(const Expression& expression, Scope& scope) {
+  const Site site = At(expression.offset);
+  const Budget::Level level(budget_, site);
   if (!status_.ok()) return UntypedNull();
   const int64_t variables = variables_;
+  const int64_t nonlocal = nonlocal_;
+  const auto tables = std::ssize(tables_read_);
   const size_t ungrouped = scope.ungrouped.size();
+  const size_t volatile_calls = scope.volatile_calls;
   Value value = TranslateNode(expression, scope);
   value.constant = variables_ == variables;
-  if (scope.group_keys.contains(value.sql)) scope.ungrouped.resize(ungrouped);
-  // Some translations repeat an argument, so nested calls can grow exponentially.
-  constexpr size_t kMaxSqlBytes = 64 << 20;
-  if (value.sql.size() > kMaxSqlBytes) {
-    return At(expression.offset)
-        .Fail("the expression is too complex; compute parts of it in a subquery");
+  value.local = nonlocal_ == nonlocal;
+  if (!value.type.children.empty())
+    value.tables = {tables_read_.begin() + tables, tables_read_.end()};
+  if (scope.group_keys.contains(value.sql)) {
+    scope.ungrouped.resize(ungrouped);
+    scope.volatile_calls = volatile_calls;
+  }
+  if (expression.kind == Expression::Kind::kCall || expression.kind == Expression::Kind::kCast) {
+    budget_.AddCall(site, value);
+  } else {
+    budget_.AddText(site, expression.query ? 0 : value.sql.size());
   }
   return value;
 }
@@ -111,10 +143,15 @@ Value Translator::TranslateNode(const Expression& expression, Scope& scope) {
   }
 }
 
+std::string Translator::TranslateCondition(const Expression& condition, Scope& scope) {
+  return AsCondition(At(condition.offset), Translate(condition, scope)).sql;
+}
+
 std::string Translator::TranslateFilter(const Expression& condition,
                                         Scope& scope,
                                         size_t first,
                                         size_t end) {
+  AddConjuncts(condition, &scope.conjuncts);
   const Value value = AsCondition(At(condition.offset), Translate(condition, scope));
   for (const auto& [scan, implied] : value.implies) {
     if (scan >= first && scan < end && CanPushDown(implied, scans_[scan]))
@@ -127,6 +164,7 @@ std::optional<Value> Translator::FindColumn(const Expression& at,
                                             const std::string& table,
                                             Scope& scope) {
   for (Scope* level = &scope; level != nullptr; level = level->outer) {
+    ++level->lookups;
     const ScopeColumn* found = nullptr;
     for (const ScopeColumn& column : level->columns) {
       const bool visible = table.empty() ? column.visibility != ScopeColumn::Visibility::kQualified
@@ -140,6 +178,8 @@ std::optional<Value> Translator::FindColumn(const Expression& at,
     }
     if (found == nullptr) continue;
     ++variables_;
+    if (level != &scope) ++nonlocal_;
+    tables_read_.push_back(found->table);
     if (!level->in_aggregate && !level->group_keys.contains(found->value.sql)) {
       level->ungrouped.emplace_back(at.offset, at.text);
     }
@@ -168,7 +208,15 @@ Value Translator::TranslateName(const Expression& name, Scope& scope) {
     scope.ungrouped.resize(ungrouped);
   }
   if (has_alias) {
+    if (scope.volatile_items.contains(alias - scope.aliases.begin())) {
+      return At(name.offset)
+          .Fail("`" + name.text +
+                "` is random, and would get another value here; select it in a subquery");
+    }
     ++variables_;
+    if (!alias->value.local) ++nonlocal_;
+    for (size_t i = Occurrences(alias->value, "(SELECT "); i > 0; --i)
+      budget_.AddSource(At(name.offset));
     return alias->value;
   }
   std::vector<std::string> known;
@@ -252,7 +300,13 @@ Value Translator::TranslateCall(const Expression& call, Scope& scope) {
     return site.Fail(call.text + " is not allowed here; use a subquery, HAVING or QUALIFY");
   }
   if (function.kind != FunctionKind::kScalar) ++variables_;
-  if (function.kind == FunctionKind::kVolatile) deterministic_ = false;
+  if (function.kind == FunctionKind::kVolatile) {
+    deterministic_ = false;
+    ++unstable_;
+    ++scope.volatile_calls;
+  }
+  const size_t volatile_calls = scope.volatile_calls;
+  const bool negated = std::exchange(scope.negated, scope.negated != (call.text == "not"));
   scope.has_aggregate |= aggregate;
   const bool was_in_aggregate = std::exchange(scope.in_aggregate, scope.in_aggregate || aggregate);
   Call translated{site,
@@ -260,8 +314,19 @@ Value Translator::TranslateCall(const Expression& call, Scope& scope) {
                   star ? std::vector<Value>() : TranslateAll(call.arguments, scope),
                   call.distinct};
   scope.in_aggregate = was_in_aggregate;
+  translated.negated = scope.negated = negated;
+  translated.in_branch = scope.in_branch;
   if (call.window) translated.over = TranslateWindow(call, scope);
-  return status_.ok() ? function.translate(translated) : UntypedNull();
+  if (!status_.ok()) return UntypedNull();
+  // DuckDB computes equal aggregates and windows once.
+  if (aggregate || call.window) scope.volatile_calls = volatile_calls;
+  if (call.text == "=" && scope.conjuncts.contains(&call) &&
+      AreJoinKeys(translated[0], translated[1], scope.null_extended)) {
+    translated.arguments[0] = AsJoinKey(site, translated[0]);
+  }
+  Value result = function.translate(translated);
+  if (DependsOnRowOrder(call, function, result)) ++unstable_;
+  return result;
 }
 
 std::string Translator::TranslateWindow(const Expression& call, Scope& scope) {
@@ -291,19 +356,48 @@ std::string Translator::TranslateWindow(const Expression& call, Scope& scope) {
 
 Value Translator::TranslateSubquery(const Expression& expression, Scope& scope) {
   const Site site = At(expression.offset);
+  if (++scope.subqueries > kMaxSubqueriesPerSelect) {
+    return site.Fail(
+        fmt::format("this SELECT has more than {} subqueries; use joins", kMaxSubqueriesPerSelect));
+  }
   ++variables_;
+  ++nonlocal_;
+  const bool exists = expression.kind == Expression::Kind::kExists;
+  const size_t lookups = scope.lookups;
+  const int nesting_of_others = std::exchange(dependent_nesting_, 0);
   const From inner = AsSubquery(TranslateQuery(*expression.query, &scope), {});
-  if (expression.kind == Expression::Kind::kExists) {
-    return {"(EXISTS (SELECT 1 FROM " + inner.sql + "))", {TypeKind::kBoolean}};
+  if (scope.in_aggregate) {
+    dependent_nesting_ += kAggregatedSubqueryLevels;
+  } else if (exists || scope.lookups > lookups) {
+    ++dependent_nesting_;
   }
+  if (dependent_nesting_ > kMaxDependentNesting) {
+    site.Fail(fmt::format(
+        "EXISTS, correlated or aggregated subqueries are nested more than {} deep; use joins",
+        kMaxDependentNesting));
+  }
+  dependent_nesting_ = std::max(dependent_nesting_, nesting_of_others);
+  if (exists) return {"(EXISTS (SELECT 1 FROM " + inner.sql + "))", {TypeKind::kBoolean}};
   if (inner.columns.size() != 1) return site.Fail("this subquery must return one column");
+  if (expression.kind == Expression::Kind::kInSubquery)
+    return TranslateInSubquery(expression, inner, scope);
   const Value& column = inner.columns[0].value;
-  if (expression.kind == Expression::Kind::kSubquery) {
-    return {fmt::format("(SELECT {} FROM {})", column.sql, inner.sql), column.type};
-  }
-  const std::vector<Value> sides =
-      UnifyForComparison(site, {Translate(expression.arguments[0], scope), column});
-  return {fmt::format("({} IN (SELECT {} FROM {}))", sides[0].sql, sides[1].sql, inner.sql),
+  return {fmt::format("(SELECT {} FROM {})", column.sql, inner.sql), column.type};
+}
+
+Value Translator::TranslateInSubquery(const Expression& expression,
+                                      const From& inner,
+                                      Scope& scope) {
+  const Value& column = inner.columns[0].value;
+  const std::vector<Value> sides = UnifyForComparison(
+      At(expression.offset), {Translate(expression.arguments[0], scope), column});
+  // Hive runs it as a join. A value with a NULL inside matches nothing, but is not unknown.
+  const std::string keys = column.type.children.empty()
+                               ? ""
+                               : fmt::format(" WHERE {} IS NULL OR NOT {}",
+                                             column.sql,
+                                             ContainsNull(At(expression.offset), column).sql);
+  return {fmt::format("({} IN (SELECT {} FROM {}{}))", sides[0].sql, sides[1].sql, inner.sql, keys),
           {TypeKind::kBoolean}};
 }
 

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "client/sql/translate/casts.h"
+#include "client/sql/translate/single_evaluation.h"
 #include "storage/base/text.h"
 
 namespace skep::sql {
@@ -28,15 +29,24 @@ Value Call::WrongType(size_t index, std::string_view expected) const {
 }
 
 Value Expand(std::string_view pattern, const std::vector<Value>& arguments, const HiveType& type) {
-  std::string sql = "CAST(";
-  for (size_t open = 0; (open = pattern.find('{')) != std::string_view::npos;) {
-    sql += pattern.substr(0, open);
-    sql += arguments.at(pattern[open + 1] - '0').sql;
-    pattern.remove_prefix(open + 3);
+  const auto substitute = [&](const std::vector<Value>& values) -> Value {
+    std::string sql = "CAST(";
+    std::string_view rest = pattern;
+    for (size_t open = 0; (open = rest.find('{')) != std::string_view::npos;) {
+      sql += rest.substr(0, open);
+      sql += values.at(rest[open + 1] - '0').sql;
+      rest.remove_prefix(open + 3);
+    }
+    return {.sql = sql.append(rest) + " AS " + TypeSql(type) + ")",
+            .type = type,
+            .constant = std::ranges::all_of(values, &Value::constant)};
+  };
+  for (size_t i = 0; i < arguments.size(); ++i) {
+    const std::string placeholder = fmt::format("{{{}}}", i);
+    if (pattern.find(placeholder) != pattern.rfind(placeholder) && !CanRepeat(arguments[i]))
+      return BindArguments(arguments, substitute);
   }
-  return {.sql = sql.append(pattern) + " AS " + TypeSql(type) + ")",
-          .type = type,
-          .constant = std::ranges::all_of(arguments, &Value::constant)};
+  return substitute(arguments);
 }
 
 const FunctionTable& FunctionTable::Get() {
@@ -44,6 +54,7 @@ const FunctionTable& FunctionTable::Get() {
     FunctionTable table;
     AddArithmetic(table);
     AddPredicates(table);
+    AddConditionals(table);
     AddStringFunctions(table);
     AddTimeFunctions(table);
     AddCollectionFunctions(table);
@@ -90,7 +101,7 @@ void FunctionTable::Add(std::string_view names,
     std::vector<Value> arguments;
     for (size_t i = 0; i < parameters.size(); ++i) {
       arguments.push_back(i < call.size() ? call.As(i, parameters[i])
-                                          : Value{defaults[i - required]});
+                                          : Value{.sql = defaults[i - required], .constant = true});
     }
     return Expand(pattern, arguments, result);
   };

@@ -21,6 +21,9 @@ struct Call {
   std::vector<Value> arguments;
   bool distinct = false;
   std::string over = {};  // " OVER (...)", or empty
+  bool negated = false;   // inside an odd number of NOTs
+  bool in_branch =
+      false;  // in one of several inserts, or in a WHEN clause of a MERGE that changes rows
 
   size_t size() const { return arguments.size(); }
   const Value& operator[](size_t index) const { return arguments[index]; }
@@ -30,7 +33,8 @@ struct Call {
   Value WrongType(size_t index, std::string_view expected) const;
 };
 
-// Replaces {0}, {1}, ... in `pattern` and casts the result to `type`.
+// Replaces {0}, {1}, ... in `pattern` and casts the result to `type`. An argument may occur several
+// times. A pattern must not use DuckDB's macros that copy an argument, such as nullif.
 Value Expand(std::string_view pattern, const std::vector<Value>& arguments, const HiveType& type);
 
 enum class FunctionKind {
@@ -74,11 +78,18 @@ class FunctionTable {
 
 void AddArithmetic(FunctionTable& table);
 void AddPredicates(FunctionTable& table);
+void AddConditionals(FunctionTable& table);
 void AddStringFunctions(FunctionTable& table);
 void AddTimeFunctions(FunctionTable& table);
 void AddCollectionFunctions(FunctionTable& table);
 void AddAggregates(FunctionTable& table);
 
+// `left symbol right` for = <> < <= > >= and <=>.
+Value Compare(const Site& site, const std::string& symbol, const Value& left, const Value& right);
+// Joins conditions with "and" or "or".
+Value Connect(const Site& site, const std::string& word, const std::vector<Value>& operands);
+// The first operand IN the others. All have one type.
+Value InList(const std::vector<Value>& operands);
 // `left operation right` for + - * / and %.
 Value Arithmetic(const Site& site, char operation, const Value& left, const Value& right);
 // A date or timestamp plus `count` of the unit "year", "month", ... "second".

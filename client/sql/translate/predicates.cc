@@ -1,6 +1,7 @@
-// Comparisons, logic and conditional functions, and the conditions on scans that they imply.
+// Comparisons and logic, and the conditions on scans that they imply.
 
 #include <algorithm>
+#include <map>
 #include <utility>
 
 #include <fmt/format.h>
@@ -8,6 +9,8 @@
 #include "client/sql/translate/casts.h"
 #include "client/sql/translate/conversions.h"
 #include "client/sql/translate/functions.h"
+#include "client/sql/translate/single_evaluation.h"
+#include "client/sql/translate/tuples.h"
 #include "storage/base/text.h"
 
 namespace skep::sql {
@@ -40,7 +43,92 @@ Value Implying(Value predicate,
   return predicate;
 }
 
-Value Compare(const Call& call) {
+// DuckDB's BETWEEN would copy the subject too, but out of EvaluateOnce's sight.
+Value Between(const Call& call) {
+  const std::vector<Value> all = UnifyForComparison(call.site, call.arguments);
+  Value result = EvaluateOnce(all, 1, [](const std::vector<Value>& v) {
+    return Predicate(fmt::format("{0} >= {1} AND {0} <= {2}", v[0].sql, v[1].sql, v[2].sql));
+  });
+  return Implying(std::move(result), call.site, Comparison::kBetween, all);
+}
+
+Value In(const Call& call) {
+  if (IsTupleList(call)) return TupleIn(call);
+  const std::vector<Value> all = UnifyForComparison(call.site, call.arguments);
+  return Implying(InList(all), call.site, Comparison::kIn, all);
+}
+
+Value IsNull(const Call& call) {
+  const bool null = call.name == "isnull";
+  return Implying(Predicate(call[0].sql + (null ? " IS NULL" : " IS NOT NULL")),
+                  call.site,
+                  null ? Comparison::kIsNull : Comparison::kIsNotNull,
+                  call.arguments);
+}
+
+// Makes `a` what `a OR b` implies: `x = 1 OR x = 2` gives `x IN (1, 2)`.
+void Either(std::vector<ScanCondition>* a, const std::vector<ScanCondition>& b) {
+  constexpr size_t kMaxConditions = 100;
+  const auto lists_values = [](const ScanCondition& c) {
+    return c.condition.comparison == Comparison::kEqual ||
+           c.condition.comparison == Comparison::kIn;
+  };
+  std::vector<ScanCondition> result;
+  for (ScanCondition& left : std::span(*a).first(std::min(a->size(), kMaxConditions))) {
+    const auto right = std::ranges::find_if(b, [&](const ScanCondition& c) {
+      return lists_values(c) && c.scan == left.scan && c.condition.column == left.condition.column;
+    });
+    if (!lists_values(left) || right == b.end()) continue;
+    client::Condition& merged = result.emplace_back(std::move(left)).condition;
+    merged.comparison = Comparison::kIn;
+    std::ranges::copy(right->condition.values, std::back_inserter(merged.values));
+  }
+  *a = std::move(result);
+}
+
+// The SQL of the operands, with `x = 1 OR x = 2` as IN and `x <> 1 AND x <> 2` as NOT IN.
+std::vector<std::string> MergeEqualities(const std::vector<Value>& operands, bool conjunction) {
+  std::map<std::string, std::vector<std::string>> lists;
+  std::vector<std::string> others;
+  for (const Value& operand : operands) {
+    if (operand.equality && operand.equality->negated == conjunction) {
+      lists[operand.equality->subject].push_back(operand.equality->literal);
+    } else {
+      others.push_back(operand.sql);
+    }
+  }
+  for (const auto& [subject, literals] : lists) {
+    others.push_back(fmt::format(
+        "({} {}IN ({}))", subject, conjunction ? "NOT " : "", JoinText(literals, ", ")));
+  }
+  return others;
+}
+
+// DuckDB's optimizer takes quadratic time for AND, and up to cubic time for OR. Long ones are cut
+// into groups that it does not look into, and in which it therefore finds no join keys either.
+std::string ConnectSql(const std::string& word, const std::vector<Value>& operands) {
+  const size_t optimized = word == "and" ? 1000 : 200;
+  const std::string separator = " " + word + " ";
+  std::vector<std::string> parts;
+  if (operands.size() > optimized) {
+    parts = MergeEqualities(operands, word == "and");
+  } else {
+    for (const Value& operand : operands) parts.push_back(operand.sql);
+  }
+  return parts.size() > optimized
+             ? JoinInGroups(std::move(parts), separator, "coalesce(", ", NULL)")
+             : JoinText(parts, separator);
+}
+
+Value TestTruth(const Call& call) {
+  const std::string operand = AsCondition(call.site, call[0]).sql;
+  if (call.name == "not") return Predicate("NOT " + operand);
+  return Predicate(operand + (call.name == "istrue" ? " IS TRUE" : " IS FALSE"));
+}
+
+}  // namespace
+
+Value Compare(const Site& site, const std::string& symbol, const Value& left, const Value& right) {
   struct Operator {
     std::string_view symbol;
     Comparison comparison;
@@ -52,129 +140,57 @@ Value Compare(const Call& call) {
                                      {"<=", Comparison::kLessOrEqual, Comparison::kGreaterOrEqual},
                                      {">", Comparison::kGreater, Comparison::kLess},
                                      {">=", Comparison::kGreaterOrEqual, Comparison::kLessOrEqual}};
-  const std::vector<Value> sides = UnifyForComparison(call.site, call.arguments);
-  if (call.name == "<=>") return Predicate(sides[0].sql + " IS NOT DISTINCT FROM " + sides[1].sql);
-  const Operator& found = *std::ranges::find(kOperators, call.name, &Operator::symbol);
-  Value result = Predicate(fmt::format("{} {} {}", sides[0].sql, call.name, sides[1].sql));
-  result = Implying(std::move(result), call.site, found.comparison, sides);
-  return Implying(std::move(result), call.site, found.mirrored, {sides[1], sides[0]});
+  const std::vector<Value> sides = UnifyForComparison(site, {left, right});
+  if (symbol == "<=>") return Predicate(sides[0].sql + " IS NOT DISTINCT FROM " + sides[1].sql);
+  const Operator& found = *std::ranges::find(kOperators, symbol, &Operator::symbol);
+  Value result = Predicate(fmt::format("{} {} {}", sides[0].sql, symbol, sides[1].sql));
+  const size_t literal = sides[0].literal ? 0 : 1;
+  if ((symbol == "=" || symbol == "<>") && sides[literal].literal && CanRepeat(sides[1 - literal]))
+    result.equality = {sides[1 - literal].sql, sides[literal].sql, symbol == "<>"};
+  result = Implying(std::move(result), site, found.comparison, sides);
+  return Implying(std::move(result), site, found.mirrored, {sides[1], sides[0]});
 }
 
-Value Between(const Call& call) {
-  const std::vector<Value> all = UnifyForComparison(call.site, call.arguments);
-  const std::string sql = fmt::format("{} BETWEEN {} AND {}", all[0].sql, all[1].sql, all[2].sql);
-  return Implying(Predicate(sql), call.site, Comparison::kBetween, all);
-}
-
-Value In(const Call& call) {
-  const std::vector<Value> all = UnifyForComparison(call.site, call.arguments);
-  const std::string sql = all[0].sql + " IN (" + ListSql({all.begin() + 1, all.end()}) + ")";
-  return Implying(Predicate(sql), call.site, Comparison::kIn, all);
-}
-
-Value IsNull(const Call& call) {
-  const bool null = call.name == "isnull";
-  return Implying(Predicate(call[0].sql + (null ? " IS NULL" : " IS NOT NULL")),
-                  call.site,
-                  null ? Comparison::kIsNull : Comparison::kIsNotNull,
-                  call.arguments);
-}
-
-// What `a OR b` implies: `x = 1 OR x = 2` gives `x IN (1, 2)`.
-std::vector<ScanCondition> Either(const std::vector<ScanCondition>& a,
-                                  const std::vector<ScanCondition>& b) {
-  const auto lists_values = [](const ScanCondition& c) {
-    return c.condition.comparison == Comparison::kEqual ||
-           c.condition.comparison == Comparison::kIn;
-  };
-  std::vector<ScanCondition> result;
-  for (const ScanCondition& left : a) {
-    const auto right = std::ranges::find_if(b, [&](const ScanCondition& c) {
-      return lists_values(c) && c.scan == left.scan && c.condition.column == left.condition.column;
-    });
-    if (!lists_values(left) || right == b.end()) continue;
-    client::Condition& merged = result.emplace_back(left).condition;
-    merged.comparison = Comparison::kIn;
-    std::ranges::copy(right->condition.values, std::back_inserter(merged.values));
-  }
-  return result;
-}
-
-Value Logic(const Call& call) {
-  std::vector<std::string> operands;
+Value Connect(const Site& site, const std::string& word, const std::vector<Value>& operands) {
+  std::vector<Value> conditions;
   std::vector<ScanCondition> implies;
-  for (const Value& operand : call.arguments) {
-    if (call.name == "and" || operands.empty()) {
+  for (const Value& operand : operands) {
+    if (word == "and" || conditions.empty()) {
       std::ranges::copy(operand.implies, std::back_inserter(implies));
     } else {
-      implies = Either(implies, operand.implies);
+      Either(&implies, operand.implies);
     }
-    operands.push_back(AsCondition(call.site, operand).sql);
+    conditions.push_back(AsCondition(site, operand));
   }
-  Value result = Predicate(JoinText(operands, " " + call.name + " "));
+  Value result = Predicate(ConnectSql(word, conditions));
   result.implies = std::move(implies);
   return result;
 }
 
-Value TestTruth(const Call& call) {
-  const std::string operand = AsCondition(call.site, call[0]).sql;
-  if (call.name == "not") return Predicate("NOT " + operand);
-  return Predicate(operand + (call.name == "istrue" ? " IS TRUE" : " IS FALSE"));
+// DuckDB looks the subject up in a long list of constants, and otherwise compares a copy of it with
+// each element.
+Value InList(const std::vector<Value>& operands) {
+  constexpr size_t kLongList = 16;
+  const bool looks_up = operands.size() > kLongList &&
+                        std::ranges::all_of(std::span(operands).subspan(1), &Value::constant);
+  return EvaluateOnce(operands, looks_up ? 0 : 1, [](const std::vector<Value>& all) {
+    return Predicate(all[0].sql + " IN (" + ListSql(std::span(all).subspan(1)) + ")");
+  });
 }
-
-Value Case(const Call& call) {
-  std::vector<Value> results;
-  for (size_t i = 1; i < call.size(); i += 2) results.push_back(call[i]);
-  results.push_back(call.arguments.back());
-  results = Unify(call.site, std::move(results));
-  std::string sql = "CASE";
-  for (size_t i = 0; i + 1 < results.size(); ++i) {
-    sql += " WHEN " + AsCondition(call.site, call[2 * i]).sql + " THEN " + results[i].sql;
-  }
-  if (results[0].untyped) return UntypedNull();
-  return {"(" + sql + " ELSE " + results.back().sql + " END)", results[0].type};
-}
-
-Value Coalesce(const Call& call) {
-  const std::vector<Value> all = Unify(call.site, call.arguments);
-  return all[0].untyped ? all[0] : Value{"coalesce(" + ListSql(all) + ")", all[0].type};
-}
-
-Value NullIf(const Call& call) {
-  const Value equal = Compare({call.site, "=", call.arguments});
-  return Expand("CASE WHEN {0} THEN NULL ELSE {1} END", {equal, call[0]}, call[0].type);
-}
-
-Value Extreme(const Call& call) {
-  std::vector<Value> all = call.arguments;
-  const bool numbers = std::ranges::any_of(all, [](const Value& v) { return IsNumeric(v.type); });
-  for (Value& value : all) {
-    if (numbers && !IsNumeric(value.type) && !value.untyped)
-      value = Cast(call.site, value, TypeKind::kDouble);
-  }
-  all = UnifyForComparison(call.site, std::move(all));
-  std::vector<std::string> tests;
-  tests.reserve(all.size());
-  for (const Value& value : all) tests.push_back(value.sql + " IS NOT NULL");
-  return {fmt::format(
-              "(CASE WHEN {} THEN {}({}) END)", JoinText(tests, " AND "), call.name, ListSql(all)),
-          all[0].type};
-}
-
-}  // namespace
 
 void AddPredicates(FunctionTable& table) {
-  table.Add("= <> < <= > >= <=>", {2, 2, Compare});
+  const auto compare = [](const Call& call) {
+    return Compare(call.site, call.name, call[0], call[1]);
+  };
+  const auto connect = [](const Call& call) {
+    return Connect(call.site, call.name, call.arguments);
+  };
+  table.Add("= <> < <= > >= <=>", {2, 2, compare});
   table.Add("between", {3, 3, Between});
   table.Add("in", {2, kAnyNumber, In});
   table.Add("isnull isnotnull", {1, 1, IsNull});
-  table.Add("and or", {2, kAnyNumber, Logic});
+  table.Add("and or", {2, kAnyNumber, connect});
   table.Add("not istrue isfalse", {1, 1, TestTruth});
-  table.Add("case", {3, kAnyNumber, Case});
-  table.Add("if", {3, 3, Case});
-  table.Add("coalesce nvl", {1, kAnyNumber, Coalesce});
-  table.Add("nullif", {2, 2, NullIf});
-  table.Add("greatest least", {2, kAnyNumber, Extreme});
 }
 
 }  // namespace skep::sql

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "client/sql/syntax/limits.h"
 #include "client/sql/translate/casts.h"
 #include "client/sql/translate/functions.h"
 #include "client/sql/translate/translator.h"
@@ -81,15 +82,15 @@ Relation Translator::TranslateTable(const TableName& name) {
   return relation;
 }
 
+Relation Translator::TranslateQuery(const Query& query) {
+  return WithShared(TranslateQuery(query, nullptr));
+}
+
 Relation Translator::TranslateQuery(const Query& query, Scope* outer) {
-  // Each use of a WITH name is translated anew, so the parser's limit does not bound these.
-  constexpr int kMaxQueryDepth = 250;
-  constexpr int kMaxSources = 20'000;
-  if (depth_ > kMaxQueryDepth || aliases_ > kMaxSources) {
-    At(query.offset).Fail("the query has too many subqueries; store a part of it in a table");
-  }
+  const Budget::Level level(budget_, At(query.offset), /*is_query=*/true);
+  budget_.AddSource(At(query.offset));
   if (!status_.ok()) return {};
-  ++depth_;
+  if (query.limit) ++unstable_;
   const size_t enclosing = common_tables_.size();
   for (const Source& definition : query.with) common_tables_.push_back(&definition);
   Relation relation;
@@ -110,7 +111,7 @@ Relation Translator::TranslateQuery(const Query& query, Scope* outer) {
     relation = TranslateSelect(query, outer);
   }
   common_tables_.resize(enclosing);
-  --depth_;
+  budget_.AddColumns(At(query.offset), relation.columns.size());
   return relation;
 }
 
@@ -118,16 +119,21 @@ Relation Translator::TranslateSelect(const Query& query, Scope* outer) {
   const size_t first_scan = scans_.size();
   const From from = query.from ? TranslateSource(*query.from, outer) : From{"(SELECT 1)"};
   Scope rows{from.columns, outer};
+  rows.in_branch = query.from && query.from->uses && *query.from->uses > 1;
+  for (const ScopeColumn& column : from.columns) {
+    if (column.null_extended) rows.null_extended.insert(column.table);
+  }
   std::string clauses = " FROM " + from.sql + " WHERE " + NewRowsFilter(from);
   if (query.where)
     clauses += " AND " + TranslateFilter(*query.where, rows, first_scan, scans_.size());
 
   Scope scope{from.columns, outer, &query};
+  scope.in_branch = rows.in_branch;
   clauses += TranslateGroupBy(query, from, scope);
   Relation relation{.columns = TranslateItems(query, scope)};
   scope.aliases = relation.columns;
-  if (query.having) clauses += " HAVING " + TranslateFilter(*query.having, scope, 0, 0);
-  if (query.qualify) clauses += " QUALIFY " + TranslateFilter(*query.qualify, scope, 0, 0);
+  if (query.having) clauses += " HAVING " + TranslateCondition(*query.having, scope);
+  if (query.qualify) clauses += " QUALIFY " + TranslateCondition(*query.qualify, scope);
   TranslateOrder(query, scope, &relation);
   relation.sql =
       (query.distinct ? "SELECT DISTINCT " : "SELECT ") + SelectList(relation.columns) + clauses;
@@ -155,9 +161,12 @@ std::vector<NamedValue> Translator::TranslateItems(const Query& query, Scope& sc
     const size_t before = items.size();
     if (item.aliases.size() > 1) At(value.offset).Fail("an expression takes one alias");
     if (value.kind != Expression::Kind::kStar) {
+      const size_t volatile_calls = scope.volatile_calls;
       items.push_back({NameOf(item, before), Translate(value, scope)});
+      if (scope.volatile_calls > volatile_calls) scope.volatile_items.insert(before);
       continue;
     }
+    if (before > kMaxColumns) break;  // the caller refuses the query
     for (const ScopeColumn& column : scope.columns) {
       if (value.text.empty()
               ? column.visibility != Visibility::kNormal
@@ -180,30 +189,34 @@ std::vector<NamedValue> Translator::TranslateItems(const Query& query, Scope& sc
 
 std::string Translator::TranslateGroupBy(const Query& query, const From& from, Scope& scope) {
   Scope rows{from.columns, scope.outer};
-  const auto translate = [&](const std::vector<Expression>& keys) {
-    std::vector<Value> values;
-    for (const Expression& key : keys) {
+  rows.in_branch = scope.in_branch;
+  std::vector<std::string> keys;
+  for (const std::vector<Expression>* list : {&query.group_by, &query.set_keys}) {
+    for (const Expression& key : *list) {
       const size_t position = PositionOf(key).value_or(0);
       const bool names_item = position >= 1 && position <= query.items.size();
-      values.push_back(Translate(names_item ? query.items[position - 1].value : key, rows));
-      scope.group_keys.insert(values.back().sql);
+      keys.push_back(Translate(names_item ? query.items[position - 1].value : key, rows).sql);
+      scope.group_keys.insert(keys.back());
     }
-    return ListSql(values);
-  };
-  const std::string keys = translate(query.group_by);
+  }
   std::vector<std::string> sets;
   sets.reserve(query.grouping_sets.size());
-  for (const std::vector<Expression>& set : query.grouping_sets)
-    sets.push_back("(" + translate(set) + ")");
+  for (const GroupingSet& set : query.grouping_sets) {
+    std::vector<std::string> members;
+    for (const size_t key : set) members.push_back(keys[key]);
+    sets.push_back("(" + JoinText(members, ", ") + ")");
+    budget_.AddText(At(query.offset), sets.back().size());
+    if (!status_.ok()) return "";
+  }
   if (!sets.empty()) return " GROUP BY GROUPING SETS (" + JoinText(sets, ", ") + ")";
-  return keys.empty() ? "" : " GROUP BY " + keys;
+  return keys.empty() ? "" : " GROUP BY " + JoinText(keys, ", ");
 }
 
 std::string Translator::NewRowsFilter(const From& from) {
   std::vector<std::string> tests;
   std::set<size_t> changed;
   for (const ScopeColumn& column : from.columns) {
-    if (column.name != kRowIdColumns[0]) continue;
+    if (column.name != kRowIdColumns[0] || !column.value.origin) continue;
     const size_t scan = column.value.origin->scan;
     const auto ids = options_.new_write_ids.find(scans_[scan].table.name);
     if (ids == options_.new_write_ids.end()) continue;
@@ -226,6 +239,9 @@ void Translator::TranslateOrder(const Query& query, Scope& scope, Relation* rela
   for (const OrderKey& key : query.order_by) {
     const Site site = At(key.value.offset);
     std::optional<size_t> position = PositionOf(key.value);
+    const auto alias = std::ranges::find(scope.aliases, key.value.text, &NamedValue::name);
+    if (key.value.kind == Expression::Kind::kName && alias != scope.aliases.end())
+      position = alias - scope.aliases.begin() + 1;
     const std::string value = position ? "" : Translate(key.value, scope).sql;
     for (size_t i = 0; i < columns.size() && !position; ++i) {
       if (columns[i].value.sql == value) position = i + 1;
@@ -297,10 +313,14 @@ Relation Translator::TranslateSetOperation(const Query& query, Scope* outer) {
     relation.columns.push_back(
         {inputs[0].columns[column].name, {.type = values[0].type, .untyped = values[0].untyped}});
   }
-  for (size_t i = 0; i < inputs.size(); ++i) {
-    relation.sql += fmt::format(
-        " {} SELECT {} FROM {}", i > 0 ? query.set_operator : "", ListSql(lists[i]), inputs[i].sql);
-  }
+  std::vector<std::string> selects;
+  for (size_t i = 0; i < inputs.size(); ++i)
+    selects.push_back(fmt::format("SELECT {} FROM {}", ListSql(lists[i]), inputs[i].sql));
+  // DuckDB takes quadratic time for a long chain.
+  const std::string separator = " " + query.set_operator + " ";
+  relation.sql = query.set_operator.starts_with("EXCEPT")
+                     ? JoinText(selects, separator)
+                     : JoinInGroups(std::move(selects), separator, "SELECT * FROM (", ")");
   return relation;
 }
 

@@ -7,29 +7,34 @@
 
 #include "client/sql/translate/casts.h"
 #include "client/sql/translate/functions.h"
+#include "client/sql/translate/single_evaluation.h"
 #include "client/sql/translate/translator.h"
+#include "client/sql/translate/tuples.h"
 #include "storage/base/counted.h"
 #include "storage/base/text.h"
 
 namespace skep::sql {
 
 Translator::From Translator::TranslateSource(const Source& source, Scope* outer) {
+  if (!status_.ok()) return {};
+  return source.uses && *source.uses > 1 ? TranslateShared(source)
+                                         : TranslateUnshared(source, outer);
+}
+
+Translator::From Translator::TranslateUnshared(const Source& source, Scope* outer) {
   switch (source.kind) {
     case Source::Kind::kSubquery:
       return AsSubquery(TranslateQuery(*source.query, outer), source);
     case Source::Kind::kJoin:
       return TranslateJoin(source, outer);
     case Source::Kind::kLateralView:
-      return AddGenerator(
-          source.inputs.empty() ? From{"(SELECT 1)"} : TranslateSource(source.inputs[0], outer),
-          source,
-          outer);
+      return TranslateLateralView(source, outer);
     case Source::Kind::kTable:
       break;
   }
   for (size_t i = common_tables_.size(); i-- > 0 && source.name.database.empty();) {
+    if (common_tables_[i]->alias != source.name.table) continue;
     Source definition = *common_tables_[i];
-    if (definition.alias != source.name.table) continue;
     if (!source.alias.empty()) definition.alias = source.alias;
     // A definition sees only those before it.
     const std::vector<const Source*> all = common_tables_;
@@ -48,7 +53,8 @@ Translator::From Translator::TranslateScan(const Source& source) {
   const absl::StatusOr<client::TableInfo> table =
       full_name.ok() ? options_.find_table(*full_name) : full_name.status();
   At(name.offset).Check(table.status());
-  if (!table.ok()) return {};
+  budget_.AddSource(At(name.offset));
+  if (!status_.ok()) return {};
   const size_t index = scans_.size();
   const TableScan& scan = scans_.emplace_back(TableScan{*table, AllColumns(table->schema)});
   const std::string alias = NewAlias();
@@ -88,6 +94,8 @@ Translator::From Translator::AsSubquery(const Relation& relation, const Source& 
                           Counted(std::ssize(source.columns), "name")));
     return {};
   }
+  budget_.AddColumns(At(source.name.offset), relation.columns.size());
+  if (!status_.ok()) return {};
   const std::string alias = NewAlias();
   From from;
   std::vector<std::string> names;
@@ -107,6 +115,7 @@ Translator::From Translator::AsSubquery(const Relation& relation, const Source& 
 
 Translator::From Translator::TranslateJoin(const Source& join, Scope* outer) {
   constexpr std::string_view kWords[] = {"INNER", "LEFT", "RIGHT", "FULL", "SEMI", "ANTI"};
+  const Budget::Level level(budget_, At(join.name.offset));
   const size_t first = scans_.size();
   From left = TranslateSource(join.inputs[0], outer);
   const size_t middle = scans_.size();
@@ -127,6 +136,8 @@ Translator::From Translator::TranslateJoin(const Source& join, Scope* outer) {
   }
   for (size_t i = first; i < end; ++i)
     scans_[i].null_extended |= i < middle ? keeps_right : extends_right;
+  for (size_t i = 0; i < result.columns.size(); ++i)
+    result.columns[i].null_extended |= i < left.columns.size() ? keeps_right : extends_right;
   if (join.join == JoinKind::kSemi || join.join == JoinKind::kAnti)
     result.columns = std::move(left.columns);
   result.sql = fmt::format(
@@ -152,7 +163,7 @@ std::string Translator::MergeUsingColumns(const Source& join, From* left, From* 
         return site.Fail("each side of the join needs one column `" + name + "`").sql;
     }
     const std::vector<Value> keys = UnifyForComparison(site, sides);
-    condition += " AND " + keys[0].sql + " = " + keys[1].sql;
+    condition += " AND " + AsJoinKey(site, keys[0]).sql + " = " + keys[1].sql;
     merged.push_back({"",
                       name,
                       join.join == JoinKind::kFull
@@ -163,11 +174,21 @@ std::string Translator::MergeUsingColumns(const Source& join, From* left, From* 
   return condition;
 }
 
-Translator::From Translator::AddGenerator(From input, const Source& view, Scope* outer) {
+Translator::From Translator::TranslateLateralView(const Source& view, Scope* outer) {
   const Expression& call = *view.expression;
+  const Budget::Level level(budget_, At(call.offset));
+  From input = view.inputs.empty() ? From{"(SELECT 1)"} : TranslateSource(view.inputs[0], outer);
   Scope scope{input.columns, outer};
-  const std::vector<GeneratedColumn> generated =
-      Generate({At(call.offset), call.text, TranslateAll(call.arguments, scope)});
+  std::vector<Value> arguments = TranslateAll(call.arguments, scope);
+  // Each generated column names the argument.
+  if (arguments.size() == 1 && !CanRepeat(arguments[0])) {
+    input.columns.push_back({.value = arguments[0]});
+    input = Project(std::move(input));
+    if (!status_.ok()) return {};
+    arguments[0] = input.columns.back().value;
+    input.columns.pop_back();
+  }
+  const std::vector<GeneratedColumn> generated = Generate({At(call.offset), call.text, arguments});
   std::vector<ScopeColumn> columns = std::move(input.columns);
   if (!view.columns.empty() && view.columns.size() != generated.size()) {
     At(call.offset)
@@ -177,11 +198,11 @@ Translator::From Translator::AddGenerator(From input, const Source& view, Scope*
   }
   for (size_t i = 0; i < generated.size(); ++i) {
     const Value& list = generated[i].list;
-    const Value element = Expand(view.join == JoinKind::kLeft
-                                     ? "unnest(CASE WHEN len({0}) > 0 THEN {0} ELSE [NULL] END)"
-                                     : "unnest({0})",
-                                 {list},
-                                 list.type.children[0]);
+    const Value padded =
+        view.join == JoinKind::kLeft
+            ? Expand("CASE WHEN len({0}) > 0 THEN {0} ELSE [NULL] END", {list}, list.type)
+            : list;
+    const Value element = Expand("unnest({0})", {padded}, list.type.children[0]);
     columns.push_back(
         {view.alias, view.columns.empty() ? generated[i].name : view.columns[i], element});
   }
@@ -189,14 +210,23 @@ Translator::From Translator::AddGenerator(From input, const Source& view, Scope*
 }
 
 Translator::From Translator::Project(From from) {
+  const Relation relation = SelectAll(from);
+  return SelectFrom(relation, std::move(from.columns));
+}
+
+Relation Translator::SelectAll(const From& from) {
   Relation relation;
   for (const ScopeColumn& column : from.columns)
     relation.columns.push_back({column.name, column.value});
   relation.sql = "SELECT " + SelectList(relation.columns) + " FROM " + from.sql;
-  From projected = AsSubquery(relation, {});
-  for (size_t i = 0; i < from.columns.size(); ++i)
-    from.columns[i].value = projected.columns[i].value;
-  return {std::move(projected.sql), std::move(from.columns)};
+  return relation;
+}
+
+Translator::From Translator::SelectFrom(const Relation& relation,
+                                        std::vector<ScopeColumn> columns) {
+  From subquery = AsSubquery(relation, {});
+  for (size_t i = 0; i < subquery.columns.size(); ++i) columns[i].value = subquery.columns[i].value;
+  return {std::move(subquery.sql), std::move(columns)};
 }
 
 }  // namespace skep::sql

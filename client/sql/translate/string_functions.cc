@@ -1,13 +1,13 @@
 // Functions of strings and binaries, and pattern matching.
 
 #include <algorithm>
+#include <utility>
 
 #include <absl/strings/ascii.h>
 #include <fmt/format.h>
 
 #include "client/sql/translate/casts.h"
 #include "client/sql/translate/functions.h"
-#include "storage/base/text.h"
 
 namespace skep::sql {
 namespace {
@@ -75,7 +75,7 @@ Value Concatenate(const Call& call) {
   const TypeKind kind = all_are(kBinary) ? kBinary : kString;
   std::vector<std::string> parts;
   for (size_t i = 0; i < call.size(); ++i) parts.push_back(call.As(i, kind).sql);
-  return {"(" + JoinText(parts, " || ") + ")", {kind}};
+  return {"(" + JoinInGroups(std::move(parts), " || ", "(", ")") + ")", {kind}};
 }
 
 Value ConcatenateWithSeparator(const Call& call) {
@@ -133,7 +133,7 @@ Value GetJsonObject(const Call& call) {
     return call.site.Fail("the path must start with $ and have no *", ErrorReason::kNotSupported);
   }
   return Expand("CASE WHEN json_valid({0}) THEN json_extract_string({0}, {1}) END",
-                {call.As(0, kString), {StringSql(path)}},
+                {call.As(0, kString), StringLiteral(path)},
                 {kString});
 }
 
@@ -158,7 +158,8 @@ void AddStringFunctions(FunctionTable& table) {
   table.Add("md5 sha sha1 base64", {1, 1, Digest});
   table.Add("sha2", {2, 2, Digest});
   table.Add("hex", {1, 1, Hex});
-  table.Add("unhex", {kString}, {kBinary}, "try(unhex({0}))");
+  // TRY refuses a volatile argument, but takes the variable that a repeated one becomes.
+  table.Add("unhex", {kString}, {kBinary}, "CASE WHEN {0} IS NOT NULL THEN try(unhex({0})) END");
   table.Add("unbase64", {kString}, {kBinary}, "from_base64({0})");
   for (const std::string name : {"trim", "ltrim", "rtrim"}) {
     table.Add(name, {kString, kString}, text, name + "({0}, {1})", {"' '"});
@@ -167,7 +168,7 @@ void AddStringFunctions(FunctionTable& table) {
     table.Add(name,
               {kString, kInt, kString},
               text,
-              name + "({0}, CASE WHEN {1} >= 0 THEN {1} END, nullif({2}, ''))");
+              name + "({0}, CASE WHEN {1} >= 0 THEN {1} END, CASE WHEN {2} <> '' THEN {2} END)");
   }
   table.Add("substr substring",
             {kString, kInt, kInt},
@@ -205,8 +206,8 @@ void AddStringFunctions(FunctionTable& table) {
   table.Add("initcap",
             {kString},
             text,
-            "array_to_string(list_transform(regexp_extract_all({0}, '\\S+|\\s+'), "
-            "lambda w: upper(w[1]) || lower(w[2:])), '')");
+            "CASE WHEN {0} = '' THEN '' ELSE list_aggregate(list_transform(regexp_extract_all({0}, "
+            "'\\S+|\\s+'), lambda w: upper(w[1]) || lower(w[2:])), 'string_agg', '') END");
   table.Add("get_json_object", {2, 2, GetJsonObject});
   const auto uuid = [text](const Call&) { return Expand("uuid()", {}, text); };
   table.Add("uuid", {0, 0, uuid, FunctionKind::kVolatile});

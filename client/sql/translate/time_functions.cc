@@ -8,6 +8,7 @@
 
 #include "client/sql/translate/casts.h"
 #include "client/sql/translate/functions.h"
+#include "client/sql/translate/single_evaluation.h"
 #include "storage/base/text.h"
 #include "storage/format/value_text.h"
 
@@ -35,7 +36,7 @@ Value InMicroseconds(const Site& site, const Value& time) {
 
 // Translates a pattern of Java's DateTimeFormatter for strftime and strptime.
 Value TimePattern(const Call& call, size_t index) {
-  if (index >= call.size()) return {StringSql(kDefaultPattern)};
+  if (index >= call.size()) return StringLiteral(kDefaultPattern);
   static const std::map<std::string_view, std::string_view> fields = {
       {"yyyy", "%Y"}, {"uuuu", "%Y"}, {"yy", "%y"},  {"MMMM", "%B"},  {"MMM", "%b"},
       {"MM", "%m"},   {"M", "%-m"},   {"dd", "%d"},  {"d", "%-d"},    {"DDD", "%j"},
@@ -62,7 +63,7 @@ Value TimePattern(const Call& call, size_t index) {
       i += field.size() - 1;
     }
   }
-  return {StringSql(pattern)};
+  return StringLiteral(pattern);
 }
 
 Value FormatTime(const Call& call) {
@@ -154,19 +155,21 @@ Value AddInterval(const Site& site, const Value& time, const Value& count, std::
   if (!IsTemporal(time.type) && !time.untyped) {
     return site.Fail("an INTERVAL is added to a date or timestamp, not to " + time.type.ToString());
   }
-  const Value stamp = Cast(site, time, kTimestamp);
   if (seconds_per_unit.contains(unit)) {
     return Expand(fmt::format("{{0}} + CAST({{1}} AS HUGEINT) * {}",
                               seconds_per_unit.at(unit) * kNanosPerSecond),
-                  {stamp, count},
+                  {Cast(site, time, kTimestamp), count},
                   {kTimestamp});
   }
-  const Value day = Cast(site, time, kDate);
-  Value moved = Expand(fmt::format("{{0}} + to_{}s({{1}})", unit), {day, count}, {kDate});
-  if (time.type.kind == kDate) return moved;
-  return Expand(fmt::format("{{0}} + CAST({{1}} - {{2}} AS HUGEINT) * {}", kNanosPerDay),
-                {stamp, moved, day},
-                {kTimestamp});
+  const std::string move = fmt::format("{{0}} + to_{}s({{1}})", unit);
+  if (time.type.kind == kDate) return Expand(move, {time, count}, {kDate});
+  return EvaluateOnce({time, count}, 1, [&](const std::vector<Value>& operands) {
+    const Value day = Cast(site, operands[0], kDate);
+    return Expand(
+        fmt::format("{{0}} + CAST({{1}} - {{2}} AS HUGEINT) * {}", kNanosPerDay),
+        {Cast(site, operands[0], kTimestamp), Expand(move, {day, operands[1]}, {kDate}), day},
+        {kTimestamp});
+  });
 }
 
 void AddTimeFunctions(FunctionTable& table) {

@@ -13,6 +13,7 @@
 #include <absl/status/statusor.h>
 
 #include "client/sql/syntax/ast.h"
+#include "client/sql/translate/budget.h"
 #include "client/sql/translate/value.h"
 #include "storage/base/clock.h"
 #include "storage/model/id_set.h"
@@ -51,24 +52,32 @@ enum ChangeColumn : size_t {
   kFirstNewColumn,
 };
 
+class Translator;
+
 struct TranslateOptions {
   std::string database;  // for names without one
   Timestamp now;
   std::function<absl::StatusOr<client::TableInfo>(const TableName&)> find_table;
   // If not empty, a SELECT returns only the rows that stem from at least one of these write ids.
   std::map<TableName, IdSet> new_write_ids = {};
+  // For the inserts of one statement, which run as separate queries. Has to store the rows of a
+  // relation that they share in a temporary table of this name. The translator's scans are those of
+  // the relation during the call.
+  std::function<absl::Status(const Translator&, const Relation&, const std::string& name)> store =
+      {};
 };
 
 // Resolves names, gives each expression Hive's type, and writes DuckDB's SQL with every conversion
-// spelled out. One translator serves one query. As in Parser, the first error is kept.
+// spelled out. One translator serves one statement. As in Parser, the first error is kept.
 class Translator {
  public:
   // `engine` and `text` must outlive the translator.
   Translator(Engine& engine, std::string_view text, TranslateOptions options)
       : engine_(engine), text_(text), options_(std::move(options)) {}
 
-  Relation TranslateQuery(const Query& query) { return TranslateQuery(query, nullptr); }
-  // The result has the table's columns, followed by its partition columns.
+  Relation TranslateQuery(const Query& query);
+  // The result has the table's columns, followed by its partition columns. Drops the scans of
+  // an earlier insert.
   Relation TranslateInsert(const Insert& insert, const client::TableInfo& table);
   // The first scan is that of the target.
   Relation TranslateChange(const Change& change);
@@ -96,6 +105,7 @@ class Translator {
     std::string name;
     Value value;
     Visibility visibility = Visibility::kNormal;
+    bool null_extended = false;  // by an outer join
   };
 
   // A FROM clause or a part of one.
@@ -114,9 +124,26 @@ class Translator {
     std::set<std::string> group_keys = {};
     // The offsets and names of columns outside aggregates and keys.
     std::vector<std::pair<size_t, std::string>> ungrouped = {};
+    // The operands of the outermost ANDs of ON or WHERE.
+    std::set<const Expression*> conjuncts = {};
+    // In WHERE: the tables that an outer join extends with NULL, and on which it cannot join.
+    std::set<std::string> null_extended = {};
+    // The positions of the items that have a volatile call outside aggregates, windows and keys.
+    std::set<size_t> volatile_items = {};
+    size_t volatile_calls = 0;
+    size_t subqueries = 0;
+    size_t lookups = 0;    // of columns, also from subqueries
+    bool negated = false;  // these two as in Call
+    bool in_branch = false;
     bool in_aggregate = false;
     bool has_aggregate = false;
     bool has_window = false;
+  };
+
+  // A source that the statement reads more than once.
+  struct Shared {
+    std::string table;  // that holds its rows; empty if each use can compute them anew
+    std::vector<ScopeColumn> columns = {};
   };
 
   Site At(size_t offset) { return {engine_, text_, status_, offset}; }
@@ -126,7 +153,9 @@ class Translator {
   Value Translate(const Expression& expression, Scope& scope);
   std::vector<Value> TranslateAll(const std::vector<Expression>& expressions, Scope& scope);
   Value TranslateNode(const Expression& expression, Scope& scope);
-  // Adds the conditions that it implies to the scans numbered `first` up to `end`.
+  std::string TranslateCondition(const Expression& condition, Scope& scope);
+  // For ON and WHERE. Adds the conditions that it implies to the scans numbered `first` up to
+  // `end`.
   std::string TranslateFilter(const Expression& condition, Scope& scope, size_t first, size_t end);
   // `table` may be empty.
   std::optional<Value> FindColumn(const Expression& at, const std::string& table, Scope& scope);
@@ -137,6 +166,7 @@ class Translator {
   Value TranslateIntervalSum(const Expression& call, Scope& scope);
   std::string TranslateWindow(const Expression& call, Scope& scope);
   Value TranslateSubquery(const Expression& expression, Scope& scope);
+  Value TranslateInSubquery(const Expression& expression, const From& inner, Scope& scope);
 
   // queries.cc
   Relation TranslateQuery(const Query& query, Scope* outer);
@@ -152,14 +182,24 @@ class Translator {
 
   // sources.cc
   From TranslateSource(const Source& source, Scope* outer);
+  From TranslateUnshared(const Source& source, Scope* outer);
   From TranslateScan(const Source& source);
   From TranslateJoin(const Source& join, Scope* outer);
   std::string MergeUsingColumns(const Source& join, From* left, From* right);
-  From AddGenerator(From input, const Source& view, Scope* outer);
+  From TranslateLateralView(const Source& view, Scope* outer);
   // Makes a relation a subquery of a FROM clause, with the alias and column names of `source`.
   From AsSubquery(const Relation& relation, const Source& source);
   // Computes the columns once, in a subquery. They keep their names.
   From Project(From from);
+  static Relation SelectAll(const From& from);
+  // Gives `columns` the values of the columns of `relation`, as a subquery.
+  From SelectFrom(const Relation& relation, std::vector<ScopeColumn> columns);
+
+  // shared_sources.cc
+  From TranslateShared(const Source& source);
+  From ReadShared(const Shared& shared, const Source& source);
+  // Prefixes the definitions of the shared sources.
+  Relation WithShared(Relation relation);
 
   // writes.cc
   // The columns that `names` lists, or all of `columns` if it is empty.
@@ -177,9 +217,16 @@ class Translator {
   absl::Status status_;
   std::deque<TableScan> scans_;
   std::vector<const Source*> common_tables_;  // of the enclosing WITH clauses, innermost last
+  std::map<const int*, Shared> shared_;       // by Source::uses
+  std::vector<std::string> definitions_;      // for WITH, each after those that it uses
+  Budget budget_;
   int aliases_ = 0;
-  int depth_ = 0;          // of queries
-  int64_t variables_ = 0;  // counts the subexpressions that are not constant
+  int dependent_nesting_ = 0;  // the deepest in the subquery that is being translated
+  // An expression or query has a property if its counter grows while it is translated.
+  int64_t variables_ = 0;                 // it is not constant
+  int64_t nonlocal_ = 0;                  // it has a subquery or a column of an enclosing query
+  int64_t unstable_ = 0;                  // computed twice, it may give different rows
+  std::vector<std::string> tables_read_;  // the alias for each use of a column
   bool deterministic_ = true;
 };
 

@@ -33,10 +33,40 @@ Value MakeLiteral(const HiveType& type, Scalar scalar) {
   return {.sql = std::move(sql), .type = type, .constant = true, .literal = std::move(scalar)};
 }
 
-std::string ListSql(const std::vector<Value>& values) {
+std::string ListSql(std::span<const Value> values) {
   std::string sql;
   for (const Value& value : values) sql += (sql.empty() ? "" : ", ") + value.sql;
   return sql;
+}
+
+std::string NoneNullSql(const std::vector<Value>& values) {
+  std::string sql;
+  for (const Value& value : values)
+    sql += (sql.empty() ? "" : " AND ") + value.sql + " IS NOT NULL";
+  return sql;
+}
+
+size_t Occurrences(const Value& value, std::string_view text) {
+  size_t count = 0;
+  for (size_t at = 0; (at = value.sql.find(text, at)) != std::string::npos; ++at) ++count;
+  return count;
+}
+
+std::string JoinInGroups(std::vector<std::string> operands,
+                         std::string_view separator,
+                         std::string_view open,
+                         std::string_view close) {
+  constexpr size_t kGroup = 50;
+  while (operands.size() > kGroup) {
+    std::vector<std::string> groups;
+    for (std::span<const std::string> rest = operands; !rest.empty();) {
+      const std::span<const std::string> group = rest.first(std::min(rest.size(), kGroup));
+      groups.push_back(fmt::format("{}{}{}", open, JoinText(group, separator), close));
+      rest = rest.subspan(group.size());
+    }
+    operands = std::move(groups);
+  }
+  return JoinText(operands, separator);
 }
 
 Value Site::Fail(std::string_view message, ErrorReason reason) const {

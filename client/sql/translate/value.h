@@ -1,6 +1,8 @@
 #pragma once
 
 #include <optional>
+#include <set>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -18,6 +20,13 @@ struct ScanCondition {
   client::Condition condition;
 };
 
+// `subject = literal` or `subject <> literal`, in DuckDB's SQL.
+struct Equality {
+  std::string subject;
+  std::string literal;
+  bool negated = false;
+};
+
 // A translated expression: DuckDB's SQL, whose type there is TypeSql(type).
 struct Value {
   std::string sql;
@@ -28,14 +37,33 @@ struct Value {
   // Set if this is a table's column, unchanged. Only `scan` and the column are filled in.
   std::optional<ScanCondition> origin = {};
   std::vector<ScanCondition> implies = {};  // these hold whenever the value is true
+  std::optional<Equality> equality = {};
+  std::vector<Value> fields = {};  // of a tuple: (a, b) or struct(a, b)
+
+  // Set by Translator::Translate, so only the arguments of a call have them.
+  bool local = false;                 // has no subquery and no column of an enclosing query
+  std::set<std::string> tables = {};  // that a value of a nested type reads, by their alias
 };
 
 Value UntypedNull();
 Value TypedNull(const HiveType& type);
 Value MakeLiteral(const HiveType& type, Scalar scalar);
 inline Value IntegerLiteral(int64_t value) { return MakeLiteral({TypeKind::kInt}, {value}); }
+inline Value StringLiteral(std::string_view text) {
+  return MakeLiteral({TypeKind::kString}, {.text = std::string(text)});
+}
 // "a, b, c".
-std::string ListSql(const std::vector<Value>& values);
+std::string ListSql(std::span<const Value> values);
+// "a IS NOT NULL AND b IS NOT NULL".
+std::string NoneNullSql(const std::vector<Value>& values);
+// How often `text` occurs in the value's SQL, its strings included.
+size_t Occurrences(const Value& value, std::string_view text);
+// Joins the operands of an associative operator, in nested groups between `open` and `close` if
+// there are many.
+std::string JoinInGroups(std::vector<std::string> operands,
+                         std::string_view separator,
+                         std::string_view open,
+                         std::string_view close);
 
 // The place in a statement that is being translated. As in Parser, the first error is kept and the
 // translation goes on with NULL.

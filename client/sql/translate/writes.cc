@@ -41,6 +41,11 @@ bool HasAction(const Change& change, Action::Kind kind) {
   return std::ranges::count(change.actions, kind, &Action::kind) > 0;
 }
 
+bool MergesIntoRows(const Change& change) {
+  return change.source &&
+         (HasAction(change, Action::Kind::kUpdate) || HasAction(change, Action::Kind::kDelete));
+}
+
 }  // namespace
 
 std::vector<Column> Translator::ChooseColumns(const std::vector<Expression>& names,
@@ -129,6 +134,7 @@ std::map<std::string, Value> Translator::StaticPartition(const std::vector<Parti
 }
 
 Relation Translator::TranslateInsert(const Insert& insert, const client::TableInfo& table) {
+  scans_.clear();
   std::map<std::string, Value> values = StaticPartition(insert.partition, table);
   std::vector<Column> open = AllColumns(table.schema);
   std::erase_if(open, [&](const Column& column) { return values.contains(column.name); });
@@ -144,7 +150,7 @@ Relation Translator::TranslateInsert(const Insert& insert, const client::TableIn
   const bool plain_values = query.kind == Query::Kind::kValues && query.with.empty() &&
                             query.order_by.empty() && !query.limit;
   const From rows = AsSubquery(
-      plain_values ? TranslateValues(query, nullptr, targets) : TranslateQuery(query), {});
+      plain_values ? TranslateValues(query, nullptr, targets) : TranslateQuery(query, nullptr), {});
   if (rows.columns.size() != targets.size()) site.Fail(CountMismatch(targets, rows.columns.size()));
   for (size_t i = 0; i < targets.size() && status_.ok(); ++i) {
     values[targets[i].name] = Assign(site, rows.columns[i].value, targets[i]);
@@ -155,7 +161,7 @@ Relation Translator::TranslateInsert(const Insert& insert, const client::TableIn
         {column.name, values.try_emplace(column.name, TypedNull(column.type)).first->second});
   }
   relation.sql = "SELECT " + SelectList(relation.columns) + " FROM " + rows.sql;
-  return relation;
+  return WithShared(std::move(relation));
 }
 
 // The rows of the target, joined with the source, and which action applies to each as the last
@@ -180,13 +186,14 @@ Translator::From Translator::TranslateChangeInput(const Change& change, size_t* 
                                 HasAction(change, Action::Kind::kInsert) ? "RIGHT" : "INNER",
                                 source.sql,
                                 condition);
+  both.in_branch = source_only.in_branch = MergesIntoRows(change);
   std::string choice;
   for (size_t i = 0; i < change.actions.size(); ++i) {
     const Action& action = change.actions[i];
     const bool inserts = action.kind == Action::Kind::kInsert;
     choice += fmt::format(" WHEN {}({})", inserts ? "NOT " : "", change.source ? matched : "true");
     if (action.condition)
-      choice += " AND " + TranslateFilter(*action.condition, inserts ? source_only : both, 0, 0);
+      choice += " AND " + TranslateCondition(*action.condition, inserts ? source_only : both);
     choice += fmt::format(" THEN {}", i);
   }
   input.columns.push_back({"", "#action", {"CASE" + choice + " END", {TypeKind::kInt}}});
@@ -232,6 +239,7 @@ Relation Translator::TranslateChange(const Change& change) {
       input.columns.begin() + static_cast<ptrdiff_t>(target_columns), input.columns.end());
   Scope both{input.columns};
   Scope source_only{source};
+  both.in_branch = source_only.in_branch = MergesIntoRows(change);
   const Value& chosen = input.columns.back().value;
   Relation relation{.columns = {{"action", chosen}}};
   for (const std::string_view name :
@@ -259,15 +267,13 @@ Relation Translator::TranslateChange(const Change& change) {
     relation.columns.push_back({columns[i].name, cases[i].empty() ? TypedNull(value.type) : value});
   }
   // A matched row that no action applies to still counts as a match.
-  const bool changes_rows =
-      HasAction(change, Action::Kind::kUpdate) || HasAction(change, Action::Kind::kDelete);
   relation.sql = fmt::format("SELECT {} FROM {} WHERE {} IS NOT NULL",
                              SelectList(relation.columns),
                              input.sql,
                              chosen.sql);
-  if (change.source && changes_rows)
+  if (MergesIntoRows(change))
     relation.sql += " OR " + relation.columns[kPartitionIndexColumn].value.sql + " IS NOT NULL";
-  return relation;
+  return WithShared(std::move(relation));
 }
 
 }  // namespace skep::sql

@@ -1,0 +1,60 @@
+// The sources that a statement reads more than once: WITH names, and the FROM clause of several
+// inserts. Each use is translated anew, with its own pushed-down conditions, unless the uses could
+// then get different rows or the translation would grow exponentially.
+
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "client/sql/translate/translator.h"
+#include "storage/base/text.h"
+
+namespace skep::sql {
+
+Translator::From Translator::TranslateShared(const Source& source) {
+  constexpr size_t kMaxRepeatedSources = 200;
+  if (const auto known = shared_.find(source.uses.get()); known != shared_.end()) {
+    return known->second.table.empty() ? TranslateUnshared(source, nullptr)
+                                       : ReadShared(known->second, source);
+  }
+  // A stored relation is a query of its own, whose scans are numbered from 0.
+  std::deque<TableScan> outer_scans;
+  if (options_.store) scans_.swap(outer_scans);
+  const int64_t unstable = unstable_;
+  const size_t sources = budget_.sources();
+  From from = TranslateUnshared(source, nullptr);
+  const bool repeatable = std::exchange(unstable_, unstable) == unstable &&
+                          budget_.sources() - sources <= kMaxRepeatedSources;
+  Shared& shared = shared_[source.uses.get()];
+  if (!repeatable && status_.ok()) {
+    shared = {NewAlias() + "_rows", from.columns};
+    const Relation rows = SelectAll(from);
+    if (options_.store) {
+      status_.Update(options_.store(*this, rows, shared.table));
+    } else {
+      definitions_.push_back(fmt::format("{} AS MATERIALIZED ({})", shared.table, rows.sql));
+    }
+  }
+  if (options_.store) scans_.swap(outer_scans);
+  if (!shared.table.empty()) return ReadShared(shared, source);
+  return options_.store && status_.ok() ? TranslateUnshared(source, nullptr) : from;
+}
+
+Translator::From Translator::ReadShared(const Shared& shared, const Source& source) {
+  Relation relation{"SELECT * FROM " + shared.table};
+  std::vector<ScopeColumn> columns = shared.columns;
+  for (ScopeColumn& column : columns) {
+    if (source.kind == Source::Kind::kSubquery) column.table = source.alias;
+    column.value.origin.reset();
+    relation.columns.push_back({column.name, column.value});
+  }
+  return SelectFrom(relation, std::move(columns));
+}
+
+Relation Translator::WithShared(Relation relation) {
+  if (!definitions_.empty())
+    relation.sql = "WITH " + JoinText(std::exchange(definitions_, {}), ", ") + " " + relation.sql;
+  return relation;
+}
+
+}  // namespace skep::sql
