@@ -212,11 +212,14 @@ absl::StatusOr<std::unique_ptr<AvroRecord>> AvroRecord::Make(const std::string& 
   }
   avro_schema_t parsed = nullptr;
   if (avro_schema_from_json_length(schema.data(), schema.size(), &parsed) == 0) {
+    const absl::Cleanup free_schema = [parsed] { avro_schema_decref(parsed); };
+    std::optional<AvroLayout> layout = AvroLayout::Of(parsed);
+    if (!layout) return UnsupportedFile(path, "the Avro schema is recursive or too large");
+    record->layout_ = *std::move(layout);
     if (avro_value_iface_t* interface = avro_generic_class_from_schema(parsed)) {
       avro_generic_value_new(interface, &record->value_);
       avro_value_iface_decref(interface);
     }
-    avro_schema_decref(parsed);
   }
   if (record->value_.self != nullptr) return record;
   return UnsupportedFile(path, std::string("invalid Avro schema: ") + avro_strerror());
@@ -230,6 +233,8 @@ absl::Status AvroRecord::Decode(std::string_view bytes,
                                 int64_t count,
                                 const StoredTime& time,
                                 BatchBuilder& rows) {
+  if (!layout_.Matches(bytes, count))
+    return DamagedFile(path_, "the records of a block do not fit its size or the schema");
   const avro_reader_t reader = avro_reader_memory(bytes.data(), std::ssize(bytes));
   const absl::Cleanup free_reader = [reader] { avro_reader_free(reader); };
   for (int64_t row = 0; row < count; ++row) {
@@ -245,8 +250,7 @@ absl::Status AvroRecord::Decode(std::string_view bytes,
           Printable(path_));
     }
   }
-  if (avro_skip(reader, 1) != 0) return absl::OkStatus();
-  return DamagedFile(path_, "a block has more bytes than its records need");
+  return absl::OkStatus();
 }
 
 absl::Status AvroRecord::Encode(const arrow::RecordBatch& rows,

@@ -10,6 +10,7 @@
 
 #include <absl/status/statusor.h>
 
+#include "storage/format/avro/layout.h"
 #include "storage/format/avro/schema.h"
 #include "storage/format/column_builder.h"
 #include "storage/format/stored_time.h"
@@ -45,6 +46,7 @@ class AvroRecord {
 
   std::string path_;
   AvroType type_;
+  AvroLayout layout_;
   std::vector<Column> columns_;
   avro_value_t value_{};
 };
