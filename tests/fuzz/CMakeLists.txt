@@ -1,10 +1,20 @@
 add_library(skep_fuzz STATIC)
-skep_sources(skep_fuzz PROFILE test_arrow SOURCES *_fuzz.cc ../storage/format/made_file.cc)
+skep_sources(skep_fuzz PROFILE test_arrow SOURCES log_*_fuzz.cc orc_fuzz.cc ../storage/format/made_file.cc)
 target_link_libraries(skep_fuzz PUBLIC skep::storage_meta PRIVATE skep::testing skep::storage_format skep::orc_proto)
 skep_test(fuzz_test
   SOURCES corpus.cc fuzz_test.cc
   DEPS skep_fuzz)
 target_compile_definitions(fuzz_test PRIVATE SKEP_FUZZ_CORPUS="${CMAKE_CURRENT_SOURCE_DIR}/corpus")
+
+# The parsers of what users and other servers send, in groups with the libraries that they need.
+set(sql_libraries skep_client_sql skep_client_sql_engine skep_client_ddl)
+set(row_files_libraries skep_client_ingest skep_storage_format skep_client_ddl)
+set(thrift_libraries skep_server_thrift skep_server_thrift_service skep_proto_hive)
+set(remote_libraries skep_storage_remote)
+skep_test(parser_fuzz_test PROFILE test_arrow
+  SOURCES corpus.cc parsers_test.cc sql_fuzz.cc row_files_fuzz.cc thrift_fuzz.cc remote_fuzz.cc
+  DEPS ${sql_libraries} ${row_files_libraries} ${thrift_libraries} ${remote_libraries})
+target_compile_definitions(parser_fuzz_test PRIVATE SKEP_FUZZ_CORPUS="${CMAKE_CURRENT_SOURCE_DIR}/corpus")
 
 add_executable(make_fuzz_corpus EXCLUDE_FROM_ALL make_corpus.cc orc_corpus.cc ../storage/format/random_rows.cc)
 target_link_libraries(make_fuzz_corpus PRIVATE skep_options skep::testing skep::storage_format skep::orc_proto skep_fuzz)
@@ -55,4 +65,36 @@ if(SKEP_HAS_LIBFUZZER AND NOT SKEP_SANITIZE)
     file(MAKE_DIRECTORY "${CMAKE_CURRENT_BINARY_DIR}/${name}")
     set_tests_properties(fuzz_${name} PROPERTIES LABELS fuzz TIMEOUT 300)
   endforeach()
+
+  # A program for each of ENTRIES in `group`_fuzz.cc. SOURCES are instrumented, and take the place of their objects in
+  # the group's libraries.
+  function(skep_parser_fuzzers group)
+    cmake_parse_arguments(ARG "" "" "ENTRIES;SOURCES" ${ARGN})
+    list(TRANSFORM ARG_SOURCES PREPEND "${CMAKE_SOURCE_DIR}/")
+    file(GLOB sources CONFIGURE_DEPENDS ${ARG_SOURCES})
+    add_library(fuzzed_${group} OBJECT ${group}_fuzz.cc ${sources})
+    target_compile_options(fuzzed_${group} PRIVATE ${instrumented})
+    target_link_libraries(fuzzed_${group} PUBLIC skep_options skep::testing ${${group}_libraries})
+    foreach(entry ${ARG_ENTRIES})
+      string(REGEX REPLACE "([a-z0-9])([A-Z])" "\\1_\\2" name ${entry})
+      string(TOLOWER ${name} name)
+      add_executable(fuzz_${name} libfuzzer_main.cc)
+      target_compile_definitions(fuzz_${name} PRIVATE SKEP_FUZZ_ENTRY=Fuzz${entry})
+      target_compile_options(fuzz_${name} PRIVATE ${instrumented})
+      target_link_options(fuzz_${name} PRIVATE -fsanitize=fuzzer,address,undefined)
+      target_link_libraries(fuzz_${name} PRIVATE fuzzed_${group})
+      add_test(NAME fuzz_${name}
+               COMMAND fuzz_${name} -runs=20000 -max_len=4096 -timeout=20 "${CMAKE_CURRENT_BINARY_DIR}/${name}"
+                       "${CMAKE_CURRENT_SOURCE_DIR}/corpus/${name}")
+      file(MAKE_DIRECTORY "${CMAKE_CURRENT_BINARY_DIR}/${name}")
+      set_tests_properties(fuzz_${name} PROPERTIES LABELS fuzz TIMEOUT 900
+                           ENVIRONMENT "LSAN_OPTIONS=suppressions=${CMAKE_SOURCE_DIR}/tests/lsan.supp")
+    endforeach()
+  endfunction()
+  skep_parser_fuzzers(sql ENTRIES Sql Ddl SOURCES client/ddl/*.cc client/sql/syntax/*.cc client/sql/translate/*.cc)
+  skep_parser_fuzzers(row_files ENTRIES Csv Json Avro
+    SOURCES client/ingest/csv_*.cc client/ingest/json_source.cc client/ingest/spellings.cc client/ingest/text_input.cc
+            client/ingest/value_parser.cc storage/format/avro/*.cc storage/format/text/*.cc)
+  skep_parser_fuzzers(thrift ENTRIES Thrift SOURCES server/thrift/bounded_protocol.cc proto/hive/table_conversion.cc)
+  skep_parser_fuzzers(remote ENTRIES S3Reply WebhdfsReply SOURCES storage/remote/*_reply.cc)
 endif()

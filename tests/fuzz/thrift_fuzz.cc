@@ -1,0 +1,67 @@
+// The entry for the metastore endpoint's protocol.
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include <thrift/TOutput.h>
+#include <thrift/protocol/TBinaryProtocol.h>
+#include <thrift/transport/TBufferTransports.h>
+
+#include "proto/hive/MetastoreService.h"
+#include "proto/hive/table_conversion.h"
+#include "server/thrift/bounded_protocol.h"
+#include "tests/fuzz/checks.h"
+#include "tests/fuzz/parser_entries.h"
+
+namespace skep::fuzz {
+namespace {
+
+class ConvertingHandler final : public hive::MetastoreServiceNull {
+ public:
+  void create_table(const hive::Table& table) override {
+    const absl::StatusOr<TableRow> row = hive::FromThrift(table);
+    if (!Succeeded(row.status(),
+                   {ErrorReason::kInvalidRequest,
+                    ErrorReason::kNotSupported,
+                    ErrorReason::kTableNotTransactional})) {
+      return;
+    }
+    table_ = *row;
+    hive::ToThrift(table_);
+  }
+
+  int32_t add_partitions(const std::vector<hive::Partition>& partitions) override {
+    for (const hive::Partition& partition : partitions) {
+      const absl::StatusOr<std::string> name = hive::PartitionNameOf(table_, partition);
+      if (Succeeded(name.status(), {ErrorReason::kInvalidRequest}))
+        Succeeded(hive::ToThrift(table_, *name).status(), {ErrorReason::kInvalidRequest});
+    }
+    return 0;
+  }
+
+ private:
+  TableRow table_;
+};
+
+}  // namespace
+
+int FuzzThrift(const uint8_t* data, size_t size) {
+  using apache::thrift::transport::TMemoryBuffer;
+  constexpr int32_t kMaxMessageBytes = 1 << 20;
+  apache::thrift::GlobalOutput.setOutputFunction([](const char*) {});
+  const auto requests = std::make_shared<TMemoryBuffer>();
+  requests->write(data, static_cast<uint32_t>(size));
+  const auto in = thrift::BoundedProtocolFactory(kMaxMessageBytes)->getProtocol(requests);
+  const auto out = std::make_shared<apache::thrift::protocol::TBinaryProtocol>(
+      std::make_shared<TMemoryBuffer>());
+  hive::MetastoreServiceProcessor processor(std::make_shared<ConvertingHandler>());
+  try {
+    while (processor.process(in, out, nullptr)) continue;
+  } catch (const apache::thrift::TException&) {
+    return 0;  // the server closes the connection; any other exception is a fault
+  }
+  return 0;
+}
+
+}  // namespace skep::fuzz
