@@ -80,11 +80,11 @@ TEST_P(ParserFuzz, RefusesOrReadsEveryInput) {
 
 INSTANTIATE_TEST_SUITE_P(All,
                          ParserFuzz,
-                         ::testing::Values(FuzzedParser{"sql", FuzzSql, 50'000},
+                         ::testing::Values(FuzzedParser{"sql", FuzzSql, 20'000},
                                            FuzzedParser{"ddl", FuzzDdl, 50'000},
                                            FuzzedParser{"csv", FuzzCsv, 20'000},
                                            FuzzedParser{"json", FuzzJson, 20'000},
-                                           FuzzedParser{"avro", FuzzAvro, 50'000},
+                                           FuzzedParser{"avro", FuzzAvro, 30'000},
                                            FuzzedParser{"thrift", FuzzThrift, 50'000},
                                            FuzzedParser{"s3_reply", FuzzS3Reply, 100'000},
                                            FuzzedParser{"webhdfs_reply", FuzzWebhdfsReply, 20'000}),

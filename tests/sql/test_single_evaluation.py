@@ -89,7 +89,8 @@ class SingleEvaluationTest(SqlTest):
     def test_a_random_alias_keeps_its_value_or_is_refused(self):
         rows = self.sql("SELECT rand() a, rand() b FROM ids ORDER BY b")
         self.assertEqual(rows, sorted(rows, key=lambda row: row[1]))
-        self.assertEqual(self.sql("SELECT rand() < 0.5 low FROM ids GROUP BY 1 HAVING NOT low"), [[False]])
+        self.assertEqual(self.sql("SELECT rand() < 0.5 low FROM ids GROUP BY 1 HAVING NOT low; " * 10),
+                         [[False]] * 10)
         self.assertLess(max(self.sql("SELECT sum(rand()) r FROM ids GROUP BY id HAVING r < 0.5")), [0.5])
         for clause in ("ORDER BY -r", "GROUP BY id HAVING r < 0.5"):
             self.refused("`r` is random", f"SELECT id, rand() r FROM ids {clause}")

@@ -101,7 +101,9 @@ Value Translator::Translate(const Expression& expression, Scope& scope) {
     value.tables = {tables_read_.begin() + tables, tables_read_.end()};
   if (scope.group_keys.contains(value.sql)) {
     scope.ungrouped.resize(ungrouped);
-    scope.volatile_calls = volatile_calls;
+    // DuckDB finds keys by their syntax tree, which its parser changes under NOT, AND and OR.
+    if (std::exchange(scope.volatile_calls, volatile_calls) > volatile_calls)
+      value.sql = Expand("{0}", {value}, value.type).sql;
   }
   if (expression.kind == Expression::Kind::kCall || expression.kind == Expression::Kind::kCast) {
     budget_.AddCall(site, value);
