@@ -112,6 +112,9 @@ absl::StatusOr<CleanReport> Clean(fs::FileSystem& fs, const CleanRequest& reques
   }
   SKEP_RETURN_IF_ERROR(
       RemoveRound(fs, request, found.aborted.removals, TrashReason::kAborted, &report));
+  // An earlier pass may have removed aborted directories and then failed to sync. They must not
+  // come back in a power cut once their write ids are forgotten.
+  if (report.removed.empty()) SKEP_RETURN_IF_ERROR(fs.SyncDirectory(request.directory));
   SKEP_ASSIGN_OR_RETURN(const Removable after, FindRemovable(fs, request));
   report.left = after.aborted.removals;
   for (const std::vector<acid::Removal>& round : after.replaced.rounds) {

@@ -116,6 +116,11 @@ class Job {
   absl::StatusOr<CompactionResult> Run() {
     SKEP_RETURN_IF_ERROR(PlanWork());
     Step(kStepPlanned);
+    // An earlier attempt may have renamed its output and then failed to sync. The cleaner must not
+    // remove the inputs while a power cut could still undo that rename.
+    if (plan_.outcome == PlanOutcome::kCleanOnly && request_.output_directory.empty()) {
+      SKEP_RETURN_IF_ERROR(fs_.SyncDirectory(request_.directory));
+    }
     if (plan_.outcome != PlanOutcome::kMerge) return CompactionResult{.plan = std::move(plan_)};
     const absl::Status status = RunSteps();
     if (!status.ok()) {

@@ -243,6 +243,8 @@ void FaultFs::Undo(const Pending& change) {
     EXPECT_TRUE(base_.RemoveFile(change.path).ok()) << change.path;
     return;
   }
+  // The directory that it was in has been removed durably.
+  if (absl::IsNotFound(base_.Stat(fs::ParentPath(change.other)).status())) return;
   const absl::Status back = base_.RenameNoReplace(change.path, change.other);
   // The old name was given away durably meanwhile: then this change has reached the disk as well.
   if (ReasonOf(back) == ErrorReason::kAlreadyExists) return;
