@@ -29,6 +29,7 @@ struct Change {
   Command command;
   Ticket ticket;
   bool default_location = false;
+  bool made_directory = false;
   duties::RegisterScanRequest scan;
   std::vector<std::string> notes;
   absl::StatusOr<state::TableInfo> info = absl::UnknownError("not decided");
@@ -58,13 +59,32 @@ void AnswerCreation(const Creation& change, const absl::Status& status) {
   change->ticket.Reply(std::move(response));
 }
 
+// Trino creates no table whose directory exists, so a refused creation must not leave one.
+void RemoveDirectoryAndGiveUp(const Creation& change) {
+  change->dependencies.pool.Post([change] {
+    // If that fails, an empty directory stays, in which Skep can still create a table.
+    change->dependencies.fs.RemoveEmptyDirectory(change->command.location).IgnoreError();
+    GiveUp(change, change->info.status());
+  });
+}
+
 void Create(const Creation& change) {
   change->dependencies.port.Run(
       [change](state::State& state, state::Now now, state::Unit& unit) {
-        state.DropReservation(change->command.name);
-        change->info = state.Create(change->command, now, unit);
+        const state::CreateTable& command = change->command;
+        state.DropReservation(command.name);
+        change->info = state.Create(command, now, unit);
+        if (change->info.ok() || !change->made_directory) return;
+        // Keeps other tables out of the directory until it is removed.
+        change->reserved =
+            state.Reserve({command.name, command.location, command.request}, now, unit);
       },
-      [change](const absl::Status& status) { AnswerCreation(change, status); });
+      [change](const absl::Status& status) {
+        const bool refused = status.ok() && !change->info.ok();
+        if (refused && change->made_directory && change->reserved.ok())
+          return RemoveDirectoryAndGiveUp(change);
+        AnswerCreation(change, status);
+      });
 }
 
 // A new table begins empty: what an earlier table left there would be read as its rows.
@@ -95,6 +115,7 @@ void MakeDirectory(const Creation& change) {
   change->dependencies.pool.Post([change] {
     fs::FileSystem& fs = change->dependencies.fs;
     const std::string& location = change->command.location;
+    change->made_directory = absl::IsNotFound(fs.Stat(location).status());
     absl::Status made = CreateLocation(fs, location);
     if (made.ok() && !change->command.external) made = CheckEmpty(fs, location);
     if (!made.ok()) return GiveUp(change, made);
