@@ -91,6 +91,7 @@ absl::Status RequestCheck::Check(v1::CommitTransactionRequest& request) {
     SKEP_RETURN_IF_ERROR(Needs(Role::kWriter, "commit changes"));
   for (const v1::TableAlteration& alteration : request.alterations()) {
     if (alteration.purge()) SKEP_RETURN_IF_ERROR(Needs(Role::kOperator, "purge a table"));
+    if (alteration.lock_id() != 0) SKEP_RETURN_IF_ERROR(OwnsLock(alteration.lock_id()));
   }
   SKEP_RETURN_IF_ERROR(CheckReplication(request.replication_policy()));
   return OwnsTxn(request.txn_id());

@@ -79,6 +79,8 @@ struct TableAlteration {
   std::vector<Column> columns;  // empty: unchanged
   std::vector<std::string> dropped_partitions;
   bool purge = false;
+  Properties properties;  // added or replaced; only with a change of the definition
+  LockId lock;            // serves in place of the transaction's own EXCLUSIVE lock
 
   bool changes_definition() const { return new_name || !columns.empty(); }
 };

@@ -91,4 +91,22 @@ absl::Status Backend::Call(const loop::Peer& peer,
   return LocalCall({core_, method, peer, request, *response, prepare}).Run();
 }
 
+absl::Status Backend::Run(
+    const std::function<absl::Status(state::State&, state::Now, state::Unit&)>& command) {
+  absl::Status result;
+  absl::Notification done;
+  core_.executor().Post([&] {
+    core_.RunOwned(loop::MakeCommand(
+        [&](state::State& state, state::Now now, state::Unit& unit) {
+          result = command(state, now, unit);
+        },
+        [&](const absl::Status& stored) {
+          if (!stored.ok()) result = stored;
+          done.Notify();
+        }));
+  });
+  done.WaitForNotification();
+  return result;
+}
+
 }  // namespace skep::thrift

@@ -31,6 +31,10 @@ class Backend {
                     google::protobuf::Message* response,
                     const Prepare& prepare);
 
+  // Runs `command` on the loop's thread, with no check of roles, and waits until it is durable.
+  absl::Status Run(
+      const std::function<absl::Status(state::State&, state::Now, state::Unit&)>& command);
+
  private:
   std::unordered_map<std::string, loop::Method> methods_;  // by the name of the request
   loop::BatchCore& core_;

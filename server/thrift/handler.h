@@ -9,6 +9,8 @@
 #include <absl/status/statusor.h>
 
 #include "proto/hive/MetastoreService.h"
+#include "server/thrift/client_locks.h"
+#include "server/thrift/read_guard.h"
 #include "server/thrift/thrift_server.h"
 #include "storage/model/rows.h"
 
@@ -32,6 +34,12 @@ v1::TableName NameOf(const std::string& database, const std::string& table);
 // UNSPECIFIED for a read.
 v1::WriteOperation OperationOf(hive::DataOperationType::type type);
 
+// What all connections share.
+struct SharedState {
+  ReadGuard read_guard;
+  ClientLocks client_locks;
+};
+
 // Answers the calls of one connection.
 class Handler final : public hive::MetastoreServiceIf {
  public:
@@ -39,8 +47,14 @@ class Handler final : public hive::MetastoreServiceIf {
   using Text = const std::string&;
 
   // `identify` is called with the first call, when the TLS handshake is over.
-  Handler(Backend& backend, const Environment& environment, std::function<loop::Peer()> identify)
-      : backend_(backend), environment_(environment), identify_(std::move(identify)) {}
+  Handler(Backend& backend,
+          const Environment& environment,
+          SharedState& shared,
+          std::function<loop::Peer()> identify)
+      : backend_(backend),
+        environment_(environment),
+        shared_(shared),
+        identify_(std::move(identify)) {}
 
   // handler.cc
   void set_ugi(Strings& result, Text user, const Strings& groups) override;
@@ -137,6 +151,8 @@ class Handler final : public hive::MetastoreServiceIf {
   // Runs `work` in a transaction of its own, and commits with what it put into the request.
   void InTransaction(v1::TransactionType type,
                      const std::function<void(v1::CommitTransactionRequest&)>& work);
+  void AcquireLocks(hive::LockResponse& result, const hive::LockRequest& given);
+  void CheckLockedReads(const hive::LockRequest& given);
   // Waits for an EXCLUSIVE lock, for a limited time.
   void LockExclusively(int64_t txn, const v1::TableName& table);
   // Sleeps between two polls.
@@ -149,6 +165,7 @@ class Handler final : public hive::MetastoreServiceIf {
 
   Backend& backend_;
   const Environment& environment_;
+  SharedState& shared_;
   const std::function<loop::Peer()> identify_;
   std::optional<loop::Peer> peer_;
   std::string user_ = "thrift";  // as the client claims; a label that grants nothing

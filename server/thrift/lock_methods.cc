@@ -1,4 +1,8 @@
+#include <algorithm>
 #include <chrono>
+#include <map>
+#include <set>
+#include <string>
 
 #include <fmt/format.h>
 
@@ -55,9 +59,41 @@ v1::WriteOperation OperationOf(hive::DataOperationType::type type) {
   }
 }
 
+void Handler::lock(hive::LockResponse& result, const hive::LockRequest& given) {
+  CheckLockedReads(given);
+  AcquireLocks(result, given);
+  if (std::ranges::count(given.component, hive::LockType::EXCLUSIVE, &hive::LockComponent::type) ==
+      0)
+    return;
+  // It fails only if the store does, and then alter_table waits for the lock instead.
+  backend_
+      .Run([&](state::State& state, state::Now, state::Unit&) {
+        shared_.client_locks.Add(state, LockId(result.lockid));
+        return absl::OkStatus();
+      })
+      .IgnoreError();
+}
+
+void Handler::CheckLockedReads(const hive::LockRequest& given) {
+  std::map<TableName, std::set<std::string>> reads;
+  for (const hive::LockComponent& component : given.component) {
+    const auto table = MakeTableName(DatabaseName(component.dbname), component.tablename);
+    if (table.ok() && component.type == hive::LockType::SHARED_READ &&
+        component.operationType == hive::DataOperationType::SELECT)
+      reads[*table].insert(component.partitionname);
+  }
+  if (reads.empty() || given.txnid <= 0) return;
+  // The guard checks no roles, so first make sure that the transaction is the caller's.
+  v1::HeartbeatTransactionsRequest request;
+  request.add_txn_ids(given.txnid);
+  Call<v1::HeartbeatTransactionsResponse>(request);
+  for (const auto& [table, partitions] : reads)
+    Check(shared_.read_guard.CheckLock(TxnId(given.txnid), table, partitions));
+}
+
 // isDynamicPartitionWrite is ignored, so that the whole table stays in the write set: Trino passes
 // only new partitions to add_dynamic_partitions, not those that it updated.
-void Handler::lock(hive::LockResponse& result, const hive::LockRequest& given) {
+void Handler::AcquireLocks(hive::LockResponse& result, const hive::LockRequest& given) {
   v1::AcquireLocksRequest request;
   request.set_txn_id(given.txnid);
   request.set_user(given.user);
@@ -100,7 +136,7 @@ void Handler::LockExclusively(int64_t txn, const v1::TableName& table) {
   component.tablename = table.table();
   const auto deadline = environment_.clock.MonoNow() + kExclusiveLockTimeout;
   hive::LockResponse response;
-  lock(response, request);
+  AcquireLocks(response, request);
   hive::CheckLockRequest check;
   check.lockid = response.lockid;
   while (response.state == hive::LockState::WAITING && environment_.clock.MonoNow() < deadline)

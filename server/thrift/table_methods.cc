@@ -142,17 +142,24 @@ void Handler::alter_table_with_environment_context(Text database,
   if (wanted.kind != current.kind || wanted.format != current.format ||
       wanted.location != current.location)
     Unsupported("change a table's kind, format or location", "create another table");
-  if (const auto request = ChangedProperties(current, wanted); !request.set().empty())
-    Call<v1::SetTablePropertiesResponse>(request);
+  const v1::SetTablePropertiesRequest properties = ChangedProperties(current, wanted);
   const bool renamed = wanted.name != current.name;
   const bool new_columns = wanted.schema != current.schema;
-  if (!renamed && !new_columns) return;
+  if (!renamed && !new_columns) {
+    if (!properties.set().empty()) Call<v1::SetTablePropertiesResponse>(properties);
+    return;
+  }
   InTransaction(v1::TRANSACTION_TYPE_DEFAULT, [&](v1::CommitTransactionRequest& commit) {
     v1::TableAlteration* const alteration = commit.add_alterations();
     wire::ToProto(current.name, alteration->mutable_table());
     if (renamed) wire::ToProto(wanted.name, alteration->mutable_new_name());
     if (new_columns) wire::ToProto(wanted.schema.columns, alteration->mutable_columns());
-    LockExclusively(commit.txn_id(), alteration->table());
+    *alteration->mutable_properties() = properties.set();
+    Check(backend_.Run([&](state::State& state, state::Now, state::Unit&) {
+      alteration->set_lock_id(shared_.client_locks.HeldOn(state, current.name).value());
+      return absl::OkStatus();
+    }));
+    if (alteration->lock_id() == 0) LockExclusively(commit.txn_id(), alteration->table());
     if (new_columns &&
         Check(hive::FromThrift(ForClient(GetTable(database, table)))).schema != current.schema)
       Check(absl::AbortedError(table + " was altered by another client; try again"));

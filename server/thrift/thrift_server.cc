@@ -125,11 +125,13 @@ class Listener final : public TServerSocket {
 class HandlerFactory final : public hive::MetastoreServiceIfFactory {
  public:
   HandlerFactory(Backend& backend, const Environment& environment)
-      : backend_(backend), environment_(environment) {}
+      : backend_(backend),
+        environment_(environment),
+        shared_{.read_guard = {backend, environment.fs}} {}
 
   hive::MetastoreServiceIf* getHandler(const apache::thrift::TConnectionInfo& connection) override {
     auto socket = std::dynamic_pointer_cast<TSocket>(connection.transport);
-    return new thrift::Handler(backend_, environment_, [socket] {
+    return new thrift::Handler(backend_, environment_, shared_, [socket] {
       const auto* const tls = dynamic_cast<const TlsSocket*>(socket.get());
       return loop::Peer{
           .address = fmt::format("thrift:{}:{}", socket->getPeerAddress(), socket->getPeerPort()),
@@ -141,6 +143,7 @@ class HandlerFactory final : public hive::MetastoreServiceIfFactory {
  private:
   Backend& backend_;
   const Environment& environment_;
+  SharedState shared_;
 };
 
 struct StartSignal final : apache::thrift::server::TServerEventHandler {

@@ -139,8 +139,11 @@ void Handler::get_valid_write_ids(hive::GetValidWriteIdsResponse& result,
   InTransaction(v1::TRANSACTION_TYPE_READ_ONLY, [&](const v1::CommitTransactionRequest& commit) {
     request.set_txn_id(commit.txn_id());
     const auto response = Call<v1::GetValidWriteIdsResponse>(request);
-    for (const v1::WriteIdList& list : response.lists())
-      result.tblValidWriteIds.push_back(Check(hive::ToThrift(Check(wire::FromProto(list)))));
+    for (const v1::WriteIdList& list : response.lists()) {
+      const WriteIdSnapshot write_ids = Check(wire::FromProto(list));
+      Check(shared_.read_guard.CheckWriteIds(write_ids));
+      result.tblValidWriteIds.push_back(Check(hive::ToThrift(write_ids)));
+    }
   });
 }
 

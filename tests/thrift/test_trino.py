@@ -9,6 +9,7 @@ from concurrent.futures import ThreadPoolExecutor
 from harness import wait_for
 from hive_types import ttypes as hive
 from java_client import run_transactions
+from layouts import LayoutTest
 from metastore_servers import running
 from remote_harness import RemoteTest
 from thrift_client import EndpointTest
@@ -142,7 +143,7 @@ class TrinoCases(EndpointTest):
         self.assert_both_read(table, [[k, 8, str(k % 2)] for k in range(1, 1001)])
 
 
-class Local(TrinoCases):
+class Local(TrinoCases, LayoutTest):
     def test_catalog(self):
         table, renamed = self.new_table(), self.new_name()
         self.sql(f"INSERT INTO {table} VALUES (1, 1, 'a')")
@@ -184,6 +185,50 @@ class Local(TrinoCases):
         client.abort_txn(hive.AbortTxnRequest(txn))
         wait_for(lambda: not (partition / "delta_0000002_0000002_0000").exists(), "the sweeper")
         self.assert_both_read(table, [[1, 0, "a"]])
+
+    def assert_refused(self, cause, statement):
+        with self.assertRaisesRegex(TrinoError, cause):
+            self.sql(statement)
+
+    def test_hive4_deletes_are_refused_until_they_are_compacted(self):
+        table = self.hive4_table(manual=True)
+        for statement in (f"SELECT * FROM {table}", f"UPDATE {table} SET k = k + 1",
+                          f"SELECT k FROM {table} WHERE p = 2 UNION ALL SELECT k FROM {table} WHERE p = 1",
+                          f"SELECT k FROM {table} WHERE p = 1 UNION ALL SELECT k FROM {table} WHERE p = 2"):
+            self.assert_refused("attempt suffix", statement)
+        self.assertEqual(self.sql(f"SELECT k FROM {table} WHERE p = 2 ORDER BY k"), [[1], [2]])
+        self.sql(f"INSERT INTO {table} VALUES (3, 1)")
+        self.ctl("set", "properties", table, "NO_AUTO_COMPACTION=false")
+        self.assertEqual(self.when_served(f"SELECT k FROM {table} WHERE p = 1 ORDER BY k"), [[1], [3]])
+
+    def when_served(self, statement):
+        for _ in range(60):
+            try:
+                return self.sql(statement)
+            except TrinoError as error:
+                self.assertIn("after compaction", str(error))
+        return self.fail("still refused")
+
+    def test_a_batch_is_never_read_with_uncommitted_rows(self):
+        client = self.connect()
+        table, txns = self.open_batch(client)
+        query = f"SELECT k FROM {table} ORDER BY k"
+        self.assertEqual(self.sql(query), [])
+        client.commit_txn(hive.CommitTxnRequest(txns[0]))
+        self.assert_refused("a stream's batch", query)
+        client.abort_txn(hive.AbortTxnRequest(txns[1]))
+        client.commit_txn(hive.CommitTxnRequest(txns[2]))
+        self.assertEqual(self.when_served(query), [[1], [3]])
+
+    def test_an_iceberg_table_gets_a_column_and_each_insert_counts_once(self):
+        table = f"iceberg.{self.new_name()}"
+        self.sql(f"CREATE TABLE {table} (k int)")
+        self.sql(f"INSERT INTO {table} VALUES 1")
+        self.sql(f"ALTER TABLE {table} ADD COLUMN n int")
+        self.sql(f"INSERT INTO {table} VALUES (2, 2)")
+        self.assert_refused("", f"ALTER TABLE {table} RENAME COLUMN n TO m")
+        self.sql(f"INSERT INTO {table} VALUES (3, 3)")
+        self.assertEqual(self.sql(f"SELECT k, n FROM {table} ORDER BY k"), [[1, None], [2, 2], [3, 3]])
 
 
 class OnHdfs(RemoteTest, TrinoCases):

@@ -119,6 +119,8 @@ absl::StatusOr<state::TableAlteration> ReadAlteration(const v1::TableAlteration&
     SKEP_ASSIGN_OR_RETURN(alteration.new_name, FromProto(from.new_name(), field + ".new_name"));
   }
   SKEP_ASSIGN_OR_RETURN(alteration.columns, FromProto(from.columns(), field + ".columns"));
+  SKEP_ASSIGN_OR_RETURN(alteration.properties, FromProto(from.properties(), field + ".properties"));
+  alteration.lock = LockId(from.lock_id());
   const std::string partitions = field + ".dropped_partitions";
   SKEP_RETURN_IF_ERROR(
       CheckCount(partitions, from.dropped_partitions_size(), 0, kMaxPartitionsPerCommit));

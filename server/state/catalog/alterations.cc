@@ -11,6 +11,7 @@
 #include "server/state/errors.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/model/known_properties.h"
 
 namespace skep::state {
 namespace {
@@ -33,6 +34,22 @@ absl::StatusOr<std::vector<Column>> CheckNewColumns(TableRow table, std::vector<
   return std::move(table.schema.columns);
 }
 
+absl::Status CheckNewProperties(const TableRow& table, const Properties& changed) {
+  if (changed.empty()) return absl::OkStatus();
+  Properties all = changed;
+  all.insert(table.properties.begin(), table.properties.end());
+  SKEP_RETURN_IF_ERROR(CheckPropertiesSize(all));
+  if (table.kind == TableKind::kExternal) return absl::OkStatus();
+  if (ManagedKind(table.format, all) != table.kind ||
+      AsciiEqualsIgnoreCase(PropertyIgnoreCase(all, "transactional"), "false")) {
+    return TableMayNot(
+        table.name,
+        "alter",
+        "these properties would change its kind; create another table and copy the rows");
+  }
+  return CheckPropertyValues(changed);
+}
+
 absl::Status CheckNewDefinition(const State::Impl& s,
                                 const TxnFacts& txn,
                                 const TableRow& table,
@@ -42,11 +59,13 @@ absl::Status CheckNewDefinition(const State::Impl& s,
     return TxnMayNot(txn.id, operation, "it was opened READ_ONLY; open a DEFAULT one");
   }
   const LockTarget lock{{table.name.database, table.name.table, ""}, LockKind::kExclusive};
-  if (!s.lock_table.Holds(LockOwner::OfTxn(txn.id), lock)) {
+  const LockOwner holder = s.lock_table.OwnerOf(alteration.lock).value_or(LockOwner::OfTxn(txn.id));
+  if (!s.lock_table.Holds(holder, lock)) {
     return TxnMayNot(
         txn.id, operation, "it does not hold EXCLUSIVE on the table; acquire that lock first");
   }
   if (alteration.new_name) SKEP_RETURN_IF_ERROR(s.registry.CheckNameFree(*alteration.new_name));
+  SKEP_RETURN_IF_ERROR(CheckNewProperties(table, alteration.properties));
   if (alteration.columns.empty()) return absl::OkStatus();
   SKEP_ASSIGN_OR_RETURN(alteration.columns, CheckNewColumns(table, alteration.columns));
   return absl::OkStatus();
@@ -90,6 +109,10 @@ absl::Status CheckAlteration(const State::Impl& s,
   if (alteration.purge != drops || alters == drops) {
     return InvalidField("alterations",
                         table.name.ToString() + " must be either dropped and purged, or changed");
+  }
+  if (!alteration.properties.empty() && !alteration.changes_definition()) {
+    return InvalidField("alterations",
+                        "properties need a new name or new columns; use SetTableProperties");
   }
   if (drops) return CheckPurge(s, table);
   for (std::string& partition : alteration.dropped_partitions) {
@@ -142,6 +165,12 @@ void Alterations::Apply(State::Impl& s, TxnId txn, Now now, Unit& unit) const {
     }
     if (!one.changes_definition()) continue;
     const TableRow& table = *s.registry.Find(one.id);
+    if (!one.properties.empty()) {
+      Properties& properties = s.registry.Change(one.id)->properties;
+      for (const auto& [key, value] : one.properties) properties[key] = value;
+      unit.events().Add(
+          PropertiesEvent{s.EventTableOf(one.id), {one.properties.begin(), one.properties.end()}});
+    }
     if (one.new_name) {
       s.EndWaiters(
           table, one.table.ToString() + " was renamed to " + one.new_name->ToString(), now, unit);

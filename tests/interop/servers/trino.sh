@@ -1,19 +1,21 @@
-# Trino with one catalog, `hive`, on the metastore SKEP_TRINO_METASTORE. A recipe for tests/interop/servers.sh.
+# Trino with the catalogs `hive` and `iceberg` on the metastore SKEP_TRINO_METASTORE. A recipe for
+# tests/interop/servers.sh.
 #
-# SKEP_TRINO_CATALOG holds more lines for the catalog's properties. Trino needs Java 24 or later: set SKEP_TRINO_JAVA
+# SKEP_TRINO_CATALOG holds more lines for the properties of `hive`. Trino needs Java 24 or later: set SKEP_TRINO_JAVA
 # if that is not under /usr/lib/jvm.
 # shellcheck shell=bash disable=SC2034,SC2154
-pin=476
+version=476
+pin="$version hive iceberg"
 sha256=cfd5accde17e8ebd251eeeb78aed1f490e77bb3a164d95a0f454bf8a7c1cbd3f
 
 fetch() {
   need mvn "install the package maven"
-  maven_dependency copy -Dartifact="io.trino:trino-server:$pin:tar.gz" -DoutputDirectory="$cache"
-  sha256sum --quiet --check <<<"$sha256 $cache/trino-server-$pin.tar.gz"
+  maven_dependency copy -Dartifact="io.trino:trino-server:$version:tar.gz" -DoutputDirectory="$cache"
+  sha256sum --quiet --check <<<"$sha256 $cache/trino-server-$version.tar.gz"
   # The plugins share their files through hard links, so all must be unpacked.
   tar -xzf "$cache"/*.tar.gz -C "$cache" --strip-components=1
   rm "$cache"/*.tar.gz
-  find "$cache/plugin" -mindepth 1 -maxdepth 1 ! -name hive -exec rm -r {} +
+  find "$cache/plugin" -mindepth 1 -maxdepth 1 ! -name hive ! -name iceberg -exec rm -r {} +
 }
 
 # Queries fail until the server has also discovered itself as a worker.
@@ -33,6 +35,8 @@ start() {
     plugin.dir="$cache/plugin" >"$state/etc/config.properties"
   printf '%s\n' connector.name=hive hive.metastore.uri="${SKEP_TRINO_METASTORE:?}" fs.hadoop.enabled=true \
     "${SKEP_TRINO_CATALOG:-}" >"$state/etc/catalog/hive.properties"
+  printf '%s\n' connector.name=iceberg hive.metastore.uri="$SKEP_TRINO_METASTORE" fs.hadoop.enabled=true \
+    >"$state/etc/catalog/iceberg.properties"
   cd "$state" || return
   spawn trino "$java" -Xmx2G -XX:+UseG1GC -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=256M \
     -Djdk.attach.allowAttachSelf=true -Dconfig=etc/config.properties -cp "$cache/lib/*" io.trino.server.TrinoServer

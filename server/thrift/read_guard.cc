@@ -1,0 +1,203 @@
+#include "server/thrift/read_guard.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+#include <fmt/format.h>
+
+#include "server/duties/initiator_rules.h"
+#include "server/duties/table_facts.h"
+#include "storage/base/status_macros.h"
+#include "storage/base/text.h"
+#include "storage/compact/tasks.h"
+#include "storage/compact/trino_misreads.h"
+#include "storage/fs/location.h"
+#include "storage/model/errors.h"
+
+namespace skep::thrift {
+namespace {
+
+constexpr size_t kListingThreads = 32;
+constexpr size_t kPartitionsPerThread = 8;
+constexpr size_t kMaxRememberedTables = 1000;
+
+// Of open transactions other than compactions.
+std::vector<LockRow> ReadLocksOn(const state::State& state, const TableName& table) {
+  std::vector<LockRow> locks =
+      state.Locks({.resource = LockResource{table.database, table.table, ""}, .limit = INT64_MAX});
+  std::erase_if(locks, [&](const LockRow& lock) {
+    const std::optional<state::State::Owner> owner = state.OwnerOf(lock.txn);
+    return lock.kind != LockKind::kSharedRead || lock.state != LockState::kAcquired ||
+           lock.resource.table.empty() || !owner || owner->is_compaction;
+  });
+  return locks;
+}
+
+}  // namespace
+
+struct ReadGuard::Scan {
+  TableRow table;
+  std::vector<std::string> partitions;
+  WriteIdSnapshot write_ids;
+  TxnSnapshot txns;
+};
+
+absl::Status ReadGuard::Resolve(const state::State& state,
+                                const TableName& table,
+                                const std::set<std::string>& partitions,
+                                Scan& scan) {
+  SKEP_ASSIGN_OR_RETURN(const state::TableInfo info, state.GetTable(table));
+  if (info.row.kind == TableKind::kExternal) return absl::OkStatus();
+  SKEP_ASSIGN_OR_RETURN(state::TableView view, state.View(info.row.id));
+  scan = {std::move(view.table),
+          {partitions.begin(), partitions.end()},
+          std::move(view.write_ids),
+          std::move(view.txns)};
+  // A lock may spell a partition differently from its directory.
+  const auto is_directory = [&](const std::string& name) {
+    return state.HasPartition(table, name);
+  };
+  if (!partitions.empty() && !partitions.contains("") &&
+      std::ranges::all_of(partitions, is_directory)) {
+    return absl::OkStatus();
+  }
+  SKEP_ASSIGN_OR_RETURN(duties::TableFacts facts, duties::ReadTableFacts(state, table, ""));
+  scan.partitions = std::move(facts.partitions);
+  return absl::OkStatus();
+}
+
+absl::Status ReadGuard::CheckWriteIds(const WriteIdSnapshot& write_ids) {
+  const TableName& table = write_ids.table;
+  Scan scan;
+  std::set<TxnId> readers;
+  SKEP_RETURN_IF_ERROR(backend_.Run([&](state::State& state, state::Now, state::Unit&) {
+    std::set<std::string> partitions;
+    for (const LockRow& lock : ReadLocksOn(state, table)) {
+      partitions.insert(lock.resource.partition);
+      readers.insert(lock.txn);
+    }
+    return Resolve(state, table, partitions, scan);
+  }));
+  scan.write_ids = write_ids;
+  SKEP_RETURN_IF_ERROR(Check(std::move(scan)));
+  return backend_.Run([&](state::State& state, state::Now, state::Unit&) {
+    std::erase_if(sent_, [&](const auto& entry) { return !state.OwnerOf(entry.first.first); });
+    const auto shared = std::make_shared<const WriteIdSnapshot>(write_ids);
+    for (const TxnId txn : readers) sent_.try_emplace({txn, table}, shared);
+    return absl::OkStatus();
+  });
+}
+
+absl::Status ReadGuard::CheckLock(TxnId txn,
+                                  const TableName& table,
+                                  const std::set<std::string>& partitions) {
+  Scan scan;
+  std::shared_ptr<const WriteIdSnapshot> sent;
+  SKEP_RETURN_IF_ERROR(backend_.Run([&](state::State& state, state::Now, state::Unit&) {
+    if (const auto found = sent_.find({txn, table}); found != sent_.end()) sent = found->second;
+    Resolve(state, table, partitions, scan).IgnoreError();  // any name can be locked
+    return absl::OkStatus();
+  }));
+  // The remembered list may have gone to another query, or be lost in a restart.
+  SKEP_RETURN_IF_ERROR(Check(scan));
+  if (sent == nullptr || sent->ids == scan.write_ids.ids) return absl::OkStatus();
+  scan.write_ids = *sent;
+  return Check(std::move(scan));
+}
+
+absl::Status ReadGuard::Check(Scan scan) {
+  const TableRow& table = scan.table;
+  const ValidIds& ids = scan.write_ids.ids;
+  // An open write can add a batch to a partition without changing the write ids.
+  const bool remembers = fs::IsUri(table.location) && ids.open.empty();
+  if (remembers) {
+    const absl::MutexLock lock(&mutex_);
+    if (passed_.size() > kMaxRememberedTables) passed_.clear();
+    Passed& passed = passed_[table.id];
+    if (passed.write_ids != ids) passed = {.write_ids = ids};
+    std::erase_if(scan.partitions,
+                  [&](const auto& name) { return passed.partitions.contains(name); });
+  }
+  const acid::Visibility visibility = duties::VisibilityOf(table, scan.txns);
+  std::vector<std::optional<compact::TrinoMisread>> found(scan.partitions.size());
+  const compact::TaskRunner runner{
+      .threads = std::min(found.size() / kPartitionsPerThread + 1,
+                          fs::IsUri(table.location) ? kListingThreads : compact::AvailableCores()),
+      .poll = [] { return absl::OkStatus(); }};
+  SKEP_RETURN_IF_ERROR(runner.Run(found.size(), [&](const compact::Task& task) -> absl::Status {
+    const std::string& partition = scan.partitions[task.index];
+    SKEP_ASSIGN_OR_RETURN(
+        found[task.index],
+        compact::FindTrinoMisread(
+            fs_, duties::DirectoryOf(table, partition), scan.write_ids, visibility));
+    if (!remembers || found[task.index]) return absl::OkStatus();
+    const absl::MutexLock lock(&mutex_);
+    if (Passed& passed = passed_[table.id]; passed.write_ids == ids)
+      passed.partitions.insert(partition);
+    return absl::OkStatus();
+  }));
+
+  absl::Status refusal;
+  for (size_t i = 0; i < found.size(); ++i) {
+    const std::optional<compact::TrinoMisread>& misread = found[i];
+    if (!misread) continue;
+    const std::string& partition = scan.partitions[i];
+    const std::string advice = misread->waits_for == 0
+                                   ? RequestCompaction(table, partition, misread->cause)
+                                   : fmt::format(
+                                         "run the query again after write id {} has ended (see "
+                                         "`skepctl show transactions`)",
+                                         misread->waits_for);
+    refusal.Update(
+        MakeError(ErrorReason::kOperationNotAllowed,
+                  fmt::format("{} cannot be read through the metastore endpoint now: {}; {}",
+                              duties::ObjectName(table.name, partition),
+                              misread->cause,
+                              advice),
+                  {{"table", table.name.ToString()}, {"operation", "read"}}));
+  }
+  return refusal;
+}
+
+// The server acts for itself here, as the initiator does, so the reader needs no role for it.
+std::string ReadGuard::RequestCompaction(const TableRow& table,
+                                         const std::string& partition,
+                                         const std::string& cause) {
+  CompactionId id;
+  const absl::Status status =
+      backend_.Run([&](state::State& state, state::Now now, state::Unit& unit) -> absl::Status {
+        state::ListCompactions history;
+        history.table = table.name;
+        history.partition = partition;
+        history.limit = INT32_MAX;
+        const std::vector<CompactionRow> rows = state.Compactions(history);
+        const bool under_way = std::ranges::any_of(rows, [](const CompactionRow& row) {
+          return row.state == CompactionState::kInitiated || row.state == CompactionState::kWorking;
+        });
+        if (const auto obstacle = duties::FindObstacle(table, partition, rows, {}, now.wall);
+            obstacle && !under_way) {
+          return absl::FailedPreconditionError(obstacle->reason);
+        }
+        SKEP_ASSIGN_OR_RETURN(const state::EnqueuedCompaction queued,
+                              state.Enqueue({.table = table.name,
+                                             .partition = partition,
+                                             .type = CompactionType::kMajor,
+                                             .initiator = "metastore endpoint",
+                                             .reason = cause},
+                                            now,
+                                            unit));
+        id = queued.id;
+        return absl::OkStatus();
+      });
+  if (status.ok()) {
+    return fmt::format("run the query again after compaction {} (see `skepctl show compactions`)",
+                       id.value());
+  }
+  return fmt::format("no compaction was queued ({}), so run `skepctl compact {} --type major`",
+                     MessageOf(status),
+                     duties::ObjectName(table.name, partition));
+}
+
+}  // namespace skep::thrift

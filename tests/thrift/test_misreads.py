@@ -1,0 +1,116 @@
+"""The endpoint refuses what Trino would misread, and has it compacted."""
+
+import json
+import shutil
+
+from harness import wait_for
+from hive_types import ttypes as hive
+from layouts import LayoutTest
+from thrift.Thrift import TApplicationException
+from thrift_client import lock_request
+
+REPAIRED = [{"k": 1, "p": 1}, {"k": 1, "p": 2}, {"k": 2, "p": 2}]
+
+
+class Reads(LayoutTest):
+    def setUp(self):
+        self.client = self.connect()
+
+    def refusal(self, table):
+        try:
+            self.client.get_valid_write_ids(hive.GetValidWriteIdsRequest([table]))
+        except hive.MetaException as error:
+            return error.message
+        return ""
+
+    def compactions(self, table):
+        return json.loads(self.ctl("show", "compactions", table, "--json")).get("compactions", [])
+
+    def lock_partition(self, txn, table, partition):
+        request = lock_request(txn, table)
+        request.component[0].level, request.component[0].partitionname = hive.LockLevel.PARTITION, partition
+        return self.client.lock(request)
+
+    def test_delete_files_with_an_attempt_suffix_are_compacted(self):
+        table = self.hive4_table()
+        self.assertRegex(self.refusal(table), rf"{table}/p=1 .*delete_delta_\w+/bucket_00000_0.* after compaction \d")
+        wait_for(lambda: not self.refusal(table), "the compaction")
+        self.assertEqual([entry["partition"] for entry in self.compactions(table)], ["p=1"])
+        self.assert_rows(table, REPAIRED)
+
+    def test_other_partitions_are_served_and_writers_go_on(self):
+        table = self.hive4_table(manual=True)
+        reader, writer = self.open(self.client), self.open(self.client)
+        self.lock_partition(reader, table, "p=2")
+        self.assertEqual(self.refusal(table), "")
+        # The same query scans the table again, with the write ids that it has.
+        with self.assertRaisesRegex(TApplicationException, "attempt suffix"):
+            self.lock_partition(reader, table, "p=1")
+        self.assertEqual(self.refusal(table), "", "the refused lock was not taken")
+        self.client.lock(lock_request(writer, table, operation="INSERT"))
+        self.client.get_partition(*table.split("."), ["1"])
+        self.client.commit_txn(hive.CommitTxnRequest(writer))
+        self.client.commit_txn(hive.CommitTxnRequest(reader))
+        with self.assertRaisesRegex(TApplicationException, f"skepctl compact {table}/p=1 --type major"):
+            self.lock_partition(self.open(self.client), table, "p=01")
+        self.assertEqual(self.compactions(table), [])
+
+    def test_a_batch_is_refused_while_it_is_partly_committed(self):
+        table, txns = self.open_batch(self.client)
+        self.assertEqual(self.refusal(table), "")
+        for txn in txns[:2]:
+            self.client.commit_txn(hive.CommitTxnRequest(txn))
+            self.assertRegex(self.refusal(table), "delta_0000001_0000003.* after write id . has ended")
+        self.client.commit_txn(hive.CommitTxnRequest(txns[2]))
+        self.assertEqual((self.refusal(table), self.compactions(table)), ("", []))
+
+    def test_a_batch_with_an_aborted_write_is_compacted(self):
+        for aborted in range(3):
+            table, txns = self.open_batch(self.client, "--set", "NO_CLEANUP=true")
+            self.client.abort_txn(hive.AbortTxnRequest(txns.pop(aborted)))
+            for txn in txns:
+                self.client.commit_txn(hive.CommitTxnRequest(txn))
+            self.assertRegex(self.refusal(table), "aborted or uncommitted rows.* after compaction")
+            wait_for(lambda table=table: not self.refusal(table), "the compaction")
+            self.assert_rows(table, [{"k": k + 1} for k in range(3) if k != aborted])
+
+    def test_a_compacted_delta_may_span_an_aborted_write(self):
+        table = self.create("k int")
+        self.insert(table, [{"k": 1}])
+        txn = self.open(self.client)
+        self.client.allocate_table_write_ids(hive.AllocateTableWriteIdsRequest(*table.split("."), [txn]))
+        self.client.abort_txn(hive.AbortTxnRequest(txn))
+        self.insert(table, [{"k": 3}])
+        self.compact(table, "minor")
+        self.assertEqual((self.data_files(self.location(table)), self.refusal(table)),
+                         (["delta_0000001_0000003/bucket_00000"], ""))
+
+    def test_outputs_that_trino_cannot_tell_from_live_ones_are_refused(self):
+        for end, cause in (("abort_txn", "aborted compaction"), ("commit_txn", "the same rows")):
+            table, txns = self.open_batch(self.client, "--set", "NO_CLEANUP=true")
+            compactor = self.open(self.client)
+            batch = self.location(table) / "delta_0000001_0000003"
+            shutil.copytree(batch, f"{batch}_v{compactor:07}")
+            for txn in txns:
+                self.client.commit_txn(hive.CommitTxnRequest(txn))
+            getattr(self.client, end)((hive.AbortTxnRequest if end == "abort_txn" else hive.CommitTxnRequest)(compactor))
+            self.assertIn(cause, self.refusal(table))
+
+
+class Initiator(LayoutTest):
+    @classmethod
+    def skepd_command(cls):
+        command = super().skepd_command()
+        command[command.index("--initiator.enabled") + 1] = "true"
+        return [*command, "--initiator.interval", "100ms"]
+
+    def test_compacts_before_any_query_asks(self):
+        client, registered = self.connect(), self.hive4_table()
+        streamed, txns = self.open_batch(client)
+        client.commit_txn(hive.CommitTxnRequest(txns[0]))
+        wait_for(lambda: "succeeded" in self.ctl("show", "compactions", registered), "the initiator")
+        client.abort_txns(hive.AbortTxnsRequest(txns[1:]))
+        wait_for(lambda: "succeeded" in self.ctl("show", "compactions", streamed), "the initiator")
+        client.get_valid_write_ids(hive.GetValidWriteIdsRequest([registered, streamed]))
+        self.assert_rows(registered, REPAIRED)
+        self.assert_rows(streamed, [{"k": 1}])
