@@ -291,7 +291,11 @@ ExitCode Daemon::StartThrift(absl::Status* status) {
   return kExitOk;
 }
 
-duties::InitiatorRules Daemon::Rules() const { return InitiatorRulesOf(settings_); }
+duties::InitiatorRules Daemon::Rules() const {
+  duties::InitiatorRules rules = InitiatorRulesOf(settings_);
+  rules.serves_trino = !settings_.thrift.listen.empty();
+  return rules;
+}
 
 Executor& Daemon::ExecutorFor(const std::string& name) {
   std::unique_ptr<ThreadExecutor>& executor = executors_[name];

@@ -8,6 +8,7 @@
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/compact/sizes.h"
+#include "storage/compact/trino_misreads.h"
 #include "storage/fs/location.h"
 #include "storage/table/source_errors.h"
 #include "storage/table/sources.h"
@@ -141,6 +142,13 @@ absl::StatusOr<Outlook> LookAt(fs::FileSystem& fs,
   });
   WeighAborts(fs, dir, *listing, write_ids.ForCompactor(), rules, now, &outlook);
   outlook.decision = compact::Decide(outlook.facts, outlook.thresholds);
+  if (!rules.serves_trino) return outlook;
+  SKEP_ASSIGN_OR_RETURN(const auto misread,
+                        compact::FindTrinoMisread(fs, dir, write_ids, visibility));
+  if (misread && misread->waits_for == 0)
+    outlook.decision = {CompactionType::kMajor, misread->cause};
+  // The unused transactions of a batch end without changing the partition.
+  if (misread && misread->waits_for != 0) outlook.recheck = now;
   return outlook;
 }
 

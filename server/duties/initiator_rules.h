@@ -32,6 +32,7 @@ struct InitiatorRules {
   // More aborted writes on disk than this, or one older than this, start a compaction (IN-2).
   int64_t aborted_count = 1000;
   std::chrono::milliseconds aborted_age = std::chrono::hours(12);  // zero: off
+  bool serves_trino = false;  // what Trino would misread is compacted, whatever the thresholds say
 };
 
 // Why the initiator leaves an object alone.
