@@ -50,9 +50,9 @@ class Reads(LayoutTest):
         self.client.lock(lock_request(writer, table, operation="INSERT"))
         self.client.get_partition(*table.split("."), ["1"])
         self.client.commit_txn(hive.CommitTxnRequest(writer))
-        self.client.commit_txn(hive.CommitTxnRequest(reader))
         with self.assertRaisesRegex(TApplicationException, f"skepctl compact {table}/p=1 --type major"):
-            self.lock_partition(self.open(self.client), table, "p=01")
+            self.lock_partition(reader, table, "p=01")
+        self.client.commit_txn(hive.CommitTxnRequest(reader))
         self.assertEqual(self.compactions(table), [])
 
     def test_a_batch_is_refused_while_it_is_partly_committed(self):
