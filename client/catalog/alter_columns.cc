@@ -15,17 +15,41 @@
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/model/errors.h"
+#include "storage/model/field_names.h"
 #include "storage/model/storage_properties.h"
 #include "storage/remote/uri_file_system.h"
 
 namespace skep::client {
 namespace {
 
+// Trino fails on most type changes that it does not support. For these it returns wrong values.
+bool TrinoMisreads(FileFormat format, const HiveType& stored, const HiveType& declared) {
+  for (size_t i = 0; i < stored.children.size(); ++i) {
+    const size_t target =
+        stored.kind == TypeKind::kStruct
+            ? FindFieldName(declared.field_names, stored.field_names[i]).value_or(SIZE_MAX)
+            : i;
+    if (target < declared.children.size() &&
+        TrinoMisreads(format, stored.children[i], declared.children[target])) {
+      return true;
+    }
+  }
+  if (stored.kind == TypeKind::kDate && declared.kind == TypeKind::kTimestamp) {
+    return format == FileFormat::kAvro || format == FileFormat::kText;
+  }
+  if (stored.kind == TypeKind::kDecimal && declared.kind == TypeKind::kDecimal) {
+    return format == FileFormat::kAvro && stored.scale != declared.scale;
+  }
+  return format == FileFormat::kParquet && declared.kind == TypeKind::kFloat &&
+         stored.kind != TypeKind::kFloat;
+}
+
 class StoredColumnCheck {
  public:
-  StoredColumnCheck(const TableInfo& table, const ChangedColumns& changed)
+  StoredColumnCheck(const TableInfo& table, const ChangedColumns& changed, bool trino_readers)
       : table_(table),
         changed_(changed),
+        trino_readers_(trino_readers),
         matching_(ColumnMatchingOf(table.format, table.properties)),
         dropped_(DroppedColumnsOf(table.properties)) {
     if (!names_in_files()) {
@@ -116,6 +140,18 @@ class StoredColumnCheck {
       const std::string& name = changed_.columns[i].name;
       const std::string source = after->SourceOf(i);
       const std::optional<size_t>& origin = changed_.origins[i];
+      const HiveType& type = changed_.columns[i].type;
+      if (trino_readers_ && origin && !source.empty() && type != old_columns[*origin].type) {
+        const HiveType& old_type = std::ranges::find(stored, source, &Column::name)->type;
+        if (TrinoMisreads(table_.format, old_type, type)) {
+          return CannotAlter(table_,
+                             fmt::format("Trino would read wrong values for `{}` from {}, where it "
+                                         "is {}. Create another table and copy the rows",
+                                         name,
+                                         Printable(file.path),
+                                         old_type.ToString()));
+        }
+      }
       // A new column may show a stored one of its name that the table never listed.
       const bool uncovers = !origin && source == name && !dropped_before.contains(name) &&
                             std::ranges::count(before.file_names(), name) == 0;
@@ -133,6 +169,7 @@ class StoredColumnCheck {
 
   const TableInfo& table_;
   const ChangedColumns& changed_;
+  const bool trino_readers_;
   ColumnMatching matching_;
   std::set<std::string> dropped_;
   fs::UriFileSystem fs_;
@@ -152,7 +189,8 @@ absl::StatusOr<std::vector<ColumnSpec>> Session::AlterColumns(
   SKEP_ASSIGN_OR_RETURN(const auto txn, Begin(begin));
   SKEP_ASSIGN_OR_RETURN(const TableInfo table, txn->core()->GetTable(name));
   SKEP_ASSIGN_OR_RETURN(const ChangedColumns changed, ApplyColumnChanges(table, changes));
-  StoredColumnCheck check(table, changed);
+  SKEP_ASSIGN_OR_RETURN(const TableDescription description, GetTable(name));
+  StoredColumnCheck check(table, changed, description.trino_readers);
   SKEP_RETURN_IF_ERROR(check.Run(*txn));
   if (!dry_run) {
     txn->AlterAtCommit({.table = name, .columns = changed.columns});

@@ -78,10 +78,35 @@ absl::StatusOr<TableKind> KindOf(const Table& table, FileFormat format) {
                    {{"table", table.tableName}});
 }
 
+// A metastore does not quote the names of struct fields, although they may hold '$' or spaces.
+absl::StatusOr<HiveType> ParseMetastoreType(const std::string& text) {
+  absl::StatusOr<HiveType> type = ParseHiveType(text);
+  if (type.ok()) return type;
+  std::string quoted;
+  std::string_view rest = text;
+  for (size_t colon = rest.find(':'); colon != std::string_view::npos; colon = rest.find(':')) {
+    const size_t name = rest.find_last_of("<,", colon) + 1;
+    quoted += fmt::format("{}`{}`:", rest.substr(0, name), rest.substr(name, colon - name));
+    rest.remove_prefix(colon + 1);
+  }
+  absl::StatusOr<HiveType> retried = ParseHiveType(quoted.append(rest));
+  return retried.ok() ? retried : type;
+}
+
+// The type parsers of Hive and Trino know no quotes, so they stay only where Skep needs them.
+std::string FormatMetastoreType(const HiveType& type) {
+  std::string quoted = type.ToString();
+  std::string plain = quoted;
+  std::erase(plain, '`');
+  if (plain == quoted) return plain;
+  const absl::StatusOr<HiveType> parsed = ParseMetastoreType(plain);
+  return parsed.ok() && *parsed == type ? plain : quoted;
+}
+
 absl::StatusOr<std::vector<Column>> ColumnsOf(const std::vector<FieldSchema>& fields) {
   std::vector<Column> columns;
   for (const FieldSchema& field : fields) {
-    absl::StatusOr<HiveType> type = ParseHiveType(field.type);
+    absl::StatusOr<HiveType> type = ParseMetastoreType(field.type);
     if (!type.ok()) return Annotate(type.status(), "column " + Printable(field.name));
     columns.push_back({AsciiLower(field.name), *std::move(type), field.comment});
   }
@@ -93,7 +118,7 @@ std::vector<FieldSchema> FieldsOf(const std::vector<Column>& columns) {
   for (const Column& column : columns) {
     FieldSchema& field = fields.emplace_back();
     field.__set_name(column.name);
-    field.__set_type(column.type.ToString());
+    field.__set_type(FormatMetastoreType(column.type));
     if (!column.comment.empty()) field.__set_comment(column.comment);
   }
   return fields;

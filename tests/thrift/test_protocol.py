@@ -54,6 +54,25 @@ class Transactions(EndpointTest):
             with contextlib.nullcontext() if served else self.assertRaisesRegex(hive.MetaException, f"by {matching}"):
                 client.get_valid_write_ids(hive.GetValidWriteIdsRequest([table]))
 
+    def test_struct_fields_keep_their_spelling_and_have_no_quotes(self):
+        client, name, text = self.connect(), self.new_name(), "array<struct<firstName:int,US$:struct<two Words:date>>>"
+        self.create("k int")  # creates the database
+        table = table_of(name)
+        table.sd.cols[0].type = text
+        client.create_table(table)
+        self.assertEqual(client.get_table_req(hive.GetTableRequest(*name.split("."))).table.sd.cols[0].type, text)
+        self.assertIn("array<struct<firstName:int,`US$`:struct<`two Words`:date>>>", self.ctl("describe", "table", name))
+
+    def test_type_changes_that_trino_would_misread_are_refused(self):
+        for kind, old, new, value in (("avro", "decimal(5,2)", "decimal(9,4)", "1.5"), ("parquet", "smallint", "float", 7),
+                                      ("avro", "date", "timestamp", "2024-02-29"), ("text", "date", "timestamp", "2024-02-29")):
+            table = self.create(f"k int, a {old}, b struct<x:{old}>", *KINDS[kind])
+            self.ctl("alter", "table", table, "--change-columns", f"a {new}", "--dry-run")
+            self.insert(table, [{"k": 1, "a": value, "b": {"x": value}}])
+            for change in (f"a {new}", f"b struct<X:{new}>"):
+                self.fails("Trino would read wrong values", "alter", "table", table, "--change-columns", change)
+            self.ctl("alter", "table", table, "--change-columns", "k bigint")
+
     def test_the_second_update_fails_even_if_it_announces_only_a_new_partition(self):
         table, client = self.create("k int", "--partitioned-by", "p int"), self.connect()
         first, second, insert = (self.write(client, table, operation) for operation in ("UPDATE", "UPDATE", "INSERT"))
