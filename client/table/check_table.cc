@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "client/table/check_spelling.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/compact/manifest.h"
@@ -52,8 +53,11 @@ class TableChecker {
     }
     if (local_.columns) {
       Record(dir, inference_.CheckColumns(*local_.columns, local_.properties));
+      RecordSpelling(*local_.columns);
     } else if (inference_.has_data() || report_.problems.empty()) {
-      Record(dir, inference_.Infer().status());
+      const absl::StatusOr<table::FileSchema> inferred = inference_.Infer();
+      Record(dir, inferred.status());
+      if (inferred.ok()) RecordSpelling(inferred->columns);
     }
     return std::move(report_);
   }
@@ -74,6 +78,17 @@ class TableChecker {
     for (const table::UnreadFile& file : *files) {
       (file.behind_base ? report_.warnings : report_.problems)
           .push_back({file.path, file.ToString()});
+    }
+  }
+
+  void RecordSpelling(const std::vector<Column>& columns) {
+    table::FieldSpelling spelling(fs_, columns, local_.format, local_.properties);
+    for (const auto& [dir, selection] : selections_) {
+      Record(dir, spelling.AddDirectory(dir, selection, local_.kind));
+      if (!local_.columns) AddReplacedFiles(fs_, dir, selection, &spelling);
+    }
+    if (const auto found = DescribeSpelling(spelling, "TABLE", local_.kind)) {
+      report_.problems.push_back({found->path, found->problem + "; " + found->remedy});
     }
   }
 
@@ -99,6 +114,7 @@ class TableChecker {
     SKEP_ASSIGN_OR_RETURN(const acid::Listing listing, table::ListDirectory(fs_, dir));
     const auto selection = acid::SelectDirectories(listing, local_.write_ids, local_.visibility);
     if (!selection.ok()) return Annotate(selection.status(), Printable(dir));
+    selections_.emplace_back(dir, *selection);
     RecordUnread(dir,
                  compact::FindSkippedFiles(
                      fs_, dir, *selection, local_.write_ids, local_.visibility, local_.kind));
@@ -175,6 +191,7 @@ class TableChecker {
   fs::FileSystem& fs_;
   const LocalTable& local_;
   table::SchemaInference inference_;
+  std::vector<std::pair<std::string, acid::Selection>> selections_;  // by directory
   CheckReport report_;
 };
 

@@ -22,8 +22,8 @@ struct CheckReport {
   std::vector<CheckFinding> warnings;  // may be normal, such as originals waiting for a cleaner
 };
 
-// Decodes every file of the snapshot and looks for duplicate row ids and unread files. Continues
-// after a problem. Changes nothing.
+// Decodes every file of the snapshot and looks for duplicate row ids, unread files and misspelled
+// struct fields. Continues after a problem. Changes nothing.
 CheckReport CheckTable(fs::FileSystem& fs, const LocalTable& local);
 
 }  // namespace skep::client

@@ -13,6 +13,7 @@
 #include "storage/base/text.h"
 #include "storage/compact/skipped_files.h"
 #include "storage/model/errors.h"
+#include "storage/table/field_spelling.h"
 #include "storage/table/file_facts.h"
 #include "storage/table/partition_scan.h"
 #include "storage/table/recorded_files.h"
@@ -187,6 +188,8 @@ class Scan {
     visibility.adopted_aborted = result_.command.adopted_aborted_txns;
     result_.command.files.emplace();
     table::SchemaInference inference(fs_, request_.location);
+    state::RegisterTable& command = result_.command;
+    table::FieldSpelling spelling(fs_, command.schema.columns, command.format, command.properties);
     for (const auto& [partition, listing] : listings_) {
       SKEP_ASSIGN_OR_RETURN(const acid::Selection selection,
                             acid::SelectDirectories(listing, write_ids, visibility));
@@ -198,6 +201,9 @@ class Scan {
                               table::ListDataFiles(fs_, PathOf(partition), selection, kind));
         Record(partition, std::move(found));
         SKEP_RETURN_IF_ERROR(table::CheckInsertOnly(fs_, PathOf(partition), listing));
+        if (command.format == FileFormat::kAvro) {
+          SKEP_RETURN_IF_ERROR(spelling.AddDirectory(PathOf(partition), selection, kind));
+        }
         continue;
       }
       FileSizes found;
@@ -215,6 +221,12 @@ class Scan {
       }
     }
     if (!request_.definition) return TakeColumns(inference);
+    // SHOW CREATE TABLE prints an Avro table's struct fields in lower case, whatever they are.
+    if (!spelling.file_with_capitals().empty()) {
+      command.schema.columns = spelling.columns_with_capitals();
+      Note(fmt::format("Struct fields are spelled as in {}.",
+                       Printable(spelling.file_with_capitals())));
+    }
     const absl::Status fits = inference.CheckColumns(request_.definition->schema.columns,
                                                      request_.definition->properties);
     if (!fits.ok()) Note(MessageOf(fits) + ".");

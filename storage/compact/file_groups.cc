@@ -4,9 +4,12 @@
 #include <map>
 #include <utility>
 
+#include <arrow/record_batch.h>
+
 #include "storage/acid/markers.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/format/file_errors.h"
 #include "storage/fs/copy_file.h"
 #include "storage/table/plain_files.h"
 #include "storage/table/source_errors.h"
@@ -20,6 +23,42 @@ absl::StatusOr<int64_t> BucketInName(const std::string& path) {
   if (bucket && *bucket >= 0) return *bucket;
   return table::MalformedError(
       path, "is in a bucketed table, but its name does not begin with a bucket (000003_0)");
+}
+
+// Passes the file's rows to `writer` unless that is null, and returns their number.
+absl::StatusOr<int64_t> ReadRespelled(format::DataFormat& format,
+                                      const std::string& path,
+                                      const std::vector<Column>& columns,
+                                      format::RowWriter* writer,
+                                      const Action& poll) {
+  SKEP_ASSIGN_OR_RETURN(
+      table::PlainFileReader reader,
+      table::PlainFileReader::Open(format, path, columns, columns, ColumnMatching::kPosition));
+  int64_t rows = 0;
+  while (true) {
+    SKEP_RETURN_IF_ERROR(poll());
+    SKEP_ASSIGN_OR_RETURN(const format::BatchPtr batch, reader.Next());
+    if (batch == nullptr) return rows;
+    rows += batch->num_rows();
+    if (writer != nullptr) SKEP_RETURN_IF_ERROR(Annotate(writer->Append(batch), Printable(path)));
+  }
+}
+
+absl::Status WriteRespelled(format::DataFormat& format,
+                            const FileGroup& group,
+                            const std::string& output,
+                            const Action& poll) {
+  SKEP_ASSIGN_OR_RETURN(const auto writer, format.CreateWriter(output, group.respelled));
+  int64_t rows = 0;
+  for (const std::string& input : group.inputs) {
+    SKEP_ASSIGN_OR_RETURN(const int64_t copied,
+                          ReadRespelled(format, input, group.respelled, writer.get(), poll));
+    rows += copied;
+  }
+  SKEP_RETURN_IF_ERROR(writer->Close());
+  SKEP_ASSIGN_OR_RETURN(const int64_t written,
+                        ReadRespelled(format, output, group.respelled, nullptr, poll));
+  return format::CheckMergedCount(output, rows, written);
 }
 
 }  // namespace
@@ -65,8 +104,13 @@ absl::StatusOr<int64_t> WriteFileGroup(fs::FileSystem& fs,
                                        const std::string& output_dir,
                                        const Action& poll) {
   const std::string path = fs::JoinPath(output_dir, group.name);
-  SKEP_RETURN_IF_ERROR(group.is_copy() ? fs::CopyFile(fs, group.inputs.front(), path, poll)
-                                       : format.Merge(group.inputs, path, poll));
+  if (group.is_copy()) {
+    SKEP_RETURN_IF_ERROR(fs::CopyFile(fs, group.inputs.front(), path, poll));
+  } else if (group.respelled.empty()) {
+    SKEP_RETURN_IF_ERROR(format.Merge(group.inputs, path, poll));
+  } else {
+    SKEP_RETURN_IF_ERROR(WriteRespelled(format, group, path, poll));
+  }
   SKEP_ASSIGN_OR_RETURN(const fs::FileInfo written, fs.Stat(path));
   return written.size;
 }

@@ -20,8 +20,11 @@ struct FileGroup {
   std::string name;
   std::vector<std::string> inputs;  // paths
   int64_t bytes = 0;
+  // If not empty, the rows are rewritten with these columns: the inputs' own, but with struct
+  // fields spelled as in the table.
+  std::vector<Column> respelled;
 
-  bool is_copy() const { return inputs.size() == 1; }
+  bool is_copy() const { return inputs.size() == 1 && respelled.empty(); }
 };
 
 struct GroupingOptions {

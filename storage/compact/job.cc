@@ -22,6 +22,7 @@
 #include "storage/fs/location.h"
 #include "storage/model/errors.h"
 #include "storage/model/storage_properties.h"
+#include "storage/table/field_spelling.h"
 #include "storage/table/source_errors.h"
 #include "storage/table/sources.h"
 
@@ -44,12 +45,32 @@ struct Prepared {
   std::vector<std::string> own_leftovers;
 };
 
+// Whether a partition with nothing to merge has files that spell a struct field wrongly.
+absl::StatusOr<bool> NeedsRespelling(fs::FileSystem& fs,
+                                     const CompactionRequest& request,
+                                     const acid::Selection& selection) {
+  table::FieldSpelling spelling(fs, request.columns, request.format, request.properties);
+  SKEP_RETURN_IF_ERROR(spelling.AddDirectory(request.directory, selection, request.kind));
+  if (!spelling.first_misspelled()) return false;
+  const bool name_taken = request.naming == OutputNaming::kHive3 && selection.base &&
+                          selection.base->name.visibility.is_none();
+  if (!name_taken) return true;
+  const std::string& path = spelling.first_misspelled()->path;
+  return MakeError(ErrorReason::kNotSupported,
+                   fmt::format("{} spells struct fields differently from the table, and with Hive "
+                               "3 names a new base would have the old one's name; compact once "
+                               "with the table property skep.compaction.naming=hive4, and then "
+                               "again with hive3",
+                               Printable(path)),
+                   {{"what", "hive3 naming"}, {"path", path}});
+}
+
 absl::StatusOr<Prepared> LookAndPlan(fs::FileSystem& fs, const CompactionRequest& request) {
   Prepared prepared;
-  const PlanOptions options{.naming = request.naming,
-                            .in_place = request.output_directory.empty(),
-                            .dropped_columns = request.kind == TableKind::kFullAcid &&
-                                               !DroppedColumnsOf(request.properties).empty()};
+  PlanOptions options{.naming = request.naming,
+                      .in_place = request.output_directory.empty(),
+                      .stale_files = request.kind == TableKind::kFullAcid &&
+                                     !DroppedColumnsOf(request.properties).empty()};
   absl::StatusOr<acid::Listing> listed = table::ListDirectory(fs, request.directory);
   SKEP_RETURN_IF_ERROR(table::MissingIfNotFound(listed.status(), request.directory));
   acid::Listing listing = *std::move(listed);
@@ -70,6 +91,13 @@ absl::StatusOr<Prepared> LookAndPlan(fs::FileSystem& fs, const CompactionRequest
                         acid::SelectDirectories(listing, view, request.visibility));
   SKEP_ASSIGN_OR_RETURN(prepared.plan,
                         MakePlan(request.type, request.txn, listing, selection, view, options));
+  if (prepared.plan.outcome != PlanOutcome::kMerge && request.type == CompactionType::kMajor) {
+    SKEP_ASSIGN_OR_RETURN(options.stale_files, NeedsRespelling(fs, request, selection));
+    if (options.stale_files) {
+      SKEP_ASSIGN_OR_RETURN(prepared.plan,
+                            MakePlan(request.type, request.txn, listing, selection, view, options));
+    }
+  }
   prepared.has_obsolete = !selection.obsolete.empty();
   if (prepared.plan.outcome != PlanOutcome::kMerge) return prepared;
   if (request.type == CompactionType::kRebalance) {
@@ -182,7 +210,9 @@ class Job {
                                   .sorted = IsSorted(request_.properties)};
     SKEP_ASSIGN_OR_RETURN(
         groups_, PlanFileGroups(*format_, request_.directory, manifest_, options, runner_.poll));
-    for (const FileGroup& group : groups_) {
+    table::FieldSpelling spelling(fs_, request_.columns, request_.format, request_.properties);
+    for (FileGroup& group : groups_) {
+      SKEP_ASSIGN_OR_RETURN(group.respelled, spelling.AddFile({.path = group.inputs.front()}));
       plan_.bytes.total += group.bytes;
       (group.is_copy() ? plan_.bytes.copied : plan_.bytes.rewritten) += group.bytes;
     }

@@ -74,7 +74,7 @@ bool RewritesSingleInput(CompactionType type,
   if (type == CompactionType::kMinor || InputNames(selection).empty()) return false;
   if (type == CompactionType::kRebalance || !options.in_place) return true;
   // With Hive 3 names, the new base would have the old one's name.
-  if (options.dropped_columns && (options.naming != OutputNaming::kHive3 || !selection.base))
+  if (options.stale_files && (options.naming != OutputNaming::kHive3 || !selection.base))
     return true;
   if (options.naming == OutputNaming::kHive3 && AnyHasVisibilitySuffix(selection)) return true;
   return std::ranges::any_of(selection.deltas, [&](const acid::AcidDir& delta) {

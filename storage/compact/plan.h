@@ -66,7 +66,8 @@ struct Plan {
 struct PlanOptions {
   OutputNaming naming = OutputNaming::kHive4;
   bool in_place = true;  // false: the output goes to another directory
-  bool dropped_columns = false;  // the files may hold values that a major should remove
+  // The files may hold dropped columns or misspelled fields, which a major would correct.
+  bool stale_files = false;
 };
 
 // `selection` is that of `listing` under `write_ids`, the compactor's view

@@ -2,6 +2,7 @@
 
 import json
 import re
+import shlex
 
 from harness import KINDS, DaemonTest
 
@@ -84,3 +85,94 @@ class Spelling(FieldNameTest):
         self.assertEqual(self.types(table), ["int", "struct<FirstName:string,zip:int>", "array<struct<aB:int>>"])
         self.assert_rows(table, [{"who": {"FirstName": "a", "zip": 1}}, {"who": {"FirstName": "c", "zip": 3}}],
                          "--columns", "who")
+
+
+class Repair(FieldNameTest):
+    """Earlier releases lower-cased the fields of definitions and files, as `lower_case` does here."""
+
+    def findings(self, table):
+        findings = json.loads(self.try_ctl("doctor", "--json").stdout)["findings"]
+        return [finding for finding in findings if finding["problem"].startswith(f"{table}:")]
+
+    def follow_doctor(self, table):
+        (finding,) = self.findings(table)
+        self.assertIn("as NULL", finding["problem"])
+        for command in finding["remedy"][finding["remedy"].index("skepctl"):].split(" && "):
+            words = shlex.split(command)[1:]
+            if words[0] == "compact":
+                self.compact(words[1], words[-1])
+            else:
+                self.ctl(*words)
+
+    def lower_case(self, table):
+        self.ctl("alter", "table", table, "--change-columns", f"who {TYPE.lower()}")
+
+    def ddl(self, kind, struct=TYPE, rest=""):
+        return self.file(f"CREATE TABLE t (who {struct}) {rest} STORED AS {'AVRO' if kind == 'avro' else 'ORC'} TBLPROPERTIES ("
+                         f"'transactional'='true', 'transactional_properties'='{'default' if kind == 'acid' else 'insert_only'}')")
+
+    def assert_repaired(self, table, rows, ddl):
+        self.assertEqual((self.types(table), self.spellings(table), self.findings(table)), ([TYPE], NAMES, []))
+        self.assert_rows(table, rows)
+        self.ctl("check", self.location(table), "--ddl", ddl)
+        files = self.data_files(self.location(table))
+        self.compact(table, "major")
+        self.assertEqual(self.data_files(self.location(table)), files)
+
+    def test_a_lower_case_definition_over_files_with_capitals(self):
+        for kind in ("acid", "orc", "avro"):
+            with self.subTest(kind):
+                table = self.create(f"who {TYPE}", "--partitioned-by", "p int", *KINDS[kind])
+                ddl = self.ddl(kind, rest="PARTITIONED BY (p int)")
+                self.insert(table, [{"who": VALUE, "p": 1}])
+                self.assertEqual(self.findings(table), [])
+                self.lower_case(table)
+                self.insert(table, [{"who": VALUE, "p": p} for p in (1, 2)])
+                self.fails("(2 files affected)", "check", self.location(table), "--ddl", ddl)
+                if kind == "acid":
+                    self.fails("skepctl compact TABLE --type major", "check", self.location(table))
+                self.follow_doctor(table)
+                self.assert_repaired(table, [{"who": VALUE, "p": p} for p in (1, 1, 2)], ddl)
+
+    def test_a_single_base_in_lower_case(self):
+        for kind in ("acid", "orc", "avro"):
+            with self.subTest(kind):
+                table = self.create(f"who {TYPE.lower()}", *KINDS[kind])
+                for _ in range(2):
+                    self.insert(table, [{"who": VALUE}])
+                self.compact(table, "major")
+                self.fails("as NULL", "check", self.location(table), "--ddl", self.ddl(kind))
+                self.ctl("alter", "table", table, "--change-columns", f"who {TYPE}")
+                self.follow_doctor(table)
+                self.assert_repaired(table, [{"who": VALUE}] * 2, self.ddl(kind))
+
+    def test_the_trash_has_the_last_files_with_capitals(self):
+        table = self.create(f"who {TYPE}")
+        self.insert(table, [{"who": VALUE}])
+        self.lower_case(table)
+        self.compact(table, "major")
+        self.assertEqual(self.spellings(table), {name.lower() for name in NAMES})
+        self.fails(".skep-trash", "check", self.location(table))
+        self.follow_doctor(table)
+        self.assert_repaired(table, [{"who": VALUE}], self.ddl("acid"))
+
+    def test_a_single_base_with_a_hive_3_name(self):
+        table = self.create(f"who {TYPE.lower()}", "--set", "skep.compaction.naming=hive3")
+        self.insert(table, [{"who": VALUE}], "--overwrite")
+        self.ctl("alter", "table", table, "--change-columns", f"who {TYPE}")
+        self.fails("skep.compaction.naming=hive4", "compact", table, "--type", "major", "--wait")
+        for naming in ("hive4", "hive3"):
+            self.ctl("set", "properties", table, f"skep.compaction.naming={naming}")
+            self.compact(table, "major")
+        self.assertEqual(self.data_files(self.location(table)), ["base_0000001/bucket_00000"])
+        self.assert_repaired(table, [{"who": VALUE}], self.ddl("acid"))
+
+    def test_avro_files_keep_the_capitals_that_show_create_table_hides(self):
+        table = self.create(f"who {TYPE}", *KINDS["avro"])
+        for _ in range(2):
+            self.insert(table, [{"who": VALUE}])
+        self.lower_case(table)
+        self.compact(table, "major")
+        self.ctl("drop", "table", table, "--yes")
+        self.ctl("register", "table", table, self.location(table), "--ddl", self.ddl("avro", TYPE.lower()))
+        self.assert_repaired(table, [{"who": VALUE}] * 2, self.ddl("avro"))

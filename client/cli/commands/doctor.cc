@@ -10,6 +10,7 @@
 #include "client/cli/file_auditor.h"
 #include "client/cli/print.h"
 #include "client/cli/version.h"
+#include "client/table/check_spelling.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/fs/location.h"
@@ -39,6 +40,7 @@ class Examination {
     SKEP_ASSIGN_OR_RETURN(const std::string compactions,
                           run_.List("CompactionService.ListCompactions", "{}", 0));
     CheckWork(ParseReply(locks).value_or(Json()), ParseReply(compactions).value_or(Json()));
+    SKEP_RETURN_IF_ERROR(CheckFieldSpelling());
     return std::move(findings_);
   }
 
@@ -164,6 +166,27 @@ class Examination {
           fs::IsUri(path) ? "check the root, and give this host the server's AWS or Hadoop settings"
                           : "mount the warehouse here at the same path as on the server");
     }
+  }
+
+  absl::Status CheckFieldSpelling() {
+    if (Number(status_, "tableCount") == 0) return absl::OkStatus();
+    SKEP_ASSIGN_OR_RETURN(client::Session * session, run_.session());
+    SKEP_ASSIGN_OR_RETURN(const auto tables, session->ListTables());
+    const auto has_struct = [](const client::ColumnSpec& column) {
+      return column.type.find("struct<") != std::string::npos;
+    };
+    for (const client::TableDescription& table : tables) {
+      if (std::ranges::none_of(table.columns, has_struct)) continue;
+      const std::string name = table.name.ToString();
+      const auto found = client::CheckSpelling(*session, run_.io().fs, table.name);
+      if (!found.ok()) {
+        run_.Warn("the struct fields of " + name +
+                  " were not checked: " + MessageOf(found.status()));
+      } else if (const std::optional<client::SpellingProblem>& problem = *found) {
+        Add("tables", name + ": " + problem->problem, problem->remedy);
+      }
+    }
+    return absl::OkStatus();
   }
 
   void CheckWork(const Json& locks, const Json& compactions) {

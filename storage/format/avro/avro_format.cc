@@ -89,9 +89,7 @@ bool HasNonStringKey(const HiveType& type) {
 class AvroFormat final : public DataFormat {
  public:
   AvroFormat(fs::FileSystem& fs, const Properties& properties)
-      : fs_(fs),
-        has_own_schema_(!PropertyIgnoreCase(properties, "avro.schema.literal").empty() ||
-                        !PropertyIgnoreCase(properties, "avro.schema.url").empty()) {}
+      : fs_(fs), has_own_schema_(HasOwnAvroSchema(properties)) {}
 
   absl::StatusOr<std::unique_ptr<RowReader>> OpenReader(const std::string& path,
                                                         const std::vector<Column>&) override {
@@ -175,6 +173,11 @@ class AvroFormat final : public DataFormat {
 
 std::unique_ptr<DataFormat> MakeAvroFormat(fs::FileSystem& fs, const Properties& properties) {
   return std::make_unique<AvroFormat>(fs, properties);
+}
+
+bool HasOwnAvroSchema(const Properties& properties) {
+  return !PropertyIgnoreCase(properties, "avro.schema.literal").empty() ||
+         !PropertyIgnoreCase(properties, "avro.schema.url").empty();
 }
 
 }  // namespace skep::format
