@@ -1,0 +1,72 @@
+"""Apache Hive reads the generated values from random tables that Skep wrote."""
+
+import json
+import os
+import re
+import shutil
+import subprocess
+from copy import copy
+from decimal import Decimal
+
+from harness import KINDS, DaemonTest
+from random_tables import RandomTable, seeds
+from random_values import INSTANT
+from test_hive import STORAGE
+
+
+def hive_ddl(table):
+    properties = {**table.properties, "transactional": "true",
+                  "transactional_properties": "default" if table.kind == "acid" else "insert_only"}
+    return " ".join([
+        f"CREATE TABLE t ({table.column_list()})",
+        f"PARTITIONED BY (p {table.partition_type})" if table.partition_type else "",
+        f"CLUSTERED BY (`{table.bucket_column}`) INTO 3 BUCKETS" if table.bucket_column else "",
+        STORAGE[table.kind],
+        f"TBLPROPERTIES ({', '.join(f'{key!r}={value!r}' for key, value in properties.items())})"])
+
+
+def hive_row(table, line):
+    """A nested value comes as text if it has what JSON lacks: NaN, or map keys without quotes."""
+    def parse(text):
+        quoted = re.sub(r'"(?:[^"\\]|\\.)*"|([-.\w]+)(?=:)', lambda match: f'"{match[1]}"' if match[1] else match[0], text)
+        return json.loads(quoted, parse_float=Decimal)
+
+    # Hive shows the null partition of a string column by its directory's name.
+    row = parse(line.replace('"p":"__HIVE_DEFAULT_PARTITION__"', '"p":null'))["row"]
+    values = zip(table.types(), row.values(), strict=True)
+    return [parse(value) if of.children and isinstance(value, str) else value for of, value in values]
+
+
+def limits_of_hive(kind):
+    return [
+        INSTANT,  # Hive 4.1 cannot read it from its own files
+        "nested binary",  # printed as raw bytes, which cannot be parsed
+        *(["spaces"] if kind == "parquet" else []),  # Hive cannot parse a Parquet schema with such a name
+    ]
+
+
+class HiveReads(DaemonTest):
+    def test_random_tables(self):
+        if "SKEP_HIVE_READ" not in os.environ:
+            print("[  SKIPPED ] set SKEP_HIVE_READ; see tests/interop/README.md")
+            self.skipTest("no Hive")
+        jobs: list[str] = []
+        readings = []
+        for seed in seeds(3, 20):
+            for kind in KINDS:
+                table = RandomTable(self, kind, seed, limits_of_hive(kind))
+                for state in table.history():
+                    directory = self.home / f"copy{len(jobs)}"
+                    shutil.copytree(self.location(table.name), directory)
+                    write_ids = self.ctl("show", "snapshot", table.name, "-o", "hive").strip()
+                    jobs.append(f"{directory}\t{self.file(hive_ddl(table))}\t{write_ids}\t-\t-\t{directory}.jsonl\n")
+                    frozen = copy(table)
+                    frozen.rows = list(table.rows)
+                    readings.append((frozen, f"{kind} {seed} {state}", directory))
+        done = subprocess.run([os.environ["SKEP_HIVE_READ"], "--batch", self.file("".join(jobs))], check=False,
+                              stdout=subprocess.PIPE, encoding="utf-8")
+        for table, state, directory in readings:
+            with self.subTest(state):
+                self.assertFalse(re.findall(f"FAILED\t{directory}\t(.*)", done.stdout))
+                lines = directory.with_suffix(".jsonl").read_text().split("\n")[:-1]
+                table.assert_holds([hive_row(table, line) for line in lines])
