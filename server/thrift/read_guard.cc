@@ -7,6 +7,7 @@
 
 #include <fmt/format.h>
 
+#include "server/duties/file_audit.h"
 #include "server/duties/initiator_rules.h"
 #include "server/duties/table_facts.h"
 #include "storage/base/status_macros.h"
@@ -38,10 +39,10 @@ std::vector<LockRow> ReadLocksOn(const state::State& state, const TableName& tab
 }  // namespace
 
 struct ReadGuard::Scan {
-  TableRow table;
-  std::vector<std::string> partitions;
-  WriteIdSnapshot write_ids;
-  TxnSnapshot txns;
+  state::TableView now;
+  std::vector<FileRecord> partitions;
+  std::set<std::string> damaged;
+  WriteIdSnapshot write_ids;  // that the reader has
 };
 
 absl::Status ReadGuard::Resolve(const state::State& state,
@@ -50,21 +51,21 @@ absl::Status ReadGuard::Resolve(const state::State& state,
                                 Scan& scan) {
   SKEP_ASSIGN_OR_RETURN(const state::TableInfo info, state.GetTable(table));
   if (info.row.kind == TableKind::kExternal) return absl::OkStatus();
-  SKEP_ASSIGN_OR_RETURN(state::TableView view, state.View(info.row.id));
-  scan = {std::move(view.table),
-          {partitions.begin(), partitions.end()},
-          std::move(view.write_ids),
-          std::move(view.txns)};
+  SKEP_ASSIGN_OR_RETURN(scan.now, state.View(info.row.id));
+  scan.write_ids = scan.now.write_ids;
+  scan.damaged = state.DamagedPartitions(info.row.id);
   // A lock may spell a partition differently from its directory.
   const auto is_directory = [&](const std::string& name) {
     return state.HasPartition(table, name);
   };
-  if (!partitions.empty() && !partitions.contains("") &&
-      std::ranges::all_of(partitions, is_directory)) {
-    return absl::OkStatus();
+  std::vector<std::string> names(partitions.begin(), partitions.end());
+  if (names.empty() || partitions.contains("") || !std::ranges::all_of(names, is_directory)) {
+    SKEP_ASSIGN_OR_RETURN(duties::TableFacts facts, duties::ReadTableFacts(state, table, ""));
+    names = std::move(facts.partitions);
   }
-  SKEP_ASSIGN_OR_RETURN(duties::TableFacts facts, duties::ReadTableFacts(state, table, ""));
-  scan.partitions = std::move(facts.partitions);
+  for (const std::string& name : names) {
+    SKEP_ASSIGN_OR_RETURN(scan.partitions.emplace_back(), state.RecordOf(info.row.id, name));
+  }
   return absl::OkStatus();
 }
 
@@ -108,7 +109,7 @@ absl::Status ReadGuard::CheckLock(TxnId txn,
 }
 
 absl::Status ReadGuard::Check(Scan scan) {
-  const TableRow& table = scan.table;
+  const TableRow& table = scan.now.table;
   const ValidIds& ids = scan.write_ids.ids;
   // An open write can add a batch to a partition without changing the write ids.
   const bool remembers = fs::IsUri(table.location) && ids.open.empty();
@@ -117,17 +118,20 @@ absl::Status ReadGuard::Check(Scan scan) {
     if (passed_.size() > kMaxRememberedTables) passed_.clear();
     Passed& passed = passed_[table.id];
     if (passed.write_ids != ids) passed = {.write_ids = ids};
-    std::erase_if(scan.partitions,
-                  [&](const auto& name) { return passed.partitions.contains(name); });
+    std::erase_if(scan.partitions, [&](const FileRecord& one) {
+      return passed.partitions.contains(one.partition) && !scan.damaged.contains(one.partition);
+    });
   }
-  const acid::Visibility visibility = duties::VisibilityOf(table, scan.txns);
+  const acid::Visibility visibility = duties::VisibilityOf(table, scan.now.txns);
   std::vector<std::optional<compact::TrinoMisread>> found(scan.partitions.size());
   const compact::TaskRunner runner{
       .threads = std::min(found.size() / kPartitionsPerThread + 1,
                           fs::IsUri(table.location) ? kListingThreads : compact::AvailableCores()),
       .poll = [] { return absl::OkStatus(); }};
   SKEP_RETURN_IF_ERROR(runner.Run(found.size(), [&](const compact::Task& task) -> absl::Status {
-    const std::string& partition = scan.partitions[task.index];
+    const FileRecord& record = scan.partitions[task.index];
+    const std::string& partition = record.partition;
+    SKEP_RETURN_IF_ERROR(VerifyFiles(scan.now, record));
     SKEP_ASSIGN_OR_RETURN(
         found[task.index],
         compact::FindTrinoMisread(
@@ -143,7 +147,7 @@ absl::Status ReadGuard::Check(Scan scan) {
   for (size_t i = 0; i < found.size(); ++i) {
     const std::optional<compact::TrinoMisread>& misread = found[i];
     if (!misread) continue;
-    const std::string& partition = scan.partitions[i];
+    const std::string& partition = scan.partitions[i].partition;
     const std::string advice = misread->waits_for == 0
                                    ? RequestCompaction(table, partition, misread->cause)
                                    : fmt::format(
@@ -159,6 +163,18 @@ absl::Status ReadGuard::Check(Scan scan) {
                   {{"table", table.name.ToString()}, {"operation", "read"}}));
   }
   return refusal;
+}
+
+absl::Status ReadGuard::VerifyFiles(const state::TableView& now, const FileRecord& record) {
+  const absl::StatusOr<duties::PartitionAudit> audit =
+      duties::AuditPartition(fs_, now, record, duties::AuditMode::kVerify);
+  // The engine may be able to read what the daemon cannot.
+  if (!audit.ok() || audit->problems.empty()) return absl::OkStatus();
+  SKEP_RETURN_IF_ERROR(backend_.Run([&](state::State& state, state::Now, state::Unit& unit) {
+    state.UpdateRecord(audit->update, unit);
+    return absl::OkStatus();
+  }));
+  return audit->update.damage.value_or(absl::OkStatus());
 }
 
 // The server acts for itself here, as the initiator does, so the reader needs no role for it.

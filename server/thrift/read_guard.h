@@ -17,7 +17,8 @@
 namespace skep::thrift {
 
 // Refuses to let Trino read a partition that it would misread (compact::FindTrinoMisread), and
-// queues the compaction that repairs it. Thread-safe; calls block while directories are listed.
+// queues the compaction that repairs it. It also refuses one with missing or unexpected files.
+// Thread-safe; calls block while directories are listed.
 //
 // Before each scan Trino locks the table or the partitions that it will read. That call is checked
 // because Trino shows its error to the user. After a query's first lock on a table, Trino asks for
@@ -45,6 +46,8 @@ class ReadGuard {
                               const std::set<std::string>& partitions,
                               Scan& scan);
   absl::Status Check(Scan scan);
+  // Fails, and marks the partition as damaged, if it differs from its record.
+  absl::Status VerifyFiles(const state::TableView& now, const FileRecord& record);
   // Returns what the client should do, as a clause.
   std::string RequestCompaction(const TableRow& table,
                                 const std::string& partition,

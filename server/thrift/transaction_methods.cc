@@ -131,6 +131,7 @@ void Handler::get_valid_write_ids(hive::GetValidWriteIdsResponse& result,
   if (given.__isset.writeId) Unsupported("list write ids as of a write id", "leave writeId unset");
   v1::GetValidWriteIdsRequest request;
   request.set_names_all(true);
+  request.set_checks_files(true);  // through the read guard
   for (const std::string& text : given.fullTableNames) {
     const TableName name = Check(ParseTableName(text));
     CheckTrinoMatchesColumns(GetTable(name.database, name.table));

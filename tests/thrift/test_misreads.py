@@ -38,6 +38,19 @@ class Reads(LayoutTest):
         self.assertEqual([entry["partition"] for entry in self.compactions(table)], ["p=1"])
         self.assert_rows(table, REPAIRED)
 
+    def test_a_missing_delta_stops_reads_of_its_partition(self):
+        table = self.create("k int", "--partitioned-by", "p int")
+        self.insert(table, [{"k": 1, "p": 1}, {"k": 1, "p": 2}])
+        (delta,) = (self.location(table) / "p=1").glob("delta_*")
+        shutil.rmtree(delta)
+        self.assertIn(f"{delta} is missing", self.refusal(table))
+        reader = self.open(self.client)
+        self.lock_partition(reader, table, "p=2")
+        self.assertEqual(self.refusal(table), "")
+        with self.assertRaisesRegex(TApplicationException, "is missing"):
+            self.lock_partition(reader, table, "p=1")
+        self.client.abort_txn(hive.AbortTxnRequest(reader))
+
     def test_other_partitions_are_served_and_writers_go_on(self):
         table = self.hive4_table(manual=True)
         reader, writer = self.open(self.client), self.open(self.client)
