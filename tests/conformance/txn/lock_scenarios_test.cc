@@ -333,7 +333,8 @@ TEST_F(LockScenarios, S103ASoftDropWaitsForNoReader) {
   EXPECT_EQ(stored().dropped_tables.size(), 1u) << "R-12: its place stays until the reader is over";
   ASSERT_THAT(Commit(reader), IsOk());
   Table("temp.t6");
-  EXPECT_EQ(ListOf(Open(), "temp.t6").high, 0) << "the new table has nothing of the old one";
+  EXPECT_EQ(ListOf(Open(), "temp.t6").high, 1) << "R-30: the old table's write id stays used";
+  EXPECT_EQ(stored().tables.rbegin()->second.first_write_id, WriteId(2));
 }
 
 TEST_F(LockScenarios, S104ADropOfADatabaseTakesWhatItMust) {

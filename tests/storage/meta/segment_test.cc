@@ -220,9 +220,9 @@ TEST(SegmentHeader, OfAnotherVersionNamesTheWayOut) {
     size_t at;
     std::string what;
   };
-  for (const Case& c : {Case{8, "log format 9"}, Case{12, "schema version 9"}}) {
+  for (const Case& c : {Case{8, "log format 99"}, Case{12, "schema version 99"}}) {
     std::string other = good;
-    PutNumber(other, c.at, uint32_t{9});
+    PutNumber(other, c.at, uint32_t{99});
     PutNumber(other, 60, Crc32c(std::string_view(other).substr(0, 60)));
     const absl::Status status = DecodeSegmentHeader(other, "/d/f").status();
     EXPECT_THAT(status, HasReason(ErrorReason::kNotSupported));
