@@ -4,6 +4,7 @@
 #include "proto/wire/base_wire.h"
 #include "proto/wire/snapshot_wire.h"
 #include "server/thrift/handler.h"
+#include "storage/base/text.h"
 #include "storage/model/column_matching.h"
 #include "storage/model/errors.h"
 
@@ -30,6 +31,16 @@ void CheckNone(const google::protobuf::RepeatedField<int64_t>& ids,
 
 // Trino matches ORC columns by position and Parquet columns by name, whatever the table says.
 void CheckTrinoMatchesColumns(const TableRow& table) {
+  for (const Column& column : table.schema.columns) {
+    // Hive needs the capitals in an Avro file, and Trino reads such a field as NULL.
+    const std::string type = table.format == FileFormat::kAvro ? column.type.ToString() : "";
+    if (type == AsciiLower(type)) continue;
+    Unsupported(fmt::format("serve the Avro table {}, because Trino would read the fields of `{}` "
+                            "that have capitals as NULL",
+                            table.name.ToString(),
+                            column.name),
+                "copy its rows into an ORC or Parquet table with skepctl sql");
+  }
   const ColumnMatching matching = ColumnMatchingOf(table.format, table.properties);
   const bool orc = table.format == FileFormat::kOrc;
   const bool mismatched =

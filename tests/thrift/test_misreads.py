@@ -38,6 +38,10 @@ class Reads(LayoutTest):
         self.assertEqual([entry["partition"] for entry in self.compactions(table)], ["p=1"])
         self.assert_rows(table, REPAIRED)
 
+    def test_avro_fields_with_capitals_are_refused(self):
+        self.assertIn("`who`", self.refusal(self.create("who struct<firstName:string>", "--format", "avro")))
+        self.assertEqual(self.refusal(self.create("who struct<name:string>", "--format", "avro")), "")
+
     def test_a_missing_delta_stops_reads_of_its_partition(self):
         table = self.create("k int", "--partitioned-by", "p int")
         self.insert(table, [{"k": 1, "p": 1}, {"k": 1, "p": 2}])
