@@ -23,8 +23,8 @@ absl::StatusOr<FileSizes> FromProto(const DataFiles& from, const std::string& fi
         path.find('\0') != std::string::npos) {
       return BadField(FieldOf(field, i, "path"), "must be a relative path of 1 to 4096 bytes");
     }
-    if (from[i].size() < 0 || (from[i].size() == 0) != path.ends_with('/')) {
-      return BadField(FieldOf(field, i, "size"), "must be positive, or 0 for an empty directory");
+    if (from[i].size() < 0 || (from[i].size() == 0 && !path.ends_with('/'))) {
+      return BadField(FieldOf(field, i, "size"), "must be positive, or 0 for a directory");
     }
     files.insert_or_assign(files.end(), path, from[i].size());
   }

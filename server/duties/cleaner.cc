@@ -31,14 +31,14 @@ std::string ProblemOf(const compact::CleanReport& report) {
 // Includes those that an interrupted pass has removed.
 std::vector<std::string> ReplacedFiles(const state::CleanTask& task,
                                        acid::Listing listing,
-                                       const FileRecord& record) {
+                                       const FileSizes& recorded) {
   std::vector<std::string> paths;
-  for (const acid::Removal& removal : acid::SelectObsolete(
-           table::WithRecordedFiles(std::move(listing), record.files, task.write_ids),
-           task.write_ids,
-           VisibilityOf(task.table, task.txns),
-           task.row.highest_write_id)) {
-    for (const auto& [path, size] : table::FilesUnder(record.files, removal.name)) {
+  for (const acid::Removal& removal :
+       acid::SelectObsolete(table::WithRecordedFiles(std::move(listing), recorded, task.write_ids),
+                            task.write_ids,
+                            VisibilityOf(task.table, task.txns),
+                            task.row.highest_write_id)) {
+    for (const auto& [path, size] : table::FilesUnder(recorded, removal.name)) {
       paths.push_back(path);
     }
   }
@@ -109,7 +109,9 @@ void Cleaner::CleanEntry(const Task& task) {
   }
   const absl::StatusOr<compact::CleanReport> report = compact::Clean(fs_, RequestOf(task, dir));
   if (report.ok() && report->IsDone()) {
-    for (std::string& path : ReplacedFiles(task.clean, std::move(audit->listing), task.record)) {
+    FileSizes recorded = task.record.files;
+    for (const std::string& path : update_.erase) recorded.erase(path);
+    for (std::string& path : ReplacedFiles(task.clean, std::move(audit->listing), recorded)) {
       update_.erase.push_back(std::move(path));
     }
   }

@@ -56,11 +56,13 @@ void MatchDirectory(const FileSizes& recorded,
   });
 }
 
-// Recorded files that were cleaned while the record could not follow, as before a restore.
-std::vector<std::string> CleanedFiles(const FileSizes& recorded,
-                                      const acid::Listing& listing,
-                                      const WriteIdSnapshot& write_ids,
-                                      const acid::Visibility& visibility) {
+// The entries that an intact partition no longer needs: those of a compaction that was undone, and
+// those that were cleaned while the record could not follow, as before a restore.
+std::vector<std::string> OutdatedEntries(const FileRecord& record,
+                                         const acid::Listing& listing,
+                                         const WriteIdSnapshot& write_ids,
+                                         const acid::Visibility& visibility) {
+  const FileSizes& recorded = record.files;
   const acid::Listing complete = table::WithRecordedFiles(listing, recorded, write_ids);
   std::set<std::string_view> gone;
   for (size_t i = listing.dirs.size(); i < complete.dirs.size(); ++i) {
@@ -73,8 +75,13 @@ std::vector<std::string> CleanedFiles(const FileSizes& recorded,
   if (gone.empty()) return paths;
   const auto selection = acid::SelectDirectories(complete, write_ids, visibility);
   if (!selection.ok()) return paths;
-  for (const std::string& name : selection->obsolete) {
+  for (const auto& [name, verdict, because] : selection->judged) {
     if (!gone.contains(name)) continue;
+    const auto own = recorded.find(name + "/");
+    const bool undone =
+        verdict == acid::Verdict::kChosen && own != recorded.end() && own->second > 0;
+    const bool cleaned = verdict == acid::Verdict::kObsolete && !record.unrecorded.empty();
+    if (!undone && !cleaned) continue;
     for (const auto& [path, size] : table::FilesUnder(recorded, name)) paths.push_back(path);
   }
   return paths;
@@ -263,9 +270,7 @@ absl::StatusOr<PartitionAudit> AuditPartition(fs::FileSystem& fs,
   state::RecordUpdate& update = audit.update;
   if (audit.problems.empty()) {
     update.put = std::move(comparison.unrecorded);
-    if (!record.unrecorded.empty()) {
-      update.erase = CleanedFiles(record.files, audit.listing, view.write_ids, visibility);
-    }
+    update.erase = OutdatedEntries(record, audit.listing, view.write_ids, visibility);
     if (mode != AuditMode::kRecord) update.damage = absl::OkStatus();
   } else if (mode == AuditMode::kAccept) {
     if (is_missing) {

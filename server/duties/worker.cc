@@ -9,8 +9,10 @@
 #include "storage/base/log.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/compact/manifest.h"
 #include "storage/fs/location.h"
 #include "storage/model/errors.h"
+#include "storage/table/input_fingerprint.h"
 #include "storage/table/recorded_files.h"
 
 namespace skep::duties {
@@ -39,6 +41,11 @@ std::optional<FileSizes> ListOutputs(fs::FileSystem& fs,
         fs, request.directory, acid::ParseDirName(output).value().value(), request.kind);
     if (!listed.ok()) return std::nullopt;
     files.merge(*listed);
+    // Later deletes name the new row ids of a rebalance, so its inputs cannot take its place.
+    if (request.type == CompactionType::kRebalance) continue;
+    const std::optional<compact::Manifest> inputs =
+        compact::ReadManifest(fs, fs::JoinPath(request.directory, output)).value_or(std::nullopt);
+    if (inputs) files[output + "/"] = table::InputFingerprint(*inputs);
   }
   return files;
 }

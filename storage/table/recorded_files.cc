@@ -13,6 +13,7 @@
 #include "storage/base/text.h"
 #include "storage/model/errors.h"
 #include "storage/table/file_facts.h"
+#include "storage/table/input_fingerprint.h"
 #include "storage/table/source_errors.h"
 #include "storage/table/sources.h"
 
@@ -35,18 +36,22 @@ FilesByDirectory GroupByDirectory(const FileSizes& files) {
   FilesByDirectory groups;
   for (const auto& [path, size] : files) {
     FileSizes& group = groups[DirectoryOfFile(path)];
-    if (size > 0) group.emplace(path, size);
+    if (!path.ends_with('/')) group.emplace(path, size);
   }
   return groups;
 }
 
-// Whether readers skip any of `others` because of `dir`.
+// `other` is a key of FilesByDirectory.
+bool Replaces(const acid::AcidDirName& dir, std::string_view other) {
+  if (dir.statement || other == dir.name) return false;
+  if (other.empty()) return dir.kind == acid::DirKind::kBase;
+  return acid::Covers(dir, acid::ParseDirName(other).value().value());
+}
+
+// Whether readers skip any files of `others` because of `dir`.
 bool HidesAny(const acid::AcidDirName& dir, const FilesByDirectory& others) {
-  if (dir.statement) return false;
   return std::ranges::any_of(others, [&](const auto& other) {
-    if (other.second.empty() || other.first == dir.name) return false;
-    if (other.first.empty()) return dir.kind == acid::DirKind::kBase;
-    return acid::Covers(dir, acid::ParseDirName(other.first).value().value());
+    return !other.second.empty() && Replaces(dir, other.first);
   });
 }
 
@@ -95,10 +100,23 @@ class RecordComparer {
   // An empty directory is missed only by the rows that it replaced.
   void CompareAbsent(const acid::AcidDirName& dir) {
     const auto recorded = recorded_.find(dir.name);
-    if (recorded == recorded_.end()) return;
+    if (recorded == recorded_.end() || TakeInputsInPlaceOf(dir)) return;
     if (!recorded->second.empty() || HidesAny(dir, found_)) {
       result_.problems.push_back({ProblemKind::kMissing, dir.name});
     }
+  }
+
+  // Whether the snapshot reads exactly the files that the compaction of `output` had read.
+  bool TakeInputsInPlaceOf(const acid::AcidDirName& output) {
+    const auto fingerprint = record_.files.find(output.name + "/");
+    if (fingerprint == record_.files.end()) return false;
+    FileSizes inputs;
+    for (const auto& [name, files] : found_) {
+      if (Replaces(output, name)) inputs.insert(files.begin(), files.end());
+    }
+    if (InputFingerprint(inputs) != fingerprint->second) return false;
+    result_.unrecorded.merge(inputs);
+    return true;
   }
 
   void ComparePresent(const acid::AcidDir& dir) {
@@ -186,8 +204,9 @@ absl::Status FileProblem::ToStatus(const std::string& dir,
       kind == Kind::kUnexpected
           ? "Move it out of the table, or make its rows part of the table"
           : fmt::format(
-                "Check that the warehouse is mounted, or put it back from a backup. Failing that, "
-                "restore what `skepctl trash list {}` has, and accept any remaining loss",
+                "Check that the warehouse is mounted, or put it back from a backup. If a "
+                "compaction wrote it, move what is left of its output out and restore its inputs "
+                "(`skepctl trash list {}`). Failing that, accept the loss",
                 Printable(object));
   return MakeError(
       kind == Kind::kResized ? ErrorReason::kCorruptFile : ErrorReason::kMalformedDirectory,

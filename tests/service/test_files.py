@@ -35,6 +35,7 @@ class FilesCase(MonitorTest):
         """Waits until the store lists exactly the files on disk."""
         def matches():
             recorded = self.stored("SELECT ltrim(partition_name || '/' || path, '/') FROM files", table)
+            recorded = [path for path in recorded if not path.endswith("/")]
             return recorded == self.data_files(self.path(table)) and not self.stored(
                 "SELECT 1 FROM unrecorded_writes", table)
         wait_for(matches, "the record of " + table)
@@ -129,7 +130,6 @@ class DamageTest(FilesCase):
         self.send(reader, "COMMIT")
         wait_for(lambda: "is missing" in self.ctl("show", "compactions", table, "--json"), "the cleaner")
         shutil.rmtree(self.one("a", "base_*"))
-        self.ctl("accept-files", table, "--yes")
         self.assertEqual(self.ids("a"), [1, 2])
 
     def test_the_trash_brings_back_the_rows_of_a_lost_base(self):
@@ -140,8 +140,11 @@ class DamageTest(FilesCase):
         self.select_fails("skepctl trash list", "a")
         (batch,) = json.loads(self.ctl("trash", "list", table, "--json"))["batches"]
         self.ctl("trash", "restore", table, batch["batch"])
-        self.ctl("accept-files", table, "--yes")
+        with self.moved_away(self.one("a", "delta_0000001_*")):
+            self.select_fails("is missing", "a")
         self.assertEqual(self.ids("a"), [1, 2])
+        self.ctl("check", self.path("a"))
+        self.wait_until_recorded("a")
 
     def test_a_registered_table_is_recorded_as_it_is_found(self):
         source = self.fixture("hive-written/4.1.0/h-converted-unbucketed/1-converted")

@@ -165,9 +165,7 @@ absl::StatusOr<int> RunCommand(Run& run, const TrashRestore& options) {
   }
   SKEP_RETURN_IF_ERROR(PrintReply(run, {{"batches", batches}, {"dryRun", dry_run}}, text));
   if (options.to.empty())
-    run.Say(
-        "note: readers keep using the compaction's output until you move it out of the table and "
-        "run `skepctl accept-files`");
+    run.Say("note: readers keep using the compaction's output until you move it out of the table");
   return kDone;
 }
 
