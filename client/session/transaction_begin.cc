@@ -179,9 +179,14 @@ absl::StatusOr<std::shared_ptr<RemoteTransaction>> RemoteTransaction::BeginFused
   const milliseconds wait = options.lock_options.wait;
   const bool waits = !options.locks.empty() && wait.count() > 0;
   const MonoTime sent = session->clock().MonoNow();
-  const MonoTime deadline = waits ? sent + wait : session->CallDeadline();
-  SKEP_ASSIGN_OR_RETURN(const v1::BeginTransactionResponse begun,
-                        session->caller().Call(FusedRequest(open, options), deadline));
+  const MonoTime call_deadline = session->CallDeadline();
+  const MonoTime deadline = waits ? sent + wait : call_deadline;
+  auto answer = session->caller().Call(FusedRequest(open, options), deadline);
+  // A short wait for locks must not shorten the wait for a server that restarts.
+  if (absl::IsDeadlineExceeded(answer.status()) && deadline < call_deadline) {
+    return absl::UnimplementedError("the server did not answer during the wait for the lock");
+  }
+  SKEP_ASSIGN_OR_RETURN(const v1::BeginTransactionResponse begun, std::move(answer));
   const int64_t txn = begun.transaction().first_txn_id();
   switch (begun.state()) {
     case v1::LOCK_STATE_ACQUIRED:
