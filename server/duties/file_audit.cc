@@ -168,10 +168,11 @@ class FileAudit : public std::enable_shared_from_this<FileAudit> {
   // A problem counts only if the cleaner has removed nothing that the snapshot could read.
   void Apply(Batch batch, std::vector<PartitionAudit> examined, int attempt) {
     const auto audits = std::make_shared<const std::vector<PartitionAudit>>(std::move(examined));
+    const CommitSeq seq = batch.view.write_ids.seq;
     Ask<bool>(
         port_,
         executor_,
-        [table = request_.table, seq = batch.view.write_ids.seq, audits](
+        [table = request_.table, seq, audits](
             state::State& state, state::Now, state::Unit& unit) -> absl::StatusOr<bool> {
           SKEP_ASSIGN_OR_RETURN(const state::TableView now, state.View(table));
           const bool stale = now.table.cleaned_seq > seq;
