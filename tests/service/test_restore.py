@@ -63,7 +63,7 @@ class RestoreCase(SqlTest):
         self.daemon.send_signal(signal.SIGHUP)
         wait_for(lambda: self.status()["duties"].get("cleaner"), "the reload")
 
-    def keys(self, table="t"):
+    def ids(self, table="t"):
         return [key for (key,) in self.sql(f"SELECT k FROM {table} ORDER BY k")]
 
     def directory(self, table="t"):
@@ -95,7 +95,7 @@ class RestoreTest(RestoreCase):
         self.lose_store()
         self.assertIn("count as committed", self.restore(backup, "--committed", "all"))
         self.assertEqual(self.sql("SELECT ROW__ID, k FROM t ORDER BY k"), before)
-        self.assertEqual(self.keys("io"), [1, 2, 3, 4])
+        self.assertEqual(self.ids("io"), [1, 2, 3, 4])
         self.assertFalse(self.status()["duties"].get("cleaner"))
         self.assertGreater(int(self.listed_ids()[-1]), newest)
         self.sql("INSERT INTO t VALUES (7)")
@@ -104,7 +104,7 @@ class RestoreTest(RestoreCase):
         self.accept()
         for kind in ("minor", "major"):
             self.compact(f"{self.database}.t", kind)
-            self.assertEqual(self.keys(), [1, 3, 4, 6, 7])
+            self.assertEqual(self.ids(), [1, 3, 4, 6, 7])
         self.assertEqual(len(self.directories()), 1)
 
     def listed_ids(self):
@@ -133,17 +133,17 @@ class RestoreTest(RestoreCase):
         backup = self.backup()
         self.sql("INSERT INTO t VALUES (3, 2); INSERT INTO u VALUES (3); BEGIN; INSERT INTO u VALUES (-3); ROLLBACK")
         self.assertIn("2-3; all but 2 count as committed", self.restore(backup))
-        self.assertEqual((self.keys(), self.keys("u")), ([1, 2, 3], [3]))
+        self.assertEqual((self.ids(), self.ids("u")), ([1, 2, 3], [3]))
         self.assertEqual(self.sql("SHOW PARTITIONS t"), [["p=1"], ["p=2"]])
 
         self.sql("INSERT OVERWRITE TABLE u VALUES (4)")
         self.leave_open("TRUNCATE TABLE t; INSERT OVERWRITE TABLE u VALUES (-4)")
         self.restore(backup)
-        self.assertEqual((self.keys(), self.keys("u")), ([1, 2, 3], [4]))
+        self.assertEqual((self.ids(), self.ids("u")), ([1, 2, 3], [4]))
         self.assertIn("to override one, name its write id", self.restore(backup, "--aborted", "all"))
         self.restore(backup, "--aborted", f"{self.database}.t=3")
         self.accept()
-        self.assertEqual(self.keys(), [1, 2])
+        self.assertEqual(self.ids(), [1, 2])
 
     def test_without_the_previous_store_the_operator_decides(self):
         t, u = f"{self.database}.t", f"{self.database}.u"
@@ -158,11 +158,11 @@ class RestoreTest(RestoreCase):
         question = self.refusal(backup, "--committed", "all")
         self.assertEqual([line.split()[3] for line in question.splitlines() if line.startswith("  --")], [f"{u}=3"])
         self.restore(backup, "--committed", "all", "--aborted", f"{t}=3", "--aborted", f"{u}=3")
-        self.assertEqual((self.keys(), self.keys("u")), ([1, 2], [1, 2]))
+        self.assertEqual((self.ids(), self.ids("u")), ([1, 2], [1, 2]))
         self.lose_store()
         self.restore(backup, "--aborted", "all", "--committed", t)
         self.accept()
-        self.assertEqual((self.keys(), self.keys("u")), ([-1, 1, 2], [1]))
+        self.assertEqual((self.ids(), self.ids("u")), ([-1, 1, 2], [1]))
 
     def test_damaged_old_or_foreign_store_is_not_believed(self):
         self.sql("CREATE TABLE t (k int)")
@@ -182,7 +182,7 @@ class RestoreTest(RestoreCase):
         self.assertIn("the backup is of another store", self.refusal(backup))
         self.restore(backup, "--committed", "all")
         self.accept()
-        self.assertEqual(self.keys(), [1, 2])
+        self.assertEqual(self.ids(), [1, 2])
 
     def test_half_written_files_never_count(self):
         def halve(file):
@@ -221,16 +221,16 @@ class RestoreTest(RestoreCase):
             assert stream.stdin
             stream.stdin.write(b'{"k": 1}\n{"k": 2}\n')
             stream.stdin.flush()
-            wait_for(lambda: self.keys() == [1, 2], "two commits")
+            wait_for(lambda: self.ids() == [1, 2], "two commits")
             stream.kill()
         self.assertIn("1-5; all but 3-5 count", self.restore(backup))
         self.ctl(*ingest, stdin='{"k": 1}\n{"k": 2}\n{"k": 3}\n')
-        self.assertEqual(self.keys(), [1, 2, 3])
+        self.assertEqual(self.ids(), [1, 2, 3])
         self.lose_store()
         self.assertRegex(self.refusal(backup, "--committed", "all"), rf"{table}=1-5\S* \(warning: the files may be")
         self.assertIn("none count as committed", self.restore(backup, "--aborted", "all"))
         self.accept()
-        self.assertEqual(self.keys(), [])
+        self.assertEqual(self.ids(), [])
 
     def test_compaction_shows_that_its_inputs_committed(self):
         self.sql("CREATE TABLE t (k int) PARTITIONED BY (p int)")
@@ -240,7 +240,7 @@ class RestoreTest(RestoreCase):
         self.lose_store()
         self.restore(backup)
         self.accept()
-        self.assertEqual(self.keys(), [1, 2, 3])
+        self.assertEqual(self.ids(), [1, 2, 3])
 
     def test_compaction_that_nothing_depends_on_is_discarded(self):
         self.sql("CREATE TABLE t (k int) TBLPROPERTIES ('NO_CLEANUP'='true');"
@@ -252,7 +252,7 @@ class RestoreTest(RestoreCase):
         output.unlink()
         self.restore(backup)
         self.accept()
-        self.assertEqual(self.keys(), [1, 2])
+        self.assertEqual(self.ids(), [1, 2])
 
     def test_no_id_is_issued_twice(self):
         self.sql("CREATE TABLE t (k int)")
@@ -278,7 +278,7 @@ class RestoreTest(RestoreCase):
             self.lose_store()
             self.restore(backup, "--committed", "all")
         self.accept()
-        self.assertEqual(self.keys(), [1, 2])
+        self.assertEqual(self.ids(), [1, 2])
         with contextlib.closing(sqlite3.connect(f"file:{self.backup()}?mode=ro", uri=True)) as store:
             (aborted,) = store.execute("SELECT max(last_write_id - first_write_id) FROM aborted_write_ids").fetchone()
         self.assertLess(aborted, 20_000)
@@ -290,7 +290,7 @@ class RestoreTest(RestoreCase):
         self.send(session, "BEGIN; INSERT INTO t VALUES (-1)")
         self.restore(backup)
         self.assertIn("TXN_ABORTED", session.communicate("COMMIT;", timeout=60)[1])
-        self.assertEqual(self.keys(), [])
+        self.assertEqual(self.ids(), [])
         self.accept()
 
     def test_files_that_a_surviving_writer_adds_stay_invisible(self):
@@ -302,7 +302,7 @@ class RestoreTest(RestoreCase):
         late = (self.directory() / delta).rename(self.home / delta)
         self.restore(backup)
         late.rename(self.directory() / delta)
-        self.assertEqual(self.keys(), [])
+        self.assertEqual(self.ids(), [])
         self.accept()
 
     def test_incomplete_file_counts_as_aborted(self):
@@ -314,7 +314,7 @@ class RestoreTest(RestoreCase):
         self.lose_store()
         self.assertIn("counts as aborted", self.restore(backup))
         self.accept()
-        self.assertEqual(self.keys(), [1])
+        self.assertEqual(self.ids(), [1])
 
     def recreate_after_backup(self):
         """Write id 1 is aborted in the backup, and another table is now at the same path."""
@@ -331,7 +331,7 @@ class RestoreTest(RestoreCase):
         backup = self.recreate_after_backup()
         self.restore(backup)
         self.accept()
-        self.assertEqual(self.keys(), [1, 2])
+        self.assertEqual(self.ids(), [1, 2])
 
     def test_old_abort_is_asked_about_if_its_write_id_has_files(self):
         self.sql("CREATE TABLE t (k int); BEGIN; INSERT INTO t VALUES (-1); ROLLBACK")
@@ -344,7 +344,7 @@ class RestoreTest(RestoreCase):
         self.restore(backup, "--committed", f"{self.database}.t=1", "--committed", "all")
         self.accept()
         self.compact(f"{self.database}.t", "major")
-        self.assertEqual(self.keys(), [1, 2])
+        self.assertEqual(self.ids(), [1, 2])
 
     def test_old_abort_does_not_hide_compacted_rows_of_a_new_table(self):
         backup = self.recreate_after_backup()
@@ -352,7 +352,7 @@ class RestoreTest(RestoreCase):
         self.lose_store()
         self.restore(backup)
         self.accept()
-        self.assertEqual(self.keys(), [1, 2])
+        self.assertEqual(self.ids(), [1, 2])
 
     def test_confirmed_abort_stays_invisible(self):
         self.sql("CREATE TABLE t (k int) TBLPROPERTIES ('NO_CLEANUP'='true'); INSERT INTO t VALUES (1);"
@@ -361,7 +361,7 @@ class RestoreTest(RestoreCase):
         self.lose_store()
         self.restore(backup, "--aborted", f"{self.database}.t=2")
         self.accept()
-        self.assertEqual(self.keys(), [1])
+        self.assertEqual(self.ids(), [1])
 
     def test_created_and_dropped_tables_are_reported(self):
         self.sql("CREATE TABLE t (k int); INSERT INTO t VALUES (1)")
@@ -384,7 +384,7 @@ class RestoreTest(RestoreCase):
         self.ctl("compact", f"{self.database}.t", "--type", "major", "--wait")
         self.assertIn("--aborted cannot remove rows", self.restore(backup, "--aborted", f"{self.database}.t=2"))
         self.accept()
-        self.assertEqual(self.keys(), [1, 2])
+        self.assertEqual(self.ids(), [1, 2])
 
     def test_interrupted_restore_keeps_the_previous_store_together(self):
         self.sql("CREATE TABLE t (k int)")
@@ -400,7 +400,7 @@ class RestoreTest(RestoreCase):
         self.assertIn(f"The previous store is in {aside}.", self.restore(backup))
         self.accept()
         self.assertLessEqual(files, {path.name for path in aside.iterdir()})
-        self.assertEqual(self.keys(), [1])
+        self.assertEqual(self.ids(), [1])
 
     def test_refusals_change_nothing(self):
         self.sql("CREATE TABLE t (k int); INSERT INTO t VALUES (1)")
@@ -427,7 +427,7 @@ class RestoreTest(RestoreCase):
         self.assertIn("nothing was changed", self.try_restore(backup, "--dry-run").stdout)
         self.assertTrue((self.home / "store/skep.db").read_bytes() == store)
         self.start_daemon()
-        self.assertEqual(self.keys(), [1])
+        self.assertEqual(self.ids(), [1])
 
     def test_old_backups_are_removed_and_other_files_stay(self):
         other = Path(self.backup()).parent / "notes.txt"
