@@ -41,11 +41,12 @@ std::optional<FileSizes> ListOutputs(fs::FileSystem& fs,
         fs, request.directory, acid::ParseDirName(output).value().value(), request.kind);
     if (!listed.ok()) return std::nullopt;
     files.merge(*listed);
-    // Later deletes name the new row ids of a rebalance, so its inputs cannot take its place.
-    if (request.type == CompactionType::kRebalance) continue;
     const std::optional<compact::Manifest> inputs =
         compact::ReadManifest(fs, fs::JoinPath(request.directory, output)).value_or(std::nullopt);
-    if (inputs) files[output + "/"] = table::InputFingerprint(*inputs);
+    if (!inputs) continue;
+    const bool rebalances = request.type == CompactionType::kRebalance;
+    files[output + "/"] =
+        table::InputFingerprint(*inputs) + (rebalances ? table::kRebalanceFingerprint : 0);
   }
   return files;
 }

@@ -114,9 +114,21 @@ class RecordComparer {
     for (const auto& [name, files] : found_) {
       if (Replaces(output, name)) inputs.insert(files.begin(), files.end());
     }
-    if (InputFingerprint(inputs) != fingerprint->second) return false;
+    const int64_t checksum = InputFingerprint(inputs);
+    const bool is_rebalance = fingerprint->second == checksum + kRebalanceFingerprint;
+    if (is_rebalance ? HasDeletesAfter(output) : fingerprint->second != checksum) return false;
     result_.unrecorded.merge(inputs);
     return true;
+  }
+
+  bool HasDeletesAfter(const acid::AcidDirName& output) const {
+    const auto is_later_delete = [&](const auto& entry) {
+      const auto dir = acid::ParseDirName(entry.first).value_or(std::nullopt);
+      return dir && dir->kind == acid::DirKind::kDeleteDelta &&
+             dir->max_write_id > output.max_write_id;
+    };
+    return std::ranges::any_of(recorded_, is_later_delete) ||
+           std::ranges::any_of(found_, is_later_delete);
   }
 
   void ComparePresent(const acid::AcidDir& dir) {

@@ -146,6 +146,16 @@ class DamageTest(FilesCase):
         self.ctl("check", self.path("a"))
         self.wait_until_recorded("a")
 
+    def test_a_rebalance_is_not_undone_after_a_delete(self):
+        table = f"{self.database}.a"
+        self.sql("CREATE TABLE a (k int); INSERT INTO a VALUES (1); INSERT INTO a VALUES (2)")
+        self.compact(table, "rebalance")
+        self.sql("DELETE FROM a WHERE k = 1")
+        (batch,) = json.loads(self.ctl("trash", "list", table, "--json"))["batches"]
+        self.ctl("trash", "restore", table, batch["batch"])
+        shutil.rmtree(self.one("a", "base_*"))
+        self.select_fails("is missing", "a")
+
     def test_a_registered_table_is_recorded_as_it_is_found(self):
         source = self.fixture("hive-written/4.1.0/h-converted-unbucketed/1-converted")
         shutil.copytree(source / "table", self.path("a"), copy_function=shutil.copyfile)
@@ -199,6 +209,7 @@ class StalledWriterTest(FilesCase):
             [SKEPCTL, "ingest", f"{self.database}.{table}", "--format", "csv", *options], env=self.env, text=True,
             stdin=subprocess.PIPE, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE))
         self.addCleanup(writer.kill)
+        assert writer.stdin
         writer.stdin.write("k,p\n" + "".join(f"{k},1\n" for k in range(1000, 20000)))
         writer.stdin.flush()
         wait_for(lambda: any(path.is_file() for path in self.path(table).rglob("*")), "the writer's file")
