@@ -7,11 +7,11 @@
 
 #include <fmt/format.h>
 
+#include "server/state/catalog/property_checks.h"
 #include "server/state/catalog/storable_table.h"
 #include "server/state/errors.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
-#include "storage/model/known_properties.h"
 
 namespace skep::state {
 namespace {
@@ -38,16 +38,7 @@ absl::Status CheckNewProperties(const TableRow& table, const Properties& changed
   if (changed.empty()) return absl::OkStatus();
   Properties all = changed;
   all.insert(table.properties.begin(), table.properties.end());
-  SKEP_RETURN_IF_ERROR(CheckPropertiesSize(all));
-  if (table.kind == TableKind::kExternal) return absl::OkStatus();
-  if (ManagedKind(table.format, all) != table.kind ||
-      AsciiEqualsIgnoreCase(PropertyIgnoreCase(all, "transactional"), "false")) {
-    return TableMayNot(
-        table.name,
-        "alter",
-        "these properties would change its kind; create another table and copy the rows");
-  }
-  return CheckPropertyValues(changed);
+  return CheckPropertyChange(table, changed, all);
 }
 
 absl::Status CheckNewDefinition(const State::Impl& s,

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "server/state/catalog/property_checks.h"
 #include "server/state/catalog/storable_table.h"
 #include "server/state/errors.h"
 #include "server/state/impl.h"
@@ -60,31 +61,6 @@ absl::Status CheckLocationForm(const std::string& location) {
       ErrorReason::kLocationNotAllowed,
       fmt::format("\"{}\" is not an absolute path; give one inside a warehouse root", location),
       {{"path", location}});
-}
-
-absl::Status CheckManaged(const TableName& name, const Properties& properties) {
-  if (!AsciiEqualsIgnoreCase(PropertyIgnoreCase(properties, "transactional"), "false")) {
-    return absl::OkStatus();
-  }
-  return MakeError(
-      ErrorReason::kNotSupported,
-      fmt::format("{} would be managed and not transactional (transactional=false), which is not "
-                  "supported; omit the property or make the table external",
-                  name.ToString()),
-      {{"what", "managed tables that are not transactional"}});
-}
-
-// Files of the one kind are no files of the other: Hive would read them wrongly.
-absl::Status CheckKindStays(const TableRow& table, const Properties& properties) {
-  const TableKind kind = ManagedKind(table.format, properties);
-  if (kind == table.kind) return absl::OkStatus();
-  return MakeError(ErrorReason::kOperationNotAllowed,
-                   fmt::format("{} is {}: transactional_properties would make it {} without "
-                               "converting its files; create another table and copy the rows",
-                               table.name.ToString(),
-                               TableKindName(table.kind),
-                               TableKindName(kind)),
-                   {{"table", table.name.ToString()}, {"operation", "set properties"}});
 }
 
 // What lies in a directory that is taken over.
@@ -379,12 +355,7 @@ absl::Status State::SetProperties(const TableName& name,
   for (const std::string& key : unset) properties.erase(key);
   for (const auto& [key, value] : set) properties[key] = value;
   if (properties == found->properties) return absl::OkStatus();
-  if (!set.empty()) SKEP_RETURN_IF_ERROR(CheckPropertiesSize(properties));
-  if (found->kind != TableKind::kExternal) {
-    SKEP_RETURN_IF_ERROR(CheckManaged(name, properties));
-    SKEP_RETURN_IF_ERROR(CheckPropertyValues(set));
-    SKEP_RETURN_IF_ERROR(CheckKindStays(*found, properties));
-  }
+  SKEP_RETURN_IF_ERROR(CheckPropertyChange(*found, set, properties));
   PropertiesEvent changed{s.EventTableOf(found->id), {}};
   for (const auto& [key, value] : found->properties) {
     if (!properties.contains(key)) changed.properties.emplace_back(key, std::nullopt);
