@@ -137,14 +137,16 @@ absl::StatusOr<Outlook> LookAt(fs::FileSystem& fs,
                         acid::SelectDirectories(*listing, write_ids.ForCompactor(), visibility));
   SKEP_ASSIGN_OR_RETURN(const compact::Sizes sizes, compact::MeasureSelection(fs, dir, selection));
   outlook.facts = compact::FactsOf(selection, sizes);
+  std::optional<compact::TrinoMisread> misread;
+  if (rules.serves_trino) {
+    SKEP_ASSIGN_OR_RETURN(misread,
+                          compact::FindTrinoMisread(fs, dir, *listing, write_ids, visibility));
+  }
   std::erase_if(listing->dirs, [&](const acid::AcidDir& listed) {
     return std::ranges::binary_search(selection.obsolete, listed.name.name);
   });
   WeighAborts(fs, dir, *listing, write_ids.ForCompactor(), rules, now, &outlook);
   outlook.decision = compact::Decide(outlook.facts, outlook.thresholds);
-  if (!rules.serves_trino) return outlook;
-  SKEP_ASSIGN_OR_RETURN(const auto misread,
-                        compact::FindTrinoMisread(fs, dir, write_ids, visibility));
   if (misread && misread->waits_for == 0)
     outlook.decision = {CompactionType::kMajor, misread->cause};
   // The unused transactions of a batch end without changing the partition.

@@ -16,6 +16,7 @@
 #include "storage/compact/trino_misreads.h"
 #include "storage/fs/location.h"
 #include "storage/model/errors.h"
+#include "storage/table/sources.h"
 
 namespace skep::thrift {
 namespace {
@@ -131,11 +132,11 @@ absl::Status ReadGuard::Check(Scan scan) {
   SKEP_RETURN_IF_ERROR(runner.Run(found.size(), [&](const compact::Task& task) -> absl::Status {
     const FileRecord& record = scan.partitions[task.index];
     const std::string& partition = record.partition;
-    SKEP_RETURN_IF_ERROR(VerifyFiles(scan.now, record));
+    SKEP_ASSIGN_OR_RETURN(const acid::Listing listing, ListAndVerify(scan.now, record));
     SKEP_ASSIGN_OR_RETURN(
         found[task.index],
         compact::FindTrinoMisread(
-            fs_, duties::DirectoryOf(table, partition), scan.write_ids, visibility));
+            fs_, duties::DirectoryOf(table, partition), listing, scan.write_ids, visibility));
     if (!remembers || found[task.index]) return absl::OkStatus();
     const absl::MutexLock lock(&mutex_);
     if (Passed& passed = passed_[table.id]; passed.write_ids == ids)
@@ -165,16 +166,24 @@ absl::Status ReadGuard::Check(Scan scan) {
   return refusal;
 }
 
-absl::Status ReadGuard::VerifyFiles(const state::TableView& now, const FileRecord& record) {
-  const absl::StatusOr<duties::PartitionAudit> audit =
+absl::StatusOr<acid::Listing> ReadGuard::ListAndVerify(const state::TableView& now,
+                                                       const FileRecord& record) {
+  absl::StatusOr<duties::PartitionAudit> audit =
       duties::AuditPartition(fs_, now, record, duties::AuditMode::kVerify);
-  // The engine may be able to read what the daemon cannot.
-  if (!audit.ok() || audit->problems.empty()) return absl::OkStatus();
-  SKEP_RETURN_IF_ERROR(backend_.Run([&](state::State& state, state::Now, state::Unit& unit) {
-    state.UpdateRecord(audit->update, unit);
-    return absl::OkStatus();
-  }));
-  return audit->update.damage.value_or(absl::OkStatus());
+  if (!audit.ok()) {
+    // The engine may be able to read what the daemon cannot.
+    auto listing = table::ListDirectory(fs_, duties::DirectoryOf(now.table, record.partition));
+    if (absl::IsNotFound(listing.status())) return acid::Listing();
+    return listing;
+  }
+  if (!audit->problems.empty()) {
+    SKEP_RETURN_IF_ERROR(backend_.Run([&](state::State& state, state::Now, state::Unit& unit) {
+      state.UpdateRecord(audit->update, unit);
+      return absl::OkStatus();
+    }));
+    SKEP_RETURN_IF_ERROR(audit->update.damage.value_or(absl::OkStatus()));
+  }
+  return std::move(audit->listing);
 }
 
 // The server acts for itself here, as the initiator does, so the reader needs no role for it.

@@ -11,6 +11,7 @@
 #include <absl/synchronization/mutex.h>
 
 #include "server/thrift/backend.h"
+#include "storage/acid/selection.h"
 #include "storage/fs/file_system.h"
 #include "storage/model/snapshot.h"
 
@@ -47,7 +48,8 @@ class ReadGuard {
                               Scan& scan);
   absl::Status Check(Scan scan);
   // Fails, and marks the partition as damaged, if it differs from its record.
-  absl::Status VerifyFiles(const state::TableView& now, const FileRecord& record);
+  absl::StatusOr<acid::Listing> ListAndVerify(const state::TableView& now,
+                                              const FileRecord& record);
   // Returns what the client should do, as a clause.
   std::string RequestCompaction(const TableRow& table,
                                 const std::string& partition,

@@ -10,7 +10,6 @@
 #include "storage/acid/names.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
-#include "storage/table/sources.h"
 
 namespace skep::compact {
 namespace {
@@ -123,15 +122,13 @@ class MisreadFinder {
 
 absl::StatusOr<std::optional<TrinoMisread>> FindTrinoMisread(fs::FileSystem& fs,
                                                              const std::string& dir,
+                                                             const acid::Listing& listing,
                                                              const WriteIdSnapshot& write_ids,
                                                              const acid::Visibility& visibility) {
-  const absl::StatusOr<acid::Listing> listing = table::ListDirectory(fs, dir);
-  if (absl::IsNotFound(listing.status())) return std::nullopt;
-  SKEP_RETURN_IF_ERROR(listing.status());
   SKEP_ASSIGN_OR_RETURN(const acid::Selection selection,
-                        acid::SelectDirectories(*listing, write_ids, visibility));
+                        acid::SelectDirectories(listing, write_ids, visibility));
   const MisreadFinder finder(fs, dir, write_ids.ids, visibility, selection);
-  for (const acid::AcidDir& listed : listing->dirs) {
+  for (const acid::AcidDir& listed : listing.dirs) {
     SKEP_ASSIGN_OR_RETURN(std::string cause, finder.Check(listed.name));
     if (cause.empty()) continue;
     const int64_t open = write_ids.ids.MinOpen();

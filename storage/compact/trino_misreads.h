@@ -28,9 +28,10 @@ struct TrinoMisread {
 // all.
 // - The output of an aborted compaction, or two deltas for the same write ids. Trino ignores `_vN`.
 //
-// A missing directory has none. Errors: those of listing and selection.
+// `listing` is that of `dir`, taken after `write_ids`. Errors: those of listing and selection.
 absl::StatusOr<std::optional<TrinoMisread>> FindTrinoMisread(fs::FileSystem& fs,
                                                              const std::string& dir,
+                                                             const acid::Listing& listing,
                                                              const WriteIdSnapshot& write_ids,
                                                              const acid::Visibility& visibility);
 
