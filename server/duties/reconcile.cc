@@ -35,8 +35,6 @@ std::string RangesText(const IdSet& ids) {
   return JoinText(parts, ",");
 }
 
-IdSet CommonIds(const IdSet& a, const IdSet& b) { return a.Without(a.Without(b)); }
-
 // Leaves out the middle of long runs, which an earlier restore skipped. Clients list aborted ids
 // one by one.
 IdSet WithoutJumps(const IdSet& ids) {
@@ -232,8 +230,8 @@ class Reconciler {
     for (const auto& [id, txn] : backup_.txns) undecided.Add(id.value());
     undecided.AddRange(backup_.counters.next_txn.value(), counters_.next_txn.value() - 1);
     undecided = undecided.Without(kept_compactions_);
-    compactions = CommonIds(compactions, undecided).With(abandoned_compactions_);
-    others = CommonIds(others, undecided).Without(compactions);
+    compactions = compactions.Intersect(undecided).With(abandoned_compactions_);
+    others = others.Intersect(undecided).Without(compactions);
     for (const auto& [first, last] : compactions.intervals())
       Add(Put<AbortedTxnsRow>{{TxnId(first), TxnId(last), AbortCause::kCompaction}});
     for (const auto& [first, last] : others.intervals())
@@ -319,12 +317,12 @@ class Reconciler {
     findings.aborted = AbortedWriteIdsOf(*previous_, later.id);
     findings.aborted = findings.aborted.With(OpenWriteIdsOf(*previous_, later.id));
     if (later.id == table.id) {
-      findings.aborted = CommonIds(findings.aborted, findings.declarable).With(known);
+      findings.aborted = findings.aborted.Intersect(findings.declarable).With(known);
     } else {
       findings.declarable = findings.declarable.With(known);
     }
     const IdSet unfinished = UnfinishedIds(evidence);
-    findings.unfinished = CommonIds(unfinished, findings.aborted);
+    findings.unfinished = unfinished.Intersect(findings.aborted);
     findings.questions.push_back({unfinished.Without(findings.aborted),
                                   "committed in the previous store, but a file is incomplete"});
     return findings;
@@ -350,10 +348,9 @@ class Reconciler {
            "a table or partition directory is missing; mount it unless it was dropped"});
     }
     findings.questions.push_back(
-        {CommonIds(open, evidence.overwrites), "an overwrite, truncate or dropped partition"});
-    findings.questions.push_back(
-        {CommonIds(open, evidence.unclear), "the files may be incomplete"});
-    findings.questions.push_back({CommonIds(open, evidence.written), ""});
+        {open.Intersect(evidence.overwrites), "an overwrite, truncate or dropped partition"});
+    findings.questions.push_back({open.Intersect(evidence.unclear), "the files may be incomplete"});
+    findings.questions.push_back({open.Intersect(evidence.written), ""});
     ReviewAborts(table, evidence, findings);
     return findings;
   }
@@ -388,12 +385,12 @@ class Reconciler {
     const IdSet said_aborted = DeclaredIds(options_.aborted, name);
     const IdSet said_committed = DeclaredIds(options_.committed, name);
     SKEP_RETURN_IF_ERROR(DeclarationError(
-        name, CommonIds(said_aborted, said_committed), "are given both outcomes; choose one"));
+        name, said_aborted.Intersect(said_committed), "are given both outcomes; choose one"));
     SKEP_RETURN_IF_ERROR(DeclarationError(
         name,
         said_aborted.Without(findings.aborted).With(said_committed).Without(findings.declarable),
         "are not in doubt; declare only those that the report lists"));
-    if (const IdSet ids = CommonIds(said_committed, findings.unfinished); !ids.empty()) {
+    if (const IdSet ids = said_committed.Intersect(findings.unfinished); !ids.empty()) {
       const std::string& path = evidence.unfinished.at(ids.intervals().front().first);
       return DeclarationError(
           name,
@@ -407,7 +404,7 @@ class Reconciler {
     const bool rest_aborted =
         !rest_committed && (options_.aborted.all || options_.aborted.tables.contains(name));
     IdSet aborted = findings.aborted.Without(said_committed)
-                        .With(CommonIds(said_aborted, evidence.written))
+                        .With(said_aborted.Intersect(evidence.written))
                         .With(WithoutJumps(said_aborted));
     IdSet settled = said_aborted.With(said_committed);
     IdSet asked;
@@ -464,15 +461,15 @@ class Reconciler {
       if (aborted.Contains(id))
         Report(table.name, path + " has an incomplete file, so its write counts as aborted");
     }
-    const IdSet declared = CommonIds(DeclaredIds(options_.aborted, table.name), evidence.undecided);
+    const IdSet declared = DeclaredIds(options_.aborted, table.name).Intersect(evidence.undecided);
     for (const FoundDirectory& output : evidence.outputs) {
       if (output.name.kind == acid::DirKind::kBase &&
           declared.CountWithin(1, output.name.max_write_id) > 0)
         Report(table.name, "--aborted cannot remove rows that were compacted into " + output.path);
     }
-    const IdSet ids = CommonIds(evidence.covered, evidence.undecided);
+    const IdSet ids = evidence.covered.Intersect(evidence.undecided);
     if (ids.empty()) return;
-    const IdSet discarded = CommonIds(ids, aborted);
+    const IdSet discarded = ids.Intersect(aborted);
     std::string counted = discarded.empty() ? "all" : "all but " + RangesText(discarded);
     if (discarded == ids) counted = "none";
     Report(table.name,

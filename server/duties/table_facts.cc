@@ -58,8 +58,4 @@ std::string DirectoryOf(const TableRow& table, const std::string& partition) {
   return partition.empty() ? table.location : fs::JoinPath(table.location, partition);
 }
 
-std::string ObjectName(const TableName& name, const std::string& partition) {
-  return partition.empty() ? name.ToString() : name.ToString() + "/" + partition;
-}
-
 }  // namespace skep::duties

@@ -15,9 +15,9 @@ namespace skep::duties {
 struct TableFacts {
   TableRow table;
   std::vector<std::string>
-      partitions;             // by name; one empty name for a table without partition columns
-  WriteIdSnapshot write_ids;  // newest published, the reader's form
-  TxnSnapshot txns;           // of the same sequence
+      partitions;              // by name; one empty name for a table without partition columns
+  WriteIdSnapshot write_ids;   // newest published, the reader's form
+  TxnSnapshot txns;            // of the same sequence
   bool one_partition = false;  // asked for by name; the table may have others
 };
 
@@ -32,8 +32,5 @@ acid::Visibility VisibilityOf(const TableRow& table, const TxnSnapshot& txns);
 
 // Where a partition lies; the empty name is the table itself.
 std::string DirectoryOf(const TableRow& table, const std::string& partition);
-
-// "sales.orders/order_date=2026-10-01", for messages and logs.
-std::string ObjectName(const TableName& name, const std::string& partition);
 
 }  // namespace skep::duties

@@ -111,7 +111,7 @@ absl::Status MetastoreCleaner::CleanEntry(const hive::CompactionEntry& entry,
   SKEP_RETURN_IF_ERROR(client_.MarkCleaned(info));
   Log(LogLevel::kInfo,
       "clean.done",
-      {{"compaction_id", entry.id}, {"table", duties::ObjectName(name, entry.partitionname)}});
+      {{"compaction_id", entry.id}, {"table", ObjectName(name, entry.partitionname)}});
   return absl::OkStatus();
 }
 
@@ -121,7 +121,7 @@ absl::Status MetastoreCleaner::RecordFailure(const hive::CompactionEntry& entry,
   Log(LogLevel::kWarn,
       "clean.failed",
       {{"compaction_id", entry.id},
-       {"table", duties::ObjectName({entry.dbname, entry.tablename}, entry.partitionname)},
+       {"table", ObjectName({entry.dbname, entry.tablename}, entry.partitionname)},
        {"error", MessageOf(error)}});
   pending.next_attempt =
       clock_.MonoNow() + options_.retry * (1 << std::min<int64_t>(pending.failures++, 4));

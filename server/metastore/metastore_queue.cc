@@ -144,7 +144,7 @@ MetastoreQueue::ClaimResult MetastoreQueue::ClaimNext(const state::ClaimCompacti
     Log(refused ? LogLevel::kInfo : LogLevel::kWarn,
         refused ? "compaction.refused" : "compaction.failed",
         {{"compaction_id", info->id},
-         {"table", duties::ObjectName({info->dbname, info->tablename}, info->partitionname)},
+         {"table", ObjectName({info->dbname, info->tablename}, info->partitionname)},
          {"reason", message}});
     SKEP_RETURN_IF_ERROR(
         Finish(refused ? CompactionState::kRefused : CompactionState::kFailed, message, false));

@@ -55,7 +55,7 @@ absl::Status Release(hive::MetastoreClient& client,
   Log(LogLevel::kWarn,
       "compaction.failed",
       {{"compaction_id", entry.id},
-       {"table", duties::ObjectName({entry.dbname, entry.tablename}, entry.partitionname)},
+       {"table", ObjectName({entry.dbname, entry.tablename}, entry.partitionname)},
        {"reason", message}});
   return again ? Enqueue(client, InfoOf(entry), worker, kWorkerLost) : absl::OkStatus();
 }

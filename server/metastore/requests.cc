@@ -90,7 +90,7 @@ absl::Status Enqueue(hive::MetastoreClient& client,
   Log(LogLevel::kInfo,
       response.accepted ? "compaction.enqueued" : "compaction.not_enqueued",
       {{"compaction_id", response.id},
-       {"table", duties::ObjectName({info.dbname, info.tablename}, info.partitionname)},
+       {"table", ObjectName({info.dbname, info.tablename}, info.partitionname)},
        {"type", CompactionTypeName(TypeOf(info.type))},
        {"reason", response.accepted ? reason : response.errormessage}});
   return absl::OkStatus();

@@ -126,7 +126,7 @@ std::string Compactions(const Overview& overview) {
   rows.reserve(overview.compactions.size());
   for (const CompactionRow& row : overview.compactions) {
     rows.push_back({row.id.ToString(),
-                    duties::ObjectName(row.name, row.partition),
+                    ObjectName(row.name, row.partition),
                     AsciiLower(CompactionTypeName(row.type)),
                     absl::StrReplaceAll(AsciiLower(CompactionStateName(row.state)), {{"_", " "}}),
                     Age(overview, row.enqueue_time),

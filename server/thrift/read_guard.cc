@@ -158,7 +158,7 @@ absl::Status ReadGuard::Check(Scan scan) {
     refusal.Update(
         MakeError(ErrorReason::kOperationNotAllowed,
                   fmt::format("{} cannot be read through the metastore endpoint now: {}; {}",
-                              duties::ObjectName(table.name, partition),
+                              ObjectName(table.name, partition),
                               misread->cause,
                               advice),
                   {{"table", table.name.ToString()}, {"operation", "read"}}));
@@ -222,7 +222,7 @@ std::string ReadGuard::RequestCompaction(const TableRow& table,
   }
   return fmt::format("no compaction was queued ({}), so run `skepctl compact {} --type major`",
                      MessageOf(status),
-                     duties::ObjectName(table.name, partition));
+                     ObjectName(table.name, partition));
 }
 
 }  // namespace skep::thrift

@@ -81,7 +81,7 @@ IdSet WriteIdsOnDisk(const Listing& listing, const IdSet& ids) {
   }
   IdSet named;
   for (const auto& [first, last] : ranges) named.AddRange(first, last);
-  return ids.Without(ids.Without(named));
+  return ids.Intersect(named);
 }
 
 }  // namespace skep::acid

@@ -33,6 +33,7 @@ class IdSet {
   // O(intervals of both).
   IdSet With(const IdSet& more) const;
   IdSet Without(const IdSet& gone) const;
+  IdSet Intersect(const IdSet& other) const { return Without(Without(other)); }
 
   bool Contains(int64_t id) const;
   // Number of members within [first, last].

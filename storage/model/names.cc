@@ -70,6 +70,10 @@ absl::StatusOr<TableName> MakeTableName(std::string_view database, std::string_v
   return name;
 }
 
+std::string ObjectName(const TableName& name, const std::string& partition) {
+  return partition.empty() ? name.ToString() : name.ToString() + "/" + partition;
+}
+
 absl::StatusOr<TableName> ParseTableName(std::string_view text) {
   const size_t dot = text.find('.');
   if (dot == std::string_view::npos || text.find('.', dot + 1) != std::string_view::npos) {

@@ -28,6 +28,8 @@ struct TableName {
 absl::StatusOr<TableName> MakeTableName(std::string_view database, std::string_view table);
 // "DB.T". Errors: kInvalidRequest.
 absl::StatusOr<TableName> ParseTableName(std::string_view text);
+// "sales.orders/order_date=2026-10-01", or only the table, for messages and logs.
+std::string ObjectName(const TableName& name, const std::string& partition);
 // One database name alone, lower-cased and checked.
 absl::StatusOr<std::string> MakeDatabaseName(std::string_view database);
 

@@ -172,6 +172,8 @@ std::string S3Key(std::string_view uri) {
   return std::string(path.empty() ? path : path.substr(1));
 }
 
+std::string S3Path(const std::string& uri) { return uri.substr(uri.find("://") + 3); }
+
 absl::StatusOr<std::unique_ptr<S3Client>> S3Client::Make() {
   const Operation operation{"connect to", "S3"};
   SKEP_ASSIGN_OR_RETURN(S3Settings settings, ReadS3Settings());
@@ -256,7 +258,7 @@ absl::StatusOr<HttpResponse> S3Client::Send(const S3Request& request) {
 
 absl::StatusOr<FetchRange> S3Client::OpenObject(const std::string& path, int64_t size) {
   const Operation operation{"read", path};
-  arrow::fs::FileInfo info(path.substr(path.find("://") + 3), arrow::fs::FileType::File);
+  arrow::fs::FileInfo info(S3Path(path), arrow::fs::FileType::File);
   info.set_size(size);
   const auto opened = arrow_->OpenInputFile(info);
   SKEP_RETURN_IF_ERROR(FromArrow(opened.status(), operation));

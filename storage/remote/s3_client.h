@@ -23,6 +23,8 @@ namespace skep::fs::remote {
 
 // The key of a normalized URI; empty for a bucket.
 std::string S3Key(std::string_view uri);
+// "BUCKET/KEY" of a normalized URI.
+std::string S3Path(const std::string& uri);
 
 struct S3Request {
   Operation operation;  // its path names the bucket

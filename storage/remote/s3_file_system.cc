@@ -64,7 +64,7 @@ class S3 final : public RemoteFileSystem {
     absl::Status target = Find(operation).status();
     if (target.ok()) return RemoteError(Failure::kExists, operation, "it already exists");
     if (!absl::IsNotFound(target)) return target;
-    if (IsInside(from.substr(from.find("://") + 3), to.substr(to.find("://") + 3))) {
+    if (IsInside(S3Path(from), S3Path(to))) {
       return RemoteError(Failure::kOther, operation, "it is inside the directory being moved");
     }
     const absl::Status parent = Find({"rename into", ParentPath(to), Access::kWrite}).status();

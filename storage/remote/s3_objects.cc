@@ -99,7 +99,7 @@ absl::Status CopyS3Object(S3Client& client, const std::string& from, const Opera
                     .key = S3Key(operation.path),
                     .headers = configured.empty() ? source.encryption : configured,
                     .result = "CopyObjectResult"};
-  request.headers["x-amz-copy-source"] = UrlEncode(from.substr(from.find("://") + 3), "/");
+  request.headers["x-amz-copy-source"] = UrlEncode(S3Path(from), "/");
   SKEP_RETURN_IF_ERROR(client.Send(request).status());
   return ConfirmS3Object(client, operation, source.info.size);
 }

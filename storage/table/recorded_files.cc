@@ -199,7 +199,7 @@ absl::Status FileProblem::ToStatus(const std::string& dir,
                                    const TableName& table,
                                    const std::string& partition) const {
   const std::string file = fs::JoinPath(dir, path);
-  const std::string object = table.ToString() + (partition.empty() ? "" : "/" + partition);
+  const std::string object = ObjectName(table, partition);
   std::string what;
   switch (kind) {
     case Kind::kMissing:

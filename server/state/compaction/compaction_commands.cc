@@ -111,9 +111,7 @@ void Unclaim(CompactionRow& row, const std::string& why) {
   row.error = why;
 }
 
-std::string ResourceText(const CompactionRow& row) {
-  return row.partition.empty() ? row.name.ToString() : row.name.ToString() + "/" + row.partition;
-}
+std::string ResourceText(const CompactionRow& row) { return ObjectName(row.name, row.partition); }
 
 }  // namespace
 

@@ -22,10 +22,6 @@ namespace skep::state {
 
 namespace {
 
-std::string ResourceText(const TableName& table, const std::string& partition) {
-  return partition.empty() ? table.ToString() : table.ToString() + "/" + partition;
-}
-
 std::string_view Past(WriteOp op) {
   switch (op) {
     case WriteOp::kInsert:
@@ -41,7 +37,7 @@ std::string_view Past(WriteOp op) {
 }
 
 absl::Status LostAgainst(const TxnFacts& txn, const TableName& table, const Conflict& conflict) {
-  const std::string resource = ResourceText(table, conflict.own.partition);
+  const std::string resource = ObjectName(table, conflict.own.partition);
   return MakeError(
       ErrorReason::kWriteConflict,
       fmt::format(
