@@ -149,7 +149,7 @@ TEST(SortedWrite, MergesSpilledRowsAndLeavesNoTemporaryFile) {
     ASSERT_THAT(writer->Insert(all->Slice(first, 7000)), IsOk());
   }
   const std::string delta = table.Path("delta_0000001_0000001_0000");
-  EXPECT_GE(table.fs().List(delta)->size(), 2u);  // spilled
+  EXPECT_EQ(table.fs().List(delta)->size(), 3u);  // spilled
   ASSERT_THAT(writer->Close(), IsOk());
   EXPECT_THAT(
       *table.fs().List(delta),
