@@ -44,6 +44,10 @@ absl::StatusOr<duties::Declaration> ParseDeclaration(const std::vector<std::stri
       continue;
     }
     for (const std::string_view range : SplitText(entry.substr(equals + 1), ',')) {
+      if (const auto txn = range.starts_with('v') ? ParseInt64(range.substr(1)) : std::nullopt) {
+        declaration.rebalances.emplace(*txn);
+        continue;
+      }
       const int64_t first = ParseInt64(range.substr(0, range.find('-'))).value_or(0);
       const int64_t last = ParseInt64(range.substr(range.find('-') + 1)).value_or(0);
       if (first < 1 || last < first || last == INT64_MAX) {

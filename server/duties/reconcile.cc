@@ -98,7 +98,7 @@ class Reconciler {
               "warning");
     }
     RetireLaterLocations();
-    ReportUnknownDirectories();
+    ReconcileUnknownDirectories();
     AbortTransactions();
     Add(Put<CounterRow>{counters_});
     return std::move(result_);
@@ -212,14 +212,15 @@ class Reconciler {
     }
   }
 
-  // A client or worker that is still alive must not be told that its transaction has committed.
+  // A client or worker that is still alive must not be told a wrong outcome of its transaction.
   void AbortTransactions() {
     const StoredState& latest = previous_ != nullptr ? *previous_ : backup_;
     IdSet compactions;
     IdSet others;
+    IdSet lost;
     for (const auto& [first, row] : latest.aborted_txns) {
-      (row.cause == AbortCause::kCompaction ? compactions : others)
-          .AddRange(first.value(), row.last.value());
+      IdSet& ids = row.cause == AbortCause::kCompaction ? compactions : others;
+      (row.cause == AbortCause::kNone ? lost : ids).AddRange(first.value(), row.last.value());
     }
     for (const auto& [id, txn] : latest.txns) {
       const bool compacts =
@@ -231,11 +232,15 @@ class Reconciler {
     undecided.AddRange(backup_.counters.next_txn.value(), counters_.next_txn.value() - 1);
     undecided = undecided.Without(kept_compactions_);
     compactions = compactions.Intersect(undecided).With(abandoned_compactions_);
-    others = others.Intersect(undecided).Without(compactions);
-    for (const auto& [first, last] : compactions.intervals())
-      Add(Put<AbortedTxnsRow>{{TxnId(first), TxnId(last), AbortCause::kCompaction}});
-    for (const auto& [first, last] : others.intervals())
-      Add(Put<AbortedTxnsRow>{{TxnId(first), TxnId(last), AbortCause::kRestore}});
+    undecided = undecided.Without(compactions);
+    lost = previous_ != nullptr ? lost.Intersect(undecided) : undecided;
+    const auto end = [this](const IdSet& ids, AbortCause cause) {
+      for (const auto& [first, last] : ids.intervals())
+        Add(Put<AbortedTxnsRow>{{TxnId(first), TxnId(last), cause}});
+    };
+    end(compactions, AbortCause::kCompaction);
+    end(others.Intersect(undecided).Without(lost), AbortCause::kRestore);
+    end(lost, AbortCause::kNone);
     counters_.cleaned_aborts = std::max(counters_.cleaned_aborts, latest.counters.cleaned_aborts);
   }
 
@@ -252,7 +257,7 @@ class Reconciler {
     for (const auto& [first, last] : aborted.intervals())
       Add(Put<AbortedWriteIdsRow>{{table.id, WriteId(first), WriteId(last)}});
     for (const auto& [txn, needed] : evidence.compactions) {
-      const bool counts = later != nullptr ? CompactionCommitted(*later, txn) : needed;
+      const bool counts = CompactionCounts(table, evidence, txn);
       (counts ? kept_compactions_ : abandoned_compactions_).Add(txn.value());
     }
     ReportWrites(table, evidence, aborted);
@@ -451,6 +456,25 @@ class Reconciler {
     return !aborted && !previous_->txns.contains(txn);
   }
 
+  // Notes a question if nothing shows the outcome of a rebalance.
+  bool CompactionCounts(const TableRow& table, const TableEvidence& evidence, TxnId txn) {
+    const TableRow* later = PreviousTableAt(table.location);
+    const auto rebalance = evidence.unclear_rebalances.find(txn);
+    if (rebalance != evidence.unclear_rebalances.end()) {
+      const bool committed = options_.committed.rebalances.contains(txn);
+      if (committed != options_.aborted.rebalances.contains(txn)) return committed;
+      if (later == nullptr) {
+        questions_ += fmt::format(
+            "  --committed or --aborted {}=v{} (warning: a rebalance, after which rows were "
+            "deleted; name it in either answer)\n    {}\n",
+            table.name.ToString(),
+            txn.value(),
+            Printable(rebalance->second));
+      }
+    }
+    return later != nullptr ? CompactionCommitted(*later, txn) : evidence.compactions.at(txn);
+  }
+
   void ReportWrites(const TableRow& table, const TableEvidence& evidence, const IdSet& aborted) {
     if (evidence.table_missing) {
       Report(table.name,
@@ -530,8 +554,9 @@ class Reconciler {
     return found != previous_->partitions.end() && found->second.dropped_seq.is_none();
   }
 
-  // Directories beside the known tables are probably tables that were created since.
-  void ReportUnknownDirectories() {
+  // Directories beside the known tables are probably tables that were created since. Their writers
+  // may still be running.
+  void ReconcileUnknownDirectories() {
     std::set<std::string> known;
     std::set<std::string> parents;
     for (const auto& [id, table] : backup_.tables) {
@@ -547,6 +572,8 @@ class Reconciler {
           continue;
         result_.report.push_back(Printable(path) +
                                  " is not in the backup; if it is a table, register it");
+        if (previous_ != nullptr) continue;
+        Add(Put<RetiredLocationRow>{{path, WriteId(AboveAllWriteIds(1)), {}, counters_.seq}});
       }
     }
   }

@@ -27,6 +27,7 @@ struct Reconciliation {
 struct Declaration {
   std::map<TableName, IdSet> ids;
   std::set<TableName> tables;
+  std::set<TxnId> rebalances;
   bool all = false;
 };
 

@@ -81,14 +81,25 @@ class DirectoryExaminer {
     if (txn <= table_.adopted_txn_bound ||
         (txn < backup_.counters.next_txn && !backup_.txns.contains(txn)))
       return;
-    const bool needed = IsNeeded(output, manifest);
-    evidence_.compactions[txn] |= needed;
-    if (needed) needed_.push_back(output.name);
+    bool& needed = evidence_.compactions[txn];
+    if (Has(output, acid::kUnfinishedFile)) return;
+    const bool has_replaced_inputs = HasReplacedInputs(output, manifest);
+    if (!has_replaced_inputs && !HasLaterDeletes(output.name)) return;
+    if (!has_replaced_inputs && Has(output, acid::kRebalanceFile)) {
+      evidence_.unclear_rebalances.emplace(txn, output.path);
+      return;
+    }
+    // The rebalances of release 0.2.0 have no marker, and a major compaction may count either way.
+    needed = true;
+    needed_.push_back(output.name);
   }
 
-  bool IsNeeded(const FoundDirectory& output,
-                const std::optional<compact::Manifest>& manifest) const {
-    if (fs_.Stat(fs::JoinPath(output.path, acid::kUnfinishedFile)).ok()) return false;
+  bool Has(const FoundDirectory& output, std::string_view file) const {
+    return fs_.Stat(fs::JoinPath(output.path, file)).ok();
+  }
+
+  bool HasReplacedInputs(const FoundDirectory& output,
+                         const std::optional<compact::Manifest>& manifest) const {
     if (!manifest) return !fs_.List(output.path).value_or(std::vector<fs::DirEntry>()).empty();
     const auto was_cleaned_for_it = [&](const auto& input) {
       const auto replaces = [&](const acid::AcidDirName& later) {
@@ -97,14 +108,15 @@ class DirectoryExaminer {
       return !fs_.Stat(fs::JoinPath(dir_, input.first)).ok() &&
              std::ranges::none_of(needed_, replaces);
     };
-    // After a rebalance, deletes refer to its row ids.
-    const auto may_refer_to_it = [&](const acid::AcidDirName& other) {
-      return output.name.kind == acid::DirKind::kBase &&
-             other.kind == acid::DirKind::kDeleteDelta &&
-             other.min_write_id > output.name.max_write_id;
-    };
-    return std::ranges::any_of(*manifest, was_cleaned_for_it) ||
-           std::ranges::any_of(names_, may_refer_to_it);
+    return std::ranges::any_of(*manifest, was_cleaned_for_it);
+  }
+
+  bool HasLaterDeletes(const acid::AcidDirName& output) const {
+    return output.kind == acid::DirKind::kBase &&
+           std::ranges::any_of(names_, [&](const acid::AcidDirName& other) {
+             return other.kind == acid::DirKind::kDeleteDelta &&
+                    other.min_write_id > output.max_write_id;
+           });
   }
 
   fs::FileSystem& fs_;

@@ -43,6 +43,9 @@ struct TableEvidence {
   // The compactions that the backup does not know to have ended, and whether readers need their
   // output. The others can be discarded, whether they committed or not.
   std::map<TxnId, bool> compactions;
+  // Of the others, the rebalances that deletes follow, with their output. Those deletes name its
+  // row ids if it committed, and the old ones if not.
+  std::map<TxnId, std::string> unclear_rebalances;
 };
 
 // Errors: those of listing, except for a missing directory.

@@ -10,6 +10,15 @@ absl::Status NoSuchTxn(TxnId txn) {
                    {{"txnId", txn.ToString()}});
 }
 
+absl::Status TxnLost(TxnId txn, ErrorReason reason) {
+  return MakeError(reason,
+                   fmt::format("transaction {} was lost with the server's store, and the restore "
+                               "decided whether its writes count; read the tables before you "
+                               "repeat them",
+                               txn.value()),
+                   {{"txnId", txn.ToString()}});
+}
+
 absl::Status TxnAborted(TxnId txn, AbortCause cause, std::string_view detail) {
   const std::string_view name = AbortCauseName(cause);
   std::string message = fmt::format("transaction {} is aborted ({})", txn.value(), name);

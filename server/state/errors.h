@@ -16,6 +16,7 @@
 namespace skep::state {
 
 absl::Status NoSuchTxn(TxnId txn);
+absl::Status TxnLost(TxnId txn, ErrorReason reason);
 // `detail`: more than the cause says, or empty.
 absl::Status TxnAborted(TxnId txn, AbortCause cause, std::string_view detail = "");
 absl::Status TxnAlreadyCommitted(TxnId txn);

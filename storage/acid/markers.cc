@@ -13,6 +13,7 @@ constexpr std::string_view kMarkerFiles[] = {
     kManifestFile,
     kDroppedFile,
     kUnfinishedFile,
+    kRebalanceFile,
     "_SUCCESS",          // Hadoop output committers
     "_metadata",         // Parquet summary
     "_common_metadata",  // Parquet summary

@@ -10,6 +10,9 @@ namespace skep::acid {
 // and take every transaction for committed.
 inline constexpr std::string_view kUnfinishedFile = "_skep_unfinished";
 
+// In the output of a rebalance, which a restore could not otherwise tell from a major compaction's.
+inline constexpr std::string_view kRebalanceFile = "_skep_rebalance";
+
 // True for the bookkeeping files of Hive, Hadoop, Spark, object stores, NFS, file browsers and
 // Skep. Most are hidden names, but not all: "p=1_$folder$" is a marker too.
 bool IsMarkerFile(std::string_view name);

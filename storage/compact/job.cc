@@ -384,6 +384,10 @@ class Job {
     if (is_major() || totals_.rows_written > 0 || names_.empty()) names_.push_back(insert_output());
     Manifest manifest = manifest_;
     manifest.merge(prepared_.empty_originals);
+    if (plan_.type == CompactionType::kRebalance) {
+      SKEP_RETURN_IF_ERROR(
+          fs::WriteSmallFile(fs_, fs::JoinPath(BuildDir(plan_.base), acid::kRebalanceFile), ""));
+    }
     for (const std::string& name : names_) {
       SKEP_RETURN_IF_ERROR(fs::WriteSmallFile(
           fs_, fs::JoinPath(BuildDir(name), acid::kAcidVersionFile), kAcidVersion));

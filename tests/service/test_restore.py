@@ -293,6 +293,58 @@ class RestoreTest(RestoreCase):
         self.assertEqual(self.ids(), [])
         self.accept()
 
+    def test_surviving_client_is_told_no_outcome_after_the_store_was_lost(self):
+        self.sql("CREATE TABLE t (k int)")
+        before, after = self.start(), self.start()
+        self.send(before, "BEGIN; INSERT INTO t VALUES (-1)")
+        backup = self.backup()
+        self.send(after, "BEGIN; INSERT INTO t VALUES (-2)")
+        self.lose_store()
+        self.restore(backup, "--aborted", "all")
+        self.restore(backup)  # what was lost stays so
+        for session in (before, after):
+            self.assertIn("was lost with the server's store", session.communicate("COMMIT;", timeout=60)[1])
+            self.assertNotEqual(session.returncode, 0)
+        self.assertEqual(self.ids(), [])
+        self.accept()
+
+    def test_rebalance_before_a_delete_is_asked_about(self):
+        for committed in (True, False):
+            name = f"t{int(committed)}"
+            table = f"{self.database}.{name}"
+            self.sql(f"CREATE TABLE {name} (k int) TBLPROPERTIES ('NO_CLEANUP'='true');"
+                     f"INSERT INTO {name} VALUES (1), (2); INSERT INTO {name} VALUES (3), (4)")
+            backup = self.backup()
+            self.ctl("compact", table, "--type", "rebalance", "--wait")
+            (output,) = self.directory(name).glob("base_*")
+            if not committed:  # as if the worker had died before the commit
+                output.rename(self.home / "output")
+                self.lose_store()
+                self.restore(backup)
+            self.sql(f"DELETE FROM {name} WHERE k = 2")
+            self.lose_store()
+            if not committed:
+                (self.home / "output").rename(output)
+            answer = f"{table}=v{int(output.name.split('_v')[1])}"
+            self.assertIn(answer, self.refusal(backup, "--committed", "all"))
+            self.restore(backup, "--committed", "all", "--committed" if committed else "--aborted", answer)
+            self.accept()
+            self.assertEqual(self.ids(name), [1, 3, 4])
+
+    def test_write_ids_of_a_table_that_the_backup_lacks_are_not_issued_again(self):
+        self.sql("CREATE TABLE t (k int)")
+        backup = self.backup()
+        self.sql("CREATE TABLE newer (k int); INSERT INTO newer VALUES (1); INSERT INTO newer VALUES (2)")
+        self.lose_store()
+        shutil.rmtree(max(self.directory("newer").glob("delta_*")))  # as if its writer had yet to create it
+        self.restore(backup)
+        self.accept()
+        self.ctl("register", "table", f"{self.database}.newer", self.directory("newer"))
+        self.sql("INSERT INTO newer VALUES (3)")
+        (old, new) = self.sql("SELECT k, ROW__ID.writeid FROM newer ORDER BY k")
+        self.assertEqual((old[0], new[0]), (1, 3))
+        self.assertGreater(new[1], 2)
+
     def test_files_that_a_surviving_writer_adds_stay_invisible(self):
         self.sql("CREATE TABLE t (k int)")
         backup = self.backup()

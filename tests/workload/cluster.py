@@ -280,7 +280,12 @@ class Cluster:
             raise Violation(f"the store is damaged after a kill: {checked.stdout}{checked.stderr}")
         answers = []
         with closing(sqlite3.connect(crashed / "skep.db")) as store:
-            for table, ids in re.findall(r"--committed or --aborted default\.(\w+)=(\S+)", questions):
+            for table, txn in re.findall(r"--committed or --aborted default\.(\w+)=v(\d+)", questions):
+                unfinished = store.execute(
+                    "SELECT 1 FROM aborted_transactions WHERE ?1 BETWEEN first_txn_id AND last_txn_id UNION "
+                    "SELECT 1 FROM open_transactions WHERE txn_id = ?1", [int(txn)]).fetchall()
+                answers.append(f"{'--aborted' if unfinished else '--committed'}=default.{table}=v{txn}")
+            for table, ids in re.findall(r"--committed or --aborted default\.(\w+)=(\d\S*)", questions):
                 table_id, next_id = store.execute(
                     "SELECT table_id, next_write_id FROM tables WHERE table_name = ? AND table_id NOT IN "
                     "(SELECT table_id FROM dropped_tables)", [table]).fetchone()

@@ -370,6 +370,7 @@ absl::StatusOr<CommittedTxn> State::Commit(const CommitTxn& command, Now now, Un
     id = *replica;
   }
   if (s.IsCommitted(id)) return CommittedTxn{};  // idempotent (CMT-4)
+  if (s.txns.IsLost(id)) return TxnLost(id, ErrorReason::kOutcomeUnknown);
   SKEP_ASSIGN_OR_RETURN(const OpenTxn* txn, s.Use(id, now, unit));
   if (!txn->compaction.is_none()) {
     return TxnMayNot(id,

@@ -9,11 +9,12 @@
 namespace skep::state {
 
 bool State::Impl::IsCommitted(TxnId id) const {
-  return txns.WasGivenOut(id) && txns.Find(id) == nullptr && !txns.CauseOf(id);
+  return txns.WasGivenOut(id) && txns.Find(id) == nullptr && !txns.CauseOf(id) && !txns.IsLost(id);
 }
 
 absl::Status State::Impl::EndedError(TxnId id) const {
   if (!txns.WasGivenOut(id)) return NoSuchTxn(id);
+  if (txns.IsLost(id)) return TxnLost(id, ErrorReason::kNoSuchTxn);
   if (const auto cause = txns.CauseOf(id)) return TxnAborted(id, *cause);
   return TxnAlreadyCommitted(id);
 }

@@ -51,7 +51,7 @@ TxnInfo State::Impl::InfoOf(const OpenTxn& txn, Now now) const {
 absl::StatusOr<TxnInfo> State::GetTxn(TxnId txn, Now now) const {
   const Impl& s = *impl_;
   if (const OpenTxn* open = s.txns.Find(txn)) return s.InfoOf(*open, now);
-  if (!s.txns.WasGivenOut(txn)) return NoSuchTxn(txn);
+  if (!s.txns.WasGivenOut(txn) || s.txns.IsLost(txn)) return s.EndedError(txn);
   TxnInfo info;
   info.id = txn;
   const auto cause = s.txns.CauseOf(txn);

@@ -224,7 +224,11 @@ void TxnTable::Load(const StoredState& stored, Clients& clients) {
     if (OpenTxn* txn = Find(id)) txn->previous_opened = previous;
   }
   for (const auto& [first, row] : stored.aborted_txns) {
-    aborted_.Load({row.first.value(), row.last.value(), row.cause});
+    if (row.cause == AbortCause::kNone) {
+      lost_.AddRange(row.first.value(), row.last.value());
+    } else {
+      aborted_.Load({row.first.value(), row.last.value(), row.cause});
+    }
   }
   RaiseCleaned(stored.counters.cleaned_aborts);
 }
@@ -239,6 +243,9 @@ void TxnTable::Store(StoredState& out) const {
   for (const Ended& e : ended_) out.resolved_txns[{e.row.end_seq, e.row.id}] = e.row;
   for (const auto& i : aborted_.Intervals()) {
     out.aborted_txns[TxnId(i.first)] = {TxnId(i.first), TxnId(i.last), i.cause};
+  }
+  for (const auto& [first, last] : lost_.intervals()) {
+    out.aborted_txns[TxnId(first)] = {TxnId(first), TxnId(last), AbortCause::kNone};
   }
 }
 

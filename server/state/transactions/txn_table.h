@@ -96,6 +96,9 @@ class TxnTable {
   OpenTxn* Find(TxnId id);  // open ones; valid until it ends
   const OpenTxn* Find(TxnId id) const;
   bool WasGivenOut(TxnId id) const { return !id.is_none() && id.value() > 0 && id < next_; }
+  // True if a restore could not tell how the transaction ended. Such ids are stored as aborted
+  // without a cause. No list names them, because their write ids say which rows count.
+  bool IsLost(TxnId id) const { return lost_.Contains(id.value()); }
   // nullopt for open and committed ids.
   std::optional<AbortCause> CauseOf(TxnId id) const { return aborted_.CauseOf(id.value()); }
 
@@ -141,6 +144,7 @@ class TxnTable {
   TxnId next_{1};
   OpenTxns open_;
   AbortedIntervals aborted_;
+  IdSet lost_;
   TxnId cleaned_;            // of the aborted ids up to here, lists name only `still_listed_`
   IdSet still_listed_;       // compactions: a stalled worker may install its output late
   size_t unlisted_ = 0;      // intervals of `aborted_` that lists leave out
