@@ -13,7 +13,7 @@ from random import Random
 
 from cluster import LEASE, Cluster, Process
 from model import Change, Operation, Row, Violation
-from statements import TABLES, Generator, Statement
+from statements import FULL_ACID, TABLES, Generator, Statement
 
 KILLED = "KILLED"
 # After these, a commit that was sent may or may not have happened. Any other error says that it did not.
@@ -74,6 +74,8 @@ class Client:
             lambda: self.read(self.random.sample(TABLES, self.random.randint(1, 3))): 20,
             lambda: self.read(TABLES, repeat=True): 5,
             self.compact: 7,
+            lambda: self.update_from_old_snapshot(choice(FULL_ACID)): 4,
+            lambda: self.compact_during_insert(choice(TABLES)): 3,
         }
         if current.may_change_tables:
             weights[lambda: self.write([generate.alter_table(choice(TABLES))])] = 2
@@ -142,7 +144,7 @@ class Client:
     def begin(self, text: str, changes: Sequence[Change] = ()) -> Operation:
         return Operation(f"#{next(self.generate.keys)} ({text[:60]})", time.monotonic(), math.inf, list(changes))
 
-    def write(self, statements: list[Statement]) -> bool:
+    def write(self, statements: list[Statement], after_first: Callable[[], object] = lambda: None) -> bool:
         """Runs one transaction, and returns whether it is known to have committed."""
         script = [statement.sql for statement in statements]
         if len(script) > 1:
@@ -154,12 +156,36 @@ class Client:
                 for sql in script:
                     may_have_committed = len(script) == 1 or sql == "COMMIT"
                     self.execute(sql)
+                    if sql is statements[0].sql:
+                        after_first()
         except Failed as failure:
             unknown = may_have_committed and failure.reason in NO_ANSWER
             self.record(operation, "unknown outcomes" if unknown else f"aborts ({failure.reason})", failure)
             return False
         self.record(operation, "commits" if may_have_committed else "rollbacks")
         return may_have_committed
+
+    def write_aside(self, statement: Statement) -> None:
+        """Runs a statement in a second session."""
+        other = Client(f"{self.name} aside", self.cluster, self.generate, None)
+        other.round = self.round
+        try:
+            other.write([statement])
+        finally:
+            other.close()
+
+    def update_from_old_snapshot(self, table: str) -> None:
+        """Locks make updates take turns, so they conflict only if a snapshot is older than the lock."""
+        update = self.generate.update(table)
+        self.write([self.generate.count(table), update], lambda: self.write_aside(update))
+
+    def compact_during_insert(self, table: str) -> None:
+        def overtake() -> None:
+            self.write_aside(self.generate.insert(table))
+            self.cluster.try_ctl("compact", f"default.{table}", "--type", self.random.choice(["minor", "major"]),
+                                 "--pool", "default", "--wait", "--timeout", "1s")
+
+        self.write([self.generate.insert(table), self.generate.count(table)], overtake)
 
     def wait_briefly(self, condition: Callable[[], object], seconds: float) -> None:
         deadline = time.monotonic() + seconds

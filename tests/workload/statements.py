@@ -46,6 +46,9 @@ class Generator:
         rows = self.new_rows(self.random.randint(1, 6))
         return Statement(f"INSERT INTO {table} {values(rows)}", Change(table, inserted=rows))
 
+    def count(self, table: str) -> Statement:
+        return Statement(f"SELECT count(*) FROM {table}", Change(table))
+
     def update(self, table: str) -> Statement:
         keys = self.old_keys(table)
         return Statement(f"UPDATE {table} SET v = v + 1 WHERE k IN ({listed(keys)})", Change(table, incremented=keys))
