@@ -34,22 +34,35 @@ bool TrinoMisreads(FileFormat format, const HiveType& stored, const HiveType& de
       return true;
     }
   }
-  if (stored.kind == TypeKind::kDate && declared.kind == TypeKind::kTimestamp) {
-    return format == FileFormat::kAvro || format == FileFormat::kText;
+  const bool to_string = declared.kind == TypeKind::kString;
+  switch (stored.kind) {
+    case TypeKind::kDate:
+      return declared.kind == TypeKind::kTimestamp &&
+             (format == FileFormat::kAvro || format == FileFormat::kText);
+    case TypeKind::kDecimal:
+      if (to_string) return format != FileFormat::kText;  // trailing zeros, or Avro's raw bytes
+      if (declared.kind != TypeKind::kDecimal) break;
+      return format == FileFormat::kAvro && stored.scale != declared.scale;
+    case TypeKind::kFloat:
+    case TypeKind::kDouble:
+      return to_string && format == FileFormat::kOrc;  // NaN becomes NULL
+    case TypeKind::kChar:
+      if (format == FileFormat::kOrc) return declared.kind != TypeKind::kChar;  // keeps the padding
+      [[fallthrough]];
+    case TypeKind::kVarchar:
+    case TypeKind::kString:
+      return declared.kind == TypeKind::kBinary && format == FileFormat::kText;
+    default:
+      break;
   }
-  if (stored.kind == TypeKind::kDecimal && declared.kind == TypeKind::kDecimal) {
-    return format == FileFormat::kAvro && stored.scale != declared.scale;
-  }
-  return format == FileFormat::kParquet && declared.kind == TypeKind::kFloat &&
-         stored.kind != TypeKind::kFloat;
+  return format == FileFormat::kParquet && declared.kind == TypeKind::kFloat;
 }
 
 class StoredColumnCheck {
  public:
-  StoredColumnCheck(const TableInfo& table, const ChangedColumns& changed, bool trino_readers)
+  StoredColumnCheck(const TableInfo& table, const ChangedColumns& changed)
       : table_(table),
         changed_(changed),
-        trino_readers_(trino_readers),
         matching_(ColumnMatchingOf(table.format, table.properties)),
         dropped_(DroppedColumnsOf(table.properties)) {
     if (!names_in_files()) {
@@ -141,7 +154,7 @@ class StoredColumnCheck {
       const std::string source = after->SourceOf(i);
       const std::optional<size_t>& origin = changed_.origins[i];
       const HiveType& type = changed_.columns[i].type;
-      if (trino_readers_ && origin && !source.empty() && type != old_columns[*origin].type) {
+      if (table_.trino_readers && origin && !source.empty() && type != old_columns[*origin].type) {
         const HiveType& old_type = std::ranges::find(stored, source, &Column::name)->type;
         if (TrinoMisreads(table_.format, old_type, type)) {
           return CannotAlter(table_,
@@ -169,7 +182,6 @@ class StoredColumnCheck {
 
   const TableInfo& table_;
   const ChangedColumns& changed_;
-  const bool trino_readers_;
   ColumnMatching matching_;
   std::set<std::string> dropped_;
   fs::UriFileSystem fs_;
@@ -189,8 +201,7 @@ absl::StatusOr<std::vector<ColumnSpec>> Session::AlterColumns(
   SKEP_ASSIGN_OR_RETURN(const auto txn, Begin(begin));
   SKEP_ASSIGN_OR_RETURN(const TableInfo table, txn->core()->GetTable(name));
   SKEP_ASSIGN_OR_RETURN(const ChangedColumns changed, ApplyColumnChanges(table, changes));
-  SKEP_ASSIGN_OR_RETURN(const TableDescription description, GetTable(name));
-  StoredColumnCheck check(table, changed, description.trino_readers);
+  StoredColumnCheck check(table, changed);
   SKEP_RETURN_IF_ERROR(check.Run(*txn));
   if (!dry_run) {
     txn->AlterAtCommit({.table = name, .columns = changed.columns});

@@ -24,6 +24,7 @@ struct TableInfo {
   //
   TxnId adopted_txn_bound;
   std::vector<int64_t> adopted_aborted_txns;  // ascending
+  bool trino_readers = false;                 // the server also serves Trino
 
   bool partitioned() const { return !schema.partition_columns.empty(); }
 };

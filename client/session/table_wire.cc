@@ -27,6 +27,7 @@ absl::StatusOr<TableInfo> TableInfoFromProto(const v1::Table& from) {
   info.properties = std::move(view.row.properties);
   info.adopted_txn_bound = view.row.adopted_txn_bound;
   info.adopted_aborted_txns = std::move(view.row.adopted_aborted_txns);
+  info.trino_readers = from.trino_readers();
   return info;
 }
 

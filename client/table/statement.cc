@@ -118,7 +118,8 @@ absl::Status Statement::Start(fs::FileSystem& fs) {
                                                       .declare_partitions = declare,
                                                       .partitions = std::move(existing),
                                                       .overwrite = kind_ == WriteKind::kOverwrite,
-                                                      .batch = batch_}));
+                                                      .batch = batch_,
+                                                      .trino_readers = table.trino_readers}));
   const bool replaces_table = kind_ == WriteKind::kOverwrite && !table.partitioned();
   return replaces_table ? writer_->Truncate("") : absl::OkStatus();
 }

@@ -10,6 +10,7 @@
 #include "server/duties/file_audit.h"
 #include "server/duties/initiator_rules.h"
 #include "server/duties/table_facts.h"
+#include "server/thrift/misread_definitions.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/compact/tasks.h"
@@ -111,6 +112,7 @@ absl::Status ReadGuard::CheckLock(TxnId txn,
 
 absl::Status ReadGuard::Check(Scan scan) {
   const TableRow& table = scan.now.table;
+  SKEP_RETURN_IF_ERROR(CheckTrinoReadsDefinition(table));
   const ValidIds& ids = scan.write_ids.ids;
   // An open write can add a batch to a partition without changing the write ids.
   const bool remembers = fs::IsUri(table.location) && ids.open.empty();
@@ -177,9 +179,13 @@ absl::StatusOr<acid::Listing> ReadGuard::ListAndVerify(const state::TableView& n
     return listing;
   }
   if (!audit->problems.empty()) {
+    // After a cleaning, `record` may be out of date. The call then fails without raising an alert,
+    // and Trino repeats it.
     SKEP_RETURN_IF_ERROR(backend_.Run([&](state::State& state, state::Now, state::Unit& unit) {
-      state.UpdateRecord(audit->update, unit);
-      return absl::OkStatus();
+      const absl::StatusOr<state::TableView> later = state.View(now.table.id);
+      if (later.ok() && later->table.cleaned_seq <= now.write_ids.seq)
+        state.UpdateRecord(audit->update, unit);
+      return later.status();
     }));
     SKEP_RETURN_IF_ERROR(audit->update.damage.value_or(absl::OkStatus()));
   }

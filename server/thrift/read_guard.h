@@ -18,8 +18,9 @@
 namespace skep::thrift {
 
 // Refuses to let Trino read a partition that it would misread (compact::FindTrinoMisread), and
-// queues the compaction that repairs it. It also refuses one with missing or unexpected files.
-// Thread-safe; calls block while directories are listed.
+// queues the compaction that repairs it. It also refuses one with missing or unexpected files, and
+// a table whose definition Trino would misread. Thread-safe; calls block while directories are
+// listed.
 //
 // Before each scan Trino locks the table or the partitions that it will read. That call is checked
 // because Trino shows its error to the user. After a query's first lock on a table, Trino asks for

@@ -4,8 +4,6 @@
 #include "proto/wire/base_wire.h"
 #include "proto/wire/snapshot_wire.h"
 #include "server/thrift/handler.h"
-#include "storage/base/text.h"
-#include "storage/model/column_matching.h"
 #include "storage/model/errors.h"
 
 #include "proto/skep/v1/compaction_service.pb.h"
@@ -27,30 +25,6 @@ void CheckNone(const google::protobuf::RepeatedField<int64_t>& ids,
                ErrorReason reason,
                std::string_view problem) {
   if (!ids.empty()) Check(MakeError(reason, fmt::format("{} {}", problem, ids[0])));
-}
-
-// Trino matches ORC columns by position and Parquet columns by name, whatever the table says.
-void CheckTrinoMatchesColumns(const TableRow& table) {
-  for (const Column& column : table.schema.columns) {
-    // Hive needs the capitals in an Avro file, and Trino reads such a field as NULL.
-    const std::string type = table.format == FileFormat::kAvro ? column.type.ToString() : "";
-    if (type == AsciiLower(type)) continue;
-    Unsupported(fmt::format("serve the Avro table {}, because Trino would read the fields of `{}` "
-                            "that have capitals as NULL",
-                            table.name.ToString(),
-                            column.name),
-                "copy its rows into an ORC or Parquet table with skepctl sql");
-  }
-  const ColumnMatching matching = ColumnMatchingOf(table.format, table.properties);
-  const bool orc = table.format == FileFormat::kOrc;
-  const bool mismatched =
-      (orc && matching == ColumnMatching::kName) ||
-      (table.format == FileFormat::kParquet && matching == ColumnMatching::kPosition);
-  if (!mismatched) return;
-  Unsupported(fmt::format("serve {}, whose columns are matched by {}, which Trino would ignore",
-                          table.name.ToString(),
-                          orc ? "name" : "position"),
-              "copy its rows into a new table with skepctl sql");
 }
 
 }  // namespace
@@ -144,9 +118,7 @@ void Handler::get_valid_write_ids(hive::GetValidWriteIdsResponse& result,
   request.set_names_all(true);
   request.set_checks_files(true);  // through the read guard
   for (const std::string& text : given.fullTableNames) {
-    const TableName name = Check(ParseTableName(text));
-    CheckTrinoMatchesColumns(GetTable(name.database, name.table));
-    wire::ToProto(name, request.add_tables());
+    wire::ToProto(Check(ParseTableName(text)), request.add_tables());
   }
   InTransaction(v1::TRANSACTION_TYPE_READ_ONLY, [&](const v1::CommitTransactionRequest& commit) {
     request.set_txn_id(commit.txn_id());

@@ -58,9 +58,10 @@ absl::StatusOr<bool> NeedsRespelling(fs::FileSystem& fs,
   const std::string& path = spelling.first_misspelled()->path;
   return MakeError(ErrorReason::kNotSupported,
                    fmt::format("{} spells struct fields differently from the table, and with Hive "
-                               "3 names a new base would have the old one's name; compact once "
-                               "with the table property skep.compaction.naming=hive4, and then "
-                               "again with hive3",
+                               "3 names a new base would have the old one's name; compact after "
+                               "the next write, or once with the table property "
+                               "skep.compaction.naming=hive4 and thrift.listen off, and then again "
+                               "as before",
                                Printable(path)),
                    {{"what", "hive3 naming"}, {"path", path}});
 }

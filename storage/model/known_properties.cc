@@ -19,6 +19,7 @@ constexpr std::string_view kBooleans[] = {"true", "false"};
 constexpr std::string_view kForms[] = {"default", "insert_only"};
 constexpr std::string_view kNamings[] = {"hive3", "hive4"};
 constexpr std::string_view kMatchings[] = {"name", "position"};
+constexpr std::string_view kParquetTimestamps[] = {"int96", "int64"};
 constexpr std::string_view kCompressions[] = {"none", "zlib", "snappy", "lz4", "zstd"};
 
 // Words, or whole numbers of a range, or any number from 0 on, or one between 0 and 1.
@@ -41,6 +42,7 @@ const Known kKnown[] = {
     {.name = "compactorthreshold.hive.compactor.delta.pct.threshold"},
     {.name = "skep.compaction.naming", .words = kNamings},
     {.name = "skep.column.matching", .words = kMatchings},
+    {.name = "skep.parquet.timestamp", .words = kParquetTimestamps},
     {.name = "orc.compress", .words = kCompressions},
     {.name = "orc.stripe.size", .range = {{64 << 10, 2047 * kMebi}}},
     // A chunk's length has 23 bits.

@@ -13,6 +13,7 @@
 #include "storage/base/text.h"
 #include "storage/format/file_errors.h"
 #include "storage/format/vocabulary.h"
+#include "storage/format/parquet/parquet_format.h"
 #include "storage/model/errors.h"
 #include "storage/model/partition_value.h"
 #include "storage/model/storage_properties.h"
@@ -23,6 +24,7 @@
 #include "storage/table/plain_files.h"
 #include "storage/table/row_filter.h"
 #include "storage/table/trial_write.h"
+#include "storage/table/trino_values.h"
 
 namespace skep::table {
 namespace {
@@ -139,6 +141,10 @@ StatementWriter::~StatementWriter() = default;
 absl::StatusOr<std::unique_ptr<StatementWriter>> StatementWriter::Open(fs::FileSystem& fs,
                                                                        WriteTarget target) {
   SKEP_RETURN_IF_ERROR(CheckTarget(target));
+  if (target.trino_readers &&
+      PropertyIgnoreCase(target.properties, format::kParquetTimestampProperty).empty()) {
+    target.properties[std::string(format::kParquetTimestampProperty)] = "int64";
+  }
   const absl::StatusOr<orc::WriterOptions> options = orc::WriterOptionsOf(target.properties);
   if (!options.ok()) return Annotate(options.status(), target.name.ToString());
   auto format = format::MakeDataFormat(fs, target.format, target.properties);
@@ -240,6 +246,7 @@ std::map<int64_t, std::vector<int64_t>> StatementWriter::RowsByFile(
 absl::Status StatementWriter::WriteRows(const std::shared_ptr<arrow::RecordBatch>& rows,
                                         const Routes& routes) {
   if (sort_keys_) SKEP_RETURN_IF_ERROR(Annotate(sort_keys_->status(), target_.name.ToString()));
+  if (target_.trino_readers) SKEP_RETURN_IF_ERROR(CheckTrinoReadsValues(target_.format, *rows));
   SKEP_ASSIGN_OR_RETURN(const std::vector<int32_t> buckets, BucketsOf(*rows));
   std::vector<int64_t> deferred;
   std::vector<int64_t> deferred_files;

@@ -56,6 +56,8 @@ struct WriteTarget {
   bool overwrite = false;
   // Only for inserts into an unsorted full-ACID table. It must have at least two ids.
   std::optional<WriteIdBatch> batch;
+  // Trino reads the table, so timestamps are stored in a form that it reads, or refused.
+  bool trino_readers = false;
   // Rows that wait to be written are spilled to files once they take this much memory.
   int64_t sort_memory = 128 << 20;
   // The data files that are written as their rows arrive. In a batch each has a side file open too.

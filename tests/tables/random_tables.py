@@ -65,7 +65,8 @@ class RandomTable:
         candidates = [name for name, of in self.columns.items() if of.kind in BUCKET_KINDS]
         self.bucket_column = dice.choice([None, dice.choice(candidates)])
         self.properties = self.choose_properties()
-        options = [*KINDS[kind], *(f"--set={key}={value}" for key, value in self.properties.items())]
+        options = ["--format", "text"] if kind == "text" and "escapes" in without else KINDS[kind]
+        options = [*options, *(f"--set={key}={value}" for key, value in self.properties.items())]
         if self.partition_type:
             options += ["--partitioned-by", f"p {self.partition_type}"]
         if self.bucket_column:

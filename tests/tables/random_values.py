@@ -1,6 +1,7 @@
 """Random Hive types and values. A value has the form in which `skepctl read -o jsonl` prints it."""
 
 import base64
+import re
 import struct
 from dataclasses import dataclass
 from decimal import Context, Decimal
@@ -45,7 +46,7 @@ def decimal_text(number, scale):
 class Generator:
     """Draws what the format can store. `without` may list type kinds and these features:
 
-    "nested binary", "spaces" and "capitals" in names, "line breaks" in strings, "Julian timestamps" from before 1582.
+    "nested binary", "spaces" and "capitals" in names, "escapes" in strings, "early microseconds" before 1970.
     """
 
     def __init__(self, dice, kind, without=()):
@@ -126,16 +127,17 @@ class Generator:
         if of.kind in ("timestamp", INSTANT):
             return self.timestamp()
         text = dice.choice(STRINGS)[:of.sizes[0] if of.sizes else None]
-        if "line breaks" in self.without:
-            text = text.replace("\n", "n").replace("\r", "r")
+        if "escapes" in self.without:
+            text = re.sub(r"[\x00-\x08\n\r]", "?", text)
         return text.ljust(of.sizes[0]) if of.kind == "char" else text
 
     def timestamp(self):
-        dates = [date for date in DATES if date > "1582" or "Julian timestamps" not in self.without]
-        seconds = f"{self.dice.choice(dates)} {self.dice.choice(TIMES)}"
+        seconds = f"{self.dice.choice(DATES)} {self.dice.choice(TIMES)}"
         fraction = self.dice.choice(["", "5", "001", "000001", "999999999", "123456789"])[:self.fraction_digits]
         if seconds == "1969-12-31 23:59:59" and self.kind in ("acid", "orc"):
             return seconds  # ORC cannot store most fractions of this second, and Skep refuses them
+        if seconds < "1970" and fraction.startswith("000") and "early microseconds" in self.without:
+            return seconds
         return f"{seconds}.{fraction}".rstrip("0").rstrip(".")
 
 

@@ -11,9 +11,9 @@ string(APPEND path ":${PROJECT_SOURCE_DIR}/tests/remote")
 set(environment "SKEPD=$<TARGET_FILE:skepd>" "SKEPCTL=$<TARGET_FILE:skepctl>"
                 "PYTHONPATH=${path}:${CMAKE_CURRENT_BINARY_DIR}:${PROJECT_BINARY_DIR}/tests/metastore"
                 ${SKEP_TEST_ENVIRONMENT})
-foreach(suite protocol outputs misreads whole_calls trino)
+foreach(suite protocol outputs misreads whole_calls trino random_trino)
   add_test(NAME endpoint_${suite} COMMAND "${SKEP_THRIFT_PYTHON}" -B -m unittest test_${suite}
            WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}")
   set_tests_properties(endpoint_${suite} PROPERTIES LABELS e2e TIMEOUT 1800 ENVIRONMENT "${environment}")
 endforeach()
-set_tests_properties(endpoint_trino PROPERTIES LABELS interop)
+set_tests_properties(endpoint_trino endpoint_random_trino PROPERTIES LABELS interop)

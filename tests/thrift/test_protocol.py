@@ -9,9 +9,10 @@ import ssl
 import struct
 import subprocess
 import threading
+from datetime import UTC, datetime, timedelta
 
 from certificates import make_certificate
-from harness import KINDS
+from harness import KINDS, json_lines
 from hive_types import ttypes as hive
 from thrift.Thrift import TApplicationException
 from thrift.transport.TSSLSocket import TSSLSocket
@@ -54,6 +55,33 @@ class Transactions(EndpointTest):
             with contextlib.nullcontext() if served else self.assertRaisesRegex(hive.MetaException, f"by {matching}"):
                 client.get_valid_write_ids(hive.GetValidWriteIdsRequest([table]))
 
+    def test_text_whose_escapes_trino_would_misread_is_not_served(self):
+        client, escape = self.connect(), ["--format", "text", "--set", "escape.delim=\\"]
+        for columns, options, cause in (("s array<string>", KINDS["text"], "line breaks"), ("k int", KINDS["text"], ""),
+                                        ("m map<int,string>", escape, "split a map"), ("s string", escape, "")):
+            request = lock_request(self.open(client), self.create(columns, *options))
+            with self.assertRaisesRegex(TApplicationException, cause) if cause else contextlib.nullcontext():
+                client.lock(request)
+            client.abort_txn(hive.AbortTxnRequest(request.txnid))
+
+    def test_timestamps_are_written_as_trino_reads_them_or_refused(self):
+        good = [{"a": [{"t": f"{day} 00:00:00{fraction}"}]} for day, fraction in (
+            ("1000-03-01", ""), ("1899-12-31", ".001"), ("1970-01-01", ".000001"))]
+        table = self.create("a array<struct<t:timestamp>>")
+        self.insert(table, good)
+        for fraction in ("000999", "000000001"):
+            bad = {"a": [None, {"t": f"1899-12-31 00:00:00.{fraction}"}]}
+            self.assertIn("line 4", self.fails("a second early", "ingest", table, stdin=json_lines([*good, bad])))
+        self.assert_rows(table, good)
+
+        gregorian = (datetime(1000, 3, 1, tzinfo=UTC) - datetime(1970, 1, 1, tzinfo=UTC)) // timedelta(microseconds=1)
+        for options, is_int64 in (([], True), (["--set", "skep.parquet.timestamp=int96"], False)):
+            table = self.create("a array<struct<t:timestamp>>", *KINDS["parquet"], *options)
+            self.insert(table, good)
+            self.assert_rows(table, good)
+            (name,) = self.data_files(self.location(table))
+            self.assertEqual(struct.pack("<q", gregorian) in (self.location(table) / name).read_bytes(), is_int64)
+
     def test_struct_fields_keep_their_spelling_and_have_no_quotes(self):
         client, name, text = self.connect(), self.new_name(), "array<struct<firstName:int,US$:struct<two Words:date>>>"
         self.create("k int")  # creates the database
@@ -65,7 +93,9 @@ class Transactions(EndpointTest):
 
     def test_type_changes_that_trino_would_misread_are_refused(self):
         for kind, old, new, value in (("avro", "decimal(5,2)", "decimal(9,4)", "1.5"), ("parquet", "smallint", "float", 7),
-                                      ("avro", "date", "timestamp", "2024-02-29"), ("text", "date", "timestamp", "2024-02-29")):
+                                      ("avro", "date", "timestamp", "2024-02-29"), ("text", "date", "timestamp", "2024-02-29"),
+                                      ("acid", "char(4)", "string", "a"), ("acid", "double", "string", "NaN"),
+                                      ("avro", "decimal(5,2)", "string", "1.5"), ("text", "string", "binary", "a")):
             table = self.create(f"k int, a {old}, b struct<x:{old}>", *KINDS[kind])
             self.ctl("alter", "table", table, "--change-columns", f"a {new}", "--dry-run")
             self.insert(table, [{"k": 1, "a": value, "b": {"x": value}}])

@@ -11,7 +11,8 @@ class TrinoError(Exception):
 
 
 def run_statement(url, statement, session=""):
-    headers = {"X-Trino-User": "ann", "X-Trino-Catalog": "hive", "X-Trino-Session": session}
+    headers = {"X-Trino-User": "ann", "X-Trino-Catalog": "hive", "X-Trino-Session": session,
+               "X-Trino-Client-Capabilities": "PARAMETRIC_DATETIME"}  # or timestamps are rounded to milliseconds
     request = urllib.request.Request(f"{url}/v1/statement", statement.encode(), headers)
     rows = []
     while True:

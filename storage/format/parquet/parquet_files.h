@@ -24,12 +24,19 @@ inline constexpr char kParquetProlepticKey[] = "writer.date.proleptic";
 
 inline constexpr int64_t kRowGroupBytes = 64 << 20;
 
+struct ParquetOptions {
+  arrow::Compression::type compression = arrow::Compression::SNAPPY;
+  // INT96 is the only form that Hive 3 reads. But before 1582-10-15, Hive takes it for the Julian
+  // calendar and Trino for the Gregorian one.
+  bool int96_timestamps = true;
+};
+
 absl::StatusOr<std::unique_ptr<RowReader>> OpenParquetReader(fs::FileSystem& fs,
                                                              const std::string& path);
 absl::StatusOr<std::unique_ptr<RowWriter>> CreateParquetWriter(fs::FileSystem& fs,
                                                                const std::string& path,
                                                                const std::vector<Column>& columns,
-                                                               arrow::Compression::type compression,
+                                                               const ParquetOptions& options,
                                                                orc::MemoryBudget& budget);
 
 // Runs `call`, turning the library's exceptions into errors about `path`.

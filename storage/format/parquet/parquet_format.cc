@@ -56,8 +56,7 @@ void CopyColumnChunk(parquet::ColumnReader& from, parquet::ColumnWriter& to) {
 
 class ParquetFormat final : public DataFormat {
  public:
-  ParquetFormat(fs::FileSystem& fs, arrow::Compression::type compression)
-      : fs_(fs), compression_(compression) {}
+  ParquetFormat(fs::FileSystem& fs, const ParquetOptions& options) : fs_(fs), options_(options) {}
 
   absl::StatusOr<std::unique_ptr<RowReader>> OpenReader(const std::string& path,
                                                         const std::vector<Column>&) override {
@@ -66,7 +65,7 @@ class ParquetFormat final : public DataFormat {
 
   absl::StatusOr<std::unique_ptr<RowWriter>> CreateWriter(
       const std::string& path, const std::vector<Column>& columns) override {
-    return CreateParquetWriter(fs_, path, columns, compression_, budget_);
+    return CreateParquetWriter(fs_, path, columns, options_, budget_);
   }
 
   // Readers interpret values by the writer's name and metadata, so the output keeps both.
@@ -110,7 +109,7 @@ class ParquetFormat final : public DataFormat {
     SKEP_ASSIGN_OR_RETURN(const auto first, Open(inputs.front()));
     const auto metadata = first->metadata();
     parquet::WriterProperties::Builder properties;
-    properties.compression(compression_)->created_by(metadata->created_by());
+    properties.compression(options_.compression)->created_by(metadata->created_by());
     const auto writer = parquet::ParquetFileWriter::Open(
         AsArrowStream(file),
         std::static_pointer_cast<parquet::schema::GroupNode>(metadata->schema()->schema_root()),
@@ -139,7 +138,7 @@ class ParquetFormat final : public DataFormat {
   }
 
   fs::FileSystem& fs_;
-  const arrow::Compression::type compression_;
+  const ParquetOptions options_;
   orc::MemoryBudget budget_{kWriteMemory};
 };
 
@@ -154,9 +153,12 @@ absl::StatusOr<std::unique_ptr<DataFormat>> MakeParquetFormat(fs::FileSystem& fs
       {"zstd", arrow::Compression::ZSTD},
       {"uncompressed", arrow::Compression::UNCOMPRESSED}};
   const std::string wanted = PropertyIgnoreCase(properties, "parquet.compression");
+  const bool int64 = AsciiEqualsIgnoreCase(
+      TrimBlanks(PropertyIgnoreCase(properties, kParquetTimestampProperty)), "int64");
   for (const auto& [name, compression] : kCodecs) {
     if (AsciiEqualsIgnoreCase(wanted, name)) {
-      return std::make_unique<ParquetFormat>(fs, compression);
+      return std::make_unique<ParquetFormat>(
+          fs, ParquetOptions{.compression = compression, .int96_timestamps = !int64});
     }
   }
   return WrongPropertyValue("parquet.compression", wanted, "snappy, gzip, zstd or uncompressed");

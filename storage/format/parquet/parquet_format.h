@@ -1,10 +1,14 @@
 #pragma once
 
 #include <memory>
+#include <string_view>
 
 #include "storage/format/data_format.h"
 
 namespace skep::format {
+
+// "int96" or "int64"
+inline constexpr std::string_view kParquetTimestampProperty = "skep.parquet.timestamp";
 
 // Errors: kInvalidRequest for a bad `parquet.compression`.
 absl::StatusOr<std::unique_ptr<DataFormat>> MakeParquetFormat(fs::FileSystem& fs,

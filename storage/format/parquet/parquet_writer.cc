@@ -14,7 +14,6 @@
 namespace skep::format {
 namespace {
 
-// Timestamps are INT96, the only form that Hive 3 reads.
 class ParquetWriter final : public RowWriter {
  public:
   ParquetWriter(std::string path, std::shared_ptr<fs::WritableFile> file, orc::MemoryBudget& budget)
@@ -22,20 +21,22 @@ class ParquetWriter final : public RowWriter {
         file_(std::move(file)),
         share_(&budget, [this] { return WriteRowGroup(); }) {}
 
-  absl::Status Open(const std::vector<Column>& columns, arrow::Compression::type compression) {
+  absl::Status Open(const std::vector<Column>& columns, const ParquetOptions& options) {
+    int96_timestamps_ = options.int96_timestamps;
+    parquet::ArrowWriterProperties::Builder properties;
+    if (int96_timestamps_) properties.enable_deprecated_int96_timestamps();
     const BatchPtr empty = BatchBuilder(columns).Finish(0);
     SKEP_ASSIGN_OR_RETURN(const BatchPtr stored, FromVocabulary(*empty, TimestampUnit::kMicro));
     SKEP_ASSIGN_OR_RETURN(
         writer_,
-        FileStatus(path_,
-                   parquet::arrow::FileWriter::Open(
-                       *stored->schema(),
-                       arrow::default_memory_pool(),
-                       AsArrowStream(file_),
-                       parquet::WriterProperties::Builder().compression(compression)->build(),
-                       parquet::ArrowWriterProperties::Builder()
-                           .enable_deprecated_int96_timestamps()
-                           ->build())));
+        FileStatus(
+            path_,
+            parquet::arrow::FileWriter::Open(
+                *stored->schema(),
+                arrow::default_memory_pool(),
+                AsArrowStream(file_),
+                parquet::WriterProperties::Builder().compression(options.compression)->build(),
+                properties.build())));
     return FileStatus(path_,
                       writer_->AddKeyValueMetadata(arrow::key_value_metadata(
                           {kParquetZoneKey, kParquetProlepticKey, "writer.zone.conversion.legacy"},
@@ -44,7 +45,7 @@ class ParquetWriter final : public RowWriter {
 
   absl::Status Append(const BatchPtr& rows) override {
     SKEP_ASSIGN_OR_RETURN(const BatchPtr stored, FromVocabulary(*rows, TimestampUnit::kMicro));
-    for (int i = 0; i < stored->num_columns(); ++i) {
+    for (int i = 0; int96_timestamps_ && i < stored->num_columns(); ++i) {
       if (ConvertValues<int64_t>(*stored->column_data(i), arrow::Type::TIMESTAMP, [](int64_t us) {
             return ConvertDayOf(us, ProlepticToHybrid);
           })) {
@@ -80,6 +81,7 @@ class ParquetWriter final : public RowWriter {
   const std::shared_ptr<fs::WritableFile> file_;  // shared with the writer's stream
   orc::MemoryBudget::Share share_;
   std::unique_ptr<parquet::arrow::FileWriter> writer_;
+  bool int96_timestamps_ = true;
   arrow::RecordBatchVector pending_;
   int64_t pending_bytes_ = 0;
 };
@@ -89,13 +91,13 @@ class ParquetWriter final : public RowWriter {
 absl::StatusOr<std::unique_ptr<RowWriter>> CreateParquetWriter(fs::FileSystem& fs,
                                                                const std::string& path,
                                                                const std::vector<Column>& columns,
-                                                               arrow::Compression::type compression,
+                                                               const ParquetOptions& options,
                                                                orc::MemoryBudget& budget) {
   SKEP_RETURN_IF_ERROR(
       RefuseColumnKinds(columns, {TypeKind::kUnion, TypeKind::kTimestampLocalTz}, "Parquet"));
   SKEP_ASSIGN_OR_RETURN(auto file, fs.Create(path));
   auto writer = std::make_unique<ParquetWriter>(path, std::move(file), budget);
-  SKEP_RETURN_IF_ERROR(CatchParquet(path, [&] { return writer->Open(columns, compression); }));
+  SKEP_RETURN_IF_ERROR(CatchParquet(path, [&] { return writer->Open(columns, options); }));
   return writer;
 }
 
