@@ -127,7 +127,7 @@ case "${1:-}" in
     install_packages <(echo chromium)
     install_promtool
     ;;
-  --clang) install_packages <(printf '%s\n' clang-14 clang-tidy-14) ;;
+  --clang) install_packages <(printf '%s\n' clang-14 clang-tidy-14 libclang-rt-14-dev) ;;
   --packaging) install_packages <(printf '%s\n' build-essential debhelper) ;;
   --package-tests) install_packages <(printf '%s\n' debootstrap lintian systemd-container) ;;
   *) fail "unknown argument $1; usage: deploy/setup.sh [--tests | --monitoring | --clang | --packaging | --package-tests]" ;;
