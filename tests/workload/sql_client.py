@@ -174,18 +174,32 @@ class Client:
         finally:
             other.close()
 
+    def write_around(self, statements: list[Statement], other_work: Callable[[], object]) -> None:
+        """Starts the work after the first statement. It may queue behind DDL that waits for this transaction."""
+        threads = []
+
+        def start() -> None:
+            threads.append(self.journal.spawn(other_work))
+            threads[0].join(LEASE)
+
+        self.write(statements, start)
+        for thread in threads:
+            thread.join()
+
     def update_from_old_snapshot(self, table: str) -> None:
         """Locks make updates take turns, so they conflict only if a snapshot is older than the lock."""
         update = self.generate.update(table)
-        self.write([self.generate.count(table), update], lambda: self.write_aside(update))
+        self.write_around([self.generate.count(table), update], lambda: self.write_aside(update))
 
     def compact_during_insert(self, table: str) -> None:
-        def overtake() -> None:
-            self.write_aside(self.generate.insert(table))
-            self.cluster.try_ctl("compact", f"default.{table}", "--type", self.random.choice(["minor", "major"]),
-                                 "--pool", "default", "--wait", "--timeout", "1s")
+        later, kind = self.generate.insert(table), self.random.choice(["minor", "major"])
 
-        self.write([self.generate.insert(table), self.generate.count(table)], overtake)
+        def overtake() -> None:
+            self.write_aside(later)
+            self.cluster.try_ctl("compact", f"default.{table}", "--type", kind, "--pool", "default", "--wait",
+                                 "--timeout", "1s")
+
+        self.write_around([self.generate.insert(table), self.generate.count(table)], overtake)
 
     def wait_briefly(self, condition: Callable[[], object], seconds: float) -> None:
         deadline = time.monotonic() + seconds
