@@ -14,7 +14,6 @@
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/compact/tasks.h"
-#include "storage/compact/trino_misreads.h"
 #include "storage/fs/location.h"
 #include "storage/model/errors.h"
 #include "storage/table/sources.h"
@@ -83,6 +82,7 @@ absl::Status ReadGuard::CheckWriteIds(const WriteIdSnapshot& write_ids) {
     }
     return Resolve(state, table, partitions, scan);
   }));
+  SKEP_RETURN_IF_ERROR(CheckTrinoReadsDefinition(scan.now.table));
   scan.write_ids = write_ids;
   SKEP_RETURN_IF_ERROR(Check(std::move(scan)));
   return backend_.Run([&](state::State& state, state::Now, state::Unit&) {
@@ -103,6 +103,7 @@ absl::Status ReadGuard::CheckLock(TxnId txn,
     Resolve(state, table, partitions, scan).IgnoreError();  // any name can be locked
     return absl::OkStatus();
   }));
+  SKEP_RETURN_IF_ERROR(CheckTrinoReadsDefinition(scan.now.table));
   // The remembered list may have gone to another query, or be lost in a restart.
   SKEP_RETURN_IF_ERROR(Check(scan));
   if (sent == nullptr || sent->ids == scan.write_ids.ids) return absl::OkStatus();
@@ -112,7 +113,6 @@ absl::Status ReadGuard::CheckLock(TxnId txn,
 
 absl::Status ReadGuard::Check(Scan scan) {
   const TableRow& table = scan.now.table;
-  SKEP_RETURN_IF_ERROR(CheckTrinoReadsDefinition(table));
   const ValidIds& ids = scan.write_ids.ids;
   // An open write can add a batch to a partition without changing the write ids.
   const bool remembers = fs::IsUri(table.location) && ids.open.empty();
@@ -148,24 +148,26 @@ absl::Status ReadGuard::Check(Scan scan) {
 
   absl::Status refusal;
   for (size_t i = 0; i < found.size(); ++i) {
-    const std::optional<compact::TrinoMisread>& misread = found[i];
-    if (!misread) continue;
-    const std::string& partition = scan.partitions[i].partition;
-    const std::string advice = misread->waits_for == 0
-                                   ? RequestCompaction(table, partition, misread->cause)
-                                   : fmt::format(
-                                         "run the query again after write id {} has ended (see "
-                                         "`skepctl show transactions`)",
-                                         misread->waits_for);
-    refusal.Update(
-        MakeError(ErrorReason::kOperationNotAllowed,
-                  fmt::format("{} cannot be read through the metastore endpoint now: {}; {}",
-                              ObjectName(table.name, partition),
-                              misread->cause,
-                              advice),
-                  {{"table", table.name.ToString()}, {"operation", "read"}}));
+    if (found[i]) refusal.Update(Refuse(table, scan.partitions[i].partition, *found[i]));
   }
   return refusal;
+}
+
+absl::Status ReadGuard::Refuse(const TableRow& table,
+                               const std::string& partition,
+                               const compact::TrinoMisread& misread) {
+  const std::string advice = misread.waits_for == 0
+                                 ? RequestCompaction(table, partition, misread.cause)
+                                 : fmt::format(
+                                       "run the query again after write id {} has ended (see "
+                                       "`skepctl show transactions`)",
+                                       misread.waits_for);
+  return MakeError(ErrorReason::kOperationNotAllowed,
+                   fmt::format("{} cannot be read through the metastore endpoint now: {}; {}",
+                               ObjectName(table.name, partition),
+                               misread.cause,
+                               advice),
+                   {{"table", table.name.ToString()}, {"operation", "read"}});
 }
 
 absl::StatusOr<acid::Listing> ReadGuard::ListAndVerify(const state::TableView& now,

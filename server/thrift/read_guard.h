@@ -12,6 +12,7 @@
 
 #include "server/thrift/backend.h"
 #include "storage/acid/selection.h"
+#include "storage/compact/trino_misreads.h"
 #include "storage/fs/file_system.h"
 #include "storage/model/snapshot.h"
 
@@ -48,6 +49,10 @@ class ReadGuard {
                               const std::set<std::string>& partitions,
                               Scan& scan);
   absl::Status Check(Scan scan);
+  // Also queues the compaction, if it can run now.
+  absl::Status Refuse(const TableRow& table,
+                      const std::string& partition,
+                      const compact::TrinoMisread& misread);
   // Fails, and marks the partition as damaged, if it differs from its record.
   absl::StatusOr<acid::Listing> ListAndVerify(const state::TableView& now,
                                               const FileRecord& record);
