@@ -44,7 +44,7 @@ absl::StatusOr<TableDescription> TableDescriptionFromProto(const v1::Table& from
   description.properties = std::move(info.properties);
   description.bucket_columns = std::move(info.schema.bucketing.columns);
   description.bucket_count = info.schema.bucketing.count;
-  description.trino_readers = from.trino_readers();
+  description.trino_readers = info.trino_readers;
   return description;
 }
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <optional>
 #include <set>
 #include <utility>
 
@@ -257,8 +258,9 @@ class Reconciler {
     for (const auto& [first, last] : aborted.intervals())
       Add(Put<AbortedWriteIdsRow>{{table.id, WriteId(first), WriteId(last)}});
     for (const auto& [txn, needed] : evidence.compactions) {
-      const bool counts = CompactionCounts(table, evidence, txn);
-      (counts ? kept_compactions_ : abandoned_compactions_).Add(txn.value());
+      const bool counts = later != nullptr ? CompactionCommitted(*later, txn) : needed;
+      const bool kept = DeclaredRebalance(table, evidence, txn).value_or(counts);
+      (kept ? kept_compactions_ : abandoned_compactions_).Add(txn.value());
     }
     ReportWrites(table, evidence, aborted);
     ReconcilePartitions(table, later, evidence, aborted);
@@ -456,23 +458,23 @@ class Reconciler {
     return !aborted && !previous_->txns.contains(txn);
   }
 
-  // Notes a question if nothing shows the outcome of a rebalance.
-  bool CompactionCounts(const TableRow& table, const TableEvidence& evidence, TxnId txn) {
-    const TableRow* later = PreviousTableAt(table.location);
+  // Whether the operator says that an unclear rebalance committed. Notes a question if nothing
+  // does.
+  std::optional<bool> DeclaredRebalance(const TableRow& table,
+                                        const TableEvidence& evidence,
+                                        TxnId txn) {
     const auto rebalance = evidence.unclear_rebalances.find(txn);
-    if (rebalance != evidence.unclear_rebalances.end()) {
-      const bool committed = options_.committed.rebalances.contains(txn);
-      if (committed != options_.aborted.rebalances.contains(txn)) return committed;
-      if (later == nullptr) {
-        questions_ += fmt::format(
-            "  --committed or --aborted {}=v{} (warning: a rebalance, after which rows were "
-            "deleted; name it in either answer)\n    {}\n",
-            table.name.ToString(),
-            txn.value(),
-            Printable(rebalance->second));
-      }
-    }
-    return later != nullptr ? CompactionCommitted(*later, txn) : evidence.compactions.at(txn);
+    if (rebalance == evidence.unclear_rebalances.end()) return std::nullopt;
+    const bool committed = options_.committed.rebalances.contains(txn);
+    if (committed != options_.aborted.rebalances.contains(txn)) return committed;
+    if (PreviousTableAt(table.location) != nullptr) return std::nullopt;
+    questions_ += fmt::format(
+        "  --committed or --aborted {}=v{} (warning: a rebalance, after which rows were "
+        "deleted; name it in either answer)\n    {}\n",
+        table.name.ToString(),
+        txn.value(),
+        Printable(rebalance->second));
+    return std::nullopt;
   }
 
   void ReportWrites(const TableRow& table, const TableEvidence& evidence, const IdSet& aborted) {

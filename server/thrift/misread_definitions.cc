@@ -9,7 +9,7 @@
 #include "storage/base/text.h"
 #include "storage/model/column_matching.h"
 #include "storage/model/errors.h"
-#include "storage/model/known_properties.h"
+#include "storage/model/table.h"
 
 namespace skep::thrift {
 namespace {
