@@ -54,11 +54,8 @@ string(CONFIGURE [[
   endif()
 ]] install_config @ONLY)
 install(CODE "${install_config}" COMPONENT daemon)
-install(FILES LICENSE README.md CHANGELOG.md DESTINATION "${CMAKE_INSTALL_DOCDIR}" COMPONENT tools)
-install(FILES client/examples/orders.sql client/examples/customer_history.sql
-        DESTINATION "${CMAKE_INSTALL_DOCDIR}/examples" COMPONENT tools)
 install(DIRECTORY proto/skep proto/google DESTINATION "${CMAKE_INSTALL_DATADIR}/skep/proto" COMPONENT dev)
-install(DIRECTORY docs DESTINATION "${CMAKE_INSTALL_DOCDIR}" COMPONENT tools FILES_MATCHING PATTERN "*.md")
+include(SkepDocs)
 
 # ---- Arrow from the wheel, private to Skep ----
 if(SKEP_ARROW_FROM_WHEEL)

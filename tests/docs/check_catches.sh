@@ -1,6 +1,8 @@
 #!/usr/bin/env bash
-# check_names.sh reports each kind of name that leads nowhere, check_rules.sh rules and tests without each other.
+# check_names.sh reports each kind of name that leads nowhere, check_rules.sh rules and tests without each other,
+# and check_links.py dead links.
 # Usage: check_catches.sh DIRECTORY_OF_THE_CHECK
+# shellcheck disable=SC2016  # the backticks are Markdown
 set -euo pipefail
 here="$(cd "$1" && pwd)"
 check="$here/check_names.sh"
@@ -42,4 +44,20 @@ if output="$("$rules" .)"; then echo "not reported: a rule without a test"; exit
 sed -i 's/LCM-1/LCM-1…3/' tests/server/session_test.cc
 printf -- '- **LCM-3** Strangers.\n' >> docs/rules.md
 "$rules" . >/dev/null || { echo "a tree without fault was reported:"; "$rules" .; exit 1; }
+echo '// ZZ-7, in UTF-8' > server/new.cc
+if output="$("$rules" .)"; then echo "not reported: a number with a new prefix"; exit 1; fi
+[[ "$output" == "server/new.cc names ZZ-7, of which docs/rules.md has no sentence" ]] ||
+  { echo "reported in other words: $output"; exit 1; }
+
+# check_links.py: a missing file, a missing heading, a file outside the tree.
+check="$here/check_links.py"
+mkdir links && cd links
+printf '# The `big` one, too\n## Twice\n## Twice\n```\n# comment\n[x](nowhere.md)\n```\n' > page.md
+good='[a](page.md#the-big-one-too) [b](page.md#twice-1) [c](https://example.com/x) `f[0](x)`'
+echo "$good" > README.md
+"$check" . >/dev/null || { echo "a tree without fault was reported:"; "$check" .; exit 1; }
+printf '[two\nlines](gone.md)\n' > README.md; catches "a link" "there is no file gone.md"
+echo '[a](page.md#comment)' > README.md; catches "an anchor" "there is no heading page.md#comment"
+echo '[a](#twice)' > README.md; catches "an anchor in the page" "there is no heading #twice"
+echo '[a](../README.md)' > README.md; catches "a link out of the tree" "there is no file ../README.md"
 echo "every kind is caught"

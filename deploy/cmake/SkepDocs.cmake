@@ -1,0 +1,10 @@
+# Installs the manual. tests/docs includes this file in a project that compiles nothing, and sets SKEP_DOCS_SOURCE.
+if(NOT DEFINED SKEP_DOCS_SOURCE)
+  set(SKEP_DOCS_SOURCE "${PROJECT_SOURCE_DIR}")
+endif()
+set(SKEP_DOCS_STAGE "${PROJECT_BINARY_DIR}/deploy/doc")
+foreach(name SOURCE STAGE)
+  install(CODE "set(SKEP_DOCS_${name} \"${SKEP_DOCS_${name}}\")" COMPONENT tools)
+endforeach()
+install(SCRIPT "${CMAKE_CURRENT_LIST_DIR}/SkepStageDocs.cmake" COMPONENT tools)
+install(DIRECTORY "${SKEP_DOCS_STAGE}/" DESTINATION "${CMAKE_INSTALL_DOCDIR}" COMPONENT tools)
