@@ -7,6 +7,7 @@
 
 #include "client/sql/translate/budget.h"
 #include "client/sql/translate/casts.h"
+#include "client/sql/translate/conversions.h"
 #include "client/sql/translate/single_evaluation.h"
 #include "storage/base/text.h"
 
@@ -17,6 +18,31 @@ namespace {
 // and in a branch of a multi-table insert, which its optimizer leaves alone and as which it runs
 // MERGE, it looks up whole tuples. NULL then equals NULL.
 constexpr size_t kMaxRewrittenTuples = 15;
+
+// Whether the numeric literal equals a value of the integer type.
+bool IsValueOf(const Value& number, const HiveType& integer) {
+  Scalar narrowed;
+  Scalar back;
+  return !Overflows(*number.literal, number.type, integer) &&
+         Convert(*number.literal, number.type, integer, &narrowed) == Computed::kValue &&
+         Convert(narrowed, integer, number.type, &back) == Computed::kValue &&
+         (IsFloating(number.type) ? back.real == number.literal->real
+                                  : back.integer == number.literal->integer);
+}
+
+// Hive gives a literal the type of the field that it is compared with. A number that an integer
+// field cannot hold becomes NULL.
+Call WithImpossibleNumbersAsNull(Call in) {
+  for (Value& tuple : std::span(in.arguments).subspan(1)) {
+    for (size_t i = 0; i < tuple.fields.size(); ++i) {
+      Value& field = tuple.fields[i];
+      const HiveType& type = in[0].fields[i].type;
+      if (IsInteger(type) && field.literal && IsNumeric(field.type) && !IsValueOf(field, type))
+        field = TypedNull(type);
+    }
+  }
+  return in;
+}
 
 // `fields` are those of the subject, followed by those of each tuple of the list.
 Value CompareFields(const Site& site, const std::vector<Value>& fields, size_t width) {
@@ -78,7 +104,9 @@ bool IsTupleList(const Call& in) {
 }
 
 Value TupleIn(const Call& in) {
-  return in.size() - 1 <= kMaxRewrittenTuples && !in.in_branch ? RewrittenIn(in) : LookupIn(in);
+  const Call typed = WithImpossibleNumbersAsNull(in);
+  const bool rewritten = in.size() - 1 <= kMaxRewrittenTuples && !in.in_branch;
+  return rewritten ? RewrittenIn(typed) : LookupIn(typed);
 }
 
 Value ContainsNull(const Site& site, const Value& value) {
