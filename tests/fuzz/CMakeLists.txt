@@ -96,5 +96,7 @@ if(SKEP_HAS_LIBFUZZER AND NOT SKEP_SANITIZE)
     SOURCES client/ingest/csv_*.cc client/ingest/json_source.cc client/ingest/spellings.cc client/ingest/text_input.cc
             client/ingest/value_parser.cc storage/format/avro/*.cc storage/format/text/*.cc)
   skep_parser_fuzzers(thrift ENTRIES Thrift SOURCES server/thrift/bounded_protocol.cc proto/hive/table_conversion.cc)
+  # Thrift stores whatever number arrives in an enum, and checks it afterwards.
+  target_compile_options(fuzzed_thrift PRIVATE -fno-sanitize=enum)
   skep_parser_fuzzers(remote ENTRIES S3Reply WebhdfsReply SOURCES storage/remote/*_reply.cc)
 endif()
