@@ -14,6 +14,7 @@ constexpr std::string_view kMarkerFiles[] = {
     kDroppedFile,
     kUnfinishedFile,
     kRebalanceFile,
+    kOutputListFile,
     "_SUCCESS",          // Hadoop output committers
     "_metadata",         // Parquet summary
     "_common_metadata",  // Parquet summary

@@ -13,6 +13,9 @@ inline constexpr std::string_view kUnfinishedFile = "_skep_unfinished";
 // In the output of a rebalance, which a restore could not otherwise tell from a major compaction's.
 inline constexpr std::string_view kRebalanceFile = "_skep_rebalance";
 
+// In an output with a Hive 3 name: its own files. It is read before its compaction commits them.
+inline constexpr std::string_view kOutputListFile = "_skep_outputs";
+
 // True for the bookkeeping files of Hive, Hadoop, Spark, object stores, NFS, file browsers and
 // Skep. Most are hidden names, but not all: "p=1_$folder$" is a marker too.
 bool IsMarkerFile(std::string_view name);

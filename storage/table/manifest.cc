@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "storage/acid/markers.h"
 #include "storage/acid/names.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
@@ -14,6 +15,7 @@ namespace {
 
 // The header is followed by one "SIZE PATH" line per file, with percent-escaped path components.
 constexpr std::string_view kManifestHeader = "skep-inputs 1\n";
+constexpr std::string_view kOutputListHeader = "skep-outputs 1\n";
 constexpr int64_t kMaxManifestBytes = int64_t{256} << 20;
 
 // A loop of links ends in the filesystem's own error.
@@ -51,6 +53,38 @@ absl::Status DamagedManifest(const std::string& path, size_t line) {
                    {{"path", path}});
 }
 
+absl::Status WriteList(fs::FileSystem& fs,
+                       const std::string& file,
+                       std::string_view header,
+                       const Manifest& manifest) {
+  std::string text(header);
+  for (const auto& [path, size] : manifest) {
+    std::vector<std::string> parts;
+    for (std::string_view part : SplitText(path, '/')) parts.push_back(EscapePathComponent(part));
+    text += fmt::format("{} {}\n", size, JoinText(parts, "/"));
+  }
+  return fs::WriteSmallFile(fs, file, text);
+}
+
+absl::StatusOr<std::optional<Manifest>> ReadList(fs::FileSystem& fs,
+                                                 const std::string& path,
+                                                 std::string_view header) {
+  const absl::StatusOr<std::string> text = fs::ReadSmallFile(fs, path, kMaxManifestBytes);
+  if (absl::IsNotFound(text.status())) return std::nullopt;
+  SKEP_RETURN_IF_ERROR(text.status());
+  if (!text->starts_with(header)) return DamagedManifest(path, 1);
+  const std::vector<std::string_view> lines = SplitText(*text, '\n');
+  Manifest manifest;
+  for (size_t i = 1; i < lines.size(); ++i) {
+    if (lines[i].empty()) continue;
+    const size_t space = lines[i].find(' ');
+    const std::optional<int64_t> size = ParseInt64(lines[i].substr(0, space));
+    if (!size || space == std::string_view::npos) return DamagedManifest(path, i + 1);
+    manifest.emplace(UnescapePathComponent(lines[i].substr(space + 1)), *size);
+  }
+  return manifest;
+}
+
 }  // namespace
 
 absl::StatusOr<Manifest> ListInputFiles(fs::FileSystem& fs,
@@ -66,32 +100,27 @@ absl::StatusOr<Manifest> ListInputFiles(fs::FileSystem& fs,
 absl::Status WriteManifest(fs::FileSystem& fs,
                            const std::string& output_dir,
                            const Manifest& manifest) {
-  std::string text(kManifestHeader);
-  for (const auto& [path, size] : manifest) {
-    std::vector<std::string> parts;
-    for (std::string_view part : SplitText(path, '/')) parts.push_back(EscapePathComponent(part));
-    text += fmt::format("{} {}\n", size, JoinText(parts, "/"));
-  }
-  return fs::WriteSmallFile(fs, fs::JoinPath(output_dir, acid::kManifestFile), text);
+  return WriteList(fs, fs::JoinPath(output_dir, acid::kManifestFile), kManifestHeader, manifest);
 }
 
 absl::StatusOr<std::optional<Manifest>> ReadManifest(fs::FileSystem& fs,
                                                      const std::string& output_dir) {
-  const std::string path = fs::JoinPath(output_dir, acid::kManifestFile);
-  const absl::StatusOr<std::string> text = fs::ReadSmallFile(fs, path, kMaxManifestBytes);
-  if (absl::IsNotFound(text.status())) return std::nullopt;
-  SKEP_RETURN_IF_ERROR(text.status());
-  if (!text->starts_with(kManifestHeader)) return DamagedManifest(path, 1);
-  const std::vector<std::string_view> lines = SplitText(*text, '\n');
-  Manifest manifest;
-  for (size_t i = 1; i < lines.size(); ++i) {
-    if (lines[i].empty()) continue;
-    const size_t space = lines[i].find(' ');
-    const std::optional<int64_t> size = ParseInt64(lines[i].substr(0, space));
-    if (!size || space == std::string_view::npos) return DamagedManifest(path, i + 1);
-    manifest.emplace(UnescapePathComponent(lines[i].substr(space + 1)), *size);
+  return ReadList(fs, fs::JoinPath(output_dir, acid::kManifestFile), kManifestHeader);
+}
+
+absl::Status WriteOutputList(fs::FileSystem& fs, const std::string& output_dir) {
+  SKEP_ASSIGN_OR_RETURN(const std::vector<fs::DirEntry> entries, fs.List(output_dir));
+  std::vector<std::string> names;
+  for (const fs::DirEntry& entry : entries) {
+    if (!acid::IsHiddenName(entry.name)) names.push_back(entry.name);
   }
-  return manifest;
+  SKEP_ASSIGN_OR_RETURN(const Manifest files, ListInputFiles(fs, output_dir, names));
+  return WriteList(fs, fs::JoinPath(output_dir, acid::kOutputListFile), kOutputListHeader, files);
+}
+
+absl::StatusOr<std::optional<Manifest>> ReadOutputList(fs::FileSystem& fs,
+                                                       const std::string& output_dir) {
+  return ReadList(fs, fs::JoinPath(output_dir, acid::kOutputListFile), kOutputListHeader);
 }
 
 }  // namespace skep::table

@@ -33,4 +33,11 @@ absl::Status WriteManifest(fs::FileSystem& fs,
 absl::StatusOr<std::optional<Manifest>> ReadManifest(fs::FileSystem& fs,
                                                      const std::string& output_dir);
 
+// Lists the files of `output_dir` in that directory, by path relative to it.
+absl::Status WriteOutputList(fs::FileSystem& fs, const std::string& output_dir);
+
+// Returns nullopt if `output_dir` has no such list. Errors: kCorruptFile.
+absl::StatusOr<std::optional<Manifest>> ReadOutputList(fs::FileSystem& fs,
+                                                       const std::string& output_dir);
+
 }  // namespace skep::table

@@ -193,6 +193,20 @@ class RecordComparer {
            });
   }
 
+  // An output with a Hive 3 name may have been damaged before it was first seen.
+  bool MatchesOutputList(const acid::AcidDirName& dir) {
+    if (dir.statement || !dir.visibility.is_none()) return true;
+    const auto written = ReadOutputList(fs_, fs::JoinPath(dir_, dir.name)).value_or(std::nullopt);
+    if (!written) return true;
+    for (const auto& [file, size] : *written) {
+      if (size > 0) recorded_[dir.name].emplace(fs::JoinPath(dir.name, file), size);
+    }
+    const size_t before = result_.problems.size();
+    CompareFiles(dir.name, Extra::kReport, false);
+    recorded_.erase(dir.name);
+    return result_.problems.size() == before;
+  }
+
   void ComparePresent(const acid::AcidDir& dir) {
     const std::string& name = dir.name.name;
     const bool is_recorded = recorded_.contains(name);
@@ -201,6 +215,7 @@ class RecordComparer {
     if (!is_recorded && extra != Extra::kRecord && IsMergedFromRecordedFiles(dir.name)) {
       extra = Extra::kRecord;
     }
+    if (!is_recorded && extra == Extra::kRecord && !MatchesOutputList(dir.name)) return;
     const bool is_empty = found_[name].empty();
     if (is_recorded || (extra != Extra::kReport && !is_empty)) {
       CompareFiles(name, extra, grows);

@@ -306,6 +306,20 @@ class DamageTest(FilesCase):
             self.compact(f"{self.database}.{name}", "major")
             self.assertEqual(self.ids(name), [1, 2])
 
+    def test_an_output_with_a_hive_3_name_that_is_damaged_before_its_compaction_commits(self):
+        for name, stored_as in (("a", "ORC"), ("b", "TEXTFILE")):
+            for table in (name, f"{name}_twin"):
+                self.sql(f"CREATE TABLE {table} (k int) CLUSTERED BY (k) INTO 2 BUCKETS STORED AS {stored_as} "
+                         "TBLPROPERTIES ('skep.compaction.naming'='hive3');"
+                         f"INSERT INTO {table} VALUES (1), (2), (3), (4); INSERT INTO {table} VALUES (5), (6), (7), (8)")
+            self.compact(f"{self.database}.{name}_twin", "minor")
+            output = self.path(name) / "delta_0000001_0000002"
+            shutil.copytree(self.path(f"{name}_twin") / output.name, output, ignore=shutil.ignore_patterns("*01", "*1_0"))
+            self.select_fails("is missing", name)
+            self.fails("is missing", "compact", f"{self.database}.{name}", "--type", "major", "--wait")
+            shutil.rmtree(output)
+            self.assertEqual(self.ids(name), list(range(1, 9)))
+
     def test_an_insert_only_delta_with_a_hive_3_name_is_not_taken_for_a_batch(self):
         self.sql("CREATE TABLE a (k int) STORED AS TEXTFILE TBLPROPERTIES ('skep.compaction.naming'='hive3');"
                  "INSERT INTO a VALUES (1); INSERT INTO a VALUES (2)")

@@ -30,5 +30,5 @@ class LayoutTest(EndpointTest):
         client.lock(lock_request(txns[0], table, operation="INSERT"))
         delta = "delta_0000001_0000003"
         shutil.copytree(self.location(source) / delta, self.location(table) / delta,
-                        ignore=shutil.ignore_patterns("_skep_inputs"))
+                        ignore=shutil.ignore_patterns("_skep_*"))
         return table, txns
