@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "client/cli/exit_codes.h"
+#include "client/cli/output/exit_codes.h"
 #include "client/cli/tool.h"
 #include "storage/base/log.h"
 #include "storage/remote/uri_file_system.h"

@@ -4,11 +4,11 @@
 #include <thread>
 #include <variant>
 
-#include "client/cli/command_line.h"
+#include "client/cli/arguments/command_line.h"
+#include "client/cli/arguments/usage.h"
 #include "client/cli/commands.h"
-#include "client/cli/error_text.h"
-#include "client/cli/exit_codes.h"
-#include "client/cli/usage.h"
+#include "client/cli/output/error_text.h"
+#include "client/cli/output/exit_codes.h"
 #include "storage/base/text.h"
 
 namespace skep::cli {

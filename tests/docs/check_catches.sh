@@ -10,7 +10,7 @@ work="$(mktemp -d)"
 trap 'rm -rf "$work"' EXIT
 mkdir -p "$work"/{docs,deploy,storage/base,server,client/cli,proto}
 cd "$work"
-echo '  Add(app, "show", "tables", "status")' > client/cli/command_definitions.cc
+echo '  Add(app, "show", "tables", "status")' > client/cli/arguments/command_definitions.cc
 printf '[txn]\n#timeout = "300s"\n' > deploy/skepd.toml
 touch storage/base/clock.h
 echo '`clock.h` says the time' > storage/base/README.md

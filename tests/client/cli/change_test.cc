@@ -1,7 +1,7 @@
 // Commands that change something: what they ask, send and say.
 #include <fstream>
 
-#include "client/cli/exit_codes.h"
+#include "client/cli/output/exit_codes.h"
 #include "tests/client/cli/world.h"
 #include "tests/testing/status_matchers.h"
 #include "tests/testing/temp_dir.h"

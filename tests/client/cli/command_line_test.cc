@@ -1,10 +1,10 @@
-#include "client/cli/command_line.h"
+#include "client/cli/arguments/command_line.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "client/cli/exit_codes.h"
-#include "client/cli/nearest.h"
+#include "client/cli/arguments/nearest.h"
+#include "client/cli/output/exit_codes.h"
 
 namespace skep::cli {
 namespace {

@@ -1,4 +1,4 @@
-#include "client/cli/error_text.h"
+#include "client/cli/output/error_text.h"
 
 #include <errno.h>
 
@@ -7,7 +7,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "client/cli/exit_codes.h"
+#include "client/cli/output/exit_codes.h"
 #include "storage/fs/posix_error.h"
 #include "storage/model/errors.h"
 

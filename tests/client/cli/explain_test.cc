@@ -1,5 +1,5 @@
 // Status and the answers to "why not".
-#include "client/cli/exit_codes.h"
+#include "client/cli/output/exit_codes.h"
 #include "tests/client/cli/world.h"
 #include "tests/testing/status_matchers.h"
 

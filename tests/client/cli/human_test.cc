@@ -1,4 +1,4 @@
-#include "client/cli/human.h"
+#include "client/cli/output/human.h"
 
 #include <stdlib.h>
 

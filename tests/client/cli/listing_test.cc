@@ -1,4 +1,4 @@
-#include "client/cli/listing.h"
+#include "client/cli/output/listing.h"
 
 #include "tests/testing/status_matchers.h"
 

@@ -3,7 +3,7 @@
 #include <fstream>
 #include <map>
 
-#include "client/cli/exit_codes.h"
+#include "client/cli/output/exit_codes.h"
 #include "client/table/compact_copy.h"
 #include "storage/compact/trash.h"
 #include "tests/client/cli/world.h"

@@ -6,7 +6,7 @@
 #include <arrow/builder.h>
 #include <arrow/record_batch.h>
 
-#include "client/cli/exit_codes.h"
+#include "client/cli/output/exit_codes.h"
 #include "storage/format/orc/read/stripe.h"
 #include "storage/format/orc/write/writer.h"
 #include "tests/client/cli/world.h"

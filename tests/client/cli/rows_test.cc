@@ -4,7 +4,7 @@
 #include <filesystem>
 #include <fstream>
 
-#include "client/cli/exit_codes.h"
+#include "client/cli/output/exit_codes.h"
 #include "client/ddl/create_table.h"
 #include "tests/client/cli/world.h"
 #include "tests/testing/status_matchers.h"

@@ -1,5 +1,5 @@
 // What the listing commands print, character by character.
-#include "client/cli/exit_codes.h"
+#include "client/cli/output/exit_codes.h"
 #include "tests/client/cli/world.h"
 #include "tests/testing/status_matchers.h"
 

@@ -1,5 +1,5 @@
 // What `watch events` asks for and prints.
-#include "client/cli/exit_codes.h"
+#include "client/cli/output/exit_codes.h"
 #include "client/session/message_json.h"
 #include "storage/model/errors.h"
 #include "tests/client/cli/world.h"

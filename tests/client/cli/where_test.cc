@@ -1,4 +1,4 @@
-#include "client/cli/where.h"
+#include "client/cli/arguments/where.h"
 
 #include "storage/base/text.h"
 #include "tests/testing/status_matchers.h"

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "client/cli/reply.h"
+#include "client/cli/output/reply.h"
 #include "client/cli/tool.h"
 #include "storage/fs/posix_file_system.h"
 #include "tests/client/session/fakes.h"

@@ -1,0 +1,183 @@
+#include <CLI/CLI.hpp>
+
+#include "client/cli/arguments/command_builder.h"
+
+namespace skep::cli {
+namespace {
+
+void DefineDatabases(CLI::App& app, const Choose& choose) {
+  Add<ShowDatabases>(
+      *app.get_subcommand("show"),
+      choose,
+      "databases",
+      "Databases and how many tables they have.\n\nExample:\n  skepctl show databases\n",
+      [](CLI::App&, auto&) {});
+  Add<CreateDatabase>(
+      *app.get_subcommand("create"),
+      choose,
+      "database",
+      "Creates an empty database.\n\nExample:\n  skepctl create database sales --comment 'EU "
+      "shops'\n",
+      [](CLI::App& command, auto& draft) {
+        command.add_option("database", draft.options.database, "its name")->required();
+        command.add_option("--comment", draft.options.comment, "shown by show databases")
+            ->type_name("TEXT");
+      });
+  Add<DropDatabase>(
+      *app.get_subcommand("drop"),
+      choose,
+      "database",
+      "Drops a database that has no tables.\n\nExample:\n  skepctl drop database sales\n",
+      [](CLI::App& command, auto& draft) {
+        command.add_option("database", draft.options.database, "its name")->required();
+      });
+}
+
+void DefinePartitions(CLI::App& app, const Choose& choose) {
+  Add<ShowPartitions>(
+      *app.get_subcommand("show"),
+      choose,
+      "partitions",
+      "The partitions of a table.\n\nExample:\n  skepctl show partitions sales.orders\n",
+      [](CLI::App& command, auto& draft) {
+        command.add_option("table", draft.options.table, "DB.TABLE")->required();
+      });
+  const auto define = [](CLI::App& command, auto& draft) {
+    command
+        .add_option("partitions", draft.options.resources, "DB.TABLE/PARTITION, all of one table")
+        ->required();
+  };
+  CLI::App& add = *app.add_subcommand("add", "Adds partitions.");
+  add.require_subcommand(1);
+  Add<AddPartitions>(add,
+                     choose,
+                     "partition",
+                     "Adds empty partitions.\n\nExample:\n"
+                     "  skepctl add partition sales.orders/order_date=2026-10-01\n",
+                     define);
+  Add<DropPartitions>(
+      *app.get_subcommand("drop"),
+      choose,
+      "partition",
+      "Drops partitions. Running readers keep their rows; then the files are "
+      "cleaned.\n\nExamples:\n"
+      "  skepctl drop partition sales.orders/order_date=2026-10-01\n"
+      "  skepctl drop partition web.clicks/year=2024 --dry-run   (all months of it)\n",
+      define);
+}
+
+void AddAlterOptions(CLI::App& command, Draft<AlterTable>& draft) {
+  command.add_option("table", draft.options.table, "DB.TABLE")->required();
+  const auto add = [&](const std::string& name, const std::string& value, const std::string& help) {
+    const auto record = [&changes = draft.options.changes, name](const std::string& text) {
+      changes.emplace_back(name, text);
+    };
+    command.add_option_function<std::string>(name, record, help)
+        ->type_name(value)
+        ->trigger_on_parse();
+  };
+  add("--add-columns", "COLUMNS", "'name type, …', after the others");
+  add("--change-columns", "COLUMNS", "'name type, …': wider types, or new comments");
+  add("--rename-column", "OLD=NEW", "keeps its values");
+  add("--move-column", "NAME=AFTER", "put it after another; NAME= puts it first");
+  add("--drop-column", "NAME", "its values are lost with the next compaction");
+}
+
+void DefineAlter(CLI::App& app, const Choose& choose) {
+  CLI::App& alter = *app.add_subcommand("alter", "Changes the columns of a table.");
+  alter.require_subcommand(1);
+  Add<AlterTable>(alter,
+                  choose,
+                  "table",
+                  "Changes columns, in the order given, without rewriting a file.\n\nExample:\n"
+                  "  skepctl alter table sales.orders --add-columns 'note string' --change-columns "
+                  "'id bigint'\n",
+                  AddAlterOptions);
+  CLI::App& rename = *app.add_subcommand("rename", "Renames a table.");
+  rename.require_subcommand(1);
+  Add<RenameTable>(rename,
+                   choose,
+                   "table",
+                   "Renames a table; its directory stays where it is.\n\nExample:\n"
+                   "  skepctl rename table sales.orders archive.orders\n",
+                   [](CLI::App& command, auto& draft) {
+                     command.add_option("table", draft.options.table, "DB.TABLE")->required();
+                     command.add_option("name", draft.options.new_name, "DB.TABLE")->required();
+                   });
+}
+
+void AddWarehouseOptions(CLI::App& command,
+                         std::string& directory,
+                         std::vector<std::string>& only) {
+  command.add_option("directory", directory, "a warehouse, one DB.db directory, or one table")
+      ->required();
+  command.add_option("--only", only, "patterns for DB or DB.TABLE, such as 'sales.order*'")
+      ->type_name("A,B")
+      ->delimiter(',')
+      ->allow_extra_args(false);
+}
+
+void AddImportOptions(CLI::App& command, Draft<Import>& draft) {
+  Import& options = draft.options;
+  AddWarehouseOptions(command, options.directory, options.only);
+  command
+      .add_option(
+          "--ddl", options.ddl, "files with Hive's SHOW CREATE TABLE, or directories of them")
+      ->type_name("PATH");
+  command
+      .add_option(
+          "--write-ids", options.write_ids_file, "a line DB.T:HIGH:MIN_OPEN:OPEN:ABORTED per table")
+      ->type_name("FILE");
+  command.add_option("--txns", options.txns, "as for register table")->type_name("LIST");
+  command.add_option("--as", options.name, "for an export: its new name")->type_name("DB.TABLE");
+  command
+      .add_option("--location", options.location, "for an export; default: FIRST_ROOT/DB.db/TABLE")
+      ->type_name("DIR");
+  CLI::Option* metastore = hive::AddConnectionFlags(
+      command, options.metastore, "Take the tables from this Hive 4 metastore, not a directory");
+  command.get_option("directory")->required(false);
+  for (const char* name : {"directory", "--ddl", "--write-ids", "--txns", "--as", "--location"}) {
+    metastore->excludes(name);
+  }
+}
+
+void DefineTransfers(CLI::App& app, const Choose& choose) {
+  Add<Import>(app,
+              choose,
+              "import",
+              "Registers all tables of a warehouse in place, or copies an export in.\n\nExamples:\n"
+              "  skepctl import /warehouse --ddl ddl/ --dry-run\n"
+              "  skepctl import --metastore thrift://hms:9083 --only 'sales.*'\n"
+              "  skepctl import /mnt/orders.export --as sales.orders_copy\n",
+              AddImportOptions);
+  Add<Export>(
+      app,
+      choose,
+      "export",
+      "Copies the current snapshot of a table, for import on another server.\n\nExample:\n"
+      "  skepctl export sales.orders /mnt/orders.export\n",
+      [](CLI::App& command, auto& draft) {
+        command.add_option("table", draft.options.table, "DB.TABLE")->required();
+        command.add_option("directory", draft.options.directory, "new or empty")->required();
+      });
+  Add<UpgradeCheck>(
+      app,
+      choose,
+      "upgrade-check",
+      "Prints the compactions that Hive 2 must run before its tables can be read (exit code 8).\n\n"
+      "Example:\n  skepctl upgrade-check /user/hive/warehouse > compact.sql\n",
+      [](CLI::App& command, auto& draft) {
+        AddWarehouseOptions(command, draft.options.directory, draft.options.only);
+      });
+}
+
+}  // namespace
+
+void DefineCatalog(CLI::App& app, const Choose& choose) {
+  DefineDatabases(app, choose);
+  DefinePartitions(app, choose);
+  DefineAlter(app, choose);
+  DefineTransfers(app, choose);
+}
+
+}  // namespace skep::cli

@@ -1,0 +1,108 @@
+#include <CLI/CLI.hpp>
+
+#include "client/cli/arguments/command_builder.h"
+#include "client/cli/arguments/reference.h"
+#include "client/cli/output/human.h"
+#include "storage/base/text.h"
+
+namespace skep::cli {
+
+void DefineOperations(CLI::App& app, const Choose& choose) {
+  Add<ExplainTransaction>(
+      *app.get_subcommand("explain"),
+      choose,
+      "transaction",
+      "What a transaction holds, what it waits for, and whom it holds up.\n\nExample:\n  skepctl "
+      "explain transaction 812\n",
+      [](CLI::App& command, auto& draft) {
+        command.add_option("transaction", draft.id, "its id")->required()->check(CheckId);
+      },
+      [](auto& draft) { draft.options.txn = ParseInt64(draft.id).value_or(0); });
+  Add<DescribeObject>(app,
+                      choose,
+                      "describe",
+                      "Everything about one table, transaction, lock or compaction.\n\nExamples:\n"
+                      "  skepctl describe sales.orders\n  skepctl describe transaction 812\n",
+                      [](CLI::App& command, auto& draft) {
+                        command
+                            .add_option("kind",
+                                        draft.options.kind,
+                                        "table, transaction, lock or compaction; or DB.TABLE")
+                            ->required();
+                        command.add_option("name", draft.options.name, "DB.TABLE, or an id");
+                      });
+  Add<Doctor>(app,
+              choose,
+              "doctor",
+              "Looks for trouble on the server and says what to do about it.\n\nExample:\n  "
+              "skepctl doctor\n",
+              [](CLI::App&, auto&) {});
+  Add<AcceptFiles>(
+      app,
+      choose,
+      "accept-files",
+      "Accepts that files of a table are missing, changed or new, so that it can be read again. "
+      "Deletes nothing.\n\nExamples:\n  skepctl accept-files sales.orders --dry-run\n"
+      "  skepctl accept-files sales.orders/day=2024-01-31\n",
+      [](CLI::App& command, auto& draft) {
+        command.add_option("table", draft.options.target, "DB.TABLE[/PARTITION]")->required();
+      });
+  Add<Backup>(app,
+              choose,
+              "backup",
+              "Backs up the running server's store into its backup.directory.\n\nExample:\n  "
+              "skepctl backup\n",
+              [](CLI::App&, auto&) {});
+  CLI::App& token = *app.add_subcommand("token", "Creates access tokens.");
+  token.require_subcommand(1);
+  Add<CreateToken>(
+      token,
+      choose,
+      "create",
+      "Prints a new token and adds its hash to the server's token file. Needs no server.\n\n"
+      "Example:\n  skepctl token create etl --role writer --expires 90d > etl.token\n",
+      [](CLI::App& command, auto& draft) {
+        command.add_option("user", draft.options.user, "the user it identifies")->required();
+        command.add_option("--role", draft.options.role, "reader, writer, worker or operator")
+            ->type_name("ROLE")
+            ->required()
+            ->check(CLI::IsMember({"reader", "writer", "worker", "operator"}, CLI::ignore_case));
+        command.add_option("--expires", draft.span, "lifetime, such as 90d; default: unlimited")
+            ->type_name("SPAN")
+            ->check(CheckSpan);
+        command.add_option("--file", draft.options.file, "the server's auth.token_file")
+            ->type_name("FILE")
+            ->capture_default_str();
+      },
+      [](auto& draft) { draft.options.lifetime = ParseSpan(draft.span); });
+  Add<ConvertConfig>(
+      app,
+      choose,
+      "convert-config",
+      "Prints the settings of a hive-site.xml as a skepd.toml.\n\nExample:\n"
+      "  skepctl convert-config /etc/hive/conf/hive-site.xml > /etc/skep/conf.d/hive.toml\n",
+      [](CLI::App& command, auto& draft) {
+        command.add_option("file", draft.options.file, "- is standard input")->required();
+      });
+  Add<PrintText>(
+      app,
+      choose,
+      "completion",
+      "Prints the script that completes commands in a shell.\n\nExample:\n  source <(skepctl "
+      "completion bash)\n",
+      [](CLI::App& command, auto& draft) {
+        command.add_option("shell", draft.id, "bash, zsh or fish")
+            ->required()
+            ->check(CLI::IsMember({"bash", "zsh", "fish"}));
+      },
+      [&app](auto& draft) { draft.options.text = CompletionScript(app, draft.id); });
+  Add<PrintText>(
+      app,
+      choose,
+      "man",
+      "Prints the manual page.\n\nExample:\n  skepctl man | man -l -\n",
+      [](CLI::App&, auto&) {},
+      [&app](auto& draft) { draft.options.text = ManualPage(app); });
+}
+
+}  // namespace skep::cli

@@ -1,0 +1,178 @@
+#include <CLI/CLI.hpp>
+
+#include "client/cli/arguments/command_builder.h"
+
+namespace skep::cli {
+namespace {
+
+void AddInputOptions(CLI::App& command, Ingest& options) {
+  command.add_option("--format", options.format, "csv, tsv, jsonl, parquet, orc or avro")
+      ->type_name("FORMAT")
+      ->transform(
+          CLI::IsMember({"csv", "tsv", "jsonl", "parquet", "orc", "avro"}, CLI::ignore_case));
+  command.add_option("--delimiter", options.delimiter, "default: detected among , ; tab and |")
+      ->type_name("CHAR");
+  command.add_flag("--no-header", options.no_header, "take the fields in the table's order");
+  command.add_flag("--no-quoting", options.no_quoting, "double quotes are ordinary text");
+  command
+      .add_option_function<std::string>(
+          "--null",
+          [&options](const std::string& text) { options.null_text = text; },
+          "the only text that means NULL; empty strings are then kept")
+      ->type_name("TEXT");
+  command.add_option("--encoding", options.encoding, "such as windows-1252; default: UTF-8")
+      ->type_name("NAME");
+  command.add_option("--date-order", options.date_order, "dmy or mdy, for dates like 01/02/2024")
+      ->type_name("ORDER")
+      ->transform(CLI::IsMember({"dmy", "mdy"}, CLI::ignore_case));
+  command.add_option("--decimal", options.decimal, "point or comma, for numbers like 1,234")
+      ->type_name("MARK")
+      ->transform(CLI::IsMember({"point", "comma"}, CLI::ignore_case));
+  command.add_flag(
+      "--ignore-extra-columns", options.ignore_extra_columns, "drop columns that the table lacks");
+}
+
+std::string CheckSourceName(const std::string& name) {
+  const bool valid = !name.empty() && name.size() <= 100 &&
+                     std::ranges::all_of(name, [](char c) { return c > ' ' && c != '='; });
+  return valid ? "" : "it needs 1 to 100 ASCII characters without spaces or =";
+}
+
+void AddMergeOptions(CLI::App& command, Ingest& options) {
+  auto* merge =
+      command
+          .add_option(
+              "--merge-on", options.merge_on, "MERGE by these key columns instead of appending")
+          ->type_name("A,B")
+          ->delimiter(',')
+          ->allow_extra_args(false)
+          ->excludes("--overwrite", "--batch-size");
+  command.add_option("--when-matched", options.when_matched, "default: update")
+      ->type_name("ACTION")
+      ->transform(CLI::IsMember({"update", "delete", "ignore"}, CLI::ignore_case))
+      ->needs(merge);
+  command
+      .add_option("--when-not-matched",
+                  options.when_not_matched,
+                  "default: insert, or ignore when deleting")
+      ->type_name("ACTION")
+      ->transform(CLI::IsMember({"insert", "ignore"}, CLI::ignore_case))
+      ->needs(merge);
+}
+
+void AddIngestOptions(CLI::App& command, Draft<Ingest>& draft) {
+  Ingest& options = draft.options;
+  command.add_option("resource", options.resource, "DB.TABLE or DB.TABLE/PARTITION")->required();
+  command.add_option("files", options.files, "default, or -: standard input");
+  auto* create = command.add_flag(
+      "--create", options.create, "if the table does not exist, infer its columns and create it");
+  command.add_option("--partitioned-by", options.partitioned_by, "with --create: input columns")
+      ->type_name("A,B")
+      ->delimiter(',')
+      ->allow_extra_args(false)
+      ->needs(create);
+  command
+      .add_option(
+          "--stored-as", options.stored_as, "with --create: orc, parquet, avro, text, jsonl")
+      ->type_name("FORMAT")
+      ->capture_default_str()
+      ->needs(create);
+  auto* overwrite = command.add_flag(
+      "--overwrite", options.overwrite, "replace the table, or the partitions that get rows");
+  command
+      .add_option("--commit-every",
+                  options.commit_every,
+                  "rows (10000), time (5s) or both (10000,5s); default: one transaction")
+      ->type_name("WHEN")
+      ->delimiter(',')
+      ->allow_extra_args(false)
+      ->excludes(overwrite);
+  command
+      .add_option("--source",
+                  options.source,
+                  "commit the position under this name, and resume from it when run again")
+      ->type_name("NAME")
+      ->check(CheckSourceName)
+      ->excludes(overwrite);
+  command
+      .add_option("--batch-size",
+                  options.batch_size,
+                  "transactions that share one delta; default: as many as fit into 20 seconds")
+      ->type_name("N")
+      ->check(CLI::Range(1, 1000).description(""))
+      ->needs("--commit-every");
+  AddMergeOptions(command, options);
+  AddInputOptions(command, options);
+}
+
+void AddSqlOptions(CLI::App& command, Draft<Sql>& draft) {
+  Sql& options = draft.options;
+  auto* statements =
+      command.add_option("statements", options.statements, "separated by semicolons");
+  command.add_option("-f,--file", options.files, "a script; - is standard input")
+      ->type_name("FILE")
+      ->allow_extra_args(false)
+      ->excludes(statements);
+  command.add_option("-d,--database", options.database, "for table names without one")
+      ->type_name("DB");
+  command.add_flag(
+      "--continue-on-error", options.continue_on_error, "run the statements after one that fails");
+  command.add_option("--hivevar", options.variables, "the value of ${hivevar:NAME}")
+      ->type_name("NAME=VALUE")
+      ->allow_extra_args(false)
+      ->check([](const std::string& text) {
+        return text.find('=') == std::string::npos ? "expected NAME=VALUE" : "";
+      });
+  command.add_flag("--echo", options.echo, "print each statement before it runs");
+  command.add_flag("--timing", options.timing, "print how long each statement took");
+}
+
+}  // namespace
+
+void DefineWrites(CLI::App& app, const Choose& choose) {
+  Add<Sql>(app,
+           choose,
+           "sql",
+           "Runs Hive's SQL from arguments, files, a pipe or a prompt.\n\nExamples:\n"
+           "  skepctl sql\n"
+           "  skepctl sql \"UPDATE sales.orders SET status = 'paid' WHERE id = 1\"\n"
+           "  skepctl sql -f report.sql -o csv > report.csv\n",
+           AddSqlOptions);
+  Add<Ingest>(app,
+              choose,
+              "ingest",
+              "Adds rows from CSV, TSV, JSON lines, Parquet, ORC or Avro.\n\nExamples:\n"
+              "  skepctl ingest sales.orders orders.csv --create --partitioned-by order_date\n"
+              "  skepctl ingest sales.orders *.parquet --overwrite\n"
+              "  skepctl ingest sales.orders changes.csv --merge-on order_id\n"
+              "  tail -n +1 -f clicks.jsonl | skepctl ingest web.clicks --commit-every 5s "
+              "--source clicks\n",
+              AddIngestOptions);
+  Add<Load>(app,
+            choose,
+            "load",
+            "Copies files that are in the table's format into it (LOAD DATA).\n\nExample:\n"
+            "  skepctl load sales.orders/order_date=2026-10-01 part-0.orc part-1.orc\n",
+            [](CLI::App& command, auto& draft) {
+              command
+                  .add_option("resource", draft.options.resource, "DB.TABLE or DB.TABLE/PARTITION")
+                  ->required();
+              command.add_option("files", draft.options.files, "they are not changed")->required();
+              command.add_flag(
+                  "--overwrite", draft.options.overwrite, "replace the table or the partition");
+            });
+  CLI::App& truncate = *app.add_subcommand("truncate", "Removes all rows.");
+  truncate.require_subcommand(1);
+  Add<TruncateTable>(
+      truncate,
+      choose,
+      "table",
+      "Removes all rows of a table or partition. Running readers keep theirs.\n\nExample:\n"
+      "  skepctl truncate table sales.orders/order_date=2026-10-01 --yes\n",
+      [](CLI::App& command, auto& draft) {
+        command.add_option("resource", draft.options.resource, "DB.TABLE or DB.TABLE/PARTITION")
+            ->required();
+      });
+}
+
+}  // namespace skep::cli

@@ -1,0 +1,100 @@
+#include <string>
+#include <vector>
+
+#include "client/cli/arguments/resource.h"
+#include "client/cli/arguments/usage.h"
+#include "client/cli/commands.h"
+#include "client/cli/output/confirm.h"
+#include "client/cli/output/exit_codes.h"
+#include "client/cli/output/print.h"
+#include "storage/base/counted.h"
+#include "storage/base/status_macros.h"
+#include "storage/base/text.h"
+
+namespace skep::cli {
+namespace {
+
+struct NamedPartitions {
+  TableName table;
+  std::vector<std::string> names;
+};
+
+absl::StatusOr<NamedPartitions> ParsePartitions(const std::vector<std::string>& arguments) {
+  NamedPartitions all;
+  for (const std::string& argument : arguments) {
+    SKEP_ASSIGN_OR_RETURN(const Resource resource, ParseResource(argument, Scope::kTable));
+    if (resource.partition.empty() || (!all.names.empty() && resource.name() != all.table)) {
+      return UsageError("give each partition as DB.TABLE/COLUMN=VALUE, all of the same table");
+    }
+    all.table = resource.name();
+    all.names.push_back(resource.partition);
+  }
+  return all;
+}
+
+absl::Status PrintPartitions(Run& run, const std::string& verb, const NamedPartitions& partitions) {
+  std::string text;
+  for (const std::string& name : partitions.names) {
+    text += verb + " " + partitions.table.ToString() + "/" + Printable(name) + "\n";
+  }
+  const Json reply = {{"table", partitions.table.ToString()},
+                      {"partitions", partitions.names},
+                      {"dryRun", run.global().dry_run}};
+  return PrintReply(run, reply, text);
+}
+
+Listing MakePartitions(const Json& names, const TimeCells& /*times*/) {
+  Listing listing;
+  listing.columns = {{"PARTITION"}};
+  for (const Json& name : names) listing.rows.push_back({name.get<std::string>()});
+  return listing;
+}
+
+}  // namespace
+
+absl::StatusOr<int> RunCommand(Run& run, const ShowPartitions& options) {
+  SKEP_ASSIGN_OR_RETURN(const TableName name, ParseTableArgument(options.table));
+  const Json request = {{"table", {{"database", name.database}, {"table", name.table}}}};
+  SKEP_ASSIGN_OR_RETURN(
+      const std::string answer,
+      run.List("TableService.ListPartitions", request.dump(), run.global().limit));
+  SKEP_ASSIGN_OR_RETURN(const Json reply, ParseReply(answer));
+  SKEP_RETURN_IF_ERROR(
+      PrintList(run, reply, {"partitions", MakePartitions, nullptr, "no partitions"}));
+  return kDone;
+}
+
+absl::StatusOr<int> RunCommand(Run& run, const AddPartitions& options) {
+  SKEP_RETURN_IF_ERROR(CheckReplyOutput(run));
+  SKEP_ASSIGN_OR_RETURN(const NamedPartitions partitions, ParsePartitions(options.resources));
+  SKEP_ASSIGN_OR_RETURN(client::Session * session, run.session());
+  SKEP_RETURN_IF_ERROR(session->AddPartitions(partitions.table, partitions.names));
+  SKEP_RETURN_IF_ERROR(PrintPartitions(run, "added", partitions));
+  return kDone;
+}
+
+absl::StatusOr<int> RunCommand(Run& run, const DropPartitions& options) {
+  SKEP_RETURN_IF_ERROR(CheckReplyOutput(run));
+  SKEP_ASSIGN_OR_RETURN(NamedPartitions partitions, ParsePartitions(options.resources));
+  SKEP_ASSIGN_OR_RETURN(client::Session * session, run.session());
+  auto& [table, names] = partitions;
+  // Only what the question counts is dropped, even if more would match by then.
+  SKEP_ASSIGN_OR_RETURN(names, session->DropPartitions(table, names, {}, /*dry_run=*/true));
+  if (!run.global().dry_run) {
+    const std::string what =
+        names.size() == 1 ? Printable(names.front()) : Counted(std::ssize(names), "partition");
+    SKEP_ASSIGN_OR_RETURN(
+        const Answer answer,
+        Confirm(run, "Drop " + what + " of " + table.ToString() + " with all rows?"));
+    if (answer == Answer::kNo) {
+      run.Say("nothing was dropped");
+      return kFailed;
+    }
+    SKEP_RETURN_IF_ERROR(session->DropPartitions(table, names, run.lock_options()).status());
+  }
+  SKEP_RETURN_IF_ERROR(
+      PrintPartitions(run, run.global().dry_run ? "would drop" : "dropped", partitions));
+  return kDone;
+}
+
+}  // namespace skep::cli

@@ -1,0 +1,186 @@
+// `import`, `export` and `upgrade-check`.
+
+#include "skep/warehouse.h"
+
+#include <algorithm>
+#include <array>
+#include <string>
+#include <vector>
+
+#include <fmt/format.h>
+
+#include "client/cli/arguments/text_file.h"
+#include "client/cli/arguments/usage.h"
+#include "client/cli/commands.h"
+#include "client/cli/output/exit_codes.h"
+#include "client/cli/output/print.h"
+#include "client/metastore/import_metastore.h"
+#include "storage/base/counted.h"
+#include "storage/base/status_macros.h"
+#include "storage/base/text.h"
+
+namespace skep::cli {
+namespace {
+
+absl::Status ReadDdlFiles(Run& run, const std::string& path, client::ImportOptions* import) {
+  const auto entries = run.io().fs.List(run.AbsolutePath(path));
+  if (!entries.ok()) {
+    SKEP_ASSIGN_OR_RETURN(import->ddl[path], ReadTextFile(path));
+    return absl::OkStatus();
+  }
+  const size_t before = import->ddl.size();
+  for (const fs::DirEntry& entry : *entries) {
+    if (entry.name.starts_with('.')) continue;
+    SKEP_RETURN_IF_ERROR(ReadDdlFiles(run, fs::JoinPath(path, entry.name), import));
+  }
+  return import->ddl.size() > before ? absl::OkStatus()
+                                     : UsageError(Printable(path) + " has no DDL files");
+}
+
+absl::StatusOr<client::ImportOptions> ImportOptionsOf(Run& run, const Import& options) {
+  client::ImportOptions import{.directory = run.AbsolutePath(options.directory),
+                               .dry_run = run.global().dry_run,
+                               .txns = options.txns,
+                               .only = options.only,
+                               .location = run.AbsolutePath(options.location)};
+  if (!options.name.empty()) {
+    SKEP_ASSIGN_OR_RETURN(import.name, ParseTableArgument(options.name));
+  }
+  for (const std::string& path : options.ddl)
+    SKEP_RETURN_IF_ERROR(ReadDdlFiles(run, path, &import));
+  if (options.write_ids_file.empty()) return import;
+  SKEP_ASSIGN_OR_RETURN(std::string text,
+                        ReadTextFile(options.write_ids_file, "lists of write ids"));
+  text = WithoutByteOrderMark(text);
+  std::ranges::replace(text, '\r', '\n');
+  for (const std::string_view line : SplitText(text, '\n')) {
+    const std::string_view list = TrimBlanks(line);
+    if (!list.empty() && !list.starts_with('#')) import.write_ids.emplace_back(list);
+  }
+  return import;
+}
+
+std::string ImportedText(const client::ImportedTable& entry, const std::string& verb) {
+  std::string text = verb + " " + Printable(entry.name.empty() ? entry.location : entry.name);
+  if (!entry.reason.empty()) return text + ": " + Printable(entry.reason) + "\n";
+  const client::TableDescription& table = entry.found.table;
+  if (!table.kind.empty()) {
+    const std::string kind = table.kind == "FULL_ACID"     ? "full acid"
+                             : table.kind == "INSERT_ONLY" ? "insert-only"
+                                                           : "external";
+    const bool partitioned = !table.partition_columns.empty();
+    text += fmt::format(" ({}, {}{})",
+                        kind,
+                        table.format,
+                        partitioned ? ", " + Counted(entry.found.partitions, "partition") : "");
+  }
+  text += " at " + Printable(entry.location) + "\n";
+  for (const std::string& note : entry.found.notes) text += "  note: " + Printable(note) + "\n";
+  return text;
+}
+
+}  // namespace
+
+absl::StatusOr<int> RunCommand(Run& run, const Import& options) {
+  SKEP_RETURN_IF_ERROR(CheckReplyOutput(run));
+  const bool from_metastore = !options.metastore.uris.empty();
+  if (!from_metastore && options.directory.empty()) {
+    return UsageError("give a directory or --metastore");
+  }
+  SKEP_ASSIGN_OR_RETURN(const client::ImportOptions import, ImportOptionsOf(run, options));
+  SKEP_ASSIGN_OR_RETURN(client::Session * session, run.session());
+  SKEP_ASSIGN_OR_RETURN(
+      const auto entries,
+      from_metastore
+          ? client::ImportMetastore(*session, options.metastore, import.only, import.dry_run)
+          : session->Import(import));
+  // By ImportedTable::Outcome.
+  constexpr std::array<const char*, 4> kOutcomes = {"imported", "present", "skipped", "failed"};
+  std::array<int, 4> counts{};
+  Json reply = {{"dryRun", import.dry_run}};
+  std::string text;
+  for (const client::ImportedTable& entry : entries) {
+    const auto outcome = static_cast<size_t>(entry.outcome);
+    ++counts[outcome];
+    text +=
+        ImportedText(entry, import.dry_run && outcome == 0 ? "would import" : kOutcomes[outcome]);
+    reply["tables"].push_back({{"table", Printable(entry.name)},
+                               {"location", Printable(entry.location)},
+                               {"outcome", kOutcomes[outcome]},
+                               {"reason", Printable(entry.reason)},
+                               {"kind", entry.found.table.kind},
+                               {"partitions", entry.found.partitions},
+                               {"notes", entry.found.notes}});
+  }
+  text += fmt::format("{} {}, {} already present, {} skipped, {} failed\n",
+                      counts[0],
+                      import.dry_run ? "to import" : "imported",
+                      counts[1],
+                      counts[2],
+                      counts[3]);
+  SKEP_RETURN_IF_ERROR(PrintReply(run, reply, text));
+  return counts[3] == 0 ? kDone : kProblemsFound;
+}
+
+absl::StatusOr<int> RunCommand(Run& run, const Export& options) {
+  SKEP_RETURN_IF_ERROR(CheckReplyOutput(run));
+  SKEP_ASSIGN_OR_RETURN(const TableName name, ParseTableArgument(options.table));
+  if (options.directory.empty()) return UsageError("the directory is empty; name one");
+  SKEP_ASSIGN_OR_RETURN(client::Session * session, run.session());
+  const std::string directory = run.AbsolutePath(options.directory);
+  SKEP_ASSIGN_OR_RETURN(const client::ExportSummary summary, session->ExportTable(name, directory));
+  const Json reply = {{"table", name.ToString()},
+                      {"directory", directory},
+                      {"files", summary.files},
+                      {"bytes", summary.bytes}};
+  SKEP_RETURN_IF_ERROR(PrintReply(run,
+                                  reply,
+                                  fmt::format("exported {} to {}: {}, {}\n",
+                                              name.ToString(),
+                                              Printable(directory),
+                                              Counted(summary.files, "file"),
+                                              FormatBytes(summary.bytes))));
+  return kDone;
+}
+
+absl::StatusOr<int> RunCommand(Run& run, const UpgradeCheck& options) {
+  SKEP_RETURN_IF_ERROR(CheckReplyOutput(run));
+  SKEP_ASSIGN_OR_RETURN(const client::UpgradeReport report,
+                        client::CheckUpgrade(run.AbsolutePath(options.directory), options.only));
+  Json reply = {{"tables", report.tables},
+                {"partitions", report.partitions},
+                {"findings", Json::array()},
+                {"unchecked", Json::array()},
+                {"warnings", Json::array()}};
+  std::string script;
+  for (const client::UpgradeFinding& finding : report.findings) {
+    Json files = Json::array();
+    for (const std::string& file : finding.files) {
+      files.push_back(Printable(file));
+      script += "-- " + Printable(file) + "\n";
+    }
+    script += Printable(finding.statement) + "\n";
+    reply["findings"].push_back({{"directory", Printable(finding.directory)},
+                                 {"statement", Printable(finding.statement)},
+                                 {"files", files}});
+  }
+  for (const std::string& message : report.warnings) {
+    run.Warn(message);
+    reply["warnings"].push_back(Printable(message));
+  }
+  for (const std::string& message : report.unchecked) {
+    run.Warn("not checked: " + message);
+    reply["unchecked"].push_back(Printable(message));
+  }
+  SKEP_RETURN_IF_ERROR(PrintReply(run, reply, script));
+  run.Say(fmt::format("checked {}: {} needed{}",
+                      Counted(report.tables, "table"),
+                      Counted(std::ssize(report.findings), "major compaction"),
+                      report.findings.empty()
+                          ? ""
+                          : "; run them in Hive 2, with no UPDATE, DELETE or MERGE afterwards"));
+  if (!report.unchecked.empty()) return kFailed;
+  return report.findings.empty() ? kDone : kProblemsFound;
+}
+
+}  // namespace skep::cli

@@ -1,0 +1,172 @@
+#include "storage/compact/trash.h"
+
+#include <filesystem>
+#include <system_error>
+
+#include <absl/time/time.h>
+
+#include "client/cli/arguments/resource.h"
+#include "client/cli/commands.h"
+#include "client/cli/output/exit_codes.h"
+#include "client/cli/output/print.h"
+#include "storage/base/status_macros.h"
+#include "storage/base/text.h"
+#include "storage/fs/location.h"
+#include "storage/model/errors.h"
+#include "storage/table/manifest.h"
+
+namespace skep::cli {
+namespace {
+
+struct FoundBatch {
+  std::string partition;  // relative to the directory that was asked for
+  std::string dir;
+  compact::TrashBatch batch;
+};
+
+// DB.TABLE[/PARTITION] is looked up on the server, unless a directory has that name.
+absl::StatusOr<std::string> ResolveTrashTarget(Run& run, const std::string& target) {
+  std::string dir = run.AbsolutePath(target);
+  const absl::StatusOr<Resource> resource = ParseResource(target, Scope::kTable);
+  if (resource.ok() && !run.io().fs.Stat(dir).ok()) {
+    SKEP_ASSIGN_OR_RETURN(client::Session * session, run.session());
+    SKEP_ASSIGN_OR_RETURN(const auto table, session->GetTable(resource->name()));
+    dir = fs::JoinPath(table.location, resource->partition);
+  }
+  return run.io().fs.Canonical(dir);
+}
+
+// Does not validate the layout: the trash matters most when a table is damaged.
+absl::Status FindBatches(fs::FileSystem& fs,
+                         const std::string& dir,
+                         const std::string& partition,
+                         std::vector<FoundBatch>* found) {
+  SKEP_ASSIGN_OR_RETURN(const auto batches, compact::ListTrash(fs, dir));
+  for (const compact::TrashBatch& batch : batches) found->push_back({partition, dir, batch});
+  SKEP_ASSIGN_OR_RETURN(const auto entries, fs.List(dir));
+  for (const auto& [name, kind] : entries) {
+    if (kind != fs::EntryKind::kDirectory || name.find('=') == std::string::npos) continue;
+    SKEP_RETURN_IF_ERROR(FindBatches(fs,
+                                     fs::JoinPath(dir, name),
+                                     partition.empty() ? name : fs::JoinPath(partition, name),
+                                     found));
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<Json> DescribeBatch(fs::FileSystem& fs, const FoundBatch& found) {
+  const std::string path = found.batch.PathIn(found.dir);
+  SKEP_ASSIGN_OR_RETURN(const auto entries, fs.List(path));
+  Json contents = Json::array();
+  int64_t bytes = 0;
+  for (const fs::DirEntry& entry : entries) {
+    contents.push_back(Printable(entry.name));
+    SKEP_ASSIGN_OR_RETURN(const auto files, table::ListInputFiles(fs, path, {entry.name}));
+    for (const auto& [file, size] : files) bytes += size;
+  }
+  const absl::Time time = absl::FromUnixMillis(found.batch.time.time_since_epoch().count());
+  return Json{
+      {"batch", found.batch.Name()},
+      {"partition", Printable(found.partition)},
+      {"time", absl::FormatTime("%Y-%m-%dT%H:%M:%E3SZ", time, absl::UTCTimeZone())},
+      {"reason", found.batch.reason == compact::TrashReason::kAborted ? "aborted" : "replaced"},
+      {"bytes", std::to_string(bytes)},
+      {"contents", contents}};
+}
+
+Listing MakeTrashListing(const Json& batches, const TimeCells& times) {
+  Listing listing;
+  listing.columns = {
+      {"BATCH"}, {"PARTITION"}, {"REMOVED"}, {"REASON"}, {"SIZE", false, true}, {"CONTENTS"}};
+  for (const Json& batch : batches) {
+    listing.rows.push_back({Text(batch, "batch"),
+                            Text(batch, "partition"),
+                            times.Show(batch, "time"),
+                            Text(batch, "reason"),
+                            times.ShowBytes(Number(batch, "bytes")),
+                            JoinedTexts(List(batch, "contents"))});
+  }
+  return listing;
+}
+
+// `to` is empty for a restore in place, and need not exist.
+absl::Status CheckRestoreDestination(fs::FileSystem& fs,
+                                     std::string table_dir,
+                                     const std::string& to,
+                                     const compact::TrashBatch& batch) {
+  while (fs::BaseName(table_dir).find('=') != std::string::npos)
+    table_dir = fs::ParentPath(table_dir);
+  std::error_code error;
+  SKEP_ASSIGN_OR_RETURN(
+      const std::string resolved,
+      fs::IsUri(to) ? fs.Canonical(to) : std::filesystem::weakly_canonical(to, error).string());
+  const bool unsafe = to.empty() ? batch.reason == compact::TrashReason::kAborted
+                                 : fs::IsInside(table_dir, resolved);
+  if (!unsafe) return absl::OkStatus();
+  return MakeError(ErrorReason::kOperationNotAllowed,
+                   "the rows of " + batch.Name() + " could be read as committed data inside " +
+                       Printable(table_dir) + "; use --to with a directory outside the table",
+                   {{"path", table_dir}, {"operation", "restore"}});
+}
+
+absl::StatusOr<Json> RestoreBatch(Run& run, const FoundBatch& found, const std::string& to) {
+  std::string destination = to.empty() ? found.dir : to;
+  if (!to.empty() && !found.partition.empty()) destination = fs::JoinPath(to, found.partition);
+  SKEP_RETURN_IF_ERROR(CheckRestoreDestination(run.io().fs, found.dir, to, found.batch));
+  SKEP_ASSIGN_OR_RETURN(Json batch, DescribeBatch(run.io().fs, found));
+  batch["destination"] = Printable(destination);
+  if (run.global().dry_run) return batch;
+  SKEP_RETURN_IF_ERROR(
+      compact::RestoreFromTrash(run.io().fs, found.dir, found.batch, destination).status());
+  return batch;
+}
+
+}  // namespace
+
+absl::StatusOr<int> RunCommand(Run& run, const TrashList& options) {
+  SKEP_ASSIGN_OR_RETURN(const std::string dir, ResolveTrashTarget(run, options.target));
+  std::vector<FoundBatch> found;
+  SKEP_RETURN_IF_ERROR(FindBatches(run.io().fs, dir, "", &found));
+  Json batches = Json::array();
+  for (const FoundBatch& one : found) {
+    const absl::StatusOr<Json> batch = DescribeBatch(run.io().fs, one);
+    if (absl::IsNotFound(batch.status())) continue;  // expired meanwhile
+    SKEP_RETURN_IF_ERROR(batch.status());
+    batches.push_back(*batch);
+    if (std::ssize(batches) == run.global().limit) break;
+  }
+  SKEP_RETURN_IF_ERROR(PrintList(
+      run, {{"batches", batches}}, {"batches", MakeTrashListing, nullptr, "the trash is empty"}));
+  return kDone;
+}
+
+absl::StatusOr<int> RunCommand(Run& run, const TrashRestore& options) {
+  SKEP_RETURN_IF_ERROR(CheckReplyOutput(run));
+  SKEP_ASSIGN_OR_RETURN(const std::string dir, ResolveTrashTarget(run, options.target));
+  std::vector<FoundBatch> found;
+  SKEP_RETURN_IF_ERROR(FindBatches(run.io().fs, dir, "", &found));
+  const bool dry_run = run.global().dry_run;
+  Json batches = Json::array();
+  std::string text;
+  for (const FoundBatch& one : found) {
+    if (one.batch.Name() != options.batch) continue;
+    const absl::StatusOr<Json> batch = RestoreBatch(run, one, run.AbsolutePath(options.to));
+    if (!batch.ok()) {
+      run.io().err << text;  // the partitions that were restored before
+      return batch.status();
+    }
+    text += (dry_run ? "would restore " : "restored ") + JoinedTexts(List(*batch, "contents")) +
+            " to " + Text(*batch, "destination") + "\n";
+    batches.push_back(*batch);
+  }
+  if (batches.empty()) {
+    return absl::NotFoundError(dir + " has no trash batch " + options.batch +
+                               "; see skepctl trash list " + options.target);
+  }
+  SKEP_RETURN_IF_ERROR(PrintReply(run, {{"batches", batches}, {"dryRun", dry_run}}, text));
+  if (options.to.empty())
+    run.Say("note: readers keep using the compaction's output until you move it out of the table");
+  return kDone;
+}
+
+}  // namespace skep::cli

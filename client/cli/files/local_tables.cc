@@ -1,0 +1,179 @@
+// `check` and `compact-dir`: commands on a table directory that need no server.
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "client/cli/arguments/text_file.h"
+#include "client/cli/commands.h"
+#include "client/cli/compaction/compaction_text.h"
+#include "client/cli/files/file_auditor.h"
+#include "client/cli/output/exit_codes.h"
+#include "client/cli/output/print.h"
+#include "client/table/check_table.h"
+#include "client/table/compact_copy.h"
+#include "storage/base/counted.h"
+#include "storage/base/status_macros.h"
+#include "storage/base/text.h"
+#include "storage/fs/location.h"
+#include "storage/model/errors.h"
+
+namespace skep::cli {
+namespace {
+
+absl::StatusOr<client::LocalTable> OpenTableDirectory(Run& run, const TableDirectory& arguments) {
+  SKEP_RETURN_IF_ERROR(CheckReplyOutput(run));
+  client::LocalTableOptions options{.directory = run.AbsolutePath(arguments.directory),
+                                    .write_ids = arguments.write_ids,
+                                    .txns = arguments.txns};
+  if (!arguments.ddl_file.empty()) {
+    SKEP_ASSIGN_OR_RETURN(options.ddl, ReadTextFile(arguments.ddl_file));
+  }
+  return client::OpenLocalTable(run.io().fs, options);
+}
+
+// The table and partition in `directory`, if a server is running here and has one there.
+std::optional<std::pair<TableName, std::string>> FindRegistered(Run& run,
+                                                                const std::string& directory) {
+  fs::FileSystem& file_system = run.io().fs;
+  const std::string endpoint = run.endpoint();
+  if (endpoint.starts_with("unix:") && !file_system.Stat(endpoint.substr(5)).ok()) {
+    return std::nullopt;
+  }
+  const absl::StatusOr<std::string> answer = run.List("TableService.ListTables", "{}", 0);
+  if (!answer.ok()) {
+    run.Say("note: missing files cannot be detected without the server: " +
+            MessageOf(answer.status()));
+    return std::nullopt;
+  }
+  const std::string path = file_system.Canonical(directory).value_or(directory);
+  const Json tables = ParseReply(*answer).value_or(Json());
+  for (const Json& table : List(tables, "tables")) {
+    std::string location = Text(table, "location");
+    if (!fs::IsUri(location)) location = file_system.Canonical(location).value_or(location);
+    if (location.empty() || !fs::IsInside(location, path)) continue;
+    const Json& name = Object(table, "name");
+    return std::pair(TableName{Text(name, "database"), Text(name, "table")},
+                     path.substr(std::min(path.size(), location.size() + 1)));
+  }
+  return std::nullopt;
+}
+
+void CheckAgainstServer(Run& run, const std::string& directory, client::CheckReport& report) {
+  const auto registered = FindRegistered(run, directory);
+  if (!registered) return;
+  const absl::StatusOr<Json> reply = FileAuditor(run).Check(registered->first, registered->second);
+  if (!reply.ok()) {
+    report.warnings.push_back(
+        {directory, "the server cannot verify the files: " + MessageOf(reply.status())});
+    return;
+  }
+  for (const Json& problem : List(*reply, "problems")) {
+    report.problems.push_back({Text(problem, "path"), Text(problem, "message")});
+  }
+}
+
+Json FindingsJson(const std::vector<client::CheckFinding>& findings) {
+  Json list = Json::array();
+  for (const auto& [path, message] : findings) {
+    list.push_back({{"path", Printable(path)}, {"message", Printable(message)}});
+  }
+  return list;
+}
+
+// 64-bit numbers are strings, as in the server's replies.
+Json CompactionBytesJson(const CompactionBytes& bytes) {
+  return {{"total", std::to_string(bytes.total)},
+          {"copied", std::to_string(bytes.copied)},
+          {"rewritten", std::to_string(bytes.rewritten)}};
+}
+
+absl::Status PrintCompactedCopy(Run& run,
+                                const std::vector<client::CompactedPartition>& partitions,
+                                Json reply) {
+  const bool dry_run = run.global().dry_run;
+  std::string text;
+  CompactionBytes sum;
+  int64_t rows = 0;
+  reply["partitions"] = Json::array();
+  for (const client::CompactedPartition& one : partitions) {
+    const Json bytes = CompactionBytesJson(one.bytes);
+    Json inputs = Json::array();
+    for (const std::string& input : one.inputs) inputs.push_back(Printable(input));
+    reply["partitions"].push_back(
+        {{"partition", one.partition}, {"inputs", inputs}, {"base", one.base}, {"bytes", bytes}});
+    if (!one.partition.empty()) text += Printable(one.partition) + ": ";
+    text += one.base.empty() ? "no data\n"
+                             : fmt::format("{} from {}{}\n",
+                                           one.base,
+                                           Counted(std::ssize(one.inputs), "input"),
+                                           BytesClause(bytes));
+    sum = {sum.total + one.bytes.total,
+           sum.copied + one.bytes.copied,
+           sum.rewritten + one.bytes.rewritten};
+    rows += one.rows;
+  }
+  reply["bytes"] = CompactionBytesJson(sum);
+  if (!dry_run) reply["rows"] = std::to_string(rows);
+  text += dry_run ? "would write " : "wrote " + Counted(rows, "row") + " to ";
+  text += Text(reply, "output") + BytesClause(reply["bytes"]) + "\n";
+  return PrintReply(run, reply, text);
+}
+
+}  // namespace
+
+absl::StatusOr<int> RunCommand(Run& run, const CheckDirectory& options) {
+  const absl::StatusOr<client::LocalTable> local = OpenTableDirectory(run, options);
+  client::CheckReport report;
+  if (ReasonOf(local.status()) == ErrorReason::kMalformedDirectory) {
+    report.problems.push_back({MetadataOf(local.status())["path"], MessageOf(local.status())});
+  } else {
+    SKEP_RETURN_IF_ERROR(local.status());
+    report = client::CheckTable(run.io().fs, *local);
+  }
+  CheckAgainstServer(run, run.AbsolutePath(options.directory), report);
+  std::string text;
+  for (const auto& problem : report.problems)
+    text += "problem: " + Printable(problem.message) + "\n";
+  for (const auto& warning : report.warnings)
+    text += "warning: " + Printable(warning.message) + "\n";
+  text += fmt::format("checked {} with {}: {}\n",
+                      Counted(report.files, "file"),
+                      Counted(report.rows, "row"),
+                      Counted(std::ssize(report.problems), "problem"));
+  const Json reply = {{"files", std::to_string(report.files)},
+                      {"rows", std::to_string(report.rows)},
+                      {"problems", FindingsJson(report.problems)},
+                      {"warnings", FindingsJson(report.warnings)}};
+  SKEP_RETURN_IF_ERROR(PrintReply(run, reply, text));
+  return report.problems.empty() ? kDone : kProblemsFound;
+}
+
+absl::StatusOr<int> RunCommand(Run& run, const CompactDirectory& options) {
+  SKEP_ASSIGN_OR_RETURN(const client::LocalTable local, OpenTableDirectory(run, options));
+  client::CompactCopyOptions copy;
+  copy.output = run.AbsolutePath(options.output);
+  copy.naming = AsciiLower(options.naming) == "hive4" ? OutputNaming::kHive4 : OutputNaming::kHive3;
+  copy.dry_run = run.global().dry_run;
+  Json reply = {
+      {"output", Printable(copy.output)}, {"dryRun", copy.dry_run}, {"warnings", Json::array()}};
+  copy.on_warning = [&](const std::string& message) {
+    run.Warn(message);
+    reply["warnings"].push_back(Printable(message));
+  };
+  copy.keep_going = [&run] {
+    return run.io().interrupted ? absl::CancelledError("interrupted; no output was written")
+                                : absl::OkStatus();
+  };
+  run.io().catch_interrupts(true);
+  SKEP_ASSIGN_OR_RETURN(const auto partitions,
+                        client::WriteCompactedCopy(run.io().fs, local, copy));
+  SKEP_RETURN_IF_ERROR(PrintCompactedCopy(run, partitions, reply));
+  if (options.write_ids.empty())
+    run.Say("note: without --write-ids, every write on disk counts as committed");
+  return kDone;
+}
+
+}  // namespace skep::cli

@@ -1,0 +1,103 @@
+#include "client/cli/output/row_printer.h"
+
+#include <utility>
+
+#include "client/cli/output/reply.h"
+#include "storage/base/counted.h"
+#include "storage/base/status_macros.h"
+#include "storage/base/text.h"
+
+namespace skep::cli {
+namespace {
+
+// Widths of a table are taken from this many rows; later ones are laid out in groups of their own.
+constexpr size_t kRowsLaidOutTogether = 1'000;
+
+// Text without its quotes, everything else as JSON writes it.
+std::string Cell(const std::string& json) {
+  if (json.empty() || json[0] != '"') return json;
+  if (json.find('\\') == std::string::npos) return json.substr(1, json.size() - 2);
+  Json value = Json::parse(json, nullptr, /*allow_exceptions=*/false);
+  return value.is_string() ? value.get<std::string>() : json;
+}
+
+}  // namespace
+
+RowPrinter::RowPrinter(Run& run, bool row_ids, Output output)
+    : run_(run), out_(run.io().out), row_ids_(row_ids), output_(output) {
+  layout_.no_headers = run.global().no_headers || output == Output::kHive;
+  listing_.keep_empty_columns = !row_ids;
+}
+
+client::RowSink RowPrinter::Sink() {
+  return {[this](const std::vector<std::string>& columns) { return Header(columns); },
+          [this](const client::TextRow& row) { return Row(row); }};
+}
+
+absl::Status RowPrinter::Header(const std::vector<std::string>& columns) {
+  columns_ = columns;
+  // Row ids stand before the columns, and the partition only says where they count.
+  if (row_ids_) {
+    listing_.columns = {
+        {"partition"}, {"writeid", false, true}, {"bucket", false, true}, {"rowid", false, true}};
+  }
+  for (const std::string& column : columns) listing_.columns.push_back({column});
+  if (output_ == Output::kJson) out_ << "[";
+  return absl::OkStatus();
+}
+
+absl::Status RowPrinter::Row(const client::TextRow& row) {
+  ++rows_;
+  if (output_ == Output::kJson || output_ == Output::kJsonl) {
+    const std::string line =
+        row_ids_ ? client::JsonLineWithRowId(columns_, row) : client::JsonLine(columns_, row);
+    if (output_ == Output::kJson) out_ << (rows_ > 1 ? ",\n " : "\n ");
+    out_ << line;
+    if (output_ == Output::kJsonl) out_ << "\n";
+    return CheckWritten();
+  }
+  std::vector<std::string> cells;
+  if (row_ids_) {
+    cells = {row.partition,
+             std::to_string(row.write_id),
+             std::to_string(row.bucket),
+             std::to_string(row.row_id)};
+  }
+  const bool separated = output_ == Output::kCsv || output_ == Output::kTsv;
+  for (const std::string& value : row.values) {
+    // Programs read NULL as the empty cell, people as a word.
+    cells.push_back(separated && value == "null" ? "" : value == "null" ? "NULL" : Cell(value));
+  }
+  if (output_ == Output::kHive) {
+    out_ << JoinText(cells, "\t") << "\n";
+    return CheckWritten();
+  }
+  listing_.rows.push_back(std::move(cells));
+  if (listing_.rows.size() >= kRowsLaidOutTogether) SKEP_RETURN_IF_ERROR(Flush());
+  return CheckWritten();
+}
+
+absl::Status RowPrinter::End() {
+  if (output_ == Output::kJson) out_ << (rows_ > 0 ? "\n]\n" : "]\n");
+  if (output_ != Output::kJson && output_ != Output::kJsonl) SKEP_RETURN_IF_ERROR(Flush());
+  if (output_ == Output::kTable || output_ == Output::kWide) {
+    const int64_t limit = run_.global().limit;
+    run_.Say(Counted(rows_, "row") + (limit > 0 && rows_ == limit ? " (--limit)" : ""));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status RowPrinter::Flush() {
+  SKEP_ASSIGN_OR_RETURN(std::string text, Render(listing_, layout_, output_));
+  out_ << text;
+  listing_.rows.clear();
+  layout_.no_headers = true;
+  return absl::OkStatus();
+}
+
+// Nobody reads any more (`| head`): no reason to go on.
+absl::Status RowPrinter::CheckWritten() const {
+  return out_.good() ? absl::OkStatus() : absl::CancelledError("the output is closed");
+}
+
+}  // namespace skep::cli

@@ -1,0 +1,88 @@
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "client/cli/arguments/resource.h"
+#include "client/cli/arguments/usage.h"
+#include "client/cli/arguments/where.h"
+#include "client/cli/commands.h"
+#include "client/cli/output/exit_codes.h"
+#include "client/cli/output/row_printer.h"
+#include "client/table/read_rows.h"
+#include "skep/table_reader.h"
+#include "storage/base/status_macros.h"
+#include "storage/base/text.h"
+#include "storage/model/errors.h"
+
+namespace skep::cli {
+namespace {
+
+absl::StatusOr<Output> RowOutputOf(const Run& run) {
+  const Output output = run.global().OutputOr(Output::kTable);
+  if (output != Output::kHive && output != Output::kName) return output;
+  return AsUsage(MakeError(ErrorReason::kInvalidRequest,
+                           "rows are printed as table, json, jsonl, csv or tsv",
+                           {{"field", "output"}}));
+}
+
+absl::Status PrintSplits(Run& run,
+                         client::Transaction& txn,
+                         const TableName& table,
+                         const client::ReadRowsOptions& rows,
+                         int64_t split_bytes) {
+  if (rows.limit) return UsageError("give --limit to read-splits, not together with --splits");
+  const client::ReadOptions options{.partition = rows.partition,
+                                    .columns = rows.columns,
+                                    .where = rows.where,
+                                    .on_warning = rows.on_warning};
+  SKEP_ASSIGN_OR_RETURN(const auto splits,
+                        client::TableReader::PlanSplits(txn, table, options, split_bytes));
+  for (const std::string& split : splits) run.io().out << split << "\n";
+  return txn.Commit();
+}
+
+}  // namespace
+
+absl::StatusOr<int> RunCommand(Run& run, const ReadSplits& options) {
+  SKEP_ASSIGN_OR_RETURN(const Output output, RowOutputOf(run));
+  if (run.io().in_is_terminal) return UsageError("pipe in the output of `skepctl read --splits`");
+  if (!run.global().columns.empty()) return UsageError("give --columns to `skepctl read --splits`");
+  client::ReadRowsOptions rows{.needs_row_ids = options.row_ids};
+  if (run.global().limit > 0) rows.limit = run.global().limit;
+  RowPrinter printer(run, options.row_ids, output);
+  SKEP_RETURN_IF_ERROR(client::ReadSplits(run.io().fs, run.io().in, rows, printer.Sink()));
+  SKEP_RETURN_IF_ERROR(printer.End());
+  return kDone;
+}
+
+absl::StatusOr<int> RunCommand(Run& run, const Read& options) {
+  SKEP_ASSIGN_OR_RETURN(Resource resource, ParseResource(options.resource, Scope::kTable));
+  client::ReadRowsOptions rows;
+  rows.partition = resource.partition;
+  rows.on_warning = [&run](const std::string& message) { run.Warn(message); };
+  rows.columns = run.global().columns;
+  SKEP_ASSIGN_OR_RETURN(rows.where, ParseWhere(options.where));
+  if (run.global().limit > 0) rows.limit = run.global().limit;
+  SKEP_ASSIGN_OR_RETURN(const Output output, RowOutputOf(run));
+  SKEP_ASSIGN_OR_RETURN(client::Session * session, run.session());
+  SKEP_ASSIGN_OR_RETURN(std::unique_ptr<client::Transaction> txn,
+                        session->Begin({.mode = client::TransactionMode::kReadOnly}));
+  if (options.row_ids) {
+    SKEP_ASSIGN_OR_RETURN(const client::TableInfo table, txn->core()->GetTable(resource.name()));
+    if (table.kind != TableKind::kFullAcid) {
+      return UsageError("only the rows of a full-ACID table have ids; leave out --row-ids");
+    }
+  }
+  if (options.split_bytes > 0) {
+    SKEP_RETURN_IF_ERROR(PrintSplits(run, *txn, resource.name(), rows, options.split_bytes));
+    return kDone;
+  }
+  RowPrinter printer(run, options.row_ids, output);
+  SKEP_RETURN_IF_ERROR(
+      client::ReadRows(txn->core(), run.io().fs, resource.name(), rows, printer.Sink()));
+  SKEP_RETURN_IF_ERROR(printer.End());
+  SKEP_RETURN_IF_ERROR(txn->Commit());
+  return kDone;
+}
+
+}  // namespace skep::cli

@@ -1,0 +1,87 @@
+// `load` and `truncate table`: statements that write no rows of their own.
+
+#include <string>
+#include <vector>
+
+#include "client/cli/arguments/resource.h"
+#include "client/cli/arguments/usage.h"
+#include "client/cli/commands.h"
+#include "client/cli/output/confirm.h"
+#include "client/cli/output/exit_codes.h"
+#include "client/cli/output/print.h"
+#include "client/ingest/input_errors.h"
+#include "client/table/statement.h"
+#include "storage/base/counted.h"
+#include "storage/base/status_macros.h"
+#include "storage/base/text.h"
+#include "storage/model/errors.h"
+
+namespace skep::cli {
+namespace {
+
+// Returns the number of rows.
+absl::StatusOr<int64_t> LoadFiles(Run& run,
+                                  client::Session& session,
+                                  const Resource& resource,
+                                  const Load& options) {
+  SKEP_ASSIGN_OR_RETURN(const auto txn, session.Begin());
+  const auto kind = options.overwrite ? client::WriteKind::kOverwrite : client::WriteKind::kInsert;
+  SKEP_ASSIGN_OR_RETURN(const auto statement,
+                        client::Statement::Open(txn->core(), run.io().fs, resource.name(), kind));
+  for (const std::string& file : options.files) {
+    SKEP_RETURN_IF_ERROR(
+        ingest::AsInputStatus(statement->Load(resource.partition, run.AbsolutePath(file))));
+  }
+  SKEP_ASSIGN_OR_RETURN(const client::WriteResult result, statement->Finish());
+  SKEP_RETURN_IF_ERROR(txn->Commit());
+  return result.inserted;
+}
+
+}  // namespace
+
+absl::StatusOr<int> RunCommand(Run& run, const TruncateTable& options) {
+  SKEP_RETURN_IF_ERROR(CheckReplyOutput(run));
+  SKEP_ASSIGN_OR_RETURN(const Resource resource, ParseResource(options.resource, Scope::kTable));
+  SKEP_ASSIGN_OR_RETURN(client::Session * session, run.session());
+  SKEP_RETURN_IF_ERROR(session->GetTable(resource.name()).status());
+  const std::string name = Printable(resource.ToString());
+  const bool dry_run = run.global().dry_run;
+  if (!dry_run) {
+    SKEP_ASSIGN_OR_RETURN(const Answer answer, Confirm(run, "Remove all rows of " + name + "?"));
+    if (answer == Answer::kNo) {
+      run.Say("nothing was removed");
+      return kFailed;
+    }
+  }
+  SKEP_ASSIGN_OR_RETURN(
+      const auto partitions,
+      session->TruncateTable(resource.name(), resource.partition, run.lock_options(), dry_run));
+  const Json reply = {
+      {"table", resource.name().ToString()}, {"partitions", partitions}, {"dryRun", dry_run}};
+  SKEP_RETURN_IF_ERROR(
+      PrintReply(run, reply, (dry_run ? "would truncate " : "truncated ") + name + "\n"));
+  return kDone;
+}
+
+absl::StatusOr<int> RunCommand(Run& run, const Load& options) {
+  SKEP_RETURN_IF_ERROR(CheckReplyOutput(run));
+  SKEP_ASSIGN_OR_RETURN(const Resource resource, ParseResource(options.resource, Scope::kTable));
+  SKEP_ASSIGN_OR_RETURN(client::Session * session, run.session());
+  SKEP_ASSIGN_OR_RETURN(const auto table, session->GetTable(resource.name()));
+  if (!table.partition_columns.empty() && resource.partition.empty()) {
+    return UsageError(resource.name().ToString() + " is partitioned; load into DB.TABLE/" +
+                      table.partition_columns.front().name + "=VALUE, or use `skepctl ingest`");
+  }
+  SKEP_ASSIGN_OR_RETURN(const int64_t rows, LoadFiles(run, *session, resource, options));
+  Json reply = {{"table", resource.name().ToString()}, {"files", options.files.size()}};
+  std::string text = "loaded " + Counted(std::ssize(options.files), "file");
+  if (table.format != FileFormatName(FileFormat::kOther)) {
+    reply["rows"] = rows;
+    text += " with " + Counted(rows, "row");
+  }
+  SKEP_RETURN_IF_ERROR(
+      PrintReply(run, reply, text + " into " + Printable(resource.ToString()) + "\n"));
+  return kDone;
+}
+
+}  // namespace skep::cli

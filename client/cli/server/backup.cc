@@ -1,0 +1,22 @@
+#include "client/cli/commands.h"
+#include "client/cli/output/exit_codes.h"
+#include "client/cli/output/print.h"
+#include "storage/base/status_macros.h"
+#include "storage/base/text.h"
+
+namespace skep::cli {
+
+absl::StatusOr<int> RunCommand(Run& run, const Backup&) {
+  SKEP_RETURN_IF_ERROR(CheckReplyOutput(run));
+  // A large store takes longer than other calls may.
+  Invocation invocation{run.global(), {}, run.words()};
+  invocation.global.timeout = run.global().timeout.value_or(std::chrono::minutes(30));
+  SKEP_ASSIGN_OR_RETURN(const std::string answer,
+                        Run(run.io(), invocation).Call("AdminService.CreateBackup", "{}"));
+  SKEP_ASSIGN_OR_RETURN(const Json reply, ParseReply(answer));
+  SKEP_RETURN_IF_ERROR(PrintReply(run, reply, Printable(Text(reply, "path")) + "\n"));
+  run.Say("backed up " + FormatBytes(Number(reply, "sizeBytes")) + " on the server");
+  return kDone;
+}
+
+}  // namespace skep::cli

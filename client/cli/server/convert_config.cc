@@ -1,0 +1,203 @@
+// `convert-config`: Hive's settings for transactions and compaction as a skepd.toml.
+
+#include <algorithm>
+#include <map>
+
+#include <fmt/format.h>
+#include <pugixml.hpp>
+
+#include "client/cli/arguments/text_file.h"
+#include "client/cli/commands.h"
+#include "client/cli/output/exit_codes.h"
+#include "client/cli/output/reply.h"
+#include "storage/base/status_macros.h"
+#include "storage/base/text.h"
+#include "storage/fs/location.h"
+#include "storage/model/errors.h"
+
+namespace skep::cli {
+namespace {
+
+// A duration's form says the unit of a bare number.
+enum class Form { kCount, kFraction, kSwitch, kSeconds, kMilliseconds, kHours, kDays, kPath };
+
+struct Equivalent {
+  std::string_view hive;  // without "hive.", "metastore." or "hive.metastore."
+  std::string_view skep;
+  Form form;
+};
+
+constexpr Equivalent kEquivalents[] = {
+    {"warehouse.dir", "warehouse.roots", Form::kPath},
+    {"warehouse.external.dir", "warehouse.roots", Form::kPath},
+    {"txn.timeout", "txn.timeout", Form::kSeconds},
+    {"max.open.txns", "txn.max_open", Form::kCount},
+    {"txn.max.open.batch", "txn.max_batch", Form::kCount},
+    {"compactor.initiator.on", "initiator.enabled", Form::kSwitch},
+    {"compactor.check.interval", "initiator.interval", Form::kSeconds},
+    {"compactor.worker.threads", "compactor.workers", Form::kCount},
+    {"compactor.delta.num.threshold", "compactor.delta_num_threshold", Form::kCount},
+    {"compactor.delta.pct.threshold", "compactor.delta_pct_threshold", Form::kFraction},
+    {"compactor.abortedtxn.threshold", "compactor.aborted_count_threshold", Form::kCount},
+    {"compactor.aborted.txn.time.threshold", "compactor.aborted_age_threshold", Form::kHours},
+    {"compactor.initiator.failed.compacts.threshold", "compactor.failed_threshold", Form::kCount},
+    {"compactor.initiator.failed.retry.time", "compactor.failed_retry", Form::kDays},
+    {"compactor.worker.pool.timeout", "compactor.pool_timeout", Form::kHours},
+    {"compactor.cleaner.on", "cleaner.enabled", Form::kSwitch},
+    {"compactor.cleaner.run.interval", "cleaner.interval", Form::kMilliseconds},
+    {"compactor.cleaner.retry.maxattempts", "cleaner.retry_max", Form::kCount},
+    {"compactor.cleaner.retry.retentionTime", "cleaner.retry_base", Form::kSeconds},
+    {"compactor.history.retention.succeeded", "history.succeeded", Form::kCount},
+    {"compactor.history.retention.failed", "history.failed", Form::kCount},
+    {"compactor.history.retention.refused", "history.refused", Form::kCount},
+    {"compactor.history.retention.didnotinitiate", "history.not_initiated", Form::kCount},
+    {"compactor.history.retention.attempted", "history.not_initiated", Form::kCount},
+    {"compactor.history.retention.timeout", "history.max_age", Form::kDays},
+};
+
+absl::Status Invalid(const std::string& message) {
+  return MakeError(ErrorReason::kInvalidRequest, message);
+}
+
+// The last definition of a name counts.
+absl::StatusOr<std::map<std::string, std::string>> ReadProperties(const std::string& text) {
+  pugi::xml_document document;
+  if (const pugi::xml_parse_result result = document.load_buffer(text.data(), text.size());
+      !result) {
+    const auto line = std::ranges::count(text.substr(0, result.offset), '\n') + 1;
+    return Invalid(fmt::format("line {}: {}", line, result.description()));
+  }
+  const pugi::xml_node root = document.child("configuration");
+  if (!root) return Invalid("expected a <configuration> element, as in hive-site.xml");
+  std::map<std::string, std::string> properties;
+  for (const pugi::xml_node& node : root.children()) {
+    if (std::string_view{node.name()}.ends_with("include"))
+      return Invalid("includes are not followed; convert each file by itself");
+    const auto field = [&node](const char* name) {
+      return std::string(TrimBlanks(node.attribute(name).as_string(node.child_value(name))));
+    };
+    if (!field("value").empty()) properties[field("name")] = field("value");
+  }
+  return properties;
+}
+
+absl::Status CheckLockManager(const std::map<std::string, std::string>& properties) {
+  const auto named = [&](const char* key) {
+    const auto found = properties.find(key);
+    return found == properties.end() ? "" : found->second.substr(found->second.rfind('.') + 1);
+  };
+  // With DbTxnManager, Hive ignores hive.lock.manager, which most files leave at ZooKeeper.
+  const std::string manager = named("hive.txn.manager");
+  const std::string locks = named("hive.lock.manager");
+  if (manager == "DbTxnManager" || (manager.empty() && (locks.empty() || locks == "DbLockManager")))
+    return absl::OkStatus();
+  return MakeError(
+      ErrorReason::kNotSupported,
+      fmt::format(
+          "this Hive keeps its locks with {}{}. Skep replaces DbTxnManager, and cannot "
+          "share locks with ZooKeeper or an "
+          "in-memory manager; set hive.txn.manager to DbTxnManager, or remove both settings",
+          Printable(locks.empty() ? "ZooKeeperHiveLockManager" : locks),
+          manager.empty() ? "" : " (" + Printable(manager) + ")"));
+}
+
+std::optional<std::string> ConvertDuration(const std::string& value, Form form) {
+  const size_t digits = std::min(value.find_first_not_of("0123456789"), value.size());
+  std::string unit = AsciiLower(TrimBlanks(value.substr(digits)));
+  if (unit.empty() || unit == "l")
+    unit = form == Form::kSeconds ? "s"
+           : form == Form::kHours ? "h"
+           : form == Form::kDays  ? "d"
+                                  : "ms";
+  constexpr std::pair<std::string_view, std::string_view> kUnits[] = {
+      {"ms", "msec"}, {"s", "sec"}, {"m", "min"}, {"h", "hour"}, {"d", "day"}};
+  for (const auto& [symbol, word] : kUnits) {
+    if (digits > 0 && (unit == symbol || unit.starts_with(word)))
+      return fmt::format("\"{}{}\"", value.substr(0, digits), symbol);
+  }
+  return std::nullopt;
+}
+
+// As TOML.
+std::optional<std::string> ConvertValue(std::string value, Form form) {
+  switch (form) {
+    case Form::kCount:
+      return ParseInt64(value).value_or(-1) >= 0 ? std::optional(std::to_string(*ParseInt64(value)))
+                                                 : std::nullopt;
+    case Form::kFraction:
+      if (value.ends_with('f')) value.pop_back();
+      return ParseDouble(value) ? std::optional(Json(*ParseDouble(value)).dump()) : std::nullopt;
+    case Form::kSwitch:
+      value = AsciiLower(value);
+      return value == "true" || value == "false" ? std::optional(value) : std::nullopt;
+    case Form::kPath:
+      return fs::NormalizeLocation(value).ok() && value.find("${") == std::string::npos
+                 ? std::optional(Json(fs::AbsoluteLocation("", value)).dump())
+                 : std::nullopt;
+    default:
+      return ConvertDuration(value, form);
+  }
+}
+
+std::string_view WithoutPrefix(std::string_view name) {
+  for (const std::string_view prefix : {"hive.", "metastore."}) {
+    if (name.starts_with(prefix)) name.remove_prefix(prefix.size());
+  }
+  return name;
+}
+
+// By Skep's key. As in Hive, a name that starts with "metastore." wins; it sorts last.
+std::map<std::string_view, std::string> ConvertProperties(
+    Run& run, const std::map<std::string, std::string>& properties) {
+  std::map<std::string_view, std::string> converted;  // by Equivalent::hive
+  for (const auto& [name, value] : properties) {
+    const std::string_view stem = WithoutPrefix(name);
+    const auto* known = std::ranges::find(kEquivalents, stem, &Equivalent::hive);
+    if (known == std::end(kEquivalents)) {
+      const bool related = stem.starts_with("compactor.") || stem.starts_with("txn.");
+      if (related && stem != "txn.manager") run.Warn(name + " has no equivalent");
+    } else if (const std::optional<std::string> toml = ConvertValue(value, known->form)) {
+      converted[known->hive] = *toml;
+    } else {
+      run.Warn(
+          fmt::format("{} = {} cannot be converted; set {} yourself", name, value, known->skep));
+    }
+  }
+  std::map<std::string_view, std::string> settings;
+  for (const auto& [hive, skep, form] : kEquivalents) {
+    if (!converted.contains(hive)) continue;
+    std::string& value = settings[skep];
+    if (form != Form::kPath) value.clear();
+    if (!value.empty()) value += ", ";
+    value += converted[hive];
+  }
+  return settings;
+}
+
+}  // namespace
+
+absl::StatusOr<int> RunCommand(Run& run, const ConvertConfig& options) {
+  SKEP_ASSIGN_OR_RETURN(const std::string text, ReadTextFile(options.file, "a hive-site.xml"));
+  const auto properties = ReadProperties(text);
+  SKEP_RETURN_IF_ERROR(
+      Annotate(properties.ok() ? CheckLockManager(*properties) : properties.status(),
+               Printable(options.file)));
+  std::ostream& out =
+      run.io().out
+      << "# Converted from Hive's configuration. Check it with `skepd --check-config`.\n";
+  std::string_view section;
+  for (const auto& [key, value] : ConvertProperties(run, *properties)) {
+    const size_t dot = key.find('.');
+    if (std::exchange(section, key.substr(0, dot)) != key.substr(0, dot))
+      out << "\n[" << section << "]\n";
+    out << key.substr(dot + 1) << " = " << (key == "warehouse.roots" ? "[" + value + "]" : value)
+        << "\n";
+    if (value == "false" || (key == "compactor.workers" && value == "0")) {
+      run.Warn(fmt::format(
+          "{} = {}: Hive runs this on one host only, and skepd is that host", key, value));
+    }
+  }
+  return kDone;
+}
+
+}  // namespace skep::cli

@@ -1,0 +1,238 @@
+// `sql`: feeds statements from arguments, files or a prompt to a connection.
+
+#include <cerrno>
+#include <cstdlib>
+#include <fstream>
+#include <sstream>
+#include <system_error>
+
+#include <fmt/format.h>
+
+#include "client/cli/arguments/usage.h"
+#include "client/cli/commands.h"
+#include "client/cli/output/error_text.h"
+#include "client/cli/output/exit_codes.h"
+#include "client/cli/output/row_printer.h"
+#include "client/cli/sql/line_editor.h"
+#include "client/cli/sql/statement_watcher.h"
+#include "client/sql/connection.h"
+#include "storage/base/status_macros.h"
+#include "storage/base/text.h"
+
+namespace skep::cli {
+namespace {
+
+constexpr std::chrono::hours kDefaultLockWait{24};
+
+std::string HistoryFile() {
+  // NOLINTBEGIN(concurrency-mt-unsafe): nothing changes the environment
+  if (const char* file = std::getenv("SKEP_HISTORY")) return file;
+  const char* home = std::getenv("HOME");
+  // NOLINTEND(concurrency-mt-unsafe)
+  return home != nullptr ? std::string(home) + "/.skep_history" : "";
+}
+
+// Prints what the command of the same name does.
+absl::Status ShowActivity(Run& run, const sql::ActivityRequest& request) {
+  using Kind = sql::ActivityRequest::Kind;
+  Invocation invocation{run.global(), {}, run.words()};
+  if (request.extended && run.global().OutputOr(Output::kTable) == Output::kTable)
+    invocation.global.output = Output::kWide;
+  Run show(run.io(), invocation);
+  if (request.kind == Kind::kLocks) return RunCommand(show, ShowLocks{request.resource}).status();
+  if (request.kind == Kind::kCompactions)
+    return RunCommand(show, ShowCompactions{request.resource}).status();
+  return RunCommand(show, ShowTransactions{{"open", "aborted"}}).status();
+}
+
+bool IsQuit(std::string_view line) {
+  const std::string word = AsciiLower(TrimBlanks(line.substr(0, line.find(';'))));
+  return word == "quit" || word == "exit" || word == "!quit" || word == "\\q";
+}
+
+class SqlShell {
+ public:
+  SqlShell(Run& run, const Sql& options) : run_(run), options_(options) {}
+
+  absl::Status Connect() {
+    SKEP_ASSIGN_OR_RETURN(client::Session * session, run_.session());
+    const auto warn = [this](const std::string& message) {
+      watcher_->HideProgress();
+      run_.Warn(message);
+    };
+    const auto show = [this](const sql::ActivityRequest& request) {
+      watcher_->HideProgress();
+      return ShowActivity(run_, request);
+    };
+    const Context& io = run_.io();
+    SKEP_ASSIGN_OR_RETURN(connection_,
+                          sql::Connection::Open({*session,
+                                                 io.fs,
+                                                 io.clock,
+                                                 io.working_directory,
+                                                 {run_.global().timeout.value_or(kDefaultLockWait)},
+                                                 warn,
+                                                 show}));
+    for (const std::string& variable : options_.variables) {
+      const size_t equals = variable.find('=');
+      connection_->settings().variables["hivevar:" + variable.substr(0, equals)] =
+          variable.substr(equals + 1);
+    }
+    return options_.database.empty() ? absl::OkStatus() : connection_->Use(options_.database);
+  }
+
+  // Each statement runs as soon as its last line has arrived.
+  void RunScript(std::istream& input, const std::string& name) {
+    sql::ScriptSplitter splitter;
+    for (std::string line; !stopped_ && std::getline(input, line);) {
+      splitter.AddLine(line);
+      while (!stopped_) {
+        const std::optional<sql::StatementText> statement = splitter.Next();
+        if (!statement) break;
+        RunInScript(*statement, name);
+      }
+    }
+    if (input.bad()) {
+      Fail(name,
+           absl::UnknownError("it cannot be read: " + std::generic_category().message(errno)));
+      stopped_ = true;
+    }
+    if (const auto last = splitter.Rest(); last && !stopped_) RunInScript(*last, name);
+  }
+
+  void RunPrompt() {
+    run_.Say("End statements with a semicolon. Tab completes; Ctrl-C cancels; Ctrl-D quits.");
+    LineEditor editor(HistoryFile(), [this] { return connection_->CompletionWords(); });
+    sql::ScriptSplitter splitter;
+    std::string entry;
+    for (std::string line; true;) {
+      run_.io().catch_interrupts(true);
+      const LineEditor::Result result = editor.Read(Prompt(splitter.incomplete()), &line);
+      if (result != LineEditor::Result::kLine) run_.io().err << std::endl;
+      if (result == LineEditor::Result::kEnd ||
+          (result == LineEditor::Result::kLine && entry.empty() && IsQuit(line)))
+        break;
+      const bool go_on = result == LineEditor::Result::kLine && RunTypedLine(splitter, line);
+      if (result == LineEditor::Result::kLine) entry += (entry.empty() ? "" : "\n") + line;
+      if (go_on && splitter.incomplete()) continue;
+      if (!TrimBlanks(entry).empty()) editor.Remember(entry);
+      entry.clear();
+      splitter = {};
+    }
+    exit_code_ = kDone;
+  }
+
+  int Finish() {
+    if (connection_->in_transaction() && !stopped_) {
+      Fail("SQL",
+           absl::AbortedError("the input ended before COMMIT; the transaction was rolled back"));
+    }
+    return exit_code_;
+  }
+
+ private:
+  std::string Prompt(bool continued) const {
+    const std::string name =
+        connection_->settings().database + (connection_->in_transaction() ? "*" : "");
+    return (continued ? std::string(name.size(), '.') : name) + "> ";
+  }
+
+  // Returns false if a statement failed, which drops the rest of the line.
+  bool RunTypedLine(sql::ScriptSplitter& splitter, const std::string& line) {
+    splitter.AddLine(line);
+    while (const std::optional<sql::StatementText> statement = splitter.Next()) {
+      const absl::Status status = Execute(*statement, /*timing=*/true);
+      if (status.ok()) continue;
+      Fail("the statement", status);
+      return false;
+    }
+    return true;
+  }
+
+  void RunInScript(const sql::StatementText& statement, const std::string& name) {
+    if (IsQuit(statement.text)) {
+      Finish();
+      stopped_ = true;
+      return;
+    }
+    if (options_.echo) run_.io().out << "\n" << TrimBlanks(statement.text) << ";" << std::endl;
+    const absl::Status status =
+        Execute(statement, options_.timing || connection_->settings().timing);
+    // RunTool reports a closed output, which is no error if the reader has left.
+    if (!status.ok() && run_.io().out.good()) Fail(name, status);
+    stopped_ = !run_.io().out.good() || run_.io().interrupted ||
+               (!status.ok() && !options_.continue_on_error);
+    if (run_.io().interrupted) exit_code_ = kInterrupted;
+  }
+
+  absl::Status Execute(const sql::StatementText& statement, bool timing) {
+    const MonoTime start = run_.io().clock.MonoNow();
+    RowPrinter printer(run_, /*row_ids=*/false, run_.global().OutputOr(Output::kTable));
+    client::RowSink sink = printer.Sink();
+    bool has_rows = false;
+    sink.header = [&, print = sink.header](const std::vector<std::string>& columns) {
+      watcher_->HideProgress();
+      has_rows = true;
+      return print(columns);
+    };
+    watcher_.emplace(run_, *connection_);
+    const absl::StatusOr<std::string> message = connection_->Execute(statement, sink);
+    watcher_.reset();
+    SKEP_RETURN_IF_ERROR(message.status());
+    if (has_rows) SKEP_RETURN_IF_ERROR(printer.End());
+    run_.io().out.flush();
+    if (!message->empty()) run_.Say(Printable(*message));
+    const std::chrono::duration<double> elapsed = run_.io().clock.MonoNow() - start;
+    if (timing) run_.io().err << fmt::format("Time: {:.3f} s", elapsed.count()) << std::endl;
+    return absl::OkStatus();
+  }
+
+  void Fail(const std::string& what, const absl::Status& status) {
+    run_.io().err << ErrorText("run " + what,
+                               status,
+                               run_.endpoint(),
+                               run_.global().verbose ? Detail::kVerbose : Detail::kShort);
+    if (exit_code_ == kDone) exit_code_ = ExitCodeOf(status);
+  }
+
+  Run& run_;
+  const Sql& options_;
+  std::unique_ptr<sql::Connection> connection_;
+  std::optional<StatementWatcher> watcher_;
+  int exit_code_ = kDone;  // of the first failure
+  bool stopped_ = false;
+};
+
+}  // namespace
+
+absl::StatusOr<int> RunCommand(Run& run, const Sql& options) {
+  const GlobalOptions& global = run.global();
+  if (global.limit > 0 || !global.columns.empty())
+    return UsageError("instead of --limit and --columns, use LIMIT and the SELECT list");
+  if (global.output == Output::kName)
+    return UsageError("rows are printed as table, json, jsonl, csv, tsv or hive");
+  // A misspelled file stops the run before its first statement.
+  std::vector<std::ifstream> files(options.files.size());
+  for (size_t i = 0; i < files.size(); ++i) {
+    if (options.files[i] == "-") continue;
+    files[i].open(run.AbsolutePath(options.files[i]));
+    if (!files[i])
+      return absl::NotFoundError(Printable(options.files[i]) + ": " +
+                                 std::generic_category().message(errno));
+  }
+  SqlShell shell(run, options);
+  SKEP_RETURN_IF_ERROR(shell.Connect());
+  for (const std::string& text : options.statements) {
+    std::istringstream input(text);
+    shell.RunScript(input, "SQL");
+  }
+  for (size_t i = 0; i < files.size(); ++i) {
+    const bool piped = options.files[i] == "-";
+    shell.RunScript(piped ? run.io().in : files[i], piped ? "SQL" : Printable(options.files[i]));
+  }
+  if (options.statements.empty() && files.empty())
+    run.io().in_is_terminal ? shell.RunPrompt() : shell.RunScript(run.io().in, "SQL");
+  return shell.Finish();
+}
+
+}  // namespace skep::cli
