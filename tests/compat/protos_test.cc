@@ -78,9 +78,10 @@ void ExpectMessageKept(const pb::Descriptor& released) {
   ExpectEnumsKept(released);
 }
 
-TEST(ReleasedProtos, AreOnlyAddedTo) {
+void ExpectOnlyAddedTo(const std::string& name, int released_services) {
+  SCOPED_TRACE(name);
   pb::FileDescriptorSet files;
-  ASSERT_TRUE(files.ParseFromString(e2e::ReadWholeFile(SKEP_TEST_DIR "/protos-0.1.0.binpb")));
+  ASSERT_TRUE(files.ParseFromString(e2e::ReadWholeFile(SKEP_TEST_DIR "/" + name)));
   pb::DescriptorPool released;
   int services = 0;
   for (const pb::FileDescriptorProto& proto : files.file()) {
@@ -96,7 +97,12 @@ TEST(ReleasedProtos, AreOnlyAddedTo) {
       }
     }
   }
-  EXPECT_EQ(services, 7);
+  EXPECT_EQ(services, released_services);
+}
+
+TEST(ReleasedProtos, AreOnlyAddedTo) {
+  ExpectOnlyAddedTo("protos-0.1.0.binpb", 7);
+  ExpectOnlyAddedTo("protos-0.2.0.binpb", 8);
 }
 
 }  // namespace
