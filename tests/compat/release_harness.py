@@ -1,0 +1,86 @@
+"""A daemon on a store that release 0.2.0 wrote."""
+
+import fcntl
+import json
+import os
+import subprocess
+import tempfile
+import unittest
+from pathlib import Path
+
+from harness import FIXTURES
+from test_restore import RestoreCase
+
+RELEASES = FIXTURES / "../releases"
+RELEASE = RELEASES / "98ade6d"
+
+
+def released(name):
+    """The content of a JSON file of the release. Skips the test without it."""
+    if not (RELEASE / name).exists():
+        print(f"[  SKIPPED ] {RELEASE / name} is missing: set SKEP_FIXTURES")
+        raise unittest.SkipTest("no released stores")
+    return json.loads((RELEASE / name).read_text())
+
+
+class ReleaseCase(RestoreCase):
+    """Each test has its own copy of a store, and its own daemon."""
+
+    warehouse: str
+    # What these two duties do to a released store depends on its age: they empty the trash, for one.
+    daemon_options: tuple = ("--initiator.enabled", "false", "--cleaner.enabled", "false")
+
+    @classmethod
+    def setUpClass(cls):
+        pass
+
+    def setUp(self):
+        pass
+
+    def tearDown(self):
+        pass
+
+    @classmethod
+    def skepd_command(cls):
+        return [os.environ["SKEPD"], "--server.listen", cls.env["SKEP_ENDPOINT"], "--store.path",
+                cls.home / "store/skep.db", "--warehouse.roots", cls.home / cls.warehouse, *cls.daemon_options]
+
+    @classmethod
+    def try_ctl(cls, *args, stdin=""):
+        # Otherwise every test would wait a minute for a daemon that has refused the store.
+        assert cls.daemon.poll() is None, (cls.home / "log").read_text()[-4000:]
+        return super().try_ctl(*args, stdin=stdin)
+
+    def unpack(self, archive, root, locks):
+        """Stores hold absolute paths, so `root` becomes a link to the copy. Its users take turns through `locks`."""
+        directory = self.enterContext(tempfile.TemporaryDirectory(prefix="skep-"))
+        subprocess.run(["tar", "xzf", RELEASE / archive, "-C", directory], check=True)
+        for path in sorted(locks):
+            fcntl.flock(self.enterContext(path.open()), fcntl.LOCK_EX)
+        if root.is_symlink():
+            root.unlink()
+        self.assertFalse(root.exists(), f"move {root} away to run this test")
+        root.symlink_to(directory)
+        self.addCleanup(root.unlink)
+        type(self).home = root
+        type(self).env = {**os.environ, "SKEP_ENDPOINT": f"unix:{root}/socket"}
+
+    def upgrade(self):
+        """Starts the daemon for the first time."""
+        self.addCleanup(self.stop_daemon)
+        self.start_daemon()
+
+    def kill_and_start(self):
+        self.crash()
+        self.start_daemon()
+
+
+class CatalogCase(ReleaseCase):
+    """Unpacks catalog.tar.gz. `catalog` is what the release said about it."""
+
+    warehouse = "wh"
+    database = "shop"
+
+    def setUp(self):
+        self.catalog = released("catalog.json")
+        self.unpack("catalog.tar.gz", Path("/var/tmp/skep-release-catalog"), [RELEASE / "catalog.json"])

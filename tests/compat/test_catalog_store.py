@@ -1,0 +1,157 @@
+"""What release 0.2.0 kept in its catalog and beside it still shows and works, however the store came to be opened.
+
+Views and statistics are checked through SQL only, so the tests hold wherever the store keeps them.
+"""
+
+import json
+
+from harness import json_lines
+from release_harness import CatalogCase
+
+FRESH_QUERY = "SELECT s, count(*) AS n FROM hashed GROUP BY s"
+STALE_QUERY = "SELECT day, sum(amount) AS total FROM orders GROUP BY day"
+COUNTS = [["a", 1], ["b", 1], ["c", 1]]
+TOTALS = [["2026-01-01", "1.50"], ["2026-01-02", "6.50"]]
+BACKUP = "store/backup/skep.db.20261226T174944.186Z.backup"
+
+
+class CatalogChecks(CatalogCase):
+    def check_everything(self):
+        """The checks write, so their order matters and they run once."""
+        self.check_rows()
+        self.check_trash()
+        self.check_statistics()
+        self.check_fresh_view()
+        self.check_a_write_outdates_both()
+        self.check_ingest_position()
+        self.check_export()
+        self.check_stale_view()
+
+    def check_restored(self):
+        """A restore skips write ids, after which statistics and views need not count as up to date."""
+        self.check_rows()
+        self.check_ingest_position()
+        self.assertIn(dict(self.sql("DESCRIBE FORMATTED hashed id"))["statistics"], ("valid", "out of date"))
+        self.sql("ALTER MATERIALIZED VIEW fresh REBUILD; ALTER MATERIALIZED VIEW stale REBUILD")
+        self.assert_answer(FRESH_QUERY, COUNTS, "shop.fresh")
+        self.assert_answer(STALE_QUERY, TOTALS, "shop.stale")
+
+    def printed(self, query):
+        return sorted(self.ctl("sql", "-d", "shop", "-o", "jsonl", query).splitlines())
+
+    def views(self):
+        return {name: state for name, *state in self.sql("SHOW MATERIALIZED VIEWS")}
+
+    def assert_answer(self, query, rows, view):
+        """`view` is the materialized view that must answer the query, or None."""
+        scans = [line.split()[3] for line in self.explain(query).splitlines() if "Scan materialized view" in line]
+        self.assertEqual((sorted(self.sql(query)), scans), (rows, [view] if view else []))
+
+    def assert_row_ids(self, table):
+        self.assertEqual(self.printed(f"SELECT ROW__ID, id FROM {table}"), self.catalog["row ids"])
+
+    def trash(self, table):
+        return [(batch["batch"], batch["partition"], batch["contents"])
+                for batch in map(json.loads, self.ctl("trash", "list", table, "-o", "jsonl").splitlines())]
+
+    def check_rows(self):
+        self.assertCountEqual(self.ctl("show", "tables", "-o", "name").split(),
+                              [f"shop.{table}" for table in self.catalog["rows"]])
+        script = "".join(f"SELECT * FROM {table}; SELECT 0 AS next;" for table in self.catalog["rows"])
+        results = self.ctl("sql", "-d", "shop", "-o", "jsonl", script).split('{"next":0}\n')
+        self.assertEqual({table: sorted(text.splitlines()) for table, text in zip(self.catalog["rows"], results)},
+                         self.catalog["rows"])
+        self.assert_row_ids("orders")
+        self.assertEqual(self.sql("SHOW PARTITIONS orders"), [["day=2026-01-01"], ["day=2026-01-02"]])
+
+    def check_fresh_view(self):
+        views = self.views()
+        self.assertCountEqual(views, self.catalog["views"])
+        self.assertEqual(views["fresh"], ["fresh", "not needed", "enabled"])
+        self.assert_answer(FRESH_QUERY, COUNTS, "shop.fresh")
+        self.refused("is a materialized view", "DELETE FROM fresh")
+
+    def check_a_write_outdates_both(self):
+        self.sql("INSERT INTO hashed VALUES (4, 'a')")
+        self.assertIn(["Statistics:", "out of date", ""], self.sql("DESCRIBE FORMATTED hashed"))
+        self.assertEqual(self.views()["fresh"], ["stale", "incremental", "enabled"])
+        self.assert_answer(FRESH_QUERY, [["a", 2], ["b", 1], ["c", 1]], None)
+
+    def check_stale_view(self):
+        self.assertEqual(self.views()["stale"], ["stale", "incremental", "enabled"])
+        self.assert_answer(STALE_QUERY, TOTALS, None)
+        self.assertIn("incrementally", self.said("ALTER MATERIALIZED VIEW stale REBUILD"))
+        self.kill_and_start()
+        self.assertEqual(self.views()["stale"], ["fresh", "not needed", "enabled"])
+        self.assert_answer(STALE_QUERY, TOTALS, "shop.stale")
+
+    def check_statistics(self):
+        described = self.sql("DESCRIBE FORMATTED hashed")
+        self.assertIn(["Statistics:", "valid", ""], described)
+        self.assertIn(["numRows", "3", ""], described)
+        for column, low, high in (("id", "1", "3"), ("s", "", "")):
+            self.assertEqual(self.sql(f"DESCRIBE FORMATTED hashed {column}")[3:], [
+                ["statistics", "valid"], ["min", low], ["max", high], ["num_nulls", "0"], ["distinct_count", "3"]])
+        self.assertIn("about 1 row, from statistics", self.explain("SELECT id FROM hashed WHERE s = 'a'"))
+
+    def check_trash(self):
+        first = "delta_0000001_0000001_0000"
+        replaced = ("20261226T174939.902Z-replaced", "day=2026-01-01",
+                    ["delete_delta_0000002_0000002_0000", first, "delta_0000002_0000002_0000"])
+        dropped = ("20261226T174940.127Z-replaced", "day=2026-01-03", [first])
+        self.assertEqual(self.trash("shop.orders"), [replaced, dropped])
+        self.assertEqual(self.trash("shop.altered"), [("20261226T174940.316Z-replaced", "", [first])])
+        self.ctl("trash", "restore", "shop.orders", replaced[0], "--to", self.home / "recovered")
+        self.assertEqual(json.loads(self.ctl("dump", self.home / "recovered"))["row"],
+                         {"id": 1, "note": "z", "amount": "1.5", "at": "2026-01-01 10:00:00.123456789"})
+        self.assertEqual(self.trash("shop.orders"), [dropped])
+
+    def check_export(self):
+        self.ctl("import", self.home / "export", "--as", "shop.imported")
+        self.assertEqual(self.printed("SELECT * FROM imported"), self.catalog["rows"]["orders"])
+        self.assert_row_ids("imported")
+
+    def check_ingest_position(self):
+        def feed(numbers):
+            return self.ctl("ingest", "shop.clicks", "--source", "feed", stdin=json_lines({"n": n} for n in numbers))
+
+        self.fails("first row differs", "ingest", "shop.clicks", "--source", "feed", stdin='{"n": 9}\n')
+        self.assertIn("skipped 4 rows", feed(range(4)))
+        self.assertEqual(self.printed("SELECT * FROM clicks"), self.catalog["rows"]["clicks"])
+        feed(range(5))
+        self.assertEqual(self.sql("SELECT n FROM clicks ORDER BY n"), [[n] for n in range(5)])
+
+
+class CatalogStoreTest(CatalogChecks):
+    def test_after_the_first_start(self):
+        self.upgrade()
+        self.check_everything()
+
+    def test_after_a_kill_and_a_second_start(self):
+        self.upgrade()
+        self.kill_and_start()
+        self.check_everything()
+
+    def test_the_backup_replaces_the_upgraded_store(self):
+        self.upgrade()
+        self.restore(self.home / BACKUP)
+        self.check_restored()
+
+    def test_the_backup_replaces_a_lost_store(self):
+        self.upgrade()
+        self.lose_store()
+        # The ingest left these ids of its batch unused. They are in a directory's name, so the restore asks.
+        self.restore(self.home / BACKUP, "--aborted", "shop.clicks=3-11")
+        self.check_restored()
+
+
+class CleanedCatalogStoreTest(CatalogChecks):
+    daemon_options = ("--initiator.enabled", "false", "--cleaner.interval", "50ms")
+
+    def test_compactions_change_nothing(self):
+        self.upgrade()
+        for table in ("orders", "hashed", "clicks"):
+            self.compact(f"shop.{table}", "major")
+        self.check_rows()
+        self.check_statistics()
+        self.check_fresh_view()
