@@ -173,17 +173,19 @@ class FileAudit : public std::enable_shared_from_this<FileAudit> {
     Apply(std::move(batch), std::move(audits), attempt);
   }
 
-  // A problem counts only if the cleaner has removed nothing that the snapshot could read.
+  // A problem counts only if the cleaner has removed nothing that the snapshot could read. It is
+  // accepted only if no delete has committed that the audit did not see.
   void Apply(Batch batch, std::vector<PartitionAudit> examined, int attempt) {
     const auto audits = std::make_shared<const std::vector<PartitionAudit>>(std::move(examined));
     const CommitSeq seq = batch.view.write_ids.seq;
     Ask<bool>(
         port_,
         executor_,
-        [table = request_.table, seq, audits](
+        [table = request_.table, accepts = request_.mode == AuditMode::kAccept, seq, audits](
             state::State& state, state::Now, state::Unit& unit) -> absl::StatusOr<bool> {
           SKEP_ASSIGN_OR_RETURN(const state::TableView now, state.View(table));
-          const bool stale = now.table.cleaned_seq > seq;
+          const bool stale =
+              now.table.cleaned_seq > seq || (accepts && state.LastRowChange(table) > seq);
           for (const PartitionAudit& audit : *audits) {
             if (!stale || audit.problems.empty()) state.UpdateRecord(audit.update, unit);
           }
@@ -209,9 +211,11 @@ class FileAudit : public std::enable_shared_from_this<FileAudit> {
     constexpr int kMaxAttempts = 5;
     if (!names.empty() && attempt < kMaxAttempts) return Fetch(std::move(names), attempt + 1);
     for (const std::string& name : names) {
-      GiveUp(name,
-             MakeError(ErrorReason::kStoreBusy,
-                       "the table is being cleaned, so its files cannot be verified; try again"));
+      GiveUp(
+          name,
+          MakeError(
+              ErrorReason::kStoreBusy,
+              "the table is being cleaned or changed, so its files cannot be verified; try again"));
     }
     NextBatch();
   }

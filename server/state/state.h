@@ -239,6 +239,8 @@ class State {
   std::vector<std::string> StoredPartitions(TableId table) const;
   // No-op if the table or the partition is gone.
   void UpdateRecord(const RecordUpdate& update, Unit& unit);
+  // Of the newest update, delete or overwrite.
+  CommitSeq LastRowChange(TableId table) const;
   // Bracket a pass that records the unrecorded files of all partitions but the `unseen` ones.
   void BeginRecording(TableId table, Unit& unit);
   void FinishRecording(TableId table, std::set<std::string> unseen, Unit& unit);

@@ -1,6 +1,6 @@
 #pragma once
 
-// Files without row ids: those of insert-only and external tables.
+// Files without row ids: those of insert-only and external tables.
 
 #include <memory>
 #include <string>

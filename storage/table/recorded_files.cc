@@ -6,13 +6,10 @@
 #include <set>
 #include <utility>
 
-#include <fmt/format.h>
-
 #include "storage/acid/markers.h"
 #include "storage/acid/obsolete.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
-#include "storage/model/errors.h"
 #include "storage/table/file_facts.h"
 #include "storage/table/input_fingerprint.h"
 #include "storage/table/manifest.h"
@@ -116,6 +113,7 @@ class RecordComparer {
       for (FileProblem& problem : problems)
         problem.may_misdirect_deletes = MayMisdirectDeletes(problem, *last_delete);
     }
+    for (FileProblem& problem : problems) Explain(listing, problem);
     std::stable_partition(problems.begin(), problems.end(), [](const FileProblem& problem) {
       return problem.kind != ProblemKind::kUnexpected;
     });
@@ -125,6 +123,32 @@ class RecordComparer {
  private:
   // What to do with a file that the record lacks.
   enum class Extra { kReport, kReportIfCommitted, kRecord, kIgnore };
+
+  void Explain(const acid::Listing& listing, FileProblem& problem) {
+    const std::string_view name = std::string_view(problem.path).substr(0, problem.path.find('/'));
+    const auto dir = acid::ParseDirName(name).value_or(std::nullopt);
+    if (!dir) return;
+    if (problem.kind != ProblemKind::kUnexpected) {
+      const auto [known, is_new] = replaceable_.try_emplace(dir->name);
+      if (is_new) known->second = FindReplaceableOutput(fs_, dir_, listing, *dir);
+      problem.replaceable_output = known->second;
+    } else if (name == problem.path) {
+      problem.hides = FirstHiddenBy(*dir, listing);
+    }
+  }
+
+  std::string FirstHiddenBy(const acid::AcidDirName& dir, const acid::Listing& listing) const {
+    for (const acid::AcidDir& other : listing.dirs) {
+      const auto files = recorded_.find(other.name.name);
+      if (files != recorded_.end() && !files->second.empty() && Replaces(dir, other.name.name))
+        return other.name.name;
+    }
+    for (const acid::OriginalFile& file : listing.originals) {
+      if (Replaces(dir, "") && record_.files.contains(file.relative_path))
+        return file.relative_path;
+    }
+    return "";
+  }
 
   // An empty directory is missed only by the rows that it replaced.
   void CompareAbsent(const acid::AcidDirName& dir) {
@@ -278,63 +302,11 @@ class RecordComparer {
   const acid::Visibility& visibility_;
   FilesByDirectory recorded_;
   FilesByDirectory found_;
+  std::map<std::string, std::vector<std::string>> replaceable_;  // by directory
   FileComparison result_;
 };
 
-std::string WayOut(const FileProblem& problem, const std::string& object) {
-  const std::string accept = fmt::format("with `skepctl accept-files {}`", object);
-  if (problem.kind == ProblemKind::kUnexpected) {
-    return "Move it out of the table" +
-           (problem.may_misdirect_deletes
-                ? ": with it, deletes could hit other rows. `skepctl dump` shows its rows, to "
-                  "insert or delete them again"
-                : ", or make its rows part of the table " + accept);
-  }
-  return fmt::format(
-      "Check that the warehouse is mounted, or put it back from a backup. If a compaction wrote "
-      "it, move what is left of its output out and restore its inputs (`skepctl trash list {}`). "
-      "Failing that, {}{}accept the loss {}",
-      object,
-      problem.may_misdirect_deletes
-          ? "as deletes could hit other rows, move the delete_delta directories out for good "
-            "(deleted rows and old versions of updated rows return), then "
-          : "",
-      problem.size > 0 ? "move it out and " : "",
-      accept);
-}
-
 }  // namespace
-
-absl::Status FileProblem::ToStatus(const std::string& dir,
-                                   const TableName& table,
-                                   const std::string& partition) const {
-  const std::string file = fs::JoinPath(dir, path);
-  const std::string object = ObjectName(table, partition);
-  std::string what;
-  switch (kind) {
-    case Kind::kMissing:
-      what = fmt::format("is missing{}", recorded_size > 0 ? " or empty" : "");
-      break;
-    case Kind::kResized:
-      what = fmt::format("has {} bytes instead of {}", size, recorded_size);
-      if (const auto in = acid::ParseDirName(DirectoryOfFile(path)).value_or(std::nullopt);
-          in && acid::IsStreamingDelta(*in)) {
-        what += " (or its _flush_length file says so)";
-      }
-      break;
-    case Kind::kUnexpected:
-      what = "was not written by any commit or compaction";
-      break;
-  }
-  return MakeError(
-      kind == Kind::kResized ? ErrorReason::kCorruptFile : ErrorReason::kMalformedDirectory,
-      fmt::format("{0} {1}, so {2} is not read, compacted or cleaned. {3}",
-                  Printable(file),
-                  what,
-                  Printable(object),
-                  WayOut(*this, Printable(object))),
-      {{"path", file}, {"table", table.ToString()}, {"partition", partition}});
-}
 
 absl::StatusOr<FileSizes> ListDataFiles(fs::FileSystem& fs,
                                         const std::string& dir,

@@ -14,28 +14,9 @@
 #include "storage/fs/file_system.h"
 #include "storage/model/file_record.h"
 #include "storage/model/table.h"
+#include "storage/table/file_problem.h"
 
 namespace skep::table {
-
-struct FileProblem {
-  enum class Kind { kMissing, kResized, kUnexpected };
-  Kind kind = Kind::kMissing;
-  std::string path;  // relative; a file, or a whole base or delta
-  int64_t recorded_size = 0;
-  int64_t size = 0;
-  // Other rows may take the row ids that delete events name.
-  bool may_misdirect_deletes = false;
-
-  // False if reading the directory as it is may return wrong rows, not just fewer or more.
-  bool CanBeAccepted() const {
-    return !may_misdirect_deletes && !(kind == Kind::kResized && size < recorded_size);
-  }
-
-  // Names the file in `dir`, and the ways out.
-  absl::Status ToStatus(const std::string& dir,
-                        const TableName& table,
-                        const std::string& partition) const;
-};
 
 struct FileComparison {
   std::vector<FileProblem> problems;  // missing and resized files come first

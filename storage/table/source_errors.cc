@@ -26,10 +26,11 @@ absl::Status GoneIfNotFound(const absl::Status& status, const std::string& path)
 
 absl::Status MissingIfNotFound(const absl::Status& status, const std::string& dir) {
   if (!absl::IsNotFound(status) || ReasonOf(status) != ErrorReason::kUnspecified) return status;
-  return MalformedError(dir,
-                        "is missing: the directory was removed outside Skep, or its partition was "
-                        "declared by a transaction that wrote nothing; restore it, or create an "
-                        "empty directory to read it as empty");
+  return MalformedError(
+      dir,
+      "is missing: the directory was removed outside Skep, or its partition was "
+      "declared by a transaction that wrote nothing; restore it, or create an "
+      "empty directory to read it as empty, and accept any lost files with `skepctl accept-files`");
 }
 
 absl::Status LegacyError(const std::string& path, std::string_view evidence) {

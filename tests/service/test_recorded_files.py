@@ -290,6 +290,37 @@ class DamageTest(FilesCase):
             shutil.rmtree(self.one("a", pattern))
         self.fails("hit other rows", "accept-files", f"{self.database}.a", "--yes")
 
+    def test_a_delete_that_is_open_while_files_are_accepted_does_not_commit(self):
+        self.sql("CREATE TABLE a (k int); INSERT INTO a VALUES (1); INSERT INTO a VALUES (2), (3)")
+        writer = self.start()
+        self.send(writer, "BEGIN; DELETE FROM a WHERE k = 2")
+        shutil.rmtree(self.one("a", "delta_0000001_*"))
+        self.ctl("accept-files", f"{self.database}.a", "--yes")
+        self.assertIn("an operator accepted other files", writer.communicate("COMMIT;")[1])
+        self.assertEqual(self.ids("a"), [2, 3])
+
+    def test_an_unexpected_base_is_not_accepted_over_rows_that_are_there(self):
+        for name, stored_as in (("a", "ORC"), ("b", "TEXTFILE")):
+            self.sql(f"CREATE TABLE {name} (k int) PARTITIONED BY (p int) STORED AS {stored_as};"
+                     f"INSERT INTO {name} VALUES (1, 1), (2, 2); INSERT OVERWRITE TABLE {name} PARTITION (p=2) VALUES (9)")
+            base, delta = self.one(name, "p=2/base_*"), self.one(name, "p=1/delta_*")
+            shutil.copytree(base, delta.with_name(base.name))
+            self.fails(f"the rows of {delta.name} would no longer be read", "accept-files", f"{self.database}.{name}", "--yes")
+            shutil.rmtree(delta)
+            self.ctl("accept-files", f"{self.database}.{name}", "--yes")
+            self.assertEqual(self.ids(name), [9, 9])
+
+    def test_a_damaged_output_is_not_accepted_while_its_inputs_are_in_place(self):
+        for name, kind, lost in (("a", "major", "base_*/bucket_00000"), ("b", "minor", "delete_delta_*_v*/bucket_00000")):
+            self.sql(f"CREATE TABLE {name} (k int) TBLPROPERTIES ('NO_CLEANUP'='true'); INSERT INTO {name} VALUES (1);"
+                     f"INSERT INTO {name} VALUES (2); DELETE FROM {name} WHERE k = 1; ALTER TABLE {name} COMPACT '{kind}' AND WAIT")
+            self.one(name, lost).unlink()
+            advice = self.fails("Nothing is lost", "accept-files", f"{self.database}.{name}", "--yes")
+            for output in self.path(name).glob("*_v*"):
+                self.assertIn(output.name, advice)
+                shutil.rmtree(output)
+            self.assertEqual(self.ids(name), [2])
+
     def test_a_delta_with_a_hive_3_name_counts_before_its_compaction_commits(self):
         for name, stored_as in (("a", "ORC"), ("b", "TEXTFILE")):
             for table, second in ((name, 2), (f"{name}_twin", 2), (f"{name}_other", "2), (30000), (41")):

@@ -40,8 +40,14 @@ void State::UpdateRecord(const RecordUpdate& update, Unit& unit) {
   // Views and statistics are judged by write ids, so the change takes one.
   if (update.rows_changed) {
     s.SkipWriteIds(update.table, s.registry.Find(update.table)->next_write_id, unit);
+    // Rows may be numbered differently now, so deletes that are under way must not commit.
+    s.marks.Record(update.table, update.partition, WriteOp::kUpdate, unit.seq(), TxnId());
   }
   if (update.damage) s.SetDamage(update.table, update.partition, *update.damage);
+}
+
+CommitSeq State::LastRowChange(TableId table) const {
+  return impl_->row_changes.Of(table).rows_changed_seq;
 }
 
 void State::BeginRecording(TableId table, Unit& unit) {

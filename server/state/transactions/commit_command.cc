@@ -41,13 +41,14 @@ absl::Status LostAgainst(const TxnFacts& txn, const TableName& table, const Conf
   return MakeError(
       ErrorReason::kWriteConflict,
       fmt::format(
-          "transaction {} ({} of {}) has a write conflict: transaction {} {} it at sequence {}, "
+          "transaction {} ({} of {}) has a write conflict: {} it at sequence {}, "
           "after the snapshot of {} at {}; {} is aborted, run it again as a new transaction",
           txn.id.value(),
           WriteOpName(conflict.own.op),
           resource,
-          conflict.winner.value(),
-          Past(conflict.theirs),
+          conflict.winner.is_none()
+              ? "an operator accepted other files for"
+              : fmt::format("transaction {} {}", conflict.winner.value(), Past(conflict.theirs)),
           conflict.seq.value(),
           txn.id.value(),
           txn.snapshot_seq.value(),
