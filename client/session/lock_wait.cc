@@ -7,6 +7,7 @@
 
 #include "proto/wire/enums_wire.h"
 #include "proto/wire/lock_wire.h"
+#include "storage/base/backoff.h"
 #include "storage/base/log.h"
 #include "storage/base/random.h"
 #include "storage/base/text.h"
@@ -86,10 +87,8 @@ class LockWait {
   }
 
   absl::StatusOr<LockGrant> Poll() {
-    milliseconds pause = kFirstPause;
-    while (Now() < until_) {
-      Sleep(pause);
-      pause = std::min(pause * 2, kLongestPause);
+    for (int64_t polls = 0; Now() < until_; ++polls) {
+      Sleep(Backoff(polls, kFirstPause, kLongestPause));
       v1::CheckLockRequest check;
       check.set_lock_id(id_.value());
       absl::StatusOr<v1::CheckLockResponse> answer =

@@ -12,6 +12,7 @@
 #include "client/session/session_impl.h"
 #include "proto/wire/base_wire.h"
 #include "proto/wire/enums_wire.h"
+#include "storage/base/backoff.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/model/errors.h"
@@ -145,14 +146,13 @@ absl::StatusOr<CompactionStatus> Session::WaitForCompaction(CompactionId id,
                                                             milliseconds deadline,
                                                             CompactionGoal goal) {
   const MonoTime until = impl_->clock().MonoNow() + deadline;
-  milliseconds pause = kFirstCompactionPause;
-  while (true) {
+  for (int64_t polls = 0; true; ++polls) {
     SKEP_ASSIGN_OR_RETURN(CompactionStatus status, GetCompaction(id));
     const MonoTime now = impl_->clock().MonoNow();
     const bool reached = goal == CompactionGoal::kDecided ? status.decided() : status.finished();
     if (reached || now >= until) return status;
+    const milliseconds pause = Backoff(polls, kFirstCompactionPause, kLongestCompactionPause);
     impl_->Sleep(std::min(pause, std::chrono::ceil<milliseconds>(until - now)));
-    pause = std::min(pause * 2, kLongestCompactionPause);
   }
 }
 

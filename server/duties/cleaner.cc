@@ -8,6 +8,7 @@
 #include "server/duties/ask.h"
 #include "server/duties/file_audit.h"
 #include "server/duties/table_facts.h"
+#include "storage/base/backoff.h"
 #include "storage/base/log.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
@@ -174,9 +175,8 @@ void Cleaner::Conclude(const state::CleanTask& task,
 void Cleaner::Retry(const state::CleanTask& task,
                     const std::string& dir,
                     const std::string& error) {
-  const int doublings = std::clamp(task.row.clean_attempts, 0, 30);
   const std::chrono::milliseconds delay =
-      std::min(options_.retry * (int64_t{1} << doublings), options_.max_retry);
+      Backoff(task.row.clean_attempts, options_.retry, options_.max_retry);
   Log(LogLevel::kWarn,
       "clean.failed",
       {{"compaction_id", task.row.id.value()},

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "storage/acid/obsolete.h"
+#include "storage/base/backoff.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/compact/sizes.h"
@@ -35,8 +36,8 @@ std::optional<Obstacle> TooManyFailures(std::span<const CompactionRow> of_object
   }
   if (latest == nullptr) return std::nullopt;
   if (failed < rules.failed_threshold) {
-    const int64_t factor = int64_t{1} << std::min<int64_t>(failed - 1, 8);
-    const Timestamp retry = latest->end_time + rules.failed_backoff * factor;
+    const Timestamp retry =
+        latest->end_time + Backoff(failed - 1, rules.failed_backoff, 256 * rules.failed_backoff);
     if (now >= retry) return std::nullopt;
     return Obstacle{fmt::format("compaction {} failed; the next attempt is at {}",
                                 latest->id.value(),

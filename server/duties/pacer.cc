@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "storage/base/backoff.h"
 #include "storage/base/check.h"
 #include "storage/base/log.h"
 #include "storage/base/text.h"
@@ -101,8 +102,7 @@ void Pacer::Finish(PassResult result) {
 }
 
 std::chrono::milliseconds Pacer::DelayLocked() const {
-  const int64_t doublings = std::min<int64_t>(status_.failures - 1, 30);
-  return std::min(options_.first_delay * (int64_t{1} << doublings), options_.max_delay);
+  return Backoff(status_.failures - 1, options_.first_delay, options_.max_delay);
 }
 
 void Pacer::CountLocked(const absl::Status& status) {

@@ -12,6 +12,7 @@
 #include "storage/compact/trash.h"
 #include "storage/fs/location.h"
 #include "storage/model/errors.h"
+#include "storage/model/known_properties.h"
 
 namespace skep::duties {
 namespace {
@@ -207,8 +208,7 @@ void Sweeper::Conclude() {
 
 absl::Status Sweeper::CleanTable(const TableSurvey& survey, const TableFacts& facts, Visit& visit) {
   const TableRow& table = facts.table;
-  const bool may_clean =
-      !AsciiEqualsIgnoreCase(PropertyIgnoreCase(table.properties, "NO_CLEANUP"), "true");
+  const bool may_clean = !ForbidsCleanup(table.properties);
   const compact::AbortedScope scope{facts.write_ids, VisibilityOf(table, facts.txns)};
   absl::Status first_error;
   bool aborted_output_left = false;

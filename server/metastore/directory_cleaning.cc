@@ -10,6 +10,7 @@
 #include "storage/base/text.h"
 #include "storage/model/errors.h"
 #include "storage/model/hive_storage.h"
+#include "storage/model/known_properties.h"
 #include "storage/table/source_errors.h"
 #include "storage/table/sources.h"
 
@@ -82,7 +83,7 @@ absl::StatusOr<int64_t> CleanAbortedWrites(hive::MetastoreClient& client,
       fs, table.directory, table.table.schema.partition_columns.size(), directories));
   if (table.IsPartitionedTable()) {
     SKEP_RETURN_IF_ERROR(client.ForEachPartition(table.table.name, [&](const hive::Partition& one) {
-      if (AsciiEqualsIgnoreCase(PropertyIgnoreCase(one.parameters, "no_cleanup"), "true")) {
+      if (ForbidsCleanup(one.parameters)) {
         return MakeError(ErrorReason::kNotSupported,
                          Printable(one.sd.location) + " has NO_CLEANUP=true");
       }

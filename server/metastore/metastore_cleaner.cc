@@ -8,6 +8,7 @@
 #include "server/duties/table_facts.h"
 #include "server/metastore/directory_cleaning.h"
 #include "server/metastore/requests.h"
+#include "storage/base/backoff.h"
 #include "storage/base/log.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
@@ -124,7 +125,7 @@ absl::Status MetastoreCleaner::RecordFailure(const hive::CompactionEntry& entry,
        {"table", ObjectName({entry.dbname, entry.tablename}, entry.partitionname)},
        {"error", MessageOf(error)}});
   pending.next_attempt =
-      clock_.MonoNow() + options_.retry * (1 << std::min<int64_t>(pending.failures++, 4));
+      clock_.MonoNow() + Backoff(pending.failures++, options_.retry, 16 * options_.retry);
   if (ReasonOf(error) == ErrorReason::kNotSupported) {
     return client_.MarkRefused(InfoOf(entry), MessageOf(error));
   }

@@ -129,4 +129,8 @@ absl::Status CheckPropertyValue(const Properties& properties, std::string_view n
   return CheckPropertyValues({{std::string(name), PropertyIgnoreCase(properties, name)}});
 }
 
+bool ForbidsCleanup(const Properties& properties) {
+  return AsciiEqualsIgnoreCase(PropertyIgnoreCase(properties, "NO_CLEANUP"), "true");
+}
+
 }  // namespace skep

@@ -22,4 +22,7 @@ absl::Status WrongPropertyValue(std::string_view name,
                                 std::string_view value,
                                 std::string_view allowed);
 
+// NO_CLEANUP=true, in any case: nothing is removed from the directory.
+bool ForbidsCleanup(const Properties& properties);
+
 }  // namespace skep

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "storage/base/backoff.h"
 #include "storage/base/log.h"
 #include "storage/base/text.h"
 #include "storage/model/errors.h"
@@ -21,7 +22,8 @@ absl::StatusOr<int64_t> ParseMaxAttempts(std::string_view name, std::string_view
 }
 
 std::chrono::milliseconds NoteRetry(int64_t attempt, std::string_view error) {
-  const int64_t longest = std::min<int64_t>(5000, 50 << std::min<int64_t>(attempt, 10));
+  const int64_t longest =
+      Backoff(attempt, std::chrono::milliseconds(50), std::chrono::seconds(5)).count();
   std::random_device random;
   const int64_t delay = std::uniform_int_distribution<int64_t>(longest / 2, longest)(random);
   Log(LogLevel::kWarn,

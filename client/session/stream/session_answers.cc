@@ -49,7 +49,7 @@ void SessionStream::Received(int64_t connection, v1::SessionResponse response) {
 void SessionStream::Welcome(const v1::SessionWelcome& welcome) {
   state_ = State::kOpen;
   known_ = true;
-  pause_ = std::chrono::nanoseconds(0);
+  pause_ = std::chrono::milliseconds(0);
   credit_operations_ = std::max<int64_t>(welcome.credit_operations(), 1);
   credit_bytes_ = std::max<int64_t>(welcome.credit_bytes(), 1);
   const auto lease = wire::FromProto(welcome.session_lease(), "session_lease");

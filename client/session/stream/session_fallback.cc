@@ -6,6 +6,7 @@
 
 #include "client/session/stream/session_stream.h"
 #include "client/session/transport/request_identity.h"
+#include "storage/base/backoff.h"
 #include "storage/base/log.h"
 #include "storage/base/text.h"
 #include "storage/model/errors.h"
@@ -129,10 +130,9 @@ void SessionStream::LoseConnection(const absl::Status& status, bool connected, L
     retry_at_ = std::max(retry_at_, now);
     return;
   }
-  pause_ = std::min<std::chrono::nanoseconds>(
-      std::max<std::chrono::nanoseconds>(pause_ * 2, kFirstPause), kLongestPause);
+  pause_ = std::max(Backoff(1, pause_, kLongestPause), kFirstPause);
   // While nothing is connected gRPC paces the attempts, and a call should not wait for a pause.
-  if (!connected) pause_ = std::min<std::chrono::nanoseconds>(pause_, kLongestPauseUnconnected);
+  if (!connected) pause_ = std::min(pause_, kLongestPauseUnconnected);
   retry_at_ = now + pause_;
   if (connected) return;
   // Nobody is there. What was never sent is its caller's again, who pauses and comes back.

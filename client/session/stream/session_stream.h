@@ -195,7 +195,7 @@ class SessionStream final : public Transport {
   MonoTime heard_ ABSL_GUARDED_BY(mutex_);  // or since when there is something without an answer
   MonoTime wrote_ ABSL_GUARDED_BY(mutex_);
   MonoTime retry_at_ ABSL_GUARDED_BY(mutex_);
-  std::chrono::nanoseconds pause_ ABSL_GUARDED_BY(mutex_);
+  std::chrono::milliseconds pause_ ABSL_GUARDED_BY(mutex_);
   std::optional<Executor::TimerId> timer_ ABSL_GUARDED_BY(mutex_);
   MonoTime timer_due_ ABSL_GUARDED_BY(mutex_);
   uint64_t timer_number_ ABSL_GUARDED_BY(mutex_) = 0;

@@ -5,6 +5,7 @@
 
 #include "client/session/transport/request_identity.h"
 #include "proto/wire/base_wire.h"
+#include "storage/base/backoff.h"
 #include "storage/model/errors.h"
 
 namespace skep::client {
@@ -20,7 +21,6 @@ struct Caller::Operation {
   MonoTime deadline;
   Done done;
   int attempts = 0;
-  std::chrono::milliseconds pause{0};
 };
 
 void Caller::Start(const std::string& method,
@@ -34,7 +34,6 @@ void Caller::Start(const std::string& method,
   operation->response = std::move(response);
   operation->deadline = deadline;
   operation->done = std::move(done);
-  operation->pause = retry_.first_pause;
   GiveRequestId(*operation->request, ports_.random);
   // gRPC would refuse it at the other end, as a lack of resources that a retry may help.
   const size_t size = operation->request->ByteSizeLong();
@@ -72,11 +71,10 @@ void Caller::Answered(std::shared_ptr<Operation> operation, TransportReply reply
   if (reply.maybe_sent && !refused) MarkAsRepeat(*operation->request);
 
   using Millis = std::chrono::duration<double, std::milli>;
-  Millis pause(Jitter(ports_.random, static_cast<double>(operation->pause.count()), retry_.jitter));
+  const Millis planned =
+      Backoff(operation->attempts - 1, retry_.first_pause, retry_.longest_pause, retry_.growth);
+  Millis pause(Jitter(ports_.random, planned.count(), retry_.jitter));
   if (reply.retry_after.has_value()) pause = std::max(pause, Millis(*reply.retry_after));
-  operation->pause = std::min(
-      std::chrono::duration_cast<std::chrono::milliseconds>(operation->pause * retry_.growth),
-      retry_.longest_pause);
   const MonoTime now = ports_.clock.MonoNow();
   MonoTime when = now + std::chrono::duration_cast<std::chrono::nanoseconds>(pause);
   // The last pause is cut short, so that a server that is back before the deadline is found.

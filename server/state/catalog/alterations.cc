@@ -12,6 +12,8 @@
 #include "server/state/errors.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/model/known_properties.h"
+#include "storage/model/views.h"
 
 namespace skep::state {
 namespace {
@@ -84,7 +86,7 @@ absl::Status CheckPurge(const State::Impl& s, const TableRow& table) {
     return TableMayNot(
         table.name, "purge", "it is external; drop it and delete its files yourself");
   }
-  if (AsciiEqualsIgnoreCase(PropertyIgnoreCase(table.properties, "NO_CLEANUP"), "true")) {
+  if (ForbidsCleanup(table.properties)) {
     return TableMayNot(table.name, "purge", "it has NO_CLEANUP=true; unset that first");
   }
   return s.CheckNotSuspended(table.id);

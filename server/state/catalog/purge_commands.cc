@@ -7,6 +7,7 @@
 
 #include "server/state/impl.h"
 #include "storage/base/text.h"
+#include "storage/model/known_properties.h"
 
 namespace skep::state {
 namespace {
@@ -42,7 +43,7 @@ std::vector<PurgeTarget> State::PurgeTargets() const {
     const Registry::PartitionMap& dropped = s.registry.DroppedPartitions(id);
     if (dropped.empty() || s.suspended.contains(id)) continue;
     const TableRow& table = *s.registry.Find(id);
-    if (AsciiEqualsIgnoreCase(PropertyIgnoreCase(table.properties, "NO_CLEANUP"), "true")) continue;
+    if (ForbidsCleanup(table.properties)) continue;
     const std::set<std::string> written = PartitionsBeingWritten(s, id);
     for (const auto& [partition, seq] : dropped) {
       if (seq > oldest || written.contains(partition) || IsBeingCompacted(s, id, partition))

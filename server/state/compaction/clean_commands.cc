@@ -11,6 +11,7 @@
 #include "server/state/impl.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/model/known_properties.h"
 
 namespace skep::state {
 
@@ -111,7 +112,7 @@ absl::StatusOr<CleanTask> State::BeginClean(CompactionId id, Now now, Unit& unit
   }
   SKEP_RETURN_IF_ERROR(s.CheckNotSuspended(row->table));
   CleanTask task = MakeTask(s, *row, now);
-  if (AsciiEqualsIgnoreCase(PropertyIgnoreCase(task.table.properties, "NO_CLEANUP"), "true")) {
+  if (ForbidsCleanup(task.table.properties)) {
     task.row.error = "the table has NO_CLEANUP=true";
     s.FinishRow(task.row, CompactionState::kRefused, now, unit);
     return TableMayNot(

@@ -276,7 +276,7 @@ absl::StatusOr<std::optional<ClaimedCompaction>> State::Claim(const ClaimCompact
   });
   for (CompactionId id : s.queue.InState(CompactionState::kInitiated)) {
     if (!PoolMayClaim(pool, *s.queue.Find(id), s.options, now.wall)) continue;
-    // Blocked: another entry's turn (W-42 of Hive's weaknesses: no failure is counted).
+    // Blocked: another entry's turn (W-42: no failure is counted).
     if (!IsClaimable(s, *s.queue.Find(id))) {
       if (s.blocked_claims.size() < kMaxBlockedClaims) s.blocked_claims.push_back(id);
       continue;
