@@ -35,6 +35,18 @@ class DerivedTest(SqlTest):
         self.assertIn("from the files", self.explain(query))
         self.assertIn(["Statistics:", "out of date", ""], self.sql("DESCRIBE FORMATTED sales"))
 
+    def test_only_a_rebuild_writes_a_view(self):
+        self.sql("CREATE MATERIALIZED VIEW v PARTITIONED ON (region) AS SELECT id, region FROM sales")
+        view, rows = f"{self.database}.v", self.file("id,region\n9,e\n")
+        for command in (("ingest", view, rows, "--format", "csv"), ("truncate", "table", view, "--yes"),
+                        ("ingest", view, rows, "--format", "csv", "--commit-every", "1"),
+                        ("drop", "partition", f"{view}/region=e", "--yes"), ("alter", "table", view, "--add-columns", "x int")):
+            with self.subTest(command):
+                self.fails("it is a materialized view", *command)
+        self.assertEqual(self.sql("SELECT id FROM v ORDER BY id"), [[1], [2], [3], [4]])
+        self.sql("INSERT INTO sales VALUES (5, 'n', 5); ALTER MATERIALIZED VIEW v REBUILD")
+        self.assertEqual(self.sql("SELECT count(*) FROM v"), [[5]])
+
     def test_only_a_fresh_view_answers_a_query(self):
         self.sql(f"CREATE MATERIALIZED VIEW v AS {BY_REGION}")
         query = "select s.region r, SUM(s.amount), COUNT(*), MAX(id) from sales s group by s.region order by 2 limit 1"
@@ -63,10 +75,7 @@ class DerivedTest(SqlTest):
     def test_changes_that_take_no_write_id_of_a_source_make_a_view_stale(self):
         self.sql("CREATE MATERIALIZED VIEW v AS SELECT name FROM regions")
         self.refused("is a materialized view", "DELETE FROM v")
-        self.insert(f"{self.database}.v", [{"name": "planted"}])
-        self.assertEqual(self.state("v"), ["stale", "full"])
-        self.sql("""ALTER MATERIALIZED VIEW v REBUILD; DROP TABLE regions;
-                    CREATE TABLE regions AS SELECT 'n' AS region, 'north' AS name""")
+        self.sql("DROP TABLE regions; CREATE TABLE regions AS SELECT 'n' AS region, 'north' AS name")
         self.assertEqual((self.state("v"), self.sql("SELECT name FROM regions")), (["stale", "full"], [["north"]]))
         self.sql("ALTER MATERIALIZED VIEW v REBUILD; ALTER TABLE regions DROP COLUMN name")
         self.assertEqual(self.state("v"), ["stale", "impossible"])

@@ -55,10 +55,6 @@ std::optional<std::string> MergedColumns(const Query& query, const Relation& rel
   return hidden_keys.empty() ? std::optional(JoinText(columns, ", ")) : std::nullopt;
 }
 
-std::string VersionKey(const TableName& table) {
-  return std::string(kViewVersionPrefix) + table.ToString();
-}
-
 }  // namespace
 
 View::View(Context& context, const client::TableInfo& table)
@@ -98,7 +94,7 @@ absl::Status View::Examine() {
   for (const auto& [name, table] : tables) {
     SKEP_ASSIGN_OR_RETURN(
         const TableChange change,
-        ChangeSince(context_, *table, PropertyIgnoreCase(table_.properties, VersionKey(name))));
+        ChangeSince(context_, *table, PropertyIgnoreCase(table_.properties, ViewVersionKey(name))));
     if (change.kind == TableChange::Kind::kNone) continue;
     if (change.kind == TableChange::Kind::kOther || table == &table_) return absl::OkStatus();
     new_write_ids_[name] = change.new_write_ids;
@@ -170,7 +166,7 @@ absl::Status View::RecordVersions() {
       version = "unknown";
     }
     SKEP_RETURN_IF_ERROR(
-        transaction->SetCommitProperty(table_.name, VersionKey(table->name), version));
+        transaction->SetCommitProperty(table_.name, ViewVersionKey(table->name), version));
   }
   return transaction->SetCommitProperty(
       tables.at(1)->name, std::string(kViewReaderPrefix) + table_.name.ToString(), "true");

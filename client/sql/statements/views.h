@@ -1,26 +1,14 @@
 #pragma once
 
-// A materialized view is a full-ACID table with its query in a property. The transaction that
-// builds it also stores the versions of its sources and of the view itself.
-
 #include <map>
 #include <optional>
 #include <string>
 
 #include "client/sql/statements/context.h"
+#include "storage/model/views.h"
 
 namespace skep::sql {
 
-inline constexpr char kViewQueryProperty[] = "skep.view.query";
-inline constexpr char kViewDatabaseProperty[] = "skep.view.database";  // for names in the query
-inline constexpr char kViewRewriteProperty[] = "skep.view.rewrite";    // "false" disables it
-// Followed by the name of a source, or of the view.
-inline constexpr std::string_view kViewVersionPrefix = "_meta.view.version.";
-// On the first source, followed by the view's name, so that a query finds its candidates without
-// listing all tables.
-inline constexpr std::string_view kViewReaderPrefix = "_meta.view.reader.";
-
-inline bool IsView(const Properties& properties) { return properties.contains(kViewQueryProperty); }
 inline bool AllowsRewrite(const client::TableInfo& view) {
   return PropertyIgnoreCase(view.properties, kViewRewriteProperty) != "false";
 }

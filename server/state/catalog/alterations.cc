@@ -19,6 +19,10 @@ namespace skep::state {
 namespace {
 
 absl::StatusOr<std::vector<Column>> CheckNewColumns(TableRow table, std::vector<Column> columns) {
+  if (IsView(table.properties)) {
+    return TableMayNot(
+        table.name, "alter", "it is a materialized view; drop it and create it with another query");
+  }
   for (const std::string& name : table.schema.bucketing.columns) {
     const auto before = std::ranges::find(table.schema.columns, name, &Column::name);
     const auto after = std::ranges::find(columns, name, &Column::name);

@@ -17,6 +17,7 @@
 #include "storage/model/field_place.h"
 #include "storage/model/known_properties.h"
 #include "storage/model/partition_value.h"
+#include "storage/model/views.h"
 
 namespace skep::state {
 
@@ -267,6 +268,27 @@ void RecordFiles(State::Impl& s,
   }
 }
 
+// A rebuild is known by the version of the view that it stores.
+absl::Status CheckOnlyRebuildsWriteViews(const Registry& registry,
+                                         const OpenTxn& txn,
+                                         const CommitTxn& command,
+                                         const std::set<Write>& writes) {
+  if (txn.row.type == TxnType::kReplCreated) return absl::OkStatus();
+  for (const auto& [id, write_id] : txn.write_ids.all()) {
+    const TableRow* view = registry.Find(id);
+    if (view == nullptr || !IsView(view->properties)) continue;
+    const bool rebuilds = std::ranges::any_of(command.properties, [&](const auto& property) {
+      return property.table == view->name && property.key == ViewVersionKey(view->name);
+    });
+    if (rebuilds || writes.contains({id, "", WriteOp::kDrop})) continue;
+    return TableMayNot(view->name,
+                       "write to",
+                       "it is a materialized view; change its sources, and run ALTER MATERIALIZED "
+                       "VIEW … REBUILD");
+  }
+  return absl::OkStatus();
+}
+
 absl::Status CheckNoLockWaits(const State::Impl& s, TxnId txn) {
   const std::vector<LockId> waiting = s.lock_table.WaitingOf(LockOwner::OfTxn(txn));
   if (waiting.empty()) return absl::OkStatus();
@@ -389,6 +411,7 @@ absl::StatusOr<CommittedTxn> State::Commit(const CommitTxn& command, Now now, Un
   SKEP_ASSIGN_OR_RETURN(const auto declared, ResolveDeclared(s, *txn, command.write_set));
   SKEP_ASSIGN_OR_RETURN(const auto property_tables, ResolveProperties(s, *txn, command.properties));
   std::set<Write> writes = WriteSetOf(*txn, declared);
+  SKEP_RETURN_IF_ERROR(CheckOnlyRebuildsWriteViews(s.registry, *txn, command, writes));
   SKEP_ASSIGN_OR_RETURN(const Alterations alterations,
                         Alterations::Check(s, txn->row, command.alterations, writes));
   absl::Status refusal = Refusal(s, txn->row, writes);
