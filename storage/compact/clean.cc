@@ -140,7 +140,7 @@ absl::StatusOr<SweepReport> SweepTemporary(fs::FileSystem& fs,
     std::string doomed = entry.name;
     absl::Status status;
     if (doomed == acid::CompactorTempDirName(*txn) && !fs::IsObjectStore(directory)) {
-      doomed.insert(doomed.rfind('-') + 1, "0");
+      doomed.insert(doomed.rfind('-') + 1, 1, '0');
       status =
           fs.RenameNoReplace(fs::JoinPath(directory, entry.name), fs::JoinPath(directory, doomed));
     }

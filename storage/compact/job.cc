@@ -9,12 +9,12 @@
 
 #include "storage/acid/markers.h"
 #include "storage/acid/names.h"
-#include "storage/base/log.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/compact/file_groups.h"
 #include "storage/compact/input_check.h"
 #include "storage/compact/inputs.h"
+#include "storage/compact/installer.h"
 #include "storage/compact/replacement.h"
 #include "storage/compact/row_output.h"
 #include "storage/compact/stripe_plan.h"
@@ -128,10 +128,7 @@ class Job {
   Job(fs::FileSystem& fs, const CompactionRequest& request)
       : fs_(fs),
         request_(request),
-        target_dir_(request.output_directory.empty() ? request.directory
-                                                     : request.output_directory),
-        temp_dir_(fs::JoinPath(target_dir_, acid::CompactorTempDirName(request.txn))),
-        direct_(fs::IsObjectStore(target_dir_)),
+        installer_(Installer::Choose(fs, request)),
         runner_{
             std::min(request.threads > 0 ? static_cast<size_t>(request.threads) : AvailableCores(),
                      kMaxCompactionThreads),
@@ -153,7 +150,7 @@ class Job {
     if (plan_.outcome != PlanOutcome::kMerge) return CompactionResult{.plan = std::move(plan_)};
     const absl::Status status = RunSteps();
     if (!status.ok()) {
-      RemoveOutputs();
+      installer_->Discard();
       return status;
     }
     return CompactionResult{
@@ -178,23 +175,9 @@ class Job {
       if (unmerged.ok() && !unmerged->empty()) return unmerged->front().problem;
     }
     if (plan_.outcome != PlanOutcome::kMerge) return absl::OkStatus();
-    if (direct_ && !has_suffix() && request_.output_directory.empty()) {
-      return MakeError(ErrorReason::kNotSupported,
-                       fmt::format("{} is on S3, where readers would see an output with a Hive 3 "
-                                   "name before it is complete; set the table property "
-                                   "skep.compaction.naming=hive4",
-                                   Printable(target_dir_)),
-                       {{"what", "hive3 naming"}, {"path", target_dir_}});
-    }
+    SKEP_RETURN_IF_ERROR(installer_->CheckNaming());
     SKEP_RETURN_IF_ERROR(is_insert_only() ? PlanFiles() : PlanRows());
-    if (request_.naming != OutputNaming::kTrino || progress_.buckets <= 1) return absl::OkStatus();
-    return MakeError(ErrorReason::kNotSupported,
-                     fmt::format("{} is on S3, where Trino would read an output of {} files before "
-                                 "it is complete; compact it with thrift.listen off, or copy the "
-                                 "rows into a table without buckets",
-                                 Printable(target_dir_),
-                                 progress_.buckets),
-                     {{"what", "output of several files"}, {"path", target_dir_}});
+    return installer_->CheckFileCount(progress_.buckets);
   }
 
   absl::Status PlanFiles() {
@@ -261,17 +244,10 @@ class Job {
     return request_.on_progress ? request_.on_progress(progress_) : absl::OkStatus();
   }
 
-  std::string BuildDir(const std::string& output) const {
-    return fs::JoinPath(direct_ ? target_dir_ : temp_dir_, output);
-  }
+  std::string BuildDir(const std::string& output) const { return installer_->BuildDir(output); }
   bool is_insert_only() const { return request_.kind == TableKind::kInsertOnly; }
   bool is_major() const { return plan_.type != CompactionType::kMinor; }
-  bool has_suffix() const {
-    return request_.naming != OutputNaming::kHive3 && !plan_.txn.is_none();
-  }
-  // Without renames it is only needed for merging deletes.
-  bool has_temp_dir() const {
-    if (!direct_) return true;
+  bool has_deletes() const {
     return inputs_ && std::ranges::any_of(inputs_->buckets, [](const auto& bucket) {
              return !bucket.second.deletes.empty();
            });
@@ -281,22 +257,14 @@ class Job {
 
   absl::Status Prepare() {
     SKEP_RETURN_IF_ERROR(LogHiddenData(fs_, request_.directory));
-    if (has_temp_dir()) SKEP_RETURN_IF_ERROR(fs_.RemoveTree(temp_dir_));
+    SKEP_RETURN_IF_ERROR(installer_->Begin(/*needs_scratch=*/has_deletes()));
     for (const std::string& name : prepared_.own_leftovers) {
       SKEP_RETURN_IF_ERROR(fs_.RemoveTree(fs::JoinPath(request_.directory, name)));
     }
-    if (direct_ && has_temp_dir()) SKEP_RETURN_IF_ERROR(fs_.CreateDirectories(temp_dir_));
-    SKEP_RETURN_IF_ERROR(CreateOutput(insert_output()));
-    if (!is_major()) SKEP_RETURN_IF_ERROR(CreateOutput(plan_.delete_delta));
+    SKEP_RETURN_IF_ERROR(installer_->Create(insert_output()));
+    if (!is_major()) SKEP_RETURN_IF_ERROR(installer_->Create(plan_.delete_delta));
     Step(kStepPrepared);
     return absl::OkStatus();
-  }
-
-  absl::Status CreateOutput(const std::string& name) {
-    SKEP_RETURN_IF_ERROR(fs_.CreateDirectories(BuildDir(name)));
-    if (!direct_) return absl::OkStatus();
-    installed_.push_back(name);
-    return fs::WriteSmallFile(fs_, fs::JoinPath(BuildDir(name), acid::kUnfinishedFile), "");
   }
 
   // Brings a bucket's delete events into one file: a minor's output, or what a major applies.
@@ -308,10 +276,12 @@ class Job {
     if (is_major() && files.size() == 1) {
       one = files.front();
     } else if (valid.count > 0) {
-      const std::string path = fs::JoinPath(is_major() ? temp_dir_ : BuildDir(plan_.delete_delta),
-                                            acid::BucketFileName(BucketOf(task)));
-      SKEP_ASSIGN_OR_RETURN(const table::SourceFile merged,
-                            MergeDeletes(fs_, files, path, temp_dir_, merge_, task.poll));
+      const std::string path =
+          fs::JoinPath(is_major() ? installer_->scratch_dir() : BuildDir(plan_.delete_delta),
+                       acid::BucketFileName(BucketOf(task)));
+      SKEP_ASSIGN_OR_RETURN(
+          const table::SourceFile merged,
+          MergeDeletes(fs_, files, path, installer_->scratch_dir(), merge_, task.poll));
       SKEP_RETURN_IF_ERROR(VerifyOutput(fs_, merged, valid, task.poll));
       SKEP_ASSIGN_OR_RETURN(one, SurveyFile(fs_, merged, merge_.write_ids, task.poll));
     }
@@ -393,13 +363,13 @@ class Job {
       SKEP_RETURN_IF_ERROR(fs::WriteSmallFile(
           fs_, fs::JoinPath(BuildDir(name), acid::kAcidVersionFile), kAcidVersion));
       SKEP_RETURN_IF_ERROR(table::WriteManifest(fs_, BuildDir(name), manifest));
-      if (!has_suffix()) SKEP_RETURN_IF_ERROR(table::WriteOutputList(fs_, BuildDir(name)));
+      if (!request_.has_suffix()) SKEP_RETURN_IF_ERROR(table::WriteOutputList(fs_, BuildDir(name)));
     }
     if (is_major() && totals_.files_written == 0) {
       SKEP_RETURN_IF_ERROR(
           fs::WriteSmallFile(fs_, fs::JoinPath(BuildDir(plan_.base), acid::kEmptyBaseFile), ""));
     }
-    if (is_major() && !has_suffix()) {
+    if (is_major() && !request_.has_suffix()) {
       SKEP_RETURN_IF_ERROR(
           fs::WriteSmallFile(fs_,
                              fs::JoinPath(BuildDir(plan_.base), acid::kMetadataFile),
@@ -452,59 +422,16 @@ class Job {
   // Neither half of a pair counts before the transaction commits, and it commits only after both.
   absl::Status Install() {
     SKEP_RETURN_IF_ERROR(Report());  // the last chance to stop an output with a Hive 3 name
-    SKEP_RETURN_IF_ERROR(direct_ ? FinishOutputs() : RenameOutputs());
+    SKEP_RETURN_IF_ERROR(installer_->Install(names_, [this] { Step(kStepDeleteDeltaInstalled); }));
     Step(kStepInstalled);
-    // What is left of the temporary directory bothers nobody; the sweep tries again.
-    if (const auto status = has_temp_dir() ? fs_.RemoveTree(temp_dir_) : absl::OkStatus();
-        !status.ok()) {
-      Log(LogLevel::kWarn,
-          "compaction.leftover",
-          {{"path", temp_dir_}, {"error", MessageOf(status)}});
-    }
+    installer_->Tidy();
     Step(kStepTidied);
     return absl::OkStatus();
   }
 
-  absl::Status RenameOutputs() {
-    for (const std::string& name : names_) {
-      SKEP_RETURN_IF_ERROR(fs_.RenameNoReplace(BuildDir(name), fs::JoinPath(target_dir_, name)));
-      installed_.push_back(name);
-      SKEP_RETURN_IF_ERROR(fs_.SyncDirectory(target_dir_));
-      if (name != names_.back()) Step(kStepDeleteDeltaInstalled);
-    }
-    return absl::OkStatus();
-  }
-
-  absl::Status FinishOutputs() {
-    for (const std::string& name : installed_) {
-      const std::string dir = BuildDir(name);
-      const bool wanted = std::ranges::count(names_, name) > 0;
-      SKEP_RETURN_IF_ERROR(wanted ? fs_.RemoveFile(fs::JoinPath(dir, acid::kUnfinishedFile))
-                                  : fs_.RemoveTree(dir));
-    }
-    return absl::OkStatus();
-  }
-
-  // Only what this transaction made. Failures are left to the cleaner: the directories are aborted
-  // ones then.
-  void RemoveOutputs() {
-    std::vector<std::string> paths = {temp_dir_};
-    for (const std::string& name : installed_) {
-      const bool live = !has_suffix() && request_.output_directory.empty();
-      if (!live) paths.push_back(fs::JoinPath(target_dir_, name));
-    }
-    for (const std::string& path : paths) {
-      const absl::Status status = fs_.RemoveTree(path);
-      if (status.ok()) continue;
-      Log(LogLevel::kWarn, "compaction.leftover", {{"path", path}, {"error", MessageOf(status)}});
-    }
-  }
-
   fs::FileSystem& fs_;
   const CompactionRequest& request_;
-  const std::string target_dir_;
-  const std::string temp_dir_;
-  const bool direct_;  // outputs are built under their final names
+  const std::unique_ptr<Installer> installer_;
   const TaskRunner runner_;
   Prepared prepared_;
   Plan& plan_ = prepared_.plan;
@@ -518,7 +445,6 @@ class Job {
   CompactionProgress progress_;
   MergeTotals totals_;
   std::vector<std::string> names_;  // outputs that will be installed, in order
-  std::vector<std::string> installed_;  // directories that exist under their final names
 };
 
 }  // namespace

@@ -81,6 +81,9 @@ struct CompactionRequest {
   std::function<absl::Status(const CompactionProgress&)> on_progress;
   // Called with one of kStep…; for tests that kill or fail here.
   std::function<void(std::string_view)> at_step;
+
+  // Whether the names of outputs end in `_vN`.
+  bool has_suffix() const { return naming != OutputNaming::kHive3 && !txn.is_none(); }
 };
 
 struct CompactionResult {

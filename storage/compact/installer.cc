@@ -1,0 +1,136 @@
+#include "storage/compact/installer.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "storage/acid/markers.h"
+#include "storage/acid/names.h"
+#include "storage/base/log.h"
+#include "storage/base/status_macros.h"
+#include "storage/base/text.h"
+#include "storage/fs/location.h"
+#include "storage/model/errors.h"
+
+namespace skep::compact {
+namespace {
+
+const std::string& TargetDirOf(const CompactionRequest& request) {
+  return request.output_directory.empty() ? request.directory : request.output_directory;
+}
+
+class RenamingInstaller final : public Installer {
+ public:
+  RenamingInstaller(fs::FileSystem& fs, const CompactionRequest& request)
+      : Installer(fs, request) {}
+
+  absl::Status Begin(bool /*needs_scratch*/) override { return fs_.RemoveTree(scratch_dir_); }
+  absl::Status Create(const std::string& output) override {
+    return fs_.CreateDirectories(BuildDir(output));
+  }
+  std::string BuildDir(const std::string& output) const override {
+    return fs::JoinPath(scratch_dir_, output);
+  }
+
+  absl::Status Install(const std::vector<std::string>& outputs,
+                       const std::function<void()>& between) override {
+    for (const std::string& name : outputs) {
+      SKEP_RETURN_IF_ERROR(fs_.RenameNoReplace(BuildDir(name), fs::JoinPath(target_dir_, name)));
+      in_target_.push_back(name);
+      SKEP_RETURN_IF_ERROR(fs_.SyncDirectory(target_dir_));
+      if (name != outputs.back()) between();
+    }
+    return absl::OkStatus();
+  }
+};
+
+// Readers skip an unfinished output by its suffix, or without a server by its marker file.
+class InPlaceInstaller final : public Installer {
+ public:
+  InPlaceInstaller(fs::FileSystem& fs, const CompactionRequest& request) : Installer(fs, request) {}
+
+  absl::Status CheckNaming() const override {
+    if (!IsLiveAtOnce()) return absl::OkStatus();
+    return MakeError(ErrorReason::kNotSupported,
+                     fmt::format("{} is on S3, where readers would see an output with a Hive 3 "
+                                 "name before it is complete; set the table property "
+                                 "skep.compaction.naming=hive4",
+                                 Printable(target_dir_)),
+                     {{"what", "hive3 naming"}, {"path", target_dir_}});
+  }
+
+  absl::Status CheckFileCount(size_t files) const override {
+    if (request_.naming != OutputNaming::kTrino || files <= 1) return absl::OkStatus();
+    return MakeError(ErrorReason::kNotSupported,
+                     fmt::format("{} is on S3, where Trino would read an output of {} files before "
+                                 "it is complete; compact it with thrift.listen off, or copy the "
+                                 "rows into a table without buckets",
+                                 Printable(target_dir_),
+                                 files),
+                     {{"what", "output of several files"}, {"path", target_dir_}});
+  }
+
+  absl::Status Begin(bool needs_scratch) override {
+    uses_scratch_ = needs_scratch;
+    if (!uses_scratch_) return absl::OkStatus();
+    SKEP_RETURN_IF_ERROR(fs_.RemoveTree(scratch_dir_));
+    return fs_.CreateDirectories(scratch_dir_);
+  }
+
+  absl::Status Create(const std::string& output) override {
+    SKEP_RETURN_IF_ERROR(fs_.CreateDirectories(BuildDir(output)));
+    in_target_.push_back(output);
+    return fs::WriteSmallFile(fs_, MarkerOf(output), "");
+  }
+
+  std::string BuildDir(const std::string& output) const override {
+    return fs::JoinPath(target_dir_, output);
+  }
+
+  absl::Status Install(const std::vector<std::string>& outputs,
+                       const std::function<void()>& /*between*/) override {
+    for (const std::string& name : in_target_) {
+      const bool wanted = std::ranges::count(outputs, name) > 0;
+      SKEP_RETURN_IF_ERROR(wanted ? fs_.RemoveFile(MarkerOf(name))
+                                  : fs_.RemoveTree(BuildDir(name)));
+    }
+    return absl::OkStatus();
+  }
+
+ private:
+  std::string MarkerOf(const std::string& output) const {
+    return fs::JoinPath(BuildDir(output), acid::kUnfinishedFile);
+  }
+};
+
+}  // namespace
+
+std::unique_ptr<Installer> Installer::Choose(fs::FileSystem& fs, const CompactionRequest& request) {
+  if (fs::IsObjectStore(TargetDirOf(request)))
+    return std::make_unique<InPlaceInstaller>(fs, request);
+  return std::make_unique<RenamingInstaller>(fs, request);
+}
+
+Installer::Installer(fs::FileSystem& fs, const CompactionRequest& request)
+    : fs_(fs),
+      request_(request),
+      target_dir_(TargetDirOf(request)),
+      scratch_dir_(fs::JoinPath(target_dir_, acid::CompactorTempDirName(request.txn))) {}
+
+void Installer::Tidy() {
+  if (uses_scratch_) Remove(scratch_dir_);
+}
+
+void Installer::Discard() {
+  Remove(scratch_dir_);
+  if (IsLiveAtOnce()) return;
+  for (const std::string& name : in_target_) Remove(fs::JoinPath(target_dir_, name));
+}
+
+void Installer::Remove(const std::string& path) {
+  const absl::Status status = fs_.RemoveTree(path);
+  if (status.ok()) return;
+  Log(LogLevel::kWarn, "compaction.leftover", {{"path", path}, {"error", MessageOf(status)}});
+}
+
+}  // namespace skep::compact
