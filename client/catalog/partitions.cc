@@ -61,7 +61,9 @@ absl::StatusOr<std::vector<std::string>> MatchingPartitions(TransactionCore& cor
       found = true;
     }
     if (!found) {
-      return absl::NotFoundError(table.name.ToString() + " has no partition " + Printable(name));
+      return MakeError(ErrorReason::kNoSuchPartition,
+                       table.name.ToString() + " has no partition " + Printable(name),
+                       {{"table", table.name.ToString()}, {"partition", name}});
     }
   }
   return std::vector<std::string>(matching.begin(), matching.end());

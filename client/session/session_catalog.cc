@@ -181,7 +181,9 @@ absl::Status Session::DropDatabase(const std::string& name) {
   SKEP_ASSIGN_OR_RETURN(*request.mutable_name(), MakeDatabaseName(name));
   SKEP_ASSIGN_OR_RETURN(const auto answer, impl_->Call(std::move(request)));
   if (answer.dropped()) return absl::OkStatus();
-  return absl::NotFoundError("there is no database " + name + "; see `skepctl show databases`");
+  return MakeError(ErrorReason::kNoSuchDatabase,
+                   "there is no database " + name + "; see `skepctl show databases`",
+                   {{"database", name}});
 }
 
 absl::StatusOr<std::vector<DatabaseDescription>> Session::ListDatabases() {

@@ -51,17 +51,18 @@ absl::Status CurrentExceptionStatus() {
   } catch (const NoSuchLockException& error) {
     return MakeError(ErrorReason::kNoSuchLock, Printable(error.message));
   } catch (const MetaException& error) {
-    return MakeError(ErrorReason::kInternal, Printable(error.message));
+    return MakeError(ErrorReason::kMetastoreFailed, Printable(error.message));
   } catch (const InvalidObjectException& error) {
-    return MakeError(ErrorReason::kInternal, Printable(error.message));
+    return MakeError(ErrorReason::kMetastoreFailed, Printable(error.message));
   } catch (const ConfigValSecurityException& error) {
-    return MakeError(ErrorReason::kInternal, Printable(error.message));
+    return MakeError(ErrorReason::kMetastoreFailed, Printable(error.message));
   } catch (const TApplicationException& error) {
     if (error.getType() == TApplicationException::UNKNOWN_METHOD) {
       return MakeError(ErrorReason::kNotSupported,
                        "the metastore lacks this method; Skep needs Hive 4.0 or later");
     }
-    return MakeError(ErrorReason::kInternal, Printable(error.what()) + "; see the metastore's log");
+    return MakeError(ErrorReason::kMetastoreFailed,
+                     Printable(error.what()) + "; see the metastore's log");
   } catch (const std::exception& error) {
     return absl::UnavailableError(Printable(error.what()));
   }
@@ -179,7 +180,7 @@ absl::StatusOr<Partition> MetastoreClient::GetPartition(const TableName& table,
                                                         const std::string& name) {
   SKEP_ASSIGN_OR_RETURN(std::vector<Partition> found, GetPartitions(table, {&name, 1}));
   if (found.size() == 1) return std::move(found.front());
-  return MakeError(found.empty() ? ErrorReason::kNoSuchTable : ErrorReason::kInternal,
+  return MakeError(found.empty() ? ErrorReason::kNoSuchTable : ErrorReason::kMetastoreFailed,
                    fmt::format("{} has {} partition named {}",
                                table.ToString(),
                                found.empty() ? "no" : "more than one",
@@ -202,7 +203,7 @@ absl::Status MetastoreClient::ForEachPartition(
 absl::StatusOr<TxnId> MetastoreClient::OpenTxn(const OpenTxnRequest& request) {
   SKEP_ASSIGN_OR_RETURN(const auto opened, Get("open_txns", &Stub::open_txns, request));
   if (opened.txn_ids.size() == 1) return TxnId(opened.txn_ids.front());
-  return MakeError(ErrorReason::kInternal, "open_txns did not return one transaction");
+  return MakeError(ErrorReason::kMetastoreFailed, "open_txns did not return one transaction");
 }
 
 absl::StatusOr<LockResponse> MetastoreClient::Lock(const LockRequest& request) {
@@ -258,7 +259,8 @@ absl::StatusOr<std::vector<WriteIdSnapshot>> MetastoreClient::GetWriteIds(
                             request.fullTableNames,
                             AsciiEqualsIgnoreCase,
                             &TableValidWriteIds::fullTableName)) {
-      return MakeError(ErrorReason::kInternal, "get_valid_write_ids answered for other tables");
+      return MakeError(ErrorReason::kMetastoreFailed,
+                       "get_valid_write_ids answered for other tables");
     }
     for (const TableValidWriteIds& list : reply.tblValidWriteIds) {
       lists.push_back({.table = tables[lists.size()], .ids = FromThrift(list)});

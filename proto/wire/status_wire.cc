@@ -101,7 +101,10 @@ void ToProto(const absl::Status& from, google::rpc::Status* to) {
     to->set_code(static_cast<int32_t>(from.code()));
     return;
   }
-  const ErrorReason reason = given == ErrorReason::kUnspecified ? ErrorReason::kInternal : given;
+  // A NOT_FOUND without a reason comes from a filesystem.
+  const ErrorReason fallback =
+      absl::IsNotFound(from) ? ErrorReason::kStorageUnreadable : ErrorReason::kInternal;
+  const ErrorReason reason = given == ErrorReason::kUnspecified ? fallback : given;
   const ErrorMetadata metadata = MetadataOf(from);
   to->set_code(static_cast<int32_t>(CodeOf(reason)));
   AddErrorInfo(reason, metadata, to);

@@ -305,7 +305,7 @@ absl::Status MetastoreQueue::MarkCompacted(WriteId highest) {
   held_->mark_sent = true;
   absl::Status status = client_.MarkCompacted(info);
   // That is also the answer if the table has just been dropped.
-  if (ReasonOf(status) == ErrorReason::kInternal) SKEP_RETURN_IF_ERROR(Renew());
+  if (ReasonOf(status) == ErrorReason::kMetastoreFailed) SKEP_RETURN_IF_ERROR(Renew());
   return status;
 }
 

@@ -23,7 +23,9 @@ bool MatchesPattern(const std::string& name, const std::string& pattern) {
 }
 
 absl::Status NoSuchDatabase(const std::string& name) {
-  return absl::NotFoundError("there is no database " + Printable(name));
+  return MakeError(ErrorReason::kNoSuchDatabase,
+                   "there is no database " + Printable(name),
+                   {{"database", name}});
 }
 
 }  // namespace

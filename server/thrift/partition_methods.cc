@@ -1,6 +1,7 @@
 #include "proto/hive/table_conversion.h"
 #include "proto/wire/base_wire.h"
 #include "server/thrift/handler.h"
+#include "storage/model/errors.h"
 #include "storage/model/hive_storage.h"
 
 namespace skep::thrift {
@@ -54,7 +55,9 @@ void Handler::get_partition(hive::Partition& result,
   result.values = values;
   const std::string name = Check(hive::PartitionNameOf(row, result));
   if (ExistingPartitions(row.name, {name}).empty())
-    Check(absl::NotFoundError(table + " has no partition " + name));
+    Check(MakeError(ErrorReason::kNoSuchPartition,
+                    table + " has no partition " + name,
+                    {{"table", table}, {"partition", name}}));
   result = Check(hive::ToThrift(row, name));
 }
 

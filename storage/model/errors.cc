@@ -73,6 +73,11 @@ constexpr std::array kReasons = {
         ErrorReason::kTableAheadOfStore, "TABLE_AHEAD_OF_STORE", StatusCode::kFailedPrecondition},
     ReasonEntry{ErrorReason::kUnauthenticated, "UNAUTHENTICATED", StatusCode::kUnauthenticated},
     ReasonEntry{ErrorReason::kPermissionDenied, "PERMISSION_DENIED", StatusCode::kPermissionDenied},
+    ReasonEntry{ErrorReason::kNoSuchDatabase, "NO_SUCH_DATABASE", StatusCode::kNotFound},
+    ReasonEntry{ErrorReason::kNoSuchPartition, "NO_SUCH_PARTITION", StatusCode::kNotFound},
+    ReasonEntry{
+        ErrorReason::kCompactionFailed, "COMPACTION_FAILED", StatusCode::kFailedPrecondition},
+    ReasonEntry{ErrorReason::kMetastoreFailed, "METASTORE_FAILED", StatusCode::kFailedPrecondition},
 };
 
 constexpr bool InEnumOrder() {

@@ -53,6 +53,10 @@ enum class ErrorReason {
   kTableAheadOfStore,
   kUnauthenticated,
   kPermissionDenied,
+  kNoSuchDatabase,
+  kNoSuchPartition,
+  kCompactionFailed,
+  kMetastoreFailed,
 };
 
 using ErrorMetadata = std::map<std::string, std::string>;

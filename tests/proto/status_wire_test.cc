@@ -106,9 +106,14 @@ TEST(StatusWire, AMalformedFieldTravelsAsABadRequest) {
 }
 
 TEST(StatusWire, AnErrorWithoutAReasonLeavesAsInternal) {
-  const grpc::Status wire = ToGrpc(absl::NotFoundError("/w/t is not there"));
+  const grpc::Status wire = ToGrpc(absl::OutOfRangeError("no such index"));
   EXPECT_EQ(wire.error_code(), Code::INTERNAL);
   EXPECT_THAT(FromGrpc(wire), HasReason(ErrorReason::kInternal));
+}
+
+TEST(StatusWire, AMissingFileLeavesAsUnreadableStorage) {
+  EXPECT_THAT(FromGrpc(ToGrpc(absl::NotFoundError("/w/t is not there"))),
+              HasReason(ErrorReason::kStorageUnreadable));
 }
 
 TEST(StatusWire, DeadlineAndCancellationStayWhatTheyAre) {

@@ -1,8 +1,14 @@
 #include "client/cli/output/exit_codes.h"
 
+#include "storage/model/errors.h"
+
 namespace skep::cli {
 
 int ExitCodeOf(const absl::Status& status) {
+  const ErrorReason reason = ReasonOf(status);
+  if (reason == ErrorReason::kCompactionFailed || reason == ErrorReason::kMetastoreFailed) {
+    return kFailed;
+  }
   switch (status.code()) {
     case absl::StatusCode::kOk:
       return kDone;
