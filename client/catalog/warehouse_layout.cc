@@ -37,10 +37,15 @@ void AddTablesOfDatabase(fs::FileSystem& fs,
 
 TableName NameFromPath(const std::string& table_dir) {
   const std::string parent = AsciiLower(fs::BaseName(fs::ParentPath(table_dir)));
+  std::string table = AsciiLower(fs::BaseName(table_dir));
+  // The server adds ".v1" where a renamed or dropped table still has the plain directory.
+  if (const size_t dot = table.rfind(".v");
+      dot != table.npos && ParseInt64(table.substr(dot + 2)) > 0)
+    table.erase(dot);
   return {parent.ends_with(kDatabaseSuffix)
               ? parent.substr(0, parent.size() - kDatabaseSuffix.size())
               : "default",
-          AsciiLower(fs::BaseName(table_dir))};
+          table};
 }
 
 absl::StatusOr<std::vector<TableDirectory>> FindTableDirectories(fs::FileSystem& fs,

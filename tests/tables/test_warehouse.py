@@ -47,6 +47,10 @@ class Warehouse(DaemonTest):
         self.ctl("rename", "table", "r.a", "r.b")
         self.ctl("create", "table", "r.a", "--columns", "k int")
         self.assertEqual(self.outcomes(self.home / "warehouse/r.db"), {"r.a": "present", "r.b": "present"})
+        self.insert("r.a", [{"k": 1}])
+        self.ctl("drop", "table", "r.a", "--yes")
+        wait_for(lambda: self.outcomes(self.home / "warehouse/r.db").get("r.a") == "imported", "the import of a.v1")
+        self.assertEqual(self.read("r.a"), [{"k": 1}])
 
     def export(self, table):
         directory = self.home / f"export{next(self.names)}"
