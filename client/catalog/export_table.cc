@@ -6,9 +6,9 @@
 #include <utility>
 
 #include <absl/cleanup/cleanup.h>
-#include <nlohmann/json.hpp>
 
 #include "client/catalog/export_manifest.h"
+#include "client/session/session_impl.h"
 #include "client/table/snapshot_scan.h"
 #include "skep/errors.h"
 #include "storage/base/crc32c.h"
@@ -173,9 +173,8 @@ absl::StatusOr<ExportManifest> ReadExportManifest(fs::FileSystem& fs, const std:
 }
 
 absl::StatusOr<std::string> DefaultLocationOf(Session& session, const TableName& name) {
-  SKEP_ASSIGN_OR_RETURN(const std::string status, session.Call("AdminService.GetStatus"));
-  const std::string root =
-      nlohmann::json::parse(status).value("/warehouseRoots/0"_json_pointer, "/");
+  SKEP_ASSIGN_OR_RETURN(const auto status, session.impl().Call(v1::GetStatusRequest()));
+  const std::string root = status.warehouse_roots().empty() ? "/" : status.warehouse_roots(0);
   return fs::JoinPath(fs::JoinPath(root, name.database + ".db"), name.table);
 }
 

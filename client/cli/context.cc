@@ -39,18 +39,6 @@ absl::StatusOr<client::Session*> Run::session() {
   return session_.get();
 }
 
-absl::StatusOr<std::string> Run::Call(std::string_view method, const std::string& request) {
-  SKEP_ASSIGN_OR_RETURN(client::Session * session, this->session());
-  return client::JsonCalls(session->impl()).Call(method, request);
-}
-
-absl::StatusOr<std::string> Run::List(std::string_view method,
-                                      const std::string& request,
-                                      int64_t limit) {
-  SKEP_ASSIGN_OR_RETURN(client::Session * session, this->session());
-  return client::JsonCalls(session->impl()).List(method, request, limit);
-}
-
 void Run::Say(const std::string& line) {
   if (!global().quiet) context_.err << line << std::endl;
 }

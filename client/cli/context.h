@@ -10,10 +10,10 @@
 
 #include "client/cli/options.h"
 #include "client/session/event_watch.h"
-#include "client/session/json_calls.h"
 #include "client/session/session_impl.h"
 #include "skep/session.h"
 #include "storage/base/clock.h"
+#include "storage/base/status_macros.h"
 #include "storage/fs/file_system.h"
 
 namespace skep::cli {
@@ -35,12 +35,7 @@ struct Context {
   fs::FileSystem& fs;
   std::function<absl::StatusOr<std::unique_ptr<client::Session>>(const client::SessionOptions&)>
       connect;
-  // client::WatchEvents.
-  std::function<absl::Status(const std::string& endpoint,
-                             const Credentials& credentials,
-                             std::string_view request_json,
-                             const client::ToldEvents& told)>
-      watch_events;
+  std::function<decltype(client::WatchEvents)> watch_events;
   // Set by Ctrl-C while `catching_interrupts`; otherwise Ctrl-C ends the process as usual.
   const std::atomic<bool>& interrupted;
   std::function<void(bool)> catch_interrupts;
@@ -72,11 +67,17 @@ class Run {
   // The same for a command that writes for a long time. Each call waits up to --timeout for a
   // server that is down, or for a lock. Must come before any call of session().
   absl::StatusOr<client::Session*> streaming_session();
-  // JSON in, JSON out (client/session/json_calls.h).
-  absl::StatusOr<std::string> Call(std::string_view method, const std::string& request);
-  absl::StatusOr<std::string> List(std::string_view method,
-                                   const std::string& request,
-                                   int64_t limit);
+  template <class Request>
+  absl::StatusOr<client::ResponseTo<Request>> Call(Request request) {
+    SKEP_ASSIGN_OR_RETURN(client::Session * connected, session());
+    return connected->impl().Call(std::move(request));
+  }
+  // All pages, or as many as hold `limit` items.
+  template <class Request>
+  absl::StatusOr<client::ResponseTo<Request>> List(Request request, int64_t limit = 0) {
+    SKEP_ASSIGN_OR_RETURN(client::Session * connected, session());
+    return connected->impl().List(std::move(request), limit);
+  }
 
   // A message for people, on stderr; nothing with -q.
   void Say(const std::string& line);

@@ -2,7 +2,6 @@
 
 #include <grpcpp/grpcpp.h>
 
-#include "client/session/message_json.h"
 #include "client/session/transport/grpc_transport.h"
 #include "proto/wire/channel.h"
 #include "proto/wire/status_wire.h"
@@ -14,10 +13,8 @@ namespace skep::client {
 
 absl::Status WatchEvents(const std::string& endpoint,
                          const Credentials& credentials,
-                         std::string_view request_json,
-                         const ToldEvents& told) {
-  v1::WatchEventsRequest request;
-  SKEP_RETURN_IF_ERROR(MessageFromJson(request_json, "EventService.WatchEvents", &request));
+                         const v1::WatchEventsRequest& request,
+                         const EventHandler& handle) {
   SKEP_ASSIGN_OR_RETURN(const Credentials resolved,
                         wire::ResolveCredentials(endpoint, credentials));
   const auto stub = v1::EventService::NewStub(wire::OpenChannel(endpoint, resolved, {}));
@@ -25,11 +22,10 @@ absl::Status WatchEvents(const std::string& endpoint,
   const auto reader = stub->WatchEvents(&context, request);
   v1::WatchEventsResponse response;
   while (reader->Read(&response)) {
-    absl::StatusOr<std::string> json = MessageToJson(response);
-    if (json.ok() && told(*json)) continue;
+    if (handle(response)) continue;
     context.TryCancel();
     reader->Finish();  // CANCELLED, by us
-    return json.status();
+    return absl::OkStatus();
   }
   return wire::FromGrpc(reader->Finish());
 }

@@ -1,6 +1,5 @@
 #include "client/session/json_calls.h"
 
-#include <algorithm>
 #include <memory>
 #include <utility>
 
@@ -20,12 +19,9 @@ namespace skep::client {
 namespace {
 
 using google::protobuf::Descriptor;
-using google::protobuf::FieldDescriptor;
 using google::protobuf::FileDescriptor;
 using google::protobuf::Message;
 using google::protobuf::MethodDescriptor;
-
-constexpr int32_t kLargestPage = 1'000;
 
 // One call about to be made.
 struct Prepared {
@@ -89,35 +85,8 @@ absl::StatusOr<std::string> JsonCalls::List(std::string_view method,
                                             std::string_view request_json,
                                             int64_t limit) {
   SKEP_ASSIGN_OR_RETURN(Prepared call, Prepare(method, request_json));
-  const FieldDescriptor* size = call.request->GetDescriptor()->FindFieldByName("page_size");
-  const FieldDescriptor* token = call.request->GetDescriptor()->FindFieldByName("page_token");
-  const FieldDescriptor* items = call.response->GetDescriptor()->FindFieldByNumber(1);
-  const FieldDescriptor* next = call.response->GetDescriptor()->FindFieldByName("next_page_token");
-  if (size == nullptr || token == nullptr || next == nullptr || items == nullptr ||
-      !items->is_repeated()) {
-    return MakeError(
-        ErrorReason::kInvalidRequest, std::string(method) + " has no pages", {{"field", "method"}});
-  }
-  std::shared_ptr<Message> all = NewMessage(call.response->GetDescriptor());
-  const google::protobuf::Reflection* reflection = all->GetReflection();
-  while (true) {
-    const int64_t have = reflection->FieldSize(*all, items);
-    const int64_t page = limit == 0 ? kLargestPage : std::min<int64_t>(kLargestPage, limit - have);
-    call.request->GetReflection()->SetInt32(call.request.get(), size, static_cast<int32_t>(page));
-    SKEP_RETURN_IF_ERROR(
-        session_.caller().Call(call.path, call.request, call.response, session_.CallDeadline()));
-    const std::string next_token = reflection->GetString(*call.response, next);
-    reflection->ClearField(call.response.get(), next);
-    all->MergeFrom(*call.response);
-    if (next_token.empty()) break;
-    if (limit != 0 && reflection->FieldSize(*all, items) >= limit) {
-      reflection->SetString(all.get(), next, next_token);
-      break;
-    }
-    call.request->GetReflection()->SetString(call.request.get(), token, next_token);
-    call.response->Clear();
-  }
-  return MessageToJson(*all);
+  SKEP_RETURN_IF_ERROR(session_.ListPages(call.path, call.request, limit, *call.response));
+  return MessageToJson(*call.response);
 }
 
 }  // namespace skep::client

@@ -12,9 +12,8 @@ namespace skep::client {
 
 class SessionImpl;
 
-// Calls by name with JSON in and out, for tools that show what the server says: protobuf's JSON
-// mapping with all fields present (int64 as text, enumerations by name, times as RFC 3339). The
-// only place that prints replies. Thread-safe.
+// Session::Call and Session::List: calls by name, with messages in protobuf's JSON mapping and all
+// fields present (int64 as text, enumerations by name, times as RFC 3339). Thread-safe.
 class JsonCalls {
  public:
   // `session` must outlive the calls.

@@ -8,6 +8,7 @@
 #include "client/session/check_text.h"
 #include "client/session/event_watch.h"
 #include "client/session/json_calls.h"
+#include "client/session/message_json.h"
 #include "client/session/remote_transaction.h"
 #include "client/session/session_impl.h"
 #include "proto/wire/base_wire.h"
@@ -172,8 +173,17 @@ absl::StatusOr<std::string> Session::List(const std::string& method, const std::
 
 absl::Status Session::WatchEvents(const std::string& request,
                                   const std::function<bool(const std::string&)>& on_events) {
-  return client::WatchEvents(
-      impl_->options().endpoint, impl_->options().credentials, request, on_events);
+  v1::WatchEventsRequest parsed;
+  SKEP_RETURN_IF_ERROR(MessageFromJson(request, "EventService.WatchEvents", &parsed));
+  absl::Status status;
+  const auto handle = [&](const v1::WatchEventsResponse& response) {
+    const absl::StatusOr<std::string> json = MessageToJson(response);
+    status = json.status();
+    return json.ok() && on_events(*json);
+  };
+  const SessionOptions& options = impl_->options();
+  SKEP_RETURN_IF_ERROR(client::WatchEvents(options.endpoint, options.credentials, parsed, handle));
+  return status;
 }
 
 }  // namespace skep::client

@@ -7,51 +7,12 @@
 #include "client/session/table_alteration.h"
 #include "client/session/table_wire.h"
 #include "proto/wire/base_wire.h"
-#include "proto/wire/enums_wire.h"
 #include "skep/session.h"
 #include "storage/base/status_macros.h"
 #include "storage/model/storage_properties.h"
 
 namespace skep::client {
 namespace {
-
-absl::Status AddColumns(const std::vector<ColumnSpec>& specs,
-                        google::protobuf::RepeatedPtrField<v1::Column>* columns) {
-  for (const ColumnSpec& spec : specs) {
-    SKEP_RETURN_IF_ERROR(CheckText("a column's name", spec.name));
-    SKEP_RETURN_IF_ERROR(CheckText("a column's type", spec.type));
-    SKEP_RETURN_IF_ERROR(CheckText("a column's comment", spec.comment));
-    v1::Column* column = columns->Add();
-    column->set_name(spec.name);
-    column->set_type(spec.type);
-    column->set_comment(spec.comment);
-  }
-  return absl::OkStatus();
-}
-
-absl::Status AddProperties(const Properties& properties,
-                           google::protobuf::Map<std::string, std::string>* to) {
-  for (const auto& [key, value] : properties) {
-    SKEP_RETURN_IF_ERROR(CheckText("a property's name", key));
-    SKEP_RETURN_IF_ERROR(CheckText("property " + key, value));
-    (*to)[key] = value;
-  }
-  return absl::OkStatus();
-}
-
-template <class Request>
-absl::Status SetDefinition(const TableSpec& spec, Request* request) {
-  SKEP_ASSIGN_OR_RETURN(const FileFormat format, ParseFileFormat(spec.format));
-  request->set_format(wire::ToProto(format));
-  SKEP_RETURN_IF_ERROR(AddColumns(spec.columns, request->mutable_columns()));
-  SKEP_RETURN_IF_ERROR(AddColumns(spec.partition_columns, request->mutable_partition_columns()));
-  for (const std::string& column : spec.bucket_columns) {
-    SKEP_RETURN_IF_ERROR(CheckText("a bucket column", column));
-    request->mutable_bucketing()->add_columns(column);
-  }
-  if (spec.bucket_count != 0) request->mutable_bucketing()->set_count(spec.bucket_count);
-  return AddProperties(spec.properties, request->mutable_properties());
-}
 
 template <class Response>
 absl::StatusOr<RegisteredTable> RegisteredTableOf(const absl::StatusOr<Response>& answer) {
@@ -60,19 +21,6 @@ absl::StatusOr<RegisteredTable> RegisteredTableOf(const absl::StatusOr<Response>
   return RegisteredTable{std::move(table),
                          answer->table().partition_count(),
                          {answer->notes().begin(), answer->notes().end()}};
-}
-
-// Returns the pages of a List method merged into one.
-template <class Request>
-absl::StatusOr<typename Rpc<Request>::Response> ListAll(SessionImpl& session, Request request) {
-  typename Rpc<Request>::Response all;
-  request.set_page_size(wire::kMaxPageSize);
-  do {
-    SKEP_ASSIGN_OR_RETURN(const auto page, session.Call(request));
-    all.MergeFrom(page);
-    request.set_page_token(page.next_page_token());
-  } while (!request.page_token().empty());
-  return all;
 }
 
 }  // namespace
@@ -121,7 +69,7 @@ absl::StatusOr<std::vector<TableDescription>> Session::ListTables(const std::str
   SKEP_RETURN_IF_ERROR(CheckText("the database", database));
   v1::ListTablesRequest request;
   request.set_database(database);
-  SKEP_ASSIGN_OR_RETURN(const auto answer, ListAll(*impl_, std::move(request)));
+  SKEP_ASSIGN_OR_RETURN(const auto answer, impl_->List(std::move(request)));
   std::vector<TableDescription> tables;
   for (const v1::Table& table : answer.tables()) {
     SKEP_ASSIGN_OR_RETURN(tables.emplace_back(), TableDescriptionFromProto(table));
@@ -132,7 +80,7 @@ absl::StatusOr<std::vector<TableDescription>> Session::ListTables(const std::str
 absl::StatusOr<std::vector<std::string>> Session::ListPartitions(const TableName& name) {
   v1::ListPartitionsRequest request;
   wire::ToProto(name, request.mutable_table());
-  SKEP_ASSIGN_OR_RETURN(const auto answer, ListAll(*impl_, std::move(request)));
+  SKEP_ASSIGN_OR_RETURN(const auto answer, impl_->List(std::move(request)));
   return std::vector<std::string>(answer.partitions().begin(), answer.partitions().end());
 }
 
@@ -187,7 +135,7 @@ absl::Status Session::DropDatabase(const std::string& name) {
 }
 
 absl::StatusOr<std::vector<DatabaseDescription>> Session::ListDatabases() {
-  SKEP_ASSIGN_OR_RETURN(const auto answer, ListAll(*impl_, v1::ListDatabasesRequest()));
+  SKEP_ASSIGN_OR_RETURN(const auto answer, impl_->List(v1::ListDatabasesRequest()));
   std::vector<DatabaseDescription> databases;
   for (const auto& database : answer.databases()) {
     databases.push_back({database.name(), database.comment(), database.table_count()});

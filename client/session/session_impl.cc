@@ -2,6 +2,10 @@
 
 #include <utility>
 
+#include "proto/wire/base_wire.h"
+#include "storage/base/status_macros.h"
+#include "storage/model/errors.h"
+
 namespace skep::client {
 
 namespace {
@@ -43,6 +47,33 @@ void SessionImpl::Sleep(std::chrono::milliseconds time) {
   auto awake = std::make_shared<absl::Notification>();
   caller_.executor().PostAt(clock().MonoNow() + time, [awake] { awake->Notify(); });
   caller_.blocker().Wait(*awake);
+}
+
+absl::Status SessionImpl::ListPages(const std::string& method,
+                                    const std::shared_ptr<google::protobuf::Message>& request,
+                                    int64_t limit,
+                                    google::protobuf::Message& all) {
+  const auto* size = request->GetDescriptor()->FindFieldByName("page_size");
+  const auto* token = request->GetDescriptor()->FindFieldByName("page_token");
+  const auto* items = all.GetDescriptor()->FindFieldByNumber(1);
+  const auto* next = all.GetDescriptor()->FindFieldByName("next_page_token");
+  if (size == nullptr || token == nullptr || next == nullptr) {
+    return MakeError(ErrorReason::kInvalidRequest, method + " has no pages", {{"field", "method"}});
+  }
+  const google::protobuf::Reflection& reflection = *all.GetReflection();
+  for (int64_t left = limit == 0 ? INT64_MAX : limit; left > 0;) {
+    request->GetReflection()->SetInt32(
+        request.get(), size, static_cast<int32_t>(std::min(wire::kMaxPageSize, left)));
+    const std::shared_ptr<google::protobuf::Message> page(all.New());
+    SKEP_RETURN_IF_ERROR(caller_.Call(method, request, page, CallDeadline()));
+    reflection.ClearField(&all, next);
+    all.MergeFrom(*page);
+    std::string next_token = reflection.GetString(*page, next);
+    if (next_token.empty()) break;
+    request->GetReflection()->SetString(request.get(), token, std::move(next_token));
+    left -= reflection.FieldSize(*page, items);
+  }
+  return absl::OkStatus();
 }
 
 }  // namespace skep::client

@@ -50,6 +50,21 @@ class SessionImpl {
   absl::StatusOr<typename Rpc<Request>::Response> Call(Request request) {
     return caller_.Call(std::move(request), CallDeadline());
   }
+  // The pages of a List method merged into one. With a `limit`, as many as hold that many items,
+  // and the token of the next.
+  template <class Request>
+  absl::StatusOr<ResponseTo<Request>> List(Request request, int64_t limit = 0) {
+    ResponseTo<Request> all;
+    absl::Status status =
+        ListPages(Rpc<Request>::kMethod, std::make_shared<Request>(std::move(request)), limit, all);
+    if (!status.ok()) return status;
+    return all;
+  }
+  // Errors: kInvalidRequest if the method has no pages.
+  absl::Status ListPages(const std::string& method,
+                         const std::shared_ptr<google::protobuf::Message>& request,
+                         int64_t limit,
+                         google::protobuf::Message& all);
 
  private:
   std::unique_ptr<SessionStream> MakeStream(const SessionPorts& ports);

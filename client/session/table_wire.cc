@@ -2,10 +2,57 @@
 
 #include <utility>
 
+#include "client/session/check_text.h"
+#include "client/session/transport/rpc.h"
+#include "proto/wire/enums_wire.h"
 #include "proto/wire/table_wire.h"
 #include "storage/base/status_macros.h"
 
 namespace skep::client {
+namespace {
+
+absl::Status AddColumns(const std::vector<ColumnSpec>& specs,
+                        google::protobuf::RepeatedPtrField<v1::Column>* columns) {
+  for (const ColumnSpec& spec : specs) {
+    SKEP_RETURN_IF_ERROR(CheckText("a column's name", spec.name));
+    SKEP_RETURN_IF_ERROR(CheckText("a column's type", spec.type));
+    SKEP_RETURN_IF_ERROR(CheckText("a column's comment", spec.comment));
+    v1::Column* column = columns->Add();
+    column->set_name(spec.name);
+    column->set_type(spec.type);
+    column->set_comment(spec.comment);
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+absl::Status AddProperties(const Properties& properties,
+                           google::protobuf::Map<std::string, std::string>* to) {
+  for (const auto& [key, value] : properties) {
+    SKEP_RETURN_IF_ERROR(CheckText("a property's name", key));
+    SKEP_RETURN_IF_ERROR(CheckText("property " + key, value));
+    (*to)[key] = value;
+  }
+  return absl::OkStatus();
+}
+
+template <class Request>
+absl::Status SetDefinition(const TableSpec& spec, Request* request) {
+  SKEP_ASSIGN_OR_RETURN(const FileFormat format, ParseFileFormat(spec.format));
+  request->set_format(wire::ToProto(format));
+  SKEP_RETURN_IF_ERROR(AddColumns(spec.columns, request->mutable_columns()));
+  SKEP_RETURN_IF_ERROR(AddColumns(spec.partition_columns, request->mutable_partition_columns()));
+  for (const std::string& column : spec.bucket_columns) {
+    SKEP_RETURN_IF_ERROR(CheckText("a bucket column", column));
+    request->mutable_bucketing()->add_columns(column);
+  }
+  if (spec.bucket_count != 0) request->mutable_bucketing()->set_count(spec.bucket_count);
+  return AddProperties(spec.properties, request->mutable_properties());
+}
+
+template absl::Status SetDefinition(const TableSpec&, v1::CreateTableRequest*);
+template absl::Status SetDefinition(const TableSpec&, v1::RegisterTableRequest*);
 
 std::vector<ColumnSpec> ColumnSpecsOf(const std::vector<Column>& columns) {
   std::vector<ColumnSpec> specs;

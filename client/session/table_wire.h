@@ -14,4 +14,12 @@ namespace skep::client {
 absl::StatusOr<TableInfo> TableInfoFromProto(const v1::Table& from);
 absl::StatusOr<TableDescription> TableDescriptionFromProto(const v1::Table& from);
 
+// Errors: kInvalidRequest for text that is not UTF-8.
+absl::Status AddProperties(const Properties& properties,
+                           google::protobuf::Map<std::string, std::string>* to);
+// Sets the format, columns, bucketing and properties of a CreateTableRequest or a
+// RegisterTableRequest. Errors: the same.
+template <class Request>
+absl::Status SetDefinition(const TableSpec& spec, Request* request);
+
 }  // namespace skep::client

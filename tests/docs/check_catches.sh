@@ -8,7 +8,7 @@ here="$(cd "$1" && pwd)"
 check="$here/check_names.sh"
 work="$(mktemp -d)"
 trap 'rm -rf "$work"' EXIT
-mkdir -p "$work"/{docs,deploy,storage/base,server,client/cli,proto}
+mkdir -p "$work"/{docs,deploy,storage/base,server,client/cli/arguments,proto}
 cd "$work"
 echo '  Add(app, "show", "tables", "status")' > client/cli/arguments/command_definitions.cc
 printf '[txn]\n#timeout = "300s"\n' > deploy/skepd.toml

@@ -39,7 +39,7 @@ for readme in $(grep -E '^(storage|server|client|proto)/.*README\.md$' <<<"$list
 done
 
 # `skepctl show tables` and the like: each word pair must be a command.
-known="$(grep -hoE '"[a-z-]+"' client/cli/*_definitions.cc | tr -d '"' | sort -u)"
+known="$(grep -hoE '"[a-z-]+"' client/cli/arguments/*_definitions.cc | tr -d '"' | sort -u)"
 while IFS=: read -r file first second; do
   grep -qx "$first" <<<"$known" || { problem "$file: there is no command 'skepctl $first'"; continue; }
   case "$first" in

@@ -100,6 +100,22 @@ std::string CheckOutput(const std::string& text) {
   return "choose from " + JoinText(names, ", ");
 }
 
+// The headings of the main help. They appear in the order in which their commands are defined.
+void GroupCommands(CLI::App& app) {
+  constexpr std::pair<const char*, std::string_view> kGroups[] = {
+      {"Looking at the server", "status show explain describe watch doctor"},
+      {"Reading and writing rows", "sql read read-splits ingest load truncate"},
+      {"Files", "dump orc check compact-dir accept-files trash"},
+      {"Compactions, transactions and locks", "compact cancel abort release"},
+      {"Databases, tables and partitions", "create alter rename set add drop"},
+      {"Existing tables", "register import export upgrade-check"},
+      {"Setup", "backup token convert-config completion man"}};
+  for (const auto& [heading, names] : kGroups) {
+    for (const std::string_view name : SplitText(names, ' '))
+      app.get_subcommand(std::string(name))->group(heading);
+  }
+}
+
 void DefineGlobals(CLI::App& app, RawGlobal& raw, GlobalOptions& global) {
   app.add_option(
          "-e,--endpoint",
@@ -329,6 +345,7 @@ std::variant<Invocation, CommandLineAnswer> ParseCommandLine(
     invocation.words = std::move(words);
   };
   DefineCommands(app, choose);
+  GroupCommands(app);
   app.footer(kFooter);
   if (std::optional<CommandLineAnswer> answer = CheckWords(app, arguments)) return *answer;
   try {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "client/cli/arguments/usage.h"
+#include "proto/wire/base_wire.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/model/errors.h"
@@ -43,6 +44,12 @@ std::string Resource::ToString() const {
   if (!table.empty()) text += "." + table;
   if (!partition.empty()) text += "/" + partition;
   return text;
+}
+
+v1::TableName ProtoName(const TableName& name) {
+  v1::TableName proto;
+  wire::ToProto(name, &proto);
+  return proto;
 }
 
 absl::StatusOr<Resource> ParseResource(std::string_view text, Scope least) {

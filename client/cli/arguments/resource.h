@@ -7,6 +7,8 @@
 
 #include "storage/model/names.h"
 
+#include "proto/skep/v1/table.pb.h"
+
 namespace skep::cli {
 
 // DB[.TABLE[/PART]] as given on the command line; names in canonical form.
@@ -18,6 +20,8 @@ struct Resource {
   std::string ToString() const;
   TableName name() const { return {database, table}; }
 };
+
+v1::TableName ProtoName(const TableName& name);
 
 enum class Scope { kDatabase, kTable };
 // `least` says what must be named. Errors: kInvalidRequest naming the argument and its form,

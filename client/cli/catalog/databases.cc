@@ -9,12 +9,12 @@
 namespace skep::cli {
 namespace {
 
-Listing MakeDatabases(const Json& databases, const TimeCells& /*times*/) {
+Listing MakeDatabases(const v1::ListDatabasesResponse& reply) {
   Listing listing;
   listing.columns = {{"DATABASE"}, {"TABLES", false, true}, {"COMMENT"}};
-  for (const Json& database : databases) {
+  for (const auto& database : reply.databases()) {
     listing.rows.push_back(
-        {Text(database, "name"), Text(database, "tableCount"), Text(database, "comment")});
+        {database.name(), std::to_string(database.table_count()), database.comment()});
   }
   return listing;
 }
@@ -29,11 +29,9 @@ absl::StatusOr<std::string> DatabaseToChange(Run& run, const std::string& text) 
 }  // namespace
 
 absl::StatusOr<int> RunCommand(Run& run, const ShowDatabases& /*options*/) {
-  SKEP_ASSIGN_OR_RETURN(const std::string answer,
-                        run.List("TableService.ListDatabases", "{}", run.global().limit));
-  SKEP_ASSIGN_OR_RETURN(const Json reply, ParseReply(answer));
-  SKEP_RETURN_IF_ERROR(
-      PrintList(run, reply, {"databases", MakeDatabases, nullptr, "no databases"}));
+  SKEP_ASSIGN_OR_RETURN(const auto reply, run.List(v1::ListDatabasesRequest(), run.global().limit));
+  const auto make = [&](const TimeCells&) { return MakeDatabases(reply); };
+  SKEP_RETURN_IF_ERROR(PrintList(run, reply, {"databases", make, nullptr, "no databases"}));
   return kDone;
 }
 

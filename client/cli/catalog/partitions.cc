@@ -43,24 +43,30 @@ absl::Status PrintPartitions(Run& run, const std::string& verb, const NamedParti
   return PrintReply(run, reply, text);
 }
 
-Listing MakePartitions(const Json& names, const TimeCells& /*times*/) {
-  Listing listing;
-  listing.columns = {{"PARTITION"}};
-  for (const Json& name : names) listing.rows.push_back({name.get<std::string>()});
-  return listing;
+// Those of the partitions that are `filter` or lie below it.
+v1::ListPartitionsResponse Below(const v1::ListPartitionsResponse& all, const std::string& filter) {
+  v1::ListPartitionsResponse kept;
+  for (const std::string& name : all.partitions()) {
+    if (name == filter || name.starts_with(filter + "/")) kept.add_partitions(name);
+  }
+  return kept;
 }
 
 }  // namespace
 
 absl::StatusOr<int> RunCommand(Run& run, const ShowPartitions& options) {
-  SKEP_ASSIGN_OR_RETURN(const TableName name, ParseTableArgument(options.table));
-  const Json request = {{"table", {{"database", name.database}, {"table", name.table}}}};
-  SKEP_ASSIGN_OR_RETURN(
-      const std::string answer,
-      run.List("TableService.ListPartitions", request.dump(), run.global().limit));
-  SKEP_ASSIGN_OR_RETURN(const Json reply, ParseReply(answer));
-  SKEP_RETURN_IF_ERROR(
-      PrintList(run, reply, {"partitions", MakePartitions, nullptr, "no partitions"}));
+  SKEP_ASSIGN_OR_RETURN(const Resource resource, ParseResource(options.table, Scope::kTable));
+  v1::ListPartitionsRequest request;
+  *request.mutable_table() = ProtoName(resource.name());
+  const bool filtered = !resource.partition.empty();
+  SKEP_ASSIGN_OR_RETURN(auto reply, run.List(request, filtered ? 0 : run.global().limit));
+  if (filtered) reply = Below(reply, resource.partition);
+  const auto make = [&](const TimeCells&) {
+    Listing listing{.columns = {{"PARTITION"}}};
+    for (const std::string& name : reply.partitions()) listing.rows.push_back({name});
+    return listing;
+  };
+  SKEP_RETURN_IF_ERROR(PrintList(run, reply, {"partitions", make, nullptr, "no partitions"}));
   return kDone;
 }
 

@@ -1,6 +1,7 @@
 #include "client/cli/arguments/resource.h"
 #include "client/cli/arguments/usage.h"
 #include "client/cli/catalog/filter_check.h"
+#include "client/cli/catalog/table_text.h"
 #include "client/cli/commands.h"
 #include "client/cli/output/exit_codes.h"
 #include "client/cli/output/print.h"
@@ -11,12 +12,7 @@
 namespace skep::cli {
 namespace {
 
-std::string KindWord(const Json& table) {
-  std::string kind = AsciiLower(Enum(table, "kind", "TABLE_KIND_"));
-  return kind == "full_acid" ? "full acid" : kind == "insert_only" ? "insert-only" : kind;
-}
-
-Listing MakeTables(const Json& tables, const TimeCells& times) {
+Listing MakeTables(const v1::ListTablesResponse& reply, const TimeCells& times) {
   Listing listing;
   listing.columns = {{"TABLE"},
                      {"KIND"},
@@ -27,52 +23,39 @@ Listing MakeTables(const Json& tables, const TimeCells& times) {
                      {"CREATED"},
                      {"ID", true, true},
                      {"LOCATION"}};
-  for (const Json& table : tables) {
-    const bool partitioned = !List(table, "partitionColumns").empty();
-    listing.rows.push_back({TableOf(Object(table, "name")),
+  for (const auto& table : reply.tables()) {
+    const bool partitioned = !table.partition_columns().empty();
+    listing.rows.push_back({TableOf(table.name()),
                             KindWord(table),
-                            AsciiLower(Enum(table, "format", "FILE_FORMAT_")),
-                            partitioned ? std::to_string(Number(table, "partitionCount")) : "",
-                            Text(table, "nextWriteId"),
-                            std::to_string(Number(table, "openWriteIdCount")),
-                            times.Show(table, "createTime"),
-                            Text(table, "tableId"),
-                            Text(table, "location")});
+                            LowerWords(EnumWord(table.format())),
+                            partitioned ? std::to_string(table.partition_count()) : "",
+                            std::to_string(table.next_write_id()),
+                            std::to_string(table.open_write_id_count()),
+                            times.Show(table.create_time()),
+                            std::to_string(table.table_id()),
+                            table.location()});
   }
   return listing;
 }
 
-std::string ColumnsText(const Json& columns) {
+std::string ColumnsText(const google::protobuf::RepeatedPtrField<v1::Column>& columns) {
   std::vector<std::string> shown;
-  for (const Json& column : columns)
-    shown.push_back(Text(column, "name") + " " + Text(column, "type"));
+  for (const auto& column : columns) shown.push_back(column.name() + " " + column.type());
   return JoinText(shown, ", ");
 }
 
-// "order_id, status into 8 buckets"
-std::string BucketingText(const Json& bucketing) {
-  std::vector<std::string> columns;
-  for (const Json& column : List(bucketing, "columns")) {
-    if (column.is_string()) columns.push_back(column.get<std::string>());
-  }
-  return JoinText(columns, ", ") + " into " + std::to_string(Number(bucketing, "count")) +
-         " buckets";
-}
-
-std::string RoleWord(const Json& directory) { return AsciiLower(Enum(directory, "role", "ROLE_")); }
-
-Listing MakeDirectories(const Json& directories, const TimeCells& times) {
+Listing MakeDirectories(const v1::ListDirectoriesResponse& reply, const TimeCells& times) {
   Listing listing;
   listing.columns = {
       {"PARTITION"}, {"NAME"}, {"ROLE"}, {"SIZE", false, true}, {"FILES", false, true}, {"WHY"}};
   listing.name_column = 1;
-  for (const Json& directory : directories) {
-    listing.rows.push_back({Text(directory, "partition"),
-                            Text(directory, "name"),
-                            RoleWord(directory),
-                            times.ShowBytes(Number(directory, "bytes")),
-                            std::to_string(Number(directory, "files")),
-                            Text(directory, "reason")});
+  for (const auto& directory : reply.directories()) {
+    listing.rows.push_back({directory.partition(),
+                            directory.name(),
+                            LowerWords(EnumWord(directory.role())),
+                            times.ShowBytes(directory.bytes()),
+                            std::to_string(directory.files()),
+                            directory.reason()});
   }
   return listing;
 }
@@ -80,67 +63,66 @@ Listing MakeDirectories(const Json& directories, const TimeCells& times) {
 }  // namespace
 
 absl::StatusOr<int> RunCommand(Run& run, const ShowTables& options) {
-  Json request = Json::object();
+  v1::ListTablesRequest request;
   if (!options.database.empty()) {
     SKEP_ASSIGN_OR_RETURN(Resource resource, ParseResource(options.database, Scope::kDatabase));
-    request["database"] = resource.database;
+    request.set_database(resource.database);
   }
-  SKEP_ASSIGN_OR_RETURN(std::string answer,
-                        run.List("TableService.ListTables", request.dump(), run.global().limit));
-  SKEP_ASSIGN_OR_RETURN(Json reply, ParseReply(answer));
+  SKEP_ASSIGN_OR_RETURN(const auto reply, run.List(request, run.global().limit));
+  const auto make = [&](const TimeCells& times) { return MakeTables(reply, times); };
   SKEP_RETURN_IF_ERROR(
       PrintList(run,
                 reply,
                 {"tables",
-                 MakeTables,
+                 make,
                  nullptr,
                  options.database.empty() ? "no tables are registered" : "no tables match"}));
-  if (List(reply, "tables").empty()) WarnIfUnknown(run, options.database);
+  if (reply.tables().empty()) WarnIfUnknown(run, options.database);
   return kDone;
 }
 
 absl::StatusOr<int> RunCommand(Run& run, const ShowTable& options) {
   SKEP_ASSIGN_OR_RETURN(TableName name, ParseTableArgument(options.table));
-  const Json request = {{"name", {{"database", name.database}, {"table", name.table}}}};
-  SKEP_ASSIGN_OR_RETURN(std::string answer, run.Call("TableService.GetTable", request.dump()));
-  SKEP_ASSIGN_OR_RETURN(Json reply, ParseReply(answer));
-  const Json& table = Object(reply, "table");
+  v1::GetTableRequest request;
+  *request.mutable_name() = ProtoName(name);
+  SKEP_ASSIGN_OR_RETURN(const auto reply, run.Call(request));
+  const auto& table = reply.table();
   TextBlock block;
-  block.Add("table", TableOf(Object(table, "name")) + ", id " + Text(table, "tableId"));
-  block.Add("kind", KindWord(table) + ", " + AsciiLower(Enum(table, "format", "FILE_FORMAT_")));
-  block.Add("location", Text(table, "location"));
-  block.Add("columns", ColumnsText(List(table, "columns")));
-  block.Add("partitioned by", ColumnsText(List(table, "partitionColumns")));
-  if (!List(table, "partitionColumns").empty())
-    block.Add("partitions", Text(table, "partitionCount"));
-  if (const Json& bucketing = Object(table, "bucketing"); Number(bucketing, "count") > 0) {
-    block.Add("clustered by", BucketingText(bucketing));
+  block.Add("table", TableOf(table.name()) + ", id " + std::to_string(table.table_id()));
+  block.Add("kind", KindWord(table) + ", " + FormatWord(table));
+  block.Add("location", table.location());
+  block.Add("columns", ColumnsText(table.columns()));
+  block.Add("partitioned by", ColumnsText(table.partition_columns()));
+  if (!table.partition_columns().empty())
+    block.Add("partitions", std::to_string(table.partition_count()));
+  if (const auto& bucketing = table.bucketing(); bucketing.count() > 0) {
+    block.Add("clustered by",
+              fmt::format("{} into {} buckets", Joined(bucketing.columns()), bucketing.count()));
   }
-  block.Add(
-      "created",
-      TimesOf(run).Show(table, "createTime") + ", commit sequence " + Text(table, "createdSeq"));
+  block.Add("created",
+            TimesOf(run).Show(table.create_time()) + ", commit sequence " +
+                std::to_string(table.created_seq()));
   block.Add("next write id",
-            Text(table, "nextWriteId") + ", " + Text(table, "openWriteIdCount") + " open");
-  if (Number(table, "adoptedTxnBound") != 0) {
+            std::to_string(table.next_write_id()) + ", " +
+                std::to_string(table.open_write_id_count()) + " open");
+  if (table.adopted_txn_bound() != 0) {
     block.Add("adopted",
-              "transactions up to " + Text(table, "adoptedTxnBound") + " are judged by the table");
+              "transactions up to " + std::to_string(table.adopted_txn_bound()) +
+                  " are judged by the table");
   }
-  for (const auto& [key, value] : Object(table, "properties").items()) {
-    block.Add("property " + key, value.is_string() ? value.get<std::string>() : value.dump());
-  }
+  for (const auto& [key, value] : SortedProperties(table)) block.Add("property " + key, value);
   SKEP_RETURN_IF_ERROR(PrintReply(run, reply, block.ToString()));
   return kDone;
 }
 
 absl::StatusOr<int> RunCommand(Run& run, const ShowDeltas& options) {
   SKEP_ASSIGN_OR_RETURN(Resource resource, ParseResource(options.resource, Scope::kTable));
-  const Json request = {{"table", {{"database", resource.database}, {"table", resource.table}}},
-                        {"partition", resource.partition}};
-  SKEP_ASSIGN_OR_RETURN(std::string answer,
-                        run.Call("TableService.ListDirectories", request.dump()));
-  SKEP_ASSIGN_OR_RETURN(Json reply, ParseReply(answer));
-  SKEP_RETURN_IF_ERROR(
-      PrintList(run, reply, {"directories", MakeDirectories, nullptr, "no directories"}));
+  v1::ListDirectoriesRequest request;
+  *request.mutable_table() = ProtoName(resource.name());
+  request.set_partition(resource.partition);
+  SKEP_ASSIGN_OR_RETURN(const auto reply, run.Call(request));
+  const auto make = [&](const TimeCells& times) { return MakeDirectories(reply, times); };
+  SKEP_RETURN_IF_ERROR(PrintList(run, reply, {"directories", make, nullptr, "no directories"}));
   return kDone;
 }
 

@@ -1,14 +1,16 @@
-#include <map>
 #include <string>
 
+#include "client/cli/arguments/resource.h"
 #include "client/cli/arguments/table_format.h"
 #include "client/cli/arguments/text_file.h"
 #include "client/cli/arguments/usage.h"
+#include "client/cli/catalog/table_text.h"
 #include "client/cli/commands.h"
 #include "client/cli/output/confirm.h"
 #include "client/cli/output/exit_codes.h"
 #include "client/cli/output/print.h"
 #include "client/session/table_info.h"
+#include "client/session/table_wire.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/model/errors.h"
@@ -18,42 +20,14 @@
 namespace skep::cli {
 namespace {
 
-Json NameJson(const TableName& name) {
-  return {{"database", name.database}, {"table", name.table}};
-}
-
-Json ColumnsJson(const std::vector<client::ColumnSpec>& columns) {
-  Json list = Json::array();
-  for (const client::ColumnSpec& column : columns) {
-    list.push_back({{"name", column.name}, {"type", column.type}, {"comment", column.comment}});
-  }
-  return list;
-}
-
-std::string FormatEnum(FileFormat format) {
-  switch (format) {
-    case FileFormat::kOrc:
-      return "FILE_FORMAT_ORC";
-    case FileFormat::kParquet:
-      return "FILE_FORMAT_PARQUET";
-    case FileFormat::kAvro:
-      return "FILE_FORMAT_AVRO";
-    case FileFormat::kText:
-      return "FILE_FORMAT_TEXT";
-    case FileFormat::kOther:
-      break;
-  }
-  return "FILE_FORMAT_OTHER";
-}
-
 absl::StatusOr<std::vector<Column>> ColumnsOf(const std::string& option, const std::string& text) {
   absl::StatusOr<std::vector<Column>> columns = ParseColumns(text);
   if (!columns.ok()) return AsUsage(Annotate(columns.status(), option));
   return columns;
 }
 
-absl::StatusOr<Json> PropertiesJson(const std::vector<std::string>& pairs) {
-  Json properties = Json::object();
+absl::StatusOr<Properties> ParseProperties(const std::vector<std::string>& pairs) {
+  Properties properties;
   for (const std::string& pair : pairs) {
     const size_t equals = pair.find('=');
     if (equals == std::string::npos || equals == 0) {
@@ -66,30 +40,37 @@ absl::StatusOr<Json> PropertiesJson(const std::vector<std::string>& pairs) {
 }
 
 // "created sales.orders (full acid, orc) at /w/sales.db/orders"
-std::string Announce(const std::string& verb, const Json& table) {
-  std::string kind = AsciiLower(Enum(table, "kind", "TABLE_KIND_"));
-  if (kind == "full_acid") kind = "full acid";
-  if (kind == "insert_only") kind = "insert-only";
-  return Printable(verb + " " + TableOf(Object(table, "name")) + " (" + kind + ", " +
-                   AsciiLower(Enum(table, "format", "FILE_FORMAT_")) + ") at " +
-                   Text(table, "location")) +
+std::string Announce(const std::string& verb, const v1::Table& table) {
+  return Printable(fmt::format("{} {} ({}, {}) at {}",
+                               verb,
+                               TableOf(table.name()),
+                               KindWord(table),
+                               FormatWord(table),
+                               table.location())) +
          "\n";
 }
 
-absl::Status FillFromDdl(const RegisterTable& options, Json* request) {
-  const std::string& file = options.ddl_file;
-  SKEP_ASSIGN_OR_RETURN(std::string text, ReadTextFile(file));
+absl::Status FillFromDdl(const RegisterTable& options, v1::RegisterTableRequest* request) {
+  SKEP_ASSIGN_OR_RETURN(const std::string text, ReadTextFile(options.ddl_file));
   const absl::StatusOr<client::TableSpec> spec = client::TableSpecFromDdl(text, options.convert);
-  if (!spec.ok()) return Annotate(spec.status(), file);
-  SKEP_ASSIGN_OR_RETURN(const FileFormat format, ParseFileFormat(spec->format));
-  (*request)["columns"] = ColumnsJson(spec->columns);
-  (*request)["partitionColumns"] = ColumnsJson(spec->partition_columns);
-  (*request)["format"] = FormatEnum(format);
-  (*request)["properties"] = spec->properties;
-  if (spec->bucket_count > 0) {
-    (*request)["bucketing"] = {{"columns", spec->bucket_columns}, {"count", spec->bucket_count}};
-  }
-  return absl::OkStatus();
+  if (!spec.ok()) return Annotate(spec.status(), options.ddl_file);
+  return client::SetDefinition(*spec, request);
+}
+
+// `reply` is that of RegisterTable or InspectTable.
+template <class Response>
+absl::Status PrintRegistered(Run& run,
+                             const std::string& verb,
+                             const absl::StatusOr<Response>& reply) {
+  SKEP_RETURN_IF_ERROR(reply.status());
+  const v1::Table& table = reply->table();
+  std::string text =
+      fmt::format("{}next write id {}", Announce(verb, table), table.next_write_id());
+  if (!table.partition_columns().empty())
+    text += fmt::format(", {} partitions", table.partition_count());
+  text += "\n";
+  for (const std::string& note : reply->notes()) text += "note: " + Printable(note) + "\n";
+  return PrintReply(run, *reply, text);
 }
 
 }  // namespace
@@ -108,47 +89,35 @@ absl::StatusOr<int> RunCommand(Run& run, const CreateTable& options) {
     implied.emplace(kSortedByProperty, options.sorted_by);
     SKEP_RETURN_IF_ERROR(AsUsage(table::RowKeys::SortOrderOf(columns, implied).status()));
   }
-  SKEP_ASSIGN_OR_RETURN(Json properties, PropertiesJson(options.properties));
-  for (const auto& [key, value] : implied) properties.emplace(key, value);
-  Json request = {{"name", NameJson(name)},
-                  {"columns", ColumnsJson(client::ColumnSpecsOf(columns))},
-                  {"partitionColumns", ColumnsJson(client::ColumnSpecsOf(partition_columns))},
-                  {"format", FormatEnum(format)},
-                  {"external", options.external},
-                  {"location", run.AbsolutePath(options.location)},
-                  {"properties", properties}};
-  if (options.buckets > 0) {
-    request["bucketing"] = {{"columns", options.clustered_by}, {"count", options.buckets}};
-  }
-  SKEP_ASSIGN_OR_RETURN(std::string answer, run.Call("TableService.CreateTable", request.dump()));
-  SKEP_ASSIGN_OR_RETURN(Json reply, ParseReply(answer));
-  SKEP_RETURN_IF_ERROR(PrintReply(run, reply, Announce("created", Object(reply, "table"))));
+  client::TableSpec spec{.columns = client::ColumnSpecsOf(columns),
+                         .partition_columns = client::ColumnSpecsOf(partition_columns),
+                         .format = std::string(FileFormatName(format)),
+                         .bucket_columns = options.clustered_by,
+                         .bucket_count = static_cast<int32_t>(options.buckets)};
+  SKEP_ASSIGN_OR_RETURN(spec.properties, ParseProperties(options.properties));
+  spec.properties.merge(implied);
+  v1::CreateTableRequest request;
+  *request.mutable_name() = ProtoName(name);
+  request.set_external(options.external);
+  request.set_location(run.AbsolutePath(options.location));
+  SKEP_RETURN_IF_ERROR(client::SetDefinition(spec, &request));
+  SKEP_ASSIGN_OR_RETURN(const auto reply, run.Call(request));
+  SKEP_RETURN_IF_ERROR(PrintReply(run, reply, Announce("created", reply.table())));
   return kDone;
 }
 
 absl::StatusOr<int> RunCommand(Run& run, const RegisterTable& options) {
   SKEP_ASSIGN_OR_RETURN(TableName name, ParseTableArgument(options.table));
-  Json request = {{"name", NameJson(name)},
-                  {"location", run.AbsolutePath(options.directory)},
-                  {"validWriteIds", options.write_ids},
-                  {"validTxns", options.txns}};
+  v1::InspectTableRequest inspect;
+  v1::RegisterTableRequest& request = *inspect.mutable_request();
+  *request.mutable_name() = ProtoName(name);
+  request.set_location(run.AbsolutePath(options.directory));
+  request.set_valid_write_ids(options.write_ids);
+  request.set_valid_txns(options.txns);
   if (!options.ddl_file.empty()) SKEP_RETURN_IF_ERROR(FillFromDdl(options, &request));
-  const bool dry_run = run.global().dry_run;
-  SKEP_ASSIGN_OR_RETURN(
-      std::string answer,
-      dry_run ? run.Call("TableService.InspectTable", Json{{"request", request}}.dump())
-              : run.Call("TableService.RegisterTable", request.dump()));
-  SKEP_ASSIGN_OR_RETURN(Json reply, ParseReply(answer));
-  const Json& table = Object(reply, "table");
-  std::string text = Announce(dry_run ? "would register" : "registered", table);
-  text += "next write id " + Text(table, "nextWriteId");
-  if (!List(table, "partitionColumns").empty())
-    text += ", " + Text(table, "partitionCount") + " partitions";
-  text += "\n";
-  for (const Json& note : List(reply, "notes")) {
-    if (note.is_string()) text += "note: " + Printable(note.get<std::string>()) + "\n";
-  }
-  SKEP_RETURN_IF_ERROR(PrintReply(run, reply, text));
+  SKEP_RETURN_IF_ERROR(run.global().dry_run
+                           ? PrintRegistered(run, "would register", run.Call(inspect))
+                           : PrintRegistered(run, "registered", run.Call(request)));
   return kDone;
 }
 
@@ -159,15 +128,13 @@ absl::StatusOr<int> RunCommand(Run& run, const SetProperties& options) {
                              "nothing to change: give KEY=VALUE or --unset KEY",
                              {{"field", "properties"}}));
   }
-  SKEP_ASSIGN_OR_RETURN(Json set, PropertiesJson(options.properties));
-  const Json request = {{"name", NameJson(name)}, {"set", set}, {"unset", options.unset}};
-  SKEP_ASSIGN_OR_RETURN(std::string answer,
-                        run.Call("TableService.SetTableProperties", request.dump()));
-  SKEP_ASSIGN_OR_RETURN(Json reply, ParseReply(answer));
-  std::map<std::string, std::string> properties;  // in order, for people
-  for (const auto& [key, value] : Object(Object(reply, "table"), "properties").items()) {
-    if (value.is_string()) properties[key] = value.get<std::string>();
-  }
+  SKEP_ASSIGN_OR_RETURN(const Properties set, ParseProperties(options.properties));
+  v1::SetTablePropertiesRequest request;
+  *request.mutable_name() = ProtoName(name);
+  request.mutable_set()->insert(set.begin(), set.end());
+  request.mutable_unset()->Add(options.unset.begin(), options.unset.end());
+  SKEP_ASSIGN_OR_RETURN(const auto reply, run.Call(request));
+  const Properties properties = SortedProperties(reply.table());
   std::string text = name.ToString() + (properties.empty() ? " has no properties" : " has");
   for (const auto& [key, value] : properties) text += "\n  " + Printable(key + "=" + value);
   SKEP_RETURN_IF_ERROR(PrintReply(run, reply, text + "\n"));
@@ -195,6 +162,7 @@ absl::StatusOr<int> RunCommand(Run& run, const DropTable& options) {
   const Json reply = {
       {"dropped", name.ToString()}, {"tableId", table.id.ToString()}, {"location", table.location}};
   SKEP_RETURN_IF_ERROR(PrintReply(run, reply, "dropped " + what + "\n"));
+  if (options.purge) run.Say("the server removes them once older transactions have ended");
   return kDone;
 }
 

@@ -7,17 +7,28 @@
 #include "storage/base/status_macros.h"
 
 namespace skep::cli {
+namespace {
+
+// `Request` is one that names a compaction and is answered with it.
+template <class Request>
+absl::StatusOr<v1::Compaction> CallWithId(Run& run, int64_t id) {
+  Request request;
+  request.set_compaction_id(id);
+  SKEP_ASSIGN_OR_RETURN(const auto reply, run.Call(request));
+  return reply.compaction();
+}
+
+}  // namespace
 
 absl::StatusOr<int> RunCommand(Run& run, const CancelCompactions& options) {
   SKEP_RETURN_IF_ERROR(CheckReplyOutput(run));
   const bool dry_run = run.global().dry_run;
-  const char* method =
-      dry_run ? "CompactionService.GetCompaction" : "CompactionService.CancelCompaction";
-  Json compactions = Json::array();
+  std::vector<v1::Compaction> compactions;
   std::string text;
   int code = kDone;
   for (const int64_t id : options.ids) {
-    const auto answer = run.Call(method, Json({{"compactionId", id}}).dump());
+    const auto answer = dry_run ? CallWithId<v1::GetCompactionRequest>(run, id)
+                                : CallWithId<v1::CancelCompactionRequest>(run, id);
     if (!answer.ok()) {
       run.io().err << ErrorText(fmt::format("cancel compaction {}", id),
                                 answer.status(),
@@ -26,17 +37,17 @@ absl::StatusOr<int> RunCommand(Run& run, const CancelCompactions& options) {
       code = ExitCodeOf(answer.status());
       continue;
     }
-    SKEP_ASSIGN_OR_RETURN(const Json reply, ParseReply(*answer));
-    compactions.push_back(Object(reply, "compaction"));
-    const std::string state = Enum(compactions.back(), "state", "COMPACTION_STATE_");
-    if (dry_run && state != "INITIATED" && state != "WORKING") {
+    const v1::CompactionState state = compactions.emplace_back(*answer).state();
+    if (dry_run && state != v1::COMPACTION_STATE_INITIATED &&
+        state != v1::COMPACTION_STATE_WORKING) {
       text += fmt::format("compaction {} is neither queued nor running\n", id);
       code = kConflict;
     } else {
       text += fmt::format("compaction {} {}cancelled\n", id, dry_run ? "would be " : "");
     }
   }
-  SKEP_RETURN_IF_ERROR(PrintReply(run, {{"compactions", compactions}}, text));
+  SKEP_ASSIGN_OR_RETURN(const Json json, JsonArrayOf(compactions));
+  SKEP_RETURN_IF_ERROR(PrintReply(run, {{"compactions", json}}, text));
   return code;
 }
 

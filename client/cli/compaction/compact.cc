@@ -25,59 +25,45 @@ constexpr milliseconds kPause{200};
 // little patience usually shows the end of it all.
 constexpr milliseconds kCleaningGrace{10'000};
 
-struct Queued {
-  int64_t id = 0;
-  std::string partition;
-  bool accepted = true;
-  std::string state;  // as Enum gives it, the last one seen
-  std::string type;   // likewise; empty: what was asked for
-  std::string error;
-  Json last = Json::object();  // the Compaction message, as last seen
-  size_t reply = 0;            // index of its EnqueueCompaction reply
-};
+constexpr auto kReady = v1::COMPACTION_STATE_READY_FOR_CLEANING;
+constexpr auto kRefused = v1::COMPACTION_STATE_REFUSED;
 
-Json TableJson(const Resource& resource) {
-  return {{"database", resource.database}, {"table", resource.table}};
-}
+struct Queued {
+  std::string partition;
+  v1::EnqueueCompactionResponse enqueued;
+  v1::Compaction last = {};  // as last seen; unset before
+  bool polled = false;
+
+  int64_t id() const { return enqueued.compaction_id(); }
+  v1::CompactionState state() const { return polled ? last.state() : enqueued.state(); }
+  bool decided() const {
+    return state() != v1::COMPACTION_STATE_INITIATED && state() != v1::COMPACTION_STATE_WORKING;
+  }
+};
 
 // The partitions to compact: the one that was named, each one of a partitioned table, or none ("").
 absl::StatusOr<std::vector<std::string>> Partitions(Run& run, const Resource& resource) {
   if (!resource.partition.empty()) return std::vector<std::string>{resource.partition};
-  SKEP_ASSIGN_OR_RETURN(
-      std::string answer,
-      run.Call("TableService.GetTable", Json({{"name", TableJson(resource)}}).dump()));
-  SKEP_ASSIGN_OR_RETURN(Json table, ParseReply(answer));
-  if (List(Object(table, "table"), "partitionColumns").empty()) return std::vector<std::string>{""};
-  SKEP_ASSIGN_OR_RETURN(
-      answer,
-      run.List("TableService.ListPartitions", Json({{"table", TableJson(resource)}}).dump(), 0));
-  SKEP_ASSIGN_OR_RETURN(Json reply, ParseReply(answer));
-  std::vector<std::string> partitions;
-  for (const Json& partition : List(reply, "partitions")) {
-    if (partition.is_string()) partitions.push_back(partition.get<std::string>());
-  }
-  return partitions;
+  v1::GetTableRequest request;
+  *request.mutable_name() = ProtoName(resource.name());
+  SKEP_ASSIGN_OR_RETURN(const auto reply, run.Call(request));
+  if (reply.table().partition_columns().empty()) return std::vector<std::string>{""};
+  SKEP_ASSIGN_OR_RETURN(client::Session * session, run.session());
+  return session->ListPartitions(resource.name());
 }
 
-std::string WhereOf(const Resource& resource, const std::string& partition) {
-  Resource whole = resource;
-  whole.partition = partition;
-  return whole.ToString();
-}
-
-std::string Words(std::string state) {
-  std::replace(state.begin(), state.end(), '_', ' ');
-  return AsciiLower(state);
-}
-
-Json EnqueueRequest(const Resource& resource,
-                    const std::string& partition,
-                    const Compact& options) {
-  return {{"table", TableJson(resource)},
-          {"partition", partition},
-          {"type", "COMPACTION_TYPE_" + absl::AsciiStrToUpper(options.type)},
-          {"pool", options.pool},
-          {"bucketCount", options.buckets}};
+v1::EnqueueCompactionRequest EnqueueRequest(const Resource& resource,
+                                            const std::string& partition,
+                                            const Compact& options) {
+  v1::CompactionType type = v1::COMPACTION_TYPE_UNSPECIFIED;
+  v1::CompactionType_Parse("COMPACTION_TYPE_" + absl::AsciiStrToUpper(options.type), &type);
+  v1::EnqueueCompactionRequest request;
+  *request.mutable_table() = ProtoName(resource.name());
+  request.set_partition(partition);
+  request.set_type(type);
+  request.set_pool(options.pool);
+  request.set_bucket_count(static_cast<int32_t>(options.buckets));
+  return request;
 }
 
 absl::StatusOr<int> PrintPlans(Run& run,
@@ -87,21 +73,20 @@ absl::StatusOr<int> PrintPlans(Run& run,
   Json plans = Json::array();
   std::string text;
   for (const std::string& partition : partitions) {
-    const Json request = {{"request", EnqueueRequest(resource, partition, options)}};
-    SKEP_ASSIGN_OR_RETURN(const std::string answer,
-                          run.Call("CompactionService.PlanCompaction", request.dump()));
-    SKEP_ASSIGN_OR_RETURN(Json plan, ParseReply(answer));
-    text += Printable(WhereOf(resource, partition));
-    if (Flag(plan, "nothingToDo")) {
-      text += ": nothing to do: " + Printable(Text(plan, "reason")) + "\n";
+    v1::PlanCompactionRequest request;
+    *request.mutable_request() = EnqueueRequest(resource, partition, options);
+    SKEP_ASSIGN_OR_RETURN(const auto plan, run.Call(request));
+    text += Printable(ObjectName(resource.name(), partition));
+    if (plan.nothing_to_do()) {
+      text += ": nothing to do: " + Printable(plan.reason()) + "\n";
     } else {
-      text += ": would run a " + AsciiLower(Enum(plan, "type", "COMPACTION_TYPE_")) +
-              " compaction" + BytesClause(Object(plan, "bytes")) + "\n";
-      text += "  reads:  " + Printable(JoinedTexts(List(plan, "inputs"))) + "\n";
-      text += "  writes: " + Printable(JoinedTexts(List(plan, "outputs"))) + "\n";
+      text += ": would run a " + AsciiLower(EnumWord(plan.type())) + " compaction" +
+              BytesClause(plan.bytes()) + "\n";
+      text += "  reads:  " + Printable(Joined(plan.inputs())) + "\n";
+      text += "  writes: " + Printable(Joined(plan.outputs())) + "\n";
     }
-    plan["partition"] = partition;
-    plans.push_back(std::move(plan));
+    SKEP_ASSIGN_OR_RETURN(plans.emplace_back(), JsonOf(plan));
+    plans.back()["partition"] = partition;
   }
   SKEP_RETURN_IF_ERROR(PrintReply(run, {{"plans", plans}}, text));
   return kDone;
@@ -115,20 +100,14 @@ class Compaction {
   absl::StatusOr<int> Start(const std::vector<std::string>& partitions) {
     SKEP_ASSIGN_OR_RETURN(client::Session * session, run_.session());
     for (const std::string& partition : partitions) {
-      Json request = EnqueueRequest(resource_, partition, options_);
-      request["initiator"] = session->impl().options().host;
-      SKEP_ASSIGN_OR_RETURN(std::string answer,
-                            run_.Call("CompactionService.EnqueueCompaction", request.dump()));
-      SKEP_ASSIGN_OR_RETURN(Json reply, ParseReply(answer));
-      Queued queued{Number(reply, "compactionId"), partition, Flag(reply, "accepted"), "", "", ""};
-      queued.state = Enum(reply, "state", "COMPACTION_STATE_");
-      if (!queued.accepted) {
-        SKEP_ASSIGN_OR_RETURN(queued.last, Get(queued.id));
-        queued.type = Enum(queued.last, "type", "COMPACTION_TYPE_");
+      v1::EnqueueCompactionRequest request = EnqueueRequest(resource_, partition, options_);
+      request.set_initiator(session->impl().options().host);
+      Queued queued{partition};
+      SKEP_ASSIGN_OR_RETURN(queued.enqueued, run_.Call(request));
+      if (!queued.enqueued.accepted()) {
+        SKEP_ASSIGN_OR_RETURN(queued.last, Get(queued.id()));
       }
       Tell(queued);
-      queued.reply = replies_.size();
-      replies_.push_back(std::move(reply));
       queue_.push_back(std::move(queued));
     }
     return std::any_of(queue_.begin(), queue_.end(), [this](const Queued& q) { return IsLess(q); })
@@ -136,15 +115,24 @@ class Compaction {
                : kDone;
   }
 
-  void PrintReplies() {
+  absl::Status PrintReplies() {
+    Json replies = Json::array();
+    for (const auto* list : {&outdone_, &queue_}) {
+      for (const Queued& queued : *list) {
+        SKEP_ASSIGN_OR_RETURN(replies.emplace_back(), JsonOf(queued.enqueued));
+        if (!queued.polled) continue;
+        SKEP_ASSIGN_OR_RETURN(replies.back()["compaction"], JsonOf(queued.last));
+      }
+    }
     const Output output = run_.global().OutputOr(Output::kTable);
     if (output == Output::kJson) {
-      run_.io().out << Json({{"compactions", replies_}}).dump(2) << "\n";
+      run_.io().out << Json({{"compactions", replies}}).dump(2) << "\n";
     } else if (output == Output::kJsonl) {
-      for (const Json& reply : replies_) run_.io().out << reply.dump() << "\n";
+      for (const Json& reply : replies) run_.io().out << reply.dump() << "\n";
     } else if (output == Output::kName) {
-      for (const Queued& queued : queue_) run_.io().out << queued.id << "\n";
+      for (const Queued& queued : queue_) run_.io().out << queued.id() << "\n";
     }
+    return absl::OkStatus();
   }
 
   // Until every compaction is decided, and a moment longer for the cleaner.
@@ -191,14 +179,13 @@ class Compaction {
   absl::StatusOr<bool> SomebodyWorks() {
     SKEP_RETURN_IF_ERROR(Ask());
     if (AllDecided()) return true;
-    const absl::StatusOr<std::string> answer = run_.Call("AdminService.GetStatus", "{}");
-    const absl::StatusOr<Json> reply = answer.ok() ? ParseReply(*answer) : answer.status();
-    if (!reply.ok() || Object(*reply, "duties").empty()) return true;  // nobody says so
-    const Json& duties = Object(*reply, "duties");
-    cleaner_ = Flag(duties, "cleaner");
-    if (Number(duties, "workers") > 0 || Number(duties, "activeWorkers") > 0) {
-      const std::string pool = Text(queue_.back().last, "pool");
-      if (!pool.empty() && queue_.back().state == "INITIATED") {
+    const auto reply = run_.Call(v1::GetStatusRequest());
+    if (!reply.ok() || !reply->has_duties()) return true;  // an older server does not say
+    const auto& duties = reply->duties();
+    cleaner_ = duties.cleaner();
+    if (duties.workers() > 0 || duties.active_workers() > 0) {
+      const std::string pool = queue_.back().last.pool();
+      if (!pool.empty() && queue_.back().state() == v1::COMPACTION_STATE_INITIATED) {
         run_.Say("waiting for a worker of pool " + Printable(pool));
       }
       return true;
@@ -210,79 +197,74 @@ class Compaction {
 
   void Tell(const Queued& queued) {
     if (run_.global().OutputOr(Output::kTable) != Output::kTable) return;
-    const std::string where = WhereOf(resource_, queued.partition);
-    const std::string id = "compaction " + std::to_string(queued.id);
+    const std::string where = ObjectName(resource_.name(), queued.partition);
+    const std::string id = "compaction " + std::to_string(queued.id());
     std::string line = id + ": " + type_ + " of " + where + ", queued";
-    if (!queued.accepted) {
-      line = id + " of " + where + " is " + Words(queued.state) + " already";
+    if (!queued.enqueued.accepted()) {
+      line = id + " of " + where + " is " + LowerWords(EnumWord(queued.state())) + " already";
       if (IsLess(queued)) {
-        line += ", a " + AsciiLower(queued.type) + " one: a " + type_ +
+        line += ", a " + LowerWords(EnumWord(queued.last.type())) + " one: a " + type_ +
                 " one can be requested when it has ended";
       }
-      if (queued.state == "READY_FOR_CLEANING") line += ", and nothing was written since";
+      if (queued.state() == kReady) line += ", and nothing was written since";
     }
     run_.io().out << Printable(line) << "\n";
   }
 
   absl::Status Ask() {
     for (Queued& queued : queue_) {
-      if (Decided(queued) && queued.state != "READY_FOR_CLEANING") continue;
-      SKEP_ASSIGN_OR_RETURN(const Json compaction, Get(queued.id));
-      queued.state = Enum(compaction, "state", "COMPACTION_STATE_");
-      queued.error = Text(compaction, "errorMessage");
-      queued.last = compaction;
-      replies_[queued.reply]["compaction"] = compaction;
+      if (queued.decided() && queued.state() != kReady) continue;
+      SKEP_ASSIGN_OR_RETURN(queued.last, Get(queued.id()));
+      queued.polled = true;
     }
     return absl::OkStatus();
   }
 
-  absl::StatusOr<Json> Get(int64_t compaction) {
-    SKEP_ASSIGN_OR_RETURN(
-        std::string answer,
-        run_.Call("CompactionService.GetCompaction", Json({{"compactionId", compaction}}).dump()));
-    SKEP_ASSIGN_OR_RETURN(const Json reply, ParseReply(answer));
-    return Object(reply, "compaction");
+  absl::StatusOr<v1::Compaction> Get(int64_t id) {
+    v1::GetCompactionRequest request;
+    request.set_compaction_id(id);
+    SKEP_ASSIGN_OR_RETURN(const auto reply, run_.Call(request));
+    return reply.compaction();
   }
 
   // One was queued already that does less than was asked for.
   bool IsLess(const Queued& queued) const {
-    if (queued.accepted) return false;
-    if (type_ != "rebalance") return type_ == "major" && queued.type == "MINOR";
-    return queued.type != "REBALANCE" || Number(queued.last, "bucketCount") != options_.buckets;
+    if (queued.enqueued.accepted()) return false;
+    if (type_ != "rebalance")
+      return type_ == "major" && queued.last.type() == v1::COMPACTION_TYPE_MINOR;
+    return queued.last.type() != v1::COMPACTION_TYPE_REBALANCE ||
+           queued.last.bucket_count() != options_.buckets;
   }
 
   // What was asked for comes after it.
   absl::Status GoOnAfterLess() {
     std::vector<std::string> again;
     for (const Queued& queued : queue_) {
-      if (IsLess(queued) && Decided(queued)) again.push_back(queued.partition);
+      if (IsLess(queued) && queued.decided())
+        again.push_back(outdone_.emplace_back(queued).partition);
     }
     if (again.empty()) return absl::OkStatus();
     EndProgress();
     std::erase_if(queue_,
-                  [this](const Queued& queued) { return IsLess(queued) && Decided(queued); });
+                  [this](const Queued& queued) { return IsLess(queued) && queued.decided(); });
     return Start(again).status();
   }
 
-  static bool Decided(const Queued& queued) {
-    return queued.state != "INITIATED" && queued.state != "WORKING";
-  }
-  bool AllDecided() const { return std::all_of(queue_.begin(), queue_.end(), Decided); }
+  bool AllDecided() const { return std::ranges::all_of(queue_, &Queued::decided); }
   bool AnyReady() const {
     return std::any_of(queue_.begin(), queue_.end(), [](const Queued& queued) {
-      return queued.state == "READY_FOR_CLEANING" && queued.error.empty();
+      return queued.state() == kReady && queued.last.error_message().empty();
     });
   }
 
   // Waiting longer is of no use while a transaction may still read the replaced files.
   bool ReadersPin() {
-    absl::StatusOr<std::string> answer =
-        run_.Call("AdminService.ExplainCleaner", Json({{"table", TableJson(resource_)}}).dump());
-    if (!answer.ok()) return true;
-    absl::StatusOr<Json> reply = ParseReply(*answer);
+    v1::ExplainCleanerRequest request;
+    *request.mutable_table() = ProtoName(resource_.name());
+    const auto reply = run_.Call(request);
     if (!reply.ok()) return true;
-    for (const Json& entry : List(*reply, "entries")) {
-      if (!List(entry, "pins").empty()) return true;
+    for (const auto& entry : reply->entries()) {
+      if (!entry.pins().empty()) return true;
     }
     return false;
   }
@@ -291,19 +273,21 @@ class Compaction {
     EndProgress();
     int code = kDone;
     for (const Queued& queued : queue_) {
-      const bool nothing_to_do = Flag(queued.last, "nothingToDo");
-      const bool ready = queued.state == "READY_FOR_CLEANING";
+      const bool nothing_to_do = queued.last.nothing_to_do();
+      const bool ready = queued.state() == kReady;
       // A table with NO_CLEANUP ends as refused after its result was published.
       const bool fine =
-          queued.state == "SUCCEEDED" || (ready && queued.error.empty()) ||
-          (queued.state == "REFUSED" && (nothing_to_do || Number(queued.last, "publishedSeq") > 0));
-      const std::string outcome =
-          fine && queued.state == "REFUSED" ? "done, but not cleaned" : Words(queued.state);
-      std::string line = "compaction " + std::to_string(queued.id) + ": " +
+          queued.state() == v1::COMPACTION_STATE_SUCCEEDED ||
+          (ready && queued.last.error_message().empty()) ||
+          (queued.state() == kRefused && (nothing_to_do || queued.last.published_seq() > 0));
+      const std::string outcome = fine && queued.state() == kRefused
+                                      ? "done, but not cleaned"
+                                      : LowerWords(EnumWord(queued.state()));
+      std::string line = "compaction " + std::to_string(queued.id()) + ": " +
                          (fine && nothing_to_do ? "nothing to do" : outcome);
-      if (fine || ready) line += BytesClause(Object(queued.last, "bytes"));
+      if (fine || ready) line += BytesClause(queued.last.bytes());
       if (ready && !fine) {
-        line += "; the result is visible, but cleaning failed: " + queued.error;
+        line += "; the result is visible, but cleaning failed: " + queued.last.error_message();
       } else if (ready && nothing_to_do) {
         line += "; files from earlier are waiting for the cleaner";
       } else if (ready) {
@@ -312,11 +296,15 @@ class Compaction {
             "(skepctl explain cleaner " +
             resource_.name().ToString() + ")";
         if (!cleaner_) line += "; the cleaner is off (skepctl doctor says why)";
-      } else if (!queued.error.empty()) {
-        line += ": " + queued.error;
+      } else if (!queued.last.error_message().empty()) {
+        line += ": " + queued.last.error_message();
       }
       if (!fine) code = kFailed;
-      run_.Say(Printable(line));
+      if (fine || !run_.global().quiet) {
+        run_.Say(Printable(line));
+      } else {
+        run_.io().err << "skepctl: " << Printable(line) << std::endl;
+      }
     }
     run_.Say("after " + FormatSpan(took));
     return code;
@@ -324,13 +312,13 @@ class Compaction {
 
   void ShowProgress(milliseconds elapsed) {
     if (!run_.io().err_is_terminal || run_.global().quiet) return;
-    const auto decided = std::count_if(queue_.begin(), queue_.end(), Decided);
+    const auto decided = std::ranges::count_if(queue_, &Queued::decided);
     std::string line =
         "compacting " + std::to_string(decided) + "/" + std::to_string(queue_.size());
     for (const Queued& queued : queue_) {
-      if (Decided(queued)) continue;
-      line += " · " + std::to_string(queued.id) + " " + Words(queued.state);
-      const std::string percent = PercentDone(Object(queued.last, "bytes"));
+      if (queued.decided()) continue;
+      line += " · " + std::to_string(queued.id()) + " " + LowerWords(EnumWord(queued.state()));
+      const std::string percent = PercentDone(queued.last.bytes());
       if (!percent.empty()) line += " " + percent;
       break;
     }
@@ -343,7 +331,7 @@ class Compaction {
   }
 
   std::string Names() const {
-    if (queue_.size() == 1) return "compaction " + std::to_string(queue_[0].id) + " goes";
+    if (queue_.size() == 1) return "compaction " + std::to_string(queue_[0].id()) + " goes";
     return std::to_string(queue_.size()) + " compactions go";
   }
   std::string Reattach() const {
@@ -357,7 +345,7 @@ class Compaction {
   const Compact& options_;
   const std::string type_;
   std::vector<Queued> queue_;
-  Json replies_ = Json::array();
+  std::vector<Queued> outdone_;  // those that did less than was asked for, and have ended
   bool cleaner_ = true;
   bool progress_ = false;
 };
@@ -383,10 +371,10 @@ absl::StatusOr<int> RunCommand(Run& run, const Compact& options) {
   SKEP_ASSIGN_OR_RETURN(const int started, compaction.Start(partitions));
   // Ids are known now; JSON waits for the final state.
   const bool print_now = !options.wait || run.global().output == Output::kName;
-  if (print_now) compaction.PrintReplies();
+  if (print_now) SKEP_RETURN_IF_ERROR(compaction.PrintReplies());
   if (!options.wait) return started;
   absl::StatusOr<int> code = compaction.Wait();
-  if (!print_now) compaction.PrintReplies();
+  if (!print_now) SKEP_RETURN_IF_ERROR(compaction.PrintReplies());
   return code;
 }
 

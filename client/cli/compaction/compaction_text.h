@@ -4,14 +4,14 @@
 
 #include <string>
 
-#include "client/cli/output/reply.h"
+#include "proto/skep/v1/compaction.pb.h"
 
 namespace skep::cli {
 
 // "42%"
-std::string PercentDone(const Json& bytes);
+std::string PercentDone(const v1::CompactionBytes& bytes);
 
 // ", 1.5 MB copied, 20 KB rewritten"
-std::string BytesClause(const Json& bytes);
+std::string BytesClause(const v1::CompactionBytes& bytes);
 
 }  // namespace skep::cli

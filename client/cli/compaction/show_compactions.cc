@@ -15,24 +15,16 @@
 namespace skep::cli {
 namespace {
 
-constexpr std::string_view kStates[] = {"INITIATED",
-                                        "WORKING",
-                                        "READY_FOR_CLEANING",
-                                        "SUCCEEDED",
-                                        "FAILED",
-                                        "NOT_INITIATED",
-                                        "CANCELLED",
-                                        "REFUSED"};
-
 // "ready for cleaning", "ready-for-cleaning" and READY_FOR_CLEANING are one word.
-absl::StatusOr<std::string> StateName(std::string_view given) {
+absl::StatusOr<v1::CompactionState> ParseState(std::string_view given) {
   std::string word(given);
   std::replace_if(
       word.begin(), word.end(), [](char c) { return c == ' ' || c == '-'; }, '_');
   std::vector<std::string> names;
-  for (std::string_view state : kStates) {
-    if (AsciiEqualsIgnoreCase(word, state)) return "COMPACTION_STATE_" + std::string(state);
-    names.push_back(AsciiLower(state));
+  for (int number = 1; number <= v1::CompactionState_MAX; ++number) {
+    const auto state = static_cast<v1::CompactionState>(number);
+    if (AsciiEqualsIgnoreCase(word, EnumWord(state))) return state;
+    names.push_back(AsciiLower(EnumWord(state)));
   }
   return AsUsage(
       MakeError(ErrorReason::kInvalidRequest,
@@ -40,26 +32,24 @@ absl::StatusOr<std::string> StateName(std::string_view given) {
                 {{"field", "state"}}));
 }
 
-std::string Words(std::string enum_word) {
-  std::replace(enum_word.begin(), enum_word.end(), '_', ' ');
-  return AsciiLower(enum_word);
-}
-
 // How long the work took, or has been going on.
-std::string TookCell(const Json& compaction, Timestamp now) {
-  std::optional<Timestamp> start = Time(compaction, "startTime");
+std::string TookCell(const v1::Compaction& compaction, Timestamp now) {
+  std::optional<Timestamp> start = TimeOf(compaction.start_time());
   if (!start.has_value()) return "";
-  std::optional<Timestamp> end = Time(compaction, "commitTime");
-  if (!end.has_value()) end = Time(compaction, "endTime");
+  std::optional<Timestamp> end = TimeOf(compaction.commit_time());
+  if (!end.has_value()) end = TimeOf(compaction.end_time());
   return FormatSpan(std::max(std::chrono::milliseconds(0), end.value_or(now) - *start));
 }
 
-std::string WhyCell(const Json& compaction) {
-  std::string error = Text(compaction, "errorMessage");
-  return error.empty() ? Text(compaction, "reason") : error;
+std::string WhyCell(const v1::Compaction& compaction) {
+  std::string error = compaction.error_message();
+  return error.empty() ? compaction.reason() : error;
 }
 
-Listing MakeListing(const Json& compactions, const TimeCells& times, Timestamp now, Output output) {
+Listing MakeCompactions(const v1::ListCompactionsResponse& reply,
+                        const TimeCells& times,
+                        Timestamp now,
+                        Output output) {
   Listing listing;
   listing.columns = {{"ID", false, true},
                      {"TABLE"},
@@ -81,29 +71,29 @@ Listing MakeListing(const Json& compactions, const TimeCells& times, Timestamp n
                      {"PROGRESS", false, true},
                      {"COPIED", false, true},
                      {"REWRITTEN", false, true}};
-  for (const Json& compaction : compactions) {
-    const Json& bytes = Object(compaction, "bytes");
-    const bool reported = Number(bytes, "total") > 0;
-    listing.rows.push_back({Text(compaction, "compactionId"),
-                            TableOf(Object(compaction, "table")),
-                            Text(compaction, "partition"),
-                            Words(Enum(compaction, "type", "COMPACTION_TYPE_")),
-                            Words(Enum(compaction, "state", "COMPACTION_STATE_")),
-                            times.Show(compaction, "enqueueTime"),
+  for (const auto& compaction : reply.compactions()) {
+    const auto& bytes = compaction.bytes();
+    const bool reported = bytes.total() > 0;
+    listing.rows.push_back({std::to_string(compaction.compaction_id()),
+                            TableOf(compaction.table()),
+                            compaction.partition(),
+                            LowerWords(EnumWord(compaction.type())),
+                            LowerWords(EnumWord(compaction.state())),
+                            times.Show(compaction.enqueue_time()),
                             TookCell(compaction, now),
-                            IdOrNothing(Number(compaction, "txnId")),
-                            IdOrNothing(Number(compaction, "highestWriteId")),
-                            Text(compaction, "worker"),
-                            Text(compaction, "initiator"),
-                            times.Show(compaction, "commitTime"),
-                            times.Show(compaction, "endTime"),
-                            IdOrNothing(Number(compaction, "cleanAttemptCount")),
-                            times.ShowDue(compaction, "nextCleanTime"),
+                            IdOrNothing(compaction.txn_id()),
+                            IdOrNothing(compaction.highest_write_id()),
+                            compaction.worker(),
+                            compaction.initiator(),
+                            times.Show(compaction.commit_time()),
+                            times.Show(compaction.end_time()),
+                            IdOrNothing(compaction.clean_attempt_count()),
+                            times.ShowDue(compaction.next_clean_time()),
                             WhyCell(compaction),
-                            Text(compaction, "pool"),
+                            compaction.pool(),
                             PercentDone(bytes),
-                            reported ? times.ShowBytes(Number(bytes, "copied")) : "",
-                            reported ? times.ShowBytes(Number(bytes, "rewritten")) : ""});
+                            reported ? times.ShowBytes(bytes.copied()) : "",
+                            reported ? times.ShowBytes(bytes.rewritten()) : ""});
   }
   // Programs find WHY by its position; for people the long text goes last.
   if (output == Output::kCsv || output == Output::kTsv) return listing;
@@ -118,67 +108,61 @@ Listing MakeListing(const Json& compactions, const TimeCells& times, Timestamp n
 }
 
 // What the server does not filter by: the database alone, the type, the pool.
-bool Matches(const Json& compaction, const Resource& resource, const ShowCompactions& options) {
+bool Matches(const v1::Compaction& compaction,
+             const Resource& resource,
+             const ShowCompactions& options) {
   const std::string& type = options.type;
-  const std::string pool = Text(compaction, "pool");
+  const std::string pool = compaction.pool();
   if (!options.pool.empty() && options.pool != (pool.empty() ? "default" : pool)) return false;
-  if (!resource.database.empty() &&
-      Text(Object(compaction, "table"), "database") != resource.database) {
+  if (!resource.database.empty() && compaction.table().database() != resource.database) {
     return false;
   }
-  return type.empty() || AsciiEqualsIgnoreCase(Enum(compaction, "type", "COMPACTION_TYPE_"), type);
+  return type.empty() || AsciiEqualsIgnoreCase(EnumWord(compaction.type()), type);
 }
 
-absl::StatusOr<Json> ListById(Run& run, int64_t id) {
-  SKEP_ASSIGN_OR_RETURN(
-      std::string answer,
-      run.Call("CompactionService.GetCompaction", Json({{"compactionId", id}}).dump()));
-  SKEP_ASSIGN_OR_RETURN(Json reply, ParseReply(answer));
-  Json list = Json::object();
-  list["compactions"] = Json::array({reply["compaction"]});
-  list["nextPageToken"] = "";
+absl::StatusOr<v1::ListCompactionsResponse> ListById(Run& run, int64_t id) {
+  v1::GetCompactionRequest request;
+  request.set_compaction_id(id);
+  SKEP_ASSIGN_OR_RETURN(const auto reply, run.Call(request));
+  v1::ListCompactionsResponse list;
+  *list.add_compactions() = reply.compaction();
   return list;
 }
 
-absl::StatusOr<Json> ListCompactions(Run& run, const ShowCompactions& options) {
+absl::StatusOr<v1::ListCompactionsResponse> ListCompactions(Run& run,
+                                                            const ShowCompactions& options) {
   if (options.id != 0) return ListById(run, options.id);
-  Json request = Json::object();
+  v1::ListCompactionsRequest request;
   Resource resource;
   if (!options.resource.empty()) {
     SKEP_ASSIGN_OR_RETURN(resource, ParseResource(options.resource, Scope::kDatabase));
-    if (!resource.table.empty()) {
-      request["table"] = {{"database", resource.database}, {"table", resource.table}};
-      request["partition"] = resource.partition;
-    }
+    if (!resource.table.empty()) *request.mutable_table() = ProtoName(resource.name());
+    request.set_partition(resource.partition);
   }
-  for (const std::string& state : options.states) {
-    SKEP_ASSIGN_OR_RETURN(std::string name, StateName(state));
-    request["states"].push_back(name);
+  for (const std::string& name : options.states) {
+    SKEP_ASSIGN_OR_RETURN(const v1::CompactionState state, ParseState(name));
+    request.add_states(state);
   }
   const bool filtered = !options.type.empty() || !options.pool.empty() ||
                         (!resource.database.empty() && resource.table.empty());
   const int64_t limit = run.global().limit;
-  SKEP_ASSIGN_OR_RETURN(
-      std::string answer,
-      run.List("CompactionService.ListCompactions", request.dump(), filtered ? 0 : limit));
-  SKEP_ASSIGN_OR_RETURN(Json reply, ParseReply(answer));
+  SKEP_ASSIGN_OR_RETURN(auto reply, run.List(request, filtered ? 0 : limit));
   if (!filtered) return reply;
-  Json kept = Json::array();
-  for (const Json& compaction : List(reply, "compactions")) {
-    if (limit != 0 && static_cast<int64_t>(kept.size()) == limit) break;
-    if (Matches(compaction, resource, options)) kept.push_back(compaction);
+  v1::ListCompactionsResponse kept;
+  for (const v1::Compaction& compaction : reply.compactions()) {
+    if (limit != 0 && kept.compactions_size() == limit) break;
+    if (Matches(compaction, resource, options)) *kept.add_compactions() = compaction;
   }
-  reply["compactions"] = std::move(kept);
-  return reply;
+  return kept;
 }
 
 }  // namespace
 
 absl::StatusOr<int> RunCommand(Run& run, const ShowCompactions& options) {
-  SKEP_ASSIGN_OR_RETURN(Json reply, ListCompactions(run, options));
+  SKEP_ASSIGN_OR_RETURN(const auto reply, ListCompactions(run, options));
   const Timestamp now = run.io().clock.Now();
-  auto make = [now, &run](const Json& items, const TimeCells& times) {
-    return MakeListing(items, times, now, run.global().OutputOr(Output::kTable));
+  const auto make = [&](const TimeCells& times) {
+    return MakeCompactions(reply, times, now, run.global().OutputOr(Output::kTable));
   };
   const bool all = options.resource.empty() && options.states.empty() && options.type.empty() &&
                    options.pool.empty();
@@ -187,9 +171,9 @@ absl::StatusOr<int> RunCommand(Run& run, const ShowCompactions& options) {
                 reply,
                 {"compactions",
                  make,
-                 HiveCompactions,
+                 [&] { return HiveCompactions(reply); },
                  all ? "no compactions are queued or in the history" : "no compactions match"}));
-  if (List(reply, "compactions").empty()) WarnIfUnknown(run, options.resource);
+  if (reply.compactions().empty()) WarnIfUnknown(run, options.resource);
   return kDone;
 }
 

@@ -22,6 +22,12 @@ struct FoundBatch {
   std::string partition;  // relative to the directory that was asked for
   std::string dir;
   compact::TrashBatch batch;
+  std::vector<std::string> contents = {};  // set by Measure, as is the size
+  int64_t bytes = 0;
+
+  const char* reason() const {
+    return batch.reason == compact::TrashReason::kAborted ? "aborted" : "replaced";
+  }
 };
 
 // DB.TABLE[/PARTITION] is looked up on the server, unless a directory has that name.
@@ -54,37 +60,38 @@ absl::Status FindBatches(fs::FileSystem& fs,
   return absl::OkStatus();
 }
 
-absl::StatusOr<Json> DescribeBatch(fs::FileSystem& fs, const FoundBatch& found) {
+absl::Status Measure(fs::FileSystem& fs, FoundBatch& found) {
   const std::string path = found.batch.PathIn(found.dir);
   SKEP_ASSIGN_OR_RETURN(const auto entries, fs.List(path));
-  Json contents = Json::array();
-  int64_t bytes = 0;
   for (const fs::DirEntry& entry : entries) {
-    contents.push_back(Printable(entry.name));
+    found.contents.push_back(Printable(entry.name));
     SKEP_ASSIGN_OR_RETURN(const auto files, table::ListInputFiles(fs, path, {entry.name}));
-    for (const auto& [file, size] : files) bytes += size;
+    for (const auto& [file, size] : files) found.bytes += size;
   }
-  const absl::Time time = absl::FromUnixMillis(found.batch.time.time_since_epoch().count());
-  return Json{
-      {"batch", found.batch.Name()},
-      {"partition", Printable(found.partition)},
-      {"time", absl::FormatTime("%Y-%m-%dT%H:%M:%E3SZ", time, absl::UTCTimeZone())},
-      {"reason", found.batch.reason == compact::TrashReason::kAborted ? "aborted" : "replaced"},
-      {"bytes", std::to_string(bytes)},
-      {"contents", contents}};
+  return absl::OkStatus();
 }
 
-Listing MakeTrashListing(const Json& batches, const TimeCells& times) {
+Json BatchJson(const FoundBatch& found) {
+  const absl::Time time = absl::FromUnixMillis(found.batch.time.time_since_epoch().count());
+  return Json{{"batch", found.batch.Name()},
+              {"partition", Printable(found.partition)},
+              {"time", absl::FormatTime("%Y-%m-%dT%H:%M:%E3SZ", time, absl::UTCTimeZone())},
+              {"reason", found.reason()},
+              {"bytes", std::to_string(found.bytes)},
+              {"contents", found.contents}};
+}
+
+Listing MakeTrashListing(const std::vector<FoundBatch>& batches, const TimeCells& times) {
   Listing listing;
   listing.columns = {
       {"BATCH"}, {"PARTITION"}, {"REMOVED"}, {"REASON"}, {"SIZE", false, true}, {"CONTENTS"}};
-  for (const Json& batch : batches) {
-    listing.rows.push_back({Text(batch, "batch"),
-                            Text(batch, "partition"),
-                            times.Show(batch, "time"),
-                            Text(batch, "reason"),
-                            times.ShowBytes(Number(batch, "bytes")),
-                            JoinedTexts(List(batch, "contents"))});
+  for (const FoundBatch& found : batches) {
+    listing.rows.push_back({found.batch.Name(),
+                            Printable(found.partition),
+                            times.Show(found.batch.time),
+                            found.reason(),
+                            times.ShowBytes(found.bytes),
+                            Joined(found.contents)});
   }
   return listing;
 }
@@ -109,16 +116,16 @@ absl::Status CheckRestoreDestination(fs::FileSystem& fs,
                    {{"path", table_dir}, {"operation", "restore"}});
 }
 
-absl::StatusOr<Json> RestoreBatch(Run& run, const FoundBatch& found, const std::string& to) {
+// Returns the destination.
+absl::StatusOr<std::string> RestoreBatch(Run& run, FoundBatch& found, const std::string& to) {
   std::string destination = to.empty() ? found.dir : to;
   if (!to.empty() && !found.partition.empty()) destination = fs::JoinPath(to, found.partition);
   SKEP_RETURN_IF_ERROR(CheckRestoreDestination(run.io().fs, found.dir, to, found.batch));
-  SKEP_ASSIGN_OR_RETURN(Json batch, DescribeBatch(run.io().fs, found));
-  batch["destination"] = Printable(destination);
-  if (run.global().dry_run) return batch;
+  SKEP_RETURN_IF_ERROR(Measure(run.io().fs, found));
+  if (run.global().dry_run) return destination;
   SKEP_RETURN_IF_ERROR(
       compact::RestoreFromTrash(run.io().fs, found.dir, found.batch, destination).status());
-  return batch;
+  return destination;
 }
 
 }  // namespace
@@ -128,15 +135,17 @@ absl::StatusOr<int> RunCommand(Run& run, const TrashList& options) {
   std::vector<FoundBatch> found;
   SKEP_RETURN_IF_ERROR(FindBatches(run.io().fs, dir, "", &found));
   Json batches = Json::array();
-  for (const FoundBatch& one : found) {
-    const absl::StatusOr<Json> batch = DescribeBatch(run.io().fs, one);
-    if (absl::IsNotFound(batch.status())) continue;  // expired meanwhile
-    SKEP_RETURN_IF_ERROR(batch.status());
-    batches.push_back(*batch);
+  std::vector<FoundBatch> listed;
+  for (FoundBatch& one : found) {
+    const absl::Status measured = Measure(run.io().fs, one);
+    if (absl::IsNotFound(measured)) continue;  // expired meanwhile
+    SKEP_RETURN_IF_ERROR(measured);
+    batches.push_back(BatchJson(listed.emplace_back(one)));
     if (std::ssize(batches) == run.global().limit) break;
   }
-  SKEP_RETURN_IF_ERROR(PrintList(
-      run, {{"batches", batches}}, {"batches", MakeTrashListing, nullptr, "the trash is empty"}));
+  const auto make = [&](const TimeCells& times) { return MakeTrashListing(listed, times); };
+  SKEP_RETURN_IF_ERROR(
+      PrintList(run, {{"batches", batches}}, {"batches", make, nullptr, "the trash is empty"}));
   return kDone;
 }
 
@@ -148,16 +157,16 @@ absl::StatusOr<int> RunCommand(Run& run, const TrashRestore& options) {
   const bool dry_run = run.global().dry_run;
   Json batches = Json::array();
   std::string text;
-  for (const FoundBatch& one : found) {
+  for (FoundBatch& one : found) {
     if (one.batch.Name() != options.batch) continue;
-    const absl::StatusOr<Json> batch = RestoreBatch(run, one, run.AbsolutePath(options.to));
-    if (!batch.ok()) {
+    const auto destination = RestoreBatch(run, one, run.AbsolutePath(options.to));
+    if (!destination.ok()) {
       run.io().err << text;  // the partitions that were restored before
-      return batch.status();
+      return destination.status();
     }
-    text += (dry_run ? "would restore " : "restored ") + JoinedTexts(List(*batch, "contents")) +
-            " to " + Text(*batch, "destination") + "\n";
-    batches.push_back(*batch);
+    text += (dry_run ? "would restore " : "restored ") + Joined(one.contents) + " to " +
+            Printable(*destination) + "\n";
+    batches.emplace_back(BatchJson(one))["destination"] = Printable(*destination);
   }
   if (batches.empty()) {
     return absl::NotFoundError(dir + " has no trash batch " + options.batch +
@@ -165,7 +174,7 @@ absl::StatusOr<int> RunCommand(Run& run, const TrashRestore& options) {
   }
   SKEP_RETURN_IF_ERROR(PrintReply(run, {{"batches", batches}, {"dryRun", dry_run}}, text));
   if (options.to.empty())
-    run.Say("note: readers keep using the compaction's output until you move it out of the table");
+    run.Say("note: readers use these files only while the compaction's output is not in the table");
   return kDone;
 }
 

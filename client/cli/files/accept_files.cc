@@ -15,15 +15,14 @@
 namespace skep::cli {
 namespace {
 
-std::string DescribeDifferences(const Json& reply) {
+std::string DescribeDifferences(const v1::CheckFilesResponse& reply) {
   std::string text;
-  const Json& problems = List(reply, "problems");
-  for (const Json& problem : problems) {
-    text += fmt::format("{:<10} {}\n",
-                        AsciiLower(Enum(problem, "kind", "KIND_")),
-                        Printable(Text(problem, "path")));
+  const auto& problems = reply.problems();
+  for (const auto& problem : problems) {
+    text +=
+        fmt::format("{:<10} {}\n", AsciiLower(EnumWord(problem.kind())), Printable(problem.path()));
   }
-  const int64_t more = Number(reply, "problemCount") - std::ssize(problems);
+  const int64_t more = reply.problem_count() - std::ssize(problems);
   return more > 0 ? fmt::format("{}and {} more\n", text, more) : text;
 }
 
@@ -33,8 +32,8 @@ absl::StatusOr<int> RunCommand(Run& run, const AcceptFiles& options) {
   SKEP_RETURN_IF_ERROR(CheckReplyOutput(run));
   SKEP_ASSIGN_OR_RETURN(const Resource target, ParseResource(options.target, Scope::kTable));
   FileAuditor auditor(run);
-  SKEP_ASSIGN_OR_RETURN(Json reply, auditor.Check(target.name(), target.partition));
-  const bool accepts = Number(reply, "problemCount") > 0 && !run.global().dry_run;
+  SKEP_ASSIGN_OR_RETURN(auto reply, auditor.Check(target.name(), target.partition));
+  const bool accepts = reply.problem_count() > 0 && !run.global().dry_run;
   if (accepts) {
     if (!run.global().yes) run.io().err << DescribeDifferences(reply);
     SKEP_ASSIGN_OR_RETURN(
@@ -48,9 +47,10 @@ absl::StatusOr<int> RunCommand(Run& run, const AcceptFiles& options) {
     }
     SKEP_ASSIGN_OR_RETURN(reply, auditor.Accept(target.name(), target.partition));
   }
-  reply["dryRun"] = run.global().dry_run;
-  SKEP_RETURN_IF_ERROR(PrintReply(run, reply, DescribeDifferences(reply)));
-  const int64_t count = Number(reply, "problemCount");
+  SKEP_ASSIGN_OR_RETURN(Json json, JsonOf(reply));
+  json["dryRun"] = run.global().dry_run;
+  SKEP_RETURN_IF_ERROR(PrintReply(run, json, DescribeDifferences(reply)));
+  const int64_t count = reply.problem_count();
   run.Say(count == 0 ? "the files of " + target.ToString() + " are as recorded"
                      : (accepts ? "accepted " : "would accept ") + Counted(count, "difference"));
   return kDone;

@@ -2,6 +2,7 @@
 
 #include <chrono>
 
+#include "client/cli/arguments/resource.h"
 #include "storage/base/status_macros.h"
 
 namespace skep::cli {
@@ -11,23 +12,26 @@ FileAuditor::FileAuditor(Run& run)
   invocation_.global.timeout = run.global().timeout.value_or(std::chrono::minutes(30));
 }
 
-absl::StatusOr<Json> FileAuditor::Check(const TableName& table, const std::string& partition) {
-  absl::StatusOr<Json> reply = Call("TableService.CheckFiles", table, partition);
-  if (absl::IsUnimplemented(reply.status())) return Json::object();
+absl::StatusOr<v1::CheckFilesResponse> FileAuditor::Check(const TableName& table,
+                                                          const std::string& partition) {
+  v1::CheckFilesRequest request;
+  *request.mutable_table() = ProtoName(table);
+  request.set_partition(partition);
+  absl::StatusOr<v1::CheckFilesResponse> reply = run_.Call(request);
+  if (absl::IsUnimplemented(reply.status())) return v1::CheckFilesResponse();
   return reply;
 }
 
-absl::StatusOr<Json> FileAuditor::Accept(const TableName& table, const std::string& partition) {
-  return Call("TableService.AcceptFiles", table, partition);
-}
-
-absl::StatusOr<Json> FileAuditor::Call(std::string_view method,
-                                       const TableName& table,
-                                       const std::string& partition) {
-  const Json request = {{"table", {{"database", table.database}, {"table", table.table}}},
-                        {"partition", partition}};
-  SKEP_ASSIGN_OR_RETURN(const std::string answer, run_.Call(method, request.dump()));
-  return ParseReply(answer);
+absl::StatusOr<v1::CheckFilesResponse> FileAuditor::Accept(const TableName& table,
+                                                           const std::string& partition) {
+  v1::AcceptFilesRequest request;
+  *request.mutable_table() = ProtoName(table);
+  request.set_partition(partition);
+  SKEP_ASSIGN_OR_RETURN(const auto reply, run_.Call(request));
+  v1::CheckFilesResponse accepted;
+  *accepted.mutable_problems() = reply.problems();
+  accepted.set_problem_count(reply.problem_count());
+  return accepted;
 }
 
 }  // namespace skep::cli

@@ -1,12 +1,10 @@
 #pragma once
 
 #include <string>
-#include <string_view>
 
 #include <absl/status/statusor.h>
 
 #include "client/cli/context.h"
-#include "client/cli/output/reply.h"
 
 namespace skep::cli {
 
@@ -16,17 +14,15 @@ class FileAuditor {
  public:
   explicit FileAuditor(Run& run);
 
-  // A CheckFilesResponse, which is empty if the server is too old to keep a record. An empty
-  // partition stands for all.
-  absl::StatusOr<Json> Check(const TableName& table, const std::string& partition = "");
+  // The reply is empty if the server is too old to keep a record. An empty partition stands for
+  // all.
+  absl::StatusOr<v1::CheckFilesResponse> Check(const TableName& table,
+                                               const std::string& partition = "");
   // The same, but makes the record match.
-  absl::StatusOr<Json> Accept(const TableName& table, const std::string& partition);
+  absl::StatusOr<v1::CheckFilesResponse> Accept(const TableName& table,
+                                                const std::string& partition);
 
  private:
-  absl::StatusOr<Json> Call(std::string_view method,
-                            const TableName& table,
-                            const std::string& partition);
-
   Invocation invocation_;
   Run run_;
 };

@@ -42,20 +42,18 @@ std::optional<std::pair<TableName, std::string>> FindRegistered(Run& run,
   if (endpoint.starts_with("unix:") && !file_system.Stat(endpoint.substr(5)).ok()) {
     return std::nullopt;
   }
-  const absl::StatusOr<std::string> answer = run.List("TableService.ListTables", "{}", 0);
+  const auto answer = run.List(v1::ListTablesRequest());
   if (!answer.ok()) {
     run.Say("note: missing files cannot be detected without the server: " +
             MessageOf(answer.status()));
     return std::nullopt;
   }
   const std::string path = file_system.Canonical(directory).value_or(directory);
-  const Json tables = ParseReply(*answer).value_or(Json());
-  for (const Json& table : List(tables, "tables")) {
-    std::string location = Text(table, "location");
+  for (const v1::Table& table : answer->tables()) {
+    std::string location = table.location();
     if (!fs::IsUri(location)) location = file_system.Canonical(location).value_or(location);
     if (location.empty() || !fs::IsInside(location, path)) continue;
-    const Json& name = Object(table, "name");
-    return std::pair(TableName{Text(name, "database"), Text(name, "table")},
+    return std::pair(TableName{table.name().database(), table.name().table()},
                      path.substr(std::min(path.size(), location.size() + 1)));
   }
   return std::nullopt;
@@ -64,14 +62,14 @@ std::optional<std::pair<TableName, std::string>> FindRegistered(Run& run,
 void CheckAgainstServer(Run& run, const std::string& directory, client::CheckReport& report) {
   const auto registered = FindRegistered(run, directory);
   if (!registered) return;
-  const absl::StatusOr<Json> reply = FileAuditor(run).Check(registered->first, registered->second);
+  const auto reply = FileAuditor(run).Check(registered->first, registered->second);
   if (!reply.ok()) {
     report.warnings.push_back(
         {directory, "the server cannot verify the files: " + MessageOf(reply.status())});
     return;
   }
-  for (const Json& problem : List(*reply, "problems")) {
-    report.problems.push_back({Text(problem, "path"), Text(problem, "message")});
+  for (const v1::FileProblem& problem : reply->problems()) {
+    report.problems.push_back({problem.path(), problem.message()});
   }
 }
 
@@ -81,6 +79,14 @@ Json FindingsJson(const std::vector<client::CheckFinding>& findings) {
     list.push_back({{"path", Printable(path)}, {"message", Printable(message)}});
   }
   return list;
+}
+
+std::string CopiedClause(const CompactionBytes& bytes) {
+  v1::CompactionBytes proto;
+  proto.set_total(bytes.total);
+  proto.set_copied(bytes.copied);
+  proto.set_rewritten(bytes.rewritten);
+  return BytesClause(proto);
 }
 
 // 64-bit numbers are strings, as in the server's replies.
@@ -109,7 +115,7 @@ absl::Status PrintCompactedCopy(Run& run,
                              : fmt::format("{} from {}{}\n",
                                            one.base,
                                            Counted(std::ssize(one.inputs), "input"),
-                                           BytesClause(bytes));
+                                           CopiedClause(one.bytes));
     sum = {sum.total + one.bytes.total,
            sum.copied + one.bytes.copied,
            sum.rewritten + one.bytes.rewritten};
@@ -118,7 +124,7 @@ absl::Status PrintCompactedCopy(Run& run,
   reply["bytes"] = CompactionBytesJson(sum);
   if (!dry_run) reply["rows"] = std::to_string(rows);
   text += dry_run ? "would write " : "wrote " + Counted(rows, "row") + " to ";
-  text += Text(reply, "output") + BytesClause(reply["bytes"]) + "\n";
+  text += reply["output"].get<std::string>() + CopiedClause(sum) + "\n";
   return PrintReply(run, reply, text);
 }
 

@@ -12,6 +12,34 @@
 namespace skep::cli {
 namespace {
 
+// A file need not have every fact. One that is absent reads as empty.
+template <class T>
+T Field(const Json& object, std::string_view field, T absent) {
+  const auto found = object.find(field);
+  return found == object.end() || found->is_null() ? absent : found->get<T>();
+}
+std::string Text(const Json& object, std::string_view field) {
+  return Field(object, field, std::string());
+}
+int64_t Number(const Json& object, std::string_view field) {
+  const Json value = Field(object, field, Json(0));
+  return value.is_string() ? ParseInt64(value.get<std::string>()).value_or(0)
+                           : value.get<int64_t>();
+}
+bool Flag(const Json& object, std::string_view field) { return Field(object, field, false); }
+const Json& Child(const Json& object, std::string_view field, const Json& absent) {
+  const auto found = object.find(field);
+  return found == object.end() || found->type() != absent.type() ? absent : *found;
+}
+const Json& Object(const Json& object, std::string_view field) {
+  static const Json kNothing = Json::object();
+  return Child(object, field, kNothing);
+}
+const Json& List(const Json& object, std::string_view field) {
+  static const Json kNothing = Json::array();
+  return Child(object, field, kNothing);
+}
+
 // Bounds and metadata may be as long as anyone likes.
 std::string Shortened(const std::string& text) {
   constexpr size_t kMost = 40;

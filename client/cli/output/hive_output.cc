@@ -2,6 +2,7 @@
 
 #include <vector>
 
+#include "client/cli/output/reply.h"
 #include "storage/base/text.h"
 
 namespace skep::cli {
@@ -13,8 +14,8 @@ constexpr char kNotBlocked[] = "            ";  // twelve blanks
 
 std::string Row(const std::vector<std::string>& cells) { return JoinText(cells, "\t") + "\n"; }
 
-std::string Millis(const Json& object, std::string_view field, const std::string& absent) {
-  std::optional<Timestamp> time = Time(object, field);
+std::string Millis(const google::protobuf::Timestamp& field, const std::string& absent) {
+  const std::optional<Timestamp> time = TimeOf(field);
   return time.has_value() ? std::to_string(time->time_since_epoch().count()) : absent;
 }
 
@@ -24,26 +25,14 @@ std::string ExtId(int64_t lock, int64_t component) {
   return std::to_string(lock) + "." + std::to_string(component);
 }
 
-std::string LockStateWord(const Json& lock) {
-  const std::string state = Enum(lock, "state", "LOCK_STATE_");
-  return state == "ABORTED" ? "ABORT" : state;
+std::string LockStateWord(const v1::Lock& lock) {
+  return lock.state() == v1::LOCK_STATE_ABORTED ? "ABORT" : EnumWord(lock.state());
 }
 
-std::string CompactionStateWord(const Json& compaction) {
-  static constexpr std::pair<std::string_view, std::string_view> kWords[] = {
-      {"INITIATED", "initiated"},
-      {"WORKING", "working"},
-      {"READY_FOR_CLEANING", "ready for cleaning"},
-      {"SUCCEEDED", "succeeded"},
-      {"FAILED", "failed"},
-      {"NOT_INITIATED", "did not initiate"},
-      {"CANCELLED", "aborted"},
-      {"REFUSED", "refused"}};
-  const std::string state = Enum(compaction, "state", "COMPACTION_STATE_");
-  for (const auto& [name, word] : kWords) {
-    if (state == name) return std::string(word);
-  }
-  return state;
+std::string CompactionStateWord(const v1::Compaction& compaction) {
+  if (compaction.state() == v1::COMPACTION_STATE_NOT_INITIATED) return "did not initiate";
+  if (compaction.state() == v1::COMPACTION_STATE_CANCELLED) return "aborted";
+  return LowerWords(EnumWord(compaction.state()));
 }
 
 // "host-thread": host names may hold hyphens, thread names do not.
@@ -55,25 +44,25 @@ std::string ThreadOf(const std::string& id) {
 
 }  // namespace
 
-std::string HiveTransactions(const Json& transactions) {
+std::string HiveTransactions(const v1::ListTransactionsResponse& reply) {
   std::string text = Row({"Transaction ID",
                           "Transaction State",
                           "Started Time",
                           "Last Heartbeat Time",
                           "User",
                           "Hostname"});
-  for (const Json& txn : transactions) {
-    text += Row({Text(txn, "txnId"),
-                 Enum(txn, "state", "TRANSACTION_STATE_"),
-                 Millis(txn, "openTime", "0"),
-                 Millis(txn, "lastHeartbeatTime", "0"),
-                 Text(txn, "user"),
-                 Text(txn, "host")});
+  for (const auto& txn : reply.transactions()) {
+    text += Row({std::to_string(txn.txn_id()),
+                 EnumWord(txn.state()),
+                 Millis(txn.open_time(), "0"),
+                 Millis(txn.last_heartbeat_time(), "0"),
+                 txn.user(),
+                 txn.host()});
   }
   return text;
 }
 
-std::string HiveLocks(const Json& locks) {
+std::string HiveLocks(const v1::ListLocksResponse& reply) {
   std::string text = Row({"Lock ID",
                           "Database",
                           "Table",
@@ -87,57 +76,57 @@ std::string HiveLocks(const Json& locks) {
                           "User",
                           "Hostname",
                           "Agent Info"});
-  for (const Json& lock : locks) {
-    const Json& resource = Object(lock, "resource");
-    const int64_t blocker = Number(lock, "blockedByLockId");
-    text += Row({ExtId(Number(lock, "lockId"), Number(lock, "component")),
-                 Text(resource, "database"),
-                 Or(Text(resource, "table"), kNull),
-                 Or(Text(resource, "partition"), kNull),
+  for (const auto& lock : reply.locks()) {
+    const auto& resource = lock.resource();
+    const int64_t blocker = lock.blocked_by_lock_id();
+    text += Row({ExtId(lock.lock_id(), lock.component()),
+                 resource.database(),
+                 Or(resource.table(), kNull),
+                 Or(resource.partition(), kNull),
                  LockStateWord(lock),
-                 blocker == 0 ? kNotBlocked : ExtId(blocker, Number(lock, "blockedByComponent")),
-                 Enum(lock, "kind", "LOCK_KIND_"),
-                 Or(IdOrNothing(Number(lock, "txnId")), kNull),
-                 Millis(lock, "lastHeartbeatTime", "0"),
-                 Millis(lock, "acquireTime", kNull),
-                 Text(lock, "user"),
-                 Text(lock, "host"),
-                 Or(Text(lock, "agent"), kNull)});
+                 blocker == 0 ? kNotBlocked : ExtId(blocker, lock.blocked_by_component()),
+                 EnumWord(lock.kind()),
+                 Or(IdOrNothing(lock.txn_id()), kNull),
+                 Millis(lock.last_heartbeat_time(), "0"),
+                 Millis(lock.acquire_time(), kNull),
+                 lock.user(),
+                 lock.host(),
+                 Or(lock.agent(), kNull)});
   }
   return text;
 }
 
-std::string HiveCompactions(const Json& compactions) {
+std::string HiveCompactions(const v1::ListCompactionsResponse& reply) {
   std::string text =
       Row({"CompactionId", "Database",    "Table",         "Partition",      "Type",
            "State",        "Worker host", "Worker",        "Enqueue Time",   "Start Time",
            "Duration(ms)", "HadoopJobId", "Error message", "Initiator host", "Initiator",
            "Pool name",    "TxnId",       "Next TxnId",    "Commit Time",    "Highest WriteId"});
-  for (const Json& compaction : compactions) {
-    const Json& table = Object(compaction, "table");
-    const std::optional<Timestamp> start = Time(compaction, "startTime");
-    const std::optional<Timestamp> end = Time(compaction, "endTime");
+  for (const auto& compaction : reply.compactions()) {
+    const auto& table = compaction.table();
+    const std::optional<Timestamp> start = TimeOf(compaction.start_time());
+    const std::optional<Timestamp> end = TimeOf(compaction.end_time());
     const bool lasted = start.has_value() && end.has_value();
-    text += Row({Text(compaction, "compactionId"),
-                 Text(table, "database"),
-                 Text(table, "table"),
-                 Or(Text(compaction, "partition"), kNoValue),
-                 Enum(compaction, "type", "COMPACTION_TYPE_"),
+    text += Row({std::to_string(compaction.compaction_id()),
+                 table.database(),
+                 table.table(),
+                 Or(compaction.partition(), kNoValue),
+                 EnumWord(compaction.type()),
                  CompactionStateWord(compaction),
-                 HostOf(Text(compaction, "worker")),
-                 ThreadOf(Text(compaction, "worker")),
-                 Millis(compaction, "enqueueTime", kNoValue),
-                 Millis(compaction, "startTime", kNoValue),
+                 HostOf(compaction.worker()),
+                 ThreadOf(compaction.worker()),
+                 Millis(compaction.enqueue_time(), kNoValue),
+                 Millis(compaction.start_time(), kNoValue),
                  lasted ? std::to_string((*end - *start).count()) : kNoValue,
                  "None",
-                 Or(Text(compaction, "errorMessage"), kNoValue),
-                 HostOf(Text(compaction, "initiator")),
-                 ThreadOf(Text(compaction, "initiator")),
-                 Or(Text(compaction, "pool"), kNoValue),
-                 Or(IdOrNothing(Number(compaction, "txnId")), kNoValue),
+                 Or(compaction.error_message(), kNoValue),
+                 HostOf(compaction.initiator()),
+                 ThreadOf(compaction.initiator()),
+                 Or(compaction.pool(), kNoValue),
+                 Or(IdOrNothing(compaction.txn_id()), kNoValue),
                  kNoValue,
-                 Millis(compaction, "commitTime", kNoValue),
-                 Or(IdOrNothing(Number(compaction, "highestWriteId")), kNoValue)});
+                 Millis(compaction.commit_time(), kNoValue),
+                 Or(IdOrNothing(compaction.highest_write_id()), kNoValue)});
   }
   return text;
 }

@@ -19,45 +19,7 @@ using std::chrono::milliseconds;
 using std::chrono::minutes;
 using std::chrono::seconds;
 
-std::optional<int64_t> Digits(std::string_view text, size_t begin, size_t count) {
-  if (text.size() < begin + count) return std::nullopt;
-  std::optional<int64_t> value = ParseInt64(text.substr(begin, count));
-  return value.has_value() && *value >= 0 ? value : std::nullopt;
-}
-
-// ".123456789" → 123; the fraction may be absent.
-std::optional<int64_t> Millis(std::string_view fraction) {
-  if (fraction.empty()) return 0;
-  if (fraction[0] != '.' || fraction.size() < 2 || fraction.size() > 10) return std::nullopt;
-  std::string digits(fraction.substr(1));
-  digits.resize(9, '0');
-  std::optional<int64_t> nanos = Digits(digits, 0, 9);
-  if (!nanos.has_value()) return std::nullopt;
-  return *nanos / 1'000'000;
-}
-
 }  // namespace
-
-std::optional<Timestamp> ParseRfc3339(std::string_view text) {
-  if (text.size() < 20 || text[4] != '-' || text[7] != '-' || text[10] != 'T' || text[13] != ':' ||
-      text[16] != ':' || text.back() != 'Z') {
-    return std::nullopt;
-  }
-  const auto year = Digits(text, 0, 4);
-  const auto month = Digits(text, 5, 2);
-  const auto day = Digits(text, 8, 2);
-  const auto hour = Digits(text, 11, 2);
-  const auto minute = Digits(text, 14, 2);
-  const auto second = Digits(text, 17, 2);
-  const auto millis = Millis(text.substr(19, text.size() - 20));
-  if (!year || !month || !day || !hour || !minute || !second || !millis) return std::nullopt;
-  const std::chrono::year_month_day date{std::chrono::year(static_cast<int>(*year)),
-                                         std::chrono::month(static_cast<unsigned>(*month)),
-                                         std::chrono::day(static_cast<unsigned>(*day))};
-  if (!date.ok() || *hour > 23 || *minute > 59 || *second > 60) return std::nullopt;
-  return Timestamp(std::chrono::sys_days(date)) + hours(*hour) + minutes(*minute) +
-         seconds(*second) + milliseconds(*millis);
-}
 
 std::string FormatTime(Timestamp time, Zone zone) {
   const time_t whole = std::chrono::floor<seconds>(time).time_since_epoch().count();
@@ -118,19 +80,6 @@ std::string FormatBytes(int64_t bytes) {
     ++unit;
   }
   return fmt::format("{:.1f} {}", value, kUnits[unit]);
-}
-
-std::optional<milliseconds> ParseProtoSpan(std::string_view text) {
-  if (text.size() < 2 || text.back() != 's') return std::nullopt;
-  text.remove_suffix(1);
-  const bool negative = text[0] == '-';
-  const size_t dot = std::min(text.find('.'), text.size());
-  std::optional<int64_t> whole = ParseInt64(text.substr(0, dot));
-  std::optional<int64_t> millis = Millis(text.substr(dot));
-  constexpr int64_t kMost = std::numeric_limits<int64_t>::max() / 2000;
-  if (!whole.has_value() || !millis.has_value() || *whole > kMost || *whole < -kMost)
-    return std::nullopt;
-  return seconds(*whole) + milliseconds(negative ? -*millis : *millis);
 }
 
 std::optional<milliseconds> ParseSpan(std::string_view text) {

@@ -12,9 +12,6 @@
 
 namespace skep::cli {
 
-// "2026-10-01T12:00:00Z", with up to nine digits of a fraction (cut to milliseconds).
-std::optional<Timestamp> ParseRfc3339(std::string_view text);
-
 enum class Zone { kUtc, kLocal };
 // "2026-10-01 12:00:00Z", or with the machine's offset "2026-10-01 14:00:00+02:00".
 std::string FormatTime(Timestamp time, Zone zone);
@@ -27,8 +24,6 @@ std::string FormatDue(Timestamp time, Timestamp now);
 std::string FormatSpan(std::chrono::milliseconds span);
 // "1.5 KB" (thousands; whole bytes below 1 000).
 std::string FormatBytes(int64_t bytes);
-// protobuf's JSON form of a span: "30s", "1.500s".
-std::optional<std::chrono::milliseconds> ParseProtoSpan(std::string_view text);
 
 // "90s", "15m", "2h", "3d", "500ms", several joined ("1h30m"). A number alone is seconds.
 std::optional<std::chrono::milliseconds> ParseSpan(std::string_view text);

@@ -24,19 +24,18 @@ TimeCells TimesOf(Run& run) {
 
 absl::Status PrintList(Run& run, const Json& reply, const ListPrinter& printer) {
   const Output output = run.global().OutputOr(Output::kTable);
-  const Json& items = List(reply, printer.items);
   std::ostream& out = run.io().out;
   switch (output) {
     case Output::kJson:
       out << reply.dump(2) << "\n";
       return absl::OkStatus();
     case Output::kJsonl:
-      for (const Json& item : items) out << item.dump() << "\n";
+      for (const Json& item : reply.at(std::string(printer.items))) out << item.dump() << "\n";
       return absl::OkStatus();
     case Output::kHive: {
       if (!printer.hive)
         return NoSuchOutput("hive", run, "table, wide, json, jsonl, csv, tsv, name");
-      std::string text = printer.hive(items);
+      std::string text = printer.hive();
       if (run.global().no_headers) text.erase(0, text.find('\n') + 1);
       out << text;
       return absl::OkStatus();
@@ -44,17 +43,29 @@ absl::Status PrintList(Run& run, const Json& reply, const ListPrinter& printer) 
     default:
       break;
   }
-  Listing listing = printer.make(items, TimesOf(run));
+  Listing listing = printer.make(TimesOf(run));
   if (!run.global().sort.empty()) {
-    listing.sort_keys = printer.make(items, {Output::kTsv, ZoneOf(run), run.io().clock.Now()}).rows;
+    listing.sort_keys = printer.make({Output::kTsv, ZoneOf(run), run.io().clock.Now()}).rows;
   }
   SKEP_ASSIGN_OR_RETURN(std::string text, Render(listing, run.global(), output));
   out << text;
   const bool for_people = output == Output::kTable || output == Output::kWide;
   if (listing.rows.empty() && for_people) run.Say(printer.nothing);
-  if (!Text(reply, "nextPageToken").empty() && for_people)
+  if (!reply.value("nextPageToken", "").empty() && for_people)
     run.Say("(there are more rows; the list was cut by --limit)");
   return absl::OkStatus();
+}
+
+absl::Status PrintList(Run& run,
+                       const google::protobuf::Message& reply,
+                       const ListPrinter& printer) {
+  SKEP_ASSIGN_OR_RETURN(const Json json, JsonOf(reply));
+  return PrintList(run, json, printer);
+}
+
+absl::Status PrintReply(Run& run, const google::protobuf::Message& reply, const std::string& text) {
+  SKEP_ASSIGN_OR_RETURN(const Json json, JsonOf(reply));
+  return PrintReply(run, json, text);
 }
 
 absl::Status PrintReply(Run& run, const Json& reply, const std::string& text) {

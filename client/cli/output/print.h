@@ -11,20 +11,23 @@
 
 namespace skep::cli {
 
-// Prints a List reply in the output that was asked for (table by default): its items under `items`
-// as JSON or JSON lines, as Hive prints them where `hive` is given, or as the listing that `make`
-// lays out. Errors: kInvalidRequest for -o hive without `hive`.
 struct ListPrinter {
-  std::string_view items;
-  std::function<Listing(const Json& items, const TimeCells& times)> make;
-  std::function<std::string(const Json& items)> hive;  // header line and rows
+  std::string_view items;  // the field of the reply that -o jsonl prints
+  std::function<Listing(const TimeCells& times)> make;
+  std::function<std::string()> hive;  // header line and rows
   std::string nothing;  // said to people where there are no rows: "no open transactions"
 };
+// Prints a list in the output that was asked for. Errors: kInvalidRequest for -o hive without
+// `hive`.
 absl::Status PrintList(Run& run, const Json& reply, const ListPrinter& printer);
+absl::Status PrintList(Run& run,
+                       const google::protobuf::Message& reply,
+                       const ListPrinter& printer);
 
 // Prints one reply: JSON where asked for, `text` otherwise. Errors: kInvalidRequest for other
 // outputs.
 absl::Status PrintReply(Run& run, const Json& reply, const std::string& text);
+absl::Status PrintReply(Run& run, const google::protobuf::Message& reply, const std::string& text);
 // The error that PrintReply would return, for commands to check before they change anything.
 absl::Status CheckReplyOutput(Run& run);
 

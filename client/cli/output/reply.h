@@ -1,56 +1,75 @@
 #pragma once
 
-// Reading a reply of the server (protobuf's JSON mapping) and showing what it holds.
+// The parts of the server's replies as text, and whole replies as JSON.
 
+#include <chrono>
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include <absl/status/statusor.h>
+#include <fmt/ranges.h>
 #include <nlohmann/json.hpp>
 
 #include "client/cli/options.h"
 #include "client/cli/output/human.h"
+#include "proto/wire/reply_text.h"
 #include "storage/base/clock.h"
+#include "storage/model/quote.h"
+
+#include "proto/skep/v1/lock.pb.h"
+#include "proto/skep/v1/table.pb.h"
 
 namespace skep::cli {
 
 using Json = nlohmann::ordered_json;
+using wire::EnumWord;
+using wire::LowerWords;
+using wire::SpanOf;
+using wire::TimeOf;
 
-// Errors: kInternal for text that is no JSON object.
-absl::StatusOr<Json> ParseReply(const std::string& text);
+// In protobuf's JSON mapping, with all fields.
+absl::StatusOr<Json> JsonOf(const google::protobuf::Message& message);
+// The same for each of `messages`, as an array.
+template <class Messages>
+absl::StatusOr<Json> JsonArrayOf(const Messages& messages) {
+  Json array = Json::array();
+  for (const auto& message : messages) {
+    absl::StatusOr<Json> json = JsonOf(message);
+    if (!json.ok()) return json;
+    array.push_back(*std::move(json));
+  }
+  return array;
+}
 
-// Fields that are absent or of another type are empty, 0, false, an empty list or object: a reply
-// of an older server lacks what it did not know.
-std::string Text(const Json& object, std::string_view field);
-int64_t Number(const Json& object, std::string_view field);  // int64 travels as text
-bool Flag(const Json& object, std::string_view field);
-const Json& Object(const Json& object, std::string_view field);
-const Json& List(const Json& object, std::string_view field);
-std::optional<Timestamp> Time(const Json& object, std::string_view field);
-std::optional<std::chrono::milliseconds> Span(const Json& object, std::string_view field);
-
-// "LOCK_KIND_SHARED_READ" without "LOCK_KIND_"; empty for UNSPECIFIED.
-std::string Enum(const Json& object, std::string_view field, std::string_view prefix);
-// {"database","table"} → "db.t"; empty if unset.
-std::string TableOf(const Json& name);
-// {"database","table","partition"} → "db.t/p=1".
-std::string ResourceOf(const Json& resource);
-// Texts of a list: "17, 18".
-std::string JoinedTexts(const Json& list, std::string_view separator = ", ");
+// "db.t"; empty if unset.
+std::string TableOf(const v1::TableName& name);
+// "db.t/p=1".
+std::string ResourceOf(const v1::LockResource& resource);
+// "ann@host1 (query 5)".
+template <class Owner>
+std::string OwnerOf(const Owner& owner) {
+  const std::string agent = owner.agent().empty() ? "" : " (" + owner.agent() + ")";
+  return OwnerText(owner.user(), owner.host()) + agent;
+}
+// "17, 18".
+template <class Items>
+std::string Joined(const Items& items, std::string_view separator = ", ") {
+  return fmt::to_string(fmt::join(items, separator));
+}
 // "17", or empty for 0.
 std::string IdOrNothing(int64_t id);
 
 // How the cells of one listing show times: ages in a table, full times with -o wide, RFC 3339 for
-// programs. And sizes.
+// programs. And sizes. A time that is not set is empty.
 class TimeCells {
  public:
   TimeCells(Output output, Zone zone, Timestamp now) : output_(output), zone_(zone), now_(now) {}
-  std::string Show(const Json& object, std::string_view field) const;
+  std::string Show(Timestamp time) const;
+  std::string Show(const google::protobuf::Timestamp& time) const;
   // A time to come: "in 29s" in a table.
-  std::string ShowDue(const Json& object, std::string_view field) const;
+  std::string ShowDue(const google::protobuf::Timestamp& time) const;
   // "1.5 KB" for people, bytes for programs.
   std::string ShowBytes(int64_t bytes) const;
 

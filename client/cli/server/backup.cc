@@ -11,11 +11,10 @@ absl::StatusOr<int> RunCommand(Run& run, const Backup&) {
   // A large store takes longer than other calls may.
   Invocation invocation{run.global(), {}, run.words()};
   invocation.global.timeout = run.global().timeout.value_or(std::chrono::minutes(30));
-  SKEP_ASSIGN_OR_RETURN(const std::string answer,
-                        Run(run.io(), invocation).Call("AdminService.CreateBackup", "{}"));
-  SKEP_ASSIGN_OR_RETURN(const Json reply, ParseReply(answer));
-  SKEP_RETURN_IF_ERROR(PrintReply(run, reply, Printable(Text(reply, "path")) + "\n"));
-  run.Say("backed up " + FormatBytes(Number(reply, "sizeBytes")) + " on the server");
+  SKEP_ASSIGN_OR_RETURN(const auto reply,
+                        Run(run.io(), invocation).Call(v1::CreateBackupRequest()));
+  SKEP_RETURN_IF_ERROR(PrintReply(run, reply, Printable(reply.path()) + "\n"));
+  run.Say("backed up " + FormatBytes(reply.size_bytes()) + " on the server");
   return kDone;
 }
 

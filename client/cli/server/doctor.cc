@@ -22,85 +22,86 @@ namespace {
 using std::chrono::hours;
 using std::chrono::minutes;
 
+struct Finding {
+  std::string check;
+  std::string problem;
+  std::string remedy;
+};
+
 class Examination {
  public:
-  Examination(Run& run, Json status)
+  Examination(Run& run, v1::GetStatusResponse status)
       : run_(run),
         status_(std::move(status)),
-        now_(Time(status_, "nowTime").value_or(Timestamp())) {}
+        now_(TimeOf(status_.now_time()).value_or(Timestamp())) {}
 
-  absl::StatusOr<Json> Findings() {
+  absl::StatusOr<std::vector<Finding>> Findings() {
     CheckServer();
     CheckConfiguration();
     CheckStore();
     CheckThisHost();
     SKEP_RETURN_IF_ERROR(CheckFiles());
-    SKEP_ASSIGN_OR_RETURN(const std::string locks,
-                          run_.List("LockService.ListLocks", R"({"waitingOnly":true})", 100));
-    SKEP_ASSIGN_OR_RETURN(const std::string compactions,
-                          run_.List("CompactionService.ListCompactions", "{}", 0));
-    CheckWork(ParseReply(locks).value_or(Json()), ParseReply(compactions).value_or(Json()));
+    SKEP_RETURN_IF_ERROR(CheckLocks());
+    SKEP_RETURN_IF_ERROR(CheckCompactions());
     SKEP_RETURN_IF_ERROR(CheckFieldSpelling());
     return std::move(findings_);
   }
 
  private:
   void Add(const std::string& check, const std::string& problem, const std::string& remedy) {
-    findings_.push_back({{"check", check}, {"problem", problem}, {"remedy", remedy}});
+    findings_.push_back({check, problem, remedy});
   }
 
-  std::chrono::milliseconds Age(const Json& object, std::string_view field) const {
-    return now_ - Time(object, field).value_or(now_);
+  std::chrono::milliseconds Age(const google::protobuf::Timestamp& time) const {
+    return now_ - TimeOf(time).value_or(now_);
   }
 
   void CheckServer() {
-    const Json& duties = Object(status_, "duties");
-    if (const std::string report = Text(status_, "restoreReportPath"); !report.empty()) {
+    const auto& duties = status_.duties();
+    if (const std::string report = status_.restore_report_path(); !report.empty()) {
       Add("restore",
           "automatic compaction and cleaning are off after a restore",
           "check the tables, remove " + report + " and reload skepd");
-    } else if (!Flag(duties, "cleaner")) {
+    } else if (!duties.cleaner()) {
       Add("cleaner",
           "the cleaner is off, so replaced files are never removed",
           "set cleaner.enabled");
     }
-    for (const Json& table : List(status_, "suspendedTables")) {
-      const std::string name = table.is_string() ? table.get<std::string>() : "";
+    for (const std::string& name : status_.suspended_tables()) {
       Add("tables", name + " is suspended", "`skepctl read " + name + " --limit 1` says why");
     }
-    if (List(status_, "warehouseRoots").empty())
+    if (status_.warehouse_roots().empty())
       Add("warehouse", "no table can be created", "set warehouse.roots");
-    if (const Json& oldest = Object(status_, "oldestOpenTransaction");
-        Age(oldest, "openTime") > hours(1)) {
+    if (const auto& oldest = status_.oldest_open_transaction();
+        Age(oldest.open_time()) > hours(1)) {
       Add("transactions",
           fmt::format("transaction {} has been open for {}",
-                      Text(oldest, "txnId"),
-                      FormatSpan(Age(oldest, "openTime"))),
-          "skepctl explain transaction " + Text(oldest, "txnId"));
+                      oldest.txn_id(),
+                      FormatSpan(Age(oldest.open_time()))),
+          "skepctl explain transaction " + std::to_string(oldest.txn_id()));
     }
   }
 
   absl::Status CheckFiles() {
-    constexpr size_t kProblemsPerTable = 5;
-    SKEP_ASSIGN_OR_RETURN(const std::string answer, run_.List("TableService.ListTables", "{}", 0));
-    SKEP_ASSIGN_OR_RETURN(const Json tables, ParseReply(answer));
+    constexpr int kProblemsPerTable = 5;
+    SKEP_ASSIGN_OR_RETURN(const auto tables, run_.List(v1::ListTablesRequest()));
     FileAuditor auditor(run_);
-    for (const Json& table : List(tables, "tables")) {
-      const Json& name = Object(table, "name");
-      const Json& suspended = List(status_, "suspendedTables");
+    for (const auto& table : tables.tables()) {
+      const auto& name = table.name();
+      const auto& suspended = status_.suspended_tables();
       if (std::find(suspended.begin(), suspended.end(), TableOf(name)) != suspended.end()) continue;
-      const auto reply = auditor.Check({Text(name, "database"), Text(name, "table")});
+      const auto reply = auditor.Check({name.database(), name.table()});
       if (ReasonOf(reply.status()) == ErrorReason::kNoSuchTable) continue;
       if (!reply.ok()) {
         Add("files",
             "the files of " + TableOf(name) + " cannot be verified: " + MessageOf(reply.status()),
-            "skepctl check " + Text(table, "location"));
+            "skepctl check " + table.location());
         continue;
       }
-      const Json& problems = List(*reply, "problems");
-      for (size_t i = 0; i < std::min(problems.size(), kProblemsPerTable); ++i) {
+      const auto& problems = reply->problems();
+      for (int i = 0; i < std::min(problems.size(), kProblemsPerTable); ++i) {
         Add("files",
-            Text(problems[i], "message"),
+            problems[i].message(),
             "`skepctl accept-files " + TableOf(name) + " --dry-run` lists all differences");
       }
     }
@@ -108,13 +109,13 @@ class Examination {
   }
 
   void CheckConfiguration() {
-    if (Flag(status_, "reloadFailed")) {
+    if (status_.reload_failed()) {
       Add("configuration",
           "the last reload was rejected, so older settings and tokens still apply",
           "run `skepd --check-config`, correct the errors and reload skepd");
     }
-    if (!status_.contains("certificateExpiryTime")) return;
-    const Timestamp expiry = Time(status_, "certificateExpiryTime").value_or(Timestamp());
+    if (!status_.has_certificate_expiry_time()) return;
+    const Timestamp expiry = TimeOf(status_.certificate_expiry_time()).value_or(Timestamp());
     if (expiry < now_ + std::chrono::days(14)) {
       Add("certificate",
           expiry > now_
@@ -125,28 +126,27 @@ class Examination {
   }
 
   void CheckStore() {
-    if (Flag(status_, "storeFull")) {
+    if (status_.store_full()) {
       Add("disk",
           "disk full: rejecting new transactions; commits and aborts continue",
-          "free space on the filesystem of " + Text(status_, "storePath"));
+          "free space on the filesystem of " + status_.store_path());
     }
-    if (const std::string cause = Text(status_, "logBacklogCause"); !cause.empty()) {
+    if (const std::string cause = status_.log_backlog_cause(); !cause.empty()) {
       Add("store", "the store's tables cannot be written: " + cause, "see skepd's log");
     }
-    const bool never = !Time(status_, "lastBackupTime");
-    if (Number(status_, "tableCount") > 0 &&
-        (never || Age(status_, "lastBackupTime") > hours(48))) {
+    const bool never = !TimeOf(status_.last_backup_time());
+    if (status_.table_count() > 0 && (never || Age(status_.last_backup_time()) > hours(48))) {
       Add("backup",
           never ? "the store has no backup"
-                : "the newest backup is " + FormatSpan(Age(status_, "lastBackupTime")) + " old",
+                : "the newest backup is " + FormatSpan(Age(status_.last_backup_time())) + " old",
           "run `skepctl backup`, and enable skep-backup.timer");
     }
   }
 
   void CheckThisHost() {
-    if (Text(status_, "version") != kVersion) {
+    if (status_.version() != kVersion) {
       Add("version",
-          fmt::format("skepd is {} and skepctl is {}", Text(status_, "version"), kVersion),
+          fmt::format("skepd is {} and skepctl is {}", status_.version(), kVersion),
           "upgrade the older one");
     }
     if (const auto skew = std::chrono::abs(run_.io().clock.Now() - now_); skew > minutes(1)) {
@@ -154,8 +154,7 @@ class Examination {
           "this host's clock differs from the server's by " + FormatSpan(skew),
           "synchronize both with NTP");
     }
-    for (const Json& root : List(status_, "warehouseRoots")) {
-      const auto path = root.get<std::string>();
+    for (const std::string& path : status_.warehouse_roots()) {
       absl::Status listed = run_.io().fs.List(path).status();
       // A root on S3 or HDFS appears with its first table, but its bucket must exist.
       if (const auto uri = fs::SplitUri(path); uri && absl::IsNotFound(listed))
@@ -169,7 +168,7 @@ class Examination {
   }
 
   absl::Status CheckFieldSpelling() {
-    if (Number(status_, "tableCount") == 0) return absl::OkStatus();
+    if (status_.table_count() == 0) return absl::OkStatus();
     SKEP_ASSIGN_OR_RETURN(client::Session * session, run_.session());
     SKEP_ASSIGN_OR_RETURN(const auto tables, session->ListTables());
     const auto has_struct = [](const client::ColumnSpec& column) {
@@ -189,66 +188,70 @@ class Examination {
     return absl::OkStatus();
   }
 
-  void CheckWork(const Json& locks, const Json& compactions) {
-    for (const Json& lock : List(locks, "locks")) {
-      if (Age(lock, "requestTime") <= minutes(10) || Number(lock, "component") > 1) continue;
+  absl::Status CheckLocks() {
+    v1::ListLocksRequest request;
+    request.set_waiting_only(true);
+    SKEP_ASSIGN_OR_RETURN(const auto locks, run_.List(request, 100));
+    for (const auto& lock : locks.locks()) {
+      if (Age(lock.request_time()) <= minutes(10) || lock.component() > 1) continue;
       Add("locks",
-          fmt::format("lock {} has waited for {}",
-                      Text(lock, "lockId"),
-                      FormatSpan(Age(lock, "requestTime"))),
-          "skepctl explain lock " + Text(lock, "lockId"));
+          fmt::format(
+              "lock {} has waited for {}", lock.lock_id(), FormatSpan(Age(lock.request_time()))),
+          "skepctl explain lock " + std::to_string(lock.lock_id()));
     }
-    std::map<std::string, const Json*> latest;
-    for (const Json& compaction : List(compactions, "compactions")) {
-      const std::string partition = Text(compaction, "partition");
-      const Json*& known =
-          latest[TableOf(Object(compaction, "table")) + (partition.empty() ? "" : "/" + partition)];
-      if (known == nullptr || Number(*known, "compactionId") < Number(compaction, "compactionId"))
-        known = &compaction;
-    }
-    for (const auto& [resource, compaction] : latest) CheckCompaction(resource, *compaction);
+    return absl::OkStatus();
   }
 
-  void CheckCompaction(const std::string& resource, const Json& compaction) {
-    const std::string state = Enum(compaction, "state", "COMPACTION_STATE_");
-    const std::string name = "compaction " + Text(compaction, "compactionId") + " of " + resource;
-    const Json& duties = Object(status_, "duties");
-    const bool no_worker = Number(duties, "workers") == 0 && Number(duties, "activeWorkers") == 0;
-    if (state == "FAILED" || state == "NOT_INITIATED") {
+  absl::Status CheckCompactions() {
+    SKEP_ASSIGN_OR_RETURN(const auto reply, run_.List(v1::ListCompactionsRequest()));
+    std::map<std::string, const v1::Compaction*> latest;
+    for (const v1::Compaction& one : reply.compactions())  // by ascending id
+      latest[ObjectName({one.table().database(), one.table().table()}, one.partition())] = &one;
+    for (const auto& [resource, compaction] : latest) CheckCompaction(resource, *compaction);
+    return absl::OkStatus();
+  }
+
+  void CheckCompaction(const std::string& resource, const v1::Compaction& compaction) {
+    const v1::CompactionState state = compaction.state();
+    const std::string name =
+        "compaction " + std::to_string(compaction.compaction_id()) + " of " + resource;
+    const auto& duties = status_.duties();
+    const bool no_worker = duties.workers() == 0 && duties.active_workers() == 0;
+    if (state == v1::COMPACTION_STATE_FAILED || state == v1::COMPACTION_STATE_NOT_INITIATED) {
       Add("compactions",
-          name + " failed: " + Text(compaction, "errorMessage"),
+          name + " failed: " + compaction.error_message(),
           "skepctl explain compaction " + resource);
-    } else if (state == "INITIATED" && (no_worker || Age(compaction, "enqueueTime") > hours(1))) {
+    } else if (state == v1::COMPACTION_STATE_INITIATED &&
+               (no_worker || Age(compaction.enqueue_time()) > hours(1))) {
       Add("compactions",
           name + " is waiting for a worker",
           "raise compactor.workers, or start `skepd worker` for its pool");
-    } else if (state == "READY_FOR_CLEANING" && Age(compaction, "commitTime") > hours(24)) {
+    } else if (state == v1::COMPACTION_STATE_READY_FOR_CLEANING &&
+               Age(compaction.commit_time()) > hours(24)) {
       Add("cleaner",
           name + " has not been cleaned for over a day",
-          "skepctl explain cleaner " + TableOf(Object(compaction, "table")));
+          "skepctl explain cleaner " + TableOf(compaction.table()));
     }
   }
 
   Run& run_;
-  const Json status_;
+  const v1::GetStatusResponse status_;
   const Timestamp now_;  // the server's
-  Json findings_ = Json::array();
+  std::vector<Finding> findings_;
 };
 
 }  // namespace
 
 absl::StatusOr<int> RunCommand(Run& run, const Doctor&) {
-  SKEP_ASSIGN_OR_RETURN(const std::string answer, run.Call("AdminService.GetStatus", "{}"));
-  SKEP_ASSIGN_OR_RETURN(Json status, ParseReply(answer));
-  SKEP_ASSIGN_OR_RETURN(const Json findings, Examination(run, std::move(status)).Findings());
+  SKEP_ASSIGN_OR_RETURN(auto status, run.Call(v1::GetStatusRequest()));
+  SKEP_ASSIGN_OR_RETURN(const auto findings, Examination(run, std::move(status)).Findings());
   std::string text = findings.empty() ? "no problems found\n" : "";
-  for (const Json& finding : findings) {
-    text += fmt::format("{}: {}\n  {}\n",
-                        Text(finding, "check"),
-                        Printable(Text(finding, "problem")),
-                        Printable(Text(finding, "remedy")));
+  Json json = Json::array();
+  for (const auto& [check, problem, remedy] : findings) {
+    text += fmt::format("{}: {}\n  {}\n", check, Printable(problem), Printable(remedy));
+    json.push_back({{"check", check}, {"problem", problem}, {"remedy", remedy}});
   }
-  SKEP_RETURN_IF_ERROR(PrintReply(run, {{"findings", findings}}, text));
+  SKEP_RETURN_IF_ERROR(PrintReply(run, {{"findings", json}}, text));
   return findings.empty() ? kDone : kProblemsFound;
 }
 

@@ -1,3 +1,5 @@
+#include <map>
+
 #include <fmt/format.h>
 
 #include "client/cli/arguments/resource.h"
@@ -13,138 +15,143 @@
 namespace skep::cli {
 namespace {
 
-std::string NameOf(const Json& event_table) {
-  const std::string name = TableOf(Object(event_table, "name"));
-  return name.empty() ? "table id " + Text(event_table, "tableId") : name;
+std::string NameOf(const v1::EventTable& event_table) {
+  const std::string name = TableOf(event_table.name());
+  return name.empty() ? "table id " + std::to_string(event_table.table_id()) : name;
 }
 
-std::string Range(const Json& object, std::string_view first, std::string_view last) {
-  const std::string from = Text(object, first);
-  const std::string to = Text(object, last);
-  return from == to ? from : from + "-" + to;
+std::string Range(int64_t first, int64_t last) {
+  return first == last ? std::to_string(first) : fmt::format("{}-{}", first, last);
 }
 
 // "sales.orders write id 7 (insert p=1, update)"
-std::string WrittenText(const Json& table) {
-  std::string text = NameOf(Object(table, "table"));
-  if (Number(table, "writeId") != 0) text += " write id " + Text(table, "writeId");
+std::string WrittenText(const v1::Event::Committed::TableWrite& table) {
+  std::string text = NameOf(table.table());
+  if (table.write_id() != 0) text += " write id " + std::to_string(table.write_id());
   std::vector<std::string> writes;
-  for (const Json& write : List(table, "writes")) {
-    const std::string partition = Text(write, "partition");
-    writes.push_back(AsciiLower(Enum(write, "operation", "WRITE_OPERATION_")) +
+  for (const auto& write : table.writes()) {
+    const std::string partition = write.partition();
+    writes.push_back(AsciiLower(EnumWord(write.operation())) +
                      (partition.empty() ? "" : " " + partition));
   }
   return writes.empty() ? text : text + " (" + JoinText(writes, ", ") + ")";
 }
 
-std::string CommittedText(const Json& e) {
+std::string CommittedText(const v1::Event::Committed& e) {
   std::vector<std::string> tables;
-  for (const Json& table : List(e, "tables")) tables.push_back(WrittenText(table));
-  return "transaction " + Text(e, "txnId") + " committed" +
-         (tables.empty() ? "" : ": " + JoinText(tables, "; ")) + (Flag(e, "more") ? "; …" : "");
+  for (const auto& table : e.tables()) tables.push_back(WrittenText(table));
+  return "transaction " + std::to_string(e.txn_id()) + " committed" +
+         (tables.empty() ? "" : ": " + JoinText(tables, "; ")) + (e.more() ? "; …" : "");
 }
 
-std::string AbortedText(const Json& e) {
+std::string AbortedText(const v1::Event::Aborted& e) {
   std::vector<std::string> tables;
-  for (const Json& table : List(e, "tables")) tables.push_back(NameOf(table));
-  return fmt::format("transaction {} aborted ({})",
-                     Text(e, "txnId"),
-                     AsciiLower(Enum(e, "cause", "ABORT_CAUSE_"))) +
+  for (const auto& table : e.tables()) tables.push_back(NameOf(table));
+  return fmt::format("transaction {} aborted ({})", e.txn_id(), AsciiLower(EnumWord(e.cause()))) +
          (tables.empty() ? "" : ": " + JoinText(tables, ", "));
 }
 
-std::string AllocatedText(const Json& e) {
+std::string AllocatedText(const v1::Event::WriteIdsAllocated& e) {
   std::vector<std::string> ids;
-  for (const Json& allocation : List(e, "allocations")) {
-    ids.push_back(Text(allocation, "writeId") + " to transaction " + Text(allocation, "txnId"));
+  for (const auto& allocation : e.allocations()) {
+    ids.push_back(std::to_string(allocation.write_id()) + " to transaction " +
+                  std::to_string(allocation.txn_id()));
   }
-  return NameOf(Object(e, "table")) + " write id " + JoinText(ids, ", ");
+  return NameOf(e.table()) + " write id " + JoinText(ids, ", ");
 }
 
-std::string PropertiesText(const Json& e) {
+std::string PropertiesText(const v1::Event::PropertiesChanged& e) {
   std::vector<std::string> changes;
-  for (const auto& [key, value] : Object(e, "set").items()) {
-    changes.push_back(key + "=" + (value.is_string() ? value.get<std::string>() : ""));
-  }
-  for (const Json& key : List(e, "unset")) {
-    if (key.is_string()) changes.push_back(key.get<std::string>() + " removed");
-  }
-  return NameOf(Object(e, "table")) + " properties: " + JoinText(changes, ", ");
+  for (const auto& [key, value] :
+       std::map<std::string, std::string>(e.set().begin(), e.set().end()))
+    changes.push_back(key + "=" + value);
+  for (const std::string& key : e.unset()) changes.push_back(key + " removed");
+  return NameOf(e.table()) + " properties: " + JoinText(changes, ", ");
 }
 
-std::string AlteredText(const Json& e) {
+std::string AlteredText(const v1::Event::TableAltered& e) {
   std::vector<std::string> changes;
-  const std::string new_name = TableOf(Object(e, "newName"));
-  const std::string dropped = JoinedTexts(List(e, "droppedPartitions"));
+  const std::string new_name = TableOf(e.new_name());
+  const std::string dropped = Joined(e.dropped_partitions());
   if (!new_name.empty()) changes.push_back("renamed to " + new_name);
-  if (Flag(e, "columnsChanged")) changes.push_back("columns changed");
+  if (e.columns_changed()) changes.push_back("columns changed");
   if (!dropped.empty()) changes.push_back("partitions dropped: " + dropped);
-  return NameOf(Object(e, "table")) + " " + JoinText(changes, ", ");
+  return NameOf(e.table()) + " " + JoinText(changes, ", ");
 }
 
-std::string CompactionText(const Json& e) {
-  const std::string partition = Text(e, "partition");
+std::string CompactionText(const v1::Event::CompactionChanged& e) {
+  const std::string partition = e.partition();
   return fmt::format("compaction {} ({} of {}{}) is {}",
-                     Text(e, "compactionId"),
-                     AsciiLower(Enum(e, "type", "COMPACTION_TYPE_")),
-                     NameOf(Object(e, "table")),
+                     e.compaction_id(),
+                     AsciiLower(EnumWord(e.type())),
+                     NameOf(e.table()),
                      partition.empty() ? "" : "/" + partition,
-                     AsciiLower(Enum(e, "state", "COMPACTION_STATE_")));
+                     AsciiLower(EnumWord(e.state())));
 }
 
 // What happened, in a sentence.
-std::string Sentence(const Json& event) {
-  const std::string kind = Enum(event, "kind", "EVENT_KIND_");
-  if (kind == "TRANSACTIONS_OPENED") {
-    const Json& e = Object(event, "opened");
-    const std::string ids = Range(e, "firstTxnId", "lastTxnId");
-    return (ids.find('-') == std::string::npos ? "transaction " : "transactions ") + ids +
-           " opened";
+std::string Sentence(const v1::Event& event) {
+  switch (event.what_case()) {
+    case v1::Event::kOpened: {
+      const int64_t first = event.opened().first_txn_id();
+      const int64_t last = event.opened().last_txn_id();
+      return fmt::format("transaction{} {} opened", first == last ? "" : "s", Range(first, last));
+    }
+    case v1::Event::kCommitted:
+      return CommittedText(event.committed());
+    case v1::Event::kAborted:
+      return AbortedText(event.aborted());
+    case v1::Event::kWriteIdsAllocated:
+      return AllocatedText(event.write_ids_allocated());
+    case v1::Event::kWriteIdsTakenOver: {
+      const auto& e = event.write_ids_taken_over();
+      return fmt::format("{} write ids {} taken over",
+                         NameOf(e.table()),
+                         Range(e.first_write_id(), e.last_write_id()));
+    }
+    case v1::Event::kTableAdded:
+      return NameOf(event.table_added().table()) +
+             (event.table_added().registered() ? " registered" : " created");
+    case v1::Event::kTableDropped:
+      return fmt::format("{} dropped by transaction {}",
+                         NameOf(event.table_dropped().table()),
+                         event.table_dropped().txn_id());
+    case v1::Event::kTableAltered:
+      return AlteredText(event.table_altered());
+    case v1::Event::kPropertiesChanged:
+      return PropertiesText(event.properties_changed());
+    case v1::Event::kPartitionsAdded:
+      return NameOf(event.partitions_added().table()) +
+             " partitions added: " + Joined(event.partitions_added().partitions());
+    case v1::Event::kCompactionChanged:
+      return CompactionText(event.compaction_changed());
+    case v1::Event::WHAT_NOT_SET:
+      break;
   }
-  if (kind == "COMMITTED") return CommittedText(Object(event, "committed"));
-  if (kind == "ABORTED") return AbortedText(Object(event, "aborted"));
-  if (kind == "WRITE_IDS_ALLOCATED") return AllocatedText(Object(event, "writeIdsAllocated"));
-  if (kind == "WRITE_IDS_TAKEN_OVER") {
-    const Json& e = Object(event, "writeIdsTakenOver");
-    return NameOf(Object(e, "table")) + " write ids " + Range(e, "firstWriteId", "lastWriteId") +
-           " taken over";
-  }
-  if (kind == "TABLE_ADDED") {
-    const Json& e = Object(event, "tableAdded");
-    return NameOf(Object(e, "table")) + (Flag(e, "registered") ? " registered" : " created");
-  }
-  if (kind == "TABLE_DROPPED") {
-    const Json& e = Object(event, "tableDropped");
-    return NameOf(Object(e, "table")) + " dropped by transaction " + Text(e, "txnId");
-  }
-  if (kind == "TABLE_ALTERED") return AlteredText(Object(event, "tableAltered"));
-  if (kind == "PROPERTIES_CHANGED") return PropertiesText(Object(event, "propertiesChanged"));
-  if (kind == "PARTITIONS_ADDED") {
-    const Json& e = Object(event, "partitionsAdded");
-    return NameOf(Object(e, "table")) + " partitions added: " + JoinedTexts(List(e, "partitions"));
-  }
-  if (kind == "COMPACTION_CHANGED") return CompactionText(Object(event, "compactionChanged"));
   return "an event unknown to this skepctl; use --json";
 }
 
-std::string Line(const Json& event, Zone zone) {
-  const Json& revision = Object(event, "revision");
-  const std::optional<Timestamp> time = Time(event, "time");
+std::string Line(const v1::Event& event, Zone zone) {
+  const auto& revision = event.revision();
+  const std::optional<Timestamp> time = TimeOf(event.time());
   return Printable(fmt::format("{}.{}  {}  {}",
-                               Text(revision, "seq"),
-                               Number(revision, "index"),
+                               revision.seq(),
+                               revision.index(),
                                time ? FormatTime(*time, zone) : "",
                                Sentence(event)));
 }
 
 // "41" or "41.3".
-absl::StatusOr<Json> RevisionOf(const std::string& text) {
+absl::StatusOr<v1::Revision> RevisionOf(const std::string& text) {
   const size_t dot = text.find('.');
   const std::optional<int64_t> seq = ParseInt64(text.substr(0, dot));
   const std::optional<int64_t> index =
       dot == std::string::npos ? std::optional<int64_t>(0) : ParseInt64(text.substr(dot + 1));
   if (seq && index && *seq >= 0 && *index >= 0 && *index <= INT32_MAX) {
-    return Json({{"seq", *seq}, {"index", *index}});
+    v1::Revision revision;
+    revision.set_seq(*seq);
+    revision.set_index(static_cast<int32_t>(*index));
+    return revision;
   }
   return AsUsage(MakeError(ErrorReason::kInvalidRequest,
                            "--after " + Printable(text) +
@@ -152,10 +159,10 @@ absl::StatusOr<Json> RevisionOf(const std::string& text) {
                            {{"field", "after"}}));
 }
 
-absl::StatusOr<Json> RequestOf(const WatchEvents& options) {
-  Json request = Json::object();
+absl::StatusOr<v1::WatchEventsRequest> RequestOf(const WatchEvents& options) {
+  v1::WatchEventsRequest request;
   if (!options.after.empty()) {
-    SKEP_ASSIGN_OR_RETURN(request["after"], RevisionOf(options.after));
+    SKEP_ASSIGN_OR_RETURN(*request.mutable_after(), RevisionOf(options.after));
   }
   for (const std::string& text : options.tables) {
     SKEP_ASSIGN_OR_RETURN(const Resource resource, ParseResource(text, Scope::kDatabase));
@@ -166,9 +173,9 @@ absl::StatusOr<Json> RequestOf(const WatchEvents& options) {
                     {{"field", "table"}}));
     }
     if (resource.table.empty()) {
-      request["databases"].push_back(resource.database);
+      request.add_databases(resource.database);
     } else {
-      request["tables"].push_back({{"database", resource.database}, {"table", resource.table}});
+      *request.add_tables() = ProtoName(resource.name());
     }
   }
   return request;
@@ -184,29 +191,27 @@ absl::StatusOr<int> RunCommand(Run& run, const WatchEvents& options) {
                              "watch events prints text, or JSON lines with --json",
                              {{"field", "output"}}));
   }
-  SKEP_ASSIGN_OR_RETURN(const Json request, RequestOf(options));
+  SKEP_ASSIGN_OR_RETURN(const auto request, RequestOf(options));
   int64_t left = run.global().limit;
   bool enough = false;
   absl::Status broken;
   std::string seen;
-  const auto told = [&](const std::string& message) {
-    absl::StatusOr<Json> reply = ParseReply(message);
-    if (!reply.ok()) {
-      broken = reply.status();
-      return false;
-    }
-    for (const Json& event : List(*reply, "events")) {
-      run.io().out << (json ? event.dump() : Line(event, ZoneOf(run))) << std::endl;
+  const auto handle = [&](const v1::WatchEventsResponse& reply) {
+    for (const v1::Event& event : reply.events()) {
+      const absl::StatusOr<Json> object = json ? JsonOf(event) : Json();
+      broken = object.status();
+      if (!broken.ok()) return false;
+      run.io().out << (json ? object->dump() : Line(event, ZoneOf(run))) << std::endl;
       enough = (left > 0 && --left == 0) || !run.io().out;
       if (enough) return false;
     }
-    const Json& revision = Object(*reply, "revision");
-    seen = Text(revision, "seq");
-    if (Number(revision, "index") != 0) seen += "." + std::to_string(Number(revision, "index"));
+    const auto& revision = reply.revision();
+    seen = std::to_string(revision.seq());
+    if (revision.index() != 0) seen += "." + std::to_string(revision.index());
     return true;
   };
   const absl::Status ended =
-      run.io().watch_events(run.endpoint(), run.global().credentials, request.dump(), told);
+      run.io().watch_events(run.endpoint(), run.global().credentials, request, handle);
   if (!broken.ok()) return broken;
   if (enough) return kDone;
   if (!seen.empty()) run.Say("resume with --after " + seen);

@@ -11,7 +11,6 @@
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/model/errors.h"
-#include "storage/model/quote.h"
 
 namespace skep::cli {
 namespace {
@@ -20,28 +19,24 @@ constexpr size_t kTypeTheCountAbove = 10;
 constexpr size_t kIdsPerCall = 10'000;
 
 struct Target {
-  std::string id;
+  int64_t id = 0;
   std::string
       what;  // "ann@host1 (query 5), opened 3m ago, writes sales.orders"; empty if not known
 };
 
-std::string Describe(const Json& txn, const TimeCells& times) {
-  std::string text = OwnerText(Text(txn, "user"), Text(txn, "host"));
-  if (std::string agent = Text(txn, "agent"); !agent.empty()) text += " (" + agent + ")";
-  text += ", opened " + times.Show(txn, "openTime");
-  if (const Json& tables = List(txn, "tables"); !tables.empty())
-    text += ", writes " + JoinedTexts(tables);
-  return text;
+std::string Describe(const v1::Transaction& txn, const TimeCells& times) {
+  const std::string text = OwnerOf(txn) + ", opened " + times.Show(txn.open_time());
+  return txn.tables().empty() ? text : text + ", writes " + Joined(txn.tables());
 }
 
 absl::StatusOr<std::vector<Target>> TargetsByFilter(Run& run, const AbortTransactions& options) {
   ShowTransactions filter;
   filter.user = options.user;
   filter.older_than = options.older_than;
-  SKEP_ASSIGN_OR_RETURN(Json reply, ListTransactions(run, filter));
+  SKEP_ASSIGN_OR_RETURN(const auto reply, ListTransactions(run, filter));
   std::vector<Target> targets;
-  for (const Json& txn : List(reply, "transactions")) {
-    targets.push_back({Text(txn, "txnId"), Describe(txn, TimesOf(run))});
+  for (const auto& txn : reply.transactions()) {
+    targets.push_back({txn.txn_id(), Describe(txn, TimesOf(run))});
   }
   return targets;
 }
@@ -49,13 +44,12 @@ absl::StatusOr<std::vector<Target>> TargetsByFilter(Run& run, const AbortTransac
 absl::StatusOr<std::vector<Target>> TargetsById(Run& run, const std::vector<int64_t>& ids) {
   std::vector<Target> targets;
   for (int64_t id : ids) {
-    SKEP_ASSIGN_OR_RETURN(
-        std::string answer,
-        run.Call("TransactionService.GetTransaction", Json({{"txnId", id}}).dump()));
-    SKEP_ASSIGN_OR_RETURN(Json reply, ParseReply(answer));
-    const Json& txn = Object(reply, "transaction");
-    const std::string state = AsciiLower(Enum(txn, "state", "TRANSACTION_STATE_"));
-    targets.push_back({std::to_string(id), state == "open" ? Describe(txn, TimesOf(run)) : state});
+    v1::GetTransactionRequest request;
+    request.set_txn_id(id);
+    SKEP_ASSIGN_OR_RETURN(const auto reply, run.Call(request));
+    const auto& txn = reply.transaction();
+    const std::string state = AsciiLower(EnumWord(txn.state()));
+    targets.push_back({id, state == "open" ? Describe(txn, TimesOf(run)) : state});
   }
   return targets;
 }
@@ -77,21 +71,17 @@ absl::StatusOr<Answer> AskAbout(Run& run, const std::vector<Target>& targets, bo
   return Confirm(run, "Abort " + these + "?");
 }
 
-// One reply for all calls: {"aborted": […], "notFound": […], "alreadyCommitted": […]}.
-absl::StatusOr<Json> AbortAll(Run& run, const std::vector<Target>& targets) {
-  Json joined = {
-      {"aborted", Json::array()}, {"notFound", Json::array()}, {"alreadyCommitted", Json::array()}};
+// Returns the replies of all calls merged into one.
+absl::StatusOr<v1::AbortTransactionsResponse> AbortAll(Run& run,
+                                                       const std::vector<Target>& targets) {
+  v1::AbortTransactionsResponse joined;
   for (size_t begin = 0; begin < targets.size(); begin += kIdsPerCall) {
-    Json request = {{"txnIds", Json::array()}, {"byOperator", true}};
-    for (size_t i = begin; i < std::min(targets.size(), begin + kIdsPerCall); ++i) {
-      request["txnIds"].push_back(targets[i].id);
-    }
-    SKEP_ASSIGN_OR_RETURN(std::string answer,
-                          run.Call("TransactionService.AbortTransactions", request.dump()));
-    SKEP_ASSIGN_OR_RETURN(Json reply, ParseReply(answer));
-    for (auto& [field, ids] : joined.items()) {
-      for (const Json& id : List(reply, field)) ids.push_back(id);
-    }
+    v1::AbortTransactionsRequest request;
+    request.set_by_operator(true);
+    for (size_t i = begin; i < std::min(targets.size(), begin + kIdsPerCall); ++i)
+      request.add_txn_ids(targets[i].id);
+    SKEP_ASSIGN_OR_RETURN(const auto reply, run.Call(request));
+    joined.MergeFrom(reply);
   }
   return joined;
 }
@@ -126,18 +116,17 @@ absl::StatusOr<int> RunCommand(Run& run, const AbortTransactions& options) {
     run.Say("nothing was aborted");
     return kFailed;
   }
-  SKEP_ASSIGN_OR_RETURN(Json reply, AbortAll(run, targets));
+  SKEP_ASSIGN_OR_RETURN(const auto reply, AbortAll(run, targets));
   std::string text;
-  static constexpr std::pair<const char*, const char*> kOutcomes[] = {
-      {"aborted", "aborted"}, {"alreadyCommitted", "already committed"}, {"notFound", "not known"}};
-  for (const auto& [field, word] : kOutcomes) {
-    for (const Json& id : List(reply, field)) {
-      text += id.is_string() ? id.get<std::string>() + "  " + word + "\n" : "";
-    }
-  }
-  SKEP_RETURN_IF_ERROR(PrintReply(run, reply, text));
-  if (!List(reply, "notFound").empty()) return kNotFound;
-  return List(reply, "alreadyCommitted").empty() ? kDone : kConflict;
+  for (const int64_t id : reply.aborted()) text += fmt::format("{}  aborted\n", id);
+  for (const int64_t id : reply.already_committed())
+    text += fmt::format("{}  already committed\n", id);
+  for (const int64_t id : reply.not_found()) text += fmt::format("{}  not known\n", id);
+  SKEP_ASSIGN_OR_RETURN(Json json, JsonOf(reply));
+  json.erase("more");
+  SKEP_RETURN_IF_ERROR(PrintReply(run, json, text));
+  if (!reply.not_found().empty()) return kNotFound;
+  return reply.already_committed().empty() ? kDone : kConflict;
 }
 
 }  // namespace skep::cli

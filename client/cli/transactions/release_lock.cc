@@ -13,31 +13,29 @@ namespace skep::cli {
 namespace {
 
 // "SHARED_READ on sales.orders of ann@host1, transaction 7, acquired 3m ago"
-std::string Describe(const Json& lock, const TimeCells& times) {
-  const bool held = Enum(lock, "state", "LOCK_STATE_") == "ACQUIRED";
+std::string DescribeLock(const v1::Lock& lock, const TimeCells& times) {
+  const bool held = lock.state() == v1::LOCK_STATE_ACQUIRED;
   std::string text = fmt::format("{} on {} of {}",
-                                 Enum(lock, "kind", "LOCK_KIND_"),
-                                 ResourceOf(Object(lock, "resource")),
-                                 OwnerText(Text(lock, "user"), Text(lock, "host")));
-  if (Number(lock, "txnId") != 0) text += ", transaction " + Text(lock, "txnId");
-  return text + (held ? ", acquired " + times.Show(lock, "acquireTime")
-                      : ", waiting since " + times.Show(lock, "requestTime"));
+                                 EnumWord(lock.kind()),
+                                 ResourceOf(lock.resource()),
+                                 OwnerText(lock.user(), lock.host()));
+  if (lock.txn_id() != 0) text += ", transaction " + std::to_string(lock.txn_id());
+  return text + (held ? ", acquired " + times.Show(lock.acquire_time())
+                      : ", waiting since " + times.Show(lock.request_time()));
 }
 
 }  // namespace
 
 absl::StatusOr<int> RunCommand(Run& run, const ReleaseLock& options) {
-  SKEP_ASSIGN_OR_RETURN(
-      std::string answer,
-      run.Call("AdminService.ExplainLock", Json({{"lockId", options.lock}}).dump()));
-  SKEP_ASSIGN_OR_RETURN(Json explained, ParseReply(answer));
-  const Json& locks = List(explained, "locks");
+  v1::ExplainLockRequest explain;
+  explain.set_lock_id(options.lock);
+  SKEP_ASSIGN_OR_RETURN(const auto explained, run.Call(explain));
   std::string shown;
   bool ends_a_transaction = false;
-  for (const Json& lock : locks) {
-    shown += "  " + Printable(Describe(lock, TimesOf(run))) + "\n";
-    ends_a_transaction |= options.force && Number(lock, "txnId") != 0 &&
-                          Enum(lock, "state", "LOCK_STATE_") == "ACQUIRED";
+  for (const auto& lock : explained.locks()) {
+    shown += "  " + Printable(DescribeLock(lock, TimesOf(run))) + "\n";
+    ends_a_transaction |=
+        options.force && lock.txn_id() != 0 && lock.state() == v1::LOCK_STATE_ACQUIRED;
   }
   if (run.global().dry_run) {
     run.Say(fmt::format("would release lock {}:", options.lock));
@@ -55,9 +53,10 @@ absl::StatusOr<int> RunCommand(Run& run, const ReleaseLock& options) {
     run.Say("nothing was released");
     return kFailed;
   }
-  const Json request = {{"lockId", options.lock}, {"force", options.force}};
-  SKEP_ASSIGN_OR_RETURN(answer, run.Call("LockService.ReleaseLock", request.dump()));
-  SKEP_ASSIGN_OR_RETURN(Json reply, ParseReply(answer));
+  v1::ReleaseLockRequest request;
+  request.set_lock_id(options.lock);
+  request.set_force(options.force);
+  SKEP_ASSIGN_OR_RETURN(const auto reply, run.Call(request));
   SKEP_RETURN_IF_ERROR(PrintReply(run, reply, fmt::format("lock {} released\n", options.lock)));
   return kDone;
 }

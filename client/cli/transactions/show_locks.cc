@@ -10,7 +10,7 @@
 namespace skep::cli {
 namespace {
 
-Listing MakeListing(const Json& locks, const TimeCells& times) {
+Listing MakeLocks(const v1::ListLocksResponse& reply, const TimeCells& times) {
   Listing listing;
   listing.columns = {{"LOCK", false, true},
                      {"PART", true, true},
@@ -25,39 +25,39 @@ Listing MakeListing(const Json& locks, const TimeCells& times) {
                      {"HOST"},
                      {"AGENT"},
                      {"HEARTBEAT", true}};
-  for (const Json& lock : locks) {
-    listing.rows.push_back({Text(lock, "lockId"),
-                            std::to_string(Number(lock, "component")),
-                            AsciiLower(Enum(lock, "state", "LOCK_STATE_")),
-                            Enum(lock, "kind", "LOCK_KIND_"),
-                            ResourceOf(Object(lock, "resource")),
-                            IdOrNothing(Number(lock, "txnId")),
-                            times.Show(lock, "requestTime"),
-                            times.Show(lock, "acquireTime"),
-                            IdOrNothing(Number(lock, "blockedByLockId")),
-                            Text(lock, "user"),
-                            Text(lock, "host"),
-                            Text(lock, "agent"),
-                            times.Show(lock, "lastHeartbeatTime")});
+  for (const auto& lock : reply.locks()) {
+    listing.rows.push_back({std::to_string(lock.lock_id()),
+                            std::to_string(lock.component()),
+                            AsciiLower(EnumWord(lock.state())),
+                            EnumWord(lock.kind()),
+                            ResourceOf(lock.resource()),
+                            IdOrNothing(lock.txn_id()),
+                            times.Show(lock.request_time()),
+                            times.Show(lock.acquire_time()),
+                            IdOrNothing(lock.blocked_by_lock_id()),
+                            lock.user(),
+                            lock.host(),
+                            lock.agent(),
+                            times.Show(lock.last_heartbeat_time())});
   }
   return listing;
 }
 
 // Rebuilds of views are locks that only meet each other.
-void AddViewRebuilds(const Json& rebuilds, const TimeCells& times, Listing* listing) {
-  for (const Json& rebuild : rebuilds) {
+void AddViewRebuilds(const v1::ListLocksResponse& reply, const TimeCells& times, Listing* listing) {
+  for (const auto& rebuild : reply.view_rebuilds()) {
     listing->rows.push_back({"",
                              "",
                              "acquired",
                              "VIEW_REBUILD",
-                             TableOf(Object(rebuild, "view")),
-                             IdOrNothing(Number(rebuild, "txnId")),
+                             TableOf(rebuild.view()),
+                             IdOrNothing(rebuild.txn_id()),
                              "",
-                             times.Show(rebuild, "sinceTime"),
+                             times.Show(rebuild.since_time()),
                              "",
-                             Text(rebuild, "user"),
-                             Text(rebuild, "host"),
-                             Text(rebuild, "agent"),
+                             rebuild.user(),
+                             rebuild.host(),
+                             rebuild.agent(),
                              ""});
   }
 }
@@ -65,31 +65,30 @@ void AddViewRebuilds(const Json& rebuilds, const TimeCells& times, Listing* list
 }  // namespace
 
 absl::StatusOr<int> RunCommand(Run& run, const ShowLocks& options) {
-  Json request = Json::object();
+  v1::ListLocksRequest request;
   if (!options.resource.empty()) {
     SKEP_ASSIGN_OR_RETURN(Resource resource, ParseResource(options.resource, Scope::kDatabase));
-    request["resource"] = {{"database", resource.database},
-                           {"table", resource.table},
-                           {"partition", resource.partition}};
+    request.mutable_resource()->set_database(resource.database);
+    request.mutable_resource()->set_table(resource.table);
+    request.mutable_resource()->set_partition(resource.partition);
   }
-  request["txnId"] = options.txn;
-  request["waitingOnly"] = options.waiting;
-  SKEP_ASSIGN_OR_RETURN(std::string answer,
-                        run.List("LockService.ListLocks", request.dump(), run.global().limit));
-  SKEP_ASSIGN_OR_RETURN(Json reply, ParseReply(answer));
+  request.set_txn_id(options.txn);
+  request.set_waiting_only(options.waiting);
+  SKEP_ASSIGN_OR_RETURN(const auto reply, run.List(request, run.global().limit));
   const bool all = options.resource.empty() && options.txn == 0 && !options.waiting;
   const bool names_only = run.global().OutputOr(Output::kTable) == Output::kName;
-  const auto make = [&](const Json& locks, const TimeCells& times) {
-    Listing listing = MakeListing(locks, times);
+  const auto make = [&](const TimeCells& times) {
+    Listing listing = MakeLocks(reply, times);
     // They have no lock id.
-    if (!names_only) AddViewRebuilds(cli::List(reply, "viewRebuilds"), times, &listing);
+    if (!names_only) AddViewRebuilds(reply, times, &listing);
     return listing;
   };
-  SKEP_RETURN_IF_ERROR(PrintList(
-      run,
-      reply,
-      {"locks", make, HiveLocks, all ? "no locks are held or waited for" : "no locks match"}));
-  if (List(reply, "locks").empty()) WarnIfUnknown(run, options.resource);
+  const auto hive = [&] { return HiveLocks(reply); };
+  SKEP_RETURN_IF_ERROR(
+      PrintList(run,
+                reply,
+                {"locks", make, hive, all ? "no locks are held or waited for" : "no locks match"}));
+  if (reply.locks().empty()) WarnIfUnknown(run, options.resource);
   return kDone;
 }
 

@@ -12,47 +12,46 @@
 namespace skep::cli {
 namespace {
 
-std::string OpenText(const Json& open) { return open.empty() ? "none" : JoinedTexts(open); }
-
-std::string AbortedText(const Json& ranges) {
-  std::vector<std::string> shown;
-  for (const Json& range : ranges) {
-    const std::string first = Text(range, "first");
-    const std::string last = Text(range, "last");
-    shown.push_back(first == last ? first : first + "-" + last);
+// `list` is a ValidIds or a WriteIdList.
+template <class List>
+void AddUnfinished(const List& list, TextBlock& block) {
+  std::vector<std::string> aborted;
+  for (const auto& range : list.aborted()) {
+    aborted.push_back(range.first() == range.last()
+                          ? std::to_string(range.first())
+                          : fmt::format("{}-{}", range.first(), range.last()));
   }
-  return shown.empty() ? "none" : JoinText(shown, ", ");
+  block.Add("still open", list.open().empty() ? "none" : Joined(list.open()));
+  block.Add("aborted", aborted.empty() ? "none" : Joined(aborted));
 }
 
 // Aborted ids travel as ranges; beyond this many the text form would be of no use to anybody.
 constexpr int64_t kMostIds = 10'000'000;
 
-// {"highWatermark", "open", "aborted"} as the domain has it.
-absl::StatusOr<ValidIds> IdsOf(const Json& list) {
+template <class List>
+absl::StatusOr<ValidIds> IdsOf(const List& list) {
   ValidIds ids;
-  ids.high = Number(list, "highWatermark");
-  for (const Json& id : List(list, "open")) {
-    ids.open.push_back(id.is_string() ? ParseInt64(id.get<std::string>()).value_or(0) : 0);
-  }
+  ids.high = list.high_watermark();
+  ids.open.assign(list.open().begin(), list.open().end());
   int64_t count = 0;
-  for (const Json& range : List(list, "aborted")) {
-    const int64_t last = Number(range, "last");
-    if (last - Number(range, "first") + count > kMostIds) {
+  for (const auto& range : list.aborted()) {
+    const int64_t last = range.last();
+    if (last - range.first() + count > kMostIds) {
       return MakeError(ErrorReason::kNotSupported,
                        "too many aborted ids for Hive's text; use --json");
     }
-    ids.aborted.AddRange(Number(range, "first"), last);
-    count += last - Number(range, "first") + 1;
+    ids.aborted.AddRange(range.first(), last);
+    count += last - range.first() + 1;
   }
   return ids;
 }
 
 // The snapshot's transactions: what `_vN` of directory names is judged by.
 absl::Status ShowTxns(Run& run, int64_t txn) {
-  SKEP_ASSIGN_OR_RETURN(std::string answer,
-                        run.Call("TransactionService.GetSnapshot", Json({{"txnId", txn}}).dump()));
-  SKEP_ASSIGN_OR_RETURN(Json reply, ParseReply(answer));
-  const Json& txns = Object(reply, "txns");
+  v1::GetSnapshotRequest request;
+  request.set_txn_id(txn);
+  SKEP_ASSIGN_OR_RETURN(const auto reply, run.Call(request));
+  const auto& txns = reply.txns();
   if (run.global().output == Output::kHive) {
     TxnSnapshot snapshot;
     SKEP_ASSIGN_OR_RETURN(snapshot.ids, IdsOf(txns));
@@ -60,10 +59,9 @@ absl::Status ShowTxns(Run& run, int64_t txn) {
     return absl::OkStatus();
   }
   TextBlock block;
-  block.Add("snapshot", Text(reply, "snapshotSeq"));
-  block.Add("transactions", "up to " + Text(txns, "highWatermark"));
-  block.Add("still open", OpenText(List(txns, "open")));
-  block.Add("aborted", AbortedText(List(txns, "aborted")));
+  block.Add("snapshot", std::to_string(reply.snapshot_seq()));
+  block.Add("transactions", "up to " + std::to_string(txns.high_watermark()));
+  AddUnfinished(txns, block);
   return PrintReply(run, reply, block.ToString());
 }
 
@@ -73,16 +71,14 @@ absl::Status ShowWriteIds(Run& run, const TableName& table) {
   SKEP_ASSIGN_OR_RETURN(client::Session * session, run.session());
   SKEP_ASSIGN_OR_RETURN(std::unique_ptr<client::Transaction> txn,
                         session->Begin({.mode = client::TransactionMode::kReadOnly}));
-  const Json request = {
-      {"txnId", txn->id().value()},
-      {"tables", Json::array({{{"database", table.database}, {"table", table.table}}})}};
-  SKEP_ASSIGN_OR_RETURN(std::string answer,
-                        run.Call("TableService.GetValidWriteIds", request.dump()));
+  v1::GetValidWriteIdsRequest request;
+  request.set_txn_id(txn->id().value());
+  *request.add_tables() = ProtoName(table);
+  SKEP_ASSIGN_OR_RETURN(const auto reply, run.Call(request));
   SKEP_RETURN_IF_ERROR(txn->Commit());
-  SKEP_ASSIGN_OR_RETURN(Json reply, ParseReply(answer));
-  const Json& lists = List(reply, "lists");
+  const auto& lists = reply.lists();
   if (lists.empty()) return MakeError(ErrorReason::kInternal, "the server sent no list");
-  const Json& list = lists[0];
+  const auto& list = lists[0];
   if (run.global().output == Output::kHive) {
     WriteIdSnapshot snapshot;
     snapshot.table = table;
@@ -91,11 +87,10 @@ absl::Status ShowWriteIds(Run& run, const TableName& table) {
     return absl::OkStatus();
   }
   TextBlock block;
-  block.Add("table", TableOf(Object(list, "table")) + ", id " + Text(list, "tableId"));
-  block.Add("snapshot", Text(list, "snapshotSeq"));
-  block.Add("write ids", "up to " + Text(list, "highWatermark"));
-  block.Add("still open", OpenText(List(list, "open")));
-  block.Add("aborted", AbortedText(List(list, "aborted")));
+  block.Add("table", TableOf(list.table()) + ", id " + std::to_string(list.table_id()));
+  block.Add("snapshot", std::to_string(list.snapshot_seq()));
+  block.Add("write ids", "up to " + std::to_string(list.high_watermark()));
+  AddUnfinished(list, block);
   return PrintReply(run, reply, block.ToString());
 }
 

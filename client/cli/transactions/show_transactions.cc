@@ -16,40 +16,42 @@
 namespace skep::cli {
 namespace {
 
-std::string StateCell(const Json& txn) {
-  std::string state = AsciiLower(Enum(txn, "state", "TRANSACTION_STATE_"));
-  const std::string cause = AsciiLower(Enum(txn, "abortCause", "ABORT_CAUSE_"));
+std::string StateCell(const v1::Transaction& txn) {
+  std::string state = AsciiLower(EnumWord(txn.state()));
+  const std::string cause = AsciiLower(EnumWord(txn.abort_cause()));
   return cause.empty() ? state : state + " (" + cause + ")";
 }
 
-std::string LeaseCell(const Json& txn) {
-  std::optional<std::chrono::milliseconds> left = Span(txn, "leaseLeft");
-  return left.has_value() ? FormatSpan(std::max(*left, std::chrono::milliseconds(0))) : "";
+std::string LeaseCell(const v1::Transaction& txn) {
+  if (!txn.has_lease_left()) return "";
+  return FormatSpan(std::max(SpanOf(txn.lease_left()), std::chrono::milliseconds(0)));
 }
 
 // By transaction: "sales.orders (lock 7, behind lock 4)".
 using Waits = std::map<int64_t, std::string>;
 
-Waits WaitsOf(Run& run, const Json& transactions) {
+Waits WaitsOf(Run& run, const v1::ListTransactionsResponse& listed) {
   const Output output = run.global().OutputOr(Output::kTable);
-  const auto has_locks = [](const Json& txn) { return !List(txn, "lockIds").empty(); };
+  const auto has_locks = [](const v1::Transaction& txn) { return !txn.lock_ids().empty(); };
   if ((output != Output::kTable && output != Output::kWide) ||
-      std::ranges::none_of(transactions, has_locks))
+      std::ranges::none_of(listed.transactions(), has_locks))
     return {};
-  const Json reply =
-      ParseReply(run.List("LockService.ListLocks", R"({"waitingOnly":true})", 0).value_or("{}"))
-          .value_or(Json());
+  v1::ListLocksRequest request;
+  request.set_waiting_only(true);
+  const auto reply = run.List(request).value_or(v1::ListLocksResponse());
   Waits waits;
-  for (const Json& lock : List(reply, "locks")) {
-    const std::string blocker = IdOrNothing(Number(lock, "blockedByLockId"));
-    waits.emplace(Number(lock, "txnId"),
-                  ResourceOf(Object(lock, "resource")) + " (lock " + Text(lock, "lockId") +
+  for (const auto& lock : reply.locks()) {
+    const std::string blocker = IdOrNothing(lock.blocked_by_lock_id());
+    waits.emplace(lock.txn_id(),
+                  ResourceOf(lock.resource()) + " (lock " + std::to_string(lock.lock_id()) +
                       (blocker.empty() ? ")" : ", behind " + blocker + ")"));
   }
   return waits;
 }
 
-Listing MakeListing(const Json& transactions, const TimeCells& times, const Waits& waits) {
+Listing MakeTransactions(const v1::ListTransactionsResponse& reply,
+                         const TimeCells& times,
+                         const Waits& waits) {
   Listing listing;
   listing.columns = {{"TXN", false, true},
                      {"STATE"},
@@ -64,20 +66,20 @@ Listing MakeListing(const Json& transactions, const TimeCells& times, const Wait
                      {"LOCKS", true},
                      {"SNAPSHOT", true, true}};
   if (!waits.empty()) listing.columns.push_back({"WAITING FOR"});
-  for (const Json& txn : transactions) {
-    listing.rows.push_back({Text(txn, "txnId"),
+  for (const auto& txn : reply.transactions()) {
+    listing.rows.push_back({std::to_string(txn.txn_id()),
                             StateCell(txn),
-                            AsciiLower(Enum(txn, "type", "TRANSACTION_TYPE_")),
-                            times.Show(txn, "openTime"),
-                            times.Show(txn, "lastHeartbeatTime"),
+                            AsciiLower(EnumWord(txn.type())),
+                            times.Show(txn.open_time()),
+                            times.Show(txn.last_heartbeat_time()),
                             LeaseCell(txn),
-                            Text(txn, "user"),
-                            Text(txn, "host"),
-                            Text(txn, "agent"),
-                            JoinedTexts(List(txn, "tables"), ","),
-                            JoinedTexts(List(txn, "lockIds"), ","),
-                            IdOrNothing(Number(txn, "snapshotSeq"))});
-    const auto wait = waits.find(Number(txn, "txnId"));
+                            txn.user(),
+                            txn.host(),
+                            txn.agent(),
+                            Joined(txn.tables(), ","),
+                            Joined(txn.lock_ids(), ","),
+                            IdOrNothing(txn.snapshot_seq())});
+    const auto wait = waits.find(txn.txn_id());
     if (!waits.empty()) listing.rows.back().push_back(wait == waits.end() ? "" : wait->second);
   }
   return listing;
@@ -85,8 +87,9 @@ Listing MakeListing(const Json& transactions, const TimeCells& times, const Wait
 
 }  // namespace
 
-absl::StatusOr<Json> ListTransactions(Run& run, const ShowTransactions& options) {
-  Json request = Json::object();
+absl::StatusOr<v1::ListTransactionsResponse> ListTransactions(Run& run,
+                                                              const ShowTransactions& options) {
+  v1::ListTransactionsRequest request;
   for (const std::string& state : options.states) {
     std::string word = AsciiLower(state);
     if (word != "open" && word != "aborted") {
@@ -95,39 +98,29 @@ absl::StatusOr<Json> ListTransactions(Run& run, const ShowTransactions& options)
                     "there is no state '" + Printable(state) + "' to list; there are open, aborted",
                     {{"field", "state"}}));
     }
-    request["states"].push_back(word == "open" ? "TRANSACTION_STATE_OPEN"
-                                               : "TRANSACTION_STATE_ABORTED");
+    request.add_states(word == "open" ? v1::TRANSACTION_STATE_OPEN : v1::TRANSACTION_STATE_ABORTED);
   }
-  if (!options.user.empty()) request["user"] = options.user;
+  request.set_user(options.user);
   if (!options.table.empty()) {
-    SKEP_ASSIGN_OR_RETURN(TableName table, ParseTableArgument(options.table));
-    request["table"] = {{"database", table.database}, {"table", table.table}};
+    SKEP_ASSIGN_OR_RETURN(const TableName table, ParseTableArgument(options.table));
+    *request.mutable_table() = ProtoName(table);
   }
   // What the server does not filter has to be seen whole before the limit counts.
   const bool filtered = options.older_than.has_value() || !options.type.empty();
   const int64_t limit = run.global().limit;
-  SKEP_ASSIGN_OR_RETURN(
-      std::string answer,
-      run.List("TransactionService.ListTransactions", request.dump(), filtered ? 0 : limit));
-  SKEP_ASSIGN_OR_RETURN(Json reply, ParseReply(answer));
+  SKEP_ASSIGN_OR_RETURN(auto reply, run.List(request, filtered ? 0 : limit));
   if (!filtered) return reply;
-  Json kept = Json::array();
+  v1::ListTransactionsResponse kept;
   const Timestamp now = run.io().clock.Now();
-  for (const Json& txn : List(reply, "transactions")) {
-    std::optional<Timestamp> opened = Time(txn, "openTime");
-    if (options.older_than.has_value() &&
-        (!opened.has_value() || now - *opened < *options.older_than)) {
+  for (const v1::Transaction& txn : reply.transactions()) {
+    const std::optional<Timestamp> opened = TimeOf(txn.open_time());
+    if (options.older_than && (!opened || now - *opened < *options.older_than)) continue;
+    if (!options.type.empty() && !AsciiEqualsIgnoreCase(EnumWord(txn.type()), options.type))
       continue;
-    }
-    if (!options.type.empty() &&
-        !AsciiEqualsIgnoreCase(Enum(txn, "type", "TRANSACTION_TYPE_"), options.type)) {
-      continue;
-    }
-    if (limit != 0 && static_cast<int64_t>(kept.size()) == limit) break;
-    kept.push_back(txn);
+    if (limit != 0 && kept.transactions_size() == limit) break;
+    *kept.add_transactions() = txn;
   }
-  reply["transactions"] = std::move(kept);
-  return reply;
+  return kept;
 }
 
 absl::StatusOr<int> RunCommand(Run& run, const ShowTransactions& options) {
@@ -135,20 +128,17 @@ absl::StatusOr<int> RunCommand(Run& run, const ShowTransactions& options) {
   // SHOW TRANSACTIONS of Hive prints aborted ones too.
   if (asked.states.empty() && run.global().output == Output::kHive)
     asked.states = {"open", "aborted"};
-  SKEP_ASSIGN_OR_RETURN(Json reply, ListTransactions(run, asked));
+  SKEP_ASSIGN_OR_RETURN(const auto reply, ListTransactions(run, asked));
   const bool all_open = asked.states.empty() && asked.user.empty() && asked.table.empty() &&
                         asked.type.empty() && !asked.older_than.has_value();
-  const Waits waits = WaitsOf(run, List(reply, "transactions"));
-  const auto make = [&waits](const Json& items, const TimeCells& times) {
-    return MakeListing(items, times, waits);
-  };
-  SKEP_RETURN_IF_ERROR(PrintList(run,
-                                 reply,
-                                 {"transactions",
-                                  make,
-                                  HiveTransactions,
-                                  all_open ? "no open transactions" : "no transactions match"}));
-  if (List(reply, "transactions").empty()) WarnIfUnknown(run, options.table);
+  const Waits waits = WaitsOf(run, reply);
+  const ListPrinter printer{
+      "transactions",
+      [&](const TimeCells& times) { return MakeTransactions(reply, times, waits); },
+      [&] { return HiveTransactions(reply); },
+      all_open ? "no open transactions" : "no transactions match"};
+  SKEP_RETURN_IF_ERROR(PrintList(run, reply, printer));
+  if (reply.transactions().empty()) WarnIfUnknown(run, options.table);
   return kDone;
 }
 

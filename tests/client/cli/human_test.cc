@@ -15,38 +15,6 @@ using std::chrono::seconds;
 
 Timestamp At(int64_t millis) { return Timestamp(milliseconds(millis)); }
 
-TEST(ParseRfc3339, ReadsWhatProtobufWrites) {
-  struct Case {
-    std::string text;
-    std::optional<int64_t> millis;
-  };
-  const Case cases[] = {
-      {"1970-01-01T00:00:00Z", 0},
-      {"2026-10-01T12:34:56Z", 1790858096000},
-      {"2026-10-01T12:34:56.7Z", 1790858096700},
-      {"2026-10-01T12:34:56.123456789Z", 1790858096123},
-      {"2026-10-01T12:34:56.000Z", 1790858096000},
-      {"1969-12-31T23:59:59.500Z", -500},
-      {"2026-02-29T00:00:00Z", std::nullopt},
-      {"2026-13-01T00:00:00Z", std::nullopt},
-      {"2026-10-01T24:00:00Z", std::nullopt},
-      {"2026-10-01 12:34:56Z", std::nullopt},
-      {"2026-10-01T12:34:56", std::nullopt},
-      {"2026-10-01T12:34:56.Z", std::nullopt},
-      {"2026-10-01T12:34:56.1234567890Z", std::nullopt},
-      {"2026-10-01T1-:34:56Z", std::nullopt},
-      {"", std::nullopt},
-  };
-  for (const Case& c : cases) {
-    SCOPED_TRACE(c.text);
-    std::optional<Timestamp> time = ParseRfc3339(c.text);
-    ASSERT_EQ(time.has_value(), c.millis.has_value());
-    if (time.has_value()) {
-      EXPECT_EQ(time->time_since_epoch().count(), *c.millis);
-    }
-  }
-}
-
 TEST(FormatTime, ShowsTheZone) {
   ::setenv("TZ", "Asia/Kolkata", 1);
   ::tzset();
@@ -147,16 +115,6 @@ TEST(ParseSpan, ReadsWhatPeopleWrite) {
     SCOPED_TRACE(c.text);
     EXPECT_EQ(ParseSpan(c.text), c.span);
   }
-}
-
-TEST(ParseProtoSpan, ReadsWhatProtobufWrites) {
-  EXPECT_EQ(ParseProtoSpan("30s"), seconds(30));
-  EXPECT_EQ(ParseProtoSpan("1.500s"), milliseconds(1'500));
-  EXPECT_EQ(ParseProtoSpan("-1.500s"), milliseconds(-1'500));
-  EXPECT_EQ(ParseProtoSpan("0s"), milliseconds(0));
-  EXPECT_EQ(ParseProtoSpan("30"), std::nullopt);
-  EXPECT_EQ(ParseProtoSpan("s"), std::nullopt);
-  EXPECT_EQ(ParseProtoSpan("9223372036854775807s"), std::nullopt);
 }
 
 }  // namespace

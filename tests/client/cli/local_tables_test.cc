@@ -105,11 +105,12 @@ TEST_F(LocalTables, CompactedCopyHasTheSameRowsAndIds) {
       const auto before = Tree(table);
       ASSERT_EQ(CompactDir({"--naming", naming, "--json"}), kDone) << world.err;
       const Json reply = Json::parse(world.out);
-      EXPECT_EQ(Text(reply["partitions"][0], "base").find("_v") != std::string::npos,
+      EXPECT_EQ(reply["partitions"][0].value("base", "").find("_v") != std::string::npos,
                 naming == "hive4");
-      EXPECT_EQ(Number(reply["bytes"], "copied") + Number(reply["bytes"], "rewritten"),
-                Number(reply["bytes"], "total"));
-      EXPECT_EQ(Number(reply, "rows"),
+      const auto number = [](const Json& text) { return std::stoll(text.get<std::string>()); };
+      EXPECT_EQ(number(reply["bytes"]["copied"]) + number(reply["bytes"]["rewritten"]),
+                number(reply["bytes"]["total"]));
+      EXPECT_EQ(number(reply["rows"]),
                 std::ranges::count(Contents(hive / name / "expected.jsonl"), '\n'));
       EXPECT_EQ(Rows(output), Rows(table));
       EXPECT_EQ(world.Run({"check", output, "--ddl", ddl}), kDone) << world.out;
@@ -314,8 +315,8 @@ TEST_F(LocalTables, CheckReadsTheDataAndContinuesAfterAProblem) {
   EXPECT_EQ(world.Run({"check", table, "--json"}), kProblemsFound);
   const Json problems = Json::parse(world.out)["problems"];
   ASSERT_GE(problems.size(), 2U);
-  EXPECT_EQ(Text(problems.front(), "path"), zeroed.string());
-  EXPECT_EQ(Text(problems.back(), "path"), cut.string());
+  EXPECT_EQ(problems.front()["path"], zeroed.string());
+  EXPECT_EQ(problems.back()["path"], cut.string());
   EXPECT_EQ(world.Run({"check", output}), kNotFound);
 }
 

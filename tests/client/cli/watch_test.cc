@@ -1,6 +1,5 @@
 // What `watch events` asks for and prints.
 #include "client/cli/output/exit_codes.h"
-#include "client/session/message_json.h"
 #include "storage/model/errors.h"
 #include "tests/client/cli/world.h"
 #include "tests/testing/status_matchers.h"
@@ -25,9 +24,6 @@ void Name(v1::EventTable* table) {
   table->set_table_id(3);
   table->mutable_name()->set_database("sales");
   table->mutable_name()->set_table("orders");
-}
-std::string JsonOf(const google::protobuf::Message& message) {
-  return client::MessageToJson(message).value();
 }
 
 // One event of each kind.
@@ -85,7 +81,7 @@ v1::WatchEventsResponse Everything() {
 
 TEST(WatchEvents, PrintsALineForEachEvent) {
   ToolWorld world;
-  world.told_events = {JsonOf(v1::WatchEventsResponse()), JsonOf(Everything())};
+  world.told_events = {v1::WatchEventsResponse(), Everything()};
   EXPECT_EQ(world.Run({"watch", "events"}), kDone);
   const std::string time = "  2026-10-01 00:00:00Z  ";
   EXPECT_EQ(world.out,
@@ -101,18 +97,19 @@ TEST(WatchEvents, PrintsALineForEachEvent) {
                 "compaction 5 (major of sales.orders/p=1) is ready_for_cleaning\n");
   EXPECT_EQ(world.err, "resume with --after 41\n");
   EXPECT_EQ(world.watched_endpoint, "unix:/run/skep/skepd.sock");
-  EXPECT_THAT(world.watched, ElementsAre("{}"));
+  ASSERT_EQ(world.watched.size(), 1u);
+  EXPECT_EQ(world.watched[0].ByteSizeLong(), 0u);
 }
 
 TEST(WatchEvents, PrintsJsonLines) {
   ToolWorld world;
-  world.told_events = {JsonOf(Everything())};
+  world.told_events = {Everything()};
   EXPECT_EQ(world.Run({"watch", "events", "--json", "--limit", "2"}), kDone);
   std::istringstream lines(world.out);
   std::string line;
   int count = 0;
   while (std::getline(lines, line)) {
-    EXPECT_EQ(Number(Object(Json::parse(line), "revision"), "index"), ++count);
+    EXPECT_EQ(Json::parse(line)["revision"]["index"], ++count);
   }
   EXPECT_EQ(count, 2);
   EXPECT_EQ(world.err, "") << "enough was asked for";
@@ -133,8 +130,7 @@ TEST(WatchEvents, AsksForWhatTheLineSays) {
             kDone);
   EXPECT_EQ(world.watched_endpoint, "unix:/other");
   ASSERT_EQ(world.watched.size(), 1u);
-  v1::WatchEventsRequest request;
-  ASSERT_TRUE(client::MessageFromJson(world.watched[0], "", &request).ok());
+  const v1::WatchEventsRequest& request = world.watched[0];
   EXPECT_EQ(request.after().seq(), 41);
   EXPECT_EQ(request.after().index(), 3);
   EXPECT_EQ(request.tables(0).table(), "orders");
@@ -165,7 +161,7 @@ TEST(WatchEvents, SaysHowToGoOnWhereItBreaks) {
   v1::WatchEventsResponse progress;
   progress.mutable_revision()->set_seq(12);
   progress.mutable_revision()->set_index(2);
-  world.told_events = {JsonOf(progress)};
+  world.told_events = {progress};
   world.watch_end = absl::UnavailableError("the server went");
   EXPECT_EQ(world.Run({"watch", "events"}), kUnavailable);
   EXPECT_THAT(world.err, HasSubstr("resume with --after 12.2\n"));

@@ -12,58 +12,6 @@
 #include "storage/fs/posix_file_system.h"
 #include "tests/client/session/fakes.h"
 
-#include "proto/skep/v1/admin_service.pb.h"
-
-namespace skep::client {
-
-template <>
-struct Rpc<v1::GetStatusRequest> {
-  using Response = v1::GetStatusResponse;
-  static constexpr char kMethod[] = "/skep.v1.AdminService/GetStatus";
-};
-template <>
-struct Rpc<v1::ExplainLockRequest> {
-  using Response = v1::ExplainLockResponse;
-  static constexpr char kMethod[] = "/skep.v1.AdminService/ExplainLock";
-};
-template <>
-struct Rpc<v1::ExplainCleanerRequest> {
-  using Response = v1::ExplainCleanerResponse;
-  static constexpr char kMethod[] = "/skep.v1.AdminService/ExplainCleaner";
-};
-template <>
-struct Rpc<v1::ExplainCompactionRequest> {
-  using Response = v1::ExplainCompactionResponse;
-  static constexpr char kMethod[] = "/skep.v1.AdminService/ExplainCompaction";
-};
-template <>
-struct Rpc<v1::ListTransactionsRequest> {
-  using Response = v1::ListTransactionsResponse;
-  static constexpr char kMethod[] = "/skep.v1.TransactionService/ListTransactions";
-};
-template <>
-struct Rpc<v1::ListLocksRequest> {
-  using Response = v1::ListLocksResponse;
-  static constexpr char kMethod[] = "/skep.v1.LockService/ListLocks";
-};
-template <>
-struct Rpc<v1::ListCompactionsRequest> {
-  using Response = v1::ListCompactionsResponse;
-  static constexpr char kMethod[] = "/skep.v1.CompactionService/ListCompactions";
-};
-template <>
-struct Rpc<v1::ListDirectoriesRequest> {
-  using Response = v1::ListDirectoriesResponse;
-  static constexpr char kMethod[] = "/skep.v1.TableService/ListDirectories";
-};
-template <>
-struct Rpc<v1::PlanCompactionRequest> {
-  using Response = v1::PlanCompactionResponse;
-  static constexpr char kMethod[] = "/skep.v1.CompactionService/PlanCompaction";
-};
-
-}  // namespace skep::client
-
 namespace skep::cli {
 
 struct ToolWorld : client::World {
@@ -94,11 +42,11 @@ struct ToolWorld : client::World {
         },
         .watch_events = [this](const std::string& endpoint,
                                const Credentials&,
-                               std::string_view request,
-                               const client::ToldEvents& told) -> absl::Status {
+                               const v1::WatchEventsRequest& request,
+                               const client::EventHandler& told) -> absl::Status {
           watched_endpoint = endpoint;
           watched.emplace_back(request);
-          for (const std::string& message : told_events) {
+          for (const auto& message : told_events) {
             if (!told(message)) return absl::OkStatus();
           }
           return watch_end;
@@ -126,10 +74,10 @@ struct ToolWorld : client::World {
   fs::PosixFileSystem files;
   client::SessionOptions connected;
   // What a watcher is told, and how it ends then.
-  std::vector<std::string> told_events;
+  std::vector<v1::WatchEventsResponse> told_events;
   absl::Status watch_end;
   std::string watched_endpoint;
-  std::vector<std::string> watched;  // requests
+  std::vector<v1::WatchEventsRequest> watched;
   std::string out;
   std::string err;
 };

@@ -9,17 +9,6 @@
 
 namespace skep::client {
 
-template <>
-struct Rpc<v1::ListTransactionsRequest> {
-  using Response = v1::ListTransactionsResponse;
-  static constexpr char kMethod[] = "/skep.v1.TransactionService/ListTransactions";
-};
-template <>
-struct Rpc<v1::GetStatusRequest> {
-  using Response = v1::GetStatusResponse;
-  static constexpr char kMethod[] = "/skep.v1.AdminService/GetStatus";
-};
-
 namespace {
 
 using ::skep::testing::HasMessage;

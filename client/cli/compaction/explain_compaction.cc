@@ -1,0 +1,111 @@
+// `explain cleaner` and `explain compaction`.
+
+#include <set>
+#include <string>
+
+#include <fmt/format.h>
+
+#include "client/cli/arguments/resource.h"
+#include "client/cli/arguments/usage.h"
+#include "client/cli/commands.h"
+#include "client/cli/output/exit_codes.h"
+#include "client/cli/output/print.h"
+#include "client/cli/transactions/explain.h"
+#include "storage/base/counted.h"
+#include "storage/base/status_macros.h"
+
+namespace skep::cli {
+namespace {
+
+std::string CleanerText(const v1::ExplainCleanerResponse& reply, const TimeCells& times) {
+  std::string text;
+  for (const auto& entry : reply.entries()) {
+    const auto& compaction = entry.compaction();
+    std::string where = TableOf(compaction.table());
+    if (!compaction.partition().empty()) where += "/" + compaction.partition();
+    text +=
+        fmt::format("{} (compaction {}): {}\n", where, compaction.compaction_id(), entry.summary());
+    for (const std::string& directory : entry.directories()) text += "  waits: " + directory + "\n";
+    std::set<int64_t> open;
+    for (const auto& pin : entry.pins()) {
+      if (!pin.ended()) open.insert(pin.txn_id());
+      // Of a transaction that ended before the server's last start only its id is known.
+      const bool known = !pin.user().empty();
+      text += fmt::format(
+          "  pinned by transaction {}{}, snapshot {}{}{}\n",
+          pin.txn_id(),
+          known ? fmt::format(" of {}, opened {}", OwnerOf(pin), times.Show(pin.open_time())) : "",
+          pin.snapshot_seq(),
+          pin.every_table() ? ", pins every table until it names one" : "",
+          pin.ended() ? ", aborted less than one lease ago" : "");
+    }
+    text += ByForce(open);
+    std::string next = times.ShowDue(compaction.next_clean_time());
+    if (open.empty() && !next.empty()) text += "  next attempt: " + next + "\n";
+  }
+  return text.empty() ? "nothing is waiting for the cleaner\n" : text;
+}
+
+// "  last: compaction 7, major, failed 3m ago: bucket_00000 is damaged"
+std::string LatestText(const v1::Compaction& latest, const TimeCells& times) {
+  std::string when;
+  for (const auto& time :
+       {latest.end_time(), latest.commit_time(), latest.start_time(), latest.enqueue_time()}) {
+    if (when.empty()) when = times.Show(time);
+  }
+  const std::string text = fmt::format("  last: compaction {}, {}, {} {}",
+                                       latest.compaction_id(),
+                                       LowerWords(EnumWord(latest.type())),
+                                       LowerWords(EnumWord(latest.state())),
+                                       when);
+  const std::string& error = latest.error_message();
+  return text + (error.empty() ? "" : ": " + error) + "\n";
+}
+
+std::string DecisionText(const v1::ExplainCompactionResponse& reply, const TimeCells& times) {
+  std::string text;
+  for (const auto& entry : reply.entries()) {
+    const std::string decision = LowerWords(EnumWord(entry.decision()));
+    const std::string& partition = entry.partition();
+    text += fmt::format("{}{}: {}\n",
+                        partition.empty() ? "" : partition + ": ",
+                        decision.empty() ? "nothing to do" : decision,
+                        entry.reason());
+    text += fmt::format("  base {}, {} with {} (thresholds: {} deltas, {:.0f} % of the base)\n",
+                        FormatBytes(entry.base_bytes()),
+                        Counted(entry.delta_count(), "delta"),
+                        FormatBytes(entry.delta_bytes()),
+                        entry.delta_count_threshold(),
+                        entry.delta_size_threshold() * 100);
+    if (!entry.blocked_by().empty()) text += "  not queued because: " + entry.blocked_by() + "\n";
+    if (entry.has_latest()) text += LatestText(entry.latest(), times);
+  }
+  return text.empty() ? "no partitions\n" : text;
+}
+
+}  // namespace
+
+absl::StatusOr<int> RunCommand(Run& run, const ExplainCleaner& options) {
+  v1::ExplainCleanerRequest request;
+  if (!options.table.empty()) {
+    SKEP_ASSIGN_OR_RETURN(const TableName table, ParseTableArgument(options.table));
+    *request.mutable_table() = ProtoName(table);
+  }
+  SKEP_ASSIGN_OR_RETURN(const auto reply, run.Call(request));
+  SKEP_ASSIGN_OR_RETURN(const Json json, JsonOf(reply));
+  SKEP_RETURN_IF_ERROR(PrintExplanation(run, json, CleanerText(reply, TimesOf(run))));
+  return kDone;
+}
+
+absl::StatusOr<int> RunCommand(Run& run, const ExplainCompaction& options) {
+  SKEP_ASSIGN_OR_RETURN(const Resource resource, ParseResource(options.resource, Scope::kTable));
+  v1::ExplainCompactionRequest request;
+  *request.mutable_table() = ProtoName(resource.name());
+  request.set_partition(resource.partition);
+  SKEP_ASSIGN_OR_RETURN(const auto reply, run.Call(request));
+  SKEP_ASSIGN_OR_RETURN(const Json json, JsonOf(reply));
+  SKEP_RETURN_IF_ERROR(PrintExplanation(run, json, DecisionText(reply, TimesOf(run))));
+  return kDone;
+}
+
+}  // namespace skep::cli
