@@ -10,6 +10,8 @@
 namespace skep::ddl {
 namespace {
 
+constexpr char kPositionPayload[] = "skep.ddl/position";
+
 bool IsBlank(char c) { return c == ' ' || c == '\t' || c == '\n' || c == '\r' || c == '\f'; }
 bool IsDigit(char c) { return c >= '0' && c <= '9'; }
 bool IsWordStart(char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_'; }
@@ -245,10 +247,21 @@ absl::Status ErrorAt(ErrorReason reason,
   }
   line.append(source.substr(first, last - first)).append(last < end ? "..." : "");
   while (!line.empty() && IsBlank(line.back())) line.pop_back();
-  return MakeError(reason,
-                   "line " + line_number + ", column " + column + ": " + std::string(what) + "\n" +
-                       line + "\n" + below + "^",
-                   {{"field", "text"}, {"line", line_number}, {"column", column}});
+  absl::Status error = MakeError(reason,
+                                 "line " + line_number + ", column " + column + ": " +
+                                     std::string(what) + "\n" + line + "\n" + below + "^",
+                                 {{"field", "text"}, {"line", line_number}, {"column", column}});
+  error.SetPayload(kPositionPayload, absl::Cord());
+  return error;
+}
+
+bool HasPosition(const absl::Status& error) {
+  return error.GetPayload(kPositionPayload).has_value();
+}
+
+absl::Status WithoutPosition(absl::Status error) {
+  error.ErasePayload(kPositionPayload);
+  return error;
 }
 
 absl::StatusOr<std::vector<Token>> Tokenize(std::string_view source, size_t max_tokens) {

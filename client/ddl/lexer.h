@@ -32,6 +32,11 @@ absl::Status ErrorAt(ErrorReason reason,
                      size_t offset,
                      std::string_view what);
 
+// Whether the error comes from ErrorAt, and so begins with its place.
+bool HasPosition(const absl::Status& error);
+// For an error whose place is in another text than the caller's.
+absl::Status WithoutPosition(absl::Status error);
+
 // Splits Hive's SQL text; the last token is kEnd. Strings resolve Hive's escapes (\n \t \'
 // \\ \uXXXX \ooo …;
 // \% and \_ keep their backslash). Errors: kInvalidRequest for an open quote, a character that

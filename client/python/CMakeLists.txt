@@ -12,7 +12,7 @@ skep_unity_batches(sources skep_python ${sources})
 nanobind_add_module(skep_python NB_DOMAIN skep NB_SUPPRESS_WARNINGS NOMINSIZE PROTECT_STACK ${sources})
 set_target_properties(skep_python PROPERTIES OUTPUT_NAME _native LIBRARY_OUTPUT_DIRECTORY "${package}")
 target_compile_definitions(skep_python PRIVATE "SKEP_PACKAGE_VERSION=\"${PROJECT_VERSION}\"")
-target_link_libraries(skep_python PRIVATE skep_options skep::client_table skep::arrow)
+target_link_libraries(skep_python PRIVATE skep_options skep::client_sql skep::client_table skep::arrow)
 target_link_options(skep_python PRIVATE LINKER:--exclude-libs,ALL LINKER:--as-needed)
 set_target_properties(nanobind-static-ps PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 0)
 if(SKEP_QUICK_BUILD)
@@ -20,10 +20,15 @@ if(SKEP_QUICK_BUILD)
 endif()
 
 # The loader takes two libraries with one soname for the same, so whichever of Skep and pyarrow was imported first would
-# supply Arrow to both. The package has its own copies under other names.
+# supply Arrow to both. The package has its own copies under other names, of DuckDB too.
+find_program(SKEP_PATCHELF patchelf HINTS "${tools}/bin" REQUIRED)
+set(patch "${SKEP_PATCHELF}" --set-rpath "$ORIGIN" --replace-needed libduckdb.so libskep_duckdb.so)
+add_custom_command(OUTPUT "${package}/libskep_duckdb.so"
+  COMMAND "${SKEP_PATCHELF}" --set-soname libskep_duckdb.so --output "${package}/libskep_duckdb.so"
+          "${SKEP_DUCKDB_DIR}/libduckdb.so"
+  DEPENDS "${SKEP_DUCKDB_DIR}/libduckdb.so" VERBATIM)
+target_sources(skep_python PRIVATE "${package}/libskep_duckdb.so")
 if(SKEP_ARROW_FROM_WHEEL)
-  find_program(SKEP_PATCHELF patchelf HINTS "${tools}/bin" REQUIRED)
-  set(patch "${SKEP_PATCHELF}" --set-rpath "$ORIGIN")
   foreach(name arrow arrow_s3 parquet)
     list(APPEND patch --replace-needed lib${name}.so.${ArrowWheel_SOVERSION} libskep_${name}.so)
   endforeach()
@@ -41,13 +46,14 @@ if(SKEP_ARROW_FROM_WHEEL)
       DEPENDS "${ArrowWheel_${name}_LIBRARY}" VERBATIM)
     target_sources(skep_python PRIVATE "${copy}")
   endforeach()
-  add_custom_command(TARGET skep_python POST_BUILD COMMAND ${patch} "$<TARGET_FILE:skep_python>" VERBATIM)
 endif()
+add_custom_command(TARGET skep_python POST_BUILD COMMAND ${patch} "$<TARGET_FILE:skep_python>" VERBATIM)
 
 if(SKBUILD)
   install(DIRECTORY "${package}" DESTINATION .)
   file(GLOB arrow_notices "${ARROW_WHEEL_DIR}/../pyarrow-*.dist-info/licenses/*")
   install(FILES ${arrow_notices} DESTINATION "${SKBUILD_METADATA_DIR}/licenses/arrow")
+  install(FILES "${SKEP_DUCKDB_DIR}/LICENSE" DESTINATION "${SKBUILD_METADATA_DIR}/licenses/duckdb" OPTIONAL)
 else()
   file(GLOB files CONFIGURE_DEPENDS RELATIVE "${CMAKE_CURRENT_SOURCE_DIR}/skep" skep/*.py skep/*.pyi skep/py.typed)
   file(MAKE_DIRECTORY "${package}")

@@ -10,6 +10,11 @@
 
 namespace skep::python {
 
+// The class of the module that offers a batch to Python.
+struct Batch {
+  std::shared_ptr<arrow::RecordBatch> rows;
+};
+
 // Calls `batch.__arrow_c_array__()`. The result shares the producer's buffers.
 std::shared_ptr<arrow::RecordBatch> ImportBatch(nanobind::handle batch);
 

@@ -6,8 +6,11 @@
 
 #include <memory>
 #include <mutex>
+#include <string>
+#include <string_view>
 #include <tuple>
 #include <utility>
+#include <vector>
 
 #include <absl/status/status.h>
 #include <absl/status/statusor.h>
@@ -30,6 +33,17 @@ template <class T>
 T Check(absl::StatusOr<T> result) {
   Check(result.status());
   return *std::move(result);
+}
+
+// Paths in messages need not be UTF-8. This and Take need the GIL.
+inline nanobind::object Text(std::string_view text) {
+  return nanobind::steal(PyUnicode_DecodeUTF8(text.data(), std::ssize(text), "backslashreplace"));
+}
+
+inline nanobind::list Take(std::vector<std::string>& warnings) {
+  nanobind::list texts;
+  for (const std::string& warning : std::exchange(warnings, {})) texts.append(Text(warning));
+  return texts;
 }
 
 // gRPC's threads do not exist in a forked child, so any call there would wait forever.

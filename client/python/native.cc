@@ -22,6 +22,7 @@
 
 #include "client/python/capsules.h"
 #include "client/python/handle.h"
+#include "client/python/sql.h"
 #include "skep/errors.h"
 #include "skep/merge.h"
 #include "skep/session.h"
@@ -45,10 +46,6 @@ using Transaction = Handle<client::Transaction>;
 using Writer = Handle<client::TableWriter>;
 using Stream = Handle<client::StreamWriter>;
 
-struct Batch {
-  std::shared_ptr<arrow::RecordBatch> rows;
-};
-
 struct Reader {
   Handle<client::TableReader> handle;
   bool row_ids = false;
@@ -56,11 +53,6 @@ struct Reader {
 };
 
 TableName NameOf(const std::string& table) { return Check(ParseTableName(table)); }
-
-// Paths in messages need not be UTF-8.
-nb::object Text(std::string_view text) {
-  return nb::steal(PyUnicode_DecodeUTF8(text.data(), std::ssize(text), "backslashreplace"));
-}
 
 void RaiseInPython(const absl::Status& status) {
   nb::dict metadata;
@@ -141,12 +133,6 @@ std::optional<Batch> NextBatch(const Reader& reader) {
   std::optional<client::RowBatch> batch = Check(reader.handle->Next());
   if (!batch) return std::nullopt;
   return reader.row_ids ? WithRowIds(*std::move(batch)) : Batch{batch->rows};
-}
-
-nb::list Take(Strings& warnings) {
-  nb::list texts;
-  for (const std::string& warning : std::exchange(warnings, {})) texts.append(Text(warning));
-  return texts;
 }
 
 Reader OpenReader(const Transaction& txn, const std::string& table, client::ReadOptions options) {
@@ -420,6 +406,7 @@ void DefineModule(nb::module_& module) {
   DefineStream(module);
   DefineTransaction(module);
   DefineSession(module);
+  DefineSql(module);
 }
 
 }  // namespace

@@ -13,6 +13,7 @@ skep_module(client_sql_engine PROFILE arrow SOURCES ${per_row}
   PRIVATE absl::strings fmt::fmt)
 
 skep_module(client_sql PROFILE cold SOURCES *.cc */*.cc EXCLUDE ${per_row}
-  PUBLIC skep::client_table
-  PRIVATE skep::client_sql_engine skep::client_catalog skep::client_ddl absl::strings absl::time fmt::fmt
+  APART public_connection.cc parameters.cc statements/activity.cc statements/table_version.cc
+  PUBLIC skep::client_table skep::arrow
+  PRIVATE skep::proto_wire skep::storage_remote skep::client_sql_engine skep::client_catalog skep::client_ddl absl::strings absl::time fmt::fmt
           nlohmann_json::nlohmann_json)

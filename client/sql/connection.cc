@@ -123,7 +123,8 @@ absl::StatusOr<std::unique_ptr<Connection>> Connection::Open(Environment environ
 }
 
 absl::StatusOr<std::string> Connection::Execute(const StatementText& statement,
-                                                const client::RowSink& sink) {
+                                                const ResultSink& sink,
+                                                std::span<const Expression> parameters) {
   State& state = *state_;
   state.interrupted = false;
   const absl::StatusOr<std::string> text =
@@ -134,7 +135,7 @@ absl::StatusOr<std::string> Connection::Execute(const StatementText& statement,
                   state.settings,
                   state.interrupted,
                   sink,
-                  Parser(text.ok() ? *text : statement.text)};
+                  Parser(text.ok() ? *text : statement.text, parameters)};
   const size_t start = context.parser.offset();
   absl::Status status = text.ok() ? Dispatch(context) : text.status();
   if (status.ok()) status = state.transactions.EndStatement();
@@ -144,8 +145,7 @@ absl::StatusOr<std::string> Connection::Execute(const StatementText& statement,
       !absl::IsCancelled(status)) {
     status = absl::CancelledError("interrupted");
   }
-  if (MetadataOf(status).contains("line") && status.message().substr(0, 5) == "line ")
-    return statement.Relocate(status);
+  if (ddl::HasPosition(status)) return statement.Relocate(status);
   ErrorMetadata place = MetadataOf(statement.Relocate(context.parser.ErrorAt(start, "")));
   return Annotate(status, fmt::format("line {}, column {}", place["line"], place["column"]));
 }
@@ -155,6 +155,7 @@ absl::Status Connection::Use(const std::string& database) {
   return Execute({"USE `" + name + "`"}, {}).status();
 }
 
+void Connection::Fail() { state_->transactions.Fail(); }
 bool Connection::in_transaction() const { return state_->transactions.in_block(); }
 Settings& Connection::settings() { return state_->settings; }
 

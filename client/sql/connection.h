@@ -1,14 +1,16 @@
 #pragma once
 
 #include <memory>
+#include <span>
 #include <string>
 #include <vector>
 
 #include <absl/status/statusor.h>
 
 #include "client/sql/environment.h"
+#include "client/sql/result.h"
+#include "client/sql/syntax/ast.h"
 #include "client/sql/syntax/script.h"
-#include "client/table/read_rows.h"
 
 namespace skep::sql {
 
@@ -29,8 +31,13 @@ class Connection {
   // Sends the result, if there is one, to `sink`, and returns a message such as "2 rows inserted".
   // An error names its line and rolls the transaction back. If BEGIN opened it, further statements
   // are refused until ROLLBACK.
-  absl::StatusOr<std::string> Execute(const StatementText& statement, const client::RowSink& sink);
+  // Each `?` takes the next of `parameters`, which are literals.
+  absl::StatusOr<std::string> Execute(const StatementText& statement,
+                                      const ResultSink& sink,
+                                      std::span<const Expression> parameters = {});
 
+  // Has the effect of a statement that failed.
+  void Fail();
   // As the statement USE.
   absl::Status Use(const std::string& database);
   // Between BEGIN and COMMIT or ROLLBACK.

@@ -74,7 +74,8 @@ install(FILES "${SKEP_DUCKDB_DIR}/LICENSE" DESTINATION "${SKEP_PRIVATE_LIBDIR}/d
 set(SKEP_CLIENT_ROOMS
   skep_arrow skep_parquet skep_storage_base skep_storage_model skep_storage_fs skep_storage_acid skep_storage_format
   skep_storage_table skep_orc_proto skep_proto skep_proto_wire skep_client_ddl skep_client_session
-  skep_arrow_s3 skep_storage_remote skep_storage_compact skep_client_table skep_client_catalog skep_client_ingest)
+  skep_arrow_s3 skep_storage_remote skep_storage_compact skep_client_table skep_client_catalog skep_client_ingest
+  skep_client_sql_engine skep_client_sql)
 install(TARGETS ${SKEP_CLIENT_ROOMS} EXPORT SkepTargets ARCHIVE DESTINATION "${SKEP_PRIVATE_LIBDIR}" COMPONENT dev)
 install(EXPORT SkepTargets NAMESPACE Skep:: DESTINATION "${CMAKE_INSTALL_LIBDIR}/cmake/Skep" COMPONENT dev)
 install(DIRECTORY client/include/skep DESTINATION "${CMAKE_INSTALL_INCLUDEDIR}" COMPONENT dev FILES_MATCHING PATTERN "*.h")
@@ -83,7 +84,7 @@ install(FILES storage/model/credentials.h storage/model/errors.h storage/model/i
         DESTINATION "${CMAKE_INSTALL_INCLUDEDIR}/skep/storage/model" COMPONENT dev)
 configure_package_config_file(deploy/cmake/SkepConfig.cmake.in "${CMAKE_BINARY_DIR}/deploy/SkepConfig.cmake"
   INSTALL_DESTINATION "${CMAKE_INSTALL_LIBDIR}/cmake/Skep" PATH_VARS SKEP_PRIVATE_LIBDIR CMAKE_INSTALL_INCLUDEDIR)
-write_basic_package_version_file("${CMAKE_BINARY_DIR}/deploy/SkepConfigVersion.cmake" COMPATIBILITY SameMinorVersion)
+write_basic_package_version_file("${CMAKE_BINARY_DIR}/deploy/SkepConfigVersion.cmake" COMPATIBILITY AnyNewerVersion)
 install(FILES "${CMAKE_BINARY_DIR}/deploy/SkepConfig.cmake" "${CMAKE_BINARY_DIR}/deploy/SkepConfigVersion.cmake"
               deploy/cmake/FindArrowWheel.cmake
         DESTINATION "${CMAKE_INSTALL_LIBDIR}/cmake/Skep" COMPONENT dev)

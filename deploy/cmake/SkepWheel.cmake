@@ -7,9 +7,15 @@ execute_process(COMMAND "${Python_EXECUTABLE}" -c "import pyarrow; print(pyarrow
                 OUTPUT_VARIABLE SKEP_ARROW_WHEEL COMMAND_ERROR_IS_FATAL ANY)
 set(CMAKE_DISABLE_FIND_PACKAGE_Arrow ON)
 
+# pip may be building a fresh clone. Its isolated environment would hide pip itself from the script.
+if(NOT SKEP_DUCKDB_DIR)
+  execute_process(COMMAND env -u PYTHONPATH -u PYTHONNOUSERSITE "${PROJECT_SOURCE_DIR}/deploy/setup.sh" --duckdb
+                  COMMAND_ERROR_IS_FATAL ANY)
+endif()
+
 include(SkepDependencies)
 include(SkepModule)
-foreach(directory proto storage client/ddl client/session client/table)
+foreach(directory proto storage client/ddl client/session client/table client/catalog client/sql)
   add_subdirectory(${directory} EXCLUDE_FROM_ALL)
 endforeach()
 add_subdirectory(client/python)

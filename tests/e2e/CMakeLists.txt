@@ -19,7 +19,7 @@ add_dependencies(skep_e2e skepd skepd_crash skepctl skep_orders)
 
 skep_test(e2e_test PROFILE test_arrow
   SOURCES *_test.cc ../storage/format/made_file.cc EXCLUDE bad_*.cc kill_test.cc
-  DEPS skep_e2e skep::client_ingest skep::storage_format skep::orc_proto nlohmann_json::nlohmann_json LABELS e2e)
+  DEPS skep_e2e skep::client_ingest skep::client_sql skep::storage_format skep::orc_proto nlohmann_json::nlohmann_json LABELS e2e)
 skep_test(e2e_bad_input_test PROFILE test_arrow SOURCES bad_*.cc
   DEPS skep_e2e skep::client_table skep::client_session skep::arrow LABELS e2e TIMEOUT 900)
 skep_test(e2e_kill_test SOURCES kill_test.cc DEPS skep_e2e LABELS e2e TIMEOUT 1800)

@@ -10,6 +10,7 @@
 
 #include "skep/ingest.h"
 #include "skep/session.h"
+#include "skep/sql.h"
 #include "skep/stream_writer.h"
 #include "skep/table_reader.h"
 #include "skep/table_writer.h"
@@ -145,6 +146,27 @@ TEST_F(LibraryTest, ManagesTheCatalog) {
           [&](const std::string& json) { return (events += json).find("newName") == events.npos; }),
       IsOk());
   EXPECT_THAT(events, ::testing::HasSubstr("newName"));
+}
+
+TEST_F(LibraryTest, RunsSqlWithParameters) {
+  SKEP_ASSERT_OK_AND_ASSIGN(const auto deleted,
+                            session->Sql("DELETE FROM d.t WHERE k = ?", {arrow::MakeScalar(2)}));
+  EXPECT_EQ(deleted.schema->num_fields(), 0);
+  EXPECT_THAT(session->Sql("BEGIN"), testing::HasReason(ErrorReason::kOperationNotAllowed));
+
+  SKEP_ASSERT_OK_AND_ASSIGN(const auto sql,
+                            client::SqlConnection::Open(*session, {.database = "d"}));
+  std::vector<int32_t> keys;
+  const auto collect = [&](const std::shared_ptr<arrow::RecordBatch>& batch) {
+    for (const auto key : static_cast<const arrow::Int32Array&>(*batch->column(0)))
+      keys.push_back(*key);
+    return absl::OkStatus();
+  };
+  SKEP_ASSERT_OK_AND_ASSIGN(const auto result,
+                            sql->Execute("SELECT * FROM t ORDER BY k", {}, collect));
+  EXPECT_EQ(result.schema->ToString(), "k: int32\nat: timestamp[us]");
+  EXPECT_THAT(keys, ::testing::ElementsAre(1, 3));
+  EXPECT_TRUE(result.batches.empty());
 }
 
 }  // namespace

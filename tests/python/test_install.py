@@ -23,6 +23,7 @@ with skep.connect() as session:
         if sys.argv[2] == "orc":
             txn.update_rows(table, txn.read(table, row_ids=True))
         assert txn.read(table).to_arrow().sort_by("k").to_pylist() == rows.to_pylist()
+    assert session.sql(f"SELECT s FROM {{table}} WHERE k = ?", [2]).to_arrow().to_pylist() == [{{"s": "b"}}]
 print(json.dumps([skep.__file__, pyarrow.__version__, open("/proc/self/maps").read()]))
 """
 

@@ -98,6 +98,7 @@ class SessionTest(SqlTest):
         self.wait_for_waiter()
         self.assertRegex(self.try_sql("show locks a extended").stdout, r"(?s)HEARTBEAT.*acquired +EXCL_WRITE.*waiting")
         self.assertEqual(self.try_sql("SHOW LOCKS b").stdout, "")
+        self.assertIn("waiting for a lock", waiter.stderr.readline())
         first = self.listed("transactions")[0]["txnId"]
         self.assertIn(f"\n{first}\tOPEN\t", self.try_sql("SHOW TRANSACTIONS", "-o", "hive").stdout)
         self.sql(f"ABORT TRANSACTIONS {first}")

@@ -1,11 +1,17 @@
 #include "client/cli/output/row_printer.h"
 
+#include <algorithm>
 #include <utility>
+
+#include <arrow/array/array_decimal.h>
+#include <arrow/record_batch.h>
+#include <arrow/util/decimal.h>
 
 #include "client/cli/output/reply.h"
 #include "storage/base/counted.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/format/vocabulary.h"
 
 namespace skep::cli {
 namespace {
@@ -21,6 +27,16 @@ std::string Cell(const std::string& json) {
   return value.is_string() ? value.get<std::string>() : json;
 }
 
+std::string QuotedDecimal(const arrow::Array& array, int64_t row, int32_t scale) {
+  const arrow::Decimal128 value(static_cast<const arrow::Decimal128Array&>(array).GetValue(row));
+  std::string digits = arrow::Decimal128(arrow::Decimal128::Abs(value)).ToIntegerString();
+  if (scale > 0) {
+    digits.insert(0, std::max<int64_t>(scale + 1 - std::ssize(digits), 0), '0');
+    digits.insert(digits.size() - scale, 1, '.');
+  }
+  return fmt::format("\"{}{}\"", value.IsNegative() ? "-" : "", digits);
+}
+
 }  // namespace
 
 RowPrinter::RowPrinter(Run& run, bool row_ids, Output output)
@@ -32,6 +48,31 @@ RowPrinter::RowPrinter(Run& run, bool row_ids, Output output)
 client::RowSink RowPrinter::Sink() {
   return {[this](const std::vector<std::string>& columns) { return Header(columns); },
           [this](const client::TextRow& row) { return Row(row); }};
+}
+
+absl::Status RowPrinter::Start(const std::vector<Column>& columns) {
+  std::vector<std::string> names;
+  for (const Column& column : columns) names.push_back(column.name);
+  return Header(names);
+}
+
+absl::Status RowPrinter::Print(const arrow::RecordBatch& batch,
+                               const std::vector<Column>& columns) {
+  const auto& arrays = batch.columns();
+  client::TextRow text{.values = std::vector<std::string>(columns.size())};
+  for (int64_t row = 0; row < batch.num_rows(); ++row) {
+    for (size_t i = 0; i < columns.size(); ++i) {
+      const HiveType& type = columns[i].type;
+      text.values[i].clear();
+      if (type.kind == TypeKind::kDecimal && arrays[i]->IsValid(row)) {
+        text.values[i] = QuotedDecimal(*arrays[i], row, type.scale);
+      } else {
+        format::AppendJson(*arrays[i], row, type, &text.values[i]);
+      }
+    }
+    SKEP_RETURN_IF_ERROR(Row(text));
+  }
+  return absl::OkStatus();
 }
 
 absl::Status RowPrinter::Header(const std::vector<std::string>& columns) {

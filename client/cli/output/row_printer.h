@@ -9,6 +9,7 @@
 #include "client/cli/context.h"
 #include "client/cli/output/listing.h"
 #include "client/table/read_rows.h"
+#include "storage/model/hive_type.h"
 
 namespace skep::cli {
 
@@ -18,6 +19,9 @@ class RowPrinter {
   RowPrinter(Run& run, bool row_ids, Output output);
 
   client::RowSink Sink();
+  // In place of the sink, for the result of SQL: decimals have all their places.
+  absl::Status Start(const std::vector<Column>& columns);
+  absl::Status Print(const arrow::RecordBatch& batch, const std::vector<Column>& columns);
   absl::Status End();
 
  private:

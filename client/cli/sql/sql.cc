@@ -8,6 +8,7 @@
 
 #include <fmt/format.h>
 
+#include "client/cli/arguments/resource.h"
 #include "client/cli/arguments/usage.h"
 #include "client/cli/commands.h"
 #include "client/cli/output/error_text.h"
@@ -18,6 +19,7 @@
 #include "client/sql/connection.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/model/errors.h"
 
 namespace skep::cli {
 namespace {
@@ -32,16 +34,18 @@ std::string HistoryFile() {
   return home != nullptr ? std::string(home) + "/.skep_history" : "";
 }
 
-// Prints what the command of the same name does.
-absl::Status ShowActivity(Run& run, const sql::ActivityRequest& request) {
-  using Kind = sql::ActivityRequest::Kind;
+// These lists are printed as by the commands of the same names.
+absl::Status ShowActivity(Run& run, const sql::Activity& activity) {
+  using Kind = sql::Activity::Kind;
   Invocation invocation{run.global(), {}, run.words()};
-  if (request.extended && run.global().OutputOr(Output::kTable) == Output::kTable)
+  if (activity.extended && run.global().OutputOr(Output::kTable) == Output::kTable)
     invocation.global.output = Output::kWide;
   Run show(run.io(), invocation);
-  if (request.kind == Kind::kLocks) return RunCommand(show, ShowLocks{request.resource}).status();
-  if (request.kind == Kind::kCompactions)
-    return RunCommand(show, ShowCompactions{request.resource}).status();
+  const std::string resource =
+      Resource{activity.table.database, activity.table.table, activity.partition}.ToString();
+  if (activity.kind == Kind::kLocks) return RunCommand(show, ShowLocks{resource}).status();
+  if (activity.kind == Kind::kCompactions)
+    return RunCommand(show, ShowCompactions{resource}).status();
   return RunCommand(show, ShowTransactions{{"open", "aborted"}}).status();
 }
 
@@ -60,10 +64,6 @@ class SqlShell {
       watcher_->HideProgress();
       run_.Warn(message);
     };
-    const auto show = [this](const sql::ActivityRequest& request) {
-      watcher_->HideProgress();
-      return ShowActivity(run_, request);
-    };
     const Context& io = run_.io();
     SKEP_ASSIGN_OR_RETURN(connection_,
                           sql::Connection::Open({*session,
@@ -71,8 +71,7 @@ class SqlShell {
                                                  io.clock,
                                                  io.working_directory,
                                                  {run_.global().timeout.value_or(kDefaultLockWait)},
-                                                 warn,
-                                                 show}));
+                                                 warn}));
     for (const std::string& variable : options_.variables) {
       const size_t equals = variable.find('=');
       connection_->settings().variables["hivevar:" + variable.substr(0, equals)] =
@@ -94,7 +93,8 @@ class SqlShell {
     }
     if (input.bad()) {
       Fail(name,
-           absl::UnknownError("it cannot be read: " + std::generic_category().message(errno)));
+           MakeError(ErrorReason::kInvalidRequest,
+                     "it cannot be read: " + std::generic_category().message(errno)));
       stopped_ = true;
     }
     if (const auto last = splitter.Rest(); last && !stopped_) RunInScript(*last, name);
@@ -168,18 +168,22 @@ class SqlShell {
   absl::Status Execute(const sql::StatementText& statement, bool timing) {
     const MonoTime start = run_.io().clock.MonoNow();
     RowPrinter printer(run_, /*row_ids=*/false, run_.global().OutputOr(Output::kTable));
-    client::RowSink sink = printer.Sink();
-    bool has_rows = false;
-    sink.header = [&, print = sink.header](const std::vector<std::string>& columns) {
+    std::optional<sql::ResultHeader> result;
+    const auto begin = [&](const sql::ResultHeader& header) {
       watcher_->HideProgress();
-      has_rows = true;
-      return print(columns);
+      result = header;
+      return header.activity ? absl::OkStatus() : printer.Start(header.columns);
+    };
+    const auto print = [&](const arrow::RecordBatch& batch) {
+      return result->activity ? absl::OkStatus() : printer.Print(batch, result->columns);
     };
     watcher_.emplace(run_, *connection_);
-    const absl::StatusOr<std::string> message = connection_->Execute(statement, sink);
+    const absl::StatusOr<std::string> message = connection_->Execute(statement, {begin, print});
     watcher_.reset();
     SKEP_RETURN_IF_ERROR(message.status());
-    if (has_rows) SKEP_RETURN_IF_ERROR(printer.End());
+    if (result)
+      SKEP_RETURN_IF_ERROR(result->activity ? ShowActivity(run_, *result->activity)
+                                            : printer.End());
     run_.io().out.flush();
     if (!message->empty()) run_.Say(Printable(*message));
     const std::chrono::duration<double> elapsed = run_.io().clock.MonoNow() - start;

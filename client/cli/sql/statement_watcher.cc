@@ -12,6 +12,8 @@ namespace skep::cli {
 namespace {
 
 constexpr std::string_view kClearLine = "\r\033[K";
+// Without a terminal, only a wait for a lock is reported, and only once.
+constexpr int64_t kSecondsUntilLogged = 2;
 
 std::string ProgressText(const sql::Progress& progress) {
   if (progress.waiting_for_lock) return "waiting for a lock; see `skepctl show locks`";
@@ -23,9 +25,7 @@ std::string ProgressText(const sql::Progress& progress) {
 }  // namespace
 
 StatementWatcher::StatementWatcher(Run& run, sql::Connection& connection)
-    : run_(run),
-      connection_(connection),
-      may_show_(run.io().err_is_terminal && !run.global().quiet) {
+    : run_(run), connection_(connection), may_show_(!run.global().quiet) {
   run_.io().catch_interrupts(true);
   thread_ = std::thread([this] { Watch(); });
 }
@@ -50,9 +50,14 @@ void StatementWatcher::Watch() {
     const auto seconds = (run_.io().clock.MonoNow() - start) / std::chrono::seconds(1);
     const absl::MutexLock lock(&mutex_);
     if (!may_show_ || seconds == 0) continue;
-    run_.io().err << kClearLine << seconds << "s: " << ProgressText(connection_.progress())
-                  << std::flush;
-    showing_ = true;
+    const sql::Progress progress = connection_.progress();
+    if (run_.io().err_is_terminal) {
+      run_.io().err << kClearLine << seconds << "s: " << ProgressText(progress) << std::flush;
+      showing_ = true;
+    } else if (progress.waiting_for_lock && seconds >= kSecondsUntilLogged) {
+      run_.Say(ProgressText(progress));
+      may_show_ = false;
+    }
   }
 }
 

@@ -19,6 +19,10 @@
 #include "storage/model/ids.h"
 #include "storage/model/names.h"
 
+namespace arrow {
+struct Scalar;
+}  // namespace arrow
+
 namespace skep::ingest {
 struct IngestOptions;
 struct IngestProgress;
@@ -27,6 +31,8 @@ struct IngestProgress;
 namespace skep::client {
 
 class SessionImpl;
+struct SqlResult;
+using SqlParameters = std::vector<std::shared_ptr<arrow::Scalar>>;
 
 // Only UNAVAILABLE is retried, the server's wish to wait is honoured, and a call never outlives its
 // deadline.
@@ -106,7 +112,7 @@ class Session {
 
   // A database also comes into being with its first table. Errors: ALREADY_EXISTS.
   absl::Status CreateDatabase(const std::string& name, const std::string& comment = "");
-  // Errors: NOT_FOUND; OPERATION_NOT_ALLOWED while it has tables.
+  // Errors: NO_SUCH_DATABASE; OPERATION_NOT_ALLOWED while it has tables.
   absl::Status DropDatabase(const std::string& name);
   absl::StatusOr<std::vector<DatabaseDescription>> ListDatabases();
 
@@ -127,7 +133,7 @@ class Session {
   absl::Status AddPartitions(const TableName& name, const std::vector<std::string>& partitions);
   // These two return the partitions affected. A name such as "year=2024" matches all partitions
   // below it; an empty one, for TruncateTable, the whole table. Running readers keep their rows.
-  // Errors: NOT_FOUND for a name that matches none.
+  // Errors: NO_SUCH_PARTITION for a name that matches none.
   absl::StatusOr<std::vector<std::string>> DropPartitions(
       const TableName& name,
       const std::vector<std::string>& partitions,
@@ -137,6 +143,10 @@ class Session {
                                                          const std::string& partition = "",
                                                          const LockOptions& lock = {},
                                                          bool dry_run = false);
+
+  // Runs one statement as a transaction; see skep/sql.h. An SqlConnection also keeps USE, SET and
+  // BEGIN, and starts its engine only once.
+  absl::StatusOr<SqlResult> Sql(const std::string& statement, const SqlParameters& parameters = {});
 
   // Writes the rows of files or a stream to a table; see skep/ingest.h. Error messages say how many
   // rows were committed.

@@ -23,6 +23,7 @@ from skep._errors import (
 from skep._listings import CompactionInfo, DatabaseInfo, LockInfo, TableInfo, TransactionInfo
 from skep._rows import ROW_ID, Rows, read_split
 from skep._session import Session, connect
+from skep._sql import SqlResult, SqlWarning
 from skep._stream import StreamWriter
 from skep._transaction import MergeResult, Transaction
 
@@ -46,6 +47,8 @@ __all__ = [
     "OutcomeUnknownError",
     "Rows",
     "Session",
+    "SqlResult",
+    "SqlWarning",
     "StreamWriter",
     "TableInfo",
     "TemporaryError",

@@ -16,6 +16,8 @@ from skep._convert import Converter
 from skep._errors import CompactionError, TemporaryError, choose, invalid
 from skep._listings import CompactionInfo, DatabaseInfo, Json, LockInfo, TableInfo, TransactionInfo
 from skep._native import CompactionKind
+from skep._rows import TimeUnit
+from skep._sql import Connections, SqlResult
 from skep._stream import StreamWriter
 from skep._transaction import Transaction, as_list
 
@@ -61,6 +63,7 @@ class Session:
     def __init__(self, native: _native.Session, endpoint: str, lock_wait_ms: int) -> None:
         self._native = native
         self._lock_wait_ms = lock_wait_ms
+        self._connections = Connections(native)
         self.endpoint = endpoint
 
     def __repr__(self) -> str:
@@ -74,11 +77,19 @@ class Session:
 
     def close(self) -> None:
         """Ends the session. Transactions that are still open can commit or abort, but not write."""
+        self._connections.close()
         self._native.close()
 
     def transaction(self, *, read_only: bool = False) -> Transaction:
         """Begins a transaction. A background thread keeps its lease until it ends."""
         return Transaction(self._native.begin(read_only), self._describe, read_only, self._lock_wait_ms)
+
+    def sql(self, statement: str, parameters: Sequence[object] = (), *, timestamps: TimeUnit = "us") -> SqlResult:
+        """Runs one statement of Hive's SQL, in which each `?` stands for the next of `parameters`.
+
+        Outside BEGIN ... COMMIT it is a transaction of its own. BEGIN, USE and SET hold for the calling thread.
+        """
+        return self._connections.execute(statement, parameters, timestamps)
 
     def stream(self, table: str, *, source: str | None = None) -> StreamWriter:
         """Opens a writer for frequent small commits. With a `source`, each commit stores a position with its rows."""

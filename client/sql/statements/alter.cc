@@ -162,7 +162,11 @@ absl::Status AwaitCompaction(Context& context, CompactionId id) {
       return absl::OkStatus();
     }
     if (status.state == State::kRefused && status.published) return absl::OkStatus();
-    if (status.decided()) return absl::UnknownError(name + " did not succeed: " + status.error);
+    if (status.decided()) {
+      return MakeError(ErrorReason::kCompactionFailed,
+                       name + " did not succeed: " + status.error,
+                       {{"compactionId", id.ToString()}});
+    }
   }
   return absl::CancelledError("interrupted; " + name + " continues");
 }
@@ -205,10 +209,15 @@ absl::Status Compact(Context& context, const Name& name) {
   std::vector<CompactionId> ids;
   for (const std::string& partition : partitions) {
     request.partition = partition;
-    SKEP_ASSIGN_OR_RETURN(const client::EnqueuedCompaction enqueued,
-                          context.session().EnqueueCompaction(request));
+    SKEP_ASSIGN_OR_RETURN(auto enqueued, context.session().EnqueueCompaction(request));
+    if (!enqueued.accepted && wait) {
+      // The one in the way may be of another kind, or older than the last write.
+      const absl::Status earlier = AwaitCompaction(context, enqueued.id);
+      if (ReasonOf(earlier) != ErrorReason::kCompactionFailed) SKEP_RETURN_IF_ERROR(earlier);
+      SKEP_ASSIGN_OR_RETURN(enqueued, context.session().EnqueueCompaction(request));
+    }
     if (!enqueued.accepted) context.environment.warn(enqueued.message);
-    ids.push_back(enqueued.id);
+    if (enqueued.accepted || wait) ids.push_back(enqueued.id);
   }
   context.message = Counted(std::ssize(ids), "compaction") + (wait ? " finished" : " queued");
   absl::Status status;

@@ -3,14 +3,34 @@
 #include <algorithm>
 
 #include "client/table/conditions.h"
-#include "client/table/row_json.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/format/column_builder.h"
 #include "storage/model/partition_value.h"
 #include "storage/table/partition_values.h"
 #include "storage/table/unread_files.h"
 
 namespace skep::sql {
+namespace {
+
+enum class EmptyCell { kText, kNull };
+
+absl::Status EmitCells(const ResultSink& sink,
+                       const ResultHeader& header,
+                       const TextTable& rows,
+                       EmptyCell empty) {
+  SKEP_RETURN_IF_ERROR(sink.start(header));
+  format::BatchBuilder builder(header.columns);
+  for (const std::vector<std::string>& cells : rows) {
+    for (size_t i = 0; i < cells.size(); ++i) {
+      const bool null = empty == EmptyCell::kNull && cells[i].empty();
+      if (null || !builder.column(i).AppendText(cells[i])) builder.column(i).AppendNull();
+    }
+  }
+  return rows.empty() ? absl::OkStatus() : sink.batch(*builder.Finish(std::ssize(rows)));
+}
+
+}  // namespace
 
 TableName Context::Qualify(const Name& name) {
   const absl::StatusOr<TableName> full =
@@ -98,15 +118,14 @@ absl::Status Context::WithLock(
   return transactions.WaitForLocks(change);
 }
 
+absl::Status Context::EmitTyped(const ResultHeader& header, const TextTable& rows) const {
+  return EmitCells(sink, header, rows, EmptyCell::kNull);
+}
+
 absl::Status Context::Emit(const std::vector<std::string>& columns, const TextTable& rows) const {
-  SKEP_RETURN_IF_ERROR(sink.header(columns));
-  for (const std::vector<std::string>& cells : rows) {
-    client::TextRow row;
-    for (const std::string& cell : cells)
-      client::AppendJsonString(cell, &row.values.emplace_back());
-    SKEP_RETURN_IF_ERROR(sink.row(row));
-  }
-  return absl::OkStatus();
+  ResultHeader header;
+  for (const std::string& name : columns) header.columns.push_back({name, {TypeKind::kString}});
+  return EmitCells(sink, header, rows, EmptyCell::kText);
 }
 
 absl::Status Context::EmitLines(const std::string& column,

@@ -7,11 +7,12 @@
 
 #include <absl/status/statusor.h>
 
+#include "client/session/transaction_core.h"
 #include "client/sql/environment.h"
+#include "client/sql/result.h"
 #include "client/sql/statements/transaction_control.h"
 #include "client/sql/syntax/parser.h"
 #include "client/sql/translate/translator.h"
-#include "client/table/read_rows.h"
 
 namespace skep::sql {
 
@@ -30,7 +31,7 @@ struct Context {
   TransactionControl& transactions;
   Settings& settings;
   const std::atomic<bool>& interrupted;
-  const client::RowSink& sink;
+  const ResultSink& sink;
   Parser parser;
   std::string message = {};  // for the user, if the statement succeeds
   // What current_timestamp returns throughout the statement.
@@ -61,6 +62,8 @@ struct Context {
   absl::Status WithLock(
       const std::function<absl::Status(const client::LockOptions&)>& change) const;
 
+  // Returns rows whose cells are the text of their values. An empty cell is NULL.
+  absl::Status EmitTyped(const ResultHeader& header, const TextTable& rows) const;
   // Returns rows of strings.
   absl::Status Emit(const std::vector<std::string>& columns, const TextTable& rows) const;
   absl::Status EmitLines(const std::string& column, const std::vector<std::string>& lines) const;

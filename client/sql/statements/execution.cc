@@ -9,11 +9,9 @@
 #include "client/sql/statements/change_writer.h"
 #include "client/sql/statements/statistics.h"
 #include "client/sql/statements/views.h"
-#include "client/sql/translate/conversions.h"
 #include "client/table/snapshot_scan.h"
 #include "storage/base/status_macros.h"
 #include "storage/format/orc/tail.h"
-#include "storage/format/vocabulary.h"
 
 namespace skep::sql {
 namespace {
@@ -67,32 +65,15 @@ absl::StatusOr<Plan> Prepare(Context& context,
 }
 
 absl::Status SendRows(Context& context, const Plan& plan) {
-  std::vector<std::string> names;
-  names.reserve(plan.columns.size());
-  for (const Column& column : plan.columns) names.push_back(column.name);
   // A query that fails before its first row prints nothing.
   bool started = false;
   const auto start = [&] {
-    return std::exchange(started, true) ? absl::OkStatus() : context.sink.header(names);
+    return std::exchange(started, true) ? absl::OkStatus() : context.sink.start({plan.columns});
   };
-  client::TextRow text{.values = std::vector<std::string>(names.size())};
   SKEP_RETURN_IF_ERROR(context.engine.Run(plan, [&](const Chunk& chunk) -> absl::Status {
     SKEP_ASSIGN_OR_RETURN(const auto batch, ToBatch(chunk, plan.columns));
     SKEP_RETURN_IF_ERROR(start());
-    for (int64_t row = 0; row < batch->num_rows(); ++row) {
-      for (int i = 0; i < batch->num_columns(); ++i) {
-        const HiveType& type = plan.columns[i].type;
-        text.values[i].clear();
-        if (type.kind == TypeKind::kDecimal && !chunk.columns[i].IsNull(row)) {
-          text.values[i] =
-              '"' + ScalarText({chunk.columns[i].Integer(row)}, type) + '"';  // with all its places
-        } else {
-          format::AppendJson(*batch->columns()[i], row, type, &text.values[i]);
-        }
-      }
-      SKEP_RETURN_IF_ERROR(context.sink.row(text));
-    }
-    return absl::OkStatus();
+    return context.sink.batch(*batch);
   }));
   return start();
 }

@@ -1,9 +1,6 @@
 // Statements about transactions and the connection's settings.
 
-#include <nlohmann/json.hpp>
-
 #include "client/sql/statements/statements.h"
-#include "storage/base/counted.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 
@@ -77,27 +74,6 @@ absl::Status Rollback(Context& context) {
   SKEP_RETURN_IF_ERROR(FinishBlockEnd(context));
   if (context.transactions.in_block()) context.message = "rolled back";
   return context.transactions.RollbackBlock();
-}
-
-absl::Status AbortTransactions(Context& context) {
-  Parser& parser = context.parser;
-  std::vector<int64_t> ids;
-  do {
-    ids.push_back(parser.TakeInteger("a transaction id"));
-  } while (parser.Try(",") || !parser.AtEnd());
-  SKEP_RETURN_IF_ERROR(parser.Finish());
-  const nlohmann::json request = {{"txnIds", ids}, {"byOperator", true}};
-  SKEP_ASSIGN_OR_RETURN(
-      const std::string text,
-      context.session().Call("TransactionService.AbortTransactions", request.dump()));
-  const nlohmann::json reply = nlohmann::json::parse(text);
-  context.message = "aborted " + Counted(std::ssize(reply["aborted"]), "transaction");
-  const bool unknown = !reply["notFound"].empty();
-  const std::vector<std::string> missed = reply[unknown ? "notFound" : "alreadyCommitted"];
-  if (missed.empty()) return absl::OkStatus();
-  return MakeError(unknown ? ErrorReason::kNoSuchTxn : ErrorReason::kTxnAlreadyCommitted,
-                   context.message + (unknown ? "; not found: " : "; already committed: ") +
-                       JoinText(missed, ", "));
 }
 
 absl::Status Use(Context& context) {

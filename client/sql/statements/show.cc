@@ -1,4 +1,4 @@
-// The SHOW statements that list databases, tables, partitions and activity.
+// The SHOW statements that list databases, tables, partitions and functions.
 
 #include <fnmatch.h>
 
@@ -29,32 +29,6 @@ std::function<bool(const std::string&)> TakePattern(Parser& parser) {
       return fnmatch(std::string(alternative).c_str(), name.c_str(), 0) == 0;
     });
   };
-}
-
-absl::Status ShowActivity(Context& context, ActivityRequest::Kind kind) {
-  Parser& parser = context.parser;
-  ActivityRequest request{kind};
-  const size_t offset = parser.offset();
-  std::optional<Name> name;
-  std::vector<PartitionTerm> terms;
-  if (!parser.TryOneOf({"DATABASE", "SCHEMA"}).empty()) {
-    request.resource = parser.TakeIdentifier("a database");
-  } else if (!parser.AtEnd() && !parser.At("EXTENDED")) {
-    name = parser.TakeName();
-    terms = parser.TakePartitionFilter();
-  }
-  request.extended = parser.Try("EXTENDED");
-  SKEP_RETURN_IF_ERROR(parser.Finish());
-  if (!request.resource.empty())
-    SKEP_RETURN_IF_ERROR(context.CheckDatabase(request.resource, offset));
-  if (name) {
-    SKEP_ASSIGN_OR_RETURN(const client::TableInfo table, context.FinishWithTable(*name));
-    SKEP_ASSIGN_OR_RETURN(const auto partition, context.NamePartition(table, terms));
-    if (!terms.empty() && !partition)
-      return parser.ErrorAt(terms[0].column.offset, "give each partition column one value");
-    request.resource = table.name.ToString() + (terms.empty() ? "" : "/" + *partition);
-  }
-  return context.environment.show_activity(request);
 }
 
 }  // namespace
@@ -121,19 +95,6 @@ absl::Status ShowFunctions(Context& context) {
   std::vector<std::string> names = FunctionTable::Get().Names();
   std::erase_if(names, std::not_fn(matches));
   return context.EmitLines("function", names);
-}
-
-absl::Status ShowTransactions(Context& context) {
-  SKEP_RETURN_IF_ERROR(context.parser.Finish());
-  return context.environment.show_activity({ActivityRequest::Kind::kTransactions});
-}
-
-absl::Status ShowLocks(Context& context) {
-  return ShowActivity(context, ActivityRequest::Kind::kLocks);
-}
-
-absl::Status ShowCompactions(Context& context) {
-  return ShowActivity(context, ActivityRequest::Kind::kCompactions);
 }
 
 }  // namespace skep::sql

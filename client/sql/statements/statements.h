@@ -20,7 +20,6 @@ absl::Status Truncate(Context& context);
 absl::Status Begin(Context& context);
 absl::Status Commit(Context& context);
 absl::Status Rollback(Context& context);
-absl::Status AbortTransactions(Context& context);
 absl::Status Use(Context& context);
 absl::Status Set(Context& context);
 
@@ -50,15 +49,18 @@ absl::Status ShowCreateTable(Context& context);
 absl::Status ShowColumns(Context& context);
 absl::Status ShowProperties(Context& context);
 
+// activity.cc
+absl::Status ShowTransactions(Context& context);
+absl::Status ShowLocks(Context& context);
+absl::Status ShowCompactions(Context& context);
+absl::Status AbortTransactions(Context& context);
+
 // show.cc
 absl::Status DescribeDatabase(Context& context);
 absl::Status ShowDatabases(Context& context);
 absl::Status ShowTables(Context& context);
 absl::Status ShowPartitions(Context& context);
 absl::Status ShowFunctions(Context& context);
-absl::Status ShowTransactions(Context& context);
-absl::Status ShowLocks(Context& context);
-absl::Status ShowCompactions(Context& context);
 // Parses the end of SHOW TABLES, "[IN database] [LIKE pattern]", and returns those tables.
 absl::StatusOr<std::vector<client::TableDescription>> TakeTableFilter(Context& context);
 

@@ -4,9 +4,9 @@
 
 #include <nlohmann/json.hpp>
 
+#include "client/session/session_impl.h"
 #include "storage/base/crc32c.h"
 #include "storage/base/status_macros.h"
-#include "storage/base/text.h"
 
 namespace skep::sql {
 namespace {
@@ -40,21 +40,22 @@ std::optional<Version> ParseVersion(const std::string& text) {
   }
 }
 
-// The server's TableChange message.
-absl::StatusOr<Json> AskServer(const Context& context, TxnId transaction, const Version& version) {
-  Json list = {{"tableId", version.table_id},
-               {"snapshotSeq", version.snapshot},
-               {"highWatermark", version.high},
-               {"own", version.own}};
-  constexpr size_t kMaxOpen = 1'000'000;
+absl::StatusOr<v1::TableChange> AskServer(const Context& context,
+                                          TxnId transaction,
+                                          const Version& version) {
+  v1::GetTableChangesRequest request;
+  request.set_txn_id(transaction.value());
+  v1::WriteIdList& list = *request.add_built_from();
+  list.set_table_id(version.table_id);
+  list.set_snapshot_seq(version.snapshot);
+  list.set_high_watermark(version.high);
+  list.mutable_own()->Add(version.own.begin(), version.own.end());
+  constexpr int kMaxOpen = 1'000'000;
   for (const auto& [first, last] : version.open) {
-    for (int64_t id = first; id <= last && list["open"].size() < kMaxOpen; ++id)
-      list["open"].push_back(id);
+    for (int64_t id = first; id <= last && list.open_size() < kMaxOpen; ++id) list.add_open(id);
   }
-  const Json request = {{"txnId", transaction.value()}, {"builtFrom", Json::array({list})}};
-  SKEP_ASSIGN_OR_RETURN(const std::string reply,
-                        context.session().Call("TableService.GetTableChanges", request.dump()));
-  return Json::parse(reply)["changes"][0];
+  SKEP_ASSIGN_OR_RETURN(const auto reply, context.session().impl().Call(std::move(request)));
+  return reply.changes().empty() ? v1::TableChange() : reply.changes(0);
 }
 
 }  // namespace
@@ -87,17 +88,16 @@ absl::StatusOr<TableChange> ChangeSince(const Context& context,
   // Properties can be newer than the snapshot, and the server does not count uncommitted writes.
   const auto visible = [&now](int64_t id) { return now.IsValid(WriteId(id)); };
   if (!now.own.empty() || !std::ranges::all_of(version->own, visible)) return TableChange();
-  SKEP_ASSIGN_OR_RETURN(const Json answer, AskServer(context, transaction->id(), *version));
-  if (answer["kind"] == "KIND_UNCHANGED") return TableChange{TableChange::Kind::kNone};
+  SKEP_ASSIGN_OR_RETURN(const auto answer, AskServer(context, transaction->id(), *version));
+  if (answer.kind() == v1::TableChange::KIND_UNCHANGED)
+    return TableChange{TableChange::Kind::kNone};
   // A rebalance gives rows new write ids, and the answer does not say which compaction ran.
-  if (answer["kind"] != "KIND_INSERTS_ONLY" || answer["compacted"] == true ||
+  if (answer.kind() != v1::TableChange::KIND_INSERTS_ONLY || answer.compacted() ||
       table.kind != TableKind::kFullAcid)
     return TableChange();
   TableChange change{TableChange::Kind::kInserts};
-  for (const Json& range : answer["nowVisible"]) {
-    change.new_write_ids.AddRange(*ParseInt64(range["first"].get<std::string>()),
-                                  *ParseInt64(range["last"].get<std::string>()));
-  }
+  for (const v1::IdRange& range : answer.now_visible())
+    change.new_write_ids.AddRange(range.first(), range.last());
   return change;
 }
 

@@ -63,6 +63,8 @@ absl::Status CreateView(Context& context) {
   const TableName full = context.Qualify(name);
   ddl::CreateTable definition = TakeViewClauses(context);
   parser.Expect("AS");
+  if (parser.has_parameters())
+    parser.Fail(parser.offset(), "the query of a view is stored, so it cannot have parameters");
   definition.properties[kViewQueryProperty] = TrimBlanks(parser.text().substr(parser.offset()));
   const Query query = parser.TakeQuery();
   SKEP_RETURN_IF_ERROR(parser.Finish());

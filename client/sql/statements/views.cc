@@ -76,7 +76,8 @@ absl::StatusOr<std::unique_ptr<View>> View::Load(Context& context, const client:
   absl::Status status = parser.Finish();
   if (status.ok()) view->relation_ = view->translator_.TranslateQuery(view->query_);
   status.Update(view->translator_.status());
-  SKEP_RETURN_IF_ERROR(Annotate(status, "the query of " + table.name.ToString()));
+  SKEP_RETURN_IF_ERROR(
+      Annotate(ddl::WithoutPosition(status), "the query of " + table.name.ToString()));
   std::vector<Column> stored = AllColumns(table.schema);
   for (Column& column : stored) column.comment.clear();
   if (!std::ranges::is_permutation(view->relation_.ResultColumns(), stored)) {

@@ -173,6 +173,7 @@ Expression Parser::TakePrimary() {
   if (string_follows && Try("DATE")) return TakeTypedLiteral(TypeKind::kDate);
   if (string_follows && Try("TIMESTAMP")) return TakeTypedLiteral(TypeKind::kTimestamp);
   if (At("(")) return TakeParenthesized();
+  if (At("?")) return TakeParameter();
   if (At("CASE")) return TakeCase();
   if (At("INTERVAL")) return TakeInterval();
   if (const std::string_view truth = TryOneOf({"TRUE", "FALSE"}); !truth.empty()) {
@@ -209,6 +210,18 @@ Expression Parser::TakeParenthesized() {
     value = {Expression::Kind::kCall, value.offset, "struct", std::move(list)};
   }
   Expect(")");
+  return value;
+}
+
+Expression Parser::TakeParameter() {
+  const size_t start = offset();
+  Expect("?");
+  if (parameters_taken_ == parameters_.size()) {
+    Fail(start, "no parameter was given for this ?");
+    return {.offset = start};
+  }
+  Expression value = parameters_[parameters_taken_++];
+  value.offset = start;
   return value;
 }
 

@@ -47,7 +47,8 @@ std::vector<ddl::Token> TokensOf(std::string_view text, absl::Status* status) {
 
 }  // namespace
 
-Parser::Parser(std::string_view text) : text_(text), tokens_(text, TokensOf(text, &status_)) {}
+Parser::Parser(std::string_view text, std::span<const Expression> parameters)
+    : text_(text), parameters_(parameters), tokens_(text, TokensOf(text, &status_)) {}
 
 Parser::Nesting::Nesting(Parser& parser, int levels)
     : parser_(parser),
@@ -73,6 +74,12 @@ void Parser::Nesting::Deepen() {
 absl::Status Parser::Finish() {
   Try(";");
   if (!AtEnd()) Expected("the end of the statement");
+  if (parameters_taken_ < parameters_.size()) {
+    Fail(offset(),
+         fmt::format("the statement takes {} of the {} parameters; write one ? for each",
+                     parameters_taken_,
+                     parameters_.size()));
+  }
   return status_;
 }
 

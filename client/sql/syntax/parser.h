@@ -22,10 +22,10 @@ using DataStatement = std::variant<Query, std::vector<Insert>, Change>;
 // callers go on with empty results and check Finish once. Thread-compatible.
 class Parser {
  public:
-  // `text` must outlive the parser.
-  explicit Parser(std::string_view text);
+  // Each `?` takes the next of `parameters`. They and `text` must outlive the parser.
+  explicit Parser(std::string_view text, std::span<const Expression> parameters = {});
 
-  // Returns the first error, or one for tokens that are left.
+  // Returns the first error, or one for tokens or parameters that are left.
   absl::Status Finish();
   absl::Status ErrorAt(size_t offset,
                        std::string_view message,
@@ -44,6 +44,7 @@ class Parser {
   }
 
   std::string_view text() const { return text_; }
+  bool has_parameters() const { return !parameters_.empty(); }
   size_t offset() const { return tokens_.Peek().offset; }
   bool AtEnd() const { return tokens_.Peek().kind == ddl::TokenKind::kEnd; }
   bool AtString() const { return tokens_.Peek().kind == ddl::TokenKind::kString; }
@@ -92,6 +93,7 @@ class Parser {
   Expression TakeUnary();
   Expression TakePrimary();
   Expression TakeParenthesized();
+  Expression TakeParameter();
   Expression TakeNumber();
   Expression TakeTypedLiteral(TypeKind kind);
   Expression TakeInterval();
@@ -122,6 +124,8 @@ class Parser {
   Action TakeWhenClause(const Source& target);
 
   const std::string_view text_;
+  const std::span<const Expression> parameters_;
+  size_t parameters_taken_ = 0;
   absl::Status status_;
   ddl::TokenStream tokens_;
   std::vector<Source> common_tables_;  // of the enclosing WITH clauses, innermost last

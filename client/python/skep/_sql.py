@@ -1,0 +1,83 @@
+"""SQL statements and their results."""
+
+import threading
+import warnings
+import weakref
+from collections.abc import Iterator, Sequence
+
+import pyarrow as pa
+
+from skep import _native
+from skep._convert import to_array
+from skep._errors import invalid
+from skep._interrupt import interruptible
+from skep._rows import Rows, TimeUnit, is_nanoseconds
+
+
+class SqlWarning(UserWarning):
+    """A statement ran, but something about it may need attention."""
+
+
+class SqlResult(Rows):
+    """The rows of a statement, in its order and in memory. A statement that returns none has no columns.
+
+    Attributes:
+        message: What the statement did, for people, such as "2 rows inserted".
+    """
+
+    def __init__(self, batches: Sequence[_native.Batch], message: str) -> None:
+        empty, *self._batches = map(pa.record_batch, batches)
+        self.schema = empty.schema
+        self.message = message
+
+    def __repr__(self) -> str:
+        return f"<skep.SqlResult {', '.join(self.schema.names) or self.message}>"
+
+    def __iter__(self) -> Iterator[pa.RecordBatch]:
+        return iter(self._batches)
+
+
+class _Connection:
+    def __init__(self, session: _native.Session) -> None:
+        self.native = _native.open_sql(session)
+
+
+class Connections:
+    """One SQL connection for each thread that uses a session, so that BEGIN, USE and SET concern that thread alone."""
+
+    def __init__(self, session: _native.Session) -> None:
+        self._session = session
+        self._local = threading.local()
+        self._all: weakref.WeakSet[_Connection] = weakref.WeakSet()
+
+    def execute(self, statement: str, parameters: Sequence[object], timestamps: TimeUnit) -> SqlResult:
+        row = _parameter_row(parameters)
+        nanoseconds = is_nanoseconds(timestamps)
+        if not hasattr(self._local, "connection"):
+            self._local.connection = _Connection(self._session)
+            self._all.add(self._local.connection)
+        native: _native.Sql = self._local.connection.native
+        batches, message, notes = interruptible(
+            lambda: native.execute(statement, row, nanoseconds), native.interrupt, until_done=True
+        )
+        for note in notes:
+            warnings.warn(note, SqlWarning, stacklevel=3)
+        return SqlResult(batches, message)
+
+    def close(self) -> None:
+        for connection in list(self._all):
+            connection.native.close()
+
+
+def _parameter_row(parameters: Sequence[object]) -> pa.RecordBatch:
+    if isinstance(parameters, str | bytes) or not isinstance(parameters, Sequence):
+        raise invalid("give the parameters as a list or tuple, with one value for each ?", field="parameters")
+    arrays = []
+    for number, value in enumerate(parameters, start=1):
+        # A small integer gets the type that it would have as a literal.
+        is_int = type(value) is int and -(2**31) <= value < 2**31
+        try:
+            arrays.append(pa.array([value], pa.int32()) if is_int else to_array(value))
+        except (pa.ArrowException, OverflowError) as error:
+            raise invalid(f"parameter {number}: {error}", field="parameters") from error
+    return pa.record_batch(arrays, names=[str(index) for index in range(len(arrays))])

@@ -1,0 +1,104 @@
+"""Session.sql."""
+
+import datetime
+import decimal
+import math
+import signal
+from concurrent.futures import ThreadPoolExecutor
+
+import pyarrow as pa
+import skep
+from harness import wait_for
+from package_test import PackageTest
+
+VALUES = [
+    ("boolean", True), ("int", -(2**31)), ("bigint", 2**63 - 1), ("double", 0.1), ("double", -math.inf), ("double", 1e300),
+    ("decimal(6,3)", decimal.Decimal("-0.050")), ("date", datetime.date(1, 1, 1)), ("binary", b"\x00\xff'\\"),
+    ("string", "it's ?; -- ${hivevar:x} \\n \r\n \x00 é"), ("string", ""), ("int", None),
+    ("timestamp", datetime.datetime.fromisoformat("2026-10-01 12:30:00.000005")),
+    ("timestamp with local time zone", datetime.datetime.fromisoformat("2026-10-01 12:30:00+02:00")),
+]
+
+
+class Sql(PackageTest):
+    def rows(self, statement, *parameters):
+        return [list(row.values()) for row in self.session.sql(statement, parameters).to_arrow().to_pylist()]
+
+    def test_a_parameter_is_stored_and_found_unchanged(self):
+        for kind, value in VALUES:
+            with self.subTest(kind=kind, value=value):
+                table = self.table({"v": kind})
+                self.assertIn("1 row", self.session.sql(f"INSERT INTO {table} VALUES (?)", [value]).message)
+                self.assertEqual(self.rows(f"SELECT v FROM {table} WHERE v <=> ?", value), [[value]])
+
+    def test_parameters_must_match_the_statement(self):
+        table = self.table({"k": "int"})
+        for message, statement, parameters in (
+                ("no parameter was given", "SELECT ?, ?", [1]),
+                ("takes 1 of the 2", f"INSERT INTO {table} VALUES (?)", [1, 2]),
+                ("takes 0 of the 1", "SELECT '?'", [1]),
+                ("parameter 2: it has the nested type", "SELECT ?, ?", [1, [1]]),
+                ("parameter 1", "SELECT ?", [2**70]),
+                ("as a list", "SELECT ?", "a"),
+                ("cannot have parameters", f"CREATE MATERIALIZED VIEW v AS SELECT k FROM {table} WHERE k = ?", [1]),
+                ("2 statements", f"INSERT INTO {table} VALUES (1); SELECT 1", [])):
+            with self.subTest(statement), self.assertRaisesRegex(skep.InvalidArgumentError, message):
+                self.session.sql(statement, parameters)
+        self.assertEqual(self.values(table), [])
+
+    def test_every_result_has_a_schema(self):
+        table = self.table({"k": "int", "s": "struct<a:date>"})
+        self.assertEqual(self.session.sql(f"SELECT * FROM {table};").to_arrow().schema,
+                         pa.schema({"k": pa.int32(), "s": pa.struct({"a": pa.date32()})}))
+        self.assertEqual(self.session.sql(f"INSERT INTO {table} (k) VALUES (1), (2)").schema.names, [])
+        self.assertEqual(self.rows(f"DESCRIBE {table}")[0], ["k", "int", ""])
+        self.session.sql(f"ALTER TABLE {table} COMPACT 'major' AND WAIT")
+        [compaction] = self.session.sql(f"SHOW COMPACTIONS {table}").to_arrow().to_pylist()
+        self.assertEqual((compaction["type"], compaction["partname"], compaction["highestwriteid"]), ("MAJOR", None, 1))
+        with self.session.transaction() as txn:
+            txn.lock(table)
+            [lock] = self.session.sql(f"SHOW LOCKS {table}").to_arrow().to_pylist()
+            self.assertEqual((lock["transaction_id"], lock["lock_state"], lock["blocked_by"]), (txn.id, "ACQUIRED", None))
+            self.assertLess(abs(datetime.datetime.now(datetime.UTC) - lock["acquired_at"]).total_seconds(), 600)
+            self.assertIn([txn.id, "OPEN"], [row[:2] for row in self.rows("SHOW TRANSACTIONS")])
+
+    def test_nanoseconds_are_not_lost(self):
+        query = "SELECT TIMESTAMP '1970-01-01 00:00:00.000000007'"
+        self.assertRaisesRegex(skep.Error, "nanoseconds", self.session.sql, query)
+        self.assertEqual(self.session.sql(query, timestamps="ns").to_arrow()[0][0].value, 7)
+
+    def test_a_transaction_belongs_to_its_thread(self):
+        table = self.table({"k": "int"})
+        self.session.sql("BEGIN")
+        self.session.sql(f"INSERT INTO {table} VALUES (1)")
+        with ThreadPoolExecutor() as pool:
+            self.assertEqual(pool.submit(self.rows, f"SELECT k FROM {table}").result(), [])
+        self.assertEqual(self.rows(f"SELECT k FROM {table}"), [[1]])
+        self.assertRaises(skep.Error, self.session.sql, "SELECT ?")
+        self.assertRaisesRegex(skep.Error, "nothing was committed", self.session.sql, "COMMIT")
+        self.assertEqual(self.values(table), [])
+
+    def test_closing_the_session_rolls_back(self):
+        table = self.table({"k": "int"})
+        with skep.connect(self.session.endpoint) as session:
+            session.sql("BEGIN")
+            session.sql(f"INSERT INTO {table} VALUES (1)")
+            self.assertWarnsRegex(skep.SqlWarning, "no effect", session.sql, "SET hive.exec.parallel=true")
+        self.assertEqual((self.session.transactions(table), self.values(table)), ([], []))
+        self.assertRaisesRegex(skep.Error, "closed", session.sql, "SELECT 1")
+
+    def test_ctrl_c_ends_a_wait_for_a_lock(self):
+        table = self.table({"k": "int"}, {"k": [1]})
+        with self.session.transaction() as txn:
+            txn.lock(table)
+            process = self.start_python("""
+                import sys, skep
+                session = skep.connect()
+                try:
+                    session.sql(f"DELETE FROM {sys.argv[1]}")
+                except KeyboardInterrupt:
+                    print(session.sql(f"SELECT k FROM {sys.argv[1]}").to_arrow().to_pylist())
+                """, table)
+            wait_for(lambda: len(self.session.locks(table)) > 1, "the waiting lock")
+            process.send_signal(signal.SIGINT)
+            self.assertEqual(self.output_of(process), ["[{'k': 1}]"])
