@@ -5,6 +5,7 @@
 #   tests/run.sh --asan     also the tests under AddressSanitizer and UndefinedBehaviorSanitizer
 #   tests/run.sh --tsan     also the tests under ThreadSanitizer
 #   tests/run.sh --interop  also the tests with real Hive, Trino, HDFS, MinIO, Spark, Chromium and promtool, and of the wheel
+#   tests/run.sh --release  also the end-to-end tests on the release build, which the packages ship
 #   tests/run.sh --packages also builds the Debian packages and tests them in a clean root; needs root
 #   tests/run.sh --all      full seed loops, slow tests, benchmarks, all sanitizers, the Clang build (thread-safety
 #                           analysis, libFuzzer) and clang-tidy on the whole product
@@ -15,8 +16,8 @@ root="$(cd "$(dirname "$0")/.." && pwd)"
 cd "$root"
 mode="${1:-}"
 case "$mode" in
-  "" | --asan | --tsan | --interop | --packages | --all) ;;
-  *) sed -n '2,12p' "$0"; exit 2 ;;
+  "" | --asan | --tsan | --interop | --release | --packages | --all) ;;
+  *) sed -n '2,13p' "$0"; exit 2 ;;
 esac
 export SKEP_FIXTURES="${SKEP_FIXTURES:-$root/../shared/fixtures}"
 jobs="$(nproc)"
@@ -30,7 +31,7 @@ build() {  # build PRESET
   local quick=OFF python=ON
   [[ "$1" != dev || "$mode" == --all || "$mode" == --interop ]] || quick=ON
   [[ "$1" != *san ]] || python=OFF  # an interpreter that is not instrumented cannot load a module that is
-  cmake --preset "$1" -DSKEP_QUICK_BUILD="$quick" -DSKEP_BUILD_PYTHON="$python" >/dev/null
+  cmake --preset "$1" -DSKEP_QUICK_BUILD="$quick" -DSKEP_BUILD_PYTHON="$python" -DSKEP_BUILD_TESTS=ON >/dev/null
   cmake --build "build/$1" -j "$jobs"
 }
 
@@ -43,7 +44,7 @@ run() {  # run PRESET CTEST-ARGS...
 
 no_skips() {  # a test that skipped for want of fixtures proves nothing
   local log="$1/Testing/Temporary/LastTest.log"
-  if grep -F '[  SKIPPED ]' "$log"; then
+  if grep -E '\[  SKIPPED \]|^OK \(.*skipped=' "$log"; then
     echo "tests were skipped: with CI set that is a failure (is SKEP_FIXTURES=$SKEP_FIXTURES there?)"
     return 1
   fi
@@ -70,6 +71,10 @@ cat build/lint.log
 case "$mode" in
   --asan | --tsan) build_and_test "${mode#--}" ;;
   --interop) run dev -L interop --no-tests=error ;;
+  --release)
+    build release
+    run release -L e2e --no-tests=error
+    ;;
   --packages) tests/packaging/clean_root.sh build/dev ;;
   --all)
     SKEP_TEST_ALL_SEEDS=1 run dev -L slow -LE interop

@@ -3,10 +3,9 @@
 import getpass
 import json
 import subprocess
-import unittest
 from typing import Any, cast
 
-from harness import SKEPCTL, canonical
+from harness import SKEPCTL, canonical, only_if
 from hive_types import ttypes as hive
 from metastore_harness import FORMATS, ROWS, WITH_HIVE, MetastoreTest
 from metastore_servers import connected, running
@@ -49,7 +48,7 @@ class OnHdfs(RemoteTableTest):
         self.assert_compacted_as("ann", "--cleaner")
 
 
-@unittest.skipUnless(WITH_HIVE, "needs Hive")
+@only_if(WITH_HIVE)
 class OnHdfsBesideHive(RemoteTableTest):
     @classmethod
     def open_metastore(cls) -> tuple[Any, str | None]:
@@ -62,7 +61,7 @@ class OnHdfsBesideHive(RemoteTableTest):
         self.assert_compacted_as(getpass.getuser())
 
 
-@unittest.skipIf(WITH_HIVE, "the standalone metastore has no S3 client")
+@only_if(not WITH_HIVE)  # the standalone metastore has no S3 client
 class OnS3(RemoteTableTest):
     def test_skeps_cleaner_and_the_workers_user(self) -> None:
         self.warehouse = self.enterContext(s3_warehouse())

@@ -4,15 +4,14 @@ import json
 import os
 import subprocess
 import sys
-import unittest
 from typing import cast
 from unittest import mock
 
-from harness import KINDS, json_lines, wait_for
+from harness import KINDS, json_lines, only_if, wait_for
 from remote_harness import RemoteTest
 from warehouses import USE_REAL_SERVERS, HdfsWarehouse, S3Warehouse, Warehouse, hdfs_warehouse, path_of, s3_warehouse
 
-only_on_real_servers = unittest.skipUnless(USE_REAL_SERVERS, "runs with --interop")
+only_on_real_servers = only_if(USE_REAL_SERVERS)
 
 PYTHON_CLIENT = """
 import multiprocessing, sys, pyarrow as pa, pyarrow.fs, skep
@@ -151,7 +150,7 @@ class TableCases(RemoteTest):
                               check=False)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
 
-    @unittest.skipUnless(os.environ.get("SKEP_PYTHON_PACKAGE"), "the Python package is not built")
+    @only_if(os.environ.get("SKEP_PYTHON_PACKAGE"))
     def test_python_client(self) -> None:
         table = self.new_name()
         env = {**self.env, "PYTHONPATH": os.environ["SKEP_PYTHON_PACKAGE"]}

@@ -531,7 +531,6 @@ class FullDiskTest(DaemonTest):
     def mount(self, directory):
         directory.mkdir(exist_ok=True)
         if subprocess.run(["mount", "-t", "tmpfs", "-o", "size=8m", "skep-test", directory], check=False).returncode:
-            print("[  SKIPPED ] mounting is not permitted here")
             self.skipTest("mounting is not permitted here")
         self.addCleanup(subprocess.run, ["umount", "--lazy", directory], check=True)
 

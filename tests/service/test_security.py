@@ -163,7 +163,6 @@ class UnixUsers(SecurityTest):
 
     def test_roles_go_by_user_and_group(self):
         if os.geteuid() != 0:
-            print("[  SKIPPED ] only root can connect as other users")
             self.skipTest("not root")
         self.home.chmod(0o711)
         group = grp.getgrgid(pwd.getpwnam("nobody").pw_gid).gr_name

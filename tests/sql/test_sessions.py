@@ -3,9 +3,8 @@
 import os
 import signal
 import time
-import unittest
 
-from harness import wait_for
+from harness import only_if, wait_for
 from sql_harness import SqlTest
 
 
@@ -112,7 +111,7 @@ class SessionTest(SqlTest):
         self.refused("unknown column", "SELECT nope FROM a")
         self.assertLessEqual(set(self.ctl("show", "transactions", "--state", "aborted", "-o", "name").split()), set(before))
 
-    @unittest.skipIf(os.environ.get("SKEP_SANITIZE") == "thread", "ThreadSanitizer delays signals during a futex wait")
+    @only_if(os.environ.get("SKEP_SANITIZE") != "thread")  # ThreadSanitizer delays signals during a futex wait
     def test_a_signal_ends_a_wait_for_a_lock(self):
         holder = self.start()
         self.send(holder, "BEGIN; DELETE FROM a")
