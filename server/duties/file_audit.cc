@@ -4,6 +4,8 @@
 #include <memory>
 #include <utility>
 
+#include <fmt/format.h>
+
 #include "server/duties/ask.h"
 #include "server/duties/table_facts.h"
 #include "storage/base/log.h"
@@ -95,6 +97,31 @@ absl::Status CreatePartitionDirectory(fs::FileSystem& fs,
   return fs.CreateDirectories(dir);
 }
 
+// Whether the partitions may have changed since an audit at `seq` that is to be accepted. Fails
+// while one is being compacted: the output would have the rows and row numbers from before.
+absl::StatusOr<bool> ChangedSince(const state::State& state,
+                                  const TableRow& table,
+                                  const std::vector<PartitionAudit>& audits,
+                                  CommitSeq seq) {
+  bool changed = state.LastRowChange(table.id) > seq;
+  for (const PartitionAudit& audit : audits) {
+    if (audit.problems.empty()) continue;
+    const std::string& partition = audit.update.partition;
+    for (const CompactionRow& row :
+         state.Compactions({.table = table.name, .partition = partition, .limit = INT32_MAX})) {
+      changed |= row.published_seq > seq;
+      if (row.state != CompactionState::kWorking) continue;
+      return MakeError(ErrorReason::kOperationNotAllowed,
+                       fmt::format("compaction {0} of {1} is running; wait for it or run `skepctl "
+                                   "cancel compaction {0}`, and try again",
+                                   row.id.value(),
+                                   ObjectName(table.name, partition)),
+                       {{"table", table.name.ToString()}, {"operation", "accept files"}});
+    }
+  }
+  return changed;
+}
+
 // Keeps itself alive through its callbacks.
 class FileAudit : public std::enable_shared_from_this<FileAudit> {
  public:
@@ -173,8 +200,7 @@ class FileAudit : public std::enable_shared_from_this<FileAudit> {
     Apply(std::move(batch), std::move(audits), attempt);
   }
 
-  // A problem counts only if the cleaner has removed nothing that the snapshot could read. It is
-  // accepted only if no delete has committed that the audit did not see.
+  // A problem counts only if the cleaner has removed nothing that the snapshot could read.
   void Apply(Batch batch, std::vector<PartitionAudit> examined, int attempt) {
     const auto audits = std::make_shared<const std::vector<PartitionAudit>>(std::move(examined));
     const CommitSeq seq = batch.view.write_ids.seq;
@@ -184,8 +210,9 @@ class FileAudit : public std::enable_shared_from_this<FileAudit> {
         [table = request_.table, accepts = request_.mode == AuditMode::kAccept, seq, audits](
             state::State& state, state::Now, state::Unit& unit) -> absl::StatusOr<bool> {
           SKEP_ASSIGN_OR_RETURN(const state::TableView now, state.View(table));
-          const bool stale =
-              now.table.cleaned_seq > seq || (accepts && state.LastRowChange(table) > seq);
+          SKEP_ASSIGN_OR_RETURN(const bool changed,
+                                accepts ? ChangedSince(state, now.table, *audits, seq) : false);
+          const bool stale = changed || now.table.cleaned_seq > seq;
           for (const PartitionAudit& audit : *audits) {
             if (!stale || audit.problems.empty()) state.UpdateRecord(audit.update, unit);
           }

@@ -247,6 +247,7 @@ class RecordComparer {
       result_.unrecorded.emplace(name + "/", 0);
     } else if (extra == Extra::kReport && (!is_empty || HidesAny(dir.name, recorded_))) {
       result_.problems.push_back({ProblemKind::kUnexpected, name});
+      MatchesOutputList(dir.name);  // whoever accepts it should know what it lacks
     }
   }
 

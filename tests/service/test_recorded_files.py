@@ -351,6 +351,15 @@ class DamageTest(FilesCase):
             shutil.rmtree(output)
             self.assertEqual(self.ids(name), list(range(1, 9)))
 
+    def test_an_unexpected_output_is_listed_with_the_files_that_it_lacks(self):
+        for table in ("a", "twin"):
+            self.sql(f"CREATE TABLE {table} (k int) CLUSTERED BY (k) INTO 2 BUCKETS TBLPROPERTIES ('skep.compaction.naming'='hive3');"
+                     f"INSERT INTO {table} VALUES (1), (2), (3), (4); INSERT INTO {table} VALUES (5), (6), (7), (8)")
+        self.compact(f"{self.database}.twin", "major")
+        base = self.path("a") / "base_0000002"
+        shutil.copytree(self.path("twin") / base.name, base, ignore=shutil.ignore_patterns("*01"))
+        self.assertRegex(self.ctl("accept-files", f"{self.database}.a", "--dry-run"), f"missing +{base}/bucket_00001")
+
     def test_an_insert_only_delta_with_a_hive_3_name_is_not_taken_for_a_batch(self):
         self.sql("CREATE TABLE a (k int) STORED AS TEXTFILE TBLPROPERTIES ('skep.compaction.naming'='hive3');"
                  "INSERT INTO a VALUES (1); INSERT INTO a VALUES (2)")

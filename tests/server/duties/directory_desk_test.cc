@@ -103,6 +103,27 @@ TEST_F(DirectoryDeskTest, ListsWhatEachDirectoryIsFor) {
 }
 
 // The cleaner never removes them, so they are nothing that waits for it.
+TEST_F(DirectoryDeskTest, AcceptsNoFilesWhileACompactionRuns) {
+  const auto audit = [&](AuditMode mode) {
+    return Answer<AuditReport>(
+        [&](auto done) { desk_.AuditTable(NameOf("t"), "", mode, std::move(done)); });
+  };
+  world_.CreateTable("t");
+  for (int i = 0; i < 2; ++i) world_.InsertOne("t");
+  ASSERT_THAT(audit(AuditMode::kVerify), IsOk());
+  world_.Enqueue("t", "", CompactionType::kMajor);
+  const TxnId compactor = world_.port.Do([](state::State& s, state::Now now, state::Unit& unit) {
+    return s.Claim({"w"}, now, unit).value()->row.txn;
+  });
+  std::filesystem::remove_all(world_.Dir("t") + "/delta_0000001_0000001_0000");
+  EXPECT_THAT(audit(AuditMode::kAccept),
+              HasMessage(HasSubstr("compaction 1 of sales.t is running")));
+
+  world_.Abort(compactor);
+  SKEP_ASSERT_OK_AND_ASSIGN(const AuditReport accepted, audit(AuditMode::kAccept));
+  EXPECT_EQ(accepted.problem_count, 1);
+}
+
 TEST_F(DirectoryDeskTest, CallsForeignWhatLiesBesideABaseAndIsNotOfTheLayout) {
   world_.CreateTable("t");
   for (int i = 0; i < 2; ++i) world_.InsertOne("t");
