@@ -6,6 +6,7 @@ import math
 import signal
 from concurrent.futures import ThreadPoolExecutor
 
+import pandas as pd
 import pyarrow as pa
 import skep
 from harness import wait_for
@@ -39,12 +40,16 @@ class Sql(PackageTest):
                 ("takes 0 of the 1", "SELECT '?'", [1]),
                 ("parameter 2: it has the nested type", "SELECT ?, ?", [1, [1]]),
                 ("parameter 1", "SELECT ?", [2**70]),
+                ("None for NULL", f"INSERT INTO {table} VALUES (?)", [math.nan]),
                 ("as a list", "SELECT ?", "a"),
                 ("cannot have parameters", f"CREATE MATERIALIZED VIEW v AS SELECT k FROM {table} WHERE k = ?", [1]),
                 ("2 statements", f"INSERT INTO {table} VALUES (1); SELECT 1", [])):
             with self.subTest(statement), self.assertRaisesRegex(skep.InvalidArgumentError, message):
                 self.session.sql(statement, parameters)
         self.assertEqual(self.values(table), [])
+
+    def test_missing_values_of_pandas_are_null(self):
+        self.assertEqual(self.rows("SELECT ? IS NULL, ? IS NULL, ? IS NULL", pd.NA, pd.NaT, pa.scalar(math.nan)), [[True, True, False]])
 
     def test_every_result_has_a_schema(self):
         table = self.table({"k": "int", "s": "struct<a:date>"})
@@ -64,7 +69,7 @@ class Sql(PackageTest):
 
     def test_nanoseconds_are_not_lost(self):
         query = "SELECT TIMESTAMP '1970-01-01 00:00:00.000000007'"
-        self.assertRaisesRegex(skep.Error, "nanoseconds", self.session.sql, query)
+        self.assertRaisesRegex(skep.Error, 'timestamps="ns"', self.session.sql, query)
         self.assertEqual(self.session.sql(query, timestamps="ns").to_arrow()[0][0].value, 7)
 
     def test_a_transaction_belongs_to_its_thread(self):

@@ -1,5 +1,6 @@
 """The result of a read."""
 
+import contextlib
 import warnings
 from collections.abc import Callable, Iterable, Iterator
 from typing import TYPE_CHECKING, Any, Literal, TypeAlias
@@ -80,14 +81,20 @@ def warn_unread(messages: Iterable[str]) -> None:
         warnings.warn(message, UnreadFileWarning, stacklevel=3)
 
 
+@contextlib.contextmanager
+def hinting_at_nanoseconds() -> Iterator[None]:
+    try:
+        yield
+    except InvalidArgumentError as error:
+        if "has nanoseconds" in str(error):
+            error.args = (f'{error}; read it with timestamps="ns"',)
+        raise
+
+
 def _batches(reader: _native.Reader) -> Iterator[pa.RecordBatch]:
     while True:
-        try:
+        with hinting_at_nanoseconds():
             batch = reader.next()
-        except InvalidArgumentError as error:
-            if "has nanoseconds" in str(error):
-                error.args = (f'{error}; read it with timestamps="ns"',)
-            raise
         warn_unread(reader.take_warnings())
         if batch is None:
             return

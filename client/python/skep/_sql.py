@@ -1,5 +1,8 @@
 """SQL statements and their results."""
 
+import math
+import numbers
+import sys
 import threading
 import warnings
 import weakref
@@ -11,7 +14,7 @@ from skep import _native
 from skep._convert import to_array
 from skep._errors import invalid
 from skep._interrupt import interruptible
-from skep._rows import Rows, TimeUnit, is_nanoseconds
+from skep._rows import Rows, TimeUnit, hinting_at_nanoseconds, is_nanoseconds
 
 
 class SqlWarning(UserWarning):
@@ -57,9 +60,10 @@ class Connections:
             self._local.connection = _Connection(self._session)
             self._all.add(self._local.connection)
         native: _native.Sql = self._local.connection.native
-        batches, message, notes = interruptible(
-            lambda: native.execute(statement, row, nanoseconds), native.interrupt, until_done=True
-        )
+        with hinting_at_nanoseconds():
+            batches, message, notes = interruptible(
+                lambda: native.execute(statement, row, nanoseconds), native.interrupt, until_done=True
+            )
         for note in notes:
             warnings.warn(note, SqlWarning, stacklevel=3)
         return SqlResult(batches, message)
@@ -74,10 +78,19 @@ def _parameter_row(parameters: Sequence[object]) -> pa.RecordBatch:
         raise invalid("give the parameters as a list or tuple, with one value for each ?", field="parameters")
     arrays = []
     for number, value in enumerate(parameters, start=1):
-        # A small integer gets the type that it would have as a literal.
-        is_int = type(value) is int and -(2**31) <= value < 2**31
         try:
-            arrays.append(pa.array([value], pa.int32()) if is_int else to_array(value))
-        except (pa.ArrowException, OverflowError) as error:
+            arrays.append(_parameter(value))
+        except (pa.ArrowException, OverflowError, TypeError, ValueError) as error:
             raise invalid(f"parameter {number}: {error}", field="parameters") from error
     return pa.record_batch(arrays, names=[str(index) for index in range(len(arrays))])
+
+
+def _parameter(value: object) -> pa.Array:
+    pandas = sys.modules.get("pandas")
+    if pandas is not None and (value is pandas.NA or value is pandas.NaT):
+        return pa.nulls(1)
+    if type(value) is int and -(2**31) <= value < 2**31:  # the type that it would have as a literal
+        return pa.array([value], pa.int32())
+    if isinstance(value, numbers.Real) and not isinstance(value, numbers.Integral) and math.isnan(value):
+        raise ValueError('NaN may stand for a missing value; pass None for NULL, or pyarrow.scalar(float("nan"))')
+    return to_array(value)
