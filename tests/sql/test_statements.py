@@ -204,6 +204,14 @@ class StorageTest(SqlTest):
         self.assertRegex(self.explain("SELECT * FROM t"), r"p=1/base_0000002_v\d+\n.*p=2/delete_delta")
         self.assertIn("\tp=1\tMAJOR\t", self.try_sql("SHOW COMPACTIONS t", "-o", "hive").stdout)
 
+    def test_a_queued_compaction_does_not_stand_in_for_the_one_asked_for(self):
+        self.sql("CREATE TABLE t (k INT); INSERT INTO t VALUES (1); INSERT INTO t VALUES (2); ALTER TABLE t COMPACT 'minor' POOL 'nobody'")
+        self.assertIn("0 compactions queued", self.try_sql("ALTER TABLE t COMPACT 'major'").stderr)
+        waiter = self.start("ALTER TABLE t COMPACT 'major' AND WAIT")
+        self.ctl("cancel", "compaction", self.ctl("show", "compactions", f"{self.database}.t", "-o", "name").strip())
+        self.assertEqual(waiter.wait(), 0, waiter.stderr.read())
+        self.assertIn("base_0000002", self.explain("SELECT * FROM t"))
+
     def test_a_product_of_more_than_38_digits_is_rounded(self):
         product = "CAST(1.23456789012345678901 AS DECIMAL(38,20)) * CAST(9.87654321098765432109 AS DECIMAL(38,20))"
         self.assertEqual(self.sql("SELECT " + product), [["12.193263"]])

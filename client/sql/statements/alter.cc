@@ -171,6 +171,17 @@ absl::Status AwaitCompaction(Context& context, CompactionId id) {
   return absl::CancelledError("interrupted; " + name + " continues");
 }
 
+// Waits for a compaction that is in the way: it may be of another kind, or older than the last
+// write.
+absl::StatusOr<client::EnqueuedCompaction> EnqueueInTurn(Context& context,
+                                                         const client::CompactionRequest& request) {
+  SKEP_ASSIGN_OR_RETURN(auto enqueued, context.session().EnqueueCompaction(request));
+  if (enqueued.accepted) return enqueued;
+  const absl::Status earlier = AwaitCompaction(context, enqueued.id);
+  if (ReasonOf(earlier) != ErrorReason::kCompactionFailed) SKEP_RETURN_IF_ERROR(earlier);
+  return context.session().EnqueueCompaction(request);
+}
+
 client::CompactionRequest TakeCompaction(Parser& parser, bool* wait) {
   static const std::map<std::string, client::CompactionKind> kinds = {
       {"major", client::CompactionKind::kMajor},
@@ -209,13 +220,9 @@ absl::Status Compact(Context& context, const Name& name) {
   std::vector<CompactionId> ids;
   for (const std::string& partition : partitions) {
     request.partition = partition;
-    SKEP_ASSIGN_OR_RETURN(auto enqueued, context.session().EnqueueCompaction(request));
-    if (!enqueued.accepted && wait) {
-      // The one in the way may be of another kind, or older than the last write.
-      const absl::Status earlier = AwaitCompaction(context, enqueued.id);
-      if (ReasonOf(earlier) != ErrorReason::kCompactionFailed) SKEP_RETURN_IF_ERROR(earlier);
-      SKEP_ASSIGN_OR_RETURN(enqueued, context.session().EnqueueCompaction(request));
-    }
+    SKEP_ASSIGN_OR_RETURN(
+        const client::EnqueuedCompaction enqueued,
+        wait ? EnqueueInTurn(context, request) : context.session().EnqueueCompaction(request));
     if (!enqueued.accepted) context.environment.warn(enqueued.message);
     if (enqueued.accepted || wait) ids.push_back(enqueued.id);
   }
