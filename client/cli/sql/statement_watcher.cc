@@ -12,8 +12,8 @@ namespace skep::cli {
 namespace {
 
 constexpr std::string_view kClearLine = "\r\033[K";
-// Without a terminal, only a wait for a lock is reported, and only once.
-constexpr int64_t kSecondsUntilLogged = 2;
+// Without a terminal, only a long wait for a lock is reported, and only once.
+constexpr int64_t kSecondsUntilLogged = 15;
 
 std::string ProgressText(const sql::Progress& progress) {
   if (progress.waiting_for_lock) return "waiting for a lock; see `skepctl show locks`";
