@@ -14,6 +14,8 @@ namespace transport = apache::thrift::transport;
 
 // An empty structure takes one byte on the wire but hundreds in memory.
 constexpr int64_t kMaxElements = 100'000;
+// Also of containers that Thrift skips. It multiplies this by an element's size in an int.
+constexpr int32_t kMaxContainerSize = 10'000'000;
 constexpr uint32_t kMaxDepth = 32;
 constexpr uint32_t kBufferBytes = 16 << 10;
 
@@ -50,8 +52,11 @@ class CountingTransport final : public transport::TVirtualTransport<CountingTran
 class BoundedProtocol final : public protocol::TBinaryProtocolT<CountingTransport> {
  public:
   BoundedProtocol(std::shared_ptr<transport::TTransport> socket, int32_t max_bytes)
-      : TBinaryProtocolT(
-            std::make_shared<CountingTransport>(std::move(socket)), max_bytes, 0, true, true),
+      : TBinaryProtocolT(std::make_shared<CountingTransport>(std::move(socket)),
+                         max_bytes,
+                         kMaxContainerSize,
+                         true,
+                         true),
         max_bytes_(max_bytes) {
     setRecurisionLimit(kMaxDepth);
   }
