@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <functional>
 #include <optional>
+#include <set>
 #include <utility>
 
 #include "server/duties/table_facts.h"
@@ -83,15 +84,19 @@ class DirectoryExaminer {
       return;
     bool& needed = evidence_.compactions[txn];
     if (Has(output, acid::kUnfinishedFile)) return;
-    const bool has_replaced_inputs = HasReplacedInputs(output, manifest);
-    if (!has_replaced_inputs && !HasLaterDeletes(output.name)) return;
-    if (!has_replaced_inputs && Has(output, acid::kRebalanceFile)) {
+    // Only a committed output is read, and its manifest proves that its own inputs were merged.
+    const bool committed =
+        read_by_needed_.contains(output.name.name) || HasReplacedInputs(output, manifest);
+    if (!committed && !HasLaterDeletes(output.name)) return;
+    if (!committed && Has(output, acid::kRebalanceFile)) {
       evidence_.unclear_rebalances.emplace(txn, output.path);
       return;
     }
     // The rebalances of release 0.2.0 have no marker, and a major compaction may count either way.
     needed = true;
     needed_.push_back(output.name);
+    for (const auto& [file, size] : manifest.value_or(table::Manifest()))
+      read_by_needed_.insert(DirectoryOfInput(file).name);
   }
 
   bool Has(const FoundDirectory& output, std::string_view file) const {
@@ -127,6 +132,7 @@ class DirectoryExaminer {
   TableEvidence& evidence_;
   std::vector<acid::AcidDirName> names_;
   std::vector<acid::AcidDirName> needed_;
+  std::set<std::string> read_by_needed_;
 };
 
 }  // namespace

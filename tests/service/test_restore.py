@@ -317,6 +317,21 @@ class RestoreTest(RestoreCase):
         self.accept()
         self.assertEqual(self.ids(), [1, 2])
 
+    def test_a_compaction_counts_if_a_needed_one_has_read_its_output(self):
+        self.sql("CREATE TABLE t (k int) TBLPROPERTIES ('NO_CLEANUP'='true');"
+                 "INSERT INTO t VALUES (1); INSERT INTO t VALUES (2)")
+        backup = self.backup()
+        self.sql("ALTER TABLE t COMPACT 'minor' AND WAIT; INSERT INTO t VALUES (3);"
+                 "ALTER TABLE t COMPACT 'major' AND WAIT; DELETE FROM t WHERE k = 1")
+        self.lose_store()
+        self.restore(backup, "--committed", "all")
+        # Removed as aborted, the merged delta would take along the proof that its inputs are in the base.
+        self.assertNotIn("aborted", self.ctl("show", "deltas", f"{self.database}.t"))
+        self.accept()
+        self.sql("ALTER TABLE t UNSET TBLPROPERTIES ('NO_CLEANUP'); ALTER TABLE t COMPACT 'major' AND WAIT")
+        wait_for(lambda: len(self.directories()) == 1, "the cleaner")
+        self.assertEqual(self.ids(), [2, 3])
+
     def test_rebalance_before_a_delete_is_asked_about(self):
         for committed in (True, False):
             name = f"t{int(committed)}"
