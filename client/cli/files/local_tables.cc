@@ -14,6 +14,7 @@
 #include "client/cli/output/print.h"
 #include "client/table/check_table.h"
 #include "client/table/compact_copy.h"
+#include "proto/wire/compaction_wire.h"
 #include "storage/base/counted.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
@@ -83,9 +84,7 @@ Json FindingsJson(const std::vector<client::CheckFinding>& findings) {
 
 std::string CopiedClause(const CompactionBytes& bytes) {
   v1::CompactionBytes proto;
-  proto.set_total(bytes.total);
-  proto.set_copied(bytes.copied);
-  proto.set_rewritten(bytes.rewritten);
+  wire::ToProto(bytes, &proto);
   return BytesClause(proto);
 }
 

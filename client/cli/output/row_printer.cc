@@ -1,6 +1,5 @@
 #include "client/cli/output/row_printer.h"
 
-#include <algorithm>
 #include <utility>
 
 #include <arrow/array/array_decimal.h>
@@ -8,6 +7,7 @@
 #include <arrow/util/decimal.h>
 
 #include "client/cli/output/reply.h"
+#include "client/sql/translate/decimals.h"
 #include "storage/base/counted.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
@@ -29,12 +29,7 @@ std::string Cell(const std::string& json) {
 
 std::string QuotedDecimal(const arrow::Array& array, int64_t row, int32_t scale) {
   const arrow::Decimal128 value(static_cast<const arrow::Decimal128Array&>(array).GetValue(row));
-  std::string digits = arrow::Decimal128(arrow::Decimal128::Abs(value)).ToIntegerString();
-  if (scale > 0) {
-    digits.insert(0, std::max<int64_t>(scale + 1 - std::ssize(digits), 0), '0');
-    digits.insert(digits.size() - scale, 1, '.');
-  }
-  return fmt::format("\"{}{}\"", value.IsNegative() ? "-" : "", digits);
+  return '"' + sql::DecimalText(sql::FromDecimal128(value), scale) + '"';
 }
 
 }  // namespace
