@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include "server/duties/abandoned_work.h"
 #include "server/duties/ask.h"
 #include "server/duties/table_facts.h"
 #include "storage/base/log.h"
@@ -106,6 +107,7 @@ absl::StatusOr<bool> ChangedSince(const state::State& state,
   bool changed = state.LastRowChange(table.id) > seq;
   for (const PartitionAudit& audit : audits) {
     if (audit.problems.empty()) continue;
+    changed |= audit.output_may_appear;
     const std::string& partition = audit.update.partition;
     for (const CompactionRow& row :
          state.Compactions({.table = table.name, .partition = partition, .limit = INT32_MAX})) {
@@ -293,6 +295,9 @@ absl::StatusOr<PartitionAudit> AuditPartition(fs::FileSystem& fs,
   const std::string dir = DirectoryOf(table, record.partition);
   const acid::Visibility visibility = VisibilityOf(table, view.txns);
   PartitionAudit audit{.update = {.table = table.id, .partition = record.partition}};
+  // A worker that stalled and lost its claim could still rename an output with a Hive 3 name.
+  if (mode == AuditMode::kAccept)
+    audit.output_may_appear = !RemoveAbandonedWork(fs, dir, view.txns);
   absl::StatusOr<acid::Listing> listed = table::ListDirectory(fs, dir);
   const bool is_missing = absl::IsNotFound(listed.status());
   if (!is_missing) {

@@ -27,7 +27,8 @@ enum class AuditMode {
 struct PartitionAudit {
   std::vector<table::FileProblem> problems;
   state::RecordUpdate update;
-  acid::Listing listing;  // empty if the directory is missing
+  acid::Listing listing;           // empty if the directory is missing
+  bool output_may_appear = false;  // when accepting: a worker's temporary directory is left
 };
 
 // `view` and `record` must come from one command. Does not pin the table, so a problem may be the
