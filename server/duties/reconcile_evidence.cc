@@ -12,6 +12,7 @@
 #include "storage/acid/obsolete.h"
 #include "storage/base/status_macros.h"
 #include "storage/table/manifest.h"
+#include "storage/table/rebalance_check.h"
 
 namespace skep::duties {
 namespace {
@@ -88,11 +89,11 @@ class DirectoryExaminer {
     const bool committed =
         read_by_needed_.contains(output.name.name) || HasReplacedInputs(output, manifest);
     if (!committed && !HasLaterDeletes(output.name)) return;
-    if (!committed && Has(output, acid::kRebalanceFile)) {
+    if (!committed && table::MayBeRebalanced(fs_, output.path)) {
       evidence_.unclear_rebalances.emplace(txn, output.path);
       return;
     }
-    // The rebalances of release 0.2.0 have no marker, and a major compaction may count either way.
+    // A major compaction may count either way.
     needed = true;
     needed_.push_back(output.name);
     for (const auto& [file, size] : manifest.value_or(table::Manifest()))

@@ -264,7 +264,7 @@ class OutcomeFinder {
     if (options_.aborted.rebalances.contains({table_.name, txn})) return false;
     if (later_ != nullptr) return std::nullopt;
     outcomes_.questions += fmt::format(
-        "  --committed or --aborted {}=v{} (warning: a rebalance, after which rows were "
+        "  --committed or --aborted {}=v{} (warning: may be a rebalance, after which rows were "
         "deleted; name it in either answer)\n    {}\n",
         table_.name.ToString(),
         txn.value(),

@@ -13,7 +13,7 @@ inline constexpr std::string_view kUnfinishedFile = "_skep_unfinished";
 // In the output of a rebalance, which a restore could not otherwise tell from a major compaction's.
 inline constexpr std::string_view kRebalanceFile = "_skep_rebalance";
 
-// In an output with a Hive 3 name: its own files. It is read before its compaction commits them.
+// In every output: its own files. One with a Hive 3 name is read before its compaction commits.
 inline constexpr std::string_view kOutputListFile = "_skep_outputs";
 
 // True for the bookkeeping files of Hive, Hadoop, Spark, object stores, NFS, file browsers and

@@ -363,7 +363,7 @@ class Job {
       SKEP_RETURN_IF_ERROR(fs::WriteSmallFile(
           fs_, fs::JoinPath(BuildDir(name), acid::kAcidVersionFile), kAcidVersion));
       SKEP_RETURN_IF_ERROR(table::WriteManifest(fs_, BuildDir(name), manifest));
-      if (!request_.has_suffix()) SKEP_RETURN_IF_ERROR(table::WriteOutputList(fs_, BuildDir(name)));
+      SKEP_RETURN_IF_ERROR(table::WriteOutputList(fs_, BuildDir(name)));
     }
     if (is_major() && totals_.files_written == 0) {
       SKEP_RETURN_IF_ERROR(

@@ -5,10 +5,10 @@
 
 #include <fmt/format.h>
 
-#include "storage/acid/markers.h"
 #include "storage/base/text.h"
 #include "storage/model/errors.h"
 #include "storage/table/manifest.h"
+#include "storage/table/rebalance_check.h"
 #include "storage/table/recorded_files.h"
 
 namespace skep::table {
@@ -104,7 +104,7 @@ std::vector<std::string> FindReplaceableOutput(fs::FileSystem& fs,
     }
     const std::string path = fs::JoinPath(dir, name.name);
     // Its inputs number their rows differently.
-    if (fs.Stat(fs::JoinPath(path, acid::kRebalanceFile)).ok()) return {};
+    if (MayBeRebalanced(fs, path)) return {};
     const std::optional<Manifest> inputs = ReadManifest(fs, path).value_or(std::nullopt);
     has_inputs |= inputs && !inputs->empty() && std::ranges::all_of(*inputs, is_in_place);
     output.push_back(name.name);

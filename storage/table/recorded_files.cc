@@ -6,13 +6,13 @@
 #include <set>
 #include <utility>
 
-#include "storage/acid/markers.h"
 #include "storage/acid/obsolete.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/table/file_facts.h"
 #include "storage/table/input_fingerprint.h"
 #include "storage/table/manifest.h"
+#include "storage/table/rebalance_check.h"
 #include "storage/table/source_errors.h"
 #include "storage/table/sources.h"
 
@@ -363,11 +363,8 @@ void AddFingerprints(fs::FileSystem& fs, const std::string& dir, FileSizes& file
     const std::string output = fs::JoinPath(dir, name);
     const std::optional<Manifest> inputs = ReadManifest(fs, output).value_or(std::nullopt);
     if (!inputs) continue;
-    // A failure to look must not make a rebalance pass for a major compaction.
-    const bool is_rebalance =
-        !absl::IsNotFound(fs.Stat(fs::JoinPath(output, acid::kRebalanceFile)).status());
     fingerprints[std::string(name) + "/"] =
-        InputFingerprint(*inputs) + (is_rebalance ? kRebalanceFingerprint : 0);
+        InputFingerprint(*inputs) + (MayBeRebalanced(fs, output) ? kRebalanceFingerprint : 0);
   }
   for (const auto& [entry, fingerprint] : fingerprints) files[entry] = fingerprint;
 }

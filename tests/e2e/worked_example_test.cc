@@ -85,6 +85,7 @@ Major compaction, while a long reader looks at the old files
   files:
     order_date=2026-10-01/base_0000003_vN/_orc_acid_version
     order_date=2026-10-01/base_0000003_vN/_skep_inputs
+    order_date=2026-10-01/base_0000003_vN/_skep_outputs
     order_date=2026-10-01/base_0000003_vN/bucket_00000
     order_date=2026-10-01/delete_delta_0000002_0000002_0000/_orc_acid_version
     order_date=2026-10-01/delete_delta_0000002_0000002_0000/bucket_00000
@@ -102,6 +103,7 @@ The long reader has ended: the cleaner removed what the base replaced
   files:
     order_date=2026-10-01/base_0000003_vN/_orc_acid_version
     order_date=2026-10-01/base_0000003_vN/_skep_inputs
+    order_date=2026-10-01/base_0000003_vN/_skep_outputs
     order_date=2026-10-01/base_0000003_vN/bucket_00000
 )";
 

@@ -45,7 +45,7 @@ class TableCases(RemoteTest):
         self.assertEqual(self.keys(table), [1, 20])
         self.compact(table, "major")
         trash, base = self.entries(table)
-        self.assertEqual(self.entries(table, "/" + base), ["_orc_acid_version", "_skep_inputs", "bucket_00000"])
+        self.assertEqual(self.entries(table, "/" + base), ["_orc_acid_version", "_skep_inputs", "_skep_outputs", "bucket_00000"])
         self.assertEqual(self.keys(table), [1, 20])
         self.ctl("check", self.uri(table))
 

@@ -283,6 +283,25 @@ class DamageTest(FilesCase):
             self.assertEqual(self.ids("a"), [1, 3])
         self.fails("hit other rows", "accept-files", table, "--yes")
 
+    def test_a_base_without_markers_is_known_as_a_rebalance_by_its_rows(self):
+        for kind, clause, options in (("major", "CLUSTERED BY (k) INTO 2 BUCKETS", []), ("rebalance", "", ["--buckets", "2"])):
+            self.sql(f"CREATE TABLE {kind} (k int) {clause} TBLPROPERTIES ('NO_CLEANUP'='true');"
+                     f"INSERT INTO {kind} VALUES (1), (2), (3), (4); INSERT INTO {kind} VALUES (5), (6), (7), (8)")
+            self.ctl("compact", f"{self.database}.{kind}", "--type", kind, "--wait", *options)
+            base = self.one(kind, "base_*")
+            for marker in ("_skep_outputs", "_skep_rebalance"):  # as release 0.2.0 wrote it
+                (base / marker).unlink(missing_ok=True)
+            (base / "bucket_00001").unlink()
+            self.assertEqual("Nothing is lost" in self.select_fails("is missing", kind), kind == "major")
+
+    def test_a_worker_that_lost_its_claim_cannot_install_after_an_accept(self):
+        self.sql("CREATE TABLE a (k int); INSERT INTO a VALUES (1); INSERT INTO a VALUES (2)")
+        scratch = self.path("a") / ".skep-tmp-1"
+        (scratch / "base_0000002").mkdir(parents=True)
+        shutil.rmtree(self.one("a", "delta_0000001_*"))
+        self.ctl("accept-files", f"{self.database}.a", "--yes")
+        self.assertFalse(scratch.exists())
+
     def test_some_inputs_of_a_lost_base_are_not_accepted_under_deletes(self):
         self.sql("CREATE TABLE a (k int) TBLPROPERTIES ('NO_CLEANUP'='true'); INSERT INTO a VALUES (1);"
                  "INSERT INTO a VALUES (2); ALTER TABLE a COMPACT 'major' AND WAIT; DELETE FROM a WHERE k = 2")

@@ -1,6 +1,7 @@
 """Backups, and restores against a warehouse that has moved on."""
 
 import contextlib
+import itertools
 import json
 import os
 import shutil
@@ -333,14 +334,17 @@ class RestoreTest(RestoreCase):
         self.assertEqual(self.ids(), [2, 3])
 
     def test_rebalance_before_a_delete_is_asked_about(self):
-        for committed in (True, False):
-            name = f"t{int(committed)}"
+        for committed, marked in itertools.product((True, False), repeat=2):
+            name = f"t{int(committed)}{int(marked)}"
             table = f"{self.database}.{name}"
             self.sql(f"CREATE TABLE {name} (k int) TBLPROPERTIES ('NO_CLEANUP'='true');"
                      f"INSERT INTO {name} VALUES (1), (2); INSERT INTO {name} VALUES (3), (4)")
             backup = self.backup()
             self.ctl("compact", table, "--type", "rebalance", "--wait")
             (output,) = self.directory(name).glob("base_*")
+            if not marked:  # as release 0.2.0 wrote it
+                (output / "_skep_rebalance").unlink()
+                (output / "_skep_outputs").unlink()
             if not committed:  # as if the worker had died before the commit
                 output.rename(self.home / "output")
                 self.lose_store()
@@ -356,6 +360,17 @@ class RestoreTest(RestoreCase):
             self.restore(backup, "--committed", "all", "--committed" if committed else "--aborted", answer)
             self.accept()
             self.assertEqual(self.ids(name), [1, 3, 4])
+
+    def test_a_table_that_was_created_again_gets_its_later_definition(self):
+        self.sql("CREATE TABLE t (k int) STORED AS TEXTFILE; INSERT INTO t VALUES (1)")
+        backup, directory = self.backup(), self.directory()
+        self.sql("DROP TABLE t")
+        wait_for(lambda: self.status()["pendingPurgeCount"] == "0", "the purge")
+        self.sql("CREATE TABLE t (name string, k int) STORED AS PARQUET; INSERT INTO t VALUES ('a', 2)")
+        self.assertEqual(self.directory(), directory)
+        self.assertIn("created again", self.restore(backup))
+        self.accept()
+        self.assertEqual(self.sql("SELECT * FROM t"), [["a", 2]])
 
     def test_write_ids_of_a_table_that_the_backup_lacks_are_not_issued_again(self):
         self.sql("CREATE TABLE t (k int)")

@@ -98,7 +98,7 @@ class OnS3(RemoteTest, EndpointTest):
         self.compact(table, "minor")
         _, base = self.entries(table)
         self.assertRegex(base, r"^base_0000002_v\d+$")
-        self.assertEqual(self.entries(table, "/" + base), ["_orc_acid_version", "_skep_inputs", "bucket_00000"])
+        self.assertEqual(self.entries(table, "/" + base), ["_orc_acid_version", "_skep_inputs", "_skep_outputs", "bucket_00000"])
         self.assertEqual(self.keys(table), [1, 2])
 
     def test_an_output_of_several_files_is_refused(self):

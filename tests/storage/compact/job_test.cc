@@ -83,7 +83,7 @@ TEST_F(JobTest, MajorOfTheWorkedExampleKeepsTheRowId) {
                           "delta_0000001_0000001_0000",
                           "delta_0000002_0000002_0000"));
   EXPECT_THAT(NamesIn(root_ / "base_0000003_v0000007"),
-              ElementsAre("_orc_acid_version", "_skep_inputs", "bucket_00000"));
+              ElementsAre("_orc_acid_version", "_skep_inputs", "_skep_outputs", "bucket_00000"));
   EXPECT_THAT(fs::ReadSmallFile(posix_, root_ / "base_0000003_v0000007/_orc_acid_version", 10),
               testing::IsOkAndHolds("2"));
   EXPECT_THAT(Events("base_0000003_v0000007/bucket_00000"), ElementsAre("0 (2,536870912,0) 2"));
@@ -176,8 +176,10 @@ TEST_F(JobTest, MergesBucketsAndStatementsEachIntoItsFile) {  // OUT-5, B-5
          {.write_id = 1, .bucket = 537001984, .row_id = 0, .current_write_id = 3}});
   SKEP_ASSERT_OK_AND_ASSIGN(const CompactionResult result, Run(kMajor, 9, "3:::"));
   EXPECT_EQ(result.totals.files_written, 2);
-  EXPECT_THAT(NamesIn(root_ / "base_0000003_v0000009"),
-              ElementsAre("_orc_acid_version", "_skep_inputs", "bucket_00000", "bucket_00001"));
+  EXPECT_THAT(
+      NamesIn(root_ / "base_0000003_v0000009"),
+      ElementsAre(
+          "_orc_acid_version", "_skep_inputs", "_skep_outputs", "bucket_00000", "bucket_00001"));
   EXPECT_THAT(Events("base_0000003_v0000009/bucket_00000"),
               ElementsAre("0 (1,536870912,0) 1", "0 (2,536870912,0) 2"));
   EXPECT_THAT(Events("base_0000003_v0000009/bucket_00001"), ElementsAre("0 (1,536936448,0) 1"));
@@ -215,7 +217,7 @@ TEST_F(JobTest, MakesABaseAlsoWhenNothingIsLeft) {  // OUT-6
   SKEP_ASSERT_OK_AND_ASSIGN(const CompactionResult result, Run(kMajor, 9, "2:::"));
   EXPECT_EQ(result.totals.rows_written, 0);
   EXPECT_THAT(NamesIn(root_ / "base_0000002_v0000009"),
-              ElementsAre("000000_0", "_orc_acid_version", "_skep_inputs"));
+              ElementsAre("000000_0", "_orc_acid_version", "_skep_inputs", "_skep_outputs"));
   EXPECT_THAT(Rows("2:::", "9:::"), IsEmpty());
   // Later data stays readable and compactable.
   Write("delta_0000003_0000003_0000", {{.write_id = 3, .row_id = 0, .id = 3}});
@@ -256,7 +258,7 @@ TEST_F(JobTest, CoversInputsOfWhichNothingIsValid) {
   SKEP_ASSERT_OK_AND_ASSIGN(const CompactionResult result, Run(kMinor, 9, "4:::1,3"));
   EXPECT_THAT(result.outputs, ElementsAre("delta_0000001_0000004_v0000009"));
   EXPECT_THAT(NamesIn(root_ / "delta_0000001_0000004_v0000009"),
-              ElementsAre("_orc_acid_version", "_skep_inputs"));
+              ElementsAre("_orc_acid_version", "_skep_inputs", "_skep_outputs"));
   EXPECT_THAT(Rows("4:::1,3", "9:::"), IsEmpty());
 }
 
