@@ -1,6 +1,7 @@
 // ALTER TABLE changes no file, so it must not change what any file's values mean.
 
 #include <algorithm>
+#include <map>
 #include <set>
 #include <string>
 #include <utility>
@@ -11,6 +12,7 @@
 #include "client/catalog/column_changes.h"
 #include "client/session/table_alteration.h"
 #include "client/table/snapshot_scan.h"
+#include "client/table/table_partitions.h"
 #include "skep/session.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
@@ -58,6 +60,7 @@ bool TrinoMisreads(FileFormat format, const HiveType& stored, const HiveType& de
   return format == FileFormat::kParquet && declared.kind == TypeKind::kFloat;
 }
 
+// Checks files of one format and with the same properties.
 class StoredColumnCheck {
  public:
   StoredColumnCheck(const TableInfo& table, const ChangedColumns& changed)
@@ -71,25 +74,25 @@ class StoredColumnCheck {
     }
   }
 
-  // Names in files whose values were given up on purpose.
-  const std::set<std::string>& dropped() const { return dropped_; }
-
-  absl::Status Run(Transaction& txn) {
-    SKEP_ASSIGN_OR_RETURN(const auto scan, SnapshotScan::Open(txn.core(), fs_, table_.name, {}));
-    SKEP_ASSIGN_OR_RETURN(format_, format::MakeDataFormat(fs_, table_.format, table_.properties));
-    const std::set<std::string> dropped_before = dropped_;
-    SKEP_RETURN_IF_ERROR(scan->ForEachPartition([&](const std::string&, const table::Scan& files) {
-      for (const table::ScanPiece& piece : files.pieces()) {
-        SKEP_RETURN_IF_ERROR(CheckFile(piece.file, dropped_before));
-      }
-      return absl::OkStatus();
-    }));
-    std::erase_if(dropped_, [&](const std::string& name) {
-      return std::ranges::none_of(seen_, [&](const std::vector<Column>& stored) {
-        return std::ranges::count(stored, name, &Column::name) > 0;
-      });
-    });
+  absl::Status CheckFiles(const table::Scan& files) {
+    if (format_ == nullptr) {
+      SKEP_ASSIGN_OR_RETURN(format_, format::MakeDataFormat(fs_, table_.format, table_.properties));
+    }
+    const std::set<std::string> dropped_before = DroppedColumnsOf(table_.properties);
+    for (const table::ScanPiece& piece : files.pieces())
+      SKEP_RETURN_IF_ERROR(CheckFile(piece.file, dropped_before));
     return absl::OkStatus();
+  }
+
+  // Names in these files whose values were given up on purpose.
+  std::set<std::string> dropped() const {
+    std::set<std::string> names;
+    for (const std::vector<Column>& stored : seen_) {
+      for (const Column& column : stored) {
+        if (dropped_.contains(column.name)) names.insert(column.name);
+      }
+    }
+    return names;
   }
 
  private:
@@ -180,7 +183,7 @@ class StoredColumnCheck {
     return absl::OkStatus();
   }
 
-  const TableInfo& table_;
+  const TableInfo table_;
   const ChangedColumns& changed_;
   ColumnMatching matching_;
   std::set<std::string> dropped_;
@@ -188,6 +191,45 @@ class StoredColumnCheck {
   std::unique_ptr<format::DataFormat> format_;
   std::vector<std::vector<Column>> seen_;
 };
+
+// Returns the names in files whose values were given up on purpose.
+absl::StatusOr<std::set<std::string>> CheckStoredColumns(Transaction& txn,
+                                                         const TableInfo& table,
+                                                         const ChangedColumns& changed) {
+  fs::UriFileSystem file_system;
+  SKEP_ASSIGN_OR_RETURN(const auto scan,
+                        SnapshotScan::Open(txn.core(), file_system, table.name, {}));
+  std::map<std::pair<std::optional<FileFormat>, Properties>, StoredColumnCheck> checks;
+  SKEP_RETURN_IF_ERROR(scan->ForEachPartition([&](const std::string&, const table::Scan& files) {
+    const PartitionStorage& storage = scan->current().storage;
+    return checks
+        .try_emplace({storage.format, storage.properties}, AsStoredIn(table, storage), changed)
+        .first->second.CheckFiles(files);
+  }));
+  std::set<std::string> dropped;
+  for (const auto& [how, check] : checks) dropped.merge(check.dropped());
+  return dropped;
+}
+
+// The server refuses the same, but a dry run does not reach it.
+absl::Status CheckCatalogAllows(const TableInfo& table, const ChangedColumns& changed) {
+  if (table.view) {
+    return CannotAlter(table,
+                       std::string("it is a ") + (table.view->materialized ? "materialized " : "") +
+                           "view; drop it and create it with another query");
+  }
+  const TableSchema schema{changed.columns, table.schema.partition_columns};
+  for (const TableConstraint& constraint : table.constraints) {
+    for (const std::string& column : constraint.columns) {
+      if (FindColumn(schema, column) != nullptr) continue;
+      return CannotAlter(table,
+                         fmt::format("the constraint {} names `{}`; drop it with UpdateTable first",
+                                     constraint.name,
+                                     column));
+    }
+  }
+  return absl::OkStatus();
+}
 
 }  // namespace
 
@@ -201,12 +243,12 @@ absl::StatusOr<std::vector<ColumnSpec>> Session::AlterColumns(
   SKEP_ASSIGN_OR_RETURN(const auto txn, Begin(begin));
   SKEP_ASSIGN_OR_RETURN(const TableInfo table, txn->core()->GetTable(name));
   SKEP_ASSIGN_OR_RETURN(const ChangedColumns changed, ApplyColumnChanges(table, changes));
-  StoredColumnCheck check(table, changed);
-  SKEP_RETURN_IF_ERROR(check.Run(*txn));
+  SKEP_RETURN_IF_ERROR(CheckCatalogAllows(table, changed));
+  SKEP_ASSIGN_OR_RETURN(const auto dropped, CheckStoredColumns(*txn, table, changed));
   if (!dry_run) {
     txn->AlterAtCommit({.table = name, .columns = changed.columns});
-    if (check.dropped() != DroppedColumnsOf(table.properties)) {
-      const std::vector<std::string> names(check.dropped().begin(), check.dropped().end());
+    if (dropped != DroppedColumnsOf(table.properties)) {
+      const std::vector<std::string> names(dropped.begin(), dropped.end());
       SKEP_RETURN_IF_ERROR(
           txn->SetCommitProperty(name, std::string(kDroppedColumnsProperty), JoinText(names, ",")));
     }

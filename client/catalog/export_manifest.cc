@@ -5,6 +5,7 @@
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/fs/file_system.h"
+#include "storage/model/catalog_json.h"
 #include "storage/model/errors.h"
 
 namespace skep::client {
@@ -37,18 +38,20 @@ absl::StatusOr<std::string> EncodeExportManifest(const ExportManifest& manifest)
     }
   }
   const TableSpec& table = manifest.table;
-  const nlohmann::json json = {{"skepExport", kExportVersion},
-                               {"table", table.name.ToString()},
-                               {"format", table.format},
-                               {"external", table.external},
-                               {"columns", table.columns},
-                               {"partitionColumns", table.partition_columns},
-                               {"bucketColumns", table.bucket_columns},
-                               {"buckets", table.bucket_count},
-                               {"properties", table.properties},
-                               {"writeIds", manifest.write_ids},
-                               {"directories", manifest.directories},
-                               {"files", manifest.files}};
+  nlohmann::json json = {{"skepExport", kExportVersion},
+                         {"table", table.name.ToString()},
+                         {"format", table.format},
+                         {"external", table.external},
+                         {"columns", table.columns},
+                         {"partitionColumns", table.partition_columns},
+                         {"bucketColumns", table.bucket_columns},
+                         {"buckets", table.bucket_count},
+                         {"properties", table.properties},
+                         {"writeIds", manifest.write_ids},
+                         {"directories", manifest.directories},
+                         {"files", manifest.files}};
+  if (!manifest.constraints.empty())
+    json["constraints"] = nlohmann::json::parse(EncodeCatalogValue(manifest.constraints));
   return json.dump(1, ' ', false, nlohmann::json::error_handler_t::replace) + "\n";
 }
 
@@ -71,6 +74,9 @@ absl::StatusOr<ExportManifest> DecodeExportManifest(std::string_view text) {
     json.at("writeIds").get_to(manifest.write_ids);
     json.at("directories").get_to(manifest.directories);
     json.at("files").get_to(manifest.files);
+    if (json.contains("constraints") &&
+        !DecodeCatalogValue(json.at("constraints").dump(), manifest.constraints))
+      return BadManifest("its constraints are damaged; copy the export again");
   } catch (const nlohmann::json::exception& error) {
     return BadManifest(std::string("it is damaged (") + error.what() + "); copy the export again");
   }

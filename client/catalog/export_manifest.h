@@ -29,6 +29,7 @@ struct ExportManifest {
   // Relative to `_data`.
   std::vector<std::string> directories;
   std::vector<File> files;
+  std::vector<TableConstraint> constraints;
 };
 
 absl::StatusOr<std::string> EncodeExportManifest(const ExportManifest& manifest);

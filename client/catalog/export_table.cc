@@ -10,6 +10,7 @@
 #include "client/catalog/export_manifest.h"
 #include "client/session/session_impl.h"
 #include "client/table/snapshot_scan.h"
+#include "proto/wire/base_wire.h"
 #include "skep/errors.h"
 #include "storage/base/crc32c.h"
 #include "storage/base/status_macros.h"
@@ -118,6 +119,7 @@ class Exporter {
                        .properties = table_.properties,
                        .bucket_columns = table_.schema.bucketing.columns,
                        .bucket_count = table_.schema.bucketing.count};
+    manifest_.constraints = table_.constraints;
     // What is open now never becomes visible in the copy.
     write_ids_.ids.aborted = in_deltas_.Without(shown_);
     if (!manifest_.table.external) manifest_.write_ids = FormatWriteIdList(write_ids_);
@@ -132,8 +134,10 @@ class Exporter {
     if (name.kind != acid::DirKind::kBase) {
       in_deltas_.AddRange(std::max<int64_t>(1, name.min_write_id), name.max_write_id);
     }
+    const std::string full_dir =
+        fs::JoinPath(PartitionDirectory(table_.location, partition), name.name);
     for (const std::string_view marker : {acid::kAcidVersionFile, acid::kMetadataFile}) {
-      const std::string path = fs::JoinPath(fs::JoinPath(table_.location, dir), marker);
+      const std::string path = fs::JoinPath(full_dir, marker);
       if (!absl::IsNotFound(fs_.Stat(path).status())) SKEP_RETURN_IF_ERROR(AddFile({.path = path}));
     }
     return absl::OkStatus();
@@ -210,13 +214,52 @@ absl::StatusOr<ExportManifest> CopySnapshot(fs::FileSystem& fs,
   return exporter.Finish();
 }
 
+absl::Status CheckPartitionsAreUniform(TransactionCore& txn, const TableName& name) {
+  SKEP_ASSIGN_OR_RETURN(const auto differing, txn.ListPartitionStorage(name));
+  if (differing.empty()) return absl::OkStatus();
+  return MakeError(ErrorReason::kNotSupported,
+                   ObjectName(name, differing.front().name) +
+                       " has its own location, format or properties, which an export cannot "
+                       "hold; copy the rows with CREATE TABLE AS and export that table",
+                   {{"what", "export of partition storage"}});
+}
+
+absl::Status CheckOutsideTable(fs::FileSystem& fs,
+                               const TableInfo& table,
+                               const std::string& directory) {
+  // One bucket can be spelled with several schemes.
+  const auto spelling = [&](const std::string& path) {
+    return fs::IsUri(path) ? fs.Canonical(path).value_or(path) : path;
+  };
+  if (!fs::IsInside(spelling(table.location), spelling(directory))) return absl::OkStatus();
+  return MakeError(ErrorReason::kLocationNotAllowed,
+                   Printable(directory) + " is inside the table; choose another directory",
+                   {{"path", directory}});
+}
+
+absl::Status WriteManifest(fs::FileSystem& fs,
+                           const std::string& directory,
+                           const ExportManifest& manifest) {
+  SKEP_ASSIGN_OR_RETURN(const std::string text, EncodeExportManifest(manifest));
+  return fs::WriteSmallFile(fs, fs::JoinPath(directory, kExportManifest), text);
+}
+
+ExportSummary Summarize(const ExportManifest& manifest) {
+  ExportSummary summary{.files = std::ssize(manifest.files)};
+  for (const ExportManifest::File& file : manifest.files) summary.bytes += file.bytes;
+  return summary;
+}
+
 absl::Status ChooseLocation(Session& session, fs::FileSystem& fs, RegisterSpec& spec) {
   if (spec.location.empty()) {
     SKEP_ASSIGN_OR_RETURN(spec.location, DefaultLocationOf(session, spec.name));
   }
   // The server judges the name and the place before anything is copied there.
-  const absl::Status place = session.RegisterTable(spec).status();
-  if (MetadataOf(place)["field"] != "location") SKEP_RETURN_IF_ERROR(place);
+  v1::InspectTableRequest place;
+  place.set_place_only(true);
+  wire::ToProto(spec.name, place.mutable_request()->mutable_name());
+  place.mutable_request()->set_location(spec.location);
+  SKEP_RETURN_IF_ERROR(session.impl().Call(std::move(place)).status());
   SKEP_ASSIGN_OR_RETURN(spec.location, fs::NormalizeLocation(spec.location));
   return CheckAbsentOrEmpty(fs, spec.location);
 }
@@ -253,27 +296,16 @@ absl::StatusOr<ExportSummary> Session::ExportTable(const TableName& name,
   SKEP_RETURN_IF_ERROR(CheckAbsentOrEmpty(file_system, directory));
   SKEP_ASSIGN_OR_RETURN(const auto txn, Begin({.mode = TransactionMode::kReadOnly}));
   SKEP_ASSIGN_OR_RETURN(const auto scan, SnapshotScan::Open(txn->core(), file_system, name, {}));
-  // One bucket can be spelled with several schemes.
-  const auto spelling = [&](const std::string& path) {
-    return fs::IsUri(path) ? file_system.Canonical(path).value_or(path) : path;
-  };
-  if (fs::IsInside(spelling(scan->table().location), spelling(directory))) {
-    return MakeError(ErrorReason::kLocationNotAllowed,
-                     Printable(directory) + " is inside the table; choose another directory",
-                     {{"path", directory}});
-  }
+  SKEP_RETURN_IF_ERROR(CheckPartitionsAreUniform(*txn->core(), name));
+  SKEP_RETURN_IF_ERROR(CheckOutsideTable(file_system, scan->table(), directory));
   const std::string data_dir = fs::JoinPath(directory, kExportData);
   SKEP_RETURN_IF_ERROR(file_system.CreateDirectories(data_dir));
   absl::Cleanup undo = [&] { file_system.RemoveTree(data_dir).IgnoreError(); };
   SKEP_ASSIGN_OR_RETURN(const ExportManifest manifest, CopySnapshot(file_system, *scan, data_dir));
-  SKEP_ASSIGN_OR_RETURN(const std::string text, EncodeExportManifest(manifest));
   SKEP_RETURN_IF_ERROR(txn->Commit());
-  SKEP_RETURN_IF_ERROR(
-      fs::WriteSmallFile(file_system, fs::JoinPath(directory, kExportManifest), text));
+  SKEP_RETURN_IF_ERROR(WriteManifest(file_system, directory, manifest));
   std::move(undo).Cancel();
-  ExportSummary summary{.files = std::ssize(manifest.files)};
-  for (const ExportManifest::File& file : manifest.files) summary.bytes += file.bytes;
-  return summary;
+  return Summarize(manifest);
 }
 
 absl::StatusOr<ImportedTable> ImportExport(Session& session, const ImportOptions& options) {
@@ -284,8 +316,7 @@ absl::StatusOr<ImportedTable> ImportExport(Session& session, const ImportOptions
                     .location = options.location,
                     .definition = manifest.table,
                     .write_ids = manifest.write_ids,
-                    .txns = "all",
-                    .dry_run = true};
+                    .txns = "all"};
   SKEP_RETURN_IF_ERROR(ChooseLocation(session, file_system, spec));
   ImportedTable entry{spec.name.ToString(), spec.location, ImportedTable::Outcome::kImported};
   const std::string data_dir = fs::JoinPath(options.directory, kExportData);
@@ -295,12 +326,18 @@ absl::StatusOr<ImportedTable> ImportExport(Session& session, const ImportOptions
   }
 
   SKEP_RETURN_IF_ERROR(InstallExport(session, file_system, manifest, data_dir, spec.location));
-  spec.dry_run = false;
   absl::StatusOr<RegisteredTable> registered = session.RegisterTable(spec);
   if (!registered.ok()) {
     return Annotate(registered.status(),
                     "the files were copied to " + Printable(spec.location) +
                         "; unless `skepctl show tables` lists it, remove it and import again");
+  }
+  for (TableConstraint constraint : manifest.constraints) {
+    if (constraint.parent == manifest.table.name) constraint.parent = spec.name;
+    const auto updated = session.UpdateTable(spec.name, {.add_constraints = {constraint}});
+    if (updated.ok()) continue;
+    registered->notes.push_back("the constraint " + constraint.name +
+                                " was left out: " + MessageOf(updated.status()));
   }
   entry.found = *std::move(registered);
   return entry;

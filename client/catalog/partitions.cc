@@ -21,7 +21,7 @@ namespace skep::client {
 namespace {
 
 absl::Status CheckHasPartitions(const TableInfo& table) {
-  if (table.partitioned() && table.kind != TableKind::kExternal) return absl::OkStatus();
+  if (table.partitioned() && IsTransactional(table.kind)) return absl::OkStatus();
   return MakeError(
       ErrorReason::kOperationNotAllowed,
       table.name.ToString() + (table.partitioned()

@@ -74,6 +74,7 @@ class RemoteTransaction final : public TransactionCore {
   absl::StatusOr<TableInfo> GetTable(const TableName& name) override;
   absl::StatusOr<std::vector<std::string>> ListPartitions(const TableName& name) override;
   absl::StatusOr<std::vector<std::string>> ListCommittedPartitions(const TableName& name) override;
+  absl::StatusOr<std::vector<StoredPartition>> ListPartitionStorage(const TableName& name) override;
   absl::StatusOr<WriteIdSnapshot> GetValidWriteIds(const TableName& name) override;
   absl::StatusOr<TxnSnapshot> GetTxnSnapshot() override;
   absl::StatusOr<std::vector<FileRecord>> GetFiles(

@@ -7,6 +7,7 @@
 #include "client/session/table_alteration.h"
 #include "client/session/table_wire.h"
 #include "proto/wire/base_wire.h"
+#include "proto/wire/catalog_wire.h"
 #include "skep/session.h"
 #include "storage/base/status_macros.h"
 #include "storage/model/storage_properties.h"
@@ -32,6 +33,10 @@ absl::StatusOr<TableDescription> Session::CreateTable(const TableSpec& spec) {
   SKEP_RETURN_IF_ERROR(SetDefinition(spec, &request));
   request.set_external(spec.external);
   request.set_location(spec.location);
+  if (spec.view) {
+    SKEP_RETURN_IF_ERROR(CheckText("the query", spec.view->query));
+    wire::ToProto(*spec.view, request.mutable_view());
+  }
   if (spec.bucket_count != 0) {
     request.mutable_properties()->insert({std::string(kBucketingVersionProperty), "2"});
   }
@@ -59,9 +64,7 @@ absl::StatusOr<RegisteredTable> Session::RegisterTable(const RegisterSpec& spec)
 }
 
 absl::StatusOr<TableDescription> Session::GetTable(const TableName& name) {
-  v1::GetTableRequest request;
-  wire::ToProto(name, request.mutable_name());
-  SKEP_ASSIGN_OR_RETURN(const v1::GetTableResponse answer, impl_->Call(std::move(request)));
+  SKEP_ASSIGN_OR_RETURN(const v1::GetTableResponse answer, impl_->Call(RequestForTable(name)));
   return TableDescriptionFromProto(answer.table());
 }
 
@@ -69,6 +72,7 @@ absl::StatusOr<std::vector<TableDescription>> Session::ListTables(const std::str
   SKEP_RETURN_IF_ERROR(CheckText("the database", database));
   v1::ListTablesRequest request;
   request.set_database(database);
+  request.set_with_views(true);
   SKEP_ASSIGN_OR_RETURN(const auto answer, impl_->List(std::move(request)));
   std::vector<TableDescription> tables;
   for (const v1::Table& table : answer.tables()) {
@@ -95,6 +99,56 @@ absl::StatusOr<TableDescription> Session::SetTableProperties(
   }
   SKEP_ASSIGN_OR_RETURN(const auto answer, impl_->Call(std::move(request)));
   return TableDescriptionFromProto(answer.table());
+}
+
+absl::StatusOr<TableDescription> Session::UpdateTable(const TableName& name,
+                                                      const TableUpdate& update) {
+  v1::UpdateTableRequest request;
+  wire::ToProto(name, request.mutable_name());
+  if (update.statistics) wire::ToProto(*update.statistics, request.mutable_statistics());
+  if (update.rewrite) {
+    request.set_rewrite(*update.rewrite ? v1::UpdateTableRequest::REWRITE_ENABLE
+                                        : v1::UpdateTableRequest::REWRITE_DISABLE);
+  }
+  for (const std::string& dropped : update.drop_constraints) request.add_drop_constraints(dropped);
+  for (const TableConstraint& added : update.add_constraints)
+    wire::ToProto(added, request.add_add_constraints());
+  SKEP_ASSIGN_OR_RETURN(const auto answer, impl_->Call(std::move(request)));
+  return TableDescriptionFromProto(answer.table());
+}
+
+absl::Status Session::SetPartitions(const TableName& name,
+                                    const std::vector<PartitionDescription>& partitions) {
+  v1::SetPartitionsRequest request;
+  wire::ToProto(name, request.mutable_table());
+  for (const PartitionDescription& one : partitions) {
+    SKEP_RETURN_IF_ERROR(CheckText("a partition's name", one.name));
+    SKEP_RETURN_IF_ERROR(CheckText("a partition's location", one.location));
+    StoredPartition partition{one.name, {.location = one.location}};
+    if (!one.format.empty()) {
+      SKEP_ASSIGN_OR_RETURN(partition.storage.format, ParseFileFormat(one.format));
+    }
+    v1::Partition* const added = request.add_partitions();
+    wire::ToProto(partition, added);
+    SKEP_RETURN_IF_ERROR(AddProperties(one.properties, added->mutable_properties()));
+  }
+  return impl_->Call(std::move(request)).status();
+}
+
+absl::StatusOr<std::vector<PartitionDescription>> Session::DescribePartitions(
+    const TableName& name) {
+  v1::ListPartitionsRequest request;
+  wire::ToProto(name, request.mutable_table());
+  request.set_with_storage(true);
+  SKEP_ASSIGN_OR_RETURN(const auto answer, impl_->List(std::move(request)));
+  std::vector<PartitionDescription> partitions;
+  for (const v1::Partition& one : answer.storage()) {
+    SKEP_ASSIGN_OR_RETURN(const StoredPartition partition, wire::FromProto(one, "storage"));
+    const auto& [location, format, properties] = partition.storage;
+    partitions.push_back(
+        {partition.name, location, std::string(format ? FileFormatName(*format) : ""), properties});
+  }
+  return partitions;
 }
 
 absl::Status Session::DropTable(const TableName& name, const DropOptions& options) {

@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "storage/model/catalog.h"
 #include "storage/model/hive_type.h"
 #include "storage/model/names.h"
 
@@ -16,6 +17,7 @@ struct TableAlteration {
   std::vector<Column> columns;
   std::vector<std::string> dropped_partitions;
   bool purge = false;
+  std::vector<TableVersion> built_from = {};
 };
 
 }  // namespace skep::client

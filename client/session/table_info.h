@@ -25,7 +25,12 @@ struct TableInfo {
   TxnId adopted_txn_bound;
   std::vector<int64_t> adopted_aborted_txns;  // ascending
   bool trino_readers = false;                 // the server also serves Trino
+  std::optional<ViewDefinition> view = {};
+  std::optional<TableStatistics> statistics = {};
+  std::vector<TableConstraint> constraints = {};
+  std::vector<TableName> materialized_views = {};  // last built from it
 
+  bool is_materialized_view() const { return view && view->materialized; }
   bool partitioned() const { return !schema.partition_columns.empty(); }
 };
 

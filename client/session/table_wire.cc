@@ -4,6 +4,7 @@
 
 #include "client/session/check_text.h"
 #include "client/session/transport/rpc.h"
+#include "proto/wire/base_wire.h"
 #include "proto/wire/enums_wire.h"
 #include "proto/wire/table_wire.h"
 #include "storage/base/status_macros.h"
@@ -54,6 +55,14 @@ absl::Status SetDefinition(const TableSpec& spec, Request* request) {
 template absl::Status SetDefinition(const TableSpec&, v1::CreateTableRequest*);
 template absl::Status SetDefinition(const TableSpec&, v1::RegisterTableRequest*);
 
+v1::GetTableRequest RequestForTable(const TableName& name, TxnId txn) {
+  v1::GetTableRequest request;
+  wire::ToProto(name, request.mutable_name());
+  request.set_txn_id(txn.value());
+  request.set_knows_partition_storage(true);
+  return request;
+}
+
 std::vector<ColumnSpec> ColumnSpecsOf(const std::vector<Column>& columns) {
   std::vector<ColumnSpec> specs;
   for (const Column& column : columns) {
@@ -75,6 +84,11 @@ absl::StatusOr<TableInfo> TableInfoFromProto(const v1::Table& from) {
   info.adopted_txn_bound = view.row.adopted_txn_bound;
   info.adopted_aborted_txns = std::move(view.row.adopted_aborted_txns);
   info.trino_readers = from.trino_readers();
+  info.view = std::move(view.row.view);
+  info.statistics = std::move(view.row.statistics);
+  info.constraints = std::move(view.row.constraints);
+  for (const v1::TableName& name : from.materialized_views())
+    info.materialized_views.push_back({name.database(), name.table()});
   return info;
 }
 
@@ -92,6 +106,9 @@ absl::StatusOr<TableDescription> TableDescriptionFromProto(const v1::Table& from
   description.bucket_columns = std::move(info.schema.bucketing.columns);
   description.bucket_count = info.schema.bucketing.count;
   description.trino_readers = info.trino_readers;
+  description.view = std::move(info.view);
+  description.statistics = std::move(info.statistics);
+  description.constraints = std::move(info.constraints);
   return description;
 }
 

@@ -5,9 +5,12 @@
 #include "client/session/table_info.h"
 #include "skep/table.h"
 
-#include "proto/skep/v1/table.pb.h"
+#include "proto/skep/v1/table_service.pb.h"
 
 namespace skep::client {
+
+// As of the snapshot of `txn`, or now.
+v1::GetTableRequest RequestForTable(const TableName& name, TxnId txn = TxnId());
 
 // Errors: kInvalidRequest for what this version cannot hold (a newer server's kind, format or
 // type).

@@ -61,6 +61,9 @@ class TransactionCore {
   // As above, but the partitions that are committed now.
   virtual absl::StatusOr<std::vector<std::string>> ListCommittedPartitions(
       const TableName& name) = 0;
+  // The partitions that differ from their table, as of now.
+  virtual absl::StatusOr<std::vector<StoredPartition>> ListPartitionStorage(
+      const TableName& name) = 0;
   // The write ids of the table that the snapshot sees, own ones in `own`. From the first call on
   // the transaction pins the table. Errors: NO_SUCH_TABLE, SNAPSHOT_TOO_OLD.
   virtual absl::StatusOr<WriteIdSnapshot> GetValidWriteIds(const TableName& name) = 0;

@@ -5,6 +5,7 @@
 #include "client/session/remote_transaction.h"
 #include "client/session/table_wire.h"
 #include "proto/wire/base_wire.h"
+#include "proto/wire/catalog_wire.h"
 #include "proto/wire/file_wire.h"
 #include "proto/wire/snapshot_wire.h"
 #include "storage/base/status_macros.h"
@@ -25,10 +26,7 @@ absl::StatusOr<TableInfo> RemoteTransaction::GetTable(const TableName& name) {
     absl::MutexLock lock(&mutex_);
     if (auto known = tables_.find(name); known != tables_.end()) return known->second;
   }
-  v1::GetTableRequest request;
-  wire::ToProto(name, request.mutable_name());
-  request.set_txn_id(id().value());
-  SKEP_ASSIGN_OR_RETURN(v1::GetTableResponse answer, Call(std::move(request)));
+  SKEP_ASSIGN_OR_RETURN(v1::GetTableResponse answer, Call(RequestForTable(name, id())));
   SKEP_ASSIGN_OR_RETURN(TableInfo table, TableInfoFromProto(answer.table()));
   absl::MutexLock lock(&mutex_);
   tables_[name] = table;
@@ -57,6 +55,19 @@ absl::StatusOr<std::vector<std::string>> RemoteTransaction::ListPartitionsAsOf(
     request.set_page_token(page.next_page_token());
   } while (!request.page_token().empty());
   std::sort(partitions.begin(), partitions.end());
+  return partitions;
+}
+
+absl::StatusOr<std::vector<StoredPartition>> RemoteTransaction::ListPartitionStorage(
+    const TableName& name) {
+  v1::ListPartitionsRequest request;
+  wire::ToProto(name, request.mutable_table());
+  request.set_with_storage(true);
+  SKEP_ASSIGN_OR_RETURN(const auto answer, session_->List(std::move(request)));
+  std::vector<StoredPartition> partitions;
+  for (const v1::Partition& one : answer.storage()) {
+    SKEP_ASSIGN_OR_RETURN(partitions.emplace_back(), wire::FromProto(one, "storage"));
+  }
   return partitions;
 }
 

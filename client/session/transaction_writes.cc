@@ -4,6 +4,7 @@
 #include "client/session/lock_wait.h"
 #include "client/session/remote_transaction.h"
 #include "proto/wire/base_wire.h"
+#include "proto/wire/catalog_wire.h"
 #include "proto/wire/enums_wire.h"
 #include "proto/wire/table_wire.h"
 #include "storage/base/status_macros.h"
@@ -23,7 +24,9 @@ absl::Status CheckWritable(const TableInfo& table, WriteOp op, TransactionMode m
   if (mode == TransactionMode::kReadOnly) {
     return NotAllowed(table.name, op, "the transaction is read-only; begin a writing transaction");
   }
-  if (table.kind == TableKind::kExternal) {
+  if (table.kind == TableKind::kView)
+    return NotAllowed(table.name, op, "it is a view; write to its sources");
+  if (!IsTransactional(table.kind)) {
     return NotAllowed(table.name, op, "the table is external; Skep does not write its files");
   }
   if (table.kind == TableKind::kInsertOnly && (op == WriteOp::kUpdate || op == WriteOp::kDelete)) {
@@ -146,12 +149,18 @@ absl::Status RemoteTransaction::SetCommitProperty(const TableName& table,
 
 void RemoteTransaction::AlterAtCommit(const TableAlteration& alteration) {
   absl::MutexLock lock(&mutex_);
+  // A second rebuild of a view replaces the first.
+  std::erase_if(alterations_, [&](const v1::TableAlteration& earlier) {
+    return !earlier.built_from().empty() && !alteration.built_from.empty() &&
+           TableName{earlier.table().database(), earlier.table().table()} == alteration.table;
+  });
   v1::TableAlteration& to = alterations_.emplace_back();
   wire::ToProto(alteration.table, to.mutable_table());
   if (alteration.new_name) wire::ToProto(*alteration.new_name, to.mutable_new_name());
   wire::ToProto(alteration.columns, to.mutable_columns());
   for (const std::string& name : alteration.dropped_partitions) to.add_dropped_partitions(name);
   to.set_purge(alteration.purge);
+  for (const TableVersion& one : alteration.built_from) wire::ToProto(one, to.add_built_from());
 }
 
 absl::Status RemoteTransaction::EndWrite(const WriteStatement& statement, Wrote wrote) {

@@ -49,7 +49,7 @@ std::optional<SpellingProblem> DescribeSpelling(const table::FieldSpelling& spel
         "--change-columns '{}'",
         name,
         absl::StrReplaceAll(JoinText(changes, ", "), {{"'", "'\\''"}}));
-    if (kind != TableKind::kExternal) remedy += " && " + compact;
+    if (IsTransactional(kind)) remedy += " && " + compact;
     return SpellingProblem{
         path,
         Printable(path) +
@@ -68,7 +68,7 @@ std::optional<SpellingProblem> DescribeSpelling(const table::FieldSpelling& spel
                   Printable(first->path),
                   first->in_file.ToString(),
                   Counted(spelling.misspelled_files(), "file")),
-      kind == TableKind::kExternal
+      !IsTransactional(kind)
           ? "rewrite the files, or take their spelling with `skepctl alter table`"
           : "the values are intact; with this definition, rewrite the files: " + compact};
 }

@@ -209,7 +209,7 @@ absl::StatusOr<MergeResult> Merge(Transaction& transaction,
       transaction.Lock({{table.database, table.table, "", LockMode::kExclWrite}}, options.lock)
           .status());
   SKEP_ASSIGN_OR_RETURN(TableInfo info, transaction.core()->GetTable(table));
-  if (info.kind != TableKind::kFullAcid && options.when_matched != MergeOptions::Matched::kIgnore) {
+  if (!HasRowIds(info.kind) && options.when_matched != MergeOptions::Matched::kIgnore) {
     return MakeError(ErrorReason::kOperationNotAllowed,
                      "cannot update or delete rows of " + table.ToString() +
                          ": only the rows of a full-ACID table have ids",

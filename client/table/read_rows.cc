@@ -80,7 +80,7 @@ absl::Status ReadSplits(fs::FileSystem& fs,
     if (TrimBlanks(line).empty()) continue;
     absl::StatusOr<Split> split = DecodeSplit(line);
     if (!split.ok()) return Annotate(split.status(), place);
-    if (options.needs_row_ids && split->table.kind != TableKind::kFullAcid) {
+    if (options.needs_row_ids && !HasRowIds(split->table.kind)) {
       return MakeError(ErrorReason::kInvalidRequest,
                        place + ": only the rows of a full-ACID table have ids; leave out --row-ids",
                        {{"field", "split"}});

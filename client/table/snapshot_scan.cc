@@ -2,11 +2,13 @@
 
 #include <algorithm>
 #include <iterator>
+#include <map>
 #include <utility>
 
 #include <fmt/format.h>
 
 #include "client/table/conditions.h"
+#include "client/table/table_partitions.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/compact/skipped_files.h"
@@ -23,6 +25,13 @@ absl::Status UnknownColumn(const TableInfo& table, const std::string& name) {
   return MakeError(ErrorReason::kInvalidRequest,
                    fmt::format("{} has no column `{}`", table.name.ToString(), Printable(name)),
                    {{"field", "columns"}, {"column", name}, {"table", table.name.ToString()}});
+}
+
+absl::Status SetFileOptions(const TableInfo& table, table::ScanOptions& options) {
+  options.format = table.format;
+  options.properties = table.properties;
+  SKEP_ASSIGN_OR_RETURN(options.time_defaults, orc::TimeDefaultsOf(table.properties));
+  return absl::OkStatus();
 }
 
 }  // namespace
@@ -44,7 +53,7 @@ absl::StatusOr<std::unique_ptr<SnapshotScan>> SnapshotScan::OpenSplit(fs::FileSy
   scan->table_ = std::move(split.table);
   scan->write_ids_ = std::move(split.write_ids);
   scan->planned_ = std::move(split.partitions);
-  for (const Split::Partition& part : scan->planned_) scan->partitions_.push_back(part.name);
+  for (const Split::Partition& part : scan->planned_) scan->partitions_.push_back({part.name});
   options.columns = std::move(split.columns);
   options.where = std::move(split.where);
   SKEP_RETURN_IF_ERROR(scan->Configure(options));
@@ -53,7 +62,7 @@ absl::StatusOr<std::unique_ptr<SnapshotScan>> SnapshotScan::OpenSplit(fs::FileSy
 
 absl::Status SnapshotScan::Prepare(const TableName& name, const SnapshotScanOptions& options) {
   SKEP_ASSIGN_OR_RETURN(table_, core_->GetTable(name));
-  if (table_.kind != TableKind::kExternal) {
+  if (IsTransactional(table_.kind)) {
     // The first list of a table pins it: before anything of it is listed.
     SKEP_ASSIGN_OR_RETURN(write_ids_, core_->GetValidWriteIds(name));
     SKEP_ASSIGN_OR_RETURN(visibility_.txns, core_->GetTxnSnapshot());
@@ -65,8 +74,15 @@ absl::Status SnapshotScan::Prepare(const TableName& name, const SnapshotScanOpti
   SKEP_RETURN_IF_ERROR(Configure(options));
   SKEP_RETURN_IF_ERROR(ChoosePartitions(options));
   if (!on_warning_ || !options.partition.empty()) return absl::OkStatus();
+  std::vector<std::string> inside;
+  for (const auto& [partition, storage] : partitions_) {
+    inside.push_back(partition);
+    const std::string usual = PartitionDirectory(table_.location, partition);
+    if (storage.location.empty() || !fs_.Stat(usual).ok()) continue;
+    on_warning_(Printable(usual + " is not read: the partition is at " + storage.location));
+  }
   SKEP_ASSIGN_OR_RETURN(const auto outside,
-                        table::FindFilesOutsidePartitions(fs_, table_.location, partitions_));
+                        table::FindFilesOutsidePartitions(fs_, table_.location, inside));
   for (const table::UnreadFile& file : outside) on_warning_(file.ToString());
   return absl::OkStatus();
 }
@@ -85,10 +101,8 @@ absl::Status SnapshotScan::Configure(const SnapshotScanOptions& options) {
   if (options.columns.empty()) columns_ = known;
 
   scan_options_.kind = table_.kind;
-  scan_options_.format = table_.format;
-  scan_options_.properties = table_.properties;
   scan_options_.table_columns = table_.schema.columns;
-  SKEP_ASSIGN_OR_RETURN(scan_options_.time_defaults, orc::TimeDefaultsOf(table_.properties));
+  SKEP_RETURN_IF_ERROR(SetFileOptions(table_, scan_options_));
   scan_options_.columns.emplace();
   for (const Column& column : columns_) scan_options_.columns->push_back(column.name);
   SKEP_ASSIGN_OR_RETURN(scan_options_.predicate, PredicateOf(options.where));
@@ -106,21 +120,12 @@ absl::Status SnapshotScan::Configure(const SnapshotScanOptions& options) {
 }
 
 absl::Status SnapshotScan::ChoosePartitions(const SnapshotScanOptions& options) {
-  if (!table_.partitioned()) {
-    partitions_ = {""};
-  } else if (table_.kind == TableKind::kExternal) {
-    auto found =
-        table::ListPartitionDirectories(fs_, table_.location, table_.schema.partition_columns);
-    SKEP_RETURN_IF_ERROR(table::MissingIfNotFound(found.status(), table_.location));
-    partitions_ = *std::move(found);
-  } else {
-    SKEP_ASSIGN_OR_RETURN(partitions_, core_->ListPartitions(table_.name));
-  }
+  SKEP_ASSIGN_OR_RETURN(partitions_, PartitionsToRead(*core_, fs_, table_));
   if (options.partition.empty()) return absl::OkStatus();
   const std::vector<Column>& keys = table_.schema.partition_columns;
   const std::string wanted = NormalizePartitionName(options.partition, keys);
-  std::erase_if(partitions_, [&](const std::string& name) {
-    return NormalizePartitionName(name, keys) != wanted;
+  std::erase_if(partitions_, [&](const StoredPartition& partition) {
+    return NormalizePartitionName(partition.name, keys) != wanted;
   });
   if (partitions_.empty()) {
     return MakeError(ErrorReason::kInvalidRequest,
@@ -141,13 +146,13 @@ absl::StatusOr<bool> SnapshotScan::MayMatch(const std::string& partition) const 
 // The record of the current partition. Unset if the server keeps none.
 absl::StatusOr<std::optional<FileRecord>> SnapshotScan::TakeRecord() {
   constexpr size_t kPartitionsPerCall = 200;
-  if (table_.kind == TableKind::kExternal) return std::nullopt;
+  if (!IsTransactional(table_.kind)) return std::nullopt;
   if (records_.empty()) {
-    std::vector<std::string> names = {partitions_[next_partition_]};
+    std::vector<std::string> names = {current().name};
     for (size_t i = next_partition_ + 1; i < partitions_.size(); ++i) {
       if (names.size() == kPartitionsPerCall) break;
-      SKEP_ASSIGN_OR_RETURN(const bool may_match, MayMatch(partitions_[i]));
-      if (may_match) names.push_back(partitions_[i]);
+      SKEP_ASSIGN_OR_RETURN(const bool may_match, MayMatch(partitions_[i].name));
+      if (may_match) names.push_back(partitions_[i].name);
     }
     SKEP_ASSIGN_OR_RETURN(auto records, core_->GetFiles(write_ids_.table_id, names));
     std::ranges::move(records, std::back_inserter(records_));
@@ -159,8 +164,8 @@ absl::StatusOr<std::optional<FileRecord>> SnapshotScan::TakeRecord() {
 }
 
 absl::Status SnapshotScan::StartPartition() {
-  const std::string& name = partitions_[next_partition_];
-  const std::string dir = name.empty() ? table_.location : fs::JoinPath(table_.location, name);
+  const std::string& name = current().name;
+  const std::string dir = PartitionDirectory(table_.location, name, current().storage);
   SKEP_ASSIGN_OR_RETURN(scan_options_.partition,
                         table::PartitionValuesOf(name, table_.schema.partition_columns));
   if (core_ == nullptr) {
@@ -173,12 +178,20 @@ absl::Status SnapshotScan::StartPartition() {
   SKEP_ASSIGN_OR_RETURN(const bool may_match, PartitionMayMatch(scan_options_.partition, where_));
   if (!may_match) return absl::OkStatus();
   table::ScanOptions options = scan_options_;
+  if (current().storage != PartitionStorage())
+    SKEP_RETURN_IF_ERROR(SetFileOptions(AsStoredIn(table_, current().storage), options));
   SKEP_ASSIGN_OR_RETURN(options.record, TakeRecord());
   auto scan = table::Scan::Open(fs_, dir, write_ids_, visibility_, std::move(options));
   if (!scan.ok()) records_.clear();  // in case the caller tries this partition again
   const ErrorReason reason = ReasonOf(scan.status());
   if (reason == ErrorReason::kMalformedDirectory || reason == ErrorReason::kCorruptFile) {
     core_->ReportDamage(table_.name, name);
+  }
+  if (!current().storage.location.empty() && absl::IsNotFound(scan.status())) {
+    return table::MalformedError(dir,
+                                 "is the location of " + ObjectName(table_.name, name) +
+                                     ", but no directory; put it back, or change it with "
+                                     "SetPartitions");
   }
   SKEP_RETURN_IF_ERROR(table::MissingIfNotFound(scan.status(), dir));
   scan_ = *std::move(scan);
@@ -200,7 +213,7 @@ absl::StatusOr<std::optional<SnapshotBatch>> SnapshotScan::Next() {
     }
     SKEP_ASSIGN_OR_RETURN(auto batch, scan_->Next());
     if (batch != nullptr) {
-      return SnapshotBatch{std::move(batch), partitions_[next_partition_]};
+      return SnapshotBatch{std::move(batch), current().name};
     }
     scan_.reset();
     ++next_partition_;
@@ -212,7 +225,7 @@ absl::Status SnapshotScan::ForEachPartition(
   for (; next_partition_ < partitions_.size(); ++next_partition_) {
     SKEP_RETURN_IF_ERROR(StartPartition());
     const std::unique_ptr<table::Scan> scan = std::move(scan_);
-    if (scan != nullptr) SKEP_RETURN_IF_ERROR(visit(partitions_[next_partition_], *scan));
+    if (scan != nullptr) SKEP_RETURN_IF_ERROR(visit(current().name, *scan));
   }
   return absl::OkStatus();
 }
@@ -220,11 +233,22 @@ absl::Status SnapshotScan::ForEachPartition(
 absl::StatusOr<std::vector<Split>> SnapshotScan::PlanSplits(int64_t split_bytes) {
   Split empty{.table = table_, .write_ids = write_ids_, .where = where_};
   for (const Column& column : columns_) empty.columns.push_back(column.name);
-  SplitPacker packer(fs_, std::move(empty), split_bytes);
+  // A split reads all of its files alike.
+  std::map<std::pair<std::optional<FileFormat>, Properties>, SplitPacker> packers;
   SKEP_RETURN_IF_ERROR(ForEachPartition([&](const std::string& name, const table::Scan& scan) {
-    return packer.Add(name, scan.pieces());
+    const PartitionStorage& storage = current().storage;
+    auto packer = packers.find({storage.format, storage.properties});
+    if (packer == packers.end()) {
+      empty.table = AsStoredIn(table_, storage);
+      packer =
+          packers.try_emplace({storage.format, storage.properties}, fs_, empty, split_bytes).first;
+    }
+    return packer->second.Add(name, scan.pieces());
   }));
-  return packer.Finish();
+  std::vector<Split> splits;
+  for (auto& [how, packer] : packers)
+    std::ranges::move(packer.Finish(), std::back_inserter(splits));
+  return splits;
 }
 
 }  // namespace skep::client

@@ -56,6 +56,8 @@ class SnapshotScan {
                                                                  SnapshotScanOptions options);
 
   const TableInfo& table() const { return table_; }
+  // During ForEachPartition: the one being visited.
+  const StoredPartition& current() const { return partitions_[next_partition_]; }
   const WriteIdSnapshot& write_ids() const { return write_ids_; }
   const std::vector<Column>& columns() const { return columns_; }
   // nullopt at the end.
@@ -86,7 +88,7 @@ class SnapshotScan {
   std::vector<Condition> where_;
   std::function<void(const std::string&)> on_warning_;
   std::vector<Column> columns_;
-  std::vector<std::string> partitions_;
+  std::vector<StoredPartition> partitions_;
   std::vector<Split::Partition> planned_;  // of a split, one for each of `partitions_`
   size_t next_partition_ = 0;
   std::deque<FileRecord> records_;  // of the next partitions that may match

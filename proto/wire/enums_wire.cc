@@ -74,10 +74,11 @@ constexpr Table<CompactionState, v1::CompactionState, 8> kCompactionStates{{
     {CompactionState::kRefused, v1::COMPACTION_STATE_REFUSED},
     {CompactionState::kCancelled, v1::COMPACTION_STATE_CANCELLED},
 }};
-constexpr Table<TableKind, v1::TableKind, 3> kTableKinds{{
+constexpr Table<TableKind, v1::TableKind, 4> kTableKinds{{
     {TableKind::kFullAcid, v1::TABLE_KIND_FULL_ACID},
     {TableKind::kInsertOnly, v1::TABLE_KIND_INSERT_ONLY},
     {TableKind::kExternal, v1::TABLE_KIND_EXTERNAL},
+    {TableKind::kView, v1::TABLE_KIND_VIEW},
 }};
 constexpr Table<FileFormat, v1::FileFormat, 5> kFileFormats{{
     {FileFormat::kOrc, v1::FILE_FORMAT_ORC},

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "proto/wire/base_wire.h"
+#include "proto/wire/catalog_wire.h"
 #include "proto/wire/enums_wire.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
@@ -173,6 +174,9 @@ void ToProto(const TableRow& from, v1::Table* to) {
   to->set_adopted_txn_bound(from.adopted_txn_bound.value());
   to->mutable_adopted_aborted_txns()->Add(from.adopted_aborted_txns.begin(),
                                           from.adopted_aborted_txns.end());
+  if (from.view) ToProto(*from.view, to->mutable_view());
+  if (from.statistics) ToProto(*from.statistics, to->mutable_statistics());
+  for (const TableConstraint& one : from.constraints) ToProto(one, to->add_constraints());
 }
 
 absl::StatusOr<TableView> FromProto(const v1::Table& from) {
@@ -195,6 +199,15 @@ absl::StatusOr<TableView> FromProto(const v1::Table& from) {
   view.row.adopted_txn_bound = TxnId(from.adopted_txn_bound());
   view.row.adopted_aborted_txns.assign(from.adopted_aborted_txns().begin(),
                                        from.adopted_aborted_txns().end());
+  if (from.has_view()) {
+    SKEP_ASSIGN_OR_RETURN(view.row.view, FromProto(from.view(), "view"));
+  }
+  if (from.has_statistics()) {
+    SKEP_ASSIGN_OR_RETURN(view.row.statistics, FromProto(from.statistics(), "statistics"));
+  }
+  for (const v1::Constraint& one : from.constraints()) {
+    SKEP_ASSIGN_OR_RETURN(view.row.constraints.emplace_back(), FromProto(one, "constraints"));
+  }
   view.partitions = from.partition_count();
   view.open_write_ids = from.open_write_id_count();
   return view;

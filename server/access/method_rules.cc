@@ -53,6 +53,8 @@ const MethodRule* FindMethodRule(const std::string& path) {
       {"/skep.v1.TableService/ListPartitions", Checked<v1::ListPartitionsRequest>(kReader)},
       {"/skep.v1.TableService/DropTable", Audited(kOperator)},
       {"/skep.v1.TableService/SetTableProperties", Audited(kWriter)},
+      {"/skep.v1.TableService/UpdateTable", Audited(kWriter)},
+      {"/skep.v1.TableService/SetPartitions", Audited(kOperator)},
       {"/skep.v1.TableService/AllocateWriteIds", Checked<v1::AllocateWriteIdsRequest>(kWriter)},
       {"/skep.v1.TableService/AdoptWriteIds", Audited(kOperator)},
       {"/skep.v1.TableService/GetValidWriteIds", Checked<v1::GetValidWriteIdsRequest>(kReader)},

@@ -138,7 +138,7 @@ class Inspection {
     SKEP_ASSIGN_OR_RETURN(const bool there, IsThere(entries.status(), dir));
     if (!there) return absl::OkStatus();
     std::set<std::string> explained = {std::string(acid::kTrashDir)};
-    if (facts_.table.kind != TableKind::kExternal) {
+    if (IsTransactional(facts_.table.kind)) {
       SKEP_ASSIGN_OR_RETURN(const acid::Listing listing, table::ListDirectory(fs_, dir));
       SKEP_ASSIGN_OR_RETURN(
           const acid::Selection selection,
@@ -179,14 +179,14 @@ class Inspection {
 
   // Only what an external table names need not be there.
   absl::StatusOr<bool> IsThere(const absl::Status& listed, const std::string& dir) const {
-    const bool external = facts_.table.kind == TableKind::kExternal;
+    const bool external = !IsTransactional(facts_.table.kind);
     if (external && absl::IsNotFound(listed)) return false;
     SKEP_RETURN_IF_ERROR(table::MissingIfNotFound(listed, dir));
     return true;
   }
 
   std::string WhyForeign(const std::string& name) const {
-    if (facts_.table.kind == TableKind::kExternal) return "the table is external";
+    if (!IsTransactional(facts_.table.kind)) return "the table is external";
     if (acid::IsMarkerFile(name)) return "a marker file without data";
     return acid::IsHiddenName(name) ? "hidden name: no reader sees it" : "not part of the layout";
   }

@@ -225,7 +225,7 @@ absl::StatusOr<std::vector<CompactionEntry>> ExplainCompaction(fs::FileSystem& f
           UnderWay(facts.of_partition[i], facts.locked_by[i], at_work).value_or(obstacle->reason);
     }
     entry.latest = Latest(facts.of_partition[i]);
-    if (table.kind != TableKind::kExternal) {
+    if (IsTransactional(table.kind)) {
       SKEP_ASSIGN_OR_RETURN(entry.outlook,
                             LookAt(fs,
                                    DirectoryOf(table, entry.partition),

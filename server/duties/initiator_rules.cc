@@ -102,7 +102,8 @@ std::optional<Obstacle> FindObstacle(const TableRow& table,
                                      std::span<const CompactionRow> of_object,
                                      const InitiatorRules& rules,
                                      Timestamp now) {
-  if (table.kind == TableKind::kExternal) return Obstacle{"the table is external", {}};
+  if (table.kind == TableKind::kView) return Obstacle{"it is a view", {}};
+  if (!IsTransactional(table.kind)) return Obstacle{"the table is external", {}};
   for (const CompactionRow& row : of_object) {
     if (row.state == CompactionState::kInitiated || row.state == CompactionState::kWorking) {
       return Obstacle{

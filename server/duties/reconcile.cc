@@ -32,7 +32,7 @@ class Reconciler {
 
   absl::StatusOr<Reconciliation> Run() {
     for (const auto& [id, table] : backup_.tables) {
-      if (backup_.dropped_tables.contains(id) || table.kind == TableKind::kExternal) continue;
+      if (backup_.dropped_tables.contains(id) || !IsTransactional(table.kind)) continue;
       auto evidence = GatherEvidence(fs_, backup_, table);
       SKEP_RETURN_IF_ERROR(Annotate(evidence.status(), table.name.ToString()));
       evidence_[id] = *std::move(evidence);

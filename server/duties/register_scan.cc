@@ -72,7 +72,7 @@ class Scan {
       command.schema = request_.definition->schema;
       command.properties = request_.definition->properties;
     }
-    if (command.kind == TableKind::kExternal) return std::move(result_);
+    if (!IsTransactional(command.kind)) return std::move(result_);
     SKEP_RETURN_IF_ERROR(ListAll());
     SKEP_RETURN_IF_ERROR(AdoptLists());
     SKEP_RETURN_IF_ERROR(

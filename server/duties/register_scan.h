@@ -29,6 +29,7 @@ struct RegisterScanRequest {
   std::optional<GivenDefinition> definition;  // none: from the files, which must all be ORC
   std::string valid_write_ids;                // Hive's text; empty: everything on disk is committed
   std::string valid_txns;                     // Hive's text, "all", or empty
+  bool place_only = false;                    // an inspection that ends before the scan
 };
 
 struct RegisterScanResult {

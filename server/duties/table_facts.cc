@@ -20,8 +20,8 @@ absl::StatusOr<TableFacts> ReadTableFacts(const state::State& state,
   SKEP_ASSIGN_OR_RETURN(state::TableView view, state.View(info.row.id));
   TableFacts facts{std::move(view.table), {}, std::move(view.write_ids), std::move(view.txns)};
   const bool partitioned = !facts.table.schema.partition_columns.empty();
-  if (!partitioned) facts.partitions.emplace_back();
-  for (std::string after; partitioned;) {
+  if (!partitioned && facts.table.kind != TableKind::kView) facts.partitions.emplace_back();
+  for (std::string after; partitioned && IsTransactional(facts.table.kind);) {
     SKEP_ASSIGN_OR_RETURN(std::vector<std::string> page, state.Partitions(name, after, kPage));
     if (page.empty()) break;
     after = page.back();

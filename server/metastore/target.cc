@@ -32,7 +32,7 @@ absl::StatusOr<Target> MakeTarget(const hive::Table& table, const hive::Partitio
     described.sd.cols = table.sd.cols;
   }
   absl::StatusOr<TableRow> row = hive::FromThrift(described);
-  if (row.ok() ? row->kind == TableKind::kExternal
+  if (row.ok() ? !IsTransactional(row->kind)
                : ReasonOf(row.status()) == ErrorReason::kTableNotTransactional) {
     return Unsupported("the table is not transactional");
   }
@@ -69,7 +69,7 @@ absl::Status CheckCompactable(const Target& target, const hive::CompactionInfoSt
     case hive::CompactionType::MAJOR:
       return absl::OkStatus();
     case hive::CompactionType::REBALANCE:
-      if (table.schema.bucketing.bucketed() || table.kind != TableKind::kFullAcid) {
+      if (table.schema.bucketing.bucketed() || !HasRowIds(table.kind)) {
         return Unsupported("only a full ACID table without buckets can be rebalanced");
       }
       if (!request.orderByClause.empty()) {

@@ -72,7 +72,7 @@ void Create(const Creation& change) {
   change->dependencies.port.Run(
       [change](state::State& state, state::Now now, state::Unit& unit) {
         const state::CreateTable& command = change->command;
-        state.DropReservation(command.name);
+        if (command.has_files()) state.DropReservation(command.name);
         change->info = state.Create(command, now, unit);
         if (change->info.ok() || !change->made_directory) return;
         // Keeps other tables out of the directory until it is removed.
@@ -217,6 +217,7 @@ void Inspect(const Registration& change) {
       [change](const absl::Status& status) {
         if (!status.ok()) return change->ticket.Refuse(status);
         if (!change->reserved.ok()) return change->ticket.Refuse(change->reserved);
+        if (change->scan.place_only) return change->ticket.Reply(v1::InspectTableResponse());
         change->dependencies.directories.ScanForRegister(
             std::move(change->scan),
             [change](const absl::StatusOr<duties::RegisterScanResult>& findings) {
@@ -246,6 +247,7 @@ void ResolveThen(Registration change,
 void CreateTable(const Dependencies& dependencies, state::CreateTable command, Ticket ticket) {
   auto change = std::make_shared<Change<state::CreateTable>>(
       dependencies, std::move(command), std::move(ticket));
+  if (!change->command.has_files()) return Create(change);
   dependencies.pool.Post([change] {
     const Dependencies& d = change->dependencies;
     state::CreateTable& create = change->command;

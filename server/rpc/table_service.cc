@@ -1,6 +1,7 @@
 #include <utility>
 
 #include "proto/wire/base_wire.h"
+#include "proto/wire/catalog_wire.h"
 #include "proto/wire/enums_wire.h"
 #include "proto/wire/page_token.h"
 #include "proto/wire/table_wire.h"
@@ -11,9 +12,11 @@
 #include "server/rpc/table_changes.h"
 #include "server/rpc/ticket.h"
 #include "server/rpc/unary.h"
+#include "server/rpc/update_methods.h"
 #include "server/rpc/write_id_methods.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/model/errors.h"
 
 #include "proto/skep/v1/table_service.pb.h"
 
@@ -32,10 +35,12 @@ absl::Status Create(const Dependencies& d,
 absl::Status Register(const Dependencies& d,
                       const v1::RegisterTableRequest& request,
                       Context& context,
-                      decltype(&RegisterTable) start) {
+                      decltype(&RegisterTable) start,
+                      bool place_only = false) {
   SKEP_ASSIGN_OR_RETURN(state::ReserveTable reserve, wire::FromProto(request));
   duties::RegisterScanRequest scan;
   scan.name = reserve.name;
+  scan.place_only = place_only;
   scan.valid_write_ids = request.valid_write_ids();
   scan.valid_txns = request.valid_txns();
   if (!request.columns().empty()) {
@@ -60,6 +65,13 @@ absl::Status Get(const v1::GetTableRequest& request,
   SKEP_ASSIGN_OR_RETURN(
       const state::TableInfo info,
       context.state.GetTable(name, TxnId(request.txn_id()), context.now, context.unit));
+  if (info.has_partition_storage && !request.knows_partition_storage()) {
+    return MakeError(ErrorReason::kNotSupported,
+                     name.ToString() +
+                         " has partitions with their own location, format or properties, which "
+                         "this client would misread; use one of release 0.3.0 or later",
+                     {{"what", "partition storage"}});
+  }
   wire::ToProto(info, response->mutable_table());
   return absl::OkStatus();
 }
@@ -79,17 +91,41 @@ absl::Status List(const v1::ListTablesRequest& request,
   std::string last;
   wire::PageBytes bytes;
   bool full = false;
+  int64_t seen = 0;
   for (const state::TableInfo& info : context.state.Tables(database, after, page + 1)) {
-    if (full || response->tables_size() == page) {
+    if (full || seen++ == page) {
       response->set_next_page_token(wire::MakePageToken(wire::FilterOf(request), last));
       break;
     }
+    last = info.row.name.ToString();
+    if (info.row.kind == TableKind::kView && !request.with_views()) continue;
     v1::Table* const table = response->add_tables();
     wire::ToProto(info, table);
     full = bytes.IsFullWith(*table);
-    last = info.row.name.ToString();
   }
   return absl::OkStatus();
+}
+
+// Returns how many of `partitions` fit into the response.
+absl::StatusOr<int64_t> AddStorage(const v1::ListPartitionsRequest& request,
+                                   const TableName& name,
+                                   std::span<const std::string> partitions,
+                                   Context& context,
+                                   v1::ListPartitionsResponse* response) {
+  SKEP_ASSIGN_OR_RETURN(
+      const state::TableInfo info,
+      context.state.GetTable(name, TxnId(request.txn_id()), context.now, context.unit));
+  wire::PageBytes bytes;
+  int64_t count = 0;
+  for (const std::string& partition : partitions) {
+    ++count;
+    const StoredPartition stored{partition, context.state.StorageOf(info.row.id, partition)};
+    if (stored.storage == PartitionStorage()) continue;
+    v1::Partition* const added = response->add_storage();
+    wire::ToProto(stored, added);
+    if (bytes.IsFullWith(*added)) break;
+  }
+  return count;
 }
 
 absl::Status ListPartitions(const v1::ListPartitionsRequest& request,
@@ -104,8 +140,13 @@ absl::Status ListPartitions(const v1::ListPartitionsRequest& request,
       std::vector<std::string> found,
       context.state.Partitions(
           name, TxnId(request.txn_id()), after, page + 1, context.now, context.unit));
-  if (std::ssize(found) > page) {
-    found.resize(page);
+  int64_t count = std::min<int64_t>(page, std::ssize(found));
+  if (request.with_storage()) {
+    SKEP_ASSIGN_OR_RETURN(
+        count, AddStorage(request, name, std::span(found).first(count), context, response));
+  }
+  if (std::ssize(found) > count) {
+    found.resize(count);
     response->set_next_page_token(wire::MakePageToken(wire::FilterOf(request), found.back()));
   }
   for (std::string& partition : found) response->add_partitions(std::move(partition));
@@ -194,7 +235,7 @@ loop::Service MakeTableService(const Dependencies& d) {
       }));
   methods.push_back(MakeMethod<v1::InspectTableRequest, v1::InspectTableResponse>(
       Path("InspectTable"), {}, [&d](const auto& request, Context& context, auto*) {
-        return Register(d, request.request(), context, InspectTable);
+        return Register(d, request.request(), context, InspectTable, request.place_only());
       }));
   methods.push_back(
       MakeMethod<v1::GetTableRequest, v1::GetTableResponse>(Path("GetTable"), {}, Get));
@@ -212,6 +253,7 @@ loop::Service MakeTableService(const Dependencies& d) {
       }));
   AddWriteIdMethods(&service);
   AddDatabaseMethods(&service);
+  AddUpdateMethods(&service);
   AddFileMethods(d, &service);
   return service;
 }

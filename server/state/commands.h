@@ -81,6 +81,7 @@ struct TableAlteration {
   bool purge = false;
   Properties properties;  // added or replaced; only with a change of the definition
   LockId lock;            // serves in place of the transaction's own EXCLUSIVE lock
+  std::vector<TableVersion> built_from = {};  // the transaction has rebuilt this view
 
   bool changes_definition() const { return new_name || !columns.empty(); }
 };
@@ -338,6 +339,13 @@ struct CreateTable {
   Properties properties;
   std::string location;  // normalised, inside a root; the caller chose the default
   RequestKey request;
+  std::optional<ViewDefinition> view = {};
+
+  bool has_files() const { return !view || view->materialized; }
+};
+struct SetPartitionStorage {
+  TableName table;
+  std::vector<StoredPartition> partitions;
 };
 // Register in two steps: the name and location are held while the directory is scanned.
 struct ReserveTable {
@@ -372,6 +380,8 @@ struct TableInfo {
   int64_t partitions = 0;
   int64_t open_write_ids = 0;
   bool trino_readers = false;
+  std::vector<TableName> materialized_views = {};  // last built from it
+  bool has_partition_storage = false;              // its partitions are not all read alike
 };
 
 struct DatabaseInfo {

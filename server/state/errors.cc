@@ -75,11 +75,17 @@ absl::Status SnapshotTooOld(TxnId txn, const TableName& table, std::string_view 
 
 absl::Status NotTransactional(const TableName& table, std::string_view operation) {
   return MakeError(ErrorReason::kTableNotTransactional,
-                   fmt::format("cannot {} {}: it is an external table, whose files Skep never "
-                               "touches; use a managed table",
+                   fmt::format("cannot {} {}: it is an external table or a view, which has no "
+                               "write ids; use a managed table",
                                operation,
                                table.ToString()),
                    {{"table", table.ToString()}, {"operation", std::string(operation)}});
+}
+
+absl::Status NoSuchPartition(const TableName& table, const std::string& partition) {
+  return MakeError(ErrorReason::kNoSuchPartition,
+                   fmt::format("{} has no partition {}", table.ToString(), partition),
+                   {{"table", table.ToString()}, {"partition", partition}});
 }
 
 absl::Status NoSuchLock(LockId lock) {

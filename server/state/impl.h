@@ -184,6 +184,8 @@ struct State::Impl {
   // Ends the lock requests that wait for the table.
   void EndWaiters(const TableRow& table, const std::string& reason, Now now, Unit& unit);
   TableInfo InfoOf(const TableRow& row) const;
+  // For a change that leaves the name, columns and location alone.
+  void ReplaceTable(TableRow row, Unit& unit);
   // Lets the database outlive its last table (database_commands.cc).
   void KeepDatabase(const std::string& name, Unit& unit);
 

@@ -222,6 +222,11 @@ class State {
                              const std::vector<std::string>& unset,
                              Now now,
                              Unit& unit);
+  absl::Status UpdateTable(const TableName& name, const TableUpdate& update, Unit& unit);
+  absl::Status SetPartitions(SetPartitionStorage command, Unit& unit);
+  PartitionStorage StorageOf(TableId table, const std::string& partition) const;
+  // Whether a dropped table of this name, or at this location, still holds its directory.
+  bool AwaitsDroppedTable(const TableName& name, const std::string& location) const;
   // Tables with something written since `since` (initiator).
   struct Changed {
     TableId table;

@@ -107,7 +107,10 @@ TableRow Handler::GetTable(Text database, Text table) {
     Throw<hive::NoSuchObjectException>(MessageOf(name.status()));
   v1::GetTableRequest request;
   *request.mutable_name() = NameOf(database, table);
-  return Check(wire::FromProto(Call<v1::GetTableResponse>(request).table())).row;
+  TableRow row = Check(wire::FromProto(Call<v1::GetTableResponse>(request).table())).row;
+  if (row.kind == TableKind::kView)
+    Unsupported("serve the view " + row.name.ToString(), "query its sources");
+  return row;
 }
 
 }  // namespace skep::thrift

@@ -1,7 +1,7 @@
 #include "proto/hive/table_conversion.h"
 #include "proto/wire/base_wire.h"
+#include "server/state/errors.h"
 #include "server/thrift/handler.h"
-#include "storage/model/errors.h"
 #include "storage/model/hive_storage.h"
 
 namespace skep::thrift {
@@ -54,10 +54,7 @@ void Handler::get_partition(hive::Partition& result,
   const TableRow row = GetTable(database, table);
   result.values = values;
   const std::string name = Check(hive::PartitionNameOf(row, result));
-  if (ExistingPartitions(row.name, {name}).empty())
-    Check(MakeError(ErrorReason::kNoSuchPartition,
-                    table + " has no partition " + name,
-                    {{"table", table}, {"partition", name}}));
+  if (ExistingPartitions(row.name, {name}).empty()) Check(state::NoSuchPartition(row.name, name));
   result = Check(hive::ToThrift(row, name));
 }
 

@@ -51,7 +51,7 @@ absl::Status ReadGuard::Resolve(const state::State& state,
                                 const std::set<std::string>& partitions,
                                 Scan& scan) {
   SKEP_ASSIGN_OR_RETURN(const state::TableInfo info, state.GetTable(table));
-  if (info.row.kind == TableKind::kExternal) return absl::OkStatus();
+  if (!IsTransactional(info.row.kind)) return absl::OkStatus();
   SKEP_ASSIGN_OR_RETURN(scan.now, state.View(info.row.id));
   scan.write_ids = scan.now.write_ids;
   scan.damaged = state.DamagedPartitions(info.row.id);

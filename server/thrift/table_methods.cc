@@ -15,11 +15,6 @@ namespace {
 constexpr std::chrono::seconds kDropTimeout{8};
 constexpr std::chrono::seconds kLocationTimeout{2};
 
-bool IsHeldByDroppedTable(const absl::Status& status) {
-  return ReasonOf(status) == ErrorReason::kLocationNotAllowed &&
-         MetadataOf(status).contains("table");
-}
-
 hive::Table ForClient(TableRow table) {
   hive::EraseStatistics(&table.properties);
   return hive::ToThrift(table);
@@ -91,14 +86,21 @@ void Handler::create_table(const hive::Table& given) {
   v1::CreateTableResponse response;
   // A dropped table holds its location for a moment after its directory is gone.
   const auto deadline = environment_.clock.MonoNow() + kLocationTimeout;
-  absl::Status status = TryCall(request, &response);
-  while (IsHeldByDroppedTable(status) && environment_.clock.MonoNow() < deadline) {
-    Pause();
+  absl::Status status;
+  bool held = false;
+  while (true) {
+    Check(backend_.Run([&](state::State& state, state::Now, state::Unit&) {
+      held = state.AwaitsDroppedTable(table.name, table.location);
+      return absl::OkStatus();
+    }));
     status = TryCall(request, &response);
+    if (ReasonOf(status) != ErrorReason::kLocationNotAllowed) return Check(status);
+    if (!held || environment_.clock.MonoNow() >= deadline) break;
+    Pause();
   }
   // For CREATE TABLE AS, Trino writes the files first. It refuses a location that existed before
-  // the statement, so they cannot be another table's.
-  if (MetadataOf(status).contains("entry") && !table.location.empty() &&
+  // the statement, so they cannot be another table's. Registering makes every other check again.
+  if (IsTransactional(table.kind) && !table.location.empty() &&
       table.properties.contains("trino_query_id")) {
     Call<v1::RegisterTableResponse>(RequestToDefine<v1::RegisterTableRequest>(table));
     return;
@@ -109,7 +111,7 @@ void Handler::create_table(const hive::Table& given) {
 void Handler::drop_table(Text database, Text table, bool delete_data) {
   const auto deadline = environment_.clock.MonoNow() + kDropTimeout;
   const TableRow row = GetTable(database, table);
-  const bool purges = delete_data && row.kind != TableKind::kExternal;
+  const bool purges = delete_data && IsTransactional(row.kind);
   InTransaction(v1::TRANSACTION_TYPE_DEFAULT, [&](v1::CommitTransactionRequest& commit) {
     v1::DropTableRequest request;
     *request.mutable_name() = NameOf(database, table);

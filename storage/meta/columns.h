@@ -104,6 +104,11 @@ void Columns(Io& io, Row& row) {
     io("first_write_id", row.first_write_id);
     io("files_recorded", row.files_recorded);
   }
+  if (Since(io, 10)) {
+    io("view_definition", row.view);
+    io("statistics", row.statistics);
+    io("constraints", row.constraints);
+  }
 }
 
 template <class Io, RowOf<DroppedTableRow> Row>
@@ -122,6 +127,11 @@ void Columns(Io& io, Row& row) {
   io("partition_name", row.name);
   io("created_seq", row.created_seq);
   if (Since(io, 8)) io("dropped_seq", row.dropped_seq);
+  if (Since(io, 10)) {
+    io("location", row.storage.location);
+    io("format", row.storage.format);
+    io("properties", row.storage.properties);
+  }
 }
 
 template <class Io, RowOf<RetiredLocationRow> Row>

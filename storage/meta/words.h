@@ -42,7 +42,7 @@ struct Words<LockState> {
 };
 template <>
 struct Words<TableKind> {
-  static constexpr int kCount = 3;
+  static constexpr int kCount = 4;
   static std::string_view Name(TableKind value) { return TableKindName(value); }
 };
 template <>

@@ -1,3 +1,3 @@
 skep_module(storage_model
   PUBLIC skep::storage_base absl::btree absl::status absl::statusor
-  PRIVATE fmt::fmt)
+  PRIVATE fmt::fmt nlohmann_json::nlohmann_json)

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "storage/base/clock.h"
+#include "storage/model/catalog.h"
 #include "storage/model/compaction.h"
 #include "storage/model/ids.h"
 #include "storage/model/lock.h"
@@ -108,6 +109,9 @@ struct TableRow {
   WriteId first_write_id{1};  // lower ids were issued to earlier tables at this location
   // False after an upgrade or a restore: any write id may have files that no FileRow lists.
   bool files_recorded = false;
+  std::optional<ViewDefinition> view = {};
+  std::optional<TableStatistics> statistics = {};
+  std::vector<TableConstraint> constraints = {};
   friend bool operator==(const TableRow&, const TableRow&) = default;
 };
 
@@ -157,6 +161,7 @@ struct PartitionRow {
   std::string name;
   CommitSeq created_seq;
   CommitSeq dropped_seq;  // set while the directory of a dropped partition remains
+  PartitionStorage storage = {};
   friend bool operator==(const PartitionRow&, const PartitionRow&) = default;
 };
 

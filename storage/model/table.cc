@@ -15,6 +15,8 @@ std::string_view TableKindName(TableKind kind) {
       return "INSERT_ONLY";
     case TableKind::kExternal:
       return "EXTERNAL";
+    case TableKind::kView:
+      return "VIEW";
   }
   return "UNKNOWN";
 }
@@ -46,6 +48,23 @@ absl::StatusOr<FileFormat> ParseFileFormat(std::string_view text) {
       ErrorReason::kInvalidRequest,
       fmt::format("unknown file format '{}': use orc, parquet, avro or text", Printable(text)),
       {{"field", "format"}, {"format", std::string(text)}});
+}
+
+const Column* FindColumn(const TableSchema& schema, std::string_view name) {
+  for (const auto* columns : {&schema.columns, &schema.partition_columns}) {
+    for (const Column& column : *columns) {
+      if (column.name == name) return &column;
+    }
+  }
+  return nullptr;
+}
+
+std::string PartitionDirectory(std::string_view table_location,
+                               std::string_view partition,
+                               const PartitionStorage& storage) {
+  if (!storage.location.empty()) return storage.location;
+  const bool separated = partition.empty() || table_location.ends_with('/');
+  return fmt::format("{}{}{}", table_location, separated ? "" : "/", partition);
 }
 
 TableKind ManagedKind(FileFormat format, const Properties& properties) {

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -12,10 +13,18 @@
 
 namespace skep {
 
-enum class TableKind { kFullAcid = 0, kInsertOnly = 1, kExternal = 2 };
+// A view has no location and no files. A materialized view is one of the first two kinds.
+enum class TableKind { kFullAcid = 0, kInsertOnly = 1, kExternal = 2, kView = 3 };
 enum class FileFormat { kOrc = 0, kParquet = 1, kAvro = 2, kText = 3, kOther = 4 };
 
-std::string_view TableKindName(TableKind kind);      // "FULL_ACID", "INSERT_ONLY", "EXTERNAL"
+// Whether it has write ids, and Skep writes, compacts and cleans its files.
+inline bool IsTransactional(TableKind kind) {
+  return kind == TableKind::kFullAcid || kind == TableKind::kInsertOnly;
+}
+// Whether single rows can be named, and so updated and deleted.
+inline bool HasRowIds(TableKind kind) { return kind == TableKind::kFullAcid; }
+
+std::string_view TableKindName(TableKind kind);      // "FULL_ACID", "INSERT_ONLY", …
 std::string_view FileFormatName(FileFormat format);  // "orc", "parquet", …
 absl::StatusOr<FileFormat> ParseFileFormat(std::string_view text);
 
@@ -37,7 +46,29 @@ struct TableSchema {
   friend bool operator==(const TableSchema&, const TableSchema&) = default;
 };
 
+// Among the data and partition columns; nullptr if there is none.
+const Column* FindColumn(const TableSchema& schema, std::string_view name);
+
 using Properties = std::map<std::string, std::string>;
+
+// Where a partition differs from its table.
+struct PartitionStorage {
+  std::string location = {};              // empty: below the table's, by its name
+  std::optional<FileFormat> format = {};  // if set, none of the table's properties apply
+  Properties properties = {};
+  friend bool operator==(const PartitionStorage&, const PartitionStorage&) = default;
+};
+
+struct StoredPartition {
+  std::string name;
+  PartitionStorage storage = {};
+};
+
+// The directory of a partition. The empty name stands for the table itself. `storage` may be left
+// out for a transactional table, whose partitions have no locations of their own.
+std::string PartitionDirectory(std::string_view table_location,
+                               std::string_view partition,
+                               const PartitionStorage& storage = {});
 
 // What a managed table is: ORC is full ACID unless `transactional_properties` says insert_only, any
 // other format is insert-only (P-1…P-3).

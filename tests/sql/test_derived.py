@@ -42,7 +42,7 @@ class DerivedTest(SqlTest):
                         ("ingest", view, rows, "--format", "csv", "--commit-every", "1"),
                         ("drop", "partition", f"{view}/region=e", "--yes"), ("alter", "table", view, "--add-columns", "x int")):
             with self.subTest(command):
-                self.fails("it is a materialized view", *command)
+                self.fails("is a materialized view", *command)
         self.assertEqual(self.sql("SELECT id FROM v ORDER BY id"), [[1], [2], [3], [4]])
         self.sql("INSERT INTO sales VALUES (5, 'n', 5); ALTER MATERIALIZED VIEW v REBUILD")
         self.assertEqual(self.sql("SELECT count(*) FROM v"), [[5]])

@@ -93,7 +93,7 @@ TableRow RandomEffects::Table() {
   TableRow row;
   row.id = NextId<TableId>();
   row.name = Name();
-  row.kind = NextEnum<TableKind>(3);
+  row.kind = NextEnum<TableKind>(4);
   row.format = NextEnum<FileFormat>(5);
   row.location = "/w/" + Text();
   row.schema = Schema();
@@ -107,6 +107,19 @@ TableRow RandomEffects::Table() {
   row.altered_seq = CommitSeq(Below(50));
   row.first_write_id = WriteId(1 + Below(50));
   row.files_recorded = Coin();
+  const TableVersion version{{"db", "t"}, row.id, 7, CommitSeq(Below(50)), 9, {{2, 3}}, Ids()};
+  if (Coin()) row.view = {Text(), "db", Coin(), Coin(), {version}};
+  if (Coin()) row.statistics = {Below(50), {{"c", {1, 2, Text(), Text()}}}, version};
+  if (Coin()) {
+    row.constraints = {{Text(),
+                        NextEnum<TableConstraint::Kind>(6),
+                        {"c"},
+                        Text(),
+                        {"db", "p"},
+                        row.id,
+                        {"d"},
+                        true}};
+  }
   return row;
 }
 
@@ -208,7 +221,13 @@ Effect RandomEffects::NextPut(int kind) {
     case 4:
       return Put<DroppedTableRow>{{NextId<TableId>(), Name(), "/w/" + Text(), seq(), Coin()}};
     case 5:
-      return Put<PartitionRow>{{NextId<TableId>(), Partition(), seq(), CommitSeq(Below(3))}};
+      return Put<PartitionRow>{
+          {NextId<TableId>(),
+           Partition(),
+           seq(),
+           CommitSeq(Below(3)),
+           Coin() ? PartitionStorage()
+                  : PartitionStorage{Text(), NextEnum<FileFormat>(5), SomeProperties()}}};
     case 6:
       return Put<WriteIdRow>{{NextId<TableId>(), NextId<WriteId>(), NextId<TxnId>(), seq()}};
     case 7:

@@ -6,6 +6,7 @@
 #include "client/cli/output/exit_codes.h"
 #include "client/cli/output/print.h"
 #include "client/cli/output/text_block.h"
+#include "client/session/table_wire.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 
@@ -27,7 +28,7 @@ Listing MakeTables(const v1::ListTablesResponse& reply, const TimeCells& times) 
     const bool partitioned = !table.partition_columns().empty();
     listing.rows.push_back({TableOf(table.name()),
                             KindWord(table),
-                            LowerWords(EnumWord(table.format())),
+                            FormatWord(table),
                             partitioned ? std::to_string(table.partition_count()) : "",
                             std::to_string(table.next_write_id()),
                             std::to_string(table.open_write_id_count()),
@@ -42,6 +43,17 @@ std::string ColumnsText(const google::protobuf::RepeatedPtrField<v1::Column>& co
   std::vector<std::string> shown;
   for (const auto& column : columns) shown.push_back(column.name() + " " + column.type());
   return JoinText(shown, ", ");
+}
+
+std::string Describe(const v1::Constraint& constraint) {
+  std::string text = LowerWords(EnumWord(constraint.kind()));
+  if (!constraint.columns().empty()) text += " (" + Joined(constraint.columns()) + ")";
+  if (!constraint.expression().empty()) text += " " + Printable(constraint.expression());
+  if (constraint.has_parent()) {
+    text += fmt::format(
+        " references {} ({})", TableOf(constraint.parent()), Joined(constraint.parent_columns()));
+  }
+  return text + ", not enforced";
 }
 
 Listing MakeDirectories(const v1::ListDirectoriesResponse& reply, const TimeCells& times) {
@@ -64,6 +76,7 @@ Listing MakeDirectories(const v1::ListDirectoriesResponse& reply, const TimeCell
 
 absl::StatusOr<int> RunCommand(Run& run, const ShowTables& options) {
   v1::ListTablesRequest request;
+  request.set_with_views(true);
   if (!options.database.empty()) {
     SKEP_ASSIGN_OR_RETURN(Resource resource, ParseResource(options.database, Scope::kDatabase));
     request.set_database(resource.database);
@@ -83,9 +96,7 @@ absl::StatusOr<int> RunCommand(Run& run, const ShowTables& options) {
 
 absl::StatusOr<int> RunCommand(Run& run, const ShowTable& options) {
   SKEP_ASSIGN_OR_RETURN(TableName name, ParseTableArgument(options.table));
-  v1::GetTableRequest request;
-  *request.mutable_name() = ProtoName(name);
-  SKEP_ASSIGN_OR_RETURN(const auto reply, run.Call(request));
+  SKEP_ASSIGN_OR_RETURN(const auto reply, run.Call(client::RequestForTable(name)));
   const auto& table = reply.table();
   TextBlock block;
   block.Add("table", TableOf(table.name()) + ", id " + std::to_string(table.table_id()));
@@ -110,6 +121,11 @@ absl::StatusOr<int> RunCommand(Run& run, const ShowTable& options) {
               "transactions up to " + std::to_string(table.adopted_txn_bound()) +
                   " are judged by the table");
   }
+  if (table.has_view()) {
+    block.Add(table.view().materialized() ? "materializes" : "query",
+              Printable(table.view().query()));
+  }
+  for (const auto& one : table.constraints()) block.Add("constraint " + one.name(), Describe(one));
   for (const auto& [key, value] : SortedProperties(table)) block.Add("property " + key, value);
   SKEP_RETURN_IF_ERROR(PrintReply(run, reply, block.ToString()));
   return kDone;

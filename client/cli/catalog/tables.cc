@@ -145,10 +145,12 @@ absl::StatusOr<int> RunCommand(Run& run, const DropTable& options) {
   SKEP_ASSIGN_OR_RETURN(TableName name, ParseTableArgument(options.table));
   SKEP_ASSIGN_OR_RETURN(client::Session * session, run.session());
   SKEP_ASSIGN_OR_RETURN(client::TableDescription table, session->GetTable(name));
-  const std::string what =
-      name.ToString() +
-      (options.purge ? " with all its files in " : " from the registry; its files stay in ") +
-      Printable(table.location);
+  const std::string what = table.location.empty()
+                               ? "the view " + name.ToString()
+                               : name.ToString() +
+                                     (options.purge ? " with all its files in "
+                                                    : " from the registry; its files stay in ") +
+                                     Printable(table.location);
   if (run.global().dry_run) {
     run.io().out << "would drop " << what << "\n";
     return kDone;
@@ -162,7 +164,8 @@ absl::StatusOr<int> RunCommand(Run& run, const DropTable& options) {
   const Json reply = {
       {"dropped", name.ToString()}, {"tableId", table.id.ToString()}, {"location", table.location}};
   SKEP_RETURN_IF_ERROR(PrintReply(run, reply, "dropped " + what + "\n"));
-  if (options.purge) run.Say("the server removes them once older transactions have ended");
+  if (options.purge && !table.location.empty())
+    run.Say("the server removes them once older transactions have ended");
   return kDone;
 }
 

@@ -69,7 +69,7 @@ absl::StatusOr<int> RunCommand(Run& run, const Read& options) {
                         session->Begin({.mode = client::TransactionMode::kReadOnly}));
   if (options.row_ids) {
     SKEP_ASSIGN_OR_RETURN(const client::TableInfo table, txn->core()->GetTable(resource.name()));
-    if (table.kind != TableKind::kFullAcid) {
+    if (!HasRowIds(table.kind)) {
       return UsageError("only the rows of a full-ACID table have ids; leave out --row-ids");
     }
   }

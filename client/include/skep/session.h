@@ -109,6 +109,14 @@ class Session {
   absl::StatusOr<TableDescription> SetTableProperties(const TableName& name,
                                                       const std::map<std::string, std::string>& set,
                                                       const std::vector<std::string>& unset = {});
+  // Errors: ALREADY_EXISTS, INVALID_REQUEST and OPERATION_NOT_ALLOWED for a constraint.
+  absl::StatusOr<TableDescription> UpdateTable(const TableName& name, const TableUpdate& update);
+  // Touches no file. An external table gains a partition that has a location, and forgets one that
+  // has only a name. Errors: NO_SUCH_PARTITION, LOCATION_NOT_ALLOWED, OPERATION_NOT_ALLOWED.
+  absl::Status SetPartitions(const TableName& name,
+                             const std::vector<PartitionDescription>& partitions);
+  // Those that differ from their table.
+  absl::StatusOr<std::vector<PartitionDescription>> DescribePartitions(const TableName& name);
 
   // A database also comes into being with its first table. Errors: ALREADY_EXISTS.
   absl::Status CreateDatabase(const std::string& name, const std::string& comment = "");

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "storage/model/catalog.h"
 #include "storage/model/ids.h"
 #include "storage/model/names.h"
 
@@ -30,13 +31,15 @@ struct TableSpec {
   // CLUSTERED BY. The property bucketing_version defaults to 2.
   std::vector<std::string> bucket_columns = {};
   int32_t bucket_count = 0;  // 0: not bucketed
+  // Makes it a view. Unless that is materialized, only the name, columns and properties apply.
+  std::optional<ViewDefinition> view = std::nullopt;
 };
 
 // A table as the registry knows it.
 struct TableDescription {
   TableId id;  // never used again, also not by a table of the same name
   TableName name;
-  std::string kind;    // "FULL_ACID", "INSERT_ONLY", "EXTERNAL"
+  std::string kind;    // "FULL_ACID", "INSERT_ONLY", "EXTERNAL", "VIEW"
   std::string format;  // "orc", …
   std::string location;
   std::vector<ColumnSpec> columns;
@@ -46,6 +49,18 @@ struct TableDescription {
   std::vector<std::string> bucket_columns;
   int32_t bucket_count = 0;  // 0: not bucketed
   bool trino_readers = false;  // the server also serves Trino
+  std::optional<ViewDefinition> view = std::nullopt;
+  std::optional<TableStatistics> statistics = std::nullopt;  // perhaps out of date
+  std::vector<TableConstraint> constraints = {};
+};
+
+// Where a partition differs from its table. Only an external table's can differ in location and
+// format.
+struct PartitionDescription {
+  std::string name;
+  std::string location = {};  // empty: below the table
+  std::string format = {};    // empty: the table's; otherwise none of the table's properties apply
+  std::map<std::string, std::string> properties = {};
 };
 
 struct DatabaseDescription {

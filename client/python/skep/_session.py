@@ -174,7 +174,8 @@ class Session:
         return [_listings.database(item) for item in self._list("TableService.ListDatabases")["databases"]]
 
     def tables(self, database: str | None = None) -> list[TableInfo]:
-        return [_listings.table(item) for item in self._list("TableService.ListTables", database=database)["tables"]]
+        reply = self._list("TableService.ListTables", database=database, withViews=True)
+        return [_listings.table(item) for item in reply["tables"]]
 
     def partitions(self, table: str) -> list[str]:
         """Returns names such as "year=2026/month=10"."""
@@ -201,7 +202,8 @@ class Session:
         return json.loads(self._native.list(method, json.dumps(request)))
 
     def _describe(self, table: str, txn_id: int) -> TableInfo:
-        return _listings.table(self._call("TableService.GetTable", name=_name(table), txnId=txn_id)["table"])
+        reply = self._call("TableService.GetTable", name=_name(table), txnId=txn_id, knowsPartitionStorage=True)
+        return _listings.table(reply["table"])
 
     def _await_compaction(self, id: int, deadline: float) -> CompactionInfo:
         pause = 0.02

@@ -21,7 +21,7 @@ using client::LockOptions;
 
 absl::StatusOr<client::TableInfo> FinishAlter(Context& context, const Name& name) {
   SKEP_ASSIGN_OR_RETURN(client::TableInfo table, context.FinishWithTable(name));
-  if (IsView(table.properties))
+  if (table.is_materialized_view())
     return context.parser.ErrorAt(name.offset, "use ALTER MATERIALIZED VIEW");
   context.message = "altered " + table.name.ToString();
   return table;
@@ -242,7 +242,7 @@ absl::Status RepairTable(Context& context) {
   context.parser.TryOneOf({"ADD PARTITIONS", "DROP PARTITIONS", "SYNC PARTITIONS"});
   SKEP_ASSIGN_OR_RETURN(const client::TableInfo table, context.FinishWithTable(name));
   context.message = "nothing to repair: an external table's partitions are found when it is read";
-  if (table.kind == TableKind::kExternal) return absl::OkStatus();
+  if (!IsTransactional(table.kind)) return absl::OkStatus();
   return context.parser.ErrorAt(
       name.offset,
       "a transactional table gets its partitions from writes; use LOAD DATA",

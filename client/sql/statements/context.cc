@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "client/table/conditions.h"
+#include "client/table/table_partitions.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/format/column_builder.h"
@@ -76,12 +77,10 @@ absl::StatusOr<std::vector<std::string>> Context::MatchPartitions(
   if (!table.partitioned()) return std::vector<std::string>{""};
   const std::vector<Column>& keys = table.schema.partition_columns;
   SKEP_ASSIGN_OR_RETURN(client::Transaction * transaction, transactions.ForReading());
-  SKEP_ASSIGN_OR_RETURN(const std::vector<std::string> all,
-                        table.kind == TableKind::kExternal
-                            ? table::ListPartitionDirectories(environment.fs, table.location, keys)
-                            : transaction->core()->ListPartitions(table.name));
+  SKEP_ASSIGN_OR_RETURN(const std::vector<StoredPartition> all,
+                        client::PartitionsToRead(*transaction->core(), environment.fs, table));
   std::vector<std::string> matching;
-  for (const std::string& name : all) {
+  for (const auto& [name, storage] : all) {
     SKEP_ASSIGN_OR_RETURN(const auto values, table::PartitionValuesOf(name, keys));
     // All conditions are on partition columns, so the answer is exact.
     SKEP_ASSIGN_OR_RETURN(const bool matches, client::PartitionMayMatch(values, conditions));

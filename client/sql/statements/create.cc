@@ -36,12 +36,16 @@ absl::StatusOr<client::TableSpec> SpecOf(const Context& context, ddl::CreateTabl
   return client::TableSpecOf(definition);
 }
 
-absl::Status Create(Context& context, const Name& name, ddl::CreateTable definition) {
+absl::Status Create(Context& context,
+                    const Name& name,
+                    ddl::CreateTable definition,
+                    std::optional<ViewDefinition> view = std::nullopt) {
   const TableName full = context.Qualify(name);
   SKEP_RETURN_IF_ERROR(context.CheckDatabase(full.database, name.offset));
   definition.database = full.database;
   definition.table = full.table;
-  const absl::StatusOr<client::TableSpec> spec = SpecOf(context, std::move(definition));
+  absl::StatusOr<client::TableSpec> spec = SpecOf(context, std::move(definition));
+  if (spec.ok()) spec->view = std::move(view);
   context.message = "created " + full.ToString();
   return context.At(name.offset,
                     spec.ok() ? context.session().CreateTable(*spec).status() : spec.status());
@@ -54,7 +58,7 @@ absl::Status CopyDefinition(Context& context, const Name& original, ddl::CreateT
   definition->partition_columns = table.schema.partition_columns;
   definition->bucketing = {.columns = table.schema.bucketing.columns,
                            .bucket_count = table.schema.bucketing.count};
-  if (!definition->format_words.empty()) return absl::OkStatus();
+  if (!definition->format_words.empty() || table.kind == TableKind::kView) return absl::OkStatus();
   definition->format = table.format;
   definition->format_words = FileFormatName(table.format);
   for (const auto& [key, value] : table.properties) {
@@ -147,8 +151,9 @@ absl::Status SetColumns(const Context& context,
 absl::Status CreateAndFill(Context& context,
                            const Name& name,
                            ddl::CreateTable definition,
-                           const std::function<absl::Status(const client::TableInfo&)>& fill) {
-  SKEP_RETURN_IF_ERROR(Create(context, name, std::move(definition)));
+                           const std::function<absl::Status(const client::TableInfo&)>& fill,
+                           std::optional<ViewDefinition> view) {
+  SKEP_RETURN_IF_ERROR(Create(context, name, std::move(definition), std::move(view)));
   const TableName full = context.Qualify(name);
   absl::Status status =
       context.transactions.ForWriting({WriteLock(full, /*changes_rows=*/true)}).status();
@@ -202,7 +207,11 @@ absl::Status DropTable(Context& context) {
   const absl::StatusOr<client::TableDescription> table = context.session().GetTable(full);
   if (if_exists && ReasonOf(table.status()) == ErrorReason::kNoSuchTable) return absl::OkStatus();
   SKEP_RETURN_IF_ERROR(context.At(name.offset, table.status()));
-  if (IsView(table->properties)) return parser.ErrorAt(name.offset, "use DROP MATERIALIZED VIEW");
+  if (table->view) {
+    return parser.ErrorAt(
+        name.offset,
+        table->view->materialized ? "use DROP MATERIALIZED VIEW" : "use DROP VIEW IF EXISTS");
+  }
   return DropWithFiles(context, *table);
 }
 

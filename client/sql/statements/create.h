@@ -21,6 +21,7 @@ absl::Status SetColumns(const Context& context,
 absl::Status CreateAndFill(Context& context,
                            const Name& name,
                            ddl::CreateTable definition,
-                           const std::function<absl::Status(const client::TableInfo&)>& fill);
+                           const std::function<absl::Status(const client::TableInfo&)>& fill,
+                           std::optional<ViewDefinition> view = std::nullopt);
 
 }  // namespace skep::sql

@@ -45,7 +45,7 @@ absl::StatusOr<Plan> PlanChange(Context& context, const Change& change) {
   const Name& name = change.target.name;
   SKEP_ASSIGN_OR_RETURN(const client::TableInfo table, context.FinishWithTable(name));
   SKEP_RETURN_IF_ERROR(CheckWritable(context, name, table));
-  if (table.kind != TableKind::kFullAcid) {
+  if (!HasRowIds(table.kind)) {
     return context.parser.ErrorAt(
         name.offset,
         table.name.ToString() + " is insert-only; use INSERT OVERWRITE to change its rows",

@@ -129,17 +129,18 @@ std::vector<std::string> CreateTableLines(const client::TableInfo& table) {
   return lines;
 }
 
-std::vector<std::string> CreateViewLines(const client::TableInfo& view) {
+std::vector<std::string> CreateViewLines(const client::TableInfo& view,
+                                         const ViewDefinition& definition) {
   std::vector<std::string> keys;
   for (const Column& key : view.schema.partition_columns) keys.push_back(HiveName(key.name));
   std::vector<std::string> lines = {
-      fmt::format("CREATE MATERIALIZED VIEW {}.{}{}{} AS",
+      fmt::format("CREATE {}VIEW {}.{}{}{} AS",
+                  definition.materialized ? "MATERIALIZED " : "",
                   HiveName(view.name.database),
                   HiveName(view.name.table),
-                  AllowsRewrite(view) ? "" : " DISABLE REWRITE",
+                  definition.rewrite ? "" : " DISABLE REWRITE",
                   keys.empty() ? "" : " PARTITIONED ON (" + JoinText(keys, ", ") + ")")};
-  for (const std::string_view line : SplitText(view.properties.at(kViewQueryProperty), '\n'))
-    lines.emplace_back(line);
+  for (const std::string_view line : SplitText(definition.query, '\n')) lines.emplace_back(line);
   return lines;
 }
 
@@ -158,7 +159,8 @@ void AddDetails(const client::TableInfo& table,
   add("# Detailed Table Information", "");
   add("Database:", table.name.database);
   add("Location:", table.location);
-  add("Table Type:", IsView(table.properties) ? "MATERIALIZED_VIEW" : TableKindName(table.kind));
+  add("Table Type:",
+      table.is_materialized_view() ? "MATERIALIZED_VIEW" : TableKindName(table.kind));
   add("Format:", FileFormatName(table.format));
   if (table.schema.bucketing.bucketed()) add("Buckets:", BucketingClause(table.schema.bucketing));
   add("Statistics:", !statistics ? "none" : statistics->valid ? "valid" : "out of date");
@@ -217,8 +219,7 @@ absl::Status ShowCreateTable(Context& context) {
   SKEP_ASSIGN_OR_RETURN(const client::TableInfo table,
                         context.FinishWithTable(context.parser.TakeName()));
   return context.EmitLines(
-      "createtab_stmt",
-      IsView(table.properties) ? CreateViewLines(table) : CreateTableLines(table));
+      "createtab_stmt", table.view ? CreateViewLines(table, *table.view) : CreateTableLines(table));
 }
 
 absl::Status ShowColumns(Context& context) {

@@ -138,13 +138,14 @@ absl::StatusOr<client::TableInfo> LockTable(Context& context, const Name& name, 
 absl::Status CheckWritable(const Context& context,
                            const Name& name,
                            const client::TableInfo& table) {
-  if (!IsView(table.properties) && table.kind != TableKind::kExternal) return absl::OkStatus();
+  if (!table.view && IsTransactional(table.kind)) return absl::OkStatus();
+  const char* why = " is external; Skep writes only to transactional tables";
+  if (table.view) {
+    why = table.view->materialized ? " is a materialized view; use ALTER or DROP MATERIALIZED VIEW"
+                                   : " is a view; write to its sources";
+  }
   return context.parser.ErrorAt(
-      name.offset,
-      table.name.ToString() + (IsView(table.properties)
-                                   ? " is a materialized view; use ALTER or DROP MATERIALIZED VIEW"
-                                   : " is external; Skep writes only to transactional tables"),
-      ErrorReason::kOperationNotAllowed);
+      name.offset, table.name.ToString() + why, ErrorReason::kOperationNotAllowed);
 }
 
 }  // namespace skep::sql

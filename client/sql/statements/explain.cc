@@ -44,7 +44,7 @@ std::set<std::string> DirectoriesOf(const TableScan& scan) {
 
 void AddScan(const TableScan& scan, std::vector<std::string>* lines) {
   lines->push_back(fmt::format("Scan {}{} at {}",
-                               IsView(scan.table.properties) ? "materialized view " : "",
+                               scan.table.view ? "materialized view " : "",
                                scan.table.name.ToString(),
                                scan.table.location));
   for (const client::Condition& condition : scan.where)

@@ -4,7 +4,6 @@
 #include <cmath>
 
 #include <fmt/format.h>
-#include <nlohmann/json.hpp>
 
 #include "client/sql/statements/execution.h"
 #include "client/sql/statements/statements.h"
@@ -14,13 +13,7 @@
 #include "storage/base/status_macros.h"
 
 namespace skep::sql {
-
-NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(ColumnStatistics, nulls, distinct, min, max)
-NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(Statistics, rows, columns, version)
-
 namespace {
-
-constexpr char kStatisticsProperty[] = "_meta.statistics";
 
 // The row count, and then four aggregates for each of `columns`.
 Relation StatisticsQuery(const Relation& table, const std::vector<size_t>& columns) {
@@ -61,7 +54,7 @@ absl::StatusOr<Statistics> Compute(Context& context,
   const auto text = [&](size_t i) {
     return values[i] ? ScalarText(*values[i], plan.columns[i].type) : "";
   };
-  Statistics statistics{.rows = number(0)};
+  Statistics statistics{{.rows = number(0)}};
   for (size_t at = 1; const size_t column : columns) {
     statistics.columns[rows.columns[column].name] = {
         number(at), number(at + 1), text(at + 2), text(at + 3)};
@@ -79,9 +72,7 @@ absl::Status ComputeAndStore(Context& context,
   if (earlier && earlier->valid) statistics.columns.merge(earlier->columns);
   SKEP_RETURN_IF_ERROR(context.transactions.EndStatement());
   context.message = "analyzed " + Counted(statistics.rows, "row");
-  return context.session()
-      .SetTableProperties(table.name, {{kStatisticsProperty, nlohmann::json(statistics).dump()}})
-      .status();
+  return context.session().UpdateTable(table.name, {.statistics = statistics}).status();
 }
 
 }  // namespace
@@ -106,14 +97,8 @@ int64_t Statistics::EstimateRows(const std::vector<client::Condition>& where) co
 
 absl::StatusOr<std::optional<Statistics>> LoadStatistics(const Context& context,
                                                          const client::TableInfo& table) {
-  const auto property = table.properties.find(kStatisticsProperty);
-  if (property == table.properties.end() || table.kind == TableKind::kExternal) return std::nullopt;
-  Statistics statistics;
-  try {
-    nlohmann::json::parse(property->second).get_to(statistics);
-  } catch (const nlohmann::json::exception&) {
-    return std::nullopt;
-  }
+  if (!table.statistics) return std::nullopt;
+  Statistics statistics{*table.statistics};
   SKEP_ASSIGN_OR_RETURN(const TableChange change, ChangeSince(context, table, statistics.version));
   statistics.valid = change.kind == TableChange::Kind::kNone;
   return statistics;
@@ -130,10 +115,10 @@ absl::Status Analyze(Context& context) {
   for (bool more = for_columns && !parser.AtEnd(); more; more = parser.Try(","))
     names.push_back(parser.TakeIdentifier("a column name"));
   SKEP_ASSIGN_OR_RETURN(const client::TableInfo table, context.FinishWithTable(name));
-  if (table.kind == TableKind::kExternal) {
+  if (!IsTransactional(table.kind)) {
     return parser.ErrorAt(
         name.offset,
-        "an external table has no write ids to tell when its statistics are out of date",
+        "an external table or a view has no write ids to tell when its statistics are out of date",
         ErrorReason::kTableNotTransactional);
   }
   for (const std::string& column : names) {

@@ -2,16 +2,12 @@
 
 #include <algorithm>
 
-#include <nlohmann/json.hpp>
-
 #include "client/session/session_impl.h"
 #include "storage/base/crc32c.h"
 #include "storage/base/status_macros.h"
 
 namespace skep::sql {
 namespace {
-
-using Json = nlohmann::json;
 
 // ALTER TABLE takes no write id, and a copy of the table on another server has the same ones.
 uint32_t DefinitionChecksum(const client::TableInfo& table) {
@@ -21,33 +17,14 @@ uint32_t DefinitionChecksum(const client::TableInfo& table) {
   return Crc32c(text);
 }
 
-// Aborted ids are not stored: they never become visible.
-struct Version {
-  int64_t table_id = 0;
-  uint32_t definition = 0;
-  int64_t snapshot = 0;
-  int64_t high = 0;
-  std::vector<std::pair<int64_t, int64_t>> open;  // inclusive ranges
-  std::vector<int64_t> own;
-};
-NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(Version, table_id, definition, snapshot, high, open, own)
-
-std::optional<Version> ParseVersion(const std::string& text) {
-  try {
-    return Json::parse(text).get<Version>();
-  } catch (const Json::exception&) {
-    return std::nullopt;
-  }
-}
-
 absl::StatusOr<v1::TableChange> AskServer(const Context& context,
                                           TxnId transaction,
-                                          const Version& version) {
+                                          const TableVersion& version) {
   v1::GetTableChangesRequest request;
   request.set_txn_id(transaction.value());
   v1::WriteIdList& list = *request.add_built_from();
-  list.set_table_id(version.table_id);
-  list.set_snapshot_seq(version.snapshot);
+  list.set_table_id(version.id.value());
+  list.set_snapshot_seq(version.snapshot.value());
   list.set_high_watermark(version.high);
   list.mutable_own()->Add(version.own.begin(), version.own.end());
   constexpr int kMaxOpen = 1'000'000;
@@ -60,40 +37,40 @@ absl::StatusOr<v1::TableChange> AskServer(const Context& context,
 
 }  // namespace
 
-absl::StatusOr<std::string> CurrentVersion(const Context& context, const client::TableInfo& table) {
+absl::StatusOr<TableVersion> CurrentVersion(const Context& context,
+                                            const client::TableInfo& table) {
   SKEP_ASSIGN_OR_RETURN(client::Transaction * transaction, context.transactions.ForReading());
   SKEP_ASSIGN_OR_RETURN(const WriteIdSnapshot list,
                         transaction->core()->GetValidWriteIds(table.name));
-  Version version{table.id.value(),
-                  DefinitionChecksum(table),
-                  transaction->snapshot().value(),
-                  list.ids.high,
-                  {},
-                  list.own};
+  TableVersion version{table.name,
+                       table.id,
+                       DefinitionChecksum(table),
+                       transaction->snapshot(),
+                       list.ids.high,
+                       {},
+                       list.own};
   const IdSet open = IdSet::Of(list.ids.open);
   for (const auto& [first, last] : open.intervals()) version.open.emplace_back(first, last);
-  return Json(version).dump();
+  return version;
 }
 
 absl::StatusOr<TableChange> ChangeSince(const Context& context,
                                         const client::TableInfo& table,
-                                        const std::string& text) {
-  const std::optional<Version> version = ParseVersion(text);
-  if (!version || version->table_id != table.id.value() ||
-      version->definition != DefinitionChecksum(table))
+                                        const TableVersion& version) {
+  if (version.id != table.id || version.definition != DefinitionChecksum(table))
     return TableChange();
   SKEP_ASSIGN_OR_RETURN(client::Transaction * transaction, context.transactions.ForReading());
   SKEP_ASSIGN_OR_RETURN(const WriteIdSnapshot now,
                         transaction->core()->GetValidWriteIds(table.name));
-  // Properties can be newer than the snapshot, and the server does not count uncommitted writes.
+  // The version can be newer than the snapshot, and the server does not count uncommitted writes.
   const auto visible = [&now](int64_t id) { return now.IsValid(WriteId(id)); };
-  if (!now.own.empty() || !std::ranges::all_of(version->own, visible)) return TableChange();
-  SKEP_ASSIGN_OR_RETURN(const auto answer, AskServer(context, transaction->id(), *version));
+  if (!now.own.empty() || !std::ranges::all_of(version.own, visible)) return TableChange();
+  SKEP_ASSIGN_OR_RETURN(const auto answer, AskServer(context, transaction->id(), version));
   if (answer.kind() == v1::TableChange::KIND_UNCHANGED)
     return TableChange{TableChange::Kind::kNone};
   // A rebalance gives rows new write ids, and the answer does not say which compaction ran.
   if (answer.kind() != v1::TableChange::KIND_INSERTS_ONLY || answer.compacted() ||
-      table.kind != TableKind::kFullAcid)
+      !HasRowIds(table.kind))
     return TableChange();
   TableChange change{TableChange::Kind::kInserts};
   for (const v1::IdRange& range : answer.now_visible())

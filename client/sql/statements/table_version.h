@@ -1,17 +1,14 @@
 #pragma once
 
-// Which writes a table had when something was derived from it. Statistics and materialized views
-// store this in table properties.
-
-#include <string>
+// Whether statistics or a materialized view still match their table.
 
 #include "client/sql/statements/context.h"
 #include "storage/model/id_set.h"
 
 namespace skep::sql {
 
-// The version in the statement's snapshot, with its own writes, as JSON.
-absl::StatusOr<std::string> CurrentVersion(const Context& context, const client::TableInfo& table);
+// The version in the statement's snapshot, with its own writes.
+absl::StatusOr<TableVersion> CurrentVersion(const Context& context, const client::TableInfo& table);
 
 struct TableChange {
   enum class Kind {
@@ -23,10 +20,10 @@ struct TableChange {
   IdSet new_write_ids = {};
 };
 
-// How the statement's snapshot differs from `version`. Text that is no version of this table, with
-// these columns, gives kOther.
+// How the statement's snapshot differs from `version`. One of another table, or with other
+// columns, gives kOther.
 absl::StatusOr<TableChange> ChangeSince(const Context& context,
                                         const client::TableInfo& table,
-                                        const std::string& version);
+                                        const TableVersion& version);
 
 }  // namespace skep::sql

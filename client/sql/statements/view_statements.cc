@@ -14,9 +14,11 @@ namespace {
 
 absl::StatusOr<client::TableInfo> FinishWithView(Context& context, const Name& name) {
   SKEP_ASSIGN_OR_RETURN(client::TableInfo table, context.FinishWithTable(name));
-  if (IsView(table.properties)) return table;
+  if (table.is_materialized_view()) return table;
   return context.parser.ErrorAt(name.offset,
-                                table.name.ToString() + " is a table, not a materialized view");
+                                table.name.ToString() +
+                                    (table.view ? " is a view" : " is a table") +
+                                    ", not a materialized view");
 }
 
 absl::Status Build(Context& context, const client::TableInfo& table) {
@@ -29,9 +31,7 @@ absl::Status Build(Context& context, const client::TableInfo& table) {
 absl::StatusOr<std::vector<Column>> CheckViewQuery(Context& context, const Query& query) {
   Translator translator = context.NewTranslator();
   SKEP_ASSIGN_OR_RETURN(Plan plan, translator.MakePlan(translator.TranslateQuery(query)));
-  const auto external = [](const TableScan& scan) {
-    return scan.table.kind == TableKind::kExternal;
-  };
+  const auto external = [](const TableScan& scan) { return !IsTransactional(scan.table.kind); };
   if (plan.scans.empty() || std::ranges::any_of(plan.scans, external)) {
     return context.parser.ErrorAt(
         query.offset,
@@ -47,8 +47,7 @@ absl::StatusOr<std::vector<Column>> CheckViewQuery(Context& context, const Query
 
 ddl::CreateTable TakeViewClauses(Context& context) {
   Parser& parser = context.parser;
-  ddl::CreateTable definition{.properties = {{kViewDatabaseProperty, context.settings.database}}};
-  if (parser.Try("DISABLE REWRITE")) definition.properties[kViewRewriteProperty] = "false";
+  ddl::CreateTable definition;
   if (parser.Try("COMMENT")) definition.comment = parser.TakeString("the comment");
   if (parser.Try("PARTITIONED ON")) definition.partition_names = parser.TakeIdentifiers();
   return parser.Check(ddl::TakeTableClauses(parser.tokens(), std::move(definition)));
@@ -61,20 +60,22 @@ absl::Status CreateView(Context& context) {
   const bool if_not_exists = parser.Try("IF NOT EXISTS");
   const Name name = parser.TakeName();
   const TableName full = context.Qualify(name);
+  ViewDefinition view{.database = context.settings.database,
+                      .materialized = true,
+                      .rewrite = !parser.Try("DISABLE REWRITE")};
   ddl::CreateTable definition = TakeViewClauses(context);
   parser.Expect("AS");
   if (parser.has_parameters())
     parser.Fail(parser.offset(), "the query of a view is stored, so it cannot have parameters");
-  definition.properties[kViewQueryProperty] = TrimBlanks(parser.text().substr(parser.offset()));
+  view.query = TrimBlanks(parser.text().substr(parser.offset()));
   const Query query = parser.TakeQuery();
   SKEP_RETURN_IF_ERROR(parser.Finish());
   SKEP_ASSIGN_OR_RETURN(const bool exists, TableExists(context, full));
   if (exists && if_not_exists) return absl::OkStatus();
   SKEP_ASSIGN_OR_RETURN(std::vector<Column> columns, CheckViewQuery(context, query));
   SKEP_RETURN_IF_ERROR(SetColumns(context, query.offset, std::move(columns), &definition));
-  return CreateAndFill(context, name, std::move(definition), [&](const client::TableInfo& table) {
-    return Build(context, table);
-  });
+  const auto build = [&](const client::TableInfo& table) { return Build(context, table); };
+  return CreateAndFill(context, name, std::move(definition), build, std::move(view));
 }
 
 absl::Status AlterView(Context& context) {
@@ -84,10 +85,8 @@ absl::Status AlterView(Context& context) {
   if (action.empty()) parser.Expected("REBUILD, ENABLE REWRITE or DISABLE REWRITE");
   SKEP_ASSIGN_OR_RETURN(client::TableInfo table, FinishWithView(context, name));
   if (action != "REBUILD") {
-    const std::string enabled = action == "ENABLE REWRITE" ? "true" : "false";
-    return context.session()
-        .SetTableProperties(table.name, {{kViewRewriteProperty, enabled}})
-        .status();
+    const TableUpdate update{.rewrite = action == "ENABLE REWRITE"};
+    return context.session().UpdateTable(table.name, update).status();
   }
   SKEP_RETURN_IF_ERROR(
       context.transactions.ForWriting({WriteLock(table.name, /*changes_rows=*/true)}).status());
@@ -103,28 +102,28 @@ absl::Status DropView(Context& context) {
   SKEP_RETURN_IF_ERROR(context.WithLock([&](const client::LockOptions& lock) {
     return context.session().DropTable(view->name, {.purge = true, .lock = lock});
   }));
-  // A marker that stays behind costs a query one lookup.
-  const std::string marker = std::string(kViewReaderPrefix) + view->name.ToString();
-  for (const auto& [key, unused] : view->properties) {
-    if (!key.starts_with(kViewVersionPrefix)) continue;
-    const absl::StatusOr<TableName> source = ParseTableName(key.substr(kViewVersionPrefix.size()));
-    if (source.ok()) context.session().SetTableProperties(*source, {}, {marker}).IgnoreError();
-  }
   context.message = "dropped " + view->name.ToString();
   return absl::OkStatus();
 }
 
-// There are no such views, so scripts that clean up can go on.
 absl::Status DropPlainView(Context& context) {
-  context.parser.TakeName();
-  return context.parser.Finish();
+  const TableName name = context.Qualify(context.parser.TakeName());
+  SKEP_RETURN_IF_ERROR(context.parser.Finish());
+  const absl::StatusOr<client::TableDescription> table = context.session().GetTable(name);
+  if (ReasonOf(table.status()) == ErrorReason::kNoSuchTable) return absl::OkStatus();
+  SKEP_RETURN_IF_ERROR(table.status());
+  if (!table->view || table->view->materialized) return absl::OkStatus();
+  context.message = "dropped " + name.ToString();
+  return context.WithLock([&](const client::LockOptions& lock) {
+    return context.session().DropTable(name, {.lock = lock});
+  });
 }
 
 absl::Status ShowViews(Context& context) {
   SKEP_ASSIGN_OR_RETURN(const auto tables, TakeTableFilter(context));
   TextTable rows;
   for (const client::TableDescription& listed : tables) {
-    if (!IsView(listed.properties)) continue;
+    if (!listed.view || !listed.view->materialized) continue;
     SKEP_ASSIGN_OR_RETURN(const client::TableInfo table,
                           context.DefaultOptions().find_table(listed.name));
     const auto view = View::Load(context, table);
@@ -134,7 +133,7 @@ absl::Status ShowViews(Context& context) {
     rows.push_back({table.name.table,
                     view.ok() && (*view)->state() == View::State::kFresh ? "fresh" : "stale",
                     view.ok() ? kRebuilds[static_cast<int>((*view)->state())] : "impossible",
-                    AllowsRewrite(table) ? "enabled" : "disabled"});
+                    listed.view->rewrite ? "enabled" : "disabled"});
   }
   return context.Emit({"mv_name", "state", "rebuild", "rewrite"}, rows);
 }

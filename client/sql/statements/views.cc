@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "client/session/table_alteration.h"
 #include "client/sql/statements/execution.h"
 #include "client/sql/statements/table_version.h"
 #include "client/sql/translate/functions.h"
@@ -60,18 +61,18 @@ std::optional<std::string> MergedColumns(const Query& query, const Relation& rel
 View::View(Context& context, const client::TableInfo& table)
     : context_(context),
       table_(table),
-      text_(PropertyIgnoreCase(table.properties, kViewQueryProperty)),
-      translator_(context.engine, text_, Options()) {}
+      definition_(table.view.value_or(ViewDefinition())),
+      translator_(context.engine, definition_.query, Options()) {}
 
 TranslateOptions View::Options() const {
   TranslateOptions options = context_.DefaultOptions();
-  options.database = PropertyIgnoreCase(table_.properties, kViewDatabaseProperty);
+  options.database = definition_.database;
   return options;
 }
 
 absl::StatusOr<std::unique_ptr<View>> View::Load(Context& context, const client::TableInfo& table) {
   std::unique_ptr<View> view(new View(context, table));
-  Parser parser(view->text_);
+  Parser parser(view->definition_.query);
   view->query_ = parser.TakeQuery();
   absl::Status status = parser.Finish();
   if (status.ok()) view->relation_ = view->translator_.TranslateQuery(view->query_);
@@ -89,13 +90,17 @@ absl::StatusOr<std::unique_ptr<View>> View::Load(Context& context, const client:
   return view;
 }
 
-absl::Status View::Examine() {
+std::map<TableName, const client::TableInfo*> View::Tables() const {
   std::map<TableName, const client::TableInfo*> tables = {{table_.name, &table_}};
   for (const TableScan& scan : translator_.scans()) tables.emplace(scan.table.name, &scan.table);
-  for (const auto& [name, table] : tables) {
-    SKEP_ASSIGN_OR_RETURN(
-        const TableChange change,
-        ChangeSince(context_, *table, PropertyIgnoreCase(table_.properties, ViewVersionKey(name))));
+  return tables;
+}
+
+absl::Status View::Examine() {
+  for (const auto& [name, table] : Tables()) {
+    const TableVersion* built_from = definition_.VersionOf(name);
+    if (built_from == nullptr) return absl::OkStatus();
+    SKEP_ASSIGN_OR_RETURN(const TableChange change, ChangeSince(context_, *table, *built_from));
     if (change.kind == TableChange::Kind::kNone) continue;
     if (change.kind == TableChange::Kind::kOther || table == &table_) return absl::OkStatus();
     new_write_ids_[name] = change.new_write_ids;
@@ -125,7 +130,7 @@ absl::StatusOr<std::string> View::Rebuild() {
   const bool incremental = state_ == State::kIncremental;
   TranslateOptions options = Options();
   if (incremental) options.new_write_ids = new_write_ids_;
-  Translator translator(context_.engine, text_, std::move(options));
+  Translator translator(context_.engine, definition_.query, std::move(options));
   Relation rows = translator.TranslateQuery(query_);
   if (incremental && rows.grouped) {
     rows.sql = fmt::format("SELECT {} FROM (({}) UNION ALL ({})) GROUP BY ALL",
@@ -155,22 +160,13 @@ absl::StatusOr<std::string> View::Rebuild() {
 }
 
 absl::Status View::RecordVersions() {
-  constexpr size_t kMaxCommitPropertyBytes = 4000;
   SKEP_ASSIGN_OR_RETURN(client::Transaction * transaction, context_.transactions.ForReading());
-  std::vector<const client::TableInfo*> tables = {&table_};
-  for (const TableScan& scan : translator_.scans()) tables.push_back(&scan.table);
-  for (const client::TableInfo* table : tables) {
-    SKEP_ASSIGN_OR_RETURN(std::string version, CurrentVersion(context_, *table));
-    if (version.size() > kMaxCommitPropertyBytes) {
-      context_.environment.warn("too many writes to " + table->name.ToString() +
-                                " are open to record them; the view will count as stale");
-      version = "unknown";
-    }
-    SKEP_RETURN_IF_ERROR(
-        transaction->SetCommitProperty(table_.name, ViewVersionKey(table->name), version));
+  client::TableAlteration rebuild{.table = table_.name};
+  for (const auto& [name, table] : Tables()) {
+    SKEP_ASSIGN_OR_RETURN(rebuild.built_from.emplace_back(), CurrentVersion(context_, *table));
   }
-  return transaction->SetCommitProperty(
-      tables.at(1)->name, std::string(kViewReaderPrefix) + table_.name.ToString(), "true");
+  transaction->AlterAtCommit(rebuild);
+  return absl::OkStatus();
 }
 
 bool View::Answers(const Translator& translator, const Relation& relation) const {
@@ -193,13 +189,10 @@ absl::StatusOr<std::optional<Plan>> PlanFromView(Context& context,
                                                  const Translator& translator,
                                                  const Relation& relation) {
   if (!context.settings.rewrite_with_views || translator.scans().empty()) return std::nullopt;
-  for (const auto& [key, unused] : translator.scans()[0].table.properties) {
-    if (!key.starts_with(kViewReaderPrefix)) continue;
+  for (const TableName& name : translator.scans()[0].table.materialized_views) {
     // A view that is gone or broken does not fail the query.
-    const absl::StatusOr<TableName> name = ParseTableName(key.substr(kViewReaderPrefix.size()));
-    const absl::StatusOr<client::TableInfo> table =
-        name.ok() ? context.DefaultOptions().find_table(*name) : name.status();
-    if (!table.ok() || !IsView(table->properties) || !AllowsRewrite(*table)) continue;
+    const absl::StatusOr<client::TableInfo> table = context.DefaultOptions().find_table(name);
+    if (!table.ok() || !table->is_materialized_view() || !table->view->rewrite) continue;
     const auto view = View::Load(context, *table);
     if (view.ok() && (*view)->Answers(translator, relation))
       return (*view)->PlanInPlaceOf(relation);

@@ -5,20 +5,16 @@
 #include <string>
 
 #include "client/sql/statements/context.h"
-#include "storage/model/views.h"
 
 namespace skep::sql {
-
-inline bool AllowsRewrite(const client::TableInfo& view) {
-  return PropertyIgnoreCase(view.properties, kViewRewriteProperty) != "false";
-}
 
 // A view's query, translated in the statement's snapshot.
 class View {
  public:
   enum class State { kFresh, kIncremental, kStale };
 
-  // `context` must outlive the view. Errors: those of the query, whose tables may have changed.
+  // `table` must be a materialized view, and `context` outlive it. Errors: those of the query,
+  // whose tables may have changed.
   static absl::StatusOr<std::unique_ptr<View>> Load(Context& context,
                                                     const client::TableInfo& table);
 
@@ -33,6 +29,8 @@ class View {
 
  private:
   View(Context& context, const client::TableInfo& table);
+  // The view and its sources.
+  std::map<TableName, const client::TableInfo*> Tables() const;
   absl::Status Examine();
   TranslateOptions Options() const;
   // The view's rows, with the columns in the order of its query.
@@ -41,7 +39,7 @@ class View {
 
   Context& context_;
   const client::TableInfo table_;
-  const std::string text_;
+  const ViewDefinition definition_;
   Translator translator_;
   Query query_;
   Relation relation_;

@@ -71,7 +71,7 @@ Translator::From Translator::TranslateScan(const Source& source) {
   };
   for (const Column& column : scan.columns)
     add(column.name, column.type, ScopeColumn::Visibility::kNormal);
-  if (table->kind != TableKind::kFullAcid) return from;
+  if (!HasRowIds(table->kind)) return from;
 
   constexpr auto kVirtual = ScopeColumn::Visibility::kVirtual;
   const HiveType id = *ParseHiveType("struct<writeid:bigint,bucketid:int,rowid:bigint>");

@@ -6,9 +6,11 @@
 #include <google/protobuf/io/zero_copy_stream_impl_lite.h>
 
 #include "proto/wire/base_wire.h"
+#include "proto/wire/catalog_wire.h"
 #include "proto/wire/enums_wire.h"
 #include "proto/wire/table_wire.h"
 #include "server/rpc/commands/txn_commands.h"
+#include "server/state/catalog/legacy_properties.h"
 #include "storage/base/status_macros.h"
 
 namespace skep::wire {
@@ -22,6 +24,23 @@ absl::Status CheckNoDefinition(const v1::RegisterTableRequest& from) {
   if (!from.properties().empty()) return BadField("properties", kWithout);
   if (from.has_bucketing()) return BadField("bucketing", kWithout);
   return absl::OkStatus();
+}
+
+absl::StatusOr<ViewDefinition> ReadNewView(const v1::CreateTableRequest& from) {
+  SKEP_ASSIGN_OR_RETURN(ViewDefinition view, FromProto(from.view(), "view"));
+  view.built_from.clear();
+  SKEP_RETURN_IF_ERROR(CheckCount("view.query", std::ssize(view.query), 1, kMaxPropertyValueBytes));
+  absl::StatusOr<std::string> database =
+      MakeDatabaseName(view.database.empty() ? from.name().database() : view.database);
+  if (!database.ok()) return BadField("view.database", MessageOf(database.status()));
+  view.database = *std::move(database);
+  if (from.external()) return BadField("external", "a view cannot be external");
+  if (!view.materialized &&
+      (!from.location().empty() || from.has_bucketing() || !from.partition_columns().empty() ||
+       from.format() > v1::FILE_FORMAT_ORC))
+    return BadField("view",
+                    "unless it is materialized, it has no location, format, partitions or buckets");
+  return view;
 }
 
 // The same for each repetition of a request: maps in order, without what makes it a repetition.
@@ -45,6 +64,8 @@ void ToProto(const state::TableInfo& from, v1::Table* to) {
   to->set_partition_count(from.partitions);
   to->set_open_write_id_count(from.open_write_ids);
   to->set_trino_readers(from.trino_readers);
+  for (const TableName& view : from.materialized_views) ToProto(view, to->add_materialized_views());
+  ToProto(state::WithLegacyProperties(from.row, from.materialized_views), to->mutable_properties());
 }
 
 absl::StatusOr<state::CreateTable> FromProto(const v1::CreateTableRequest& from) {
@@ -56,6 +77,10 @@ absl::StatusOr<state::CreateTable> FromProto(const v1::CreateTableRequest& from)
     return BadField("columns", "missing: a table needs at least one column");
   SKEP_ASSIGN_OR_RETURN(command.format, FromProto(from.format(), "format"));
   command.external = from.external();
+  if (from.has_view()) {
+    SKEP_ASSIGN_OR_RETURN(command.view, ReadNewView(from));
+  }
+  if (!command.has_files()) command.format = FileFormat::kOther;
   SKEP_RETURN_IF_ERROR(
       CheckCount("location", static_cast<int64_t>(from.location().size()), 0, kMaxLocationBytes));
   command.location = from.location();

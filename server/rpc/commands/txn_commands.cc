@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "proto/wire/base_wire.h"
+#include "proto/wire/catalog_wire.h"
 #include "proto/wire/enums_wire.h"
 #include "proto/wire/file_wire.h"
 #include "proto/wire/page_token.h"
@@ -121,6 +122,12 @@ absl::StatusOr<state::TableAlteration> ReadAlteration(const v1::TableAlteration&
   SKEP_ASSIGN_OR_RETURN(alteration.columns, FromProto(from.columns(), field + ".columns"));
   SKEP_ASSIGN_OR_RETURN(alteration.properties, FromProto(from.properties(), field + ".properties"));
   alteration.lock = LockId(from.lock_id());
+  SKEP_RETURN_IF_ERROR(
+      CheckCount(field + ".built_from", from.built_from_size(), 0, kMaxTablesPerCall));
+  for (const v1::TableVersion& version : from.built_from()) {
+    SKEP_ASSIGN_OR_RETURN(alteration.built_from.emplace_back(),
+                          FromProto(version, field + ".built_from"));
+  }
   const std::string partitions = field + ".dropped_partitions";
   SKEP_RETURN_IF_ERROR(
       CheckCount(partitions, from.dropped_partitions_size(), 0, kMaxPartitionsPerCommit));

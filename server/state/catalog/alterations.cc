@@ -7,21 +7,26 @@
 
 #include <fmt/format.h>
 
+#include "server/state/catalog/constraints.h"
+#include "server/state/catalog/legacy_properties.h"
 #include "server/state/catalog/property_checks.h"
 #include "server/state/catalog/storable_table.h"
 #include "server/state/errors.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/model/known_properties.h"
-#include "storage/model/views.h"
 
 namespace skep::state {
 namespace {
 
-absl::StatusOr<std::vector<Column>> CheckNewColumns(TableRow table, std::vector<Column> columns) {
-  if (IsView(table.properties)) {
-    return TableMayNot(
-        table.name, "alter", "it is a materialized view; drop it and create it with another query");
+absl::StatusOr<std::vector<Column>> CheckNewColumns(const Registry& registry,
+                                                    TableRow table,
+                                                    std::vector<Column> columns) {
+  if (table.view) {
+    return TableMayNot(table.name,
+                       "alter",
+                       fmt::format("it is a {}view; drop it and create it with another query",
+                                   table.view->materialized ? "materialized " : ""));
   }
   for (const std::string& name : table.schema.bucketing.columns) {
     const auto before = std::ranges::find(table.schema.columns, name, &Column::name);
@@ -37,14 +42,18 @@ absl::StatusOr<std::vector<Column>> CheckNewColumns(TableRow table, std::vector<
   table.schema.columns = std::move(columns);
   SKEP_RETURN_IF_ERROR(CheckSchema(table.schema));
   SKEP_RETURN_IF_ERROR(CheckStorable(table));
+  SKEP_RETURN_IF_ERROR(CheckConstrainedColumnsStay(registry, table));
   return std::move(table.schema.columns);
 }
 
-absl::Status CheckNewProperties(const TableRow& table, const Properties& changed) {
-  if (changed.empty()) return absl::OkStatus();
-  Properties all = changed;
-  all.insert(table.properties.begin(), table.properties.end());
-  return CheckPropertyChange(table, changed, all);
+absl::Status CheckRebuild(const TableRow& table, const TableAlteration& alteration) {
+  if (!table.view || !table.view->materialized)
+    return TableMayNot(table.name, "rebuild", "it is not a materialized view");
+  if (std::ranges::count(alteration.built_from, table.id, &TableVersion::id) != 1)
+    return InvalidField("built_from", "it must have the view's own version, once");
+  TableRow rebuilt = table;
+  if (rebuilt.view) rebuilt.view->built_from = alteration.built_from;
+  return CheckPropertiesSize(WithLegacyProperties(rebuilt));
 }
 
 absl::Status CheckNewDefinition(const State::Impl& s,
@@ -62,9 +71,9 @@ absl::Status CheckNewDefinition(const State::Impl& s,
         txn.id, operation, "it does not hold EXCLUSIVE on the table; acquire that lock first");
   }
   if (alteration.new_name) SKEP_RETURN_IF_ERROR(s.registry.CheckNameFree(*alteration.new_name));
-  SKEP_RETURN_IF_ERROR(CheckNewProperties(table, alteration.properties));
+  SKEP_RETURN_IF_ERROR(WithProperties(table, alteration.properties).status());
   if (alteration.columns.empty()) return absl::OkStatus();
-  SKEP_ASSIGN_OR_RETURN(alteration.columns, CheckNewColumns(table, alteration.columns));
+  SKEP_ASSIGN_OR_RETURN(alteration.columns, CheckNewColumns(s.registry, table, alteration.columns));
   return absl::OkStatus();
 }
 
@@ -86,7 +95,8 @@ absl::Status CheckDroppedPartition(const State::Impl& s,
 }
 
 absl::Status CheckPurge(const State::Impl& s, const TableRow& table) {
-  if (table.kind == TableKind::kExternal) {
+  if (table.kind == TableKind::kView) return absl::OkStatus();
+  if (!IsTransactional(table.kind)) {
     return TableMayNot(
         table.name, "purge", "it is external; drop it and delete its files yourself");
   }
@@ -102,7 +112,9 @@ absl::Status CheckAlteration(const State::Impl& s,
                              const std::set<Write>& writes,
                              TableAlteration& alteration) {
   const bool drops = writes.contains({table.id, "", WriteOp::kDrop});
-  const bool alters = alteration.changes_definition() || !alteration.dropped_partitions.empty();
+  const bool rebuilds = !alteration.built_from.empty();
+  const bool alters =
+      alteration.changes_definition() || !alteration.dropped_partitions.empty() || rebuilds;
   if (alteration.purge != drops || alters == drops) {
     return InvalidField("alterations",
                         table.name.ToString() + " must be either dropped and purged, or changed");
@@ -112,6 +124,7 @@ absl::Status CheckAlteration(const State::Impl& s,
                         "properties need a new name or new columns; use SetTableProperties");
   }
   if (drops) return CheckPurge(s, table);
+  if (rebuilds) SKEP_RETURN_IF_ERROR(CheckRebuild(table, alteration));
   for (std::string& partition : alteration.dropped_partitions) {
     SKEP_RETURN_IF_ERROR(CheckDroppedPartition(s, table, writes, partition));
   }
@@ -150,8 +163,14 @@ std::set<Write> Alterations::ConflictingAs() const {
 void Alterations::Apply(State::Impl& s, TxnId txn, Now now, Unit& unit) const {
   for (const Checked& one : checked_) {
     if (one.purge) {
-      s.registry.SchedulePurge(one.id, unit);
+      if (s.registry.RowOfDropped(one.id)->kind != TableKind::kView)
+        s.registry.SchedulePurge(one.id, unit);
       continue;
+    }
+    if (TableRow row = *s.registry.Find(one.id); row.view && !one.built_from.empty()) {
+      row.view->built_from = one.built_from;
+      s.ReplaceTable(std::move(row), unit);
+      if (!one.changes_definition() && one.dropped_partitions.empty()) continue;
     }
     using Changes = TableAlteredEvent::Changes;
     const Changes changes{one.new_name, !one.columns.empty(), one.dropped_partitions};
@@ -162,12 +181,7 @@ void Alterations::Apply(State::Impl& s, TxnId txn, Now now, Unit& unit) const {
     }
     if (!one.changes_definition()) continue;
     const TableRow& table = *s.registry.Find(one.id);
-    if (!one.properties.empty()) {
-      Properties& properties = s.registry.Change(one.id)->properties;
-      for (const auto& [key, value] : one.properties) properties[key] = value;
-      unit.events().Add(
-          PropertiesEvent{s.EventTableOf(one.id), {one.properties.begin(), one.properties.end()}});
-    }
+    s.ReplaceTable(WithProperties(table, one.properties).value_or(table), unit);
     if (one.new_name) {
       s.EndWaiters(
           table, one.table.ToString() + " was renamed to " + one.new_name->ToString(), now, unit);

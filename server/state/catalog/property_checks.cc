@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "server/state/catalog/legacy_properties.h"
+#include "server/state/errors.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/model/errors.h"
@@ -37,14 +39,30 @@ absl::Status CheckManaged(const TableName& name, const Properties& properties) {
       {{"what", "managed tables that are not transactional"}});
 }
 
-absl::Status CheckPropertyChange(const TableRow& table,
-                                 const Properties& set,
-                                 const Properties& result) {
-  if (!set.empty()) SKEP_RETURN_IF_ERROR(CheckPropertiesSize(result));
-  if (table.kind == TableKind::kExternal) return absl::OkStatus();
-  SKEP_RETURN_IF_ERROR(CheckManaged(table.name, result));
+absl::StatusOr<TableRow> WithProperties(const TableRow& table,
+                                        const Properties& set,
+                                        const std::vector<std::string>& unset) {
+  const Properties before = WithLegacyProperties(table);
+  TableRow changed = table;
+  changed.properties = before;
+  for (const std::string& key : unset) changed.properties.erase(key);
+  for (const auto& [key, value] : set) changed.properties[key] = value;
+  if (changed.properties == before) return table;
+  if (!set.empty()) SKEP_RETURN_IF_ERROR(CheckPropertiesSize(changed.properties));
+  if (!IsTransactional(table.kind)) return changed;
+  SKEP_RETURN_IF_ERROR(CheckManaged(table.name, changed.properties));
   SKEP_RETURN_IF_ERROR(CheckPropertyValues(set));
-  return CheckKindStays(table, result);
+  SKEP_RETURN_IF_ERROR(CheckKindStays(table, changed.properties));
+  changed.view.reset();
+  changed.statistics.reset();
+  AbsorbLegacyProperties(changed);
+  const auto query_of = [](const TableRow& row) {
+    return row.view ? std::optional(std::pair(row.view->query, row.view->database)) : std::nullopt;
+  };
+  if (query_of(changed) == query_of(table)) return changed;
+  return TableMayNot(table.name,
+                     "change the query of",
+                     "its rows would not follow; use DROP and CREATE MATERIALIZED VIEW");
 }
 
 }  // namespace skep::state

@@ -1,6 +1,9 @@
 #pragma once
 
-#include <absl/status/status.h>
+#include <string>
+#include <vector>
+
+#include <absl/status/statusor.h>
 
 #include "storage/model/rows.h"
 
@@ -9,11 +12,10 @@ namespace skep::state {
 // For a table that is not external. Errors: kNotSupported for transactional=false.
 absl::Status CheckManaged(const TableName& name, const Properties& properties);
 
-// Whether `table` may get the properties `result`, of which `set` are the added or replaced ones.
-// Errors: kInvalidRequest for a bad value or too many bytes; kOperationNotAllowed if the table's
-// kind would change; those of CheckManaged.
-absl::Status CheckPropertyChange(const TableRow& table,
-                                 const Properties& set,
-                                 const Properties& result);
+// `table` after a change of its properties. Errors: kInvalidRequest for a bad value or too many
+// bytes; kOperationNotAllowed if it would become another kind of object; those of CheckManaged.
+absl::StatusOr<TableRow> WithProperties(const TableRow& table,
+                                        const Properties& set,
+                                        const std::vector<std::string>& unset = {});
 
 }  // namespace skep::state

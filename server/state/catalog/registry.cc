@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include "server/state/catalog/legacy_properties.h"
 #include "server/state/errors.h"
 #include "storage/base/status_macros.h"
 #include "storage/model/partition_value.h"
@@ -40,7 +41,7 @@ absl::Status LocationTaken(const std::string& location,
 }  // namespace
 
 bool IsInside(std::string_view inner, std::string_view outer) {
-  if (!inner.starts_with(outer)) return false;
+  if (outer.empty() || !inner.starts_with(outer)) return false;
   return inner.size() == outer.size() || outer.ends_with('/') || inner[outer.size()] == '/';
 }
 
@@ -117,20 +118,21 @@ bool Registry::IsLeftBehind(const std::string& location) const {
   });
 }
 
-absl::Status Registry::CheckLocation(const TableName& name, const std::string& location) const {
-  const auto taken = [&](TableId id) {
-    const TableRow& row = tables_.at(id).row;
-    return LocationTaken(
-        location, row.location, fmt::format("the location of {}", row.name.ToString()));
-  };
+const TableRow* Registry::Overlapping(const std::string& location) const {
   // Tables do not nest, so a table around the location is an ancestor directory, and one inside it
   // comes right after it among those that begin with it and a slash.
   for (std::string_view up = location; up.find('/') != up.npos; up = up.substr(0, up.rfind('/'))) {
     const auto it = locations_.find(std::string(up));
-    if (it != locations_.end()) return taken(it->second);
+    if (it != locations_.end()) return Find(it->second);
   }
   const auto inside = locations_.lower_bound(location.ends_with('/') ? location : location + "/");
-  if (inside != locations_.end() && IsInside(inside->first, location)) return taken(inside->second);
+  const bool found = inside != locations_.end() && IsInside(inside->first, location);
+  return found ? Find(inside->second) : nullptr;
+}
+
+absl::Status Registry::CheckLocation(const TableName& name, const std::string& location) const {
+  if (const TableRow* other = Overlapping(location))
+    return LocationTaken(location, other->location, "the location of " + other->name.ToString());
   for (const auto& [id, row] : dropped_) {
     if (!IsInside(location, row.location) && !IsInside(row.location, location)) continue;
     return MakeError(
@@ -157,9 +159,36 @@ bool Registry::IsReservedBy(const TableName& name, const RequestKey& by) const {
   return by.given() && it != reserved_.end() && it->second.by.id == by.id;
 }
 
-void Registry::Add(TableRow row, Unit& unit) {
+void Registry::Link(const TableRow& row) {
   names_[row.name] = row.id;
-  locations_[row.location] = row.id;
+  if (row.kind != TableKind::kView) locations_[row.location] = row.id;
+  if (!row.view) return;
+  for (const TableVersion& source : row.view->built_from) {
+    if (source.id != row.id) view_sources_.emplace(source.id, row.id);
+  }
+}
+
+void Registry::Replace(TableRow row, Unit& unit) {
+  const TableId id = row.id;
+  Link(row);
+  tables_.at(id).row = std::move(row);
+  Save(id, unit);
+}
+
+std::vector<TableName> Registry::ViewsOf(TableId source) const {
+  std::vector<TableName> views;
+  for (auto it = view_sources_.lower_bound({source, TableId()});
+       it != view_sources_.end() && it->first == source;
+       ++it) {
+    const TableRow& row = tables_.at(it->second).row;
+    if (row.view && std::ranges::count(row.view->built_from, source, &TableVersion::id) > 0)
+      views.push_back(row.name);
+  }
+  return views;
+}
+
+void Registry::Add(TableRow row, Unit& unit) {
+  Link(row);
   unit.Add(Put<TableRow>{row});
   const TableId id = row.id;
   Table& table = tables_[id];
@@ -174,6 +203,7 @@ void Registry::Drop(TableId id, Unit& unit) {
   LinkDropped({id, row.name, row.location, unit.seq()});
   names_.erase(row.name);
   locations_.erase(row.location);
+  if (row.view) std::erase_if(view_sources_, [id](const auto& link) { return link.second == id; });
   if (changed_.contains(id)) Save(id, unit);
   kept_[id] = std::move(it->second);
   tables_.erase(it);
@@ -235,8 +265,26 @@ void Registry::AddPartition(TableId table, const std::string& name, Unit& unit) 
   unit.events().PartitionAdded({table, it->second.name}, name);
 }
 
+void Registry::SetStorage(TableId table,
+                          const std::string& name,
+                          PartitionStorage storage,
+                          Unit& unit) {
+  AddPartition(table, name, unit);
+  Table& entry = tables_.at(table);
+  unit.Add(Put<PartitionRow>{{table, name, entry.partitions.at(name), CommitSeq(), storage}});
+  entry.storage.erase(name);
+  if (storage != PartitionStorage()) entry.storage.emplace(name, std::move(storage));
+}
+
+PartitionStorage Registry::StorageOf(TableId table, const std::string& name) const {
+  const auto& storage = LiveOrKept(table).storage;
+  const auto found = storage.find(name);
+  return found == storage.end() ? PartitionStorage() : found->second;
+}
+
 void Registry::DropPartition(TableId table, const std::string& name, Unit& unit) {
   Table& entry = tables_.at(table);
+  entry.storage.erase(name);
   entry.dropped_partitions[name] = unit.seq();
   unit.Add(Put<PartitionRow>{{table, name, entry.partitions.at(name), unit.seq()}});
 }
@@ -246,6 +294,7 @@ void Registry::ForgetPartition(TableId table, const std::string& name, Unit& uni
   entry.spellings.erase({NormalizedName(table, name), name});
   entry.dropped_partitions.erase(name);
   entry.partitions.erase(name);
+  entry.storage.erase(name);
   unit.Add(ErasePartition{table, name});
 }
 
@@ -358,14 +407,16 @@ void Registry::Load(const StoredState& stored) {
     table.row = row;
     last_altered_ = std::max(last_altered_, row.altered_seq);
     table.name = std::make_shared<const TableName>(row.name);
+    const bool migrated = AbsorbLegacyProperties(table.row);
     if (dropped_.contains(id)) continue;
-    names_[row.name] = id;
-    locations_[row.location] = id;
+    if (migrated) changed_.insert(id);
+    Link(table.row);
   }
   for (const auto& [key, row] : stored.partitions) {
     table_of(row.table).partitions[row.name] = row.created_seq;
     if (!row.dropped_seq.is_none())
       table_of(row.table).dropped_partitions[row.name] = row.dropped_seq;
+    if (row.storage != PartitionStorage()) table_of(row.table).storage[row.name] = row.storage;
     IndexSpelling(table_of(row.table), row.name);
   }
 }
@@ -378,6 +429,8 @@ void Registry::Store(StoredState& out) const {
       for (const auto& [name, seq] : table.dropped_partitions) {
         out.partitions[{id, name}].dropped_seq = seq;
       }
+      for (const auto& [name, storage] : table.storage)
+        out.partitions[{id, name}].storage = storage;
     }
   }
   out.dropped_tables = dropped_;

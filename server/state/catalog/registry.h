@@ -37,6 +37,12 @@ class Registry {
   std::shared_ptr<const TableName> SharedName(TableId id) const;
   // Writes a changed row at once.
   void Save(TableId id, Unit& unit);
+  // The same with a changed copy, of the same name and location.
+  void Replace(TableRow row, Unit& unit);
+  // A table that is at, around or inside `location`; nullptr if there is none.
+  const TableRow* Overlapping(const std::string& location) const;
+  // The materialized views whose last rebuild read the table.
+  std::vector<TableName> ViewsOf(TableId source) const;
   const std::map<TableName, TableId>& names() const { return names_; }
   int64_t count() const { return static_cast<int64_t>(tables_.size()); }
 
@@ -78,6 +84,9 @@ class Registry {
   // A dropped partition keeps its row until its directory is gone and it is forgotten.
   void DropPartition(TableId table, const std::string& name, Unit& unit);
   void ForgetPartition(TableId table, const std::string& name, Unit& unit);
+  // Adds the partition if it is new.
+  void SetStorage(TableId table, const std::string& name, PartitionStorage storage, Unit& unit);
+  PartitionStorage StorageOf(TableId table, const std::string& name) const;
   bool HasPartition(TableId table, const std::string& name) const;  // dropped or not
   bool HasLivePartition(TableId table, const std::string& name) const;
   // A partition is registered under the name of its directory, such as p=01, and means the same as
@@ -107,6 +116,7 @@ class Registry {
     TableRow row;
     PartitionMap partitions;
     PartitionMap dropped_partitions;
+    std::map<std::string, PartitionStorage> storage;  // of the partitions that have any
     // Normalized name and directory name of the partitions where the two differ.
     std::set<std::pair<std::string, std::string>> spellings;
     std::shared_ptr<const TableName> name;  // sharers: events of the table
@@ -118,6 +128,7 @@ class Registry {
   const Table& LiveOrKept(TableId id) const;  // an empty one if unknown
   absl::Status CheckLocation(const TableName& name, const std::string& location) const;
   void IndexSpelling(Table& table, const std::string& name) const;
+  void Link(const TableRow& row);
   void LinkDropped(DroppedTableRow row);
 
   std::unordered_map<TableId, Table> tables_;
@@ -129,6 +140,7 @@ class Registry {
   std::set<std::pair<CommitSeq, TableId>> dropped_by_age_;
   std::map<TableName, Reservation> reserved_;
   std::set<TableId> changed_;
+  std::set<std::pair<TableId, TableId>> view_sources_;  // source and view, also former ones
   CommitSeq last_altered_;
 };
 

@@ -5,12 +5,14 @@
 
 #include <fmt/format.h>
 
+#include "server/state/catalog/legacy_properties.h"
 #include "server/state/catalog/property_checks.h"
 #include "server/state/catalog/storable_table.h"
 #include "server/state/errors.h"
 #include "server/state/impl.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/model/catalog_json.h"
 #include "storage/model/known_properties.h"
 #include "storage/model/partition_value.h"
 
@@ -32,6 +34,7 @@ int64_t FingerprintOf(const CreateTable& c) {
   print.Add(c.name.ToString()).Add(int64_t{c.external}).Add(static_cast<int64_t>(c.format));
   AddSchema(print, c.schema);
   for (const auto& [key, value] : c.properties) print.Add(key).Add(value);
+  if (c.view) print.Add(EncodeCatalogValue(c.view));
   return print.Add(c.location).value();
 }
 
@@ -67,7 +70,7 @@ absl::Status CheckLocationForm(const std::string& location) {
 absl::Status CheckFoundPartition(const TableRow& row, const std::string& partition) {
   SKEP_ASSIGN_OR_RETURN(const PartitionSpec spec, ParsePartition(partition));
   return Annotate(CheckPartitionValues(spec, row.schema.partition_columns),
-                  fmt::format("{}/{}", row.location, partition));
+                  PartitionDirectory(row.location, partition));
 }
 
 absl::Status CheckNotAlteredSince(const TxnFacts& txn, const TableRow& table) {
@@ -139,8 +142,8 @@ absl::StatusOr<TableInfo> State::Create(const CreateTable& command, Now now, Uni
   if (known != nullptr) return s.CreatedBefore(*known, command.name);
   SKEP_RETURN_IF_ERROR(CheckSchema(command.schema));
   SKEP_RETURN_IF_ERROR(CheckPropertiesSize(command.properties));
-  SKEP_RETURN_IF_ERROR(CheckLocationForm(command.location));
-  if (!command.external) {
+  if (command.has_files()) SKEP_RETURN_IF_ERROR(CheckLocationForm(command.location));
+  if (command.has_files() && !command.external) {
     SKEP_RETURN_IF_ERROR(CheckManaged(command.name, command.properties));
     SKEP_RETURN_IF_ERROR(CheckPropertyValues(command.properties));
   }
@@ -149,10 +152,12 @@ absl::StatusOr<TableInfo> State::Create(const CreateTable& command, Now now, Uni
   row.name = command.name;
   row.kind =
       command.external ? TableKind::kExternal : ManagedKind(command.format, command.properties);
+  if (!command.has_files()) row.kind = TableKind::kView;
   row.format = command.format;
   row.location = command.location;
   row.schema = command.schema;
   row.properties = command.properties;
+  row.view = command.view;
   row.files_recorded = true;
   SKEP_RETURN_IF_ERROR(CheckStorable(row));
   const TableId id = s.AddTable(std::move(row), Impl::Added::kCreated, {}, now, unit);
@@ -175,9 +180,10 @@ TableId State::Impl::AddTable(TableRow row, Added how, const IdSet& aborted, Now
   next_table = next_table.Next();
   row.create_time = now.wall;
   row.created_seq = unit.seq();
+  AbsorbLegacyProperties(row);
   const TableId id = row.id;
   const bool registered = how == Added::kRegistered;
-  const IdSet inherited = row.kind == TableKind::kExternal ? IdSet() : retired.Inherit(row, unit);
+  const IdSet inherited = !IsTransactional(row.kind) ? IdSet() : retired.Inherit(row, unit);
   registry.Add(std::move(row), unit);
   unit.events().Add(TableAddedEvent{EventTableOf(id), registered});
   write_ids.AddTable(id, aborted.With(inherited), unit);
@@ -214,6 +220,12 @@ std::string State::FreeDefaultLocation(const TableName& name, const std::string&
   return free;
 }
 
+bool State::AwaitsDroppedTable(const TableName& name, const std::string& location) const {
+  return std::ranges::any_of(impl_->registry.dropped(), [&](const auto& entry) {
+    return location.empty() ? entry.second.name == name : IsInside(location, entry.second.location);
+  });
+}
+
 absl::Status State::CheckFree(const TableName& name, const std::string& location) const {
   return impl_->registry.CheckFree(name, location, {});
 }
@@ -227,8 +239,7 @@ absl::StatusOr<TableInfo> State::Register(const RegisterTable& command, Now now,
   SKEP_RETURN_IF_ERROR(CheckSchema(command.schema));
   SKEP_RETURN_IF_ERROR(CheckPropertiesSize(command.properties));
   SKEP_RETURN_IF_ERROR(CheckLocationForm(command.location));
-  if (command.kind != TableKind::kExternal)
-    SKEP_RETURN_IF_ERROR(CheckPropertyValues(command.properties));
+  if (IsTransactional(command.kind)) SKEP_RETURN_IF_ERROR(CheckPropertyValues(command.properties));
   SKEP_RETURN_IF_ERROR(CheckForeignId("valid_write_ids", command.highest_write_id.value()));
   SKEP_RETURN_IF_ERROR(CheckForeignId("valid_txns", command.adopted_txn_bound.value()));
   if (!command.aborted_write_ids.LiesWithin(1, command.highest_write_id.value())) {
@@ -341,35 +352,6 @@ void State::Impl::EndWaiters(const TableRow& table,
         components.begin(), components.end(), [&](const auto& c) { return c.table == table.id; });
     if (on_it) EndRequest(lock, LockState::kNotAcquired, reason, now, unit);
   }
-}
-
-absl::Status State::SetProperties(const TableName& name,
-                                  const Properties& set,
-                                  const std::vector<std::string>& unset,
-                                  Now /*now*/,
-                                  Unit& unit) {
-  Impl& s = *impl_;
-  const TableRow* found = s.registry.Find(name);
-  if (found == nullptr) return NoSuchTable(name);
-  Properties properties = found->properties;
-  for (const std::string& key : unset) properties.erase(key);
-  for (const auto& [key, value] : set) properties[key] = value;
-  if (properties == found->properties) return absl::OkStatus();
-  SKEP_RETURN_IF_ERROR(CheckPropertyChange(*found, set, properties));
-  PropertiesEvent changed{s.EventTableOf(found->id), {}};
-  for (const auto& [key, value] : found->properties) {
-    if (!properties.contains(key)) changed.properties.emplace_back(key, std::nullopt);
-  }
-  for (const auto& [key, value] : properties) {
-    const auto old = found->properties.find(key);
-    if (old == found->properties.end() || old->second != value) {
-      changed.properties.emplace_back(key, value);
-    }
-  }
-  unit.events().Add(std::move(changed));
-  s.registry.Change(found->id)->properties = std::move(properties);
-  s.registry.Save(found->id, unit);
-  return absl::OkStatus();
 }
 
 }  // namespace skep::state

@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "server/state/catalog/constraints.h"
 #include "server/state/errors.h"
 #include "server/state/impl.h"
 #include "storage/base/status_macros.h"
@@ -74,10 +75,16 @@ std::vector<std::string> PartitionsAsOf(const State::Impl& s,
 }  // namespace
 
 TableInfo State::Impl::InfoOf(const TableRow& row) const {
-  return {row,
-          std::ssize(registry.Partitions(row.id)) - std::ssize(registry.DroppedPartitions(row.id)),
-          write_ids.open_count(row.id),
-          options.serves_trino};
+  TableInfo info{
+      row,
+      std::ssize(registry.Partitions(row.id)) - std::ssize(registry.DroppedPartitions(row.id)),
+      write_ids.open_count(row.id),
+      options.serves_trino,
+      registry.ViewsOf(row.id)};
+  info.row.constraints = LiveConstraints(registry, row);
+  // The catalog lists a partition of an external table only if it has something of its own.
+  info.has_partition_storage = !IsTransactional(row.kind) && info.partitions > 0;
+  return info;
 }
 
 absl::StatusOr<TableInfo> State::GetTable(const TableName& name) const {

@@ -55,7 +55,7 @@ absl::Status CheckTarget(const State::Impl& s,
                          const TableRow& table,
                          const std::string& partition,
                          const EnqueueCompaction& command) {
-  if (table.kind == TableKind::kExternal) return NotTransactional(table.name, "compact");
+  if (!IsTransactional(table.kind)) return NotTransactional(table.name, "compact");
   if (command.type == CompactionType::kRebalance) {
     SKEP_RETURN_IF_ERROR(CheckRebalance(table, command.buckets, s.options));
   } else if (command.buckets != 0) {

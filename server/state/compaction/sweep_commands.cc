@@ -11,7 +11,7 @@ std::vector<SweepTarget> State::SweepTargets() const {
   std::vector<SweepTarget> targets;
   for (const auto& [name, id] : s.registry.names()) {
     const TableRow& table = *s.registry.Find(id);
-    if (table.kind == TableKind::kExternal) continue;
+    if (!IsTransactional(table.kind)) continue;
     targets.push_back({.id = id,
                        .name = name,
                        .location = table.location,

@@ -10,6 +10,7 @@
 #include <fmt/format.h>
 
 #include "server/state/catalog/alterations.h"
+#include "server/state/catalog/legacy_properties.h"
 #include "server/state/catalog/partition_directories.h"
 #include "server/state/errors.h"
 #include "server/state/impl.h"
@@ -17,7 +18,6 @@
 #include "storage/model/field_place.h"
 #include "storage/model/known_properties.h"
 #include "storage/model/partition_value.h"
-#include "storage/model/views.h"
 
 namespace skep::state {
 
@@ -268,7 +268,17 @@ void RecordFiles(State::Impl& s,
   }
 }
 
-// A rebuild is known by the version of the view that it stores.
+bool Rebuilds(const CommitTxn& command, const TableName& view) {
+  const auto by_alteration = [&](const TableAlteration& alteration) {
+    return alteration.table == view && !alteration.built_from.empty();
+  };
+  const auto by_property = [&](const CommitTxn::Property& property) {
+    return property.table == view && IsLegacyRebuildKey(property.key, view);
+  };
+  return std::ranges::any_of(command.alterations, by_alteration) ||
+         std::ranges::any_of(command.properties, by_property);
+}
+
 absl::Status CheckOnlyRebuildsWriteViews(const Registry& registry,
                                          const OpenTxn& txn,
                                          const CommitTxn& command,
@@ -276,11 +286,8 @@ absl::Status CheckOnlyRebuildsWriteViews(const Registry& registry,
   if (txn.row.type == TxnType::kReplCreated) return absl::OkStatus();
   for (const auto& [id, write_id] : txn.write_ids.all()) {
     const TableRow* view = registry.Find(id);
-    if (view == nullptr || !IsView(view->properties)) continue;
-    const bool rebuilds = std::ranges::any_of(command.properties, [&](const auto& property) {
-      return property.table == view->name && property.key == ViewVersionKey(view->name);
-    });
-    if (rebuilds || writes.contains({id, "", WriteOp::kDrop})) continue;
+    if (view == nullptr || !view->view) continue;
+    if (Rebuilds(command, view->name) || writes.contains({id, "", WriteOp::kDrop})) continue;
     return TableMayNot(view->name,
                        "write to",
                        "it is a materialized view; change its sources, and run ALTER MATERIALIZED "
@@ -316,14 +323,16 @@ absl::StatusOr<Write> State::Impl::CheckWrite(const TxnFacts& txn,
   if (op == WriteOp::kDrop) {
     return InvalidField("operation", "a drop cannot be declared as a write; use DropTable");
   }
-  if (table.kind == TableKind::kExternal) {
+  if (table.kind == TableKind::kView)
+    return TableMayNot(table.name, "write to", "it is a view; write to its sources");
+  if (!IsTransactional(table.kind)) {
     return TableMayNot(
         table.name,
         "write to",
         "it is an external table, whose files Skep never touches; use a managed table");
   }
   const bool changes_rows = op == WriteOp::kUpdate || op == WriteOp::kDelete;
-  if (table.kind == TableKind::kInsertOnly && changes_rows) {
+  if (!HasRowIds(table.kind) && changes_rows) {
     return TableMayNot(table.name,
                        op == WriteOp::kUpdate ? "update" : "delete from",
                        "it is insert-only; insert, overwrite, or use a full ACID table (ORC)");
@@ -428,7 +437,9 @@ absl::StatusOr<CommittedTxn> State::Commit(const CommitTxn& command, Now now, Un
   }
   for (size_t i = 0; i < property_tables.size(); ++i) {
     const CommitTxn::Property& property = command.properties[i];
-    s.registry.Change(property_tables[i])->properties[property.key] = property.value;
+    TableRow& row = *s.registry.Change(property_tables[i]);
+    row.properties[property.key] = property.value;
+    if (AbsorbLegacyProperties(row)) s.registry.Replace(row, unit);
     unit.events().Add(
         PropertiesEvent{s.EventTableOf(property_tables[i]), {{property.key, property.value}}});
   }

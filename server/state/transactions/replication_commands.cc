@@ -105,7 +105,7 @@ absl::StatusOr<AllocatedWriteIds> State::Replicate(const ReplicateWriteIds& comm
     if (!txn) return AllocatedWriteIds{};  // WID-10
     SKEP_ASSIGN_OR_RETURN(const OpenTxn* open, s.Use(*txn, now, unit));
     SKEP_ASSIGN_OR_RETURN(const TableRow* row, s.ResolveFor(open->row, command.table));
-    if (row->kind == TableKind::kExternal) return NotTransactional(row->name, "get a write id of");
+    if (!IsTransactional(row->kind)) return NotTransactional(row->name, "get a write id of");
     answer.table = row->id;
     const WriteId own = open->write_ids.Of(row->id);
     if (!own.is_none() && own != write_id) {
@@ -137,7 +137,7 @@ absl::StatusOr<AdoptedWriteIds> State::Adopt(const AdoptWriteIds& command, Now n
   Impl& s = *impl_;
   const TableRow* found = s.registry.Find(command.table);
   if (found == nullptr) return NoSuchTable(command.table);
-  if (found->kind == TableKind::kExternal) {
+  if (!IsTransactional(found->kind)) {
     return NotTransactional(found->name, "take over the write ids of");
   }
   if (command.highest.value() < 0 || command.highest.value() > kMaxForeignId) {

@@ -38,7 +38,7 @@ absl::StatusOr<AllocatedWriteIds> State::Allocate(const AllocateWriteIds& comman
     SKEP_ASSIGN_OR_RETURN(const OpenTxn* txn, s.Use(id, now, unit));
     SKEP_RETURN_IF_ERROR(CheckWriter(*txn));
     SKEP_ASSIGN_OR_RETURN(const TableRow* row, s.ResolveFor(txn->row, command.table));
-    if (row->kind == TableKind::kExternal) return NotTransactional(row->name, "get a write id of");
+    if (!IsTransactional(row->kind)) return NotTransactional(row->name, "get a write id of");
     SKEP_RETURN_IF_ERROR(s.CheckNotSuspended(row->id));
     table = row->id;
   }

@@ -15,6 +15,7 @@
 
 #include "storage/base/clock.h"
 #include "storage/meta/words.h"
+#include "storage/model/catalog_json.h"
 #include "storage/model/ids.h"
 
 namespace skep::meta {
@@ -61,7 +62,12 @@ class FieldWriter {
   template <class Enum>
   requires std::is_enum_v<Enum>
   void Write(Enum value) { Count(static_cast<uint64_t>(value)); }
+  template <CatalogValue Value>
+  void Write(const Value& value) {
+    Write(EncodeCatalogValue(value));
+  }
   template <class Enum>
+  requires std::is_enum_v<Enum>
   void Write(const std::optional<Enum>& value) {
     Count(value ? static_cast<uint64_t>(*value) + 1 : 0);
   }
@@ -166,7 +172,14 @@ class FieldReader {
       value = static_cast<Enum>(number);
     }
   }
+  template <CatalogValue Value>
+  void Read(Value& value) {
+    std::string text;
+    Read(text);
+    if (!DecodeCatalogValue(text, value) || EncodeCatalogValue(value) != text) Misfit();
+  }
   template <class Enum>
+  requires std::is_enum_v<Enum>
   void Read(std::optional<Enum>& value) {
     const uint64_t number = Count();
     if (number > Words<Enum>::kCount) {

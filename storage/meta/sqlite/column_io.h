@@ -16,6 +16,7 @@
 #include "storage/base/clock.h"
 #include "storage/meta/sqlite/json_columns.h"
 #include "storage/meta/words.h"
+#include "storage/model/catalog_json.h"
 #include "storage/model/ids.h"
 
 namespace skep::meta {
@@ -66,6 +67,7 @@ class ColumnBinder {
   requires std::is_enum_v<Enum>
   void Bind(Enum value) { Bind(Words<Enum>::Name(value)); }
   template <class Enum>
+  requires std::is_enum_v<Enum>
   void Bind(const std::optional<Enum>& value) {
     if (value) {
       Bind(*value);
@@ -79,6 +81,10 @@ class ColumnBinder {
   void Bind(const TableSchema& schema) { BindJson(ToJson(schema)); }
   void Bind(const Properties& properties) { BindJson(ToJson(properties)); }
   void Bind(const std::vector<int64_t>& ids) { BindJson(ToJson(ids)); }
+  template <CatalogValue Value>
+  void Bind(const Value& value) {
+    BindJson(EncodeCatalogValue(value));
+  }
 
  private:
   void BindJson(const absl::StatusOr<std::string>& text);
@@ -144,6 +150,7 @@ class ColumnReader {
     }
   }
   template <class Enum>
+  requires std::is_enum_v<Enum>
   void Read(std::string_view name, std::optional<Enum>& value) {
     if (sqlite3_column_type(statement_, index_) == SQLITE_NULL) {
       value.reset();
@@ -156,6 +163,10 @@ class ColumnReader {
   requires(std::same_as<Json, TableSchema> || std::same_as<Json, Properties> ||
            std::same_as<Json, std::vector<int64_t>>) void Read(std::string_view name, Json& value) {
     if (!FromJson(Text(), value).ok()) Misfit(name);
+  }
+  template <CatalogValue Value>
+  void Read(std::string_view name, Value& value) {
+    if (!DecodeCatalogValue(Text(), value)) Misfit(name);
   }
 
   void Misfit(std::string_view name);

@@ -280,6 +280,17 @@ CREATE TABLE retired_locations (
 ) STRICT, WITHOUT ROWID;
 )sql";
 
+// The server moves views and statistics out of the properties when it loads them, since a log may
+// still hold rows of the older form.
+constexpr std::string_view kCatalogObjects = R"sql(
+ALTER TABLE tables ADD COLUMN view_definition TEXT NOT NULL DEFAULT '';
+ALTER TABLE tables ADD COLUMN statistics TEXT NOT NULL DEFAULT '';
+ALTER TABLE tables ADD COLUMN constraints TEXT NOT NULL DEFAULT '';
+ALTER TABLE partitions ADD COLUMN location TEXT NOT NULL DEFAULT '';
+ALTER TABLE partitions ADD COLUMN format TEXT;
+ALTER TABLE partitions ADD COLUMN properties TEXT NOT NULL DEFAULT '{}';
+)sql";
+
 constexpr MigrationStep kSteps[] = {
     {1, "first schema", kFirstSchema},
     {2, "store identity", kStoreIdentity},
@@ -290,6 +301,7 @@ constexpr MigrationStep kSteps[] = {
     {7, "compaction options and progress", kCompactionProgress},
     {8, "databases and altered tables", kCatalog},
     {9, "files and retired locations", kFiles},
+    {10, "views, statistics, constraints and partition storage", kCatalogObjects},
 };
 
 }  // namespace

@@ -58,6 +58,9 @@ class FakeTransaction final : public client::TransactionCore {
   absl::StatusOr<std::vector<std::string>> ListCommittedPartitions(const TableName&) override {
     return partitions;
   }
+  absl::StatusOr<std::vector<StoredPartition>> ListPartitionStorage(const TableName&) override {
+    return std::vector<StoredPartition>();
+  }
   absl::StatusOr<WriteIdSnapshot> GetValidWriteIds(const TableName&) override {
     calls.push_back("pin");
     return write_ids;

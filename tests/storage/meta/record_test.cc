@@ -191,7 +191,7 @@ TEST(Record, NumbersWordsAsTheFormatSays) {
   ExpectWords<WriteOp>({"INSERT", "UPDATE", "DELETE", "OVERWRITE", "DROP"});
   ExpectWords<LockKind>({"SHARED_READ", "SHARED_WRITE", "EXCL_WRITE", "EXCLUSIVE"});
   ExpectWords<LockState>({"ACQUIRED", "WAITING", "NOT_ACQUIRED", "ABORTED"});
-  ExpectWords<TableKind>({"FULL_ACID", "INSERT_ONLY", "EXTERNAL"});
+  ExpectWords<TableKind>({"FULL_ACID", "INSERT_ONLY", "EXTERNAL", "VIEW"});
   ExpectWords<FileFormat>({"orc", "parquet", "avro", "text", "other"});
   ExpectWords<CompactionType>({"MAJOR", "MINOR", "REBALANCE"});
   ExpectWords<CompactionState>({"INITIATED",

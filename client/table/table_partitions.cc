@@ -1,0 +1,72 @@
+#include "client/table/table_partitions.h"
+
+#include <algorithm>
+#include <map>
+#include <string>
+#include <utility>
+
+#include "storage/base/status_macros.h"
+#include "storage/model/errors.h"
+#include "storage/model/partition_value.h"
+#include "storage/table/partition_walk.h"
+#include "storage/table/source_errors.h"
+
+namespace skep::client {
+namespace {
+
+absl::StatusOr<std::vector<StoredPartition>> ExternalPartitions(TransactionCore& core,
+                                                                fs::FileSystem& fs,
+                                                                const TableInfo& table) {
+  const std::vector<Column>& keys = table.schema.partition_columns;
+  const auto directories = table::ListPartitionDirectories(fs, table.location, keys);
+  SKEP_RETURN_IF_ERROR(table::MissingIfNotFound(directories.status(), table.location));
+  SKEP_ASSIGN_OR_RETURN(const auto registered, core.ListPartitionStorage(table.name));
+  std::map<std::string, const StoredPartition*> by_value;
+  for (const StoredPartition& one : registered)
+    by_value[NormalizePartitionName(one.name, keys)] = &one;
+  std::vector<StoredPartition> all;
+  for (const std::string& name : *directories) {
+    const auto entry = by_value.find(NormalizePartitionName(name, keys));
+    if (entry == by_value.end()) {
+      all.push_back({name});
+    } else if (entry->second->storage.location.empty()) {
+      all.push_back({name, entry->second->storage});
+    }
+  }
+  for (const StoredPartition& one : registered) {
+    if (!one.storage.location.empty()) all.push_back(one);
+  }
+  std::ranges::sort(all, {}, &StoredPartition::name);
+  return all;
+}
+
+}  // namespace
+
+absl::StatusOr<std::vector<StoredPartition>> PartitionsToRead(TransactionCore& core,
+                                                              fs::FileSystem& fs,
+                                                              const TableInfo& table) {
+  if (table.kind == TableKind::kView) {
+    return MakeError(ErrorReason::kNotSupported,
+                     table.name.ToString() +
+                         " is a view, which Skep does not expand; run its query, which `skepctl "
+                         "show table` prints",
+                     {{"what", "reading a view"}});
+  }
+  if (!table.partitioned()) return std::vector<StoredPartition>(1);
+  if (!IsTransactional(table.kind)) return ExternalPartitions(core, fs, table);
+  SKEP_ASSIGN_OR_RETURN(std::vector<std::string> names, core.ListPartitions(table.name));
+  std::vector<StoredPartition> all;
+  for (std::string& name : names) all.push_back({std::move(name)});
+  return all;
+}
+
+TableInfo AsStoredIn(TableInfo table, const PartitionStorage& storage) {
+  if (storage.format) {
+    table.format = *storage.format;
+    table.properties.clear();
+  }
+  for (const auto& [key, value] : storage.properties) table.properties[key] = value;
+  return table;
+}
+
+}  // namespace skep::client

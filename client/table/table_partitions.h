@@ -1,0 +1,22 @@
+#pragma once
+
+#include <vector>
+
+#include <absl/status/statusor.h>
+
+#include "client/session/transaction_core.h"
+#include "storage/fs/file_system.h"
+
+namespace skep::client {
+
+// The partitions that a read of `table` covers, by name; one without a name if it is not
+// partitioned. Those of an external table are its directories and the ones in the catalog.
+// Errors: kNotSupported for a view.
+absl::StatusOr<std::vector<StoredPartition>> PartitionsToRead(TransactionCore& core,
+                                                              fs::FileSystem& fs,
+                                                              const TableInfo& table);
+
+// `table` with the format and properties that apply to the partition's files.
+TableInfo AsStoredIn(TableInfo table, const PartitionStorage& storage);
+
+}  // namespace skep::client
