@@ -97,9 +97,9 @@ std::optional<std::string> NormalizeNumber(std::string_view text, DecimalMark ma
   return text.empty() ? std::optional(number) : std::nullopt;
 }
 
-std::optional<format::WallTime> ParseSpelledTime(std::string_view text,
-                                                 DateOrder order,
-                                                 size_t* format_hint) {
+std::optional<WallTime> ParseSpelledTime(std::string_view text,
+                                         DateOrder order,
+                                         size_t* format_hint) {
   const std::vector<TimeFormat>& formats = TimeFormats();
   for (size_t step = 0; step < formats.size(); ++step) {
     const size_t index = (*format_hint + step) % formats.size();
@@ -117,7 +117,7 @@ std::optional<format::WallTime> ParseSpelledTime(std::string_view text,
     *format_hint = index;
     const int64_t micros = absl::ToUnixMicros(time);
     const int64_t nanos = absl::ToInt64Nanoseconds(time - absl::FromUnixMicros(micros));
-    return format::WallTime{micros, static_cast<int16_t>(nanos)};
+    return WallTime{micros, static_cast<int16_t>(nanos)};
   }
   return std::nullopt;
 }

@@ -7,7 +7,7 @@
 #include <string_view>
 
 #include "skep/ingest.h"
-#include "storage/format/temporal.h"
+#include "storage/model/temporal.h"
 
 namespace skep::ingest {
 
@@ -18,8 +18,8 @@ std::optional<std::string> NormalizeNumber(std::string_view text, DecimalMark ma
 // Parses a date with a four-digit year, optionally followed by a time and an offset, which is
 // subtracted. `order` applies to forms such as 01/02/2024, which kDetect does not accept.
 // `format_hint` speeds up values that are spelled like the one before.
-std::optional<format::WallTime> ParseSpelledTime(std::string_view text,
-                                                 DateOrder order,
-                                                 size_t* format_hint);
+std::optional<WallTime> ParseSpelledTime(std::string_view text,
+                                         DateOrder order,
+                                         size_t* format_hint);
 
 }  // namespace skep::ingest

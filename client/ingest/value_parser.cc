@@ -101,9 +101,8 @@ absl::StatusOr<std::string> ValueParser::ParseNumber(std::string_view text, cons
                                mark_ == DecimalMark::kPoint ? "point" : "comma"));
 }
 
-absl::StatusOr<format::WallTime> ValueParser::ParseTime(std::string_view text,
-                                                        const HiveType& type) {
-  if (const auto time = format::ParseTimestamp(text)) return *time;
+absl::StatusOr<WallTime> ValueParser::ParseTime(std::string_view text, const HiveType& type) {
+  if (const auto time = ParseTimestamp(text)) return *time;
   DateOrder order = order_;
   // Dates with dots are day first wherever they are in use.
   if (order == DateOrder::kDetect && text.find('.') <= 2) order = DateOrder::kDayFirst;
@@ -157,9 +156,9 @@ absl::Status ValueParser::AppendPrimitive(std::string_view text, format::ColumnB
     SKEP_ASSIGN_OR_RETURN(const std::string number, ParseNumber(text, type));
     if (out.AppendText(number)) return absl::OkStatus();
   } else if (IsTimeType(type)) {
-    SKEP_ASSIGN_OR_RETURN(const format::WallTime time, ParseTime(text, type));
+    SKEP_ASSIGN_OR_RETURN(const WallTime time, ParseTime(text, type));
     std::string canonical;
-    format::AppendTimestamp(time, &canonical);
+    AppendTimestamp(time, &canonical);
     if (out.AppendText(canonical)) return absl::OkStatus();
   } else {
     const bool yes = IsOneOf(text, {"true", "t", "yes", "y", "1"});
@@ -232,8 +231,7 @@ std::optional<HiveType> ValueParser::InferTime(std::span<const std::string_view>
   HiveType type{.kind = TypeKind::kDate};
   for (const std::string_view text : values) {
     if (text.find_first_not_of("0123456789") == std::string_view::npos) return std::nullopt;
-    if (!format::ParseTimestamp(text) &&
-        !ParseSpelledTime(text, DateOrder::kDayFirst, &format_hint_) &&
+    if (!ParseTimestamp(text) && !ParseSpelledTime(text, DateOrder::kDayFirst, &format_hint_) &&
         !ParseSpelledTime(text, DateOrder::kMonthFirst, &format_hint_)) {
       return std::nullopt;
     }

@@ -40,7 +40,7 @@ class ValueParser {
   bool IsNull(std::string_view text, const HiveType& type) const;
   absl::Status AppendPrimitive(std::string_view text, format::ColumnBuilder& out);
   absl::StatusOr<std::string> ParseNumber(std::string_view text, const HiveType& type);
-  absl::StatusOr<format::WallTime> ParseTime(std::string_view text, const HiveType& type);
+  absl::StatusOr<WallTime> ParseTime(std::string_view text, const HiveType& type);
   std::optional<HiveType> InferNumber(std::span<const std::string_view> values);
   std::optional<HiveType> InferTime(std::span<const std::string_view> values);
 

@@ -1,7 +1,6 @@
 #include "storage/format/column_builder.h"
 
 #include <algorithm>
-#include <charconv>
 #include <optional>
 #include <utility>
 
@@ -16,8 +15,6 @@
 namespace skep::format {
 namespace {
 
-constexpr std::string_view kDecimalDigits = "0123456789";
-
 size_t ValueWidth(const HiveType& type) {
   switch (type.kind) {
     case TypeKind::kBoolean:
@@ -31,29 +28,6 @@ size_t ValueWidth(const HiveType& type) {
   }
 }
 
-template <class T>
-std::optional<T> ParseNumber(std::string_view text) {
-  if (text.starts_with('+') && !text.starts_with("+-")) text.remove_prefix(1);
-  T value{};
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-  if (error != std::errc() || end != text.data() + text.size()) return std::nullopt;
-  return value;
-}
-
-// Hive also reads "2024-1-5 7:03:00".
-std::string PadSingleDigits(std::string_view text) {
-  std::string padded;
-  const size_t fraction = text.find('.');
-  const auto is_digit = [&](size_t i) {
-    return i < text.size() && kDecimalDigits.find(text[i]) != std::string_view::npos;
-  };
-  for (size_t i = 0; i < text.size(); ++i) {
-    if (i > 0 && i < fraction && is_digit(i) && !is_digit(i - 1) && !is_digit(i + 1)) padded += '0';
-    padded += text[i];
-  }
-  return padded;
-}
-
 // A bitmap with all bits set except `cleared`.
 std::shared_ptr<arrow::Buffer> BitmapWithout(const std::vector<int64_t>& cleared, int64_t length) {
   std::vector<uint8_t> bits((length + 7) / 8, 0xFF);
@@ -63,40 +37,8 @@ std::shared_ptr<arrow::Buffer> BitmapWithout(const std::vector<int64_t>& cleared
 
 }  // namespace
 
-std::optional<arrow::Decimal128> ParseUnscaled(std::string_view text, int32_t scale, Fit fit) {
-  constexpr int kMaxDigits = 38;
-  const bool negative = text.starts_with('-');
-  if (negative || text.starts_with('+')) text.remove_prefix(1);
-  int64_t exponent = 0;
-  if (const size_t e = text.find_first_of("eE"); e != std::string_view::npos) {
-    const std::optional<int16_t> parsed = ParseNumber<int16_t>(text.substr(e + 1));
-    if (!parsed) return std::nullopt;
-    exponent = *parsed;
-    text = text.substr(0, e);
-  }
-  if (text.empty() || text == ".") return std::nullopt;
-  const size_t point = std::min(text.find('.'), text.size());
-  int64_t wanted = static_cast<int64_t>(point) + exponent + scale;  // digits still to take
-  __int128 value = 0;
-  int digits = 0;
-  bool round_up = false;
-  for (size_t i = 0; i < text.size() || wanted > 0; ++i) {
-    if (i == point) continue;
-    const int digit = i < text.size() ? text[i] - '0' : 0;
-    if (digit < 0 || digit > 9) return std::nullopt;
-    if (wanted > 0) {
-      if ((value != 0 || digit != 0) && ++digits > kMaxDigits) return std::nullopt;
-      value = value * 10 + digit;
-    } else if (digit != 0 && fit == Fit::kExact) {
-      return std::nullopt;
-    } else if (wanted == 0) {
-      round_up = digit >= 5;
-    }
-    --wanted;
-  }
-  if (round_up) ++value;
-  if (negative) value = -value;
-  return arrow::Decimal128(static_cast<int64_t>(value >> 64), static_cast<uint64_t>(value));
+arrow::Decimal128 ToDecimal128(__int128 unscaled) {
+  return {static_cast<int64_t>(unscaled >> 64), static_cast<uint64_t>(unscaled)};
 }
 
 ColumnBuilder::ColumnBuilder(HiveType type) : type_(std::move(type)), width_(ValueWidth(type_)) {
@@ -158,12 +100,12 @@ bool ColumnBuilder::AppendTime(WallTime time) {
   return Push(time.us);
 }
 
-bool ColumnBuilder::AppendBytes(std::string_view bytes, Fit fit) {
+bool ColumnBuilder::AppendBytes(std::string_view bytes, Strictness strictness) {
   int64_t padding = 0;
   if (type_.kind == TypeKind::kChar || type_.kind == TypeKind::kVarchar) {
     if (type_.kind == TypeKind::kChar) bytes = bytes.substr(0, bytes.find_last_not_of(' ') + 1);
     const std::string_view prefix = CharacterPrefix(bytes, type_.length);
-    if (prefix.size() < bytes.size() && fit == Fit::kExact) return false;
+    if (prefix.size() < bytes.size() && strictness != Strictness::kAsHive) return false;
     bytes = prefix;
     if (type_.kind == TypeKind::kChar) padding = type_.length - CharacterCount(bytes);
   }
@@ -175,59 +117,45 @@ bool ColumnBuilder::AppendBytes(std::string_view bytes, Fit fit) {
   return true;
 }
 
-bool ColumnBuilder::AppendIntegerText(std::string_view text, Fit fit) {
-  if (const auto value = ParseNumber<int64_t>(text)) return AppendInteger(*value);
-  if (fit == Fit::kAsHive) {
-    const size_t point = text.find('.');
-    return point != std::string_view::npos &&
-           text.find_first_not_of(kDecimalDigits, point + 1) == std::string_view::npos &&
-           AppendIntegerText(text.substr(0, point), fit);
-  }
-  int64_t value = 0;  // "3.0", "1E3"
-  const std::optional<arrow::Decimal128> whole = ParseUnscaled(text, 0, fit);
-  return whole && whole->ToInteger(&value).ok() && AppendInteger(value);
-}
-
-bool ColumnBuilder::AppendTemporalText(std::string_view text, Fit fit) {
-  std::optional<WallTime> time = ParseTimestamp(text);
-  if (!time && fit == Fit::kAsHive) time = ParseTimestamp(PadSingleDigits(TrimBlanks(text)));
-  if (!time) return false;
-  if (type_.kind != TypeKind::kDate) return AppendTime(*time);
-  const bool midnight = time->us % kMicrosPerDay == 0 && time->sub == 0;
-  return (midnight || fit == Fit::kAsHive) && AppendInteger(FloorDivide(time->us, kMicrosPerDay));
-}
-
-bool ColumnBuilder::AppendText(std::string_view text, Fit fit) {
+bool ColumnBuilder::AppendText(std::string_view text, Strictness strictness) {
   switch (type_.kind) {
-    case TypeKind::kBoolean:
-      if (AsciiEqualsIgnoreCase(text, "true")) return Push(true);
-      return AsciiEqualsIgnoreCase(text, "false") && Push(false);
+    case TypeKind::kBoolean: {
+      const auto value = ParseBooleanValue(text);
+      return value && Push(*value);
+    }
     case TypeKind::kTinyint:
     case TypeKind::kSmallint:
     case TypeKind::kInt:
-    case TypeKind::kBigint:
-      return AppendIntegerText(text, fit);
+    case TypeKind::kBigint: {
+      const auto value = ParseIntegerValue(text, strictness);
+      return value && AppendInteger(*value);
+    }
     case TypeKind::kFloat: {
-      const auto value = ParseNumber<float>(TrimBlanks(text));
+      const auto value = ParseFloatingValue<float>(text, strictness);
       return value && Push(*value);
     }
     case TypeKind::kDouble: {
-      const auto value = ParseNumber<double>(TrimBlanks(text));
+      const auto value = ParseFloatingValue<double>(text, strictness);
       return value && Push(*value);
     }
     case TypeKind::kDecimal: {
-      const auto value = ParseUnscaled(TrimBlanks(text), type_.scale, fit);
-      return value && AppendDecimal(*value);
+      const auto value = ParseDecimalValue(text, type_.precision, type_.scale, strictness);
+      return value && Push(ToDecimal128(*value).ToBytes());
     }
     case TypeKind::kString:
     case TypeKind::kChar:
     case TypeKind::kVarchar:
     case TypeKind::kBinary:
-      return AppendBytes(text, fit);
-    case TypeKind::kDate:
+      return AppendBytes(text, strictness);
+    case TypeKind::kDate: {
+      const auto days = ParseDateValue(text, strictness);
+      return days && AppendInteger(*days);
+    }
     case TypeKind::kTimestamp:
-    case TypeKind::kTimestampLocalTz:
-      return AppendTemporalText(text, fit);
+    case TypeKind::kTimestampLocalTz: {
+      const auto time = ParseTimestampValue(text, strictness);
+      return time && AppendTime(*time);
+    }
     default:
       return false;
   }

@@ -4,26 +4,18 @@
 
 #include <cstdint>
 #include <memory>
-#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include <arrow/type_fwd.h>
 
-#include "storage/format/temporal.h"
 #include "storage/model/hive_type.h"
+#include "storage/model/hive_value.h"
 
 namespace skep::format {
 
-// What to do with a value that has more digits or characters than its column.
-enum class Fit {
-  kExact,   // reject it
-  kAsHive,  // round decimals, cut strings and drop an integer's fraction
-};
-
-// Parses "-12.50" or "1.25E3" as a multiple of 10^-scale.
-std::optional<arrow::Decimal128> ParseUnscaled(std::string_view text, int32_t scale, Fit fit);
+arrow::Decimal128 ToDecimal128(__int128 unscaled);
 
 // Functions that return bool append nothing and return false if the value does not fit the type.
 // A batch must hold less than 2 GiB per column. Thread-compatible.
@@ -36,8 +28,9 @@ class ColumnBuilder {
   bool has_nulls() const { return !null_rows_.empty(); }
 
   void AppendNull();
-  // Any primitive type, in the form that Hive prints. Binary values are taken as they are.
-  bool AppendText(std::string_view text, Fit fit = Fit::kExact);
+  // Any primitive type, in the form that Hive prints. Binary values are taken as they are, and
+  // with kAsHive long strings are cut.
+  bool AppendText(std::string_view text, Strictness strictness = Strictness::kExact);
   void AppendBoolean(bool value);
   bool AppendInteger(int64_t value);  // also the days of a date
   void AppendDouble(double value);    // also floats
@@ -58,9 +51,7 @@ class ColumnBuilder {
   bool Push(T value);
   template <class T>
   bool PushNarrowed(int64_t value);
-  bool AppendBytes(std::string_view bytes, Fit fit);
-  bool AppendIntegerText(std::string_view text, Fit fit);
-  bool AppendTemporalText(std::string_view text, Fit fit);
+  bool AppendBytes(std::string_view bytes, Strictness strictness);
   std::shared_ptr<arrow::ArrayData> FinishData(const std::shared_ptr<arrow::DataType>& type);
 
   HiveType type_;

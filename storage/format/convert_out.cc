@@ -9,10 +9,10 @@
 #include "storage/base/status_macros.h"
 #include "storage/format/arrow_status.h"
 #include "storage/format/convert.h"
-#include "storage/format/temporal.h"
 #include "storage/format/timestamp_type.h"
 #include "storage/format/vocabulary.h"
 #include "storage/model/errors.h"
+#include "storage/model/temporal.h"
 
 namespace skep::format {
 

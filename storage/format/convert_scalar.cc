@@ -11,9 +11,9 @@
 #include "storage/format/arrow_status.h"
 #include "storage/format/json_text.h"
 #include "storage/format/retype.h"
-#include "storage/format/temporal.h"
 #include "storage/format/timestamp_type.h"
 #include "storage/model/errors.h"
+#include "storage/model/temporal.h"
 
 namespace skep::format {
 

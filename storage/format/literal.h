@@ -11,8 +11,8 @@
 
 #include <arrow/util/decimal.h>
 
-#include "storage/format/temporal.h"
 #include "storage/model/hive_type.h"
+#include "storage/model/hive_value.h"
 
 namespace skep::format {
 
@@ -33,6 +33,8 @@ using Literal =
     std::variant<bool, int64_t, double, std::string, DateLiteral, WallTime, DecimalLiteral>;
 
 // nullopt where the text is no value of the type, or the type has no literals.
-std::optional<Literal> ParseLiteral(std::string_view text, const HiveType& type);
+std::optional<Literal> ParseLiteral(std::string_view text,
+                                    const HiveType& type,
+                                    Strictness strictness = Strictness::kExact);
 
 }  // namespace skep::format

@@ -3,9 +3,9 @@
 #include <cstdint>
 #include <optional>
 
-#include "storage/format/calendar.h"
 #include "storage/format/orc/zone.h"
-#include "storage/format/temporal.h"
+#include "storage/model/calendar.h"
+#include "storage/model/temporal.h"
 
 namespace skep::format {
 

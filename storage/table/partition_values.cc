@@ -9,12 +9,12 @@
 #include "storage/base/text.h"
 #include "storage/format/column_builder.h"
 #include "storage/format/orc/zone.h"
-#include "storage/format/temporal.h"
 #include "storage/format/value_text.h"
 #include "storage/format/vocabulary.h"
 #include "storage/model/errors.h"
 #include "storage/model/names.h"
 #include "storage/model/partition_value.h"
+#include "storage/model/temporal.h"
 #include "storage/table/source_errors.h"
 
 namespace skep::table {
@@ -50,7 +50,7 @@ ArrayOr Repeat(const std::shared_ptr<arrow::Scalar>& scalar, int64_t length) {
 ArrayOr RepeatTimestamp(const PartitionValue& value,
                         const std::shared_ptr<arrow::DataType>& type,
                         int64_t length) {
-  const auto instant = format::ParseTimestamp(*value.text);
+  const auto instant = ParseTimestamp(*value.text);
   if (!instant) return NotOfType(value);
   const auto& extension = static_cast<const arrow::ExtensionType&>(*type);
   const auto& storage = extension.storage_type();
@@ -70,18 +70,17 @@ ArrayOr RepeatZonedTimestamp(PartitionValue value,
                              int64_t length) {
   std::string& text = *value.text;
   const size_t blank = text.rfind(' ');
-  if (format::ParseTimestamp(text) || blank == std::string::npos) {
+  if (ParseTimestamp(text) || blank == std::string::npos) {
     return RepeatTimestamp(value, type, length);
   }
-  const auto wall = format::ParseTimestamp(text.substr(0, blank));
+  const auto wall = ParseTimestamp(text.substr(0, blank));
   const auto zone = orc::WriterZone::Load(text.substr(blank + 1));
   if (!wall || !zone.ok()) return NotOfType(value);
-  const int64_t seconds = format::FloorDivide(wall->us, format::kMicrosPerSecond);
+  const int64_t seconds = FloorDivide(wall->us, kMicrosPerSecond);
   const int64_t guess = seconds - (zone->ToWall(seconds) - seconds);
   const int64_t utc = seconds - (zone->ToWall(guess) - guess);
   text.clear();
-  format::AppendTimestamp({wall->us + (utc - seconds) * format::kMicrosPerSecond, wall->sub},
-                          &text);
+  AppendTimestamp({wall->us + (utc - seconds) * kMicrosPerSecond, wall->sub}, &text);
   return RepeatTimestamp(value, type, length);
 }
 

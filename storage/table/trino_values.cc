@@ -7,7 +7,7 @@
 #include <arrow/extension_type.h>
 
 #include "storage/format/file_errors.h"
-#include "storage/format/temporal.h"
+#include "storage/model/temporal.h"
 
 namespace skep::table {
 namespace {
@@ -26,8 +26,7 @@ bool IsMisread(const arrow::Array& array, int64_t index) {
           *static_cast<const arrow::ExtensionArray&>(array).storage());
       const int64_t micros = parts.field(0)->data()->GetValues<int64_t>(1)[index];
       if (micros >= 0) return false;
-      const int64_t fraction =
-          micros - format::FloorDivide(micros, format::kMicrosPerSecond) * format::kMicrosPerSecond;
+      const int64_t fraction = micros - FloorDivide(micros, kMicrosPerSecond) * kMicrosPerSecond;
       return fraction < 1'000 &&
              (fraction > 0 || parts.field(1)->data()->GetValues<int16_t>(1)[index] > 0);
     }

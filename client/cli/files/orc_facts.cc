@@ -7,11 +7,11 @@
 
 #include "storage/acid/names.h"
 #include "storage/base/text.h"
-#include "storage/format/calendar.h"
 #include "storage/format/orc/names.h"
 #include "storage/format/orc/read/stripe.h"
 #include "storage/format/orc/tail.h"
-#include "storage/format/temporal.h"
+#include "storage/model/calendar.h"
+#include "storage/model/temporal.h"
 
 namespace skep::cli {
 namespace {
@@ -29,11 +29,11 @@ Json DoubleJson(double value) {
 // As rows show it.
 Json DateJson(int64_t stored, orc::Calendar calendar) {
   const std::optional<int64_t> days = calendar == orc::Calendar::kJulianGregorian
-                                          ? format::HybridToProleptic(stored)
+                                          ? HybridToProleptic(stored)
                                           : std::optional<int64_t>(stored);
-  if (!days || *days < format::kMinDay || *days > format::kMaxDay) return stored;
+  if (!days || *days < kMinDay || *days > kMaxDay) return stored;
   std::string text;
-  format::AppendDate(*days, &text);
+  AppendDate(*days, &text);
   return text;
 }
 
@@ -41,12 +41,11 @@ Json DateJson(int64_t stored, orc::Calendar calendar) {
 // before 1582 as rows show it.
 Json TimeJson(int64_t millis) {
   constexpr int64_t kMicrosPerMilli = 1000;
-  if (millis < format::kMinWallMicros / kMicrosPerMilli ||
-      millis > format::kMaxWallMicros / kMicrosPerMilli) {
+  if (millis < kMinWallMicros / kMicrosPerMilli || millis > kMaxWallMicros / kMicrosPerMilli) {
     return millis;
   }
   std::string text;
-  format::AppendTimestamp({millis * kMicrosPerMilli, 0}, &text);
+  AppendTimestamp({millis * kMicrosPerMilli, 0}, &text);
   return text;
 }
 

@@ -9,10 +9,10 @@
 
 namespace skep::sql {
 
-std::optional<format::WallTime> ToWallTime(Int128 nanoseconds) {
+std::optional<WallTime> ToWallTime(Int128 nanoseconds) {
   const Int128 us = FloorDivide(nanoseconds, 1000);
-  if (us < format::kMinWallMicros || us > format::kMaxWallMicros) return std::nullopt;
-  return format::WallTime{static_cast<int64_t>(us), static_cast<int16_t>(nanoseconds - us * 1000)};
+  if (us < kMinWallMicros || us > kMaxWallMicros) return std::nullopt;
+  return WallTime{static_cast<int64_t>(us), static_cast<int16_t>(nanoseconds - us * 1000)};
 }
 
 HiveType UnionAsStruct(const HiveType& type) {

@@ -17,8 +17,8 @@
 
 #include <arrow/util/decimal.h>
 
-#include "storage/format/temporal.h"
 #include "storage/model/hive_type.h"
+#include "storage/model/temporal.h"
 
 namespace skep::sql {
 
@@ -61,7 +61,7 @@ inline Int128 FloorDivide(Int128 value, Int128 positive) {
   return value / positive - (value % positive < 0 ? 1 : 0);
 }
 // nullopt outside the years 1 to 9999.
-std::optional<format::WallTime> ToWallTime(Int128 nanoseconds);
+std::optional<WallTime> ToWallTime(Int128 nanoseconds);
 
 // The struct that holds a uniontype.
 HiveType UnionAsStruct(const HiveType& type);

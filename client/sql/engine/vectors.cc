@@ -154,7 +154,7 @@ void CopyFixedWidth(
   if (IsTimestamp(type)) {
     const format::TimestampReader times(array);
     for (int64_t i = 0; i < count; ++i) {
-      const format::WallTime time = times.At(first + i);
+      const WallTime time = times.At(first + i);
       StoreInteger(Int128{time.us} * 1000 + time.sub, sizeof(Int128), data, i);
     }
     return;
@@ -293,12 +293,12 @@ bool VectorReader::AppendTo(idx_t row, format::ColumnBuilder& builder) const {
       return builder.AppendDecimal(ToDecimal128(integer));
     case TypeKind::kTimestamp:
     case TypeKind::kTimestampLocalTz: {
-      const std::optional<format::WallTime> time = ToWallTime(integer);
+      const std::optional<WallTime> time = ToWallTime(integer);
       return time && builder.AppendTime(*time);
     }
     default:
       return width_ > 0 ? builder.AppendInteger(static_cast<int64_t>(integer))
-                        : builder.AppendText(Text(row), format::Fit::kAsHive);
+                        : builder.AppendText(Text(row), Strictness::kAsHive);
   }
 }
 

@@ -9,7 +9,7 @@
 #include "proto/wire/reply_text.h"
 #include "storage/base/counted.h"
 #include "storage/base/status_macros.h"
-#include "storage/format/temporal.h"
+#include "storage/model/temporal.h"
 
 namespace skep::sql {
 namespace {
@@ -21,7 +21,7 @@ std::string IdCell(int64_t id) { return id == 0 ? "" : std::to_string(id); }
 std::string TimeCell(const google::protobuf::Timestamp& field) {
   std::string text;
   if (const std::optional<Timestamp> time = wire::TimeOf(field))
-    format::AppendTimestamp({time->time_since_epoch().count() * 1000}, &text);
+    AppendTimestamp({time->time_since_epoch().count() * 1000}, &text);
   return text;
 }
 

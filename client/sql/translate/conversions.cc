@@ -40,9 +40,8 @@ std::optional<Int128> ParseWholePart(std::string_view text) {
     return std::nullopt;
   }
   const std::string whole = std::string(text.substr(0, point)) + (point != text.npos ? ".0" : "");
-  const auto value = format::ParseUnscaled(whole, 0, format::Fit::kExact);
-  if (!value || text.find_first_of(kDigits) == std::string_view::npos) return std::nullopt;
-  return FromDecimal128(*value);
+  if (text.find_first_of(kDigits) == std::string_view::npos) return std::nullopt;
+  return ParseDecimalValue(whole, 38, 0, Strictness::kExact);
 }
 
 std::optional<Int128> ToInteger(const Scalar& value, const HiveType& from, const HiveType& to) {
@@ -88,10 +87,7 @@ std::optional<Int128> ToDecimal(const Scalar& value, const HiveType& from, const
   if (!IsFloating(from) && !IsCharacterType(from)) {
     return Rescale(value.integer, from.scale, to.scale, to.precision, Rounding::kHalfUp);
   }
-  const std::string text = ScalarText(value, from);
-  const auto unscaled = format::ParseUnscaled(TrimBlanks(text), to.scale, format::Fit::kAsHive);
-  if (!unscaled || !unscaled->FitsInPrecision(to.precision)) return std::nullopt;
-  return FromDecimal128(*unscaled);
+  return ParseDecimalValue(ScalarText(value, from), to.precision, to.scale, Strictness::kAsHive);
 }
 
 bool ToBoolean(const Scalar& value, const HiveType& from) {
@@ -115,11 +111,11 @@ std::string PadFields(std::string_view text) {
 Computed ParseTemporal(std::string_view original, const HiveType& to, Scalar* result) {
   const std::string text = PadFields(TrimBlanks(original));
   const std::optional<int32_t> day =
-      format::ParseDate(text.substr(0, text.find_first_not_of("0123456789-")));
+      ParseDate(text.substr(0, text.find_first_not_of("0123456789-")));
   if (!day) return Computed::kNull;
   result->integer = *day;
   if (to.kind == TypeKind::kDate) return Computed::kValue;
-  if (const std::optional<format::WallTime> time = format::ParseTimestamp(text)) {
+  if (const std::optional<WallTime> time = ParseTimestamp(text)) {
     result->integer = Int128{time->us} * 1000 + time->sub;
     return Computed::kValue;
   }
@@ -192,13 +188,13 @@ std::string ScalarText(const Scalar& value, const HiveType& type) {
       format::AppendFloatingText(value.real, &text);
       return text;
     case TypeKind::kDate:
-      format::AppendDate(static_cast<int64_t>(value.integer), &text);
+      AppendDate(static_cast<int64_t>(value.integer), &text);
       return text;
     case TypeKind::kTimestamp:
     case TypeKind::kTimestampLocalTz: {
       const Int128 us = FloorDivide(value.integer, 1000);
       const auto sub = static_cast<int16_t>(value.integer - us * 1000);
-      format::AppendTimestamp({static_cast<int64_t>(us), sub}, &text);
+      AppendTimestamp({static_cast<int64_t>(us), sub}, &text);
       return text;
     }
     default:

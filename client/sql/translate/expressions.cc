@@ -26,7 +26,7 @@ bool CanPushDown(const client::Condition& condition, const TableScan& scan) {
   if (column == scan.columns.end()) return false;
   const HiveType& type = column->type;
   return std::ranges::all_of(condition.values, [&](const std::string& value) {
-    return format::ParseLiteral(value, type) &&
+    return format::ParseLiteral(value, type, Strictness::kPlain) &&
            !(type.kind == TypeKind::kChar && value.ends_with(' '));
   });
 }

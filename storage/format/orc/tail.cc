@@ -7,13 +7,13 @@
 
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
-#include "storage/format/calendar.h"
 #include "storage/format/orc/encoding/chunks.h"
 #include "storage/format/orc/encoding/wire_scan.h"
 #include "storage/format/orc/errors.h"
 #include "storage/format/orc/orc.pb.h"
 #include "storage/format/orc/statistics.h"
 #include "storage/format/orc/types.h"
+#include "storage/model/calendar.h"
 #include "storage/model/errors.h"
 
 namespace skep::orc {
@@ -246,7 +246,7 @@ Calendar Tail::CalendarUnder(const TimeDefaults& defaults) const {
 
 bool Tail::CalendarMatters(const std::vector<ColumnStatistics>& statistics) const {
   // A day more: a timestamp's statistics may be in another zone.
-  constexpr int64_t kSafeMillis = (format::kGregorianStart + 1) * 86'400'000;
+  constexpr int64_t kSafeMillis = (kGregorianStart + 1) * 86'400'000;
   for (size_t id = 0; id < types.size(); ++id) {
     const TypeKind kind = types[id].type.kind;
     const bool is_date = kind == TypeKind::kDate;
@@ -254,8 +254,8 @@ bool Tail::CalendarMatters(const std::vector<ColumnStatistics>& statistics) cons
     if (!StatisticsTrusted() || statistics.size() != types.size()) return true;
     const ColumnStatistics& column = statistics[id];
     if (column.values == 0u) continue;
-    const bool late = is_date ? column.date_min >= format::kGregorianStart
-                              : column.timestamp_min_utc_ms >= kSafeMillis;
+    const bool late =
+        is_date ? column.date_min >= kGregorianStart : column.timestamp_min_utc_ms >= kSafeMillis;
     if (!late) return true;
   }
   return false;

@@ -120,7 +120,7 @@ class DelimitedCodec final : public LineCodec {
         absl::Base64Unescape({text.data(), text.size()}, &scratch_)) {
       text = scratch_;
     }
-    return out.AppendText(text, Fit::kAsHive);
+    return out.AppendText(text, Strictness::kAsHive);
   }
 
   // Hive drops entries whose key is null or repeated.

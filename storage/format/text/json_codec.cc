@@ -19,7 +19,7 @@ namespace skep::format {
 namespace {
 
 absl::Status AppendAsHive(const JsonValue& value, ColumnBuilder& out) {
-  if (out.AppendText(value.text, Fit::kAsHive)) return absl::OkStatus();
+  if (out.AppendText(value.text, Strictness::kAsHive)) return absl::OkStatus();
   return MakeError(ErrorReason::kValueOutOfRange,
                    QuotedValue(value.text) + " is not a valid " + out.type().ToString());
 }

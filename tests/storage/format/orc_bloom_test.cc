@@ -214,8 +214,8 @@ TEST(BloomFilters, SayNothingOfWhatIsReadOtherwiseThanStored) {
   EXPECT_FALSE(may_hold("varchar(4)", std::string("äbc")));
   EXPECT_TRUE(may_hold("date", format::DateLiteral{-200'000}, Calendar::kJulianGregorian));
   EXPECT_FALSE(may_hold("date", format::DateLiteral{-200'000}));
-  EXPECT_TRUE(may_hold("timestamp", format::WallTime{999'999, 0}));
-  EXPECT_FALSE(may_hold("timestamp", format::WallTime{1'000'000, 0}));
+  EXPECT_TRUE(may_hold("timestamp", WallTime{999'999, 0}));
+  EXPECT_FALSE(may_hold("timestamp", WallTime{1'000'000, 0}));
   EXPECT_TRUE(may_hold("decimal(9,2)", format::DecimalLiteral{arrow::Decimal128(150), true}));
   EXPECT_FALSE(may_hold("decimal(9,2)", format::DecimalLiteral{arrow::Decimal128(150), false}));
   filter.AddBytes("1.5");

@@ -19,9 +19,9 @@
 #include "storage/format/orc/read/stripe.h"
 #include "storage/format/orc/write/text_range.h"
 #include "storage/format/orc/write/writer.h"
-#include "storage/format/temporal.h"
 #include "storage/format/timestamp_type.h"
 #include "storage/fs/posix_file_system.h"
+#include "storage/model/temporal.h"
 #include "tests/storage/format/fixtures.h"
 #include "tests/storage/format/insert_events.h"
 #include "tests/storage/format/random_rows.h"
@@ -150,7 +150,7 @@ void ExpectDecimals(const proto::ColumnStatistics& found, const arrow::Array& va
 
 void ExpectTimes(const proto::ColumnStatistics& found, const arrow::Array& values) {
   const format::TimestampReader reader(values);
-  std::set<format::WallTime> all;
+  std::set<WallTime> all;
   for (int64_t i = 0; i < values.length(); ++i) {
     if (!reader.IsNull(i)) all.insert(reader.At(i));
   }
@@ -159,7 +159,7 @@ void ExpectTimes(const proto::ColumnStatistics& found, const arrow::Array& value
   const auto nanos = [](int64_t ms, int32_t more) {
     return static_cast<__int128>(ms) * 1'000'000 + more;
   };
-  const auto of = [](const format::WallTime& time) {
+  const auto of = [](const WallTime& time) {
     return static_cast<__int128>(time.us) * 1000 + time.sub;
   };
   EXPECT_TRUE(nanos(times.minimum_utc(),

@@ -10,16 +10,15 @@
 
 #include "storage/base/check.h"
 #include "storage/format/retype.h"
-#include "storage/format/temporal.h"
 #include "storage/format/timestamp_type.h"
 #include "storage/format/vocabulary.h"
+#include "storage/model/temporal.h"
 #include "tests/storage/format/awkward_values.h"
 
 namespace skep::testing {
 
 namespace {
 
-using format::WallTime;
 using Random = std::mt19937_64;
 using ArrayPtr = std::shared_ptr<arrow::Array>;
 
@@ -108,15 +107,15 @@ std::string TextOf(Random& random, const HiveType& type) {
 }
 
 WallTime RandomTime(Random& random) {
-  constexpr int64_t kSecond = format::kMicrosPerSecond;
+  constexpr int64_t kSecond = kMicrosPerSecond;
   WallTime time;
   time.sub = static_cast<int16_t>(Below(random, 3) == 0 ? Below(random, 1000) : 0);
   switch (Below(random, 6)) {
     case 0:
-      time.us = format::kMinWallMicros + Below(random, kSecond * 100);
+      time.us = kMinWallMicros + Below(random, kSecond * 100);
       break;
     case 1:
-      time.us = format::kMaxWallMicros - Below(random, kSecond * 100);
+      time.us = kMaxWallMicros - Below(random, kSecond * 100);
       break;
     case 2:
       time.us = -Below(random, kSecond * 20);
@@ -190,8 +189,7 @@ ArrayPtr RandomScalars(Random& random, const HiveType& type, int64_t length) {
       return Filled(arrow::BinaryBuilder(), length, [&] { return TextOf(random, type); });
     case TypeKind::kDate:
       return Filled(arrow::Date32Builder(), length, [&] {
-        return static_cast<int32_t>(format::kMinDay +
-                                    Below(random, format::kMaxDay - format::kMinDay + 1));
+        return static_cast<int32_t>(kMinDay + Below(random, kMaxDay - kMinDay + 1));
       });
     case TypeKind::kTimestamp:
     case TypeKind::kTimestampLocalTz:

@@ -8,9 +8,9 @@
 #include <arrow/record_batch.h>
 #include <arrow/util/decimal.h>
 
-#include "storage/format/calendar.h"
-#include "storage/format/temporal.h"
 #include "storage/format/timestamp_type.h"
+#include "storage/model/calendar.h"
+#include "storage/model/temporal.h"
 #include "tests/testing/status_matchers.h"
 
 namespace skep::format {

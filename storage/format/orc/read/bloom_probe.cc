@@ -4,10 +4,10 @@
 #include <string_view>
 #include <variant>
 
-#include "storage/format/calendar.h"
 #include "storage/format/json_text.h"
 #include "storage/format/orc/encoding/decimal_text.h"
 #include "storage/format/orc/write/tail_writer.h"
+#include "storage/model/calendar.h"
 
 namespace skep::orc {
 
@@ -29,7 +29,7 @@ bool MayBeCut(std::string_view text, const HiveType& type) {
          format::CharacterPrefix(text, type.length - 1).size() < text.size();
 }
 
-bool MayHoldTime(const BloomFilter& filter, const format::WallTime& time) {
+bool MayHoldTime(const BloomFilter& filter, const WallTime& time) {
   constexpr int64_t kMicrosPerMilli = 1000, kMicrosPerSecond = 1'000'000;
   // TY-17, TY-19: before and just after 1970 writers disagree.
   return time.us < kMicrosPerSecond || filter.MayContainInteger(time.us / kMicrosPerMilli);
@@ -86,10 +86,10 @@ bool MayHold(const BloomFilter& filter,
   }
   if (const auto* date = std::get_if<format::DateLiteral>(&literal)) {
     // Days move where the calendar is another: not worth following.
-    if (calendar == Calendar::kJulianGregorian && date->days < format::kGregorianStart) return true;
+    if (calendar == Calendar::kJulianGregorian && date->days < kGregorianStart) return true;
     return filter.MayContainInteger(date->days);
   }
-  if (const auto* time = std::get_if<format::WallTime>(&literal)) return MayHoldTime(filter, *time);
+  if (const auto* time = std::get_if<WallTime>(&literal)) return MayHoldTime(filter, *time);
   if (const auto* decimal = std::get_if<format::DecimalLiteral>(&literal)) {
     const auto unscaled = static_cast<int128_t>(
         static_cast<uint128_t>(static_cast<uint64_t>(decimal->floor.high_bits())) << 64 |

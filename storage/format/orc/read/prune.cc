@@ -6,8 +6,8 @@
 #include <string_view>
 #include <utility>
 
-#include "storage/format/calendar.h"
 #include "storage/format/json_text.h"
+#include "storage/model/calendar.h"
 
 namespace skep::orc {
 
@@ -17,7 +17,6 @@ using format::ColumnRange;
 using format::DateLiteral;
 using format::DecimalLiteral;
 using format::Literal;
-using format::WallTime;
 
 class Bounds {
  public:
@@ -131,7 +130,7 @@ class Bounds {
 
   std::optional<int64_t> Day(int64_t stored) const {
     if (calendar_ != Calendar::kJulianGregorian) return stored;
-    return format::HybridToProleptic(stored);
+    return HybridToProleptic(stored);
   }
 
   void SetDates(ColumnRange* range) const {
@@ -150,7 +149,7 @@ class Bounds {
   void SetTimestamps(ColumnRange* range) const {
     constexpr int64_t kDay = 86'400'000;            // ms
     constexpr int64_t kMost = 400'000'000'000'000;  // beyond year 9999, within 64 bits as µs
-    constexpr int64_t kGregorian = format::kGregorianStart * kDay;
+    constexpr int64_t kGregorian = kGregorianStart * kDay;
     if (WrittenByJavaBefore(6) || !statistics_.timestamp_min_utc_ms ||
         !statistics_.timestamp_max_utc_ms) {
       return;
@@ -179,7 +178,7 @@ class Bounds {
     const auto literal = [&](const std::optional<std::string>& text,
                              bool up) -> std::optional<Literal> {
       if (!text) return std::nullopt;
-      std::optional<Literal> parsed = format::ParseLiteral(*text, type_);
+      std::optional<Literal> parsed = format::ParseLiteral(*text, type_, Strictness::kPlain);
       if (!parsed) return std::nullopt;
       auto decimal = std::get<DecimalLiteral>(*parsed);
       if (decimal.above && up) decimal.floor += 1;

@@ -5,9 +5,9 @@
 #include <utility>
 
 #include "storage/base/status_macros.h"
-#include "storage/format/calendar.h"
 #include "storage/format/orc/read/column_reader.h"
 #include "storage/format/orc/read/spread.h"
+#include "storage/model/calendar.h"
 
 namespace skep::orc {
 
@@ -42,8 +42,8 @@ class IntReader final : public OneStreamReader<IntDecoder> {
   // TY-10: days before the cut-over are shown by their label in the writer's calendar.
   absl::Status ConvertDays(T* days, int64_t count) const {
     for (int64_t i = 0; i < count; ++i) {
-      if (days[i] >= format::kGregorianStart) continue;
-      const std::optional<int64_t> day = format::HybridToProleptic(days[i]);
+      if (days[i] >= kGregorianStart) continue;
+      const std::optional<int64_t> day = HybridToProleptic(days[i]);
       if (!day) return Refuse("a 29 February that only the Julian calendar has");
       days[i] = static_cast<T>(*day);
     }

@@ -6,11 +6,11 @@
 #include <utility>
 
 #include "storage/base/status_macros.h"
-#include "storage/format/calendar.h"
 #include "storage/format/orc/read/column_reader.h"
 #include "storage/format/orc/read/spread.h"
-#include "storage/format/temporal.h"
 #include "storage/format/timestamp_type.h"
+#include "storage/model/calendar.h"
+#include "storage/model/temporal.h"
 
 namespace skep::orc {
 
@@ -107,9 +107,8 @@ class TimestampReader final : public ColumnReader {
   // to Convert to say how.
   bool ConvertAll(int64_t count, int64_t* us, int16_t* sub) const {
     const int64_t least =
-        (is_hybrid_ ? format::kGregorianStart * format::kMicrosPerDay : format::kMinWallMicros) /
-        format::kMicrosPerSecond;
-    const int64_t most = format::kMaxWallMicros / format::kMicrosPerSecond;
+        (is_hybrid_ ? kGregorianStart * kMicrosPerDay : kMinWallMicros) / kMicrosPerSecond;
+    const int64_t most = kMaxWallMicros / kMicrosPerSecond;
     const int64_t* const seconds = stored_.data();
     const int64_t* const codes = codes_.data();
     uint64_t any_code = 0;
@@ -125,8 +124,7 @@ class TimestampReader final : public ColumnReader {
       unusual |= nanos >= kNanosPerSecond || floor < least || floor > most;
       const auto fraction = static_cast<uint32_t>(nanos);
       const uint32_t micros = fraction / 1000;
-      us[i] =
-          static_cast<int64_t>(static_cast<uint64_t>(floor) * format::kMicrosPerSecond + micros);
+      us[i] = static_cast<int64_t>(static_cast<uint64_t>(floor) * kMicrosPerSecond + micros);
       sub[i] = static_cast<int16_t>(fraction - micros * 1000);
     }
     // A larger code might have wrapped to usual nanoseconds.
@@ -144,15 +142,15 @@ class TimestampReader final : public ColumnReader {
     int64_t instant = seconds + base_;
     if (instant < 0 && *nanos >= least_cut_) --instant;
     const int64_t wall = is_utc_ ? instant : zone_.ToWall(instant);
-    const int64_t micros = format::FloorDivide(*nanos, 1000);
-    int64_t value = wall * format::kMicrosPerSecond + micros;
-    if (is_hybrid_ && value < format::kGregorianStart * format::kMicrosPerDay) [[unlikely]] {
-      const int64_t day = format::FloorDivide(value, format::kMicrosPerDay);
-      const std::optional<int64_t> proleptic = format::HybridToProleptic(day);
+    const int64_t micros = FloorDivide(*nanos, 1000);
+    int64_t value = wall * kMicrosPerSecond + micros;
+    if (is_hybrid_ && value < kGregorianStart * kMicrosPerDay) [[unlikely]] {
+      const int64_t day = FloorDivide(value, kMicrosPerDay);
+      const std::optional<int64_t> proleptic = HybridToProleptic(day);
       if (!proleptic) return Refuse("a 29 February that only the Julian calendar has");
-      value += (*proleptic - day) * format::kMicrosPerDay;
+      value += (*proleptic - day) * kMicrosPerDay;
     }
-    if (value < format::kMinWallMicros || value > format::kMaxWallMicros) [[unlikely]]
+    if (value < kMinWallMicros || value > kMaxWallMicros) [[unlikely]]
       return Refuse(kOutOfYears);
     *us = value;
     *sub = static_cast<int16_t>(*nanos - micros * 1000);

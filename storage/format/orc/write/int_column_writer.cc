@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <optional>
 
-#include "storage/format/calendar.h"
+#include "storage/model/calendar.h"
 #include "storage/model/errors.h"
 
 namespace skep::orc {
@@ -63,7 +63,7 @@ absl::Status IntColumnWriter::AppendValid(const arrow::ArrayData& data,
 
 absl::Status IntColumnWriter::AppendHybridDays(const int32_t* days, int64_t count) {
   for (int64_t i = 0; i < count; ++i) {
-    const std::optional<int64_t> day = format::ProlepticToHybrid(days[i]);
+    const std::optional<int64_t> day = ProlepticToHybrid(days[i]);
     if (!day) {
       return MakeError(ErrorReason::kValueOutOfRange,
                        "a day that the hybrid calendar does not have");

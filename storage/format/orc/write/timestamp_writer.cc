@@ -4,18 +4,16 @@
 #include <optional>
 
 #include "storage/base/status_macros.h"
-#include "storage/format/calendar.h"
 #include "storage/format/orc/encoding/time_code.h"
 #include "storage/format/orc/write/scalar_writers.h"
-#include "storage/format/temporal.h"
+#include "storage/model/calendar.h"
 #include "storage/model/errors.h"
+#include "storage/model/temporal.h"
 
 namespace skep::orc {
 
 namespace {
 
-using format::FloorDivide;
-using format::WallTime;
 
 constexpr int64_t kUtcBase = 1420070400;  // 2015-01-01 00:00:00 UTC
 constexpr uint32_t kMilli = 1'000'000;
@@ -95,21 +93,20 @@ class TimestampWriter final : public ColumnWriter {
   static constexpr WallTime kLowest{std::numeric_limits<int64_t>::min(), 0};
 
   absl::Status Convert(WallTime time, size_t slot) {
-    if (time.us < format::kMinWallMicros || time.us > format::kMaxWallMicros || time.sub < 0 ||
-        time.sub > 999) {
+    if (time.us < kMinWallMicros || time.us > kMaxWallMicros || time.sub < 0 || time.sub > 999) {
       return MakeError(ErrorReason::kValueOutOfRange, "a timestamp outside of the years 1 to 9999");
     }
     if (context_.calendar == Calendar::kJulianGregorian) {
-      const int64_t day = FloorDivide(time.us, format::kMicrosPerDay);
-      const std::optional<int64_t> hybrid = format::ProlepticToHybrid(day);
+      const int64_t day = FloorDivide(time.us, kMicrosPerDay);
+      const std::optional<int64_t> hybrid = ProlepticToHybrid(day);
       if (!hybrid) {
         return MakeError(ErrorReason::kValueOutOfRange,
                          "a day that the hybrid calendar does not have");
       }
-      time.us += (*hybrid - day) * format::kMicrosPerDay;
+      time.us += (*hybrid - day) * kMicrosPerDay;
     }
-    const int64_t floor = FloorDivide(time.us, format::kMicrosPerSecond);
-    const auto micros = static_cast<uint32_t>(time.us - floor * format::kMicrosPerSecond);
+    const int64_t floor = FloorDivide(time.us, kMicrosPerSecond);
+    const auto micros = static_cast<uint32_t>(time.us - floor * kMicrosPerSecond);
     const uint32_t nanos = micros * 1000 + static_cast<uint32_t>(time.sub);
     const bool cut = floor < 0 && nanos >= kMilli;  // TY-15
     if (cut && floor == -1) {

@@ -1,12 +1,12 @@
-#include "storage/format/temporal.h"
+#include "storage/model/temporal.h"
 
 #include <array>
 #include <charconv>
 
 #include "storage/base/text.h"
-#include "storage/format/calendar.h"
+#include "storage/model/calendar.h"
 
-namespace skep::format {
+namespace skep {
 
 namespace {
 
@@ -120,4 +120,4 @@ std::optional<WallTime> ParseTimestamp(std::string_view text) {
   return time;
 }
 
-}  // namespace skep::format
+}  // namespace skep

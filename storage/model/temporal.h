@@ -8,7 +8,7 @@
 #include <string>
 #include <string_view>
 
-namespace skep::format {
+namespace skep {
 
 // A wall clock's instant: microseconds since 1970-01-01 00:00:00 (floor) and 0…999 nanoseconds
 // within.
@@ -40,4 +40,4 @@ std::optional<int32_t> ParseDate(std::string_view text);
 // A date, or a date and "12:30:00" with up to nine digits of fraction, separated by a blank or T.
 std::optional<WallTime> ParseTimestamp(std::string_view text);
 
-}  // namespace skep::format
+}  // namespace skep

@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <optional>
 
-namespace skep::format {
+namespace skep {
 
 struct CivilDate {
   int64_t year = 1970;  // astronomical: 0 is 1 BC
@@ -30,4 +30,4 @@ std::optional<int64_t> HybridToProleptic(int64_t days);
 // The inverse. nullopt for 1582-10-05 … 14, which the hybrid calendar does not have.
 std::optional<int64_t> ProlepticToHybrid(int64_t days);
 
-}  // namespace skep::format
+}  // namespace skep

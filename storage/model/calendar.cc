@@ -1,6 +1,6 @@
-#include "storage/format/calendar.h"
+#include "storage/model/calendar.h"
 
-namespace skep::format {
+namespace skep {
 
 namespace {
 
@@ -81,4 +81,4 @@ std::optional<int64_t> ProlepticToHybrid(int64_t days) {
   return hybrid;
 }
 
-}  // namespace skep::format
+}  // namespace skep

@@ -1,0 +1,150 @@
+#include "storage/model/hive_value.h"
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <string>
+
+#include "storage/base/text.h"
+
+namespace skep {
+namespace {
+
+constexpr std::string_view kDecimalDigits = "0123456789";
+constexpr int32_t kMaxDigits = 38;
+constexpr auto kPowersOfTen = [] {
+  std::array<__int128, kMaxDigits + 1> powers = {1};
+  for (size_t i = 1; i < powers.size(); ++i) powers[i] = powers[i - 1] * 10;
+  return powers;
+}();
+
+template <class Number>
+std::optional<Number> ParseWhole(std::string_view text, Strictness strictness) {
+  if (strictness != Strictness::kPlain && text.starts_with('+') && !text.starts_with("+-"))
+    text.remove_prefix(1);
+  Number value{};
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
+  if (error != std::errc() || end != text.data() + text.size()) return std::nullopt;
+  return value;
+}
+
+std::string_view WithoutBlanks(std::string_view text, Strictness strictness) {
+  return strictness == Strictness::kPlain ? text : TrimBlanks(text);
+}
+
+// "2024-1-5 7:03:00" becomes "2024-01-05 07:03:00".
+std::string PadSingleDigits(std::string_view text) {
+  std::string padded;
+  const size_t fraction = text.find('.');
+  const auto is_digit = [&](size_t i) {
+    return i < text.size() && kDecimalDigits.find(text[i]) != std::string_view::npos;
+  };
+  for (size_t i = 0; i < text.size(); ++i) {
+    if (i > 0 && i < fraction && is_digit(i) && !is_digit(i - 1) && !is_digit(i + 1)) padded += '0';
+    padded += text[i];
+  }
+  return padded;
+}
+
+// `digits` has no sign and no exponent.
+std::optional<ScaledNumber> ScaleDigits(std::string_view digits, int64_t scale) {
+  if (digits.empty() || digits == ".") return std::nullopt;
+  const size_t point = std::min(digits.find('.'), digits.size());
+  int64_t wanted = static_cast<int64_t>(point) + scale;  // digits still to take
+  ScaledNumber number;
+  int taken = 0;
+  for (size_t i = 0; i < digits.size() || wanted > 0; ++i) {
+    if (i == point) continue;
+    const int digit = i < digits.size() ? digits[i] - '0' : 0;
+    if (digit < 0 || digit > 9) return std::nullopt;
+    if (wanted > 0) {
+      if ((number.magnitude != 0 || digit != 0) && ++taken > kMaxDigits) return std::nullopt;
+      number.magnitude = number.magnitude * 10 + digit;
+    } else {
+      number.inexact |= digit != 0;
+      number.half |= wanted == 0 && digit >= 5;
+    }
+    --wanted;
+  }
+  return number;
+}
+
+}  // namespace
+
+std::optional<bool> ParseBooleanValue(std::string_view text) {
+  if (AsciiEqualsIgnoreCase(text, "true")) return true;
+  if (AsciiEqualsIgnoreCase(text, "false")) return false;
+  return std::nullopt;
+}
+
+std::optional<int64_t> ParseIntegerValue(std::string_view text, Strictness strictness) {
+  const std::optional<int64_t> plain = ParseWhole<int64_t>(text, strictness);
+  if (plain || strictness == Strictness::kPlain) return plain;
+  if (strictness == Strictness::kAsHive) {
+    const size_t point = text.find('.');
+    if (point == std::string_view::npos ||
+        text.find_first_not_of(kDecimalDigits, point + 1) != std::string_view::npos)
+      return std::nullopt;
+    return ParseWhole<int64_t>(text.substr(0, point), strictness);
+  }
+  const std::optional<__int128> whole = ParseDecimalValue(text, kMaxDigits, 0, strictness);
+  if (!whole || *whole < INT64_MIN || *whole > INT64_MAX) return std::nullopt;
+  return static_cast<int64_t>(*whole);
+}
+
+template <class Number>
+std::optional<Number> ParseFloatingValue(std::string_view text, Strictness strictness) {
+  return ParseWhole<Number>(WithoutBlanks(text, strictness), strictness);
+}
+template std::optional<float> ParseFloatingValue(std::string_view, Strictness);
+template std::optional<double> ParseFloatingValue(std::string_view, Strictness);
+
+std::optional<WallTime> ParseTimestampValue(std::string_view text, Strictness strictness) {
+  const bool plain = strictness == Strictness::kPlain;
+  if (plain && TrimBlanks(text) != text) return std::nullopt;
+  const std::optional<WallTime> time = ParseTimestamp(text);
+  return time || plain ? time : ParseTimestamp(PadSingleDigits(TrimBlanks(text)));
+}
+
+std::optional<int32_t> ParseDateValue(std::string_view text, Strictness strictness) {
+  if (strictness == Strictness::kPlain)
+    return TrimBlanks(text) == text ? ParseDate(text) : std::nullopt;
+  const std::optional<WallTime> time = ParseTimestampValue(text, strictness);
+  if (!time) return std::nullopt;
+  const bool midnight = time->us % kMicrosPerDay == 0 && time->sub == 0;
+  if (!midnight && strictness != Strictness::kAsHive) return std::nullopt;
+  return static_cast<int32_t>(FloorDivide(time->us, kMicrosPerDay));
+}
+
+std::optional<ScaledNumber> ParseScaledNumber(std::string_view text,
+                                              int32_t scale,
+                                              Strictness strictness) {
+  text = WithoutBlanks(text, strictness);
+  const bool plain = strictness == Strictness::kPlain;
+  const bool negative = text.starts_with('-');
+  if (negative || (!plain && text.starts_with('+'))) text.remove_prefix(1);
+  int64_t exponent = 0;
+  if (const size_t e = text.find_first_of("eE"); !plain && e != std::string_view::npos) {
+    const std::optional<int16_t> parsed = ParseWhole<int16_t>(text.substr(e + 1), strictness);
+    if (!parsed) return std::nullopt;
+    exponent = *parsed;
+    text = text.substr(0, e);
+  }
+  std::optional<ScaledNumber> number = ScaleDigits(text, exponent + scale);
+  if (number) number->negative = negative;
+  return number;
+}
+
+std::optional<__int128> ParseDecimalValue(std::string_view text,
+                                          int32_t precision,
+                                          int32_t scale,
+                                          Strictness strictness) {
+  std::optional<ScaledNumber> number = ParseScaledNumber(text, scale, strictness);
+  if (!number || (number->inexact && strictness != Strictness::kAsHive)) return std::nullopt;
+  if (number->half) ++number->magnitude;
+  if (number->magnitude >= kPowersOfTen.at(std::clamp(precision, 0, kMaxDigits)))
+    return std::nullopt;
+  return number->truncated();
+}
+
+}  // namespace skep
