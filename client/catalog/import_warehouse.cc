@@ -17,6 +17,7 @@
 #include "storage/model/errors.h"
 #include "storage/model/snapshot.h"
 #include "storage/remote/uri_file_system.h"
+#include "storage/table/partition_walk.h"
 
 namespace skep::client {
 namespace {
@@ -123,17 +124,17 @@ class WarehouseImport {
     return absl::OkStatus();
   }
 
-  absl::StatusOr<bool> HasAcidDirectory(const std::string& dir, int depth) {
-    constexpr int kMaxPartitionLevels = 32;
-    SKEP_ASSIGN_OR_RETURN(const std::vector<fs::DirEntry> entries, fs_.List(dir));
-    for (const fs::DirEntry& entry : entries) {
-      if (entry.kind != fs::EntryKind::kDirectory) continue;
-      if (acid::IsAcidDirName(entry.name)) return true;
-      if (entry.name.find('=') == std::string::npos || depth == kMaxPartitionLevels) continue;
-      absl::StatusOr<bool> found = HasAcidDirectory(fs::JoinPath(dir, entry.name), depth + 1);
-      if (!found.ok() || *found) return found;
-    }
-    return false;
+  absl::StatusOr<bool> HasAcidDirectory(const std::string& top) {
+    const auto is_acid = [](const fs::DirEntry& entry) {
+      return entry.kind == fs::EntryKind::kDirectory && acid::IsAcidDirName(entry.name);
+    };
+    bool found = false;
+    const auto visit = [&](table::WalkedDirectory& dir) {
+      found = dir.stop = dir.entries.ok() && std::ranges::any_of(*dir.entries, is_acid);
+      return dir.entries.status();
+    };
+    SKEP_RETURN_IF_ERROR(table::WalkPartitions(fs_, top, table::kAnyPartitionLevel, visit));
+    return found;
   }
 
   absl::Status Import(const TableName& name, ImportedTable& entry) {
@@ -149,7 +150,7 @@ class WarehouseImport {
       return absl::OkStatus();
     }
     if (!spec.definition) {
-      SKEP_ASSIGN_OR_RETURN(const bool acid, HasAcidDirectory(entry.location, 0));
+      SKEP_ASSIGN_OR_RETURN(const bool acid, HasAcidDirectory(entry.location));
       if (!acid) {
         return MakeError(
             ErrorReason::kTableNotTransactional,

@@ -25,7 +25,8 @@ absl::Status CheckHasPartitions(const TableInfo& table) {
   return MakeError(
       ErrorReason::kOperationNotAllowed,
       table.name.ToString() + (table.partitioned()
-                                   ? " is external: its partitions are the directories that it has"
+                                   ? " is external: its partitions are its directories, and those "
+                                     "given a location with SetPartitions"
                                    : " is not partitioned"),
       {{"table", table.name.ToString()}, {"operation", "alter"}});
 }
@@ -128,7 +129,7 @@ absl::StatusOr<std::string> CheckNewPartition(fs::FileSystem& fs,
                         table::MayHoldData(fs, table.location, {name, fs::EntryKind::kDirectory}));
   if (!has_data) return name;
   return MakeError(ErrorReason::kAlreadyExists,
-                   Printable(fs::JoinPath(table.location, name)) +
+                   Printable(PartitionDirectory(table.location, name)) +
                        " holds files; move them out of the table and add them with `skepctl load`",
                    {{"name", name}});
 }
@@ -140,7 +141,7 @@ absl::Status CreatePartitions(TransactionCore& core,
   SKEP_ASSIGN_OR_RETURN(WriteStatement write, core.BeginWrite(table.name, WriteOp::kInsert));
   SKEP_RETURN_IF_ERROR(core.DeclarePartitions(write, names));
   for (const std::string& partition : names) {
-    SKEP_RETURN_IF_ERROR(fs.CreateDirectories(fs::JoinPath(table.location, partition)));
+    SKEP_RETURN_IF_ERROR(fs.CreateDirectories(PartitionDirectory(table.location, partition)));
   }
   write.files.emplace();
   return core.EndWrite(write, TransactionCore::Wrote::kNothing);

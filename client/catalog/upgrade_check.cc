@@ -15,6 +15,7 @@
 #include "storage/remote/uri_file_system.h"
 #include "storage/table/file_facts.h"
 #include "storage/table/partition_scan.h"
+#include "storage/table/partition_walk.h"
 
 namespace skep::client {
 namespace {
@@ -67,7 +68,7 @@ class UpgradeChecker {
   }
 
   absl::Status CheckPartition(const TableDirectory& table, const std::string& partition) {
-    UpgradeFinding finding{partition.empty() ? table.path : fs::JoinPath(table.path, partition)};
+    UpgradeFinding finding{PartitionDirectory(table.path, partition)};
     SKEP_ASSIGN_OR_RETURN(const acid::Listing listing,
                           table::ListDirectory(fs_, finding.directory));
     SKEP_ASSIGN_OR_RETURN(

@@ -126,7 +126,7 @@ class MetastoreImport {
           ++count;
           SKEP_ASSIGN_OR_RETURN(const std::string name, hive::PartitionNameOf(table, partition));
           const hive::StorageDescriptor& sd = partition.sd;
-          const std::string expected = fs::JoinPath(table.location, name);
+          const std::string expected = PartitionDirectory(table.location, name);
           std::string problem;
           if (PathOfLocation(sd.location) != expected) {
             problem = fmt::format("is at {}; move it to {}", sd.location, expected);

@@ -84,8 +84,7 @@ absl::StatusOr<std::optional<SpellingProblem>> CheckSpelling(Session& session,
     for (const table::ScanPiece& piece : files.pieces()) {
       SKEP_RETURN_IF_ERROR(spelling.AddFile(piece.file).status());
     }
-    const std::string dir =
-        partition.empty() ? info.location : fs::JoinPath(info.location, partition);
+    const std::string dir = PartitionDirectory(info.location, partition);
     AddReplacedFiles(fs, dir, files.selection(), &spelling);
     return absl::OkStatus();
   };

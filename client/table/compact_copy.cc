@@ -165,7 +165,7 @@ class CompactedCopy {
   compact::CompactionRequest RequestFor(const std::string& partition) const {
     compact::CompactionRequest request;
     request.directory = local_.PathOf(partition);
-    request.output_directory = partition.empty() ? staging_ : fs::JoinPath(staging_, partition);
+    request.output_directory = PartitionDirectory(staging_, partition);
     request.naming = options_.naming;
     // No transaction exists, but a Hive 4 name needs the id of one that has committed.
     if (options_.naming == OutputNaming::kHive4) request.txn = std::max(highest_txn_, TxnId(1));

@@ -6,6 +6,7 @@
 #include "storage/base/status_macros.h"
 #include "storage/model/errors.h"
 #include "storage/table/partition_scan.h"
+#include "storage/table/partition_walk.h"
 
 namespace skep::client {
 namespace {
@@ -47,7 +48,7 @@ absl::Status ApplyDdl(const std::string& text, LocalTable* local) {
 }  // namespace
 
 std::string LocalTable::PathOf(const std::string& partition) const {
-  return partition.empty() ? directory : fs::JoinPath(directory, partition);
+  return PartitionDirectory(directory, partition);
 }
 
 absl::StatusOr<table::ScanOptions> LocalTable::ScanOptionsFor(const std::string& partition) const {

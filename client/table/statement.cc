@@ -76,7 +76,7 @@ absl::StatusOr<std::unique_ptr<Statement>> Statement::Open(
 absl::Status Statement::CheckPartitionsPresent(fs::FileSystem& fs,
                                                const std::vector<std::string>& partitions) {
   for (const std::string& partition : partitions) {
-    const std::string dir = fs::JoinPath(write_.table.location, partition);
+    const std::string dir = PartitionDirectory(write_.table.location, partition);
     if (!absl::IsNotFound(fs.Stat(dir).status())) continue;
     if (!committed_partitions_) {
       SKEP_ASSIGN_OR_RETURN(committed_partitions_,

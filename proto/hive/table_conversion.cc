@@ -282,7 +282,7 @@ absl::StatusOr<Partition> ToThrift(const TableRow& table, const std::string& par
   result.__set_values(values);
   result.__set_dbName(table.name.database);
   result.__set_tableName(table.name.table);
-  result.__set_sd(DescriptorOf(table, table.location + "/" + partition));
+  result.__set_sd(DescriptorOf(table, PartitionDirectory(table.location, partition)));
   result.__set_parameters({});
   result.__set_catName("hive");
   return result;

@@ -99,7 +99,7 @@ void Cleaner::NextEntry() {
 }
 
 void Cleaner::CleanEntry(const Task& task) {
-  const std::string dir = DirectoryOf(task.clean.table, task.clean.row.partition);
+  const std::string dir = PartitionDirectory(task.clean.table.location, task.clean.row.partition);
   // The replaced files may be the only copy of rows that are missing from their replacement.
   absl::StatusOr<PartitionAudit> audit =
       AuditPartition(fs_, task.now, task.record, AuditMode::kVerify);

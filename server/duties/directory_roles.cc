@@ -88,7 +88,8 @@ class Inspection {
                    DirectoryRole role,
                    std::string reason) {
     DirectoryInfo info{partition, name, role, std::move(reason), 0, 0};
-    const std::string path = fs::JoinPath(DirectoryOf(facts_.table, partition), name);
+    const std::string path =
+        fs::JoinPath(PartitionDirectory(facts_.table.location, partition), name);
     SKEP_ASSIGN_OR_RETURN(const TreeSize size, MeasureTree(fs_, path));
     info.bytes = size.bytes;
     info.files = size.files;
@@ -99,7 +100,7 @@ class Inspection {
   // Entries directly in the directory are listed anyway.
   absl::Status AddNested(const std::string& partition,
                          const std::vector<table::UnreadFile>& unread) {
-    const size_t prefix = DirectoryOf(facts_.table, partition).size() + 1;
+    const size_t prefix = PartitionDirectory(facts_.table.location, partition).size() + 1;
     for (const table::UnreadFile& file : unread) {
       const std::string name = file.path.substr(prefix);
       if (name == TopOf(name)) continue;
@@ -110,7 +111,7 @@ class Inspection {
   }
 
   absl::Status AddSelection(const std::string& partition, const acid::Selection& selection) {
-    const std::string dir = DirectoryOf(facts_.table, partition);
+    const std::string dir = PartitionDirectory(facts_.table.location, partition);
     const acid::Visibility visibility = VisibilityOf(facts_.table, facts_.txns);
     SKEP_ASSIGN_OR_RETURN(
         std::vector<table::UnreadFile> skipped,
@@ -133,7 +134,7 @@ class Inspection {
   }
 
   absl::Status AddPartition(const std::string& partition) {
-    const std::string dir = DirectoryOf(facts_.table, partition);
+    const std::string dir = PartitionDirectory(facts_.table.location, partition);
     absl::StatusOr<std::vector<fs::DirEntry>> entries = fs_.List(dir);
     SKEP_ASSIGN_OR_RETURN(const bool there, IsThere(entries.status(), dir));
     if (!there) return absl::OkStatus();

@@ -24,7 +24,7 @@ constexpr int64_t kHistoryLimit = 1'000;
 absl::StatusOr<std::vector<std::string>> DirectoriesToRemove(fs::FileSystem& fs,
                                                              const state::CleanTask& task,
                                                              absl::Status* unmerged) {
-  const std::string dir = DirectoryOf(task.table, task.row.partition);
+  const std::string dir = PartitionDirectory(task.table.location, task.row.partition);
   std::vector<std::string> names;
   absl::StatusOr<acid::Listing> listing = table::ListDirectory(fs, dir);
   SKEP_RETURN_IF_ERROR(table::MissingIfNotFound(listing.status(), dir));
@@ -228,7 +228,7 @@ absl::StatusOr<std::vector<CompactionEntry>> ExplainCompaction(fs::FileSystem& f
     if (IsTransactional(table.kind)) {
       SKEP_ASSIGN_OR_RETURN(entry.outlook,
                             LookAt(fs,
-                                   DirectoryOf(table, entry.partition),
+                                   PartitionDirectory(table.location, entry.partition),
                                    table.properties,
                                    facts.table.write_ids,
                                    VisibilityOf(table, facts.table.txns),

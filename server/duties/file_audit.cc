@@ -252,7 +252,7 @@ class FileAudit : public std::enable_shared_from_this<FileAudit> {
   void Report(const Batch& batch, const PartitionAudit& audit) {
     const TableRow& table = batch.view.table;
     const std::string& partition = audit.update.partition;
-    const std::string dir = DirectoryOf(table, partition);
+    const std::string dir = PartitionDirectory(table.location, partition);
     const bool accepted = request_.mode == AuditMode::kAccept;
     if (!accepted) report_.unseen.insert(partition);
     for (const table::FileProblem& problem : audit.problems) {
@@ -292,7 +292,7 @@ absl::StatusOr<PartitionAudit> AuditPartition(fs::FileSystem& fs,
                                               const FileRecord& record,
                                               AuditMode mode) {
   const TableRow& table = view.table;
-  const std::string dir = DirectoryOf(table, record.partition);
+  const std::string dir = PartitionDirectory(table.location, record.partition);
   const acid::Visibility visibility = VisibilityOf(table, view.txns);
   PartitionAudit audit{.update = {.table = table.id, .partition = record.partition}};
   // A worker that stalled and lost its claim could still rename an output with a Hive 3 name.

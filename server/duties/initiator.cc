@@ -123,7 +123,7 @@ void Initiator::Consider(const Candidate& candidate, const Facts& facts) {
     return NextCandidate();
   }
   const absl::StatusOr<Outlook> outlook = LookAt(fs_,
-                                                 DirectoryOf(table, partition),
+                                                 PartitionDirectory(table.location, partition),
                                                  table.properties,
                                                  facts.view.write_ids,
                                                  VisibilityOf(table, facts.view.txns),

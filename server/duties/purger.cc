@@ -97,8 +97,7 @@ void Purger::Purge(const std::vector<state::PurgeTarget>& targets, Pacer::Finish
   for (const state::PurgeTarget& target : targets) {
     if (pacer_.stopping()) break;
     const bool whole = target.partition.empty();
-    const std::string dir =
-        whole ? target.location : fs::JoinPath(target.location, target.partition);
+    const std::string dir = PartitionDirectory(target.location, target.partition);
     Attempts& attempts = attempts_.try_emplace(dir, Attempts{began, began}).first->second;
     if (began < attempts.next) continue;
     attempts.next = began + std::min(began - attempts.first, kLongestPause);

@@ -265,7 +265,7 @@ class Reconciler {
         continue;
       }
       Report(table.name,
-             DirectoryOf(table, name) +
+             PartitionDirectory(table.location, name) +
                  " is missing; if the partition was dropped, create the empty directory and drop "
                  "it again");
     }

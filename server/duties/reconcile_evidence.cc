@@ -35,7 +35,7 @@ class DirectoryExaminer {
         backup_(backup),
         table_(table),
         partition_(partition),
-        dir_(DirectoryOf(table, partition)),
+        dir_(PartitionDirectory(table.location, partition)),
         evidence_(evidence) {
     for (const acid::AcidDir& listed : evidence.survey.at(partition).listing.dirs)
       names_.push_back(listed.name);

@@ -16,6 +16,7 @@
 #include "storage/table/field_spelling.h"
 #include "storage/table/file_facts.h"
 #include "storage/table/partition_scan.h"
+#include "storage/table/partition_walk.h"
 #include "storage/table/recorded_files.h"
 #include "storage/table/schema_inference.h"
 #include "storage/table/sources.h"
@@ -263,7 +264,7 @@ class Scan {
   }
 
   std::string PathOf(const std::string& partition) const {
-    return partition.empty() ? request_.location : fs::JoinPath(request_.location, partition);
+    return PartitionDirectory(request_.location, partition);
   }
 
   fs::FileSystem& fs_;

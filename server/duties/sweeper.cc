@@ -34,7 +34,7 @@ std::vector<std::string> EmptyDirectories(const TableSurvey& survey, const Table
   for (const std::string& partition : facts.partitions) {
     const auto found = survey.find(partition);
     if (found == survey.end() || found->second.is_empty)
-      dirs.push_back(DirectoryOf(facts.table, partition));
+      dirs.push_back(PartitionDirectory(facts.table.location, partition));
   }
   return dirs;
 }
@@ -213,7 +213,7 @@ absl::Status Sweeper::CleanTable(const TableSurvey& survey, const TableFacts& fa
   absl::Status first_error;
   bool aborted_output_left = false;
   for (const auto& [partition, found] : survey) {
-    const std::string dir = DirectoryOf(table, partition);
+    const std::string dir = PartitionDirectory(table.location, partition);
     const bool may_remove = may_clean && !current_.damaged.contains(partition);
     absl::Status removed;
     if (may_remove) {

@@ -54,8 +54,4 @@ acid::Visibility VisibilityOf(const TableRow& table, const TxnSnapshot& txns) {
   return visibility;
 }
 
-std::string DirectoryOf(const TableRow& table, const std::string& partition) {
-  return partition.empty() ? table.location : fs::JoinPath(table.location, partition);
-}
-
 }  // namespace skep::duties

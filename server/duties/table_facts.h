@@ -30,7 +30,4 @@ absl::StatusOr<TableFacts> ReadTableFacts(const state::State& state,
 // How `_vN` directories of the table are judged under `txns`.
 acid::Visibility VisibilityOf(const TableRow& table, const TxnSnapshot& txns);
 
-// Where a partition lies; the empty name is the table itself.
-std::string DirectoryOf(const TableRow& table, const std::string& partition);
-
 }  // namespace skep::duties

@@ -11,6 +11,7 @@
 #include "storage/fs/location.h"
 #include "storage/model/errors.h"
 #include "storage/table/manifest.h"
+#include "storage/table/partition_walk.h"
 #include "storage/table/source_errors.h"
 
 namespace skep::duties {
@@ -72,7 +73,7 @@ absl::Status CheckNotAhead(fs::FileSystem& fs,
                            const TxnSnapshot& txns,
                            TxnId highest_txn) {
   for (const auto& [partition, found] : survey) {
-    const std::string dir = DirectoryOf(table, partition);
+    const std::string dir = PartitionDirectory(table.location, partition);
     for (const acid::AcidDir& listed : found.listing.dirs) {
       const acid::AcidDirName& name = listed.name;
       std::string why;
@@ -102,25 +103,16 @@ absl::StatusOr<TableSurvey> SurveyTable(fs::FileSystem& fs,
                                         const state::SweepTarget& target,
                                         const std::function<bool()>& stop) {
   TableSurvey survey;
-  std::vector<std::pair<std::string, size_t>> pending = {{"", 0}};  // partition name and level
-  while (!pending.empty()) {
-    if (stop()) return absl::CancelledError("the survey was interrupted");
-    const auto [name, level] = std::move(pending.back());
-    pending.pop_back();
-    const auto entries =
-        fs.List(level == 0 ? target.location : fs::JoinPath(target.location, name));
-    if (level > 0 && absl::IsNotFound(entries.status())) continue;
-    SKEP_RETURN_IF_ERROR(entries.status());
-    if (level == target.partition_levels) {
-      survey[name] = SurveyLeaf(*entries);
-      continue;
-    }
-    for (const fs::DirEntry& entry : *entries) {
-      if (entry.kind != fs::EntryKind::kDirectory || entry.name.starts_with('.')) continue;
-      if (entry.name.find('=') == std::string::npos) continue;
-      pending.emplace_back(level == 0 ? entry.name : name + "/" + entry.name, level + 1);
-    }
-  }
+  absl::Status interrupted = absl::CancelledError("the survey was interrupted");
+  const auto visit = [&](const table::WalkedDirectory& dir) -> absl::Status {
+    if (stop()) return interrupted;
+    if (dir.level > 0 && absl::IsNotFound(dir.entries.status())) return absl::OkStatus();
+    if (dir.entries.ok() && dir.level == target.partition_levels)
+      survey[dir.partition] = SurveyLeaf(*dir.entries);
+    return dir.entries.status();
+  };
+  if (stop()) return interrupted;
+  SKEP_RETURN_IF_ERROR(table::WalkPartitions(fs, target.location, target.partition_levels, visit));
   return survey;
 }
 

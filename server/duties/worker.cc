@@ -48,7 +48,7 @@ std::optional<FileSizes> ListOutputs(fs::FileSystem& fs,
 
 compact::CompactionRequest JobOf(const state::ClaimedCompaction& claimed) {
   compact::CompactionRequest request;
-  request.directory = DirectoryOf(claimed.table, claimed.row.partition);
+  request.directory = PartitionDirectory(claimed.table.location, claimed.row.partition);
   request.type = claimed.row.type;
   request.txn = claimed.row.txn;
   request.write_ids = claimed.write_ids;
@@ -103,7 +103,7 @@ absl::Status Worker::Progress(const CompactionBytes& bytes) {
 absl::Status Worker::VerifyFiles(const state::ClaimedCompaction& claimed) {
   if (!claimed.files) return absl::OkStatus();
   const TableRow& table = claimed.table;
-  const std::string dir = DirectoryOf(table, claimed.row.partition);
+  const std::string dir = PartitionDirectory(table.location, claimed.row.partition);
   SKEP_ASSIGN_OR_RETURN(const std::vector<table::FileProblem> problems,
                         table::FindFileProblems(fs_,
                                                 dir,

@@ -11,34 +11,11 @@
 #include "storage/model/errors.h"
 #include "storage/model/hive_storage.h"
 #include "storage/model/known_properties.h"
+#include "storage/table/partition_walk.h"
 #include "storage/table/source_errors.h"
 #include "storage/table/sources.h"
 
 namespace skep::metastore {
-namespace {
-
-absl::Status FindPartitionDirectories(fs::FileSystem& fs,
-                                      const std::string& dir,
-                                      size_t levels,
-                                      std::set<std::string>& found) {
-  if (levels == 0) {
-    found.insert(dir);
-    return absl::OkStatus();
-  }
-  const absl::StatusOr<std::vector<fs::DirEntry>> entries = fs.List(dir);
-  SKEP_RETURN_IF_ERROR(table::MissingIfNotFound(entries.status(), dir));
-  for (const fs::DirEntry& entry : *entries) {
-    if (entry.kind != fs::EntryKind::kDirectory || entry.name.starts_with('.') ||
-        entry.name.find('=') == std::string::npos) {
-      continue;
-    }
-    SKEP_RETURN_IF_ERROR(
-        FindPartitionDirectories(fs, fs::JoinPath(dir, entry.name), levels - 1, found));
-  }
-  return absl::OkStatus();
-}
-
-}  // namespace
 
 absl::StatusOr<int64_t> CleanDirectory(fs::FileSystem& fs,
                                        const compact::CleanRequest& request,
@@ -79,8 +56,12 @@ absl::StatusOr<int64_t> CleanAbortedWrites(hive::MetastoreClient& client,
                                            int64_t limit,
                                            const StopCheck& check_stop) {
   std::set<std::string> directories;
-  SKEP_RETURN_IF_ERROR(FindPartitionDirectories(
-      fs, table.directory, table.table.schema.partition_columns.size(), directories));
+  const size_t levels = table.table.schema.partition_columns.size();
+  const auto visit = [&](const table::WalkedDirectory& dir) {
+    if (dir.level == levels) directories.insert(dir.path);
+    return table::MissingIfNotFound(dir.entries.status(), dir.path);
+  };
+  SKEP_RETURN_IF_ERROR(table::WalkPartitions(fs, table.directory, levels, visit));
   if (table.IsPartitionedTable()) {
     SKEP_RETURN_IF_ERROR(client.ForEachPartition(table.table.name, [&](const hive::Partition& one) {
       if (ForbidsCleanup(one.parameters)) {

@@ -67,7 +67,7 @@ state::ClaimedCompaction ClaimOf(const hive::CompactionInfoStruct& info, const T
   claimed.row.type = TypeOf(info.type);
   claimed.row.highest_write_id = WriteId(info.highestWriteId);
   if (claimed.row.type == CompactionType::kRebalance) claimed.row.buckets = info.numberOfBuckets;
-  if (duties::DirectoryOf(target.table, target.partition) == target.directory) {
+  if (PartitionDirectory(target.table.location, target.partition) == target.directory) {
     claimed.row.partition = target.partition;
   } else {  // a partition with a location of its own is compacted like a table
     claimed.table.location = target.directory;

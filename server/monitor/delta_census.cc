@@ -5,6 +5,7 @@
 
 #include "server/duties/table_facts.h"
 #include "server/monitor/blocking_read.h"
+#include "storage/acid/names.h"
 
 namespace skep::monitor {
 
@@ -46,9 +47,9 @@ bool DeltaCensus::Count(const Key& key) {
   const std::optional<TableRow>& row = *table;
   if (!row) return true;
   const int64_t deltas = std::ranges::count_if(
-      fs_.List(duties::DirectoryOf(*row, key.second)).value_or(std::vector<fs::DirEntry>()),
+      fs_.List(PartitionDirectory(row->location, key.second)).value_or(std::vector<fs::DirEntry>()),
       [](const fs::DirEntry& entry) {
-        return entry.name.starts_with("delta_") || entry.name.starts_with("delete_delta_");
+        return acid::DirKindOf(entry.name).value_or(acid::DirKind::kBase) != acid::DirKind::kBase;
       });
   if (deltas > 0) entries_[key] = {{row->name, key.second, deltas}, pass_};
   return true;

@@ -28,7 +28,7 @@ absl::StatusOr<bool> FindUsedDirectories(fs::FileSystem& fs,
   if (check.is_new) names.insert(names.begin(), check.directory);
   bool found = false;
   for (const std::string& name : names) {
-    const auto entries = fs.List(fs::JoinPath(check.location, name));
+    const auto entries = fs.List(PartitionDirectory(check.location, name));
     // A directory that cannot be listed may hold files.
     if (entries.ok() ? entries->empty() : absl::IsNotFound(entries.status())) continue;
     command.used_directories.emplace_back(check.table, name);
@@ -40,7 +40,7 @@ absl::StatusOr<bool> FindUsedDirectories(fs::FileSystem& fs,
 absl::Status CreatePartitionDirectory(fs::FileSystem& fs, const state::PartitionCheck& check) {
   // Creating the table's own directory would make an unmounted warehouse look empty.
   if (!check.is_new || !fs.Stat(check.location).ok()) return absl::OkStatus();
-  return Annotate(fs.CreateDirectories(fs::JoinPath(check.location, check.directory)),
+  return Annotate(fs.CreateDirectories(PartitionDirectory(check.location, check.directory)),
                   "new partition " + check.directory);
 }
 

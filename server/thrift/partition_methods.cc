@@ -11,7 +11,7 @@ namespace {
 std::string CheckPartition(const TableRow& table, const hive::Partition& partition) {
   std::string name = Check(hive::PartitionNameOf(table, partition));
   const std::string& location = partition.sd.location;
-  if (!location.empty() && PathOfLocation(location) != fs::JoinPath(table.location, name))
+  if (!location.empty() && PathOfLocation(location) != PartitionDirectory(table.location, name))
     Unsupported("keep the partition " + name + " at " + location, "put it in " + table.location);
   return name;
 }

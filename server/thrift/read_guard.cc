@@ -135,10 +135,12 @@ absl::Status ReadGuard::Check(Scan scan) {
     const FileRecord& record = scan.partitions[task.index];
     const std::string& partition = record.partition;
     SKEP_ASSIGN_OR_RETURN(const acid::Listing listing, ListAndVerify(scan.now, record));
-    SKEP_ASSIGN_OR_RETURN(
-        found[task.index],
-        compact::FindTrinoMisread(
-            fs_, duties::DirectoryOf(table, partition), listing, scan.write_ids, visibility));
+    SKEP_ASSIGN_OR_RETURN(found[task.index],
+                          compact::FindTrinoMisread(fs_,
+                                                    PartitionDirectory(table.location, partition),
+                                                    listing,
+                                                    scan.write_ids,
+                                                    visibility));
     if (!remembers || found[task.index]) return absl::OkStatus();
     const absl::MutexLock lock(&mutex_);
     if (Passed& passed = passed_[table.id]; passed.write_ids == ids)
@@ -176,7 +178,8 @@ absl::StatusOr<acid::Listing> ReadGuard::ListAndVerify(const state::TableView& n
       duties::AuditPartition(fs_, now, record, duties::AuditMode::kVerify);
   if (!audit.ok()) {
     // The engine may be able to read what the daemon cannot.
-    auto listing = table::ListDirectory(fs_, duties::DirectoryOf(now.table, record.partition));
+    auto listing =
+        table::ListDirectory(fs_, PartitionDirectory(now.table.location, record.partition));
     if (absl::IsNotFound(listing.status())) return acid::Listing();
     return listing;
   }

@@ -174,10 +174,12 @@ bool IsStreamingDelta(const AcidDirName& dir) {
          dir.visibility.is_none();
 }
 
-bool IsAcidDirName(std::string_view name) {
-  const auto parsed = ParseDirName(name);
-  return parsed.ok() && parsed->has_value();
+std::optional<DirKind> DirKindOf(std::string_view name) {
+  const auto parsed = ParseDirName(name).value_or(std::nullopt);
+  return parsed ? std::optional(parsed->kind) : std::nullopt;
 }
+
+bool IsAcidDirName(std::string_view name) { return DirKindOf(name).has_value(); }
 
 DataFileName ParseFileName(std::string_view name) {
   DataFileName file{.name = std::string(name)};

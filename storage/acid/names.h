@@ -59,6 +59,8 @@ std::string DeltaDirName(DirKind kind,
 // partition directory, a foreign name). Errors: kMalformedDirectory where the name begins like one
 // and does not parse, or min > max (N-6).
 absl::StatusOr<std::optional<AcidDirName>> ParseDirName(std::string_view name);
+// The kind of base or delta that `name` parses as, if any.
+std::optional<DirKind> DirKindOf(std::string_view name);
 // True if `name` parses as a base, delta or delete delta.
 bool IsAcidDirName(std::string_view name);
 // Whether the name is that of a stream's batch, whose files grow with each commit.

@@ -1,5 +1,3 @@
-#include <algorithm>
-#include <span>
 #include <string>
 #include <utility>
 #include <vector>
@@ -118,40 +116,6 @@ class Lister {
   acid::Listing listing_;
 };
 
-absl::Status WalkPartitions(fs::FileSystem& fs,
-                            const std::string& dir,
-                            const std::string& prefix,
-                            std::span<const Column> columns,
-                            std::vector<std::string>* out) {
-  if (columns.empty()) {
-    out->push_back(prefix);
-    return absl::OkStatus();
-  }
-  absl::StatusOr<std::vector<fs::DirEntry>> entries = fs.List(dir);
-  if (!prefix.empty()) SKEP_RETURN_IF_ERROR(GoneIfNotFound(entries.status(), dir));
-  SKEP_RETURN_IF_ERROR(entries.status());
-  for (const fs::DirEntry& entry : *entries) {
-    // The name of a partition column may begin with an underscore.
-    const bool hidden =
-        acid::IsHiddenName(entry.name) && !entry.name.starts_with(columns.front().name + "=");
-    if (hidden || entry.kind == fs::EntryKind::kFile) continue;
-    const std::string path = fs::JoinPath(dir, entry.name);
-    if (entry.kind != fs::EntryKind::kDirectory) {
-      return MalformedError(path, "is neither a file nor a directory");
-    }
-    if (entry.name.find('=') == std::string::npos) {
-      return MalformedError(
-          path,
-          fmt::format(
-              "is where a partition directory column=value is expected, {} level(s) above the data",
-              columns.size()));
-    }
-    const std::string name = prefix.empty() ? entry.name : prefix + "/" + entry.name;
-    SKEP_RETURN_IF_ERROR(WalkPartitions(fs, path, name, columns.subspan(1), out));
-  }
-  return absl::OkStatus();
-}
-
 }  // namespace
 
 absl::StatusOr<acid::Listing> ListDirectory(fs::FileSystem& fs, const std::string& dir) {
@@ -163,20 +127,6 @@ absl::StatusOr<acid::Listing> ListDirectory(fs::FileSystem& fs, const std::strin
     const bool moved = ReasonOf(listing.status()) == ErrorReason::kNotEnoughHistory;
     if (!moved || attempt == kListAttempts) return listing;
   }
-}
-
-absl::StatusOr<std::vector<std::string>> ListPartitionDirectories(
-    fs::FileSystem& fs, const std::string& table_dir, const std::vector<Column>& columns) {
-  std::vector<std::string> names;
-  SKEP_RETURN_IF_ERROR(WalkPartitions(fs, table_dir, "", columns, &names));
-  std::sort(names.begin(), names.end());
-  return names;
-}
-
-absl::StatusOr<std::vector<std::string>> ListPartitionDirectories(fs::FileSystem& fs,
-                                                                  const std::string& table_dir,
-                                                                  size_t levels) {
-  return ListPartitionDirectories(fs, table_dir, std::vector<Column>(levels));
 }
 
 }  // namespace skep::table

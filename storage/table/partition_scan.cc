@@ -13,6 +13,7 @@
 #include "storage/model/errors.h"
 #include "storage/model/names.h"
 #include "storage/model/partition_value.h"
+#include "storage/model/table.h"
 #include "storage/table/schema_inference.h"
 #include "storage/table/source_errors.h"
 #include "storage/table/unread_files.h"
@@ -67,7 +68,7 @@ absl::Status CheckPartitionSpelling(const std::string& table_dir,
   for (const Column& column : partition_columns) columns.push_back(AsciiLower(column.name));
   for (const std::string& partition : partitions) {
     if (partition.empty()) continue;
-    const std::string path = fs::JoinPath(table_dir, partition);
+    const std::string path = PartitionDirectory(table_dir, partition);
     absl::StatusOr<PartitionSpec> spec = ParsePartition(partition);
     if (!spec.ok())
       return MalformedError(path, "is not a partition directory: " + MessageOf(spec.status()));
@@ -141,7 +142,7 @@ absl::Status CheckDeclaredPartitions(fs::FileSystem& fs,
                     Printable(equal->second)));
   }
   for (const std::string& partition : partitions) {
-    const std::string dir = partition.empty() ? table_dir : fs::JoinPath(table_dir, partition);
+    const std::string dir = PartitionDirectory(table_dir, partition);
     SKEP_RETURN_IF_ERROR(CheckIsLeafPartition(fs, dir, schema.columns));
   }
   return absl::OkStatus();

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "storage/acid/names.h"
 #include "storage/base/text.h"
 #include "storage/fs/file_system.h"
 #include "storage/model/errors.h"
@@ -35,7 +36,7 @@ absl::Status MissingIfNotFound(const absl::Status& status, const std::string& di
 
 absl::Status LegacyError(const std::string& path, std::string_view evidence) {
   // Hive 2's compactor keeps update events, so compacting again would not help.
-  const bool in_base = fs::BaseName(fs::ParentPath(path)).starts_with("base_");
+  const bool in_base = acid::DirKindOf(fs::BaseName(fs::ParentPath(path))) == acid::DirKind::kBase;
   return MakeError(
       ErrorReason::kLegacyLayout,
       fmt::format(

@@ -31,17 +31,6 @@ namespace skep::table {
 // NOT_FOUND where the directory itself is absent.
 absl::StatusOr<acid::Listing> ListDirectory(fs::FileSystem& fs, const std::string& dir);
 
-// Names (k=v/k2=v2, as listed) of the leaf partition directories below a table with `levels`
-// partition columns, in byte order; one empty name for 0 levels. Files above the leaves are
-// ignored, as Hive does. Errors: kMalformedDirectory (a directory without '=', where a partition
-// has to be); NOT_FOUND.
-absl::StatusOr<std::vector<std::string>> ListPartitionDirectories(fs::FileSystem& fs,
-                                                                  const std::string& table_dir,
-                                                                  size_t levels);
-// The same for known columns, which also finds the partitions of a column such as `_day`.
-absl::StatusOr<std::vector<std::string>> ListPartitionDirectories(
-    fs::FileSystem& fs, const std::string& table_dir, const std::vector<Column>& columns);
-
 // The files at any depth of a base or delta, relative to it, without hidden names and markers.
 absl::StatusOr<std::vector<std::string>> ListVisibleFiles(fs::FileSystem& fs,
                                                           const std::string& dir);

@@ -7,6 +7,7 @@
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/model/errors.h"
+#include "storage/model/table.h"
 
 namespace skep::table {
 namespace {
@@ -93,7 +94,7 @@ bool IsSkippedEntry(const fs::DirEntry& entry) {
 }
 
 bool IsDropMarker(fs::FileSystem& fs, const std::string& dir, const fs::DirEntry& entry) {
-  if (!entry.name.starts_with("base_")) return false;
+  if (acid::DirKindOf(entry.name) != acid::DirKind::kBase) return false;
   const std::string base = fs::JoinPath(dir, entry.name);
   if (fs.Stat(fs::JoinPath(base, acid::kDroppedFile)).ok()) return true;
   const std::string path = fs::JoinPath(base, acid::kMetadataFile);
@@ -147,7 +148,7 @@ absl::StatusOr<std::vector<UnreadFile>> FindFilesOutsidePartitions(
   std::set<std::string> levels = {table_dir};
   for (const std::string& partition : partitions) {
     if (partition.empty()) return found;
-    leaves.insert(fs::JoinPath(table_dir, partition));
+    leaves.insert(PartitionDirectory(table_dir, partition));
     for (std::string up = fs::ParentPath(partition); !up.empty(); up = fs::ParentPath(up)) {
       levels.insert(fs::JoinPath(table_dir, up));
     }

@@ -168,7 +168,7 @@ size_t StatementWriter::Touch(const std::string& partition) {
         target_,
         options_,
         target_.kind == TableKind::kInsertOnly ? format_.get() : nullptr,
-        name.empty() ? target_.location : fs::JoinPath(target_.location, name)));
+        PartitionDirectory(target_.location, name)));
   }
   return entry->second;
 }

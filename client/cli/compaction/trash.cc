@@ -13,7 +13,9 @@
 #include "storage/base/text.h"
 #include "storage/fs/location.h"
 #include "storage/model/errors.h"
+#include "storage/model/table.h"
 #include "storage/table/manifest.h"
+#include "storage/table/partition_walk.h"
 
 namespace skep::cli {
 namespace {
@@ -37,27 +39,23 @@ absl::StatusOr<std::string> ResolveTrashTarget(Run& run, const std::string& targ
   if (resource.ok() && !run.io().fs.Stat(dir).ok()) {
     SKEP_ASSIGN_OR_RETURN(client::Session * session, run.session());
     SKEP_ASSIGN_OR_RETURN(const auto table, session->GetTable(resource->name()));
-    dir = fs::JoinPath(table.location, resource->partition);
+    if (table.location.empty())
+      return absl::NotFoundError(target + " is a view, which has no files and no trash");
+    dir = PartitionDirectory(table.location, resource->partition);
   }
   return run.io().fs.Canonical(dir);
 }
 
 // Does not validate the layout: the trash matters most when a table is damaged.
-absl::Status FindBatches(fs::FileSystem& fs,
-                         const std::string& dir,
-                         const std::string& partition,
-                         std::vector<FoundBatch>* found) {
-  SKEP_ASSIGN_OR_RETURN(const auto batches, compact::ListTrash(fs, dir));
-  for (const compact::TrashBatch& batch : batches) found->push_back({partition, dir, batch});
-  SKEP_ASSIGN_OR_RETURN(const auto entries, fs.List(dir));
-  for (const auto& [name, kind] : entries) {
-    if (kind != fs::EntryKind::kDirectory || name.find('=') == std::string::npos) continue;
-    SKEP_RETURN_IF_ERROR(FindBatches(fs,
-                                     fs::JoinPath(dir, name),
-                                     partition.empty() ? name : fs::JoinPath(partition, name),
-                                     found));
-  }
-  return absl::OkStatus();
+absl::StatusOr<std::vector<FoundBatch>> FindBatches(fs::FileSystem& fs, const std::string& top) {
+  std::vector<FoundBatch> found;
+  const auto visit = [&](const table::WalkedDirectory& dir) -> absl::Status {
+    SKEP_ASSIGN_OR_RETURN(const auto batches, compact::ListTrash(fs, dir.path));
+    for (const auto& batch : batches) found.push_back({dir.partition, dir.path, batch});
+    return dir.entries.status();
+  };
+  SKEP_RETURN_IF_ERROR(table::WalkPartitions(fs, top, table::kAnyPartitionLevel, visit));
+  return found;
 }
 
 absl::Status Measure(fs::FileSystem& fs, FoundBatch& found) {
@@ -118,8 +116,7 @@ absl::Status CheckRestoreDestination(fs::FileSystem& fs,
 
 // Returns the destination.
 absl::StatusOr<std::string> RestoreBatch(Run& run, FoundBatch& found, const std::string& to) {
-  std::string destination = to.empty() ? found.dir : to;
-  if (!to.empty() && !found.partition.empty()) destination = fs::JoinPath(to, found.partition);
+  std::string destination = to.empty() ? found.dir : PartitionDirectory(to, found.partition);
   SKEP_RETURN_IF_ERROR(CheckRestoreDestination(run.io().fs, found.dir, to, found.batch));
   SKEP_RETURN_IF_ERROR(Measure(run.io().fs, found));
   if (run.global().dry_run) return destination;
@@ -132,8 +129,7 @@ absl::StatusOr<std::string> RestoreBatch(Run& run, FoundBatch& found, const std:
 
 absl::StatusOr<int> RunCommand(Run& run, const TrashList& options) {
   SKEP_ASSIGN_OR_RETURN(const std::string dir, ResolveTrashTarget(run, options.target));
-  std::vector<FoundBatch> found;
-  SKEP_RETURN_IF_ERROR(FindBatches(run.io().fs, dir, "", &found));
+  SKEP_ASSIGN_OR_RETURN(std::vector<FoundBatch> found, FindBatches(run.io().fs, dir));
   Json batches = Json::array();
   std::vector<FoundBatch> listed;
   for (FoundBatch& one : found) {
@@ -152,8 +148,7 @@ absl::StatusOr<int> RunCommand(Run& run, const TrashList& options) {
 absl::StatusOr<int> RunCommand(Run& run, const TrashRestore& options) {
   SKEP_RETURN_IF_ERROR(CheckReplyOutput(run));
   SKEP_ASSIGN_OR_RETURN(const std::string dir, ResolveTrashTarget(run, options.target));
-  std::vector<FoundBatch> found;
-  SKEP_RETURN_IF_ERROR(FindBatches(run.io().fs, dir, "", &found));
+  SKEP_ASSIGN_OR_RETURN(std::vector<FoundBatch> found, FindBatches(run.io().fs, dir));
   const bool dry_run = run.global().dry_run;
   Json batches = Json::array();
   std::string text;

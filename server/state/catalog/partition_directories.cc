@@ -14,11 +14,11 @@ absl::Status PartitionDirectories::Use(TableId table, const std::string& directo
   if (expected == directory) return absl::OkStatus();
   return TableMayNot(row->name,
                      "commit to",
-                     fmt::format("{0}/{1} holds files, but the directory of that partition is {2}; "
-                                 "move them to {0}/{2} and commit again, or abort",
-                                 row->location,
-                                 directory,
-                                 expected));
+                     fmt::format("{} holds files, but the directory of that partition is {}; "
+                                 "move them to {} and commit again, or abort",
+                                 PartitionDirectory(row->location, directory),
+                                 expected,
+                                 PartitionDirectory(row->location, expected)));
 }
 
 std::string PartitionDirectories::Of(const Write& write) const {

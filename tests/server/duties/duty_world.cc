@@ -39,7 +39,7 @@ TableRow DutyWorld::Table(const std::string& name) const {
 }
 
 std::string DutyWorld::Dir(const std::string& name, const std::string& partition) const {
-  return DirectoryOf(Table(name), partition);
+  return PartitionDirectory(Table(name).location, partition);
 }
 
 TxnId DutyWorld::Open(TxnType type) {

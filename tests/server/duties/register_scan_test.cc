@@ -316,7 +316,7 @@ class RegisterFixtureTest : public RegisterScanTest {
       table::ScanOptions options;
       options.columns.emplace();
       auto scan = table::Scan::Open(fs_,
-                                    DirectoryOf(row, partition),
+                                    PartitionDirectory(row.location, partition),
                                     write_ids,
                                     VisibilityOf(row, AllTxnsVisible()),
                                     options);

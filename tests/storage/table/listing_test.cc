@@ -6,6 +6,7 @@
 #include <gtest/gtest.h>
 
 #include "storage/model/errors.h"
+#include "storage/table/partition_walk.h"
 #include "storage/table/sources.h"
 #include "tests/storage/table/acid_files.h"
 #include "tests/testing/fault_fs.h"
