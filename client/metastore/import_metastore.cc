@@ -35,21 +35,6 @@ TableSpec DefinitionOf(const TableRow& table) {
   return spec;
 }
 
-// The server asks for a newer list of write ids, which the user of an import cannot give.
-absl::Status ExplainShortList(const absl::Status& status) {
-  ErrorMetadata metadata = MetadataOf(status);
-  if (metadata["field"] != "valid_write_ids" || !metadata.contains("highWatermark")) return status;
-  return MakeError(
-      ReasonOf(status),
-      fmt::format(
-          "the metastore's list of write ids ends at {}, but {} has a higher one. Hive cuts "
-          "the list short after an aborted write: commit one more write to the table in "
-          "Hive, such as an INSERT of no rows, then stop its writers and import again",
-          metadata["highWatermark"],
-          Printable(metadata["path"])),
-      metadata);
-}
-
 class MetastoreImport {
  public:
   MetastoreImport(Session& session, const hive::ConnectionOptions& connection, bool dry_run)
@@ -105,7 +90,7 @@ class MetastoreImport {
     spec.dry_run = dry_run_;
     if (!dry_run_) SKEP_RETURN_IF_ERROR(CreateDatabase(name.database));
     auto found = session_.RegisterTable(spec);
-    SKEP_RETURN_IF_ERROR(ExplainShortList(found.status()));
+    SKEP_RETURN_IF_ERROR(found.status());
     entry.found = *std::move(found);
     entry.outcome = Outcome::kImported;
     if (!table->schema.partition_columns.empty() && entry.found.partitions != partitions) {

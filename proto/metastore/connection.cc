@@ -45,7 +45,7 @@ Connection::Connection(const ConnectionOptions& options, const Address& address)
     socket_ = std::make_shared<transport::TSocket>(address.host, address.port);
   }
   socket_->setConnTimeout(kConnectTimeoutMs);
-  socket_->setRecvTimeout(kCallTimeoutMs);
+  socket_->setRecvTimeout(kConnectTimeoutMs);
   socket_->setSendTimeout(kCallTimeoutMs);
   socket_->setKeepAlive(true);
   socket_->open();
@@ -55,6 +55,8 @@ Connection::Connection(const ConnectionOptions& options, const Address& address)
       absl::StrReplaceAll(options.principal, {{"_HOST", AsciiLower(address.host)}});
   transport_ = AuthenticateWithKerberos(transport_, principal, options.keytab);
 }
+
+void Connection::AllowSlowReplies() { socket_->setRecvTimeout(kCallTimeoutMs); }
 
 bool Connection::IsStale() const {
   pollfd descriptor{.fd = socket_->getSocketFD(), .events = POLLIN};

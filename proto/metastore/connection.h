@@ -14,6 +14,8 @@ class Connection {
   Connection(const ConnectionOptions& options, const Address& address);
 
   const std::shared_ptr<apache::thrift::transport::TTransport>& transport() { return transport_; }
+  // Until this is called replies must be prompt, so that a port of another protocol is noticed.
+  void AllowSlowReplies();
   // Between calls: whether the server has closed its end.
   bool IsStale() const;
 

@@ -64,7 +64,7 @@ absl::Status CurrentExceptionStatus() {
     return MakeError(ErrorReason::kMetastoreFailed,
                      Printable(error.what()) + "; see the metastore's log");
   } catch (const std::exception& error) {
-    return absl::UnavailableError(Printable(error.what()));
+    return MakeError(ErrorReason::kMetastoreUnavailable, Printable(error.what()));
   }
 }
 
@@ -91,13 +91,15 @@ absl::Status MetastoreClient::Connect() {
       auto link = std::make_unique<Link>(options_, address);
       std::vector<std::string> groups;
       if (options_.principal.empty()) link->stub.set_ugi(groups, UserName(::geteuid()), {});
+      link->connection.AllowSlowReplies();
       link_ = std::move(link);
       return absl::OkStatus();
     } catch (const std::exception&) {
       errors.push_back(Printable(address.uri) + ": " + MessageOf(CurrentExceptionStatus()));
     }
   }
-  return absl::UnavailableError(
+  return MakeError(
+      ErrorReason::kMetastoreUnavailable,
       fmt::format("cannot connect to the metastore at {}; check the address, and that the TLS and "
                   "Kerberos options match the metastore's",
                   JoinText(errors, "; ")));

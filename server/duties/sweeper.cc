@@ -11,6 +11,7 @@
 #include "storage/compact/replacement.h"
 #include "storage/compact/trash.h"
 #include "storage/fs/location.h"
+#include "storage/fs/storage_fault.h"
 #include "storage/model/errors.h"
 #include "storage/model/known_properties.h"
 
@@ -106,7 +107,8 @@ void Sweeper::VisitNext() {
   visit.began = clock_.MonoNow();
   current_.survey = SurveyTable(fs_, target, [this] { return pacer_.stopping(); });
   // Waiting for a server that is down is no load to make up for.
-  const int pause = fs::IsUnreachable(current_.survey.status()) ? 2 : 20;
+  const int pause =
+      fs::FaultOf(current_.survey.status()) == fs::StorageFault::kUnreachable ? 2 : 20;
   visit.not_before = visit.began + pause * (clock_.MonoNow() - visit.began);
   if (pacer_.stopping()) return Finish(absl::OkStatus());
   if (!current_.survey.ok()) return Judge();

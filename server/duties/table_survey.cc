@@ -9,6 +9,7 @@
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/fs/location.h"
+#include "storage/fs/storage_fault.h"
 #include "storage/model/errors.h"
 #include "storage/table/manifest.h"
 #include "storage/table/partition_walk.h"
@@ -134,7 +135,7 @@ absl::Status JudgeSurvey(fs::FileSystem& fs,
   }
   // A table that has passed once stays in service. So does one that only its clients may list.
   const bool refused = ReasonOf(survey.status()) == ErrorReason::kStorageUnreadable &&
-                       !fs::IsUnreachable(survey.status());
+                       fs::FaultOf(survey.status()) != fs::StorageFault::kUnreachable;
   if (!target.suspended_at || refused) return absl::OkStatus();
   if (absl::IsNotFound(survey.status())) {
     return table::MalformedError(

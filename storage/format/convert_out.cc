@@ -79,7 +79,8 @@ class Outward {
         return MakeError(
             ErrorReason::kValueOutOfRange,
             Text(time) + (unit_ == TimestampUnit::kMicro
-                              ? " has nanoseconds that microseconds cannot hold"
+                              ? " has nanoseconds that microseconds cannot hold; ask for "
+                                "nanoseconds (in Python, timestamps=\"ns\")"
                               : " is outside of what 64 bits of nanoseconds can hold"));
       }
       to[i] = value;

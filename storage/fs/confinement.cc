@@ -97,7 +97,7 @@ absl::Status LinkRefused(const Resolution& resolved,
                          std::string_view doing,
                          Access access) {
   return MakeError(
-      access == Access::kRead ? ErrorReason::kStorageUnreadable : ErrorReason::kStorageUnwritable,
+      RefusalOf(access),
       fmt::format("cannot {} {}: {} is a symbolic link to {}, outside the warehouse roots; remove "
                   "the link, replace it with what it points to, or add that directory to "
                   "warehouse.roots",

@@ -108,10 +108,6 @@ std::string PrintableLocation(std::string_view location) {
   return Printable(fmt::format("{}://***{}", uri->scheme, location.substr(location.rfind('@'))));
 }
 
-bool IsUnreachable(const absl::Status& status) {
-  return MetadataOf(status)["errno"] == "EHOSTUNREACH";
-}
-
 std::optional<Timestamp> DirectoryTime(FileSystem& fs, const std::string& dir) {
   if (!IsObjectStore(dir)) {
     const absl::StatusOr<FileInfo> info = fs.Stat(dir);

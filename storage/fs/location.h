@@ -38,9 +38,6 @@ std::string AbsoluteLocation(std::string_view directory, std::string_view given)
 // Printable, with any credentials replaced. For locations that have not been normalized.
 std::string PrintableLocation(std::string_view location);
 
-// Whether the error says that S3 or HDFS was down or overloaded through all attempts.
-bool IsUnreachable(const absl::Status& status);
-
 // When a directory last changed. S3 does not record that, so there it is the time of the newest
 // file directly inside, or nullopt if there is none. Also nullopt on an error.
 std::optional<Timestamp> DirectoryTime(FileSystem& fs, const std::string& dir);

@@ -41,30 +41,8 @@ std::string_view WayOut(int error, Access access) {
   }
 }
 
-bool MeansUnwritable(int error) {
-  return error == EROFS || error == EACCES || error == EPERM || error == ENOSPC || error == EDQUOT;
-}
-
-// What the place has, not this program: EBADF, EINVAL and their like stay its own faults.
-bool MeansUnreadable(int error) {
-  switch (error) {
-    case EACCES:
-    case EPERM:
-    case EIO:
-    case ESTALE:
-    case ELOOP:
-    case ENAMETOOLONG:
-    case EMFILE:
-    case ENFILE:
-    case ENXIO:
-    case ENODEV:
-    case ENOTCONN:
-    case ETIMEDOUT:
-      return true;
-    default:
-      return false;
-  }
-}
+// The other errors come from the disk, a mount, a link or a limit.
+bool MeansBug(int error) { return error == EBADF || error == EFAULT || error == EINVAL; }
 
 }  // namespace
 
@@ -79,18 +57,11 @@ absl::Status PosixError(int error, std::string_view doing, const std::string& pa
                                           name,
                                           WayOut(error, access));
   if (error == ENOENT || error == ENOTDIR) return absl::NotFoundError(message);
-  if (access == Access::kWrite) {
-    if (error == EEXIST || error == ENOTEMPTY) {
-      return MakeError(ErrorReason::kAlreadyExists, message, {{"name", path}});
-    }
-    if (MeansUnwritable(error)) {
-      return MakeError(ErrorReason::kStorageUnwritable, message, {{"path", path}, {"errno", name}});
-    }
-  }
-  if (access == Access::kRead && MeansUnreadable(error)) {
-    return MakeError(ErrorReason::kStorageUnreadable, message, {{"path", path}, {"errno", name}});
-  }
-  return MakeError(ErrorReason::kInternal, message, {{"path", path}, {"errno", name}});
+  if (access == Access::kWrite && (error == EEXIST || error == ENOTEMPTY))
+    return MakeError(ErrorReason::kAlreadyExists, message, {{"name", path}});
+  return MakeError(MeansBug(error) ? ErrorReason::kInternal : RefusalOf(access),
+                   message,
+                   {{"path", path}, {"errno", name}});
 }
 
 }  // namespace skep::fs

@@ -11,7 +11,7 @@
 
 namespace skep::fs {
 
-// Regular files only: a pipe or a directory is refused as kInternal instead of blocking or failing
+// Regular files only: a pipe or a directory is refused at once instead of blocking or failing
 // later.
 absl::StatusOr<std::unique_ptr<RandomAccessFile>> OpenPosixFileForRead(UniqueFd fd,
                                                                        const std::string& path);

@@ -27,7 +27,7 @@ absl::StatusOr<RegularFile> CheckRegularFile(UniqueFd fd, const std::string& pat
   struct stat info {};
   if (::fstat(fd.get(), &info) != 0) return PosixError(errno, "stat", path, Access::kRead);
   if (!S_ISREG(info.st_mode)) {
-    return MakeError(ErrorReason::kInternal,
+    return MakeError(RefusalOf(access),
                      fmt::format("cannot {} {}: it is not a regular file",
                                  access == Access::kRead ? "read" : "write",
                                  Printable(path)),

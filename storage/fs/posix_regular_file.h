@@ -15,7 +15,7 @@ struct RegularFile {
   int64_t size = 0;
 };
 
-// `flags`: O_RDONLY or O_RDWR. What is no regular file is refused as kInternal, and a pipe is not
+// `flags`: O_RDONLY or O_RDWR. What is no regular file is refused at once, and a pipe is not
 // waited for. Errors of the system: as PosixError, the file's use being `access`.
 absl::StatusOr<RegularFile> OpenRegularFile(const std::string& path, int flags, Access access);
 

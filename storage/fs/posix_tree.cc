@@ -84,7 +84,7 @@ absl::Status RemoveDirectoryAt(int parent,
                                int depth) {
   if (depth > kMaxDepth) {
     return MakeError(
-        ErrorReason::kInternal,
+        ErrorReason::kStorageUnwritable,
         fmt::format("cannot remove {}: more than {} levels deep", Printable(path), kMaxDepth),
         {{"path", path}, {"errno", "ELOOP"}});
   }

@@ -78,6 +78,8 @@ constexpr std::array kReasons = {
     ReasonEntry{
         ErrorReason::kCompactionFailed, "COMPACTION_FAILED", StatusCode::kFailedPrecondition},
     ReasonEntry{ErrorReason::kMetastoreFailed, "METASTORE_FAILED", StatusCode::kFailedPrecondition},
+    ReasonEntry{
+        ErrorReason::kMetastoreUnavailable, "METASTORE_UNAVAILABLE", StatusCode::kUnavailable},
 };
 
 constexpr bool InEnumOrder() {

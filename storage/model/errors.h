@@ -57,6 +57,7 @@ enum class ErrorReason {
   kNoSuchPartition,
   kCompactionFailed,
   kMetastoreFailed,
+  kMetastoreUnavailable,
 };
 
 using ErrorMetadata = std::map<std::string, std::string>;

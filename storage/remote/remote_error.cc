@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "storage/base/text.h"
+#include "storage/fs/storage_fault.h"
 #include "storage/model/errors.h"
 
 namespace skep::fs::remote {
@@ -11,10 +12,8 @@ absl::Status RemoteError(Failure failure, const Operation& operation, std::strin
   const std::string message =
       Printable(fmt::format("cannot {} {}: {}", operation.verb, operation.path, detail));
   const auto refused = [&](const char* error) {
-    return MakeError(operation.access == Access::kWrite ? ErrorReason::kStorageUnwritable
-                                                        : ErrorReason::kStorageUnreadable,
-                     message,
-                     {{"path", operation.path}, {"errno", error}});
+    return MakeError(
+        RefusalOf(operation.access), message, {{"path", operation.path}, {"errno", error}});
   };
   switch (failure) {
     case Failure::kNotFound:
@@ -37,6 +36,6 @@ absl::Status RemoteError(Failure failure, const Operation& operation, std::strin
   return refused("EIO");
 }
 
-bool IsDenied(const absl::Status& status) { return MetadataOf(status)["errno"] == "EACCES"; }
+bool IsDenied(const absl::Status& status) { return FaultOf(status) == StorageFault::kDenied; }
 
 }  // namespace skep::fs::remote

@@ -39,11 +39,6 @@ std::string_view Remedy(const absl::Status& status) {
     case ErrorReason::kMalformedDirectory:
       return "Nothing was changed. Restore missing files from a backup, or move foreign ones out.";
     case ErrorReason::kInternal:
-      // With an errno it is the system that failed a call: which of the two is at fault is open.
-      if (MetadataOf(status).contains("errno")) {
-        return "Check the filesystem and the kernel log; if both are healthy, please report it "
-               "with this line.";
-      }
       return "This is a bug in Skep. Please report it with this line.";
     default:
       return "";
@@ -89,8 +84,7 @@ std::string ErrorText(std::string_view what,
   std::string_view remedy = Remedy(status);
   if (SaysIt(message, remedy)) remedy = "";
   std::string connection;
-  if (reason == ErrorReason::kUnspecified && status.code() == absl::StatusCode::kUnavailable &&
-      message.find("the metastore at") == std::string::npos) {
+  if (reason == ErrorReason::kUnspecified && status.code() == absl::StatusCode::kUnavailable) {
     connection = "No answer from " + std::string(endpoint) +
                  ": is skepd running there (systemctl status skepd)? To use another server, give "
                  "--endpoint.";

@@ -1,6 +1,5 @@
 """The result of a read."""
 
-import contextlib
 import warnings
 from collections.abc import Callable, Iterable, Iterator
 from typing import TYPE_CHECKING, Any, Literal, TypeAlias
@@ -8,7 +7,7 @@ from typing import TYPE_CHECKING, Any, Literal, TypeAlias
 import pyarrow as pa
 
 from skep import _native
-from skep._errors import InvalidArgumentError, UnreadFileWarning, choose
+from skep._errors import UnreadFileWarning, choose
 
 if TYPE_CHECKING:
     import pandas
@@ -81,20 +80,9 @@ def warn_unread(messages: Iterable[str]) -> None:
         warnings.warn(message, UnreadFileWarning, stacklevel=3)
 
 
-@contextlib.contextmanager
-def hinting_at_nanoseconds() -> Iterator[None]:
-    try:
-        yield
-    except InvalidArgumentError as error:
-        if "has nanoseconds" in str(error):
-            error.args = (f'{error}; read it with timestamps="ns"',)
-        raise
-
-
 def _batches(reader: _native.Reader) -> Iterator[pa.RecordBatch]:
     while True:
-        with hinting_at_nanoseconds():
-            batch = reader.next()
+        batch = reader.next()
         warn_unread(reader.take_warnings())
         if batch is None:
             return

@@ -14,7 +14,7 @@ from skep import _native
 from skep._convert import to_array
 from skep._errors import invalid
 from skep._interrupt import interruptible
-from skep._rows import Rows, TimeUnit, hinting_at_nanoseconds, is_nanoseconds
+from skep._rows import Rows, TimeUnit, is_nanoseconds
 
 
 class SqlWarning(UserWarning):
@@ -60,10 +60,9 @@ class Connections:
             self._local.connection = _Connection(self._session)
             self._all.add(self._local.connection)
         native: _native.Sql = self._local.connection.native
-        with hinting_at_nanoseconds():
-            batches, message, notes = interruptible(
-                lambda: native.execute(statement, row, nanoseconds), native.interrupt, until_done=True
-            )
+        batches, message, notes = interruptible(
+            lambda: native.execute(statement, row, nanoseconds), native.interrupt, until_done=True
+        )
         for note in notes:
             warnings.warn(note, SqlWarning, stacklevel=3)
         return SqlResult(batches, message)

@@ -8,6 +8,7 @@
 #include "storage/base/crc32c.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/fs/storage_fault.h"
 #include "storage/meta/log/little_endian.h"
 #include "storage/meta/sqlite/file_care.h"
 #include "storage/model/errors.h"
@@ -192,8 +193,7 @@ absl::Status RemoveSegments(fs::FileSystem& fs, const std::string& store_path) {
 absl::Status StoreError(const absl::Status& status) {
   if (status.ok()) return status;
   const ErrorMetadata metadata = MetadataOf(status);
-  const auto error = metadata.find("errno");
-  if (error != metadata.end() && (error->second == "ENOSPC" || error->second == "EDQUOT")) {
+  if (fs::FaultOf(status) == fs::StorageFault::kFull) {
     return MakeError(ErrorReason::kStoreFull, MessageOf(status), metadata);
   }
   if (absl::IsNotFound(status) || ReasonOf(status) == ErrorReason::kCorruptFile) {

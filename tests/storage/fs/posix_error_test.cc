@@ -85,24 +85,25 @@ TEST(PosixError, ATakenNameIsAlreadyExists) {
   }
 }
 
-TEST(PosixError, EverythingElseIsInternalByName) {
+TEST(PosixError, OnlyAWrongCallIsInternal) {
   struct Case {
     int error;
     Access access;
     std::string name;
+    ErrorReason reason = ErrorReason::kInternal;
   };
   const std::vector<Case> cases = {
-      {EIO, Access::kWrite, "EIO"},
+      {EIO, Access::kWrite, "EIO", ErrorReason::kStorageUnwritable},
       {EBADF, Access::kRead, "EBADF"},
       {EINVAL, Access::kRead, "EINVAL"},
-      {EISDIR, Access::kRead, "EISDIR"},
-      {EXDEV, Access::kWrite, "EXDEV"},
-      {99999, Access::kWrite, "99999"},
+      {EISDIR, Access::kRead, "EISDIR", ErrorReason::kStorageUnreadable},
+      {EXDEV, Access::kWrite, "EXDEV", ErrorReason::kStorageUnwritable},
+      {99999, Access::kWrite, "99999", ErrorReason::kStorageUnwritable},
   };
   for (const Case& c : cases) {
     SCOPED_TRACE(c.name);
     const absl::Status status = PosixError(c.error, "read", "/w/f", c.access);
-    EXPECT_THAT(status, HasReason(ErrorReason::kInternal));
+    EXPECT_THAT(status, HasReason(c.reason));
     EXPECT_EQ(MetadataOf(status), (ErrorMetadata{{"path", "/w/f"}, {"errno", c.name}}));
   }
 }

@@ -120,8 +120,8 @@ TEST_F(PosixFile, CutShortUnderItsReaderIsCorrupt) {
 
 TEST_F(PosixFile, IsRefusedForReadingIfItIsNotRegular) {
   ASSERT_EQ(::mkfifo((dir_ / "pipe").c_str(), 0600), 0);
-  EXPECT_THAT(fs_.OpenForRead(dir_ / "pipe"), HasReason(ErrorReason::kInternal));
-  EXPECT_THAT(fs_.OpenForRead(dir_.path()), HasReason(ErrorReason::kInternal));
+  EXPECT_THAT(fs_.OpenForRead(dir_ / "pipe"), HasReason(ErrorReason::kStorageUnreadable));
+  EXPECT_THAT(fs_.OpenForRead(dir_.path()), HasReason(ErrorReason::kStorageUnreadable));
   EXPECT_THAT(fs_.OpenForRead(dir_ / "none"), StatusIs(absl::StatusCode::kNotFound));
 }
 

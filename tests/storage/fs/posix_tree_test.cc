@@ -95,7 +95,7 @@ TEST_F(PosixTree, RemoveFileTakesFilesOnly) {
   EXPECT_THAT(fs_.RemoveFile(dir_ / "f"), IsOk());
   EXPECT_FALSE(Exists("f"));
   EXPECT_THAT(fs_.RemoveFile(dir_ / "f"), IsOk());
-  EXPECT_THAT(fs_.RemoveFile(dir_ / "d"), HasReason(ErrorReason::kInternal));
+  EXPECT_THAT(fs_.RemoveFile(dir_ / "d"), HasReason(ErrorReason::kStorageUnwritable));
   EXPECT_TRUE(Exists("d"));
 }
 
@@ -136,7 +136,7 @@ TEST_F(PosixTree, RemoveTreeStopsAtAnAbsurdDepth) {
   for (int i = 0; i < 210; ++i) path += "/d";
   ASSERT_THAT(fs_.CreateDirectories(path), IsOk());
   const absl::Status status = fs_.RemoveTree(dir_ / "t");
-  EXPECT_THAT(status, HasReason(ErrorReason::kInternal));
+  EXPECT_THAT(status, HasReason(ErrorReason::kStorageUnwritable));
   EXPECT_THAT(status, HasMessage(HasSubstr("levels deep")));
   EXPECT_TRUE(Exists("t"));
 }
