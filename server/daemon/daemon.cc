@@ -8,7 +8,6 @@
 #include <absl/synchronization/notification.h>
 #include <absl/time/time.h>
 
-#include "server/daemon/restore.h"
 #include "server/daemon/security.h"
 #include "server/daemon/setting_table.h"
 #include "server/daemon/store_options.h"
@@ -20,7 +19,6 @@
 #include "storage/base/log.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
-#include "storage/meta/sqlite/backup.h"
 #include "storage/model/errors.h"
 
 namespace skep::daemon {
@@ -72,7 +70,7 @@ absl::Duration Until(std::chrono::system_clock::time_point deadline) {
 }  // namespace
 
 Daemon::Daemon(const Settings& settings, DaemonHooks hooks)
-    : settings_(settings), hooks_(std::move(hooks)) {
+    : settings_(settings), hooks_(std::move(hooks)), backend_(BackendOf(settings, clock_.Now())) {
   facts_.version = kVersion;
   facts_.start_time = clock_.Now();
   facts_.store_path = settings.store.path;
@@ -124,11 +122,9 @@ std::vector<loop::Service> Daemon::Wrapped(std::vector<loop::Service> services) 
 
 ExitCode Daemon::OpenStore(absl::Status* status) {
   notifier_.Status("opening the store");
-  meta::LogSqliteVersion();
-  *status = CheckNoRestorePending(settings_);
+  *status = backend_->CheckNoRestorePending();
   if (!status->ok()) return kExitConfig;
-  absl::StatusOr<std::unique_ptr<meta::MetaStore>> store =
-      meta::OpenStore(FormOf(settings_), StoreOptionsOf(settings_, clock_.Now()));
+  absl::StatusOr<std::unique_ptr<meta::MetaStore>> store = backend_->Open();
   if (!store.ok()) {
     *status = store.status();
     return ExitCodeOfStore(*status);
@@ -181,10 +177,10 @@ ExitCode Daemon::Serve(absl::Status* status) {
       *pool_,
       clock_,
       fs_);
-  restore_unreviewed_ = unconfined_fs_.Stat(RestoreReportPath(settings_)).ok();
+  restore_report_ = backend_->UnreviewedRestore();
   DescribeSettings()();
   dependencies_ = std::make_unique<rpc::Dependencies>(
-      rpc::Dependencies{server_->port(), *pool_, fs_, *desk_, facts_});
+      rpc::Dependencies{server_->port(), *pool_, fs_, *desk_, facts_, backend_.get()});
   std::vector<loop::Service> services = rpc::MakeServices(*dependencies_);
   queue_ = std::make_unique<duties::LocalQueue>(*port_);
   services.push_back(rpc::MakeWorkerService(*queue_, server_->port()));
@@ -307,12 +303,12 @@ void Daemon::StartDuties() {
   duties::Duties::Options options;
   options.initiator->interval = settings_.initiator.interval;
   options.initiator->rules = Rules();
-  if (!settings_.initiator.enabled || restore_unreviewed_) options.initiator.reset();
+  if (!settings_.initiator.enabled || !restore_report_.empty()) options.initiator.reset();
   options.cleaner->interval = settings_.cleaner.interval;
   options.cleaner->retry = settings_.cleaner.retry_base;
   options.cleaner->max_retry = 16 * settings_.cleaner.retry_base;
   options.cleaner->use_trash = settings_.cleaner.trash_retention.count() > 0;
-  if (!settings_.cleaner.enabled || restore_unreviewed_) options.cleaner.reset();
+  if (!settings_.cleaner.enabled || !restore_report_.empty()) options.cleaner.reset();
   options.sweeper = {.interval = std::min<std::chrono::milliseconds>(settings_.cleaner.interval,
                                                                      std::chrono::seconds(5)),
                      .clean = options.cleaner.has_value(),
@@ -333,8 +329,8 @@ void Daemon::StartDuties() {
 }
 
 std::function<void()> Daemon::DescribeSettings() {
-  const std::string report = restore_unreviewed_ ? RestoreReportPath(settings_) : "";
-  if (restore_unreviewed_) {
+  const std::string report = restore_report_;
+  if (!report.empty()) {
     Log(LogLevel::kWarn,
         "restore.unreviewed",
         {{"report", report},
@@ -342,17 +338,17 @@ std::function<void()> Daemon::DescribeSettings() {
           "the initiator and the cleaner are off until this file is removed and skepd is "
           "reloaded"}});
   }
-  const bool cleaner = settings_.cleaner.enabled && !restore_unreviewed_;
+  const bool cleaner = settings_.cleaner.enabled && restore_report_.empty();
   desk_->Configure(Rules(), {cleaner, settings_.compactor.workers > 0});
   const std::string directory = settings_.backup.directory.empty()
-                                    ? fs::JoinPath(fs::ParentPath(settings_.store.path), "backup")
+                                    ? backend_->DefaultBackupDirectory()
                                     : settings_.backup.directory;
   return [this,
           settings = settings_,
           report,
           cleaner,
           directory,
-          last = meta::LastBackupTime(settings_.store.path, directory)] {
+          last = backend_->LastBackupTime(directory)] {
     facts_.initiator = settings.initiator.enabled && report.empty();
     facts_.workers = settings.compactor.workers;
     facts_.cleaner = cleaner;
@@ -385,13 +381,13 @@ absl::Status Daemon::Reconfigure(const Settings& settings) {
     guard_->SetPolicy(std::move(policy));
     guard_->SetAuditLog(std::move(audit));
   });
-  const bool unreviewed = unconfined_fs_.Stat(RestoreReportPath(settings)).ok();
-  const bool restart =
-      unreviewed != restore_unreviewed_ || settings.initiator != settings_.initiator ||
-      settings.compactor != settings_.compactor || settings.cleaner != settings_.cleaner;
+  const std::string report = backend_->UnreviewedRestore();
+  const bool restart = report != restore_report_ || settings.initiator != settings_.initiator ||
+                       settings.compactor != settings_.compactor ||
+                       settings.cleaner != settings_.cleaner;
   if (restart) StopDuties(std::chrono::system_clock::now());
   settings_ = settings;
-  restore_unreviewed_ = unreviewed;
+  restore_report_ = report;
   server_->port().Post(DescribeSettings());
   if (restart) StartDuties();
   return absl::OkStatus();

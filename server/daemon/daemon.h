@@ -30,7 +30,7 @@
 #include "server/thrift/thrift_server.h"
 #include "storage/base/thread_executor.h"
 #include "storage/fs/confined_file_system.h"
-#include "storage/meta/open_store.h"
+#include "storage/meta/store_backend.h"
 #include "storage/remote/uri_file_system.h"
 
 namespace skep::daemon {
@@ -90,10 +90,11 @@ class Daemon {
   duties::InitiatorRules Rules() const;
 
   Settings settings_;
-  bool restore_unreviewed_ = false;
+  std::string restore_report_;  // set while it is unreviewed
   const DaemonHooks hooks_;
   std::function<void()> on_fatal_;
   SystemClock clock_;
+  const std::unique_ptr<meta::StoreBackend> backend_;
   fs::UriFileSystem unconfined_fs_;
   fs::ConfinedFileSystem fs_{unconfined_fs_, [roots = settings_.warehouse.roots] { return roots; }};
   Notifier notifier_;

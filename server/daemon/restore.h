@@ -3,8 +3,6 @@
 #include <string>
 #include <vector>
 
-#include <absl/status/status.h>
-
 #include "server/daemon/settings.h"
 
 namespace skep::daemon {
@@ -19,13 +17,5 @@ struct RestoreOptions {
 // `skepd restore`: installs a backup as the store, reconciled with the warehouse. Prints a report
 // and returns the exit code.
 int RestoreStore(const Settings& settings, const RestoreOptions& options);
-
-// While this file exists, the initiator and the cleaner are off.
-inline std::string RestoreReportPath(const Settings& settings) {
-  return settings.store.path + "-restored";
-}
-
-// Fails if a restore was interrupted while it replaced the store's files.
-absl::Status CheckNoRestorePending(const Settings& settings);
 
 }  // namespace skep::daemon

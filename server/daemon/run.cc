@@ -205,8 +205,9 @@ int Run(int argc, char** argv, DaemonHooks hooks) {
     return kExitOk;
   }
   if (!line.check_store.empty()) {
-    return CheckStoreFiles(config.settings,
-                           line.check_store == "deep" ? CheckDepth::kDeep : CheckDepth::kQuick);
+    return CheckStoreFiles(
+        config.settings,
+        line.check_store == "deep" ? meta::CheckDepth::kDeep : meta::CheckDepth::kQuick);
   }
   if (line.restore) return RestoreStore(config.settings, *line.restore);
   Signals::Block();

@@ -7,14 +7,11 @@
 #include "server/daemon/exit_codes.h"
 #include "server/daemon/version.h"
 #include "storage/base/text.h"
+#include "storage/meta/local_backend.h"
 
 namespace skep::daemon {
 
-meta::StoreForm FormOf(const Settings& settings) {
-  return settings.store.form == "tables" ? meta::StoreForm::kTables : meta::StoreForm::kLog;
-}
-
-meta::LogStoreOptions StoreOptionsOf(const Settings& settings, Timestamp now) {
+std::unique_ptr<meta::StoreBackend> BackendOf(const Settings& settings, Timestamp now) {
   meta::LogStoreOptions options;
   options.tables.path = settings.store.path;
   options.tables.synchronous = settings.store.synchronous == "extra"
@@ -24,14 +21,13 @@ meta::LogStoreOptions StoreOptionsOf(const Settings& settings, Timestamp now) {
   options.tables.now = now;
   options.reserve_bytes = settings.store.reserve;
   options.tables.program = std::string("skepd ") + kVersion;
-  return options;
+  const bool tables = settings.store.form == "tables";
+  return meta::MakeLocalBackend(tables ? meta::StoreForm::kTables : meta::StoreForm::kLog, options);
 }
 
-int CheckStoreFiles(const Settings& settings, CheckDepth depth) {
+int CheckStoreFiles(const Settings& settings, meta::CheckDepth depth) {
   const absl::StatusOr<std::vector<std::string>> findings =
-      meta::CheckStore(StoreOptionsOf(settings, SystemClock().Now()),
-                       depth == CheckDepth::kDeep ? meta::SqliteStore::Depth::kDeep
-                                                  : meta::SqliteStore::Depth::kQuick);
+      BackendOf(settings, SystemClock().Now())->Check(depth);
   if (!findings.ok()) {
     std::fputs(
         fmt::format("skepd: cannot check the store: {}\n", MessageOf(findings.status())).c_str(),

@@ -16,7 +16,6 @@
 #include "server/rpc/unary.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
-#include "storage/meta/sqlite/backup.h"
 #include "storage/model/errors.h"
 
 #include "proto/skep/v1/admin_service.pb.h"
@@ -231,17 +230,17 @@ absl::Status ExplainCompaction(const Dependencies& d,
 }
 
 absl::Status CreateBackup(const Dependencies& d, Context& context) {
+  if (d.store == nullptr) return MakeError(ErrorReason::kNotSupported, "this store has no backups");
   // A backup copies the tables, and would lack what is only in the log.
   SKEP_RETURN_IF_ERROR(Annotate(context.call.core.StoreLag().cause,
                                 "no backup is possible while the store's tables are behind"));
-  const meta::BackupOptions options{d.facts.store_path,
-                                    d.facts.backup_directory,
+  const meta::BackupRequest options{d.facts.backup_directory,
                                     d.facts.backup_keep,
                                     context.state.Summary(context.now).seq,
                                     context.now.wall};
   context.release = loop::Release::kLater;
   d.pool.Post([&d, options, ticket = Ticket(context.call.call, d.port)]() mutable {
-    const absl::StatusOr<meta::Backup> backup = meta::BackUpStore(options);
+    const absl::StatusOr<meta::Backup> backup = d.store->BackUp(options);
     if (!backup.ok()) return ticket.Refuse(backup.status());
     d.port.Post([&d, time = options.now] { d.facts.last_backup = time; });
     v1::CreateBackupResponse response;

@@ -10,6 +10,7 @@
 #include "storage/base/clock.h"
 #include "storage/base/executor.h"
 #include "storage/fs/file_system.h"
+#include "storage/meta/store_backend.h"
 
 namespace skep::rpc {
 
@@ -40,6 +41,7 @@ struct Dependencies {
   fs::FileSystem& fs;
   duties::DirectoryPort& directories;
   ServerFacts& facts;
+  const meta::StoreBackend* store = nullptr;  // without one there are no backups
 };
 
 // Every service of skep.v1 with unary methods. A set of its own for each caller: SessionService

@@ -81,11 +81,12 @@ absl::StatusOr<std::vector<std::string>> ListBackups(fs::FileSystem& fs,
 
 // `newest` stays even if the clock has gone back.
 absl::Status RemoveOldBackups(fs::FileSystem& fs,
-                              const BackupOptions& options,
+                              const std::string& store_path,
+                              const BackupRequest& options,
                               const std::string& newest) {
   if (options.keep == 0) return absl::OkStatus();
   SKEP_ASSIGN_OR_RETURN(std::vector<std::string> others,
-                        ListBackups(fs, options.store_path, options.directory));
+                        ListBackups(fs, store_path, options.directory));
   std::erase(others, newest);
   for (int64_t i = 0; i + options.keep <= std::ssize(others); ++i)
     SKEP_RETURN_IF_ERROR(fs.RemoveFile(others[i]));
@@ -116,12 +117,12 @@ absl::Status CheckRoomForBackup(Database& db, const std::string& directory) {
 }
 
 absl::Status WriteBackup(fs::FileSystem& fs,
-                         const BackupOptions& options,
+                         const std::string& store_path,
+                         const BackupRequest& options,
                          const std::string& path) {
-  SKEP_ASSIGN_OR_RETURN(const auto db,
-                        Database::Open({.path = options.store_path, .read_only = true}));
+  SKEP_ASSIGN_OR_RETURN(const auto db, Database::Open({.path = store_path, .read_only = true}));
   const std::string temporary =
-      fs::JoinPath(options.directory, fs::BaseName(options.store_path) + ".backup.new");
+      fs::JoinPath(options.directory, fs::BaseName(store_path) + ".backup.new");
   SKEP_RETURN_IF_ERROR(RemoveCopy(fs, temporary));  // of a daemon that was killed
   SKEP_RETURN_IF_ERROR(CheckRoomForBackup(*db, options.directory));
   SKEP_RETURN_IF_ERROR(AwaitSequence(*db, options.seq));
@@ -154,7 +155,7 @@ absl::Status CopyTables(fs::FileSystem& fs, Database& db, const std::string& cop
   return SyncFileAndName(fs, files, copy);
 }
 
-absl::StatusOr<Backup> BackUpStore(const BackupOptions& options) {
+absl::StatusOr<Backup> BackUpStore(const std::string& store_path, const BackupRequest& options) {
   static std::mutex running;
   const std::unique_lock lock(running, std::try_to_lock);
   if (!lock) return MakeError(ErrorReason::kStoreBusy, "another backup is running");
@@ -164,12 +165,11 @@ absl::StatusOr<Backup> BackUpStore(const BackupOptions& options) {
                      MessageOf(status) + "; check backup.directory",
                      {{"path", options.directory}});
   }
-  const std::string path =
-      fs::JoinPath(options.directory, BackupName(options.store_path, options.now));
-  SKEP_RETURN_IF_ERROR(WriteBackup(fs, options, path));
+  const std::string path = fs::JoinPath(options.directory, BackupName(store_path, options.now));
+  SKEP_RETURN_IF_ERROR(WriteBackup(fs, store_path, options, path));
   SKEP_ASSIGN_OR_RETURN(const fs::FileInfo info, fs.Stat(path));
   Log(LogLevel::kInfo, "store.backup", {{"path", path}, {"bytes", info.size}});
-  if (const absl::Status removed = RemoveOldBackups(fs, options, path); !removed.ok()) {
+  if (const absl::Status removed = RemoveOldBackups(fs, store_path, options, path); !removed.ok()) {
     Log(LogLevel::kWarn, "store.backup_cleanup_failed", {{"error", MessageOf(removed)}});
   }
   return Backup{path, info.size};

@@ -1,13 +1,12 @@
 #pragma once
 
-#include <cstdint>
 #include <string>
 
 #include <absl/status/statusor.h>
 
 #include "storage/base/clock.h"
 #include "storage/fs/file_system.h"
-#include "storage/model/ids.h"
+#include "storage/meta/store_backend.h"
 
 namespace skep::meta {
 
@@ -19,23 +18,10 @@ std::string CompactTime(Timestamp time);
 // Writes a consistent, verified and synced copy of the tables to `copy`, replacing any file there.
 absl::Status CopyTables(fs::FileSystem& fs, Database& db, const std::string& copy);
 
-struct BackupOptions {
-  std::string store_path;
-  std::string directory;  // created if absent
-  int64_t keep = 0;       // the newest backups that stay; 0: all
-  CommitSeq seq;          // the backup contains at least this write batch
-  Timestamp now;
-};
-
-struct Backup {
-  std::string path;
-  int64_t bytes = 0;
-};
-
 // Backs up a store that is in use, without stopping its writer. A file with the name of a backup is
 // complete. Thread-safe. Errors: kStoreBusy if the tables do not reach `seq` or another backup is
 // running; those of SQLite and the filesystem.
-absl::StatusOr<Backup> BackUpStore(const BackupOptions& options);
+absl::StatusOr<Backup> BackUpStore(const std::string& store_path, const BackupRequest& options);
 
 // The time of the newest backup in `directory`, or the epoch if there is none.
 Timestamp LastBackupTime(const std::string& store_path, const std::string& directory);

@@ -1,0 +1,66 @@
+#include "storage/meta/local_backend.h"
+
+#include <utility>
+
+#include "storage/fs/posix_file_system.h"
+#include "storage/meta/local_restore.h"
+#include "storage/meta/sqlite/backup.h"
+#include "storage/model/errors.h"
+
+namespace skep::meta {
+namespace {
+
+class LocalBackend final : public StoreBackend {
+ public:
+  LocalBackend(StoreForm form, LogStoreOptions options)
+      : form_(form), options_(std::move(options)) {}
+
+  absl::Status CheckNoRestorePending() const override {
+    if (!Exists(RestoreMarkerPath(path()))) return absl::OkStatus();
+    return MakeError(
+        ErrorReason::kCorruptStore,
+        "a restore was interrupted while it replaced the store; run `skepd restore` again");
+  }
+  absl::StatusOr<std::unique_ptr<MetaStore>> Open() const override {
+    LogSqliteVersion();
+    return OpenStore(form_, options_);
+  }
+  absl::StatusOr<std::vector<std::string>> Check(CheckDepth depth) const override {
+    return CheckStore(
+        options_,
+        depth == CheckDepth::kDeep ? SqliteStore::Depth::kDeep : SqliteStore::Depth::kQuick);
+  }
+
+  absl::StatusOr<Backup> BackUp(const BackupRequest& request) const override {
+    return BackUpStore(path(), request);
+  }
+  std::string DefaultBackupDirectory() const override {
+    return fs::JoinPath(fs::ParentPath(path()), "backup");
+  }
+  Timestamp LastBackupTime(const std::string& directory) const override {
+    return meta::LastBackupTime(path(), directory);
+  }
+
+  absl::StatusOr<std::unique_ptr<StagedRestore>> StageRestore(
+      const std::string& backup) const override {
+    return StageLocalRestore(options_, backup);
+  }
+  std::string UnreviewedRestore() const override {
+    return Exists(RestoreReportPath(path())) ? RestoreReportPath(path()) : "";
+  }
+
+ private:
+  static bool Exists(const std::string& file) { return fs::PosixFileSystem().Stat(file).ok(); }
+  const std::string& path() const { return options_.tables.path; }
+
+  const StoreForm form_;
+  const LogStoreOptions options_;
+};
+
+}  // namespace
+
+std::unique_ptr<StoreBackend> MakeLocalBackend(StoreForm form, LogStoreOptions options) {
+  return std::make_unique<LocalBackend>(form, std::move(options));
+}
+
+}  // namespace skep::meta

@@ -1,0 +1,23 @@
+#pragma once
+
+// Replaces the files of a local store by those of a backup.
+
+#include <memory>
+#include <string>
+
+#include <absl/status/statusor.h>
+
+#include "storage/meta/log/log_store.h"
+#include "storage/meta/store_backend.h"
+
+namespace skep::meta {
+
+// Exists while the store's files are being replaced, and names the directory that they move to.
+inline std::string RestoreMarkerPath(const std::string& store) { return store + "-restoring"; }
+inline std::string RestoreReportPath(const std::string& store) { return store + "-restored"; }
+
+// As StoreBackend::StageRestore.
+absl::StatusOr<std::unique_ptr<StagedRestore>> StageLocalRestore(const LogStoreOptions& options,
+                                                                 const std::string& backup);
+
+}  // namespace skep::meta
