@@ -65,6 +65,8 @@ class Call {
   virtual const Peer& peer();
   // Whether the call must take effect before the client's later ones, as in a session stream.
   virtual bool ordered() const { return false; }
+  // Keeps those later calls, except heartbeats, from being decided until this one is answered.
+  virtual void HoldLaterCalls() {}
 
   // For a call whose lock request was queued by the unit that is open. True: whoever carries the
   // call waits for the end of the request in its stead (a session), so that WAITING is the answer

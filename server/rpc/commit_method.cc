@@ -1,5 +1,6 @@
 #include "server/rpc/commit_method.h"
 
+#include <algorithm>
 #include <memory>
 #include <string>
 #include <utility>
@@ -77,19 +78,12 @@ void CheckThenCommit(const Dependencies& d, const std::shared_ptr<DeferredCommit
       });
 }
 
-// A commit in a session stream cannot wait for the pool, or later operations would overtake it. The
-// directory is created while the commit is being stored. Only an unusual spelling, on which the
-// outcome depends, is looked up on the loop thread.
-absl::Status CheckInOrder(const Dependencies& d,
-                          state::PartitionCheck check,
-                          state::CommitTxn& command) {
-  if (!check.other_spellings.empty()) return RunPartitionCheck(d.fs, check, command);
+void CreateInBackground(const Dependencies& d, state::PartitionCheck check) {
   d.pool.Post([&fs = d.fs, check = std::move(check)] {
     const absl::Status status = CreatePartitionDirectory(fs, check);
     if (status.ok()) return;
     Log(LogLevel::kWarn, "partition.create_failed", {{"error", MessageOf(status)}});
   });
-  return absl::OkStatus();
 }
 
 }  // namespace
@@ -101,7 +95,13 @@ absl::Status CommitTransaction(const Dependencies& dependencies,
   SKEP_ASSIGN_OR_RETURN(state::CommitTxn command, wire::FromProto(request));
   std::vector<state::PartitionCheck> checks = context.state.PartitionChecks(command);
   loop::Call& call = context.call.call;
-  if (!checks.empty() && !call.ordered()) {
+  // A commit that waits for the pool holds up the rest of a session stream. So there it waits only
+  // for an unusual spelling, on which its outcome depends.
+  const auto must_wait = [&call](const state::PartitionCheck& check) {
+    return !call.ordered() || !check.other_spellings.empty();
+  };
+  if (std::ranges::any_of(checks, must_wait)) {
+    call.HoldLaterCalls();
     auto commit = std::make_shared<DeferredCommit>(DeferredCommit{std::move(command),
                                                                   std::move(checks),
                                                                   Ticket(call, dependencies.port),
@@ -110,9 +110,7 @@ absl::Status CommitTransaction(const Dependencies& dependencies,
     context.release = loop::Release::kLater;
     return absl::OkStatus();
   }
-  for (state::PartitionCheck& check : checks) {
-    SKEP_RETURN_IF_ERROR(CheckInOrder(dependencies, std::move(check), command));
-  }
+  for (state::PartitionCheck& check : checks) CreateInBackground(dependencies, std::move(check));
   SKEP_ASSIGN_OR_RETURN(const state::CommittedTxn committed,
                         context.state.Commit(command, context.now, context.unit));
   wire::ToProto(committed, response);

@@ -2,6 +2,7 @@
 
 // A session and what it waits for. Private to the sessions.
 
+#include <deque>
 #include <memory>
 #include <optional>
 #include <string>
@@ -62,6 +63,8 @@ struct Session {
   MonoTime heard{};      // when its client was last heard, or the stream ended, or it was fenced
   MonoTime write_began{};
   bool dirty = false;
+  const SessionCall* holder = nullptr;  // `deferred` wait for its answer
+  std::deque<SessionCall*> deferred;
   std::unordered_map<LockId, std::unique_ptr<LockWatch>> watches;
   std::optional<Executor::TimerId> timer;
   // What a beat of the session keeps alive: opened by it, and neither ended by it nor reported as

@@ -54,6 +54,8 @@ int64_t SessionCall::client() const { return session_->client; }
 
 const Peer& SessionCall::peer() { return session_->peer; }
 
+void SessionCall::HoldLaterCalls() { session_->holder = this; }
+
 void SessionCall::Refuse(const absl::Status& status) {
   answer_ = RefusalBytes(number(), status);
   status_ = status;
@@ -75,6 +77,7 @@ void SessionCall::Send() {
 }
 
 Verdict SessionCall::Decide(state::State& state, state::Now now, state::Unit& unit) {
+  if (home_.Defer(*this)) return {Release::kLater};
   const absl::Status admitted = home_.Admit(*this);
   if (!admitted.ok()) {
     Refuse(admitted);

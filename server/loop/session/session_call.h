@@ -38,6 +38,8 @@ class OperationHome {
  public:
   virtual ~OperationHome() = default;
   virtual BatchCore& core() = 0;
+  // True: it waits behind a call that holds the later ones, and will be run again.
+  virtual bool Defer(SessionCall& call) = 0;
   // What is to be answered instead of running it; OK: run it.
   virtual absl::Status Admit(const SessionCall& call) = 0;
   virtual std::string RequestIdOf(const SessionCall& call) = 0;
@@ -86,6 +88,7 @@ class SessionCall final : public Call, public Command {
   int64_t client() const override;
   const Peer& peer() override;
   bool ordered() const override { return true; }
+  void HoldLaterCalls() override;
   bool WatchLock(LockId lock, WhenLockEnds then) override {
     return home_.WatchLock(*this, lock, std::move(then));
   }

@@ -135,6 +135,26 @@ void Sessions::LockEnded(const SessionPtr& session,
               });
 }
 
+bool Sessions::Defer(SessionCall& call) {
+  Session& session = *call.session();
+  if (session.holder == nullptr || call.method().first) return false;
+  session.deferred.push_back(&call);
+  return true;
+}
+
+void Sessions::RunDeferred(Session& session) {
+  session.holder = nullptr;
+  while (session.holder == nullptr && !session.deferred.empty()) {
+    SessionCall& call = *session.deferred.front();
+    session.deferred.pop_front();
+    if (session.fenced) {
+      call.Failed(MakeError(ErrorReason::kSessionFenced, "the session ended before its turn"));
+    } else {
+      core_.Run(call);
+    }
+  }
+}
+
 absl::Status Sessions::Admit(const SessionCall& call) {
   const SessionMethod& method = call.method();
   if (draining_ && method.needs_credit()) return RefusedWhileDraining();
@@ -218,10 +238,15 @@ void Sessions::Answer(SessionCall& call, std::string answer) {
   const SessionPtr session = call.session();
   const absl::Status kept = session->ledger.CheckBacklog();
   if (kept.ok()) session->ledger.Answer(call.number(), std::move(answer));
+  const bool held = session->holder == &call;
   call.Clear();
   free_.push_back(&call);
-  if (!kept.ok()) return GiveUp(session, kept);
-  MarkDirty(session);
+  if (kept.ok()) {
+    MarkDirty(session);
+  } else {
+    GiveUp(session, kept);
+  }
+  if (held) RunDeferred(*session);
 }
 
 }  // namespace skep::loop

@@ -100,6 +100,8 @@ class Sessions final : public StreamHandler, private UnitObserver, private Opera
 
   // OperationHome
   BatchCore& core() override { return core_; }
+  bool Defer(SessionCall& call) override;
+  void RunDeferred(Session& session);
   absl::Status Admit(const SessionCall& call) override;
   std::string RequestIdOf(const SessionCall& call) override;
   void Failed(const SessionCall& call) override;

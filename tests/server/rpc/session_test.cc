@@ -1,7 +1,10 @@
 // What a session promises: numbers, answers, streams that come and go, commits behind
 // failures.
 
+#include <filesystem>
+
 #include "tests/server/rpc/session_world.h"
+#include "tests/testing/temp_dir.h"
 
 namespace skep::rpc {
 namespace {
@@ -41,6 +44,35 @@ TEST_F(SessionTest, OperationsOfOneMessageAreOneUnitAndOneMessageBack) {
     ASSERT_NE(AnswerTo(response, i), nullptr);
     EXPECT_EQ(AnswerTo(response, i)->open_transactions().first_txn_id(), i);
   }
+}
+
+TEST_F(SessionTest, LaterOperationsWaitForACommitThatNeedsALookAtDirectories) {
+  const testing::TempDir dir;
+  OnState([&](state::State& state, state::Now now, state::Unit& unit) {
+    const state::CreateTable table{.name = {"sales", "t"},
+                                   .schema = {*ParseColumns("id int"), *ParseColumns("p int")},
+                                   .location = dir.path()};
+    EXPECT_THAT(state.Create(table, now, unit), IsOk());
+  });
+  const int64_t txn = OpenElsewhere().value();
+  FakeStream& stream = Connect();
+  Read(stream);
+  v1::SessionRequest request;
+  auto* commit = Add(request, 1).mutable_commit_transaction();
+  commit->set_txn_id(txn);
+  v1::TableWrites* writes = commit->add_write_set();
+  SetName("t", writes->mutable_table());
+  writes->add_writes()->set_partition("p=01");
+  writes->mutable_writes(0)->set_operation(v1::WRITE_OPERATION_INSERT);
+  AddAbort(request, 2, txn);
+  Arrive(stream, request);
+  EXPECT_FALSE(std::filesystem::exists(std::string(dir.path()) + "/p=1")) << "made on the loop";
+  Round();
+  const v1::SessionResponse response = Read(stream);
+  EXPECT_THAT(StatusOf(response, 1), IsOk());
+  ASSERT_NE(AnswerTo(response, 2), nullptr);
+  EXPECT_EQ(AnswerTo(response, 2)->abort_transactions().already_committed_size(), 1);
+  EXPECT_TRUE(std::filesystem::exists(std::string(dir.path()) + "/p=1"));
 }
 
 TEST_F(SessionTest, ALongListComesWholeInsideTheStream) {
