@@ -8,14 +8,13 @@
 #include <fmt/format.h>
 
 #include "client/ingest/column_names.h"
-#include "client/ingest/row_source.h"
-#include "client/ingest/source_position.h"
+#include "client/ingest/resumable_source.h"
 #include "client/ingest/write_queue.h"
+#include "client/session/session_clock.h"
 #include "skep/stream_writer.h"
 #include "storage/base/counted.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
-#include "storage/fs/location.h"
 #include "storage/fs/posix_file_system.h"
 #include "storage/model/errors.h"
 
@@ -46,17 +45,11 @@ class Ingester {
                             : "a merge works on the whole table; name it without a partition");
     }
     SKEP_RETURN_IF_ERROR(FindTable());
-    for (const std::string& path : options_.inputs) {
-      if (path == "-") continue;
-      if (fs::IsUri(path)) {
-        return InputError(fs::PrintableLocation(path),
-                          "ingest reads local files and standard input; download the file, or "
-                          "register its directory as an external table and use INSERT ... SELECT");
-      }
-      SKEP_RETURN_IF_ERROR(fs_.Stat(path).status());
-    }
-    for (const std::string& path : options_.inputs) SKEP_RETURN_IF_ERROR(ReadInput(path));
-    if (position_.rows < committed_.rows) return NotAReplay("it has fewer rows");
+    SKEP_ASSIGN_OR_RETURN(source_, OpenInputs(fs_, options_));
+    SKEP_RETURN_IF_ERROR(source_->Seek(stored_position_));
+    if (target_.columns.empty()) SKEP_RETURN_IF_ERROR(InferTable());
+    SKEP_RETURN_IF_ERROR(source_->Start(target_));
+    SKEP_RETURN_IF_ERROR(ReadRows());
     if (options_.overwrite && progress_.rows == 0) {
       return InputError(options_.table.ToString(),
                         "the input has no rows; to empty the table, use `skepctl truncate table`");
@@ -89,9 +82,15 @@ class Ingester {
                        MetadataOf(table.status()));
     }
     SKEP_RETURN_IF_ERROR(table.status());
+    if (table->view) {
+      const std::string name = options_.table.ToString();
+      return MakeError(ErrorReason::kOperationNotAllowed,
+                       name + (table->view->materialized ? " is a materialized" : " is a") +
+                           " view; write to its sources",
+                       {{"table", name}, {"operation", "ingest"}});
+    }
     const auto stored = table->properties.find(client::SourcePositionKey(options_.source));
     if (stored != table->properties.end()) stored_position_ = stored->second;
-    SKEP_ASSIGN_OR_RETURN(committed_, SourcePosition::Parse(stored_position_, options_.source));
     return SetTarget(table->columns, table->partition_columns);
   }
 
@@ -122,42 +121,23 @@ class Ingester {
     return absl::OkStatus();
   }
 
-  absl::Status NotAReplay(const std::string& reason) const {
-    return InputError(
-        "source " + options_.source,
-        fmt::format("{} of it are in {}, but this input is not the same: {}. Replay the source "
-                    "from its start, or give new input another --source",
-                    Counted(committed_.rows, "row"),
-                    options_.table.ToString(),
-                    reason));
-  }
-
-  absl::Status ReadInput(const std::string& path) {
-    SKEP_ASSIGN_OR_RETURN(source_, OpenRowSource(fs_, path, options_.input));
-    if (target_.columns.empty()) SKEP_RETURN_IF_ERROR(InferTable());
-    SKEP_RETURN_IF_ERROR(source_->Start(target_));
-    return ReadRows();
-  }
-
   absl::Status ReadRows() {
-    const int64_t earlier_bytes = progress_.bytes_read;
     while (true) {
-      const bool skipping = position_.rows < committed_.rows;
-      const int64_t room =
-          skipping ? committed_.rows - position_.rows : options_.commit_rows - open_rows_;
+      const int64_t room = options_.commit_rows - open_rows_;
       SKEP_ASSIGN_OR_RETURN(const format::BatchPtr batch,
                             source_->Next(std::min(room, format::kReadBatchRows)));
       if (batch == nullptr) return absl::OkStatus();
       if (batch->num_rows() > 0) {
-        SKEP_RETURN_IF_ERROR(skipping ? Skip(*batch) : Write(batch));
+        SKEP_RETURN_IF_ERROR(Write(batch));
       } else if (writes_ != nullptr) {
         SKEP_RETURN_IF_ERROR(writes_->Idle());
       }
-      const bool due = options_.commit_interval &&
-                       std::chrono::steady_clock::now() >= opened_ + *options_.commit_interval;
+      const bool due =
+          options_.commit_interval && clock_.MonoNow() >= opened_ + *options_.commit_interval;
       if (due || open_rows_ >= options_.commit_rows) SKEP_RETURN_IF_ERROR(Commit());
       CountCommits();
-      progress_.bytes_read = earlier_bytes + source_->bytes_read();
+      progress_.bytes_read = source_->bytes_read();
+      progress_.skipped_rows = source_->skipped_rows();
       SKEP_RETURN_IF_ERROR(options_.on_progress(progress_));
     }
   }
@@ -170,17 +150,8 @@ class Ingester {
     progress_.merged = committed.merged;
   }
 
-  absl::Status Skip(const arrow::RecordBatch& batch) {
-    position_.Advance(batch, target_.columns);
-    progress_.skipped_rows = position_.rows;
-    if (position_.first_row != committed_.first_row) return NotAReplay("its first row differs");
-    if (position_.rows < committed_.rows || position_ == committed_) return absl::OkStatus();
-    return NotAReplay(source_->Places().Of(batch.num_rows() - 1) + " differs");
-  }
-
   absl::Status Write(const format::BatchPtr& batch) {
-    if (open_rows_ == 0) opened_ = std::chrono::steady_clock::now();
-    position_.Advance(*batch, target_.columns);
+    if (open_rows_ == 0) opened_ = clock_.MonoNow();
     progress_.rows += batch->num_rows();
     open_rows_ += batch->num_rows();
     if (writes_ == nullptr) {
@@ -193,21 +164,20 @@ class Ingester {
 
   absl::Status Commit() {
     if (open_rows_ == 0) return absl::OkStatus();
-    return writes_->Commit(std::exchange(open_rows_, 0), position_.ToString());
+    return writes_->Commit(std::exchange(open_rows_, 0), source_->Position());
   }
 
   client::Session& session_;
+  const Clock& clock_ = client::ClockOf(session_);
   fs::PosixFileSystem fs_;
   const IngestOptions& options_;
   Target target_;
   std::optional<client::TableSpec> pending_table_;
-  std::unique_ptr<RowSource> source_;
+  std::unique_ptr<ResumableSource> source_;
   std::unique_ptr<WriteQueue> writes_;
-  std::chrono::steady_clock::time_point opened_;
+  MonoTime opened_;
   int64_t open_rows_ = 0;
   std::string stored_position_;  // at the start
-  SourcePosition committed_;     // the same, parsed
-  SourcePosition position_;      // of the rows read
   IngestProgress progress_;
 };
 

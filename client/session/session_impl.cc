@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "client/session/session_clock.h"
 #include "proto/wire/base_wire.h"
 #include "storage/base/status_macros.h"
 #include "storage/model/errors.h"
@@ -75,5 +76,7 @@ absl::Status SessionImpl::ListPages(const std::string& method,
   }
   return absl::OkStatus();
 }
+
+Clock& ClockOf(const Session& session) { return session.impl().clock(); }
 
 }  // namespace skep::client

@@ -9,6 +9,7 @@
 #include <arrow/util/byte_size.h>
 
 #include "client/session/lease.h"
+#include "client/session/session_clock.h"
 #include "client/session/transaction_batch.h"
 #include "client/table/statement.h"
 #include "skep/errors.h"
@@ -124,13 +125,13 @@ class StreamWriter::Impl {
     return IsWorthARetry(status) || ReasonOf(status) == ErrorReason::kOutcomeUnknown;
   }
 
-  bool IsOld() const { return std::chrono::steady_clock::now() - opened_ >= options_.batch_age; }
+  bool IsOld() const { return ClockOf(session_).MonoNow() - opened_ >= options_.batch_age; }
 
   // What would have fit into the batch's time. Growth is limited so that a short stream leaves few
   // unused ids.
   int32_t NextSize() const {
     constexpr double kLargestBatch = 100;
-    const std::chrono::duration<double> spent = std::chrono::steady_clock::now() - opened_;
+    const std::chrono::duration<double> spent = ClockOf(session_).MonoNow() - opened_;
     const double fits = commits_ * (options_.batch_age / (spent + std::chrono::microseconds(1)));
     return static_cast<int32_t>(std::clamp(fits, 1.0, std::min(10.0 * size_, kLargestBatch)));
   }
@@ -168,7 +169,7 @@ class StreamWriter::Impl {
         TransactionBatch::Open(
             session_, table_, size_, {.agent = options_.agent, .lease = options_.lease}));
     txn_ = batch_->Next();
-    opened_ = std::chrono::steady_clock::now();
+    opened_ = ClockOf(session_).MonoNow();
     SKEP_ASSIGN_OR_RETURN(const TableInfo table, txn_->core()->GetTable(table_));
     table_id_ = table.id;
     if (!expected.is_none() && table.id != expected) {
@@ -212,7 +213,7 @@ class StreamWriter::Impl {
   std::string position_;
   int32_t size_;  // of the current or next batch
   int32_t commits_ = 0;
-  std::chrono::steady_clock::time_point opened_;
+  MonoTime opened_;
   TableId table_id_;  // of the current or last batch
   UncommittedRows uncommitted_;
   std::unique_ptr<TransactionBatch> batch_;
