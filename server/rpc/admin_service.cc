@@ -60,6 +60,7 @@ absl::Status GetStatus(const ServerFacts& facts,
   response->set_restore_report_path(facts.restore_report);
   if (facts.last_backup != Timestamp())
     wire::ToProto(facts.last_backup, response->mutable_last_backup_time());
+  response->set_pending_purge_count(context.state.PendingPurges());
   response->set_reload_failed(facts.reload_failed);
   if (facts.certificate_expiry)
     wire::ToProto(*facts.certificate_expiry, response->mutable_certificate_expiry_time());

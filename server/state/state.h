@@ -234,6 +234,8 @@ class State {
   };
   std::vector<Changed> ChangedSince(CommitSeq since) const;
   std::vector<PurgeTarget> PurgeTargets() const;
+  // Also those that must wait.
+  int64_t PendingPurges() const;
   // The target's directory is gone. No-op for a partition that has been written again since.
   void FinishPurge(const PurgeTarget& target, Unit& unit);
 

@@ -67,6 +67,12 @@ class Examination {
           "the cleaner is off, so replaced files are never removed",
           "set cleaner.enabled");
     }
+    if (const int64_t count = status_.pending_purge_count(); count > 0) {
+      run_.Say(fmt::format(
+          "note: dropped tables and partitions whose files are still there: {}; the cleaner "
+          "deletes them once no older transaction is open",
+          count));
+    }
     for (const std::string& name : status_.suspended_tables()) {
       Add("tables", name + " is suspended", "`skepctl read " + name + " --limit 1` says why");
     }

@@ -54,6 +54,15 @@ std::vector<PurgeTarget> State::PurgeTargets() const {
   return targets;
 }
 
+int64_t State::PendingPurges() const {
+  const Registry& registry = impl_->registry;
+  int64_t count = std::ranges::count_if(registry.dropped(),
+                                        [](const auto& entry) { return entry.second.purge; });
+  for (const auto& [name, id] : registry.names())
+    count += std::ssize(registry.DroppedPartitions(id));
+  return count;
+}
+
 void State::FinishPurge(const PurgeTarget& target, Unit& unit) {
   Registry& registry = impl_->registry;
   if (target.partition.empty()) {
