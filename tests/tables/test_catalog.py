@@ -1,6 +1,7 @@
 """Databases, ALTER TABLE, partitions and purging."""
 
 import json
+import shutil
 
 from harness import KINDS, DaemonTest, wait_for
 
@@ -127,6 +128,19 @@ class Catalog(DaemonTest):
                 self.assertEqual(len(self.ctl("show", "partitions", table, "-o", "name").splitlines()), 2)
         self.ctl("ingest", f"{table}/p=2024-07-01 12:00:00.0 Europe%2FBerlin", stdin="k\n3\n")
         self.assert_rows(table, [{"k": 3, "p": "2024-07-01 10:00:00"}], "--where", "k = 3")
+
+    def test_a_dropped_partition_does_not_fix_the_spelling_of_the_next(self):
+        source = self.create("k int", "--partitioned-by", "p int")
+        self.insert(source, [{"k": 1, "p": 1}])
+        directory, table = self.location(source).with_name("padded"), self.new_name()
+        shutil.copytree(self.location(source) / "p=1", directory / "p=01")
+        self.ctl("register", "table", table, directory, "--ddl", self.file(
+            "CREATE TABLE t (k int) PARTITIONED BY (p int) STORED AS ORC "
+            "TBLPROPERTIES ('transactional'='true', 'NO_CLEANUP'='true')"))
+        self.ctl("drop", "partition", f"{table}/p=1", "--yes")
+        self.assertIn("files are still there", self.try_ctl("doctor").stderr)
+        self.insert(table, [{"k": 2, "p": 1}])
+        self.assert_rows(table, [{"k": 2, "p": 1}], "--where", "k = 2e0")
 
     def test_add_and_drop_partitions(self):
         table = self.create("k int", "--partitioned-by", "y int, m int")

@@ -119,20 +119,18 @@ bool Registry::IsLeftBehind(const std::string& location) const {
 }
 
 const TableRow* Registry::Overlapping(const std::string& location) const {
-  // Tables do not nest, so a table around the location is an ancestor directory, and one inside it
-  // comes right after it among those that begin with it and a slash.
-  for (std::string_view up = location; up.find('/') != up.npos; up = up.substr(0, up.rfind('/'))) {
-    const auto it = locations_.find(std::string(up));
-    if (it != locations_.end()) return Find(it->second);
-  }
-  const auto inside = locations_.lower_bound(location.ends_with('/') ? location : location + "/");
-  const bool found = inside != locations_.end() && IsInside(inside->first, location);
-  return found ? Find(inside->second) : nullptr;
+  const auto found = FindOverlap(locations_, location);
+  return found == locations_.end() ? nullptr : Find(found->second);
 }
 
 absl::Status Registry::CheckLocation(const TableName& name, const std::string& location) const {
   if (const TableRow* other = Overlapping(location))
     return LocationTaken(location, other->location, "the location of " + other->name.ToString());
+  if (const auto used = FindOverlap(partition_locations_, location);
+      used != partition_locations_.end()) {
+    return LocationTaken(
+        location, used->first, "a partition of " + tables_.at(used->second).row.name.ToString());
+  }
   for (const auto& [id, row] : dropped_) {
     if (!IsInside(location, row.location) && !IsInside(row.location, location)) continue;
     return MakeError(
@@ -203,6 +201,8 @@ void Registry::Drop(TableId id, Unit& unit) {
   LinkDropped({id, row.name, row.location, unit.seq()});
   names_.erase(row.name);
   locations_.erase(row.location);
+  if (!it->second.storage.empty())
+    std::erase_if(partition_locations_, [id](const auto& one) { return one.second == id; });
   if (row.view) std::erase_if(view_sources_, [id](const auto& link) { return link.second == id; });
   if (changed_.contains(id)) Save(id, unit);
   kept_[id] = std::move(it->second);
@@ -272,8 +272,17 @@ void Registry::SetStorage(TableId table,
   AddPartition(table, name, unit);
   Table& entry = tables_.at(table);
   unit.Add(Put<PartitionRow>{{table, name, entry.partitions.at(name), CommitSeq(), storage}});
-  entry.storage.erase(name);
+  EraseStorage(entry, name);
+  if (!storage.location.empty()) partition_locations_.emplace(storage.location, table);
   if (storage != PartitionStorage()) entry.storage.emplace(name, std::move(storage));
+}
+
+void Registry::EraseStorage(Table& table, const std::string& name) {
+  const auto erased = table.storage.extract(name);
+  if (erased.empty()) return;
+  const auto [first, last] = partition_locations_.equal_range(erased.mapped().location);
+  const auto own = std::find_if(first, last, [&](auto& one) { return one.second == table.row.id; });
+  if (own != last) partition_locations_.erase(own);
 }
 
 PartitionStorage Registry::StorageOf(TableId table, const std::string& name) const {
@@ -284,7 +293,7 @@ PartitionStorage Registry::StorageOf(TableId table, const std::string& name) con
 
 void Registry::DropPartition(TableId table, const std::string& name, Unit& unit) {
   Table& entry = tables_.at(table);
-  entry.storage.erase(name);
+  EraseStorage(entry, name);
   entry.dropped_partitions[name] = unit.seq();
   unit.Add(Put<PartitionRow>{{table, name, entry.partitions.at(name), unit.seq()}});
 }
@@ -294,7 +303,7 @@ void Registry::ForgetPartition(TableId table, const std::string& name, Unit& uni
   entry.spellings.erase({NormalizedName(table, name), name});
   entry.dropped_partitions.erase(name);
   entry.partitions.erase(name);
-  entry.storage.erase(name);
+  EraseStorage(entry, name);
   unit.Add(ErasePartition{table, name});
 }
 
@@ -341,9 +350,9 @@ std::vector<std::string> Registry::OtherSpellings(TableId table, const std::stri
 }
 
 std::string Registry::DirectoryOf(TableId table, const std::string& name) const {
-  if (name.empty() || HasPartition(table, name)) return name;
+  if (name.empty() || HasLivePartition(table, name)) return name;
   for (const std::string& other : OtherSpellings(table, name)) {
-    if (HasPartition(table, other)) return other;
+    if (HasLivePartition(table, other)) return other;
   }
   return name;
 }
@@ -417,6 +426,8 @@ void Registry::Load(const StoredState& stored) {
     if (!row.dropped_seq.is_none())
       table_of(row.table).dropped_partitions[row.name] = row.dropped_seq;
     if (row.storage != PartitionStorage()) table_of(row.table).storage[row.name] = row.storage;
+    if (!row.storage.location.empty() && !dropped_.contains(row.table))
+      partition_locations_.emplace(row.storage.location, row.table);
     IndexSpelling(table_of(row.table), row.name);
   }
 }

@@ -20,6 +20,18 @@ namespace skep::state {
 // `inner` is `outer` or lies inside it. Both absolute and normalised.
 bool IsInside(std::string_view inner, std::string_view outer);
 
+// An entry of a map by directory that is at, around or inside `location`; else its end.
+template <class Map>
+auto FindOverlap(const Map& directories, const std::string& location) {
+  for (std::string_view up = location; up.find('/') != up.npos; up = up.substr(0, up.rfind('/'))) {
+    const auto around = directories.find(std::string(up));
+    if (around != directories.end()) return around;
+  }
+  // One inside comes right after the location, among those that begin with it and a slash.
+  const auto next = directories.lower_bound(location.ends_with('/') ? location : location + "/");
+  return next != directories.end() && IsInside(next->first, location) ? next : directories.end();
+}
+
 // The partition in its canonical form, if `table` can have it: exactly its partition columns, in
 // order; empty for a table without any. Errors: kInvalidRequest naming what is expected.
 absl::StatusOr<std::string> CanonicalPartition(const TableRow& table, std::string_view partition);
@@ -87,6 +99,10 @@ class Registry {
   // Adds the partition if it is new.
   void SetStorage(TableId table, const std::string& name, PartitionStorage storage, Unit& unit);
   PartitionStorage StorageOf(TableId table, const std::string& name) const;
+  // Of the partitions that have any.
+  const std::map<std::string, PartitionStorage>& Storage(TableId table) const {
+    return LiveOrKept(table).storage;
+  }
   bool HasPartition(TableId table, const std::string& name) const;  // dropped or not
   bool HasLivePartition(TableId table, const std::string& name) const;
   // A partition is registered under the name of its directory, such as p=01, and means the same as
@@ -96,7 +112,7 @@ class Registry {
   LockResource LockKey(TableId table, LockResource resource) const;
   // The normalized name and the registered ones that mean the same as `name`, without `name`.
   std::vector<std::string> OtherSpellings(TableId table, const std::string& name) const;
-  // The registered spelling of `name`, or `name` if the table has no such partition.
+  // The registered spelling of `name`, or `name` if that partition is absent or dropped.
   std::string DirectoryOf(TableId table, const std::string& name) const;
   // By name, with the unit that added each; of a dropped table as it was. Empty for unknown tables.
   using PartitionMap = absl::btree_map<std::string, CommitSeq>;
@@ -128,12 +144,14 @@ class Registry {
   const Table& LiveOrKept(TableId id) const;  // an empty one if unknown
   absl::Status CheckLocation(const TableName& name, const std::string& location) const;
   void IndexSpelling(Table& table, const std::string& name) const;
+  void EraseStorage(Table& table, const std::string& name);
   void Link(const TableRow& row);
   void LinkDropped(DroppedTableRow row);
 
   std::unordered_map<TableId, Table> tables_;
   std::map<TableName, TableId> names_;
   std::map<std::string, TableId> locations_;
+  std::multimap<std::string, TableId> partition_locations_;  // of live tables
   std::map<TableId, DroppedTableRow> dropped_;
   std::unordered_map<TableId, Table> kept_;  // of the dropped ones
   std::map<TableName, std::set<TableId>> dropped_names_;
