@@ -187,6 +187,7 @@ class Reconciler {
     for (const auto& [txn, committed] : outcomes.compactions)
       (committed ? kept_compactions_ : abandoned_compactions_).Add(txn.value());
     ReconcilePartitions(table, later, evidence, aborted);
+    if (later != nullptr && later->id != table.id) TakeLaterDefinition(table, *later);
     ReconcileStreamPositions(table, later, evidence);
     ReconcileFiles(table, later, aborted);
     table.files_recorded = false;
@@ -194,6 +195,27 @@ class Reconciler {
     Add(Put<TableChangeRow>{{table.id, counters_.seq, counters_.seq}});
     Add(Put<TableRow>{std::move(table)});
     return absl::OkStatus();
+  }
+
+  // The files are those of a table that was created at the location after the backup.
+  void TakeLaterDefinition(TableRow& table, const TableRow& later) {
+    table.statistics.reset();
+    if (later.kind != table.kind ||
+        later.schema.partition_columns != table.schema.partition_columns) {
+      Report(table.name,
+             "was dropped, and " + later.name.ToString() +
+                 " was created in its place with another layout; run `skepctl drop table`, which "
+                 "deletes no files, and register that one");
+      return;
+    }
+    Report(table.name,
+           "was dropped and created again as " + later.name.ToString() +
+               "; it has the later definition and rows");
+    table.format = later.format;
+    table.schema = later.schema;
+    table.properties = later.properties;
+    table.view = later.view;
+    table.constraints.clear();
   }
 
   // Keeps the newest known record, so that lost files are still noticed. The sweeper adds the
@@ -282,6 +304,7 @@ class Reconciler {
     std::set<std::string> known;
     std::set<std::string> parents;
     for (const auto& [id, table] : backup_.tables) {
+      if (table.kind == TableKind::kView) continue;
       known.insert(table.location);
       parents.insert(fs::ParentPath(table.location));
     }
