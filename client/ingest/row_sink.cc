@@ -124,9 +124,11 @@ class MergeSink final : public RowSink {
   }
 
   absl::StatusOr<client::MergeResult> Commit(const std::string& position) override {
-    absl::StatusOr<client::MergeResult> result = MergeAndCommit(position);
+    absl::StatusOr<client::MergeResult> result =
+        options_.dry_run ? Count() : MergeAndCommit(position);
     // The lease may run out while the server is out of reach.
-    if (client::IsLeaseExpiry(result.status())) result = MergeAndCommit(position);
+    if (!options_.dry_run && client::IsLeaseExpiry(result.status()))
+      result = MergeAndCommit(position);
     SKEP_RETURN_IF_ERROR(result.status());
     position_ = position;
     rows_.clear();
@@ -135,6 +137,22 @@ class MergeSink final : public RowSink {
   }
 
  private:
+  absl::StatusOr<client::MergeResult> Count() {
+    client::MergeOptions options = *options_.merge;
+    options.dry_run = true;
+    SKEP_ASSIGN_OR_RETURN(const auto txn,
+                          session_.Begin({.mode = client::TransactionMode::kReadOnly}));
+    auto result = client::Merge(*txn, options_.table, rows_, options);
+    if (options_.create && ReasonOf(result.status()) == ErrorReason::kNoSuchTable) {
+      result = client::MergeResult();
+      for (const auto& batch : rows_)
+        result->inserted += options.insert_unmatched ? batch->num_rows() : 0;
+    }
+    if (!result.ok()) return WithPlaces(result.status());
+    SKEP_RETURN_IF_ERROR(txn->Commit());
+    return result;
+  }
+
   absl::StatusOr<client::MergeResult> MergeAndCommit(const std::string& position) {
     const TableName& table = options_.table;
     SKEP_ASSIGN_OR_RETURN(
@@ -186,8 +204,8 @@ absl::StatusOr<std::unique_ptr<RowSink>> OpenRowSink(client::Session& session,
                                                      const IngestOptions& options,
                                                      const Target& target,
                                                      const std::string& stored_position) {
-  if (options.dry_run) return std::make_unique<DryRunSink>();
   if (options.merge) return std::make_unique<MergeSink>(session, options, stored_position);
+  if (options.dry_run) return std::make_unique<DryRunSink>();
   if (options.overwrite)
     return std::make_unique<OverwriteSink>(session, options, target.data_columns);
   client::StreamOptions stream{

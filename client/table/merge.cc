@@ -168,17 +168,18 @@ class Merger {
     for (int64_t row = 0; options_.insert_unmatched && row < std::ssize(entries_); ++row) {
       if (entries_[row] == nullptr || !entries_[row]->matched) unmatched.push_back(row);
     }
-    if (unmatched.empty() && matches_.empty()) return absl::OkStatus();
+    result_.inserted = std::ssize(unmatched);
+    for (const Matches& matches : matches_)
+      (updates() ? result_.updated : result_.deleted) += std::ssize(matches.source_rows);
+    if (options_.dry_run || (unmatched.empty() && matches_.empty())) return absl::OkStatus();
     const WriteKind kind = ignores() ? WriteKind::kInsert : WriteKind::kUpdate;
     SKEP_ASSIGN_OR_RETURN(const auto statement,
                           Statement::Open(transaction_.core(), fs_, table_.name, kind));
     for (const Matches& matches : matches_) {
       SKEP_RETURN_IF_ERROR(statement->Delete(matches.partition, matches.ids));
       if (updates()) SKEP_RETURN_IF_ERROR(Insert(*statement, matches.source_rows, matches.kept));
-      (updates() ? result_.updated : result_.deleted) += std::ssize(matches.source_rows);
     }
     if (!unmatched.empty()) SKEP_RETURN_IF_ERROR(Insert(*statement, unmatched, nullptr));
-    result_.inserted = std::ssize(unmatched);
     return statement->Finish().status();
   }
 
@@ -205,9 +206,11 @@ absl::StatusOr<MergeResult> Merge(Transaction& transaction,
   if (options.on.empty()) {
     return MakeError(ErrorReason::kInvalidRequest, "a merge needs a key column", {{"field", "on"}});
   }
-  SKEP_RETURN_IF_ERROR(
-      transaction.Lock({{table.database, table.table, "", LockMode::kExclWrite}}, options.lock)
-          .status());
+  if (!options.dry_run) {
+    SKEP_RETURN_IF_ERROR(
+        transaction.Lock({{table.database, table.table, "", LockMode::kExclWrite}}, options.lock)
+            .status());
+  }
   SKEP_ASSIGN_OR_RETURN(TableInfo info, transaction.core()->GetTable(table));
   if (!HasRowIds(info.kind) && options.when_matched != MergeOptions::Matched::kIgnore) {
     return MakeError(ErrorReason::kOperationNotAllowed,

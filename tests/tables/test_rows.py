@@ -39,8 +39,9 @@ class Merge(DaemonTest):
 
     def test_update_keeps_missing_columns_and_can_move_a_row(self):
         table = self.table()
-        reply = self.ctl("ingest", table, "--merge-on", "k", "--json", stdin="k,a,p\n1,x,2\n3,y,1\n,z,1\n")
-        self.assertEqual(json.loads(reply)["merged"], {"inserted": 2, "updated": 1, "deleted": 0})
+        for options in (["--dry-run"], []):
+            reply = self.ctl("ingest", table, "--merge-on", "k", "--json", *options, stdin="k,a,p\n1,x,2\n3,y,1\n,z,1\n")
+            self.assertEqual(json.loads(reply)["merged"], {"inserted": 2, "updated": 1, "deleted": 0})
         self.assertEqual(self.rows(table), [",a,b,1", ",z,,1", "1,x,b,2", "2,a,b,1", "3,y,,1"])
 
     def test_other_actions(self):

@@ -197,7 +197,7 @@ absl::Status PrintIngested(Run& run,
                 {"skippedRows", done.skipped_rows},
                 {"transactions", done.transactions},
                 {"dryRun", dry_run}};
-  if (ingesting.merge && !dry_run) {
+  if (ingesting.merge) {
     const auto [inserted, updated, deleted] = done.merged;
     text += fmt::format("; {} inserted, {} updated, {} deleted", inserted, updated, deleted);
     reply["merged"] = {{"inserted", inserted}, {"updated", updated}, {"deleted", deleted}};

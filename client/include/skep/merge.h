@@ -26,6 +26,7 @@ struct MergeOptions {
   Matched when_matched = Matched::kUpdate;
   bool insert_unmatched = true;
   LockOptions lock = {};
+  bool dry_run = false;  // only counts; takes no lock, so a read-only transaction will do
 };
 
 struct MergeResult {
