@@ -32,6 +32,12 @@ class Sql(PackageTest):
                 self.assertIn("1 row", self.session.sql(f"INSERT INTO {table} VALUES (?)", [value]).message)
                 self.assertEqual(self.rows(f"SELECT v FROM {table} WHERE v <=> ?", value), [[value]])
 
+    def test_a_statement_is_refused_in_a_block_that_it_would_not_be_part_of(self):
+        table = self.table({"k": "int"})
+        with self.session.transaction(), self.assertRaisesRegex(skep.InvalidArgumentError, "BEGIN and COMMIT"):
+            self.session.sql(f"INSERT INTO {table} VALUES (1)")
+        self.assertEqual(self.rows(f"SELECT count(*) FROM {table}"), [[0]])
+
     def test_parameters_must_match_the_statement(self):
         table = self.table({"k": "int"})
         for message, statement, parameters in (

@@ -4,7 +4,9 @@ import getpass
 import json
 import math
 import os
+import re
 import sys
+import threading
 import time
 from collections.abc import Mapping, Sequence
 from typing import Any, Literal, Self
@@ -64,6 +66,7 @@ class Session:
         self._native = native
         self._lock_wait_ms = lock_wait_ms
         self._connections = Connections(native)
+        self._blocks: dict[Transaction, int] = {}
         self.endpoint = endpoint
 
     def __repr__(self) -> str:
@@ -82,13 +85,20 @@ class Session:
 
     def transaction(self, *, read_only: bool = False) -> Transaction:
         """Begins a transaction. A background thread keeps its lease until it ends."""
-        return Transaction(self._native.begin(read_only), self._describe, read_only, self._lock_wait_ms)
+        return Transaction(self._native.begin(read_only), self._describe, read_only, self._lock_wait_ms, self._blocks)
 
     def sql(self, statement: str, parameters: Sequence[object] = (), *, timestamps: TimeUnit = "us") -> SqlResult:
         """Runs one statement of Hive's SQL, in which each `?` stands for the next of `parameters`.
 
         Outside BEGIN ... COMMIT it is a transaction of its own. BEGIN, USE and SET hold for the calling thread.
         """
+        blocks = [txn for txn, thread in self._blocks.copy().items() if thread == threading.get_ident()]
+        if any(txn.state == "open" for txn in blocks) and not re.match(r"(?i)\s*(SHOW|DESC|EXPLAIN|USE|SET)", statement):
+            raise invalid(
+                "this statement would not be part of the enclosing `with session.transaction()` block; "
+                "group statements with BEGIN and COMMIT, or use another session",
+                field="statement",
+            )
         return self._connections.execute(statement, parameters, timestamps)
 
     def stream(self, table: str, *, source: str | None = None) -> StreamWriter:

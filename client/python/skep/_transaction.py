@@ -1,6 +1,7 @@
 """Transactions: reads and write statements."""
 
 import contextlib
+import threading
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from typing import Literal, NamedTuple, Self, TypeVar, cast
 
@@ -33,8 +34,14 @@ class Transaction:
     """
 
     def __init__(
-        self, native: _native.Transaction, describe: Callable[[str, int], TableInfo], read_only: bool, lock_wait_ms: int
+        self,
+        native: _native.Transaction,
+        describe: Callable[[str, int], TableInfo],
+        read_only: bool,
+        lock_wait_ms: int,
+        blocks: dict["Transaction", int],
     ) -> None:
+        self._blocks = blocks  # the session's open `with` blocks, and their threads
         self._native = native
         self._describe = describe
         self._read_only = read_only
@@ -47,9 +54,11 @@ class Transaction:
         return f"<skep.Transaction {self.id} {self.state}>"
 
     def __enter__(self) -> Self:
+        self._blocks[self] = threading.get_ident()
         return self
 
     def __exit__(self, error_type: type[BaseException] | None, *_: object) -> None:
+        self._blocks.pop(self, None)
         try:
             if error_type is None and not self._abort_called:
                 self.commit()
