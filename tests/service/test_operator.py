@@ -136,12 +136,14 @@ class CommandTest(SqlTest):
         site = hive_site(hive_txn_timeout="600", metastore_compactor_worker_threads=" 4 ", hive_compactor_worker_threads=1,
                          hive_compactor_cleaner_run_interval="5000ms", hive_compactor_delta_pct_threshold="0.2f",
                          hive_metastore_warehouse_dir=f"file://{self.home}/warehouse", hive_compactor_job_queue="q",
+                         hive_compactor_check_interval="0",
                          hive_txn_manager="org.apache.hadoop.hive.ql.lockmgr.DbTxnManager",
                          hive_lock_manager="org.apache.hadoop.hive.ql.lockmgr.zookeeper.ZooKeeperHiveLockManager")
         done = self.try_ctl("convert-config", self.file(site))
         self.assertEqual(tomllib.loads(done.stdout), {
             "txn": {"timeout": "600s"}, "compactor": {"workers": 4, "delta_pct_threshold": 0.2},
             "cleaner": {"interval": "5000ms"}, "warehouse": {"roots": [f"{self.home}/warehouse"]}})
+        self.assertIn("set initiator.interval yourself", done.stderr)
         self.assertIn("hive.compactor.job.queue has no equivalent", done.stderr)
         subprocess.run([os.environ["SKEPD"], "--check-config", "--config", self.file(done.stdout), "--store.path",
                         self.home / "other.db", "--server.listen", f"unix:{self.home}/other"], check=True)

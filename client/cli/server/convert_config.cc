@@ -139,6 +139,12 @@ std::optional<std::string> ConvertValue(std::string value, Form form) {
   }
 }
 
+// A duration of zero turns two settings off, and is out of range for the others.
+bool IsForbiddenZero(const std::string& toml, std::string_view key) {
+  const bool zero = toml.starts_with("\"0") && toml.find_first_of("123456789") == toml.npos;
+  return zero && key != "compactor.aborted_age_threshold" && key != "compactor.failed_retry";
+}
+
 std::string_view WithoutPrefix(std::string_view name) {
   for (const std::string_view prefix : {"hive.", "metastore."}) {
     if (name.starts_with(prefix)) name.remove_prefix(prefix.size());
@@ -156,7 +162,8 @@ std::map<std::string_view, std::string> ConvertProperties(
     if (known == std::end(kEquivalents)) {
       const bool related = stem.starts_with("compactor.") || stem.starts_with("txn.");
       if (related && stem != "txn.manager") run.Warn(name + " has no equivalent");
-    } else if (const std::optional<std::string> toml = ConvertValue(value, known->form)) {
+    } else if (const std::optional<std::string> toml = ConvertValue(value, known->form);
+               toml && !IsForbiddenZero(*toml, known->skep)) {
       converted[known->hive] = *toml;
     } else {
       run.Warn(
