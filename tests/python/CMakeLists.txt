@@ -10,6 +10,6 @@ function(skep_python_test name label)
     ENVIRONMENT "SKEPD=$<TARGET_FILE:skepd>;SKEPCTL=$<TARGET_FILE:skepctl>;PYTHONPATH=${path}")
 endfunction()
 
-skep_python_test(package e2e test_transactions test_values test_session test_sql test_processes)
+skep_python_test(package e2e test_transactions test_values test_session test_sql test_catalog_objects test_processes)
 skep_python_test(spark interop test_spark)
 skep_python_test(install interop test_install)

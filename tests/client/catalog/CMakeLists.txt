@@ -1,0 +1,1 @@
+skep_test(client_catalog_test DEPS skep::client_catalog)
