@@ -365,6 +365,8 @@ TEST_F(ErrorsTest, ACallWhoseDeadlinePassedIsNotBegun) {
   EXPECT_THAT(
       Call(&Txns::OpenTransactions, *txns_, request, &response, std::chrono::milliseconds(50)),
       StatusIs(absl::StatusCode::kDeadlineExceeded));
+  // The server's deadline is later, by the time that the request took to get there.
+  go_on.WaitForNotificationWithTimeout(absl::Milliseconds(200));
   go_on.Notify();
   v1::ListTransactionsResponse list;
   ASSERT_THAT(Call(&Txns::ListTransactions, *txns_, v1::ListTransactionsRequest(), &list), IsOk());
