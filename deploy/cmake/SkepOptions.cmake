@@ -13,6 +13,10 @@ if(CMAKE_CXX_COMPILER_ID MATCHES "Clang")
 else()
   # GCC takes the files of a unity batch for headers.
   target_compile_options(skep_options INTERFACE -Wno-subobject-linkage)
+  if(CMAKE_BUILD_TYPE STREQUAL "Release" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 13)
+    # At -O3, GCC 12 reports false overflows in "literal" + std::string.
+    target_compile_options(skep_options INTERFACE -Wno-stringop-overflow)
+  endif()
   # No garbage collection below 1 GiB, which saves a sixth of the compile time.
   add_compile_options(--param=ggc-min-heapsize=1048576)
 endif()
