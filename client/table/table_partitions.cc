@@ -63,7 +63,8 @@ absl::StatusOr<std::vector<StoredPartition>> PartitionsToRead(TransactionCore& c
 TableInfo AsStoredIn(TableInfo table, const PartitionStorage& storage) {
   if (storage.format) {
     table.format = *storage.format;
-    table.properties.clear();
+    std::erase_if(table.properties,
+                  [](const auto& one) { return !one.first.starts_with("_meta"); });
   }
   for (const auto& [key, value] : storage.properties) table.properties[key] = value;
   return table;

@@ -36,6 +36,8 @@ class Catalog(PackageTest):
         with self.assertRaisesRegex(skep.Error, "would misread"):
             self.call("GetTable", name=name)
         self.assertEqual(self.ctl("show", "partitions", table, "-o", "name").split(), ["p=02", "p=1", "p=3"])
+        self.assertEqual(self.session.partitions(table), ["p=02", "p=1", "p=3"])
+        self.assertEqual(self.ctl("show", "partitions", table, "-o", "name", "--limit", "1").split(), ["p=02"])
         self.fails("would lose its values", "alter", "table", table, "--rename-column", "v=w")
         self.fails("its own location", "export", table, self.home / "export")
         elsewhere.rename(self.home / "moved")

@@ -7,6 +7,8 @@
 #include "client/cli/output/confirm.h"
 #include "client/cli/output/exit_codes.h"
 #include "client/cli/output/print.h"
+#include "client/session/table_wire.h"
+#include "client/table/table_partitions.h"
 #include "storage/base/counted.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
@@ -52,15 +54,43 @@ v1::ListPartitionsResponse Below(const v1::ListPartitionsResponse& all, const st
   return kept;
 }
 
+// The server knows only some of an external table's partitions.
+absl::StatusOr<v1::ListPartitionsResponse> PartitionsOf(Run& run,
+                                                        const TableName& name,
+                                                        int64_t limit) {
+  SKEP_ASSIGN_OR_RETURN(const auto described, run.Call(client::RequestForTable(name)));
+  if (described.table().kind() != v1::TABLE_KIND_EXTERNAL) {
+    v1::ListPartitionsRequest request;
+    *request.mutable_table() = ProtoName(name);
+    return run.List(request, limit);
+  }
+  SKEP_ASSIGN_OR_RETURN(const client::TableInfo table,
+                        client::TableInfoFromProto(described.table()));
+  SKEP_ASSIGN_OR_RETURN(client::Session * session, run.session());
+  SKEP_ASSIGN_OR_RETURN(const auto txn,
+                        session->Begin({.mode = client::TransactionMode::kReadOnly}));
+  SKEP_ASSIGN_OR_RETURN(const auto all, client::PartitionsToRead(*txn->core(), run.io().fs, table));
+  SKEP_RETURN_IF_ERROR(txn->Commit());
+  v1::ListPartitionsResponse reply;
+  for (const StoredPartition& partition : all) {
+    if (!partition.name.empty()) reply.add_partitions(partition.name);
+  }
+  return reply;
+}
+
 }  // namespace
 
 absl::StatusOr<int> RunCommand(Run& run, const ShowPartitions& options) {
   SKEP_ASSIGN_OR_RETURN(const Resource resource, ParseResource(options.table, Scope::kTable));
-  v1::ListPartitionsRequest request;
-  *request.mutable_table() = ProtoName(resource.name());
   const bool filtered = !resource.partition.empty();
-  SKEP_ASSIGN_OR_RETURN(auto reply, run.List(request, filtered ? 0 : run.global().limit));
+  SKEP_ASSIGN_OR_RETURN(auto reply,
+                        PartitionsOf(run, resource.name(), filtered ? 0 : run.global().limit));
   if (filtered) reply = Below(reply, resource.partition);
+  if (const int64_t limit = run.global().limit; limit > 0 && reply.partitions_size() > limit) {
+    auto& names = *reply.mutable_partitions();
+    names.erase(names.begin() + limit, names.end());
+    reply.set_next_page_token(*names.rbegin());
+  }
   const auto make = [&](const TimeCells&) {
     Listing listing{.columns = {{"PARTITION"}}};
     for (const std::string& name : reply.partitions()) listing.rows.push_back({name});

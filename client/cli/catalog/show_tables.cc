@@ -13,6 +13,11 @@
 namespace skep::cli {
 namespace {
 
+// The server knows only some of an external table's partitions.
+bool HasPartitionCount(const v1::Table& table) {
+  return !table.partition_columns().empty() && table.kind() != v1::TABLE_KIND_EXTERNAL;
+}
+
 Listing MakeTables(const v1::ListTablesResponse& reply, const TimeCells& times) {
   Listing listing;
   listing.columns = {{"TABLE"},
@@ -25,11 +30,10 @@ Listing MakeTables(const v1::ListTablesResponse& reply, const TimeCells& times) 
                      {"ID", true, true},
                      {"LOCATION"}};
   for (const auto& table : reply.tables()) {
-    const bool partitioned = !table.partition_columns().empty();
     listing.rows.push_back({TableOf(table.name()),
                             KindWord(table),
                             FormatWord(table),
-                            partitioned ? std::to_string(table.partition_count()) : "",
+                            HasPartitionCount(table) ? std::to_string(table.partition_count()) : "",
                             std::to_string(table.next_write_id()),
                             std::to_string(table.open_write_id_count()),
                             times.Show(table.create_time()),
@@ -104,8 +108,7 @@ absl::StatusOr<int> RunCommand(Run& run, const ShowTable& options) {
   block.Add("location", table.location());
   block.Add("columns", ColumnsText(table.columns()));
   block.Add("partitioned by", ColumnsText(table.partition_columns()));
-  if (!table.partition_columns().empty())
-    block.Add("partitions", std::to_string(table.partition_count()));
+  if (HasPartitionCount(table)) block.Add("partitions", std::to_string(table.partition_count()));
   if (const auto& bucketing = table.bucketing(); bucketing.count() > 0) {
     block.Add("clustered by",
               fmt::format("{} into {} buckets", Joined(bucketing.columns()), bucketing.count()));

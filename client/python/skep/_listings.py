@@ -17,7 +17,7 @@ class DatabaseInfo:
 @dataclass(frozen=True)
 class TableInfo:
     name: str  # "sales.orders"
-    kind: str  # "full_acid", "insert_only" or "external"
+    kind: str  # "full_acid", "insert_only", "external" or "view"
     format: str  # "orc", "parquet", "avro", "text" or "other"
     location: str
     columns: dict[str, str]  # Hive types by name, with the partition columns last

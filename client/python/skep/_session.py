@@ -1,5 +1,6 @@
 """The connection to a server: transactions, tables, compaction and listings."""
 
+import contextlib
 import getpass
 import json
 import math
@@ -189,6 +190,11 @@ class Session:
 
     def partitions(self, table: str) -> list[str]:
         """Returns names such as "year=2026/month=10"."""
+        info = self.table(table)
+        if info.kind == "external" and info.partition_by:  # the server knows only some of these
+            with contextlib.closing(Connections(self._native)) as connections:
+                listed = connections.execute(f"SHOW PARTITIONS `{info.name.replace('.', '`.`')}`", (), "us")
+            return list(listed.to_arrow()[0].to_pylist())
         return list(self._list("TableService.ListPartitions", table=_name(table))["partitions"])
 
     def transactions(self, table: str | None = None) -> list[TransactionInfo]:
