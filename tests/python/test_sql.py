@@ -47,11 +47,27 @@ class Sql(PackageTest):
                 ("parameter 2: it has the nested type", "SELECT ?, ?", [1, [1]]),
                 ("parameter 1", "SELECT ?", [2**70]),
                 ("None for NULL", f"INSERT INTO {table} VALUES (?)", [math.nan]),
+                ("takes 1 of the 2", "WITH w AS (SELECT ? AS k) SELECT k FROM w", [1, 2]),
+                ("cannot choose a column", f"SELECT k FROM {table} ORDER BY ?", [1]),
+                ("cannot choose a column", f"SELECT k FROM {table} GROUP BY ?", [1]),
+                ("takes no parameters", "SET hivevar:x=?", [1]),
                 ("as a list", "SELECT ?", "a"),
                 ("cannot have parameters", f"CREATE MATERIALIZED VIEW v AS SELECT k FROM {table} WHERE k = ?", [1]),
                 ("2 statements", f"INSERT INTO {table} VALUES (1); SELECT 1", [])):
             with self.subTest(statement), self.assertRaisesRegex(skep.InvalidArgumentError, message):
                 self.session.sql(statement, parameters)
+        self.assertEqual(self.values(table), [])
+
+    def test_parameters_are_taken_in_the_order_of_the_text(self):
+        for query in ("WITH w AS (SELECT ? AS a) SELECT a, ? FROM w", "FROM (SELECT ? AS a) w SELECT a, ?"):
+            self.assertEqual(self.rows(query, 1, 2), [[1, 2]])
+
+    def test_a_refused_parameter_rolls_the_transaction_back(self):
+        table = self.table({"k": "int"})
+        self.session.sql("BEGIN")
+        self.session.sql(f"INSERT INTO {table} VALUES (1)")
+        self.assertRaisesRegex(skep.Error, "NaN", self.session.sql, f"INSERT INTO {table} VALUES (?)", [math.nan])
+        self.assertRaisesRegex(skep.Error, "nothing was committed", self.session.sql, "COMMIT")
         self.assertEqual(self.values(table), [])
 
     def test_missing_values_of_pandas_are_null(self):

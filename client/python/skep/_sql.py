@@ -1,5 +1,6 @@
 """SQL statements and their results."""
 
+import contextlib
 import math
 import numbers
 import sys
@@ -12,7 +13,7 @@ import pyarrow as pa
 
 from skep import _native
 from skep._convert import to_array
-from skep._errors import invalid
+from skep._errors import Error, invalid
 from skep._interrupt import interruptible
 from skep._rows import Rows, TimeUnit, is_nanoseconds
 
@@ -54,12 +55,17 @@ class Connections:
         self._all: weakref.WeakSet[_Connection] = weakref.WeakSet()
 
     def execute(self, statement: str, parameters: Sequence[object], timestamps: TimeUnit) -> SqlResult:
-        row = _parameter_row(parameters)
-        nanoseconds = is_nanoseconds(timestamps)
         if not hasattr(self._local, "connection"):
             self._local.connection = _Connection(self._session)
             self._all.add(self._local.connection)
         native: _native.Sql = self._local.connection.native
+        try:
+            row = _parameter_row(parameters)
+            nanoseconds = is_nanoseconds(timestamps)
+        except Error:
+            with contextlib.suppress(Error):  # fails, and so rolls an open transaction back
+                native.execute("", _parameter_row(()), False)
+            raise
         batches, message, notes = interruptible(
             lambda: native.execute(statement, row, nanoseconds), native.interrupt, until_done=True
         )

@@ -58,7 +58,9 @@ absl::Status Context::CheckDatabase(const std::string& database, size_t offset) 
   SKEP_ASSIGN_OR_RETURN(const auto databases, session().ListDatabases());
   if (std::ranges::count(databases, database, &client::DatabaseDescription::name) > 0)
     return absl::OkStatus();
-  return parser.ErrorAt(offset, "there is no database " + database + "; see SHOW DATABASES");
+  return parser.ErrorAt(offset,
+                        "there is no database " + database + "; see SHOW DATABASES",
+                        ErrorReason::kNoSuchDatabase);
 }
 
 TranslateOptions Context::DefaultOptions() const {

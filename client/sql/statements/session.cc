@@ -87,6 +87,8 @@ absl::Status Use(Context& context) {
 
 absl::Status Set(Context& context) {
   const size_t offset = context.parser.offset();
+  if (context.parser.has_parameters())
+    return context.parser.ErrorAt(offset, "SET takes no parameters; write the value");
   const std::string_view text = context.parser.text().substr(offset);
   const size_t equals = text.find('=');
   if (equals == std::string_view::npos)

@@ -13,6 +13,12 @@ namespace {
 constexpr size_t kMaxCubeKeys = 12;
 constexpr size_t kMaxRollupKeys = 64;
 
+// An integer key names a column by its position, which a parameter's value must not decide.
+void RefuseParameterAsKey(Parser& parser, const Expression& key) {
+  if (key.kind == Expression::Kind::kLiteral && parser.text().substr(key.offset).starts_with('?'))
+    parser.Fail(key.offset, "a parameter cannot choose a column; write the column's name");
+}
+
 std::vector<GroupingSet> RollupSets(size_t keys) {
   std::vector<GroupingSet> sets(1);
   for (size_t size = keys; size > 0; --size) {
@@ -164,6 +170,7 @@ void Parser::TakeGroupBy(Query* query) {
     query->group_by = TakeExpressions();
     kind = TryOneOf({"WITH ROLLUP", "WITH CUBE"});
   }
+  for (const Expression& key : query->group_by) RefuseParameterAsKey(*this, key);
   if (kind.ends_with("ROLLUP") && query->group_by.size() > kMaxRollupKeys) {
     Fail(start, "ROLLUP takes at most 64 keys; list the GROUPING SETS that you need");
   } else if (kind.ends_with("ROLLUP")) {
@@ -177,6 +184,7 @@ void Parser::TakeGroupBy(Query* query) {
     do {
       GroupingSet& set = query->grouping_sets.emplace_back();
       for (Expression& key : At("(") ? TakeArguments() : std::vector{TakeExpression()}) {
+        RefuseParameterAsKey(*this, key);
         set.push_back(query->group_by.size() + query->set_keys.size());
         query->set_keys.push_back(std::move(key));
       }
@@ -189,6 +197,7 @@ void Parser::TakeGroupBy(Query* query) {
 void Parser::TakeOrderAndLimit(Query* query) {
   if (Try("DISTRIBUTE BY")) TakeExpressions();
   if (!TryOneOf({"ORDER BY", "SORT BY", "CLUSTER BY"}).empty()) query->order_by = TakeOrderKeys();
+  for (const OrderKey& key : query->order_by) RefuseParameterAsKey(*this, key.value);
   if (!Try("LIMIT")) return;
   query->limit = TakeInteger("a number of rows");
   if (Try(",")) {

@@ -14,6 +14,7 @@ bool Parser::AtDataStatement() const {
 DataStatement Parser::TakeDataStatement() {
   const ddl::TokenStream start = At("WITH") || At("FROM") ? tokens_ : ddl::TokenStream("", {});
   const size_t first = offset();
+  const size_t earlier_parameters = parameters_taken_;
   std::vector<Source> with = TakeWith();
   if (At("UPDATE") || At("DELETE") || At("MERGE")) {
     Change change = TakeChange();
@@ -23,7 +24,10 @@ DataStatement Parser::TakeDataStatement() {
   std::optional<Source> from;
   if (Try("FROM")) from = TakeFrom();
   if (!At("INSERT")) {
-    if (status_.ok() && (from || !with.empty())) tokens_ = start;
+    if (status_.ok() && (from || !with.empty())) {
+      tokens_ = start;
+      parameters_taken_ = earlier_parameters;
+    }
     common_tables_.clear();
     return TakeQuery();
   }
