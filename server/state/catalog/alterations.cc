@@ -103,6 +103,9 @@ absl::Status CheckPurge(const State::Impl& s, const TableRow& table) {
   if (ForbidsCleanup(table.properties)) {
     return TableMayNot(table.name, "purge", "it has NO_CLEANUP=true; unset that first");
   }
+  if (AsciiEqualsIgnoreCase(PropertyIgnoreCase(table.properties, "EXTERNAL"), "true")) {
+    return TableMayNot(table.name, "purge", "it has EXTERNAL=TRUE; unset that first");
+  }
   return s.CheckNotSuspended(table.id);
 }
 

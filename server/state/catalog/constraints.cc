@@ -112,6 +112,30 @@ absl::Status CheckReferencesHold(const Registry& registry, const TableRow& paren
   return absl::OkStatus();
 }
 
+// `altered` stands in for the registered table with its id.
+absl::Status CheckKeyTypesMatch(const Registry& registry, const TableRow& altered) {
+  const auto row_of = [&](TableId id) { return id == altered.id ? &altered : registry.Find(id); };
+  for (const auto& [name, id] : registry.names()) {
+    const TableRow& child = *row_of(id);
+    for (const TableConstraint& key : child.constraints) {
+      const TableRow* parent = row_of(key.parent_id);
+      if (parent == nullptr || (parent != &altered && &child != &altered)) continue;
+      for (size_t i = 0; i < key.columns.size(); ++i) {
+        const Column* target = FindColumn(parent->schema, key.parent_columns[i]);
+        if (target == nullptr) continue;  // a restore gave the parent another definition
+        if (FindColumn(child.schema, key.columns[i])->type == target->type) continue;
+        return TableMayNot(altered.name,
+                           "alter",
+                           fmt::format("the foreign key {} of {} needs columns of the same type; "
+                                       "drop it with UpdateTable first",
+                                       key.name,
+                                       name.ToString()));
+      }
+    }
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 std::vector<TableConstraint> LiveConstraints(const Registry& registry, const TableRow& table) {
@@ -157,7 +181,7 @@ absl::Status CheckConstrainedColumnsStay(const Registry& registry, const TableRo
                                      column));
     }
   }
-  return absl::OkStatus();
+  return table.constraints.empty() ? absl::OkStatus() : CheckKeyTypesMatch(registry, table);
 }
 
 }  // namespace skep::state

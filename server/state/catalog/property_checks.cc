@@ -25,7 +25,19 @@ absl::Status CheckKindStays(const TableRow& table, const Properties& properties)
                    {{"table", table.name.ToString()}, {"operation", "set properties"}});
 }
 
-}  // namespace
+// In Hive this property converts a table, and so decides whether DROP TABLE deletes its files.
+absl::Status CheckExternalStays(const TableRow& table, const Properties& set) {
+  const std::string value = PropertyIgnoreCase(set, "EXTERNAL");
+  if (value.empty() || value == PropertyIgnoreCase(table.properties, "EXTERNAL") ||
+      AsciiEqualsIgnoreCase(value, "true") == (table.kind == TableKind::kExternal)) {
+    return absl::OkStatus();
+  }
+  return TableMayNot(
+      table.name,
+      "set EXTERNAL on",
+      fmt::format("it is {}, and stays so; copy the rows to a table of the other kind",
+                  TableKindName(table.kind)));
+}
 
 absl::Status CheckManaged(const TableName& name, const Properties& properties) {
   if (!AsciiEqualsIgnoreCase(PropertyIgnoreCase(properties, "transactional"), "false")) {
@@ -39,6 +51,18 @@ absl::Status CheckManaged(const TableName& name, const Properties& properties) {
       {{"what", "managed tables that are not transactional"}});
 }
 
+}  // namespace
+
+absl::Status CheckNewManaged(const TableName& name, const Properties& properties) {
+  if (AsciiEqualsIgnoreCase(PropertyIgnoreCase(properties, "EXTERNAL"), "true")) {
+    return TableMayNot(
+        name,
+        "create",
+        "it is managed but has EXTERNAL=TRUE; omit the property or make it external");
+  }
+  return CheckManaged(name, properties);
+}
+
 absl::StatusOr<TableRow> WithProperties(const TableRow& table,
                                         const Properties& set,
                                         const std::vector<std::string>& unset) {
@@ -49,6 +73,7 @@ absl::StatusOr<TableRow> WithProperties(const TableRow& table,
   for (const auto& [key, value] : set) changed.properties[key] = value;
   if (changed.properties == before) return table;
   if (!set.empty()) SKEP_RETURN_IF_ERROR(CheckPropertiesSize(changed.properties));
+  SKEP_RETURN_IF_ERROR(CheckExternalStays(table, set));
   if (!IsTransactional(table.kind)) return changed;
   SKEP_RETURN_IF_ERROR(CheckManaged(table.name, changed.properties));
   SKEP_RETURN_IF_ERROR(CheckPropertyValues(set));

@@ -9,11 +9,13 @@
 
 namespace skep::state {
 
-// For a table that is not external. Errors: kNotSupported for transactional=false.
-absl::Status CheckManaged(const TableName& name, const Properties& properties);
+// For a table that is not external. Errors: kNotSupported for transactional=false;
+// kOperationNotAllowed for EXTERNAL=TRUE.
+absl::Status CheckNewManaged(const TableName& name, const Properties& properties);
 
 // `table` after a change of its properties. Errors: kInvalidRequest for a bad value or too many
-// bytes; kOperationNotAllowed if it would become another kind of object; those of CheckManaged.
+// bytes; kOperationNotAllowed if it would become another kind of object; kNotSupported for
+// transactional=false.
 absl::StatusOr<TableRow> WithProperties(const TableRow& table,
                                         const Properties& set,
                                         const std::vector<std::string>& unset = {});

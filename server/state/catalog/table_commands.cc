@@ -144,7 +144,7 @@ absl::StatusOr<TableInfo> State::Create(const CreateTable& command, Now now, Uni
   SKEP_RETURN_IF_ERROR(CheckPropertiesSize(command.properties));
   if (command.has_files()) SKEP_RETURN_IF_ERROR(CheckLocationForm(command.location));
   if (command.has_files() && !command.external) {
-    SKEP_RETURN_IF_ERROR(CheckManaged(command.name, command.properties));
+    SKEP_RETURN_IF_ERROR(CheckNewManaged(command.name, command.properties));
     SKEP_RETURN_IF_ERROR(CheckPropertyValues(command.properties));
   }
   SKEP_RETURN_IF_ERROR(s.registry.CheckFree(command.name, command.location, command.request));

@@ -168,10 +168,27 @@ TEST_F(CatalogObjects, AForeignKeyFollowsItsParentAndEndsWithIt) {
   ASSERT_THAT(Update("child", {.add_constraints = {key}}), IsOk());
   EXPECT_THAT(Update("a", {.drop_constraints = {"pk"}}),
               HasReason(ErrorReason::kOperationNotAllowed));
+  for (const char* table : {"a", "child"}) {
+    EXPECT_THAT(Alter({.table = T(table), .columns = *ParseColumns("id string")}),
+                HasReason(ErrorReason::kOperationNotAllowed));
+  }
   ASSERT_THAT(Alter({.table = T("a"), .new_name = T("b")}), IsOk());
   EXPECT_EQ(Get("child").row.constraints.at(0).parent, T("b"));
   ASSERT_THAT(server_.DropTable("b"), IsOk());
   EXPECT_THAT(Get("child").row.constraints, IsEmpty());
+}
+
+TEST_F(CatalogObjects, APropertyDoesNotMakeATableExternalOrManaged) {
+  CreateTable external = Server::TableOf("e");
+  external.external = true;
+  ASSERT_THAT(server_.Create(external), IsOk());
+  CreateTable managed = Server::TableOf("m");
+  managed.properties["EXTERNAL"] = "TRUE";
+  EXPECT_THAT(server_.Create(managed), HasReason(ErrorReason::kOperationNotAllowed));
+  EXPECT_THAT(Set("a", {{"external", "TRUE"}}), HasReason(ErrorReason::kOperationNotAllowed));
+  EXPECT_THAT(Set("e", {{"EXTERNAL", "false"}}), HasReason(ErrorReason::kOperationNotAllowed));
+  EXPECT_THAT(Set("a", {{"EXTERNAL", "false"}}), IsOk());
+  EXPECT_THAT(Set("e", {{"EXTERNAL", "TRUE"}}), IsOk());
 }
 
 TEST_F(CatalogObjects, OnlyAnExternalTablesPartitionCanMoveOrChangeItsFormat) {
