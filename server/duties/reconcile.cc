@@ -9,6 +9,7 @@
 #include <fmt/format.h>
 
 #include "server/duties/reconcile_evidence.h"
+#include "server/duties/reconcile_later_tables.h"
 #include "server/duties/reconcile_outcomes.h"
 #include "server/duties/table_facts.h"
 #include "storage/base/status_macros.h"
@@ -30,15 +31,41 @@ class Reconciler {
   Reconciler(fs::FileSystem& fs, const StoredState& backup, const ReconcileOptions& options)
       : fs_(fs), backup_(backup), options_(options), counters_(backup.counters) {}
 
-  absl::StatusOr<Reconciliation> Run() {
+  absl::Status ExamineTables() {
     for (const auto& [id, table] : backup_.tables) {
       if (backup_.dropped_tables.contains(id) || !IsTransactional(table.kind)) continue;
       auto evidence = GatherEvidence(fs_, backup_, table);
       SKEP_RETURN_IF_ERROR(Annotate(evidence.status(), table.name.ToString()));
       evidence_[id] = *std::move(evidence);
     }
+    return absl::OkStatus();
+  }
+
+  // A store that a table is ahead of is itself an old copy, in which a committed write may be open.
+  // Returns the name of such a table, and then uses no store.
+  std::optional<TableName> UsePreviousStore(const StoredState& previous) {
+    previous_ = &previous;
+    for (const auto& [id, table] : previous.tables) {
+      if (!previous.dropped_tables.contains(id)) previous_tables_[table.location] = &table;
+    }
+    for (const auto& [id, evidence] : evidence_) {
+      const TableRow& table = backup_.tables.at(id);
+      const TableRow* later = PreviousTableAt(table.location);
+      if (later == nullptr) continue;
+      if (evidence.highest_write_id < later->next_write_id.value() &&
+          HighestCompaction(evidence) < previous.counters.next_txn)
+        continue;
+      previous_ = nullptr;
+      previous_tables_.clear();
+      return table.name;
+    }
+    return std::nullopt;
+  }
+
+  // Adds to `start`. Requires ExamineTables.
+  absl::StatusOr<Reconciliation> Run(Reconciliation start) {
+    result_ = std::move(start);
     SKEP_RETURN_IF_ERROR(CheckDeclarations(backup_, options_, evidence_));
-    UsePreviousStore();
     AdvanceCounters();
     EndWhatWasRunning();
     for (const auto& [id, evidence] : evidence_)
@@ -62,26 +89,6 @@ class Reconciler {
   void Add(Effect effect) { result_.effects.push_back(std::move(effect)); }
   void Report(const TableName& table, const std::string& text) {
     result_.report.push_back(table.ToString() + ": " + Printable(text));
-  }
-
-  // A store that a table is ahead of is itself an old copy, in which a committed write may be open.
-  void UsePreviousStore() {
-    if (options_.previous == nullptr) return;
-    previous_ = options_.previous;
-    for (const auto& [id, table] : previous_->tables) {
-      if (!previous_->dropped_tables.contains(id)) previous_tables_[table.location] = &table;
-    }
-    for (const auto& [id, evidence] : evidence_) {
-      const TableRow& table = backup_.tables.at(id);
-      const TableRow* later = PreviousTableAt(table.location);
-      if (later == nullptr) continue;
-      if (evidence.highest_write_id < later->next_write_id.value() &&
-          HighestCompaction(evidence) < previous_->counters.next_txn)
-        continue;
-      Report(table.name, "is ahead of the previous store, so that store is not used");
-      previous_ = nullptr;
-      previous_tables_.clear();
-    }
   }
 
   // It may be another table than the backup has there.
@@ -276,6 +283,14 @@ class Reconciler {
       const int64_t last = write.name.max_write_id;
       if (aborted.CountWithin(first, last) <= last - first) written.insert(write.partition);
     }
+    // Also those whose files are lost, so that the loss is noticed.
+    if (later != nullptr && later->schema.partition_columns == table.schema.partition_columns) {
+      for (auto it = previous_->partitions.lower_bound({later->id, ""});
+           it != previous_->partitions.end() && it->second.table == later->id;
+           ++it) {
+        if (it->second.dropped_seq.is_none()) written.insert(it->second.name);
+      }
+    }
     for (const std::string& name : written) {
       const auto known = backup_.partitions.find({table.id, name});
       if (known == backup_.partitions.end() || !known->second.dropped_seq.is_none())
@@ -342,7 +357,21 @@ class Reconciler {
 absl::StatusOr<Reconciliation> Reconcile(fs::FileSystem& fs,
                                          const StoredState& backup,
                                          const ReconcileOptions& options) {
-  return Reconciler(fs, backup, options).Run();
+  Reconciliation start;
+  if (options.previous != nullptr) {
+    Reconciliation later = AddLaterTables(backup, *options.previous);
+    StoredState extended = backup;
+    ApplyEffects(extended, later.effects);
+    Reconciler reconciler(fs, extended, options);
+    SKEP_RETURN_IF_ERROR(reconciler.ExamineTables());
+    const std::optional<TableName> ahead = reconciler.UsePreviousStore(*options.previous);
+    if (!ahead) return reconciler.Run(std::move(later));
+    start.report = {ahead->ToString() +
+                    ": is ahead of the previous store, so that store is not used"};
+  }
+  Reconciler reconciler(fs, backup, options);
+  SKEP_RETURN_IF_ERROR(reconciler.ExamineTables());
+  return reconciler.Run(std::move(start));
 }
 
 }  // namespace skep::duties

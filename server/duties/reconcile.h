@@ -43,7 +43,8 @@ struct ReconcileOptions {
 // Files do not say whether their transaction committed. The outcome of a write that the backup does
 // not know to have ended comes from the previous store, unless some table is ahead of that too;
 // from an unfinished file; from a compaction that merged it; or else from the operator. All
-// counters jump past every id that may have been issued. Changes no file.
+// counters jump past every id that may have been issued. Tables and partitions that were created
+// since come from the previous store too. Changes no file.
 //
 // Errors: kInvalidRequest for a declaration that is missing, not needed or contradicted; those of
 // listing, except for a missing directory, which is reported.

@@ -372,6 +372,32 @@ class RestoreTest(RestoreCase):
         self.accept()
         self.assertEqual(self.sql("SELECT * FROM t"), [["a", 2]])
 
+    def test_the_loss_of_a_later_partition_is_noticed(self):
+        self.sql("CREATE TABLE t (k int) PARTITIONED BY (p int); INSERT INTO t VALUES (1, 1)")
+        backup = self.backup()
+        self.sql("INSERT INTO t VALUES (2, 1), (3, 2)")
+        (self.directory() / "p=2").rename(self.home / "lost")
+        self.restore(backup)
+        self.fails("p=2", "read", f"{self.database}.t")
+        (self.home / "lost").rename(self.directory() / "p=2")
+        self.accept()
+        self.assertEqual(self.ids(), [1, 2, 3])
+
+    def test_later_tables_come_from_the_previous_store(self):
+        self.sql("CREATE TABLE t (k int); INSERT INTO t VALUES (1)")
+        backup = self.backup()
+        self.sql("ALTER TABLE t RENAME TO old; CREATE TABLE t (k int) PARTITIONED BY (p int);"
+                 "INSERT INTO t VALUES (2, 1); BEGIN; INSERT INTO t VALUES (-1, 1); ROLLBACK;"
+                 "INSERT INTO t VALUES (3, 1); ALTER TABLE t PARTITION (p=1) COMPACT 'major' AND WAIT;"
+                 "CREATE TABLE n (k int); CREATE MATERIALIZED VIEW v AS SELECT k FROM t")
+        ingest = ("ingest", f"{self.database}.n", "--source", "s")
+        self.ctl(*ingest, stdin="k\n4\n")
+        self.send(self.start(), "BEGIN; INSERT INTO n VALUES (-2)")
+        self.assertIn(f"t_later {self.database}.t`", self.restore(backup))
+        self.accept()
+        self.ctl(*ingest, stdin="k\n4\n5\n")
+        self.assertEqual([self.ids(name) for name in ("t", "t_later", "n", "v")], [[1], [2, 3], [4, 5], [2, 3]])
+
     def test_write_ids_of_a_table_that_the_backup_lacks_are_not_issued_again(self):
         self.sql("CREATE TABLE t (k int)")
         backup = self.backup()
@@ -462,12 +488,12 @@ class RestoreTest(RestoreCase):
         self.sql("CREATE TABLE newer (k int); DROP TABLE t")
         wait_for(lambda: not (self.home / f"warehouse/{self.database}.db/t").exists(), "the purge")
         report = self.restore(backup)
-        self.assertIn(".db/newer is not in the backup", report)
+        self.assertIn(".newer: was created after the backup", report)
         self.assertIn(".db/t is missing", report)
         self.fails(f"{self.database}.t is suspended", "doctor")
         self.lose_store()
         self.assertIn("directory is missing; mount it", self.refusal(backup, "--committed", "all"))
-        self.restore(backup, "--aborted", f"{self.database}.t")
+        self.assertIn(".db/newer is not in the backup", self.restore(backup, "--aborted", f"{self.database}.t"))
         self.accept()
 
     def test_aborting_a_compacted_write_is_reported(self):
