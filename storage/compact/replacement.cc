@@ -82,8 +82,8 @@ Unmerged DescribeUnmerged(const std::string& dir, const ObsoletePath& path) {
               fmt::format("is {}, but the compaction did not read it (a stale listing, or a file "
                           "added later), so readers do not see its rows. If it belongs to the "
                           "table, bring back any cleaned inputs with `skepctl trash restore`, move "
-                          "the covering output out of the table and compact again; if not, move "
-                          "it out",
+                          "the covering output out of the table, run `skepctl accept-files` if "
+                          "Skep serves the table, and compact again; if not, move it out",
                           removal.because))};
 }
 

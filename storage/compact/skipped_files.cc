@@ -41,7 +41,8 @@ absl::StatusOr<std::vector<table::UnreadFile>> FindSkippedFiles(fs::FileSystem& 
                      .reason = "is hidden by a compaction that did not read it",
                      .advice = "If its rows belong to the table, bring back any cleaned inputs "
                                "with `skepctl trash restore`, move that compaction's output out of "
-                               "the table and compact again; if not, move it out"});
+                               "the table, run `skepctl accept-files` if Skep serves the table, "
+                               "and compact again; if not, move it out"});
   }
   return files;
 }

@@ -51,8 +51,9 @@ absl::StatusOr<int> RunCommand(Run& run, const AcceptFiles& options) {
   json["dryRun"] = run.global().dry_run;
   SKEP_RETURN_IF_ERROR(PrintReply(run, json, DescribeDifferences(reply)));
   const int64_t count = reply.problem_count();
-  run.Say(count == 0 ? "the files of " + target.ToString() + " are as recorded"
-                     : (accepts ? "accepted " : "would accept ") + Counted(count, "difference"));
+  run.Say(count == 0
+              ? "the files of " + target.ToString() + " are as recorded"
+              : (accepts ? "accepted " : "would try to accept ") + Counted(count, "difference"));
   return kDone;
 }
 
