@@ -3,8 +3,11 @@
 #include <algorithm>
 #include <vector>
 
+#include <fmt/format.h>
+
 #include "server/duties/abandoned_work.h"
 #include "server/duties/ask.h"
+#include "server/state/catalog/registry.h"
 #include "storage/base/log.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
@@ -50,6 +53,38 @@ absl::Status ExpireUnneededTrash(fs::FileSystem& fs,
   return unmerged.empty() ? compact::ExpireTrash(fs, dir, cutoff) : unmerged.front().problem;
 }
 
+// The local tables by their directories, with links resolved.
+std::map<std::string, TableName> ResolveLocations(fs::FileSystem& fs,
+                                                  const std::vector<state::SweepTarget>& tables) {
+  std::map<std::string, TableName> locations;
+  for (const state::SweepTarget& table : tables) {
+    if (fs::IsUri(table.location)) continue;
+    locations.emplace(fs.Canonical(table.location).value_or(table.location), table.name);
+  }
+  return locations;
+}
+
+// Write ids count for one table, so cleaning a shared directory would remove the other's files.
+absl::Status CheckLinks(fs::FileSystem& fs,
+                        const state::SweepTarget& table,
+                        const TableSurvey& survey,
+                        const std::map<std::string, TableName>& locations) {
+  if (fs::IsUri(table.location)) return absl::OkStatus();
+  for (const auto& [partition, found] : survey) {
+    const std::string dir = PartitionDirectory(table.location, partition);
+    const auto owner = state::FindOverlap(locations, fs.Canonical(dir).value_or(dir));
+    if (owner == locations.end() || owner->second == table.name) continue;
+    return MakeError(ErrorReason::kMalformedDirectory,
+                     fmt::format("{} links to the files of {}, so {} is not read, written or "
+                                 "cleaned; remove the link, and copy the rows if you need them",
+                                 Printable(dir),
+                                 owner->second.ToString(),
+                                 table.name.ToString()),
+                     {{"path", dir}});
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 Sweeper::Sweeper(
@@ -78,6 +113,7 @@ void Sweeper::Pass(Pacer::Finished finished) {
           if (IsDue(target, last))
             due_.insert(target.suspended_at ? due_.begin() : due_.end(), target);
         }
+        if (!due_.empty()) locations_ = ResolveLocations(fs_, *targets);
         VisitNext();
       });
 }
@@ -129,6 +165,11 @@ void Sweeper::VisitNext() {
 void Sweeper::Judge() {
   auto& [target, survey, facts, suspension, damaged] = current_;
   suspension = JudgeSurvey(fs_, target, survey, facts.table, facts.txns);
+  if (survey.ok()) {
+    // Such a link also makes the table seem ahead of the store.
+    absl::Status linked = CheckLinks(fs_, target, *survey, locations_);
+    if (!linked.ok()) suspension = std::move(linked);
+  }
   if (!survey.ok() || !suspension.ok()) return Conclude();
   Audit();
 }

@@ -85,7 +85,8 @@ class Sweeper {
   fs::FileSystem& fs_;
 
   std::map<TableId, Visit> visits_;
-  std::deque<state::SweepTarget> due_;  // in the running pass
+  std::map<std::string, TableName> locations_;  // of all tables when the pass began
+  std::deque<state::SweepTarget> due_;          // in the running pass
   Current current_;
   Pacer::Finished finished_;
   Pacer pacer_;  // last, because it calls the other members
