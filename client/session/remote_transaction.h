@@ -75,6 +75,7 @@ class RemoteTransaction final : public TransactionCore {
   absl::StatusOr<std::vector<std::string>> ListPartitions(const TableName& name) override;
   absl::StatusOr<std::vector<std::string>> ListCommittedPartitions(const TableName& name) override;
   absl::StatusOr<std::vector<StoredPartition>> ListPartitionStorage(const TableName& name) override;
+  absl::StatusOr<std::map<TableName, std::string>> ListTableLocations() override;
   absl::StatusOr<WriteIdSnapshot> GetValidWriteIds(const TableName& name) override;
   absl::StatusOr<TxnSnapshot> GetTxnSnapshot() override;
   absl::StatusOr<std::vector<FileRecord>> GetFiles(

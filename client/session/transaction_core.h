@@ -64,6 +64,8 @@ class TransactionCore {
   // The partitions that differ from their table, as of now.
   virtual absl::StatusOr<std::vector<StoredPartition>> ListPartitionStorage(
       const TableName& name) = 0;
+  // The locations of all transactional tables, as of now.
+  virtual absl::StatusOr<std::map<TableName, std::string>> ListTableLocations() = 0;
   // The write ids of the table that the snapshot sees, own ones in `own`. From the first call on
   // the transaction pins the table. Errors: NO_SUCH_TABLE, SNAPSHOT_TOO_OLD.
   virtual absl::StatusOr<WriteIdSnapshot> GetValidWriteIds(const TableName& name) = 0;

@@ -71,6 +71,16 @@ absl::StatusOr<std::vector<StoredPartition>> RemoteTransaction::ListPartitionSto
   return partitions;
 }
 
+absl::StatusOr<std::map<TableName, std::string>> RemoteTransaction::ListTableLocations() {
+  SKEP_ASSIGN_OR_RETURN(const auto answer, session_->List(v1::ListTablesRequest()));
+  std::map<TableName, std::string> locations;
+  for (const v1::Table& one : answer.tables()) {
+    SKEP_ASSIGN_OR_RETURN(const TableInfo table, TableInfoFromProto(one));
+    if (IsTransactional(table.kind)) locations.emplace(table.name, table.location);
+  }
+  return locations;
+}
+
 absl::StatusOr<WriteIdSnapshot> RemoteTransaction::GetValidWriteIds(const TableName& name) {
   SKEP_RETURN_IF_ERROR(CheckOpen());
   v1::GetValidWriteIdsRequest request;

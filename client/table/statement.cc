@@ -6,6 +6,7 @@
 #include <arrow/api.h>
 #include <fmt/format.h>
 
+#include "client/table/partition_links.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/format/vocabulary.h"
@@ -92,9 +93,10 @@ absl::Status Statement::CheckPartitionsPresent(fs::FileSystem& fs,
 absl::Status Statement::Start(fs::FileSystem& fs) {
   const TableInfo& table = write_.table;
   SKEP_RETURN_IF_ERROR(table::MissingIfNotFound(fs.Stat(table.location).status(), table.location));
-  const auto declare = [this, &fs](const std::vector<std::string>& partitions) {
-    const absl::Status present = CheckPartitionsPresent(fs, partitions);
-    return present.ok() ? core_->DeclarePartitions(write_, partitions) : present;
+  const auto declare = [this, &fs](const std::vector<std::string>& partitions) -> absl::Status {
+    SKEP_RETURN_IF_ERROR(CheckPartitionsPresent(fs, partitions));
+    SKEP_RETURN_IF_ERROR(CheckPartitionLinks(*core_, fs, write_.table, partitions));
+    return core_->DeclarePartitions(write_, partitions);
   };
   std::vector<std::string> existing;
   if (!HasOneSpelling(table.schema.partition_columns)) {

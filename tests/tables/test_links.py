@@ -80,12 +80,14 @@ class Links(DaemonTest):
         wait_for(lambda: not self.location(table).exists(), "the purge")
         self.assertEqual(contents(target), before)
 
-    def test_an_aborted_write_removes_no_file_of_a_table_that_it_links_to(self):
+    def test_a_link_into_another_table_changes_none_of_its_files(self):
         owner, other = (self.create("s string", "--partitioned-by", "p int") for _ in range(2))
         self.insert(owner, [{"s": "a", "p": 1}])
         link = self.location(other) / "p=5"
         link.symlink_to(self.location(owner) / "p=1")
-        self.assertNotEqual(self.try_ctl("ingest", other, stdin="s,p\nb,5\n").returncode, 0)
+        before = contents(self.location(owner))
+        self.fails(f"links to the files of {owner}", "sql", f"INSERT OVERWRITE TABLE {other} PARTITION (p=5) VALUES ('b')")
+        self.assertEqual(contents(self.location(owner)), before)
         wait_for(lambda: f"{other} is suspended" in self.try_ctl("doctor").stdout, "the sweeper")
         self.fails(f"links to the files of {owner}", "read", other)
         self.assert_rows(owner, [{"s": "a", "p": 1}])

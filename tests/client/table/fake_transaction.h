@@ -61,6 +61,9 @@ class FakeTransaction final : public client::TransactionCore {
   absl::StatusOr<std::vector<StoredPartition>> ListPartitionStorage(const TableName&) override {
     return std::vector<StoredPartition>();
   }
+  absl::StatusOr<std::map<TableName, std::string>> ListTableLocations() override {
+    return std::map<TableName, std::string>();
+  }
   absl::StatusOr<WriteIdSnapshot> GetValidWriteIds(const TableName&) override {
     calls.push_back("pin");
     return write_ids;
