@@ -1,21 +1,33 @@
 #!/usr/bin/python3
-"""Open, allocate and commit from Hive's Java client: Skep against Hive's metastore on PostgreSQL.
+"""Times Hive's Java client against Skep, and against Hive's metastore on PostgreSQL.
 
-Usage: endpoint_bench.py BUILD_DIRECTORY
+The cases `million` and `drop` run Skep alone.
 """
 
+import argparse
 import os
+import re
+import statistics
+import subprocess
 import sys
+import time
 import unittest
 from pathlib import Path
 
-BUILD = Path(sys.argv.pop()).resolve() if len(sys.argv) == 2 else sys.exit(__doc__)
-TESTS = Path(__file__).parents[2]
+CASES = {"get_table": "Ratios.test_get_table", "partitions": "Ratios.test_partitions",
+         "transactions": "Ratios.test_transactions", "million": "Million", "drop": "Drop"}
+PARSER = argparse.ArgumentParser(description=__doc__)
+PARSER.add_argument("build_directory", type=Path)
+PARSER.add_argument("--case", action="append", choices=CASES, help="may be repeated; by default all run")
+ARGUMENTS = PARSER.parse_args()
+BUILD = ARGUMENTS.build_directory.resolve()
+TESTS = Path(__file__).resolve().parents[2]
 os.environ.update(SKEPD=f"{BUILD}/server/daemon/skepd", SKEPCTL=f"{BUILD}/client/cli/skepctl")
 sys.path += [f"{top}/{name}" for top in (TESTS, BUILD / "tests") for name in ("tables", "metastore", "thrift")]
 
+from hive_types import ttypes as hive
 from java_client import run_transactions
-from metastore_servers import running
+from metastore_servers import SERVERS, running
 from thrift.transport.TSocket import TSocket
 from thrift_client import EndpointTest, table_of
 
@@ -24,18 +36,99 @@ WARM_UP_SECONDS = 20
 SECONDS = 15
 
 
+def run_steps(port: int, table: str, *steps: str) -> list[float]:
+    """Returns the figure of each step of CatalogCalls.java."""
+    subprocess.run([SERVERS, "fetch", "metastore"], check=True)
+    jars = Path(os.environ.get("SKEP_SERVER_CACHE", TESTS.parent / "build/deps/servers")) / "metastore"
+    command = ["java", "-XX:+UseSerialGC", "--add-opens=java.base/java.net=ALL-UNNAMED", "-cp",
+               f"{jars}/hive/lib/*:{jars}/lib/*", f"{TESTS}/bench/metastore/CatalogCalls.java",
+               f"thrift://127.0.0.1:{port}", *table.split("."), *steps]
+    done = subprocess.run(command, capture_output=True, text=True, check=False)
+    assert done.returncode == 0, done.stderr[-4000:]
+    return [float(word) for word in done.stdout.split()[-len(steps):]]
+
+
+def report(what: str, own: float, other: float, targets: str) -> None:
+    print(f"{what} per second: skepd {own:.0f}, Hive {other:.0f}, ratio {own / other:.1f} ({targets})")
+
+
 class Benchmark(EndpointTest):
-    def rate(self, port: int) -> float:
-        self.connect(TSocket("127.0.0.1", port)).create_table(table_of("default.t"))
-        commits, seconds = run_transactions(f"thrift://127.0.0.1:{port}", "default.t", THREADS, WARM_UP_SECONDS, SECONDS)
-        return commits / seconds
+    def external_table(self, port: int) -> str:
+        """Of ten columns, outside the warehouse."""
+        name = f"default.t{next(self.names)}"
+        table = table_of(name, partitionKeys=[hive.FieldSchema("p", "int")], parameters={"EXTERNAL": "TRUE"})
+        table.tableType, table.sd.location = "EXTERNAL_TABLE", f"file:{self.home}/{name}"
+        table.sd.cols = [hive.FieldSchema(f"c{index}", "string") for index in range(10)]
+        self.connect(TSocket("127.0.0.1", port)).create_table(table)
+        return name
+
+
+class Ratios(Benchmark):
+    def on_both(self, measure):
+        """Hive is started afterwards, so that its background threads do not slow Skep."""
+        own = measure(self.port())
+        with running("postgres") as postgres, running("metastore", "postgres", postgres) as metastore:
+            return own, measure(int(metastore["SKEP_TEST_METASTORE"].rsplit(":", 1)[1]))
+
+    def test_get_table(self) -> None:
+        def rate(port: int) -> float:
+            steps = (f"get:{THREADS}:{seconds}" for seconds in (WARM_UP_SECONDS, SECONDS))
+            return run_steps(port, self.external_table(port), *steps)[-1]
+
+        own, other = self.on_both(rate)
+        report("get_table calls", own, other, "floor 10, goal 30")
+
+    def test_partitions(self) -> None:
+        def rates(port: int) -> tuple[float, float]:
+            # The directories exist, as Hive would otherwise have to make them. The first 2,000 are a warm-up.
+            figures = run_steps(port, self.external_table(port), "mkdir:0:12000", "add:0:2000", "add:2000:12000",
+                                *["filter:1000:11000"] * 10)
+            return 10_000 / figures[2], 10_000 / statistics.median(figures[-5:])
+
+        own, other = self.on_both(rates)
+        report("partitions added", own[0], other[0], "floor 5, goal 20")
+        report("partitions by filter", own[1], other[1], "floor 5, goal 20")
 
     def test_transactions(self) -> None:
-        own = self.rate(self.port())
-        with running("postgres") as postgres, running("metastore", "postgres", postgres) as metastore:
-            hive = self.rate(int(metastore["SKEP_TEST_METASTORE"].rsplit(":", 1)[1]))
-        print(f"transactions per second: skepd {own:.0f}, Hive {hive:.0f}, ratio {own / hive:.1f} (floor 20, goal 50)")
+        def rate(port: int) -> float:
+            self.connect(TSocket("127.0.0.1", port)).create_table(table_of("default.t"))
+            uri = f"thrift://127.0.0.1:{port}"
+            commits, seconds = run_transactions(uri, "default.t", THREADS, WARM_UP_SECONDS, SECONDS)
+            return commits / seconds
+
+        own, other = self.on_both(rate)
+        report("transactions", own, other, "floor 40")
+
+
+class Million(Benchmark):
+    def peak_gib(self) -> float:
+        (kib,) = re.findall(r"VmHWM:\s*(\d+)", Path(f"/proc/{self.daemon.pid}/status").read_text())
+        return int(kib) / 2**20
+
+    def test_memory_and_restart(self) -> None:
+        table = self.external_table(self.port())
+        (adding,) = run_steps(self.port(), table, "add:0:1000000")
+        peak = self.peak_gib()
+        self.stop_daemon()
+        start = time.perf_counter()
+        self.start_daemon()
+        restart = time.perf_counter() - start
+        run_steps(self.port(), table, "filter:0:100", "filter:999900:1000000")
+        print(f"1,000,000 partitions: added in {adding:.0f} s; start {restart:.1f} s (limit 15); peak memory "
+              f"{peak:.2f} GiB while adding and {self.peak_gib():.2f} GiB after the start (limit 1.5)")
+
+
+class Drop(Benchmark):
+    def seconds(self, existing: int) -> float:
+        """The median of five rounds, each of which puts the partitions back."""
+        steps = [f"add:0:{existing}", *["drop:450:550", "add:450:550"] * 5]
+        return statistics.median(run_steps(self.port(), self.external_table(self.port()), *steps)[1::2])
+
+    def test_drop(self) -> None:
+        few, many = self.seconds(1000), self.seconds(100_000)
+        print(f"dropping 100 partitions: {few * 1000:.0f} ms from 1,000, {many * 1000:.0f} ms from 100,000, "
+              f"ratio {many / few:.1f} (goal 1)")
 
 
 if __name__ == "__main__":
-    unittest.main()
+    unittest.main(argv=[sys.argv[0], *(CASES[case] for case in ARGUMENTS.case or CASES)])
