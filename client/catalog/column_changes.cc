@@ -55,7 +55,7 @@ class ColumnEditor {
   }
 
   absl::StatusOr<ChangedColumns> Finish() const {
-    if (columns_.empty()) return CannotAlter(table_, "it would have no columns left");
+    if (columns_.empty()) return table::CannotAlter(table_.name, "it would have no columns left");
     ChangedColumns result;
     for (const auto& [column, origin] : columns_) {
       result.columns.push_back(column);
@@ -82,7 +82,8 @@ class ColumnEditor {
         std::ranges::find_if(columns_, [&](const auto& one) { return one.column.name == name; });
     if (found != columns_.end()) return found;
     if (!IsPartitionColumn(name)) return BadName(name, "has no column");
-    return CannotAlter(table_, "`" + name + "` is a partition column, and those cannot change");
+    return table::CannotAlter(table_.name,
+                              "`" + name + "` is a partition column, and those cannot change");
   }
 
   absl::Status CheckNameFree(const std::string& name) {
@@ -93,17 +94,17 @@ class ColumnEditor {
 
   absl::Status CheckNotFixed(const std::string& name) const {
     if (std::ranges::count(fixed_, name) == 0) return absl::OkStatus();
-    return CannotAlter(table_,
-                       "its rows are bucketed or sorted by `" + name +
-                           "`, so the name and type of that column are fixed");
+    return table::CannotAlter(table_.name,
+                              "its rows are bucketed or sorted by `" + name +
+                                  "`, so the name and type of that column are fixed");
   }
 
   absl::Status Change(Column& column, const ColumnSpec& spec) const {
     SKEP_ASSIGN_OR_RETURN(HiveType type, ParseHiveType(spec.type));
     if (!SameTypeIgnoreCase(type, column.type)) SKEP_RETURN_IF_ERROR(CheckNotFixed(column.name));
     if (!format::HoldsAllValues(column.type, type)) {
-      return CannotAlter(
-          table_,
+      return table::CannotAlter(
+          table_.name,
           fmt::format("`{}` is {}, and {} cannot hold all its values; choose a wider type",
                       column.name,
                       column.type.ToString(),
@@ -133,12 +134,6 @@ class ColumnEditor {
 };
 
 }  // namespace
-
-absl::Status CannotAlter(const TableInfo& table, const std::string& why) {
-  return MakeError(ErrorReason::kOperationNotAllowed,
-                   table.name.ToString() + " was not changed: " + why,
-                   {{"table", table.name.ToString()}, {"operation", "alter"}});
-}
 
 absl::StatusOr<ChangedColumns> ApplyColumnChanges(const TableInfo& table,
                                                   const std::vector<ColumnChange>& changes) {

@@ -1,6 +1,7 @@
 // ADD PARTITION, DROP PARTITION and TRUNCATE.
 
 #include <algorithm>
+#include <map>
 #include <set>
 #include <string>
 #include <vector>
@@ -25,49 +26,65 @@ absl::Status CheckHasPartitions(const TableInfo& table) {
   return MakeError(
       ErrorReason::kOperationNotAllowed,
       table.name.ToString() + (table.partitioned()
-                                   ? " is external: its partitions are its directories, and those "
-                                     "given a location with SetPartitions"
+                                   ? " is external: its partitions are its directories, or those "
+                                     "that engines or SetPartitions have added"
                                    : " is not partitioned"),
       {{"table", table.name.ToString()}, {"operation", "alter"}});
 }
 
-// Whether the partition `name` has all the values of `wanted`.
-bool MatchesSpec(const std::string& name,
-                 const PartitionSpec& wanted,
-                 const std::vector<Column>& keys) {
-  const PartitionSpec spec =
-      ParsePartition(NormalizePartitionName(name, keys)).value_or(PartitionSpec());
-  return std::ranges::all_of(wanted.values, [&](auto value) {
-    const auto key = std::ranges::find(keys, value.first, &Column::name);
-    if (key == keys.end()) return false;
-    if (value.second) value.second = NormalizePartitionValue(*value.second, key->type);
-    return std::ranges::count(spec.values, value) > 0;
-  });
+using PartitionValues = decltype(PartitionSpec::values);
+
+// Normalized, in the order of `keys`. Has a column that is not among them last.
+PartitionValues ComparableValues(PartitionValues values, const std::vector<Column>& keys) {
+  const auto key_of = [&](const auto& value) {
+    return std::ranges::find(keys, value.first, &Column::name);
+  };
+  for (auto& value : values) {
+    if (const auto key = key_of(value); key != keys.end() && value.second)
+      value.second = NormalizePartitionValue(*value.second, key->type);
+  }
+  std::ranges::sort(values, {}, key_of);
+  values.erase(std::unique(values.begin(), values.end()), values.end());
+  return values;
 }
 
+// Each of `names` gives values for some of the partition columns.
 absl::StatusOr<std::vector<std::string>> MatchingPartitions(TransactionCore& core,
                                                             const TableInfo& table,
                                                             const std::vector<std::string>& names) {
+  const std::vector<Column>& keys = table.schema.partition_columns;
   std::vector<std::string> all = {""};
   if (table.partitioned()) {
     SKEP_ASSIGN_OR_RETURN(all, core.ListPartitions(table.name));
   }
-  std::set<std::string> matching;
+  std::map<PartitionValues, std::string> unmatched;
+  std::set<std::set<std::string>> column_sets;
   for (const std::string& name : names) {
-    SKEP_ASSIGN_OR_RETURN(const PartitionSpec wanted, ParsePartition(name));
-    bool found = name.empty();
-    for (const std::string& partition : all) {
-      if (!MatchesSpec(partition, wanted, table.schema.partition_columns)) continue;
+    SKEP_ASSIGN_OR_RETURN(const PartitionSpec spec, ParsePartition(name));
+    unmatched.emplace(ComparableValues(spec.values, keys), name);
+    std::set<std::string> columns;
+    for (const auto& [column, value] : spec.values) columns.insert(column);
+    column_sets.insert(std::move(columns));
+  }
+  const auto wanted = unmatched;
+  std::set<std::string> matching;
+  for (const std::string& partition : all) {
+    const PartitionValues values =
+        ComparableValues(ParsePartition(partition).value_or(PartitionSpec()).values, keys);
+    for (const std::set<std::string>& columns : column_sets) {
+      PartitionValues some = values;
+      std::erase_if(some, [&](const auto& value) { return !columns.contains(value.first); });
+      if (some.size() != columns.size() || !wanted.contains(some)) continue;
       matching.insert(partition);
-      found = true;
-    }
-    if (!found) {
-      return MakeError(ErrorReason::kNoSuchPartition,
-                       table.name.ToString() + " has no partition " + Printable(name),
-                       {{"table", table.name.ToString()}, {"partition", name}});
+      unmatched.erase(some);
     }
   }
-  return std::vector<std::string>(matching.begin(), matching.end());
+  unmatched.erase(PartitionValues());  // the whole table, which may have no partitions
+  if (unmatched.empty()) return std::vector<std::string>(matching.begin(), matching.end());
+  const std::string& name = unmatched.begin()->second;
+  return MakeError(ErrorReason::kNoSuchPartition,
+                   table.name.ToString() + " has no partition " + Printable(name),
+                   {{"table", table.name.ToString()}, {"partition", name}});
 }
 
 enum class Emptying { kTruncate, kDrop };

@@ -1,163 +1,206 @@
 #include "client/metastore/import_metastore.h"
 
 #include <algorithm>
+#include <deque>
 #include <map>
 #include <set>
-#include <string_view>
 #include <utility>
 
-#include <fmt/format.h>
-
 #include "client/catalog/warehouse_layout.h"
-#include "client/metastore/all_write_ids.h"
-#include "client/session/table_info.h"
-#include "proto/hive/table_conversion.h"
-#include "proto/metastore/metastore_client.h"
-#include "storage/base/counted.h"
+#include "client/metastore/table_import.h"
+#include "client/session/session_impl.h"
+#include "proto/hive/attachments.h"
+#include "proto/wire/catalog_wire.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/fs/location.h"
 #include "storage/model/errors.h"
 #include "storage/model/hive_storage.h"
 
 namespace skep::client {
 namespace {
 
-TableSpec DefinitionOf(const TableRow& table) {
-  TableSpec spec{.name = table.name,
-                 .columns = ColumnSpecsOf(table.schema.columns),
-                 .partition_columns = ColumnSpecsOf(table.schema.partition_columns),
-                 .format = std::string(FileFormatName(table.format)),
-                 .external = table.kind == TableKind::kExternal,
-                 .properties = table.properties,
-                 .bucket_columns = table.schema.bucketing.columns,
-                 .bucket_count = table.schema.bucketing.count};
-  hive::EraseStatistics(&spec.properties);
-  return spec;
+using Outcome = ImportedTable::Outcome;
+
+// Records an object's own failure. Returns one that ends the import.
+absl::Status Record(const absl::Status& status, ImportedTable& entry) {
+  if (status.ok() || absl::IsUnavailable(status)) return status;
+  entry.outcome = Outcome::kFailed;
+  entry.reason = MessageOf(status);
+  return absl::OkStatus();
 }
 
 class MetastoreImport {
  public:
-  MetastoreImport(Session& session, const hive::ConnectionOptions& connection, bool dry_run)
-      : session_(session), metastore_(connection), dry_run_(dry_run) {}
+  MetastoreImport(Session& session,
+                  const hive::ConnectionOptions& connection,
+                  std::vector<std::string> only,
+                  bool dry_run)
+      : session_(session), metastore_(connection), only_(std::move(only)), dry_run_(dry_run) {}
 
-  absl::StatusOr<std::vector<ImportedTable>> Run(const std::vector<std::string>& only) {
+  absl::StatusOr<std::vector<ImportedTable>> Run() {
     SKEP_ASSIGN_OR_RETURN(const std::vector<TableDescription> known, session_.ListTables());
-    for (const TableDescription& table : known) registered_.emplace(table.name, table.location);
-    std::vector<ImportedTable> report;
+    for (const TableDescription& table : known) {
+      registered_.emplace(table.name, table.location);
+      if (table.kind != TableKindName(TableKind::kExternal) && !table.location.empty())
+        exclusive_.emplace(table.location, table.name);
+    }
     SKEP_ASSIGN_OR_RETURN(const std::vector<std::string> databases, metastore_.ListDatabases());
-    for (const std::string& database : databases) {
-      SKEP_ASSIGN_OR_RETURN(const std::vector<TableName> tables, metastore_.ListTables(database));
-      for (const TableName& name : tables) {
-        if (!IsSelected(name, only)) continue;
-        ImportedTable& entry = report.emplace_back(ImportedTable{.name = name.ToString()});
-        absl::Status status = Import(name, entry);
-        if (absl::IsUnavailable(status)) return status;
-        entry.reason = MessageOf(status);
-      }
+    for (const std::string& database : databases) SKEP_RETURN_IF_ERROR(ReadDatabase(database));
+    SKEP_RETURN_IF_ERROR(CopyTables());
+    SKEP_RETURN_IF_ERROR(CopyFunctions());
+    if (only_.empty()) {
+      SKEP_ASSIGN_OR_RETURN(const std::vector<std::string> others, metastore_.ListOtherObjects());
+      for (const std::string& name : others)
+        report_.push_back({name, "", Outcome::kSkipped, "Skep keeps none"});
     }
-    if (report.empty()) {
-      return absl::NotFoundError(only.empty() ? "the metastore has no tables"
-                                              : "no table of the metastore matches the patterns");
+    if (report_.empty()) {
+      return absl::NotFoundError(only_.empty() ? "the metastore has no tables"
+                                               : "no table of the metastore matches the patterns");
     }
-    std::ranges::sort(report, {}, &ImportedTable::name);
-    return report;
+    std::vector<ImportedTable> sorted(report_.begin(), report_.end());
+    std::ranges::sort(sorted, {}, &ImportedTable::name);
+    return sorted;
   }
 
  private:
-  absl::Status Import(const TableName& name, ImportedTable& entry) {
-    using Outcome = ImportedTable::Outcome;
+  struct Pending {
+    TableImport table;
+    ImportedTable* entry;
+  };
+
+  // Creates the database if any of it is selected, and notes its tables.
+  absl::Status ReadDatabase(const std::string& name) {
+    SKEP_ASSIGN_OR_RETURN(const hive::Database source, metastore_.GetDatabase(name));
+    const absl::StatusOr<hive::CatalogDatabase> database = hive::ToCatalog(source);
+    std::vector<TableName> tables;
+    if (database.ok()) {
+      SKEP_ASSIGN_OR_RETURN(tables, metastore_.ListTables(name));
+    }
+    std::erase_if(tables, [&](const TableName& table) { return !IsSelected(table, only_); });
+    if (tables.empty() && !IsSelected({name, ""}, only_)) return absl::OkStatus();
+    absl::Status status = database.status();
+    if (status.ok() && !dry_run_) {
+      v1::CreateDatabaseRequest request = wire::RequestToCreate(database->row);
+      wire::ToProto({database->attachment()}, request.mutable_attachments());
+      status = session_.impl().Call(std::move(request)).status();
+    }
+    if (!status.ok())
+      return Record(status, report_.emplace_back(ImportedTable{"database " + name}));
+    for (const TableName& table : tables) {
+      ImportedTable& entry = report_.emplace_back(ImportedTable{.name = table.ToString()});
+      SKEP_RETURN_IF_ERROR(Record(ReadTable(table, entry), entry));
+    }
+    return absl::OkStatus();
+  }
+
+  absl::Status ReadTable(const TableName& name, ImportedTable& entry) {
     SKEP_ASSIGN_OR_RETURN(const hive::Table source, metastore_.GetTable(name));
     entry.location = PathOfLocation(source.sd.location);
-    const absl::StatusOr<TableRow> table =
-        source.tableType == "MATERIALIZED_VIEW"
-            ? MakeError(ErrorReason::kNotSupported, "create materialized views again in Skep")
-            : hive::FromThrift(source);
-    const ErrorReason reason = ReasonOf(table.status());
-    if (reason == ErrorReason::kNotSupported || reason == ErrorReason::kTableNotTransactional) {
+    absl::StatusOr<hive::CatalogTable> table = hive::ToCatalog(source);
+    if (ReasonOf(table.status()) == ErrorReason::kNotSupported) {
       entry.outcome = Outcome::kSkipped;
-    }
-    SKEP_RETURN_IF_ERROR(table.status());
-    const auto known = registered_.find(name);
-    if (known != registered_.end() && known->second == table->location) {
-      entry.outcome = Outcome::kPresent;
+      entry.reason = MessageOf(table.status());
       return absl::OkStatus();
     }
+    SKEP_RETURN_IF_ERROR(table.status());
+    if (!table->row.location.empty()) {
+      SKEP_ASSIGN_OR_RETURN(table->row.location,
+                            fs::NormalizeExternalLocation(table->row.location));
+    }
+    pending_.push_back({{session_, metastore_, *std::move(table), dry_run_}, &entry});
+    return absl::OkStatus();
+  }
 
-    SKEP_ASSIGN_OR_RETURN(const int64_t partitions, CheckPartitions(source, *table));
-    RegisterSpec spec{
-        .name = name, .location = table->location, .definition = DefinitionOf(*table)};
-    if (table->kind != TableKind::kExternal) SKEP_RETURN_IF_ERROR(AddLists(spec));
-    spec.dry_run = dry_run_;
-    if (!dry_run_) SKEP_RETURN_IF_ERROR(CreateDatabase(name.database));
-    auto found = session_.RegisterTable(spec);
-    SKEP_RETURN_IF_ERROR(found.status());
-    entry.found = *std::move(found);
-    entry.outcome = Outcome::kImported;
-    if (!table->schema.partition_columns.empty() && entry.found.partitions != partitions) {
-      entry.found.notes.push_back(fmt::format(
-          "the metastore lists {}, and Skep reads the {} on disk; compare SHOW PARTITIONS",
-          Counted(partitions, "partition"),
-          entry.found.partitions));
+  // The server checks the same, but a dry run does not reach it.
+  absl::Status CheckPlaceIsFree(const TableRow& table) {
+    if (registered_.contains(table.name))
+      return MakeError(
+          ErrorReason::kAlreadyExists,
+          table.name.ToString() + " exists at another location; drop or rename it first");
+    if (table.location.empty()) return absl::OkStatus();
+    auto other = exclusive_.lower_bound(table.location + "/");
+    if (other != exclusive_.end() && !fs::IsInside(table.location, other->first))
+      other = exclusive_.end();
+    for (std::string up = table.location; other == exclusive_.end() && up != fs::ParentPath(up);
+         up = fs::ParentPath(up))
+      other = exclusive_.find(up);
+    if (other == exclusive_.end()) return absl::OkStatus();
+    return MakeError(ErrorReason::kLocationNotAllowed,
+                     table.location + " overlaps the transactional table " +
+                         other->second.ToString() + "; give it another location in Hive");
+  }
+
+  absl::Status CopyTable(Pending& pending) {
+    const TableRow& row = pending.table.row();
+    const auto known = registered_.find(row.name);
+    const bool exists =
+        known != registered_.end() && (known->second == row.location || row.location.empty());
+    if (exists) {
+      SKEP_ASSIGN_OR_RETURN(const bool unfinished, pending.table.IsUnfinished());
+      pending.entry->outcome = Outcome::kPresent;
+      if (!unfinished) return absl::OkStatus();
+    } else {
+      SKEP_RETURN_IF_ERROR(CheckPlaceIsFree(row));
+    }
+    // Also if it fails, so that no external table takes its directory.
+    if (IsTransactional(row.kind)) exclusive_.emplace(row.location, row.name);
+    SKEP_ASSIGN_OR_RETURN(pending.entry->found, pending.table.Copy(exists));
+    pending.entry->outcome = Outcome::kImported;
+    return pending.table.CopyConstraints(/*foreign_keys=*/false);
+  }
+
+  absl::Status CopyTables() {
+    for (const bool transactional : {true, false}) {
+      for (Pending& pending : pending_) {
+        if (IsTransactional(pending.table.row().kind) == transactional)
+          SKEP_RETURN_IF_ERROR(Record(CopyTable(pending), *pending.entry));
+      }
+    }
+    for (auto& [table, entry] : pending_) {
+      if (entry->outcome != Outcome::kImported) continue;
+      absl::Status status = table.CopyConstraints(/*foreign_keys=*/true);
+      if (status.ok()) status = table.Finish();
+      SKEP_RETURN_IF_ERROR(Record(status, *entry));
     }
     return absl::OkStatus();
   }
 
-  // Skep finds partitions by their directories, and reads all in the table's format.
-  absl::StatusOr<int64_t> CheckPartitions(const hive::Table& source, const TableRow& table) {
-    int64_t count = 0;
-    if (source.partitionKeys.empty()) return count;
-    SKEP_RETURN_IF_ERROR(metastore_.ForEachPartition(
-        table.name, [&](const hive::Partition& partition) -> absl::Status {
-          ++count;
-          SKEP_ASSIGN_OR_RETURN(const std::string name, hive::PartitionNameOf(table, partition));
-          const hive::StorageDescriptor& sd = partition.sd;
-          const std::string expected = PartitionDirectory(table.location, name);
-          std::string problem;
-          if (PathOfLocation(sd.location) != expected) {
-            problem = fmt::format("is at {}; move it to {}", sd.location, expected);
-          } else if (sd.inputFormat != source.sd.inputFormat ||
-                     sd.serdeInfo.serializationLib != source.sd.serdeInfo.serializationLib ||
-                     (table.format == FileFormat::kText &&
-                      sd.serdeInfo.parameters != source.sd.serdeInfo.parameters) ||
-                     std::max(sd.numBuckets, 0) != table.schema.bucketing.count) {
-            problem = "differs from the table in its format or buckets; rewrite it in Hive";
-          }
-          if (problem.empty()) return absl::OkStatus();
-          return MakeError(ErrorReason::kNotSupported, "partition " + name + " " + problem);
-        }));
-    return count;
+  absl::Status CopyFunction(const hive::Function& function, ImportedTable& entry) {
+    const Attachment attachment = hive::AttachmentOf(function);
+    v1::GetAttachmentsRequest lookup;
+    lookup.mutable_owner()->set_database(function.dbName);
+    lookup.set_prefix(attachment.key);
+    SKEP_ASSIGN_OR_RETURN(const auto found, session_.impl().Call(std::move(lookup)));
+    const bool present =
+        !found.attachments().empty() && found.attachments(0).key() == attachment.key;
+    entry.outcome = present ? Outcome::kPresent : Outcome::kImported;
+    if (present || dry_run_) return absl::OkStatus();
+    v1::UpdateDatabaseRequest request;
+    request.set_name(function.dbName);
+    wire::ToProto({attachment}, request.mutable_attachments());
+    return session_.impl().Call(std::move(request)).status();
   }
 
-  absl::Status AddLists(RegisterSpec& spec) {
-    SKEP_ASSIGN_OR_RETURN(const auto compactions, metastore_.CompactionsOf(spec.name));
-    for (const hive::CompactionEntry& entry : compactions) {
-      if (entry.state != hive::kStateInitiated && entry.state != hive::kStateWorking) continue;
-      return MakeError(ErrorReason::kOperationNotAllowed,
-                       fmt::format("the metastore's compaction {0} is {1}; wait for it, or run "
-                                   "ABORT COMPACTIONS {0} in Hive",
-                                   entry.id,
-                                   entry.state));
+  absl::Status CopyFunctions() {
+    SKEP_ASSIGN_OR_RETURN(const std::vector<hive::Function> functions, metastore_.ListFunctions());
+    for (const hive::Function& function : functions) {
+      if (!IsSelected({function.dbName, ""}, only_)) continue;
+      ImportedTable& entry = report_.emplace_back(
+          ImportedTable{"function " + function.dbName + "." + function.functionName});
+      SKEP_RETURN_IF_ERROR(Record(CopyFunction(function, entry), entry));
     }
-    SKEP_ASSIGN_OR_RETURN(const TxnSnapshot txns, metastore_.GetTxns());
-    SKEP_ASSIGN_OR_RETURN(const WriteIdSnapshot write_ids,
-                          GetAllWriteIds(metastore_, spec.name, txns));
-    spec.txns = FormatTxnList(txns);
-    spec.write_ids = FormatWriteIdList(write_ids);
     return absl::OkStatus();
-  }
-
-  absl::Status CreateDatabase(const std::string& name) {
-    if (!databases_.insert(name).second) return absl::OkStatus();
-    SKEP_ASSIGN_OR_RETURN(const hive::Database database, metastore_.GetDatabase(name));
-    absl::Status status = session_.CreateDatabase(name, database.description);
-    return ReasonOf(status) == ErrorReason::kAlreadyExists ? absl::OkStatus() : status;
   }
 
   Session& session_;
   hive::MetastoreClient metastore_;
+  const std::vector<std::string> only_;
   const bool dry_run_;
   std::map<TableName, std::string> registered_;  // their locations
-  std::set<std::string> databases_;              // that this run has created or found
+  std::map<std::string, TableName> exclusive_;   // the locations of transactional tables
+  std::deque<ImportedTable> report_;
+  std::deque<Pending> pending_;
 };
 
 }  // namespace
@@ -168,7 +211,7 @@ absl::StatusOr<std::vector<ImportedTable>> ImportMetastore(
     const std::vector<std::string>& only,
     bool dry_run) {
   SKEP_RETURN_IF_ERROR(hive::CheckOptions(connection).status());
-  return MetastoreImport(session, connection, dry_run).Run(only);
+  return MetastoreImport(session, connection, only, dry_run).Run();
 }
 
 }  // namespace skep::client

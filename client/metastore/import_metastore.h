@@ -11,8 +11,9 @@
 
 namespace skep::client {
 
-// Registers the metastore's tables that match `only`, as in ImportOptions. A table's own failure is
-// part of the result. Errors: kInvalidRequest for bad options; UNAVAILABLE; NOT_FOUND if no table
+// Copies the metastore's databases, tables, views and functions that match `only`, as in
+// ImportOptions. The result has an entry for each table, view and function, and for anything that
+// is left behind. Errors: kInvalidRequest for bad options; UNAVAILABLE; NOT_FOUND if no table
 // matches.
 absl::StatusOr<std::vector<ImportedTable>> ImportMetastore(
     Session& session,

@@ -14,18 +14,7 @@
 #include "storage/model/storage_properties.h"
 
 namespace skep::client {
-namespace {
-
-template <class Response>
-absl::StatusOr<RegisteredTable> RegisteredTableOf(const absl::StatusOr<Response>& answer) {
-  SKEP_RETURN_IF_ERROR(answer.status());
-  SKEP_ASSIGN_OR_RETURN(TableDescription table, TableDescriptionFromProto(answer->table()));
-  return RegisteredTable{std::move(table),
-                         answer->table().partition_count(),
-                         {answer->notes().begin(), answer->notes().end()}};
-}
-
-}  // namespace
+namespace {}  // namespace
 
 absl::StatusOr<TableDescription> Session::CreateTable(const TableSpec& spec) {
   SKEP_RETURN_IF_ERROR(CheckText("the location", spec.location));

@@ -4,6 +4,7 @@
 
 #include "client/session/table_info.h"
 #include "skep/table.h"
+#include "storage/base/status_macros.h"
 
 #include "proto/skep/v1/table_service.pb.h"
 
@@ -24,5 +25,15 @@ absl::Status AddProperties(const Properties& properties,
 // RegisterTableRequest. Errors: the same.
 template <class Request>
 absl::Status SetDefinition(const TableSpec& spec, Request* request);
+
+// Of a RegisterTableResponse or an InspectTableResponse.
+template <class Response>
+absl::StatusOr<RegisteredTable> RegisteredTableOf(const absl::StatusOr<Response>& answer) {
+  SKEP_RETURN_IF_ERROR(answer.status());
+  SKEP_ASSIGN_OR_RETURN(TableDescription table, TableDescriptionFromProto(answer->table()));
+  return RegisteredTable{std::move(table),
+                         answer->table().partition_count(),
+                         {answer->notes().begin(), answer->notes().end()}};
+}
 
 }  // namespace skep::client

@@ -7,12 +7,29 @@
 
 #include "storage/base/status_macros.h"
 #include "storage/model/errors.h"
+#include "storage/model/known_properties.h"
 #include "storage/model/partition_value.h"
 #include "storage/table/partition_walk.h"
 #include "storage/table/source_errors.h"
 
 namespace skep::client {
 namespace {
+
+absl::StatusOr<std::vector<StoredPartition>> CatalogPartitions(TransactionCore& core,
+                                                               const TableInfo& table) {
+  SKEP_ASSIGN_OR_RETURN(std::vector<std::string> names, core.ListPartitions(table.name));
+  std::map<std::string, PartitionStorage> storage;
+  if (!IsTransactional(table.kind)) {
+    SKEP_ASSIGN_OR_RETURN(auto differing, core.ListPartitionStorage(table.name));
+    for (StoredPartition& one : differing) storage[one.name] = std::move(one.storage);
+  }
+  std::vector<StoredPartition> all;
+  for (std::string& name : names) {
+    auto own = storage.extract(name);
+    all.push_back({std::move(name), own.empty() ? PartitionStorage() : std::move(own.mapped())});
+  }
+  return all;
+}
 
 absl::StatusOr<std::vector<StoredPartition>> ExternalPartitions(TransactionCore& core,
                                                                 fs::FileSystem& fs,
@@ -53,11 +70,9 @@ absl::StatusOr<std::vector<StoredPartition>> PartitionsToRead(TransactionCore& c
                      {{"what", "reading a view"}});
   }
   if (!table.partitioned()) return std::vector<StoredPartition>(1);
-  if (!IsTransactional(table.kind)) return ExternalPartitions(core, fs, table);
-  SKEP_ASSIGN_OR_RETURN(std::vector<std::string> names, core.ListPartitions(table.name));
-  std::vector<StoredPartition> all;
-  for (std::string& name : names) all.push_back({std::move(name)});
-  return all;
+  if (IsTransactional(table.kind) || HasCatalogPartitions(table.properties))
+    return CatalogPartitions(core, table);
+  return ExternalPartitions(core, fs, table);
 }
 
 TableInfo AsStoredIn(TableInfo table, const PartitionStorage& storage) {

@@ -10,7 +10,8 @@
 namespace skep::client {
 
 // The partitions that a read of `table` covers, by name; one without a name if it is not
-// partitioned. Those of an external table are its directories and the ones in the catalog.
+// partitioned. Those of an external table are the ones in the catalog and, unless
+// skep.partitions says otherwise, its directories.
 // Errors: kNotSupported for a view.
 absl::StatusOr<std::vector<StoredPartition>> PartitionsToRead(TransactionCore& core,
                                                               fs::FileSystem& fs,

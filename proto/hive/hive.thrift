@@ -70,6 +70,172 @@ enum ClientCapability {
   INSERT_ONLY_TABLES = 2
 }
 
+// ---- Column statistics ----
+
+struct Decimal {
+  1: required binary unscaled  // big-endian, two's complement
+  3: required i16 scale
+}
+
+struct Date {
+  1: required i64 daysSinceEpoch
+}
+
+// Hive's Timestamp.
+struct TimestampValue {
+  1: required i64 secondsSinceEpoch
+}
+
+struct BooleanColumnStatsData {
+  1: required i64 numTrues
+  2: required i64 numFalses
+  3: required i64 numNulls
+  4: optional binary bitVectors
+}
+
+struct LongColumnStatsData {
+  1: optional i64 lowValue
+  2: optional i64 highValue
+  3: required i64 numNulls
+  4: required i64 numDVs
+  5: optional binary bitVectors
+  6: optional binary histogram
+}
+
+struct DoubleColumnStatsData {
+  1: optional double lowValue
+  2: optional double highValue
+  3: required i64 numNulls
+  4: required i64 numDVs
+  5: optional binary bitVectors
+  6: optional binary histogram
+}
+
+struct DecimalColumnStatsData {
+  1: optional Decimal lowValue
+  2: optional Decimal highValue
+  3: required i64 numNulls
+  4: required i64 numDVs
+  5: optional binary bitVectors
+  6: optional binary histogram
+}
+
+struct DateColumnStatsData {
+  1: optional Date lowValue
+  2: optional Date highValue
+  3: required i64 numNulls
+  4: required i64 numDVs
+  5: optional binary bitVectors
+  6: optional binary histogram
+}
+
+struct TimestampColumnStatsData {
+  1: optional TimestampValue lowValue
+  2: optional TimestampValue highValue
+  3: required i64 numNulls
+  4: required i64 numDVs
+  5: optional binary bitVectors
+  6: optional binary histogram
+}
+
+struct StringColumnStatsData {
+  1: required i64 maxColLen
+  2: required double avgColLen
+  3: required i64 numNulls
+  4: required i64 numDVs
+  5: optional binary bitVectors
+}
+
+struct BinaryColumnStatsData {
+  1: required i64 maxColLen
+  2: required double avgColLen
+  3: required i64 numNulls
+  4: optional binary bitVectors
+}
+
+union ColumnStatisticsData {
+  1: BooleanColumnStatsData booleanStats
+  2: LongColumnStatsData longStats
+  3: DoubleColumnStatsData doubleStats
+  4: StringColumnStatsData stringStats
+  5: BinaryColumnStatsData binaryStats
+  6: DecimalColumnStatsData decimalStats
+  7: DateColumnStatsData dateStats
+  8: TimestampColumnStatsData timestampStats
+}
+
+struct ColumnStatisticsObj {
+  1: required string colName
+  2: required string colType
+  3: required ColumnStatisticsData statsData
+}
+
+struct ColumnStatisticsDesc {
+  1: required bool isTblLevel
+  2: required string dbName
+  3: required string tableName
+  4: optional string partName
+  5: optional i64 lastAnalyzed
+  6: optional string catName
+}
+
+struct ColumnStatistics {
+  1: required ColumnStatisticsDesc statsDesc
+  2: required list<ColumnStatisticsObj> statsObj
+  3: optional bool isStatsCompliant
+  4: optional string engine
+}
+
+struct SetPartitionsStatsRequest {
+  1: required list<ColumnStatistics> colStats
+  2: optional bool needMerge
+  5: optional string engine
+}
+
+struct SetPartitionsStatsResponse {
+  1: required bool result
+}
+
+struct TableStatsRequest {
+  1: required string dbName
+  2: required string tblName
+  3: required list<string> colNames
+  6: optional string engine
+}
+
+struct TableStatsResult {
+  1: required list<ColumnStatisticsObj> tableStats
+  2: optional bool isStatsCompliant
+}
+
+struct PartitionsStatsRequest {
+  1: required string dbName
+  2: required string tblName
+  3: required list<string> colNames
+  4: required list<string> partNames
+  7: optional string engine
+}
+
+struct PartitionsStatsResult {
+  1: required map<string, list<ColumnStatisticsObj>> partStats
+  2: optional bool isStatsCompliant
+}
+
+struct DeleteColumnStatisticsRequest {
+  2: required string db_name
+  3: required string tbl_name
+  4: optional list<string> part_names
+  5: optional list<string> col_names
+  6: optional string engine
+  7: optional bool tableLevel
+}
+
+struct AggrStats {
+  1: required list<ColumnStatisticsObj> colStats
+  2: required i64 partsFound
+  3: optional bool isStatsCompliant
+}
+
 // ---- Catalog ----
 
 struct FieldSchema {
@@ -87,6 +253,16 @@ struct SerDeInfo {
   1: optional string name
   2: optional string serializationLib
   3: optional map<string, string> parameters
+  4: optional string description
+  5: optional string serializerClass
+  6: optional string deserializerClass
+  7: optional i32 serdeType
+}
+
+struct SkewedInfo {
+  1: optional list<string> skewedColNames
+  2: optional list<list<string>> skewedColValues
+  3: optional map<list<string>, string> skewedColValueLocationMaps
 }
 
 struct StorageDescriptor {
@@ -100,6 +276,7 @@ struct StorageDescriptor {
   8: optional list<string> bucketCols
   9: optional list<Order> sortCols
   10: optional map<string, string> parameters
+  11: optional SkewedInfo skewedInfo
   12: optional bool storedAsSubDirectories
 }
 
@@ -113,6 +290,7 @@ struct Database {
   8: optional string catalogName
   9: optional i32 createTime
   10: optional string managedLocationUri
+  11: optional i32 type  // 1 native, 2 remote
 }
 
 struct Table {
@@ -129,9 +307,11 @@ struct Table {
   11: optional string viewExpandedText
   12: optional string tableType
   14: optional bool temporary
+  15: optional bool rewriteEnabled
   17: optional string catName
   18: optional PrincipalType ownerType
   19: optional i64 writeId
+  21: optional ColumnStatistics colStats
   25: optional i64 id
 }
 
@@ -145,6 +325,7 @@ struct Partition {
   7: optional map<string, string> parameters
   9: optional string catName
   10: optional i64 writeId
+  12: optional ColumnStatistics colStats
 }
 
 struct ClientCapabilities {
@@ -156,6 +337,8 @@ struct GetTableRequest {
   2: required string tblName
   3: optional ClientCapabilities capabilities
   4: optional string catName
+  7: optional bool getColumnStats
+  10: optional string engine
 }
 
 struct GetTableResult {
@@ -166,6 +349,8 @@ struct GetPartitionsByNamesRequest {
   1: required string db_name
   2: required string tbl_name
   3: optional list<string> names
+  4: optional bool get_col_stats
+  7: optional string engine
 }
 
 struct GetPartitionsByNamesResult {
@@ -177,29 +362,397 @@ struct TableMeta {
   2: required string tableName
   3: required string tableType
   4: optional string comments
+  5: optional string catName
+  6: optional string ownerName
+  7: optional PrincipalType ownerType
+}
+
+// Stands for a structure of which no field is used.
+struct Empty {}
+
+// These stand for the requests of which only the first fields are used.
+struct DatabaseRequest {
+  1: optional string name
+}
+
+struct TableRequest {
+  1: required string dbName
+  2: required string tblName
+  3: optional string catName
+}
+
+struct CatalogTableRequest {
+  2: required string dbName
+  3: required string tblName
+}
+
+// These stand for the responses that only wrap a value.
+struct NameList {
+  1: required list<string> names
+}
+
+struct FieldList {
+  1: required list<FieldSchema> fields
+}
+
+struct TableList {
+  1: required list<Table> tables
+}
+
+struct PartitionList {
+  1: optional list<Partition> partitions
+}
+
+struct EmptyList {
+  1: required list<Empty> entries
+}
+
+struct EnvironmentContext {
+  1: optional map<string, string> properties
+}
+
+struct AlterDatabaseRequest {
+  1: required string oldDbName
+  2: required Database newDb
+}
+
+struct DropDatabaseRequest {
+  1: required string name
+  3: required bool ignoreUnknownDb
+  4: required bool deleteData
+  5: required bool cascade
+}
+
+struct ResourceUri {
+  1: optional i32 resourceType
+  2: optional string uri
+}
+
+struct Function {
+  1: optional string functionName
+  2: optional string dbName
+  3: optional string className
+  4: optional string ownerName
+  5: optional PrincipalType ownerType
+  6: optional i32 createTime
+  7: optional i32 functionType
+  8: optional list<ResourceUri> resourceUris
+  9: optional string catName
+}
+
+struct GetFunctionsRequest {
+  1: required string dbName
+  3: optional string pattern
+  4: optional bool returnNames = true
+}
+
+struct GetFunctionsResponse {
+  1: optional list<string> function_names
+  2: optional list<Function> functions
+}
+
+struct GetAllFunctionsResponse {
+  1: optional list<Function> functions
+}
+
+// ---- Constraints, with an entry for each column ----
+
+struct SQLPrimaryKey {
+  1: optional string table_db
+  2: optional string table_name
+  3: optional string column_name
+  4: optional i32 key_seq
+  5: optional string pk_name
+  6: optional bool enable_cstr
+  7: optional bool validate_cstr
+  8: optional bool rely_cstr
+  9: optional string catName
+}
+
+struct SQLForeignKey {
+  1: optional string pktable_db
+  2: optional string pktable_name
+  3: optional string pkcolumn_name
+  4: optional string fktable_db
+  5: optional string fktable_name
+  6: optional string fkcolumn_name
+  7: optional i32 key_seq
+  8: optional i32 update_rule
+  9: optional i32 delete_rule
+  10: optional string fk_name
+  11: optional string pk_name
+  12: optional bool enable_cstr
+  13: optional bool validate_cstr
+  14: optional bool rely_cstr
+  15: optional string catName
+}
+
+struct SQLUniqueConstraint {
+  1: optional string catName
+  2: optional string table_db
+  3: optional string table_name
+  4: optional string column_name
+  5: optional i32 key_seq
+  6: optional string uk_name
+  7: optional bool enable_cstr
+  8: optional bool validate_cstr
+  9: optional bool rely_cstr
+}
+
+struct SQLNotNullConstraint {
+  1: optional string catName
+  2: optional string table_db
+  3: optional string table_name
+  4: optional string column_name
+  5: optional string nn_name
+  6: optional bool enable_cstr
+  7: optional bool validate_cstr
+  8: optional bool rely_cstr
+}
+
+struct SQLDefaultConstraint {
+  1: optional string catName
+  2: optional string table_db
+  3: optional string table_name
+  4: optional string column_name
+  5: optional string default_value
+  6: optional string dc_name
+  7: optional bool enable_cstr
+  8: optional bool validate_cstr
+  9: optional bool rely_cstr
+}
+
+struct SQLCheckConstraint {
+  1: optional string catName
+  2: optional string table_db
+  3: optional string table_name
+  4: optional string column_name
+  5: optional string check_expression
+  6: optional string dc_name
+  7: optional bool enable_cstr
+  8: optional bool validate_cstr
+  9: optional bool rely_cstr
+}
+
+struct SQLAllTableConstraints {
+  1: optional list<SQLPrimaryKey> primaryKeys
+  2: optional list<SQLForeignKey> foreignKeys
+  3: optional list<SQLUniqueConstraint> uniqueConstraints
+  4: optional list<SQLNotNullConstraint> notNullConstraints
+  5: optional list<SQLDefaultConstraint> defaultConstraints
+  6: optional list<SQLCheckConstraint> checkConstraints
+}
+
+// Hive has a request and a response of each of these shapes.
+struct PrimaryKeyList {
+  1: required list<SQLPrimaryKey> entries
+}
+
+struct ForeignKeyList {
+  1: required list<SQLForeignKey> entries
+}
+
+struct UniqueConstraintList {
+  1: required list<SQLUniqueConstraint> entries
+}
+
+struct NotNullConstraintList {
+  1: required list<SQLNotNullConstraint> entries
+}
+
+struct DefaultConstraintList {
+  1: required list<SQLDefaultConstraint> entries
+}
+
+struct CheckConstraintList {
+  1: required list<SQLCheckConstraint> entries
+}
+
+struct AllTableConstraintsResponse {
+  1: required SQLAllTableConstraints allTableConstraints
+}
+
+struct ForeignKeysRequest {
+  1: optional string parent_db_name
+  2: optional string parent_tbl_name
+  3: optional string foreign_db_name
+  4: optional string foreign_tbl_name
+}
+
+struct DropConstraintRequest {
+  1: required string dbname
+  2: required string tablename
+  3: required string constraintname
+}
+
+// ---- Changes of tables ----
+
+struct GetTablesRequest {
+  1: required string dbName
+  2: optional list<string> tblNames
+  3: optional ClientCapabilities capabilities
+  8: optional string tablesPattern
+}
+
+struct CreateTableRequest {
+  1: required Table table
+  3: optional list<SQLPrimaryKey> primaryKeys
+  4: optional list<SQLForeignKey> foreignKeys
+  5: optional list<SQLUniqueConstraint> uniqueConstraints
+  6: optional list<SQLNotNullConstraint> notNullConstraints
+  7: optional list<SQLDefaultConstraint> defaultConstraints
+  8: optional list<SQLCheckConstraint> checkConstraints
+}
+
+struct DropTableRequest {
+  2: required string dbName
+  3: required string tableName
+  4: optional bool deleteData
+}
+
+struct TruncateTableRequest {
+  1: required string dbName
+  2: required string tableName
+  3: optional list<string> partNames
+  4: optional i64 writeId
 }
 
 struct AlterTableRequest {
   2: required string dbName
   3: required string tableName
   4: required Table table
+  5: optional EnvironmentContext environmentContext
+  10: optional string expectedParameterKey
+  11: optional string expectedParameterValue
+}
+
+// ---- Partitions ----
+
+struct GetPartitionRequest {
+  2: required string dbName
+  3: required string tblName
+  4: required list<string> partVals
+}
+
+struct GetPartitionResponse {
+  1: required Partition partition
+}
+
+struct PartitionsRequest {
+  2: required string dbName
+  3: required string tblName
+  4: optional i16 maxParts = -1
+}
+
+// Also GetPartitionNamesPsRequest.
+struct GetPartitionsPsWithAuthRequest {
+  2: required string dbName
+  3: required string tblName
+  4: optional list<string> partVals
+  5: optional i16 maxParts = -1
+  13: optional list<string> partNames
+}
+
+struct GetPartitionsByFilterRequest {
+  2: optional string dbName
+  3: optional string tblName
+  4: optional string filter
+  5: optional i16 maxParts = -1
+}
+
+struct PartitionsByExprRequest {
+  1: required string dbName
+  2: required string tblName
+  3: required binary expr
+  5: optional i16 maxParts = -1
+  7: optional string order
+}
+
+struct PartitionsByExprResult {
+  1: required list<Partition> partitions
+  2: required bool hasUnknownPartitions
+}
+
+// Hive's PartitionSpec.
+struct PartitionSpecification {
+  1: optional string dbName
+  2: optional string tableName
+  3: optional string rootPath
+  5: optional PartitionList partitionList
+  6: optional string catName
+}
+
+struct PartitionsSpecByExprResult {
+  1: required list<PartitionSpecification> partitionsSpec
+  2: required bool hasUnknownPartitions
+}
+
+struct AddPartitionsRequest {
+  1: required string dbName
+  2: required string tblName
+  3: required list<Partition> parts
+  4: required bool ifNotExists
+  5: optional bool needResult = true
+  9: optional list<FieldSchema> partitionColSchema
+}
+
+struct AddPartitionsResult {
+  1: optional list<Partition> partitions
+  3: optional list<FieldSchema> partitionColSchema
 }
 
 struct AlterPartitionsRequest {
   2: required string dbName
   3: required string tableName
   4: required list<Partition> partitions
+  9: optional list<FieldSchema> partitionColSchema
 }
 
-// Stands for a structure of which no field is used.
-struct Empty {}
-
-struct TableStatsResult {
-  1: required list<Empty> tableStats
+struct RenamePartitionRequest {
+  2: required string dbName
+  3: required string tableName
+  4: required list<string> partVals
+  5: required Partition newPart
 }
 
-struct PartitionsStatsResult {
-  1: required map<string, list<Empty>> partStats
+struct DropPartitionRequest {
+  2: required string dbName
+  3: required string tblName
+  4: optional string partName
+  5: optional list<string> partVals
+  6: optional bool deleteData
+}
+
+struct DropPartitionsExpr {
+  1: required binary expr
+}
+
+union RequestPartsSpec {
+  1: list<string> names
+  2: list<DropPartitionsExpr> exprs
+}
+
+struct DropPartitionsRequest {
+  1: required string dbName
+  2: required string tblName
+  3: required RequestPartsSpec parts
+  4: optional bool deleteData
+  5: optional bool ifExists = true
+  8: optional bool needResult = true
+}
+
+// ---- Skep's own: what its catalog keeps in attachments, in Thrift's compact protocol ----
+
+struct TableFields {
+  1: optional Table table  // without what the catalog holds in its own form
+  2: optional set<string> derivedProperties  // that were not among the table's parameters
+}
+
+struct PartitionFields {
+  1: optional i32 createTime
+  2: optional i32 lastAccessTime
+  3: optional map<string, string> parameters
+  4: optional i64 descriptor  // the number of an attachment of the table
 }
 
 // ---- Transactions ----
@@ -260,6 +813,25 @@ struct GetOpenTxnsResponse {
   2: required list<i64> open_txns  // open and aborted ones, ascending
   3: optional i64 min_open_txn  // counts the excluded types too
   4: required binary abortedBits  // bit i, low bit first, marks entry i as aborted
+}
+
+struct TxnInfo {
+  1: required i64 id
+  2: required TxnState state
+  3: required string user
+  4: required string hostname
+  5: optional string agentInfo
+  8: optional i64 startedTime
+  9: optional i64 lastHeartbeatTime
+}
+
+struct GetOpenTxnsInfoResponse {
+  1: required i64 txn_high_water_mark
+  2: required list<TxnInfo> open_txns
+}
+
+struct CurrentNotificationEventId {
+  1: required i64 eventId
 }
 
 struct GetValidWriteIdsRequest {
@@ -344,6 +916,35 @@ struct UnlockRequest {
   1: required i64 lockid
 }
 
+struct ShowLocksRequest {
+  1: optional string dbname
+  2: optional string tablename
+  3: optional string partname
+  5: optional i64 txnid
+}
+
+struct ShowLocksResponseElement {
+  1: required i64 lockid
+  2: required string dbname
+  3: optional string tablename
+  4: optional string partname
+  5: required LockState state
+  6: required LockType type
+  7: optional i64 txnid
+  8: required i64 lastheartbeat
+  9: optional i64 acquiredat
+  10: required string user
+  11: required string hostname
+  13: optional string agentInfo
+  14: optional i64 blockedByExtId
+  15: optional i64 blockedByIntId
+  16: optional i64 lockIdInternal
+}
+
+struct ShowLocksResponse {
+  1: optional list<ShowLocksResponseElement> locks
+}
+
 // ---- Compaction ----
 
 struct CompactionRequest {
@@ -394,9 +995,13 @@ struct OptionalCompactionInfoStruct {
 
 struct ShowCompactRequest {
   1: optional i64 id
+  2: optional string poolName
   3: optional string dbName
   4: optional string tbName
+  5: optional string partName
+  6: optional CompactionType type
   7: optional string state  // one letter: i, w, r, ...
+  8: optional i64 limit
 }
 
 struct ShowCompactResponseElement {
@@ -413,14 +1018,30 @@ struct ShowCompactResponseElement {
   13: optional i64 id
   14: optional string errorMessage
   15: optional i64 enqueueTime
+  17: optional string initiatorId
   20: optional string poolName
   21: optional i64 nextTxnId
   22: optional i64 txnId
   23: optional i64 commitTime
+  24: optional i64 hightestWriteId
 }
 
 struct ShowCompactResponse {
   1: required list<ShowCompactResponseElement> compacts
+}
+
+struct AbortCompactionRequest {
+  1: required list<i64> compactionIds
+}
+
+struct AbortCompactionResponseElement {
+  1: required i64 compactionId
+  2: optional string status
+  3: optional string message
+}
+
+struct AbortCompactResponse {
+  1: required map<i64, AbortCompactionResponseElement> abortedcompacts
 }
 
 // ---- Exceptions ----
@@ -431,6 +1052,7 @@ exception AlreadyExistsException { 1: string message }
 exception InvalidObjectException { 1: string message }
 exception InvalidOperationException { 1: string message }
 exception UnknownDBException { 1: string message }
+exception UnknownTableException { 1: string message }
 exception NoSuchTxnException { 1: string message }
 exception TxnAbortedException { 1: string message }
 exception TxnOpenException { 1: string message }

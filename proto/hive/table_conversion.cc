@@ -103,27 +103,6 @@ std::string FormatMetastoreType(const HiveType& type) {
   return parsed.ok() && *parsed == type ? plain : quoted;
 }
 
-absl::StatusOr<std::vector<Column>> ColumnsOf(const std::vector<FieldSchema>& fields) {
-  std::vector<Column> columns;
-  for (const FieldSchema& field : fields) {
-    absl::StatusOr<HiveType> type = ParseMetastoreType(field.type);
-    if (!type.ok()) return Annotate(type.status(), "column " + Printable(field.name));
-    columns.push_back({AsciiLower(field.name), *std::move(type), field.comment});
-  }
-  return columns;
-}
-
-std::vector<FieldSchema> FieldsOf(const std::vector<Column>& columns) {
-  std::vector<FieldSchema> fields;
-  for (const Column& column : columns) {
-    FieldSchema& field = fields.emplace_back();
-    field.__set_name(column.name);
-    field.__set_type(FormatMetastoreType(column.type));
-    if (!column.comment.empty()) field.__set_comment(column.comment);
-  }
-  return fields;
-}
-
 Properties PropertiesOf(const Table& table, TableKind kind, FileFormat format) {
   Properties properties = table.parameters;
   std::vector<std::string> order;
@@ -140,10 +119,6 @@ Properties PropertiesOf(const Table& table, TableKind kind, FileFormat format) {
   if (format == FileFormat::kOther) properties.emplace(kInputFormatProperty, table.sd.inputFormat);
   if (kind == TableKind::kExternal) properties["EXTERNAL"] = "TRUE";
   return properties;
-}
-
-bool IsSerdeParameter(std::string_view key) {
-  return key != kSerdeProperty && (key.starts_with("serialization.") || key.ends_with(".delim"));
 }
 
 std::vector<Order> SortColumnsOf(const Properties& properties) {
@@ -184,12 +159,37 @@ StorageDescriptor DescriptorOf(const TableRow& table, const std::string& locatio
   return sd;
 }
 
+}  // namespace
+
+absl::StatusOr<std::vector<Column>> ColumnsOf(const std::vector<FieldSchema>& fields) {
+  std::vector<Column> columns;
+  for (const FieldSchema& field : fields) {
+    absl::StatusOr<HiveType> type = ParseMetastoreType(field.type);
+    if (!type.ok()) return Annotate(type.status(), "column " + Printable(field.name));
+    columns.push_back({AsciiLower(field.name), *std::move(type), field.comment});
+  }
+  return columns;
+}
+
+std::vector<FieldSchema> FieldsOf(const std::vector<Column>& columns) {
+  std::vector<FieldSchema> fields;
+  for (const Column& column : columns) {
+    FieldSchema& field = fields.emplace_back();
+    field.__set_name(column.name);
+    field.__set_type(FormatMetastoreType(column.type));
+    if (!column.comment.empty()) field.__set_comment(column.comment);
+  }
+  return fields;
+}
+
+bool IsSerdeParameter(std::string_view key) {
+  return key != kSerdeProperty && (key.starts_with("serialization.") || key.ends_with(".delim"));
+}
+
 int32_t SecondsOf(Timestamp time) {
   return static_cast<int32_t>(
       std::chrono::duration_cast<std::chrono::seconds>(time.time_since_epoch()).count());
 }
-
-}  // namespace
 
 void EraseStatistics(Properties* properties) {
   for (const char* key : {"COLUMN_STATS_ACCURATE",
@@ -255,37 +255,31 @@ Table ToThrift(const TableRow& table) {
   return result;
 }
 
-absl::StatusOr<std::string> PartitionNameOf(const TableRow& table, const Partition& partition) {
+absl::StatusOr<std::string> PartitionNameOf(const TableRow& table,
+                                            const std::vector<std::string>& values) {
   const std::vector<Column>& columns = table.schema.partition_columns;
-  if (partition.values.size() != columns.size()) {
+  if (values.size() != columns.size()) {
     return MakeError(ErrorReason::kInvalidRequest,
                      fmt::format("{} has {} partition columns, but the partition has {} values",
                                  table.name.ToString(),
                                  columns.size(),
-                                 partition.values.size()),
+                                 values.size()),
                      {{"field", "partition"}, {"table", table.name.ToString()}});
   }
   PartitionSpec spec;
   for (size_t i = 0; i < columns.size(); ++i) {
-    spec.values.emplace_back(columns[i].name, partition.values[i]);
+    spec.values.emplace_back(columns[i].name, values[i]);
   }
   return FormatPartition(spec);
 }
 
-absl::StatusOr<Partition> ToThrift(const TableRow& table, const std::string& partition) {
-  SKEP_ASSIGN_OR_RETURN(const PartitionSpec spec, ParsePartition(partition));
+absl::StatusOr<std::vector<std::string>> PartitionValuesOf(const std::string& partition) {
+  SKEP_ASSIGN_OR_RETURN(PartitionSpec spec, ParsePartition(partition));
   std::vector<std::string> values;
-  for (const auto& [column, value] : spec.values) {
-    values.push_back(value.value_or(std::string(kDefaultPartitionValue)));
-  }
-  Partition result;
-  result.__set_values(values);
-  result.__set_dbName(table.name.database);
-  result.__set_tableName(table.name.table);
-  result.__set_sd(DescriptorOf(table, PartitionDirectory(table.location, partition)));
-  result.__set_parameters({});
-  result.__set_catName("hive");
-  return result;
+  values.reserve(spec.values.size());
+  for (auto& [column, value] : spec.values)
+    values.push_back(value ? *std::move(value) : std::string(kDefaultPartitionValue));
+  return values;
 }
 
 }  // namespace skep::hive

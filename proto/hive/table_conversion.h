@@ -1,6 +1,8 @@
 #pragma once
 
 #include <string>
+#include <string_view>
+#include <vector>
 
 #include <absl/status/statusor.h>
 
@@ -20,6 +22,13 @@ absl::StatusOr<TableRow> FromThrift(const Table& table);
 // Removes Hive's statistics and DDL time, which Skep's writes would not keep up to date.
 void EraseStatistics(Properties* properties);
 
+// Errors: kInvalidRequest for a type.
+absl::StatusOr<std::vector<Column>> ColumnsOf(const std::vector<FieldSchema>& fields);
+std::vector<FieldSchema> FieldsOf(const std::vector<Column>& columns);
+// Whether Hive keeps this property among the parameters of the SerDe.
+bool IsSerdeParameter(std::string_view key);
+int32_t SecondsOf(Timestamp time);
+
 // A path becomes a "file:" URI.
 std::string LocationUri(const std::string& location);
 
@@ -27,9 +36,10 @@ Table ToThrift(const TableRow& table);
 
 // The partition's name, "k1=v1/k2=v2". Errors: kInvalidRequest unless it has one value for each of
 // the table's partition columns.
-absl::StatusOr<std::string> PartitionNameOf(const TableRow& table, const Partition& partition);
+absl::StatusOr<std::string> PartitionNameOf(const TableRow& table,
+                                            const std::vector<std::string>& values);
 
-// The partition of that name, in its directory under the table. Errors: those of ParsePartition.
-absl::StatusOr<Partition> ToThrift(const TableRow& table, const std::string& partition);
+// The inverse. Errors: those of ParsePartition.
+absl::StatusOr<std::vector<std::string>> PartitionValuesOf(const std::string& partition);
 
 }  // namespace skep::hive

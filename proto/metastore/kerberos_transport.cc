@@ -22,6 +22,8 @@ enum class SaslStatus : uint8_t { kStart = 1, kOk = 2, kBad = 3, kError = 4, kCo
 // The bits of RFC 4752's security layers.
 enum Protection : uint8_t { kNone = 1, kIntegrity = 2, kPrivacy = 4 };
 
+constexpr uint32_t kMaxLoginFrame = 1 << 20;
+
 gss_buffer_desc BufferOf(std::string_view bytes) {
   return {bytes.size(), const_cast<char*>(bytes.data())};
 }
@@ -31,6 +33,14 @@ std::string TakeBuffer(gss_buffer_desc& buffer) {
   OM_uint32 minor = 0;
   gss_release_buffer(&minor, &buffer);
   return bytes;
+}
+
+std::string TakeName(gss_name_t& name) {
+  OM_uint32 minor = 0;
+  gss_buffer_desc text{};
+  gss_display_name(&minor, name, &text, nullptr);
+  gss_release_name(&minor, &name);
+  return TakeBuffer(text);
 }
 
 void CheckGss(OM_uint32 major, OM_uint32 minor, const std::string& action) {
@@ -49,7 +59,8 @@ void CheckGss(OM_uint32 major, OM_uint32 minor, const std::string& action) {
 
 class KerberosTransport : public apache::thrift::transport::TVirtualTransport<KerberosTransport> {
  public:
-  explicit KerberosTransport(std::shared_ptr<TTransport> inner) : inner_(std::move(inner)) {}
+  explicit KerberosTransport(std::shared_ptr<TTransport> inner, uint32_t max_frame = 0)
+      : inner_(std::move(inner)), max_frame_(max_frame) {}
   ~KerberosTransport() override {
     OM_uint32 minor = 0;
     gss_delete_sec_context(&minor, &context_, GSS_C_NO_BUFFER);
@@ -91,6 +102,43 @@ class KerberosTransport : public apache::thrift::transport::TVirtualTransport<Ke
     Send(SaslStatus::kComplete, Wrap(choice, /*encrypt=*/false));
     Receive(SaslStatus::kComplete);
   }
+
+  void UseKeys(const std::string& keytab) {
+    gss_key_value_element_desc element = {"keytab", keytab.c_str()};
+    const gss_key_value_set_desc store{1, &element};
+    OM_uint32 minor = 0;
+    const OM_uint32 major = gss_acquire_cred_from(&minor,
+                                                  GSS_C_NO_NAME,
+                                                  GSS_C_INDEFINITE,
+                                                  const_cast<gss_OID_set>(gss_mech_set_krb5),
+                                                  GSS_C_ACCEPT,
+                                                  &store,
+                                                  &credentials_,
+                                                  nullptr,
+                                                  nullptr);
+    CheckGss(major, minor, "use the keytab " + keytab);
+  }
+
+  // The server's side of the login. Returns the client's user name.
+  std::string Accept(const std::string& keytab) {
+    const uint32_t max_frame = std::exchange(max_frame_, kMaxLoginFrame);
+    try {
+      if (Receive(SaslStatus::kStart) != "GSSAPI")
+        throw TTransportException("only Kerberos is accepted, and no delegation tokens");
+      UseKeys(keytab);
+      AcceptContext();
+      AgreeOnProtection();
+    } catch (const TTransportException& error) {
+      Send(SaslStatus::kBad, error.what());
+      throw;
+    }
+    max_frame_ = max_frame;
+    return ClientName();
+  }
+
+  bool isOpen() const override { return inner_->isOpen(); }
+  bool peek() override { return consumed_ < input_.size() || inner_->peek(); }
+  void close() override { inner_->close(); }
 
   // NOLINTBEGIN(readability-identifier-naming): Thrift's names
   uint32_t read(uint8_t* out, uint32_t size) {
@@ -146,6 +194,58 @@ class KerberosTransport : public apache::thrift::transport::TVirtualTransport<Ke
     }
   }
 
+  void AcceptContext() {
+    OM_uint32 major = GSS_S_CONTINUE_NEEDED;
+    std::string token;
+    while ((major & GSS_S_CONTINUE_NEEDED) != 0) {
+      const std::string response = Receive(SaslStatus::kOk);
+      gss_buffer_desc in = BufferOf(response);
+      gss_buffer_desc out{};
+      OM_uint32 minor = 0;
+      major = gss_accept_sec_context(&minor,
+                                     &context_,
+                                     credentials_,
+                                     &in,
+                                     GSS_C_NO_CHANNEL_BINDINGS,
+                                     nullptr,
+                                     nullptr,
+                                     &out,
+                                     nullptr,
+                                     nullptr,
+                                     nullptr);
+      token = TakeBuffer(out);
+      CheckGss(major, minor, "verify the client");
+      if (!token.empty()) Send(SaslStatus::kOk, token);
+    }
+    if (!token.empty()) Receive(SaslStatus::kOk);  // an empty acknowledgement
+  }
+
+  void AgreeOnProtection() {
+    const std::string offer =
+        static_cast<char>(kNone | kIntegrity | kPrivacy) + std::string(3, '\xff');
+    Send(SaslStatus::kOk, Wrap(offer, /*encrypt=*/false));
+    const std::string choice = Unwrap(Receive(SaslStatus::kComplete));
+    const uint8_t layer = choice.size() < 4 ? 0 : choice[0];
+    if (layer != kNone && layer != kIntegrity && layer != kPrivacy)
+      throw TTransportException("SASL: no security layer chosen");
+    protection_ = static_cast<Protection>(layer);
+    Send(SaslStatus::kComplete, "");
+  }
+
+  // As by Hadoop's default rule: in the server's realm, the first component. Else the whole name.
+  std::string ClientName() {
+    std::array<gss_name_t, 2> names{};
+    OM_uint32 minor = 0;
+    const OM_uint32 major = gss_inquire_context(
+        &minor, context_, names.data(), &names[1], nullptr, nullptr, nullptr, nullptr, nullptr);
+    CheckGss(major, minor, "name the client");
+    const std::string client = TakeName(names[0]);
+    const std::string server = TakeName(names[1]);
+    const bool local = client.ends_with(server.substr(server.rfind('@'))) &&
+                       client.find('\\') == std::string::npos;
+    return local ? client.substr(0, client.find_first_of("/@")) : client;
+  }
+
   std::string Wrap(const std::string& bytes, bool encrypt) {
     OM_uint32 minor = 0;
     gss_buffer_desc in = BufferOf(bytes);
@@ -177,17 +277,23 @@ class KerberosTransport : public apache::thrift::transport::TVirtualTransport<Ke
     uint8_t byte = 0;
     inner_->readAll(&byte, 1);
     const auto status = static_cast<SaslStatus>(byte);
-    if (status == expected) return ReadFrame();
+    // A client's last message says OK or COMPLETE.
+    if (status == expected ||
+        (max_frame_ > 0 && expected == SaslStatus::kComplete && status == SaslStatus::kOk))
+      return ReadFrame();
     if (status == SaslStatus::kBad || status == SaslStatus::kError) {
       throw TTransportException("the metastore rejected the Kerberos login: " + ReadFrame());
     }
-    throw TTransportException("unexpected reply during the Kerberos login");
+    throw TTransportException(expected == SaslStatus::kStart
+                                  ? "this server needs a Kerberos login"
+                                  : "unexpected reply during the Kerberos login");
   }
 
   void WriteFrame(std::string_view payload) {
     const uint32_t size = htonl(payload.size());
     inner_->write(reinterpret_cast<const uint8_t*>(&size), sizeof(size));
-    inner_->write(reinterpret_cast<const uint8_t*>(payload.data()), payload.size());
+    if (!payload.empty())
+      inner_->write(reinterpret_cast<const uint8_t*>(payload.data()), payload.size());
     inner_->flush();
   }
 
@@ -195,13 +301,15 @@ class KerberosTransport : public apache::thrift::transport::TVirtualTransport<Ke
     uint32_t size = 0;
     inner_->readAll(reinterpret_cast<uint8_t*>(&size), sizeof(size));
     size = ntohl(size);
-    checkReadBytesAvailable(size);
+    if (max_frame_ == 0) checkReadBytesAvailable(size);
+    if (max_frame_ > 0 && size > max_frame_) throw TTransportException("the request is too large");
     std::string payload(size, '\0');
     inner_->readAll(reinterpret_cast<uint8_t*>(payload.data()), size);
     return payload;
   }
 
   const std::shared_ptr<TTransport> inner_;
+  uint32_t max_frame_;  // on a server; 0 on a client, which has Thrift's limit
   gss_cred_id_t credentials_ = GSS_C_NO_CREDENTIAL;
   gss_ctx_id_t context_ = GSS_C_NO_CONTEXT;
   Protection protection_ = kNone;
@@ -220,5 +328,15 @@ std::shared_ptr<TTransport> AuthenticateWithKerberos(std::shared_ptr<TTransport>
   transport->Negotiate(principal);
   return transport;
 }
+
+KerberosClient AcceptKerberos(std::shared_ptr<TTransport> inner,
+                              const std::string& keytab,
+                              uint32_t max_message) {
+  auto transport = std::make_shared<KerberosTransport>(std::move(inner), max_message);
+  std::string user = transport->Accept(keytab);
+  return {std::move(transport), std::move(user)};
+}
+
+void CheckKeytab(const std::string& keytab) { KerberosTransport(nullptr).UseKeys(keytab); }
 
 }  // namespace skep::hive

@@ -15,4 +15,17 @@ std::shared_ptr<apache::thrift::transport::TTransport> AuthenticateWithKerberos(
     const std::string& principal,
     const std::string& keytab);
 
+struct KerberosClient {
+  std::shared_ptr<apache::thrift::transport::TTransport> transport;
+  std::string user;  // alice for alice/host@REALM in the server's realm; else the whole principal
+};
+
+// The server's side, for any principal in `keytab`. The client chooses the protection. Throws
+// TTransportException.
+KerberosClient AcceptKerberos(std::shared_ptr<apache::thrift::transport::TTransport> inner,
+                              const std::string& keytab,
+                              uint32_t max_message);
+// Throws TTransportException unless AcceptKerberos can use it.
+void CheckKeytab(const std::string& keytab);
+
 }  // namespace skep::hive

@@ -202,6 +202,67 @@ absl::Status MetastoreClient::ForEachPartition(
   return absl::OkStatus();
 }
 
+absl::StatusOr<SQLAllTableConstraints> MetastoreClient::GetConstraints(const TableName& table) {
+  TableRequest request;
+  request.dbName = table.database;
+  request.tblName = table.table;
+  request.__set_catName("hive");
+  SKEP_ASSIGN_OR_RETURN(
+      auto result, Get("get_all_table_constraints", &Stub::get_all_table_constraints, request));
+  return std::move(result.allTableConstraints);
+}
+
+absl::StatusOr<std::map<std::string, std::vector<ColumnStatisticsObj>>>
+MetastoreClient::GetStatistics(const TableName& table,
+                               const std::vector<std::string>& partitions,
+                               const std::vector<std::string>& columns) {
+  const auto request_like = [&](auto request) {
+    request.dbName = table.database;
+    request.tblName = table.table;
+    request.colNames = columns;
+    request.__set_engine("hive");
+    return request;
+  };
+  if (partitions.size() == 1 && partitions[0].empty()) {
+    SKEP_ASSIGN_OR_RETURN(auto result,
+                          Get("get_table_statistics_req",
+                              &Stub::get_table_statistics_req,
+                              request_like(TableStatsRequest())));
+    return decltype(PartitionsStatsResult::partStats){{"", std::move(result.tableStats)}};
+  }
+  PartitionsStatsRequest request = request_like(PartitionsStatsRequest());
+  request.partNames = partitions;
+  SKEP_ASSIGN_OR_RETURN(
+      auto result,
+      Get("get_partitions_statistics_req", &Stub::get_partitions_statistics_req, request));
+  return std::move(result.partStats);
+}
+
+absl::StatusOr<std::vector<Function>> MetastoreClient::ListFunctions() {
+  SKEP_ASSIGN_OR_RETURN(auto result, Get("get_all_functions", &Stub::get_all_functions));
+  return std::move(result.functions);
+}
+
+absl::StatusOr<std::vector<std::string>> MetastoreClient::ListOtherObjects() {
+  DatabaseRequest catalog;
+  catalog.__set_name("hive");
+  SKEP_ASSIGN_OR_RETURN(const auto catalogs, Get("get_catalogs", &Stub::get_catalogs));
+  SKEP_ASSIGN_OR_RETURN(const auto roles, Get("get_role_names", &Stub::get_role_names));
+  SKEP_ASSIGN_OR_RETURN(const auto connectors,
+                        Get("get_dataconnectors", &Stub::get_dataconnectors));
+  SKEP_ASSIGN_OR_RETURN(
+      const auto procedures,
+      Get("get_all_stored_procedures", &Stub::get_all_stored_procedures, catalog));
+  std::vector<std::string> objects;
+  for (const std::string& name : catalogs.names) objects.push_back("catalog " + name);
+  for (const std::string& name : roles) objects.push_back("role " + name);
+  for (const std::string& name : connectors) objects.push_back("data connector " + name);
+  for (const std::string& name : procedures) objects.push_back("stored procedure " + name);
+  for (const char* built_in : {"catalog hive", "role admin", "role public"})
+    std::erase(objects, built_in);
+  return objects;
+}
+
 absl::StatusOr<TxnId> MetastoreClient::OpenTxn(const OpenTxnRequest& request) {
   SKEP_ASSIGN_OR_RETURN(const auto opened, Get("open_txns", &Stub::open_txns, request));
   if (opened.txn_ids.size() == 1) return TxnId(opened.txn_ids.front());

@@ -51,6 +51,16 @@ class MetastoreClient {
   // Fetches the partitions in batches, and stops at the first error of `visit`.
   absl::Status ForEachPartition(const TableName& table,
                                 const std::function<absl::Status(const Partition&)>& visit);
+  absl::StatusOr<SQLAllTableConstraints> GetConstraints(const TableName& table);
+  // Hive's own, by partition. The only name may be the empty one, which stands for the table.
+  absl::StatusOr<std::map<std::string, std::vector<ColumnStatisticsObj>>> GetStatistics(
+      const TableName& table,
+      const std::vector<std::string>& partitions,
+      const std::vector<std::string>& columns);
+  absl::StatusOr<std::vector<Function>> ListFunctions();
+  // The catalogs, roles, data connectors and stored procedures that users have added, each as in
+  // "role analysts".
+  absl::StatusOr<std::vector<std::string>> ListOtherObjects();
 
   absl::StatusOr<TxnId> OpenTxn(const OpenTxnRequest& request);
   absl::StatusOr<LockResponse> Lock(const LockRequest& request);

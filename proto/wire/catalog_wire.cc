@@ -15,6 +15,8 @@ namespace {
 
 constexpr int64_t kMaxConstraintNameBytes = 400;  // as Hive's metastore
 constexpr int64_t kMaxExpressionBytes = 4000;
+constexpr int64_t kMaxAttachmentKeyBytes = 1024;
+constexpr int64_t kMaxAttachmentBytes = 3 << 20;
 
 std::string Member(std::string_view field, std::string_view member) {
   return fmt::format("{}.{}", field, member);
@@ -104,6 +106,8 @@ void ToProto(const TableConstraint& from, v1::Constraint* to) {
   if (from.parent != TableName()) ToProto(from.parent, to->mutable_parent());
   to->mutable_parent_columns()->Add(from.parent_columns.begin(), from.parent_columns.end());
   to->set_rely(from.rely);
+  to->set_enabled(from.enabled);
+  to->set_validated(from.validated);
 }
 
 absl::StatusOr<TableConstraint> FromProto(const v1::Constraint& from, std::string_view field) {
@@ -118,7 +122,9 @@ absl::StatusOr<TableConstraint> FromProto(const v1::Constraint& from, std::strin
                              .columns = LowerCaseNames(from.columns()),
                              .expression = from.expression(),
                              .parent_columns = LowerCaseNames(from.parent_columns()),
-                             .rely = from.rely()};
+                             .rely = from.rely(),
+                             .enabled = from.enabled(),
+                             .validated = from.validated()};
   if (from.has_parent()) {
     SKEP_ASSIGN_OR_RETURN(constraint.parent, FromProto(from.parent(), Member(field, "parent")));
   }
@@ -143,6 +149,72 @@ absl::StatusOr<StoredPartition> FromProto(const v1::Partition& from, std::string
   SKEP_ASSIGN_OR_RETURN(partition.storage.properties,
                         FromProto(from.properties(), Member(field, "properties")));
   return partition;
+}
+
+void ToProto(const Attachments& from, ProtoAttachments* to) {
+  for (const Attachment& attachment : from) {
+    v1::Attachment* const out = to->Add();
+    out->set_partition(attachment.partition);
+    out->set_key(attachment.key);
+    out->set_value(attachment.value);
+  }
+}
+
+absl::StatusOr<Attachments> FromProto(const ProtoAttachments& from, AttachedTo allowed) {
+  Attachments attachments;
+  for (const v1::Attachment& one : from) {
+    if (one.key().empty()) return BadField("attachments.key", "missing");
+    SKEP_RETURN_IF_ERROR(CheckText("attachments.key", one.key(), kMaxAttachmentKeyBytes));
+    SKEP_RETURN_IF_ERROR(
+        CheckCount("attachments.value", std::ssize(one.value()), 0, kMaxAttachmentBytes));
+    if (allowed == AttachedTo::kOwner && !one.partition().empty())
+      return BadField("attachments.partition", "not allowed in this call");
+    SKEP_ASSIGN_OR_RETURN(std::string partition,
+                          PartitionFromProto(one.partition(), "attachments.partition"));
+    attachments.push_back({std::move(partition), one.key(), one.value()});
+  }
+  return attachments;
+}
+
+v1::CreateDatabaseRequest RequestToCreate(const DatabaseRow& database) {
+  v1::CreateDatabaseRequest request;
+  request.set_name(database.name);
+  request.set_comment(database.comment);
+  request.set_location(database.location);
+  request.set_owner(database.owner);
+  ToProto(database.properties, request.mutable_properties());
+  return request;
+}
+
+v1::CreateTableRequest RequestToCreate(const TableRow& table) {
+  v1::Table whole;
+  ToProto(table, &whole);
+  v1::CreateTableRequest request;
+  request.mutable_name()->Swap(whole.mutable_name());
+  request.mutable_columns()->Swap(whole.mutable_columns());
+  request.mutable_properties()->swap(*whole.mutable_properties());
+  request.mutable_constraints()->Swap(whole.mutable_constraints());
+  if (whole.has_view()) request.mutable_view()->Swap(whole.mutable_view());
+  if (table.kind == TableKind::kView) return request;
+  request.mutable_partition_columns()->Swap(whole.mutable_partition_columns());
+  if (whole.has_bucketing()) request.mutable_bucketing()->Swap(whole.mutable_bucketing());
+  request.set_format(whole.format());
+  request.set_location(table.location);
+  request.set_external(table.kind == TableKind::kExternal);
+  return request;
+}
+
+v1::RegisterTableRequest RequestToRegister(const v1::CreateTableRequest& create) {
+  v1::RegisterTableRequest request;
+  *request.mutable_name() = create.name();
+  *request.mutable_columns() = create.columns();
+  *request.mutable_partition_columns() = create.partition_columns();
+  *request.mutable_properties() = create.properties();
+  *request.mutable_attachments() = create.attachments();
+  if (create.has_bucketing()) *request.mutable_bucketing() = create.bucketing();
+  request.set_format(create.format());
+  request.set_location(create.location());
+  return request;
 }
 
 }  // namespace skep::wire

@@ -8,9 +8,10 @@
 #include <absl/status/statusor.h>
 
 #include "storage/model/catalog.h"
+#include "storage/model/rows.h"
 #include "storage/model/table.h"
 
-#include "proto/skep/v1/table.pb.h"
+#include "proto/skep/v1/table_service.pb.h"
 
 namespace skep::wire {
 
@@ -28,5 +29,15 @@ absl::StatusOr<TableConstraint> FromProto(const v1::Constraint& from, std::strin
 
 void ToProto(const StoredPartition& from, v1::Partition* to);
 absl::StatusOr<StoredPartition> FromProto(const v1::Partition& from, std::string_view field);
+
+using ProtoAttachments = google::protobuf::RepeatedPtrField<v1::Attachment>;
+enum class AttachedTo { kOwner, kOwnerOrPartitions };
+void ToProto(const Attachments& from, ProtoAttachments* to);
+absl::StatusOr<Attachments> FromProto(const ProtoAttachments& from, AttachedTo allowed);
+
+v1::CreateDatabaseRequest RequestToCreate(const DatabaseRow& database);
+v1::CreateTableRequest RequestToCreate(const TableRow& table);
+// For the same table, over files that exist. It has no constraints.
+v1::RegisterTableRequest RequestToRegister(const v1::CreateTableRequest& create);
 
 }  // namespace skep::wire

@@ -1,7 +1,9 @@
 #include "server/access/guard.h"
 
+#include "server/access/named_databases.h"
 #include "storage/base/check.h"
 #include "storage/base/status_macros.h"
+#include "storage/base/text.h"
 
 namespace skep::access {
 namespace {
@@ -40,18 +42,30 @@ absl::Status Guard::Authorize(const loop::Peer& peer,
                               const MethodRule& rule,
                               const std::string& path,
                               Timestamp now,
+                              absl::FunctionRef<std::set<std::string>()> named,
                               Identity* caller) const {
   if (!policy_ || !rule.role) return absl::OkStatus();
   SKEP_ASSIGN_OR_RETURN(*caller, policy_->Authenticate(peer, now));
   if (caller->roles.Has(*rule.role)) return absl::OkStatus();
-  return Denied(*caller, *rule.role, "call " + MethodName(path));
+  const std::string action = "call " + MethodName(path);
+  const std::set<std::string> databases =
+      caller->grants.empty() ? std::set<std::string>() : named();
+  for (const std::string& database : databases) {
+    if (!caller->Has(*rule.role, database))
+      return Denied(*caller, *rule.role, action + " on the database " + Printable(database));
+  }
+  if (!databases.empty() || (rule.any_database && caller->HasAnywhere(*rule.role)))
+    return absl::OkStatus();
+  return Denied(*caller, *rule.role, action);
 }
 
 absl::Status Guard::CheckRequest(const Request& request, google::protobuf::Message& message) {
   const auto& [context, rule, path] = request;
   Identity caller = policy_ ? Identity() : Anonymous();
   absl::Status status;
-  if (policy_) status = Authorize(context.call.peer(), rule, path, context.now.wall, &caller);
+  const auto named = [&] { return NamedDatabases(message, request.context.state); };
+  if (policy_)
+    status = Authorize(context.call.peer(), rule, path, context.now.wall, named, &caller);
   RequestCheck check(caller, context.state);
   if (status.ok() && rule.check != nullptr) status = rule.check(check, message);
   if (status.ok() && !rule.audited && !check.audited()) return status;
@@ -80,7 +94,8 @@ absl::StatusOr<std::string_view> Guard::AdmitStream(const loop::Peer& peer,
                                                     const std::string& path) {
   const Timestamp now = clock_.Now();
   Identity caller;
-  absl::Status status = Authorize(peer, RuleOf(path), path, now, &caller);
+  absl::Status status = Authorize(
+      peer, RuleOf(path), path, now, [] { return std::set<std::string>(); }, &caller);
   if (status.ok()) return caller.user;
   audit_.Record(EventOf(path, caller, peer), status, now);
   return status;

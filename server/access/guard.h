@@ -1,10 +1,12 @@
 #pragma once
 
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
 
+#include <absl/functional/function_ref.h>
 #include <absl/status/statusor.h>
 
 #include "server/access/audit_log.h"
@@ -35,11 +37,13 @@ class Guard {
  private:
   struct Request;
 
-  // Sets `caller` as far as it is known, also on an error.
+  // `named` gives the databases of the request. Sets `caller` as far as it is known, also on an
+  // error.
   absl::Status Authorize(const loop::Peer& peer,
                          const MethodRule& rule,
                          const std::string& path,
                          Timestamp now,
+                         absl::FunctionRef<std::set<std::string>()> named,
                          Identity* caller) const;
   absl::Status CheckRequest(const Request& request, google::protobuf::Message& message);
 

@@ -11,10 +11,20 @@ MethodRule Audited(Role role) { return {.role = role, .audited = true}; }
 
 template <class Request>
 MethodRule Checked(Role role) {
-  return {role, [](RequestCheck& check, google::protobuf::Message& request) {
+  return {role,
+          [](RequestCheck& check, google::protobuf::Message& request) {
             return check.Check(static_cast<Request&>(request));
-          }};
+          },
+          false,
+          true};
 }
+
+template <class Request>
+MethodRule AuditedAndChecked(Role role) {
+  return {role, Checked<Request>(role).check, true};
+}
+
+MethodRule AnyReader() { return {.role = Role::kReader, .any_database = true}; }
 
 }  // namespace
 
@@ -24,8 +34,8 @@ const MethodRule* FindMethodRule(const std::string& path) {
       {"/grpc.health.v1.Health/Check", {}},
       {"/grpc.health.v1.Health/Watch", {}},
       {"/grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo", {}},
-      {"/skep.v1.AdminService/GetStatus", {kReader}},
-      {"/skep.v1.AdminService/ExplainLock", {kReader}},
+      {"/skep.v1.AdminService/GetStatus", AnyReader()},
+      {"/skep.v1.AdminService/ExplainLock", AnyReader()},
       {"/skep.v1.AdminService/ExplainCleaner", {kReader}},
       {"/skep.v1.AdminService/ExplainCompaction", {kReader}},
       {"/skep.v1.AdminService/SeedTransactionIds", Audited(kOperator)},
@@ -38,23 +48,24 @@ const MethodRule* FindMethodRule(const std::string& path) {
       {"/skep.v1.EventService/WatchEvents", {kReader}},
       {"/skep.v1.LockService/AcquireLocks", Checked<v1::AcquireLocksRequest>(kReader)},
       {"/skep.v1.LockService/CheckLock", Checked<v1::CheckLockRequest>(kReader)},
-      {"/skep.v1.LockService/WatchLock", {kReader}},
+      {"/skep.v1.LockService/WatchLock", AnyReader()},
       {"/skep.v1.LockService/ReleaseLock", Checked<v1::ReleaseLockRequest>(kReader)},
       {"/skep.v1.LockService/LockViewRebuild", Checked<v1::LockViewRebuildRequest>(kWriter)},
       {"/skep.v1.LockService/ListLocks", {kReader}},
-      {"/skep.v1.SessionService/Session", {kReader}},
-      {"/skep.v1.SessionService/FenceSession", {kReader}},
+      {"/skep.v1.SessionService/Session", AnyReader()},
+      {"/skep.v1.SessionService/FenceSession", AnyReader()},
       {"/skep.v1.SessionService/BeginTransaction", Checked<v1::BeginTransactionRequest>(kReader)},
-      {"/skep.v1.TableService/CreateTable", Audited(kWriter)},
+      {"/skep.v1.TableService/CreateTable", AuditedAndChecked<v1::CreateTableRequest>(kWriter)},
       {"/skep.v1.TableService/RegisterTable", Audited(kOperator)},
       {"/skep.v1.TableService/InspectTable", {kOperator}},
       {"/skep.v1.TableService/GetTable", Checked<v1::GetTableRequest>(kReader)},
       {"/skep.v1.TableService/ListTables", {kReader}},
       {"/skep.v1.TableService/ListPartitions", Checked<v1::ListPartitionsRequest>(kReader)},
-      {"/skep.v1.TableService/DropTable", Audited(kOperator)},
+      {"/skep.v1.TableService/DropTable", AuditedAndChecked<v1::DropTableRequest>(kOperator)},
       {"/skep.v1.TableService/SetTableProperties", Audited(kWriter)},
       {"/skep.v1.TableService/UpdateTable", Audited(kWriter)},
-      {"/skep.v1.TableService/SetPartitions", Audited(kOperator)},
+      {"/skep.v1.TableService/SetPartitions", Audited(kWriter)},
+      {"/skep.v1.TableService/GetAttachments", {kReader}},
       {"/skep.v1.TableService/AllocateWriteIds", Checked<v1::AllocateWriteIdsRequest>(kWriter)},
       {"/skep.v1.TableService/AdoptWriteIds", Audited(kOperator)},
       {"/skep.v1.TableService/GetValidWriteIds", Checked<v1::GetValidWriteIdsRequest>(kReader)},
@@ -64,11 +75,12 @@ const MethodRule* FindMethodRule(const std::string& path) {
       {"/skep.v1.TableService/CheckFiles", {kReader}},
       {"/skep.v1.TableService/AcceptFiles", Audited(kOperator)},
       {"/skep.v1.TableService/CreateDatabase", Audited(kWriter)},
+      {"/skep.v1.TableService/UpdateDatabase", Audited(kWriter)},
       {"/skep.v1.TableService/DropDatabase", Audited(kOperator)},
-      {"/skep.v1.TableService/ListDatabases", {kReader}},
+      {"/skep.v1.TableService/ListDatabases", AnyReader()},
       {"/skep.v1.TransactionService/OpenTransactions",
        Checked<v1::OpenTransactionsRequest>(kReader)},
-      {"/skep.v1.TransactionService/GetTransaction", {kReader}},
+      {"/skep.v1.TransactionService/GetTransaction", AnyReader()},
       {"/skep.v1.TransactionService/ListTransactions", {kReader}},
       {"/skep.v1.TransactionService/HeartbeatTransactions",
        Checked<v1::HeartbeatTransactionsRequest>(kReader)},

@@ -2,11 +2,14 @@
 
 #include <unistd.h>
 
+#include <algorithm>
+
 #include <fmt/format.h>
 
 #include "proto/wire/base_wire.h"
 #include "storage/base/text.h"
 #include "storage/model/errors.h"
+#include "storage/model/names.h"
 
 namespace skep::access {
 namespace {
@@ -15,6 +18,11 @@ constexpr std::string_view kRoleNames[] = {"reader", "writer", "worker", "operat
 
 absl::Status Unauthenticated(std::string_view message) {
   return MakeError(ErrorReason::kUnauthenticated, message);
+}
+
+void AddGrants(const Grants& grants, Identity& identity) {
+  identity.roles.Add(grants.server);
+  if (!grants.databases.empty()) identity.grants.push_back(&grants);
 }
 
 }  // namespace
@@ -26,6 +34,17 @@ std::optional<Role> ParseRole(std::string_view name) {
     if (AsciiEqualsIgnoreCase(name, kRoleNames[i])) return static_cast<Role>(i);
   }
   return std::nullopt;
+}
+
+std::optional<DatabaseGrant> ParseGrant(std::string_view text) {
+  const std::vector<std::string_view> parts = SplitText(text, ':');
+  if (parts.size() < 3) return std::nullopt;
+  const absl::StatusOr<std::string> database = MakeDatabaseName(TrimBlanks(parts[0]));
+  const std::optional<Role> role = ParseRole(TrimBlanks(parts[1]));
+  const std::string member(TrimBlanks(text.substr(parts[0].size() + parts[1].size() + 2)));
+  if (!database.ok() || !role || *role == Role::kWorker) return std::nullopt;
+  if (member.empty() || member == "@" || Printable(member) != member) return std::nullopt;
+  return DatabaseGrant{*database, *role, member};
 }
 
 void Roles::Add(Role role) {
@@ -40,24 +59,37 @@ std::string Roles::ToString() const {
   return Has(Role::kReader) ? "reader" : "none";
 }
 
-void Policy::Grant(const std::string& member, Role role) {
-  if (member == "*") {
-    everyone_.Add(role);
-  } else if (member.starts_with('@')) {
-    groups_[member.substr(1)].Add(role);
-  } else {
-    users_[member].Add(role);
-  }
+bool Identity::Has(Role role, std::string_view database) const {
+  return roles.Has(role) || std::ranges::any_of(grants, [&](const Grants* one) {
+           const auto found = one->databases.find(AsciiLower(database));
+           return found != one->databases.end() && found->second.Has(role);
+         });
+}
+
+bool Identity::HasAnywhere(Role role) const {
+  return roles.Has(role) || std::ranges::any_of(grants, [&](const Grants* one) {
+           return std::ranges::any_of(one->databases,
+                                      [&](const auto& entry) { return entry.second.Has(role); });
+         });
+}
+
+void Policy::Grant(const std::string& member, Role role, const std::string& database) {
+  Grants& grants = member == "*"             ? everyone_
+                   : member.starts_with('@') ? groups_[member.substr(1)]
+                                             : users_[member];
+  (database.empty() ? grants.server : grants.databases[database]).Add(role);
 }
 
 bool Policy::AddToken(const wire::TokenDigest& digest, const Token& token) {
   return tokens_.emplace(digest, token).second;
 }
 
-Roles Policy::RolesOf(const std::string& user) const {
-  Roles roles = everyone_;
-  if (const auto found = users_.find(user); found != users_.end()) roles.Add(found->second);
-  return roles;
+Identity Policy::IdentityOf(const std::string& user, std::string_view method) const {
+  Identity identity{user, method};
+  AddGrants(everyone_, identity);
+  if (const auto found = users_.find(user); found != users_.end())
+    AddGrants(found->second, identity);
+  return identity;
 }
 
 absl::StatusOr<Identity> Policy::AuthenticateToken(const wire::TokenDigest& digest,
@@ -74,17 +106,23 @@ absl::StatusOr<Identity> Policy::AuthenticateToken(const wire::TokenDigest& dige
                     token.user,
                     FormatRfc3339(*token.expiry)));
   }
-  Identity identity{token.user, "token"};
-  identity.roles.Add(token.role);
+  Identity identity = IdentityOf(token.user, "token");
+  identity.roles = {};
+  if (token.role) identity.roles.Add(*token.role);
   return identity;
 }
 
 absl::StatusOr<Identity> Policy::Authenticate(const loop::Peer& peer, Timestamp now) const {
   if (peer.token_digest) return AuthenticateToken(*peer.token_digest, now);
-  if (const std::string& name = peer.certificate_name; !name.empty()) {
-    if (std::ssize(name) > wire::kMaxUserBytes || Printable(name) != name)
-      return Unauthenticated("the certificate's name must be printable and at most 128 bytes long");
-    return Identity{name, "certificate", RolesOf(name)};
+  const bool kerberos = !peer.kerberos_name.empty();
+  if (const std::string& name = kerberos ? peer.kerberos_name : peer.certificate_name;
+      !name.empty()) {
+    if (std::ssize(name) > wire::kMaxUserBytes || Printable(name) != name) {
+      return Unauthenticated(
+          fmt::format("the {}'s name must be printable and at most 128 bytes long",
+                      kerberos ? "principal" : "certificate"));
+    }
+    return IdentityOf(name, kerberos ? "kerberos" : "certificate");
   }
   if (peer.unix_user == nullptr) {
     return Unauthenticated(
@@ -92,10 +130,10 @@ absl::StatusOr<Identity> Policy::Authenticate(const loop::Peer& peer, Timestamp 
         "to the Unix socket");
   }
   const loop::UnixUser& user = *peer.unix_user;
-  Identity identity{user.name, "peer", RolesOf(user.name)};
+  Identity identity = IdentityOf(user.name, "peer");
   for (const std::string& group : user.groups) {
     if (const auto found = groups_.find(group); found != groups_.end())
-      identity.roles.Add(found->second);
+      AddGrants(found->second, identity);
   }
   // These two can change the store anyway.
   static const uid_t own_uid = ::geteuid();

@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include <absl/container/flat_hash_map.h>
+#include <absl/container/inlined_vector.h>
 #include <absl/status/statusor.h>
 
 #include "proto/wire/token.h"
@@ -18,6 +19,14 @@ enum class Role { kReader, kWriter, kWorker, kOperator };
 
 std::string_view RoleName(Role role);
 std::optional<Role> ParseRole(std::string_view name);
+
+// "DATABASE:ROLE:MEMBER", as in auth.grants.
+struct DatabaseGrant {
+  std::string database;
+  Role role = Role::kReader;
+  std::string member;
+};
+std::optional<DatabaseGrant> ParseGrant(std::string_view text);
 
 class Roles {
  public:
@@ -32,11 +41,22 @@ class Roles {
   std::bitset<4> bits_;
 };
 
-// A verified caller. The views point into the policy and the peer.
+// What one member was granted.
+struct Grants {
+  Roles server;
+  absl::flat_hash_map<std::string, Roles> databases;
+};
+
+// A verified caller. The views and pointers point into the policy and the peer.
 struct Identity {
   std::string_view user;
-  std::string_view method;  // "token", "certificate", "peer", or "none" without authentication
-  Roles roles;
+  std::string_view method;  // "token", "certificate", "kerberos", "peer", or "none"
+  Roles roles;              // on the whole server
+  absl::InlinedVector<const Grants*, 2> grants = {};  // those that name databases
+
+  // On the whole server or on this database, whose name may be in any case.
+  bool Has(Role role, std::string_view database) const;
+  bool HasAnywhere(Role role) const;
 };
 
 // Who may connect, and in which roles. Thread-compatible.
@@ -44,25 +64,27 @@ class Policy {
  public:
   struct Token {
     std::string user;
-    Role role = Role::kReader;
+    std::optional<Role> role = Role::kReader;  // on the whole server
     std::optional<Timestamp> expiry;
   };
 
-  // `member` is a user's name, "@" and a Unix group, or "*". Grants do not apply to tokens.
-  void Grant(const std::string& member, Role role);
+  // `member` is a user's name, "@" and a Unix group, or "*". Without a database the grant is for
+  // the whole server, and does not apply to tokens.
+  void Grant(const std::string& member, Role role, const std::string& database = "");
   // Returns false if the token is already known.
   bool AddToken(const wire::TokenDigest& digest, const Token& token);
 
-  // A token counts before a certificate or the Unix user. Errors: kUnauthenticated.
+  // A token counts before Kerberos, and that before a certificate or the Unix user. Errors:
+  // kUnauthenticated.
   absl::StatusOr<Identity> Authenticate(const loop::Peer& peer, Timestamp now) const;
 
  private:
   absl::StatusOr<Identity> AuthenticateToken(const wire::TokenDigest& digest, Timestamp now) const;
-  Roles RolesOf(const std::string& user) const;
+  Identity IdentityOf(const std::string& user, std::string_view method) const;
 
-  Roles everyone_;
-  absl::flat_hash_map<std::string, Roles> users_;
-  absl::flat_hash_map<std::string, Roles> groups_;
+  Grants everyone_;
+  absl::flat_hash_map<std::string, Grants> users_;
+  absl::flat_hash_map<std::string, Grants> groups_;
   absl::flat_hash_map<wire::TokenDigest, Token> tokens_;
 };
 

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "storage/base/status_macros.h"
+#include "storage/base/text.h"
 #include "storage/model/errors.h"
 
 namespace skep::access {
@@ -22,6 +23,15 @@ absl::Status Denied(const Identity& caller, Role role, std::string_view action) 
 absl::Status RequestCheck::Needs(Role role, std::string_view action) {
   audited_ |= role == Role::kOperator;
   return caller_.roles.Has(role) ? absl::OkStatus() : Denied(caller_, role, action);
+}
+
+absl::Status RequestCheck::NeedsOn(const std::string& database,
+                                   Role role,
+                                   std::string_view action) {
+  if (caller_.grants.empty()) return Needs(role, action);
+  audited_ |= role == Role::kOperator;
+  if (caller_.Has(role, database)) return absl::OkStatus();
+  return Denied(caller_, role, fmt::format("{} in the database {}", action, Printable(database)));
 }
 
 absl::Status RequestCheck::CheckOwner(const std::optional<state::State::Owner>& owner,
@@ -61,22 +71,22 @@ absl::Status RequestCheck::CheckLocks(
   for (const v1::LockComponent& lock : locks) {
     if (lock.kind() != v1::LOCK_KIND_SHARED_READ ||
         lock.operation() != v1::WRITE_OPERATION_UNSPECIFIED)
-      return Needs(Role::kWriter, "take a write lock");
+      SKEP_RETURN_IF_ERROR(NeedsOn(lock.resource().database(), Role::kWriter, "take a write lock"));
   }
   return absl::OkStatus();
 }
 
 absl::Status RequestCheck::Check(v1::OpenTransactionsRequest& request) {
   if (verified()) request.set_user(std::string(caller_.user));
-  if (request.type() != v1::TRANSACTION_TYPE_READ_ONLY)
+  if (request.type() != v1::TRANSACTION_TYPE_READ_ONLY && !caller_.HasAnywhere(Role::kWriter))
     SKEP_RETURN_IF_ERROR(Needs(Role::kWriter, "open a transaction that is not READ ONLY"));
   return CheckReplication(request.replication_policy());
 }
 
 absl::Status RequestCheck::Check(v1::BeginTransactionRequest& request) {
   SKEP_RETURN_IF_ERROR(Check(*request.mutable_open()));
-  if (!request.write_tables().empty())
-    SKEP_RETURN_IF_ERROR(Needs(Role::kWriter, "allocate write ids"));
+  for (const v1::TableName& table : request.write_tables())
+    SKEP_RETURN_IF_ERROR(NeedsOn(table.database(), Role::kWriter, "allocate write ids"));
   return CheckLocks(request.locks());
 }
 
@@ -87,10 +97,17 @@ absl::Status RequestCheck::Check(v1::HeartbeatTransactionsRequest& request) {
 
 absl::Status RequestCheck::Check(v1::CommitTransactionRequest& request) {
   audited_ |= !request.alterations().empty();
-  if (!request.write_set().empty() || !request.properties().empty() || audited_)
-    SKEP_RETURN_IF_ERROR(Needs(Role::kWriter, "commit changes"));
+  const auto changes = [this](const v1::TableName& table) {
+    return NeedsOn(table.database(), Role::kWriter, "commit changes");
+  };
+  for (const auto& writes : request.write_set()) SKEP_RETURN_IF_ERROR(changes(writes.table()));
+  for (const auto& property : request.properties()) SKEP_RETURN_IF_ERROR(changes(property.table()));
   for (const v1::TableAlteration& alteration : request.alterations()) {
-    if (alteration.purge()) SKEP_RETURN_IF_ERROR(Needs(Role::kOperator, "purge a table"));
+    SKEP_RETURN_IF_ERROR(changes(alteration.table()));
+    if (alteration.has_new_name()) SKEP_RETURN_IF_ERROR(changes(alteration.new_name()));
+    if (alteration.purge())
+      SKEP_RETURN_IF_ERROR(
+          NeedsOn(alteration.table().database(), Role::kOperator, "purge a table"));
     if (alteration.lock_id() != 0) SKEP_RETURN_IF_ERROR(OwnsLock(alteration.lock_id()));
   }
   SKEP_RETURN_IF_ERROR(CheckReplication(request.replication_policy()));
@@ -114,6 +131,11 @@ absl::Status RequestCheck::Check(v1::AllocateWriteIdsRequest& request) {
 absl::Status RequestCheck::Check(v1::AcquireLocksRequest& request) {
   if (verified()) request.set_user(std::string(caller_.user));
   SKEP_RETURN_IF_ERROR(CheckLocks(request.components()));
+  return OwnsTxn(request.txn_id());
+}
+
+absl::Status RequestCheck::Check(v1::DropTableRequest& request) {
+  if (request.lock_id() != 0) SKEP_RETURN_IF_ERROR(OwnsLock(request.lock_id()));
   return OwnsTxn(request.txn_id());
 }
 

@@ -6,6 +6,7 @@
 #include "server/state/state.h"
 
 #include "proto/skep/v1/session_service.pb.h"
+#include "proto/skep/v1/table_service.pb.h"
 
 namespace skep::access {
 
@@ -26,6 +27,7 @@ class RequestCheck {
   absl::Status Check(v1::AcquireLocksRequest& request);
   absl::Status Check(v1::CheckLockRequest& request) { return OwnsLock(request.lock_id()); }
   absl::Status Check(v1::ReleaseLockRequest& request);
+  absl::Status Check(v1::DropTableRequest& request);
   // Even a read renews the lease of its transaction and changes what it pins.
   absl::Status Check(auto& request) { return OwnsTxn(request.txn_id()); }
 
@@ -35,6 +37,7 @@ class RequestCheck {
  private:
   bool verified() const { return !caller_.user.empty(); }
   absl::Status Needs(Role role, std::string_view action);
+  absl::Status NeedsOn(const std::string& database, Role role, std::string_view action);
   absl::Status CheckReplication(const std::string& policy);
   absl::Status CheckLocks(const google::protobuf::RepeatedPtrField<v1::LockComponent>& locks);
   absl::Status CheckOwner(const std::optional<state::State::Owner>& owner,

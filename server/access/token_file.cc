@@ -32,10 +32,11 @@ std::string_view AddTokenLine(const std::vector<std::string>& fields, Policy* po
   if (std::ssize(fields[0]) > wire::kMaxUserBytes || Printable(fields[0]) != fields[0])
     return "the user must be printable UTF-8 of at most 128 bytes";
   const std::optional<Role> role = ParseRole(fields[1]);
-  if (!role) return "the role must be reader, writer, worker or operator";
+  if (!role && !AsciiEqualsIgnoreCase(fields[1], "none"))
+    return "the role must be reader, writer, worker or operator, or none";
   const std::optional<wire::TokenDigest> digest = wire::ParseDigest(fields[2]);
   if (!digest) return "the third field must be the token's SHA-256, as 64 hexadecimal digits";
-  Policy::Token token{fields[0], *role};
+  Policy::Token token{fields[0], role};
   if (fields.size() == 4) {
     token.expiry = ParseExpiry(fields[3]);
     if (!token.expiry)

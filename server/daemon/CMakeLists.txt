@@ -4,7 +4,8 @@ configure_file(version.h.in "${CMAKE_BINARY_DIR}/generated/server/daemon/version
 set(config_sources command_line.cc config*.cc exit_codes.cc notify.cc reload.cc setting*.cc signals.cc unix_socket.cc)
 skep_module(server_daemon_config PROFILE cold SOURCES ${config_sources}
   PUBLIC skep::storage_base skep::storage_fs skep::storage_model
-  PRIVATE CLI11::CLI11 PkgConfig::tomlplusplus PkgConfig::libsystemd fmt::fmt nlohmann_json::nlohmann_json)
+  PRIVATE skep::server_access CLI11::CLI11 PkgConfig::tomlplusplus PkgConfig::libsystemd fmt::fmt
+          nlohmann_json::nlohmann_json)
 target_compile_definitions(skep_server_daemon_config PRIVATE TOML_HEADER_ONLY=0)
 
 skep_module(server_daemon PROFILE cold EXCLUDE main.cc ${config_sources}

@@ -14,6 +14,7 @@
 #include "server/daemon/unix_socket.h"
 #include "server/daemon/version.h"
 #include "server/daemon/worker_process.h"
+#include "server/duties/table_move.h"
 #include "server/duties/table_survey.h"
 #include "storage/base/endpoint.h"
 #include "storage/base/log.h"
@@ -154,7 +155,8 @@ ExitCode Daemon::OpenLoop(absl::Status* status) {
   notifier_.Status("checking tables against the store");
   // The loop's thread has not started yet, so this command runs here and may do I/O.
   server_->core().RunOwned(loop::MakeCommand(
-      [this](state::State& state, state::Now, state::Unit&) {
+      [this](state::State& state, state::Now, state::Unit& unit) {
+        duties::FinishMovesAtStart(fs_, state, unit);
         duties::CheckTablesAtStart(fs_, state, clock_, std::chrono::seconds(5));
       },
       [](const absl::Status&) {}));
@@ -270,19 +272,19 @@ ExitCode Daemon::StartMonitor(absl::Status* status) {
 
 ExitCode Daemon::StartThrift(absl::Status* status) {
   if (thrift_backend_ == nullptr) return kExitOk;
-  const std::vector<std::string>& roots = settings_.warehouse.roots;
   thrift_ = std::make_unique<thrift::ThriftServer>(
       thrift::ThriftServer::Options{
           .listen = ThriftAddress(settings_.thrift.listen),
           .max_connections = settings_.thrift.max_connections,
-          .max_message = settings_.server.max_message,
+          .max_message = settings_.thrift.max_message,
+          .keytab = settings_.thrift.keytab,
           .tls = TlsFilesOf(settings_),
           .require_client_certificate = settings_.tls.client_auth == "require"},
-      thrift::Environment{fs_, clock_, roots.empty() ? "" : roots.front(), settings_.txn.timeout},
+      thrift::Environment{fs_, clock_, settings_.warehouse.roots, settings_.txn.timeout},
       *thrift_backend_);
   const absl::StatusOr<std::string> address = thrift_->Start();
   *status = address.status();
-  if (!address.ok()) return kExitUnavailable;
+  if (!address.ok()) return absl::IsUnavailable(*status) ? kExitUnavailable : kExitConfig;
   Log(LogLevel::kInfo, "thrift.ready", {{"uri", "thrift://" + *address}});
   return kExitOk;
 }

@@ -45,6 +45,10 @@ absl::StatusOr<std::optional<access::Policy>> LoadSecurity(const Settings& setti
       policy.Grant(member, role);
     }
   }
+  for (const std::string& text : auth.grants) {
+    if (const auto grant = access::ParseGrant(text))
+      policy.Grant(grant->member, grant->role, grant->database);
+  }
   if (!auth.token_file.empty()) {
     SKEP_RETURN_IF_ERROR(
         Annotate(access::LoadTokenFile(auth.token_file, &policy), "auth.token_file"));

@@ -19,10 +19,12 @@ void CheckSecurity(const Settings& settings, std::vector<BrokenRule>* broken) {
     broken->push_back({"tls.key_file", "set together with tls.cert_file"});
   if (tls.cert_file.empty() && !tls.client_ca_file.empty())
     broken->push_back({"tls.client_ca_file", "set together with tls.cert_file and tls.key_file"});
-  if (settings.auth.enabled && !settings.thrift.listen.empty() && tls.client_ca_file.empty()) {
+  if (settings.auth.enabled && !settings.thrift.listen.empty() && tls.client_ca_file.empty() &&
+      settings.thrift.keytab.empty()) {
     broken->push_back({"thrift.listen",
-                       "empty, or used with tls.client_ca_file, when auth.enabled is set: Thrift "
-                       "clients authenticate with certificates"});
+                       "empty, or used with tls.client_ca_file or thrift.keytab, when auth.enabled "
+                       "is set: Thrift "
+                       "clients authenticate with certificates or Kerberos"});
   }
   if (!settings.auth.enabled && settings.auth != Settings::Auth())
     broken->push_back({"auth.enabled", "true when tokens or roles are configured"});

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "server/access/policy.h"
 #include "server/daemon/setting_kinds.h"
 #include "storage/base/text.h"
 #include "storage/fs/file_system.h"
@@ -51,6 +52,13 @@ Item ReadMember(const std::string& member) {
   if (member.empty() || member == "@" || Printable(member) != member)
     return {"", "names of users, @groups, or *"};
   return {member, ""};
+}
+
+Item ReadGrant(const std::string& grant) {
+  if (access::ParseGrant(grant)) return {grant, ""};
+  return {"",
+          "entries such as \"sales:writer:alice\": a database; reader, writer or operator; and a "
+          "user, a @group or *"};
 }
 
 auto OneOf(std::vector<std::string> allowed) {
@@ -200,6 +208,19 @@ void AddThriftKeys(std::vector<Setting>* table) {
       [](Settings & s) -> auto& { return s.thrift.max_connections; },
       1,
       100'000));
+  table->push_back(SizeKey(
+      "thrift.max_message",
+      "64MiB",
+      "Largest Thrift request accepted.",
+      [](Settings & s) -> auto& { return s.thrift.max_message; },
+      64 << 10,
+      1 << 30));
+  table->push_back(TextKey(
+      "thrift.keytab",
+      "",
+      "The endpoint's Kerberos keys. If it is set, every Thrift client must log in with Kerberos.",
+      [](Settings & s) -> auto& { return s.thrift.keytab; },
+      [](const std::string& path) { return path.empty() ? "" : CheckPath(path); }));
 }
 
 void AddSecurityKeys(std::vector<Setting>* table) {
@@ -251,6 +272,12 @@ void AddSecurityKeys(std::vector<Setting>* table) {
         [members = members](Settings & s) -> auto& { return s.auth.*members; },
         ReadMember));
   }
+  table->push_back(ListKey(
+      "auth.grants",
+      {},
+      "Roles on single databases, each as DATABASE:ROLE:MEMBER.",
+      [](Settings & s) -> auto& { return s.auth.grants; },
+      ReadGrant));
   table->push_back(TextKey(
       "audit.target",
       "log",

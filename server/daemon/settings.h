@@ -35,6 +35,8 @@ struct Settings {
   struct Thrift {
     std::string listen;  // PORT or HOST:PORT; empty: off
     int64_t max_connections = 0;
+    int64_t max_message = 0;
+    std::string keytab;
   } thrift;
   struct Warehouse {
     std::vector<std::string> roots;  // normalised
@@ -52,6 +54,7 @@ struct Settings {
     std::vector<std::string> writers;
     std::vector<std::string> workers;
     std::vector<std::string> operators;
+    std::vector<std::string> grants;  // DATABASE:ROLE:MEMBER
     bool operator==(const Auth&) const = default;
   } auth;
   struct Audit {

@@ -321,7 +321,8 @@ class Reconciler {
     for (const auto& [id, table] : backup_.tables) {
       if (table.kind == TableKind::kView) continue;
       known.insert(table.location);
-      parents.insert(fs::ParentPath(table.location));
+      // An external table may be outside the warehouse.
+      if (IsTransactional(table.kind)) parents.insert(fs::ParentPath(table.location));
     }
     for (const auto& [id, dropped] : backup_.dropped_tables) known.insert(dropped.location);
     for (const std::string& parent : parents) {
@@ -359,9 +360,14 @@ absl::StatusOr<Reconciliation> Reconcile(fs::FileSystem& fs,
                                          const ReconcileOptions& options) {
   Reconciliation start;
   if (options.previous != nullptr) {
-    Reconciliation later = AddLaterTables(backup, *options.previous);
+    Reconciliation later;
     StoredState extended = backup;
-    ApplyEffects(extended, later.effects);
+    for (const auto step : {FollowMoves, AddLaterTables}) {
+      const Reconciliation found = step(extended, *options.previous);
+      ApplyEffects(extended, found.effects);
+      std::ranges::copy(found.effects, std::back_inserter(later.effects));
+      std::ranges::copy(found.report, std::back_inserter(later.report));
+    }
     Reconciler reconciler(fs, extended, options);
     SKEP_RETURN_IF_ERROR(reconciler.ExamineTables());
     const std::optional<TableName> ahead = reconciler.UsePreviousStore(*options.previous);

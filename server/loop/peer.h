@@ -24,6 +24,7 @@ struct Peer {
   std::optional<wire::TokenDigest> token_digest;  // of the token presented, valid or not
   std::string certificate_name;                   // from a verified certificate
   std::shared_ptr<const UnixUser> unix_user;
+  std::string kerberos_name = {};  // of a verified principal
 };
 
 }  // namespace skep::loop

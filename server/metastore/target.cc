@@ -45,7 +45,7 @@ absl::StatusOr<Target> MakeTarget(const hive::Table& table, const hive::Partitio
                                  Printable(target.directory)));
   }
   if (partition != nullptr) {
-    SKEP_ASSIGN_OR_RETURN(target.partition, hive::PartitionNameOf(target.table, *partition));
+    SKEP_ASSIGN_OR_RETURN(target.partition, hive::PartitionNameOf(target.table, partition->values));
     target.partition_properties = partition->parameters;
   }
   return target;

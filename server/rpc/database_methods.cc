@@ -4,11 +4,15 @@
 #include <vector>
 
 #include "proto/wire/base_wire.h"
+#include "proto/wire/catalog_wire.h"
 #include "proto/wire/page_token.h"
 #include "proto/wire/table_wire.h"
 #include "server/rpc/unary.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/fs/location.h"
+#include "storage/model/errors.h"
+#include "storage/model/known_properties.h"
 
 #include "proto/skep/v1/table_service.pb.h"
 
@@ -21,12 +25,45 @@ absl::StatusOr<std::string> ReadDatabaseName(const std::string& text) {
   return name;
 }
 
+absl::StatusOr<DatabaseRow> ReadDatabase(std::string name, const v1::CreateDatabaseRequest& from) {
+  SKEP_RETURN_IF_ERROR(
+      wire::CheckCount("comment", std::ssize(from.comment()), 0, wire::kMaxCommentBytes));
+  SKEP_RETURN_IF_ERROR(wire::CheckText("location", from.location(), wire::kMaxLocationBytes));
+  SKEP_RETURN_IF_ERROR(wire::CheckText("owner", from.owner(), wire::kMaxUserBytes));
+  DatabaseRow row{.name = std::move(name), .comment = from.comment(), .owner = from.owner()};
+  if (!from.location().empty()) {
+    SKEP_ASSIGN_OR_RETURN(row.location, fs::NormalizeExternalLocation(from.location()));
+  }
+  SKEP_ASSIGN_OR_RETURN(row.properties, wire::FromProto(from.properties(), "properties"));
+  SKEP_RETURN_IF_ERROR(CheckPropertiesSize(row.properties));
+  return row;
+}
+
 absl::Status CreateDatabase(const v1::CreateDatabaseRequest& request,
                             Context& context,
                             v1::CreateDatabaseResponse* response) {
   SKEP_ASSIGN_OR_RETURN(const std::string name, ReadDatabaseName(request.name()));
-  SKEP_RETURN_IF_ERROR(wire::CheckText("comment", request.comment(), wire::kMaxCommentBytes));
-  response->set_created(context.state.CreateDatabase({name, request.comment()}, context.unit));
+  SKEP_ASSIGN_OR_RETURN(const DatabaseRow row, ReadDatabase(name, request));
+  SKEP_ASSIGN_OR_RETURN(const Attachments attachments,
+                        wire::FromProto(request.attachments(), wire::AttachedTo::kOwner));
+  response->set_created(context.state.CreateDatabase(row, context.unit, attachments));
+  return absl::OkStatus();
+}
+
+absl::Status UpdateDatabase(const v1::UpdateDatabaseRequest& request,
+                            Context& context,
+                            v1::UpdateDatabaseResponse* /*response*/) {
+  SKEP_ASSIGN_OR_RETURN(const std::string name, ReadDatabaseName(request.name()));
+  std::optional<DatabaseRow> row = context.state.FindDatabase(name);
+  if (!row)
+    return MakeError(
+        ErrorReason::kNoSuchDatabase, "there is no database " + name, {{"database", name}});
+  if (request.has_definition()) {
+    SKEP_ASSIGN_OR_RETURN(row, ReadDatabase(name, request.definition()));
+  }
+  SKEP_ASSIGN_OR_RETURN(const Attachments attachments,
+                        wire::FromProto(request.attachments(), wire::AttachedTo::kOwner));
+  context.state.UpdateDatabase(*row, attachments, context.unit);
   return absl::OkStatus();
 }
 
@@ -45,17 +82,25 @@ absl::Status ListDatabases(const v1::ListDatabasesRequest& request,
   SKEP_ASSIGN_OR_RETURN(const int64_t page, wire::PageSizeFromProto(request.page_size()));
   SKEP_ASSIGN_OR_RETURN(const std::string after,
                         wire::ReadPageToken(wire::FilterOf(request), request.page_token()));
-  std::vector<state::DatabaseInfo> found = context.state.Databases(after, page + 1);
-  if (std::ssize(found) > page) {
-    found.resize(page);
-    response->set_next_page_token(
-        wire::MakePageToken(wire::FilterOf(request), found.back().row.name));
+  std::vector<state::DatabaseInfo> found;
+  if (request.name().empty()) {
+    found = context.state.Databases(after, page + 1);
+  } else if (auto row = context.state.FindDatabase(AsciiLower(request.name()))) {
+    found.push_back({*std::move(row)});
   }
+  wire::PageBytes bytes;
   for (const state::DatabaseInfo& info : found) {
     auto* database = response->add_databases();
     database->set_name(info.row.name);
     database->set_comment(info.row.comment);
     database->set_table_count(info.tables);
+    database->set_location(info.row.location);
+    database->set_owner(info.row.owner);
+    wire::ToProto(info.row.properties, database->mutable_properties());
+    const bool full = bytes.IsFullWith(*database) || response->databases_size() == page;
+    if (!full || &info == &found.back()) continue;
+    response->set_next_page_token(wire::MakePageToken(wire::FilterOf(request), info.row.name));
+    break;
   }
   return absl::OkStatus();
 }
@@ -66,6 +111,8 @@ void AddDatabaseMethods(loop::Service* service) {
   const std::string prefix = "/" + service->name + "/";
   service->methods.push_back(MakeMethod<v1::CreateDatabaseRequest, v1::CreateDatabaseResponse>(
       prefix + "CreateDatabase", {.makes = true}, CreateDatabase));
+  service->methods.push_back(MakeMethod<v1::UpdateDatabaseRequest, v1::UpdateDatabaseResponse>(
+      prefix + "UpdateDatabase", {.makes = true}, UpdateDatabase));
   service->methods.push_back(MakeMethod<v1::DropDatabaseRequest, v1::DropDatabaseResponse>(
       prefix + "DropDatabase", {}, DropDatabase));
   service->methods.push_back(MakeMethod<v1::ListDatabasesRequest, v1::ListDatabasesResponse>(

@@ -10,9 +10,11 @@
 #include "proto/wire/base_wire.h"
 #include "server/rpc/commands/table_commands.h"
 #include "server/rpc/table_location.h"
+#include "storage/acid/names.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/model/errors.h"
+#include "storage/table/partition_walk.h"
 
 #include "proto/skep/v1/table_service.pb.h"
 
@@ -87,19 +89,31 @@ void Create(const Creation& change) {
       });
 }
 
+// What an engine has written for the table before creating it.
+bool BelongsToWrite(const fs::DirEntry& entry, WriteId id) {
+  if (id.is_none()) return false;
+  if (entry.name.starts_with('_') || table::IsPartitionEntry(entry)) return true;
+  const auto name = acid::ParseDirName(entry.name).value_or(std::nullopt);
+  return name && name->max_write_id == id.value();
+}
+
 // A new table begins empty: what an earlier table left there would be read as its rows.
-absl::Status CheckEmpty(fs::FileSystem& fs, const std::string& location) {
-  SKEP_ASSIGN_OR_RETURN(const std::vector<fs::DirEntry> entries, fs.List(location));
-  for (const fs::DirEntry& entry : entries) {
-    if (entry.name.starts_with('.')) continue;
-    return MakeError(ErrorReason::kLocationNotAllowed,
-                     fmt::format("{} is not empty: it holds '{}'; use skepctl register table for "
-                                 "an existing table, or choose another location",
-                                 location,
-                                 Printable(entry.name)),
-                     {{"path", location}, {"entry", Printable(entry.name)}});
-  }
-  return absl::OkStatus();
+absl::Status CheckEmpty(fs::FileSystem& fs, const state::CreateTable& command) {
+  const auto check = [&](const table::WalkedDirectory& dir) -> absl::Status {
+    SKEP_RETURN_IF_ERROR(dir.entries.status());
+    for (const fs::DirEntry& entry : *dir.entries) {
+      if (entry.name.starts_with('.') || BelongsToWrite(entry, command.write_id)) continue;
+      return MakeError(ErrorReason::kLocationNotAllowed,
+                       fmt::format("{} is not empty: it holds '{}'; use skepctl register table for "
+                                   "an existing table, or choose another location",
+                                   dir.path,
+                                   Printable(entry.name)),
+                       {{"path", dir.path}, {"entry", Printable(entry.name)}});
+    }
+    return absl::OkStatus();
+  };
+  return table::WalkPartitions(
+      fs, command.location, command.schema.partition_columns.size(), check);
 }
 
 absl::Status CreateLocation(fs::FileSystem& fs, const std::string& location) {
@@ -115,9 +129,10 @@ void MakeDirectory(const Creation& change) {
   change->dependencies.pool.Post([change] {
     fs::FileSystem& fs = change->dependencies.fs;
     const std::string& location = change->command.location;
+    if (!IsInWarehouse(change->dependencies.facts.warehouse_roots, location)) return Create(change);
     change->made_directory = absl::IsNotFound(fs.Stat(location).status());
     absl::Status made = CreateLocation(fs, location);
-    if (made.ok() && !change->command.external) made = CheckEmpty(fs, location);
+    if (made.ok() && !change->command.external) made = CheckEmpty(fs, change->command);
     if (!made.ok()) return GiveUp(change, made);
     Create(change);
   });
@@ -130,8 +145,8 @@ void ReserveForCreation(const Creation& change) {
         if (change->default_location) {
           command.location = state.FreeDefaultLocation(command.name, command.location);
         }
-        change->reserved =
-            state.Reserve({command.name, command.location, command.request}, now, unit);
+        change->reserved = state.Reserve(
+            {command.name, command.location, command.request, "", command.external}, now, unit);
         if (change->reserved.ok()) return;
         // A name that is taken: this is a repeat whose answer is on record or on its way, or it is
         // refused. Nothing is created.
@@ -156,6 +171,7 @@ void Register(const Registration& change, duties::RegisterScanResult findings) {
   findings.command.location = change->command.location;
   findings.command.asked = change->command.asked;
   findings.command.request = change->command.request;
+  findings.command.attachments = change->command.attachments;
   change->dependencies.port.Run(
       [change, command = std::move(findings.command)](
           state::State& state, state::Now now, state::Unit& unit) {
@@ -244,21 +260,28 @@ void ResolveThen(Registration change,
 
 }  // namespace
 
-void CreateTable(const Dependencies& dependencies, state::CreateTable command, Ticket ticket) {
+void CreateTable(const Dependencies& dependencies,
+                 state::CreateTable command,
+                 std::string database_location,
+                 Ticket ticket) {
   auto change = std::make_shared<Change<state::CreateTable>>(
       dependencies, std::move(command), std::move(ticket));
   if (!change->command.has_files()) return Create(change);
-  dependencies.pool.Post([change] {
+  dependencies.pool.Post([change, database_location = std::move(database_location)] {
     const Dependencies& d = change->dependencies;
+    const std::vector<std::string>& roots = d.facts.warehouse_roots;
     state::CreateTable& create = change->command;
     change->default_location = create.location.empty();
     if (change->default_location) {
-      absl::StatusOr<std::string> place = DefaultLocation(d.facts.warehouse_roots, create.name);
+      const bool usable = create.external || IsInWarehouse(roots, database_location);
+      absl::StatusOr<std::string> place =
+          DefaultLocation(roots, create.name, usable ? database_location : "");
       if (!place.ok()) return change->ticket.Refuse(place.status());
       create.location = *std::move(place);
     }
-    absl::StatusOr<std::string> place =
-        ResolveLocation(d.fs, d.facts.warehouse_roots, create.location);
+    absl::StatusOr<std::string> place = create.external
+                                            ? ResolveExternalLocation(d.fs, roots, create.location)
+                                            : ResolveLocation(d.fs, roots, create.location);
     if (!place.ok()) return change->ticket.Refuse(place.status());
     create.location = *std::move(place);
     ReserveForCreation(change);

@@ -17,7 +17,10 @@ namespace skep::rpc {
 //
 // So nothing is made or scanned for a name that is taken or a place inside another table, and
 // nobody else gets either in the meantime. A step that fails gives the reservation up.
-void CreateTable(const Dependencies& dependencies, state::CreateTable command, Ticket ticket);
+void CreateTable(const Dependencies& dependencies,
+                 state::CreateTable command,
+                 std::string database_location,
+                 Ticket ticket);
 void RegisterTable(const Dependencies& dependencies,
                    state::ReserveTable reserve,
                    duties::RegisterScanRequest scan,

@@ -1,5 +1,7 @@
 #include "server/rpc/table_location.h"
 
+#include <algorithm>
+
 #include <fmt/format.h>
 
 #include "storage/base/status_macros.h"
@@ -22,8 +24,15 @@ absl::Status NotAllowed(const std::string& path,
 
 }  // namespace
 
+bool IsInWarehouse(std::span<const std::string> roots, const std::string& location) {
+  return std::ranges::any_of(roots,
+                             [&](const std::string& root) { return fs::IsInside(root, location); });
+}
+
 absl::StatusOr<std::string> DefaultLocation(std::span<const std::string> roots,
-                                            const TableName& name) {
+                                            const TableName& name,
+                                            const std::string& database_location) {
+  if (!database_location.empty()) return fs::JoinPath(database_location, name.table);
   if (roots.empty()) {
     return MakeError(
         ErrorReason::kLocationNotAllowed,
@@ -73,6 +82,17 @@ absl::StatusOr<std::string> ResolveLocation(fs::FileSystem& fs,
                         : fmt::format("resolves to {}, which is outside the warehouse roots ({})",
                                       *resolved,
                                       JoinText(roots, ", ")));
+}
+
+absl::StatusOr<std::string> ResolveExternalLocation(fs::FileSystem& fs,
+                                                    std::span<const std::string> roots,
+                                                    const std::string& location) {
+  SKEP_ASSIGN_OR_RETURN(std::string normal, fs::NormalizeExternalLocation(location));
+  const bool inside = IsInWarehouse(roots, normal);
+  if (!inside && fs::IsUri(normal)) return normal;
+  // A link may lead into the warehouse.
+  absl::StatusOr<std::string> resolved = ResolveLocation(fs, roots, normal);
+  return inside || resolved.ok() ? resolved : normal;
 }
 
 }  // namespace skep::rpc

@@ -10,10 +10,14 @@
 
 namespace skep::rpc {
 
-// FIRST_ROOT/DATABASE.db/TABLE. Errors: kLocationNotAllowed where there is no root, naming the
-// configuration key.
+// By its text alone.
+bool IsInWarehouse(std::span<const std::string> roots, const std::string& location);
+
+// TABLE in `database_location`, or else in FIRST_ROOT/DATABASE.db. Errors: kLocationNotAllowed
+// where there is no root, naming the configuration key.
 absl::StatusOr<std::string> DefaultLocation(std::span<const std::string> roots,
-                                            const TableName& name);
+                                            const TableName& name,
+                                            const std::string& database_location);
 
 // Where a table that is asked for at `location` lies: normalised, inside one of `roots` also after
 // links were resolved, spelled from that root. So one place has one spelling, and what the registry
@@ -22,5 +26,10 @@ absl::StatusOr<std::string> DefaultLocation(std::span<const std::string> roots,
 absl::StatusOr<std::string> ResolveLocation(fs::FileSystem& fs,
                                             std::span<const std::string> roots,
                                             const std::string& location);
+
+// The same for an external table, which may also lie outside the roots.
+absl::StatusOr<std::string> ResolveExternalLocation(fs::FileSystem& fs,
+                                                    std::span<const std::string> roots,
+                                                    const std::string& location);
 
 }  // namespace skep::rpc

@@ -27,8 +27,10 @@ absl::Status Create(const Dependencies& d,
                     const v1::CreateTableRequest& request,
                     Context& context) {
   SKEP_ASSIGN_OR_RETURN(state::CreateTable command, wire::FromProto(request));
+  const auto database = context.state.FindDatabase(command.name.database);
   context.release = loop::Release::kLater;
-  CreateTable(d, std::move(command), Ticket(context.call.call, d.port));
+  CreateTable(
+      d, std::move(command), database ? database->location : "", Ticket(context.call.call, d.port));
   return absl::OkStatus();
 }
 
@@ -156,7 +158,8 @@ absl::Status ListPartitions(const v1::ListPartitionsRequest& request,
 absl::Status Drop(const v1::DropTableRequest& request, Context& context, v1::DropTableResponse*) {
   SKEP_ASSIGN_OR_RETURN(const TableName name, wire::FromProto(request.name(), "name"));
   SKEP_RETURN_IF_ERROR(wire::CheckId("txn_id", request.txn_id()));
-  return context.state.Drop(TxnId(request.txn_id()), name, context.now, context.unit);
+  return context.state.Drop(
+      TxnId(request.txn_id()), name, context.now, context.unit, LockId(request.lock_id()));
 }
 
 absl::Status SetProperties(const v1::SetTablePropertiesRequest& request,

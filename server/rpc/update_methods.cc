@@ -5,6 +5,7 @@
 
 #include "proto/wire/base_wire.h"
 #include "proto/wire/catalog_wire.h"
+#include "proto/wire/table_wire.h"
 #include "server/rpc/commands/table_commands.h"
 #include "server/rpc/unary.h"
 #include "storage/base/status_macros.h"
@@ -16,13 +17,32 @@
 namespace skep::rpc {
 namespace {
 
-absl::Status UpdateTable(const v1::UpdateTableRequest& request,
-                         Context& context,
-                         v1::UpdateTableResponse* response) {
-  constexpr int64_t kMaxRequestBytes = 512 << 10;
-  SKEP_ASSIGN_OR_RETURN(const TableName name, wire::FromProto(request.name(), "name"));
-  SKEP_RETURN_IF_ERROR(wire::CheckCount(
-      "bytes of the request", static_cast<int64_t>(request.ByteSizeLong()), 0, kMaxRequestBytes));
+absl::Status NormalizeIfGiven(std::string& location, const std::string& field) {
+  if (location.empty()) return absl::OkStatus();
+  absl::StatusOr<std::string> normal = fs::NormalizeExternalLocation(location);
+  if (!normal.ok()) return wire::BadField(field + ".location", MessageOf(normal.status()));
+  location = *std::move(normal);
+  return absl::OkStatus();
+}
+
+absl::StatusOr<TableDefinition> ReadDefinition(const v1::UpdateTableRequest& request) {
+  SKEP_ASSIGN_OR_RETURN(state::CreateTable given, wire::FromProto(request.definition()));
+  SKEP_RETURN_IF_ERROR(NormalizeIfGiven(given.location, "definition"));
+  TableDefinition definition{given.name, given.format, given.location, given.schema, given.view};
+  if (request.has_former_storage()) {
+    SKEP_ASSIGN_OR_RETURN(const StoredPartition former,
+                          wire::FromProto(request.former_storage(), "former_storage"));
+    definition.former_storage = former.storage;
+  }
+  return definition;
+}
+
+absl::StatusOr<TableUpdate> ReadUpdate(const v1::UpdateTableRequest& request) {
+  constexpr int64_t kMaxStatisticsBytes = 512 << 10;
+  SKEP_RETURN_IF_ERROR(wire::CheckCount("bytes of statistics",
+                                        static_cast<int64_t>(request.statistics().ByteSizeLong()),
+                                        0,
+                                        kMaxStatisticsBytes));
   TableUpdate update;
   if (request.has_statistics()) {
     SKEP_ASSIGN_OR_RETURN(update.statistics, wire::FromProto(request.statistics(), "statistics"));
@@ -36,8 +56,27 @@ absl::Status UpdateTable(const v1::UpdateTableRequest& request,
         update.add_constraints.emplace_back(),
         wire::FromProto(request.add_constraints(i), wire::FieldOf("add_constraints", i)));
   }
+  SKEP_ASSIGN_OR_RETURN(update.set_properties,
+                        wire::FromProto(request.set_properties(), "set_properties"));
+  update.unset_properties.assign(request.unset_properties().begin(),
+                                 request.unset_properties().end());
+  SKEP_ASSIGN_OR_RETURN(
+      update.attachments,
+      wire::FromProto(request.attachments(), wire::AttachedTo::kOwnerOrPartitions));
+  if (request.has_definition()) {
+    SKEP_ASSIGN_OR_RETURN(update.definition, ReadDefinition(request));
+  }
+  return update;
+}
+
+absl::Status UpdateTable(const v1::UpdateTableRequest& request,
+                         Context& context,
+                         v1::UpdateTableResponse* response) {
+  SKEP_ASSIGN_OR_RETURN(const TableName name, wire::FromProto(request.name(), "name"));
+  SKEP_ASSIGN_OR_RETURN(const TableUpdate update, ReadUpdate(request));
   SKEP_RETURN_IF_ERROR(context.state.UpdateTable(name, update, context.unit));
-  SKEP_ASSIGN_OR_RETURN(const state::TableInfo info, context.state.GetTable(name));
+  SKEP_ASSIGN_OR_RETURN(const state::TableInfo info,
+                        context.state.GetTable(update.definition ? update.definition->name : name));
   wire::ToProto(info, response->mutable_table());
   return absl::OkStatus();
 }
@@ -45,22 +84,43 @@ absl::Status UpdateTable(const v1::UpdateTableRequest& request,
 absl::Status SetPartitions(const v1::SetPartitionsRequest& request,
                            Context& context,
                            v1::SetPartitionsResponse* /*response*/) {
-  constexpr int kMaxPartitions = 10'000;
   state::SetPartitionStorage command;
   SKEP_ASSIGN_OR_RETURN(command.table, wire::FromProto(request.table(), "table"));
+  SKEP_RETURN_IF_ERROR(wire::CheckCount("partitions",
+                                        request.partitions_size(),
+                                        request.drop().empty() ? 1 : 0,
+                                        wire::kMaxPartitionsPerCall));
   SKEP_RETURN_IF_ERROR(
-      wire::CheckCount("partitions", request.partitions_size(), 1, kMaxPartitions));
+      wire::CheckCount("drop", request.drop_size(), 0, wire::kMaxPartitionsPerCall));
   for (int i = 0; i < request.partitions_size(); ++i) {
     const std::string field = wire::FieldOf("partitions", i);
     SKEP_ASSIGN_OR_RETURN(command.partitions.emplace_back(),
                           wire::FromProto(request.partitions(i), field));
-    std::string& location = command.partitions.back().storage.location;
-    if (location.empty()) continue;
-    absl::StatusOr<std::string> normal = fs::NormalizeLocation(location);
-    if (!normal.ok()) return wire::BadField(field + ".location", MessageOf(normal.status()));
-    location = *std::move(normal);
+    SKEP_RETURN_IF_ERROR(NormalizeIfGiven(command.partitions.back().storage.location, field));
   }
+  for (const std::string& name : request.drop()) {
+    SKEP_ASSIGN_OR_RETURN(command.drop.emplace_back(), wire::PartitionFromProto(name, "drop"));
+  }
+  SKEP_ASSIGN_OR_RETURN(
+      command.attachments,
+      wire::FromProto(request.attachments(), wire::AttachedTo::kOwnerOrPartitions));
   return context.state.SetPartitions(std::move(command), context.unit);
+}
+
+absl::Status GetAttachments(const v1::GetAttachmentsRequest& request,
+                            Context& context,
+                            v1::GetAttachmentsResponse* response) {
+  TableId table;
+  std::string scope = AsciiLower(request.owner().database());
+  if (!request.owner().table().empty()) {
+    SKEP_ASSIGN_OR_RETURN(const TableName name, wire::FromProto(request.owner(), "owner"));
+    SKEP_ASSIGN_OR_RETURN(const state::TableInfo info, context.state.GetTable(name));
+    table = info.row.id;
+    SKEP_ASSIGN_OR_RETURN(scope, wire::PartitionFromProto(request.partition(), "partition"));
+  }
+  wire::ToProto(context.state.AttachmentsOf(table, scope, request.prefix()),
+                response->mutable_attachments());
+  return absl::OkStatus();
 }
 
 }  // namespace
@@ -71,6 +131,8 @@ void AddUpdateMethods(loop::Service* service) {
       prefix + "UpdateTable", {.makes = true}, UpdateTable));
   service->methods.push_back(MakeMethod<v1::SetPartitionsRequest, v1::SetPartitionsResponse>(
       prefix + "SetPartitions", {.makes = true}, SetPartitions));
+  service->methods.push_back(MakeMethod<v1::GetAttachmentsRequest, v1::GetAttachmentsResponse>(
+      prefix + "GetAttachments", {}, GetAttachments));
 }
 
 }  // namespace skep::rpc

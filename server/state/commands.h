@@ -71,6 +71,7 @@ struct TableWrites {
   TableName table;
   std::vector<PartitionWrite> writes;  // empty: wrote nothing
   bool files_listed = false;           // `writes` name every file
+  bool partitions_only = false;        // they are only added, which conflicts with nothing
 };
 // Catalog changes that take effect with a commit.
 struct TableAlteration {
@@ -81,7 +82,9 @@ struct TableAlteration {
   bool purge = false;
   Properties properties;  // added or replaced; only with a change of the definition
   LockId lock;            // serves in place of the transaction's own EXCLUSIVE lock
-  std::vector<TableVersion> built_from = {};  // the transaction has rebuilt this view
+  std::vector<TableVersion> built_from = {};       // the transaction has rebuilt this view
+  std::vector<std::string> unset_properties = {};  // as `properties`
+  Attachments attachments = {};                    // likewise
 
   bool changes_definition() const { return new_name || !columns.empty(); }
 };
@@ -340,12 +343,19 @@ struct CreateTable {
   std::string location;  // normalised, inside a root; the caller chose the default
   RequestKey request;
   std::optional<ViewDefinition> view = {};
+  std::vector<TableConstraint> constraints = {};
+  Attachments attachments = {};
+  // The transaction has already written under this id, and gets it with the table.
+  WriteId write_id = {};
+  TxnId txn = {};
 
   bool has_files() const { return !view || view->materialized; }
 };
 struct SetPartitionStorage {
   TableName table;
   std::vector<StoredPartition> partitions;
+  std::vector<std::string> drop = {};
+  Attachments attachments = {};
 };
 // Register in two steps: the name and location are held while the directory is scanned.
 struct ReserveTable {
@@ -354,6 +364,8 @@ struct ReserveTable {
   RequestKey request;
   // Everything else that the caller gave, as one text: a request id is for one of them.
   std::string asked;
+  bool external = false;         // it may share files with other external tables
+  Attachments attachments = {};  // for the registration that follows
 };
 // The highest write id or transaction id that a table from elsewhere may bring: counters go on
 // above it, and half of the range is left to them.
@@ -374,6 +386,7 @@ struct RegisterTable {
   RequestKey request;
   // By partition. Unset: they are recorded in the background.
   std::optional<std::map<std::string, FileSizes>> files;
+  Attachments attachments = {};
 };
 struct TableInfo {
   TableRow row;
@@ -472,8 +485,8 @@ struct PublishCompaction {
   int64_t claim = 0;         // fencing number from the claim
   WriteId highest_write_id;  // as the plan narrowed it (OUT-15)
   CompactionBytes bytes;
-  bool nothing_to_do = false;  // published only so that the cleaner runs
-  bool promoted = false;       // a minor compaction ran as a major one
+  bool nothing_to_do = false;           // published only so that the cleaner runs
+  bool promoted = false;                // a minor compaction ran as a major one
   std::optional<FileSizes> files = {};  // of the outputs; unset: the worker does not say
 };
 struct FinishCompaction {  // failed, or refused because there is nothing to do

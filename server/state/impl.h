@@ -13,6 +13,7 @@
 #include <string_view>
 #include <vector>
 
+#include "server/state/catalog/attachment_map.h"
 #include "server/state/catalog/file_records.h"
 #include "server/state/catalog/registry.h"
 #include "server/state/catalog/retired_locations.h"
@@ -30,6 +31,7 @@
 #include "server/state/transactions/conflicts.h"
 #include "server/state/transactions/live_snapshots.h"
 #include "server/state/transactions/open_limit.h"
+#include "server/state/transactions/recent_commits.h"
 #include "server/state/transactions/replicas.h"
 #include "server/state/transactions/txn_table.h"
 #include "server/state/transactions/write_ids.h"
@@ -57,10 +59,12 @@ struct State::Impl {
   Replicas replicas;
   WriteIds write_ids;
   WriteMarks marks;
+  RecentCommits recent_commits;
   RowChanges row_changes;
   state::ViewLocks view_locks;
   Registry registry;
   FileRecords files;
+  AttachmentMap attachments;
   RetiredLocations retired;
   std::map<std::string, DatabaseRow> databases;
   LiveSnapshots live;
@@ -69,7 +73,7 @@ struct State::Impl {
   RequestRing requests;
   CompactionQueue queue;
   std::set<std::pair<Timestamp, CompactionId>>
-      outdated;  // finished ones, by the time at which they go
+      outdated;                                    // finished ones, by the time at which they go
   std::vector<CompactionId> blocked_claims;        // some that a worker had to skip
   std::map<std::string, MonoTime> active_workers;  // until when each counts as active
   struct Suspension {
@@ -186,6 +190,8 @@ struct State::Impl {
   TableInfo InfoOf(const TableRow& row) const;
   // For a change that leaves the name, columns and location alone.
   void ReplaceTable(TableRow row, Unit& unit);
+  // Whether `txn`, or else the owner of `lock` if that is given, holds `kind` on the table.
+  bool HoldsTable(TxnId txn, LockId lock, const TableName& table, LockKind kind) const;
   // Lets the database outlive its last table (database_commands.cc).
   void KeepDatabase(const std::string& name, Unit& unit);
 

@@ -102,6 +102,8 @@ absl::StatusOr<std::unique_ptr<State>> State::Load(const Options& options,
   s.next_table = stored.counters.next_table;
   s.registry.Load(stored);
   s.files.Load(stored);
+  s.attachments.Load(stored);
+  s.recent_commits.StartAfter(TxnId(stored.counters.next_txn.value() - 1));
   s.retired.Load(stored);
   s.databases = stored.databases;
   s.write_ids.Load(stored);

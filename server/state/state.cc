@@ -22,10 +22,12 @@ void State::Seal(Unit& unit) {
   if (forget_txns || forget_write_ids) unit.Add(ForgetResolved{oldest});
   s.marks.Seal(oldest, unit);
   s.row_changes.Seal(unit);
+  s.recent_commits.Trim(oldest);
   for (const TableRow& table : s.registry.Seal(oldest, unit)) {
     const TableId id = table.id;
     s.retired.Retire(table, s.write_ids.AbortedOf(id), unit);
     s.files.ForgetTable(id);
+    s.attachments.ForgetTable(id);
     s.write_ids.ForgetTable(id);
     s.marks.DropTable(id);
     s.row_changes.DropTable(id);
@@ -62,6 +64,7 @@ StoredState State::ToStored() const {
   s.view_locks.Store(stored);
   s.registry.Store(stored);
   s.files.Store(stored);
+  s.attachments.Store(stored);
   s.retired.Store(stored);
   stored.databases = s.databases;
   s.lock_rows.Store(stored);

@@ -164,6 +164,15 @@ class State {
                                                 Unit& unit);
   absl::Status AddWrites(const AddPartitions& command, Now now, Unit& unit);
 
+  // -- for Hive's protocol, in which a call does not name its transaction (hive_lists.cc)
+  // The table's newest write ids, as far as `txns` counts their transactions as valid. Needs
+  // Options::serves_trino. Errors: kSnapshotTooOld for a list that is older than the known commits.
+  absl::StatusOr<WriteIdSnapshot> WriteIdsUnder(TableId table, const ValidIds& txns) const;
+  // The open transaction that has this write id, or none.
+  TxnId WriterOf(TableId table, WriteId id) const;
+  // Whether a write that the transaction has declared has already lost a conflict.
+  bool IsOutdated(TxnId txn) const;
+
   // -- locks
   absl::StatusOr<LockAnswer> Lock(const AcquireLocks& command, Now now, Unit& unit);
   absl::StatusOr<LockAnswer> CheckLock(LockId lock, Now now, Unit& unit);
@@ -192,8 +201,11 @@ class State {
   absl::Status CheckFree(const TableName& name, const std::string& location) const;
   absl::StatusOr<TableInfo> Register(const RegisterTable& command, Now now, Unit& unit);
   // The transaction must hold EXCLUSIVE on the table; the table goes when the transaction commits.
-  absl::Status Drop(TxnId txn, const TableName& name, Now now, Unit& unit);
-  // As of now.
+  // `lock` is as in TableAlteration.
+  absl::Status Drop(TxnId txn, const TableName& name, Now now, Unit& unit, LockId lock = {});
+  // As of now. The pointer is null for no table, and valid until the next command.
+  const TableRow* FindTable(const TableName& name) const;
+  const TableRow* FindTable(TableId id) const;
   absl::StatusOr<TableInfo> GetTable(const TableName& name) const;
   // As of the snapshot of `txn` (none: now). A question keeps its transaction alive, and ends one
   // whose lease is over: nobody hears of an end that is not stored. Errors: also those of a
@@ -225,8 +237,14 @@ class State {
   absl::Status UpdateTable(const TableName& name, const TableUpdate& update, Unit& unit);
   absl::Status SetPartitions(SetPartitionStorage command, Unit& unit);
   PartitionStorage StorageOf(TableId table, const std::string& partition) const;
-  // Whether a dropped table of this name, or at this location, still holds its directory.
-  bool AwaitsDroppedTable(const TableName& name, const std::string& location) const;
+  // `scope` is as in AttachmentRow. Empty if there is none; valid until the next command.
+  std::string_view AttachmentOf(TableId table,
+                                const std::string& scope,
+                                const std::string& key) const;
+  // Those whose keys begin with `prefix`, by key.
+  Attachments AttachmentsOf(TableId table,
+                            const std::string& scope,
+                            const std::string& prefix) const;
   // Tables with something written since `since` (initiator).
   struct Changed {
     TableId table;
@@ -238,6 +256,21 @@ class State {
   int64_t PendingPurges() const;
   // The target's directory is gone. No-op for a partition that has been written again since.
   void FinishPurge(const PurgeTarget& target, Unit& unit);
+
+  // -- directories (directory_commands.cc)
+  // Whether a dropped table still holds this directory.
+  bool AwaitsDroppedTable(const std::string& location) const;
+  // How many tables and partitions have a location at, around or inside `directory`; at most 3.
+  int UsersOf(const std::string& directory) const;
+  // The first write id of a table that is created there.
+  WriteId FirstWriteIdAt(const std::string& location) const;
+  // Whether a transactional table was there, whose cleaning may still be under way.
+  bool IsRetired(const std::string& location) const;
+  // Bracket the renaming of a table's directory, so that a restart can tell where it is. The table
+  // is suspended in between. Errors: kLocationNotAllowed, kOperationNotAllowed, its suspension.
+  absl::Status BeginMove(TableId table, const std::string& target, Unit& unit);
+  void FinishMove(TableId table, bool moved, Unit& unit);
+  std::vector<TableRow> MovingTables() const;
 
   // -- files
   // Also of a dropped table that a snapshot can still read. Errors: kNoSuchTable.
@@ -256,7 +289,10 @@ class State {
 
   // -- databases
   // Returns false if it exists.
-  bool CreateDatabase(const DatabaseRow& row, Unit& unit);
+  bool CreateDatabase(const DatabaseRow& row, Unit& unit, const Attachments& attachments = {});
+  // `row` replaces the database of its name, which must exist.
+  void UpdateDatabase(const DatabaseRow& row, const Attachments& attachments, Unit& unit);
+  std::optional<DatabaseRow> FindDatabase(const std::string& name) const;
   // Returns false if it does not exist. Errors: kOperationNotAllowed while it has tables.
   absl::StatusOr<bool> DropDatabase(const std::string& name, Unit& unit);
   std::vector<DatabaseInfo> Databases(const std::string& after, int64_t limit) const;

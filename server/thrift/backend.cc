@@ -91,8 +91,7 @@ absl::Status Backend::Call(const loop::Peer& peer,
   return LocalCall({core_, method, peer, request, *response, prepare}).Run();
 }
 
-absl::Status Backend::Run(
-    const std::function<absl::Status(state::State&, state::Now, state::Unit&)>& command) {
+absl::Status Backend::Run(const Command& command) {
   absl::Status result;
   absl::Notification done;
   core_.executor().Post([&] {

@@ -22,6 +22,8 @@ class Backend {
   // Runs on the loop's thread just before the handler, and may complete the request.
   using Prepare = std::function<void(const state::State&, state::Now)>;
 
+  using Command = std::function<absl::Status(state::State&, state::Now, state::Unit&)>;
+
   // `core` must outlive the backend and keep running while calls are made.
   Backend(std::vector<loop::Service> services, loop::BatchCore& core);
 
@@ -32,8 +34,7 @@ class Backend {
                     const Prepare& prepare);
 
   // Runs `command` on the loop's thread, with no check of roles, and waits until it is durable.
-  absl::Status Run(
-      const std::function<absl::Status(state::State&, state::Now, state::Unit&)>& command);
+  absl::Status Run(const Command& command);
 
  private:
   std::unordered_map<std::string, loop::Method> methods_;  // by the name of the request

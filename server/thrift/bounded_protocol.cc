@@ -12,17 +12,17 @@ namespace {
 namespace protocol = apache::thrift::protocol;
 namespace transport = apache::thrift::transport;
 
-// An empty structure takes one byte on the wire but hundreds in memory.
+// An empty structure takes one byte on the wire but hundreds in memory. So a request may announce
+// only this many list and map elements more than the bytes read so far account for.
 constexpr int64_t kMaxElements = 100'000;
+constexpr int64_t kBytesPerElement = 12;
 // Also of containers that Thrift skips. It multiplies this by an element's size in an int.
 constexpr int32_t kMaxContainerSize = 10'000'000;
 constexpr uint32_t kMaxDepth = 32;
 constexpr uint32_t kBufferBytes = 16 << 10;
 
-void Spend(int64_t amount, int64_t* left, const char* complaint) {
-  *left -= amount;
-  if (*left < 0)
-    throw protocol::TProtocolException(protocol::TProtocolException::SIZE_LIMIT, complaint);
+[[noreturn]] void Exceed(const char* complaint) {
+  throw protocol::TProtocolException(protocol::TProtocolException::SIZE_LIMIT, complaint);
 }
 
 class CountingTransport final : public transport::TVirtualTransport<CountingTransport> {
@@ -31,10 +31,12 @@ class CountingTransport final : public transport::TVirtualTransport<CountingTran
       : buffer_(std::move(socket), kBufferBytes) {}
 
   void Allow(int64_t bytes) { left_ = bytes; }
+  int64_t left() const { return left_; }
 
   // NOLINTBEGIN(readability-identifier-naming): TVirtualTransport calls these by name.
   uint32_t readAll(uint8_t* bytes, uint32_t size) {
-    Spend(size, &left_, "the request is larger than server.max_message");
+    left_ -= size;
+    if (left_ < 0) Exceed("the request is larger than thrift.max_message");
     return buffer_.readAll(bytes, size);
   }
   void write(const uint8_t* bytes, uint32_t size) { buffer_.write(bytes, size); }
@@ -65,7 +67,7 @@ class BoundedProtocol final : public protocol::TBinaryProtocolT<CountingTranspor
                                  protocol::TMessageType& type,
                                  int32_t& sequence) override {
     trans_->Allow(max_bytes_);
-    elements_left_ = kMaxElements;
+    elements_ = 0;
     return readMessageBegin(name, type, sequence);
   }
   uint32_t readListBegin_virt(protocol::TType& type, uint32_t& size) override {
@@ -79,12 +81,15 @@ class BoundedProtocol final : public protocol::TBinaryProtocolT<CountingTranspor
 
  private:
   uint32_t Counted(uint32_t header_bytes, const uint32_t& elements) {
-    Spend(elements, &elements_left_, "the request has more than 100000 list and map elements");
+    elements_ += elements;
+    if (elements > kMaxElements ||
+        elements_ > kMaxElements + (max_bytes_ - trans_->left()) / kBytesPerElement)
+      Exceed("the request has too many list and map elements");
     return header_bytes;
   }
 
   const int32_t max_bytes_;
-  int64_t elements_left_ = 0;
+  int64_t elements_ = 0;
 };
 
 class Factory final : public protocol::TProtocolFactory {

@@ -16,7 +16,7 @@ class ClientLocks {
     locks_.insert(lock);
   }
 
-  // The one that is held on the whole table, or none.
+  // The one that is held on the whole table or its database, or none.
   LockId HeldOn(const state::State& state, const TableName& table) const {
     const LockResource resource{table.database, table.table, ""};
     for (const LockRow& row : state.Locks({.resource = resource, .limit = INT64_MAX})) {

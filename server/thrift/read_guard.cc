@@ -40,10 +40,11 @@ std::vector<LockRow> ReadLocksOn(const state::State& state, const TableName& tab
 }  // namespace
 
 struct ReadGuard::Scan {
-  state::TableView now;
-  std::vector<FileRecord> partitions;
-  std::set<std::string> damaged;
-  WriteIdSnapshot write_ids;  // that the reader has
+  Reader reader = Reader::kTrino;
+  state::TableView now = {};
+  std::vector<FileRecord> partitions = {};
+  std::set<std::string> damaged = {};
+  WriteIdSnapshot write_ids = {};  // that the reader has
 };
 
 absl::Status ReadGuard::Resolve(const state::State& state,
@@ -95,14 +96,16 @@ absl::Status ReadGuard::CheckWriteIds(const WriteIdSnapshot& write_ids) {
 
 absl::Status ReadGuard::CheckLock(TxnId txn,
                                   const TableName& table,
-                                  const std::set<std::string>& partitions) {
-  Scan scan;
+                                  const std::set<std::string>& partitions,
+                                  Reader reader) {
+  Scan scan{.reader = reader};
   std::shared_ptr<const WriteIdSnapshot> sent;
   SKEP_RETURN_IF_ERROR(backend_.Run([&](state::State& state, state::Now, state::Unit&) {
     if (const auto found = sent_.find({txn, table}); found != sent_.end()) sent = found->second;
     Resolve(state, table, partitions, scan).IgnoreError();  // any name can be locked
     return absl::OkStatus();
   }));
+  if (reader == Reader::kHive) return Check(std::move(scan));
   SKEP_RETURN_IF_ERROR(CheckTrinoReadsDefinition(scan.now.table));
   // The remembered list may have gone to another query, or be lost in a restart.
   SKEP_RETURN_IF_ERROR(Check(scan));
@@ -135,6 +138,7 @@ absl::Status ReadGuard::Check(Scan scan) {
     const FileRecord& record = scan.partitions[task.index];
     const std::string& partition = record.partition;
     SKEP_ASSIGN_OR_RETURN(const acid::Listing listing, ListAndVerify(scan.now, record));
+    if (scan.reader == Reader::kHive) return absl::OkStatus();
     SKEP_ASSIGN_OR_RETURN(found[task.index],
                           compact::FindTrinoMisread(fs_,
                                                     PartitionDirectory(table.location, partition),

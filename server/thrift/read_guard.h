@@ -18,10 +18,12 @@
 
 namespace skep::thrift {
 
+enum class Reader { kTrino, kHive };
+
 // Refuses to let Trino read a partition that it would misread (compact::FindTrinoMisread), and
 // queues the compaction that repairs it. It also refuses one with missing or unexpected files, and
-// a table whose definition Trino would misread. Thread-safe; calls block while directories are
-// listed.
+// a table whose definition Trino would misread. For Hive it only checks the files. Thread-safe;
+// calls block while directories are listed.
 //
 // Before each scan Trino locks the table or the partitions that it will read. That call is checked
 // because Trino shows its error to the user. After a query's first lock on a table, Trino asks for
@@ -38,7 +40,8 @@ class ReadGuard {
   // Before `txn` gets a read lock on `partitions`. An empty name stands for all. Errors: the same.
   absl::Status CheckLock(TxnId txn,
                          const TableName& table,
-                         const std::set<std::string>& partitions);
+                         const std::set<std::string>& partitions,
+                         Reader reader);
 
  private:
   struct Scan;

@@ -5,6 +5,7 @@
 #include <memory>
 #include <string>
 #include <thread>
+#include <vector>
 
 #include <absl/status/statusor.h>
 
@@ -23,8 +24,12 @@ namespace skep::thrift {
 struct Environment {
   fs::FileSystem& fs;
   Clock& clock;
-  std::string warehouse;  // where new databases go; may be empty
+  std::vector<std::string> roots;  // of the warehouse; may be empty
   std::chrono::milliseconds txn_timeout{0};
+
+  std::string DefaultLocationOf(const std::string& database) const {
+    return roots.empty() ? "" : fs::JoinPath(roots.front(), database + ".db");
+  }
 };
 
 // Serves the Hive metastore's protocol until it is destroyed.
@@ -34,6 +39,7 @@ class ThriftServer {
     std::string listen;  // HOST:PORT; port 0 picks a free one
     int64_t max_connections = 0;
     int64_t max_message = 0;
+    std::string keytab;  // empty: no Kerberos
     wire::TlsFiles tls;  // without a certificate: no TLS
     bool require_client_certificate = true;
   };

@@ -45,20 +45,22 @@ bool HasCredentials(const Uri& uri) {
 
 // Empty if there is none.
 std::string_view FindUriProblem(const Uri& uri, const std::string& scheme) {
+  const bool is_s3 = std::ranges::count(kS3Schemes, scheme) > 0;
+  if (!is_s3 && std::ranges::count(kHdfsSchemes, scheme) == 0) {
+    return "is on an unsupported filesystem; use a local path, s3://, s3a://, hdfs://, webhdfs:// "
+           "or "
+           "swebhdfs://";
+  }
   if (HasCredentials(uri)) {
     return "contains credentials; remove them, and set AWS_ACCESS_KEY_ID and "
            "AWS_SECRET_ACCESS_KEY, or HADOOP_USER_NAME";
   }
-  if (std::ranges::count(kS3Schemes, scheme) > 0) {
+  if (is_s3) {
     if (IsMadeOf(uri.authority, ".-_")) return "";
     return "has no valid bucket; write s3://BUCKET/PATH, and name a server in AWS_ENDPOINT_URL";
   }
-  if (std::ranges::count(kHdfsSchemes, scheme) > 0) {
-    if (IsHostAndPort(uri.authority)) return "";
-    return "has no valid NameNode; write hdfs://HOST:PORT/PATH or hdfs://NAMESERVICE/PATH";
-  }
-  return "is on an unsupported filesystem; use a local path, s3://, s3a://, hdfs://, webhdfs:// or "
-         "swebhdfs://";
+  if (IsHostAndPort(uri.authority)) return "";
+  return "has no valid NameNode; write hdfs://HOST:PORT/PATH or hdfs://NAMESERVICE/PATH";
 }
 
 }  // namespace
@@ -94,6 +96,14 @@ absl::StatusOr<std::string> NormalizeLocation(std::string_view given) {
   const absl::StatusOr<std::string> path = NormalizePath(uri->path.empty() ? "/" : uri->path);
   if (!path.ok()) return Annotate(path.status(), root);
   return *path == "/" ? root : root + *path;
+}
+
+absl::StatusOr<std::string> NormalizeExternalLocation(std::string_view given) {
+  const std::string scheme = AsciiLower(SplitUri(given).value_or(Uri{"file"}).scheme);
+  const bool known = scheme == "file" || std::ranges::count(kS3Schemes, scheme) > 0 ||
+                     std::ranges::count(kHdfsSchemes, scheme) > 0;
+  if (known || Printable(given) != given) return NormalizeLocation(given);
+  return std::string(given.substr(0, given.find_last_not_of('/') + 1));
 }
 
 std::string AbsoluteLocation(std::string_view directory, std::string_view given) {

@@ -31,6 +31,8 @@ bool IsObjectStore(std::string_view location);
 // NormalizePath for locations. A file: URI becomes a local path. Errors: kLocationNotAllowed, also
 // for an unknown scheme, a malformed host, and credentials in the URI.
 absl::StatusOr<std::string> NormalizeLocation(std::string_view given);
+// The same for files that only other engines need to reach: a URI with an unknown scheme is kept.
+absl::StatusOr<std::string> NormalizeExternalLocation(std::string_view given);
 
 // Resolves a relative local path against `directory`, and takes the scheme off a file: URI.
 std::string AbsoluteLocation(std::string_view directory, std::string_view given);

@@ -89,7 +89,7 @@ class Checker {
       if (const auto [other, added] = names.emplace(table.name, id); !added) {
         Found("{} has the name of table {}", what, other->second.value());
       }
-      if (table.kind == TableKind::kView) continue;
+      if (!IsTransactional(table.kind)) continue;  // external tables may share files
       if (const auto [other, added] = locations.emplace(table.location, id); !added) {
         Found("{} has the location of table {}", what, other->second.value());
       }

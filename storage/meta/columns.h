@@ -81,6 +81,19 @@ template <class Io, RowOf<DatabaseRow> Row>
 void Columns(Io& io, Row& row) {
   io("database_name", row.name);
   io("comment", row.comment);
+  if (Since(io, 11)) {
+    io("location", row.location);
+    io("owner", row.owner);
+    io("properties", row.properties);
+  }
+}
+
+template <class Io, RowOf<AttachmentRow> Row>
+void Columns(Io& io, Row& row) {
+  io("table_id", row.table);
+  io("scope", row.scope);
+  io("key", row.key);
+  io("value", row.value);
 }
 
 template <class Io, RowOf<TableRow> Row>
@@ -109,6 +122,7 @@ void Columns(Io& io, Row& row) {
     io("statistics", row.statistics);
     io("constraints", row.constraints);
   }
+  if (Since(io, 11)) io("moving_to", row.moving_to);
 }
 
 template <class Io, RowOf<DroppedTableRow> Row>
@@ -301,6 +315,12 @@ void Columns(Io& io, Erase& erase) {
 template <class Io, RowOf<EraseDatabase> Erase>
 void Columns(Io& io, Erase& erase) {
   io("database_name", erase.name);
+}
+template <class Io, RowOf<EraseAttachment> Erase>
+void Columns(Io& io, Erase& erase) {
+  io("table_id", erase.table);
+  io("scope", erase.scope);
+  io("key", erase.key);
 }
 template <class Io, RowOf<EraseTable> Erase>
 void Columns(Io& io, Erase& erase) {

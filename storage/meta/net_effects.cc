@@ -32,6 +32,7 @@ enum class Kind : uint8_t {
   kFile,
   kUnrecorded,
   kRetiredLocation,
+  kAttachment,
   kAllOfLock,
   kAllOfTxnComponents,
   kAllOfTable,
@@ -127,7 +128,11 @@ class BackwardWalk {
   }
   bool operator()(const Put<ViewLockRow>& e) { return First(KeyOf(e.row.view)); }
   bool operator()(const Put<DatabaseRow>& e) {
-    return First({Kind::kDatabase, 0, 0, 0, e.row.name});
+    return First({Kind::kDatabase, 0, 0, 0, e.row->name});
+  }
+  bool operator()(const Put<AttachmentRow>& e) {
+    return !Dropped(e.row.table) &&
+           First({Kind::kAttachment, e.row.table.value(), 0, 0, e.row.scope, e.row.key});
   }
   bool operator()(const Put<FileRow>& e) {
     return !Dropped(e.row.table) &&
@@ -159,6 +164,9 @@ class BackwardWalk {
   bool operator()(const EraseDroppedTable& e) { return First({Kind::kDroppedTable, e.id.value()}); }
   bool operator()(const ErasePartition& e) {
     return First({Kind::kPartition, e.table.value(), 0, 0, e.name});
+  }
+  bool operator()(const EraseAttachment& e) {
+    return First({Kind::kAttachment, e.table.value(), 0, 0, e.scope, e.key});
   }
   bool operator()(const EraseFile& e) {
     return First({Kind::kFile, e.table.value(), 0, 0, e.partition, e.path});

@@ -11,6 +11,7 @@
 
 #include "storage/model/ids.h"
 #include "storage/model/names.h"
+#include "storage/model/table.h"
 
 namespace skep {
 
@@ -60,8 +61,7 @@ struct TableStatistics {
   friend bool operator==(const TableStatistics&, const TableStatistics&) = default;
 };
 
-// A claim about a table's rows, for optimizers and people. As with Hive's DISABLE NOVALIDATE, the
-// rows are not checked against it.
+// A claim about a table's rows, for optimizers and people. Skep does not check the rows against it.
 struct TableConstraint {
   enum class Kind { kPrimaryKey, kUnique, kForeignKey, kNotNull, kDefault, kCheck };
   std::string name;  // unique in its table
@@ -72,8 +72,31 @@ struct TableConstraint {
   TableName parent = {};
   TableId parent_id = {};
   std::vector<std::string> parent_columns = {};
-  bool rely = false;  // an optimizer may assume that it holds
+  bool rely = false;       // an optimizer may assume that it holds
+  bool enabled = false;    // engines that can do so check new rows
+  bool validated = false;  // as its author claims
   friend bool operator==(const TableConstraint&, const TableConstraint&) = default;
+};
+
+// Bytes that the catalog keeps for engines and does not interpret. They belong to a database, a
+// table or a partition, and are dropped with it.
+struct Attachment {
+  std::string partition;  // empty: the table or database itself
+  std::string key;
+  std::string value;  // in a change, empty removes it
+  friend bool operator==(const Attachment&, const Attachment&) = default;
+};
+using Attachments = std::vector<Attachment>;
+
+// A new definition for an external table or a view.
+struct TableDefinition {
+  TableName name;
+  FileFormat format = FileFormat::kOrc;
+  std::string location;
+  TableSchema schema;
+  std::optional<ViewDefinition> view = {};
+  // For the partitions that have no format of their own, if their files keep the former one.
+  std::optional<PartitionStorage> former_storage = {};
 };
 
 // Changes that take effect together and need no lock.
@@ -82,6 +105,10 @@ struct TableUpdate {
   std::optional<bool> rewrite = {};                // of a materialized view
   std::vector<std::string> drop_constraints = {};
   std::vector<TableConstraint> add_constraints = {};
+  Properties set_properties = {};
+  std::vector<std::string> unset_properties = {};
+  Attachments attachments = {};
+  std::optional<TableDefinition> definition = {};
 };
 
 }  // namespace skep

@@ -55,6 +55,8 @@ static void to_json(nlohmann::json& json, const TableConstraint& constraint) {
           {"parent_columns", constraint.parent_columns},
           {"rely", constraint.rely}};
   if (constraint.parent != TableName()) json["parent"] = constraint.parent.ToString();
+  if (constraint.enabled) json["enabled"] = true;
+  if (constraint.validated) json["validated"] = true;
 }
 
 static void from_json(const nlohmann::json& json, TableConstraint& constraint) {
@@ -68,6 +70,8 @@ static void from_json(const nlohmann::json& json, TableConstraint& constraint) {
   constraint.parent_id = TableId(json.at("parent_id").get<int64_t>());
   json.at("parent_columns").get_to(constraint.parent_columns);
   json.at("rely").get_to(constraint.rely);
+  constraint.enabled = json.value("enabled", false);
+  constraint.validated = json.value("validated", false);
 }
 // NOLINTEND(readability-identifier-naming)
 

@@ -36,7 +36,7 @@ struct EraseAbortedTxns {
 };
 struct EraseTable {
   TableId id;
-};  // with its partitions, files, write ids, marks, changes and aborted intervals
+};  // with all rows that belong to it
 struct EraseDroppedTable {
   TableId id;
 };
@@ -79,6 +79,11 @@ struct EraseViewLock {
 };
 struct EraseDatabase {
   std::string name;
+};
+struct EraseAttachment {
+  TableId table;
+  std::string scope;
+  std::string key;
 };
 struct EraseLock {
   LockId lock;
@@ -132,7 +137,9 @@ using Effect = std::variant<Put<CounterRow>,
                             Put<UnrecordedRow>,
                             EraseUnrecorded,
                             Put<RetiredLocationRow>,
-                            EraseRetiredLocation>;
+                            EraseRetiredLocation,
+                            Put<AttachmentRow>,
+                            EraseAttachment>;
 
 using Effects = std::vector<Effect>;
 

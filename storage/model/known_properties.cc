@@ -129,6 +129,10 @@ absl::Status CheckPropertyValue(const Properties& properties, std::string_view n
   return CheckPropertyValues({{std::string(name), PropertyIgnoreCase(properties, name)}});
 }
 
+bool HasCatalogPartitions(const Properties& properties) {
+  return AsciiEqualsIgnoreCase(PropertyIgnoreCase(properties, kPartitionsProperty), "catalog");
+}
+
 bool ForbidsCleanup(const Properties& properties) {
   return AsciiEqualsIgnoreCase(PropertyIgnoreCase(properties, "NO_CLEANUP"), "true");
 }

@@ -25,4 +25,9 @@ absl::Status WrongPropertyValue(std::string_view name,
 // NO_CLEANUP=true, in any case: nothing is removed from the directory.
 bool ForbidsCleanup(const Properties& properties);
 
+// Set to "catalog", an external table has just the partitions that were added to it, as in Hive.
+// Otherwise each directory is one.
+inline constexpr std::string_view kPartitionsProperty = "skep.partitions";
+bool HasCatalogPartitions(const Properties& properties);
+
 }  // namespace skep

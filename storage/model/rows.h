@@ -86,7 +86,25 @@ struct AbortedTxnsRow {
 struct DatabaseRow {
   std::string name;
   std::string comment;
+  std::string location = {};  // for new tables; empty: NAME.db in the first warehouse root
+  std::string owner = {};
+  Properties properties = {};
   friend bool operator==(const DatabaseRow&, const DatabaseRow&) = default;
+};
+
+// Stored as a BLOB, where a string is stored as TEXT.
+struct Blob {
+  std::string bytes;
+  friend bool operator==(const Blob&, const Blob&) = default;
+};
+
+// An Attachment (catalog.h). Key: table, scope, key.
+struct AttachmentRow {
+  TableId table;      // none: it belongs to a database
+  std::string scope;  // the name of that database or of a partition; empty: the table itself
+  std::string key;
+  Blob value;
+  friend bool operator==(const AttachmentRow&, const AttachmentRow&) = default;
 };
 
 struct TableRow {
@@ -112,6 +130,7 @@ struct TableRow {
   std::optional<ViewDefinition> view = {};
   std::optional<TableStatistics> statistics = {};
   std::vector<TableConstraint> constraints = {};
+  std::string moving_to = {};  // set while its directory is being renamed
   friend bool operator==(const TableRow&, const TableRow&) = default;
 };
 

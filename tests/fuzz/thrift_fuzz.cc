@@ -9,6 +9,8 @@
 #include <thrift/transport/TBufferTransports.h>
 
 #include "proto/hive/MetastoreService.h"
+#include "proto/hive/attachments.h"
+#include "proto/hive/partition_codec.h"
 #include "proto/hive/table_conversion.h"
 #include "server/thrift/bounded_protocol.h"
 #include "tests/fuzz/checks.h"
@@ -20,7 +22,7 @@ namespace {
 class ConvertingHandler final : public hive::MetastoreServiceNull {
  public:
   void create_table(const hive::Table& table) override {
-    const absl::StatusOr<TableRow> row = hive::FromThrift(table);
+    const absl::StatusOr<hive::CatalogTable> row = hive::ToCatalog(table);
     if (!Succeeded(row.status(),
                    {ErrorReason::kInvalidRequest,
                     ErrorReason::kNotSupported,
@@ -28,20 +30,24 @@ class ConvertingHandler final : public hive::MetastoreServiceNull {
       return;
     }
     table_ = *row;
-    hive::ToThrift(table_);
+    table_.fields = hive::Decode<hive::TableFields>(row->attachment().value).value();
+    hive::FromCatalog(table_);
   }
 
   int32_t add_partitions(const std::vector<hive::Partition>& partitions) override {
+    hive::PartitionCodec codec(table_, [](const std::string&) { return std::string(); });
     for (const hive::Partition& partition : partitions) {
-      const absl::StatusOr<std::string> name = hive::PartitionNameOf(table_, partition);
-      if (Succeeded(name.status(), {ErrorReason::kInvalidRequest}))
-        Succeeded(hive::ToThrift(table_, *name).status(), {ErrorReason::kInvalidRequest});
+      Attachments attachments;
+      const absl::StatusOr<StoredPartition> stored = codec.ToCatalog(partition, attachments);
+      if (Succeeded(stored.status(), {ErrorReason::kInvalidRequest, ErrorReason::kNotSupported}))
+        Succeeded(codec.FromCatalog(*stored, attachments.back().value).status(),
+                  {ErrorReason::kInvalidRequest});
     }
     return 0;
   }
 
  private:
-  TableRow table_;
+  hive::CatalogTable table_;
 };
 
 }  // namespace

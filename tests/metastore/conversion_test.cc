@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "proto/hive/id_lists.h"
+#include "proto/hive/partition_codec.h"
 #include "proto/hive/table_conversion.h"
 #include "server/metastore/requests.h"
 #include "storage/model/errors.h"
@@ -55,12 +56,13 @@ TEST(TableConversion, FullAcidInAnotherFormatIsNotTakenForInsertOnly) {
 
 TEST(TableConversion, PartitionValuesAreEscapedOnlyInTheName) {
   const std::string name = "day=__HIVE_DEFAULT_PARTITION__/region=a%2Fb";
-  Partition partition = ToThrift(TextTable(), name).value();
+  const CatalogTable table{TextTable()};
+  Partition partition = PartitionCodec(table, nullptr).FromCatalog({name}, "").value();
   EXPECT_THAT(partition.values, ElementsAre("__HIVE_DEFAULT_PARTITION__", "a/b"));
   EXPECT_EQ(partition.sd.location, "file:/warehouse/orders/" + name);
-  EXPECT_EQ(PartitionNameOf(TextTable(), partition).value(), name);
+  EXPECT_EQ(PartitionNameOf(TextTable(), partition.values).value(), name);
   partition.values.pop_back();
-  EXPECT_EQ(ReasonOf(PartitionNameOf(TextTable(), partition).status()),
+  EXPECT_EQ(ReasonOf(PartitionNameOf(TextTable(), partition.values).status()),
             ErrorReason::kInvalidRequest);
 }
 

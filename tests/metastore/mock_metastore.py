@@ -77,6 +77,30 @@ class MockMetastore:
     def get_all_tables(self, database: str) -> list[str]:
         return [table.tableName for table in self.tables.values() if table.dbName == database]
 
+    def get_all_table_constraints(self, _request: Any) -> Any:
+        return hive.AllTableConstraintsResponse(hive.SQLAllTableConstraints())
+
+    def get_table_statistics_req(self, _request: Any) -> Any:
+        return hive.TableStatsResult([])
+
+    def get_partitions_statistics_req(self, _request: Any) -> Any:
+        return hive.PartitionsStatsResult({})
+
+    def get_all_functions(self) -> Any:
+        return hive.GetAllFunctionsResponse()
+
+    def get_catalogs(self) -> Any:
+        return hive.NameList(["hive"])
+
+    def get_role_names(self) -> list[str]:
+        return ["admin", "public"]
+
+    def get_dataconnectors(self) -> list[str]:
+        return []
+
+    def get_all_stored_procedures(self, _catalog: Any) -> list[str]:
+        return []
+
     def get_table_req(self, request: Any) -> Any:
         name = f"{request.dbName}.{request.tblName}"
         if name not in self.tables:

@@ -24,7 +24,7 @@ class Import(MetastoreTest):
         (external / "000000_0").write_text("7|seven\n")
         self.define("plain", properties={})
 
-        outcomes = {"t": "imported", "parts": "imported", "bucketed": "imported", "external": "imported", "plain": "skipped"}
+        outcomes = {"t": "imported", "parts": "imported", "bucketed": "imported", "external": "imported", "plain": "imported"}
         for options in (["--dry-run"], []):
             self.assertNotIn(self.db, self.ctl("show", "databases"))
             self.assertEqual({name: table["outcome"] for name, table in self.run_import(*options).items()}, outcomes)

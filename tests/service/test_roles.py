@@ -215,3 +215,24 @@ class AuditFlood(SecureDaemonTest):
         seconds = [event["time"][:19] for event in events if event["action"] == "GetStatus"]
         self.assertEqual(len(seconds) + sum(event["refusals_omitted"] for event in events), 300)
         self.assertLessEqual(max(map(seconds.count, seconds)), 100)
+
+
+class DatabaseRoles(SecureDaemonTest):
+    config = 'grants = ["own:writer:gus", "shared:reader:gus"]\n'
+
+    def test_a_user_works_in_the_databases_granted_and_sees_no_other(self):
+        for table in ("own.t", "shared.t", "secret.t"):
+            self.ctl("ingest", table, "--create", stdin='{"k": 1}\n')
+        as_gus = ("--endpoint", self.tcp(), "--token-file", self.new_token("gus", "none"))
+        self.reload()
+        self.ctl("sql", "CREATE TABLE own.copy AS SELECT * FROM shared.t; UPDATE own.copy SET k = 2; "
+                        "INSERT INTO own.t SELECT * FROM own.copy", *as_gus)
+        self.assert_rows("own.t", [{"k": 1}, {"k": 2}], *as_gus)
+        self.ctl("compact", "own.t", "--type", "major", "--wait", *as_gus)
+        for command in (("read", "secret.t"), ("show", "table", "secret.t"), ("show", "tables"), ("show", "transactions"),
+                        ("sql", "DELETE FROM shared.t"), ("sql", "INSERT INTO own.t SELECT * FROM secret.t"),
+                        ("rename", "table", "own.t", "shared.moved"), ("drop", "table", "own.t", "--yes")):
+            with self.subTest(command):
+                self.assertIn("may not", self.try_ctl(*command, *as_gus).stderr)
+        secret = self.client("reader").call("GetTable", name=name_of("secret.t"))[1]["table"]["table_id"]
+        self.assertEqual(self.client("gus").call("GetFiles", table_id=secret, partitions=[""])[0], DENIED)

@@ -201,6 +201,7 @@ std::string Differences(const StoredState& a, const StoredState& b) {
   compare(a.components == b.components, "components");
   compare(a.write_marks == b.write_marks, "write_marks");
   compare(a.files == b.files, "files");
+  compare(a.attachments == b.attachments, "attachments");
   compare(a.unrecorded == b.unrecorded, "unrecorded");
   compare(a.retired_locations == b.retired_locations, "retired_locations");
   compare(a.locks == b.locks, "locks");

@@ -107,6 +107,7 @@ TableRow RandomEffects::Table() {
   row.altered_seq = CommitSeq(Below(50));
   row.first_write_id = WriteId(1 + Below(50));
   row.files_recorded = Coin();
+  row.moving_to = Text();
   const TableVersion version{{"db", "t"}, row.id, 7, CommitSeq(Below(50)), 9, {{2, 3}}, Ids()};
   if (Coin()) row.view = {Text(), "db", Coin(), Coin(), {version}};
   if (Coin()) row.statistics = {Below(50), {{"c", {1, 2, Text(), Text()}}}, version};
@@ -118,7 +119,9 @@ TableRow RandomEffects::Table() {
                         {"db", "p"},
                         row.id,
                         {"d"},
-                        true}};
+                        true,
+                        Coin(),
+                        Coin()}};
   }
   return row;
 }
@@ -249,13 +252,16 @@ Effect RandomEffects::NextPut(int kind) {
     case 15:
       return Put<ViewLockRow>{{Name(), NextId<TxnId>(), Time()}};
     case 16:
-      return Put<DatabaseRow>{{Name().database, Text()}};
+      return Put<DatabaseRow>{
+          DatabaseRow{Name().database, Text(), Text(), Text(), SomeProperties()}};
     case 17:
       return Put<FileRow>{{NextId<TableId>(), Partition(), Text(), Below(99)}};
     case 18:
       return Put<UnrecordedRow>{{NextId<TableId>(), Partition(), NextId<WriteId>(), WriteId(9)}};
     case 19:
       return Put<RetiredLocationRow>{{"/w/" + Text(), NextId<WriteId>(), {1, 2 + Below(9)}, seq()}};
+    case 20:
+      return Put<AttachmentRow>{{NextId<TableId>(), Partition(), Text(), {"\xff" + Text() + '\0'}}};
     default:
       return Put<RequestRow>{Request()};
   }
@@ -299,6 +305,8 @@ Effect RandomEffects::NextErase(int kind) {
       return EraseUnrecorded{NextId<TableId>(), Partition()};
     case 17:
       return EraseRetiredLocation{"/w/" + Text()};
+    case 18:
+      return EraseAttachment{NextId<TableId>(), Partition(), Text()};
     default:
       return ForgetResolved{CommitSeq(Below(12))};
   }
@@ -308,8 +316,8 @@ Effects RandomEffects::NextUnit(int size) {
   Effects unit;
   for (int i = 0; i < size; ++i) {
     // Puts twice as often as erases, so that there is something to erase.
-    unit.push_back(Below(3) < 2 ? NextPut(static_cast<int>(Below(21)))
-                                : NextErase(static_cast<int>(Below(19))));
+    unit.push_back(Below(3) < 2 ? NextPut(static_cast<int>(Below(22)))
+                                : NextErase(static_cast<int>(Below(20))));
   }
   ++seq_;
   unit.push_back(Put<CounterRow>{{CommitSeq(seq_),

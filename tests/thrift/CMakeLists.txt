@@ -7,13 +7,15 @@ add_custom_command(
 add_custom_target(endpoint_python ALL DEPENDS hive_endpoint/MetastoreService.py)
 
 set(path "${PROJECT_SOURCE_DIR}/tests/tables:${PROJECT_SOURCE_DIR}/tests/service:${PROJECT_SOURCE_DIR}/tests/metastore")
-string(APPEND path ":${PROJECT_SOURCE_DIR}/tests/remote")
+string(APPEND path ":${PROJECT_SOURCE_DIR}/tests/remote:${PROJECT_SOURCE_DIR}/tests/sql")
 set(environment "SKEPD=$<TARGET_FILE:skepd>" "SKEPCTL=$<TARGET_FILE:skepctl>"
                 "PYTHONPATH=${path}:${CMAKE_CURRENT_BINARY_DIR}:${PROJECT_BINARY_DIR}/tests/metastore"
                 ${SKEP_TEST_ENVIRONMENT})
-foreach(suite protocol outputs misreads whole_calls trino random_trino)
+set(interop trino trino_catalog random_trino hive spark pyiceberg kerberos import differences)
+foreach(suite protocol access catalog hive_calls outputs misreads whole_calls ${interop})
   add_test(NAME endpoint_${suite} COMMAND "${SKEP_THRIFT_PYTHON}" -B -m unittest test_${suite}
            WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}")
   set_tests_properties(endpoint_${suite} PROPERTIES LABELS e2e TIMEOUT 1800 ENVIRONMENT "${environment}")
 endforeach()
-set_tests_properties(endpoint_trino endpoint_random_trino PROPERTIES LABELS interop)
+list(TRANSFORM interop PREPEND endpoint_)
+set_tests_properties(${interop} PROPERTIES LABELS interop TIMEOUT 7200)

@@ -9,11 +9,13 @@ import org.apache.hadoop.hive.metastore.LockRequestBuilder;
 import org.apache.hadoop.hive.metastore.api.DataOperationType;
 import org.apache.hadoop.hive.metastore.api.LockState;
 import org.apache.hadoop.hive.metastore.conf.MetastoreConf;
+import org.apache.hadoop.security.UserGroupInformation;
 
 /**
  * Runs transactions on one table with Hive's own client, and prints how many committed and how many seconds that took.
  *
- * <p>Arguments: URI DATABASE TABLE THREADS WARM_UP_SECONDS SECONDS [lock]
+ * <p>Arguments: URI DATABASE TABLE THREADS WARM_UP_SECONDS SECONDS [lock]. The system properties principal, keytab
+ * and protection turn Kerberos on.
  */
 public final class Transactions {
   private Transactions() {}
@@ -61,6 +63,14 @@ public final class Transactions {
   public static void main(String[] args) throws Exception {
     var conf = MetastoreConf.newMetastoreConf();
     MetastoreConf.setVar(conf, MetastoreConf.ConfVars.THRIFT_URIS, args[0]);
+    if (System.getProperty("keytab") != null) {
+      conf.set("hadoop.security.authentication", "kerberos");
+      conf.set("hadoop.rpc.protection", System.getProperty("protection"));
+      conf.set("metastore.sasl.enabled", "true");
+      conf.set("metastore.kerberos.principal", "hive/localhost@SKEP.TEST");
+      UserGroupInformation.setConfiguration(conf);
+      UserGroupInformation.loginUserFromKeytab(System.getProperty("principal"), System.getProperty("keytab"));
+    }
     List<HiveMetaStoreClient> clients = new ArrayList<>();
     for (int i = Integer.parseInt(args[3]); i > 0; i--) {
       clients.add(new HiveMetaStoreClient(conf));

@@ -24,6 +24,13 @@ KNOWN = {
         "Hive lists directories for these; the daemon does not read those of external tables",
     r"get_(num_)?partitions_by_filter: MetaException\('Filtering is supported only on partition keys of type string":
         "Hive gives up on a filter of numbers when Derby's plan happens to cast a value that is not one",
+    r"\S+\.(writeId: 0 != -1|rewriteEnabled: False != None)": "Hive fills in these, which say nothing",
+    r"""\S+\[COLUMN_STATS_ACCURATE\]: '{"COLUMN_STATS":.* != None""":
+        "Hive notes which columns have statistics; clients ask for them regardless",
+    r"create_table\w*: InvalidObjectException\('database hive\.\w+'\) != None": "Skep creates the database",
+    r"alter_table\w*: InvalidOperationException\('partition keys can not be changed.'\) != MetaException":
+        "both refuse",
+    r"get_(function|all_functions\[\])\.resourceUris": "Hive's alter_function ignores the new resources",
 }
 
 # Calls and replies name these two directories, and each server has its own.
@@ -32,7 +39,7 @@ IDS_AND_TIMES = {"id", "createTime", "lastAnalyzed", "transient_lastDdlTime"}
 # Hive returns these lists in the order of its database's rows.
 UNORDERED = {"get_all_functions", "get_functions", "get_partitions_by_names_req", "get_table_objects_by_name_req",
              "get_table_meta", "get_all_table_constraints", "get_table_statistics_req", "get_partitions_statistics_req",
-             "get_tables", "get_tables_by_type", "drop_partitions_req"}
+             "get_tables", "get_tables_by_type", "drop_partitions_req", "get_partition_names_ps"}
 ORDERED_FIELDS = {"cols", "partitionKeys", "values", "bucketCols", "sortCols", "skewedColNames", "skewedColValues",
                   "resourceUris"}
 
@@ -124,7 +131,7 @@ class Server:
             if isinstance(value, str):
                 for placeholder, directory in self.directories.items():
                     value = value.replace(directory, placeholder)
-            return value.rstrip(b"\0") if name == "abortedBits" and value else value
+            return value
 
         try:
             return rewritten(getattr(self.client, method)(*rewritten(list(arguments), self.localized)), masked)
@@ -621,7 +628,13 @@ class Transactions(Sequence):
     def read(self):
         names = [f"{self.db}.{table}" for table in self.some(self.tables, 1)]
         lists = self.pick((None, None), self.transaction_lists((0, 0)), *self.lists.values())
-        self.call_each("get_valid_write_ids", lambda own: hive.GetValidWriteIdsRequest(names, own), lists)
+        self.call_each("get_valid_write_ids", lambda own: hive.GetValidWriteIdsRequest(names, own), lists, visible)
+
+
+def visible(reply):
+    """Hive hides the newest writes by a lower high-water mark, and Skep by listing them."""
+    return [(ids.fullTableName, sorted(set(range(1, ids.writeIdHighWaterMark + 1)) - set(ids.invalidWriteIds)))
+            for ids in reply.tblValidWriteIds]
 
 
 def seeds(short, full):

@@ -281,6 +281,16 @@ class Definitions(TablesTest):
         self.assert_partitions(table, ["p=2"])
         self.assert_both_read(table, [[5, 2]])
 
+    def test_msck_repair_drops_partitions_with_odd_values(self):
+        table = self.new_table("(k int) PARTITIONED BY (p string, q string)", "EXTERNAL TABLE")
+        for value in ("kept", "it's", "a/b=c", "') OR (p='kept", " AND "):
+            self.sql(f'ALTER TABLE {table} ADD PARTITION (p="{value}", q="x")')
+        for directory in self.location(table).iterdir():
+            if directory.name != "p=kept":
+                (directory / "q=x").rmdir()
+        self.sql(f"MSCK REPAIR TABLE {table} DROP PARTITIONS")
+        self.assert_partitions(table, ["p=kept/q=x"])
+
     def test_views(self):
         table = self.new_table()
         self.sql(f"INSERT INTO {table} VALUES (1, 10), (2, 20)")
@@ -342,7 +352,8 @@ class Definitions(TablesTest):
         self.sql(f"INSERT INTO {table} VALUES (1, 1, 'a'), (2, 1, 'b/c'), (3, 2, 'a')")
         self.assert_partitions(table, ["p=1/q=a", "p=1/q=b%2Fc", "p=2/q=a"])
         self.assert_partitions(f"{table} PARTITION (q='a')", ["p=1/q=a", "p=2/q=a"])
-        self.assert_partitions(f"{table} WHERE p > 1", ["p=2/q=a"])
+        self.assert_partitions(f"{table} WHERE q > 'a'", ["p=1/q=b%2Fc"])
+        self.assertRaisesRegex(HiveError, "cannot evaluate", self.sql, f"SHOW PARTITIONS {table} WHERE p > 1")
         self.assert_partitions(f"{table} LIMIT 1", ["p=1/q=a"])
 
     def test_show_locks(self):

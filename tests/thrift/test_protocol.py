@@ -1,22 +1,17 @@
 """The metastore endpoint, called as Trino and Hive's client call it."""
 
 import contextlib
-import json
 import os
 import shutil
 import socket
-import ssl
 import struct
 import subprocess
 import threading
 from datetime import UTC, datetime, timedelta
 
-from certificates import make_certificate
 from harness import KINDS, json_lines
 from hive_types import ttypes as hive
 from thrift.Thrift import TApplicationException
-from thrift.transport.TSSLSocket import TSSLSocket
-from thrift.transport.TTransport import TTransportException
 from thrift_client import EndpointTest, lock_request, table_of
 
 
@@ -156,11 +151,10 @@ class Catalog(EndpointTest):
         client = self.connect()
         client.create_database(hive.Database("Shop", "a comment"))
         self.assertRaises(hive.AlreadyExistsException, client.create_database, hive.Database("shop"))
-        self.assertRaises(hive.MetaException, client.create_database, hive.Database("other", locationUri="/elsewhere"))
         database = client.get_database("@hive#SHOP")
         self.assertEqual((database.description, database.locationUri), ("a comment", f"file:{self.home}/warehouse/shop.db"))
         self.assertEqual(client.get_databases("@hive#x|sh.*"), ["shop"])
-        client.drop_database("shop")
+        client.drop_database("shop", True, False)
         self.assertRaises(hive.NoSuchObjectException, client.get_database, "shop")
 
     def test_a_table_is_created_altered_renamed_and_dropped(self):
@@ -172,17 +166,17 @@ class Catalog(EndpointTest):
         before = self.get(client, name).parameters
         stale.parameters |= {"numRows": "7", "comment": "new", **{key: "0" for key in before if key.startswith("_meta")}}
         client.alter_table_req(hive.AlterTableRequest(*name.split("."), stale))
-        self.assertEqual(self.get(client, name).parameters, {**before, "comment": "new"})
+        self.assertEqual(self.get(client, name).parameters, {**before, "comment": "new", "numRows": "7"})
         stale.tableName = renamed.split(".")[1]
-        client.alter_table_with_environment_context(*name.split("."), stale)
+        client.alter_table(*name.split("."), stale)
         self.assert_rows(renamed, [{"k": 1}])
         self.assertEqual(client.get_table_meta("d", stale.tableName, []),
-                         [hive.TableMeta("d", stale.tableName, "MANAGED_TABLE", "new")])
+                         [hive.TableMeta("d", stale.tableName, "MANAGED_TABLE", "new", "hive")])
         stale.sd.cols = [hive.FieldSchema("k", "tinyint")]
-        with self.assertRaisesRegex(hive.MetaException, "skepctl alter table"):
-            client.alter_table_with_environment_context(*renamed.split("."), stale)
+        with self.assertRaisesRegex(hive.MetaException, "choose a wider type"):
+            client.alter_table(*renamed.split("."), stale)
         client.drop_table(*renamed.split("."), True)
-        self.assertFalse(self.location(name).exists())
+        self.assertFalse(self.location(name).exists() or self.location(renamed).exists())
         for missing in (renamed, "d.t$partitions"):
             self.assertRaises(hive.NoSuchObjectException, self.get, client, missing)
 
@@ -190,12 +184,13 @@ class Catalog(EndpointTest):
         client, reader, name = self.connect(), self.connect(), self.new_name()
         client.create_table(table_of(name))
         older = hive.CommitTxnRequest(self.open(reader))
+        table = self.get(client, name)
         client.drop_table(*name.split("."), False)
         with self.assertRaisesRegex(hive.MetaException, "was dropped there"):
-            client.create_table(table_of(name))
+            client.create_table(table)
         commit = threading.Timer(0.1, reader.commit_txn, [older])
         commit.start()
-        client.create_table(table_of(name))
+        client.create_table(table)
         commit.join()
         self.assert_rows(name, [])
 
@@ -205,12 +200,12 @@ class Catalog(EndpointTest):
         table = self.get(client, name)
         table.sd.cols[0].comment = "the key"
         table.sd.cols.append(hive.FieldSchema("n", "int"))
-        client.alter_table_with_environment_context(*name.split("."), table)
+        client.alter_table(*name.split("."), table)
         self.assert_rows(name, [{"k": 1, "s": "a", "n": None}])
         self.assertEqual(client.get_fields(*name.split("."))[0].comment, "the key")
         self.ctl("alter", "table", name, "--drop-column", "s", "--drop-column", "n", "--yes")
-        with self.assertRaisesRegex(hive.MetaException, "after some were dropped"):
-            client.alter_table_with_environment_context(*name.split("."), table)
+        with self.assertRaisesRegex(hive.MetaException, "`s` would get the values stored as `s`"):
+            client.alter_table(*name.split("."), table)
 
     def test_only_trino_may_create_a_table_over_files(self):
         client, source, name = self.connect(), self.create("k int", *KINDS["orc"]), self.new_name()
@@ -230,8 +225,7 @@ class Catalog(EndpointTest):
     def test_tables_that_skep_cannot_keep_are_refused(self):
         client, outside = self.connect(), table_of(self.new_name())
         outside.sd.location = f"file:{self.home}/store/t"
-        for message, table in (("transactional = true", table_of(self.new_name(), parameters={})),
-                               ("LOCATION_NOT_ALLOWED", outside), ("INVALID_REQUEST", table_of("d.a b"))):
+        for message, table in (("LOCATION_NOT_ALLOWED", outside), ("INVALID_REQUEST", table_of("d.a b"))):
             with self.assertRaisesRegex(hive.MetaException, message):
                 client.create_table(table)
 
@@ -259,7 +253,7 @@ def message(name, arguments=b""):
 
 
 class Limits(EndpointTest):
-    daemon_options = ("--server.max-message", "1MiB")
+    daemon_options = ("--thrift.max-message", "1MiB")
 
     def exchange(self, request):
         with socket.create_connection(("127.0.0.1", self.port()), timeout=60) as connection:
@@ -270,12 +264,12 @@ class Limits(EndpointTest):
 
     def test_an_unknown_method_keeps_the_connection(self):
         client = self.connect()
-        client._oprot.trans.write(message(b"get_functions", b"\x0b\0\1\0\0\0\1x"))
+        client._oprot.trans.write(message(b"get_role_names", b"\x0b\0\1\0\0\0\1x"))
         client._oprot.trans.flush()
         with self.assertRaises(TApplicationException) as raised:
             client.recv_get_all_databases()
         self.assertEqual(raised.exception.type, TApplicationException.UNKNOWN_METHOD)
-        self.assertEqual(client.get_all_databases(), [])
+        self.assertEqual(client.get_all_databases(), ["default"])
 
     def test_a_message_over_a_limit_closes_the_connection(self):
         def nested(depth):
@@ -294,7 +288,7 @@ class Limits(EndpointTest):
         for request in (message(b"add_partitions", b"\x0f\0\1\x0c\x01\0\0\0"), b"GET / HTTP/1.1\r\n\r\n",
                         message(b"get_database", b"\x0b\0\1\x7f\xff\xff\xff")):
             self.assertEqual(self.exchange(request), b"")
-        self.assertEqual(self.connect().get_all_databases(), [])
+        self.assertEqual(self.connect().get_all_databases(), ["default"])
 
     def test_a_port_in_use_and_unsafe_settings_stop_the_start(self):
         for code, options in ((69, ("--thrift.listen", str(self.port()))),
@@ -304,52 +298,3 @@ class Limits(EndpointTest):
             done = subprocess.run(command, capture_output=True, text=True, timeout=60, check=False)
             self.assertEqual(done.returncode, code, done.stderr)
             self.assertIn("thrift.listen", done.stderr)
-
-
-class Roles(EndpointTest):
-    @classmethod
-    def skepd_command(cls):
-        for name, issuer in (("ca", None), ("other", None), *((name, "ca") for name in ("server", "rita", "will", "wanda"))):
-            make_certificate(cls.home, name, issuer)
-        make_certificate(cls.home, "forged", "other", "/CN=will")
-        return [*super().skepd_command(), "--tls.cert-file", cls.home / "server.crt", "--tls.key-file",
-                cls.home / "server.key", "--tls.client-ca-file", cls.home / "ca.crt", "--tls.client-auth", "optional",
-                "--auth.enabled", "true", "--auth.readers", "rita", "--auth.writers", "will,wanda"]
-
-    def connect_as(self, name):
-        context = ssl.create_default_context(cafile=self.home / "ca.crt")
-        if name:
-            context.load_cert_chain(self.home / f"{name}.crt", self.home / f"{name}.key")
-        client = self.connect(TSSLSocket("127.0.0.1", self.port(), ssl_context=context, validate_callback=lambda *_: None))
-        client.set_ugi("root", [])
-        return client
-
-    def test_the_certificate_decides_and_set_ugi_does_not(self):
-        table = self.create("k int", "--partitioned-by", "p int")
-        reader, writer, rival, nobody = map(self.connect_as, ("rita", "will", "wanda", None))
-        txn, reading = self.open(writer), self.open(reader, txn_type=hive.TxnType.READ_ONLY)
-        self.assertEqual(json.loads(self.ctl("show", "transactions", "--json"))["transactions"][0]["user"], "will")
-        reader.get_valid_write_ids(hive.GetValidWriteIdsRequest([table]))
-        attempts: tuple = (
-            ("UNAUTHENTICATED", nobody.get_all_databases),
-            ("UNAUTHENTICATED", nobody.get_open_txns),
-            ("UNAUTHENTICATED", nobody.get_partitions_by_names, *table.split("."), ["p=1"]),
-            ("PERMISSION_DENIED", self.open, reader),
-            ("PERMISSION_DENIED", reader.lock, lock_request(reading, table, operation="UPDATE")),
-            ("PERMISSION_DENIED", reader.create_table, table_of(self.new_name())),
-            ("PERMISSION_DENIED", reader.add_partitions, [hive.Partition(["1"], *table.split("."))]),
-            ("PERMISSION_DENIED", rival.commit_txn, hive.CommitTxnRequest(txn)),
-            ("PERMISSION_DENIED", rival.abort_txn, hive.AbortTxnRequest(txn)),
-            ("PERMISSION_DENIED", writer.drop_table, *table.split("."), True),
-        )
-        for reason, call, *arguments in attempts:
-            with self.subTest(call.__name__), self.assertRaisesRegex((TApplicationException, hive.MetaException), reason):
-                call(*arguments)
-        writer.commit_txn(hive.CommitTxnRequest(txn))
-        self.assertIn("audit action=DropTable user=will", (self.home / "log").read_text())
-
-    def test_other_connections_fail(self):
-        with self.assertRaises((TTransportException, OSError)):
-            self.connect_as("forged")
-        with self.assertRaises((TTransportException, OSError)):
-            self.connect().get_all_databases()

@@ -10,7 +10,7 @@ from random_values import INSTANT, Generator, Type, comparable
 from thrift_client import EndpointTest
 from trino_client import TrinoError, run_statement
 
-# What docs/trino.md lists as failing in Trino, or as refused by Skep.
+# What docs/replace-metastore.md lists as failing in Trino, or as refused by Skep.
 ORC_LIMITS = ["early microseconds", "widen", "respell"]
 LIMITS = {"acid": ORC_LIMITS, "orc": ORC_LIMITS, "parquet": ["int96"],
           "avro": ["capitals", "respell", "tinyint", "smallint"], "text": ["escapes"]}

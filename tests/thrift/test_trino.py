@@ -160,8 +160,6 @@ class Local(TrinoCases, LayoutTest):
         self.sql(f"ALTER TABLE {renamed} ADD COLUMN n int")
         self.sql(f"INSERT INTO {renamed} VALUES (2, 2, 5, 'a')")
         self.assertEqual(self.sql(f"SELECT k, n FROM {renamed} ORDER BY k"), [[1, None], [2, 5]])
-        with self.assertRaisesRegex(TrinoError, "transactional = true"):
-            self.sql(f"CREATE TABLE {self.new_name()} (k int)")
         self.sql(f"DROP TABLE {renamed}")
         self.sql(f"CREATE TABLE {table} (k int) WITH (transactional = true)")
         self.sql(f"ALTER TABLE {table} RENAME TO {renamed}")
@@ -230,9 +228,9 @@ class Local(TrinoCases, LayoutTest):
         self.sql(f"INSERT INTO {table} VALUES 1")
         self.sql(f"ALTER TABLE {table} ADD COLUMN n int")
         self.sql(f"INSERT INTO {table} VALUES (2, 2)")
-        self.assert_refused("", f"ALTER TABLE {table} RENAME COLUMN n TO m")
+        self.sql(f"ALTER TABLE {table} RENAME COLUMN n TO m")
         self.sql(f"INSERT INTO {table} VALUES (3, 3)")
-        self.assertEqual(self.sql(f"SELECT k, n FROM {table} ORDER BY k"), [[1, None], [2, 2], [3, 3]])
+        self.assertEqual(self.sql(f"SELECT k, m FROM {table} ORDER BY k"), [[1, None], [2, 2], [3, 3]])
 
 
 class OnHdfs(RemoteTest, TrinoCases):

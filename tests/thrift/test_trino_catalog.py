@@ -232,9 +232,11 @@ class Catalog(EndpointTest):
                 self.sql(f"ALTER TABLE {table} RENAME COLUMN v TO w")
                 self.sql(f"INSERT INTO {table} VALUES (2, 20, 'b')")
                 self.assert_both_read(table, [[1, 10, "a"], [2, 20, "b"]], "kwp")
+                table = self.new_table(options)
+                self.sql(f"INSERT INTO {table} VALUES (1, 10, 'a')")
                 self.sql(f"ALTER TABLE {table} DROP COLUMN p")
                 self.sql(f"INSERT INTO {table} VALUES (3, 30)")
-                self.assert_both_read(table, [[1, 10], [2, 20], [3, 30]], "kw")
+                self.assert_both_read(table, [[1, 10], [3, 30]], "kv")
 
     def test_a_middle_column_of_a_transactional_table_with_rows_is_not_dropped(self):
         table = self.new_table(TRANSACTIONAL)

@@ -33,7 +33,7 @@ class WholeCalls(EndpointTest):
             txn = self.open(self.client) if in_txn else None
             lock = self.client.lock(lock_request(txn, name, "EXCLUSIVE", "NO_TXN"))
             wanted = self.widened(name)
-            self.connect().alter_table_with_environment_context(*name.split("."), wanted)
+            self.connect().alter_table(*name.split("."), wanted)
             self.assertEqual(self.get(name), wanted)
             if in_txn:
                 self.client.commit_txn(hive.CommitTxnRequest(txn))
@@ -51,7 +51,7 @@ class WholeCalls(EndpointTest):
         before = self.visible_state(name)
         wanted, (database, table) = self.widened(name), name.split(".")
         with ThreadPoolExecutor() as pool:
-            for call in (pool.submit(self.connect().alter_table_with_environment_context, database, table, wanted),
+            for call in (pool.submit(self.connect().alter_table, database, table, wanted),
                          pool.submit(self.connect().drop_table, database, table, True)):
                 self.assertIn("is in use", str(call.exception()))
         self.assertEqual(self.visible_state(name), before)
@@ -67,7 +67,7 @@ class WholeCalls(EndpointTest):
         renamed.tableName = other.split(".")[1]
         twice.sd.cols *= 2
         locks.component.append(hive.LockComponent(hive.LockType.SHARED_WRITE, hive.LockLevel.PARTITION, *parts, "q=1"))
-        alter = client.alter_table_with_environment_context
+        alter = client.alter_table
         attempts: tuple = (
             (alter, *parts, renamed),
             (alter, *parts, self.widened(name, column="p")),

@@ -11,6 +11,11 @@ from thrift.transport.TTransport import TBufferedTransport
 
 ORC = "org.apache.hadoop.hive.ql.io.orc.Orc"
 
+# Thrift's exceptions are immutable, so unittest would crash while reporting one.
+for thrown in vars(hive).values():
+    if isinstance(thrown, type) and issubclass(thrown, Exception):
+        thrown.__setattr__ = Exception.__setattr__
+
 
 def lock_request(txn, table, kind="SHARED_READ", operation="SELECT", dynamic=False):
     component = hive.LockComponent(getattr(hive.LockType, kind), hive.LockLevel.TABLE, *table.split("."), None,

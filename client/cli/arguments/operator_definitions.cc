@@ -63,10 +63,14 @@ void DefineOperations(CLI::App& app, const Choose& choose) {
       "Example:\n  skepctl token create etl --role writer --expires 90d > etl.token\n",
       [](CLI::App& command, auto& draft) {
         command.add_option("user", draft.options.user, "the user it identifies")->required();
-        command.add_option("--role", draft.options.role, "reader, writer, worker or operator")
+        command
+            .add_option("--role",
+                        draft.options.role,
+                        "reader, writer, worker or operator; none for only what auth.grants gives")
             ->type_name("ROLE")
             ->required()
-            ->check(CLI::IsMember({"reader", "writer", "worker", "operator"}, CLI::ignore_case));
+            ->check(CLI::IsMember({"reader", "writer", "worker", "operator", "none"},
+                                  CLI::ignore_case));
         command.add_option("--expires", draft.span, "lifetime, such as 90d; default: unlimited")
             ->type_name("SPAN")
             ->check(CheckSpan);

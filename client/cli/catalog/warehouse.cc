@@ -64,7 +64,9 @@ std::string ImportedText(const client::ImportedTable& entry, const std::string& 
   std::string text = verb + " " + Printable(entry.name.empty() ? entry.location : entry.name);
   if (!entry.reason.empty()) return text + ": " + Printable(entry.reason) + "\n";
   const client::TableDescription& table = entry.found.table;
-  if (!table.kind.empty()) {
+  if (table.kind == "VIEW") {
+    text += " (view)";
+  } else if (!table.kind.empty()) {
     const std::string kind = table.kind == "FULL_ACID"     ? "full acid"
                              : table.kind == "INSERT_ONLY" ? "insert-only"
                                                            : "external";
@@ -74,7 +76,7 @@ std::string ImportedText(const client::ImportedTable& entry, const std::string& 
                         table.format,
                         partitioned ? ", " + Counted(entry.found.partitions, "partition") : "");
   }
-  text += " at " + Printable(entry.location) + "\n";
+  text += (entry.location.empty() ? "" : " at " + Printable(entry.location)) + "\n";
   for (const std::string& note : entry.found.notes) text += "  note: " + Printable(note) + "\n";
   return text;
 }

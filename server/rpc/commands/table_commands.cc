@@ -16,6 +16,8 @@
 namespace skep::wire {
 namespace {
 
+constexpr int64_t kMaxViewBytes = 1 << 20;
+
 // Without columns the files say what the table is: what else was given would be passed over.
 absl::Status CheckNoDefinition(const v1::RegisterTableRequest& from) {
   constexpr std::string_view kWithout = "given without `columns`";
@@ -29,7 +31,9 @@ absl::Status CheckNoDefinition(const v1::RegisterTableRequest& from) {
 absl::StatusOr<ViewDefinition> ReadNewView(const v1::CreateTableRequest& from) {
   SKEP_ASSIGN_OR_RETURN(ViewDefinition view, FromProto(from.view(), "view"));
   view.built_from.clear();
-  SKEP_RETURN_IF_ERROR(CheckCount("view.query", std::ssize(view.query), 1, kMaxPropertyValueBytes));
+  // A materialized view's query is also served as a property.
+  const int64_t limit = view.materialized ? kMaxPropertyValueBytes : kMaxViewBytes;
+  SKEP_RETURN_IF_ERROR(CheckCount("view.query", std::ssize(view.query), 1, limit));
   absl::StatusOr<std::string> database =
       MakeDatabaseName(view.database.empty() ? from.name().database() : view.database);
   if (!database.ok()) return BadField("view.database", MessageOf(database.status()));
@@ -85,6 +89,17 @@ absl::StatusOr<state::CreateTable> FromProto(const v1::CreateTableRequest& from)
       CheckCount("location", static_cast<int64_t>(from.location().size()), 0, kMaxLocationBytes));
   command.location = from.location();
   SKEP_ASSIGN_OR_RETURN(command.properties, FromProto(from.properties(), "properties"));
+  for (int i = 0; i < from.constraints_size(); ++i) {
+    SKEP_ASSIGN_OR_RETURN(command.constraints.emplace_back(),
+                          FromProto(from.constraints(i), FieldOf("constraints", i)));
+  }
+  if (command.view && !command.constraints.empty())
+    return BadField("constraints", "a view has none");
+  SKEP_ASSIGN_OR_RETURN(command.attachments, FromProto(from.attachments(), AttachedTo::kOwner));
+  SKEP_RETURN_IF_ERROR(CheckOptionalId("write_id", from.write_id()));
+  if (from.write_id() != 0) SKEP_RETURN_IF_ERROR(CheckId("txn_id", from.txn_id()));
+  command.write_id = WriteId(from.write_id());
+  command.txn = TxnId(from.txn_id());
   SKEP_ASSIGN_OR_RETURN(command.request, RequestKeyFromProto(from.request_id(), from.repeat()));
   return command;
 }
@@ -99,6 +114,7 @@ absl::StatusOr<state::ReserveTable> FromProto(const v1::RegisterTableRequest& fr
   if (from.columns().empty()) SKEP_RETURN_IF_ERROR(CheckNoDefinition(from));
   SKEP_RETURN_IF_ERROR(
       SchemaFromProto(from.columns(), from.partition_columns(), from.bucketing()).status());
+  SKEP_ASSIGN_OR_RETURN(command.attachments, FromProto(from.attachments(), AttachedTo::kOwner));
   command.asked = TextOf(from);
   SKEP_ASSIGN_OR_RETURN(command.request, RequestKeyFromProto(from.request_id(), from.repeat()));
   return command;

@@ -32,6 +32,7 @@ absl::StatusOr<state::TableWrites> ReadWrites(const v1::TableWrites& from,
       CheckCount(field + ".writes", from.writes_size(), 0, kMaxPartitionsPerCommit));
   writes.writes.reserve(from.writes_size());
   writes.files_listed = from.files_listed();
+  writes.partitions_only = from.partitions_only();
   for (int i = 0; i < from.writes_size(); ++i) {
     const v1::PartitionWrite& write = from.writes(i);
     state::PartitionWrite& to = writes.writes.emplace_back();
@@ -122,6 +123,9 @@ absl::StatusOr<state::TableAlteration> ReadAlteration(const v1::TableAlteration&
   SKEP_ASSIGN_OR_RETURN(alteration.columns, FromProto(from.columns(), field + ".columns"));
   SKEP_ASSIGN_OR_RETURN(alteration.properties, FromProto(from.properties(), field + ".properties"));
   alteration.lock = LockId(from.lock_id());
+  alteration.unset_properties.assign(from.unset_properties().begin(),
+                                     from.unset_properties().end());
+  SKEP_ASSIGN_OR_RETURN(alteration.attachments, FromProto(from.attachments(), AttachedTo::kOwner));
   SKEP_RETURN_IF_ERROR(
       CheckCount(field + ".built_from", from.built_from_size(), 0, kMaxTablesPerCall));
   for (const v1::TableVersion& version : from.built_from()) {

@@ -64,14 +64,13 @@ absl::Status CheckNewDefinition(const State::Impl& s,
   if (txn.type == TxnType::kReadOnly) {
     return TxnMayNot(txn.id, operation, "it was opened READ_ONLY; open a DEFAULT one");
   }
-  const LockTarget lock{{table.name.database, table.name.table, ""}, LockKind::kExclusive};
-  const LockOwner holder = s.lock_table.OwnerOf(alteration.lock).value_or(LockOwner::OfTxn(txn.id));
-  if (!s.lock_table.Holds(holder, lock)) {
+  if (!s.HoldsTable(txn.id, alteration.lock, table.name, LockKind::kExclusive)) {
     return TxnMayNot(
         txn.id, operation, "it does not hold EXCLUSIVE on the table; acquire that lock first");
   }
   if (alteration.new_name) SKEP_RETURN_IF_ERROR(s.registry.CheckNameFree(*alteration.new_name));
-  SKEP_RETURN_IF_ERROR(WithProperties(table, alteration.properties).status());
+  SKEP_RETURN_IF_ERROR(
+      WithProperties(table, alteration.properties, alteration.unset_properties).status());
   if (alteration.columns.empty()) return absl::OkStatus();
   SKEP_ASSIGN_OR_RETURN(alteration.columns, CheckNewColumns(s.registry, table, alteration.columns));
   return absl::OkStatus();
@@ -122,7 +121,9 @@ absl::Status CheckAlteration(const State::Impl& s,
     return InvalidField("alterations",
                         table.name.ToString() + " must be either dropped and purged, or changed");
   }
-  if (!alteration.properties.empty() && !alteration.changes_definition()) {
+  const bool sets = !alteration.properties.empty() || !alteration.unset_properties.empty() ||
+                    !alteration.attachments.empty();
+  if (sets && !alteration.changes_definition()) {
     return InvalidField("alterations",
                         "properties need a new name or new columns; use SetTableProperties");
   }
@@ -181,10 +182,13 @@ void Alterations::Apply(State::Impl& s, TxnId txn, Now now, Unit& unit) const {
         TableAlteredEvent{s.EventTableOf(one.id), std::make_shared<const Changes>(changes)});
     for (const std::string& name : one.dropped_partitions) {
       s.registry.DropPartition(one.id, name, unit);
+      s.attachments.EraseAll(one.id, name, unit);
     }
     if (!one.changes_definition()) continue;
     const TableRow& table = *s.registry.Find(one.id);
-    s.ReplaceTable(WithProperties(table, one.properties).value_or(table), unit);
+    s.ReplaceTable(WithProperties(table, one.properties, one.unset_properties).value_or(table),
+                   unit);
+    s.attachments.Apply(one.id, one.attachments, unit);
     if (one.new_name) {
       s.EndWaiters(
           table, one.table.ToString() + " was renamed to " + one.new_name->ToString(), now, unit);

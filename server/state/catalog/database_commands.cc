@@ -2,6 +2,7 @@
 
 #include <map>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "server/state/impl.h"
@@ -23,12 +24,22 @@ void State::Impl::KeepDatabase(const std::string& name, Unit& unit) {
   if (is_new) unit.Add(Put<DatabaseRow>{entry->second});
 }
 
-bool State::CreateDatabase(const DatabaseRow& row, Unit& unit) {
-  Impl& s = *impl_;
-  if (FirstTableOf(s.registry, row.name) != nullptr) return false;
-  if (!s.databases.try_emplace(row.name, row).second) return false;
-  unit.Add(Put<DatabaseRow>{row});
+std::optional<DatabaseRow> State::FindDatabase(const std::string& name) const {
+  if (const auto found = impl_->databases.find(name); found != impl_->databases.end())
+    return found->second;
+  if (FirstTableOf(impl_->registry, name) == nullptr) return std::nullopt;
+  return DatabaseRow{.name = name};
+}
+
+bool State::CreateDatabase(const DatabaseRow& row, Unit& unit, const Attachments& attachments) {
+  if (FindDatabase(row.name)) return false;
+  UpdateDatabase(row, attachments, unit);
   return true;
+}
+
+void State::UpdateDatabase(const DatabaseRow& row, const Attachments& attachments, Unit& unit) {
+  if (std::exchange(impl_->databases[row.name], row) != row) unit.Add(Put<DatabaseRow>{row});
+  impl_->attachments.Apply(row.name, attachments, unit);
 }
 
 absl::StatusOr<bool> State::DropDatabase(const std::string& name, Unit& unit) {
@@ -41,6 +52,7 @@ absl::StatusOr<bool> State::DropDatabase(const std::string& name, Unit& unit) {
   }
   if (s.databases.erase(name) == 0) return false;
   unit.Add(EraseDatabase{name});
+  s.attachments.EraseAll(TableId(), name, unit);
   return true;
 }
 

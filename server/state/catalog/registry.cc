@@ -90,7 +90,8 @@ void Registry::Save(TableId id, Unit& unit) {
 
 absl::Status Registry::CheckFree(const TableName& name,
                                  const std::string& location,
-                                 const RequestKey& by) const {
+                                 const RequestKey& by,
+                                 bool external) const {
   if (names_.contains(name)) return NameTaken(name, "exists");
   for (const auto& [other, reservation] : reserved_) {
     if (by.given() && reservation.by.id == by.id) continue;
@@ -101,7 +102,7 @@ absl::Status Registry::CheckFree(const TableName& name,
                            fmt::format("where {} is being registered", other.ToString()));
     }
   }
-  return CheckLocation(name, location);
+  return CheckLocation(name, location, external);
 }
 
 absl::Status Registry::CheckNameFree(const TableName& name) const {
@@ -113,26 +114,53 @@ absl::Status Registry::CheckNameFree(const TableName& name) const {
 bool Registry::IsLeftBehind(const std::string& location) const {
   const auto live = locations_.find(location);
   if (live != locations_.end()) return !tables_.at(live->second).row.altered_seq.is_none();
+  const auto shared = shared_locations_.find(location);
+  if (shared != shared_locations_.end())
+    return !tables_.at(shared->second).row.altered_seq.is_none();
   return std::ranges::any_of(dropped_, [&](const auto& entry) {
     return entry.second.purge && entry.second.location == location;
   });
 }
 
-const TableRow* Registry::Overlapping(const std::string& location) const {
-  const auto found = FindOverlap(locations_, location);
-  return found == locations_.end() ? nullptr : Find(found->second);
+int Registry::UsersOf(const std::string& directory) const {
+  constexpr int kEnough = 3;
+  int users = 0;
+  const auto count = [&](const auto& locations) {
+    for (std::string_view up = directory; up.find('/') != up.npos;
+         up = up.substr(0, up.rfind('/'))) {
+      for (auto [it, end] = locations.equal_range(std::string(up)); it != end && users < kEnough;
+           ++it)
+        ++users;
+    }
+    for (auto it = locations.lower_bound(directory + "/");
+         it != locations.end() && IsInside(it->first, directory) && users < kEnough;
+         ++it)
+      ++users;
+  };
+  count(locations_);
+  count(shared_locations_);
+  return users;
 }
 
-absl::Status Registry::CheckLocation(const TableName& name, const std::string& location) const {
-  if (const TableRow* other = Overlapping(location))
-    return LocationTaken(location, other->location, "the location of " + other->name.ToString());
-  if (const auto used = FindOverlap(partition_locations_, location);
-      used != partition_locations_.end()) {
-    return LocationTaken(
-        location, used->first, "a partition of " + tables_.at(used->second).row.name.ToString());
-  }
+absl::Status Registry::CheckLocation(const TableName& name,
+                                     const std::string& location,
+                                     bool external) const {
+  const auto taken = [&](const auto& entry) {
+    const TableRow& other = tables_.at(entry->second).row;
+    const bool whole = entry->first == other.location || entry->first == other.moving_to;
+    return LocationTaken(location,
+                         entry->first,
+                         (whole ? "the location of " : "a partition of ") + other.name.ToString());
+  };
+  if (const auto used = FindOverlap(locations_, location); used != locations_.end())
+    return taken(used);
+  if (const auto used = FindOverlap(shared_locations_, location);
+      !external && used != shared_locations_.end())
+    return taken(used);
   for (const auto& [id, row] : dropped_) {
     if (!IsInside(location, row.location) && !IsInside(row.location, location)) continue;
+    if (const TableRow* was = RowOfDropped(id); was != nullptr && !IsTransactional(was->kind))
+      continue;
     return MakeError(
         ErrorReason::kLocationNotAllowed,
         fmt::format("{} cannot be used for {} yet: {} was dropped there at sequence {} and a "
@@ -157,9 +185,32 @@ bool Registry::IsReservedBy(const TableName& name, const RequestKey& by) const {
   return by.given() && it != reserved_.end() && it->second.by.id == by.id;
 }
 
+void Registry::LinkLocation(const TableRow& row) {
+  if (IsTransactional(row.kind)) locations_[row.location] = row.id;
+  if (row.kind == TableKind::kExternal) shared_locations_.emplace(row.location, row.id);
+  if (!row.moving_to.empty()) locations_[row.moving_to] = row.id;
+}
+
+void Registry::UnlinkLocation(const TableRow& row) {
+  if (IsTransactional(row.kind)) locations_.erase(row.location);
+  if (row.kind == TableKind::kExternal) UnlinkShared(row.location, row.id);
+  locations_.erase(row.moving_to);
+}
+
+void Registry::UnlinkShared(const std::string& location, TableId table) {
+  const auto [first, last] = shared_locations_.equal_range(location);
+  const auto own = std::find_if(first, last, [&](auto& one) { return one.second == table; });
+  if (own != last) shared_locations_.erase(own);
+}
+
+void Registry::Relocate(TableRow row, Unit& unit) {
+  UnlinkLocation(tables_.at(row.id).row);
+  LinkLocation(row);
+  Replace(std::move(row), unit);
+}
+
 void Registry::Link(const TableRow& row) {
   names_[row.name] = row.id;
-  if (row.kind != TableKind::kView) locations_[row.location] = row.id;
   if (!row.view) return;
   for (const TableVersion& source : row.view->built_from) {
     if (source.id != row.id) view_sources_.emplace(source.id, row.id);
@@ -187,6 +238,7 @@ std::vector<TableName> Registry::ViewsOf(TableId source) const {
 
 void Registry::Add(TableRow row, Unit& unit) {
   Link(row);
+  LinkLocation(row);
   unit.Add(Put<TableRow>{row});
   const TableId id = row.id;
   Table& table = tables_[id];
@@ -200,9 +252,8 @@ void Registry::Drop(TableId id, Unit& unit) {
   const TableRow& row = it->second.row;
   LinkDropped({id, row.name, row.location, unit.seq()});
   names_.erase(row.name);
-  locations_.erase(row.location);
-  if (!it->second.storage.empty())
-    std::erase_if(partition_locations_, [id](const auto& one) { return one.second == id; });
+  UnlinkLocation(row);
+  for (const auto& [name, storage] : it->second.storage) UnlinkShared(storage.location, id);
   if (row.view) std::erase_if(view_sources_, [id](const auto& link) { return link.second == id; });
   if (changed_.contains(id)) Save(id, unit);
   kept_[id] = std::move(it->second);
@@ -269,20 +320,18 @@ void Registry::SetStorage(TableId table,
                           const std::string& name,
                           PartitionStorage storage,
                           Unit& unit) {
-  AddPartition(table, name, unit);
   Table& entry = tables_.at(table);
+  AddPartition(table, name, unit);
+  if (storage == StorageOf(table, name)) return;
   unit.Add(Put<PartitionRow>{{table, name, entry.partitions.at(name), CommitSeq(), storage}});
   EraseStorage(entry, name);
-  if (!storage.location.empty()) partition_locations_.emplace(storage.location, table);
+  if (!storage.location.empty()) shared_locations_.emplace(storage.location, table);
   if (storage != PartitionStorage()) entry.storage.emplace(name, std::move(storage));
 }
 
 void Registry::EraseStorage(Table& table, const std::string& name) {
   const auto erased = table.storage.extract(name);
-  if (erased.empty()) return;
-  const auto [first, last] = partition_locations_.equal_range(erased.mapped().location);
-  const auto own = std::find_if(first, last, [&](auto& one) { return one.second == table.row.id; });
-  if (own != last) partition_locations_.erase(own);
+  if (!erased.empty()) UnlinkShared(erased.mapped().location, table.row.id);
 }
 
 PartitionStorage Registry::StorageOf(TableId table, const std::string& name) const {
@@ -420,6 +469,7 @@ void Registry::Load(const StoredState& stored) {
     if (dropped_.contains(id)) continue;
     if (migrated) changed_.insert(id);
     Link(table.row);
+    LinkLocation(table.row);
   }
   for (const auto& [key, row] : stored.partitions) {
     table_of(row.table).partitions[row.name] = row.created_seq;
@@ -427,7 +477,7 @@ void Registry::Load(const StoredState& stored) {
       table_of(row.table).dropped_partitions[row.name] = row.dropped_seq;
     if (row.storage != PartitionStorage()) table_of(row.table).storage[row.name] = row.storage;
     if (!row.storage.location.empty() && !dropped_.contains(row.table))
-      partition_locations_.emplace(row.storage.location, row.table);
+      shared_locations_.emplace(row.storage.location, row.table);
     IndexSpelling(table_of(row.table), row.name);
   }
 }

@@ -51,19 +51,27 @@ class Registry {
   void Save(TableId id, Unit& unit);
   // The same with a changed copy, of the same name and location.
   void Replace(TableRow row, Unit& unit);
-  // A table that is at, around or inside `location`; nullptr if there is none.
-  const TableRow* Overlapping(const std::string& location) const;
+  // The same with another location or `moving_to`.
+  void Relocate(TableRow row, Unit& unit);
+  // A transactional table has its directory to itself, while external tables and their partitions
+  // may share theirs. A dropped one holds it for older snapshots and for its purge. Errors:
+  // kLocationNotAllowed.
+  absl::Status CheckLocation(const TableName& name,
+                             const std::string& location,
+                             bool external) const;
+  // As State::UsersOf.
+  int UsersOf(const std::string& directory) const;
   // The materialized views whose last rebuild read the table.
   std::vector<TableName> ViewsOf(TableId source) const;
   const std::map<TableName, TableId>& names() const { return names_; }
   int64_t count() const { return static_cast<int64_t>(tables_.size()); }
 
-  // Name and location are free: no table, no reservation but the caller's own, no dropped table
-  // that an older snapshot may still read; a location is not free inside another's, nor
-  // around it. Errors: kAlreadyExists, kLocationNotAllowed.
+  // Name and location are free: no table, and no reservation but the caller's own. Errors:
+  // kAlreadyExists, kLocationNotAllowed.
   absl::Status CheckFree(const TableName& name,
                          const std::string& location,
-                         const RequestKey& by) const;
+                         const RequestKey& by,
+                         bool external = false) const;
   absl::Status CheckNameFree(const TableName& name) const;
   // Whether a renamed table is at `location`, or a dropped one that awaits its purge.
   bool IsLeftBehind(const std::string& location) const;
@@ -142,16 +150,18 @@ class Registry {
     RequestKey by;
   };
   const Table& LiveOrKept(TableId id) const;  // an empty one if unknown
-  absl::Status CheckLocation(const TableName& name, const std::string& location) const;
   void IndexSpelling(Table& table, const std::string& name) const;
   void EraseStorage(Table& table, const std::string& name);
   void Link(const TableRow& row);
+  void LinkLocation(const TableRow& row);
+  void UnlinkLocation(const TableRow& row);
+  void UnlinkShared(const std::string& location, TableId table);
   void LinkDropped(DroppedTableRow row);
 
   std::unordered_map<TableId, Table> tables_;
   std::map<TableName, TableId> names_;
-  std::map<std::string, TableId> locations_;
-  std::multimap<std::string, TableId> partition_locations_;  // of live tables
+  std::map<std::string, TableId> locations_;  // of transactional tables, and the targets of moves
+  std::multimap<std::string, TableId> shared_locations_;  // of external tables and partitions
   std::map<TableId, DroppedTableRow> dropped_;
   std::unordered_map<TableId, Table> kept_;  // of the dropped ones
   std::map<TableName, std::set<TableId>> dropped_names_;

@@ -35,23 +35,35 @@ void RetiredLocations::Retire(const TableRow& table, const IdSet& aborted, Unit&
   rows_.erase(oldest);
 }
 
+std::vector<const RetiredLocationRow*> RetiredLocations::Overlapping(
+    const std::string& location) const {
+  std::vector<const RetiredLocationRow*> found;
+  const std::string below = location + "/";
+  for (size_t end = 0; end < below.size(); ++end) {
+    if (end > 0 && below[end] != '/') continue;
+    if (const auto row = rows_.find(below.substr(0, end)); row != rows_.end())
+      found.push_back(&row->second);
+  }
+  for (auto it = rows_.lower_bound(below); it != rows_.end() && it->first.starts_with(below); ++it)
+    found.push_back(&it->second);
+  return found;
+}
+
+WriteId RetiredLocations::FirstWriteIdAt(const std::string& location) const {
+  WriteId first(1);
+  for (const RetiredLocationRow* row : Overlapping(location))
+    first = std::max(first, row->next_write_id);
+  return first;
+}
+
 IdSet RetiredLocations::Inherit(TableRow& table, Unit& unit) {
   const WriteId own_next = table.next_write_id;
   IdSet aborted;
-  const auto inherit = [&](const RetiredLocationRow& row) {
-    table.next_write_id = std::max(table.next_write_id, row.next_write_id);
-    for (const int64_t id : row.aborted_write_ids) {
+  for (const RetiredLocationRow* row : Overlapping(table.location)) {
+    table.next_write_id = std::max(table.next_write_id, row->next_write_id);
+    for (const int64_t id : row->aborted_write_ids) {
       if (id >= own_next.value()) aborted.Add(id);
     }
-  };
-  const std::string below = table.location + "/";
-  for (size_t end = 0; end < below.size(); ++end) {
-    if (end > 0 && below[end] != '/') continue;
-    if (const auto row = rows_.find(below.substr(0, end)); row != rows_.end()) inherit(row->second);
-  }
-  for (auto it = rows_.lower_bound(below); it != rows_.end(); ++it) {
-    if (!it->first.starts_with(below)) break;
-    inherit(it->second);
   }
   if (own_next == WriteId(1)) table.first_write_id = table.next_write_id;
   if (rows_.erase(table.location) > 0) unit.Add(EraseRetiredLocation{table.location});

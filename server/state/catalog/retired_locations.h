@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <map>
 #include <string>
+#include <vector>
 
 #include "server/state/state.h"
 
@@ -22,11 +23,14 @@ class RetiredLocations {
   // location. Returns the skipped ids that their writers may still create files under; the new
   // table must treat them as aborted.
   IdSet Inherit(TableRow& table, Unit& unit);
+  WriteId FirstWriteIdAt(const std::string& location) const;
+  bool Contains(const std::string& location) const { return rows_.contains(location); }
 
   void Load(const StoredState& stored) { rows_ = stored.retired_locations; }
   void Store(StoredState& out) const { out.retired_locations = rows_; }
 
  private:
+  std::vector<const RetiredLocationRow*> Overlapping(const std::string& location) const;
   void Save(RetiredLocationRow row, Unit& unit);
 
   std::map<std::string, RetiredLocationRow> rows_;

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "server/state/catalog/constraints.h"
 #include "server/state/catalog/legacy_properties.h"
 #include "server/state/catalog/property_checks.h"
 #include "server/state/catalog/storable_table.h"
@@ -73,6 +74,26 @@ absl::Status CheckFoundPartition(const TableRow& row, const std::string& partiti
                   PartitionDirectory(row.location, partition));
 }
 
+bool HasWriteId(const TxnTable& txns, TxnId txn, TableId table) {
+  const OpenTxn* const open = txns.Find(txn);
+  return open != nullptr && !open->write_ids.Of(table).is_none();
+}
+
+// Returns the transaction that is to get the command's write id.
+absl::StatusOr<OpenTxn*> CheckFirstWriter(
+    State::Impl& s, const CreateTable& command, const TableRow& table, Now now, Unit& unit) {
+  SKEP_ASSIGN_OR_RETURN(OpenTxn* const txn, s.Use(command.txn, now, unit));
+  SKEP_RETURN_IF_ERROR(s.CheckWrite(txn->row, table, "", WriteOp::kInsert).status());
+  SKEP_RETURN_IF_ERROR(CheckForeignId("write_id", command.write_id.value()));
+  if (command.write_id >= s.retired.FirstWriteIdAt(table.location)) return txn;
+  return MakeError(
+      ErrorReason::kLocationNotAllowed,
+      fmt::format("an earlier table at {} has used write id {}; choose another location",
+                  table.location,
+                  command.write_id.value()),
+      {{"path", table.location}});
+}
+
 absl::Status CheckNotAlteredSince(const TxnFacts& txn, const TableRow& table) {
   if (table.altered_seq <= txn.snapshot_seq) return absl::OkStatus();
   return SnapshotTooOld(
@@ -104,7 +125,8 @@ absl::StatusOr<const TableRow*> State::Impl::ResolveFor(const TxnFacts& txn,
   if (table == nullptr) return NoSuchTable(name);
   SKEP_RETURN_IF_ERROR(CheckNotAlteredSince(txn, *table));
   // Former names are not on record, so the snapshot may know another table by this one.
-  if (table->created_seq > txn.snapshot_seq && registry.last_altered() > txn.snapshot_seq) {
+  if (table->created_seq > txn.snapshot_seq && registry.last_altered() > txn.snapshot_seq &&
+      !HasWriteId(txns, txn.id, table->id)) {
     return SnapshotTooOld(
         txn.id,
         name,
@@ -147,8 +169,10 @@ absl::StatusOr<TableInfo> State::Create(const CreateTable& command, Now now, Uni
     SKEP_RETURN_IF_ERROR(CheckNewManaged(command.name, command.properties));
     SKEP_RETURN_IF_ERROR(CheckPropertyValues(command.properties));
   }
-  SKEP_RETURN_IF_ERROR(s.registry.CheckFree(command.name, command.location, command.request));
+  SKEP_RETURN_IF_ERROR(
+      s.registry.CheckFree(command.name, command.location, command.request, command.external));
   TableRow row;
+  row.id = s.next_table;  // a foreign key may refer to its own table
   row.name = command.name;
   row.kind =
       command.external ? TableKind::kExternal : ManagedKind(command.format, command.properties);
@@ -160,7 +184,16 @@ absl::StatusOr<TableInfo> State::Create(const CreateTable& command, Now now, Uni
   row.view = command.view;
   row.files_recorded = true;
   SKEP_RETURN_IF_ERROR(CheckStorable(row));
+  SKEP_RETURN_IF_ERROR(
+      ChangeConstraints(s.registry, {.add_constraints = command.constraints}, row));
+  OpenTxn* writer = nullptr;
+  if (!command.write_id.is_none()) {
+    SKEP_ASSIGN_OR_RETURN(writer, CheckFirstWriter(s, command, row, now, unit));
+    row.next_write_id = command.write_id;
+  }
   const TableId id = s.AddTable(std::move(row), Impl::Added::kCreated, {}, now, unit);
+  s.attachments.Apply(id, command.attachments, unit);
+  if (writer != nullptr) s.GiveWriteId(*writer, id, unit);
   s.Remember(command.request, RequestKind::kCreateTable, fingerprint, id.value(), 1, now, unit);
   return s.InfoOf(*s.registry.Find(id));
 }
@@ -201,7 +234,8 @@ absl::Status State::Reserve(const ReserveTable& command, Now /*now*/, Unit& /*un
       s.requests.Find(
           command.request, RequestKind::kRegisterTable, RegistrationFingerprint(command)));
   if (known != nullptr) return absl::OkStatus();  // Register will answer from the record
-  SKEP_RETURN_IF_ERROR(s.registry.CheckFree(command.name, command.location, command.request));
+  SKEP_RETURN_IF_ERROR(
+      s.registry.CheckFree(command.name, command.location, command.request, command.external));
   s.registry.Reserve(command.name, command.location, command.request);
   return absl::OkStatus();
 }
@@ -218,12 +252,6 @@ std::string State::FreeDefaultLocation(const TableName& name, const std::string&
     free = fmt::format("{}.v{}", location, version);
   }
   return free;
-}
-
-bool State::AwaitsDroppedTable(const TableName& name, const std::string& location) const {
-  return std::ranges::any_of(impl_->registry.dropped(), [&](const auto& entry) {
-    return location.empty() ? entry.second.name == name : IsInside(location, entry.second.location);
-  });
 }
 
 absl::Status State::CheckFree(const TableName& name, const std::string& location) const {
@@ -269,6 +297,7 @@ absl::StatusOr<TableInfo> State::Register(const RegisterTable& command, Now now,
   const TableId id =
       s.AddTable(std::move(row), Impl::Added::kRegistered, command.aborted_write_ids, now, unit);
   for (const std::string& partition : partitions) s.registry.AddPartition(id, partition, unit);
+  s.attachments.Apply(id, command.attachments, unit);
   if (command.files) {
     for (const auto& [partition, files] : *command.files) {
       const auto name = CanonicalPartition(*s.registry.Find(id), partition);
@@ -282,7 +311,12 @@ absl::StatusOr<TableInfo> State::Register(const RegisterTable& command, Now now,
   return s.InfoOf(*s.registry.Find(id));
 }
 
-absl::Status State::Drop(TxnId txn, const TableName& name, Now now, Unit& unit) {
+bool State::Impl::HoldsTable(TxnId txn, LockId lock, const TableName& table, LockKind kind) const {
+  const LockOwner holder = lock_table.OwnerOf(lock).value_or(LockOwner::OfTxn(txn));
+  return lock_table.Holds(holder, {{table.database, table.table, ""}, kind});
+}
+
+absl::Status State::Drop(TxnId txn, const TableName& name, Now now, Unit& unit, LockId lock) {
   Impl& s = *impl_;
   SKEP_ASSIGN_OR_RETURN(OpenTxn * open, s.Use(txn, now, unit));
   SKEP_ASSIGN_OR_RETURN(const TableRow* table, s.ResolveFor(open->row, name));
@@ -293,7 +327,7 @@ absl::Status State::Drop(TxnId txn, const TableName& name, Now now, Unit& unit) 
   // stay.
   const LockKind kind =
       open->row.type == TxnType::kSoftDelete ? LockKind::kExclWrite : LockKind::kExclusive;
-  if (!s.lock_table.Holds(LockOwner::OfTxn(txn), {{name.database, name.table, ""}, kind})) {
+  if (!s.HoldsTable(txn, lock, name, kind)) {
     return TxnMayNot(txn,
                      "drop " + name.ToString(),
                      fmt::format("it does not hold {} on the table; acquire that lock first",

@@ -10,6 +10,7 @@
 #include "server/state/impl.h"
 #include "storage/base/status_macros.h"
 #include "storage/model/errors.h"
+#include "storage/model/known_properties.h"
 
 namespace skep::state {
 
@@ -82,9 +83,26 @@ TableInfo State::Impl::InfoOf(const TableRow& row) const {
       options.serves_trino,
       registry.ViewsOf(row.id)};
   info.row.constraints = LiveConstraints(registry, row);
-  // The catalog lists a partition of an external table only if it has something of its own.
-  info.has_partition_storage = !IsTransactional(row.kind) && info.partitions > 0;
+  info.has_partition_storage = !IsTransactional(row.kind) &&
+                               !row.schema.partition_columns.empty() &&
+                               (info.partitions > 0 || HasCatalogPartitions(row.properties));
   return info;
+}
+
+const TableRow* State::FindTable(const TableName& name) const { return impl_->registry.Find(name); }
+
+const TableRow* State::FindTable(TableId id) const { return impl_->registry.Find(id); }
+
+std::string_view State::AttachmentOf(TableId table,
+                                     const std::string& scope,
+                                     const std::string& key) const {
+  return impl_->attachments.Find(table, scope, key);
+}
+
+Attachments State::AttachmentsOf(TableId table,
+                                 const std::string& scope,
+                                 const std::string& prefix) const {
+  return impl_->attachments.WithPrefix(table, scope, prefix);
 }
 
 absl::StatusOr<TableInfo> State::GetTable(const TableName& name) const {

@@ -1,20 +1,21 @@
-// Catalog changes that need no transaction: properties, statistics, constraints and the storage of
-// partitions.
+// Changes of a table that need no transaction.
 
-#include <map>
-#include <set>
+#include <algorithm>
+#include <memory>
+#include <ranges>
 #include <utility>
 
 #include <fmt/format.h>
 
 #include "server/state/catalog/constraints.h"
 #include "server/state/catalog/legacy_properties.h"
+#include "server/state/catalog/partition_commands.h"
 #include "server/state/catalog/property_checks.h"
+#include "server/state/catalog/storable_table.h"
 #include "server/state/errors.h"
 #include "server/state/impl.h"
 #include "storage/base/status_macros.h"
 #include "storage/model/known_properties.h"
-#include "storage/model/partition_value.h"
 
 namespace skep::state {
 namespace {
@@ -33,82 +34,75 @@ absl::Status CheckStatistics(const TableRow& table, const TableStatistics& stati
   return absl::OkStatus();
 }
 
-// Readers list an external table's directory for its partitions, and would take the bases and
-// deltas of a transactional table for plain files.
-absl::Status CheckPartitionLocation(const Registry& registry,
-                                    const TableRow& table,
-                                    const std::string& location) {
-  for (const auto& [id, dropped] : registry.dropped()) {
-    if (!dropped.purge ||
-        (!IsInside(location, dropped.location) && !IsInside(dropped.location, location)))
-      continue;
-    return MakeError(ErrorReason::kLocationNotAllowed,
-                     fmt::format("{} overlaps {}, which is about to be purged; try again later",
-                                 location,
-                                 dropped.location),
-                     {{"path", location}});
+absl::Status Redefine(const Registry& registry, const TableDefinition& wanted, TableRow& table) {
+  if (IsTransactional(table.kind))
+    return TableMayNot(table.name, "redefine", "it is transactional; alter it in a transaction");
+  if (wanted.view.has_value() != table.view.has_value() ||
+      (wanted.view && wanted.view->materialized))
+    return TableMayNot(table.name, "change the kind of", "drop it and create another");
+  const auto names_of = [](const TableSchema& schema) {
+    return schema.partition_columns | std::views::transform(&Column::name);
+  };
+  if (!std::ranges::equal(names_of(wanted.schema), names_of(table.schema)))
+    return TableMayNot(table.name, "change the partition columns of", "create another table");
+  const bool retypes = !std::ranges::equal(wanted.schema.partition_columns,
+                                           table.schema.partition_columns,
+                                           {},
+                                           &Column::type,
+                                           &Column::type);
+  if (retypes && !HasCatalogPartitions(table.properties))
+    return TableMayNot(table.name, "change the partition columns of", "create another table");
+  if (wanted.name != table.name) SKEP_RETURN_IF_ERROR(registry.CheckNameFree(wanted.name));
+  if (!table.view && wanted.location != table.location) {
+    if (wanted.location.empty()) return InvalidField("definition.location", "is missing");
+    SKEP_RETURN_IF_ERROR(registry.CheckLocation(table.name, wanted.location, /*external=*/true));
   }
-  const TableRow* other = registry.Overlapping(location);
-  if (other == nullptr || (other->id != table.id && !IsTransactional(other->kind) &&
-                           IsInside(location, other->location)))
-    return absl::OkStatus();
-  return MakeError(ErrorReason::kLocationNotAllowed,
-                   fmt::format("{} overlaps {}, the location of {}; choose another directory",
-                               location,
-                               other->location,
-                               other->name.ToString()),
-                   {{"path", location}});
+  table.format = wanted.format;
+  table.location = wanted.location;
+  table.schema = wanted.schema;
+  table.view = wanted.view;
+  SKEP_RETURN_IF_ERROR(CheckSchema(table.schema));
+  SKEP_RETURN_IF_ERROR(CheckStorable(table));
+  return CheckConstrainedColumnsStay(registry, table);
 }
 
-// Gives the partition its registered name.
-absl::Status CheckStoredPartition(const Registry& registry,
-                                  const TableRow& table,
-                                  StoredPartition& partition) {
-  auto& [name, storage] = partition;
-  SKEP_ASSIGN_OR_RETURN(name, CanonicalPartition(table, name));
-  SKEP_ASSIGN_OR_RETURN(const PartitionSpec spec, ParsePartition(name));
-  SKEP_RETURN_IF_ERROR(CheckPartitionValues(spec, table.schema.partition_columns));
-  name = registry.DirectoryOf(table.id, name);
-  if (storage.location == PartitionDirectory(table.location, name)) storage.location.clear();
-  SKEP_RETURN_IF_ERROR(CheckPropertiesSize(storage.properties));
-  if (!IsTransactional(table.kind)) {
-    return storage.location.empty() ? absl::OkStatus()
-                                    : CheckPartitionLocation(registry, table, storage.location);
-  }
-  if (!registry.HasLivePartition(table.id, name)) return NoSuchPartition(table.name, name);
-  if (!storage.location.empty() || storage.format.value_or(table.format) != table.format) {
-    return TableMayNot(table.name,
-                       "move or convert a partition of",
-                       "it is transactional, so all partitions have its directory and format");
-  }
-  storage.format.reset();
-  if (!ForbidsCleanup(storage.properties)) return absl::OkStatus();
-  return InvalidField("partitions", "NO_CLEANUP applies to whole tables; set it there");
-}
-
-// A file below two partitions would be read twice.
-absl::Status CheckLocationsApart(const Registry& registry,
-                                 const TableRow& table,
-                                 const std::vector<StoredPartition>& changed) {
-  std::map<std::string, std::string> partitions;  // by location
-  for (const auto& [name, storage] : registry.Storage(table.id))
-    partitions[storage.location] = name;
-  for (const StoredPartition& one : changed)
-    partitions.erase(registry.StorageOf(table.id, one.name).location);
-  partitions.erase("");
-  for (const auto& [name, storage] : changed) {
-    if (storage.location.empty()) continue;
-    if (const auto other = FindOverlap(partitions, storage.location); other != partitions.end()) {
-      return MakeError(ErrorReason::kLocationNotAllowed,
-                       fmt::format("{} overlaps {}, the location of {}; choose another directory",
-                                   storage.location,
-                                   other->first,
-                                   ObjectName(table.name, other->second)),
-                       {{"path", storage.location}});
+// Writes into each partition what it had from the table's former definition.
+void KeepPartitionsInPlace(Registry& registry,
+                           const TableRow& former,
+                           const TableDefinition& wanted,
+                           Unit& unit) {
+  const bool moves = wanted.location != former.location;
+  if (!moves && !wanted.former_storage) return;
+  for (const auto& [name, created] : registry.Partitions(former.id)) {
+    const PartitionStorage before = registry.StorageOf(former.id, name);
+    PartitionStorage storage = before;
+    if (wanted.former_storage && !storage.format) {
+      storage.format = wanted.former_storage->format;
+      storage.properties.insert(wanted.former_storage->properties.begin(),
+                                wanted.former_storage->properties.end());
     }
-    partitions[storage.location] = name;
+    if (moves) storage.location = PartitionDirectory(former.location, name, before);
+    if (storage != before) registry.SetStorage(former.id, name, std::move(storage), unit);
   }
-  return absl::OkStatus();
+}
+
+void ApplyDefinition(State::Impl& s, TableId id, const TableDefinition& wanted, Unit& unit) {
+  TableRow row = *s.registry.Find(id);
+  KeepPartitionsInPlace(s.registry, row, wanted, unit);
+  const bool renamed = wanted.name != row.name;
+  const TableAlteredEvent::Changes changes{renamed ? std::optional(wanted.name) : std::nullopt,
+                                           wanted.schema.columns != row.schema.columns,
+                                           {}};
+  if (renamed) s.KeepDatabase(row.name.database, unit);
+  row.format = wanted.format;
+  row.location = wanted.location;
+  row.schema = wanted.schema;
+  row.view = wanted.view;
+  if (row != *s.registry.Find(id)) s.registry.Relocate(std::move(row), unit);
+  if (!renamed && !changes.columns_changed) return;
+  unit.events().Add(TableAlteredEvent{s.EventTableOf(id),
+                                      std::make_shared<const TableAlteredEvent::Changes>(changes)});
+  s.registry.Alter(id, wanted.name, wanted.schema.columns, unit);
 }
 
 }  // namespace
@@ -147,7 +141,8 @@ absl::Status State::UpdateTable(const TableName& name, const TableUpdate& update
   const Registry& registry = impl_->registry;
   const TableRow* found = registry.Find(name);
   if (found == nullptr) return NoSuchTable(name);
-  TableRow table = *found;
+  SKEP_ASSIGN_OR_RETURN(TableRow table,
+                        WithProperties(*found, update.set_properties, update.unset_properties));
   if (update.statistics) {
     SKEP_RETURN_IF_ERROR(CheckStatistics(table, *update.statistics));
     table.statistics = update.statistics;
@@ -160,36 +155,17 @@ absl::Status State::UpdateTable(const TableName& name, const TableUpdate& update
   if (table.view && !update.add_constraints.empty())
     return TableMayNot(name, "add a constraint to", "it is a view; add it to the view's sources");
   SKEP_RETURN_IF_ERROR(ChangeConstraints(registry, update, table));
+  if (update.definition) SKEP_RETURN_IF_ERROR(Redefine(registry, *update.definition, table));
+  for (const Attachment& attachment : update.attachments)
+    SKEP_RETURN_IF_ERROR(CheckAttachable(registry, table, attachment.partition));
+  if (update.definition) {
+    ApplyDefinition(*impl_, table.id, *update.definition, unit);
+    table.name = found->name;
+    table.altered_seq = found->altered_seq;
+  }
+  impl_->attachments.Apply(table.id, update.attachments, unit);
   impl_->ReplaceTable(std::move(table), unit);
   return absl::OkStatus();
-}
-
-absl::Status State::SetPartitions(SetPartitionStorage command, Unit& unit) {
-  Registry& registry = impl_->registry;
-  const TableRow* table = registry.Find(command.table);
-  if (table == nullptr) return NoSuchTable(command.table);
-  if (table->schema.partition_columns.empty())
-    return TableMayNot(table->name, "set partitions of", "it is not partitioned");
-  std::set<std::string> named;
-  for (StoredPartition& partition : command.partitions) {
-    SKEP_RETURN_IF_ERROR(CheckStoredPartition(registry, *table, partition));
-    if (!named.insert(registry.NormalizedName(table->id, partition.name)).second)
-      return InvalidField("partitions", partition.name + " is named twice");
-  }
-  SKEP_RETURN_IF_ERROR(CheckLocationsApart(registry, *table, command.partitions));
-  for (auto& [name, storage] : command.partitions) {
-    // The partitions of an external table are otherwise known by their directories alone.
-    if (IsTransactional(table->kind) || storage != PartitionStorage()) {
-      registry.SetStorage(table->id, name, std::move(storage), unit);
-    } else if (registry.HasPartition(table->id, name)) {
-      registry.ForgetPartition(table->id, name, unit);
-    }
-  }
-  return absl::OkStatus();
-}
-
-PartitionStorage State::StorageOf(TableId table, const std::string& partition) const {
-  return impl_->registry.StorageOf(table, partition);
 }
 
 }  // namespace skep::state

@@ -3,6 +3,7 @@
 #include <vector>
 
 #include "server/state/impl.h"
+#include "storage/model/errors.h"
 
 namespace skep::state {
 
@@ -42,6 +43,12 @@ absl::Status State::CheckNotSuspended(TableId table) const {
 }
 
 absl::Status State::Impl::CheckNotSuspended(TableId table) const {
+  if (const TableRow* row = registry.Find(table); row != nullptr && !row->moving_to.empty()) {
+    return MakeError(ErrorReason::kStoreBusy,
+                     row->name.ToString() + " is being moved to " + row->moving_to +
+                         "; try again, and if this lasts, mount the warehouse and restart skepd",
+                     {{"table", row->name.ToString()}});
+  }
   const auto it = suspended.find(table);
   return it == suspended.end() ? absl::OkStatus() : it->second.why;
 }

@@ -268,6 +268,19 @@ void RecordFiles(State::Impl& s,
   }
 }
 
+// Without the partitions that are only added. `declared` is as for RecordFiles.
+std::set<Write> RowWrites(const OpenTxn& txn,
+                          const CommitTxn& command,
+                          const std::vector<DeclaredTable>& declared,
+                          std::set<Write> writes) {
+  for (size_t i = 0; i < declared.size(); ++i) {
+    if (!command.write_set[i].partitions_only || !txn.write_ids.Of(declared[i].table).is_none())
+      continue;
+    for (const Write& write : declared[i].writes) writes.erase(write);
+  }
+  return writes;
+}
+
 bool Rebuilds(const CommitTxn& command, const TableName& view) {
   const auto by_alteration = [&](const TableAlteration& alteration) {
     return alteration.table == view && !alteration.built_from.empty();
@@ -423,6 +436,8 @@ absl::StatusOr<CommittedTxn> State::Commit(const CommitTxn& command, Now now, Un
   SKEP_RETURN_IF_ERROR(CheckOnlyRebuildsWriteViews(s.registry, *txn, command, writes));
   SKEP_ASSIGN_OR_RETURN(const Alterations alterations,
                         Alterations::Check(s, txn->row, command.alterations, writes));
+  const std::set<Write> new_partitions = NewPartitionsOf(s.registry, *txn, declared, writes);
+  writes = RowWrites(*txn, command, declared, std::move(writes));
   absl::Status refusal = Refusal(s, txn->row, writes);
   if (refusal.ok()) refusal = Refusal(s, txn->row, alterations.ConflictingAs());
   if (refusal.ok()) refusal = CompareProperties(s.registry, id, command.properties);
@@ -445,7 +460,6 @@ absl::StatusOr<CommittedTxn> State::Commit(const CommitTxn& command, Now now, Un
   }
   const TxnType type = txn->row.type;
   std::vector<TableCommit> told = s.TablesOfCommit(*txn, writes);
-  const std::set<Write> new_partitions = NewPartitionsOf(s.registry, *txn, declared, writes);
   for (const Write& write : new_partitions) {
     s.registry.AddPartition(write.table, directories.Of(write), unit);
   }

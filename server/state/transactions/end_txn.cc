@@ -7,6 +7,16 @@
 #include "storage/base/check.h"
 
 namespace skep::state {
+namespace {
+
+void RememberCommit(State::Impl& s, const OpenTxn& txn, const Unit& unit) {
+  const TxnId highest(s.txns.next().value() - 1);
+  if (txn.write_ids.empty()) s.recent_commits.Add({unit.seq(), txn.row.id, highest, {}, {}});
+  for (const auto& [table, write_id] : txn.write_ids.all())
+    s.recent_commits.Add({unit.seq(), txn.row.id, highest, table, write_id});
+}
+
+}  // namespace
 
 bool State::Impl::IsCommitted(TxnId id) const {
   return txns.WasGivenOut(id) && txns.Find(id) == nullptr && !txns.CauseOf(id) && !txns.IsLost(id);
@@ -97,6 +107,7 @@ void State::Impl::EndTxn(TxnId id, const Ending& ending, Now now, Unit& unit) {
                       unit);
     if (!committed && registry.Find(table) != nullptr) changes.Record(table, "", unit.seq());
   }
+  if (committed && options.serves_trino) RememberCommit(*this, *txn, unit);
   if (!txn->components.empty()) unit.Add(EraseComponents{id});
   if (!committed) {
     for (const ComponentRow& component : txn->components.Rows(id)) {

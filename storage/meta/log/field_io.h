@@ -17,6 +17,7 @@
 #include "storage/meta/words.h"
 #include "storage/model/catalog_json.h"
 #include "storage/model/ids.h"
+#include "storage/model/rows.h"
 
 namespace skep::meta {
 
@@ -74,6 +75,7 @@ class FieldWriter {
   void Write(const std::array<uint8_t, 16>& bytes) {
     out_.append(reinterpret_cast<const char*>(bytes.data()), bytes.size());
   }
+  void Write(const Blob& blob) { Write(blob.bytes); }
   void Write(const std::vector<int64_t>& ids);
   void Write(const Properties& properties);
   void Write(const TableSchema& schema);
@@ -191,6 +193,7 @@ class FieldReader {
     }
   }
   void Read(std::array<uint8_t, 16>& bytes);
+  void Read(Blob& blob) { Read(blob.bytes); }
   void Read(std::vector<int64_t>& ids);
   void Read(Properties& properties);
   void Read(TableSchema& schema);

@@ -68,6 +68,8 @@ inline constexpr uint8_t kTagOf<Put<UnrecordedRow>> = 21;
 template <>
 inline constexpr uint8_t kTagOf<Put<RetiredLocationRow>> = 22;
 template <>
+inline constexpr uint8_t kTagOf<Put<AttachmentRow>> = 23;
+template <>
 inline constexpr uint8_t kTagOf<EraseTxn> = 33;
 template <>
 inline constexpr uint8_t kTagOf<EraseAbortedTxns> = 34;
@@ -105,6 +107,8 @@ template <>
 inline constexpr uint8_t kTagOf<EraseUnrecorded> = 50;
 template <>
 inline constexpr uint8_t kTagOf<EraseRetiredLocation> = 51;
+template <>
+inline constexpr uint8_t kTagOf<EraseAttachment> = 52;
 
 using ReadEffect = void (*)(FieldReader&, Effects&);
 

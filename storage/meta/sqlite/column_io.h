@@ -18,6 +18,7 @@
 #include "storage/meta/words.h"
 #include "storage/model/catalog_json.h"
 #include "storage/model/ids.h"
+#include "storage/model/rows.h"
 
 namespace skep::meta {
 
@@ -77,6 +78,10 @@ class ColumnBinder {
   }
   void Bind(const std::array<uint8_t, 16>& bytes) {
     Keep(sqlite3_bind_blob64(statement_, ++index_, bytes.data(), bytes.size(), SQLITE_STATIC));
+  }
+  void Bind(const Blob& blob) {
+    Keep(sqlite3_bind_blob64(
+        statement_, ++index_, blob.bytes.data(), blob.bytes.size(), SQLITE_STATIC));
   }
   void Bind(const TableSchema& schema) { BindJson(ToJson(schema)); }
   void Bind(const Properties& properties) { BindJson(ToJson(properties)); }
@@ -139,6 +144,7 @@ class ColumnReader {
     id = StrongId<Tag>(Int());
   }
   void Read(std::string_view, std::string& text) { text = Text(); }
+  void Read(std::string_view, Blob& blob) { blob.bytes = Text(); }
   template <class Enum>
   requires std::is_enum_v<Enum>
   void Read(std::string_view name, Enum& value) {

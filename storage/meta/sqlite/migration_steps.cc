@@ -291,6 +291,21 @@ ALTER TABLE partitions ADD COLUMN format TEXT;
 ALTER TABLE partitions ADD COLUMN properties TEXT NOT NULL DEFAULT '{}';
 )sql";
 
+constexpr std::string_view kAttachments = R"sql(
+ALTER TABLE databases ADD COLUMN location TEXT NOT NULL DEFAULT '';
+ALTER TABLE databases ADD COLUMN owner TEXT NOT NULL DEFAULT '';
+ALTER TABLE databases ADD COLUMN properties TEXT NOT NULL DEFAULT '{}';
+ALTER TABLE tables ADD COLUMN moving_to TEXT NOT NULL DEFAULT '';
+
+CREATE TABLE attachments (
+  table_id INTEGER NOT NULL,
+  scope TEXT NOT NULL,
+  key TEXT NOT NULL,
+  value BLOB NOT NULL,
+  PRIMARY KEY (table_id, scope, key)
+) STRICT, WITHOUT ROWID;
+)sql";
+
 constexpr MigrationStep kSteps[] = {
     {1, "first schema", kFirstSchema},
     {2, "store identity", kStoreIdentity},
@@ -302,6 +317,7 @@ constexpr MigrationStep kSteps[] = {
     {8, "databases and altered tables", kCatalog},
     {9, "files and retired locations", kFiles},
     {10, "views, statistics, constraints and partition storage", kCatalogObjects},
+    {11, "attachments, database definitions and moving tables", kAttachments},
 };
 
 }  // namespace

@@ -66,6 +66,7 @@ absl::StatusOr<StoredState> ReadState(Database& db) {
                                          DroppedTableRow,
                                          PartitionRow,
                                          RetiredLocationRow,
+                                         AttachmentRow,
                                          FileRow,
                                          UnrecordedRow,
                                          WriteIdRow,

@@ -62,6 +62,7 @@ std::vector<std::string> SqlOf(const EraseDatabase&) {
 std::vector<std::string> SqlOf(const EraseTable&) {
   return DeleteFrom({kTableOf<TableRow>,
                      kTableOf<PartitionRow>,
+                     kTableOf<AttachmentRow>,
                      kTableOf<FileRow>,
                      kTableOf<UnrecordedRow>,
                      kTableOf<WriteIdRow>,
@@ -79,6 +80,9 @@ std::vector<std::string> SqlOf(const ErasePartition&) {
 }
 std::vector<std::string> SqlOf(const EraseRetiredLocation&) {
   return DeleteFrom({kTableOf<RetiredLocationRow>}, "location = ?1");
+}
+std::vector<std::string> SqlOf(const EraseAttachment&) {
+  return DeleteFrom({kTableOf<AttachmentRow>}, "table_id = ?1 AND scope = ?2 AND key = ?3");
 }
 std::vector<std::string> SqlOf(const EraseFile&) {
   return DeleteFrom({kTableOf<FileRow>}, "table_id = ?1 AND partition_name = ?2 AND path = ?3");

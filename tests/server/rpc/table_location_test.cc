@@ -92,12 +92,14 @@ TEST_F(TableLocationTest, EverythingElseIsRefusedWithThePathAndTheRoots) {
 }
 
 TEST_F(TableLocationTest, TheDefaultIsInTheFirstRoot) {
-  EXPECT_THAT(DefaultLocation(roots_, {"sales", "orders"}),
+  EXPECT_THAT(DefaultLocation(roots_, {"sales", "orders"}, ""),
               IsOkAndHolds((dir_ / "w") + "/sales.db/orders"));
+  EXPECT_THAT(DefaultLocation(roots_, {"sales", "orders"}, roots_[1] + "/s"),
+              IsOkAndHolds(roots_[1] + "/s/orders"));
 }
 
 TEST_F(TableLocationTest, WithoutRootsTheKeyIsNamed) {
-  const auto place = DefaultLocation({}, {"sales", "orders"});
+  const auto place = DefaultLocation({}, {"sales", "orders"}, "");
   ASSERT_THAT(place, HasReason(ErrorReason::kLocationNotAllowed));
   EXPECT_THAT(place, testing::HasMessage(::testing::HasSubstr("warehouse.roots")));
   EXPECT_THAT(ResolveLocation(fs_, {}, "/w/t"),

@@ -1,21 +1,14 @@
+#include "server/thrift/methods/lock_methods.h"
+
 #include <algorithm>
-#include <chrono>
 #include <map>
 #include <set>
-#include <string>
 
-#include <fmt/format.h>
-
-#include "server/thrift/handler.h"
+#include "storage/base/text.h"
 #include "storage/model/errors.h"
-
-#include "proto/skep/v1/lock_service.pb.h"
 
 namespace skep::thrift {
 namespace {
-
-// Below the 10 seconds after which Trino gives up on a call.
-constexpr std::chrono::seconds kExclusiveLockTimeout{6};
 
 v1::LockKind KindOf(const hive::LockComponent& component) {
   switch (component.type) {
@@ -32,6 +25,31 @@ v1::LockKind KindOf(const hive::LockComponent& component) {
       return v1::LOCK_KIND_EXCLUSIVE;
   }
   return v1::LOCK_KIND_UNSPECIFIED;
+}
+
+// Corrects what a component says about a table whose kind Hive's locks do not tell.
+void FitToTable(const state::State& state,
+                const hive::LockComponent& given,
+                v1::LockComponent& component) {
+  const v1::LockResource& resource = component.resource();
+  if (resource.table().empty()) return;
+  const TableRow* const table =
+      state.FindTable(TableName{resource.database(), AsciiLower(resource.table())});
+  if (table == nullptr) {
+    if (given.operationType == hive::DataOperationType::SELECT &&
+        resource.database() != "_dummy_database")
+      return;
+    // It is about to be created, which takes effect in one step anyway.
+    component.mutable_resource()->clear_table();
+    component.mutable_resource()->clear_partition();
+    component.set_kind(v1::LOCK_KIND_SHARED_READ);
+    component.clear_operation();
+  } else if (!IsTransactional(table->kind)) {
+    component.clear_operation();
+  } else if (component.operation() == v1::WRITE_OPERATION_UPDATE &&
+             (component.kind() == v1::LOCK_KIND_EXCLUSIVE || !HasRowIds(table->kind))) {
+    component.set_operation(v1::WRITE_OPERATION_OVERWRITE);  // Hive's INSERT OVERWRITE
+  }
 }
 
 template <class Response>
@@ -59,22 +77,7 @@ v1::WriteOperation OperationOf(hive::DataOperationType::type type) {
   }
 }
 
-void Handler::lock(hive::LockResponse& result, const hive::LockRequest& given) {
-  CheckLockedReads(given);
-  AcquireLocks(result, given);
-  if (std::ranges::count(given.component, hive::LockType::EXCLUSIVE, &hive::LockComponent::type) ==
-      0)
-    return;
-  // It fails only if the store does, and then alter_table waits for the lock instead.
-  backend_
-      .Run([&](state::State& state, state::Now, state::Unit&) {
-        shared_.client_locks.Add(state, LockId(result.lockid));
-        return absl::OkStatus();
-      })
-      .IgnoreError();
-}
-
-void Handler::CheckLockedReads(const hive::LockRequest& given) {
+void LockMethods::CheckLockedReads(const hive::LockRequest& given) {
   std::map<TableName, std::set<std::string>> reads;
   for (const hive::LockComponent& component : given.component) {
     const auto table = MakeTableName(DatabaseName(component.dbname), component.tablename);
@@ -86,14 +89,20 @@ void Handler::CheckLockedReads(const hive::LockRequest& given) {
   // The guard checks no roles, so first make sure that the transaction is the caller's.
   v1::HeartbeatTransactionsRequest request;
   request.add_txn_ids(given.txnid);
-  Call<v1::HeartbeatTransactionsResponse>(request);
-  for (const auto& [table, partitions] : reads)
-    Check(shared_.read_guard.CheckLock(TxnId(given.txnid), table, partitions));
+  caller_.Call<v1::HeartbeatTransactionsResponse>(request);
+  for (auto& [table, partitions] : reads) {
+    caller_.CheckMayRead(table.database);
+    // Hive locks the table beside the partitions that it reads.
+    if (caller_.reader() == Reader::kHive && partitions.size() > 1) partitions.erase("");
+    Check(caller_.shared().read_guard.CheckLock(
+        TxnId(given.txnid), table, partitions, caller_.reader()));
+  }
 }
 
 // isDynamicPartitionWrite is ignored, so that the whole table stays in the write set: Trino passes
 // only new partitions to add_dynamic_partitions, not those that it updated.
-void Handler::AcquireLocks(hive::LockResponse& result, const hive::LockRequest& given) {
+void LockMethods::lock(hive::LockResponse& result, const hive::LockRequest& given) {
+  CheckLockedReads(given);
   v1::AcquireLocksRequest request;
   request.set_txn_id(given.txnid);
   request.set_user(given.user);
@@ -107,45 +116,38 @@ void Handler::AcquireLocks(hive::LockResponse& result, const hive::LockRequest& 
     to->set_kind(KindOf(from));
     to->set_operation(OperationOf(from.operationType));
   }
-  const auto response = Call<v1::AcquireLocksResponse>(request);
+  const auto response =
+      caller_.Call<v1::AcquireLocksResponse>(request, [&](const state::State& state, state::Now) {
+        for (int i = 0; i < request.components_size(); ++i)
+          FitToTable(state, given.component[i], *request.mutable_components(i));
+      });
   result.lockid = response.lock_id();
   SetLockState(response, &result);
+  if (std::ranges::count(given.component, hive::LockType::EXCLUSIVE, &hive::LockComponent::type) ==
+      0)
+    return;
+  // It fails only if the store does, and then alter_table waits for the lock instead.
+  caller_
+      .Run([&](state::State& state, state::Now, state::Unit&) {
+        caller_.shared().client_locks.Add(state, LockId(result.lockid));
+        return absl::OkStatus();
+      })
+      .IgnoreError();
 }
 
-void Handler::check_lock(hive::LockResponse& result, const hive::CheckLockRequest& given) {
+void LockMethods::check_lock(hive::LockResponse& result, const hive::CheckLockRequest& given) {
   v1::CheckLockRequest request;
   request.set_lock_id(given.lockid);
   result.lockid = given.lockid;
-  SetLockState(Call<v1::CheckLockResponse>(request), &result);
+  SetLockState(caller_.Call<v1::CheckLockResponse>(request), &result);
   // Trino calls this in a loop without a pause.
-  if (result.state == hive::LockState::WAITING) Pause();
+  if (result.state == hive::LockState::WAITING) caller_.Pause();
 }
 
-void Handler::unlock(const hive::UnlockRequest& given) {
+void LockMethods::unlock(const hive::UnlockRequest& given) {
   v1::ReleaseLockRequest request;
   request.set_lock_id(given.lockid);
-  Call<v1::ReleaseLockResponse>(request);
-}
-
-void Handler::LockExclusively(int64_t txn, const v1::TableName& table) {
-  hive::LockRequest request;
-  request.txnid = txn;
-  hive::LockComponent& component = request.component.emplace_back();
-  component.type = hive::LockType::EXCLUSIVE;
-  component.dbname = table.database();
-  component.tablename = table.table();
-  const auto deadline = environment_.clock.MonoNow() + kExclusiveLockTimeout;
-  hive::LockResponse response;
-  AcquireLocks(response, request);
-  hive::CheckLockRequest check;
-  check.lockid = response.lockid;
-  while (response.state == hive::LockState::WAITING && environment_.clock.MonoNow() < deadline)
-    check_lock(response, check);
-  if (response.state == hive::LockState::ACQUIRED) return;
-  Check(absl::DeadlineExceededError(fmt::format("{}.{} is in use ({}); try again later",
-                                                table.database(),
-                                                table.table(),
-                                                response.errorMessage)));
+  caller_.Call<v1::ReleaseLockResponse>(request);
 }
 
 }  // namespace skep::thrift

@@ -1,0 +1,194 @@
+#include "client/metastore/table_import.h"
+
+#include <algorithm>
+#include <set>
+
+#include <fmt/format.h>
+
+#include "client/metastore/all_write_ids.h"
+#include "client/session/session_impl.h"
+#include "client/session/table_wire.h"
+#include "proto/hive/attachments.h"
+#include "proto/hive/constraint_conversion.h"
+#include "proto/hive/partition_codec.h"
+#include "proto/wire/base_wire.h"
+#include "proto/wire/catalog_wire.h"
+#include "proto/wire/table_wire.h"
+#include "storage/base/counted.h"
+#include "storage/base/status_macros.h"
+#include "storage/model/errors.h"
+#include "storage/model/partition_value.h"
+
+namespace skep::client {
+namespace {
+
+constexpr char kUnfinishedKey[] = "import.unfinished";
+constexpr size_t kPartitionsPerCall = 200;
+constexpr size_t kBytesPerCall = 1 << 20;
+
+}  // namespace
+
+absl::StatusOr<bool> TableImport::IsUnfinished() {
+  v1::GetAttachmentsRequest request;
+  wire::ToProto(row().name, request.mutable_owner());
+  request.set_prefix(kUnfinishedKey);
+  SKEP_ASSIGN_OR_RETURN(const auto found, session_.impl().Call(std::move(request)));
+  return !found.attachments().empty();
+}
+
+absl::Status TableImport::Attach(const Attachments& attachments) {
+  for (size_t next = 0; !dry_run_ && next < attachments.size();) {
+    v1::UpdateTableRequest request;
+    wire::ToProto(row().name, request.mutable_name());
+    for (size_t bytes = 0; bytes < kBytesPerCall && next < attachments.size(); ++next) {
+      wire::ToProto({attachments[next]}, request.mutable_attachments());
+      bytes += request.attachments().rbegin()->ByteSizeLong();
+    }
+    SKEP_RETURN_IF_ERROR(session_.impl().Call(std::move(request)).status());
+  }
+  return absl::OkStatus();
+}
+
+absl::Status TableImport::AddLists(v1::RegisterTableRequest& request) {
+  SKEP_ASSIGN_OR_RETURN(const auto compactions, metastore_.CompactionsOf(row().name));
+  for (const hive::CompactionEntry& entry : compactions) {
+    if (entry.state != hive::kStateInitiated && entry.state != hive::kStateWorking) continue;
+    return MakeError(ErrorReason::kOperationNotAllowed,
+                     fmt::format("the metastore's compaction {0} is {1}; wait for it, or run "
+                                 "ABORT COMPACTIONS {0} in Hive",
+                                 entry.id,
+                                 entry.state));
+  }
+  SKEP_ASSIGN_OR_RETURN(const TxnSnapshot txns, metastore_.GetTxns());
+  SKEP_ASSIGN_OR_RETURN(const WriteIdSnapshot write_ids,
+                        GetAllWriteIds(metastore_, row().name, txns));
+  request.set_valid_txns(FormatTxnList(txns));
+  request.set_valid_write_ids(FormatWriteIdList(write_ids));
+  return absl::OkStatus();
+}
+
+absl::StatusOr<RegisteredTable> TableImport::Define() {
+  v1::CreateTableRequest create = wire::RequestToCreate(row());
+  wire::ToProto({table_.attachment(), {"", kUnfinishedKey, "1"}}, create.mutable_attachments());
+  if (IsTransactional(row().kind)) {
+    v1::InspectTableRequest inspect;
+    v1::RegisterTableRequest& request = *inspect.mutable_request() =
+        wire::RequestToRegister(create);
+    SKEP_RETURN_IF_ERROR(AddLists(request));
+    return dry_run_ ? RegisteredTableOf(session_.impl().Call(inspect))
+                    : RegisteredTableOf(session_.impl().Call(request));
+  }
+  SKEP_RETURN_IF_ERROR(
+      wire::SchemaFromProto(create.columns(), create.partition_columns(), create.bucketing())
+          .status());
+  SKEP_RETURN_IF_ERROR(wire::FromProto(create.properties(), "properties").status());
+  if (!dry_run_) SKEP_RETURN_IF_ERROR(session_.impl().Call(std::move(create)).status());
+  v1::Table described;
+  wire::ToProto(row(), &described);
+  RegisteredTable found;
+  SKEP_ASSIGN_OR_RETURN(found.table, TableDescriptionFromProto(described));
+  return found;
+}
+
+absl::Status TableImport::CopyStatistics(const std::vector<std::string>& partitions) {
+  std::vector<std::string> columns;
+  for (const Column& column : row().schema.columns) columns.push_back(column.name);
+  SKEP_ASSIGN_OR_RETURN(auto all, metastore_.GetStatistics(row().name, partitions, columns));
+  Attachments attachments;
+  for (auto& [partition, statistics] : all) {
+    for (hive::ColumnStatisticsObj& column : statistics)
+      attachments.push_back(hive::AttachmentOf(partition, "", std::move(column)));
+  }
+  return Attach(attachments);
+}
+
+// A transactional table got its partitions from its directories.
+absl::Status TableImport::StorePartitions(const std::vector<StoredPartition>& partitions,
+                                          Attachments attachments) {
+  if (partitions.empty()) return absl::OkStatus();
+  std::vector<std::string> names;
+  v1::SetPartitionsRequest request;
+  wire::ToProto(row().name, request.mutable_table());
+  for (const StoredPartition& partition : partitions) {
+    names.push_back(partition.name);
+    wire::ToProto(partition, request.add_partitions());
+  }
+  if (!IsTransactional(row().kind))
+    SKEP_RETURN_IF_ERROR(session_.impl().Call(std::move(request)).status());
+  SKEP_RETURN_IF_ERROR(Attach(attachments));
+  return CopyStatistics(names);
+}
+
+absl::StatusOr<int64_t> TableImport::CopyPartitions(bool store) {
+  std::set<std::string> on_disk;
+  if (store && IsTransactional(row().kind)) {
+    SKEP_ASSIGN_OR_RETURN(const auto names, session_.ListPartitions(row().name));
+    on_disk.insert(names.begin(), names.end());
+  }
+  // The same partitions get the same descriptors when an import goes on.
+  hive::PartitionCodec codec(table_, [](const std::string&) { return std::string(); });
+  std::vector<StoredPartition> batch;
+  Attachments attachments;
+  int64_t count = 0;
+  SKEP_RETURN_IF_ERROR(
+      metastore_.ForEachPartition(row().name, [&](const hive::Partition& source) -> absl::Status {
+        ++count;
+        Attachments own;
+        SKEP_ASSIGN_OR_RETURN(StoredPartition partition, codec.ToCatalog(source, own));
+        SKEP_ASSIGN_OR_RETURN(const PartitionSpec spec, ParsePartition(partition.name));
+        SKEP_RETURN_IF_ERROR(CheckPartitionValues(spec, row().schema.partition_columns));
+        if (!store || (IsTransactional(row().kind) && !on_disk.contains(partition.name)))
+          return absl::OkStatus();
+        batch.push_back(std::move(partition));
+        attachments.insert(attachments.end(), own.begin(), own.end());
+        if (batch.size() < kPartitionsPerCall) return absl::OkStatus();
+        return StorePartitions(std::exchange(batch, {}), std::exchange(attachments, {}));
+      }));
+  SKEP_RETURN_IF_ERROR(StorePartitions(batch, std::move(attachments)));
+  return count;
+}
+
+absl::StatusOr<RegisteredTable> TableImport::Copy(bool exists) {
+  const bool partitioned = !row().schema.partition_columns.empty();
+  int64_t listed = 0;
+  if (partitioned) {
+    SKEP_ASSIGN_OR_RETURN(listed, CopyPartitions(/*store=*/false));
+  }
+  RegisteredTable found{.partitions = listed, .notes = {"an earlier import of it was completed"}};
+  if (!exists) {
+    SKEP_ASSIGN_OR_RETURN(found, Define());
+  }
+  if (!IsTransactional(row().kind)) found.partitions = listed;
+  if (found.partitions != listed && partitioned) {
+    found.notes.push_back(fmt::format(
+        "the metastore lists {}, and Skep reads the {} on disk; compare SHOW PARTITIONS",
+        Counted(listed, "partition"),
+        found.partitions));
+  }
+  if (dry_run_ || row().kind == TableKind::kView) return found;
+  SKEP_RETURN_IF_ERROR(partitioned ? CopyPartitions(/*store=*/true).status()
+                                   : CopyStatistics({""}));
+  return found;
+}
+
+absl::Status TableImport::CopyConstraints(bool foreign_keys) {
+  if (row().kind == TableKind::kView || dry_run_) return absl::OkStatus();
+  if (!foreign_keys) {
+    SKEP_ASSIGN_OR_RETURN(const auto all, metastore_.GetConstraints(row().name));
+    table_.row.constraints = hive::FromThrift(all);
+  }
+  for (const TableConstraint& constraint : row().constraints) {
+    if ((constraint.kind == TableConstraint::Kind::kForeignKey) != foreign_keys) continue;
+    v1::UpdateTableRequest request;
+    wire::ToProto(row().name, request.mutable_name());
+    wire::ToProto(constraint, request.add_add_constraints());
+    const absl::Status status = session_.impl().Call(std::move(request)).status();
+    if (ReasonOf(status) != ErrorReason::kAlreadyExists)
+      SKEP_RETURN_IF_ERROR(Annotate(status, "constraint " + constraint.name));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status TableImport::Finish() { return Attach({{"", kUnfinishedKey, ""}}); }
+
+}  // namespace skep::client

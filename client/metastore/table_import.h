@@ -1,0 +1,56 @@
+#pragma once
+
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <absl/status/statusor.h>
+
+#include "proto/hive/catalog_table.h"
+#include "proto/metastore/metastore_client.h"
+#include "skep/session.h"
+
+#include "proto/skep/v1/table_service.pb.h"
+
+namespace skep::client {
+
+// Copies one table or view with its partitions, statistics and constraints. That takes several
+// calls, so the table is marked until the last, and an import that was cut short can go on. A dry
+// run reads and checks all that it can, and changes nothing.
+class TableImport {
+ public:
+  // `session` and `metastore` must outlive this.
+  TableImport(Session& session,
+              hive::MetastoreClient& metastore,
+              hive::CatalogTable table,
+              bool dry_run)
+      : session_(session), metastore_(metastore), table_(std::move(table)), dry_run_(dry_run) {}
+
+  const TableRow& row() const { return table_.row; }
+
+  // Of a table that Skep has under this name.
+  absl::StatusOr<bool> IsUnfinished();
+  // `exists` if it is unfinished.
+  absl::StatusOr<RegisteredTable> Copy(bool exists);
+  // Call these after Copy, each for all tables before the next: a foreign key needs its parent's
+  // key.
+  absl::Status CopyConstraints(bool foreign_keys);
+  absl::Status Finish();
+
+ private:
+  absl::StatusOr<RegisteredTable> Define();
+  absl::Status AddLists(v1::RegisterTableRequest& request);
+  // With `store` false it only checks them. Returns their number.
+  absl::StatusOr<int64_t> CopyPartitions(bool store);
+  absl::Status StorePartitions(const std::vector<StoredPartition>& partitions,
+                               Attachments attachments);
+  absl::Status CopyStatistics(const std::vector<std::string>& partitions);
+  absl::Status Attach(const Attachments& attachments);
+
+  Session& session_;
+  hive::MetastoreClient& metastore_;
+  hive::CatalogTable table_;
+  bool dry_run_;
+};
+
+}  // namespace skep::client

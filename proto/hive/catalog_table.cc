@@ -1,0 +1,277 @@
+#include "proto/hive/catalog_table.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "proto/hive/attachments.h"
+#include "proto/hive/table_conversion.h"
+#include "storage/base/status_macros.h"
+#include "storage/base/text.h"
+#include "storage/model/errors.h"
+#include "storage/model/hive_storage.h"
+#include "storage/model/known_properties.h"
+
+namespace skep::hive {
+namespace {
+
+constexpr char kPurgeProperty[] = "external.table.purge";
+constexpr char kTranslatedProperty[] = "TRANSLATED_TO_EXTERNAL";
+constexpr size_t kLargeParameter = 32 << 10;
+constexpr int32_t kMostBuckets = 4095;
+
+bool IsTrue(const Properties& properties, std::string_view key) {
+  return AsciiEqualsIgnoreCase(PropertyIgnoreCase(properties, key), "true");
+}
+
+// Returns whether all are as given. A table needs a column, although a SerDe may supply them.
+bool MakeReadable(std::vector<FieldSchema>& fields) {
+  bool readable = !fields.empty();
+  if (fields.empty()) fields.emplace_back().name = "_col0";
+  for (FieldSchema& field : fields) {
+    if (ColumnsOf({field}).ok()) continue;
+    field.type = "string";
+    readable = false;
+  }
+  return readable;
+}
+
+bool HasUsableBuckets(const StorageDescriptor& sd) {
+  const auto is_column = [&](const std::string& name) {
+    return std::ranges::any_of(
+        sd.cols, [&](const FieldSchema& one) { return AsciiEqualsIgnoreCase(one.name, name); });
+  };
+  return sd.numBuckets <= kMostBuckets && !sd.bucketCols.empty() &&
+         std::ranges::all_of(sd.bucketCols, is_column);
+}
+
+absl::StatusOr<TableRow> ViewRowOf(Table view) {
+  TableRow row{
+      .kind = TableKind::kView, .format = FileFormat::kOther, .properties = view.parameters};
+  SKEP_ASSIGN_OR_RETURN(row.name, MakeTableName(view.dbName, view.tableName));
+  MakeReadable(view.sd.cols);
+  SKEP_ASSIGN_OR_RETURN(row.schema.columns, ColumnsOf(view.sd.cols));
+  // Trino keeps its views in the original text, and a comment in the expanded one.
+  const bool original = view.viewExpandedText.empty() || view.parameters.contains("presto_view");
+  row.view = {original ? view.viewOriginalText : view.viewExpandedText, row.name.database};
+  return row;
+}
+
+absl::StatusOr<TableRow> ExternalRowOf(Table table) {
+  const Properties parameters = table.parameters;
+  const bool readable = MakeReadable(table.sd.cols) && !HasOwnMetadata(parameters) &&
+                        !table.sd.storedAsSubDirectories;
+  std::erase_if(table.parameters, [](const auto& one) {
+    return AsciiEqualsIgnoreCase(one.first, "storage_handler");
+  });
+  table.sd.storedAsSubDirectories = false;
+  if (!HasUsableBuckets(table.sd)) table.sd.numBuckets = -1;
+  SKEP_ASSIGN_OR_RETURN(TableRow row, FromThrift(table));
+  row.properties.insert(parameters.begin(), parameters.end());
+  if (!readable) row.format = FileFormat::kOther;
+  if (!table.partitionKeys.empty()) row.properties.emplace(kPartitionsProperty, "catalog");
+  return row;
+}
+
+// Moves what is no use to Skep, or too large for a property, from the row to `kept`.
+void SplitParameters(TableRow& row, Properties& kept) {
+  const Properties given = std::exchange(kept, {});
+  EraseStatistics(&row.properties);
+  std::erase_if(row.properties, [](const auto& one) {
+    return one.second.size() > kLargeParameter || one.first.starts_with("spark.sql.statistics.");
+  });
+  for (const auto& [key, value] : given) {
+    if (!row.properties.contains(key)) kept.emplace(key, value);
+  }
+  if (IsTransactional(row.kind)) MarkStatisticsAsEstimates(kept);
+}
+
+// Returns false, and empties `given`, if the columns would come back as they are.
+bool KeepIfDifferent(std::vector<FieldSchema>& given, const std::vector<Column>& columns) {
+  for (FieldSchema& field : given) field.name = AsciiLower(field.name);
+  if (given != FieldsOf(columns)) return true;
+  given.clear();
+  return false;
+}
+
+// The kept fields, unless the columns have since been changed by another way.
+std::vector<FieldSchema> FieldsToShow(const std::vector<FieldSchema>& kept,
+                                      bool is_set,
+                                      const std::vector<Column>& columns) {
+  if (!is_set) return FieldsOf(columns);
+  std::vector<FieldSchema> readable = kept;
+  MakeReadable(readable);
+  const auto meant = ColumnsOf(readable);
+  return columns.empty() || (meant.ok() && *meant == columns) ? kept : FieldsOf(columns);
+}
+
+void RestoreParameters(const CatalogTable& table, Table& result) {
+  const TableRow& row = table.row;
+  Properties parameters = row.properties;
+  Properties& serde = result.sd.serdeInfo.parameters;
+  for (const std::string& key : table.fields.derivedProperties) {
+    // It may have been changed or removed with skepctl.
+    const auto property = parameters.extract(key);
+    if (!serde.contains(key)) continue;
+    if (property.empty()) {
+      serde.erase(key);
+    } else {
+      serde[key] = property.mapped();
+    }
+  }
+  parameters.merge(result.parameters);
+  if (IsTransactional(row.kind)) {
+    parameters.emplace("transactional", "true");
+    parameters.emplace("transactional_properties", HasRowIds(row.kind) ? "default" : "insert_only");
+  }
+  result.__set_parameters(parameters);
+  // Spark reads from this path, and the directory may have moved.
+  if (WasTranslated(row) && serde.contains("path")) serde["path"] = result.sd.location;
+}
+
+// Of a table that no engine has defined.
+Table DefaultFieldsOf(const TableRow& row) {
+  Table table = ToThrift(row);
+  EraseStatistics(&table.parameters);
+  table.parameters["transient_lastDdlTime"] = std::to_string(table.createTime);
+  if (row.kind != TableKind::kView) return table;
+  table.parameters = row.properties;
+  table.sd.__isset.location = false;
+  table.__set_tableType(TableTypeOf(row.kind));
+  table.__set_viewOriginalText(row.view.value_or(ViewDefinition()).query);
+  table.__set_viewExpandedText(table.viewOriginalText);
+  return table;
+}
+
+}  // namespace
+
+Attachment CatalogTable::attachment() const { return {"", kFieldsKey, Encode(fields)}; }
+
+Attachment CatalogDatabase::attachment() const { return {"", kFieldsKey, Encode(fields)}; }
+
+std::string TableTypeOf(TableKind kind) {
+  return kind == TableKind::kView ? "VIRTUAL_VIEW"
+         : IsTransactional(kind)  ? "MANAGED_TABLE"
+                                  : "EXTERNAL_TABLE";
+}
+
+bool OwnsFiles(const TableRow& table) {
+  return table.kind == TableKind::kExternal && IsTrue(table.properties, kPurgeProperty);
+}
+
+bool WasTranslated(const TableRow& table) {
+  return OwnsFiles(table) && IsTrue(table.properties, kTranslatedProperty);
+}
+
+bool HasOwnMetadata(const Properties& properties) {
+  return !PropertyIgnoreCase(properties, "storage_handler").empty() ||
+         properties.contains("metadata_location");
+}
+
+void MarkStatisticsAsEstimates(Properties& parameters) {
+  parameters.erase("COLUMN_STATS_ACCURATE");
+}
+
+absl::StatusOr<CatalogTable> ToCatalog(Table table) {
+  if (table.tableType == "MATERIALIZED_VIEW") {
+    return MakeError(
+        ErrorReason::kNotSupported,
+        "Skep does not keep Hive's materialized views; create this one with skepctl sql",
+        {{"what", "materialized views of Hive"}});
+  }
+  const bool is_view = table.tableType == "VIRTUAL_VIEW";
+  const bool transactional = !is_view && IsTrue(table.parameters, "transactional");
+  if (!is_view && !transactional && table.tableType != "EXTERNAL_TABLE" &&
+      !IsTrue(table.parameters, "EXTERNAL")) {
+    for (const char* key : {"EXTERNAL", kPurgeProperty, kTranslatedProperty})
+      table.parameters[key] = "TRUE";
+  }
+  CatalogTable result;
+  TableRow& row = result.row;
+  SKEP_ASSIGN_OR_RETURN(row,
+                        is_view         ? ViewRowOf(table)
+                        : transactional ? FromThrift(table)
+                                        : ExternalRowOf(table));
+  if (row.kind == TableKind::kExternal && !IsTrue(table.parameters, "EXTERNAL"))
+    table.parameters["EXTERNAL"] = "TRUE";
+  const Properties given = table.parameters;
+  SplitParameters(row, table.parameters);
+  for (const auto& [key, value] : row.properties) {
+    if (!given.contains(key)) result.fields.derivedProperties.insert(key);
+  }
+  result.fields.__isset.derivedProperties = true;
+  table.sd.__isset.cols = KeepIfDifferent(table.sd.cols, row.schema.columns);
+  table.sd.__isset.location = false;
+  auto& is_set = table.__isset;
+  is_set.partitionKeys = KeepIfDifferent(table.partitionKeys, row.schema.partition_columns);
+  is_set.parameters = is_set.sd = true;
+  is_set.tableName = is_set.dbName = is_set.tableType = is_set.catName = is_set.id = false;
+  is_set.writeId = is_set.colStats = is_set.temporary = false;
+  result.fields.__set_table(table);
+  return result;
+}
+
+void FillUnsetFields(StorageDescriptor& sd) {
+  auto& own = sd.__isset;
+  own.compressed = own.numBuckets = own.bucketCols = own.sortCols = own.parameters = true;
+  own.skewedInfo = own.storedAsSubDirectories = sd.serdeInfo.__isset.parameters = true;
+  auto& skew = sd.skewedInfo.__isset;
+  skew.skewedColNames = skew.skewedColValues = skew.skewedColValueLocationMaps = true;
+}
+
+Table FromCatalog(const CatalogTable& table) {
+  const TableRow& row = table.row;
+  Table result = table.fields.__isset.table ? table.fields.table : DefaultFieldsOf(row);
+  if (table.fields.__isset.table) {
+    result.__set_tableName(row.name.table);
+    result.__set_dbName(row.name.database);
+    result.__set_tableType(TableTypeOf(row.kind));
+    result.__set_catName("hive");
+    result.__set_id(row.id.value());
+    if (result.createTime == 0) result.__set_createTime(SecondsOf(row.create_time));
+    result.sd.__set_cols(FieldsToShow(result.sd.cols, result.sd.__isset.cols, row.schema.columns));
+    result.__set_partitionKeys(FieldsToShow(
+        result.partitionKeys, result.__isset.partitionKeys, row.schema.partition_columns));
+    if (!row.location.empty()) result.sd.__set_location(LocationUri(row.location));
+    RestoreParameters(table, result);
+  }
+  FillUnsetFields(result.sd);
+  if (row.statistics) result.parameters.emplace("numRows", std::to_string(row.statistics->rows));
+  return result;
+}
+
+absl::StatusOr<CatalogDatabase> ToCatalog(Database database) {
+  constexpr int32_t kRemote = 2;
+  if (database.type == kRemote) {
+    return MakeError(ErrorReason::kNotSupported,
+                     "Skep has no data connectors, and so no remote databases",
+                     {{"what", "remote databases"}});
+  }
+  CatalogDatabase result{{.comment = database.description,
+                          .location = PathOfLocation(database.locationUri),
+                          .owner = database.ownerName,
+                          .properties = database.parameters}};
+  SKEP_ASSIGN_OR_RETURN(result.row.name, MakeDatabaseName(database.name));
+  auto& is_set = database.__isset;
+  is_set.name = is_set.locationUri = is_set.parameters = is_set.ownerName = is_set.catalogName =
+      false;
+  is_set.description = is_set.description && database.description.empty();
+  result.fields = std::move(database);
+  return result;
+}
+
+Database FromCatalog(const CatalogDatabase& database) {
+  const DatabaseRow& row = database.row;
+  Database result = database.fields;
+  result.__set_name(row.name);
+  result.__set_catalogName("hive");
+  result.__set_parameters(row.properties);
+  if (!row.comment.empty()) result.__set_description(row.comment);
+  if (!row.location.empty()) result.__set_locationUri(LocationUri(row.location));
+  if (!row.owner.empty()) result.__set_ownerName(row.owner);
+  if (!result.__isset.ownerType) result.__set_ownerType(PrincipalType::USER);
+  result.__set_type(1);
+  return result;
+}
+
+}  // namespace skep::hive

@@ -1,0 +1,55 @@
+#pragma once
+
+// Any table, view or database that an engine defines, split into what Skep understands and what it
+// only keeps, so that it comes back unchanged.
+
+#include <string>
+#include <string_view>
+
+#include <absl/status/statusor.h>
+
+#include "proto/hive/hive_types.h"
+#include "storage/model/rows.h"
+
+namespace skep::hive {
+
+struct CatalogTable {
+  TableRow row;
+  TableFields fields = {};  // empty for a table that no engine has defined or altered
+
+  Attachment attachment() const;
+};
+
+// As in Hive 4, a managed table that is not transactional becomes an external one that owns its
+// files. One that Skep could misread gets the format kOther, and a type that it does not know
+// becomes a string. Errors: kNotSupported for a materialized view; those of FromThrift.
+absl::StatusOr<CatalogTable> ToCatalog(Table table);
+Table FromCatalog(const CatalogTable& table);
+// As Hive's metastore does. Its clients expect an empty list or map, and never null.
+void FillUnsetFields(StorageDescriptor& sd);
+// VIRTUAL_VIEW, EXTERNAL_TABLE or MANAGED_TABLE.
+std::string TableTypeOf(TableKind kind);
+
+// Whether it is an external table whose files go when it is dropped.
+bool OwnsFiles(const TableRow& table);
+// Whether it is such a table because it was created as a managed one.
+bool WasTranslated(const TableRow& table);
+// Whether its files are Iceberg's or a storage handler's, which refer to them by their paths.
+bool HasOwnMetadata(const Properties& properties);
+
+// Removes the claim that statistics are exact. Hive answers count(*) from those of a transactional
+// table, and Skep's own writers do not update them.
+void MarkStatisticsAsEstimates(Properties& parameters);
+
+struct CatalogDatabase {
+  DatabaseRow row;
+  Database fields = {};
+
+  Attachment attachment() const;
+};
+
+// Errors: kNotSupported for a remote database.
+absl::StatusOr<CatalogDatabase> ToCatalog(Database database);
+Database FromCatalog(const CatalogDatabase& database);
+
+}  // namespace skep::hive

@@ -1,0 +1,32 @@
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "server/state/state.h"
+
+namespace skep::state {
+
+// The attachments of all databases, tables and partitions. `scope` is as in AttachmentRow. Confined
+// to the loop thread.
+class AttachmentMap {
+ public:
+  std::string_view Find(TableId table, const std::string& scope, const std::string& key) const;
+  Attachments WithPrefix(TableId table, const std::string& scope, const std::string& prefix) const;
+
+  void Apply(TableId table, const Attachments& changes, Unit& unit);
+  void Apply(const std::string& database, const Attachments& changes, Unit& unit);
+  void EraseAll(TableId table, const std::string& scope, Unit& unit);
+  // Has no effects, because EraseTable covers these rows.
+  void ForgetTable(TableId table);
+
+  void Load(const StoredState& stored) { values_ = stored.attachments; }
+  void Store(StoredState& out) const { out.attachments = values_; }
+
+ private:
+  void Set(TableId table, const std::string& scope, const Attachment& change, Unit& unit);
+
+  decltype(StoredState::attachments) values_;
+};
+
+}  // namespace skep::state

@@ -1,0 +1,71 @@
+// Who uses a directory, and moving a table to another one.
+
+#include <algorithm>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "server/state/errors.h"
+#include "server/state/impl.h"
+#include "storage/base/status_macros.h"
+#include "storage/model/known_properties.h"
+
+namespace skep::state {
+
+bool State::AwaitsDroppedTable(const std::string& location) const {
+  return std::ranges::any_of(impl_->registry.dropped(), [&](const auto& entry) {
+    return IsInside(location, entry.second.location);
+  });
+}
+
+int State::UsersOf(const std::string& directory) const {
+  return impl_->registry.UsersOf(directory);
+}
+
+WriteId State::FirstWriteIdAt(const std::string& location) const {
+  return impl_->retired.FirstWriteIdAt(location);
+}
+
+bool State::IsRetired(const std::string& location) const {
+  return impl_->retired.Contains(location);
+}
+
+absl::Status State::BeginMove(TableId table, const std::string& target, Unit& unit) {
+  Impl& s = *impl_;
+  const TableRow* const found = s.registry.Find(table);
+  if (found == nullptr) return absl::NotFoundError("the table was dropped");
+  SKEP_RETURN_IF_ERROR(s.CheckNotSuspended(table));
+  if (ForbidsCleanup(found->properties))
+    return TableMayNot(found->name, "move", "it has NO_CLEANUP=true");
+  if (s.registry.UsersOf(found->location) != 1)
+    return TableMayNot(found->name, "move", "other tables or partitions use its directory");
+  SKEP_RETURN_IF_ERROR(CheckFree({}, target));
+  TableRow row = *found;
+  row.moving_to = target;
+  s.registry.Relocate(std::move(row), unit);
+  return absl::OkStatus();
+}
+
+void State::FinishMove(TableId table, bool moved, Unit& unit) {
+  Impl& s = *impl_;
+  const TableRow* const found = s.registry.Find(table);
+  if (found == nullptr || found->moving_to.empty()) return;
+  TableRow row = *found;
+  if (moved) {
+    s.retired.Retire(row, s.write_ids.AbortedOf(table), unit);
+    row.location = row.moving_to;
+  }
+  row.moving_to.clear();
+  s.registry.Relocate(std::move(row), unit);
+}
+
+std::vector<TableRow> State::MovingTables() const {
+  std::vector<TableRow> moving;
+  for (const auto& [name, id] : impl_->registry.names()) {
+    const TableRow& row = *impl_->registry.Find(id);
+    if (!row.moving_to.empty()) moving.push_back(row);
+  }
+  return moving;
+}
+
+}  // namespace skep::state

@@ -1,0 +1,210 @@
+#include "server/thrift/directories.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "server/duties/table_move.h"
+#include "storage/base/log.h"
+#include "storage/base/status_macros.h"
+#include "storage/base/text.h"
+#include "storage/compact/tasks.h"
+#include "storage/fs/location.h"
+#include "storage/model/hive_storage.h"
+#include "storage/table/table_links.h"
+
+namespace skep::thrift {
+namespace {
+
+bool MayChange(const Environment& environment, Text directory) {
+  return std::ranges::any_of(environment.roots, [&](Text root) {
+    return root != directory && fs::IsInside(root, directory) &&
+           (fs::IsUri(root) || !table::HasLinkBelow(environment.fs, root, directory));
+  });
+}
+
+absl::Status RenameDurably(fs::FileSystem& fs, Text from, Text to) {
+  SKEP_RETURN_IF_ERROR(fs.CreateDirectories(fs::ParentPath(to)));
+  SKEP_RETURN_IF_ERROR(fs.RenameNoReplace(from, to));
+  SKEP_RETURN_IF_ERROR(fs.SyncDirectory(fs::ParentPath(to)));
+  return fs.SyncDirectory(fs::ParentPath(from));
+}
+
+void LogKept(Text directory, std::string_view why) {
+  Log(LogLevel::kWarn,
+      "thrift.directory_kept",
+      {{"path", fs::PrintableLocation(directory)}, {"because", std::string(why)}});
+}
+
+absl::Status RemoveLogged(fs::FileSystem& fs, Text directory) {
+  Log(LogLevel::kInfo, "purge.delete", {{"path", directory}});
+  const absl::Status status = fs.RemoveTree(directory);
+  return absl::IsNotFound(status) ? absl::OkStatus() : status;
+}
+
+// Why the files of a partition or table may not be removed; empty if they may. `listed` says
+// whether the catalog still has the partition.
+std::string_view ObstacleToRemoving(Caller& caller,
+                                    const TableRow& table,
+                                    const StoredPartition& partition,
+                                    bool listed) {
+  const std::string directory =
+      PartitionDirectory(table.location, partition.name, partition.storage);
+  if (!MayChange(caller.environment(), directory))
+    return "it is outside the warehouse, or behind a link";
+  if (!partition.name.empty() && fs::IsInside(directory, table.location))
+    return "it holds the whole table";
+  const int own = (fs::IsInside(table.location, directory) ? 1 : 0) +
+                  (listed && !partition.storage.location.empty() ? 1 : 0);
+  const int users =
+      caller.Read([&](const state::State& state) { return state.UsersOf(directory); });
+  if (users > own) return "another table or partition uses it";
+  // A partition without a location of its own is not among the users.
+  const bool borrowed =
+      !partition.storage.location.empty() && fs::IsInside(table.location, directory) &&
+      caller.Read([&](const state::State& state) {
+        const std::string name = directory.substr(table.location.size() + 1);
+        const auto next = state.Partitions(table.name, name, 1).value_or(Strings());
+        return state.HasPartition(table.name, name) ||
+               (!next.empty() && next[0].starts_with(name + "/"));
+      });
+  return borrowed ? "another partition uses it" : "";
+}
+
+}  // namespace
+
+bool IsInWarehouse(const Environment& environment, Text location) {
+  return std::ranges::any_of(environment.roots,
+                             [&](Text root) { return fs::IsInside(root, location); });
+}
+
+std::string DefaultDirectory(Caller& caller, const TableName& name, TableKind kind) {
+  const Environment& environment = caller.environment();
+  const std::optional<hive::CatalogDatabase> database = caller.FindDatabase(name.database);
+  std::string parent = database ? database->row.location : "";
+  if (IsTransactional(kind)) {
+    if (database)
+      parent = fs::NormalizeLocation(database->fields.managedLocationUri).value_or(parent);
+    if (!IsInWarehouse(environment, parent)) parent.clear();
+  }
+  if (parent.empty()) parent = environment.DefaultLocationOf(name.database);
+  return parent.empty() ? "" : fs::JoinPath(parent, name.table);
+}
+
+std::string VacantDirectory(Caller& caller, Text wanted, Vacancy vacancy) {
+  if (wanted.empty()) return wanted;
+  const auto candidate = [&](int version) {
+    return version == 0 ? wanted : fmt::format("{}.v{}", wanted, version);
+  };
+  for (int version = 0;; ++version) {
+    const bool found = caller.Read([&](const state::State& state) {
+      // If a table lies around them all, the caller gets the error that names it.
+      if (!state.CheckFree({}, wanted + ".v0").ok()) return false;
+      while ((vacancy == Vacancy::kNeverUsed && state.IsRetired(candidate(version))) ||
+             !state.CheckFree({}, candidate(version)).ok())
+        ++version;
+      return true;
+    });
+    if (!found) return wanted;
+    if (vacancy == Vacancy::kNoTable || !IsInWarehouse(caller.environment(), wanted) ||
+        !caller.environment().fs.Stat(candidate(version)).ok())
+      return candidate(version);
+  }
+}
+
+TableMove::TableMove(Caller& caller, const TableRow& table, Text wanted)
+    : caller_(caller), table_(table.id), origin_(table.location), location_(table.location) {
+  const Environment& environment = caller.environment();
+  if (fs::IsObjectStore(origin_) || fs::IsObjectStore(wanted) || !MayChange(environment, origin_) ||
+      !environment.fs.Stat(origin_).ok())
+    return;
+  const std::string target = VacantDirectory(
+      caller, wanted, IsTransactional(table.kind) ? Vacancy::kNeverUsed : Vacancy::kNoDirectory);
+  if (MayChange(environment, target)) MoveTo(target);
+}
+
+TableMove::~TableMove() {
+  if (location_ != origin_) MoveTo(origin_);
+}
+
+void TableMove::MoveTo(Text target) {
+  fs::FileSystem& fs = caller_.environment().fs;
+  absl::Status status = caller_.Run([&](state::State& state, state::Now, state::Unit& unit) {
+    return state.BeginMove(table_, target, unit);
+  });
+  if (!status.ok()) return LogKept(location_, MessageOf(status));
+  status = RenameDurably(fs, location_, target);
+  if (!status.ok()) LogKept(location_, MessageOf(status));
+  // If neither can be told or stored, the table stays suspended until the next start.
+  const std::optional<bool> moved = status.ok() ? true : duties::WasMoved(fs, location_, target);
+  if (!moved) return;
+  status = caller_.Run([&](state::State& state, state::Now, state::Unit& unit) {
+    state.FinishMove(table_, *moved, unit);
+    return absl::OkStatus();
+  });
+  if (status.ok() && *moved) location_ = target;
+}
+
+void CreateDirectories(Caller& caller, const Strings& directories) {
+  constexpr size_t kDirectoriesPerThread = 16;
+  constexpr size_t kMostThreads = 32;  // so that their syncs overlap
+  const Environment& environment = caller.environment();
+  const compact::TaskRunner runner{
+      .threads = std::min(directories.size() / kDirectoriesPerThread + 1, kMostThreads),
+      .poll = [] { return absl::OkStatus(); }};
+  Check(runner.Run(directories.size(), [&](const compact::Task& task) {
+    Text directory = directories[task.index];
+    return IsInWarehouse(environment, directory) ? environment.fs.CreateDirectories(directory)
+                                                 : absl::OkStatus();
+  }));
+}
+
+void RemoveDroppedTable(Caller& caller, const TableRow& table) {
+  if (!MayChange(caller.environment(), table.location))
+    return LogKept(table.location, "it is outside the warehouse, or behind a link");
+  // Fails if another table is there, and keeps new ones out meanwhile.
+  const state::ReserveTable reserve{
+      {table.name.database, "(dropped table " + table.id.ToString() + ")"}, table.location};
+  absl::Status status = caller.Run([&](state::State& state, state::Now now, state::Unit& unit) {
+    return state.Reserve(reserve, now, unit);
+  });
+  if (status.ok()) status = RemoveLogged(caller.environment().fs, table.location);
+  if (!status.ok()) LogKept(table.location, MessageOf(status));
+  Check(caller.Run([&](state::State& state, state::Now, state::Unit&) {
+    state.DropReservation(reserve.name);
+    return absl::OkStatus();
+  }));
+}
+
+void RemoveDroppedPartition(Caller& caller,
+                            const TableRow& table,
+                            const StoredPartition& partition) {
+  fs::FileSystem& fs = caller.environment().fs;
+  const std::string directory =
+      PartitionDirectory(table.location, partition.name, partition.storage);
+  if (const auto obstacle = ObstacleToRemoving(caller, table, partition, false); !obstacle.empty())
+    return LogKept(directory, obstacle);
+  if (const absl::Status status = RemoveLogged(fs, directory); !status.ok())
+    return LogKept(directory, MessageOf(status));
+  std::string parent = fs::ParentPath(directory);
+  while (parent != table.location && fs::IsInside(table.location, parent) &&
+         fs.RemoveEmptyDirectory(parent).ok())
+    parent = fs::ParentPath(parent);
+}
+
+void EmptyDirectory(Caller& caller, const TableRow& table, const StoredPartition& partition) {
+  fs::FileSystem& fs = caller.environment().fs;
+  const std::string directory =
+      PartitionDirectory(table.location, partition.name, partition.storage);
+  if (const auto obstacle = ObstacleToRemoving(caller, table, partition, true); !obstacle.empty())
+    Unsupported(fmt::format("empty {}, because {}", fs::PrintableLocation(directory), obstacle),
+                "remove the files yourself");
+  const auto entries = fs.List(directory);
+  if (absl::IsNotFound(entries.status())) return;
+  for (const fs::DirEntry& entry : Check(entries)) {
+    const std::string path = fs::JoinPath(directory, entry.name);
+    Check(entry.kind == fs::EntryKind::kDirectory ? RemoveLogged(fs, path) : fs.RemoveFile(path));
+  }
+}
+
+}  // namespace skep::thrift

@@ -1,0 +1,58 @@
+#pragma once
+
+// What Hive's metastore does to the directories of tables. None of it leaves the warehouse, follows
+// a link, or touches a directory that another table uses. These check no role.
+
+#include <string>
+
+#include "server/thrift/caller.h"
+
+namespace skep::thrift {
+
+bool IsInWarehouse(const Environment& environment, Text location);
+
+// TABLE in its database's directory.
+std::string DefaultDirectory(Caller& caller, const TableName& name, TableKind kind);
+
+enum class Vacancy {
+  kNoTable,      // the catalog has no table there
+  kNoDirectory,  // nor does it exist
+  kNeverUsed,    // nor can the cleaning of an earlier table reach it
+};
+// `wanted`, or else the first of `wanted`.v1, .v2 and so on that is vacant.
+std::string VacantDirectory(Caller& caller, Text wanted, Vacancy vacancy);
+
+// Moves a table's directory to a vacant one, where that can be done in one step, and back on
+// destruction unless Keep is called. Nobody else may be using the table.
+class TableMove {
+ public:
+  TableMove(Caller& caller, const TableRow& table, Text wanted);
+  ~TableMove();
+  TableMove(const TableMove&) = delete;
+  TableMove& operator=(const TableMove&) = delete;
+
+  // Where the table is now.
+  Text location() const { return location_; }
+  void Keep() { origin_ = location_; }
+
+ private:
+  void MoveTo(Text target);
+
+  Caller& caller_;
+  const TableId table_;
+  std::string origin_;
+  std::string location_;
+};
+
+// Creates those that are in the warehouse.
+void CreateDirectories(Caller& caller, const Strings& directories);
+
+// These are for an external table that owns its files, and log what they cannot remove.
+void RemoveDroppedTable(Caller& caller, const TableRow& table);
+void RemoveDroppedPartition(Caller& caller,
+                            const TableRow& table,
+                            const StoredPartition& partition);
+// Removes the files of a partition, or with the empty name of the table. Throws if it may not.
+void EmptyDirectory(Caller& caller, const TableRow& table, const StoredPartition& partition);
+
+}  // namespace skep::thrift

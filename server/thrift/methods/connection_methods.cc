@@ -1,0 +1,35 @@
+#include "server/thrift/methods/connection_methods.h"
+
+#include <chrono>
+
+#include <fmt/format.h>
+
+#include "storage/base/text.h"
+
+namespace skep::thrift {
+
+void ConnectionMethods::set_ugi(Strings& result, Text user, const Strings& groups) {
+  caller_.set_user(user);
+  result = groups;
+}
+
+void ConnectionMethods::get_config_value(std::string& result, Text name, Text fallback) {
+  result = fallback;
+  if (name == "metastore.txn.timeout" || name == "hive.txn.timeout")
+    result = fmt::format(
+        "{}s", std::chrono::floor<std::chrono::seconds>(caller_.environment().txn_timeout).count());
+  if (name == "metastore.default.partition.name" || name == "hive.exec.default.partition.name")
+    result = kDefaultPartitionValue;
+  // With this, Spark reports a filter that fails instead of fetching all partitions.
+  if (name.ends_with("metastore.try.direct.sql")) result = "true";
+}
+
+// The settings that are accepted only choose how Hive's metastore does its work.
+void ConnectionMethods::setMetaConf(Text name, Text /*value*/) {
+  if (!name.ends_with("metastore.expression.proxy") &&
+      !name.ends_with("metastore.client.socket.timeout") &&
+      name.find("metastore.try.direct.sql") == std::string::npos)
+    Unsupported("set " + Printable(name), "leave it unset");
+}
+
+}  // namespace skep::thrift

@@ -1,0 +1,84 @@
+#include "server/thrift/methods/database_methods.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "proto/hive/attachments.h"
+#include "proto/wire/catalog_wire.h"
+#include "server/thrift/directories.h"
+#include "storage/fs/location.h"
+#include "storage/model/errors.h"
+
+namespace skep::thrift {
+
+void DatabaseMethods::get_database(hive::Database& result, Text name) {
+  const hive::CatalogDatabase database = caller_.GetDatabase(name);
+  result = hive::FromCatalog(database);
+  // Trino creates no table in a database whose directory is missing, and says so if this fails.
+  // A missing local root may be an unmounted one.
+  const Environment& environment = caller_.environment();
+  Text location = database.row.location;
+  const auto is_mounted = [&](Text root) {
+    return fs::IsInside(root, location) && (fs::IsUri(root) || environment.fs.Stat(root).ok());
+  };
+  if (std::ranges::any_of(environment.roots, is_mounted))
+    environment.fs.CreateDirectories(location).IgnoreError();
+}
+
+v1::CreateDatabaseRequest DatabaseMethods::DefinitionOf(hive::Database database) const {
+  database.name = DatabaseName(database.name);
+  hive::CatalogDatabase converted = Check(hive::ToCatalog(std::move(database)));
+  if (converted.row.location == caller_.environment().DefaultLocationOf(converted.row.name))
+    converted.row.location.clear();
+  v1::CreateDatabaseRequest request = wire::RequestToCreate(converted.row);
+  wire::ToProto({converted.attachment()}, request.mutable_attachments());
+  return request;
+}
+
+void DatabaseMethods::create_database(const hive::Database& given) {
+  hive::Database database = given;
+  database.__set_createTime(caller_.WallSeconds());
+  const v1::CreateDatabaseRequest request = DefinitionOf(std::move(database));
+  if (request.name() == "default" || !caller_.Call<v1::CreateDatabaseResponse>(request).created())
+    Check(MakeError(ErrorReason::kAlreadyExists, "database " + request.name() + " exists"));
+}
+
+void DatabaseMethods::alter_database(Text name, const hive::Database& given) {
+  const hive::CatalogDatabase current = caller_.GetDatabase(name);
+  if (DatabaseName(given.name) != current.row.name)
+    Unsupported("rename a database", "create another and move the tables there");
+  hive::Database database = given;
+  database.__set_createTime(current.fields.createTime);
+  if (database.locationUri.empty()) database.locationUri = current.row.location;
+  v1::UpdateDatabaseRequest request;
+  request.set_name(current.row.name);
+  *request.mutable_definition() = DefinitionOf(std::move(database));
+  request.mutable_attachments()->Swap(request.mutable_definition()->mutable_attachments());
+  caller_.UpdateDatabase(request);
+}
+
+void DatabaseMethods::drop_database(Text name, bool delete_data, bool cascade) {
+  const DatabaseRow database = caller_.GetDatabase(name).row;
+  if (database.name == "default") Unsupported("drop the database default", "drop its tables");
+  Strings tables;
+  Strings functions;
+  get_all_tables(tables, database.name);
+  get_functions(functions, database.name, "");
+  if (!cascade && (!tables.empty() || !functions.empty())) {
+    Throw<hive::InvalidOperationException>(
+        "database " + database.name + " is not empty: it has " +
+        (tables.empty() ? "the function " + functions[0] : "the table " + tables[0]) +
+        "; drop that first, or use CASCADE");
+  }
+  for (Text table : tables) drop_table(database.name, table, delete_data);
+  v1::DropDatabaseRequest request;
+  request.set_name(database.name);
+  caller_.Call<v1::DropDatabaseResponse>(request);
+  const Environment& environment = caller_.environment();
+  if (delete_data && IsInWarehouse(environment, fs::ParentPath(database.location)) &&
+      caller_.Read([&](const state::State& state) { return state.UsersOf(database.location); }) ==
+          0)
+    environment.fs.RemoveEmptyDirectory(database.location).IgnoreError();
+}
+
+}  // namespace skep::thrift

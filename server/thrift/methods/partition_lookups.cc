@@ -1,0 +1,163 @@
+#include "server/thrift/methods/partition_lookups.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "proto/hive/table_conversion.h"
+#include "server/state/errors.h"
+#include "server/thrift/column_statistics.h"
+#include "storage/base/text.h"
+
+namespace skep::thrift {
+namespace {
+
+using Selection = TablePartitions::Selection;
+
+// `wanted` has values for the first columns. An empty one matches any.
+Selection ByValues(const TableRow& table, const Strings& wanted, int64_t limit) {
+  const std::vector<Column>& columns = table.schema.partition_columns;
+  if (wanted.size() > columns.size()) Check(hive::PartitionNameOf(table, wanted).status());
+  Selection selection{.limit = limit};
+  if (wanted.empty()) return selection;
+  PartitionSpec leading;
+  for (size_t i = 0; i < wanted.size() && !wanted[i].empty(); ++i)
+    leading.values.emplace_back(columns[i].name, wanted[i]);
+  selection.prefix = FormatPartition(leading);
+  selection.matches = [&wanted](Text name) {
+    const Strings values = Check(hive::PartitionValuesOf(name));
+    return std::ranges::equal(wanted,
+                              std::span(values).first(std::min(wanted.size(), values.size())),
+                              [](Text one, Text value) { return one.empty() || one == value; });
+  };
+  return selection;
+}
+
+Selection ByFilter(const TableRow& table, Text filter, int64_t limit) {
+  return Selection::Of(Check(PartitionFilter::Parse(filter, table.schema.partition_columns)),
+                       limit);
+}
+
+Selection ByExpression(const TableRow& table, const hive::PartitionsByExprRequest& given) {
+  const auto filter = PartitionFilter::Decode(given.expr, table.schema.partition_columns);
+  if (!filter.ok()) throw LeftToClient{MessageOf(filter.status())};
+  return Selection::Of(*filter, given.maxParts);
+}
+
+hive::Partition OnlyPartition(Caller& caller, const hive::CatalogTable& table, Text name) {
+  Partitions found = TablePartitions(caller, table).Get({name});
+  if (found.empty()) Check(state::NoSuchPartition(table.row.name, name));
+  return std::move(found.front());
+}
+
+}  // namespace
+
+void PartitionLookups::get_partition_names_ps(
+    Strings& result, Text database, Text table, const Strings& values, int16_t limit) {
+  const hive::CatalogTable found = caller_.GetTable(database, table);
+  result = TablePartitions(caller_, found).Names(ByValues(found.row, values, limit));
+}
+
+// For SHOW PARTITIONS with WHERE, ORDER BY or LIMIT.
+void PartitionLookups::get_partition_names_req(Strings& result,
+                                               const hive::PartitionsByExprRequest& given) {
+  if (!given.order.empty()) Unsupported("sort the names of partitions", "leave out ORDER BY");
+  const hive::CatalogTable found = caller_.GetTable(given.dbName, given.tblName);
+  const bool all = given.expr.size() <= 1;
+  result =
+      TablePartitions(caller_, found)
+          .Names(Selection::Of(
+              all ? PartitionFilter()
+                  : Check(PartitionFilter::Decode(given.expr, found.row.schema.partition_columns)),
+              given.maxParts));
+}
+
+void PartitionLookups::get_partition(hive::Partition& result,
+                                     Text database,
+                                     Text table,
+                                     const Strings& values) {
+  const hive::CatalogTable found = caller_.GetTable(database, table);
+  result = OnlyPartition(caller_, found, Check(hive::PartitionNameOf(found.row, values)));
+}
+
+void PartitionLookups::get_partition_by_name(hive::Partition& result,
+                                             Text database,
+                                             Text table,
+                                             Text name) {
+  result = OnlyPartition(caller_, caller_.GetTable(database, table), PartitionName(name));
+}
+
+void PartitionLookups::get_partitions_ps(
+    Partitions& result, Text database, Text table, const Strings& values, int16_t limit) {
+  const hive::CatalogTable found = caller_.GetTable(database, table);
+  TablePartitions all(caller_, found);
+  result = all.Get(all.Names(ByValues(found.row, values, limit)));
+}
+
+void PartitionLookups::get_partitions_ps_with_auth_req(
+    hive::PartitionList& result, const hive::GetPartitionsPsWithAuthRequest& given) {
+  result.__isset.partitions = true;
+  if (given.__isset.partNames)
+    return get_partitions_by_names(result.partitions, given.dbName, given.tblName, given.partNames);
+  get_partitions_ps(result.partitions, given.dbName, given.tblName, given.partVals, given.maxParts);
+}
+
+void PartitionLookups::get_partitions_by_names(Partitions& result,
+                                               Text database,
+                                               Text table,
+                                               const Strings& names) {
+  const hive::CatalogTable found = caller_.GetTable(database, table);
+  result = TablePartitions(caller_, found).Get(names);
+}
+
+void PartitionLookups::get_partitions_by_names_req(hive::GetPartitionsByNamesResult& result,
+                                                   const hive::GetPartitionsByNamesRequest& given) {
+  const hive::CatalogTable found = caller_.GetTable(given.db_name, given.tbl_name);
+  TablePartitions all(caller_, found);
+  result.partitions = all.Get(given.names);
+  if (!given.get_col_stats) return;
+  const auto statistics = ReadStatistics(caller_, found.row, given.engine, given.names, nullptr);
+  for (hive::Partition& partition : result.partitions) {
+    const auto own = statistics.find(all.NameFor(partition.values));
+    if (own != statistics.end())
+      partition.__set_colStats(StatisticsOf(found.row, given.engine, *own));
+  }
+}
+
+void PartitionLookups::get_partitions_by_filter(
+    Partitions& result, Text database, Text table, Text filter, int16_t limit) {
+  const hive::CatalogTable found = caller_.GetTable(database, table);
+  TablePartitions all(caller_, found);
+  result = all.Get(all.Names(ByFilter(found.row, filter, limit)));
+}
+
+int32_t PartitionLookups::get_num_partitions_by_filter(Text database, Text table, Text filter) {
+  const hive::CatalogTable found = caller_.GetTable(database, table);
+  return static_cast<int32_t>(
+      TablePartitions(caller_, found).Names(ByFilter(found.row, filter, -1)).size());
+}
+
+void PartitionLookups::get_partitions_by_expr(hive::PartitionsByExprResult& result,
+                                              const hive::PartitionsByExprRequest& given) {
+  const hive::CatalogTable found = caller_.GetTable(given.dbName, given.tblName);
+  TablePartitions all(caller_, found);
+  result.partitions = all.Get(all.Names(ByExpression(found.row, given)));
+}
+
+void PartitionLookups::get_partitions_spec_by_expr(hive::PartitionsSpecByExprResult& result,
+                                                   const hive::PartitionsByExprRequest& given) {
+  hive::PartitionsByExprResult plain;
+  get_partitions_by_expr(plain, given);
+  if (plain.partitions.empty()) return;
+  hive::PartitionSpecification& all = result.partitionsSpec.emplace_back();
+  all.__set_dbName(plain.partitions[0].dbName);
+  all.__set_tableName(plain.partitions[0].tableName);
+  all.__set_catName("hive");
+  all.partitionList.partitions = std::move(plain.partitions);
+  all.__isset.partitionList = all.partitionList.__isset.partitions = true;
+}
+
+void PartitionLookups::partition_name_to_vals(Strings& result, Text name) {
+  result = Check(hive::PartitionValuesOf(name));
+}
+
+}  // namespace skep::thrift

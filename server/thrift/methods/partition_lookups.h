@@ -1,0 +1,98 @@
+#pragma once
+
+#include "proto/hive/MetastoreService.h"
+#include "server/thrift/caller.h"
+#include "server/thrift/table_partitions.h"
+
+namespace skep::thrift {
+
+class PartitionLookups : public virtual hive::MetastoreServiceIf {
+ public:
+  explicit PartitionLookups(Caller& caller) : caller_(caller) {}
+
+  void get_partition_names(Strings& result, Text database, Text table, int16_t limit) override {
+    get_partition_names_ps(result, database, table, {}, limit);
+  }
+  void fetch_partition_names_req(Strings& result, const hive::PartitionsRequest& given) override {
+    get_partition_names(result, given.dbName, given.tblName, given.maxParts);
+  }
+  void get_partition_names_ps(
+      Strings& result, Text database, Text table, const Strings& values, int16_t limit) override;
+  void get_partition_names_ps_req(hive::NameList& result,
+                                  const hive::GetPartitionsPsWithAuthRequest& given) override {
+    get_partition_names_ps(
+        result.names, given.dbName, given.tblName, given.partVals, given.maxParts);
+  }
+  void get_partition_names_req(Strings& result,
+                               const hive::PartitionsByExprRequest& given) override;
+
+  void get_partition(hive::Partition& result,
+                     Text database,
+                     Text table,
+                     const Strings& values) override;
+  void get_partition_with_auth(hive::Partition& result,
+                               Text database,
+                               Text table,
+                               const Strings& values) override {
+    get_partition(result, database, table, values);
+  }
+  void get_partition_by_name(hive::Partition& result,
+                             Text database,
+                             Text table,
+                             Text name) override;
+  void get_partition_req(hive::GetPartitionResponse& result,
+                         const hive::GetPartitionRequest& given) override {
+    get_partition(result.partition, given.dbName, given.tblName, given.partVals);
+  }
+
+  void get_partitions(Partitions& result, Text database, Text table, int16_t limit) override {
+    get_partitions_ps(result, database, table, {}, limit);
+  }
+  void get_partitions_with_auth(Partitions& result,
+                                Text database,
+                                Text table,
+                                int16_t limit) override {
+    get_partitions(result, database, table, limit);
+  }
+  void get_partitions_req(hive::PartitionList& result,
+                          const hive::PartitionsRequest& given) override {
+    get_partitions(result.partitions, given.dbName, given.tblName, given.maxParts);
+    result.__isset.partitions = true;
+  }
+  void get_partitions_ps(
+      Partitions& result, Text database, Text table, const Strings& values, int16_t limit) override;
+  void get_partitions_ps_with_auth(Partitions& result,
+                                   Text database,
+                                   Text table,
+                                   const Strings& values,
+                                   int16_t limit) override {
+    get_partitions_ps(result, database, table, values, limit);
+  }
+  void get_partitions_ps_with_auth_req(hive::PartitionList& result,
+                                       const hive::GetPartitionsPsWithAuthRequest& given) override;
+  void get_partitions_by_names(Partitions& result,
+                               Text database,
+                               Text table,
+                               const Strings& names) override;
+  void get_partitions_by_names_req(hive::GetPartitionsByNamesResult& result,
+                                   const hive::GetPartitionsByNamesRequest& given) override;
+  void get_partitions_by_filter(
+      Partitions& result, Text database, Text table, Text filter, int16_t limit) override;
+  void get_partitions_by_filter_req(Partitions& result,
+                                    const hive::GetPartitionsByFilterRequest& given) override {
+    get_partitions_by_filter(result, given.dbName, given.tblName, given.filter, given.maxParts);
+  }
+  int32_t get_num_partitions_by_filter(Text database, Text table, Text filter) override;
+  void get_partitions_by_expr(hive::PartitionsByExprResult& result,
+                              const hive::PartitionsByExprRequest& given) override;
+  void get_partitions_spec_by_expr(hive::PartitionsSpecByExprResult& result,
+                                   const hive::PartitionsByExprRequest& given) override;
+
+  bool partition_name_has_valid_characters() override { return true; }
+  void partition_name_to_vals(Strings& result, Text name) override;
+
+ private:
+  Caller& caller_;
+};
+
+}  // namespace skep::thrift

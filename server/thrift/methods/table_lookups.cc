@@ -1,0 +1,160 @@
+#include "server/thrift/methods/table_lookups.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "proto/hive/attachments.h"
+#include "server/thrift/column_statistics.h"
+#include "server/thrift/filter/filter.h"
+#include "storage/base/text.h"
+
+namespace skep::thrift {
+namespace {
+
+// For the clients of Hive 2 and before, which Spark uses. It would list the table's files, and read
+// aborted, deleted and compacted rows.
+void RefuseIfTransactional(const TableRow& table) {
+  if (!IsTransactional(table.kind)) return;
+  Throw<hive::MetaException>("NOT_SUPPORTED: " + table.name.ToString() +
+                             " is transactional, and this client would read or write its files "
+                             "without a transaction; in Spark, use skep.spark");
+}
+
+}  // namespace
+
+void TableLookups::ForEachTable(Text database,
+                                const std::function<void(const hive::CatalogTable&)>& visit) {
+  constexpr int64_t kTablesPerPage = 100;
+  const std::string name = DatabaseName(database);
+  if (name.empty()) return;
+  caller_.CheckMayRead(name);
+  for (std::string after;;) {
+    auto page = caller_.Read([&](const state::State& state) {
+      std::vector<std::pair<TableRow, std::string>> tables;
+      for (state::TableInfo& info : state.Tables(name, after, kTablesPerPage)) {
+        const std::string_view fields = state.AttachmentOf(info.row.id, "", hive::kFieldsKey);
+        tables.emplace_back(std::move(info.row), fields);
+      }
+      return tables;
+    });
+    if (page.empty()) return;
+    after = page.back().first.name.ToString();
+    for (auto& [row, fields] : page)
+      visit({std::move(row), Check(hive::Decode<hive::TableFields>(fields))});
+    if (std::ssize(page) < kTablesPerPage) return;
+  }
+}
+
+void TableLookups::get_table_meta(std::vector<hive::TableMeta>& result,
+                                  Text databases,
+                                  Text tables,
+                                  const Strings& types) {
+  for (Text database : caller_.ListDatabases(databases)) {
+    if (!caller_.MayRead(database)) continue;
+    ForEachTable(database, [&](const hive::CatalogTable& table) {
+      const TableRow& row = table.row;
+      hive::TableMeta meta;
+      meta.dbName = database;
+      meta.tableName = row.name.table;
+      meta.tableType = hive::TableTypeOf(row.kind);
+      meta.__set_catName("hive");
+      if (row.properties.contains("comment")) meta.__set_comments(row.properties.at("comment"));
+      const hive::Table& kept = table.fields.table;
+      if (kept.__isset.owner) meta.__set_ownerName(kept.owner);
+      if (kept.__isset.ownerType) meta.__set_ownerType(kept.ownerType);
+      if (MatchesPattern(meta.tableName, tables) &&
+          (types.empty() || std::ranges::count(types, meta.tableType) > 0))
+        result.push_back(std::move(meta));
+    });
+  }
+}
+
+void TableLookups::get_tables_by_type(Strings& result, Text database, Text pattern, Text type) {
+  ForEachTable(database, [&](const hive::CatalogTable& table) {
+    if (MatchesPattern(table.row.name.table, pattern) &&
+        (type.empty() || type == hive::TableTypeOf(table.row.kind)))
+      result.push_back(table.row.name.table);
+  });
+}
+
+void TableLookups::get_table_names_by_filter(Strings& result,
+                                             Text database,
+                                             Text filter,
+                                             int16_t limit) {
+  const TableFilter wanted = Check(TableFilter::Parse(filter));
+  WithMissingAs<hive::UnknownDBException>([&] { caller_.GetDatabase(database); });
+  ForEachTable(database, [&](const hive::CatalogTable& stored) {
+    const hive::Table table = hive::FromCatalog(stored);
+    if (std::ssize(result) != limit && wanted.Matches({table.tableName,
+                                                       table.tableType,
+                                                       table.owner,
+                                                       table.lastAccessTime,
+                                                       table.parameters}))
+      result.push_back(table.tableName);
+  });
+}
+
+void TableLookups::get_table(hive::Table& result, Text database, Text table) {
+  const hive::CatalogTable found = caller_.GetTable(database, table);
+  RefuseIfTransactional(found.row);
+  result = hive::FromCatalog(found);
+}
+
+void TableLookups::get_table_req(hive::GetTableResult& result, const hive::GetTableRequest& given) {
+  const hive::CatalogTable found = caller_.GetTable(given.dbName, given.tblName);
+  if (given.__isset.capabilities &&
+      std::ranges::count(given.capabilities.values, hive::ClientCapability::INSERT_ONLY_TABLES) ==
+          0)
+    RefuseIfTransactional(found.row);
+  result.table = hive::FromCatalog(found);
+  // Trino, which declares capabilities but no catalog, writes only to managed tables.
+  if (hive::WasTranslated(found.row) && given.__isset.capabilities && !given.__isset.catName)
+    result.table.tableType = "MANAGED_TABLE";
+  if (!given.getColumnStats) return;
+  const auto columns = ReadStatistics(caller_, found.row, given.engine, {""}, nullptr);
+  if (!columns.empty())
+    result.table.__set_colStats(StatisticsOf(found.row, given.engine, *columns.begin()));
+}
+
+void TableLookups::get_table_objects_by_name(std::vector<hive::Table>& result,
+                                             Text database,
+                                             const Strings& names) {
+  std::set<std::string> seen;
+  for (Text name : names) {
+    if (!seen.insert(AsciiLower(name)).second) continue;
+    if (const auto found = caller_.FindTable(database, name))
+      result.push_back(hive::FromCatalog(*found));
+  }
+}
+
+void TableLookups::get_table_objects_by_name_req(hive::TableList& result,
+                                                 const hive::GetTablesRequest& given) {
+  WithMissingAs<hive::UnknownDBException>([&] { caller_.GetDatabase(given.dbName); });
+  Strings names = given.tblNames;
+  if (!given.__isset.tblNames && given.__isset.tablesPattern) get_all_tables(names, given.dbName);
+  std::erase_if(names,
+                [&](Text name) { return !MatchesPattern(AsciiLower(name), given.tablesPattern); });
+  get_table_objects_by_name(result.tables, given.dbName, names);
+}
+
+hive::Table TableLookups::TableWithColumns(Text database, Text table) {
+  hive::Table found = hive::FromCatalog(WithMissingAs<hive::UnknownTableException>(
+      [&] { return caller_.GetTable(database, table); }));
+  if (found.sd.cols.empty())
+    Unsupported("run the SerDe that defines the columns of " + found.tableName,
+                "declare them in the table");
+  return found;
+}
+
+void TableLookups::get_fields(std::vector<hive::FieldSchema>& result, Text database, Text table) {
+  result = TableWithColumns(database, table).sd.cols;
+}
+
+void TableLookups::get_schema(std::vector<hive::FieldSchema>& result, Text database, Text table) {
+  const hive::Table found = TableWithColumns(database, table);
+  result = found.sd.cols;
+  result.insert(result.end(), found.partitionKeys.begin(), found.partitionKeys.end());
+}
+
+}  // namespace skep::thrift

@@ -1,0 +1,169 @@
+#include "server/thrift/methods/table_methods.h"
+
+#include <chrono>
+#include <utility>
+
+#include "proto/hive/constraint_conversion.h"
+#include "proto/hive/table_conversion.h"
+#include "proto/wire/catalog_wire.h"
+#include "server/state/errors.h"
+#include "server/thrift/table_partitions.h"
+#include "storage/base/text.h"
+#include "storage/model/errors.h"
+
+namespace skep::thrift {
+namespace {
+
+// Longer than the purger's interval, and below the 10 seconds that Trino waits for a call.
+constexpr std::chrono::seconds kDropTimeout{8};
+constexpr std::chrono::seconds kLocationTimeout{2};
+
+}  // namespace
+
+std::optional<PlannedTables::Plan> TableMethods::PlanOf(const TableRow& table) {
+  if (!IsTransactional(table.kind)) return std::nullopt;
+  return caller_.Read([&](const state::State& state) {
+    return caller_.shared().planned_tables.Find(state, table.name);
+  });
+}
+
+void TableMethods::ForgetPlan(const TableName& table) {
+  Check(caller_.Run([&](state::State&, state::Now, state::Unit&) {
+    caller_.shared().planned_tables.Erase(table);
+    return absl::OkStatus();
+  }));
+}
+
+hive::CatalogTable TableMethods::Prepare(hive::Table table, Vacancy vacancy) {
+  table.dbName = DatabaseName(table.dbName);
+  table.__set_createTime(caller_.WallSeconds());
+  table.parameters.emplace("transient_lastDdlTime", std::to_string(table.createTime));
+  hive::CatalogTable result = Check(hive::ToCatalog(std::move(table)));
+  TableRow& row = result.row;
+  if (row.kind == TableKind::kView || !row.location.empty()) return result;
+  if (const auto plan = PlanOf(row)) {
+    row.location = plan->location;
+    return result;
+  }
+  row.location = DefaultDirectory(caller_, row.name, row.kind);
+  // A table that does not own its files may be meant to find some there.
+  if (IsTransactional(row.kind) || hive::OwnsFiles(row))
+    row.location = VacantDirectory(caller_, row.location, vacancy);
+  return result;
+}
+
+// Hive asks before CREATE TABLE AS, to learn where to write.
+void TableMethods::translate_table_dryrun(hive::Table& result,
+                                          const hive::CreateTableRequest& given) {
+  caller_.CheckMayRead(given.table.dbName);
+  const hive::CatalogTable table = Prepare(given.table, Vacancy::kNoDirectory);
+  const hive::Table stored = hive::FromCatalog(table);
+  result = given.table;
+  result.__set_tableType(stored.tableType);
+  result.__set_parameters(stored.parameters);
+  if (!table.row.location.empty()) result.sd.__set_location(stored.sd.location);
+}
+
+void TableMethods::create_table_req(const hive::CreateTableRequest& given) {
+  hive::SQLAllTableConstraints all;
+  all.primaryKeys = given.primaryKeys;
+  all.foreignKeys = given.foreignKeys;
+  all.uniqueConstraints = given.uniqueConstraints;
+  all.notNullConstraints = given.notNullConstraints;
+  all.defaultConstraints = given.defaultConstraints;
+  all.checkConstraints = given.checkConstraints;
+  Create(given.table, hive::FromThrift(all));
+}
+
+void TableMethods::Create(const hive::Table& given, std::vector<TableConstraint> constraints) {
+  hive::CatalogTable table = Prepare(given, Vacancy::kNoTable);
+  TableRow& row = table.row;
+  row.constraints = std::move(constraints);
+  v1::CreateTableRequest request = wire::RequestToCreate(row);
+  wire::ToProto({table.attachment()}, request.mutable_attachments());
+  if (const auto plan = PlanOf(row)) {
+    request.set_txn_id(plan->txn.value());
+    request.set_write_id(plan->write_id.value());
+    if (given.writeId != request.write_id())
+      Check(
+          MakeError(ErrorReason::kAlreadyExists,
+                    "transaction " + plan->txn.ToString() + " is creating " + row.name.ToString()));
+  }
+  v1::CreateTableResponse response;
+  // A dropped table holds its location for a moment after its directory is gone.
+  const MonoTime deadline = caller_.Now() + kLocationTimeout;
+  absl::Status status;
+  while (true) {
+    const bool held = caller_.Read(
+        [&](const state::State& state) { return state.AwaitsDroppedTable(row.location); });
+    status = caller_.TryCall(request, &response);
+    if (status.ok() && request.write_id() != 0) ForgetPlan(row.name);
+    if (ReasonOf(status) != ErrorReason::kLocationNotAllowed) return Check(status);
+    if (!held || caller_.Now() >= deadline) break;
+    caller_.Pause();
+  }
+  // For CREATE TABLE AS, Trino writes the files first. It refuses a location that existed before
+  // the statement, so they cannot be another table's. Registering makes every other check again.
+  if (!IsTransactional(row.kind) || given.sd.location.empty() ||
+      !row.properties.contains("trino_query_id"))
+    Check(status);
+  caller_.Call<v1::RegisterTableResponse>(wire::RequestToRegister(request));
+}
+
+void TableMethods::drop_table(Text database, Text table, bool delete_data) {
+  const MonoTime deadline = caller_.Now() + kDropTimeout;
+  const TableRow row = caller_.GetTable(database, table).row;
+  const bool purges = delete_data && IsTransactional(row.kind);
+  std::optional<HeldTable> held;
+  std::optional<TableMove> move;
+  caller_.InTransaction([&](v1::CommitTransactionRequest& commit) {
+    v1::DropTableRequest request;
+    *request.mutable_name() = NameOf(row.name);
+    request.set_txn_id(commit.txn_id());
+    request.set_lock_id(caller_.LockExclusively(commit.txn_id(), row.name));
+    held = caller_.HoldTable(database, table);
+    if (held->row.id != row.id) Check(state::NoSuchTable(row.name, "it has just been replaced"));
+    caller_.Call<v1::DropTableResponse>(request);
+    if (!purges) return;
+    v1::TableAlteration* const purge = commit.add_alterations();
+    *purge->mutable_table() = request.name();
+    purge->set_purge(true);
+    // The purge waits for older snapshots, and Trino creates no table whose directory exists.
+    move.emplace(caller_, held->row, held->row.location + ".dropped");
+  });
+  if (!held) return;
+  if (delete_data && hive::OwnsFiles(held->row)) RemoveDroppedTable(caller_, held->row);
+  if (!move) return;
+  move->Keep();
+  // Hive's own transaction is older than the drop, so the purge waits for the caller.
+  if (caller_.reader() == Reader::kHive) return;
+  while (caller_.Now() < deadline && caller_.environment().fs.Stat(held->row.location).ok())
+    caller_.Pause();
+}
+
+void TableMethods::Truncate(Text database,
+                            Text table,
+                            const Strings& partitions,
+                            WriteId write_id) {
+  HeldTable held =
+      WithMissingAs<hive::MetaException>([&] { return caller_.HoldTable(database, table); });
+  TablePartitions all(caller_, held);
+  if (held.row.schema.partition_columns.empty()) {
+    all.Truncate({""}, write_id);
+    if (!held.fields.__isset.table) return;
+    hive::EraseStatistics(&held.fields.table.parameters);
+    return caller_.Attach(held.row.name, {held.attachment()});
+  }
+  Strings names = partitions.empty() ? all.Names({}) : Strings();
+  for (Text name : partitions) names.push_back(PartitionName(name));
+  Partitions emptied = all.Get(names);
+  names.clear();
+  for (hive::Partition& partition : emptied) {
+    names.push_back(all.NameFor(partition.values));
+    hive::EraseStatistics(&partition.parameters);
+  }
+  all.Truncate(names, write_id);
+  all.Alter(std::move(emptied));
+}
+
+}  // namespace skep::thrift

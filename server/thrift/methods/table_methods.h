@@ -1,0 +1,49 @@
+#pragma once
+
+#include "proto/hive/MetastoreService.h"
+#include "server/thrift/caller.h"
+#include "server/thrift/directories.h"
+
+namespace skep::thrift {
+
+// Creates, drops and truncates tables and views.
+class TableMethods : public virtual hive::MetastoreServiceIf {
+ public:
+  explicit TableMethods(Caller& caller) : caller_(caller) {}
+
+  void create_table(const hive::Table& given) override { Create(given, {}); }
+  void create_table_with_environment_context(const hive::Table& given) override {
+    Create(given, {});
+  }
+  void create_table_req(const hive::CreateTableRequest& given) override;
+  void translate_table_dryrun(hive::Table& result, const hive::CreateTableRequest& given) override;
+  void drop_table(Text database, Text table, bool delete_data) override;
+  void drop_table_with_environment_context(Text database, Text table, bool delete_data) override {
+    drop_table(database, table, delete_data);
+  }
+  void drop_table_req(const hive::DropTableRequest& given) override {
+    drop_table(given.dbName, given.tableName, given.deleteData);
+  }
+  void truncate_table(Text database, Text table, const Strings& partitions) override {
+    Truncate(database, table, partitions, WriteId());
+  }
+  void truncate_table_req(hive::Empty& /*result*/,
+                          const hive::TruncateTableRequest& given) override {
+    Truncate(given.dbName,
+             given.tableName,
+             given.partNames,
+             WriteId(std::max<int64_t>(given.writeId, 0)));
+  }
+
+ private:
+  std::optional<PlannedTables::Plan> PlanOf(const TableRow& table);
+  void ForgetPlan(const TableName& table);
+  // Converts the table, and gives it a location if it has none.
+  hive::CatalogTable Prepare(hive::Table table, Vacancy vacancy);
+  void Create(const hive::Table& given, std::vector<TableConstraint> constraints);
+  void Truncate(Text database, Text table, const Strings& partitions, WriteId write_id);
+
+  Caller& caller_;
+};
+
+}  // namespace skep::thrift

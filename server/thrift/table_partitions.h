@@ -1,0 +1,74 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "proto/hive/partition_codec.h"
+#include "server/thrift/caller.h"
+#include "server/thrift/filter/filter.h"
+
+namespace skep::thrift {
+
+using Partitions = std::vector<hive::Partition>;
+
+// The partitions of one table, for one call. They are read from the loop in small pages and are
+// filtered and converted on the caller's thread, so that no list holds up commits and heartbeats.
+class TablePartitions {
+ public:
+  struct Selection {
+    std::string prefix = {};                      // of all names that match
+    std::function<bool(Text)> matches = nullptr;  // null: all
+    int64_t limit = -1;                           // negative: none
+
+    static Selection Of(const PartitionFilter& filter, int64_t limit = -1) {
+      return {filter.Prefix(), [filter](Text name) { return filter.Matches(name); }, limit};
+    }
+  };
+
+  // Both must outlive this. `table` must come from `caller`, which checked the reader's role.
+  TablePartitions(Caller& caller, const hive::CatalogTable& table);
+
+  std::string NameFor(const Strings& values) const;
+  // These return partitions in the order of their names, and leave out those that do not exist.
+  Strings Names(const Selection& selection);
+  std::vector<StoredPartition> Find(Strings names);
+  Partitions Get(Strings names);
+
+  enum class IfPresent { kFail, kSkip };
+  // Returns the names of those that were added.
+  Strings Add(Partitions partitions, IfPresent if_present);
+  void Alter(Partitions partitions);
+  void Rename(Text name, hive::Partition partition);
+  void Drop(const Strings& names, bool delete_data);
+  // Removes all rows; the empty name stands for an unpartitioned table. In a transactional table
+  // that happens with the commit of the transaction that has `write_id`, if it is given.
+  void Truncate(const Strings& names, WriteId write_id);
+
+  const hive::PartitionCodec& codec() const { return codec_; }
+
+ private:
+  struct Entry {
+    StoredPartition partition;
+    std::string fields;
+  };
+
+  // Whether its directories are its partitions, as in one that skepctl created.
+  bool IsListedFromDisk() const;
+  Strings NamesOnDisk();
+  std::vector<Entry> Fetch(Strings names);
+  v1::SetPartitionsRequest RequestToSet(std::span<const hive::Partition> partitions);
+  void AddToTransactional(const Partitions& partitions);
+  void CreateDirectoriesOf(const v1::SetPartitionsRequest& request);
+  void LockToOverwrite(const Strings& names, int64_t txn);
+  void WriteEmptyBases(const Strings& names, WriteId write_id, bool drops);
+  void OverwriteAndCommit(const Strings& names, bool drops);
+
+  Caller& caller_;
+  const TableRow& table_;
+  hive::PartitionCodec codec_;
+};
+
+}  // namespace skep::thrift

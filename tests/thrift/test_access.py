@@ -1,0 +1,98 @@
+"""Who may call the metastore endpoint."""
+
+import json
+import ssl
+
+from certificates import make_certificate
+from hive_types import ttypes as hive
+from thrift.Thrift import TApplicationException, TException
+from thrift.transport.TSSLSocket import TSSLSocket
+from thrift.transport.TTransport import TTransportException
+from thrift_client import EndpointTest, lock_request, table_of
+
+
+class Roles(EndpointTest):
+    @classmethod
+    def skepd_command(cls):
+        for name, issuer in (("ca", None), ("other", None),
+                             *((name, "ca") for name in ("server", "rita", "will", "wanda", "gus"))):
+            make_certificate(cls.home, name, issuer)
+        make_certificate(cls.home, "forged", "other", "/CN=will")
+        return [*super().skepd_command(), "--tls.cert-file", cls.home / "server.crt", "--tls.key-file",
+                cls.home / "server.key", "--tls.client-ca-file", cls.home / "ca.crt", "--tls.client-auth", "optional",
+                "--auth.enabled", "true", "--auth.readers", "rita", "--auth.writers", "will,wanda",
+                "--auth.grants", "own:operator:gus,Shared:reader:gus"]
+
+    def connect_as(self, name):
+        context = ssl.create_default_context(cafile=self.home / "ca.crt")
+        if name:
+            context.load_cert_chain(self.home / f"{name}.crt", self.home / f"{name}.key")
+        client = self.connect(TSSLSocket("127.0.0.1", self.port(), ssl_context=context, validate_callback=lambda *_: None))
+        client.set_ugi("root", [])
+        return client
+
+    def test_the_certificate_decides_and_set_ugi_does_not(self):
+        table = self.create("k int", "--partitioned-by", "p int")
+        reader, writer, rival, nobody = map(self.connect_as, ("rita", "will", "wanda", None))
+        txn, reading = self.open(writer), self.open(reader, txn_type=hive.TxnType.READ_ONLY)
+        self.assertEqual(json.loads(self.ctl("show", "transactions", "--json"))["transactions"][0]["user"], "will")
+        reader.get_valid_write_ids(hive.GetValidWriteIdsRequest([table]))
+        attempts: tuple = (
+            ("UNAUTHENTICATED", nobody.get_all_databases),
+            ("UNAUTHENTICATED", nobody.get_open_txns),
+            ("UNAUTHENTICATED", nobody.get_partitions_by_names, *table.split("."), ["p=1"]),
+            ("PERMISSION_DENIED", self.open, reader),
+            ("PERMISSION_DENIED", reader.lock, lock_request(reading, table, operation="UPDATE")),
+            ("PERMISSION_DENIED", reader.create_table, table_of(self.new_name())),
+            ("PERMISSION_DENIED", reader.add_partitions, [hive.Partition(["1"], *table.split("."))]),
+            ("PERMISSION_DENIED", rival.commit_txn, hive.CommitTxnRequest(txn)),
+            ("PERMISSION_DENIED", rival.abort_txn, hive.AbortTxnRequest(txn)),
+            ("PERMISSION_DENIED", writer.drop_table, *table.split("."), True),
+        )
+        for reason, call, *arguments in attempts:
+            with self.subTest(call.__name__), self.assertRaisesRegex((TApplicationException, hive.MetaException), reason):
+                call(*arguments)
+        writer.commit_txn(hive.CommitTxnRequest(txn))
+        self.assertIn("audit action=DropTable user=will", (self.home / "log").read_text())
+
+    def test_a_role_on_one_database_gives_nothing_on_another(self):
+        for table in ("own.t", "shared.t", "secret.t"):
+            self.ctl("create", "table", table, "--columns", "k int")
+        client = self.connect_as("gus")
+        txn = self.open(client)
+        locks = lock_request(txn, "own.t", "SHARED_WRITE", "INSERT")
+        locks.component += lock_request(txn, "shared.t").component
+        client.lock(locks)
+        client.get_valid_write_ids(hive.GetValidWriteIdsRequest(["shared.t"]))
+        client.allocate_table_write_ids(hive.AllocateTableWriteIdsRequest("own", "t", [txn]))
+        self.assertEqual([meta.dbName for meta in client.get_table_meta("*", "*", [])], ["own", "shared"])
+        client.create_table(table_of("own.plain", parameters={}))
+        moved = client.get_table("own", "plain")
+        moved.dbName = "shared"
+        attempts: tuple = (
+            (client.get_table_req, hive.GetTableRequest("secret", "t")),
+            (client.get_all_tables, "secret"),
+            (client.get_functions, "secret", "*"),
+            (client.get_valid_write_ids, hive.GetValidWriteIdsRequest(["secret.t"])),
+            (client.lock, lock_request(txn, "secret.t")),
+            (client.lock, lock_request(txn, "shared.t", "SHARED_WRITE", "INSERT")),
+            (client.allocate_table_write_ids, hive.AllocateTableWriteIdsRequest("shared", "t", [txn])),
+            (client.create_table, table_of("shared.other")),
+            (client.alter_table, "own", "plain", moved),
+            (client.truncate_table, "shared", "t", []),
+            (client.drop_table, "shared", "t", True),
+            (client.create_database, hive.Database("other")),
+            (client.show_locks, hive.ShowLocksRequest()),
+        )
+        for call, *arguments in attempts:
+            with self.subTest(call.__name__), self.assertRaisesRegex(TException, "PERMISSION_DENIED"):
+                call(*arguments)
+        self.assertTrue((self.home / "warehouse/own.db/plain").is_dir())
+        client.commit_txn(hive.CommitTxnRequest(txn))
+        client.drop_table("own", "t", True)
+
+    def test_other_connections_fail(self):
+        with self.assertRaises((TTransportException, OSError)):
+            self.connect_as("forged")
+        with self.assertRaises((TTransportException, OSError)):
+            self.connect().get_all_databases()
