@@ -8,7 +8,6 @@
 
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
-#include "storage/format/cast.h"
 #include "storage/model/errors.h"
 #include "storage/model/field_names.h"
 #include "storage/table/row_keys.h"
@@ -102,14 +101,7 @@ class ColumnEditor {
   absl::Status Change(Column& column, const ColumnSpec& spec) const {
     SKEP_ASSIGN_OR_RETURN(HiveType type, ParseHiveType(spec.type));
     if (!SameTypeIgnoreCase(type, column.type)) SKEP_RETURN_IF_ERROR(CheckNotFixed(column.name));
-    if (!format::HoldsAllValues(column.type, type)) {
-      return table::CannotAlter(
-          table_.name,
-          fmt::format("`{}` is {}, and {} cannot hold all its values; choose a wider type",
-                      column.name,
-                      column.type.ToString(),
-                      type.ToString()));
-    }
+    SKEP_RETURN_IF_ERROR(table::CheckWidens(table_.name, column, type));
     column.type = std::move(type);
     if (!spec.comment.empty()) column.comment = spec.comment;
     return absl::OkStatus();

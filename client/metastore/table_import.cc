@@ -104,7 +104,7 @@ absl::Status TableImport::CopyStatistics(const std::vector<std::string>& partiti
 
 // A transactional table got its partitions from its directories.
 absl::Status TableImport::StorePartitions(const std::vector<StoredPartition>& partitions,
-                                          Attachments attachments) {
+                                          const Attachments& attachments) {
   if (partitions.empty()) return absl::OkStatus();
   std::vector<std::string> names;
   v1::SetPartitionsRequest request;
@@ -144,7 +144,7 @@ absl::StatusOr<int64_t> TableImport::CopyPartitions(bool store) {
         if (batch.size() < kPartitionsPerCall) return absl::OkStatus();
         return StorePartitions(std::exchange(batch, {}), std::exchange(attachments, {}));
       }));
-  SKEP_RETURN_IF_ERROR(StorePartitions(batch, std::move(attachments)));
+  SKEP_RETURN_IF_ERROR(StorePartitions(batch, attachments));
   return count;
 }
 

@@ -10,7 +10,9 @@
 #include "proto/metastore/metastore_client.h"
 #include "skep/session.h"
 
-#include "proto/skep/v1/table_service.pb.h"
+namespace skep::v1 {
+class RegisterTableRequest;
+}
 
 namespace skep::client {
 
@@ -43,7 +45,7 @@ class TableImport {
   // With `store` false it only checks them. Returns their number.
   absl::StatusOr<int64_t> CopyPartitions(bool store);
   absl::Status StorePartitions(const std::vector<StoredPartition>& partitions,
-                               Attachments attachments);
+                               const Attachments& attachments);
   absl::Status CopyStatistics(const std::vector<std::string>& partitions);
   absl::Status Attach(const Attachments& attachments);
 

@@ -14,7 +14,6 @@
 #include "storage/model/storage_properties.h"
 
 namespace skep::client {
-namespace {}  // namespace
 
 absl::StatusOr<TableDescription> Session::CreateTable(const TableSpec& spec) {
   SKEP_RETURN_IF_ERROR(CheckText("the location", spec.location));

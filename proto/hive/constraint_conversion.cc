@@ -11,26 +11,29 @@ namespace {
 
 using Kind = TableConstraint::Kind;
 
-// Joins the entries of one kind into constraints.
+// Hive lists a key's columns in any order. A key without a name begins with its first column.
 template <class Entry>
-void AddConstraints(std::vector<Entry> entries,
-                    Kind kind,
-                    std::string Entry::*name,
-                    std::vector<TableConstraint>& all) {
-  constexpr bool kHasColumns = requires(Entry entry) { entry.key_seq; };
-  if constexpr (kHasColumns) {
-    // Hive lists a key's columns in any order. A key without a name begins with its first column.
+std::vector<Entry> InKeyOrder(std::vector<Entry> entries, std::string Entry::*name) {
+  if constexpr (requires(Entry entry) { entry.key_seq; }) {
     std::ranges::stable_sort(entries, {}, [&](const Entry& entry) {
       return std::pair(entry.*name, (entry.*name).empty() ? 0 : entry.key_seq);
     });
   }
+  return entries;
+}
+
+// Joins the entries of one kind into constraints.
+template <class Entry>
+void AddConstraints(const std::vector<Entry>& entries,
+                    Kind kind,
+                    std::string Entry::*name,
+                    std::vector<TableConstraint>& all) {
   const size_t first = all.size();
-  for (const Entry& entry : entries) {
-    bool continues = all.size() > first && all.back().name == AsciiLower(entry.*name);
-    if constexpr (kHasColumns) {
-      continues = continues && (entry.key_seq > 1 || !all.back().name.empty());
-    } else {
-      continues = false;
+  for (const Entry& entry : InKeyOrder(entries, name)) {
+    bool continues = false;
+    if constexpr (requires { entry.key_seq; }) {
+      continues = all.size() > first && all.back().name == AsciiLower(entry.*name) &&
+                  (entry.key_seq > 1 || !all.back().name.empty());
     }
     if (!continues) {
       all.push_back({.name = AsciiLower(entry.*name),

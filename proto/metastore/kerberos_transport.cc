@@ -72,20 +72,10 @@ class KerberosTransport : public apache::thrift::transport::TVirtualTransport<Ke
     std::array<gss_key_value_element_desc, 2> elements = {
         {{"client_keytab", keytab.c_str()}, {"ccache", "MEMORY:skep"}}};
     const gss_key_value_set_desc store{elements.size(), elements.data()};
-    OM_uint32 minor = 0;
-    const OM_uint32 major = gss_acquire_cred_from(&minor,
-                                                  GSS_C_NO_NAME,
-                                                  GSS_C_INDEFINITE,
-                                                  const_cast<gss_OID_set>(gss_mech_set_krb5),
-                                                  GSS_C_INITIATE,
-                                                  keytab.empty() ? GSS_C_NO_CRED_STORE : &store,
-                                                  &credentials_,
-                                                  nullptr,
-                                                  nullptr);
-    CheckGss(major,
-             minor,
-             keytab.empty() ? "find a ticket (run kinit, or give --keytab)"
-                            : "log in with the keytab " + keytab);
+    Acquire(GSS_C_INITIATE,
+            keytab.empty() ? GSS_C_NO_CRED_STORE : &store,
+            keytab.empty() ? "find a ticket (run kinit, or give --keytab)"
+                           : "log in with the keytab " + keytab);
   }
 
   void Negotiate(const std::string& principal) {
@@ -106,17 +96,7 @@ class KerberosTransport : public apache::thrift::transport::TVirtualTransport<Ke
   void UseKeys(const std::string& keytab) {
     gss_key_value_element_desc element = {"keytab", keytab.c_str()};
     const gss_key_value_set_desc store{1, &element};
-    OM_uint32 minor = 0;
-    const OM_uint32 major = gss_acquire_cred_from(&minor,
-                                                  GSS_C_NO_NAME,
-                                                  GSS_C_INDEFINITE,
-                                                  const_cast<gss_OID_set>(gss_mech_set_krb5),
-                                                  GSS_C_ACCEPT,
-                                                  &store,
-                                                  &credentials_,
-                                                  nullptr,
-                                                  nullptr);
-    CheckGss(major, minor, "use the keytab " + keytab);
+    Acquire(GSS_C_ACCEPT, &store, "use the keytab " + keytab);
   }
 
   // The server's side of the login. Returns the client's user name.
@@ -192,6 +172,20 @@ class KerberosTransport : public apache::thrift::transport::TVirtualTransport<Ke
       Send(SaslStatus::kOk, response);
       if ((major & GSS_S_CONTINUE_NEEDED) == 0) return;
     }
+  }
+
+  void Acquire(gss_cred_usage_t usage, gss_const_key_value_set_t store, const std::string& action) {
+    OM_uint32 minor = 0;
+    const OM_uint32 major = gss_acquire_cred_from(&minor,
+                                                  GSS_C_NO_NAME,
+                                                  GSS_C_INDEFINITE,
+                                                  const_cast<gss_OID_set>(gss_mech_set_krb5),
+                                                  usage,
+                                                  store,
+                                                  &credentials_,
+                                                  nullptr,
+                                                  nullptr);
+    CheckGss(major, minor, action);
   }
 
   void AcceptContext() {

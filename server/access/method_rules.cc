@@ -11,17 +11,17 @@ MethodRule Audited(Role role) { return {.role = role, .audited = true}; }
 
 template <class Request>
 MethodRule Checked(Role role) {
-  return {role,
-          [](RequestCheck& check, google::protobuf::Message& request) {
-            return check.Check(static_cast<Request&>(request));
-          },
-          false,
-          true};
+  return {.role = role,
+          .check =
+              [](RequestCheck& check, google::protobuf::Message& request) {
+                return check.Check(static_cast<Request&>(request));
+              },
+          .any_database = true};
 }
 
 template <class Request>
 MethodRule AuditedAndChecked(Role role) {
-  return {role, Checked<Request>(role).check, true};
+  return {.role = role, .check = Checked<Request>(role).check, .audited = true};
 }
 
 MethodRule AnyReader() { return {.role = Role::kReader, .any_database = true}; }

@@ -95,21 +95,26 @@ absl::Status RequestCheck::Check(v1::HeartbeatTransactionsRequest& request) {
   return OwnsTxns(request.txn_ids());
 }
 
+absl::Status RequestCheck::MayChange(const v1::TableName& table) {
+  return NeedsOn(table.database(), Role::kWriter, "commit changes");
+}
+
+absl::Status RequestCheck::CheckAlteration(const v1::TableAlteration& alteration) {
+  SKEP_RETURN_IF_ERROR(MayChange(alteration.table()));
+  if (alteration.has_new_name()) SKEP_RETURN_IF_ERROR(MayChange(alteration.new_name()));
+  if (alteration.purge())
+    SKEP_RETURN_IF_ERROR(NeedsOn(alteration.table().database(), Role::kOperator, "purge a table"));
+  if (alteration.lock_id() != 0) SKEP_RETURN_IF_ERROR(OwnsLock(alteration.lock_id()));
+  return absl::OkStatus();
+}
+
 absl::Status RequestCheck::Check(v1::CommitTransactionRequest& request) {
   audited_ |= !request.alterations().empty();
-  const auto changes = [this](const v1::TableName& table) {
-    return NeedsOn(table.database(), Role::kWriter, "commit changes");
-  };
-  for (const auto& writes : request.write_set()) SKEP_RETURN_IF_ERROR(changes(writes.table()));
-  for (const auto& property : request.properties()) SKEP_RETURN_IF_ERROR(changes(property.table()));
-  for (const v1::TableAlteration& alteration : request.alterations()) {
-    SKEP_RETURN_IF_ERROR(changes(alteration.table()));
-    if (alteration.has_new_name()) SKEP_RETURN_IF_ERROR(changes(alteration.new_name()));
-    if (alteration.purge())
-      SKEP_RETURN_IF_ERROR(
-          NeedsOn(alteration.table().database(), Role::kOperator, "purge a table"));
-    if (alteration.lock_id() != 0) SKEP_RETURN_IF_ERROR(OwnsLock(alteration.lock_id()));
-  }
+  for (const auto& writes : request.write_set()) SKEP_RETURN_IF_ERROR(MayChange(writes.table()));
+  for (const auto& property : request.properties())
+    SKEP_RETURN_IF_ERROR(MayChange(property.table()));
+  for (const auto& alteration : request.alterations())
+    SKEP_RETURN_IF_ERROR(CheckAlteration(alteration));
   SKEP_RETURN_IF_ERROR(CheckReplication(request.replication_policy()));
   return OwnsTxn(request.txn_id());
 }

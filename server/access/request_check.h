@@ -38,6 +38,8 @@ class RequestCheck {
   bool verified() const { return !caller_.user.empty(); }
   absl::Status Needs(Role role, std::string_view action);
   absl::Status NeedsOn(const std::string& database, Role role, std::string_view action);
+  absl::Status MayChange(const v1::TableName& table);
+  absl::Status CheckAlteration(const v1::TableAlteration& alteration);
   absl::Status CheckReplication(const std::string& policy);
   absl::Status CheckLocks(const google::protobuf::RepeatedPtrField<v1::LockComponent>& locks);
   absl::Status CheckOwner(const std::optional<state::State::Owner>& owner,

@@ -23,8 +23,7 @@ void CheckSecurity(const Settings& settings, std::vector<BrokenRule>* broken) {
       settings.thrift.keytab.empty()) {
     broken->push_back({"thrift.listen",
                        "empty, or used with tls.client_ca_file or thrift.keytab, when auth.enabled "
-                       "is set: Thrift "
-                       "clients authenticate with certificates or Kerberos"});
+                       "is set: Thrift clients authenticate with certificates or Kerberos"});
   }
   if (!settings.auth.enabled && settings.auth != Settings::Auth())
     broken->push_back({"auth.enabled", "true when tokens or roles are configured"});

@@ -13,6 +13,7 @@
 #include "storage/acid/names.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/fs/location.h"
 #include "storage/model/errors.h"
 #include "storage/table/partition_walk.h"
 
@@ -129,7 +130,8 @@ void MakeDirectory(const Creation& change) {
   change->dependencies.pool.Post([change] {
     fs::FileSystem& fs = change->dependencies.fs;
     const std::string& location = change->command.location;
-    if (!IsInWarehouse(change->dependencies.facts.warehouse_roots, location)) return Create(change);
+    if (!fs::IsInsideAny(change->dependencies.facts.warehouse_roots, location))
+      return Create(change);
     change->made_directory = absl::IsNotFound(fs.Stat(location).status());
     absl::Status made = CreateLocation(fs, location);
     if (made.ok() && !change->command.external) made = CheckEmpty(fs, change->command);
@@ -273,7 +275,7 @@ void CreateTable(const Dependencies& dependencies,
     state::CreateTable& create = change->command;
     change->default_location = create.location.empty();
     if (change->default_location) {
-      const bool usable = create.external || IsInWarehouse(roots, database_location);
+      const bool usable = create.external || fs::IsInsideAny(roots, database_location);
       absl::StatusOr<std::string> place =
           DefaultLocation(roots, create.name, usable ? database_location : "");
       if (!place.ok()) return change->ticket.Refuse(place.status());

@@ -1,7 +1,5 @@
 #include "server/rpc/table_location.h"
 
-#include <algorithm>
-
 #include <fmt/format.h>
 
 #include "storage/base/status_macros.h"
@@ -23,11 +21,6 @@ absl::Status NotAllowed(const std::string& path,
 }
 
 }  // namespace
-
-bool IsInWarehouse(std::span<const std::string> roots, const std::string& location) {
-  return std::ranges::any_of(roots,
-                             [&](const std::string& root) { return fs::IsInside(root, location); });
-}
 
 absl::StatusOr<std::string> DefaultLocation(std::span<const std::string> roots,
                                             const TableName& name,
@@ -88,7 +81,7 @@ absl::StatusOr<std::string> ResolveExternalLocation(fs::FileSystem& fs,
                                                     std::span<const std::string> roots,
                                                     const std::string& location) {
   SKEP_ASSIGN_OR_RETURN(std::string normal, fs::NormalizeExternalLocation(location));
-  const bool inside = IsInWarehouse(roots, normal);
+  const bool inside = fs::IsInsideAny(roots, normal);
   if (!inside && fs::IsUri(normal)) return normal;
   // A link may lead into the warehouse.
   absl::StatusOr<std::string> resolved = ResolveLocation(fs, roots, normal);

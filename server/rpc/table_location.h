@@ -10,9 +10,6 @@
 
 namespace skep::rpc {
 
-// By its text alone.
-bool IsInWarehouse(std::span<const std::string> roots, const std::string& location);
-
 // TABLE in `database_location`, or else in FIRST_ROOT/DATABASE.db. Errors: kLocationNotAllowed
 // where there is no root, naming the configuration key.
 absl::StatusOr<std::string> DefaultLocation(std::span<const std::string> roots,

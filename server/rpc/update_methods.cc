@@ -25,10 +25,11 @@ absl::Status NormalizeIfGiven(std::string& location, const std::string& field) {
   return absl::OkStatus();
 }
 
-absl::StatusOr<TableDefinition> ReadDefinition(const v1::UpdateTableRequest& request) {
+absl::StatusOr<state::TableDefinition> ReadDefinition(const v1::UpdateTableRequest& request) {
   SKEP_ASSIGN_OR_RETURN(state::CreateTable given, wire::FromProto(request.definition()));
   SKEP_RETURN_IF_ERROR(NormalizeIfGiven(given.location, "definition"));
-  TableDefinition definition{given.name, given.format, given.location, given.schema, given.view};
+  state::TableDefinition definition{
+      given.name, given.format, given.location, given.schema, given.view};
   if (request.has_former_storage()) {
     SKEP_ASSIGN_OR_RETURN(const StoredPartition former,
                           wire::FromProto(request.former_storage(), "former_storage"));
@@ -37,13 +38,14 @@ absl::StatusOr<TableDefinition> ReadDefinition(const v1::UpdateTableRequest& req
   return definition;
 }
 
-absl::StatusOr<TableUpdate> ReadUpdate(const v1::UpdateTableRequest& request) {
+absl::StatusOr<state::ChangeTable> ReadUpdate(const v1::UpdateTableRequest& request) {
   constexpr int64_t kMaxStatisticsBytes = 512 << 10;
   SKEP_RETURN_IF_ERROR(wire::CheckCount("bytes of statistics",
                                         static_cast<int64_t>(request.statistics().ByteSizeLong()),
                                         0,
                                         kMaxStatisticsBytes));
-  TableUpdate update;
+  state::ChangeTable command;
+  TableUpdate& update = command.update;
   if (request.has_statistics()) {
     SKEP_ASSIGN_OR_RETURN(update.statistics, wire::FromProto(request.statistics(), "statistics"));
   }
@@ -56,27 +58,28 @@ absl::StatusOr<TableUpdate> ReadUpdate(const v1::UpdateTableRequest& request) {
         update.add_constraints.emplace_back(),
         wire::FromProto(request.add_constraints(i), wire::FieldOf("add_constraints", i)));
   }
-  SKEP_ASSIGN_OR_RETURN(update.set_properties,
+  SKEP_ASSIGN_OR_RETURN(command.set_properties,
                         wire::FromProto(request.set_properties(), "set_properties"));
-  update.unset_properties.assign(request.unset_properties().begin(),
-                                 request.unset_properties().end());
+  command.unset_properties.assign(request.unset_properties().begin(),
+                                  request.unset_properties().end());
   SKEP_ASSIGN_OR_RETURN(
-      update.attachments,
+      command.attachments,
       wire::FromProto(request.attachments(), wire::AttachedTo::kOwnerOrPartitions));
   if (request.has_definition()) {
-    SKEP_ASSIGN_OR_RETURN(update.definition, ReadDefinition(request));
+    SKEP_ASSIGN_OR_RETURN(command.definition, ReadDefinition(request));
   }
-  return update;
+  return command;
 }
 
 absl::Status UpdateTable(const v1::UpdateTableRequest& request,
                          Context& context,
                          v1::UpdateTableResponse* response) {
   SKEP_ASSIGN_OR_RETURN(const TableName name, wire::FromProto(request.name(), "name"));
-  SKEP_ASSIGN_OR_RETURN(const TableUpdate update, ReadUpdate(request));
-  SKEP_RETURN_IF_ERROR(context.state.UpdateTable(name, update, context.unit));
-  SKEP_ASSIGN_OR_RETURN(const state::TableInfo info,
-                        context.state.GetTable(update.definition ? update.definition->name : name));
+  SKEP_ASSIGN_OR_RETURN(const state::ChangeTable command, ReadUpdate(request));
+  SKEP_RETURN_IF_ERROR(context.state.UpdateTable(name, command, context.unit));
+  SKEP_ASSIGN_OR_RETURN(
+      const state::TableInfo info,
+      context.state.GetTable(command.definition ? command.definition->name : name));
   wire::ToProto(info, response->mutable_table());
   return absl::OkStatus();
 }

@@ -351,6 +351,24 @@ struct CreateTable {
 
   bool has_files() const { return !view || view->materialized; }
 };
+// A new definition for an external table or a view.
+struct TableDefinition {
+  TableName name;
+  FileFormat format = FileFormat::kOrc;
+  std::string location;
+  TableSchema schema;
+  std::optional<ViewDefinition> view = {};
+  // For the partitions that have no format of their own, if their files keep the former one.
+  std::optional<PartitionStorage> former_storage = {};
+};
+// The public TableUpdate, with what only the protocol offers.
+struct ChangeTable {
+  TableUpdate update;
+  Properties set_properties = {};
+  std::vector<std::string> unset_properties = {};
+  Attachments attachments = {};
+  std::optional<TableDefinition> definition = {};
+};
 struct SetPartitionStorage {
   TableName table;
   std::vector<StoredPartition> partitions;

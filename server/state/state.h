@@ -234,7 +234,7 @@ class State {
                              const std::vector<std::string>& unset,
                              Now now,
                              Unit& unit);
-  absl::Status UpdateTable(const TableName& name, const TableUpdate& update, Unit& unit);
+  absl::Status UpdateTable(const TableName& name, const ChangeTable& command, Unit& unit);
   absl::Status SetPartitions(SetPartitionStorage command, Unit& unit);
   PartitionStorage StorageOf(TableId table, const std::string& partition) const;
   // `scope` is as in AttachmentRow. Empty if there is none; valid until the next command.

@@ -3,12 +3,9 @@
 #include <algorithm>
 #include <set>
 
-#include <fmt/format.h>
-
 #include "server/duties/table_facts.h"
 #include "server/thrift/directories.h"
 #include "server/thrift/table_partitions.h"
-#include "storage/format/cast.h"
 #include "storage/model/field_names.h"
 #include "storage/model/storage_properties.h"
 #include "storage/table/row_keys.h"
@@ -57,13 +54,7 @@ bool CheckTypes(const TableRow& table, const table::ChangedColumns& change) {
     const HiveType& former =
         change.origins[i] ? before[change.origins[i].value_or(0)].type : column.type;
     changes |= former != column.type;
-    if (format::HoldsAllValues(former, column.type)) continue;
-    Check(table::CannotAlter(
-        table.name,
-        fmt::format("`{}` is {}, and {} cannot hold all its values; choose a wider type",
-                    column.name,
-                    former.ToString(),
-                    column.type.ToString())));
+    Check(table::CheckWidens(table.name, {column.name, former}, column.type));
   }
   return changes;
 }

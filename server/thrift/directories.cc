@@ -74,8 +74,7 @@ std::string_view ObstacleToRemoving(Caller& caller,
 }  // namespace
 
 bool IsInWarehouse(const Environment& environment, Text location) {
-  return std::ranges::any_of(environment.roots,
-                             [&](Text root) { return fs::IsInside(root, location); });
+  return fs::IsInsideAny(environment.roots, location);
 }
 
 std::string DefaultDirectory(Caller& caller, const TableName& name, TableKind kind) {

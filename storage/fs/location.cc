@@ -37,6 +37,9 @@ bool IsHostAndPort(std::string_view authority) {
 
 // A secret key may contain slashes, so the '@' is not always in the authority.
 bool HasCredentials(const Uri& uri) {
+  // Azure writes CONTAINER@ACCOUNT.
+  const bool is_azure = uri.scheme.starts_with("abfs") || uri.scheme.starts_with("wasb");
+  if (is_azure && uri.authority.find(':') == std::string_view::npos) return false;
   return uri.authority.find('@') != std::string_view::npos ||
          (uri.authority.find(':') != std::string_view::npos &&
           uri.path.find('@') != std::string_view::npos &&
@@ -45,22 +48,20 @@ bool HasCredentials(const Uri& uri) {
 
 // Empty if there is none.
 std::string_view FindUriProblem(const Uri& uri, const std::string& scheme) {
-  const bool is_s3 = std::ranges::count(kS3Schemes, scheme) > 0;
-  if (!is_s3 && std::ranges::count(kHdfsSchemes, scheme) == 0) {
-    return "is on an unsupported filesystem; use a local path, s3://, s3a://, hdfs://, webhdfs:// "
-           "or "
-           "swebhdfs://";
-  }
   if (HasCredentials(uri)) {
     return "contains credentials; remove them, and set AWS_ACCESS_KEY_ID and "
            "AWS_SECRET_ACCESS_KEY, or HADOOP_USER_NAME";
   }
-  if (is_s3) {
+  if (std::ranges::count(kS3Schemes, scheme) > 0) {
     if (IsMadeOf(uri.authority, ".-_")) return "";
     return "has no valid bucket; write s3://BUCKET/PATH, and name a server in AWS_ENDPOINT_URL";
   }
-  if (IsHostAndPort(uri.authority)) return "";
-  return "has no valid NameNode; write hdfs://HOST:PORT/PATH or hdfs://NAMESERVICE/PATH";
+  if (std::ranges::count(kHdfsSchemes, scheme) > 0) {
+    if (IsHostAndPort(uri.authority)) return "";
+    return "has no valid NameNode; write hdfs://HOST:PORT/PATH or hdfs://NAMESERVICE/PATH";
+  }
+  return "is on an unsupported filesystem; use a local path, s3://, s3a://, hdfs://, webhdfs:// or "
+         "swebhdfs://";
 }
 
 }  // namespace
@@ -104,6 +105,11 @@ absl::StatusOr<std::string> NormalizeExternalLocation(std::string_view given) {
                      std::ranges::count(kHdfsSchemes, scheme) > 0;
   if (known || Printable(given) != given) return NormalizeLocation(given);
   return std::string(given.substr(0, given.find_last_not_of('/') + 1));
+}
+
+bool IsInsideAny(std::span<const std::string> roots, const std::string& location) {
+  return std::ranges::any_of(roots,
+                             [&](const std::string& root) { return IsInside(root, location); });
 }
 
 std::string AbsoluteLocation(std::string_view directory, std::string_view given) {

@@ -4,6 +4,7 @@
 // a URI is literal text: it is not percent-decoded and has no query or fragment.
 
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -33,6 +34,9 @@ bool IsObjectStore(std::string_view location);
 absl::StatusOr<std::string> NormalizeLocation(std::string_view given);
 // The same for files that only other engines need to reach: a URI with an unknown scheme is kept.
 absl::StatusOr<std::string> NormalizeExternalLocation(std::string_view given);
+
+// Whether `location` is at or below one of `roots`, by its text alone.
+bool IsInsideAny(std::span<const std::string> roots, const std::string& location);
 
 // Resolves a relative local path against `directory`, and takes the scheme off a file: URI.
 std::string AbsoluteLocation(std::string_view directory, std::string_view given);

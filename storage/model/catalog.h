@@ -11,7 +11,6 @@
 
 #include "storage/model/ids.h"
 #include "storage/model/names.h"
-#include "storage/model/table.h"
 
 namespace skep {
 
@@ -88,27 +87,12 @@ struct Attachment {
 };
 using Attachments = std::vector<Attachment>;
 
-// A new definition for an external table or a view.
-struct TableDefinition {
-  TableName name;
-  FileFormat format = FileFormat::kOrc;
-  std::string location;
-  TableSchema schema;
-  std::optional<ViewDefinition> view = {};
-  // For the partitions that have no format of their own, if their files keep the former one.
-  std::optional<PartitionStorage> former_storage = {};
-};
-
 // Changes that take effect together and need no lock.
 struct TableUpdate {
   std::optional<TableStatistics> statistics = {};  // replace the earlier ones
   std::optional<bool> rewrite = {};                // of a materialized view
   std::vector<std::string> drop_constraints = {};
   std::vector<TableConstraint> add_constraints = {};
-  Properties set_properties = {};
-  std::vector<std::string> unset_properties = {};
-  Attachments attachments = {};
-  std::optional<TableDefinition> definition = {};
 };
 
 }  // namespace skep

@@ -7,6 +7,7 @@
 
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/format/cast.h"
 #include "storage/model/errors.h"
 #include "storage/model/field_names.h"
 #include "storage/model/storage_properties.h"
@@ -57,6 +58,16 @@ absl::Status CannotAlter(const TableName& table, const std::string& why) {
   return MakeError(ErrorReason::kOperationNotAllowed,
                    table.ToString() + " was not changed: " + why,
                    {{"table", table.ToString()}, {"operation", "alter"}});
+}
+
+absl::Status CheckWidens(const TableName& table, const Column& column, const HiveType& type) {
+  if (format::HoldsAllValues(column.type, type)) return absl::OkStatus();
+  return CannotAlter(
+      table,
+      fmt::format("`{}` is {}, and {} cannot hold all its values; choose a wider type",
+                  column.name,
+                  column.type.ToString(),
+                  type.ToString()));
 }
 
 StoredColumnCheck::StoredColumnCheck(fs::FileSystem& fs, Table table, const ChangedColumns& changed)

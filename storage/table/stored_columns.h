@@ -24,6 +24,9 @@ struct ChangedColumns {
 // The kOperationNotAllowed error of an ALTER TABLE.
 absl::Status CannotAlter(const TableName& table, const std::string& why);
 
+// Errors: CannotAlter, unless `type` holds all values of the column's own.
+absl::Status CheckWidens(const TableName& table, const Column& column, const HiveType& type);
+
 // Checks files of one format and with the same properties. `fs` and `changed` must outlive it.
 class StoredColumnCheck {
  public:

@@ -14,7 +14,7 @@ class Catalog(DaemonTest):
         self.ctl("create", "database", "Shop", "--comment", "EU")
         self.fails("exists", "create", "database", "shop")
         self.ctl("create", "table", "shop.t", "--columns", "k int")
-        self.assertIn({"name": "shop", "comment": "EU", "tableCount": "1"},
+        self.assertIn({"name": "shop", "comment": "EU", "tableCount": "1", "location": "", "owner": "", "properties": {}},
                       json.loads(self.ctl("show", "databases", "--json"))["databases"])
         self.fails("still has tables", "drop", "database", "shop")
         self.ctl("rename", "table", "shop.t", "other.t")

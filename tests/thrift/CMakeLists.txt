@@ -12,7 +12,7 @@ set(environment "SKEPD=$<TARGET_FILE:skepd>" "SKEPCTL=$<TARGET_FILE:skepctl>"
                 "PYTHONPATH=${path}:${CMAKE_CURRENT_BINARY_DIR}:${PROJECT_BINARY_DIR}/tests/metastore"
                 ${SKEP_TEST_ENVIRONMENT})
 set(interop trino trino_catalog random_trino hive spark pyiceberg kerberos import differences)
-foreach(suite protocol access catalog hive_calls outputs misreads whole_calls ${interop})
+foreach(suite protocol access definitions hive_calls outputs misreads whole_calls ${interop})
   add_test(NAME endpoint_${suite} COMMAND "${SKEP_THRIFT_PYTHON}" -B -m unittest test_${suite}
            WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}")
   set_tests_properties(endpoint_${suite} PROPERTIES LABELS e2e TIMEOUT 1800 ENVIRONMENT "${environment}")

@@ -137,12 +137,13 @@ absl::Status State::SetProperties(const TableName& name,
   return absl::OkStatus();
 }
 
-absl::Status State::UpdateTable(const TableName& name, const TableUpdate& update, Unit& unit) {
+absl::Status State::UpdateTable(const TableName& name, const ChangeTable& command, Unit& unit) {
+  const TableUpdate& update = command.update;
   const Registry& registry = impl_->registry;
   const TableRow* found = registry.Find(name);
   if (found == nullptr) return NoSuchTable(name);
   SKEP_ASSIGN_OR_RETURN(TableRow table,
-                        WithProperties(*found, update.set_properties, update.unset_properties));
+                        WithProperties(*found, command.set_properties, command.unset_properties));
   if (update.statistics) {
     SKEP_RETURN_IF_ERROR(CheckStatistics(table, *update.statistics));
     table.statistics = update.statistics;
@@ -155,15 +156,15 @@ absl::Status State::UpdateTable(const TableName& name, const TableUpdate& update
   if (table.view && !update.add_constraints.empty())
     return TableMayNot(name, "add a constraint to", "it is a view; add it to the view's sources");
   SKEP_RETURN_IF_ERROR(ChangeConstraints(registry, update, table));
-  if (update.definition) SKEP_RETURN_IF_ERROR(Redefine(registry, *update.definition, table));
-  for (const Attachment& attachment : update.attachments)
+  if (command.definition) SKEP_RETURN_IF_ERROR(Redefine(registry, *command.definition, table));
+  for (const Attachment& attachment : command.attachments)
     SKEP_RETURN_IF_ERROR(CheckAttachable(registry, table, attachment.partition));
-  if (update.definition) {
-    ApplyDefinition(*impl_, table.id, *update.definition, unit);
+  if (command.definition) {
+    ApplyDefinition(*impl_, table.id, *command.definition, unit);
     table.name = found->name;
     table.altered_seq = found->altered_seq;
   }
-  impl_->attachments.Apply(table.id, update.attachments, unit);
+  impl_->attachments.Apply(table.id, command.attachments, unit);
   impl_->ReplaceTable(std::move(table), unit);
   return absl::OkStatus();
 }

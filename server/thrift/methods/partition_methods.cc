@@ -48,8 +48,8 @@ HeldTable PartitionMethods::TableToExtend(Text database, Text table, const Parti
 void PartitionMethods::add_partition(hive::Partition& result, const hive::Partition& given) {
   const HeldTable table = TableToExtend(given.dbName, given.tableName, {});
   TablePartitions all(caller_, table);
-  Partitions added = all.Get(all.Add({given}, IfPresent::kFail));
-  result = added.empty() ? given : std::move(added.front());
+  const Partitions added = all.Get(all.Add({given}, IfPresent::kFail));
+  result = added.empty() ? given : added.front();
 }
 
 int32_t PartitionMethods::add_partitions(const Partitions& given) {

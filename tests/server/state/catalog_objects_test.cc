@@ -24,7 +24,7 @@ class CatalogObjects : public ::testing::Test {
   using Kind = TableConstraint::Kind;
 
   absl::Status Update(const std::string& table, const TableUpdate& update) {
-    return server_.Do([&](State& s, Now, Unit& u) { return s.UpdateTable(T(table), update, u); });
+    return server_.Do([&](State& s, Now, Unit& u) { return s.UpdateTable(T(table), {update}, u); });
   }
   absl::Status Set(const std::string& table,
                    const Properties& set,

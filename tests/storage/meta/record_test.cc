@@ -231,7 +231,7 @@ TEST(Record, StopsAtATagItDoesNotKnow) {
   header.seq = CommitSeq(7);
   header.effects = 1;
   Effects effects;
-  for (const char tag : {'\0', '\x13', '\x20', '\x30', '\x40', '\xff'}) {
+  for (const char tag : {'\0', '\x18', '\x20', '\x35', '\x40', '\xff'}) {
     body[0] = tag;
     const absl::Status status = DecodeBody(header, body, effects);
     EXPECT_THAT(status, HasReason(ErrorReason::kCorruptStore));
