@@ -41,6 +41,16 @@ class HiveCalls(CatalogTest):
         self.assertRaisesRegex(hive.MetaException, "SNAPSHOT_TOO_OLD", self.valid, name, txns)
         self.commit(own)
 
+    def test_a_later_commit_is_hidden_in_all_of_its_tables(self):
+        names = [self.create("k int") for _ in range(3)]
+        earlier, own = self.open(self.client), self.open(self.client)
+        txns = self.txn_list(own)
+        for name in names:
+            self.allocate(earlier, name)
+        self.commit(earlier)
+        self.assertEqual([self.valid(name, txns) for name in names], [[], [], []])
+        self.commit(own)
+
     def test_create_table_as_writes_first_and_shows_its_rows_at_the_commit(self):
         source = self.create("k int")
         self.insert(source, [{"k": 1}])

@@ -23,14 +23,16 @@ class RecentCommits {
     WriteId write_id;
   };
 
+  // Once for each table of a transaction, one after the other.
   void Add(const Commit& commit) { commits_.push_back(commit); }
   // The commits so far, of transactions up to `highest_txn`, are unknown.
   void StartAfter(TxnId highest_txn) { forgotten_ = highest_txn; }
   // Keeps what a snapshot at `oldest` cannot see, and some more for callers without a transaction.
   void Trim(CommitSeq oldest) {
     while (commits_.size() > (commits_.empty() || commits_.front().seq > oldest ? kMost : kLeast)) {
-      forgotten_ = std::max(forgotten_, commits_.front().txn);
-      commits_.pop_front();
+      const TxnId txn = commits_.front().txn;
+      forgotten_ = std::max(forgotten_, txn);
+      while (!commits_.empty() && commits_.front().txn == txn) commits_.pop_front();
     }
   }
 
@@ -43,7 +45,7 @@ class RecentCommits {
     std::vector<int64_t> ids;
     std::set<TxnId> unseen = listed;
     for (auto it = commits_.rbegin(); it != commits_.rend(); ++it) {
-      if (it->highest_txn <= high && unseen.empty()) break;
+      if (it->highest_txn <= high && unseen.empty() && !listed.contains(it->txn)) break;
       unseen.erase(it->txn);
       if (it->table == table && (it->txn > high || listed.contains(it->txn)))
         ids.push_back(it->write_id.value());
