@@ -36,6 +36,14 @@ void LogKept(Text directory, std::string_view why) {
       {{"path", fs::PrintableLocation(directory)}, {"because", std::string(why)}});
 }
 
+// Whether the directory has moved; unset if that cannot be told.
+std::optional<bool> MoveLogged(fs::FileSystem& fs, Text from, Text to) {
+  const absl::Status status = RenameDurably(fs, from, to);
+  if (status.ok()) return true;
+  LogKept(from, MessageOf(status));
+  return duties::WasMoved(fs, from, to);
+}
+
 absl::Status RemoveLogged(fs::FileSystem& fs, Text directory) {
   Log(LogLevel::kInfo, "purge.delete", {{"path", directory}});
   const absl::Status status = fs.RemoveTree(directory);
@@ -132,16 +140,36 @@ void TableMove::MoveTo(Text target) {
     return state.BeginMove(table_, target, unit);
   });
   if (!status.ok()) return LogKept(location_, MessageOf(status));
-  status = RenameDurably(fs, location_, target);
-  if (!status.ok()) LogKept(location_, MessageOf(status));
   // If neither can be told or stored, the table stays suspended until the next start.
-  const std::optional<bool> moved = status.ok() ? true : duties::WasMoved(fs, location_, target);
+  const std::optional<bool> moved = MoveLogged(fs, location_, target);
   if (!moved) return;
   status = caller_.Run([&](state::State& state, state::Now, state::Unit& unit) {
     state.FinishMove(table_, *moved, unit);
     return absl::OkStatus();
   });
   if (status.ok() && *moved) location_ = target;
+}
+
+void CheckMayMovePartition(Caller& caller, const TableRow& table, Text from, Text to) {
+  const std::string target = PartitionDirectory(table.location, to);
+  std::string_view obstacle = ObstacleToRemoving(caller, table, {from}, true);
+  if (obstacle.empty()) obstacle = ObstacleToRemoving(caller, table, {to}, false);
+  if (fs::IsObjectStore(target)) obstacle = "S3 cannot rename a directory";
+  if (obstacle.empty() && caller.environment().fs.Stat(target).ok()) obstacle = "that exists";
+  if (!obstacle.empty())
+    Unsupported(
+        fmt::format("move {} to {}, because {}", from, fs::PrintableLocation(target), obstacle),
+        "copy the partition's rows, and drop it");
+}
+
+bool MovePartition(Caller& caller, const TableRow& table, Text from, Text to) {
+  const std::optional<bool> moved = MoveLogged(caller.environment().fs,
+                                               PartitionDirectory(table.location, from),
+                                               PartitionDirectory(table.location, to));
+  if (!moved)
+    Throw<hive::MetaException>(fmt::format(
+        "cannot tell whether {} has moved to {}; drop the one that has no directory", from, to));
+  return *moved;
 }
 
 void CreateDirectories(Caller& caller, const Strings& directories) {

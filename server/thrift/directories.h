@@ -44,6 +44,10 @@ class TableMove {
   std::string location_;
 };
 
+// These are for a partition at its default location. The second returns whether it has moved.
+void CheckMayMovePartition(Caller& caller, const TableRow& table, Text from, Text to);
+bool MovePartition(Caller& caller, const TableRow& table, Text from, Text to);
+
 // Creates those that are in the warehouse.
 void CreateDirectories(Caller& caller, const Strings& directories);
 

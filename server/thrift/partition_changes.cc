@@ -131,7 +131,8 @@ void TablePartitions::Alter(Partitions partitions) {
   });
 }
 
-// As in Hive, the directory of an external table's partition stays where it is.
+// The directory moves if the table was created as a managed one. Otherwise the next write to the
+// old name would add to the renamed partition, or overwrite it.
 void TablePartitions::Rename(Text name, hive::Partition partition) {
   if (IsTransactional(table_.kind))
     Unsupported("rename a partition of a transactional table", "copy its rows, and drop it");
@@ -141,17 +142,29 @@ void TablePartitions::Rename(Text name, hive::Partition partition) {
   if (!Find({new_name}).empty())
     Check(MakeError(ErrorReason::kAlreadyExists,
                     table_.name.ToString() + " has the partition " + new_name));
-  if (partition.sd.location.empty())
+  const bool moves = hive::WasTranslated(table_) && old[0].storage.location.empty();
+  if (moves) {
+    CheckMayMovePartition(caller_, table_, name, new_name);
+    partition.sd.location.clear();
+  } else if (partition.sd.location.empty()) {
     partition.sd.location = PartitionDirectory(table_.location, name, old[0].storage);
+  }
   StampPartition(partition, caller_.WallSeconds());
   v1::SetPartitionsRequest request = RequestToSet({&partition, 1});
-  request.add_drop(name);
+  if (!moves) request.add_drop(name);
   Attachments kept = caller_.Read(
       [&](const state::State& state) { return state.AttachmentsOf(table_.id, name, ""); });
   std::erase_if(kept, [](const Attachment& one) { return one.key == hive::kFieldsKey; });
   for (Attachment& one : kept) one.partition = new_name;
   wire::ToProto(kept, request.mutable_attachments());
   caller_.Call<v1::SetPartitionsResponse>(request);
+  if (!moves) return;
+  // Both names are listed meanwhile, so after a crash exactly one of them has the rows.
+  const bool moved = MovePartition(caller_, table_, name, new_name);
+  Drop({moved ? name : new_name}, /*delete_data=*/false);
+  if (!moved)
+    Throw<hive::MetaException>("cannot move the directory of " + ObjectName(table_.name, name) +
+                               "; see directory_kept in skepd's log");
 }
 
 void TablePartitions::LockToOverwrite(const Strings& names, int64_t txn) {

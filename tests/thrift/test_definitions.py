@@ -163,6 +163,18 @@ class ExternalFiles(CatalogTest):
             self.client.drop_partition(*name.split("."), [dropped], True)
             self.assert_rows(name, [{"k": 1, "s": "a", "p": kept}])
 
+    def test_a_renamed_partition_of_a_plain_table_frees_its_directory(self):
+        name = self.new_name()
+        table = self.define(text_table(name, keys="p"))
+        partition = self.client.add_partition(partition_of(table, "new", write(self.location(name) / "p=new", "1,a\n")))
+        write(self.location(name) / "p=stray", "9,z\n")
+        partition.values = ["stray"]
+        self.assertRaisesRegex(hive.MetaException, "exists", self.client.rename_partition, *name.split("."), ["new"], partition)
+        partition.values = ["old"]
+        self.client.rename_partition(*name.split("."), ["new"], partition)
+        self.client.add_partition(partition_of(table, "new", write(self.location(name) / "p=new", "2,b\n")))
+        self.assert_rows(name, [{"k": 1, "s": "a", "p": "old"}, {"k": 2, "s": "b", "p": "new"}])
+
     def test_partitions_keep_their_location_and_format_when_the_table_changes(self):
         name = self.new_name()
         table = self.define(text_table(name, keys="p", EXTERNAL="TRUE"))
