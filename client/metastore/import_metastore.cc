@@ -50,7 +50,7 @@ class MetastoreImport {
     SKEP_RETURN_IF_ERROR(CopyTables());
     SKEP_RETURN_IF_ERROR(CopyFunctions());
     if (only_.empty()) {
-      SKEP_ASSIGN_OR_RETURN(const std::vector<std::string> others, metastore_.ListOtherObjects());
+      SKEP_ASSIGN_OR_RETURN(const std::set<std::string> others, metastore_.ListOtherObjects());
       for (const std::string& name : others)
         report_.push_back({name, "", Outcome::kSkipped, "Skep keeps none"});
     }

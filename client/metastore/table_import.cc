@@ -16,8 +16,11 @@
 #include "proto/wire/table_wire.h"
 #include "storage/base/counted.h"
 #include "storage/base/status_macros.h"
+#include "storage/base/text.h"
 #include "storage/model/errors.h"
 #include "storage/model/partition_value.h"
+#include "storage/remote/uri_file_system.h"
+#include "storage/table/partition_walk.h"
 
 namespace skep::client {
 namespace {
@@ -25,6 +28,25 @@ namespace {
 constexpr char kUnfinishedKey[] = "import.unfinished";
 constexpr size_t kPartitionsPerCall = 200;
 constexpr size_t kBytesPerCall = 1 << 20;
+
+// Hive ignores a directory that is not a partition in the metastore, and Skep reads it. Where only
+// the server can list the table, the counts still tell.
+void NoteUnlistedPartitions(const TableRow& table,
+                            const std::set<std::string>& listed,
+                            RegisteredTable& found) {
+  fs::UriFileSystem file_system;
+  auto unlisted =
+      table::ListPartitionDirectories(file_system, table.location, table.schema.partition_columns)
+          .value_or(std::vector<std::string>());
+  std::erase_if(unlisted, [&](const std::string& name) { return listed.contains(name); });
+  if (unlisted.empty() && found.partitions == std::ssize(listed)) return;
+  found.notes.push_back(fmt::format("the metastore lists {}, and Skep reads the {} on disk; {}",
+                                    Counted(std::ssize(listed), "partition"),
+                                    found.partitions,
+                                    unlisted.empty()
+                                        ? "compare SHOW PARTITIONS"
+                                        : "to get Hive's rows, drop " + JoinText(unlisted, ", ")));
+}
 
 }  // namespace
 
@@ -119,7 +141,7 @@ absl::Status TableImport::StorePartitions(const std::vector<StoredPartition>& pa
   return CopyStatistics(names);
 }
 
-absl::StatusOr<int64_t> TableImport::CopyPartitions(bool store) {
+absl::StatusOr<std::set<std::string>> TableImport::CopyPartitions(bool store) {
   std::set<std::string> on_disk;
   if (store && IsTransactional(row().kind)) {
     SKEP_ASSIGN_OR_RETURN(const auto names, session_.ListPartitions(row().name));
@@ -129,14 +151,14 @@ absl::StatusOr<int64_t> TableImport::CopyPartitions(bool store) {
   hive::PartitionCodec codec(table_, [](const std::string&) { return std::string(); });
   std::vector<StoredPartition> batch;
   Attachments attachments;
-  int64_t count = 0;
+  std::set<std::string> listed;
   SKEP_RETURN_IF_ERROR(
       metastore_.ForEachPartition(row().name, [&](const hive::Partition& source) -> absl::Status {
-        ++count;
         Attachments own;
         SKEP_ASSIGN_OR_RETURN(StoredPartition partition, codec.ToCatalog(source, own));
         SKEP_ASSIGN_OR_RETURN(const PartitionSpec spec, ParsePartition(partition.name));
         SKEP_RETURN_IF_ERROR(CheckPartitionValues(spec, row().schema.partition_columns));
+        listed.insert(partition.name);
         if (!store || (IsTransactional(row().kind) && !on_disk.contains(partition.name)))
           return absl::OkStatus();
         batch.push_back(std::move(partition));
@@ -145,25 +167,24 @@ absl::StatusOr<int64_t> TableImport::CopyPartitions(bool store) {
         return StorePartitions(std::exchange(batch, {}), std::exchange(attachments, {}));
       }));
   SKEP_RETURN_IF_ERROR(StorePartitions(batch, attachments));
-  return count;
+  return listed;
 }
 
 absl::StatusOr<RegisteredTable> TableImport::Copy(bool exists) {
   const bool partitioned = !row().schema.partition_columns.empty();
-  int64_t listed = 0;
+  std::set<std::string> listed;
   if (partitioned) {
     SKEP_ASSIGN_OR_RETURN(listed, CopyPartitions(/*store=*/false));
   }
-  RegisteredTable found{.partitions = listed, .notes = {"an earlier import of it was completed"}};
+  RegisteredTable found{.partitions = std::ssize(listed),
+                        .notes = {"an earlier import of it was completed"}};
   if (!exists) {
     SKEP_ASSIGN_OR_RETURN(found, Define());
   }
-  if (!IsTransactional(row().kind)) found.partitions = listed;
-  if (found.partitions != listed && partitioned) {
-    found.notes.push_back(fmt::format(
-        "the metastore lists {}, and Skep reads the {} on disk; compare SHOW PARTITIONS",
-        Counted(listed, "partition"),
-        found.partitions));
+  if (!IsTransactional(row().kind)) {
+    found.partitions = std::ssize(listed);
+  } else if (partitioned) {
+    NoteUnlistedPartitions(row(), listed, found);
   }
   if (dry_run_ || row().kind == TableKind::kView) return found;
   SKEP_RETURN_IF_ERROR(partitioned ? CopyPartitions(/*store=*/true).status()

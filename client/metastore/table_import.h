@@ -1,5 +1,6 @@
 #pragma once
 
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -42,8 +43,8 @@ class TableImport {
  private:
   absl::StatusOr<RegisteredTable> Define();
   absl::Status AddLists(v1::RegisterTableRequest& request);
-  // With `store` false it only checks them. Returns their number.
-  absl::StatusOr<int64_t> CopyPartitions(bool store);
+  // With `store` false it only checks them. Returns their names.
+  absl::StatusOr<std::set<std::string>> CopyPartitions(bool store);
   absl::Status StorePartitions(const std::vector<StoredPartition>& partitions,
                                const Attachments& attachments);
   absl::Status CopyStatistics(const std::vector<std::string>& partitions);

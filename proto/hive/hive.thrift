@@ -407,6 +407,24 @@ struct EmptyList {
   1: required list<Empty> entries
 }
 
+// Of these, only what names them.
+struct PrivilegeGrantInfo {
+  3: optional string grantor
+}
+
+struct HiveObjectPrivilege {
+  2: optional string principalName
+  4: optional PrivilegeGrantInfo grantInfo
+}
+
+struct ResourcePlan {
+  1: required string name
+}
+
+struct ResourcePlanList {
+  1: optional list<ResourcePlan> plans
+}
+
 struct EnvironmentContext {
   1: optional map<string, string> properties
 }

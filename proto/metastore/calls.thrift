@@ -28,6 +28,9 @@ service MetastoreCalls {
   hive.GetAllFunctionsResponse get_all_functions() throws (1: hive.MetaException o1)
   hive.NameList get_catalogs() throws (1: hive.MetaException o1)
   list<string> get_role_names() throws (1: hive.MetaException o1)
+  list<hive.HiveObjectPrivilege> list_privileges(3: hive.Empty any_object) throws (1: hive.MetaException o1)
+  hive.ResourcePlanList get_all_resource_plans(1: hive.Empty request) throws (1: hive.MetaException o1)
+  list<string> get_all_packages(1: hive.DatabaseRequest catalog) throws (1: hive.MetaException o1)
   list<string> get_dataconnectors() throws (1: hive.MetaException o1)
   list<string> get_all_stored_procedures(1: hive.DatabaseRequest catalog) throws (1: hive.MetaException o1)
 

@@ -243,7 +243,7 @@ absl::StatusOr<std::vector<Function>> MetastoreClient::ListFunctions() {
   return std::move(result.functions);
 }
 
-absl::StatusOr<std::vector<std::string>> MetastoreClient::ListOtherObjects() {
+absl::StatusOr<std::set<std::string>> MetastoreClient::ListOtherObjects() {
   DatabaseRequest catalog;
   catalog.__set_name("hive");
   SKEP_ASSIGN_OR_RETURN(const auto catalogs, Get("get_catalogs", &Stub::get_catalogs));
@@ -253,13 +253,28 @@ absl::StatusOr<std::vector<std::string>> MetastoreClient::ListOtherObjects() {
   SKEP_ASSIGN_OR_RETURN(
       const auto procedures,
       Get("get_all_stored_procedures", &Stub::get_all_stored_procedures, catalog));
-  std::vector<std::string> objects;
-  for (const std::string& name : catalogs.names) objects.push_back("catalog " + name);
-  for (const std::string& name : roles) objects.push_back("role " + name);
-  for (const std::string& name : connectors) objects.push_back("data connector " + name);
-  for (const std::string& name : procedures) objects.push_back("stored procedure " + name);
+  SKEP_ASSIGN_OR_RETURN(const auto packages,
+                        Get("get_all_packages", &Stub::get_all_packages, catalog));
+  SKEP_ASSIGN_OR_RETURN(const auto grants, Get("list_privileges", &Stub::list_privileges, Empty()));
+  SKEP_ASSIGN_OR_RETURN(const auto plans,
+                        Get("get_all_resource_plans", &Stub::get_all_resource_plans, Empty()));
+  std::set<std::string> objects;
+  const auto add = [&](const std::string& kind, const std::vector<std::string>& names) {
+    for (const std::string& name : names) objects.insert(kind + name);
+  };
+  add("catalog ", catalogs.names);
+  add("role ", roles);
+  add("data connector ", connectors);
+  add("stored procedure ", procedures);
+  add("package ", packages);
+  for (const ResourcePlan& plan : plans.plans) objects.insert("resource plan " + plan.name);
+  for (const HiveObjectPrivilege& grant : grants) {
+    // Engines grant a table to its creator, who stays its owner.
+    if (grant.principalName != grant.grantInfo.grantor)
+      objects.insert("grants to " + grant.principalName);
+  }
   for (const char* built_in : {"catalog hive", "role admin", "role public"})
-    std::erase(objects, built_in);
+    objects.erase(built_in);
   return objects;
 }
 

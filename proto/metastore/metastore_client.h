@@ -5,6 +5,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
@@ -58,9 +59,9 @@ class MetastoreClient {
       const std::vector<std::string>& partitions,
       const std::vector<std::string>& columns);
   absl::StatusOr<std::vector<Function>> ListFunctions();
-  // The catalogs, roles, data connectors and stored procedures that users have added, each as in
-  // "role analysts".
-  absl::StatusOr<std::vector<std::string>> ListOtherObjects();
+  // What users have added besides databases and their tables and functions, each as in "role
+  // analysts". No call lists scheduled queries.
+  absl::StatusOr<std::set<std::string>> ListOtherObjects();
 
   absl::StatusOr<TxnId> OpenTxn(const OpenTxnRequest& request);
   absl::StatusOr<LockResponse> Lock(const LockRequest& request);

@@ -95,6 +95,15 @@ class MockMetastore:
     def get_role_names(self) -> list[str]:
         return ["admin", "public"]
 
+    def list_privileges(self, _object: Any) -> list[Any]:
+        return [hive.HiveObjectPrivilege("admin", hive.PrivilegeGrantInfo("admin"))]
+
+    def get_all_resource_plans(self, _request: Any) -> Any:
+        return hive.ResourcePlanList([])
+
+    def get_all_packages(self, _catalog: Any) -> list[str]:
+        return []
+
     def get_dataconnectors(self) -> list[str]:
         return []
 

@@ -93,4 +93,5 @@ class Import(MetastoreTest):
         directory = self.define("t", partitioned=True) / "p=dropped"
         directory.mkdir()
         self.write("t", self.add_partition("t", "a"), directory)
-        self.assertIn("lists 1 partition, and Skep reads the 2", " ".join(self.run_import()["t"]["notes"]))
+        self.assertIn("lists 1 partition, and Skep reads the 2 on disk; to get Hive's rows, drop p=dropped",
+                      " ".join(self.run_import()["t"]["notes"]))

@@ -2,6 +2,7 @@
 
 import json
 
+import pyiceberg_client
 from catalog_harness import CatalogTest, partition_of, text_table, write
 from hive_types import ttypes as hive
 from metastore_servers import running
@@ -45,13 +46,27 @@ class Import(CatalogTest):
                 ("get_foreign_keys", hive.ForeignKeysRequest(None, None, "shop", "child")),
                 *(("get_table_req", hive.GetTableRequest("shop", name)) for name in ("logs", "handled", "view"))]
 
+    def add_what_stays(self, port):
+        """Returns the names of the objects."""
+        types, (source, transport) = pyiceberg_client.hive, pyiceberg_client.open_client(port)
+        self.addCleanup(transport.close)
+        source.create_role(types.Role("analysts", 0, "ann"))
+        source.grant_privileges(types.PrivilegeBag([types.HiveObjectPrivilege(
+            types.HiveObjectRef(types.HiveObjectType.TABLE, "shop", "logs"), "analysts", types.PrincipalType.ROLE,
+            types.PrivilegeGrantInfo("SELECT", 0, "ann", types.PrincipalType.USER, False))]))
+        source.create_resource_plan(types.WMCreateResourcePlanRequest(types.WMResourcePlan("night")))
+        source.add_package(types.AddPackageRequest("hive", "shop", "tools", "ann", "header", "body"))
+        return ["role analysts", "grants to analysts", "resource plan night", "package tools"]
+
     def test_everything_arrives_and_a_dry_run_lists_what_stays(self):
         uri = self.enterContext(running("metastore"))["SKEP_TEST_METASTORE"]
-        source = self.connect(TSocket("127.0.0.1", int(uri.rsplit(":", 1)[1])))
+        port = int(uri.rsplit(":", 1)[1])
+        source = self.connect(TSocket("127.0.0.1", port))
         calls = self.fill(source)
         source.create_table(text_table("shop.over", self.home / "warehouse/shop.db/parent", EXTERNAL="TRUE"))
         outcomes = {f"shop.{name}": "imported" for name in ("logs", "handled", "view", "plain", "parent", "child")}
         outcomes |= {"function shop.f": "imported", "shop.over": "failed"}
+        outcomes |= dict.fromkeys(self.add_what_stays(port), "skipped")
         for options in (["--dry-run"], []):
             self.assertEqual(self.client.get_all_databases(), ["default"])
             report = json.loads(self.try_ctl("import", "--metastore", uri, "--json", *options).stdout)["tables"]
