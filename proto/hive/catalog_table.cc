@@ -17,6 +17,7 @@ namespace {
 
 constexpr char kPurgeProperty[] = "external.table.purge";
 constexpr char kTranslatedProperty[] = "TRANSLATED_TO_EXTERNAL";
+constexpr char kSparkSchemaProperty[] = "spark.sql.sources.schema";
 constexpr size_t kLargeParameter = 32 << 10;
 constexpr int32_t kMostBuckets = 4095;
 
@@ -172,7 +173,15 @@ void MarkStatisticsAsEstimates(Properties& parameters) {
   parameters.erase("COLUMN_STATS_ACCURATE");
 }
 
+void MakeSparkRefuse(Table& table) {
+  table.parameters[kSparkSchemaProperty] =
+      '"' + table.dbName + "." + table.tableName + kNeedsTransactions + '"';
+}
+
 absl::StatusOr<CatalogTable> ToCatalog(Table table) {
+  if (PropertyIgnoreCase(table.parameters, kSparkSchemaProperty).find(kNeedsTransactions) !=
+      std::string::npos)
+    table.parameters.erase(kSparkSchemaProperty);
   if (table.tableType == "MATERIALIZED_VIEW") {
     return MakeError(
         ErrorReason::kNotSupported,
@@ -236,6 +245,7 @@ Table FromCatalog(const CatalogTable& table) {
     RestoreParameters(table, result);
   }
   FillUnsetFields(result.sd);
+  result.__isset.lastAccessTime = result.__isset.retention = true;
   if (row.statistics) result.parameters.emplace("numRows", std::to_string(row.statistics->rows));
   return result;
 }

@@ -52,4 +52,12 @@ struct CatalogDatabase {
 absl::StatusOr<CatalogDatabase> ToCatalog(Database database);
 Database FromCatalog(const CatalogDatabase& database);
 
+// Follows the name of a table.
+inline constexpr char kNeedsTransactions[] =
+    " is transactional, and this client would read or write its files without a transaction; in "
+    "Spark, use skep.spark";
+// Puts that sentence where Spark expects its own schema, so that Spark fails and prints it. Other
+// clients ignore the parameter, and ToCatalog removes it.
+void MakeSparkRefuse(Table& table);
+
 }  // namespace skep::hive

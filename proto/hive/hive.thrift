@@ -705,6 +705,32 @@ struct PartitionsSpecByExprResult {
   2: required bool hasUnknownPartitions
 }
 
+enum PartitionFilterMode {
+  BY_NAMES = 0
+  BY_VALUES = 1
+  BY_EXPR = 2
+}
+
+struct GetPartitionsFilterSpec {
+  7: optional PartitionFilterMode filterMode
+  8: optional list<string> filters
+}
+
+// Without its projection: the reply has all fields.
+struct GetPartitionsRequest {
+  2: optional string dbName
+  3: optional string tblName
+  8: optional GetPartitionsFilterSpec filterSpec
+}
+
+struct GetPartitionsResponse {
+  1: required list<PartitionSpecification> partitionSpec
+}
+
+struct MaxAllocatedWriteId {
+  1: required i64 maxWriteId
+}
+
 struct AddPartitionsRequest {
   1: required string dbName
   2: required string tblName

@@ -19,6 +19,8 @@ service MetastoreService {
   // ---- What Skep has none of ----
   hive.CurrentNotificationEventId get_current_notificationEventId()
   hive.EmptyList get_next_notification()
+  hive.Empty get_active_resource_plan()
+  hive.Empty scheduled_query_poll()
   list<hive.Empty> get_runtime_stats()
   list<hive.Table> get_all_materialized_view_objects_for_rewriting()
   list<string> get_materialized_views_for_rewriting()
@@ -40,6 +42,8 @@ service MetastoreService {
     throws (1: hive.NoSuchTxnException o1, 2: hive.TxnAbortedException o2, 3: hive.MetaException o3)
   void add_dynamic_partitions(1: hive.AddDynamicPartitions rqst)
     throws (1: hive.NoSuchTxnException o1, 2: hive.TxnAbortedException o2)
+  hive.MaxAllocatedWriteId get_max_allocated_table_write_id(1: hive.TableRequest rqst)
+    throws (1: hive.MetaException o1)
   i64 get_latest_txnid_in_conflict(1: i64 txnId) throws (1: hive.MetaException o1)
   void add_write_ids_to_min_history()  // the transaction pins what it reads anyway
 
@@ -192,6 +196,8 @@ service MetastoreService {
     throws (1: hive.MetaException o1, 2: hive.NoSuchObjectException o2)
   hive.PartitionsSpecByExprResult get_partitions_spec_by_expr(1: hive.PartitionsByExprRequest req)
     throws (1: hive.MetaException o1, 2: hive.NoSuchObjectException o2)
+  hive.GetPartitionsResponse get_partitions_with_specs(1: hive.GetPartitionsRequest request)
+    throws (1: hive.MetaException o1)
   bool partition_name_has_valid_characters()
   list<string> partition_name_to_vals(1: string part_name) throws (1: hive.MetaException o1)
 

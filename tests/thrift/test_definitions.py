@@ -30,6 +30,7 @@ class Definitions(CatalogTest):
         self.restart()
         for given, first in zip((odd, view), stored, strict=True):
             self.assertEqual(self.get(f"d.{given.tableName}"), first)
+            vars(given).update(lastAccessTime=0, retention=given.retention or 0)
             vars(first).update(createTime=None, id=None, catName=None)
             vars(first.sd).update({field: None for field, value in vars(given.sd).items() if value is None})
             first.sd.serdeInfo.parameters = first.sd.serdeInfo.parameters or given.sd.serdeInfo.parameters
@@ -47,6 +48,13 @@ class Definitions(CatalogTest):
         self.assertRaisesRegex(hive.MetaException, "is transactional", self.client.get_table, *name)
         request = hive.GetTableRequest(*name, hive.ClientCapabilities([]))
         self.assertRaisesRegex(hive.MetaException, "is transactional", self.client.get_table_req, request)
+
+    def test_the_refusal_for_spark_is_not_stored_when_a_client_sends_it_back(self):
+        name = self.create("k int")
+        table = self.client.get_table_req(hive.GetTableRequest(*name.split("."), catName="hive")).table
+        self.assertIn("is transactional", table.parameters["spark.sql.sources.schema"])
+        self.client.alter_table(*name.split("."), table)
+        self.assertNotIn("spark.sql.sources.schema", self.get(name).parameters)
 
     def test_a_database_has_a_location_an_owner_and_functions(self):
         client, place = self.client, self.home / "warehouse/elsewhere"

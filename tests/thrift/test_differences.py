@@ -27,6 +27,7 @@ KNOWN = {
     r"\S+\.(writeId: 0 != -1|rewriteEnabled: False != None)": "Hive fills in these, which say nothing",
     r"""\S+\[COLUMN_STATS_ACCURATE\]: '{"COLUMN_STATS":.* != None""":
         "Hive notes which columns have statistics; clients ask for them regardless",
+    r"add_partition\w*\S*\.skewedInfo: None != ": "Hive echoes the request here; when read, both have an empty one",
     r"create_table\w*: InvalidObjectException\('database hive\.\w+'\) != None": "Skep creates the database",
     r"alter_table\w*: InvalidOperationException\('partition keys can not be changed.'\) != MetaException":
         "both refuse",

@@ -281,6 +281,12 @@ class Definitions(TablesTest):
         self.assert_partitions(table, ["p=2"])
         self.assert_both_read(table, [[5, 2]])
 
+    def test_msck_repair_leaves_a_transactional_table_alone(self):
+        table = self.new_table()
+        self.sql(f"INSERT INTO {table} VALUES (1, 10)")
+        self.sql(f"MSCK REPAIR TABLE {table}")
+        self.assert_both_read(table, [[1, 10]])
+
     def test_msck_repair_drops_partitions_with_odd_values(self):
         table = self.new_table("(k int) PARTITIONED BY (p string, q string)", "EXTERNAL TABLE")
         for value in ("kept", "it's", "a/b=c", "') OR (p='kept", " AND "):
@@ -288,6 +294,7 @@ class Definitions(TablesTest):
         for directory in self.location(table).iterdir():
             if directory.name != "p=kept":
                 (directory / "q=x").rmdir()
+                directory.rmdir()
         self.sql(f"MSCK REPAIR TABLE {table} DROP PARTITIONS")
         self.assert_partitions(table, ["p=kept/q=x"])
 

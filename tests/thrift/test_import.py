@@ -54,7 +54,7 @@ class Import(CatalogTest):
         source.grant_privileges(types.PrivilegeBag([types.HiveObjectPrivilege(
             types.HiveObjectRef(types.HiveObjectType.TABLE, "shop", "logs"), "analysts", types.PrincipalType.ROLE,
             types.PrivilegeGrantInfo("SELECT", 0, "ann", types.PrincipalType.USER, False))]))
-        source.create_resource_plan(types.WMCreateResourcePlanRequest(types.WMResourcePlan("night")))
+        source.create_resource_plan(types.WMCreateResourcePlanRequest(types.WMResourcePlan("night", ns="default")))
         source.add_package(types.AddPackageRequest("hive", "shop", "tools", "ann", "header", "body"))
         return ["role analysts", "grants to analysts", "resource plan night", "package tools"]
 

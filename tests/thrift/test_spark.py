@@ -12,13 +12,16 @@ FORMATS = ("STORED AS TEXTFILE", "STORED AS ORC", "USING parquet")
 
 
 class Spark(EndpointTest):
+    """With Hive 3's client, Spark claims to know transactions."""
+
+    client = "3.1.3"
     url: str
 
     @classmethod
     def setUpClass(cls):
         super().setUpClass()
         env = {"SKEP_SPARK_METASTORE": f"thrift://127.0.0.1:{cls.port()}",
-               "SKEP_SPARK_WAREHOUSE": f"{cls.home}/warehouse"}
+               "SKEP_SPARK_WAREHOUSE": f"{cls.home}/warehouse", "SKEP_SPARK_CLIENT": cls.client}
         cls.url = cls.enterClassContext(running("spark", env=env))["SKEP_TEST_SPARK"]
         run_statement(cls.url, "CREATE DATABASE d")
 
@@ -32,7 +35,9 @@ class Spark(EndpointTest):
         return {row[0]: row[1] for row in self.sql(f"DESCRIBE {what}")}
 
     def outside(self):
-        return self.home / f"outside{next(self.names)}"
+        directory = self.home / f"outside{next(self.names)}"
+        directory.mkdir()  # the daemon creates nothing there
+        return directory
 
     def new_table(self, options, rows=""):
         table = self.new_name()
@@ -52,6 +57,22 @@ class Spark(EndpointTest):
         with self.assertRaises(SparkError) as raised:
             self.sql(statement)
         self.assertIn(cause, str(raised.exception))
+
+    def test_a_transactional_table_is_refused(self):
+        for options in ((), ("--format", "parquet")):
+            table = self.create("k int", *options)
+            self.insert(table, [{"k": 1}])
+            files = self.data_files(self.location(table))
+            for statement in (f"SELECT * FROM {table}", f"INSERT INTO {table} VALUES (2)",
+                              f"INSERT OVERWRITE {table} VALUES (2)", f"TRUNCATE TABLE {table}"):
+                self.assert_refused("is transactional", statement)
+            self.assertIn(table.split(".")[1], [row[1] for row in self.sql("SHOW TABLES IN d")])
+            self.assertEqual(self.data_files(self.location(table)), files)
+            self.assert_rows(table, [{"k": 1}])
+
+
+class Statements(Spark):
+    client = ""  # the built-in one
 
     def test_databases(self):
         location = self.outside()
@@ -207,15 +228,3 @@ class Spark(EndpointTest):
         self.assertIn(" 2 rows", self.described(f"EXTENDED {table} PARTITION (p = 'x')")["Partition Statistics"])
         column = self.described(f"EXTENDED {table} k")
         self.assertEqual([column[key] for key in ("min", "max", "distinct_count")], ["1", "9", "3"])
-
-    def test_a_transactional_table_is_refused(self):
-        for options in ((), ("--format", "parquet")):
-            table = self.create("k int", *options)
-            self.insert(table, [{"k": 1}])
-            files = self.data_files(self.location(table))
-            for statement in (f"SELECT * FROM {table}", f"INSERT INTO {table} VALUES (2)",
-                              f"INSERT OVERWRITE {table} VALUES (2)"):
-                self.assert_refused("is transactional", statement)
-            self.assertIn(table.split(".")[1], [row[1] for row in self.sql("SHOW TABLES IN d")])
-            self.assertEqual(self.data_files(self.location(table)), files)
-            self.assert_rows(table, [{"k": 1}])

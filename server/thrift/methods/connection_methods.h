@@ -19,9 +19,12 @@ class ConnectionMethods : public virtual hive::MetastoreServiceIf {
   void flushCache() override { caller_.MarkAsHive(); }
   void shutdown() override {}
 
-  // Skep has no notification log, no statistics of queries, and none of Hive's materialized views.
+  // Skep has no notification log, resource plans, scheduled queries or statistics of queries, and
+  // none of Hive's materialized views.
   void get_current_notificationEventId(hive::CurrentNotificationEventId& /*result*/) override {}
   void get_next_notification(hive::EmptyList& /*result*/) override {}
+  void get_active_resource_plan(hive::Empty& /*result*/) override {}
+  void scheduled_query_poll(hive::Empty& /*result*/) override {}
   void get_runtime_stats(std::vector<hive::Empty>& /*result*/) override {}
   void get_all_materialized_view_objects_for_rewriting(
       std::vector<hive::Table>& /*result*/) override {}

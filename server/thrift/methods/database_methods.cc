@@ -65,8 +65,9 @@ void DatabaseMethods::drop_database(Text name, bool delete_data, bool cascade) {
   get_all_tables(tables, database.name);
   get_functions(functions, database.name, "");
   if (!cascade && (!tables.empty() || !functions.empty())) {
+    // Spark recognizes the first sentence.
     Throw<hive::InvalidOperationException>(
-        "database " + database.name + " is not empty: it has " +
+        "Database " + database.name + " is not empty. It has " +
         (tables.empty() ? "the function " + functions[0] : "the table " + tables[0]) +
         "; drop that first, or use CASCADE");
   }

@@ -49,6 +49,18 @@ hive::Partition OnlyPartition(Caller& caller, const hive::CatalogTable& table, T
   return std::move(found.front());
 }
 
+std::vector<hive::PartitionSpecification> AsSpecifications(Partitions partitions) {
+  if (partitions.empty()) return {};
+  std::vector<hive::PartitionSpecification> result(1);
+  hive::PartitionSpecification& all = result.front();
+  all.__set_dbName(partitions[0].dbName);
+  all.__set_tableName(partitions[0].tableName);
+  all.__set_catName("hive");
+  all.partitionList.partitions = std::move(partitions);
+  all.__isset.partitionList = all.partitionList.__isset.partitions = true;
+  return result;
+}
+
 }  // namespace
 
 void PartitionLookups::get_partition_names_ps(
@@ -147,13 +159,22 @@ void PartitionLookups::get_partitions_spec_by_expr(hive::PartitionsSpecByExprRes
                                                    const hive::PartitionsByExprRequest& given) {
   hive::PartitionsByExprResult plain;
   get_partitions_by_expr(plain, given);
-  if (plain.partitions.empty()) return;
-  hive::PartitionSpecification& all = result.partitionsSpec.emplace_back();
-  all.__set_dbName(plain.partitions[0].dbName);
-  all.__set_tableName(plain.partitions[0].tableName);
-  all.__set_catName("hive");
-  all.partitionList.partitions = std::move(plain.partitions);
-  all.__isset.partitionList = all.partitionList.__isset.partitions = true;
+  result.partitionsSpec = AsSpecifications(std::move(plain.partitions));
+}
+
+void PartitionLookups::get_partitions_with_specs(hive::GetPartitionsResponse& result,
+                                                 const hive::GetPartitionsRequest& given) {
+  const Strings& filters = given.filterSpec.filters;
+  Partitions found;
+  if (filters.empty() || given.filterSpec.filterMode == hive::PartitionFilterMode::BY_VALUES) {
+    get_partitions_ps(found, given.dbName, given.tblName, filters, -1);
+  } else if (given.filterSpec.filterMode == hive::PartitionFilterMode::BY_NAMES) {
+    get_partitions_by_names(found, given.dbName, given.tblName, filters);
+  } else {
+    get_partitions_by_filter(
+        found, given.dbName, given.tblName, "(" + JoinText(filters, ") AND (") + ")", -1);
+  }
+  result.partitionSpec = AsSpecifications(std::move(found));
 }
 
 void PartitionLookups::partition_name_to_vals(Strings& result, Text name) {

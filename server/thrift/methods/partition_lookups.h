@@ -87,6 +87,8 @@ class PartitionLookups : public virtual hive::MetastoreServiceIf {
                               const hive::PartitionsByExprRequest& given) override;
   void get_partitions_spec_by_expr(hive::PartitionsSpecByExprResult& result,
                                    const hive::PartitionsByExprRequest& given) override;
+  void get_partitions_with_specs(hive::GetPartitionsResponse& result,
+                                 const hive::GetPartitionsRequest& given) override;
 
   bool partition_name_has_valid_characters() override { return true; }
   void partition_name_to_vals(Strings& result, Text name) override;

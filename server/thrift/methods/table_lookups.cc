@@ -16,9 +16,7 @@ namespace {
 // aborted, deleted and compacted rows.
 void RefuseIfTransactional(const TableRow& table) {
   if (!IsTransactional(table.kind)) return;
-  Throw<hive::MetaException>("NOT_SUPPORTED: " + table.name.ToString() +
-                             " is transactional, and this client would read or write its files "
-                             "without a transaction; in Spark, use skep.spark");
+  Throw<hive::MetaException>("NOT_SUPPORTED: " + table.name.ToString() + hive::kNeedsTransactions);
 }
 
 }  // namespace
@@ -108,6 +106,9 @@ void TableLookups::get_table_req(hive::GetTableResult& result, const hive::GetTa
           0)
     RefuseIfTransactional(found.row);
   result.table = hive::FromCatalog(found);
+  // With the client of Hive 3 or 4, Spark's call is the same as that of a stream.
+  if (IsTransactional(found.row.kind) && given.__isset.catName && caller_.reader() != Reader::kHive)
+    hive::MakeSparkRefuse(result.table);
   // Trino, which declares capabilities but no catalog, writes only to managed tables.
   if (hive::WasTranslated(found.row) && given.__isset.capabilities && !given.__isset.catName)
     result.table.tableType = "MANAGED_TABLE";
