@@ -148,6 +148,20 @@ class CommandTest(SqlTest):
         subprocess.run([os.environ["SKEPD"], "--check-config", "--config", self.file(done.stdout), "--store.path",
                         self.home / "other.db", "--server.listen", f"unix:{self.home}/other"], check=True)
 
+    def test_conversion_expands_variables(self):
+        site = hive_site(base="/data/${env.SKEP_UNSET:-lake}", which="base", hive_metastore_warehouse_dir="${${which}}/w",
+                         hive_metastore_warehouse_external_dir="/x/${env:SKEP_ENDPOINT}", n=7,
+                         hive_txn_timeout="${hiveconf:n}0", hive_max_open_txns="${hive.max.open.txns}",
+                         hive_compactor_check_interval="${missing}")
+        done = self.try_ctl("convert-config", self.file(site))
+        self.assertEqual(tomllib.loads(done.stdout), {
+            "txn": {"timeout": "70s"}, "warehouse": {"roots": ["/data/lake/w", "/x/" + self.env["SKEP_ENDPOINT"]]}})
+        self.assertEqual(done.stderr.count("undefined or refers to itself"), 2)
+
+    def test_conversion_warns_if_nothing_would_be_compacted(self):
+        for off in ({"hive_compactor_worker_threads": 0}, {"hive_compactor_initiator_on": "false"}):
+            self.assertIn("would compact nothing", self.try_ctl("convert-config", self.file(hive_site(**off))).stderr)
+
     def test_other_lock_managers_and_bad_files_are_refused(self):
         for manager in ("ZooKeeperHiveLockManager", "EmbeddedLockManager"):
             self.fails(manager, "convert-config", self.file(hive_site(hive_lock_manager="org.apache." + manager)))

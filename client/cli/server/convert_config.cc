@@ -1,6 +1,7 @@
 // `convert-config`: Hive's settings for transactions and compaction as a skepd.toml.
 
 #include <algorithm>
+#include <cstdlib>
 #include <map>
 
 #include <fmt/format.h>
@@ -81,10 +82,46 @@ absl::StatusOr<std::map<std::string, std::string>> ReadProperties(const std::str
   return properties;
 }
 
+// The value of ${name}: another property, or with "env." or "env:" a variable of the environment.
+std::optional<std::string> LookUpVariable(const std::string& name,
+                                          const std::map<std::string, std::string>& properties) {
+  if (!name.starts_with("env.") && !name.starts_with("env:")) {
+    const auto found =
+        properties.find(name.starts_with("hiveconf:") ? name.substr(name.find(':') + 1) : name);
+    return found == properties.end() ? std::nullopt : std::optional(found->second);
+  }
+  // As in a shell, NAME-default applies if it is unset, and NAME:-default also if it is empty.
+  const size_t dash = name.find('-');
+  std::string variable = name.substr(0, dash).substr(std::string_view("env.").size());
+  const bool needs_text = variable.ends_with(':');
+  if (needs_text) variable.pop_back();
+  const char* value =
+      std::getenv(variable.c_str());  // NOLINT(concurrency-mt-unsafe): nothing sets it
+  if (value != nullptr && (*value != '\0' || !needs_text)) return value;
+  return dash == name.npos ? std::nullopt : std::optional(name.substr(dash + 1));
+}
+
+// Innermost first. It stops at a variable without a value, and after as many steps as Hadoop.
+std::string ExpandVariables(std::string value,
+                            const std::map<std::string, std::string>& properties) {
+  constexpr int kMaxSteps = 20;
+  for (int step = 0; step < kMaxSteps; ++step) {
+    const size_t end = value.find('}', value.find("${"));
+    if (end == value.npos) break;
+    const size_t start = value.rfind("${", end);
+    const auto found = LookUpVariable(value.substr(start + 2, end - start - 2), properties);
+    if (!found) break;
+    value.replace(start, end + 1 - start, *found);
+  }
+  return value;
+}
+
 absl::Status CheckLockManager(const std::map<std::string, std::string>& properties) {
   const auto named = [&](const char* key) {
     const auto found = properties.find(key);
-    return found == properties.end() ? "" : found->second.substr(found->second.rfind('.') + 1);
+    const std::string name =
+        found == properties.end() ? "" : ExpandVariables(found->second, properties);
+    return name.substr(name.rfind('.') + 1);
   };
   // With DbTxnManager, Hive ignores hive.lock.manager, which most files leave at ZooKeeper.
   const std::string manager = named("hive.txn.manager");
@@ -131,7 +168,7 @@ std::optional<std::string> ConvertValue(std::string value, Form form) {
       value = AsciiLower(value);
       return value == "true" || value == "false" ? std::optional(value) : std::nullopt;
     case Form::kPath:
-      return fs::NormalizeLocation(value).ok() && value.find("${") == std::string::npos
+      return fs::NormalizeLocation(value).ok()
                  ? std::optional(Json(fs::AbsoluteLocation("", value)).dump())
                  : std::nullopt;
     default:
@@ -156,12 +193,20 @@ std::string_view WithoutPrefix(std::string_view name) {
 std::map<std::string_view, std::string> ConvertProperties(
     Run& run, const std::map<std::string, std::string>& properties) {
   std::map<std::string_view, std::string> converted;  // by Equivalent::hive
-  for (const auto& [name, value] : properties) {
+  for (const auto& [name, written] : properties) {
+    const std::string value = ExpandVariables(written, properties);
     const std::string_view stem = WithoutPrefix(name);
     const auto* known = std::ranges::find(kEquivalents, stem, &Equivalent::hive);
     if (known == std::end(kEquivalents)) {
       const bool related = stem.starts_with("compactor.") || stem.starts_with("txn.");
       if (related && stem != "txn.manager") run.Warn(name + " has no equivalent");
+    } else if (value.find("${") != value.npos) {
+      run.Warn(
+          fmt::format("{} = {} has a variable that is undefined or refers to itself; define it in "
+                      "the file, or set {} yourself",
+                      name,
+                      written,
+                      known->skep));
     } else if (const std::optional<std::string> toml = ConvertValue(value, known->form);
                toml && !IsForbiddenZero(*toml, known->skep)) {
       converted[known->hive] = *toml;
@@ -179,6 +224,15 @@ std::map<std::string_view, std::string> ConvertProperties(
     value += converted[hive];
   }
   return settings;
+}
+
+// What skepd would leave undone with this setting. Empty: nothing.
+std::string_view WhatIsTurnedOff(std::string_view key, std::string_view value) {
+  if (key == "compactor.workers" && value == "0")
+    return "compact nothing without a separate `skepd worker`";
+  if (value != "false") return {};
+  return key == "initiator.enabled" ? "compact nothing unless asked to"
+                                    : "never remove the files that a compaction replaces";
 }
 
 }  // namespace
@@ -199,9 +253,12 @@ absl::StatusOr<int> RunCommand(Run& run, const ConvertConfig& options) {
       out << "\n[" << section << "]\n";
     out << key.substr(dot + 1) << " = " << (key == "warehouse.roots" ? "[" + value + "]" : value)
         << "\n";
-    if (value == "false" || (key == "compactor.workers" && value == "0")) {
+    if (const std::string_view undone = WhatIsTurnedOff(key, value); !undone.empty()) {
       run.Warn(fmt::format(
-          "{} = {}: Hive runs this on one host only, and skepd is that host", key, value));
+          "with {} = {}, skepd would {}; remove that line if Hive did this on another host",
+          key,
+          value,
+          undone));
     }
   }
   return kDone;
