@@ -75,11 +75,12 @@ absl::Status TableImport::AddLists(v1::RegisterTableRequest& request) {
   SKEP_ASSIGN_OR_RETURN(const auto compactions, metastore_.CompactionsOf(row().name));
   for (const hive::CompactionEntry& entry : compactions) {
     if (entry.state != hive::kStateInitiated && entry.state != hive::kStateWorking) continue;
-    return MakeError(ErrorReason::kOperationNotAllowed,
-                     fmt::format("the metastore's compaction {0} is {1}; wait for it, or run "
-                                 "ABORT COMPACTIONS {0} in Hive",
-                                 entry.id,
-                                 entry.state));
+    return MakeError(
+        ErrorReason::kOperationNotAllowed,
+        fmt::format("the metastore's compaction {0} is {1}; let a worker finish it, or run "
+                    "ABORT COMPACTIONS {0} in Hive 4",
+                    entry.id,
+                    entry.state));
   }
   SKEP_ASSIGN_OR_RETURN(const TxnSnapshot txns, metastore_.GetTxns());
   SKEP_ASSIGN_OR_RETURN(const WriteIdSnapshot write_ids,

@@ -382,6 +382,7 @@ struct TableRequest {
 }
 
 struct CatalogTableRequest {
+  1: optional string catName
   2: required string dbName
   3: required string tblName
 }

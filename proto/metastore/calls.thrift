@@ -53,4 +53,21 @@ service MetastoreCalls {
   void mark_cleaned(1: hive.CompactionInfoStruct cr) throws (1: hive.MetaException o1)
   void mark_failed(1: hive.CompactionInfoStruct cr) throws (1: hive.MetaException o1)
   void mark_refused(1: hive.CompactionInfoStruct cr) throws (1: hive.MetaException o1)
+
+  // For Hive 3, which lacks their successors.
+  hive.GetOpenTxnsResponse get_open_txns()
+  list<hive.Partition> get_partitions_by_names(1: string db_name, 2: string tbl_name, 3: list<string> names)
+      throws (1: hive.MetaException o1, 2: hive.NoSuchObjectException o2)
+  hive.PrimaryKeyList get_primary_keys(1: hive.TableRequest request)
+      throws (1: hive.MetaException o1, 2: hive.NoSuchObjectException o2)
+  hive.ForeignKeyList get_foreign_keys(1: hive.ForeignKeysRequest request)
+      throws (1: hive.MetaException o1, 2: hive.NoSuchObjectException o2)
+  hive.UniqueConstraintList get_unique_constraints(1: hive.CatalogTableRequest request)
+      throws (1: hive.MetaException o1, 2: hive.NoSuchObjectException o2)
+  hive.NotNullConstraintList get_not_null_constraints(1: hive.CatalogTableRequest request)
+      throws (1: hive.MetaException o1, 2: hive.NoSuchObjectException o2)
+  hive.DefaultConstraintList get_default_constraints(1: hive.CatalogTableRequest request)
+      throws (1: hive.MetaException o1, 2: hive.NoSuchObjectException o2)
+  hive.CheckConstraintList get_check_constraints(1: hive.CatalogTableRequest request)
+      throws (1: hive.MetaException o1, 2: hive.NoSuchObjectException o2)
 }

@@ -58,14 +58,47 @@ absl::Status CurrentExceptionStatus() {
     return MakeError(ErrorReason::kMetastoreFailed, Printable(error.message));
   } catch (const TApplicationException& error) {
     if (error.getType() == TApplicationException::UNKNOWN_METHOD) {
-      return MakeError(ErrorReason::kNotSupported,
-                       "the metastore lacks this method; Skep needs Hive 4.0 or later");
+      return MakeError(
+          ErrorReason::kNotSupported,
+          "the metastore lacks this method; Skep needs Hive 4.0 or later, or Hive 3.1, "
+          "for which a worker needs --metastore-db");
     }
     return MakeError(ErrorReason::kMetastoreFailed,
                      Printable(error.what()) + "; see the metastore's log");
   } catch (const std::exception& error) {
     return MakeError(ErrorReason::kMetastoreUnavailable, Printable(error.what()));
   }
+}
+
+bool LacksMethod(const absl::Status& status) {
+  return ReasonOf(status) == ErrorReason::kNotSupported;
+}
+
+// A metastore without the method has no such objects.
+absl::StatusOr<std::vector<std::string>> NoneIfUnknown(
+    absl::StatusOr<std::vector<std::string>> names) {
+  if (LacksMethod(names.status())) return std::vector<std::string>();
+  return names;
+}
+
+std::vector<std::string> GranteesOf(const std::vector<HiveObjectPrivilege>& grants) {
+  std::vector<std::string> names;
+  for (const HiveObjectPrivilege& grant : grants) {
+    // Engines grant a table to its creator, who stays its owner.
+    if (grant.principalName != grant.grantInfo.grantor) names.push_back(grant.principalName);
+  }
+  return names;
+}
+
+// Unlike FormatTxnList, it writes no ranges, which Hive 3 cannot parse.
+std::string SpellOutTxnList(const TxnSnapshot& txns) {
+  ValidIds ids = txns.ids;
+  std::erase(ids.open, txns.own.value());
+  return fmt::format("{}:{}:{}:{}",
+                     ids.high,
+                     ids.MinOpen(),
+                     fmt::join(ids.open, ","),
+                     fmt::join(ids.aborted.Ids(), ","));
 }
 
 }  // namespace
@@ -173,9 +206,14 @@ absl::StatusOr<std::vector<Partition>> MetastoreClient::GetPartitions(
   request.__set_db_name(table.database);
   request.__set_tbl_name(table.table);
   request.__set_names({names.begin(), names.end()});
-  SKEP_ASSIGN_OR_RETURN(
-      auto result, Get("get_partitions_by_names_req", &Stub::get_partitions_by_names_req, request));
-  return std::move(result.partitions);
+  auto result = Get("get_partitions_by_names_req", &Stub::get_partitions_by_names_req, request);
+  if (result.ok()) return std::move(result->partitions);
+  if (!LacksMethod(result.status())) return result.status();
+  return Get("get_partitions_by_names",
+             &Stub::get_partitions_by_names,
+             table.database,
+             table.table,
+             request.names);
 }
 
 absl::StatusOr<Partition> MetastoreClient::GetPartition(const TableName& table,
@@ -207,9 +245,39 @@ absl::StatusOr<SQLAllTableConstraints> MetastoreClient::GetConstraints(const Tab
   request.dbName = table.database;
   request.tblName = table.table;
   request.__set_catName("hive");
-  SKEP_ASSIGN_OR_RETURN(
-      auto result, Get("get_all_table_constraints", &Stub::get_all_table_constraints, request));
-  return std::move(result.allTableConstraints);
+  auto result = Get("get_all_table_constraints", &Stub::get_all_table_constraints, request);
+  if (result.ok()) return std::move(result->allTableConstraints);
+  if (!LacksMethod(result.status())) return result.status();
+  return GetConstraintsByKind(request);
+}
+
+absl::StatusOr<SQLAllTableConstraints> MetastoreClient::GetConstraintsByKind(
+    const TableRequest& table) {
+  ForeignKeysRequest child;
+  child.__set_foreign_db_name(table.dbName);
+  child.__set_foreign_tbl_name(table.tblName);
+  CatalogTableRequest named;
+  named.__set_catName(table.catName);
+  named.dbName = table.dbName;
+  named.tblName = table.tblName;
+  SQLAllTableConstraints all;
+  absl::Status status;
+  const auto entries = [&](const auto& list) {
+    status.Update(list.status());
+    return list.ok() ? list->entries : decltype(list->entries)();
+  };
+  all.__set_primaryKeys(entries(Get("get_primary_keys", &Stub::get_primary_keys, table)));
+  all.__set_foreignKeys(entries(Get("get_foreign_keys", &Stub::get_foreign_keys, child)));
+  all.__set_uniqueConstraints(
+      entries(Get("get_unique_constraints", &Stub::get_unique_constraints, named)));
+  all.__set_notNullConstraints(
+      entries(Get("get_not_null_constraints", &Stub::get_not_null_constraints, named)));
+  all.__set_defaultConstraints(
+      entries(Get("get_default_constraints", &Stub::get_default_constraints, named)));
+  all.__set_checkConstraints(
+      entries(Get("get_check_constraints", &Stub::get_check_constraints, named)));
+  SKEP_RETURN_IF_ERROR(status);
+  return all;
 }
 
 absl::StatusOr<std::map<std::string, std::vector<ColumnStatisticsObj>>>
@@ -249,12 +317,12 @@ absl::StatusOr<std::set<std::string>> MetastoreClient::ListOtherObjects() {
   SKEP_ASSIGN_OR_RETURN(const auto catalogs, Get("get_catalogs", &Stub::get_catalogs));
   SKEP_ASSIGN_OR_RETURN(const auto roles, Get("get_role_names", &Stub::get_role_names));
   SKEP_ASSIGN_OR_RETURN(const auto connectors,
-                        Get("get_dataconnectors", &Stub::get_dataconnectors));
+                        NoneIfUnknown(Get("get_dataconnectors", &Stub::get_dataconnectors)));
   SKEP_ASSIGN_OR_RETURN(
       const auto procedures,
-      Get("get_all_stored_procedures", &Stub::get_all_stored_procedures, catalog));
+      NoneIfUnknown(Get("get_all_stored_procedures", &Stub::get_all_stored_procedures, catalog)));
   SKEP_ASSIGN_OR_RETURN(const auto packages,
-                        Get("get_all_packages", &Stub::get_all_packages, catalog));
+                        NoneIfUnknown(Get("get_all_packages", &Stub::get_all_packages, catalog)));
   SKEP_ASSIGN_OR_RETURN(const auto grants, Get("list_privileges", &Stub::list_privileges, Empty()));
   SKEP_ASSIGN_OR_RETURN(const auto plans,
                         Get("get_all_resource_plans", &Stub::get_all_resource_plans, Empty()));
@@ -268,11 +336,7 @@ absl::StatusOr<std::set<std::string>> MetastoreClient::ListOtherObjects() {
   add("stored procedure ", procedures);
   add("package ", packages);
   for (const ResourcePlan& plan : plans.plans) objects.insert("resource plan " + plan.name);
-  for (const HiveObjectPrivilege& grant : grants) {
-    // Engines grant a table to its creator, who stays its owner.
-    if (grant.principalName != grant.grantInfo.grantor)
-      objects.insert("grants to " + grant.principalName);
-  }
+  add("grants to ", GranteesOf(grants));
   for (const char* built_in : {"catalog hive", "role admin", "role public"})
     objects.erase(built_in);
   return objects;
@@ -310,9 +374,10 @@ absl::Status MetastoreClient::Abort(TxnId txn) {
 absl::StatusOr<TxnSnapshot> MetastoreClient::GetTxns() {
   GetOpenTxnsRequest request;
   request.__set_excludeTxnTypes({});  // the metastore fails without a list
-  SKEP_ASSIGN_OR_RETURN(const auto txns,
-                        Get("get_open_txns_req", &Stub::get_open_txns_req, request));
-  return TxnSnapshot{.ids = FromThrift(txns)};
+  auto txns = Get("get_open_txns_req", &Stub::get_open_txns_req, request);
+  if (LacksMethod(txns.status())) txns = Get("get_open_txns", &Stub::get_open_txns);
+  SKEP_RETURN_IF_ERROR(txns.status());
+  return TxnSnapshot{.ids = FromThrift(*txns)};
 }
 
 absl::StatusOr<WriteIdSnapshot> MetastoreClient::GetWriteIds(const TableName& table,
@@ -324,7 +389,7 @@ absl::StatusOr<WriteIdSnapshot> MetastoreClient::GetWriteIds(const TableName& ta
 absl::StatusOr<std::vector<WriteIdSnapshot>> MetastoreClient::GetWriteIds(
     std::span<const TableName> tables, const TxnSnapshot& txns) {
   GetValidWriteIdsRequest request;
-  request.__set_validTxnList(FormatTxnList(txns));
+  request.__set_validTxnList(SpellOutTxnList(txns));
   std::vector<WriteIdSnapshot> lists;
   for (size_t first = 0; first < tables.size(); first += kBatch) {
     request.fullTableNames.clear();
@@ -363,7 +428,13 @@ absl::StatusOr<std::vector<CompactionEntry>> MetastoreClient::CompactionsOf(
   ShowCompactRequest request;
   request.__set_dbName(table.database);
   request.__set_tbName(table.table);
-  return ShowCompactions(request);
+  SKEP_ASSIGN_OR_RETURN(std::vector<CompactionEntry> entries, ShowCompactions(request));
+  // Hive 3 ignores the filter.
+  std::erase_if(entries, [&](const CompactionEntry& entry) {
+    return !AsciiEqualsIgnoreCase(entry.dbname, table.database) ||
+           !AsciiEqualsIgnoreCase(entry.tablename, table.table);
+  });
+  return entries;
 }
 
 absl::StatusOr<std::vector<CompactionEntry>> MetastoreClient::CompactionsIn(

@@ -30,8 +30,8 @@ inline constexpr std::string_view kStateReady = "ready for cleaning";
 inline constexpr std::string_view kStateSucceeded = "succeeded";
 inline constexpr std::string_view kStateFailed = "failed";
 
-// Blocking calls to a Hive 4 metastore over one connection, which is opened on demand to the first
-// address that answers. Thread-compatible.
+// Blocking calls to a Hive metastore over one connection, which is opened on demand to the first
+// address that answers. Hive 3.1 lacks those from ClaimCompaction on. Thread-compatible.
 //
 // Errors: UNAVAILABLE if the metastore was not reached or did not answer, so that the call may or
 // may not have taken effect; kNoSuchTable for any missing object; kNoSuchTxn, kTxnAborted and
@@ -103,6 +103,7 @@ class MetastoreClient {
                              const Arguments&... arguments);
   absl::StatusOr<std::vector<Partition>> GetPartitions(const TableName& table,
                                                        std::span<const std::string> names);
+  absl::StatusOr<SQLAllTableConstraints> GetConstraintsByKind(const TableRequest& table);
   absl::StatusOr<std::vector<CompactionEntry>> ShowCompactions(const ShowCompactRequest& request);
 
   const ConnectionOptions options_;
