@@ -1,11 +1,7 @@
 #include "server/metastore/metastore_queue.h"
 
-#include <unistd.h>
-
-#include <algorithm>
 #include <utility>
 
-#include <absl/time/time.h>
 #include <fmt/format.h>
 
 #include "server/duties/claim_watch.h"
@@ -15,31 +11,12 @@
 #include "storage/base/log.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
-#include "storage/base/user_name.h"
 #include "storage/model/errors.h"
 
 namespace skep::metastore {
 namespace {
 
-constexpr std::chrono::milliseconds kDefaultTxnTimeout = std::chrono::seconds(300);
-// Also how long a cancelled compaction may keep running.
-constexpr std::chrono::milliseconds kMaxHeartbeatInterval = std::chrono::seconds(10);
 constexpr int kMaxRefusalsPerClaim = 64;
-
-std::chrono::milliseconds ParseTimeout(const std::string& text) {
-  absl::Duration timeout;
-  if (!absl::ParseDuration(text, &timeout) && !absl::ParseDuration(text + "s", &timeout)) {
-    return kDefaultTxnTimeout;
-  }
-  return absl::ToChronoMilliseconds(timeout);
-}
-
-absl::Status LostIfEnded(const absl::Status& status) {
-  const ErrorReason reason = ReasonOf(status);
-  if (reason != ErrorReason::kTxnAborted && reason != ErrorReason::kNoSuchTxn) return status;
-  return MakeError(ErrorReason::kOperationNotAllowed,
-                   "the compaction's transaction was aborted: " + MessageOf(status));
-}
 
 absl::Status CheckEntry(const std::optional<hive::CompactionEntry>& entry,
                         const std::string& worker,
@@ -58,21 +35,6 @@ absl::Status CheckEntry(const std::optional<hive::CompactionEntry>& entry,
                                Printable(entry->state),
                                Printable(entry->workerid),
                                entry->txnId));
-}
-
-state::ClaimedCompaction ClaimOf(const hive::CompactionInfoStruct& info, const Target& target) {
-  state::ClaimedCompaction claimed{.table = target.table};
-  claimed.row.id = CompactionId(info.id);
-  claimed.row.name = target.table.name;
-  claimed.row.type = TypeOf(info.type);
-  claimed.row.highest_write_id = WriteId(info.highestWriteId);
-  if (claimed.row.type == CompactionType::kRebalance) claimed.row.buckets = info.numberOfBuckets;
-  if (PartitionDirectory(target.table.location, target.partition) == target.directory) {
-    claimed.row.partition = target.partition;
-  } else {  // a partition with a location of its own is compacted like a table
-    claimed.table.location = target.directory;
-  }
-  return claimed;
 }
 
 }  // namespace
@@ -155,87 +117,31 @@ MetastoreQueue::ClaimResult MetastoreQueue::ClaimNext(const state::ClaimCompacti
 absl::Status MetastoreQueue::Recover() {
   if (held_ && !held_->txn.is_none()) SKEP_RETURN_IF_ERROR(client_.Abort(held_->txn));
   held_.reset();
-  SKEP_RETURN_IF_ERROR(ReadConfig());
+  SKEP_ASSIGN_OR_RETURN(config_, ReadConfig(client_, config_));
   SKEP_RETURN_IF_ERROR(ReleaseLostEntries(client_, worker_, clock_.Now() - config_.txn_timeout));
   next_recovery_ = clock_.MonoNow() + config_.txn_timeout / 4;
   return absl::OkStatus();
 }
 
-absl::Status MetastoreQueue::ReadConfig() {
-  Config config;
-  SKEP_ASSIGN_OR_RETURN(config.version, client_.Version());
-  SKEP_ASSIGN_OR_RETURN(const auto timeout, client_.ConfigValue("metastore.txn.timeout", ""));
-  config.txn_timeout = ParseTimeout(timeout);
-  SKEP_ASSIGN_OR_RETURN(config.run_as, client_.ConfigValue("metastore.compactor.run.as.user", ""));
-  SKEP_ASSIGN_OR_RETURN(const auto insert_only,
-                        client_.ConfigValue("hive.compactor.compact.insert.only", "true"));
-  config.compacts_insert_only = !AsciiEqualsIgnoreCase(insert_only, "false");
-  if (config.version != config_.version) {
-    Log(LogLevel::kInfo,
-        "metastore.connected",
-        {{"version", config.version}, {"txn_timeout_ms", config.txn_timeout.count()}});
-  }
-  config_ = std::move(config);
-  return absl::OkStatus();
-}
-
-absl::StatusOr<Target> MetastoreQueue::Resolve() {
-  const hive::CompactionInfoStruct& info = held_->info;
-  SKEP_ASSIGN_OR_RETURN(Target target,
-                        FindTarget(client_, {info.dbname, info.tablename}, info.partitionname));
-  SKEP_RETURN_IF_ERROR(CheckCompactable(target, info));
-  if (target.table.kind == TableKind::kInsertOnly && !config_.compacts_insert_only) {
-    return MakeError(ErrorReason::kOperationNotAllowed,
-                     "the table is insert-only, and hive.compactor.compact.insert.only is false");
-  }
-  SKEP_ASSIGN_OR_RETURN(const Properties overrides, ParseRequestProperties(info.properties));
-  constexpr std::string_view kTableProperty = "tblprops.";
-  for (const auto& [key, value] : overrides) {
-    if (key.starts_with("tblprops.orc.")) {
-      target.table.properties[key.substr(kTableProperty.size())] = value;
-    }
-  }
-  return target;
-}
-
-// Hive's cleaner deletes as this user.
-absl::StatusOr<std::string> MetastoreQueue::RunAsUser(const std::string& directory) {
-  if (!config_.run_as.empty()) return config_.run_as;
-  absl::StatusOr<std::string> owner = fs_.Owner(directory);
-  if (owner.ok()) return owner;
-  // The merge reports a missing directory.
-  if (absl::IsUnimplemented(owner.status()) || absl::IsNotFound(owner.status())) {
-    return UserName(::geteuid());
-  }
-  // Not UNAVAILABLE, which would mean that the metastore is.
-  return MakeError(ErrorReason::kOperationNotAllowed,
-                   "cannot find the directory's owner: " + MessageOf(owner.status()));
-}
-
 // No value: the request needed no worker.
 MetastoreQueue::ClaimResult MetastoreQueue::Prepare() {
   hive::CompactionInfoStruct& info = held_->info;
-  SKEP_ASSIGN_OR_RETURN(Target target, Resolve());
-  SKEP_ASSIGN_OR_RETURN(const std::string run_as, RunAsUser(target.directory));
+  SKEP_ASSIGN_OR_RETURN(Target target, ResolveRequest(client_, config_, info));
+  SKEP_ASSIGN_OR_RETURN(const std::string run_as, RunAsUser(fs_, config_, target.directory));
   info.__set_runas(run_as);
   SKEP_RETURN_IF_ERROR(OpenAndLock());
-  SKEP_ASSIGN_OR_RETURN(target, Resolve());  // it could be altered until it was locked
+  // It could be altered until it was locked.
+  SKEP_ASSIGN_OR_RETURN(target, ResolveRequest(client_, config_, info));
 
-  SKEP_ASSIGN_OR_RETURN(TxnSnapshot txns, client_.GetTxns());
-  txns.own = held_->txn;
-  txns.ids.CutAt(txns.own.value());
-  SKEP_ASSIGN_OR_RETURN(const WriteIdSnapshot ids, client_.GetWriteIds(target.table.name, txns));
-  const WriteId highest(ids.ForCompactor().ids.high);
+  SKEP_ASSIGN_OR_RETURN(state::ClaimedCompaction claimed,
+                        MakeClaim(client_, info, target, held_->txn));
+  const WriteId highest = claimed.row.highest_write_id;
   info.__set_highestWriteId(highest.value());
   SKEP_RETURN_IF_ERROR(client_.UpdateCompactorState(info, held_->txn));
   if (target.IsPartitionedTable()) {  // asks the cleaner to remove aborted writes (W-9)
     SKEP_RETURN_IF_ERROR(Commit(highest));
     return std::nullopt;
   }
-  state::ClaimedCompaction claimed = ClaimOf(info, target);
-  claimed.row.txn = held_->txn;
-  claimed.write_ids = ids;
-  claimed.txns = std::move(txns);
   return claimed;
 }
 
@@ -249,25 +155,8 @@ absl::Status MetastoreQueue::OpenAndLock() {
   open.__set_agentInfo(worker_);
   open.__set_txn_type(rebalance ? hive::TxnType::REBALANCE_COMPACTION : hive::TxnType::COMPACTION);
   SKEP_ASSIGN_OR_RETURN(held_->txn, client_.OpenTxn(open));
-
-  hive::LockComponent component;
-  component.__set_type(rebalance ? hive::LockType::EXCL_WRITE : hive::LockType::SHARED_READ);
-  component.__set_operationType(rebalance ? hive::DataOperationType::UPDATE
-                                          : hive::DataOperationType::SELECT);
-  component.__set_level(info.partitionname.empty() ? hive::LockLevel::TABLE
-                                                   : hive::LockLevel::PARTITION);
-  component.__set_dbname(info.dbname);
-  component.__set_tablename(info.tablename);
-  if (!info.partitionname.empty()) component.__set_partitionname(info.partitionname);
-  component.__set_isTransactional(true);
-  hive::LockRequest request;
-  request.__set_component({component});
-  request.__set_txnid(held_->txn.value());
-  request.__set_user(info.runas);
-  request.__set_hostname(host_);
-  request.__set_agentInfo(worker_);
-  SKEP_ASSIGN_OR_RETURN(const hive::LockResponse lock, client_.Lock(request));
-  if (lock.state == hive::LockState::ACQUIRED) return absl::OkStatus();
+  SKEP_ASSIGN_OR_RETURN(const bool locked, TryLock(client_, info, open, held_->txn));
+  if (locked) return absl::OkStatus();
   return MakeError(ErrorReason::kOperationNotAllowed,
                    "another transaction holds a conflicting lock; see SHOW LOCKS, and request the "
                    "compaction again when it has ended");
@@ -282,8 +171,7 @@ absl::Status MetastoreQueue::CheckHeld(CompactionId id) const {
 absl::Status MetastoreQueue::Renew() {
   SKEP_RETURN_IF_ERROR(LostIfEnded(client_.Heartbeat(held_->txn)));
   SKEP_ASSIGN_OR_RETURN(const auto entry, client_.FindCompaction(held_->info.id));
-  held_->next_heartbeat =
-      clock_.MonoNow() + std::min(config_.txn_timeout / 4, kMaxHeartbeatInterval);
+  held_->next_heartbeat = clock_.MonoNow() + config_.HeartbeatInterval();
   return CheckEntry(entry, worker_, held_->txn);
 }
 

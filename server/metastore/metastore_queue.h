@@ -1,18 +1,17 @@
 #pragma once
 
-#include <chrono>
 #include <optional>
 #include <string>
 
 #include "proto/metastore/metastore_client.h"
-#include "server/metastore/target.h"
+#include "server/metastore/claim_steps.h"
 #include "server/state/compaction/worker_queue.h"
 #include "storage/base/thread_executor.h"
 #include "storage/fs/file_system.h"
 
 namespace skep::metastore {
 
-// A Hive metastore's compaction queue, for one worker. Calls run in order on a thread of their own.
+// A Hive 4 metastore's compaction queue, for one worker. Calls run in order on their own thread.
 class MetastoreQueue final : public state::WorkerQueue {
  public:
   // `clock` and `fs` must outlive the queue. `host` is shown with its transactions and locks.
@@ -29,13 +28,6 @@ class MetastoreQueue final : public state::WorkerQueue {
   void Fail(const state::FinishCompaction& command, Done done) override;
 
  private:
-  // Read from the metastore.
-  struct Config {
-    std::string version;
-    std::chrono::milliseconds txn_timeout{0};
-    std::string run_as;  // empty: the directory's owner
-    bool compacts_insert_only = true;
-  };
   // The claimed entry.
   struct Held {
     hive::CompactionInfoStruct info;
@@ -48,10 +40,7 @@ class MetastoreQueue final : public state::WorkerQueue {
 
   ClaimResult ClaimNext(const state::ClaimCompaction& command);
   absl::Status Recover();
-  absl::Status ReadConfig();
   ClaimResult Prepare();
-  absl::StatusOr<Target> Resolve();
-  absl::StatusOr<std::string> RunAsUser(const std::string& directory);
   absl::Status OpenAndLock();
   absl::Status CheckHeld(CompactionId id) const;
   absl::Status Renew();
@@ -64,7 +53,7 @@ class MetastoreQueue final : public state::WorkerQueue {
   fs::FileSystem& fs_;
   hive::MetastoreClient client_;
   std::string worker_;
-  Config config_;
+  MetastoreConfig config_;
   MonoTime next_recovery_{};
   std::optional<Held> held_;
   ThreadExecutor executor_;  // last: its tasks use the other members
