@@ -28,7 +28,9 @@ fi
 
 version="$(sed -n 's/^CMAKE_PROJECT_VERSION:STATIC=//p' "$build/CMakeCache.txt")"
 maintainer="${DEBFULLNAME:-The Skep authors} <${DEBEMAIL:-packages@skep.invalid}>"
-libraries="$(grep -E -- '-dev$|^pkg-config$|^protobuf-compiler' "$root/deploy/packages.txt" | paste -sd,)"
+# Only skepd links the database clients, and MariaDB's headers conflict with MySQL's.
+libraries="$(grep -E -- '-dev$|^pkg-config$|^protobuf-compiler' "$root/deploy/packages.txt" |
+  grep -vxE 'lib(mariadb|pq)-dev' | paste -sd,)"
 time="${SOURCE_DATE_EPOCH:-$(git -C "$root" log -1 --format=%ct 2>/dev/null || date +%s)}"
 
 work="$(mktemp -d)"

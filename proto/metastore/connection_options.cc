@@ -21,16 +21,9 @@ std::optional<Address> ParseUri(std::string_view uri) {
   if (!uri.starts_with(kScheme)) return std::nullopt;
   std::string_view host = uri.substr(kScheme.size());
   if (host.ends_with('/')) host.remove_suffix(1);
-  int64_t port = 9083;
-  if (const size_t colon = host.rfind(':'); colon != host.npos && !host.ends_with(']')) {
-    port = ParseInt64(host.substr(colon + 1)).value_or(0);
-    host = host.substr(0, colon);
-  }
-  const bool ipv6 = host.starts_with('[') && host.ends_with(']');
-  if (ipv6) host = host.substr(1, host.size() - 2);
-  const bool valid = !host.empty() && host.find_first_of(ipv6 ? "/@ " : "/@ :[]") == host.npos;
-  if (!valid || port < 1 || port > 65535) return std::nullopt;
-  return Address{std::string(host), static_cast<int>(port), std::string(uri)};
+  std::optional<Address> address = ParseHostAndPort(host, 9083);
+  if (address) address->uri = uri;
+  return address;
 }
 
 absl::Status CheckReadable(std::string_view flag, const std::string& path) {
@@ -42,6 +35,20 @@ absl::Status CheckReadable(std::string_view flag, const std::string& path) {
 }
 
 }  // namespace
+
+std::optional<Address> ParseHostAndPort(std::string_view text, int default_port) {
+  std::string_view host = text;
+  int64_t port = default_port;
+  if (const size_t colon = host.rfind(':'); colon != host.npos && !host.ends_with(']')) {
+    port = ParseInt64(host.substr(colon + 1)).value_or(0);
+    host = host.substr(0, colon);
+  }
+  const bool ipv6 = host.starts_with('[') && host.ends_with(']');
+  if (ipv6) host = host.substr(1, host.size() - 2);
+  const bool valid = !host.empty() && host.find_first_of(ipv6 ? "/@ " : "/@ :[]") == host.npos;
+  if (!valid || port < 1 || port > 65535) return std::nullopt;
+  return Address{std::string(host), static_cast<int>(port), std::string(text)};
+}
 
 absl::StatusOr<std::vector<Address>> CheckOptions(const ConnectionOptions& options) {
   std::vector<Address> addresses;

@@ -1,6 +1,8 @@
 #pragma once
 
+#include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include <absl/status/statusor.h>
@@ -20,6 +22,9 @@ struct Address {
   int port = 0;
   std::string uri;  // as given
 };
+
+// HOST[:PORT], with an IPv6 address in brackets.
+std::optional<Address> ParseHostAndPort(std::string_view text, int default_port);
 
 // Parses the URIs and checks that the files can be read. Errors: kInvalidRequest.
 absl::StatusOr<std::vector<Address>> CheckOptions(const ConnectionOptions& options);

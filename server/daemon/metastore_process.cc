@@ -7,12 +7,15 @@
 #include <cstdio>
 #include <deque>
 #include <functional>
+#include <memory>
 
 #include <absl/synchronization/blocking_counter.h>
 #include <fmt/format.h>
 
 #include "server/daemon/notify.h"
 #include "server/daemon/worker_process.h"
+#include "server/metastore/hive3_merge.h"
+#include "server/metastore/hive3_queue.h"
 #include "server/metastore/merge.h"
 #include "server/metastore/metastore_cleaner.h"
 #include "server/metastore/metastore_initiator.h"
@@ -60,7 +63,6 @@ duties::Worker::Options MetastoreWorkerOptionsOf(const Settings& settings,
   duties::Worker::Options options = WorkerOptionsOf(settings, hooks);
   options.rest = std::chrono::milliseconds(500);
   options.publish_attempts = 600;  // finished work is worth waiting for a metastore restart
-  options.merge = metastore::Merge;
   return options;
 }
 
@@ -81,6 +83,41 @@ absl::StatusOr<std::vector<std::string>> MetastoreRoots(const Settings& settings
   return roots;
 }
 
+absl::Status CheckMetastoreOptions(const Settings& settings,
+                                   const MetastoreOptions& options,
+                                   const std::string& name) {
+  SKEP_RETURN_IF_ERROR(hive::CheckOptions(options.connection).status());
+  if (options.database.url.empty()) return absl::OkStatus();
+  if (!settings.compactor.pool.empty() && settings.compactor.pool != "default") {
+    return MakeError(ErrorReason::kInvalidRequest,
+                     "Hive 3 has no pools, so a worker with --metastore-db takes every request; "
+                     "leave out --pool and compactor.pool");
+  }
+  // Hive 3 puts the name into its own SQL unescaped, in a column of 128 characters.
+  if (name.size() > 100 || name.find_first_of("'\\") != name.npos) {
+    return MakeError(ErrorReason::kInvalidRequest,
+                     "for Hive 3, --name must have at most 100 bytes and no quote or backslash");
+  }
+  return metastore::ReadLogin(options.database).status();
+}
+
+// Also gives `worker` the merge that goes with the queue.
+std::unique_ptr<state::WorkerQueue> MakeQueue(const MetastoreOptions& options,
+                                              const std::string& host,
+                                              Clock& clock,
+                                              fs::FileSystem& fs,
+                                              duties::Worker::Options& worker) {
+  if (options.database.url.empty()) {
+    worker.merge = metastore::Merge;
+    return std::make_unique<metastore::MetastoreQueue>(options.connection, host, clock, fs);
+  }
+  auto queue = std::make_unique<metastore::Hive3Queue>(
+      options.connection, options.database, host, clock, fs);
+  worker.merge = std::bind_front(metastore::MergeForHive3,
+                                 std::bind_front(&metastore::Hive3Queue::Confirm, queue.get()));
+  return queue;
+}
+
 }  // namespace
 
 ExitCode RunMetastoreProcess(const Settings& settings,
@@ -88,8 +125,8 @@ ExitCode RunMetastoreProcess(const Settings& settings,
                              const std::string& name,
                              const DaemonHooks& hooks) {
   const hive::ConnectionOptions& connection = options.connection;
-  if (const auto checked = hive::CheckOptions(connection); !checked.ok()) {
-    std::fputs(fmt::format("skepd: {}\n", MessageOf(checked.status())).c_str(), stderr);
+  if (const absl::Status checked = CheckMetastoreOptions(settings, options, name); !checked.ok()) {
+    std::fputs(fmt::format("skepd: {}\n", MessageOf(checked)).c_str(), stderr);
     return kExitUsage;
   }
   SystemClock clock;
@@ -108,13 +145,13 @@ ExitCode RunMetastoreProcess(const Settings& settings,
        {"workers", count}});
 
   std::deque<ThreadExecutor> executors;
-  std::deque<metastore::MetastoreQueue> queues;
+  std::vector<std::unique_ptr<state::WorkerQueue>> queues;
   std::deque<duties::Worker> workers;
   for (int i = 1; i <= count; ++i) {
     worker.name = fmt::format("{}-{}", prefix, i);
     Executor& executor = executors.emplace_back(fmt::format("skep-worker-{}", i), 1, clock);
-    metastore::MetastoreQueue& queue = queues.emplace_back(connection, host, clock, fs);
-    workers.emplace_back(worker, queue, executor, clock, fs).Start();
+    queues.push_back(MakeQueue(options, host, clock, fs, worker));
+    workers.emplace_back(worker, *queues.back(), executor, clock, fs).Start();
   }
   metastore::MetastoreInitiator initiator(
       {.name = prefix, .pool = worker.pool, .rules = InitiatorRulesOf(settings)},

@@ -1,3 +1,7 @@
-skep_module(server_metastore PROFILE cold
+pkg_check_modules(libpq REQUIRED IMPORTED_TARGET GLOBAL libpq)
+pkg_check_modules(libmariadb REQUIRED IMPORTED_TARGET GLOBAL libmariadb)
+
+# MariaDB's header defines many macros with common names.
+skep_module(server_metastore PROFILE cold ALONE mysql_connection.cc
   PUBLIC skep::proto_metastore skep::server_duties
-  PRIVATE skep::storage_table absl::time)
+  PRIVATE skep::storage_table absl::synchronization absl::time PkgConfig::libmariadb PkgConfig::libpq)

@@ -35,6 +35,13 @@ def running(name: str, options: str = "", env: dict[str, str] | None = None) -> 
         os.rmdir(state)
 
 
+def make_certificate(path: Path, key: str = "ed25519") -> Path:
+    """Self-signed, for localhost. Its key is in PATH.key."""
+    subprocess.run(["openssl", "req", "-x509", "-newkey", key, "-noenc", "-subj", "/CN=localhost", "-addext",
+                    "subjectAltName=DNS:localhost", "-keyout", f"{path}.key", "-out", path], check=True, capture_output=True)
+    return path
+
+
 def protocol_of(connection: socket.socket) -> Any:
     transport = TSocket()
     transport.setHandle(connection)

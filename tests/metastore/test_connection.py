@@ -4,10 +4,9 @@ import os
 import socket
 import ssl
 import subprocess
-from pathlib import Path
 
 from metastore_harness import INSERT_ONLY, READY, ROWS, MetastoreTest
-from metastore_servers import Proxy
+from metastore_servers import Proxy, make_certificate
 from thrift.Thrift import TApplicationException
 
 
@@ -17,15 +16,9 @@ class Connection(MetastoreTest):
         reserved.bind(("127.0.0.1", 0))
         return f"thrift://127.0.0.1:{reserved.getsockname()[1]}"
 
-    def certificate(self, name: str) -> Path:
-        path = self.home / f"{name}.pem"
-        subprocess.run(["openssl", "req", "-x509", "-newkey", "ed25519", "-noenc", "-subj", "/CN=localhost", "-addext",
-                        "subjectAltName=DNS:localhost", "-keyout", f"{path}.key", "-out", path],
-                       check=True, capture_output=True)
-        return path
-
     def test_bad_flags(self) -> None:
         uri = self.proxy.uri
+        hive3, url = ("--metastore", uri, "--metastore-db"), self.closed_port().replace("thrift://", "mysql://ann@") + "/hive"
         for message, *flags in (
             ("--server or --metastore is required",),
             ("excludes", "--metastore", uri, "--server", "unix:/s"),
@@ -34,12 +27,19 @@ class Connection(MetastoreTest):
             ("cannot read missing.pem", "--metastore", uri, "--metastore-ca", "missing.pem"),
             *(("thrift://HOST:PORT", "--metastore", bad) for bad in ("", "localhost:1", "thrift://:1", "thrift://h:0", uri + ",")),
             ("no user or password", "--metastore", "thrift://ann:secret@localhost:1"),
+            *(("--metastore-db-password-file", *hive3, bad) for bad in (
+                url.replace("ann", "ann:secret"), url + "?password=secret", url.replace("ann@", ""), "jdbc:" + url)),
+            ("cannot read missing", *hive3, url, "--metastore-db-password-file", "missing"),
+            ("Hive 3 has no pools", *hive3, url, "--pool", "p"),
+            ("no quote", *hive3, url, "--name", "ann's"),
+            ("excludes", *hive3, url, "--cleaner"),
         ):
             with self.subTest(flags):
                 done = subprocess.run([os.environ["SKEPD"], "worker", *flags], capture_output=True, text=True,
                                       timeout=60, check=False)
                 self.assertEqual(done.returncode, 64, done.stderr)
                 self.assertIn(message, done.stderr)
+                self.assertNotIn("secret", done.stderr)
         self.fails("give a directory or --metastore", "import")
         self.fails("excludes", "import", self.root, "--metastore", uri)
         self.fails("thrift://HOST:PORT", "import", "--metastore", "localhost")
@@ -59,13 +59,13 @@ class Connection(MetastoreTest):
         self.wait_for_states(READY)
 
     def test_tls_verifies_the_authority_and_the_host(self) -> None:
-        certificate = self.certificate("server")
+        certificate = make_certificate(self.home / "server.pem")
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         context.load_cert_chain(certificate, f"{certificate}.key")
         server = Proxy(self.hms, context)
         self.addCleanup(server.close)
         for uri, *flags in ((server.uri,), (server.uri, "--metastore-tls"),
-                            (server.uri, "--metastore-ca", self.certificate("other")),
+                            (server.uri, "--metastore-ca", make_certificate(self.home / "other.pem")),
                             (server.uri.replace("localhost", "127.0.0.1"), "--metastore-ca", certificate)):
             with self.subTest(flags):
                 self.assertIn("cannot connect", self.try_ctl("import", "--metastore", uri, *flags).stderr)
@@ -76,12 +76,12 @@ class Connection(MetastoreTest):
         self.wait_for_states(READY)
         self.assert_dump(directory, ROWS)
 
-    def test_hive_3_is_named_as_too_old(self) -> None:
+    def test_hive_3_needs_its_database(self) -> None:
         def unknown_method() -> None:
             raise TApplicationException(TApplicationException.UNKNOWN_METHOD, "Invalid method name")
         self.proxy.before["find_next_compact2"] = unknown_method
         self.start_worker()
-        self.wait_for_log("needs Hive 4.0 or later")
+        self.wait_for_log("a worker needs --metastore-db")
 
     def test_follows_the_metastores_configuration(self) -> None:
         self.configure("metastore.compactor.run.as.user", "etl")
