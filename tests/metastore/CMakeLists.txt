@@ -22,7 +22,7 @@ function(metastore_test name label hive)
   add_test(NAME metastore_${name} COMMAND "${SKEP_THRIFT_PYTHON}" -B -m unittest ${ARGN}
            WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}")
   set(environment "SKEPD=$<TARGET_FILE:skepd>" "SKEPCTL=$<TARGET_FILE:skepctl>" "SKEP_TEST_WITH_HIVE=${hive}"
-                  "PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/tables:${PROJECT_SOURCE_DIR}/tests/remote:${CMAKE_CURRENT_BINARY_DIR}"
+                  "PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/tables:${PROJECT_SOURCE_DIR}/tests/remote:${CMAKE_CURRENT_BINARY_DIR}:${PROJECT_SOURCE_DIR}/tests/thrift"
                   ${SKEP_TEST_ENVIRONMENT})
   set_tests_properties(metastore_${name} PROPERTIES LABELS ${label} TIMEOUT 1800 ENVIRONMENT "${environment}")
 endfunction()
@@ -30,3 +30,7 @@ endfunction()
 set(suites test_worker test_services test_import test_remote_tables)
 metastore_test(mock e2e 0 ${suites} test_connection test_worker_links)
 metastore_test(hive interop 1 ${suites} test_hive_compactor test_hive_security)
+foreach(database postgres mariadb)
+  metastore_test(hive3_${database} interop 1 test_hive3_worker test_hive3_engines)
+  set_property(TEST metastore_hive3_${database} APPEND PROPERTY ENVIRONMENT SKEP_TEST_DATABASE=${database})
+endforeach()

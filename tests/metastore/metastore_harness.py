@@ -88,8 +88,11 @@ class MetastoreTest(DaemonTest):
         self.proxy = Proxy(self.hms)
         self.addCleanup(self.proxy.close)
 
+    def queue_flags(self) -> list[object]:
+        return ["--pool", self.db]
+
     def start_worker(self, *options: object, uri: str | None = None, **popen: Any) -> subprocess.Popen[bytes]:
-        command = [os.environ["SKEPD"], "worker", "--metastore", uri or self.proxy.uri, "--pool", self.db,
+        command = [os.environ["SKEPD"], "worker", "--metastore", uri or self.proxy.uri, *self.queue_flags(),
                    "--compactor.workers", 1, "--initiator.interval", "100ms", "--cleaner.interval", "50ms", *options]
         with self.log.open("a") as log:
             worker = subprocess.Popen(list(map(str, command)), stdout=log, stderr=log, **popen)

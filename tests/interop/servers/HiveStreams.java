@@ -3,18 +3,24 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.BufferedReader;
+import java.io.File;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.io.PrintStream;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.net.URL;
+import java.net.URLClassLoader;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.apache.commons.lang3.exception.ExceptionUtils;
 import org.apache.hadoop.fs.RawLocalFileSystem;
 import org.apache.hadoop.hive.conf.HiveConf;
+import org.apache.hadoop.hive.ql.Driver;
+import org.apache.hadoop.hive.ql.lockmgr.DbTxnManager;
+import org.apache.hadoop.hive.ql.session.SessionState;
 import org.apache.hive.streaming.HiveStreamingConnection;
 import org.apache.hive.streaming.StreamingConnection;
 import org.apache.hive.streaming.StreamingException;
@@ -27,6 +33,9 @@ import org.apache.hive.streaming.StrictDelimitedInputWriter;
  * ["write", RECORD], ["commit"], ["abort"] or ["close"]. A record is values separated by commas. If "connect" names no
  * partition of a partitioned table, each record ends with its partition's values. The reply is a line with {} or
  * {"error": TEXT}.
+ *
+ * <p>["query", STATEMENT] has Hive 3's Driver run a statement that needs no job, such as a plain SELECT. The reply is
+ * {"rows": [LINE...]}, with tabs between the values.
  *
  * <p>Arguments: PORT METASTORE_URI
  */
@@ -55,7 +64,35 @@ public final class HiveStreams {
         .withRecordWriter(StrictDelimitedInputWriter.newBuilder().withFieldDelimiter(',').build()).connect();
   }
 
-  private Map<String, String> answer(JsonNode request) {
+  private List<String> query(String statement) throws Exception {
+    if (SessionState.get() == null) {
+      var conf = new HiveConf();
+      conf.setVar(HiveConf.ConfVars.METASTOREURIS, metastore);
+      conf.set("hive.txn.manager", DbTxnManager.class.getName());
+      conf.set("hive.support.concurrency", "true");
+      conf.set("hive.cbo.enable", "false");
+      conf.set("hive.query.results.cache.enabled", "false");
+      conf.set("hive.exec.scratchdir", System.getProperty("java.io.tmpdir") + "/scratch");
+      SessionState.start(conf);
+    }
+    var driver = new Driver(SessionState.get().getConf());
+    try {
+      var response = driver.run(statement);
+      if (response.getResponseCode() != 0) {
+        throw new IOException(response.getErrorMessage(), response.getException());
+      }
+      List<String> rows = new ArrayList<>();
+      for (List<String> some = new ArrayList<>(); driver.getResults(some) && !some.isEmpty(); some.clear()) {
+        rows.addAll(some);
+      }
+      return rows;
+    } finally {
+      driver.close();
+      driver.destroy();
+    }
+  }
+
+  private Map<String, Object> answer(JsonNode request) {
     try {
       switch (request.get(0).asText()) {
         case "connect" -> connect(request);
@@ -64,6 +101,9 @@ public final class HiveStreams {
         case "commit" -> stream.commitTransaction();
         case "abort" -> stream.abortTransaction();
         case "close" -> stream.close();
+        case "query" -> {
+          return Map.of("rows", query(request.get(1).asText()));
+        }
         default -> throw new IllegalArgumentException("unknown command " + request);
       }
       return Map.of();
@@ -84,7 +124,18 @@ public final class HiveStreams {
     }
   }
 
-  public static void main(String[] args) throws IOException {
+  /** Loads everything again, because Hive 3's sessions need a URLClassLoader, as Java 8 had. */
+  public static void main(String[] args) throws Exception {
+    List<URL> path = new ArrayList<>();
+    for (String entry : System.getProperty("java.class.path").split(File.pathSeparator)) {
+      path.add(new File(entry).toURI().toURL());
+    }
+    var loader = new URLClassLoader(path.toArray(URL[]::new), ClassLoader.getPlatformClassLoader());
+    Thread.currentThread().setContextClassLoader(loader);
+    loader.loadClass("HiveStreams").getMethod("listen", String[].class).invoke(null, (Object) args);
+  }
+
+  public static void listen(String[] args) throws IOException {
     try (var server = new ServerSocket(Integer.parseInt(args[0]), 0, InetAddress.getLoopbackAddress())) {
       System.out.println("listening");
       while (true) {

@@ -1,4 +1,6 @@
 # PostgreSQL with its default, durable settings. A recipe for tests/interop/servers.sh.
+#
+# Users other than `hive` need a password. SKEP_DATABASE_TLS names a PEM file with a key and its certificate, to offer TLS.
 # shellcheck shell=bash disable=SC2034,SC2154
 
 fetch() { :; }
@@ -16,7 +18,13 @@ start() {
     as=(setpriv --reuid nobody --regid nogroup --clear-groups)
   fi
   "${as[@]}" "$bin/initdb" --auth=trust --username=hive --no-sync data >/dev/null
+  printf 'host all %s 127.0.0.1/32 %s\n' hive trust all scram-sha-256 >data/pg_hba.conf
+  if [[ -n "${SKEP_DATABASE_TLS:-}" ]]; then
+    (umask 077 && "${as[@]}" tee data/server.{crt,key} <"$SKEP_DATABASE_TLS" >/dev/null)
+    echo 'ssl = on' >>data/postgresql.conf
+  fi
   spawn postgres "${as[@]}" "$bin/postgres" -D data -h 127.0.0.1 -p "$port" -k ""
   wait_for 60 "$bin/pg_isready" -h 127.0.0.1 -p "$port"
   publish SKEP_TEST_POSTGRES "postgresql://127.0.0.1:$port/postgres?user=hive"
+  publish SKEP_TEST_SQL "psql -XqAt -v ON_ERROR_STOP=1 -h 127.0.0.1 -p $port -U hive postgres"
 }

@@ -1,4 +1,4 @@
-# Apache Hive 3's streaming client, on the metastore SKEP_HIVE_METASTORE. A recipe for tests/interop/servers.sh.
+# Apache Hive 3's streaming client and reader, on the metastore SKEP_HIVE_METASTORE. A recipe for tests/interop/servers.sh.
 # HiveStreams.java describes the protocol.
 #
 # SKEP_HIVE_LOG names a file for the client's log, to keep it when the server stops.
@@ -28,9 +28,10 @@ start() {
     log4j.appender.out.layout{=org.apache.log4j.PatternLayout,'.conversionPattern=%d %p [%t] %c{1}: %m%n'} \
     >"$state/conf/log4j.properties"
   cd "$state" || return
+  javac -proc:none -cp "$cache/lib/*:$cache/*" -d "$state/conf" "$here/servers/HiveStreams.java"
   spawn streaming java -Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Djava.io.tmpdir="$state/tmp" \
     --add-opens=java.base/java.{lang,net,nio,util}=ALL-UNNAMED -cp "$state/conf:$cache/lib/*:$cache/*" \
-    "$here/servers/HiveStreams.java" "$port" "${SKEP_HIVE_METASTORE:?}"
+    HiveStreams "$port" "${SKEP_HIVE_METASTORE:?}"
   wait_for 180 grep -qx listening "$state/streaming.log"
   publish SKEP_TEST_STREAMING "127.0.0.1:$port"
   publish SKEP_TEST_STREAMING_LOG "$log"
