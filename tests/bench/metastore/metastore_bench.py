@@ -1,23 +1,33 @@
 #!/usr/bin/python3
 """Times a major compaction for Apache Hive's metastore against the same one in skepd.
 
-Usage: metastore_bench.py BUILD_DIRECTORY
+Usage: metastore_bench.py BUILD_DIRECTORY [postgres|mariadb]
+
+With a database it runs Hive 3.1 on that one, and otherwise Hive 4.
 """
 
 import os
 import shutil
 import statistics
+import subprocess
 import sys
+import tempfile
 import time
 import unittest
 from pathlib import Path
 
+DATABASE = sys.argv.pop() if sys.argv[-1] in ("postgres", "mariadb") else ""
 BUILD = Path(sys.argv.pop()).resolve() if len(sys.argv) == 2 else sys.exit(__doc__)
 TESTS = Path(__file__).parents[2]
-os.environ.update(SKEPD=f"{BUILD}/server/daemon/skepd", SKEPCTL=f"{BUILD}/client/cli/skepctl", SKEP_TEST_WITH_HIVE="1")
-sys.path += [f"{TESTS}/tables", f"{TESTS}/metastore", f"{BUILD}/tests/metastore"]
+os.environ.update(SKEPD=f"{BUILD}/server/daemon/skepd", SKEPCTL=f"{BUILD}/client/cli/skepctl", SKEP_TEST_WITH_HIVE="1",
+                  SKEP_TEST_DATABASE=DATABASE)
+STUBS = tempfile.TemporaryDirectory()  # a release build has none
+subprocess.run(["thrift", "-r", "--gen", "py", "-I", "../proto/hive", "-I", "../proto/metastore", "-out", STUBS.name,
+                "metastore/setup.thrift"], cwd=TESTS, check=True)
+sys.path += [f"{TESTS}/tables", f"{TESTS}/metastore", STUBS.name]
 
 from harness import wait_for
+from hive3_harness import Hive3Test
 from metastore_harness import READY, MetastoreTest
 
 ROUNDS = 5
@@ -48,7 +58,8 @@ class Benchmark(MetastoreTest):
         done = f"compaction.done compaction_id={self.request(name)} "
         wait_for(lambda: done in self.log.read_text(), "the compaction")
         seconds = time.perf_counter() - start
-        self.assertEqual(self.wait_for_states(READY, name=name).hightestTxnId, writes)
+        self.wait_for_states("succeeded" if DATABASE else READY, name=name)
+        self.assertTrue(list(directory.glob(f"base_{writes:07}*")))
         return seconds
 
     def measure(self, label: str, source: str, writes: int) -> None:
@@ -70,5 +81,9 @@ class Benchmark(MetastoreTest):
         self.measure("10 million rows, 1% deleted", source, DELTAS + 1)
 
 
+class Hive3Benchmark(Benchmark, Hive3Test):
+    """The same with Hive 3's metastore and worker flags."""
+
+
 if __name__ == "__main__":
-    unittest.main()
+    unittest.main(defaultTest="Hive3Benchmark" if DATABASE else "Benchmark")
