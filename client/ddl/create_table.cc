@@ -57,6 +57,10 @@ class Parser {
     if (result_.format == FileFormat::kText) {
       result_.format = FormatOfClasses(".TextInputFormat", result_.serde);
     }
+    // As in Hive, whatever types the statement declares.
+    if (IsCsvSerde(result_.serde)) {
+      for (Column& column : result_.columns) column.type = {.kind = TypeKind::kString};
+    }
     return std::move(result_);
   }
 

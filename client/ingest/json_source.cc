@@ -117,6 +117,8 @@ class JsonSource final : public RowSource {
     if (!IsValidUtf8(text)) {
       return InputError(Line(line), "not valid UTF-8; give --encoding, for example windows-1252");
     }
+    if (ReasonOf(value.status()) == ErrorReason::kNotSupported)
+      return InputError(Line(line), MessageOf(value.status()));
     return InputError(Line(line),
                       (value.ok() ? "not a JSON object" : MessageOf(value.status())) +
                           "; each line must hold one object (`jq -c '.[]'` converts an array, "

@@ -23,6 +23,10 @@ FileFormat BinaryFormatOf(InputFormat format, std::string_view head) {
 
 bool LooksLikeJson(std::string_view head) {
   head = TrimBlanks(head);
+  // So that the error is about the comment.
+  while ((head.starts_with('#') || head.starts_with('/')) &&
+         head.find('\n') != std::string_view::npos)
+    head = TrimBlanks(head.substr(head.find('\n')));
   return head.starts_with('{') ||
          (head.starts_with('[') && TrimBlanks(head.substr(1)).starts_with('{'));
 }

@@ -21,10 +21,6 @@ constexpr char kSparkSchemaProperty[] = "spark.sql.sources.schema";
 constexpr size_t kLargeParameter = 32 << 10;
 constexpr int32_t kMostBuckets = 4095;
 
-bool IsTrue(const Properties& properties, std::string_view key) {
-  return AsciiEqualsIgnoreCase(PropertyIgnoreCase(properties, key), "true");
-}
-
 // Returns whether all are as given. A table needs a column, although a SerDe may supply them.
 bool MakeReadable(std::vector<FieldSchema>& fields) {
   bool readable = !fields.empty();

@@ -45,11 +45,14 @@ std::optional<PartitionStorage> PartitionCodec::StorageFor(const StorageDescript
   const SerDeInfo& serde = sd.serdeInfo;
   const bool same_serde = serde.serializationLib == descriptor_.serdeInfo.serializationLib &&
                           serde.parameters == descriptor_.serdeInfo.parameters;
+  const bool is_text =
+      format == FileFormat::kText || IsOtherText(sd.inputFormat, serde.serializationLib);
   if (sd.inputFormat.empty() ||
-      (format == FormatOf(descriptor_) && (format != FileFormat::kText || same_serde)))
+      (format == FormatOf(descriptor_) &&
+       (same_serde || (format != FileFormat::kText && format != FileFormat::kOther))))
     return std::nullopt;
   PartitionStorage storage{.format = format};
-  if (format != FileFormat::kText) return storage;
+  if (!is_text) return storage;
   storage.properties = serde.parameters;
   storage.properties[std::string(kSerdeProperty)] = serde.serializationLib;
   // Hive applies the table's own parameters to all partitions.

@@ -44,7 +44,8 @@ FormatClasses ClassesOf(const TableRow& table) {
   }
   const std::string input = PropertyIgnoreCase(table.properties, kInputFormatProperty);
   const std::string serde = PropertyIgnoreCase(table.properties, kSerdeProperty);
-  return {input.empty() ? "org.apache.hadoop.mapred.TextInputFormat" : input,
+  return {input.empty() || IsOtherText(input, serde) ? "org.apache.hadoop.mapred.TextInputFormat"
+                                                     : input,
           io + "HiveIgnoreKeyTextOutputFormat",
           serde.empty() ? serde2 + "lazy.LazySimpleSerDe" : serde};
 }
@@ -183,7 +184,9 @@ std::vector<FieldSchema> FieldsOf(const std::vector<Column>& columns) {
 }
 
 bool IsSerdeParameter(std::string_view key) {
-  return key != kSerdeProperty && (key.starts_with("serialization.") || key.ends_with(".delim"));
+  return key != kSerdeProperty &&
+         (key.starts_with("serialization.") || key.ends_with(".delim") || key == "separatorChar" ||
+          key == "quoteChar" || key == "escapeChar");
 }
 
 int32_t SecondsOf(Timestamp time) {

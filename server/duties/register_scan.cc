@@ -13,6 +13,7 @@
 #include "storage/base/text.h"
 #include "storage/compact/skipped_files.h"
 #include "storage/model/errors.h"
+#include "storage/model/storage_properties.h"
 #include "storage/table/field_spelling.h"
 #include "storage/table/file_facts.h"
 #include "storage/table/partition_scan.h"

@@ -63,6 +63,9 @@ absl::StatusOr<std::unique_ptr<DataFormat>> MakeDataFormat(fs::FileSystem& fs,
     case FileFormat::kOther:
       break;
   }
+  if (IsOtherText(PropertyIgnoreCase(properties, kInputFormatProperty),
+                  PropertyIgnoreCase(properties, kSerdeProperty)))
+    return MakeLineFormat(fs, properties);
   return std::make_unique<OpaqueFormat>(properties);
 }
 

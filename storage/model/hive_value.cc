@@ -3,7 +3,10 @@
 #include <algorithm>
 #include <array>
 #include <charconv>
+#include <cmath>
 #include <string>
+
+#include <absl/strings/charconv.h>
 
 #include "storage/base/text.h"
 
@@ -69,7 +72,63 @@ std::optional<ScaledNumber> ScaleDigits(std::string_view digits, int64_t scale) 
   return number;
 }
 
+// As Java's Double.parseDouble.
+template <class Number>
+std::optional<Number> ParseJavaFloating(std::string_view text) {
+  const Number sign = text.starts_with('-') ? -1 : 1;
+  if (text.starts_with('-') || text.starts_with('+')) text.remove_prefix(1);
+  if (text == "NaN") return NAN;
+  if (text == "Infinity") return sign * INFINITY;
+  if (text.find_first_of(".0123456789") != 0) return std::nullopt;
+  if (text.find_last_of("dDfF") == text.size() - 1) text.remove_suffix(1);
+  if (text.find_first_of("xX") == 1 && text.find_first_of("pP") == std::string_view::npos)
+    return std::nullopt;
+  Number value{};
+  const auto [end, error] = absl::from_chars(text.data(), text.data() + text.size(), value);
+  if (end != text.data() + text.size()) return std::nullopt;
+  return sign * (error == std::errc::result_out_of_range && value > 1 ? INFINITY : value);
+}
+
+// Removes a date such as "24-1-5" from the start of `text`, and returns it at its full width.
+std::string TakeDate(std::string_view& text) {
+  std::string date;
+  for (const size_t width : {4, 2, 2}) {
+    if (!date.empty()) {
+      if (!text.starts_with('-')) return "";
+      text.remove_prefix(1);
+      date += '-';
+    }
+    const std::string_view digits = text.substr(0, text.find_first_not_of(kDecimalDigits));
+    if (digits.empty() || digits.size() > width) return "";
+    date.append(width - digits.size(), '0').append(digits);
+    text.remove_prefix(digits.size());
+  }
+  return date;
+}
+
+// Hive's own form, whose fields may be short, or ISO 8601 without a zone.
+std::optional<WallTime> ParseHiveTimestamp(std::string_view text) {
+  std::string_view time = text;
+  while (time.starts_with('0')) time.remove_prefix(1);
+  const std::string date = TakeDate(time);
+  if (date.empty()) return std::nullopt;
+  if (time.starts_with(' ')) return ParseTimestamp(date + PadSingleDigits(time));
+  if (!text.starts_with(date) || time.find_first_of("Tt") != 0) return std::nullopt;
+  time.remove_prefix(1);
+  if (time.size() == std::string_view("00:00:00.").size() && time.ends_with('.'))
+    time.remove_suffix(1);
+  const bool lacks_seconds = time.size() == std::string_view("00:00").size();
+  return ParseTimestamp(date + " " + std::string(time) + (lacks_seconds ? ":00" : ""));
+}
+
 }  // namespace
+
+std::string_view TrimAsJava(std::string_view text) {
+  const auto is_blank = [](unsigned char c) { return c <= ' '; };
+  while (!text.empty() && is_blank(text.front())) text.remove_prefix(1);
+  while (!text.empty() && is_blank(text.back())) text.remove_suffix(1);
+  return text;
+}
 
 std::optional<bool> ParseBooleanValue(std::string_view text) {
   if (AsciiEqualsIgnoreCase(text, "true")) return true;
@@ -85,7 +144,9 @@ std::optional<int64_t> ParseIntegerValue(std::string_view text, Strictness stric
     if (point == std::string_view::npos ||
         text.find_first_not_of(kDecimalDigits, point + 1) != std::string_view::npos)
       return std::nullopt;
-    return ParseWhole<int64_t>(text.substr(0, point), strictness);
+    const std::string_view whole = text.substr(0, point);
+    if ((whole.empty() || whole == "-" || whole == "+") && point + 1 < text.size()) return 0;
+    return ParseWhole<int64_t>(whole, strictness);
   }
   const std::optional<__int128> whole = ParseDecimalValue(text, kMaxDigits, 0, strictness);
   if (!whole || *whole < INT64_MIN || *whole > INT64_MAX) return std::nullopt;
@@ -94,25 +155,34 @@ std::optional<int64_t> ParseIntegerValue(std::string_view text, Strictness stric
 
 template <class Number>
 std::optional<Number> ParseFloatingValue(std::string_view text, Strictness strictness) {
+  if (strictness == Strictness::kAsHive) return ParseJavaFloating<Number>(TrimAsJava(text));
   return ParseWhole<Number>(WithoutBlanks(text, strictness), strictness);
 }
 template std::optional<float> ParseFloatingValue(std::string_view, Strictness);
 template std::optional<double> ParseFloatingValue(std::string_view, Strictness);
 
 std::optional<WallTime> ParseTimestampValue(std::string_view text, Strictness strictness) {
+  if (strictness == Strictness::kAsHive && text.find(':') == std::string_view::npos)
+    return std::nullopt;  // a date alone
   const bool plain = strictness == Strictness::kPlain;
   if (plain && TrimBlanks(text) != text) return std::nullopt;
   const std::optional<WallTime> time = ParseTimestamp(text);
-  return time || plain ? time : ParseTimestamp(PadSingleDigits(TrimBlanks(text)));
+  if (time || plain) return time;
+  return strictness == Strictness::kAsHive ? ParseHiveTimestamp(TrimAsJava(text))
+                                           : ParseTimestamp(PadSingleDigits(TrimBlanks(text)));
 }
 
 std::optional<int32_t> ParseDateValue(std::string_view text, Strictness strictness) {
   if (strictness == Strictness::kPlain)
     return TrimBlanks(text) == text ? ParseDate(text) : std::nullopt;
+  if (strictness == Strictness::kAsHive) {
+    text = TrimAsJava(text);
+    return ParseDate(TakeDate(text));
+  }
   const std::optional<WallTime> time = ParseTimestampValue(text, strictness);
   if (!time) return std::nullopt;
   const bool midnight = time->us % kMicrosPerDay == 0 && time->sub == 0;
-  if (!midnight && strictness != Strictness::kAsHive) return std::nullopt;
+  if (!midnight) return std::nullopt;
   return static_cast<int32_t>(FloorDivide(time->us, kMicrosPerDay));
 }
 
@@ -126,7 +196,9 @@ std::optional<ScaledNumber> ParseScaledNumber(std::string_view text,
   int64_t exponent = 0;
   if (const size_t e = text.find_first_of("eE"); !plain && e != std::string_view::npos) {
     const std::optional<int16_t> parsed = ParseWhole<int16_t>(text.substr(e + 1), strictness);
-    if (!parsed) return std::nullopt;
+    constexpr int kMaxHiveExponent = 99;
+    if (!parsed || (strictness == Strictness::kAsHive && std::abs(*parsed) > kMaxHiveExponent))
+      return std::nullopt;
     exponent = *parsed;
     text = text.substr(0, e);
   }

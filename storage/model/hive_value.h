@@ -17,9 +17,13 @@ enum class Strictness {
   kPlain,
   // Any spelling of a value that the type holds without loss: "+1", "1e2", "2024-1-5".
   kExact,
-  // As Hive's text SerDes: rounds decimals, and drops an integer's fraction and a date's time.
+  // As Hive's text SerDes: rounds decimals, and drops an integer's fraction and whatever follows a
+  // date.
   kAsHive,
 };
+
+// Removes spaces and control characters from both ends.
+std::string_view TrimAsJava(std::string_view text);
 
 std::optional<bool> ParseBooleanValue(std::string_view text);  // in any case
 std::optional<int64_t> ParseIntegerValue(std::string_view text, Strictness strictness);

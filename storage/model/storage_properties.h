@@ -39,8 +39,25 @@ inline std::set<std::string> DroppedColumnsOf(const Properties& properties) {
   return names;
 }
 
+inline bool IsTrue(const Properties& properties, std::string_view key) {
+  return AsciiEqualsIgnoreCase(PropertyIgnoreCase(properties, key), "true");
+}
+
 inline bool IsJsonSerde(std::string_view name) {
   return name == kJsonSerde || name == "org.apache.hive.hcatalog.data.JsonSerDe";
+}
+
+inline bool IsCsvSerde(std::string_view name) { return name.ends_with(".OpenCSVSerde"); }
+inline bool IsMultiDelimitSerde(std::string_view name) {
+  return name.ends_with(".MultiDelimitSerDe");
+}
+
+// Text with one of those two SerDes has FileFormat::kOther. Released clients would take kText for
+// LazySimpleSerDe's, and misread it.
+inline bool IsOtherText(std::string_view input_format, std::string_view serde) {
+  return (IsCsvSerde(serde) || IsMultiDelimitSerde(serde)) &&
+         (input_format.empty() || input_format.ends_with(".TextInputFormat") ||
+          AsciiEqualsIgnoreCase(input_format, "TEXTFILE"));
 }
 
 }  // namespace skep

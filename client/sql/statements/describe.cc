@@ -89,6 +89,7 @@ void AddStorage(const client::TableInfo& table,
   std::string format = Extract(properties, kInputFormatProperty);
   if (table.format != FileFormat::kOther)
     format = table.format == FileFormat::kText ? "textfile" : FileFormatName(table.format);
+  if (IsOtherText(format, serde)) format = "textfile";
   // Only the input format is kept, and Hadoop's output formats are named after theirs.
   if (const size_t input = format.rfind("InputFormat"); input != std::string::npos) {
     lines->push_back(fmt::format("STORED AS INPUTFORMAT {} OUTPUTFORMAT {}",

@@ -1,4 +1,5 @@
 // Hive's LazySimpleSerDe: one separator byte per nesting level, optional escapes and no quoting.
+// MultiDelimitSerDe differs in that any text separates the columns.
 
 #include <algorithm>
 #include <optional>
@@ -9,11 +10,12 @@
 #include <arrow/api.h>
 #include <fmt/format.h>
 
-#include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/format/file_errors.h"
+#include "storage/format/json_text.h"
 #include "storage/format/text/line_codec.h"
 #include "storage/format/value_text.h"
+#include "storage/model/storage_properties.h"
 
 namespace skep::format {
 namespace {
@@ -30,9 +32,10 @@ std::optional<char> ByteProperty(const Properties& properties, std::string_view 
   const std::optional<int64_t> number = ParseInt64(value);
   if (number && std::in_range<int8_t>(*number)) return static_cast<char>(*number);
   // Java narrows the character to a byte, so U+00FE is the byte 0xFE.
-  const bool two_bytes = value.size() > 1 && (value[0] & 0xE0) == 0xC0;
-  return two_bytes ? static_cast<char>(static_cast<uint8_t>(value[0]) << 6 | (value[1] & 0x3F))
-                   : value[0];
+  const std::string_view first = CharacterPrefix(value, 1);
+  if (first.size() < 2) return value[0];
+  return static_cast<char>(static_cast<uint8_t>(first[first.size() - 2]) << 6 |
+                           (first.back() & 0x3F));
 }
 
 size_t SeparatorLevels(const HiveType& type) {
@@ -47,8 +50,11 @@ class DelimitedCodec final : public LineCodec {
       : columns_(std::move(columns)),
         separators_(kDefaultSeparators),
         escape_(ByteProperty(properties, "escape.delim")),
-        escape_newlines_(IsSet(properties, "serialization.escape.crlf")),
-        last_takes_rest_(IsSet(properties, "serialization.last.column.takes.rest")) {
+        escape_newlines_(IsTrue(properties, "serialization.escape.crlf")),
+        last_takes_rest_(IsTrue(properties, "serialization.last.column.takes.rest")),
+        short_booleans_(IsTrue(properties, "hive.lazysimple.extended_boolean_literal")) {
+    if (IsMultiDelimitSerde(PropertyIgnoreCase(properties, kSerdeProperty)))
+      delimiter_ = PropertyIgnoreCase(properties, "field.delim");
     // Hive 2 misspelled the collection key, and its tables still carry that name.
     const std::pair<const char*, size_t> keys[] = {{"serialization.format", 0},
                                                    {"field.delim", 0},
@@ -64,27 +70,42 @@ class DelimitedCodec final : public LineCodec {
     }
   }
 
+  absl::Status StartReading(const std::vector<Column>& wanted) override {
+    return RefuseColumnKinds(wanted, {TypeKind::kTimestampLocalTz}, "text");
+  }
+  absl::Status StartWriting() override { return StartReading(columns_); }
+
   absl::Status Parse(std::string_view line, BatchBuilder& rows) override {
     std::optional<std::string_view> rest = line;
     for (size_t i = 0; i < rows.size(); ++i) {
-      const bool takes_rest = last_takes_rest_ && i + 1 == rows.size();
-      ParseValue(takes_rest ? rest : TakeField(&rest, 0), 1, rows.column(i));
+      const bool takes_rest = last_takes_rest_ && delimiter_.empty() && i + 1 == rows.size();
+      ParseValue(takes_rest ? rest : TakeColumn(&rest), 1, rows.column(i));
     }
     return absl::OkStatus();
   }
 
   absl::Status Format(const arrow::RecordBatch& rows, int64_t row, std::string* out) override {
     for (size_t i = 0; i < columns_.size(); ++i) {
-      if (i > 0) *out += separators_[0];
-      if (FormatValue(*rows.column(static_cast<int>(i)), row, columns_[i].type, 1, out)) continue;
-      return UnstorableValue(columns_[i].name, row, problem_);
+      if (i > 0) *out += delimiter_.empty() ? separators_.substr(0, 1) : delimiter_;
+      const size_t start = out->size();
+      if (!FormatValue(*rows.column(static_cast<int>(i)), row, columns_[i].type, 1, out))
+        return UnstorableValue(columns_[i].name, row, problem_);
+      if (!delimiter_.empty() &&
+          (out->substr(start) + delimiter_).find(delimiter_) < out->size() - start)
+        return UnstorableValue(
+            columns_[i].name, row, "the value would be split at " + QuotedValue(delimiter_));
     }
     return absl::OkStatus();
   }
 
  private:
-  static bool IsSet(const Properties& properties, std::string_view key) {
-    return AsciiEqualsIgnoreCase(PropertyIgnoreCase(properties, key), "true");
+  std::optional<std::string_view> TakeColumn(std::optional<std::string_view>* rest) const {
+    if (delimiter_.empty() || !*rest) return TakeField(rest, 0);
+    const std::string_view text = **rest;
+    const size_t end = text.find(delimiter_);
+    *rest = end == std::string_view::npos ? std::nullopt
+                                          : std::optional(text.substr(end + delimiter_.size()));
+    return text.substr(0, end);
   }
 
   // Removes the next field from `rest`, which becomes nullopt after the last one.
@@ -116,10 +137,15 @@ class DelimitedCodec final : public LineCodec {
 
   bool ParsePrimitive(std::string_view text, ColumnBuilder& out) {
     if (IsCharacterType(out.type())) text = Unescape(text);
-    if (out.type().kind == TypeKind::kBinary &&
-        absl::Base64Unescape({text.data(), text.size()}, &scratch_)) {
-      text = scratch_;
+    constexpr size_t kShortestDate = 8;
+    const TypeKind kind = out.type().kind;
+    if (kind == TypeKind::kBinary && DecodeStrictBase64(text, &scratch_)) text = scratch_;
+    if (kind == TypeKind::kBoolean && short_booleans_ && text.size() == 1) {
+      if (text.find_first_of("1tT") == 0) return out.AppendText("true");
+      if (text.find_first_of("0fF") == 0) return out.AppendText("false");
     }
+    if ((kind == TypeKind::kDate || kind == TypeKind::kTimestamp) && text.size() < kShortestDate)
+      return false;
     return out.AppendText(text, Strictness::kAsHive);
   }
 
@@ -139,7 +165,9 @@ class DelimitedCodec final : public LineCodec {
     const HiveType& type = out.type();
     if (!text || *text == null_) return out.AppendNull();
     if (IsPrimitive(type)) {
-      if (!ParsePrimitive(*text, out)) out.AppendNull();
+      const bool parsed = ParsePrimitive(*text, out);
+      if (!parsed) out.AppendNull();
+      if (!text->empty()) CountField(parsed);
       return;
     }
     if (type.kind == TypeKind::kUnion) {
@@ -149,7 +177,8 @@ class DelimitedCodec final : public LineCodec {
     }
     if (type.kind == TypeKind::kStruct) {
       for (size_t i = 0; i < type.children.size(); ++i) {
-        ParseValue(TakeField(&text, level), level + 1, out.child(i));
+        const bool takes_rest = last_takes_rest_ && i + 1 == type.children.size();
+        ParseValue(takes_rest ? text : TakeField(&text, level), level + 1, out.child(i));
       }
     } else if (type.kind == TypeKind::kMap && !text->empty()) {
       ParseMap(text, level, out);
@@ -173,7 +202,8 @@ class DelimitedCodec final : public LineCodec {
     AppendValueText(array, row, type, &scratch_);
     if (type.kind == TypeKind::kBinary) scratch_ = Base64Encode(scratch_);
     const bool can_escape = escape_ && IsCharacterType(type);
-    const std::string_view separators = std::string_view{separators_}.substr(0, level);
+    const std::string_view separators =
+        std::string_view{separators_}.substr(0, level).substr(delimiter_.empty() ? 0 : 1);
     for (const char c : scratch_) {
       const bool newline = c == '\n' || c == '\r';
       if (newline || c == escape_ || separators.find(c) != std::string_view::npos) {
@@ -259,6 +289,8 @@ class DelimitedCodec final : public LineCodec {
   const std::optional<char> escape_;
   const bool escape_newlines_;
   const bool last_takes_rest_;
+  const bool short_booleans_;
+  std::string delimiter_;  // of MultiDelimitSerDe, in place of the first separator
   std::string null_ = "\\N";
   std::string scratch_;
   std::string problem_;
@@ -266,9 +298,14 @@ class DelimitedCodec final : public LineCodec {
 
 }  // namespace
 
+bool DecodeStrictBase64(std::string_view text, std::string* bytes) {
+  return text.find_first_of(". \t\n\v\f\r") == std::string_view::npos &&
+         text.find('\0') == std::string_view::npos &&
+         absl::Base64Unescape({text.data(), text.size()}, bytes);
+}
+
 absl::StatusOr<std::unique_ptr<LineCodec>> MakeDelimitedCodec(const std::vector<Column>& columns,
                                                               const Properties& properties) {
-  SKEP_RETURN_IF_ERROR(RefuseColumnKinds(columns, {TypeKind::kTimestampLocalTz}, "text"));
   size_t levels = 1;
   for (const Column& column : columns) {
     levels = std::max(levels, 1 + SeparatorLevels(column.type));

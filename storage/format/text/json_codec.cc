@@ -9,38 +9,46 @@
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/format/json_text.h"
-#include "storage/format/text/json_value.h"
+#include "storage/format/text/hive_json.h"
 #include "storage/format/text/line_codec.h"
 #include "storage/format/value_text.h"
 #include "storage/format/vocabulary.h"
 #include "storage/model/errors.h"
+#include "storage/model/storage_properties.h"
 
 namespace skep::format {
 namespace {
 
-absl::Status AppendAsHive(const JsonValue& value, ColumnBuilder& out) {
-  if (out.AppendText(value.text, Strictness::kAsHive)) return absl::OkStatus();
-  return MakeError(ErrorReason::kValueOutOfRange,
-                   QuotedValue(value.text) + " is not a valid " + out.type().ToString());
-}
-
 class JsonCodec final : public LineCodec {
  public:
-  explicit JsonCodec(std::vector<Column> columns) : columns_(std::move(columns)) {}
+  JsonCodec(std::vector<Column> columns, const Properties& properties)
+      : columns_(std::move(columns)), empty_is_null_(IsTrue(properties, "text.null.empty.line")) {}
+
+  absl::Status StartReading(const std::vector<Column>& wanted) override {
+    for (const Column& column : columns_) {
+      names_.push_back(column.name);
+      wanted_.push_back(std::ranges::count(wanted, column.name, &Column::name) > 0);
+    }
+    return RefuseColumnKinds(wanted, {TypeKind::kUnion, TypeKind::kTimestampLocalTz}, "JSON");
+  }
+  // Hive 3 and 4 encode binary differently.
+  absl::Status StartWriting() override {
+    return RefuseColumnKinds(
+        columns_, {TypeKind::kBinary, TypeKind::kUnion, TypeKind::kTimestampLocalTz}, "JSON");
+  }
 
   absl::Status Parse(std::string_view line, BatchBuilder& rows) override {
-    if (TrimBlanks(line).empty()) return absl::OkStatus();
-    SKEP_ASSIGN_OR_RETURN(const JsonValue object, ParseJson(line));
-    if (object.kind != JsonValue::Kind::kObject) {
-      return MakeError(ErrorReason::kInvalidRequest, "not a JSON object");
-    }
-    std::vector<const JsonValue*> values(columns_.size(), &null_);
-    for (const JsonValue& member : object.children) {
-      const auto column = std::ranges::find(columns_, AsciiLower(member.key), &Column::name);
-      if (column != columns_.end()) values[column - columns_.begin()] = &member;
-    }
+    line = line.empty() && empty_is_null_ ? "{}" : line;
+    const std::string_view text = TrimBlanks(WithoutByteOrderMark(line));
+    if (text.empty()) return absl::OkStatus();
+    if (!text.starts_with('{'))
+      return MakeError(ErrorReason::kNotSupported,
+                       "not a JSON object; check the format in the table's DDL");
+    SKEP_ASSIGN_OR_RETURN(const JsonValue object, ParseJsonPrefix(line));
+    const std::vector<const JsonValue*> values = MatchMembers(object, names_);
     for (size_t i = 0; i < columns_.size(); ++i) {
-      const absl::Status status = AppendJsonValue(*values[i], rules_, rows.column(i));
+      if (!object.children.empty()) CountField(values[i] != nullptr);
+      const absl::Status status = AppendHiveJson(wanted_[i] ? values[i] : nullptr, rows.column(i));
       if (!status.ok()) return Annotate(status, "column `" + columns_[i].name + "`");
     }
     return absl::OkStatus();
@@ -59,17 +67,16 @@ class JsonCodec final : public LineCodec {
 
  private:
   const std::vector<Column> columns_;
-  const JsonRules rules_{.append_primitive = AppendAsHive, .ignore_unknown_fields = true};
-  const JsonValue null_{};
+  const bool empty_is_null_;
+  std::vector<std::string> names_;
+  std::vector<bool> wanted_;
 };
 
 }  // namespace
 
-absl::StatusOr<std::unique_ptr<LineCodec>> MakeJsonCodec(const std::vector<Column>& columns) {
-  // Hive 3 and 4 encode binary differently, and JsonSerDe lacks the other two.
-  SKEP_RETURN_IF_ERROR(RefuseColumnKinds(
-      columns, {TypeKind::kBinary, TypeKind::kUnion, TypeKind::kTimestampLocalTz}, "JSON"));
-  return std::make_unique<JsonCodec>(columns);
+std::unique_ptr<LineCodec> MakeJsonCodec(const std::vector<Column>& columns,
+                                         const Properties& properties) {
+  return std::make_unique<JsonCodec>(columns, properties);
 }
 
 }  // namespace skep::format

@@ -22,6 +22,7 @@ class JsonTreeBuilder final : public nlohmann::json::json_sax_t {
 
   JsonValue root;
   std::string error = "nested too deeply";
+  size_t error_position = 0;  // counts from 1
 
   bool null() override { return Add(JsonKind::kNull, ""); }
   bool boolean(bool value) override { return Add(JsonKind::kBoolean, value ? "true" : "false"); }
@@ -49,6 +50,7 @@ class JsonTreeBuilder final : public nlohmann::json::json_sax_t {
   }
   bool parse_error(size_t position, const std::string&, const nlohmann::json::exception&) override {
     error = "syntax error at byte " + std::to_string(position);
+    error_position = position;
     return false;
   }
 
@@ -111,12 +113,44 @@ absl::Status AppendJsonUnion(const JsonValue& object, const JsonRules& rules, Co
   return AppendJsonValue(object.children[0], rules, out.BeginUnion(tag));
 }
 
+// What other programs write, and JSON does not allow. `at` is the byte at which parsing failed.
+std::string CauseOfSyntaxError(std::string_view text, size_t at) {
+  if (at >= text.size()) return "";
+  const std::string_view rest = text.substr(at);
+  if (rest.starts_with("NaN") || rest.starts_with("Infinity"))
+    return "; JSON has no NaN or Infinity, so write null or put it in quotes";
+  if (rest.starts_with("//") || rest.starts_with("/*") || rest.starts_with('#'))
+    return "; JSON has no comments, so remove this one";
+  if (rest.starts_with('\'')) return "; JSON needs double quotes";
+  if (rest.starts_with('{') && text.substr(0, at).ends_with('\r'))
+    return R"(; the lines end with CR alone, which `tr '\r' '\n'` converts)";
+  return "";
+}
+
+absl::StatusOr<JsonValue> ParseJsonTree(std::string_view text, size_t max_values, bool whole) {
+  JsonTreeBuilder builder(max_values);
+  if (nlohmann::json::sax_parse(text, &builder, nlohmann::json::input_format_t::json, whole))
+    return std::move(builder.root);
+  const std::string cause = CauseOfSyntaxError(text, builder.error_position - 1);
+  return MakeError(cause.empty() ? ErrorReason::kInvalidRequest : ErrorReason::kNotSupported,
+                   "invalid JSON: " + builder.error + cause);
+}
+
 }  // namespace
 
 absl::StatusOr<JsonValue> ParseJson(std::string_view text, size_t max_values) {
-  JsonTreeBuilder builder(max_values);
-  if (nlohmann::json::sax_parse(text, &builder)) return std::move(builder.root);
-  return MakeError(ErrorReason::kInvalidRequest, "invalid JSON: " + builder.error);
+  return ParseJsonTree(text, max_values, /*whole=*/true);
+}
+
+absl::StatusOr<JsonValue> ParseJsonPrefix(std::string_view text) {
+  return ParseJsonTree(text, SIZE_MAX, /*whole=*/false);
+}
+
+absl::Status NotOfJsonType(const JsonValue& value, const HiveType& type) {
+  const std::string found = !value.is_nested()               ? QuotedValue(value.text)
+                            : value.kind == JsonKind::kArray ? "an array"
+                                                             : "an object";
+  return JsonMismatch(found + " is not a valid " + type.ToString());
 }
 
 absl::Status AppendJsonValue(const JsonValue& value, const JsonRules& rules, ColumnBuilder& out) {
@@ -125,15 +159,9 @@ absl::Status AppendJsonValue(const JsonValue& value, const JsonRules& rules, Col
     out.AppendNull();
     return absl::OkStatus();
   }
-  const bool nested = value.kind == JsonKind::kArray || value.kind == JsonKind::kObject;
-  if (!nested && IsPrimitive(type)) return rules.append_primitive(value, out);
+  if (!value.is_nested() && IsPrimitive(type)) return rules.append_primitive(value, out);
   const JsonKind wanted = type.kind == TypeKind::kList ? JsonKind::kArray : JsonKind::kObject;
-  if (IsPrimitive(type) || value.kind != wanted) {
-    const std::string found = !nested                          ? QuotedValue(value.text)
-                              : value.kind == JsonKind::kArray ? "an array"
-                                                               : "an object";
-    return JsonMismatch(found + " is not a valid " + type.ToString());
-  }
+  if (IsPrimitive(type) || value.kind != wanted) return NotOfJsonType(value, type);
   if (type.kind == TypeKind::kStruct) return AppendJsonStruct(value, rules, out);
   if (type.kind == TypeKind::kUnion) return AppendJsonUnion(value, rules, out);
   for (const JsonValue& element : value.children) {

@@ -21,10 +21,18 @@ struct JsonValue {
   std::string key;   // if the parent is an object
   std::string text;  // of a boolean, number or string
   std::vector<JsonValue> children;
+
+  bool is_nested() const { return kind == Kind::kArray || kind == Kind::kObject; }
 };
 
-// Each value takes about 100 bytes, however short its text. Errors: kInvalidRequest.
+// Each value takes about 100 bytes, however short its text. Errors: kInvalidRequest; kNotSupported,
+// with the way out, for a known extension such as NaN.
 absl::StatusOr<JsonValue> ParseJson(std::string_view text, size_t max_values = SIZE_MAX);
+// The same, but ignores whatever follows the first value.
+absl::StatusOr<JsonValue> ParseJsonPrefix(std::string_view text);
+
+// The kValueOutOfRange error for a value that cannot be read as `type`.
+absl::Status NotOfJsonType(const JsonValue& value, const HiveType& type);
 
 struct JsonRules {
   // Appends a boolean, number or string to a primitive column.

@@ -1,70 +1,66 @@
 #include "storage/format/text/line_format.h"
 
 #include <algorithm>
+#include <deque>
 #include <utility>
 
 #include <arrow/api.h>
-#include <arrow/io/compressed.h>
-#include <arrow/util/compression.h>
 #include <fmt/format.h>
 
 #include "storage/base/status_macros.h"
 #include "storage/format/arrow_files.h"
 #include "storage/format/file_errors.h"
 #include "storage/format/text/line_codec.h"
+#include "storage/format/text/text_blocks.h"
 #include "storage/model/storage_properties.h"
 
 namespace skep::format {
 namespace {
 
 constexpr std::string_view kUtf8Bom = "\xEF\xBB\xBF";
-constexpr size_t kTextBlockBytes = 1 << 20;
 constexpr size_t kMaxLineBytes = 256 << 20;
-
-// Hadoop chooses the codec by extension. Its Snappy, LZ4 and LZO files have a framing of their own.
-absl::StatusOr<arrow::Compression::type> CompressionOfName(const std::string& path) {
-  if (path.ends_with(".gz") || path.ends_with(".deflate")) return arrow::Compression::GZIP;
-  if (path.ends_with(".bz2")) return arrow::Compression::BZ2;
-  if (path.ends_with(".zst")) return arrow::Compression::ZSTD;
-  for (const char* extension : {".snappy", ".lz4", ".lzo", ".lzo_deflate"}) {
-    if (!path.ends_with(extension)) continue;
-    return UnsupportedFile(path, "text can be read only with gzip, deflate, bzip2 or zstd");
-  }
-  return arrow::Compression::UNCOMPRESSED;
-}
 
 class LineReader final : public RowReader {
  public:
   LineReader(std::string path,
              std::vector<Column> columns,
              std::unique_ptr<LineCodec> codec,
-             int64_t header_lines)
+             int64_t header_lines,
+             int64_t footer_lines)
       : path_(std::move(path)),
         columns_(std::move(columns)),
         codec_(std::move(codec)),
         header_lines_(header_lines),
+        footer_lines_(footer_lines),
         rows_(columns_) {}
 
   absl::Status Open(fs::FileSystem& fs) {
-    SKEP_ASSIGN_OR_RETURN(const auto compression, CompressionOfName(path_));
-    SKEP_ASSIGN_OR_RETURN(input_, OpenArrowFile(fs, path_));
-    if (compression != arrow::Compression::UNCOMPRESSED) {
-      SKEP_ASSIGN_OR_RETURN(decompressor_,
-                            FileStatus(path_, arrow::util::Codec::Create(compression)));
-      SKEP_ASSIGN_OR_RETURN(
-          input_,
-          FileStatus(path_, arrow::io::CompressedInputStream::Make(decompressor_.get(), input_)));
-    }
+    SKEP_ASSIGN_OR_RETURN(input_, OpenTextBlocks(fs, path_));
     SKEP_RETURN_IF_ERROR(Fill());
-    if (DetectFormat(buffer_) != FileFormat::kText) {
-      return UnsupportedFile(path_, "is not a text file; check the format in the table's DDL");
+    if (const FileFormat found = DetectFormat(buffer_); found != FileFormat::kText) {
+      return UnsupportedFile(
+          path_,
+          fmt::format(
+              "is not a text file, but in the format {}; check the format in the table's DDL",
+              FileFormatName(found)));
     }
+    if ((buffer_.starts_with("\xff\xfe") || buffer_.starts_with("\xfe\xff")) &&
+        buffer_.find('\0') != std::string::npos)
+      return UnsupportedFile(path_, "is in UTF-16; convert it to UTF-8, or use `skepctl ingest`");
+    if (buffer_.starts_with("\x1f\x8b\x08"))
+      return UnsupportedFile(path_, "is compressed with gzip; end its name with .gz");
     if (buffer_.starts_with(kUtf8Bom)) position_ = kUtf8Bom.size();
     return absl::OkStatus();
   }
 
   const std::vector<Column>& columns() const override { return columns_; }
-  absl::Status Start(const std::vector<std::string>&) override { return absl::OkStatus(); }
+  absl::Status Start(const std::vector<std::string>& names) override {
+    std::vector<Column> wanted = columns_;
+    std::erase_if(
+        wanted, [&](const Column& column) { return std::ranges::count(names, column.name) == 0; });
+    return codec_->StartReading(wanted);
+  }
+  bool understood_nothing() const override { return codec_->understood_nothing(); }
 
   absl::StatusOr<BatchPtr> Next() override {
     while (rows_.column(0).length() == 0) {
@@ -79,9 +75,9 @@ class LineReader final : public RowReader {
   absl::Status Fill() {
     if (at_end_) return absl::OkStatus();
     buffer_.erase(0, std::exchange(position_, 0));
-    SKEP_ASSIGN_OR_RETURN(const auto block, FileStatus(path_, input_->Read(kTextBlockBytes)));
-    at_end_ = block->size() == 0;
-    buffer_ += static_cast<std::string_view>(*block);
+    SKEP_ASSIGN_OR_RETURN(const std::string block, input_());
+    at_end_ = block.empty();
+    buffer_ += block;
     return absl::OkStatus();
   }
 
@@ -102,22 +98,34 @@ class LineReader final : public RowReader {
       scanned_ = complete ? 0 : end;
       if (!complete) break;
       position_ += std::min(rest.size(), end + (rest.substr(end, 2) == "\r\n" ? 2 : 1));
-      if (++line_ <= header_lines_) continue;
-      const absl::Status status = codec_->Parse(rest.substr(0, end), rows_);
-      if (!status.ok()) {
-        return DamagedFile(path_, fmt::format("line {}: {}", line_, MessageOf(status)));
-      }
+      if (++line_ > header_lines_) SKEP_RETURN_IF_ERROR(ParseLine(rest.substr(0, end)));
     }
     return absl::OkStatus();
+  }
+
+  absl::Status ParseLine(std::string_view line) {
+    if (footer_lines_ > 0) {
+      if (std::ssize(last_lines_) > footer_lines_) last_lines_.pop_front();
+      last_lines_.emplace_back(line);
+      if (std::ssize(last_lines_) <= footer_lines_) return absl::OkStatus();
+      line = last_lines_.front();
+    }
+    const absl::Status status = codec_->Parse(line, rows_);
+    if (status.ok()) return absl::OkStatus();
+    const std::string problem =
+        fmt::format("line {}: {}", line_ - footer_lines_, MessageOf(status));
+    return ReasonOf(status) == ErrorReason::kInvalidRequest ? DamagedFile(path_, problem)
+                                                            : UnsupportedFile(path_, problem);
   }
 
   const std::string path_;
   const std::vector<Column> columns_;
   const std::unique_ptr<LineCodec> codec_;
   const int64_t header_lines_;
+  const int64_t footer_lines_;
   BatchBuilder rows_;
-  std::unique_ptr<arrow::util::Codec> decompressor_;
-  std::shared_ptr<arrow::io::InputStream> input_;
+  TextBlocks input_;
+  std::deque<std::string> last_lines_;  // which may turn out to be the footer
   std::string buffer_;
   size_t position_ = 0;
   size_t scanned_ = 0;  // bytes from `position_` that are known to hold no line break
@@ -164,8 +172,8 @@ class LineFormat final : public DataFormat {
   absl::StatusOr<std::unique_ptr<RowReader>> OpenReader(
       const std::string& path, const std::vector<Column>& table_columns) override {
     SKEP_ASSIGN_OR_RETURN(auto codec, MakeCodec(path, table_columns));
-    auto reader =
-        std::make_unique<LineReader>(path, table_columns, std::move(codec), header_lines_);
+    auto reader = std::make_unique<LineReader>(
+        path, table_columns, std::move(codec), header_lines_, footer_lines_);
     SKEP_RETURN_IF_ERROR(reader->Open(fs_));
     return reader;
   }
@@ -173,15 +181,17 @@ class LineFormat final : public DataFormat {
   absl::StatusOr<std::unique_ptr<RowWriter>> CreateWriter(
       const std::string& path, const std::vector<Column>& columns) override {
     SKEP_ASSIGN_OR_RETURN(auto codec, MakeCodec(path, columns));
+    SKEP_RETURN_IF_ERROR(codec->StartWriting());
+    if (footer_lines_ > 0)
+      return UnsupportedFile(path, "a table with skip.footer.line.count takes rows only by `load`");
     SKEP_ASSIGN_OR_RETURN(auto file, fs_.Create(path));
     for (int64_t i = 0; i < header_lines_; ++i) SKEP_RETURN_IF_ERROR(file->Append("\n"));
     return std::make_unique<LineWriter>(std::move(file), std::move(codec));
   }
 
   absl::StatusOr<std::string> MergeKey(const std::string& path) override {
-    const auto compression = CompressionOfName(path);
-    if (header_lines_ > 0 || !UnsupportedSetting().empty() || !compression.ok() ||
-        *compression != arrow::Compression::UNCOMPRESSED) {
+    if (header_lines_ > 0 || footer_lines_ > 0 || !UnsupportedSetting().empty() ||
+        HasCodecSuffix(path)) {
       return std::string();
     }
     // A byte order mark would become data in the middle of a file.
@@ -216,7 +226,6 @@ class LineFormat final : public DataFormat {
 
   // A property that changes where lines end or how they are encoded.
   std::string UnsupportedSetting() const {
-    if (footer_lines_ > 0) return "skip.footer.line.count";
     if (!Property("textinputformat.record.delimiter").empty()) {
       return "textinputformat.record.delimiter";
     }
@@ -228,13 +237,12 @@ class LineFormat final : public DataFormat {
   absl::StatusOr<std::unique_ptr<LineCodec>> MakeCodec(const std::string& path,
                                                        const std::vector<Column>& columns) const {
     std::string setting = UnsupportedSetting();
-    for (const char* key : {"timestamp.formats", "hive.lazysimple.extended_boolean_literal"}) {
-      if (!Property(key).empty()) setting = key;
-    }
+    if (!Property("timestamp.formats").empty()) setting = "timestamp.formats";
     if (!setting.empty()) {
       return UnsupportedFile(path, "the table property " + setting + " is not supported; use Hive");
     }
-    if (IsJsonSerde(Property(kSerdeProperty))) return MakeJsonCodec(columns);
+    if (IsJsonSerde(Property(kSerdeProperty))) return MakeJsonCodec(columns, properties_);
+    if (IsCsvSerde(Property(kSerdeProperty))) return MakeCsvCodec(columns, properties_);
     return MakeDelimitedCodec(columns, properties_);
   }
 

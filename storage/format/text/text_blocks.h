@@ -1,0 +1,22 @@
+#pragma once
+
+// The bytes of a text file. As in Hadoop, the suffix of its name chooses the codec.
+
+#include <functional>
+#include <string>
+
+#include <absl/status/statusor.h>
+
+#include "storage/fs/file_system.h"
+
+namespace skep::format {
+
+// Returns the next part of the text, which is empty only at the end. Errors: kCorruptFile.
+using TextBlocks = std::function<absl::StatusOr<std::string>()>;
+
+// Errors: NOT_FOUND; kNotSupported for lzop's files.
+absl::StatusOr<TextBlocks> OpenTextBlocks(fs::FileSystem& fs, const std::string& path);
+
+bool HasCodecSuffix(const std::string& path);
+
+}  // namespace skep::format
