@@ -3,6 +3,7 @@
 #include <string>
 
 #include "client/session/table_info.h"
+#include "client/table/ddl_columns.h"
 #include "skep/warehouse.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
@@ -36,8 +37,9 @@ absl::StatusOr<TableSpec> TableSpecOf(const ddl::CreateTable& statement) {
                      "TBLPROPERTIES); `skepctl register table --convert` makes it so",
                      {{"table", statement.table}});
   }
+  SKEP_ASSIGN_OR_RETURN(const std::vector<Column> columns, ColumnsOfDdl(statement));
   return TableSpec{.name = {statement.database, statement.table},
-                   .columns = ColumnSpecsOf(statement.columns),
+                   .columns = ColumnSpecsOf(columns),
                    .partition_columns = ColumnSpecsOf(statement.partition_columns),
                    .format = std::string(FileFormatName(statement.format)),
                    .external = statement.external,

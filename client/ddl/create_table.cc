@@ -39,9 +39,14 @@ class Parser {
 
   absl::StatusOr<CreateTable> Run() {
     SKEP_RETURN_IF_ERROR(TakeHead());
-    // Hive prints the column list of a table whose schema comes from its SerDe as well.
-    SKEP_ASSIGN_OR_RETURN(result_.columns, TakeColumnList(tokens_));
+    // An Avro table may have a schema instead.
+    const bool has_columns = tokens_.Peek().IsSymbol('(');
+    const absl::StatusOr<std::vector<Column>> columns = TakeColumnList(tokens_);
+    if (has_columns) {
+      SKEP_ASSIGN_OR_RETURN(result_.columns, columns);
+    }
     SKEP_ASSIGN_OR_RETURN(CreateTable table, TakeClauses());
+    if (table.format != FileFormat::kAvro) SKEP_RETURN_IF_ERROR(columns.status());
     SKEP_RETURN_IF_ERROR(TakeRest());
     return table;
   }

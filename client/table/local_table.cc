@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "client/ddl/create_table.h"
+#include "client/table/ddl_columns.h"
 #include "storage/base/status_macros.h"
 #include "storage/model/errors.h"
 #include "storage/table/partition_scan.h"
@@ -35,7 +36,7 @@ std::string PartitionInPath(std::string path, const std::vector<Column>& columns
 absl::Status ApplyDdl(const std::string& text, LocalTable* local) {
   SKEP_ASSIGN_OR_RETURN(const ddl::CreateTable ddl, ddl::ParseCreateTable(text));
   SKEP_RETURN_IF_ERROR(CheckTransactionalDdl(ddl));
-  local->columns = ddl.columns;
+  SKEP_ASSIGN_OR_RETURN(local->columns, ColumnsOfDdl(ddl));
   local->properties = ddl.RegistryProperties();
   local->kind = ddl.kind();
   local->format = ddl.format;

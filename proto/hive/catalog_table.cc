@@ -19,6 +19,7 @@ constexpr char kPurgeProperty[] = "external.table.purge";
 constexpr char kTranslatedProperty[] = "TRANSLATED_TO_EXTERNAL";
 constexpr char kSparkSchemaProperty[] = "spark.sql.sources.schema";
 constexpr size_t kLargeParameter = 32 << 10;
+constexpr size_t kLargeAvroSchema = 384 << 10;
 constexpr int32_t kMostBuckets = 4095;
 
 // Returns whether all are as given. A table needs a column, although a SerDe may supply them.
@@ -75,7 +76,8 @@ void SplitParameters(TableRow& row, Properties& kept) {
   const Properties given = std::exchange(kept, {});
   EraseStatistics(&row.properties);
   std::erase_if(row.properties, [](const auto& one) {
-    return one.second.size() > kLargeParameter || one.first.starts_with("spark.sql.statistics.");
+    const size_t most = one.first == "avro.schema.literal" ? kLargeAvroSchema : kLargeParameter;
+    return one.second.size() > most || one.first.starts_with("spark.sql.statistics.");
   });
   for (const auto& [key, value] : given) {
     if (!row.properties.contains(key)) kept.emplace(key, value);

@@ -31,10 +31,6 @@ constexpr std::string_view kWhatToGive =
     "TABLE)";
 constexpr size_t kMaxUnreadNotes = 200;  // the reply must fit into one message
 
-bool IsTrue(const Properties& properties, std::string_view key) {
-  return AsciiEqualsIgnoreCase(PropertyIgnoreCase(properties, key), "true");
-}
-
 // Managed means transactional (P-1).
 absl::StatusOr<TableKind> KindOf(const TableName& name, const GivenDefinition& definition) {
   if (IsTrue(definition.properties, "EXTERNAL")) return TableKind::kExternal;

@@ -21,7 +21,7 @@ skep_module(storage_format PROFILE arrow SOURCES *.cc */*.cc orc/*/*.cc
   VECTORIZED orc/encoding/bit_unpack.cc orc/encoding/rle.cc orc/read/read_decimals.cc orc/read/read_numbers.cc
              orc/read/read_text.cc orc/read/read_timestamps.cc orc/read/spread.cc
   PUBLIC skep::storage_base skep::storage_model skep::storage_fs skep::arrow
-  PRIVATE skep::orc_proto skep::parquet PkgConfig::avro absl::cleanup absl::strings absl::time fmt::fmt
+  PRIVATE skep::orc_proto skep::parquet PkgConfig::lzma absl::cleanup absl::strings absl::time fmt::fmt
           nlohmann_json::nlohmann_json ZLIB::ZLIB PkgConfig::libdeflate PkgConfig::zstd PkgConfig::lz4 Snappy::snappy)
 
 # Optional: without ISA-L, writing zlib blocks takes three times as long.

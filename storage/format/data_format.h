@@ -35,8 +35,9 @@ class RowReader {
   virtual absl::Status Start(const std::vector<std::string>& names) = 0;
   // Returns nullptr at the end. Errors: kCorruptFile, kValueOutOfRange, each naming the file.
   virtual absl::StatusOr<BatchPtr> Next() = 0;
-  // Whether the rows so far are null only because none of their fields could be parsed.
-  virtual bool understood_nothing() const { return false; }
+  // Why the rows so far may not be what the user expects, as what follows the file's name; or
+  // empty.
+  virtual std::string warning() const { return ""; }
 };
 
 // The destructor removes a file that was not closed. Thread-compatible.

@@ -2,9 +2,12 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
 
 #include "storage/format/orc/zone.h"
 #include "storage/model/calendar.h"
+#include "storage/model/known_properties.h"
+#include "storage/model/storage_properties.h"
 #include "storage/model/temporal.h"
 
 namespace skep::format {
@@ -18,6 +21,28 @@ std::optional<int64_t> ConvertDayOf(int64_t micros, Convert convert) {
   const std::optional<int64_t> converted = convert(day);
   if (!converted) return std::nullopt;
   return micros + (*converted - day) * kMicrosPerDay;
+}
+
+// In the metadata of Parquet and Avro files.
+inline constexpr char kWriterZoneKey[] = "writer.time.zone";
+inline constexpr char kLegacyZoneKey[] = "writer.zone.conversion.legacy";
+
+// The zone in which the table's Hive runs. Errors: kInvalidRequest.
+inline absl::StatusOr<orc::WriterZone> DefaultZoneOf(const Properties& properties) {
+  const std::string name(TrimBlanks(PropertyIgnoreCase(properties, kTimeZoneProperty)));
+  auto zone = orc::WriterZone::Load(name);
+  if (zone.ok()) return zone;
+  return WrongPropertyValue(
+      kTimeZoneProperty, name, "a time zone such as Europe/Paris or GMT+08:00");
+}
+
+// `name` and `legacy` are the file's values for the two keys, or empty.
+inline absl::StatusOr<orc::WriterZone> ZoneOfFile(const std::string& name,
+                                                  const std::string& legacy,
+                                                  const Properties& properties) {
+  auto zone = name.empty() ? DefaultZoneOf(properties) : orc::WriterZone::Load(name);
+  if (!zone.ok() || (legacy.empty() ? name.empty() : legacy == "true")) return zone;
+  return zone->WithEarlyHistory();
 }
 
 // Hive shifts timestamps from its time zone to UTC when it writes Parquet or Avro, and by default

@@ -19,6 +19,8 @@ inline constexpr std::string_view kBucketingVersionProperty = "bucketing_version
 inline constexpr std::string_view kSortedByProperty = "skep.sorted.by";
 // "name" or "position": how the columns of a file are matched with the table's.
 inline constexpr std::string_view kColumnMatchingProperty = "skep.column.matching";
+// The time zone of the site's Hive, for what depends on it without recording it.
+inline constexpr std::string_view kTimeZoneProperty = "skep.timezone.default";
 // Set by ALTER TABLE: the stored columns that compaction may leave out, separated by commas.
 inline constexpr std::string_view kDroppedColumnsProperty = "_meta.dropped_columns";
 

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "storage/base/status_macros.h"
-#include "storage/format/avro/avro_format.h"
+#include "storage/format/avro/table_schema.h"
 #include "storage/format/data_format.h"
 #include "storage/model/errors.h"
 #include "storage/model/field_names.h"

@@ -11,6 +11,7 @@
 #include "storage/acid/names.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/format/avro/table_schema.h"
 #include "storage/format/file_errors.h"
 #include "storage/format/parquet/parquet_format.h"
 #include "storage/format/vocabulary.h"
@@ -149,6 +150,12 @@ absl::StatusOr<std::unique_ptr<StatementWriter>> StatementWriter::Open(fs::FileS
   if (!options.ok()) return Annotate(options.status(), target.name.ToString());
   auto format = format::MakeDataFormat(fs, target.format, target.properties);
   if (!format.ok()) return Annotate(format.status(), target.name.ToString());
+  // Trial writes have no filesystem from which to read avro.schema.url.
+  if (IsSorted(target.properties) && format::HasOwnAvroSchema(target.properties)) {
+    if (const auto schema = format::LoadAvroSchema(fs, target.properties, target.location);
+        schema.ok())
+      target.properties["avro.schema.literal"] = schema->json;
+  }
   std::unique_ptr<StatementWriter> writer(new StatementWriter(fs, std::move(target), *options));
   writer->format_ = *std::move(format);
   if (IsSorted(writer->target_.properties)) {

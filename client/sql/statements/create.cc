@@ -182,7 +182,8 @@ absl::Status CreateTable(Context& context) {
   }
   definition = parser.Check(ddl::TakeTableClauses(parser.tokens(), std::move(definition)));
   std::optional<Query> query;
-  if (definition.columns.empty() && !original) {
+  if (definition.columns.empty() && !original &&
+      (definition.format != FileFormat::kAvro || parser.At("AS"))) {
     if (!parser.Try("AS")) parser.Expected("a list of columns, LIKE, or AS and a query");
     query = parser.TakeQuery();
   }

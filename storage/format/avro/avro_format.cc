@@ -3,28 +3,59 @@
 #include <algorithm>
 #include <utility>
 
+#include <absl/base/call_once.h>
+#include <absl/strings/ascii.h>
 #include <arrow/record_batch.h>
 
 #include "storage/base/status_macros.h"
 #include "storage/format/arrow_files.h"
 #include "storage/format/avro/container.h"
-#include "storage/format/avro/record.h"
+#include "storage/format/avro/records.h"
+#include "storage/format/avro/table_schema.h"
 #include "storage/format/file_errors.h"
 #include "storage/format/value_text.h"
+#include "storage/model/field_names.h"
 
 namespace skep::format {
 namespace {
 
 class AvroReader final : public RowReader {
  public:
-  AvroReader(AvroBlockReader blocks, std::unique_ptr<AvroRecord> record, StoredTime time)
+  // `declared` is the table's own schema, without a root if it has none. It must outlive the
+  // reader.
+  AvroReader(AvroBlockReader blocks,
+             AvroSchema schema,
+             const absl::StatusOr<AvroSchema>& declared,
+             const std::vector<Column>& table_columns,
+             StoredTime time)
       : blocks_(std::move(blocks)),
-        record_(std::move(record)),
-        time_(std::move(time)),
-        rows_(record_->columns()) {}
+        schema_(std::move(schema)),
+        declared_(declared.status()),
+        reading_(ResolveAvroRecord(
+            *schema_.root, declared.ok() ? declared->root : nullptr, table_columns)),
+        time_(std::move(time)) {
+    for (size_t i = 0; i < reading_.children.size(); ++i)
+      columns_.push_back({AsciiLower(reading_.type.field_names[i]), reading_.type.children[i]});
+  }
 
-  const std::vector<Column>& columns() const override { return record_->columns(); }
-  absl::Status Start(const std::vector<std::string>&) override { return absl::OkStatus(); }
+  const std::vector<Column>& columns() const override { return columns_; }
+  std::string warning() const override {
+    return declared_.ok() ? ""
+                          : "was read without the aliases and defaults of the table's schema: " +
+                                MessageOf(declared_);
+  }
+
+  absl::Status Start(const std::vector<std::string>& names) override {
+    std::vector<Column> selected;
+    for (size_t i = 0; i < columns_.size(); ++i) {
+      reading_.children[i].field.reset();
+      if (std::ranges::count(names, columns_[i].name) == 0) continue;
+      reading_.children[i].field = selected.size();
+      selected.push_back(columns_[i]);
+    }
+    rows_ = BatchBuilder(selected);
+    return absl::OkStatus();
+  }
 
   absl::StatusOr<BatchPtr> Next() override {
     constexpr size_t kBatchBytes = 8 << 20;
@@ -32,32 +63,33 @@ class AvroReader final : public RowReader {
     for (size_t size = 0; (rows < kReadBatchRows && size < kBatchBytes) || rows == 0;) {
       SKEP_ASSIGN_OR_RETURN(std::optional<AvroBlock> block, blocks_.Next());
       if (!block) break;
-      SKEP_ASSIGN_OR_RETURN(const std::string bytes, blocks_.Decompress(std::move(block->bytes)));
-      SKEP_RETURN_IF_ERROR(record_->Decode(bytes, block->records, time_, rows_));
+      SKEP_ASSIGN_OR_RETURN(block->bytes, blocks_.Decompress(std::move(block->bytes)));
+      SKEP_RETURN_IF_ERROR(DecodeAvroRecords(blocks_.path(), *block, reading_, time_, rows_));
       rows += block->records;
-      size += bytes.size();
+      size += block->bytes.size();
     }
     return rows == 0 ? nullptr : rows_.Finish(rows);
   }
 
  private:
   AvroBlockReader blocks_;
-  const std::unique_ptr<AvroRecord> record_;
+  const AvroSchema schema_;
+  const absl::Status declared_;
+  AvroReading reading_;
   const StoredTime time_;
-  BatchBuilder rows_;
+  std::vector<Column> columns_;
+  BatchBuilder rows_{std::vector<Column>()};
 };
 
 class AvroWriter final : public RowWriter {
  public:
-  AvroWriter(AvroBlockWriter blocks,
-             std::unique_ptr<AvroRecord> record,
-             std::vector<Column> columns)
-      : blocks_(std::move(blocks)), record_(std::move(record)), columns_(std::move(columns)) {}
+  AvroWriter(AvroBlockWriter blocks, AvroSchema schema, std::vector<Column> columns)
+      : blocks_(std::move(blocks)), schema_(std::move(schema)), columns_(std::move(columns)) {}
 
   absl::Status Append(const BatchPtr& rows) override {
     constexpr size_t kBlockBytes = 64 << 10;
     for (int64_t row = 0; row < rows->num_rows(); ++row) {
-      SKEP_RETURN_IF_ERROR(record_->Encode(*rows, columns_, row, &pending_.bytes));
+      SKEP_RETURN_IF_ERROR(EncodeAvroRecord(*rows, row, columns_, *schema_.root, &pending_.bytes));
       ++pending_.records;
       if (pending_.bytes.size() >= kBlockBytes) SKEP_RETURN_IF_ERROR(WriteBlock());
     }
@@ -76,7 +108,7 @@ class AvroWriter final : public RowWriter {
   }
 
   AvroBlockWriter blocks_;
-  const std::unique_ptr<AvroRecord> record_;
+  const AvroSchema schema_;
   const std::vector<Column> columns_;
   AvroBlock pending_;
 };
@@ -86,41 +118,62 @@ bool HasNonStringKey(const HiveType& type) {
          std::ranges::any_of(type.children, HasNonStringKey);
 }
 
+bool IsAvroName(std::string_view name) {
+  return !name.empty() && !absl::ascii_isdigit(name[0]) &&
+         std::ranges::all_of(name, [](char c) { return absl::ascii_isalnum(c) || c == '_'; });
+}
+
+bool HasAvroNames(const HiveType& type) {
+  return std::ranges::all_of(type.field_names, IsAvroName) &&
+         std::ranges::all_of(type.children, HasAvroNames);
+}
+
+absl::StatusOr<std::string> SchemaForColumns(const std::string& path,
+                                             const std::vector<Column>& columns) {
+  SKEP_RETURN_IF_ERROR(
+      RefuseColumnKinds(columns, {TypeKind::kUnion, TypeKind::kTimestampLocalTz}, "Avro"));
+  for (const Column& column : columns) {
+    if (HasNonStringKey(column.type))
+      return UnsupportedFile(path, "column `" + column.name + "`: Avro map keys must be strings");
+    if (!IsAvroName(column.name) || !HasAvroNames(column.type))
+      return UnsupportedFile(path,
+                             "column `" + column.name +
+                                 "`: a name in Avro has letters, digits and underscores, and no "
+                                 "digit first; rename it");
+  }
+  return FormatAvroSchema(columns);
+}
+
 class AvroFormat final : public DataFormat {
  public:
-  AvroFormat(fs::FileSystem& fs, const Properties& properties)
-      : fs_(fs), has_own_schema_(HasOwnAvroSchema(properties)) {}
+  AvroFormat(fs::FileSystem& fs, Properties properties)
+      : fs_(fs), properties_(std::move(properties)) {}
 
-  absl::StatusOr<std::unique_ptr<RowReader>> OpenReader(const std::string& path,
-                                                        const std::vector<Column>&) override {
+  absl::StatusOr<std::unique_ptr<RowReader>> OpenReader(
+      const std::string& path, const std::vector<Column>& table_columns) override {
     SKEP_ASSIGN_OR_RETURN(AvroBlockReader blocks, AvroBlockReader::Open(fs_, path));
-    SKEP_ASSIGN_OR_RETURN(auto record, AvroRecord::Make(path, blocks.Metadata("avro.schema")));
+    SKEP_ASSIGN_OR_RETURN(AvroSchema schema, ParseAvroSchema(path, blocks.Metadata("avro.schema")));
     StoredTime time{.hybrid = blocks.Metadata("writer.proleptic") != "true"};
-    SKEP_ASSIGN_OR_RETURN(time.zone, orc::WriterZone::Load(blocks.Metadata("writer.time.zone")));
-    return std::make_unique<AvroReader>(std::move(blocks), std::move(record), std::move(time));
+    SKEP_ASSIGN_OR_RETURN(
+        time.zone,
+        ZoneOfFile(blocks.Metadata(kWriterZoneKey), blocks.Metadata(kLegacyZoneKey), properties_));
+    const absl::StatusOr<AvroSchema>& declared = OwnSchema(path);
+    if (absl::IsUnavailable(declared.status())) return declared.status();
+    return std::make_unique<AvroReader>(
+        std::move(blocks), std::move(schema), declared, table_columns, std::move(time));
   }
 
   absl::StatusOr<std::unique_ptr<RowWriter>> CreateWriter(
       const std::string& path, const std::vector<Column>& columns) override {
-    if (has_own_schema_) {
-      return UnsupportedFile(
-          path, "tables with avro.schema.literal or avro.schema.url take rows only by `load`");
-    }
-    SKEP_RETURN_IF_ERROR(
-        RefuseColumnKinds(columns, {TypeKind::kUnion, TypeKind::kTimestampLocalTz}, "Avro"));
-    if (const auto bad = std::ranges::find_if(columns, HasNonStringKey, &Column::type);
-        bad != columns.end()) {
-      return UnsupportedFile(path, "column `" + bad->name + "`: Avro map keys must be strings");
-    }
-    const std::string schema = FormatAvroSchema(columns);
-    SKEP_ASSIGN_OR_RETURN(auto record, AvroRecord::Make(path, schema));
-    const AvroMetadata metadata = {{"avro.schema", schema},
+    SKEP_ASSIGN_OR_RETURN(const std::string json, SchemaToWrite(path, columns));
+    SKEP_ASSIGN_OR_RETURN(AvroSchema schema, ParseAvroSchema(path, json));
+    const AvroMetadata metadata = {{"avro.schema", json},
                                    {"avro.codec", "snappy"},
-                                   {"writer.time.zone", "UTC"},
+                                   {kWriterZoneKey, "UTC"},
                                    {"writer.proleptic", "true"},
-                                   {"writer.zone.conversion.legacy", "false"}};
+                                   {kLegacyZoneKey, "false"}};
     SKEP_ASSIGN_OR_RETURN(AvroBlockWriter blocks, AvroBlockWriter::Create(fs_, path, metadata));
-    return std::make_unique<AvroWriter>(std::move(blocks), std::move(record), columns);
+    return std::make_unique<AvroWriter>(std::move(blocks), std::move(schema), columns);
   }
 
   absl::StatusOr<std::string> MergeKey(const std::string& path) override {
@@ -153,6 +206,26 @@ class AvroFormat final : public DataFormat {
   }
 
  private:
+  const absl::StatusOr<AvroSchema>& OwnSchema(const std::string& path) {
+    absl::call_once(loaded_, [&] {
+      if (HasOwnAvroSchema(properties_)) own_schema_ = LoadAvroSchema(fs_, properties_, path);
+    });
+    return own_schema_;
+  }
+
+  absl::StatusOr<std::string> SchemaToWrite(const std::string& path,
+                                            const std::vector<Column>& columns) {
+    if (!HasOwnAvroSchema(properties_)) return SchemaForColumns(path, columns);
+    SKEP_RETURN_IF_ERROR(OwnSchema(path).status());
+    SKEP_ASSIGN_OR_RETURN(const std::vector<Column> defined, ColumnsOfAvroSchema(*own_schema_));
+    if (SameTypeIgnoreCase(StructOfColumns(defined), StructOfColumns(columns)))
+      return own_schema_->json;
+    return UnsupportedFile(path,
+                           "the table's columns differ from its Avro schema, which gives " +
+                               StructOfColumns(defined).ToString() +
+                               "; alter one to match the other");
+  }
+
   // Returns the number of records, and appends the blocks to `copy` unless it is null.
   absl::StatusOr<int64_t> ReadBlocks(const std::string& path, AvroBlockWriter* copy) {
     SKEP_ASSIGN_OR_RETURN(AvroBlockReader reader, AvroBlockReader::Open(fs_, path));
@@ -166,18 +239,15 @@ class AvroFormat final : public DataFormat {
   }
 
   fs::FileSystem& fs_;
-  const bool has_own_schema_;
+  const Properties properties_;
+  absl::once_flag loaded_;
+  absl::StatusOr<AvroSchema> own_schema_ = AvroSchema();
 };
 
 }  // namespace
 
 std::unique_ptr<DataFormat> MakeAvroFormat(fs::FileSystem& fs, const Properties& properties) {
   return std::make_unique<AvroFormat>(fs, properties);
-}
-
-bool HasOwnAvroSchema(const Properties& properties) {
-  return !PropertyIgnoreCase(properties, "avro.schema.literal").empty() ||
-         !PropertyIgnoreCase(properties, "avro.schema.url").empty();
 }
 
 }  // namespace skep::format

@@ -8,7 +8,4 @@ namespace skep::format {
 
 std::unique_ptr<DataFormat> MakeAvroFormat(fs::FileSystem& fs, const Properties& properties);
 
-// True if the table has avro.schema.literal or avro.schema.url.
-bool HasOwnAvroSchema(const Properties& properties);
-
 }  // namespace skep::format

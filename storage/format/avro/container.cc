@@ -1,20 +1,19 @@
 #include "storage/format/avro/container.h"
 
+#include <lzma.h>
 #include <snappy.h>
 #include <zlib.h>
 
 #include <algorithm>
 #include <utility>
 
-#include <arrow/buffer.h>
-#include <arrow/io/compressed.h>
-#include <arrow/io/memory.h>
 #include <arrow/util/compression.h>
 #include <fmt/format.h>
 
 #include "storage/base/crc32c.h"
 #include "storage/base/status_macros.h"
 #include "storage/format/arrow_files.h"
+#include "storage/format/avro/binary.h"
 #include "storage/format/file_errors.h"
 
 namespace skep::format {
@@ -24,17 +23,6 @@ constexpr std::string_view kAvroMagic = "Obj\x01";
 constexpr int64_t kSyncBytes = 16;
 constexpr int64_t kMaxAvroBlockBytes = 1 << 30;
 
-void AppendAvroLong(int64_t value, std::string* out) {
-  uint64_t zigzag = static_cast<uint64_t>(value) << 1 ^ static_cast<uint64_t>(value >> 63);
-  for (; zigzag > 0x7F; zigzag >>= 7) *out += static_cast<char>(zigzag | 0x80);
-  *out += static_cast<char>(zigzag);
-}
-
-void AppendAvroString(std::string_view text, std::string* out) {
-  AppendAvroLong(std::ssize(text), out);
-  *out += text;
-}
-
 std::string SnappyChecksum(std::string_view bytes) {
   const auto crc = crc32_z(0, reinterpret_cast<const Bytef*>(bytes.data()), bytes.size());
   std::string big_endian;
@@ -42,22 +30,51 @@ std::string SnappyChecksum(std::string_view bytes) {
   return big_endian;
 }
 
-arrow::Result<std::string> DecompressStream(arrow::Compression::type type, std::string bytes) {
+arrow::Result<std::string> DecompressStream(arrow::Compression::type type, std::string_view bytes) {
   arrow::util::GZipCodecOptions options;
   options.gzip_format = arrow::util::GZipFormat::DEFLATE;
   ARROW_ASSIGN_OR_RAISE(const auto codec, arrow::util::Codec::Create(type, options));
-  ARROW_ASSIGN_OR_RAISE(
-      const auto stream,
-      arrow::io::CompressedInputStream::Make(
-          codec.get(),
-          std::make_shared<arrow::io::BufferReader>(arrow::Buffer::FromString(std::move(bytes)))));
+  ARROW_ASSIGN_OR_RAISE(const auto stream, codec->MakeDecompressor());
   std::string out;
-  while (std::ssize(out) <= kMaxAvroBlockBytes) {
-    ARROW_ASSIGN_OR_RAISE(const auto part, stream->Read(1 << 16));
-    if (part->size() == 0) return out;
-    out += static_cast<std::string_view>(*part);
+  std::string part(1 << 16, '\0');
+  // Python's writers leave a part of zlib's checksum after the end of the stream.
+  while (!stream->IsFinished()) {
+    ARROW_ASSIGN_OR_RAISE(const auto step,
+                          stream->Decompress(std::ssize(bytes),
+                                             reinterpret_cast<const uint8_t*>(bytes.data()),
+                                             std::ssize(part),
+                                             reinterpret_cast<uint8_t*>(part.data())));
+    bytes.remove_prefix(step.bytes_read);
+    out.append(part, 0, step.bytes_written);
+    if (std::ssize(out) > kMaxAvroBlockBytes)
+      return arrow::Status::Invalid("a block exceeds 1 GiB");
+    if (step.bytes_read + step.bytes_written == 0 && !stream->IsFinished())
+      return arrow::Status::Invalid("a block is truncated");
   }
-  return arrow::Status::Invalid("a block exceeds 1 GiB");
+  return out;
+}
+
+arrow::Result<std::string> DecompressXz(std::string_view bytes) {
+  for (size_t capacity = 1 << 18; capacity <= kMaxAvroBlockBytes; capacity *= 4) {
+    std::string out(capacity, '\0');
+    uint64_t memory = kMaxAvroBlockBytes;
+    size_t read = 0;
+    size_t written = 0;
+    const lzma_ret result =
+        lzma_stream_buffer_decode(&memory,
+                                  0,
+                                  nullptr,
+                                  reinterpret_cast<const uint8_t*>(bytes.data()),
+                                  &read,
+                                  bytes.size(),
+                                  reinterpret_cast<uint8_t*>(out.data()),
+                                  &written,
+                                  capacity);
+    out.resize(written);
+    if (result == LZMA_OK) return out;
+    if (result != LZMA_BUF_ERROR) break;
+  }
+  return arrow::Status::Invalid("a block is damaged or exceeds 1 GiB");
 }
 
 }  // namespace
@@ -85,13 +102,14 @@ absl::StatusOr<std::string> AvroBlockReader::ReadBytes(int64_t length) {
 }
 
 absl::StatusOr<int64_t> AvroBlockReader::ReadLong() {
-  uint64_t zigzag = 0;
-  for (int shift = 0; shift < 64; shift += 7) {
-    SKEP_ASSIGN_OR_RETURN(const std::string byte, ReadBytes(1));
-    zigzag |= static_cast<uint64_t>(byte[0] & 0x7F) << shift;
-    if ((byte[0] & 0x80) == 0) return static_cast<int64_t>(zigzag >> 1 ^ -(zigzag & 1));
-  }
-  return DamagedFile(path(), fmt::format("invalid number at byte {}", position_));
+  constexpr int64_t kLongest = 10;
+  SKEP_ASSIGN_OR_RETURN(const std::string bytes,
+                        ReadBytes(std::min(kLongest, file_->size() - position_)));
+  AvroInput input(bytes);
+  const int64_t value = input.Long();
+  position_ -= static_cast<int64_t>(input.remaining());
+  if (input.ok()) return value;
+  return DamagedFile(path(), fmt::format("truncated or damaged at byte {}", position_));
 }
 
 absl::StatusOr<std::string> AvroBlockReader::ReadString() {
@@ -138,12 +156,13 @@ absl::StatusOr<std::string> AvroBlockReader::Decompress(std::string bytes) const
     }
     return DamagedFile(path(), fmt::format("the block that ends at byte {} is damaged", position_));
   }
+  if (codec == "xz") return FileStatus(path(), DecompressXz(bytes));
   constexpr std::pair<std::string_view, arrow::Compression::type> kStreamCodecs[] = {
       {"deflate", arrow::Compression::GZIP},
       {"bzip2", arrow::Compression::BZ2},
       {"zstandard", arrow::Compression::ZSTD}};
   for (const auto& [name, type] : kStreamCodecs) {
-    if (name == codec) return FileStatus(path(), DecompressStream(type, std::move(bytes)));
+    if (name == codec) return FileStatus(path(), DecompressStream(type, bytes));
   }
   return UnsupportedFile(path(), "the Avro codec " + codec + " is not supported");
 }

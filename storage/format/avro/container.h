@@ -1,7 +1,6 @@
 #pragma once
 
-// The framing of Avro container files. libavro encodes the records, but its own file layer drops
-// logical types and other metadata from the header, and lacks the zstandard codec.
+// The framing of Avro container files.
 
 #include <cstdint>
 #include <map>

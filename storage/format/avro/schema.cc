@@ -1,13 +1,11 @@
 #include "storage/format/avro/schema.h"
 
-#include <map>
-#include <optional>
 #include <utility>
 
 #include <nlohmann/json.hpp>
 
-#include "storage/base/status_macros.h"
-#include "storage/format/file_errors.h"
+#include "storage/base/text.h"
+#include "storage/model/errors.h"
 
 namespace skep::format {
 namespace {
@@ -23,105 +21,30 @@ constexpr std::pair<std::string_view, TypeKind> kAvroPrimitives[] = {
     {"float", TypeKind::kFloat},
     {"double", TypeKind::kDouble},
     {"bytes", TypeKind::kBinary},
-    {"fixed", TypeKind::kBinary},
-    {"string", TypeKind::kString},
-    {"enum", TypeKind::kString},
-    {"null", TypeKind::kString}};
+    {"string", TypeKind::kString}};
 
-void AddChild(AvroType child, AvroType* parent) {
-  parent->hive.children.push_back(child.hive);
-  parent->children.push_back(std::move(child));
+// `nodes_left` becomes negative if the type is recursive or too large.
+HiveType DeclaredTypeOf(const AvroType& type, int depth, int& nodes_left) {
+  nodes_left = depth > kMaxAvroDepth ? -1 : nodes_left - 1;
+  if (nodes_left < 0) return {};
+  // Hive knows neither these timestamps nor decimals of a fixed size.
+  if (type.kind == AvroKind::kFixed || type.local || type.micros_per_unit == 1) return type.plain;
+  HiveType result = type.logical;
+  std::vector<const AvroType*> children = type.children;
+  if (type.kind == AvroKind::kUnion) {
+    children = type.Alternatives();
+    if (children.size() == 1) return DeclaredTypeOf(*children[0], depth + 1, nodes_left);
+    if (!children.empty()) result.kind = TypeKind::kUnion;
+  }
+  if (type.kind == AvroKind::kMap) result.children.push_back({.kind = TypeKind::kString});
+  for (const AvroType::Field& field : type.fields) {
+    result.field_names.push_back(field.name);
+    children.push_back(field.type);
+  }
+  for (const AvroType* child : children)
+    result.children.push_back(DeclaredTypeOf(*child, depth + 1, nodes_left));
+  return result;
 }
-
-// Throws nlohmann::json::exception if an attribute is missing or has the wrong type.
-class AvroSchemaParser {
- public:
-  explicit AvroSchemaParser(const std::string& path) : path_(path) {}
-
-  absl::StatusOr<AvroType> Parse(const SchemaJson& schema, int depth) {
-    if (depth > kMaxDepth || ++nodes_ > kMaxNodes) {
-      return UnsupportedFile(path_, "the Avro schema is recursive or too large");
-    }
-    if (schema.is_array()) return ParseUnion(schema, depth);
-    if (schema.is_string()) {
-      const auto named = named_.find(ShortName(schema.get<std::string>()));
-      return Parse(named == named_.end() ? SchemaJson{{"type", schema}} : *named->second,
-                   depth + 1);
-    }
-    if (schema.contains("name")) named_[ShortName(schema["name"].get<std::string>())] = &schema;
-    const auto name = schema.at("type").get<std::string>();
-    if (name == "record" || name == "array" || name == "map") {
-      return ParseNested(schema, name, depth);
-    }
-    for (const auto& [avro, kind] : kAvroPrimitives) {
-      if (avro == name) return WithLogicalType(schema, {.hive = {.kind = kind}});
-    }
-    return DamagedFile(path_, "the Avro schema has the unknown type " + name);
-  }
-
- private:
-  static constexpr int kMaxDepth = 128;
-  static constexpr int kMaxNodes = 1 << 20;
-
-  static std::string ShortName(const std::string& name) { return name.substr(name.rfind('.') + 1); }
-
-  absl::StatusOr<AvroType> ParseUnion(const SchemaJson& branches, int depth) {
-    const SchemaJson* type = nullptr;
-    for (const SchemaJson& branch : branches) {
-      if (branch == "null") continue;
-      if (type != nullptr) {
-        return UnsupportedFile(path_, "Avro unions of several types are not supported; use Hive");
-      }
-      type = &branch;
-    }
-    return Parse(type != nullptr ? *type : branches.at(0), depth + 1);
-  }
-
-  absl::StatusOr<AvroType> ParseNested(const SchemaJson& schema,
-                                       const std::string& name,
-                                       int depth) {
-    AvroType type{.hive = {.kind = TypeKind::kStruct}};
-    if (name == "record") {
-      for (const SchemaJson& field : schema.at("fields")) {
-        SKEP_ASSIGN_OR_RETURN(AvroType child, Parse(field.at("type"), depth + 1));
-        AddChild(std::move(child), &type);
-        type.hive.field_names.push_back(field.at("name").get<std::string>());
-      }
-      return type;
-    }
-    type.hive.kind = name == "map" ? TypeKind::kMap : TypeKind::kList;
-    if (name == "map") AddChild({.hive = {.kind = TypeKind::kString}}, &type);
-    SKEP_ASSIGN_OR_RETURN(AvroType child,
-                          Parse(schema.at(name == "map" ? "values" : "items"), depth + 1));
-    AddChild(std::move(child), &type);
-    return type;
-  }
-
-  absl::StatusOr<AvroType> WithLogicalType(const SchemaJson& schema, AvroType type) const {
-    const std::string logical = schema.value("logicalType", "");
-    HiveType& hive = type.hive;
-    if (logical == "date" && hive.kind == TypeKind::kInt) hive.kind = TypeKind::kDate;
-    const bool millis = logical.ends_with("timestamp-millis");
-    if ((millis || logical.ends_with("timestamp-micros")) && hive.kind == TypeKind::kBigint) {
-      hive.kind = TypeKind::kTimestamp;
-      type.micros_per_unit = millis ? 1000 : 1;
-      type.local = logical.starts_with("local-");
-    }
-    if (logical == "decimal" && hive.kind == TypeKind::kBinary) {
-      hive = {.kind = TypeKind::kDecimal,
-              .precision = schema.at("precision").get<int32_t>(),
-              .scale = schema.value("scale", 0)};
-      if (!ParseHiveType(hive.ToString()).ok()) {
-        return UnsupportedFile(path_, "Hive has no type " + hive.ToString());
-      }
-    }
-    return type;
-  }
-
-  const std::string& path_;
-  std::map<std::string, const SchemaJson*> named_;
-  int nodes_ = 0;
-};
 
 SchemaJson AvroSchemaOf(const HiveType& type, int* records);
 
@@ -170,25 +93,38 @@ SchemaJson AvroSchemaOf(const HiveType& type, int* records) {
 
 }  // namespace
 
-absl::StatusOr<AvroType> ParseAvroSchema(const std::string& path, const std::string& json) {
-  try {
-    const SchemaJson schema = SchemaJson::parse(json);
-    SKEP_ASSIGN_OR_RETURN(AvroType type, AvroSchemaParser(path).Parse(schema, 0));
-    if (type.hive.kind == TypeKind::kStruct && schema.is_object()) return type;
-    return UnsupportedFile(path, "the Avro schema is not a record");
-  } catch (const SchemaJson::exception& error) {
-    return DamagedFile(path, std::string("invalid Avro schema: ") + error.what());
-  }
+std::vector<const AvroType*> AvroType::Alternatives() const {
+  std::vector<const AvroType*> all = kind == AvroKind::kUnion ? children : std::vector{this};
+  std::erase_if(all, [](const AvroType* one) { return one->kind == AvroKind::kNull; });
+  return all;
 }
 
-std::string FormatAvroSchema(const std::vector<Column>& columns) {
+absl::StatusOr<std::vector<Column>> ColumnsOfAvroSchema(const AvroSchema& schema) {
+  std::vector<Column> columns;
+  int nodes_left = kMaxAvroNodes;
+  for (const AvroType::Field& field : schema.root->fields) {
+    columns.push_back({AsciiLower(field.name), DeclaredTypeOf(*field.type, 0, nodes_left)});
+    if (nodes_left >= 0) continue;
+    return MakeError(ErrorReason::kNotSupported,
+                     "the Avro type of `" + Printable(field.name) +
+                         "` is recursive or too large; declare the columns to read");
+  }
+  return columns;
+}
+
+HiveType StructOfColumns(const std::vector<Column>& columns) {
   HiveType row{.kind = TypeKind::kStruct};
   for (const Column& column : columns) {
     row.children.push_back(column.type);
     row.field_names.push_back(column.name);
   }
+  return row;
+}
+
+std::string FormatAvroSchema(const std::vector<Column>& columns) {
   int records = 0;
-  return AvroSchemaOf(row, &records).dump(-1, ' ', false, SchemaJson::error_handler_t::replace);
+  return AvroSchemaOf(StructOfColumns(columns), &records)
+      .dump(-1, ' ', false, SchemaJson::error_handler_t::replace);
 }
 
 }  // namespace skep::format

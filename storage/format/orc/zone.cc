@@ -149,7 +149,7 @@ absl::StatusOr<WriterZone> WriterZone::Load(const std::string& name) {
 
 int64_t WriterZone::OffsetAt(int64_t instant) const {
   if (rules_ == nullptr) return fixed_offset_;
-  if (instant < kFirstTransition) return rules_->standard_offset;
+  if (instant < kFirstTransition && !early_history_) return rules_->standard_offset;
   return rules_->zone.At(absl::FromUnixSeconds(instant)).offset;
 }
 
@@ -160,5 +160,11 @@ int64_t WriterZone::base() const {
 }
 
 int64_t WriterZone::ToWall(int64_t instant) const { return instant + OffsetAt(instant); }
+
+int64_t WriterZone::ToInstant(int64_t wall) const {
+  constexpr int64_t kDay = 86'400;
+  const int64_t later = wall - OffsetAt(wall + kDay);
+  return ToWall(later) == wall ? later : wall - OffsetAt(wall - kDay);
+}
 
 }  // namespace skep::orc

@@ -23,6 +23,14 @@ class WriterZone {
   int64_t base() const;
   // Seconds since 1970-01-01 00:00:00 on the wall clock at `instant`.
   int64_t ToWall(int64_t instant) const;
+  // The reverse. As in Java, a repeated time is the later one, and a skipped one moves forward.
+  int64_t ToInstant(int64_t wall) const;
+  // With the offsets before 1900, which java.time knows and java.util.TimeZone does not.
+  WriterZone WithEarlyHistory() const {
+    WriterZone zone = *this;
+    zone.early_history_ = true;
+    return zone;
+  }
 
  private:
   struct Rules;  // of a zone with transitions
@@ -32,6 +40,7 @@ class WriterZone {
 
   std::shared_ptr<const Rules> rules_;  // shared by copies; null: the offset is fixed
   int64_t fixed_offset_ = 0;
+  bool early_history_ = false;
 };
 
 }  // namespace skep::orc

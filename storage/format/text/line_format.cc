@@ -60,7 +60,12 @@ class LineReader final : public RowReader {
         wanted, [&](const Column& column) { return std::ranges::count(names, column.name) == 0; });
     return codec_->StartReading(wanted);
   }
-  bool understood_nothing() const override { return codec_->understood_nothing(); }
+  std::string warning() const override {
+    return codec_->understood_nothing()
+               ? "has no field that fits the table's columns, so all its values read as null; "
+                 "check the columns, format and delimiters in the DDL"
+               : "";
+  }
 
   absl::StatusOr<BatchPtr> Next() override {
     while (rows_.column(0).length() == 0) {
