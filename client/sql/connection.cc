@@ -138,6 +138,7 @@ absl::StatusOr<std::string> Connection::Execute(const StatementText& statement,
                   Parser(text.ok() ? *text : statement.text, parameters)};
   const size_t start = context.parser.offset();
   absl::Status status = text.ok() ? Dispatch(context) : text.status();
+  for (const std::string& warning : state.engine->TakeWarnings()) state.environment.warn(warning);
   if (status.ok()) status = state.transactions.EndStatement();
   if (status.ok()) return std::move(context.message);
   state.transactions.Fail();

@@ -67,7 +67,8 @@ class Dumper {
 
   absl::Status DumpPartition(const std::string& partition) {
     const std::string dir = table_.PathOf(partition);
-    SKEP_ASSIGN_OR_RETURN(const table::ScanOptions scan_options, table_.ScanOptionsFor(partition));
+    SKEP_ASSIGN_OR_RETURN(table::ScanOptions scan_options, table_.ScanOptionsFor(partition));
+    scan_options.on_warning = options_.on_warning;
     SKEP_ASSIGN_OR_RETURN(
         const auto scan,
         table::Scan::Open(fs_, dir, table_.write_ids, table_.visibility, scan_options));

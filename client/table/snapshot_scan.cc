@@ -115,7 +115,7 @@ absl::Status SnapshotScan::Configure(const SnapshotScanOptions& options) {
   scan_options_.filter_rows = options.filter_rows;
   scan_options_.cache = options.cache;
   where_ = options.where;
-  on_warning_ = options.on_warning;
+  scan_options_.on_warning = on_warning_ = options.on_warning;
   return absl::OkStatus();
 }
 

@@ -9,6 +9,7 @@
 #include "storage/model/errors.h"
 #include "storage/model/known_properties.h"
 #include "storage/model/partition_value.h"
+#include "storage/model/storage_properties.h"
 #include "storage/table/partition_walk.h"
 #include "storage/table/source_errors.h"
 
@@ -78,8 +79,9 @@ absl::StatusOr<std::vector<StoredPartition>> PartitionsToRead(TransactionCore& c
 TableInfo AsStoredIn(TableInfo table, const PartitionStorage& storage) {
   if (storage.format) {
     table.format = *storage.format;
-    std::erase_if(table.properties,
-                  [](const auto& one) { return !one.first.starts_with("_meta"); });
+    std::erase_if(table.properties, [](const auto& one) {
+      return !one.first.starts_with("_meta") && one.first != kTimeZoneProperty;
+    });
   }
   for (const auto& [key, value] : storage.properties) table.properties[key] = value;
   return table;

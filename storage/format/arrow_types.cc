@@ -146,6 +146,7 @@ absl::StatusOr<HiveType> HiveTypeOf(const arrow::DataType& type) {
       return Simple(TypeKind::kString);
     case arrow::Type::BINARY:
     case arrow::Type::LARGE_BINARY:
+    case arrow::Type::FIXED_SIZE_BINARY:
       return Simple(TypeKind::kBinary);
     case arrow::Type::DATE32:
       return Simple(TypeKind::kDate);

@@ -89,16 +89,22 @@ bool HoldsAllValues(const HiveType& from, const HiveType& to) {
 
 std::optional<Cast> Cast::Make(const HiveType& from, const HiveType& to, CastRule rule) {
   Cast cast;
+  cast.rule_ = rule;
   cast.from_ = from;
   cast.to_ = to;
   if (IsPrimitive(from) && IsPrimitive(to)) {
-    if (rule == CastRule::kWidening && !IsWidening(from, to)) return std::nullopt;
-    return cast;
+    const bool numbers = NumericRank(from.kind) > 0 && NumericRank(to.kind) > 0;
+    const bool allowed = rule == CastRule::kAny || IsWidening(from, to) ||
+                         (rule == CastRule::kAsHive && (numbers || IsCharacterType(to)));
+    return allowed ? std::optional(cast) : std::nullopt;
   }
   if (from.kind != to.kind) return std::nullopt;
   cast.children_.resize(to.children.size());
   for (size_t source = 0; source < from.children.size(); ++source) {
     const size_t target = TargetOf(from, source, to);
+    if (target >= to.children.size() && to.kind == TypeKind::kStruct &&
+        rule >= CastRule::kProjecting)
+      continue;
     if (target >= to.children.size() || cast.children_[target].source_field_ >= 0) {
       return std::nullopt;
     }
@@ -108,6 +114,21 @@ std::optional<Cast> Cast::Make(const HiveType& from, const HiveType& to, CastRul
     cast.children_[target] = *std::move(child);
   }
   return cast;
+}
+
+void Cast::AppendAsHive(const arrow::Array& array,
+                        int64_t row,
+                        ColumnBuilder& out,
+                        std::string* text) const {
+  text->clear();
+  if (from_.kind == TypeKind::kFloat && NumericRank(to_.kind) > 0) {
+    AppendFloatingText(double{static_cast<const arrow::FloatArray&>(array).Value(row)}, text);
+  } else {
+    AppendValueText(array, row, from_, text);
+  }
+  const bool may_shorten = to_.kind == TypeKind::kDecimal || IsCharacterType(to_);
+  if (!out.AppendText(*text, may_shorten ? Strictness::kAsHive : Strictness::kExact))
+    out.AppendNull();
 }
 
 bool Cast::AppendFields(const arrow::StructArray& array,
@@ -138,6 +159,10 @@ bool Cast::Append(const arrow::Array& array,
     out.AppendNull();
     return true;
   }
+  if (IsPrimitive(to_) && rule_ == CastRule::kAsHive) {
+    AppendAsHive(array, row, out, text);
+    return true;
+  }
   if (IsPrimitive(to_)) {
     // Going through text also gives ORC's result for float to double: 0.1f becomes 0.1.
     text->clear();
@@ -155,6 +180,7 @@ bool Cast::Append(const arrow::Array& array,
             : *static_cast<const arrow::StructArray&>(*list.values()).field(static_cast<int>(part));
     for (int64_t i = list.value_offset(row); i < list.value_offset(row + 1); ++i) {
       if (!children_[part].Append(values, i, out.child(part), text)) return false;
+      if (to_.kind == TypeKind::kMap && out.child(0).has_nulls()) return false;
     }
   }
   out.EndNested();

@@ -276,6 +276,8 @@ absl::StatusOr<ArrayPtr> ConvertScalars(const ArrayPtr& array,
       return Characters(array, to, place);
     case TypeKind::kBinary:
       if (array->type_id() == arrow::Type::BINARY) return array;
+      if (array->type_id() == arrow::Type::FIXED_SIZE_BINARY)
+        return Bytes<arrow::FixedSizeBinaryArray, arrow::BinaryBuilder>(array, to, place);
       if (array->type_id() != arrow::Type::LARGE_BINARY) return Unfit(*array->type(), to);
       return Bytes<arrow::LargeBinaryArray, arrow::BinaryBuilder>(array, to, place);
     case TypeKind::kDate:

@@ -119,7 +119,8 @@ absl::StatusOr<ColumnMapping> ColumnMapping::Make(const std::vector<Column>& fil
                                                   const std::vector<Column>& table_columns,
                                                   const std::vector<Column>& wanted,
                                                   const std::string& path,
-                                                  ColumnMatching matching) {
+                                                  ColumnMatching matching,
+                                                  format::CastRule rule) {
   ColumnMapping mapping;
   mapping.path_ = path;
   mapping.schema_ = format::ArrowSchemaOf(wanted);
@@ -148,7 +149,7 @@ absl::StatusOr<ColumnMapping> ColumnMapping::Make(const std::vector<Column>& fil
     if (std::ranges::count(file_columns, source->name, &Column::name) > 1) {
       return Evolved(path, source->name, "is named twice in the file", "rewrite the file");
     }
-    auto cast = format::Cast::Make(source->type, column.type, format::CastRule::kWidening);
+    auto cast = format::Cast::Make(source->type, column.type, rule);
     if (!cast) {
       return Evolved(
           path, column.name, TypeChange(*source, column), "give it a type that holds both");

@@ -32,7 +32,8 @@ class ColumnMapping {
                                             const std::vector<Column>& table_columns,
                                             const std::vector<Column>& wanted,
                                             const std::string& path,
-                                            ColumnMatching matching = ColumnMatching::kUnambiguous);
+                                            ColumnMatching matching = ColumnMatching::kUnambiguous,
+                                            format::CastRule rule = format::CastRule::kWidening);
 
   // The wanted columns have the table's names and types in the file, so its statistics apply.
   bool by_name() const { return by_name_; }

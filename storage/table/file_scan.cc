@@ -24,8 +24,14 @@ absl::StatusOr<std::unique_ptr<FileScan>> FileScan::Open(const Spec& spec,
     return scan;
   }
   auto plain = PlainFileReader::Open(
-      *spec.plain_format, piece.file.path, spec.table_columns, spec.wanted, spec.matching);
-  SKEP_RETURN_IF_ERROR(GoneIfNotFound(plain.status(), piece.file.path));
+      *spec.plain_format,
+      piece.file.path,
+      spec.table_columns,
+      spec.wanted,
+      spec.matching,
+      spec.format == FileFormat::kOrc ? format::CastRule::kProjecting : format::CastRule::kAsHive);
+  SKEP_RETURN_IF_ERROR(GoneIfNotFound(
+      BlameFormat(plain.status(), spec.fs, piece.file.path, spec.format), piece.file.path));
   scan->plain_ = *std::move(plain);
   return scan;
 }

@@ -34,6 +34,7 @@ class FileScan {
     std::vector<Column> wanted;                        // of the table's
     std::optional<format::BoundPredicate> predicate;   // skips, but does not filter
     std::unique_ptr<format::DataFormat> plain_format;  // null for a full-ACID table
+    FileFormat format = FileFormat::kOrc;
   };
 
   // `spec` and `deletes` must outlive the result. `deletes` is null unless the table is full ACID.
@@ -44,6 +45,7 @@ class FileScan {
   // Returns the next batch, valid until the next call, and appends its live rows to `live`.
   // Returns nullptr at the end.
   absl::StatusOr<const DecodedRows*> Next(std::vector<RowRun>* live);
+  std::string warning() const { return plain_ ? plain_->warning() : ""; }
 
   // Since the last call. Fewer may have been decoded.
   int64_t TakeRowsJudged() { return std::exchange(rows_judged_, 0); }

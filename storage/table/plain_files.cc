@@ -6,6 +6,9 @@
 #include <fmt/format.h>
 
 #include "storage/base/status_macros.h"
+#include "storage/format/arrow_files.h"
+#include "storage/format/file_errors.h"
+#include "storage/format/text/text_blocks.h"
 #include "storage/table/source_errors.h"
 #include "storage/table/sources.h"
 
@@ -73,16 +76,38 @@ std::string PlainFileName(int64_t bucket, int64_t copy, std::string_view source)
                      name.substr(std::min(name.rfind('.'), name.size())));
 }
 
+absl::Status BlameFormat(const absl::Status& status,
+                         fs::FileSystem& fs,
+                         const std::string& path,
+                         FileFormat expected) {
+  if (ReasonOf(status) != ErrorReason::kCorruptFile || expected == FileFormat::kOther)
+    return status;
+  SKEP_ASSIGN_OR_RETURN(const std::string head, format::ReadFileHead(fs, path));
+  const FileFormat found = format::DetectFormat(head);
+  // Bytes without a signature may also be the remains of a file.
+  const bool is_text =
+      format::HasCodecSuffix(path) || (head.find('\0') == std::string::npos &&
+                                       !head.starts_with("ORC") && !head.starts_with("PAR1"));
+  if (found == expected || (found == FileFormat::kText && !is_text)) return status;
+  return format::UnsupportedFile(
+      path,
+      fmt::format("is in the format {}, not {}; check the format in the DDL of the table or "
+                  "partition, or move the file out",
+                  found == FileFormat::kOther ? "SequenceFile or RCFile" : FileFormatName(found),
+                  FileFormatName(expected)));
+}
+
 absl::StatusOr<PlainFileReader> PlainFileReader::Open(format::DataFormat& format,
                                                       const std::string& path,
                                                       const std::vector<Column>& table_columns,
                                                       const std::vector<Column>& wanted,
-                                                      ColumnMatching matching) {
+                                                      ColumnMatching matching,
+                                                      format::CastRule rule) {
   PlainFileReader file;
   SKEP_ASSIGN_OR_RETURN(file.reader_, format.OpenReader(path, table_columns));
   SKEP_ASSIGN_OR_RETURN(
       file.mapping_,
-      ColumnMapping::Make(file.reader_->columns(), table_columns, wanted, path, matching));
+      ColumnMapping::Make(file.reader_->columns(), table_columns, wanted, path, matching, rule));
   SKEP_RETURN_IF_ERROR(file.reader_->Start(file.mapping_.file_names()));
   return file;
 }

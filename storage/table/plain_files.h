@@ -30,6 +30,12 @@ absl::StatusOr<std::vector<std::string>> ListExternalFiles(fs::FileSystem& fs,
 // the codec of a text file.
 std::string PlainFileName(int64_t bucket, int64_t copy = 0, std::string_view source = "");
 
+// Turns kCorruptFile into kNotSupported if the file is of another format than `expected`.
+absl::Status BlameFormat(const absl::Status& status,
+                         fs::FileSystem& fs,
+                         const std::string& path,
+                         FileFormat expected);
+
 // Reads one file under the table's schema. Thread-compatible.
 class PlainFileReader {
  public:
@@ -38,12 +44,14 @@ class PlainFileReader {
                                               const std::string& path,
                                               const std::vector<Column>& table_columns,
                                               const std::vector<Column>& wanted,
-                                              ColumnMatching matching);
+                                              ColumnMatching matching,
+                                              format::CastRule rule = format::CastRule::kWidening);
 
   // The first column of the file that no wanted column is read from; empty if there is none.
   std::string FirstUnreadColumn() const;
   // The wanted columns; nullptr at the end.
   absl::StatusOr<format::BatchPtr> Next();
+  std::string warning() const { return reader_->warning(); }
 
  private:
   std::unique_ptr<format::RowReader> reader_;

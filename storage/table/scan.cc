@@ -145,10 +145,16 @@ absl::Status Scan::FindPieces(const std::string& dir, const acid::Visibility& vi
     found = *listed;
   }
   AddEmptyDirectories(selection_, found);
-  const std::vector<FileProblem> problems =
-      CompareWithRecord(
-          fs_, dir, options_.kind, *options_.record, listing, selection_, found, write_ids_, visibility)
-          .problems;
+  const std::vector<FileProblem> problems = CompareWithRecord(fs_,
+                                                              dir,
+                                                              options_.kind,
+                                                              *options_.record,
+                                                              listing,
+                                                              selection_,
+                                                              found,
+                                                              write_ids_,
+                                                              visibility)
+                                                .problems;
   if (problems.empty()) return collected;
   if (problems.front().kind == FileProblem::Kind::kUnexpected) SKEP_RETURN_IF_ERROR(collected);
   SKEP_RETURN_IF_ERROR(CheckAlive());
@@ -209,6 +215,7 @@ absl::Status Scan::ResolveColumns() {
     }
   }
   if (options_.kind != TableKind::kFullAcid) {
+    spec_.format = options_.format;
     SKEP_ASSIGN_OR_RETURN(spec_.plain_format,
                           format::MakeDataFormat(fs_, options_.format, options_.properties));
   }
@@ -246,6 +253,11 @@ absl::StatusOr<std::unique_ptr<ScanBatch>> Scan::Next() {
     std::vector<RowRun> live;
     SKEP_ASSIGN_OR_RETURN(const DecodedRows* decoded, file_->Next(&live));
     stats_.rows_read += file_->TakeRowsJudged();
+    // At once, because a reader with a limit does not reach the file's end.
+    if (options_.on_warning && warned_piece_ != next_piece_ && !file_->warning().empty()) {
+      warned_piece_ = next_piece_;
+      options_.on_warning(Printable(pieces_[next_piece_ - 1].file.path) + " " + file_->warning());
+    }
     if (decoded == nullptr) {
       stats_.stripes_skipped += file_->stripes_skipped();
       file_.reset();

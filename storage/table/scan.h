@@ -58,6 +58,7 @@ struct ScanOptions {
   std::function<absl::Status()> check_alive;
   // If set, Open fails unless the directory has exactly these files for the snapshot.
   std::optional<FileRecord> record;
+  std::function<void(const std::string&)> on_warning;  // about a file that was read; may be null
 };
 
 // `rows` in the vocabulary; the row ids have as many entries as it has rows, and none unless the
@@ -132,6 +133,7 @@ class Scan {
   std::map<int32_t, BucketSources> sources_;
   std::vector<ScanPiece> pieces_;
   size_t next_piece_ = 0;
+  size_t warned_piece_ = 0;  // `next_piece_` at the last warning
   std::unique_ptr<DeleteSet> deletes_;
   const std::vector<SourceFile>* whole_deletes_ = nullptr;  // what `deletes_` has for any row
   std::unique_ptr<FileScan> file_;

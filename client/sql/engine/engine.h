@@ -50,6 +50,8 @@ class Engine {
   // These two are thread-safe.
   void Interrupt() { duckdb_interrupt(*connection_); }
   ScanProgress progress() const { return scans_.progress(); }
+  // About the files that were read since the last call.
+  std::set<std::string> TakeWarnings() { return scans_.TakeWarnings(); }
 
  private:
   struct Function {

@@ -136,6 +136,11 @@ void ScanFunction::Init(duckdb_init_info info) {
   static_cast<ScanFunction*>(duckdb_init_get_extra_info(info))->splits_ += std::ssize(scan.splits);
 }
 
+std::set<std::string> ScanFunction::TakeWarnings() {
+  const absl::MutexLock lock(&mutex_);
+  return std::exchange(warnings_, {});
+}
+
 absl::Status ScanFunction::Advance(Shared& shared, Cursor& cursor) {
   cursor.current.reset();
   cursor.row = 0;
@@ -145,10 +150,14 @@ absl::Status ScanFunction::Advance(Shared& shared, Cursor& cursor) {
       if (next >= shared.scan.splits.size()) break;
       client::Split split = shared.scan.splits[next];
       split.columns = shared.columns;
+      client::SnapshotScanOptions options{.row_ids = shared.row_ids, .filter_rows = false};
+      options.on_warning = [this](const std::string& message) {
+        const absl::MutexLock lock(&mutex_);
+        warnings_.insert(message);
+      };
       SKEP_ASSIGN_OR_RETURN(
           cursor.reader,
-          client::SnapshotScan::OpenSplit(
-              fs_, std::move(split), {.row_ids = shared.row_ids, .filter_rows = false}));
+          client::SnapshotScan::OpenSplit(fs_, std::move(split), std::move(options)));
     }
     SKEP_ASSIGN_OR_RETURN(cursor.current, cursor.reader->Next());
     if (!cursor.current) {

@@ -7,6 +7,7 @@
 #include <atomic>
 #include <cstdint>
 #include <deque>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -63,6 +64,7 @@ class ScanFunction {
   void StartQuery(const std::deque<TableScan>* scans);
   // The first error of a scan since StartQuery. DuckDB would keep only its message.
   absl::Status status() const;
+  std::set<std::string> TakeWarnings();
   // Thread-safe.
   ScanProgress progress() const { return {rows_, splits_done_, splits_}; }
 
@@ -83,6 +85,7 @@ class ScanFunction {
   std::atomic<int64_t> splits_ = 0;
   mutable absl::Mutex mutex_;
   absl::Status status_ ABSL_GUARDED_BY(mutex_);
+  std::set<std::string> warnings_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace skep::sql

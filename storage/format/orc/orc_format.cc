@@ -62,9 +62,11 @@ class PlainOrcWriter final : public RowWriter {
 
 class OrcFormat final : public DataFormat {
  public:
-  OrcFormat(fs::FileSystem& fs, orc::WriterOptions options, orc::TimeDefaults time_defaults)
+  OrcFormat(fs::FileSystem& fs,
+            absl::StatusOr<orc::WriterOptions> options,
+            orc::TimeDefaults time_defaults)
       : fs_(fs), options_(std::move(options)), time_defaults_(std::move(time_defaults)) {
-    options_.budget = &budget_;
+    if (options_.ok()) options_->budget = &budget_;
   }
 
   absl::StatusOr<std::unique_ptr<RowReader>> OpenReader(const std::string& path,
@@ -75,8 +77,9 @@ class OrcFormat final : public DataFormat {
 
   absl::StatusOr<std::unique_ptr<RowWriter>> CreateWriter(
       const std::string& path, const std::vector<Column>& columns) override {
+    SKEP_RETURN_IF_ERROR(options_.status());
     SKEP_ASSIGN_OR_RETURN(auto file, fs_.Create(path));
-    return std::make_unique<PlainOrcWriter>(std::move(file), path, columns, options_);
+    return std::make_unique<PlainOrcWriter>(std::move(file), path, columns, *options_);
   }
 
   absl::StatusOr<std::string> MergeKey(const std::string& path) override {
@@ -92,7 +95,7 @@ class OrcFormat final : public DataFormat {
                      const std::string& output,
                      const Poll& poll) override {
     SKEP_ASSIGN_OR_RETURN(const auto first, Open(inputs.front()));
-    orc::WriterOptions options = options_;
+    SKEP_ASSIGN_OR_RETURN(orc::WriterOptions options, options_);
     options.calendar = first->tail().EffectiveCalendar();
     SKEP_ASSIGN_OR_RETURN(auto file, fs_.Create(output));
     PlainOrcWriter writer(std::move(file), output, first->columns(), options);
@@ -129,7 +132,7 @@ class OrcFormat final : public DataFormat {
 
   fs::FileSystem& fs_;
   orc::MemoryBudget budget_{kWriteMemory};
-  orc::WriterOptions options_;
+  absl::StatusOr<orc::WriterOptions> options_;  // an error does not stop reading
   const orc::TimeDefaults time_defaults_;
 };
 
@@ -137,9 +140,9 @@ class OrcFormat final : public DataFormat {
 
 absl::StatusOr<std::unique_ptr<DataFormat>> MakeOrcFormat(fs::FileSystem& fs,
                                                           const Properties& properties) {
-  SKEP_ASSIGN_OR_RETURN(orc::WriterOptions options, orc::WriterOptionsOf(properties));
   SKEP_ASSIGN_OR_RETURN(orc::TimeDefaults time_defaults, orc::TimeDefaultsOf(properties));
-  return std::make_unique<OrcFormat>(fs, std::move(options), std::move(time_defaults));
+  return std::make_unique<OrcFormat>(
+      fs, orc::WriterOptionsOf(properties), std::move(time_defaults));
 }
 
 }  // namespace skep::format

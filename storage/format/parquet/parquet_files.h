@@ -18,8 +18,7 @@
 
 namespace skep::format {
 
-// File metadata by which Hive interprets dates and timestamps.
-inline constexpr char kParquetZoneKey[] = "writer.time.zone";
+// File metadata by which Hive interprets dates.
 inline constexpr char kParquetProlepticKey[] = "writer.date.proleptic";
 
 inline constexpr int64_t kRowGroupBytes = 64 << 20;
@@ -31,8 +30,11 @@ struct ParquetOptions {
   bool int96_timestamps = true;
 };
 
-absl::StatusOr<std::unique_ptr<RowReader>> OpenParquetReader(fs::FileSystem& fs,
-                                                             const std::string& path);
+absl::StatusOr<std::unique_ptr<RowReader>> OpenParquetReader(
+    fs::FileSystem& fs,
+    const std::string& path,
+    const std::vector<Column>& table_columns,
+    const Properties& properties);
 absl::StatusOr<std::unique_ptr<RowWriter>> CreateParquetWriter(fs::FileSystem& fs,
                                                                const std::string& path,
                                                                const std::vector<Column>& columns,

@@ -54,18 +54,38 @@ void CopyColumnChunk(parquet::ColumnReader& from, parquet::ColumnWriter& to) {
   }
 }
 
+absl::StatusOr<ParquetOptions> ParquetOptionsOf(const Properties& properties) {
+  constexpr std::pair<std::string_view, arrow::Compression::type> kCodecs[] = {
+      {"", arrow::Compression::SNAPPY},
+      {"snappy", arrow::Compression::SNAPPY},
+      {"gzip", arrow::Compression::GZIP},
+      {"zstd", arrow::Compression::ZSTD},
+      {"uncompressed", arrow::Compression::UNCOMPRESSED}};
+  const std::string wanted = PropertyIgnoreCase(properties, "parquet.compression");
+  const bool int64 = AsciiEqualsIgnoreCase(
+      TrimBlanks(PropertyIgnoreCase(properties, kParquetTimestampProperty)), "int64");
+  for (const auto& [name, compression] : kCodecs) {
+    if (AsciiEqualsIgnoreCase(wanted, name)) {
+      return ParquetOptions{.compression = compression, .int96_timestamps = !int64};
+    }
+  }
+  return WrongPropertyValue("parquet.compression", wanted, "snappy, gzip, zstd or uncompressed");
+}
+
 class ParquetFormat final : public DataFormat {
  public:
-  ParquetFormat(fs::FileSystem& fs, const ParquetOptions& options) : fs_(fs), options_(options) {}
+  ParquetFormat(fs::FileSystem& fs, Properties properties)
+      : fs_(fs), properties_(std::move(properties)) {}
 
-  absl::StatusOr<std::unique_ptr<RowReader>> OpenReader(const std::string& path,
-                                                        const std::vector<Column>&) override {
-    return OpenParquetReader(fs_, path);
+  absl::StatusOr<std::unique_ptr<RowReader>> OpenReader(
+      const std::string& path, const std::vector<Column>& table_columns) override {
+    return OpenParquetReader(fs_, path, table_columns, properties_);
   }
 
   absl::StatusOr<std::unique_ptr<RowWriter>> CreateWriter(
       const std::string& path, const std::vector<Column>& columns) override {
-    return CreateParquetWriter(fs_, path, columns, options_, budget_);
+    SKEP_ASSIGN_OR_RETURN(const ParquetOptions options, ParquetOptionsOf(properties_));
+    return CreateParquetWriter(fs_, path, columns, options, budget_);
   }
 
   // Readers interpret values by the writer's name and metadata, so the output keeps both.
@@ -109,7 +129,8 @@ class ParquetFormat final : public DataFormat {
     SKEP_ASSIGN_OR_RETURN(const auto first, Open(inputs.front()));
     const auto metadata = first->metadata();
     parquet::WriterProperties::Builder properties;
-    properties.compression(options_.compression)->created_by(metadata->created_by());
+    SKEP_ASSIGN_OR_RETURN(const ParquetOptions options, ParquetOptionsOf(properties_));
+    properties.compression(options.compression)->created_by(metadata->created_by());
     const auto writer = parquet::ParquetFileWriter::Open(
         AsArrowStream(file),
         std::static_pointer_cast<parquet::schema::GroupNode>(metadata->schema()->schema_root()),
@@ -138,30 +159,14 @@ class ParquetFormat final : public DataFormat {
   }
 
   fs::FileSystem& fs_;
-  const ParquetOptions options_;
+  const Properties properties_;
   orc::MemoryBudget budget_{kWriteMemory};
 };
 
 }  // namespace
 
-absl::StatusOr<std::unique_ptr<DataFormat>> MakeParquetFormat(fs::FileSystem& fs,
-                                                              const Properties& properties) {
-  constexpr std::pair<std::string_view, arrow::Compression::type> kCodecs[] = {
-      {"", arrow::Compression::SNAPPY},
-      {"snappy", arrow::Compression::SNAPPY},
-      {"gzip", arrow::Compression::GZIP},
-      {"zstd", arrow::Compression::ZSTD},
-      {"uncompressed", arrow::Compression::UNCOMPRESSED}};
-  const std::string wanted = PropertyIgnoreCase(properties, "parquet.compression");
-  const bool int64 = AsciiEqualsIgnoreCase(
-      TrimBlanks(PropertyIgnoreCase(properties, kParquetTimestampProperty)), "int64");
-  for (const auto& [name, compression] : kCodecs) {
-    if (AsciiEqualsIgnoreCase(wanted, name)) {
-      return std::make_unique<ParquetFormat>(
-          fs, ParquetOptions{.compression = compression, .int96_timestamps = !int64});
-    }
-  }
-  return WrongPropertyValue("parquet.compression", wanted, "snappy, gzip, zstd or uncompressed");
+std::unique_ptr<DataFormat> MakeParquetFormat(fs::FileSystem& fs, const Properties& properties) {
+  return std::make_unique<ParquetFormat>(fs, properties);
 }
 
 }  // namespace skep::format

@@ -10,8 +10,7 @@ namespace skep::format {
 // "int96" or "int64"
 inline constexpr std::string_view kParquetTimestampProperty = "skep.parquet.timestamp";
 
-// Errors: kInvalidRequest for a bad `parquet.compression`.
-absl::StatusOr<std::unique_ptr<DataFormat>> MakeParquetFormat(fs::FileSystem& fs,
-                                                              const Properties& properties);
+// Writing fails with kInvalidRequest for a bad `parquet.compression`.
+std::unique_ptr<DataFormat> MakeParquetFormat(fs::FileSystem& fs, const Properties& properties);
 
 }  // namespace skep::format

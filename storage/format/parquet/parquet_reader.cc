@@ -1,16 +1,21 @@
 #include <algorithm>
 #include <numeric>
+#include <tuple>
 #include <utility>
 
 #include <arrow/api.h>
 #include <parquet/arrow/reader.h>
+#include <parquet/file_reader.h>
 #include <parquet/metadata.h>
 
 #include "storage/base/status_macros.h"
 #include "storage/format/convert.h"
 #include "storage/format/parquet/parquet_files.h"
+#include "storage/format/retype.h"
 #include "storage/format/stored_time.h"
 #include "storage/format/vocabulary.h"
+#include "storage/model/column_matching.h"
+#include "storage/model/field_names.h"
 
 namespace skep::format {
 namespace {
@@ -34,24 +39,102 @@ std::vector<std::vector<int16_t>> SubMicroseconds(arrow::ArrayData& micros,
   return result;
 }
 
+using ArrowType = std::shared_ptr<arrow::DataType>;
+
+ArrowType LeafAsDeclared(const ArrowType& stored, const HiveType* declared) {
+  if (declared == nullptr) {
+    if (stored->byte_width() > 0) return arrow::fixed_size_binary(stored->byte_width());
+    return stored->id() == arrow::Type::STRING ? arrow::binary() : stored;
+  }
+  const bool is_number =
+      declared->kind >= TypeKind::kTinyint && declared->kind <= TypeKind::kDouble;
+  if (is_number && stored->id() == arrow::Type::TIME32) return arrow::int32();
+  if (is_number && (stored->id() == arrow::Type::TIME64 || stored->id() == arrow::Type::TIMESTAMP))
+    return arrow::int64();
+  return stored;
+}
+
+// A type with the same layout, for the table's type `declared`. As in Hive, a time that is declared
+// as a number is its stored number. A field that is not declared is mere bytes, which cannot fail.
+ArrowType AsDeclared(const ArrowType& stored, const HiveType* declared) {
+  const auto field = [&](const std::shared_ptr<arrow::Field>& own, std::optional<size_t> index) {
+    const bool is_declared = declared != nullptr && index && *index < declared->children.size();
+    return own->WithType(
+        AsDeclared(own->type(), is_declared ? &declared->children[*index] : nullptr));
+  };
+  if (stored->num_fields() == 0) return LeafAsDeclared(stored, declared);
+  if (declared != nullptr && declared->children.empty()) return stored;
+  if (stored->id() == arrow::Type::LIST) return arrow::list(field(stored->field(0), 0));
+  if (stored->id() == arrow::Type::MAP) {
+    const auto& map = static_cast<const arrow::MapType&>(*stored);
+    return std::make_shared<arrow::MapType>(field(map.key_field(), 0), field(map.item_field(), 1));
+  }
+  arrow::FieldVector fields;
+  for (const auto& own : stored->fields())
+    fields.push_back(field(
+        own,
+        declared != nullptr ? FindFieldName(declared->field_names, own->name()) : std::nullopt));
+  return arrow::struct_(fields);
+}
+
+// Where pandas had only None, the file has no type. `own` is what HiveTypeOf made of `stored`.
+void TypeNullsAsDeclared(const arrow::DataType& stored, const HiveType& declared, HiveType& own) {
+  if (stored.id() == arrow::Type::NA) own = declared;
+  if (own.kind != declared.kind) return;
+  const arrow::FieldVector& fields =
+      stored.id() == arrow::Type::MAP ? stored.field(0)->type()->fields() : stored.fields();
+  for (size_t i = 0; i < fields.size() && own.kind != TypeKind::kUnion; ++i) {
+    const std::optional<size_t> place =
+        own.kind == TypeKind::kStruct ? FindFieldName(declared.field_names, fields[i]->name()) : i;
+    if (place) TypeNullsAsDeclared(*fields[i]->type(), declared.children[*place], own.children[i]);
+  }
+}
+
+// Returns false if a value leaves the range of its unit.
+bool ConvertTimestamps(arrow::ArrayData& data, const StoredTime& time) {
+  if (!time.hybrid && time.zone.is_utc()) return true;
+  const arrow::TimeUnit::type unit = static_cast<const arrow::TimestampType&>(*data.type).unit();
+  constexpr int64_t kPerSecond[] = {1, 1'000, 1'000'000, 1'000'000'000};
+  return ConvertValues<int64_t>(
+      data, arrow::Type::TIMESTAMP, [&](int64_t value) -> std::optional<int64_t> {
+        int64_t micros = 0;
+        if (__builtin_mul_overflow(FloorDivide(value, kPerSecond[unit]), kMicrosPerSecond, &micros))
+          return std::nullopt;
+        const std::optional<int64_t> wall = time.Micros(micros);
+        if (!wall || __builtin_add_overflow(
+                         value, (*wall - micros) / kMicrosPerSecond * kPerSecond[unit], &value))
+          return std::nullopt;
+        return value;
+      });
+}
+
 class ParquetReader final : public RowReader {
  public:
-  explicit ParquetReader(std::string path) : path_(std::move(path)) {}
+  ParquetReader(std::string path, std::vector<Column> table_columns)
+      : path_(std::move(path)), table_columns_(std::move(table_columns)) {}
 
-  absl::Status Open(fs::FileSystem& fs) {
+  absl::Status Open(fs::FileSystem& fs, const Properties& properties) {
     SKEP_ASSIGN_OR_RETURN(file_, OpenArrowFile(fs, path_));
+    metadata_ = parquet::ReadMetaData(file_);
+    // A table's files have Parquet's own types, whatever Arrow had when it wrote them.
+    if (const auto& entries = metadata_->key_value_metadata();
+        entries != nullptr && !table_columns_.empty())
+      std::ignore =
+          std::const_pointer_cast<arrow::KeyValueMetadata>(entries)->Delete("ARROW:schema");
     SKEP_ASSIGN_OR_RETURN(micros_.file, OpenAs(arrow::TimeUnit::MICRO));
-    metadata_ = micros_.file->parquet_reader()->metadata();
     std::shared_ptr<arrow::Schema> schema;
     SKEP_RETURN_IF_ERROR(FileStatus(path_, micros_.file->GetSchema(&schema)));
+    const bool by_position =
+        ColumnMatchingOf(FileFormat::kParquet, properties) == ColumnMatching::kPosition;
     for (const auto& field : schema->fields()) {
-      const absl::StatusOr<HiveType> type = HiveTypeOf(*field->type());
-      if (!type.ok()) {
-        return Annotate(type.status(), Printable(path_ + ": column `" + field->name() + "`"));
-      }
-      columns_.push_back({.name = AsciiLower(field->name()), .type = *type});
+      const size_t place =
+          by_position
+              ? columns_.size()
+              : std::ranges::find(table_columns_, AsciiLower(field->name()), &Column::name) -
+                    table_columns_.begin();
+      AddColumn(*field, place < table_columns_.size() ? &table_columns_[place].type : nullptr);
     }
-    return ReadTimeSettings();
+    return ReadTimeSettings(properties);
   }
 
   const std::vector<Column>& columns() const override { return columns_; }
@@ -64,11 +147,12 @@ class ParquetReader final : public RowReader {
         if (std::ranges::count(names, columns_.at(field).name) == 0) continue;
         if (micros_.leaves.empty() ||
             schema.GetColumnRoot(micros_.leaves.back()) != schema.GetColumnRoot(leaf)) {
+          SKEP_RETURN_IF_ERROR(stored_[field].readable);
           selected_.push_back(columns_[field]);
-          has_int96_.push_back(HasInt96(*schema.GetColumnRoot(leaf)));
+          selected_fields_.push_back(field);
         }
         micros_.leaves.push_back(leaf);
-        if (has_int96_.back()) nanos_.leaves.push_back(leaf);
+        if (stored_[field].has_int96) nanos_.leaves.push_back(leaf);
       }
       SKEP_RETURN_IF_ERROR(StartPass(&micros_));
       if (nanos_.leaves.empty()) return absl::OkStatus();
@@ -93,7 +177,9 @@ class ParquetReader final : public RowReader {
       for (int i = 0, int96 = 0; i < batch->num_columns(); ++i) {
         SKEP_ASSIGN_OR_RETURN(
             arrays.emplace_back(),
-            Convert(batch->column(i), has_int96_[i] ? nanos->column(int96++) : nullptr, i));
+            Convert(batch->column(i),
+                    stored_[selected_fields_[i]].has_int96 ? nanos->column(int96++) : nullptr,
+                    selected_fields_[i]));
       }
       return arrow::RecordBatch::Make(ArrowSchemaOf(selected_), batch->num_rows(), arrays);
     });
@@ -105,6 +191,31 @@ class ParquetReader final : public RowReader {
     std::vector<int> leaves;
     std::unique_ptr<arrow::RecordBatchReader> batches;
   };
+
+  struct StoredColumn {
+    ArrowType type;
+    absl::Status readable;  // matters only if the column is needed
+    bool has_int96 = false;
+    bool keeps_instants = false;  // the table has a timestamp with local time zone here
+  };
+
+  void AddColumn(const arrow::Field& field, const HiveType* declared) {
+    StoredColumn& stored = stored_.emplace_back();
+    stored.has_int96 =
+        HasInt96(*metadata_->schema()->group_node()->field(static_cast<int>(columns_.size())));
+    // INT96 has no stored number.
+    const bool as_stored = declared == nullptr || (stored.has_int96 && declared->children.empty());
+    stored.type = as_stored ? field.type() : AsDeclared(field.type(), declared);
+    stored.keeps_instants = declared != nullptr && declared->kind == TypeKind::kTimestampLocalTz;
+    absl::StatusOr<HiveType> type = HiveTypeOf(*stored.type);
+    if (type.ok() && declared != nullptr && !stored.has_int96)
+      TypeNullsAsDeclared(*stored.type, *declared, *type);
+    if (!type.ok())
+      stored.readable =
+          Annotate(type.status(), Printable(path_ + ": column `" + field.name() + "`"));
+    columns_.push_back(
+        {AsciiLower(field.name()), type.value_or(declared != nullptr ? *declared : HiveType())});
+  }
 
   static bool HasInt96(const parquet::schema::Node& node) {
     if (node.is_primitive()) {
@@ -122,9 +233,11 @@ class ParquetReader final : public RowReader {
     parquet::ArrowReaderProperties properties(/*use_threads=*/false);
     properties.set_batch_size(kReadBatchRows);
     properties.set_pre_buffer(false);
+    properties.set_arrow_extensions_enabled(false);
     properties.set_coerce_int96_timestamp_unit(unit);
     parquet::arrow::FileReaderBuilder builder;
-    SKEP_RETURN_IF_ERROR(FileStatus(path_, builder.Open(file_)));
+    SKEP_RETURN_IF_ERROR(
+        FileStatus(path_, builder.Open(file_, parquet::default_reader_properties(), metadata_)));
     return FileStatus(path_, builder.properties(properties)->Build());
   }
 
@@ -138,35 +251,55 @@ class ParquetReader final : public RowReader {
   }
 
   // Hive's INT96 values always use the hybrid calendar, and its dates do unless the file says
-  // otherwise. So do the files of other Java writers, except Spark 3.
-  absl::Status ReadTimeSettings() {
-    const auto get = [this](const char* key) {
-      const auto& entries = metadata_->key_value_metadata();
-      return entries == nullptr ? "" : entries->Get(key).ValueOr("");
-    };
+  // otherwise. So do the files of other Java writers, except that Spark 3 says when they do.
+  absl::Status ReadTimeSettings(const Properties& properties) {
+    const arrow::KeyValueMetadata none;
+    const auto& entries =
+        metadata_->key_value_metadata() != nullptr ? *metadata_->key_value_metadata() : none;
+    const auto get = [&](const char* key) { return entries.Get(key).ValueOr(""); };
+    const bool java = metadata_->created_by().starts_with("parquet-mr");
     const std::string proleptic = get(kParquetProlepticKey);
     const std::string spark = get("org.apache.spark.version");
-    int96_time_.hybrid = !proleptic.empty() || (metadata_->created_by().starts_with("parquet-mr") &&
-                                                (spark.empty() || spark.starts_with("2.")));
-    date_time_.hybrid = int96_time_.hybrid && proleptic != "true";
-    SKEP_ASSIGN_OR_RETURN(int96_time_.zone, orc::WriterZone::Load(get(kParquetZoneKey)));
+    const bool old_writer =
+        !proleptic.empty() || (java && (spark.empty() || spark.starts_with("2.")));
+    int96_time_.hybrid =
+        old_writer || spark.starts_with("3.0.") || entries.Contains("org.apache.spark.legacyINT96");
+    instant_time_.hybrid =
+        spark.starts_with("2.") || entries.Contains("org.apache.spark.legacyDateTime");
+    date_time_.hybrid = (old_writer && proleptic != "true") || instant_time_.hybrid;
+    SKEP_ASSIGN_OR_RETURN(instant_time_.zone, ZoneOfFile("", /*legacy=*/"false", properties));
+    // Impala and Arrow store the wall clock.
+    if (java || entries.Contains(kWriterZoneKey)) {
+      SKEP_ASSIGN_OR_RETURN(int96_time_.zone,
+                            ZoneOfFile(get(kWriterZoneKey), get(kLegacyZoneKey), properties));
+    }
     return absl::OkStatus();
+  }
+
+  StoredTime TimeOf(const StoredColumn& column, const arrow::DataType& timestamp) const {
+    const bool is_instant = !static_cast<const arrow::TimestampType&>(timestamp).timezone().empty();
+    if (!is_instant) return column.has_int96 ? int96_time_ : StoredTime();
+    return column.keeps_instants ? StoredTime{.hybrid = instant_time_.hybrid} : instant_time_;
   }
 
   absl::StatusOr<std::shared_ptr<arrow::Array>> Convert(const std::shared_ptr<arrow::Array>& array,
                                                         const std::shared_ptr<arrow::Array>& nanos,
-                                                        int index) const {
-    const Column& column = selected_[index];
-    SKEP_ASSIGN_OR_RETURN(const auto stored, WithoutOffsets(array));
+                                                        int field) const {
+    const Column& column = columns_[field];
+    const auto as_declared = [&](const arrow::Array& read) {
+      return WithoutOffsets(arrow::MakeArray(Retype(*read.data(), stored_[field].type)));
+    };
+    SKEP_ASSIGN_OR_RETURN(const auto stored, as_declared(*array));
     std::vector<std::vector<int16_t>> sub;
-    bool in_range = true;
     if (nanos != nullptr) {
-      SKEP_ASSIGN_OR_RETURN(const auto fine, WithoutOffsets(nanos));
+      SKEP_ASSIGN_OR_RETURN(const auto fine, as_declared(*nanos));
       sub = SubMicroseconds(*stored->data(), *fine->data());
-      in_range = ConvertValues<int64_t>(*stored->data(), arrow::Type::TIMESTAMP, [&](int64_t us) {
-        return int96_time_.Micros(us);
-      });
     }
+    std::vector<arrow::ArrayData*> times;
+    FindArrays(*stored->data(), arrow::Type::TIMESTAMP, &times);
+    bool in_range = std::ranges::all_of(times, [&](arrow::ArrayData* one) {
+      return ConvertTimestamps(*one, TimeOf(stored_[field], *one->type));
+    });
     if (date_time_.hybrid && in_range) {
       in_range = ConvertValues<int32_t>(
           *stored->data(), arrow::Type::DATE32, [&](int32_t day) { return date_time_.Day(day); });
@@ -190,11 +323,14 @@ class ParquetReader final : public RowReader {
   }
 
   const std::string path_;
+  const std::vector<Column> table_columns_;
   std::shared_ptr<arrow::io::RandomAccessFile> file_;
   std::shared_ptr<parquet::FileMetaData> metadata_;
   std::vector<Column> columns_;
+  std::vector<StoredColumn> stored_;  // by column
   std::vector<Column> selected_;
-  std::vector<bool> has_int96_;  // by selected column
+  std::vector<int> selected_fields_;
+  StoredTime instant_time_;  // of INT64 values that are adjusted to UTC
   StoredTime date_time_;
   StoredTime int96_time_;
   // No Arrow unit has both the range and the precision of INT96, so those columns are read twice.
@@ -204,10 +340,13 @@ class ParquetReader final : public RowReader {
 
 }  // namespace
 
-absl::StatusOr<std::unique_ptr<RowReader>> OpenParquetReader(fs::FileSystem& fs,
-                                                             const std::string& path) {
-  auto reader = std::make_unique<ParquetReader>(path);
-  SKEP_RETURN_IF_ERROR(CatchParquet(path, [&] { return reader->Open(fs); }));
+absl::StatusOr<std::unique_ptr<RowReader>> OpenParquetReader(
+    fs::FileSystem& fs,
+    const std::string& path,
+    const std::vector<Column>& table_columns,
+    const Properties& properties) {
+  auto reader = std::make_unique<ParquetReader>(path, table_columns);
+  SKEP_RETURN_IF_ERROR(CatchParquet(path, [&] { return reader->Open(fs, properties); }));
   return reader;
 }
 

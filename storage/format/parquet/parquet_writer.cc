@@ -37,10 +37,10 @@ class ParquetWriter final : public RowWriter {
                 AsArrowStream(file_),
                 parquet::WriterProperties::Builder().compression(options.compression)->build(),
                 properties.build())));
-    return FileStatus(path_,
-                      writer_->AddKeyValueMetadata(arrow::key_value_metadata(
-                          {kParquetZoneKey, kParquetProlepticKey, "writer.zone.conversion.legacy"},
-                          {"UTC", "true", "false"})));
+    return FileStatus(
+        path_,
+        writer_->AddKeyValueMetadata(arrow::key_value_metadata(
+            {kWriterZoneKey, kParquetProlepticKey, kLegacyZoneKey}, {"UTC", "true", "false"})));
   }
 
   absl::Status Append(const BatchPtr& rows) override {

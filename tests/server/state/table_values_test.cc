@@ -35,8 +35,11 @@ TEST(TableValues, APropertyThatSkepKnowsHasAValueThatItTakes) {
   create.properties = {{"orc.compress", "FOO"}};
   EXPECT_THAT(server.Create(create).status(), refused);
   RegisterTable registration = Registration("r");
-  registration.properties = create.properties;
-  EXPECT_THAT(server.Register(registration).status(), refused);
+  registration.properties = {{"NO_CLEANUP", "FOO"}};
+  EXPECT_THAT(server.Register(registration), HasReason(ErrorReason::kInvalidRequest));
+  RegisterTable readable = Registration("readable");
+  readable.properties = create.properties;
+  EXPECT_THAT(server.Register(readable), IsOk());
   // Skep writes none of an external table's files.
   create.external = true;
   EXPECT_THAT(server.Create(create), IsOk());
