@@ -52,11 +52,11 @@ class Readers(EnginesTest):
         self.assertEqual(read(), before)
 
     def test_inserts_updates_and_deletes(self) -> None:
-        self.hive("CREATE TABLE t (k int, s string, n decimal(9,2), d date, ts timestamp, r struct<x:int>) "
+        self.hive("CREATE TABLE t (k int, s string, n decimal(9,2), d date, ts timestamp, r struct<x:array<int>>) "
                   f"PARTITIONED BY (p string) STORED AS ORC {ACID}")
         for keys in ("1, 2", "3, 4"):
             self.trino("INSERT INTO {} SELECT k, 'é', k * 1.25, DATE '2024-02-29', TIMESTAMP '2001-02-03 04:05:06.789', "
-                       f"CAST(ROW(k) AS ROW(x int)), 'x' FROM (VALUES {keys}) v(k)")
+                       f"CAST(ROW(ARRAY[k]) AS ROW(x array(int))), 'x' FROM (VALUES {keys}) v(k)")
         self.assert_compaction_keeps_rows(MINOR, ["delta_0000001_0000002"], "p=x")
         self.trino("UPDATE {} SET s = 'new' WHERE k = 1")
         self.trino("DELETE FROM {} WHERE k = 2")

@@ -153,7 +153,9 @@ absl::StatusOr<std::vector<TypeNode>> ParseTypes(const proto::Footer& footer) {
     node.type.kind = *kind;
     SKEP_RETURN_IF_ERROR(SetParameters(type, column, &node.type));
     node.subtypes.assign(type.subtypes().begin(), type.subtypes().end());
-    node.field_names.assign(type.field_names().begin(), type.field_names().end());
+    // Trino also names the children of lists and maps.
+    if (*kind == TypeKind::kStruct)
+      node.field_names.assign(type.field_names().begin(), type.field_names().end());
     SKEP_RETURN_IF_ERROR(CheckArity(node, column));
     types.push_back(std::move(node));
   }
