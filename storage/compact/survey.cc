@@ -84,6 +84,8 @@ absl::Status SurveyStripe(KeyCursor& cursor, int64_t row, SurveyedFile* file) {
     SKEP_RETURN_IF_ERROR(cursor.Next());
   }
   if (deletes) stripe.why_rewritten = "delete events are merged";
+  if (orc::AcidStatsOf(*source.tail).value_or(orc::AcidStats()).updates > 0)
+    stripe.why_rewritten = "it has Hive 2's update events";
   if (source.synthetic) stripe.why_rewritten = "its rows carry no row ids yet";
   ShareBytesAmongSlices(&stripe);
   return absl::OkStatus();

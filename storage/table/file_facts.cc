@@ -116,8 +116,10 @@ absl::Status CheckNotLegacy(const orc::Tail& tail,
                             const std::optional<acid::AcidDirName>& dir,
                             const std::string& path) {
   const bool deletes_belong = dir && dir->kind == acid::DirKind::kDeleteDelta;
+  const bool updates_belong = dir && dir->kind == acid::DirKind::kBase;
   if (const auto stats = orc::AcidStatsOf(tail)) {
-    if (stats->updates > 0) return LegacyError(path, "update events (operation 1)");
+    if (stats->updates > 0 && !updates_belong)
+      return LegacyError(path, "update events (operation 1)");
     if (stats->deletes > 0 && !deletes_belong) {
       return LegacyError(path, "delete events (operation 2) among its inserts");
     }
@@ -127,7 +129,7 @@ absl::Status CheckNotLegacy(const orc::Tail& tail,
     return absl::OkStatus();
   }
   const orc::ColumnStatistics& operation = tail.file_statistics[kOperationColumn];
-  if (!deletes_belong && operation.int_max.value_or(0) > 0) {
+  if (!deletes_belong && operation.int_max.value_or(0) > (updates_belong ? 1 : 0)) {
     return LegacyError(path, fmt::format("events of operation {}", *operation.int_max));
   }
   if (deletes_belong && operation.int_min == 1) {

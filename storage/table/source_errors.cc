@@ -35,7 +35,7 @@ absl::Status MissingIfNotFound(const absl::Status& status, const std::string& di
 }
 
 absl::Status LegacyError(const std::string& path, std::string_view evidence) {
-  // Hive 2's compactor keeps update events, so compacting again would not help.
+  // Early compactors kept delete events, and Hive does not compact a lone base again.
   const bool in_base = acid::DirKindOf(fs::BaseName(fs::ParentPath(path))) == acid::DirKind::kBase;
   return MakeError(
       ErrorReason::kLegacyLayout,
@@ -43,7 +43,7 @@ absl::Status LegacyError(const std::string& path, std::string_view evidence) {
           "{} holds {}: a table in the layout before Hive 3 (ACID v1). {} before it is used here",
           Printable(path),
           evidence,
-          in_base ? "Rewrite it with INSERT OVERWRITE in Hive 3 or later"
+          in_base ? "Rewrite it with INSERT OVERWRITE in Hive 2"
                   : "Run a major compaction in Hive 2"),
       {{"path", path}});
 }

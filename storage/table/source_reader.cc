@@ -128,6 +128,9 @@ class CheckedReader final : public SourceReader {
 
   absl::Status CheckOperation(int32_t operation, int64_t row) const {
     if (operation == (holds_deletes() ? kDelete : kInsert)) return absl::OkStatus();
+    // Hive 2's major compaction keeps the last event of each row, which is then simply the row.
+    if (operation == kUpdate && file_.dir && file_.dir->kind == acid::DirKind::kBase)
+      return absl::OkStatus();
     if (operation == kUpdate || operation == kDelete) {
       return LegacyError(file_.path,
                          fmt::format("an event of operation {} in row {}", operation, row));

@@ -157,11 +157,12 @@ TEST_F(AcidCases, ReadOnlyOneOfTwoDirectoriesWithOneEvent) {
 TEST_F(AcidCases, TheLayoutBeforeHive3IsRefused) {
   for (const std::string directory :
        {"legacy-v1-table", "legacy-v1-table/continent=Asia/country=India"}) {
-    for (const std::string fields : {"", "7:::", "10:::"}) {
+    EXPECT_EQ(Read(directory, "7:::").lines.size(), 2) << "only the base has an update by then";
+    for (const std::string fields : {"", "10:::"}) {
       SCOPED_TRACE(directory + " under " + fields);
       const Reading reading = Read(directory, fields);
       EXPECT_THAT(reading.status, HasReason(ErrorReason::kLegacyLayout));
-      EXPECT_THAT(reading.status, HasMessage(HasSubstr("base_0000006/bucket_00000")));
+      EXPECT_THAT(reading.status, HasMessage(HasSubstr("delta_0000009_0000009/bucket_00000")));
       EXPECT_THAT(reading.status, HasMessage(HasSubstr("before Hive 3")));
       EXPECT_TRUE(reading.lines.empty());
       RecordResult("acid/" + directory,

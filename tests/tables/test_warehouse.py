@@ -128,4 +128,4 @@ class Warehouse(DaemonTest):
         (partition / "base_0000006").rename(partition / "base_0000010")  # as after a major compaction
         done = self.try_ctl("upgrade-check", warehouse)
         self.assertEqual((done.returncode, done.stdout), (0, ""))
-        self.assertIn("INSERT OVERWRITE in Hive 3", done.stderr)
+        self.assertNotIn("warning", done.stderr)

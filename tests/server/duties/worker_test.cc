@@ -111,7 +111,7 @@ TEST_F(WorkerTest, RefusesHive2sLayoutAndChangesNothing) {
   command.schema.columns = compact::OrderColumns();
   command.schema.partition_columns = *ParseColumns("continent string, country string");
   command.partitions = {"continent=Asia/country=India"};
-  command.highest_write_id = WriteId(7);
+  command.highest_write_id = WriteId(10);
   std::filesystem::copy(testing::Fixture("acid/legacy-v1-table"),
                         command.location,
                         std::filesystem::copy_options::recursive);

@@ -230,7 +230,8 @@ TEST(CollectSources, FindsTheLayoutBeforeHive3) {
   update.operation = 1;
   Event removal = Delete(1, 0, 2);
   const std::vector<Case> cases = {
-      {"update in a base", "base_0000006/bucket_00000", update, true},
+      {"update in a base", "base_0000006/bucket_00000", update, false},
+      {"delete in a base", "base_0000006/bucket_00000", removal, true},
       {"update in a delta", "delta_0000002_0000002/bucket_00000", update, true},
       {"update in a delete delta", "delete_delta_0000002_0000002/bucket_00000", update, true},
       {"delete in a delta", "delta_0000002_0000002/bucket_00000", removal, true},
