@@ -11,7 +11,10 @@
 #include <fmt/format.h>
 
 #include "storage/acid/names.h"
+#include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/format/stored_time.h"
+#include "storage/format/timestamp_type.h"
 #include "storage/format/value_text.h"
 #include "storage/model/errors.h"
 #include "storage/model/storage_properties.h"
@@ -60,7 +63,63 @@ uint32_t HashFloating(T value, bool murmur) {
   return HashInteger(murmur ? std::bit_cast<Bits>(static_cast<T>(bits)) : bits, murmur);
 }
 
-uint32_t HashValue(const arrow::Array& array, int64_t row, TypeKind kind, bool murmur) {
+void AppendBigEndian(__int128 value, int bytes, std::string* out) {
+  while (bytes-- > 0) *out += static_cast<char>(value >> 8 * bytes);
+}
+
+// Hadoop's variable-length integer.
+void AppendVLong(int64_t value, std::string* out) {
+  if (value >= -112 && value <= 127) return out->push_back(static_cast<char>(value));
+  const auto magnitude = static_cast<uint64_t>(value < 0 ? ~value : value);
+  const int bytes = (71 - std::countl_zero(magnitude)) / 8;
+  *out += static_cast<char>((value < 0 ? -120 : -112) - bytes);
+  AppendBigEndian(magnitude, bytes, out);
+}
+
+// Both versions first remove the fraction's trailing zeros. Version 1 is BigDecimal's hash.
+uint32_t HashDecimal(const arrow::Decimal128Array& array, int64_t row, bool murmur) {
+  __int128 value = 0;
+  std::memcpy(&value, array.GetValue(row), sizeof(value));
+  int32_t scale = static_cast<const arrow::DecimalType&>(*array.type()).scale();
+  for (; scale > 0 && value % 10 == 0; --scale) value /= 10;
+  if (murmur) {
+    int length = 1;
+    while ((value < 0 ? ~value : value) >> (8 * length - 1) != 0) ++length;
+    std::string bytes;
+    AppendBigEndian(value, length, &bytes);
+    return HiveMurmur3(bytes);
+  }
+  uint32_t hash = 0;
+  for (int shift = 96; shift >= 0; shift -= 32)
+    hash = hash * 31 + static_cast<uint32_t>((value < 0 ? -value : value) >> shift);
+  return (value < 0 ? -hash : hash) * 31 + scale;
+}
+
+// Version 1 hashes the instant in the zone and calendar of Hive's JVM, and version 2 the bytes of a
+// TimestampWritable.
+uint32_t HashTimestamp(WallTime time, const orc::WriterZone& zone, bool murmur) {
+  const int64_t seconds = FloorDivide(time.us, kMicrosPerSecond);
+  int64_t nanos = (time.us - seconds * kMicrosPerSecond) * 1000 + time.sub;
+  if (!murmur) {
+    const int64_t hybrid = format::ConvertDayOf(time.us, ProlepticToHybrid).value_or(time.us);
+    return HashInteger(zone.ToInstant(FloorDivide(hybrid, kMicrosPerSecond)) << 30 | nanos, murmur);
+  }
+  int64_t reversed = 0;
+  for (int digit = 0; digit < 9; ++digit, nanos /= 10) reversed = reversed * 10 + nanos % 10;
+  const bool wide = seconds >> 31 != 0;
+  const bool continues = wide || reversed != 0;
+  std::string bytes;
+  AppendBigEndian(continues ? seconds | int64_t{1} << 31 : seconds, 4, &bytes);
+  if (continues) AppendVLong(wide ? ~reversed : reversed, &bytes);
+  if (wide) AppendVLong(seconds >> 31, &bytes);
+  return HiveMurmur3(bytes);
+}
+
+uint32_t HashValue(const arrow::Array& array,
+                   int64_t row,
+                   TypeKind kind,
+                   const orc::WriterZone& zone,
+                   bool murmur) {
   const arrow::ArrayData& data = *array.data();
   switch (kind) {
     case TypeKind::kBoolean:
@@ -78,21 +137,26 @@ uint32_t HashValue(const arrow::Array& array, int64_t row, TypeKind kind, bool m
       return HashFloating<int32_t>(data.GetValues<float>(1)[row], murmur);
     case TypeKind::kDouble:
       return HashFloating<int64_t>(data.GetValues<double>(1)[row], murmur);
+    case TypeKind::kDecimal:
+      return HashDecimal(static_cast<const arrow::Decimal128Array&>(array), row, murmur);
+    case TypeKind::kTimestamp:
+      return HashTimestamp(format::TimestampReader(array).At(row), zone, murmur);
     default:
       break;
   }
-  std::string_view text = static_cast<const arrow::StringArray&>(array).GetView(row);
+  std::string_view text = static_cast<const arrow::BinaryArray&>(array).GetView(row);
   if (kind == TypeKind::kChar) text = text.substr(0, text.find_last_not_of(' ') + 1);
+  // Hive hashes the whole buffer of a BytesWritable, which is half as long again.
+  if (murmur && kind == TypeKind::kBinary)
+    return HiveMurmur3(std::string(text).append(text.size() / 2, '\0'));
   if (murmur) return HiveMurmur3(text);
   uint32_t hash = kind == TypeKind::kString ? 0 : 1;
   for (const char byte : text) hash = hash * 31 + SignExtended(byte);
   return hash;
 }
 
-// Hive's hashes of the other types depend on the JVM's time zone or on the size of a buffer.
 bool IsHashable(const HiveType& type) {
-  return type.kind <= TypeKind::kDouble || format::IsCharacterType(type) ||
-         type.kind == TypeKind::kDate;
+  return format::IsPrimitive(type) && type.kind != TypeKind::kTimestampLocalTz;
 }
 
 }  // namespace
@@ -114,11 +178,12 @@ absl::StatusOr<BucketHash> BucketHash::Make(const TableSchema& schema,
   if (schema.bucketing.count > acid::kMaxBuckets) return refuse("there are more than 4096");
   BucketHash hash;
   hash.murmur_ = version == "2";
+  SKEP_ASSIGN_OR_RETURN(hash.zone_, format::DefaultZoneOf(properties));
   hash.buckets_ = std::max(1, schema.bucketing.count);
   for (const std::string& name : schema.bucketing.columns) {
     const auto column = std::ranges::find(schema.columns, name, &Column::name);
     if (column == schema.columns.end() || !IsHashable(column->type)) {
-      return refuse("Hive has no portable hash for the type of `" + name + "`");
+      return refuse("it has no hash for the type of `" + name + "`");
     }
     hash.keys_.push_back({static_cast<int>(column - schema.columns.begin()), column->type.kind});
   }
@@ -130,7 +195,8 @@ std::vector<int32_t> BucketHash::BucketsOf(const arrow::RecordBatch& rows) const
   for (const Key& key : keys_) {
     const auto array = rows.column(key.index);
     for (int64_t row = 0; row < rows.num_rows(); ++row) {
-      const uint32_t hash = array->IsNull(row) ? 0 : HashValue(*array, row, key.kind, murmur_);
+      const uint32_t hash =
+          array->IsNull(row) ? 0 : HashValue(*array, row, key.kind, zone_, murmur_);
       hashes[row] = static_cast<int32_t>(static_cast<uint32_t>(hashes[row]) * 31 + hash);
     }
   }

@@ -8,6 +8,7 @@
 #include <absl/status/statusor.h>
 #include <arrow/type_fwd.h>
 
+#include "storage/format/orc/zone.h"
 #include "storage/model/table.h"
 
 namespace skep::table {
@@ -16,8 +17,8 @@ namespace skep::table {
 class BucketHash {
  public:
   // `bucketing_version` = 2 selects Murmur3; without it Hive uses Java's hashCode. Errors:
-  // kNotSupported for another version, more than 4096 buckets, or a column of a type other than
-  // boolean, integer, float, double, string, varchar, char or date.
+  // kNotSupported for another version, more than 4096 buckets, or a column that is nested or a
+  // timestamp with local time zone.
   static absl::StatusOr<BucketHash> Make(const TableSchema& schema, const Properties& properties);
 
   // `rows` begins with the table's columns, in order.
@@ -32,6 +33,7 @@ class BucketHash {
   std::vector<Key> keys_;
   int32_t buckets_ = 1;
   bool murmur_ = false;
+  orc::WriterZone zone_ = orc::WriterZone::Utc();
 };
 
 }  // namespace skep::table

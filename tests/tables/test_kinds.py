@@ -64,8 +64,8 @@ class Kinds(DaemonTest):
                     self.insert(table, [{"k": k, "v": value} for k, value in enumerate(case["values"])])
                     rows = sorted(self.read(table, "--row-ids"), key=lambda row: row["row"]["k"])
                     self.assertEqual([row["bucket"] >> 16 & 0xFFF for row in rows], case[version])
-        table = self.create("v timestamp", "--clustered-by", "v", "--buckets", 2)
-        self.fails("no portable hash", "ingest", table, stdin="v\n2024-01-01\n")
+        table = self.create("v array<int>", "--clustered-by", "v", "--buckets", 2)
+        self.fails("no hash", "ingest", table, stdin="v\n[1]\n")
 
     def test_compaction_keeps_the_buckets_of_an_insert_only_table(self):
         table = self.create("k int", "--format", "text", "--clustered-by", "k", "--buckets", 3)
