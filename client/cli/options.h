@@ -22,6 +22,8 @@ struct GlobalOptions {
   Credentials credentials;
   std::optional<Output> output;  // unset: the command's own default
   bool no_headers = false;
+  std::optional<std::string> null_text;  // of rows as csv
+  bool escape_formulas = false;
   std::vector<std::string>
       columns;        // of a listing, by title, any case; empty: all that the output shows
   std::string sort;   // a column's title; "-" before it: descending

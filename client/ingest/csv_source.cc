@@ -26,6 +26,7 @@ using Fields = std::span<const std::string_view>;
 struct CsvBlock {
   std::unique_ptr<arrow::csv::BlockParser> parser;  // owns the fields' bytes
   std::vector<std::string_view> fields;             // row by row
+  std::vector<bool> starts_quoted;                  // by row
   size_t rows = 0;
   size_t bytes = 0;       // of the text; 0 if it has no complete row
   bool too_wide = false;  // the first row has too many fields, and was not parsed
@@ -64,8 +65,9 @@ absl::StatusOr<CsvBlock> ParseCsvBlock(std::string_view text,
   block.fields.resize(block.rows * *width);
   for (int32_t column = 0; column < *width && block.rows > 0; ++column) {
     size_t at = column;
-    SKEP_RETURN_IF_ERROR(format::FromArrow(
-        block.parser->VisitColumn(column, [&](const uint8_t* data, uint32_t size, auto...) {
+    SKEP_RETURN_IF_ERROR(format::FromArrow(block.parser->VisitColumn(
+        column, [&](const uint8_t* data, uint32_t size, bool quoted, auto...) {
+          if (column == 0) block.starts_quoted.push_back(quoted);
           const std::string_view field(reinterpret_cast<const char*>(data), size);
           block.fields[at] = layout.padded ? TrimBlanks(field) : field;
           at += *width;
@@ -296,7 +298,8 @@ class CsvSource final : public RowSource {
         for (const std::string_view field : fields) breaks += std::ranges::count(field, newline_);
         for (int64_t i = 0; i < breaks; ++i) at = text.find(newline_, at) + 1;
       }
-      if (!std::ranges::all_of(fields, IsBlankField)) {
+      const bool is_record = block.starts_quoted[row] && fields.size() >= required_fields_;
+      if (is_record || !std::ranges::all_of(fields, IsBlankField)) {
         SKEP_RETURN_IF_ERROR(AppendRow(fields, line, valid_utf8));
       }
       line += breaks;

@@ -151,6 +151,13 @@ void DefineGlobals(CLI::App& app, RawGlobal& raw, GlobalOptions& global) {
   app.add_option("--columns", raw.columns, "columns to show, such as a,b")->type_name("TITLES");
   app.add_option("--sort", global.sort, "sort by a column; -TITLE for descending order")
       ->type_name("TITLE");
+  app.add_option_function<std::string>(
+         "--null",
+         [&global](const std::string& text) { global.null_text = text; },
+         "the text of NULL in rows as csv")
+      ->type_name("TEXT");
+  app.add_flag(
+      "--escape-formulas", global.escape_formulas, "keep values like =A1 as text in a spreadsheet");
   app.add_flag("--no-headers", global.no_headers, "omit the header line");
   auto* utc = app.add_flag("--utc", raw.utc, "times in UTC (default)");
   app.add_flag("--local", global.local_time, "times in this machine's zone")->excludes(utc);

@@ -77,8 +77,13 @@ absl::Status Sort(Listing& listing, std::string_view by) {
   return absl::OkStatus();
 }
 
-std::string CsvCell(const std::string& text) {
-  if (text.find_first_of(",\"\r\n") == std::string::npos) return text;
+// A spreadsheet would evaluate it, also within quotes.
+bool LooksLikeFormula(const std::string& text) {
+  return text.size() > 1 && text.find_first_of("=+-@\t\r") == 0 && !ParseDouble(text);
+}
+
+std::string CsvCell(const std::string& text, bool always_quote) {
+  if (!always_quote && text.find_first_of(",\"\r\n") == std::string::npos) return text;
   std::string quoted = "\"";
   for (char c : text) {
     if (c == '"') quoted += '"';
@@ -141,9 +146,12 @@ std::string Aligned(const Lines& lines, const std::vector<bool>& right) {
 std::string Separated(const Lines& lines, char separator) {
   std::string text;
   for (const auto& line : lines) {
+    // Without quotes, readers would take it for no row.
+    const bool blank =
+        std::ranges::all_of(line, [](const std::string& cell) { return TrimBlanks(cell).empty(); });
     for (size_t i = 0; i < line.size(); ++i) {
       if (i > 0) text += separator;
-      text += separator == ',' ? CsvCell(line[i]) : TsvCell(line[i]);
+      text += separator == ',' ? CsvCell(line[i], blank && i == 0) : TsvCell(line[i]);
     }
     text += '\n';
   }
@@ -159,6 +167,8 @@ absl::StatusOr<std::string> Render(const Listing& listing,
   SKEP_RETURN_IF_ERROR(Sort(sorted, global.sort));
   SKEP_ASSIGN_OR_RETURN(std::vector<size_t> chosen, Chosen(listing, global, output));
   const bool separated = output == Output::kCsv || output == Output::kTsv;
+  const bool escapes =
+      (separated && global.escape_formulas) || (output == Output::kCsv && listing.escape_formulas);
   const bool headers =
       !global.no_headers && output != Output::kName && (separated || !sorted.rows.empty());
 
@@ -175,6 +185,7 @@ absl::StatusOr<std::string> Render(const Listing& listing,
     lines.emplace_back();
     for (size_t column : chosen) {
       lines.back().push_back(separated ? row[column] : Printable(row[column]));
+      if (escapes && LooksLikeFormula(row[column])) lines.back().back().insert(0, 1, '\'');
     }
   }
   if (output == Output::kCsv) return Separated(lines, ',');

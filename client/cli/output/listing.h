@@ -22,7 +22,8 @@ struct Listing {
   // and sizes as programs get them. Empty: the cells.
   std::vector<std::vector<std::string>> sort_keys;
   bool keep_empty_columns = false;
-  size_t name_column = 0;  // what -o name prints
+  bool escape_formulas = true;  // in csv
+  size_t name_column = 0;       // what -o name prints
 };
 
 // The listing as text for table, wide, csv, tsv or name, with --columns, --sort and --no-headers of

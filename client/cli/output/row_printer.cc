@@ -5,6 +5,7 @@
 #include <arrow/array/array_decimal.h>
 #include <arrow/record_batch.h>
 #include <arrow/util/decimal.h>
+#include <fmt/format.h>
 
 #include "client/cli/output/reply.h"
 #include "client/sql/translate/decimals.h"
@@ -12,6 +13,7 @@
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/format/vocabulary.h"
+#include "storage/model/errors.h"
 
 namespace skep::cli {
 namespace {
@@ -37,6 +39,8 @@ std::string QuotedDecimal(const arrow::Array& array, int64_t row, int32_t scale)
 RowPrinter::RowPrinter(Run& run, bool row_ids, Output output)
     : run_(run), out_(run.io().out), row_ids_(row_ids), output_(output) {
   layout_.no_headers = run.global().no_headers || output == Output::kHive;
+  layout_.escape_formulas = run.global().escape_formulas;
+  listing_.escape_formulas = false;
   listing_.keep_empty_columns = !row_ids;
 }
 
@@ -71,6 +75,8 @@ absl::Status RowPrinter::Print(const arrow::RecordBatch& batch,
 }
 
 absl::Status RowPrinter::Header(const std::vector<std::string>& columns) {
+  if (run_.global().null_text && output_ != Output::kCsv)
+    return MakeError(ErrorReason::kInvalidRequest, "--null applies only to -o csv");
   columns_ = columns;
   // Row ids stand before the columns, and the partition only says where they count.
   if (row_ids_) {
@@ -100,9 +106,19 @@ absl::Status RowPrinter::Row(const client::TextRow& row) {
              std::to_string(row.row_id)};
   }
   const bool separated = output_ == Output::kCsv || output_ == Output::kTsv;
-  for (const std::string& value : row.values) {
-    // Programs read NULL as the empty cell, people as a word.
-    cells.push_back(separated && value == "null" ? "" : value == "null" ? "NULL" : Cell(value));
+  const std::optional<std::string>& marker = run_.global().null_text;
+  // Programs read NULL as the empty cell, people as a word.
+  const std::string null = separated ? marker.value_or("") : "NULL";
+  for (size_t i = 0; i < row.values.size(); ++i) {
+    const bool is_null = row.values[i] == "null";
+    cells.push_back(is_null ? null : Cell(row.values[i]));
+    if (is_null || cells.back() != marker) continue;
+    return MakeError(ErrorReason::kValueOutOfRange,
+                     fmt::format("row {}, column `{}`: the value \"{}\" would read back as NULL; "
+                                 "give --null another text",
+                                 rows_,
+                                 columns_[i],
+                                 Printable(null)));
   }
   if (output_ == Output::kHive) {
     out_ << JoinText(cells, "\t") << "\n";

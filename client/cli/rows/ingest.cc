@@ -214,6 +214,7 @@ absl::StatusOr<int> RunCommand(Run& run, const Ingest& options) {
   const std::string table = ingesting.table.ToString();
   IngestProgressLine line(run, ingesting.inputs);
   bool created = false;
+  if (!ingesting.input.null_text) ingesting.input.null_text = run.global().null_text;
   ingesting.input.on_warning = [&](const std::string& message) {
     line.Clear();
     run.Warn(message);
