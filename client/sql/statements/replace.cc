@@ -5,15 +5,15 @@
 #include "storage/base/counted.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/fs/glob.h"
 #include "storage/fs/location.h"
 
 namespace skep::sql {
 namespace {
 
 // A file, or the visible files of a directory.
-absl::StatusOr<std::vector<std::string>> FilesToLoad(const Environment& environment,
-                                                     std::string path) {
-  path = fs::AbsoluteLocation(environment.working_directory, path.empty() ? "." : path);
+absl::StatusOr<std::vector<std::string>> FilesAt(const Environment& environment,
+                                                 const std::string& path) {
   const absl::StatusOr<fs::FileInfo> info = environment.fs.Stat(path);
   if (absl::IsNotFound(info.status()))
     return MakeError(ErrorReason::kInvalidRequest, path + " does not exist");
@@ -30,6 +30,21 @@ absl::StatusOr<std::vector<std::string>> FilesToLoad(const Environment& environm
     files.push_back(fs::JoinPath(path, name));
   }
   if (files.empty()) return MakeError(ErrorReason::kInvalidRequest, path + " has no files");
+  return files;
+}
+
+absl::StatusOr<std::vector<std::string>> FilesToLoad(const Environment& environment,
+                                                     const std::string& given) {
+  const std::string pattern =
+      fs::AbsoluteLocation(environment.working_directory, given.empty() ? "." : given);
+  SKEP_ASSIGN_OR_RETURN(const std::vector<std::string> paths,
+                        fs::ExpandPattern(environment.fs, pattern));
+  if (paths.empty()) return FilesAt(environment, pattern);
+  std::vector<std::string> files;
+  for (const std::string& path : paths) {
+    SKEP_ASSIGN_OR_RETURN(const std::vector<std::string> found, FilesAt(environment, path));
+    files.insert(files.end(), found.begin(), found.end());
+  }
   return files;
 }
 
