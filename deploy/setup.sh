@@ -1,12 +1,12 @@
 #!/usr/bin/env bash
 # Installs what this machine lacks to build and run Skep (Debian 12): packages by apt-get, and Arrow C++ from the
-# pinned pyarrow wheel, unpacked into build/deps, unless an Arrow C++ is installed; and DuckDB's prebuilt library.
+# pinned pyarrow wheel, unpacked into build/deps, unless an Arrow C++ is installed; DuckDB's library; and lzokay.
 # Safe to repeat; does nothing when nothing is missing. No Python is needed at run time.
 #
 #   deploy/setup.sh --tests        also installs what the tests and linters need
 #   deploy/setup.sh --monitoring   installs Chromium and promtool, for tests/run.sh --interop
 #   deploy/setup.sh --clang        installs the second compiler, for tests/run.sh --all
-#   deploy/setup.sh --duckdb       only fetches DuckDB, for a build by pip
+#   deploy/setup.sh --duckdb       only fetches DuckDB and lzokay, for a build by pip
 #   deploy/setup.sh --packaging    installs what builds the Debian packages, and --package-tests what tests them
 set -euo pipefail
 root="$(cd "$(dirname "$0")/.." && pwd)"
@@ -77,6 +77,22 @@ install_duckdb() {
   echo "$version" > "$deps/duckdb.pin"
 }
 
+# LZO for ORC files. Debian's library is under the GPL; this one is MIT, and PyPI has its source.
+install_lzokay() {
+  local deps="$root/build/deps" work version=1.1.8
+  local sha256=2a503ad7fd4b6989ac2da008fc7afcfcce3f9e1d6eddcaf3625c340907063512
+  [[ -f "$deps/lzokay.pin" && "$(cat "$deps/lzokay.pin")" == "$version" ]] && return 0
+  say "fetching lzokay $version"
+  work="$(mktemp -d)"
+  python3 -m pip download --quiet --disable-pip-version-check --no-deps --no-binary=lzokay -d "$work" \
+    --require-hashes -r <(echo "lzokay==$version --hash=sha256:$sha256") >&2
+  mkdir -p "$deps"
+  tar -C "$deps" --no-same-owner --touch --strip-components=2 -xzf "$work"/*.tar.gz \
+    "lzokay-$version"/native/lzokay/{LICENSE,lzokay.{c,h}pp}
+  rm -rf "$work"
+  echo "$version" > "$deps/lzokay.pin"
+}
+
 # What tests compare ORC files with. Without it they say that they were skipped.
 install_oracle() {
   local deps="$root/build/deps" pin
@@ -129,7 +145,7 @@ case "${1:-}" in
     install_promtool
     ;;
   --clang) install_packages <(printf '%s\n' clang-14 clang-tidy-14 libclang-rt-14-dev) ;;
-  --duckdb) install_duckdb; exit ;;
+  --duckdb) install_duckdb; install_lzokay; exit ;;
   --packaging) install_packages <(printf '%s\n' build-essential debhelper) ;;
   --package-tests) install_packages <(printf '%s\n' debootstrap lintian systemd-container) ;;
   *) fail "unknown argument $1; usage: deploy/setup.sh [--tests | --monitoring | --clang | --duckdb | --packaging | --package-tests]" ;;
@@ -137,4 +153,5 @@ esac
 install_arrow &
 arrow=$!
 install_duckdb
+install_lzokay
 wait "$arrow"

@@ -68,6 +68,7 @@ if(SKEP_ARROW_FROM_WHEEL)
 endif()
 
 install(FILES "${SKEP_DUCKDB_DIR}/libduckdb.so" DESTINATION "${SKEP_PRIVATE_LIBDIR}" COMPONENT tools)
+install(FILES "${SKEP_LZOKAY_DIR}/LICENSE" DESTINATION "${SKEP_PRIVATE_LIBDIR}/lzokay-notices" COMPONENT tools)
 install(FILES "${SKEP_DUCKDB_DIR}/LICENSE" DESTINATION "${SKEP_PRIVATE_LIBDIR}/duckdb-notices" COMPONENT tools OPTIONAL)
 
 # ---- client library: static archives of the rooms below the public headers ----

@@ -8,7 +8,7 @@ execute_process(COMMAND "${Python_EXECUTABLE}" -c "import pyarrow; print(pyarrow
 set(CMAKE_DISABLE_FIND_PACKAGE_Arrow ON)
 
 # pip may be building a fresh clone. Its isolated environment would hide pip itself from the script.
-if(NOT SKEP_DUCKDB_DIR)
+if(NOT SKEP_DUCKDB_DIR OR NOT SKEP_LZOKAY_DIR)
   execute_process(COMMAND env -u PYTHONPATH -u PYTHONNOUSERSITE "${PROJECT_SOURCE_DIR}/deploy/setup.sh" --duckdb
                   COMMAND_ERROR_IS_FATAL ANY)
 endif()

@@ -18,6 +18,7 @@ void OutputFormatChooser::AddInput(const std::shared_ptr<const orc::Tail>& tail)
   // whatever the table's settings are. Such files are never copied.
   const bool indexed = tail->StatisticsTrusted();
   if (!indexed && tail->compression == orc::Compression::kNone) return;
+  if (tail->compression == orc::Compression::kLzo) return;  // which is only read
   const uint32_t stride = indexed ? *tail->row_index_stride : orc::WriterOptions().row_index_stride;
   bytes_[{tail->compression, stride, orc::HasUnreliableDecimalBounds(*tail)}] +=
       indexed ? tail->file_length : 1;

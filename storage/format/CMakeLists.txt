@@ -24,6 +24,12 @@ skep_module(storage_format PROFILE arrow SOURCES *.cc */*.cc orc/*/*.cc
   PRIVATE skep::orc_proto skep::parquet PkgConfig::lzma absl::cleanup absl::strings absl::time fmt::fmt
           nlohmann_json::nlohmann_json ZLIB::ZLIB PkgConfig::libdeflate PkgConfig::zstd PkgConfig::lz4 Snappy::snappy)
 
+set(SKEP_LZOKAY_DIR "${PROJECT_SOURCE_DIR}/build/deps/lzokay" CACHE PATH "The source of lzokay; deploy/setup.sh fetches it")
+target_sources(skep_storage_format PRIVATE "${SKEP_LZOKAY_DIR}/lzokay.cpp")
+set_source_files_properties("${SKEP_LZOKAY_DIR}/lzokay.cpp" PROPERTIES
+  COMPILE_OPTIONS "-w;-fno-sanitize=alignment" SKIP_PRECOMPILE_HEADERS ON)
+target_include_directories(skep_storage_format SYSTEM PRIVATE "${SKEP_LZOKAY_DIR}")
+
 # Optional: without ISA-L, writing zlib blocks takes three times as long.
 find_library(SKEP_ISAL_LIBRARY isal)
 if(SKEP_ISAL_LIBRARY)

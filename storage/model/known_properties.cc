@@ -20,7 +20,7 @@ constexpr std::string_view kForms[] = {"default", "insert_only"};
 constexpr std::string_view kNamings[] = {"hive3", "hive4"};
 constexpr std::string_view kMatchings[] = {"name", "position"};
 constexpr std::string_view kParquetTimestamps[] = {"int96", "int64"};
-constexpr std::string_view kCompressions[] = {"none", "zlib", "snappy", "lz4", "zstd"};
+constexpr std::string_view kCompressions[] = {"none", "zlib", "snappy", "lzo", "lz4", "zstd"};
 
 // Words, or whole numbers of a range, or any number from 0 on, or one between 0 and 1.
 struct Known {

@@ -63,8 +63,10 @@ absl::StatusOr<WriterOptions> WriterOptionsOf(const Properties& properties) {
     SKEP_RETURN_IF_ERROR(CheckPropertyValue(properties, name));
   }
   WriterOptions options;
+  // LZO is only read; new files get the default instead.
   const std::string compress = PropertyIgnoreCase(properties, "orc.compress");
-  if (const std::string_view word = TrimBlanks(compress); !word.empty()) {
+  if (const std::string_view word = TrimBlanks(compress);
+      !word.empty() && !AsciiEqualsIgnoreCase(word, "lzo")) {
     SKEP_ASSIGN_OR_RETURN(options.compression, ParseCompression(word));
   }
   Set(properties, "orc.stripe.size", [&](int64_t v) {

@@ -115,7 +115,6 @@ absl::Status TakePostScript(const fs::RandomAccessFile& file,
                                : "compression " + std::to_string(ps.compression()));
   }
   out->compression = static_cast<Compression>(ps.compression());
-  if (out->compression == Compression::kLzo) return UnsupportedFile(path, "lzo compression");
   out->block_size = ps.compression_block_size();
   if (out->compression != Compression::kNone) {
     if (out->block_size == 0) out->block_size = kDefaultBlock;

@@ -126,7 +126,7 @@ struct Tail {
 
 // Reads the tail of the first `length` bytes of `file` (the whole file, or a streaming file's
 // logical length). Every length and count is checked against the file before it is believed.
-// Errors: kCorruptFile with path and offset; kNotSupported (lzo, encrypted columns) by name.
+// Errors: kCorruptFile with path and offset; kNotSupported (encrypted columns) by name.
 absl::StatusOr<Tail> ReadTail(const fs::RandomAccessFile& file, int64_t length);
 // The same for those who look at a damaged file: on an error `tail`, empty before, holds what could
 // be read of it, and nothing of that was checked against what could not.

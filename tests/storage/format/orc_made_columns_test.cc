@@ -392,9 +392,6 @@ struct TailCase {
 // FA-10, FA-11.
 TEST(MadeTails, OfWhatIsNotSupportedAreRefusedByName) {
   const TailCase kCases[] = {
-      {"lzo",
-       [](MadeFile* file) { file->edit_postscript = [](auto* ps) { ps->set_compression(3); }; },
-       "lzo compression"},
       {"brotli",
        [](MadeFile* file) { file->edit_postscript = [](auto* ps) { ps->set_compression(6); }; },
        "brotli compression"},

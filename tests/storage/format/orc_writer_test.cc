@@ -554,7 +554,7 @@ struct OptionCase {
 
 TEST(WriterOptionsOf, TakesTablePropertiesAndNamesWrongOnes) {
   const OptionCase kCases[] = {{"orc.compress", "ZSTD", true},
-                               {"orc.compress", "lzo", false},
+                               {"orc.compress", "lzo", true},
                                {"orc.compress", "brotli", false},
                                {"orc.stripe.size", "67108864", true},
                                {"orc.stripe.size", "0", false},

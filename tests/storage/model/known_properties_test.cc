@@ -21,13 +21,13 @@ struct Case {
 
 TEST(KnownProperties, TakeTheirValuesOnly) {
   constexpr char kBooleans[] = "it takes true or false";
-  constexpr char kCompressions[] = "it takes none, zlib, snappy, lz4 or zstd";
+  constexpr char kCompressions[] = "it takes none, zlib, snappy, lzo, lz4 or zstd";
   const Case cases[] = {
       {"orc.compress", "ZLIB", nullptr},
       {"ORC.Compress", " zstd ", nullptr},
       {"orc.compress", "", nullptr},
       {"orc.compress", "FOO", kCompressions},
-      {"orc.compress", "lzo", kCompressions},
+      {"orc.compress", "brotli", kCompressions},
       {"orc.stripe.size", "67108864", nullptr},
       {"orc.stripe.size", "65535", "it takes a whole number from 65536 to 2146435072"},
       {"orc.stripe.size", "64MB", "65536"},
@@ -72,9 +72,10 @@ TEST(KnownProperties, TakeTheirValuesOnly) {
 
 TEST(KnownProperties, AreNamedByTheRefusal) {
   const absl::Status status = CheckPropertyValues({{"Orc.Compress", "FOO\n"}});
-  EXPECT_THAT(status,
-              HasMessage(R"(table property orc.compress is "FOO\x0a"; it takes none, zlib, snappy, )"
-                         R"(lz4 or zstd)"));
+  EXPECT_THAT(
+      status,
+      HasMessage(R"(table property orc.compress is "FOO\x0a"; it takes none, zlib, snappy, )"
+                 R"(lzo, lz4 or zstd)"));
   EXPECT_EQ(MetadataOf(status)["field"], "orc.compress");
 }
 

@@ -15,7 +15,7 @@ namespace skep::orc {
 
 // Replaces `out` by the decompressed body, at most `limit` bytes of it.
 // Errors: kCorruptFile (without a path: the caller annotates) where the body is damaged or longer
-// than `limit`; kNotSupported for LZO.
+// than `limit`.
 absl::Status DecompressBlock(Compression compression,
                              std::string_view body,
                              size_t limit,

@@ -11,6 +11,7 @@
 #include <string>
 
 #include <lz4.h>
+#include <lzokay.hpp>
 
 #include "storage/model/errors.h"
 
@@ -62,6 +63,16 @@ absl::StatusOr<size_t> Unsnap(std::string_view body, uint8_t* out, size_t capaci
       !snappy::RawUncompress(body.data(), body.size(), reinterpret_cast<char*>(out))) {
     return Damaged("snappy");
   }
+  return length;
+}
+
+absl::StatusOr<size_t> Unlzo(std::string_view body, uint8_t* out, size_t capacity) {
+  // The library follows a run of zeros before it checks for the end of its input.
+  const std::string guarded = std::string(body) + '\x01';
+  size_t length = 0;
+  const lzokay::EResult result = lzokay::decompress(
+      reinterpret_cast<const uint8_t*>(guarded.data()), body.size(), out, capacity, length);
+  if (result != lzokay::EResult::Success) return Damaged("lzo");
   return length;
 }
 
@@ -122,8 +133,7 @@ absl::StatusOr<size_t> Decompress(Compression compression,
     case Compression::kLzo:
       break;
   }
-  return MakeError(
-      ErrorReason::kNotSupported, "lzo compression is not supported", {{"what", "lzo"}});
+  return Unlzo(body, out, capacity);
 }
 
 }  // namespace skep::orc

@@ -18,7 +18,7 @@ size_t MostDecompressed(Compression compression, std::string_view body, size_t b
 
 // Decompresses `body` into `out`, which has room for `capacity` bytes; returns how many it filled.
 // Thread-safe. Errors: kCorruptFile (without a path: the caller annotates) where the body is
-// damaged or longer than `capacity`; kNotSupported for LZO.
+// damaged or longer than `capacity`.
 absl::StatusOr<size_t> Decompress(Compression compression,
                                   std::string_view body,
                                   uint8_t* out,
