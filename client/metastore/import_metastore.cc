@@ -104,6 +104,8 @@ class MetastoreImport {
       return absl::OkStatus();
     }
     SKEP_RETURN_IF_ERROR(table.status());
+    if (source.tableType == "MANAGED_TABLE" && hive::WasTranslated(table->row))
+      table->row.properties[hive::kImportedManagedProperty] = "true";
     if (!table->row.location.empty()) {
       SKEP_ASSIGN_OR_RETURN(table->row.location,
                             fs::NormalizeExternalLocation(table->row.location));

@@ -171,6 +171,11 @@ void MarkStatisticsAsEstimates(Properties& parameters) {
   parameters.erase("COLUMN_STATS_ACCURATE");
 }
 
+void DisownFiles(Properties& parameters) {
+  for (const char* key : {kPurgeProperty, kTranslatedProperty, kImportedManagedProperty})
+    parameters.erase(key);
+}
+
 void MakeSparkRefuse(Table& table) {
   table.parameters[kSparkSchemaProperty] =
       '"' + table.dbName + "." + table.tableName + kNeedsTransactions + '"';

@@ -52,6 +52,11 @@ struct CatalogDatabase {
 absl::StatusOr<CatalogDatabase> ToCatalog(Database database);
 Database FromCatalog(const CatalogDatabase& database);
 
+// Set on a translated table that was a managed one in the metastore that it came from.
+inline constexpr char kImportedManagedProperty[] = "skep.imported.managed";
+// Makes a translated table an ordinary external one, whose files outlive it.
+void DisownFiles(Properties& parameters);
+
 // Follows the name of a table.
 inline constexpr char kNeedsTransactions[] =
     " is transactional, and this client would read or write its files without a transaction; in "

@@ -298,6 +298,20 @@ class Definitions(TablesTest):
         self.sql(f"MSCK REPAIR TABLE {table} DROP PARTITIONS")
         self.assert_partitions(table, ["p=kept/q=x"])
 
+    def test_the_default_partition_is_filtered_as_by_the_metastore_of_hive(self):
+        table = self.new_table("(k int) PARTITIONED BY (p string)", "EXTERNAL TABLE")
+        self.sql(f"INSERT INTO {table} VALUES (1, 'a'), (2, NULL)")
+        for condition, rows in (("= '__HIVE_DEFAULT_PARTITION__'", [[2]]), ("!= 'a'", [[2]]), ("< 'a'", [[2]]),
+                                ("IS NOT NULL", [[1]]), ("NOT BETWEEN 'a' AND 'b'", [[2]]), ("NOT IN ('a', 'b')", [[2]])):
+            self.assertEqual(self.sql(f"SELECT k FROM {table} WHERE p {condition}"), rows, condition)
+
+    def test_setting_external_keeps_the_files_of_a_table_that_was_imported_as_managed(self):
+        for setting, kept in (("'EXTERNAL'='TRUE'", True), ("'a'='b'", False)):
+            table = self.new_table("(k int) TBLPROPERTIES ('skep.imported.managed'='true')")
+            self.sql(f"ALTER TABLE {table} SET TBLPROPERTIES ({setting})")
+            self.sql(f"DROP TABLE {table}")
+            self.assertEqual(self.location(table).exists(), kept)
+
     def test_views(self):
         table = self.new_table()
         self.sql(f"INSERT INTO {table} VALUES (1, 10), (2, 20)")

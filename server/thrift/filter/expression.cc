@@ -13,6 +13,7 @@
 #include "server/thrift/filter/kryo.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/model/names.h"
 #include "storage/model/partition_value.h"
 #include "storage/model/quote.h"
 
@@ -147,9 +148,19 @@ bool ComparesExactly(const HiveType& column, const HiveType& constant) {
          (IsTimeType(column.kind) && IsTimeType(constant.kind));
 }
 
+void CompareDefaultByName(Condition& condition) {
+  if (!condition.keys.empty() && IsTextType(condition.operand.type))
+    condition.operand.default_is_null = false;
+  for (Condition& child : condition.children) CompareDefaultByName(child);
+}
+
 class ExpressionBinder {
  public:
   explicit ExpressionBinder(const std::vector<Column>& columns) : columns_(columns) {}
+
+  // Whether Hive's metastore would run what was bound as a filter in text. There the default
+  // partition of a text column is a name like any other; otherwise it is NULL.
+  bool has_text_form() const { return has_text_form_; }
 
   absl::StatusOr<Condition> Bind(const JavaObject& node, int depth) {
     if (depth > kMaxExpressionDepth) return UnsupportedExpression("it is nested too deeply");
@@ -165,6 +176,7 @@ class ExpressionBinder {
     for (const JavaObject* argument : arguments) {
       SKEP_ASSIGN_OR_RETURN(children.emplace_back(), Bind(*argument, depth + 1));
     }
+    has_text_form_ &= !negation;
     if (negation) return Not(std::move(children.front()));
     return udf == "GenericUDFOPAnd" ? AllOf(std::move(children)) : AnyOf(std::move(children));
   }
@@ -177,20 +189,21 @@ class ExpressionBinder {
     return absl::OkStatus();
   }
 
-  absl::StatusOr<Operand> BindColumn(const JavaObject& node) const {
+  absl::StatusOr<Operand> BindColumn(const JavaObject& node) {
     if (node.class_name() != "ExprNodeColumnDesc")
       return UnsupportedExpression(
           fmt::format("expected a column, but found {}", node.class_name()));
     const std::string& name = node.Field("column").text;
     const std::optional<Operand> operand = FindOperand(name, columns_);
     SKEP_ASSIGN_OR_RETURN(const HiveType type, TypeOfTypeInfo(node.Field("typeInfo")));
+    has_text_form_ &= IsTextType(type.kind) || IsIntegerType(type.kind) || IsTimeType(type.kind);
     if (operand && type == columns_[operand->column].type) return *operand;
     return UnsupportedExpression(fmt::format(
         "the table has no partition column \"{}\" of type {}", Quoted(name, 128), type.ToString()));
   }
 
   // A boolean column or constant that is a condition by itself.
-  absl::StatusOr<Condition> BindBoolean(const JavaObject& node) const {
+  absl::StatusOr<Condition> BindBoolean(const JavaObject& node) {
     if (IsConstantNode(node)) {
       SKEP_ASSIGN_OR_RETURN(const bool value, FlagOf(node));
       return value ? AllOf({}) : AnyOf({});
@@ -227,11 +240,12 @@ class ExpressionBinder {
   absl::StatusOr<Condition> BindComparison(const JavaObject& column,
                                            Comparison comparison,
                                            JavaConstant constant) {
-    SKEP_ASSIGN_OR_RETURN(const Operand operand, BindColumn(column));
+    SKEP_ASSIGN_OR_RETURN(Operand operand, BindColumn(column));
     SKEP_ASSIGN_OR_RETURN(const HiveType type, TypeOfTypeInfo(constant.type));
     SKEP_ASSIGN_OR_RETURN(const std::string text, TextOfConstant(constant.value, type));
     // A char's padding was copied too.
     SKEP_RETURN_IF_ERROR(Count(text.size() + constant.value.Field("value").text.size()));
+    if (text == kDefaultPartitionValue) operand.default_is_null = false;
     const HiveType& column_type = columns_[operand.column].type;
     std::optional<SortKey> key = SortKeyOf(operand, text);
     if (key && ComparesExactly(column_type, type))
@@ -245,6 +259,7 @@ class ExpressionBinder {
   // The arguments are: whether it is NOT BETWEEN, the column, and the two ends.
   absl::StatusOr<Condition> BindBetween(JavaObjects arguments) {
     SKEP_ASSIGN_OR_RETURN(const bool negated, FlagOf(*arguments[0]));
+    has_text_form_ &= !negated;
     std::vector<Condition> ends(2);
     SKEP_ASSIGN_OR_RETURN(
         ends[0],
@@ -291,6 +306,7 @@ class ExpressionBinder {
   }
 
   const std::vector<Column>& columns_;
+  bool has_text_form_ = true;
   size_t nodes_ = 0;
   size_t text_bytes_ = 0;
 };
@@ -300,7 +316,10 @@ class ExpressionBinder {
 absl::StatusOr<Condition> DecodeCondition(std::string_view bytes,
                                           const std::vector<Column>& columns) {
   SKEP_ASSIGN_OR_RETURN(const std::deque<JavaObject> objects, ReadKryo(bytes));
-  return ExpressionBinder(columns).Bind(objects.front(), 0);
+  ExpressionBinder binder(columns);
+  SKEP_ASSIGN_OR_RETURN(Condition condition, binder.Bind(objects.front(), 0));
+  if (binder.has_text_form()) CompareDefaultByName(condition);
+  return condition;
 }
 
 }  // namespace skep::thrift::filter

@@ -1,5 +1,6 @@
 #include "server/thrift/methods/alter_methods.h"
 
+#include <algorithm>
 #include <utility>
 
 #include <fmt/format.h>
@@ -67,6 +68,12 @@ void CheckExpectedParameter(const hive::CatalogTable& table, const Properties& c
                   expected));
 }
 
+// Whether Hive's SET TBLPROPERTIES has changed the parameter.
+bool WasSet(const Properties& context, std::string_view key) {
+  const std::string keys = PropertyIgnoreCase(context, "set_properties");
+  return std::ranges::count(SplitText(keys, '\''), key) > 0;
+}
+
 bool IsSameLocation(Text given, Text stored) {
   return given.empty() || fs::NormalizeExternalLocation(given).value_or(given) == stored;
 }
@@ -97,6 +104,9 @@ void AlterMethods::Alter(Text database, Text table, hive::Table given, const Pro
     given.dbName = DatabaseName(given.dbName);
     given.__set_createTime(current.fields.table.createTime);
     given.parameters.emplace("transient_lastDdlTime", std::to_string(caller_.WallSeconds()));
+    if (hive::WasTranslated(current.row) && WasSet(context, "EXTERNAL") &&
+        IsTrue(given.parameters, "EXTERNAL"))
+      hive::DisownFiles(given.parameters);
     hive::CatalogTable wanted = Check(hive::ToCatalog(std::move(given)));
     if (wanted.row.kind != current.row.kind)
       Unsupported("change the kind of " + current.row.name.ToString(),

@@ -109,6 +109,10 @@ void TableLookups::get_table_req(hive::GetTableResult& result, const hive::GetTa
   // With the client of Hive 3 or 4, Spark's call is the same as that of a stream.
   if (IsTransactional(found.row.kind) && given.__isset.catName && caller_.reader() != Reader::kHive)
     hive::MakeSparkRefuse(result.table);
+  // Scripts set EXTERNAL to keep a managed table's files, and Hive reports only changed values.
+  // So it gets a spelling that no script has.
+  if (given.__isset.catName && found.row.properties.contains(hive::kImportedManagedProperty))
+    result.table.parameters["EXTERNAL"] = "tRUE";
   // Trino, which declares capabilities but no catalog, writes only to managed tables.
   if (hive::WasTranslated(found.row) && given.__isset.capabilities && !given.__isset.catName)
     result.table.tableType = "MANAGED_TABLE";
