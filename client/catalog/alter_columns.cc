@@ -56,9 +56,8 @@ absl::Status CheckCatalogAllows(const TableInfo& table, const ChangedColumns& ch
       if (FindColumn(schema, column) != nullptr) continue;
       return table::CannotAlter(
           table.name,
-          fmt::format("the constraint {} names `{}`; drop it with UpdateTable first",
-                      constraint.name,
-                      column));
+          fmt::format(
+              "the constraint {} names `{}`; drop that constraint first", constraint.name, column));
     }
   }
   return absl::OkStatus();

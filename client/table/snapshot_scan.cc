@@ -77,6 +77,8 @@ absl::Status SnapshotScan::Prepare(const TableName& name, const SnapshotScanOpti
   std::vector<std::string> inside;
   for (const auto& [partition, storage] : partitions_) {
     inside.push_back(partition);
+    if (storage.location.starts_with(table_.location + "/"))
+      inside.push_back(storage.location.substr(table_.location.size() + 1));
     const std::string usual = PartitionDirectory(table_.location, partition);
     if (storage.location.empty() || !fs_.Stat(usual).ok()) continue;
     on_warning_(Printable(usual + " is not read: the partition is at " + storage.location));

@@ -15,7 +15,6 @@
 namespace skep::hive {
 namespace {
 
-constexpr char kPurgeProperty[] = "external.table.purge";
 constexpr char kTranslatedProperty[] = "TRANSLATED_TO_EXTERNAL";
 constexpr char kSparkSchemaProperty[] = "spark.sql.sources.schema";
 constexpr size_t kLargeParameter = 32 << 10;

@@ -50,6 +50,14 @@ absl::Status RemoveLogged(fs::FileSystem& fs, Text directory) {
   return absl::IsNotFound(status) ? absl::OkStatus() : status;
 }
 
+// MSCK REPAIR fails on a directory that has no partition below it.
+void RemoveEmptyParents(fs::FileSystem& fs, const TableRow& table, Text directory) {
+  std::string parent = fs::ParentPath(directory);
+  while (parent != table.location && fs::IsInside(table.location, parent) &&
+         fs.RemoveEmptyDirectory(parent).ok())
+    parent = fs::ParentPath(parent);
+}
+
 // Why the files of a partition or table may not be removed; empty if they may. `listed` says
 // whether the catalog still has the partition.
 std::string_view ObstacleToRemoving(Caller& caller,
@@ -103,17 +111,19 @@ std::string VacantDirectory(Caller& caller, Text wanted, Vacancy vacancy) {
   const auto candidate = [&](int version) {
     return version == 0 ? wanted : fmt::format("{}.v{}", wanted, version);
   };
+  // There, a dropped table has left its files, and the daemon cannot look.
+  const bool outside = !IsInWarehouse(caller.environment(), wanted);
   for (int version = 0;; ++version) {
     const bool found = caller.Read([&](const state::State& state) {
       // If a table lies around them all, the caller gets the error that names it.
       if (!state.CheckFree({}, wanted + ".v0").ok()) return false;
-      while ((vacancy == Vacancy::kNeverUsed && state.IsRetired(candidate(version))) ||
+      while (((vacancy == Vacancy::kNeverUsed || outside) && state.IsRetired(candidate(version))) ||
              !state.CheckFree({}, candidate(version)).ok())
         ++version;
       return true;
     });
     if (!found) return wanted;
-    if (vacancy == Vacancy::kNoTable || !IsInWarehouse(caller.environment(), wanted) ||
+    if (vacancy == Vacancy::kNoTable || outside ||
         !caller.environment().fs.Stat(candidate(version)).ok())
       return candidate(version);
   }
@@ -150,25 +160,32 @@ void TableMove::MoveTo(Text target) {
   if (status.ok() && *moved) location_ = target;
 }
 
-void CheckMayMovePartition(Caller& caller, const TableRow& table, Text from, Text to) {
+void CheckMayMovePartition(Caller& caller,
+                           const TableRow& table,
+                           const StoredPartition& from,
+                           Text to) {
   const std::string target = PartitionDirectory(table.location, to);
-  std::string_view obstacle = ObstacleToRemoving(caller, table, {from}, true);
+  std::string_view obstacle = ObstacleToRemoving(caller, table, from, true);
   if (obstacle.empty()) obstacle = ObstacleToRemoving(caller, table, {to}, false);
   if (fs::IsObjectStore(target)) obstacle = "S3 cannot rename a directory";
   if (obstacle.empty() && caller.environment().fs.Stat(target).ok()) obstacle = "that exists";
   if (!obstacle.empty())
     Unsupported(
-        fmt::format("move {} to {}, because {}", from, fs::PrintableLocation(target), obstacle),
+        fmt::format(
+            "move {} to {}, because {}", from.name, fs::PrintableLocation(target), obstacle),
         "copy the partition's rows, and drop it");
 }
 
-bool MovePartition(Caller& caller, const TableRow& table, Text from, Text to) {
-  const std::optional<bool> moved = MoveLogged(caller.environment().fs,
-                                               PartitionDirectory(table.location, from),
-                                               PartitionDirectory(table.location, to));
+bool MovePartition(Caller& caller, const TableRow& table, const StoredPartition& from, Text to) {
+  fs::FileSystem& fs = caller.environment().fs;
+  const std::string source = PartitionDirectory(table.location, from.name, from.storage);
+  const std::optional<bool> moved = MoveLogged(fs, source, PartitionDirectory(table.location, to));
+  RemoveEmptyParents(fs, table, source);
   if (!moved)
-    Throw<hive::MetaException>(fmt::format(
-        "cannot tell whether {} has moved to {}; drop the one that has no directory", from, to));
+    Throw<hive::MetaException>(
+        fmt::format("cannot tell whether {} has moved to {}; drop the one that has no directory",
+                    from.name,
+                    to));
   return *moved;
 }
 
@@ -213,10 +230,7 @@ void RemoveDroppedPartition(Caller& caller,
     return LogKept(directory, obstacle);
   if (const absl::Status status = RemoveLogged(fs, directory); !status.ok())
     return LogKept(directory, MessageOf(status));
-  std::string parent = fs::ParentPath(directory);
-  while (parent != table.location && fs::IsInside(table.location, parent) &&
-         fs.RemoveEmptyDirectory(parent).ok())
-    parent = fs::ParentPath(parent);
+  RemoveEmptyParents(fs, table, directory);
 }
 
 void EmptyDirectory(Caller& caller, const TableRow& table, const StoredPartition& partition) {

@@ -44,9 +44,13 @@ class TableMove {
   std::string location_;
 };
 
-// These are for a partition at its default location. The second returns whether it has moved.
-void CheckMayMovePartition(Caller& caller, const TableRow& table, Text from, Text to);
-bool MovePartition(Caller& caller, const TableRow& table, Text from, Text to);
+// These move a partition to the default location of the name `to`. The second returns whether it
+// has moved.
+void CheckMayMovePartition(Caller& caller,
+                           const TableRow& table,
+                           const StoredPartition& from,
+                           Text to);
+bool MovePartition(Caller& caller, const TableRow& table, const StoredPartition& from, Text to);
 
 // Creates those that are in the warehouse.
 void CreateDirectories(Caller& caller, const Strings& directories);

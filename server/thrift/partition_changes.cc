@@ -11,6 +11,7 @@
 #include "server/state/errors.h"
 #include "server/thrift/directories.h"
 #include "server/thrift/table_partitions.h"
+#include "storage/base/text.h"
 #include "storage/fs/location.h"
 #include "storage/model/errors.h"
 #include "storage/table/source_errors.h"
@@ -29,6 +30,13 @@ void InBatches(const std::vector<Item>& all, const Work& work) {
 void StampPartition(hive::Partition& partition, int32_t now) {
   if (partition.createTime == 0) partition.createTime = now;
   partition.parameters.emplace("transient_lastDdlTime", std::to_string(now));
+}
+
+// Whether an engine would put a new partition of this name there. Spark keeps a column's capitals.
+bool IsAtUsualPlace(const TableRow& table, const StoredPartition& partition) {
+  Text location = partition.storage.location;
+  return location.empty() ||
+         AsciiEqualsIgnoreCase(location, PartitionDirectory(table.location, partition.name));
 }
 
 }  // namespace
@@ -142,9 +150,9 @@ void TablePartitions::Rename(Text name, hive::Partition partition) {
   if (!Find({new_name}).empty())
     Check(MakeError(ErrorReason::kAlreadyExists,
                     table_.name.ToString() + " has the partition " + new_name));
-  const bool moves = hive::WasTranslated(table_) && old[0].storage.location.empty();
+  const bool moves = hive::WasTranslated(table_) && IsAtUsualPlace(table_, old[0]);
   if (moves) {
-    CheckMayMovePartition(caller_, table_, name, new_name);
+    CheckMayMovePartition(caller_, table_, old[0], new_name);
     partition.sd.location.clear();
   } else if (partition.sd.location.empty()) {
     partition.sd.location = PartitionDirectory(table_.location, name, old[0].storage);
@@ -160,7 +168,7 @@ void TablePartitions::Rename(Text name, hive::Partition partition) {
   caller_.Call<v1::SetPartitionsResponse>(request);
   if (!moves) return;
   // Both names are listed meanwhile, so after a crash exactly one of them has the rows.
-  const bool moved = MovePartition(caller_, table_, name, new_name);
+  const bool moved = MovePartition(caller_, table_, old[0], new_name);
   Drop({moved ? name : new_name}, /*delete_data=*/false);
   if (!moved)
     Throw<hive::MetaException>("cannot move the directory of " + ObjectName(table_.name, name) +
@@ -234,12 +242,19 @@ void TablePartitions::Drop(const Strings& names, bool delete_data) {
                   "export the table first");
     return OverwriteAndCommit(names, /*drops=*/true);
   }
+  const bool purges = delete_data && hive::OwnsFiles(table_);
+  // The rows would return with the next write to the partition.
+  if (purges && !IsInWarehouse(caller_.environment(), table_.location))
+    Unsupported(
+        "delete the files of " + table_.name.ToString() + ", which is outside the warehouse",
+        "add its directory to warehouse.roots, or set external.table.purge=false and remove them "
+        "yourself");
   InBatches(Find(names), [&](std::span<const StoredPartition> batch) {
     v1::SetPartitionsRequest request;
     *request.mutable_table() = NameOf(table_.name);
     for (const StoredPartition& partition : batch) request.add_drop(partition.name);
     caller_.Call<v1::SetPartitionsResponse>(request);
-    if (!delete_data || !hive::OwnsFiles(table_)) return;
+    if (!purges) return;
     for (const StoredPartition& partition : batch)
       RemoveDroppedPartition(caller_, table_, partition);
   });

@@ -183,6 +183,40 @@ class ExternalFiles(CatalogTest):
         self.client.add_partition(partition_of(table, "new", write(self.location(name) / "p=new", "2,b\n")))
         self.assert_rows(name, [{"k": 1, "s": "a", "p": "old"}, {"k": 2, "s": "b", "p": "new"}])
 
+    def test_a_renamed_partition_leaves_no_empty_parent(self):
+        name = self.new_name()
+        partition = partition_of(self.define(text_table(name, keys="pq")), "1")
+        partition.values = ["1", "x"]
+        self.client.add_partition(partition)
+        partition.values = ["2", "x"]
+        self.client.rename_partition(*name.split("."), ["1", "x"], partition)
+        self.assertEqual([path.name for path in self.location(name).iterdir()], ["p=2"])
+
+    def test_partitions_that_spark_spells_with_capitals_move_too(self):
+        name, renamed = self.new_name(), self.new_name()
+        table = self.define(text_table(name, keys="p"))
+        for value in "ab":
+            partition = self.client.add_partition(partition_of(table, value, write(self.location(name) / f"P={value}", "1,x\n")))
+        partition.values = ["c"]
+        self.client.rename_partition(*name.split("."), ["b"], partition)
+        self.rename(name, renamed)
+        self.restart()
+        self.assertEqual(self.data_files(self.location(renamed)), ["P=a/000000_0", "p=c/000000_0"])
+        self.assert_rows(renamed, [{"k": 1, "s": "x", "p": value} for value in "ac"])
+        self.assertEqual(self.try_ctl("read", renamed, "-o", "csv").stderr, "")
+
+    def test_rows_dropped_outside_the_warehouse_do_not_return(self):
+        self.client.create_database(hive.Database("away", locationUri=f"file:{self.home}/away"))
+        places = set()
+        for _ in range(3):
+            table = self.define(text_table("away.t", keys="p"))
+            places.add(table.sd.location)
+            self.client.add_partition(partition_of(table, "a"))
+            self.assertRaisesRegex(hive.MetaException, "warehouse.roots", self.client.drop_partition, "away", "t", ["a"], True)
+            self.client.drop_table("away", "t", True)
+            self.restart()
+        self.assertEqual(len(places), 3)
+
     def test_partitions_keep_their_location_and_format_when_the_table_changes(self):
         name = self.new_name()
         table = self.define(text_table(name, keys="p", EXTERNAL="TRUE"))

@@ -127,7 +127,7 @@ absl::Status CheckKeyTypesMatch(const Registry& registry, const TableRow& altere
         return TableMayNot(altered.name,
                            "alter",
                            fmt::format("the foreign key {} of {} needs columns of the same type; "
-                                       "drop it with UpdateTable first",
+                                       "drop that constraint first",
                                        key.name,
                                        name.ToString()));
       }
@@ -174,11 +174,11 @@ absl::Status CheckConstrainedColumnsStay(const Registry& registry, const TableRo
   for (const TableConstraint& constraint : LiveConstraints(registry, table)) {
     for (const std::string& column : constraint.columns) {
       if (FindColumn(table.schema, column) != nullptr) continue;
-      return TableMayNot(table.name,
-                         "alter",
-                         fmt::format("the constraint {} names `{}`; drop it with UpdateTable first",
-                                     constraint.name,
-                                     column));
+      return TableMayNot(
+          table.name,
+          "alter",
+          fmt::format(
+              "the constraint {} names `{}`; drop that constraint first", constraint.name, column));
     }
   }
   return table.constraints.empty() ? absl::OkStatus() : CheckKeyTypesMatch(registry, table);

@@ -37,7 +37,7 @@ absl::Status State::BeginMove(TableId table, const std::string& target, Unit& un
   SKEP_RETURN_IF_ERROR(s.CheckNotSuspended(table));
   if (ForbidsCleanup(found->properties))
     return TableMayNot(found->name, "move", "it has NO_CLEANUP=true");
-  if (s.registry.UsersOf(found->location) != 1)
+  if (s.registry.UsersOf(found->location, table) > 0)
     return TableMayNot(found->name, "move", "other tables or partitions use its directory");
   SKEP_RETURN_IF_ERROR(CheckFree({}, target));
   TableRow row = *found;
@@ -53,6 +53,13 @@ void State::FinishMove(TableId table, bool moved, Unit& unit) {
   TableRow row = *found;
   if (moved) {
     s.retired.Retire(row, s.write_ids.AbortedOf(table), unit);
+    // Spark spells a partition's directory with the capitals of its column.
+    auto partitions = s.registry.Storage(table);
+    for (auto& [name, storage] : partitions) {
+      if (!IsInside(storage.location, row.location)) continue;
+      storage.location.replace(0, row.location.size(), row.moving_to);
+      s.registry.SetStorage(table, name, std::move(storage), unit);
+    }
     row.location = row.moving_to;
   }
   row.moving_to.clear();

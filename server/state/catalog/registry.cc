@@ -122,7 +122,7 @@ bool Registry::IsLeftBehind(const std::string& location) const {
   });
 }
 
-int Registry::UsersOf(const std::string& directory) const {
+int Registry::UsersOf(const std::string& directory, TableId except) const {
   constexpr int kEnough = 3;
   int users = 0;
   const auto count = [&](const auto& locations) {
@@ -130,12 +130,12 @@ int Registry::UsersOf(const std::string& directory) const {
          up = up.substr(0, up.rfind('/'))) {
       for (auto [it, end] = locations.equal_range(std::string(up)); it != end && users < kEnough;
            ++it)
-        ++users;
+        users += it->second == except ? 0 : 1;
     }
     for (auto it = locations.lower_bound(directory + "/");
          it != locations.end() && IsInside(it->first, directory) && users < kEnough;
          ++it)
-      ++users;
+      users += it->second == except ? 0 : 1;
   };
   count(locations_);
   count(shared_locations_);

@@ -59,8 +59,8 @@ class Registry {
   absl::Status CheckLocation(const TableName& name,
                              const std::string& location,
                              bool external) const;
-  // As State::UsersOf.
-  int UsersOf(const std::string& directory) const;
+  // As State::UsersOf, without the table `except` and its partitions.
+  int UsersOf(const std::string& directory, TableId except = {}) const;
   // The materialized views whose last rebuild read the table.
   std::vector<TableName> ViewsOf(TableId source) const;
   const std::map<TableName, TableId>& names() const { return names_; }

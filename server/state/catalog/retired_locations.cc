@@ -4,6 +4,8 @@
 #include <utility>
 #include <vector>
 
+#include "storage/model/storage_properties.h"
+
 namespace skep::state {
 namespace {
 
@@ -23,7 +25,8 @@ std::vector<int64_t> NewestIds(const IdSet& ids) {
 }  // namespace
 
 void RetiredLocations::Retire(const TableRow& table, const IdSet& aborted, Unit& unit) {
-  if (table.next_write_id == WriteId(1)) return;
+  const bool owned_files = !table.location.empty() && IsTrue(table.properties, kPurgeProperty);
+  if (table.next_write_id == WriteId(1) && !owned_files) return;
   Save({table.location, table.next_write_id, NewestIds(aborted), unit.seq()}, unit);
   if (rows_.size() <= kMaxLocations) return;
   const auto oldest =
