@@ -1,0 +1,14 @@
+# The interpreter for which deploy/setup-python.sh installed pyarrow and fastavro.
+set(Python_FIND_UNVERSIONED_NAMES FIRST)
+find_package(Python REQUIRED COMPONENTS Interpreter)
+set(environment "SKEPD=$<TARGET_FILE:skepd>" "SKEPCTL=$<TARGET_FILE:skepctl>" ${SKEP_TEST_ENVIRONMENT}
+                "PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/tables:${PROJECT_SOURCE_DIR}/build/deps/python")
+
+function(files_test name label)
+  add_test(NAME files_${name} COMMAND Python::Interpreter -B -m unittest ${ARGN}
+           WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}")
+  set_tests_properties(files_${name} PROPERTIES LABELS ${label} TIMEOUT 3600 ENVIRONMENT "${environment}")
+endfunction()
+
+files_test(formats e2e test_untidy.Recorded test_formats.Formats)
+files_test(hive interop test_untidy.Live test_formats.ReadByHive)
