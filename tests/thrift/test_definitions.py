@@ -56,6 +56,11 @@ class Definitions(CatalogTest):
         self.client.alter_table(*name.split("."), table)
         self.assertNotIn("spark.sql.sources.schema", self.get(name).parameters)
 
+    def test_the_fields_of_an_avro_table_are_those_of_its_schema(self):
+        schema = '{"type": "record", "name": "r", "fields": [{"name": "Id", "type": ["null", "long"]}]}'
+        name = self.create("dummy int", "--format", "avro", "--set", f"avro.schema.literal={schema}")
+        self.assertEqual([(field.name, field.type) for field in self.client.get_fields(*name.split("."))], [("id", "bigint")])
+
     def test_a_database_has_a_location_an_owner_and_functions(self):
         client, place = self.client, self.home / "warehouse/elsewhere"
         client.create_database(hive.Database("shop", "two\nlines", f"file:{place}", {"a": "b"}, "ann"))

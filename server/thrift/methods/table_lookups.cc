@@ -5,9 +5,13 @@
 #include <utility>
 
 #include "proto/hive/attachments.h"
+#include "proto/hive/table_conversion.h"
 #include "server/thrift/column_statistics.h"
+#include "server/thrift/directories.h"
 #include "server/thrift/filter/filter.h"
 #include "storage/base/text.h"
+#include "storage/format/avro/table_schema.h"
+#include "storage/fs/location.h"
 
 namespace skep::thrift {
 namespace {
@@ -145,8 +149,19 @@ void TableLookups::get_table_objects_by_name_req(hive::TableList& result,
 }
 
 hive::Table TableLookups::TableWithColumns(Text database, Text table) {
-  hive::Table found = hive::FromCatalog(WithMissingAs<hive::UnknownTableException>(
-      [&] { return caller_.GetTable(database, table); }));
+  const hive::CatalogTable stored =
+      WithMissingAs<hive::UnknownTableException>([&] { return caller_.GetTable(database, table); });
+  hive::Table found = hive::FromCatalog(stored);
+  // Trino asks because an Avro table's schema overrides its columns.
+  const TableRow& row = stored.row;
+  if (found.sd.serdeInfo.serializationLib.ends_with(".AvroSerDe") &&
+      format::HasOwnAvroSchema(row.properties)) {
+    const std::string file = format::AvroSchemaFile(row.properties, row.location);
+    if (file.empty() ||
+        IsInWarehouse(caller_.environment(), fs::NormalizeLocation(file).value_or("")))
+      found.sd.cols = hive::FieldsOf(
+          Check(format::LoadAvroColumns(caller_.environment().fs, row.properties, row.location)));
+  }
   if (found.sd.cols.empty())
     Unsupported("run the SerDe that defines the columns of " + found.tableName,
                 "declare them in the table");
