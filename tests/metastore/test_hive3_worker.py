@@ -105,7 +105,7 @@ class Failures(Hive3Test):
         super().setUp()
         self.directory = self.filled()
         self.inputs = names_in(self.directory)
-        self.id = self.request()
+        self.request_id = self.request()
 
     def before_install(self, action: Callable[[], object]) -> None:
         """Runs `action` while a worker waits with a finished output that has no name yet."""
@@ -137,7 +137,7 @@ class Failures(Hive3Test):
 
     def test_another_worker_takes_over_when_the_transaction_times_out(self) -> None:
         self.kill_before_install()
-        sql(f"UPDATE COMPACTION_QUEUE SET CQ_START = 2 * CQ_START WHERE CQ_ID = {self.id}")  # keeps Hive from doing it
+        sql(f"UPDATE COMPACTION_QUEUE SET CQ_START = 2 * CQ_START WHERE CQ_ID = {self.request_id}")  # keeps Hive from doing it
         self.start_worker()
         self.assert_compacted()
 
@@ -165,7 +165,7 @@ class Failures(Hive3Test):
 
     def test_nothing_is_installed_for_a_request_that_was_taken_back(self) -> None:
         self.before_install(lambda: sql("UPDATE COMPACTION_QUEUE SET CQ_WORKER_ID = 'hive-1', CQ_START = 2 * CQ_START "
-                                        f"WHERE CQ_ID = {self.id}"))
+                                        f"WHERE CQ_ID = {self.request_id}"))
         worker = self.start_worker()
         self.wait_for_log("taken from this worker")
         self.stop_worker(worker)
@@ -233,7 +233,7 @@ class Failures(Hive3Test):
     def test_the_database_of_another_metastore(self) -> None:
         other = Proxy(Serialized(MockMetastore()))
         self.addCleanup(other.close)
-        self.assert_takes_nothing(f"does not show request {self.id}", uri=other.uri)
+        self.assert_takes_nothing(f"does not show request {self.request_id}", uri=other.uri)
 
     def test_tls_verifies_the_authority_and_the_host(self) -> None:
         url, authority = self.url, os.environ["SKEP_DATABASE_TLS"]

@@ -14,7 +14,7 @@ ORC = "org.apache.hadoop.hive.ql.io.orc.Orc"
 # Thrift's exceptions are immutable, so unittest would crash while reporting one.
 for thrown in vars(hive).values():
     if isinstance(thrown, type) and issubclass(thrown, Exception):
-        thrown.__setattr__ = Exception.__setattr__
+        thrown.__setattr__ = Exception.__setattr__  # type: ignore[method-assign]
 
 
 def lock_request(txn, table, kind="SHARED_READ", operation="SELECT", dynamic=False):
