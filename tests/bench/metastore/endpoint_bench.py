@@ -12,6 +12,7 @@ import subprocess
 import sys
 import time
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 CASES = {"get_table": "Ratios.test_get_table", "partitions": "Ratios.test_partitions",
@@ -116,6 +117,17 @@ class Million(Benchmark):
         run_steps(self.port(), table, "filter:0:100", "filter:999900:1000000")
         print(f"1,000,000 partitions: added in {adding:.0f} s; start {restart:.1f} s (limit 15); peak memory "
               f"{peak:.2f} GiB while adding and {self.peak_gib():.2f} GiB after the start (limit 1.5)")
+        self.report_stalls(table)
+
+    def report_stalls(self, table: str) -> None:
+        client, longest = self.connect(), 0.0
+        with ThreadPoolExecutor() as pool:
+            listing = pool.submit(run_steps, self.port(), table, "filter:0:100000")
+            while not listing.done():
+                start = time.perf_counter()
+                client.commit_txn(hive.CommitTxnRequest(self.open(client)))
+                longest = max(longest, time.perf_counter() - start)
+        print(f"100,000 of them by filter: {listing.result()[0]:.1f} s; longest transaction meanwhile {longest * 1000:.0f} ms")
 
 
 class Drop(Benchmark):
