@@ -5,8 +5,6 @@ target_include_directories(skep_options INTERFACE "$<BUILD_INTERFACE:${CMAKE_SOU
 if(CMAKE_COMPILE_WARNING_AS_ERROR OR NOT SKEP_QUICK_BUILD)
   # Options structs are filled with designated initialisers: what is not named keeps its default.
   target_compile_options(skep_options INTERFACE -Wall -Wextra -Wno-missing-field-initializers)
-elseif(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-  target_compile_options(skep_options INTERFACE -ftrack-macro-expansion=0)
 endif()
 if(CMAKE_CXX_COMPILER_ID MATCHES "Clang")
   target_compile_options(skep_options INTERFACE -Wthread-safety)
