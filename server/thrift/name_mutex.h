@@ -17,24 +17,27 @@ class NameMutex {
    public:
     Lock(NameMutex& names, std::string name) : names_(names), name_(std::move(name)) {
       const absl::MutexLock lock(&names_.mutex_);
-      while (!names_.held_.insert(name_).second) names_.released_.Wait(&names_.mutex_);
+      names_.mutex_.Await(absl::Condition(this, &Lock::IsFree));
+      names_.held_.insert(name_);
     }
     ~Lock() {
       const absl::MutexLock lock(&names_.mutex_);
       names_.held_.erase(name_);
-      names_.released_.SignalAll();
     }
     Lock(const Lock&) = delete;
     Lock& operator=(const Lock&) = delete;
 
    private:
+    bool IsFree() const ABSL_SHARED_LOCKS_REQUIRED(names_.mutex_) {
+      return !names_.held_.contains(name_);
+    }
+
     NameMutex& names_;
     const std::string name_;
   };
 
  private:
   absl::Mutex mutex_;
-  absl::CondVar released_;
   std::set<std::string> held_ ABSL_GUARDED_BY(mutex_);
 };
 
