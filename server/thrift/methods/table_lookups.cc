@@ -115,8 +115,7 @@ void TableLookups::get_table_req(hive::GetTableResult& result, const hive::GetTa
     hive::MakeSparkRefuse(result.table);
   // Scripts set EXTERNAL to keep a managed table's files, and Hive reports only changed values.
   // So it gets a spelling that no script has.
-  if (caller_.reader() == Reader::kHive &&
-      found.row.properties.contains(hive::kImportedManagedProperty))
+  if (given.__isset.catName && found.row.properties.contains(hive::kImportedManagedProperty))
     result.table.parameters["EXTERNAL"] = "tRUE";
   // Trino, which declares capabilities but no catalog, writes only to managed tables.
   if (hive::WasTranslated(found.row) && given.__isset.capabilities && !given.__isset.catName)
