@@ -11,11 +11,33 @@
 #include <gssapi/gssapi_krb5.h>
 #include <thrift/transport/TVirtualTransport.h>
 
+#include "storage/base/shared_library.h"
+
 namespace skep::hive {
 namespace {
 
 using apache::thrift::transport::TTransport;
 using apache::thrift::transport::TTransportException;
+
+constinit SharedLibrary gssapi("libgssapi_krb5.so.2", "gss_acquire_cred_from");
+SKEP_LIBRARY_FUNCTION(gssapi, gss_accept_sec_context);
+SKEP_LIBRARY_FUNCTION(gssapi, gss_acquire_cred_from);
+SKEP_LIBRARY_FUNCTION(gssapi, gss_delete_sec_context);
+SKEP_LIBRARY_FUNCTION(gssapi, gss_display_name);
+SKEP_LIBRARY_FUNCTION(gssapi, gss_display_status);
+SKEP_LIBRARY_FUNCTION(gssapi, gss_import_name);
+SKEP_LIBRARY_FUNCTION(gssapi, gss_init_sec_context);
+SKEP_LIBRARY_FUNCTION(gssapi, gss_inquire_context);
+SKEP_LIBRARY_FUNCTION(gssapi, gss_release_buffer);
+SKEP_LIBRARY_FUNCTION(gssapi, gss_release_cred);
+SKEP_LIBRARY_FUNCTION(gssapi, gss_release_name);
+SKEP_LIBRARY_FUNCTION(gssapi, gss_unwrap);
+SKEP_LIBRARY_FUNCTION(gssapi, gss_wrap);
+
+template <class T>
+T GssConstant(const char* name) {
+  return *static_cast<const T*>(gssapi.Find(name));
+}
 
 // The first byte of a negotiation message.
 enum class SaslStatus : uint8_t { kStart = 1, kOk = 2, kBad = 3, kError = 4, kComplete = 5 };
@@ -60,7 +82,10 @@ void CheckGss(OM_uint32 major, OM_uint32 minor, const std::string& action) {
 class KerberosTransport : public apache::thrift::transport::TVirtualTransport<KerberosTransport> {
  public:
   explicit KerberosTransport(std::shared_ptr<TTransport> inner, uint32_t max_frame = 0)
-      : inner_(std::move(inner)), max_frame_(max_frame) {}
+      : inner_(std::move(inner)), max_frame_(max_frame) {
+    if (const absl::Status loaded = gssapi.Load(); !loaded.ok())
+      throw TTransportException(std::string(loaded.message()));
+  }
   ~KerberosTransport() override {
     OM_uint32 minor = 0;
     gss_delete_sec_context(&minor, &context_, GSS_C_NO_BUFFER);
@@ -146,7 +171,8 @@ class KerberosTransport : public apache::thrift::transport::TVirtualTransport<Ke
     OM_uint32 minor = 0;
     gss_buffer_desc name = BufferOf(principal);
     gss_name_t server = GSS_C_NO_NAME;
-    OM_uint32 major = gss_import_name(&minor, &name, GSS_KRB5_NT_PRINCIPAL_NAME, &server);
+    OM_uint32 major =
+        gss_import_name(&minor, &name, GssConstant<gss_OID>("GSS_KRB5_NT_PRINCIPAL_NAME"), &server);
     CheckGss(major, minor, "parse the principal " + principal);
     const absl::Cleanup release = [&] { gss_release_name(&minor, &server); };
     Send(SaslStatus::kStart, "GSSAPI");
@@ -157,7 +183,7 @@ class KerberosTransport : public apache::thrift::transport::TVirtualTransport<Ke
                                    credentials_,
                                    &context_,
                                    server,
-                                   const_cast<gss_OID>(gss_mech_krb5),
+                                   GssConstant<gss_OID>("gss_mech_krb5"),
                                    GSS_C_MUTUAL_FLAG | GSS_C_SEQUENCE_FLAG | GSS_C_REPLAY_FLAG |
                                        GSS_C_INTEG_FLAG | GSS_C_CONF_FLAG,
                                    GSS_C_INDEFINITE,
@@ -179,7 +205,7 @@ class KerberosTransport : public apache::thrift::transport::TVirtualTransport<Ke
     const OM_uint32 major = gss_acquire_cred_from(&minor,
                                                   GSS_C_NO_NAME,
                                                   GSS_C_INDEFINITE,
-                                                  const_cast<gss_OID_set>(gss_mech_set_krb5),
+                                                  GssConstant<gss_OID_set>("gss_mech_set_krb5"),
                                                   usage,
                                                   store,
                                                   &credentials_,

@@ -57,6 +57,23 @@ std::optional<double> ParseDouble(std::string_view text) {
   return value;
 }
 
+std::optional<int64_t> ParseByteSize(std::string_view text) {
+  text = TrimBlanks(text);
+  const size_t digits = std::min(text.find_first_not_of("0123456789."), text.size());
+  const std::optional<double> number = ParseDouble(text.substr(0, digits));
+  const std::string unit = AsciiLower(TrimBlanks(text.substr(digits)));
+  if (!number) return std::nullopt;
+  double bytes = *number;
+  if (!unit.empty() && unit != "b" && unit != "bytes") {
+    const size_t prefix = std::string_view("kmgtp").find(unit[0]);
+    const std::string rest = unit.substr(1);
+    if (prefix == std::string_view::npos || (!rest.empty() && rest != "b" && rest != "ib"))
+      return std::nullopt;
+    for (size_t i = 0; i <= prefix; ++i) bytes *= rest == "ib" ? 1024 : 1000;
+  }
+  return bytes < 0x1p63 ? static_cast<int64_t>(bytes) : INT64_MAX;
+}
+
 std::string AsciiLower(std::string_view text) { return absl::AsciiStrToLower(ToAbsl(text)); }
 
 bool AsciiEqualsIgnoreCase(std::string_view a, std::string_view b) {
@@ -81,10 +98,10 @@ std::string JoinText(std::span<const std::string> parts, std::string_view separa
 }
 
 std::string_view TrimBlanks(std::string_view text) {
-  constexpr std::string_view kBlanks = " \t\r\n";
-  const size_t first = text.find_first_not_of(kBlanks);
-  if (first == std::string_view::npos) return {};
-  return text.substr(first, text.find_last_not_of(kBlanks) - first + 1);
+  const auto is_blank = [](char c) { return c == ' ' || c == '\t' || c == '\r' || c == '\n'; };
+  while (!text.empty() && is_blank(text.front())) text.remove_prefix(1);
+  while (!text.empty() && is_blank(text.back())) text.remove_suffix(1);
+  return text;
 }
 
 std::string_view WithoutByteOrderMark(std::string_view utf8) {

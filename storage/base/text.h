@@ -15,6 +15,8 @@ namespace skep {
 // The whole of `text` as a decimal number: no sign unless negative, no blanks, no overflow.
 std::optional<int64_t> ParseInt64(std::string_view text);
 std::optional<double> ParseDouble(std::string_view text);
+// "0", "500MB", "1.5 GiB" or "2g", in any case. KB counts in thousands and KiB in 1024s.
+std::optional<int64_t> ParseByteSize(std::string_view text);
 
 // ASCII only: names are compared as Hive compares them.
 std::string AsciiLower(std::string_view text);

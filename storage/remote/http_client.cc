@@ -9,8 +9,28 @@
 #include <curl/curl.h>
 #include <fmt/format.h>
 
+#include "storage/base/shared_library.h"
+#include "storage/base/text.h"
+
 namespace skep::fs::remote {
 namespace {
+
+// These are macros too, which check their arguments.
+#undef curl_easy_getinfo
+#undef curl_easy_setopt
+
+constinit SharedLibrary curl_library("libcurl.so.4", "curl_easy_nextheader");
+SKEP_LIBRARY_FUNCTION(curl_library, curl_easy_cleanup);
+SKEP_LIBRARY_FUNCTION(curl_library, curl_easy_getinfo);
+SKEP_LIBRARY_FUNCTION(curl_library, curl_easy_init);
+SKEP_LIBRARY_FUNCTION(curl_library, curl_easy_nextheader);
+SKEP_LIBRARY_FUNCTION(curl_library, curl_easy_perform);
+SKEP_LIBRARY_FUNCTION(curl_library, curl_easy_reset);
+SKEP_LIBRARY_FUNCTION(curl_library, curl_easy_setopt);
+SKEP_LIBRARY_FUNCTION(curl_library, curl_easy_strerror);
+SKEP_LIBRARY_FUNCTION(curl_library, curl_global_init);
+SKEP_LIBRARY_FUNCTION(curl_library, curl_slist_append);
+SKEP_LIBRARY_FUNCTION(curl_library, curl_slist_free_all);
 
 using CurlLong = long;  // NOLINT(google-runtime-int): libcurl's type for options
 
@@ -130,7 +150,7 @@ class Transfer {
   CURL* const curl_;
   const HttpRequest& request_;
   std::string_view unsent_;
-  std::unique_ptr<curl_slist, void (*)(curl_slist*)> headers_{nullptr, curl_slist_free_all};
+  std::unique_ptr<curl_slist, void (*)(curl_slist*)> headers_{nullptr, curl_slist_free_all.get()};
   std::array<char, CURL_ERROR_SIZE> error_{};
   HttpResponse response_;
 };
@@ -159,6 +179,8 @@ void* HttpClient::TakeHandle() {
 }
 
 HttpResponse HttpClient::Send(const HttpRequest& request) {
+  if (const absl::Status loaded = curl_library.Load(); !loaded.ok())
+    return {.error = MessageOf(loaded)};
   CURL* const curl = TakeHandle();
   if (curl == nullptr) return {.error = "libcurl cannot be initialized"};
   if (!ca_file_.empty()) curl_easy_setopt(curl, CURLOPT_CAINFO, ca_file_.c_str());

@@ -1,0 +1,31 @@
+#include "storage/base/shared_library.h"
+
+#include <dlfcn.h>
+
+#include <string>
+
+#include "storage/base/check.h"
+
+namespace skep {
+
+absl::Status SharedLibrary::Load() {
+  const std::lock_guard lock(mutex_);
+  if (loaded_) return absl::OkStatus();
+  if (::dlsym(RTLD_DEFAULT, symbol_) != nullptr) {
+    handle_ = RTLD_DEFAULT;
+  } else if (handle_ = ::dlopen(file_, RTLD_LAZY | RTLD_LOCAL); handle_ == nullptr) {
+    return absl::FailedPreconditionError(std::string("cannot load ") + ::dlerror() +
+                                         "; install Skep again");
+  }
+  loaded_ = true;
+  return absl::OkStatus();
+}
+
+void* SharedLibrary::Find(const char* name) {
+  const std::lock_guard lock(mutex_);
+  void* const address = loaded_ ? ::dlsym(handle_, name) : nullptr;
+  SKEP_CHECK(address != nullptr);
+  return address;
+}
+
+}  // namespace skep
