@@ -19,7 +19,7 @@ target_link_libraries(skep_orc_proto PUBLIC protobuf::libprotobuf)
 skep_module(storage_format PROFILE arrow SOURCES *.cc */*.cc orc/*/*.cc
   # The loops of the decoders gain a third from being vectorised.
   VECTORIZED orc/encoding/bit_unpack.cc orc/encoding/rle.cc orc/read/read_decimals.cc orc/read/read_numbers.cc
-             orc/read/read_text.cc orc/read/read_timestamps.cc orc/read/spread.cc
+             orc/read/read_text.cc orc/read/read_timestamps.cc orc/read/spread.cc compare_values.cc
   PUBLIC skep::storage_base skep::storage_model skep::storage_fs skep::arrow
   PRIVATE skep::orc_proto skep::parquet PkgConfig::lzma absl::cleanup absl::strings absl::time fmt::fmt
           nlohmann_json::nlohmann_json ZLIB::ZLIB PkgConfig::libdeflate PkgConfig::zstd PkgConfig::lz4 Snappy::snappy)

@@ -1,15 +1,19 @@
 #include "storage/format/convert_scalar.h"
 
+#include <cstring>
 #include <limits>
 #include <optional>
 #include <type_traits>
+#include <vector>
 
+#include <arrow/array/util.h>
 #include <arrow/builder.h>
 #include <arrow/util/decimal.h>
 
 #include "storage/base/status_macros.h"
 #include "storage/format/arrow_status.h"
 #include "storage/format/json_text.h"
+#include "storage/format/orc/encoding/decimal_text.h"
 #include "storage/format/retype.h"
 #include "storage/format/timestamp_type.h"
 #include "storage/model/errors.h"
@@ -64,6 +68,7 @@ template <class Builder>
 absl::StatusOr<ArrayPtr> Integers(const ArrayPtr& array, const HiveType& to, FailurePlace* place) {
   using Value = typename Builder::value_type;
   if (!arrow::is_integer(array->type_id())) return Unfit(*array->type(), to);
+  if (array->type_id() == Builder::TypeClass::type_id) return array;
   Builder builder;
   SKEP_RETURN_IF_ERROR(FromArrow(builder.Reserve(array->length())));
   for (int64_t i = 0; i < array->length(); ++i) {
@@ -124,9 +129,24 @@ absl::StatusOr<ArrayPtr> Bytes(const ArrayPtr& array, const HiveType& to, Failur
   return FromArrow(builder.Finish());
 }
 
+// Whether all values lie in [low, high], the unused ones of nulls too.
+template <class T>
+bool AllWithin(const arrow::Array& array, T low, T high) {
+  const auto* values = array.data()->GetValues<uint8_t>(1, array.offset() * sizeof(T));
+  bool outside = false;
+  for (int64_t i = 0; i < array.length(); ++i) {
+    T value;
+    std::memcpy(&value, values + i * sizeof(T), sizeof(T));
+    outside |= value < low || value > high;
+  }
+  return !outside;
+}
+
 absl::StatusOr<ArrayPtr> Decimals(const ArrayPtr& array, const HiveType& to, FailurePlace* place) {
   if (array->type_id() != arrow::Type::DECIMAL128) return Unfit(*array->type(), to);
   const int32_t scale = static_cast<const arrow::DecimalType&>(*array->type()).scale();
+  const __int128 most = orc::LargestDecimal(to.precision);
+  if (scale == to.scale && AllWithin(*array, -most, most)) return array;
   const auto& decimals = static_cast<const arrow::Decimal128Array&>(*array);
   arrow::Decimal128Builder builder(arrow::decimal128(to.precision, to.scale));
   for (int64_t i = 0; i < array->length(); ++i) {
@@ -149,6 +169,8 @@ absl::StatusOr<ArrayPtr> Dates(const ArrayPtr& array, const HiveType& to, Failur
   if (array->type_id() != arrow::Type::DATE32 && array->type_id() != arrow::Type::DATE64) {
     return Unfit(*array->type(), to);
   }
+  if (array->type_id() == arrow::Type::DATE32 && AllWithin<int32_t>(*array, kMinDay, kMaxDay))
+    return array;
   arrow::Date32Builder builder;
   for (int64_t i = 0; i < array->length(); ++i) {
     if (array->IsNull(i)) {
@@ -217,19 +239,28 @@ absl::StatusOr<ArrayPtr> Timestamps(const ArrayPtr& array,
     return Unfit(*array->type(), to);
   }
   const TimeSource source(array);
-  auto us = std::make_shared<arrow::TimestampBuilder>(arrow::timestamp(arrow::TimeUnit::MICRO),
-                                                      arrow::default_memory_pool());
-  auto sub = std::make_shared<arrow::Int16Builder>();
-  arrow::StructBuilder builder(TimestampStorage(), arrow::default_memory_pool(), {us, sub});
-  for (int64_t i = 0; i < array->length(); ++i) {
-    const bool null = array->IsNull(i);
-    const std::optional<WallTime> time = null ? WallTime{} : source.At(i);
+  const int64_t length = array->length();
+  const int64_t nulls = array->null_count();
+  std::vector<int64_t> us(length);
+  std::vector<int16_t> sub(length);
+  for (int64_t i = 0; i < length; ++i) {
+    if (nulls > 0 && array->IsNull(i)) continue;
+    const std::optional<WallTime> time = source.At(i);
     if (!time) return OutOfRange(place, i, "a timestamp outside of the years 1 to 9999", to);
-    SKEP_RETURN_IF_ERROR(FromArrow(us->Append(time->us)));
-    SKEP_RETURN_IF_ERROR(FromArrow(sub->Append(time->sub)));
-    SKEP_RETURN_IF_ERROR(FromArrow(builder.Append(!null)));
+    us[i] = time->us;
+    sub[i] = time->sub;
   }
-  return FromArrow(builder.Finish());
+  const auto child = [&](int index, auto& values) {
+    return arrow::ArrayData::Make(TimestampStorage()->field(index)->type(),
+                                  length,
+                                  {nullptr, arrow::Buffer::FromVector(std::move(values))},
+                                  0);
+  };
+  return arrow::MakeArray(arrow::ArrayData::Make(TimestampStorage(),
+                                                 length,
+                                                 {nulls > 0 ? array->null_bitmap() : nullptr},
+                                                 {child(0, us), child(1, sub)},
+                                                 nulls));
 }
 
 bool IsText(arrow::Type::type id) {

@@ -50,12 +50,13 @@ class OpaqueFormat final : public DataFormat {
 
 absl::StatusOr<std::unique_ptr<DataFormat>> MakeDataFormat(fs::FileSystem& fs,
                                                            FileFormat format,
-                                                           const Properties& properties) {
+                                                           const Properties& properties,
+                                                           uint64_t write_memory) {
   switch (format) {
     case FileFormat::kOrc:
-      return MakeOrcFormat(fs, properties);
+      return MakeOrcFormat(fs, properties, write_memory);
     case FileFormat::kParquet:
-      return MakeParquetFormat(fs, properties);
+      return MakeParquetFormat(fs, properties, write_memory);
     case FileFormat::kAvro:
       return MakeAvroFormat(fs, properties);
     case FileFormat::kText:

@@ -21,7 +21,7 @@ namespace skep::format {
 using BatchPtr = std::shared_ptr<arrow::RecordBatch>;
 
 inline constexpr int64_t kReadBatchRows = 16384;
-// What the open files of one statement may buffer, however many partitions it writes to.
+// What the open files of one statement may buffer by default, however many partitions it writes to.
 inline constexpr uint64_t kWriteMemory = 256 << 20;
 
 // Thread-compatible.
@@ -79,7 +79,8 @@ class DataFormat {
 // kNotSupported and merges nothing. Errors: kInvalidRequest for a bad property value.
 absl::StatusOr<std::unique_ptr<DataFormat>> MakeDataFormat(fs::FileSystem& fs,
                                                            FileFormat format,
-                                                           const Properties& properties);
+                                                           const Properties& properties,
+                                                           uint64_t write_memory = kWriteMemory);
 
 // The format that a file's first bytes show: kText if there is no known signature.
 FileFormat DetectFormat(std::string_view first_bytes);

@@ -2,19 +2,18 @@
 
 #include <algorithm>
 #include <cmath>
+#include <cstring>
 #include <numeric>
 #include <optional>
 #include <set>
 
 #include <arrow/array.h>
-#include <arrow/builder.h>
+#include <arrow/buffer.h>
 #include <arrow/record_batch.h>
-#include <arrow/util/decimal.h>
 
 #include "storage/base/status_macros.h"
-#include "storage/format/arrow_status.h"
-#include "storage/format/literal.h"
-#include "storage/format/timestamp_type.h"
+#include "storage/base/vectorized.h"
+#include "storage/format/compare_values.h"
 #include "storage/model/errors.h"
 
 namespace skep::format {
@@ -25,117 +24,22 @@ namespace {
 enum Truth : int8_t { kFalse = 0, kUnknown = 1, kTrue = 2 };
 using Truths = std::vector<int8_t>;
 
-Truth TruthOf(bool value) { return value ? kTrue : kFalse; }
-
-// How a value stands to a literal; nullopt: neither (NaN).
-using Order = std::optional<int>;
-
-template <class T>
-Order Compare(const T& a, const T& b) {
-  return a < b ? -1 : b < a ? 1 : 0;
+// Makes `a` the OR or the AND of both.
+SKEP_VECTORIZED void Combine(bool is_or, const Truths& b, Truths& a) {
+  const int8_t* const from = b.data();
+  int8_t* const to = a.data();
+  for (size_t i = 0, rows = a.size(); i < rows; ++i)
+    to[i] = is_or ? std::max(to[i], from[i]) : std::min(to[i], from[i]);
 }
 
-Order CompareDoubles(double a, double b) {
-  if (std::isnan(a) || std::isnan(b)) return std::nullopt;
-  return Compare(a, b);
+Orders OrdersThatSatisfy(PredicateOp op) {
+  return {.less = op == PredicateOp::kLt || op == PredicateOp::kLe || op == PredicateOp::kNotEq,
+          .equal = op != PredicateOp::kLt && op != PredicateOp::kGt && op != PredicateOp::kNotEq,
+          .greater = op == PredicateOp::kGt || op == PredicateOp::kGe || op == PredicateOp::kNotEq,
+          .unordered = op == PredicateOp::kNotEq};
 }
 
-Order CompareDecimals(const arrow::Decimal128& value, const DecimalLiteral& literal) {
-  if (literal.above) return value <= literal.floor ? -1 : 1;
-  return Compare(value, literal.floor);
-}
-
-template <class ArrayType>
-const ArrayType& As(const arrow::Array& array) {
-  return static_cast<const ArrayType&>(array);
-}
-
-std::string_view WithoutTrailingBlanks(std::string_view text) {
-  return text.substr(0, text.find_last_not_of(' ') + 1);
-}
-
-// One column of a batch, ready to be compared row by row.
-class Values {
- public:
-  Values(const arrow::Array& array, TypeKind kind) : array_(array), kind_(kind) {
-    if (kind == TypeKind::kTimestamp || kind == TypeKind::kTimestampLocalTz) times_.emplace(array);
-  }
-
-  bool IsNull(int64_t i) const { return array_.IsNull(i); }
-
-  Order CompareTo(int64_t i, const Literal& literal) const {
-    switch (kind_) {
-      case TypeKind::kBoolean:
-        return Compare<int>(As<arrow::BooleanArray>(array_).Value(i), std::get<bool>(literal));
-      case TypeKind::kTinyint:
-        return Compare<int64_t>(As<arrow::Int8Array>(array_).Value(i), std::get<int64_t>(literal));
-      case TypeKind::kSmallint:
-        return Compare<int64_t>(As<arrow::Int16Array>(array_).Value(i), std::get<int64_t>(literal));
-      case TypeKind::kInt:
-        return Compare<int64_t>(As<arrow::Int32Array>(array_).Value(i), std::get<int64_t>(literal));
-      case TypeKind::kBigint:
-        return Compare<int64_t>(As<arrow::Int64Array>(array_).Value(i), std::get<int64_t>(literal));
-      case TypeKind::kFloat:
-        return CompareDoubles(As<arrow::FloatArray>(array_).Value(i), std::get<double>(literal));
-      case TypeKind::kDouble:
-        return CompareDoubles(As<arrow::DoubleArray>(array_).Value(i), std::get<double>(literal));
-      case TypeKind::kChar:
-        return Compare<std::string_view>(
-            WithoutTrailingBlanks(As<arrow::BinaryArray>(array_).GetView(i)),
-            std::get<std::string>(literal));
-      case TypeKind::kDate:
-        return Compare(As<arrow::Date32Array>(array_).Value(i),
-                       std::get<DateLiteral>(literal).days);
-      case TypeKind::kTimestamp:
-      case TypeKind::kTimestampLocalTz:
-        return Compare(times_->At(i), std::get<WallTime>(literal));
-      case TypeKind::kDecimal:
-        return CompareDecimals(arrow::Decimal128(As<arrow::Decimal128Array>(array_).GetValue(i)),
-                               std::get<DecimalLiteral>(literal));
-      default:
-        return Compare<std::string_view>(As<arrow::BinaryArray>(array_).GetView(i),
-                                         std::get<std::string>(literal));
-    }
-  }
-
- private:
-  const arrow::Array& array_;
-  TypeKind kind_;
-  std::optional<TimestampReader> times_;
-};
-
-// What comparing any value of a range to a literal can give. A set, never too small.
-struct Orders {
-  bool less = false, equal = false, greater = false, unordered = false;
-
-  bool AnyBut(bool Orders::*one) const {
-    Orders others = *this;
-    others.*one = false;
-    return others.less || others.equal || others.greater || others.unordered;
-  }
-};
-
-Order CompareLiterals(const Literal& bound, const Literal& literal) {
-  if (const auto* value = std::get_if<DecimalLiteral>(&bound)) {
-    return CompareDecimals(value->floor, std::get<DecimalLiteral>(literal));
-  }
-  return std::visit(
-      [&](const auto& value) -> Order {
-        using T = std::decay_t<decltype(value)>;
-        const T& other = std::get<T>(literal);
-        if constexpr (std::is_same_v<T, double>) {
-          return CompareDoubles(value, other);
-        } else if constexpr (std::is_same_v<T, DateLiteral>) {
-          return Compare(value.days, other.days);
-        } else if constexpr (std::is_same_v<T, DecimalLiteral>) {
-          return std::nullopt;  // above
-        } else {
-          return Compare(value, other);
-        }
-      },
-      bound);
-}
-
+// What comparing any value of a range to a literal can give; never too few orders.
 // `equality`: whether it matters if the value itself can be there, which may have to be read.
 Orders OrdersOf(const ColumnRange& range, const Literal& literal, bool equality) {
   Orders orders;
@@ -278,36 +182,22 @@ struct BoundPredicate::Node {
     for (const auto& child : children) child->Collect(names);
   }
 
-  Truth Leaf(const Values& values, int64_t i) const {
-    const bool null = values.IsNull(i);
-    if (op == PredicateOp::kIsNull || (op == PredicateOp::kNullSafeEq && literals.empty())) {
-      return TruthOf(null);
+  Truths Leaf(const arrow::Array& array) const {
+    const bool tests_null = literals.empty();
+    const bool between = op == PredicateOp::kBetween;
+    Truths out(array.length(), between ? 1 : 0);
+    for (const Literal& literal : literals) {
+      const PredicateOp side = &literal == literals.data() ? PredicateOp::kGe : PredicateOp::kLe;
+      const Orders wanted = OrdersThatSatisfy(between ? side : op);
+      Combine(!between, CompareValues(array, type.kind, literal, wanted), out);
     }
-    if (null) return op == PredicateOp::kNullSafeEq ? kFalse : kUnknown;
-    const Order order = values.CompareTo(i, literals[0]);
-    switch (op) {
-      case PredicateOp::kEq:
-      case PredicateOp::kNullSafeEq:
-        return TruthOf(order == 0);
-      case PredicateOp::kNotEq:
-        return TruthOf(order != 0);
-      case PredicateOp::kLt:
-        return TruthOf(order && *order < 0);
-      case PredicateOp::kLe:
-        return TruthOf(order && *order <= 0);
-      case PredicateOp::kGt:
-        return TruthOf(order && *order > 0);
-      case PredicateOp::kGe:
-        return TruthOf(order && *order >= 0);
-      case PredicateOp::kBetween: {
-        const Order high = values.CompareTo(i, literals[1]);
-        return TruthOf(order && *order >= 0 && high && *high <= 0);
-      }
-      default:  // kIn
-        return TruthOf(std::any_of(literals.begin(), literals.end(), [&](const Literal& literal) {
-          return values.CompareTo(i, literal) == 0;
-        }));
+    for (int8_t& truth : out) truth *= kTrue;
+    if (array.null_count() == 0) return out;
+    const Truth of_null = tests_null ? kTrue : op == PredicateOp::kNullSafeEq ? kFalse : kUnknown;
+    for (int64_t row = 0; row < array.length(); ++row) {
+      if (array.IsNull(row)) out[row] = of_null;
     }
+    return out;
   }
 
   // Which truths a row of these ranges can have, as a set of 1 << Truth.
@@ -394,17 +284,12 @@ struct BoundPredicate::Node {
       if (array == nullptr) {
         return MakeError(ErrorReason::kInternal, "the batch lacks column " + column);
       }
-      const Values values(*array, type.kind);
-      Truths out(rows);
-      for (size_t i = 0; i < rows; ++i) out[i] = Leaf(values, static_cast<int64_t>(i));
-      return out;
+      return Leaf(*array);
     }
     Truths out(rows, op == PredicateOp::kOr ? kFalse : kTrue);
     for (const auto& child : children) {
       SKEP_ASSIGN_OR_RETURN(const Truths below, child->Evaluate(batch));
-      for (size_t i = 0; i < rows; ++i) {
-        out[i] = op == PredicateOp::kOr ? std::max(out[i], below[i]) : std::min(out[i], below[i]);
-      }
+      Combine(op == PredicateOp::kOr, below, out);
     }
     if (op == PredicateOp::kNot) {
       for (int8_t& truth : out) truth = static_cast<int8_t>(kTrue - truth);
@@ -426,13 +311,17 @@ absl::StatusOr<BoundPredicate> BoundPredicate::Bind(const Predicate& predicate,
 
 absl::StatusOr<std::shared_ptr<arrow::BooleanArray>> BoundPredicate::Evaluate(
     const arrow::RecordBatch& batch) const {
-  SKEP_ASSIGN_OR_RETURN(const Truths truths, root_->Evaluate(batch));
-  arrow::BooleanBuilder builder;
-  SKEP_RETURN_IF_ERROR(FromArrow(builder.Reserve(batch.num_rows())));
-  for (const int8_t truth : truths) builder.UnsafeAppend(truth == kTrue);
-  std::shared_ptr<arrow::BooleanArray> out;
-  SKEP_RETURN_IF_ERROR(FromArrow(builder.Finish(&out)));
-  return out;
+  SKEP_ASSIGN_OR_RETURN(Truths truths, root_->Evaluate(batch));
+  std::vector<uint8_t> bits((truths.size() + 7) / 8);
+  truths.resize(8 * bits.size());
+  for (size_t i = 0; i < bits.size(); ++i) {
+    uint64_t eight = 0;
+    std::memcpy(&eight, &truths[8 * i], sizeof(eight));
+    // Takes the bit that only kTrue has from each byte; the product moves bit 8i to bit 56 + i.
+    bits[i] = static_cast<uint8_t>((eight >> 1 & 0x0101010101010101U) * 0x0102040810204080U >> 56);
+  }
+  return std::make_shared<arrow::BooleanArray>(batch.num_rows(),
+                                               arrow::Buffer::FromVector(std::move(bits)));
 }
 
 bool BoundPredicate::MayMatch(const RangeOfColumn& range_of) const {

@@ -72,6 +72,27 @@ std::optional<ScaledNumber> ScaleDigits(std::string_view digits, int64_t scale) 
   return number;
 }
 
+// ScaleDigits for the usual number, which fits 64 bits and loses no digit; nullopt for any other.
+std::optional<uint64_t> ScaleFewDigits(std::string_view digits, int32_t scale) {
+  constexpr int64_t kDigitsOf64Bits = 19;
+  if (digits.empty() || digits == "." || std::ssize(digits) + scale > kDigitsOf64Bits)
+    return std::nullopt;
+  uint64_t magnitude = 0;
+  int64_t fraction = -1;  // digits after the point
+  for (size_t i = 0; i < digits.size(); ++i) {
+    if (const unsigned digit = digits[i] - '0'; digit <= 9) {
+      magnitude = magnitude * 10 + digit;
+    } else if (digits[i] == '.' && fraction < 0) {
+      fraction = static_cast<int64_t>(digits.size() - i - 1);
+    } else {
+      return std::nullopt;
+    }
+  }
+  const int64_t missing = scale - std::max<int64_t>(fraction, 0);
+  if (missing < 0) return std::nullopt;
+  return magnitude * static_cast<uint64_t>(kPowersOfTen[missing]);
+}
+
 // As Java's Double.parseDouble.
 template <class Number>
 std::optional<Number> ParseJavaFloating(std::string_view text) {
@@ -193,6 +214,8 @@ std::optional<ScaledNumber> ParseScaledNumber(std::string_view text,
   const bool plain = strictness == Strictness::kPlain;
   const bool negative = text.starts_with('-');
   if (negative || (!plain && text.starts_with('+'))) text.remove_prefix(1);
+  if (const std::optional<uint64_t> magnitude = ScaleFewDigits(text, scale))
+    return ScaledNumber{.magnitude = *magnitude, .negative = negative};
   int64_t exponent = 0;
   if (const size_t e = text.find_first_of("eE"); !plain && e != std::string_view::npos) {
     const std::optional<int16_t> parsed = ParseWhole<int16_t>(text.substr(e + 1), strictness);

@@ -18,56 +18,46 @@ void AppendPadded(int64_t value, size_t width, std::string* out) {
   out->append(digits.data(), length);
 }
 
-// The next `width` digits of `text`, which they leave.
-std::optional<int32_t> TakeDigits(std::string_view* text, size_t width) {
-  if (text->size() < width) return std::nullopt;
+// The number in `text` at [first, first + width), which it must have. Negative unless all are
+// digits.
+int32_t DigitsAt(std::string_view text, size_t first, size_t width) {
   int32_t value = 0;
-  for (const char digit : text->substr(0, width)) {
-    if (digit < '0' || digit > '9') return std::nullopt;
-    value = value * 10 + (digit - '0');
+  bool digits = true;
+  for (size_t i = first; i < first + width; ++i) {
+    digits &= text[i] >= '0' && text[i] <= '9';
+    value = value * 10 + (text[i] - '0');
   }
-  text->remove_prefix(width);
-  return value;
+  return digits ? value : -1;
 }
 
-bool TakeChar(std::string_view* text, std::string_view any_of) {
-  if (text->empty() || any_of.find(text->front()) == std::string_view::npos) return false;
-  text->remove_prefix(1);
+constexpr size_t kDateLength = 10;
+
+// "2024-01-31", which `text` must begin with, as days since 1970.
+bool ParseLeadingDate(std::string_view text, int64_t* days) {
+  if (text.size() < kDateLength || text[4] != '-' || text[7] != '-') return false;
+  const CivilDate date{DigitsAt(text, 0, 4), DigitsAt(text, 5, 2), DigitsAt(text, 8, 2)};
+  if (date.year <= 0 || !IsValidDate(date)) return false;
+  *days = DaysOf(date);
   return true;
 }
 
-std::optional<int32_t> TakeDate(std::string_view* text) {
-  const std::optional<int32_t> year = TakeDigits(text, 4);
-  if (!year || *year == 0 || !TakeChar(text, "-")) return std::nullopt;
-  const std::optional<int32_t> month = TakeDigits(text, 2);
-  if (!month || !TakeChar(text, "-")) return std::nullopt;
-  const std::optional<int32_t> day = TakeDigits(text, 2);
-  if (!day) return std::nullopt;
-  const CivilDate date{*year, *month, *day};
-  if (!IsValidDate(date)) return std::nullopt;
-  return static_cast<int32_t>(DaysOf(date));
-}
-
-// "12:30:00[.digits]" as nanoseconds of the day.
-std::optional<int64_t> TakeTime(std::string_view* text) {
-  const std::optional<int32_t> hour = TakeDigits(text, 2);
-  if (!hour || *hour > 23 || !TakeChar(text, ":")) return std::nullopt;
-  const std::optional<int32_t> minute = TakeDigits(text, 2);
-  if (!minute || *minute > 59 || !TakeChar(text, ":")) return std::nullopt;
-  const std::optional<int32_t> second = TakeDigits(text, 2);
-  if (!second || *second > 59) return std::nullopt;
+// "12:30:00[.digits]" as nanoseconds of the day; negative if it is none.
+int64_t ParseTimeOfDay(std::string_view text) {
+  constexpr size_t kWhole = 8, kFraction = 9;
+  if (text.size() < kWhole || text[2] != ':' || text[5] != ':') return -1;
+  const int64_t hour = DigitsAt(text, 0, 2);
+  const int64_t minute = DigitsAt(text, 3, 2);
+  const int64_t second = DigitsAt(text, 6, 2);
+  if ((hour | minute | second) < 0 || hour > 23 || minute > 59 || second > 59) return -1;
   int64_t nanos = 0;
-  if (TakeChar(text, ".")) {
-    int64_t unit = 100'000'000;
-    if (text->empty()) return std::nullopt;
-    while (!text->empty() && unit > 0) {
-      const std::optional<int32_t> digit = TakeDigits(text, 1);
-      if (!digit) return std::nullopt;
-      nanos += *digit * unit;
-      unit /= 10;
-    }
+  if (text.size() > kWhole) {
+    const size_t digits = text.size() - kWhole - 1;
+    if (text[kWhole] != '.' || digits == 0 || digits > kFraction) return -1;
+    nanos = DigitsAt(text, kWhole + 1, digits);
+    if (nanos < 0) return -1;
+    for (size_t i = digits; i < kFraction; ++i) nanos *= 10;
   }
-  return ((static_cast<int64_t>(*hour) * 60 + *minute) * 60 + *second) * 1'000'000'000 + nanos;
+  return ((hour * 60 + minute) * 60 + second) * 1'000'000'000 + nanos;
 }
 
 }  // namespace
@@ -102,22 +92,20 @@ void AppendTimestamp(WallTime time, std::string* out) {
 
 std::optional<int32_t> ParseDate(std::string_view text) {
   text = TrimBlanks(text);
-  const std::optional<int32_t> days = TakeDate(&text);
-  return text.empty() ? days : std::nullopt;
+  int64_t days = 0;
+  if (text.size() != kDateLength || !ParseLeadingDate(text, &days)) return std::nullopt;
+  return static_cast<int32_t>(days);
 }
 
 std::optional<WallTime> ParseTimestamp(std::string_view text) {
   text = TrimBlanks(text);
-  const std::optional<int32_t> days = TakeDate(&text);
-  if (!days) return std::nullopt;
-  WallTime time{*days * kMicrosPerDay, 0};
-  if (text.empty()) return time;
-  if (!TakeChar(&text, " T")) return std::nullopt;
-  const std::optional<int64_t> nanos = TakeTime(&text);
-  if (!nanos || !text.empty()) return std::nullopt;
-  time.us += *nanos / 1000;
-  time.sub = static_cast<int16_t>(*nanos % 1000);
-  return time;
+  int64_t days = 0;
+  if (!ParseLeadingDate(text, &days)) return std::nullopt;
+  if (text.size() == kDateLength) return WallTime{days * kMicrosPerDay, 0};
+  if (text[kDateLength] != ' ' && text[kDateLength] != 'T') return std::nullopt;
+  const int64_t nanos = ParseTimeOfDay(text.substr(kDateLength + 1));
+  if (nanos < 0) return std::nullopt;
+  return WallTime{days * kMicrosPerDay + nanos / 1000, static_cast<int16_t>(nanos % 1000)};
 }
 
 }  // namespace skep

@@ -64,8 +64,12 @@ class OrcFormat final : public DataFormat {
  public:
   OrcFormat(fs::FileSystem& fs,
             absl::StatusOr<orc::WriterOptions> options,
-            orc::TimeDefaults time_defaults)
-      : fs_(fs), options_(std::move(options)), time_defaults_(std::move(time_defaults)) {
+            orc::TimeDefaults time_defaults,
+            uint64_t write_memory)
+      : fs_(fs),
+        budget_(write_memory),
+        options_(std::move(options)),
+        time_defaults_(std::move(time_defaults)) {
     if (options_.ok()) options_->budget = &budget_;
   }
 
@@ -131,7 +135,7 @@ class OrcFormat final : public DataFormat {
   }
 
   fs::FileSystem& fs_;
-  orc::MemoryBudget budget_{kWriteMemory};
+  orc::MemoryBudget budget_;
   absl::StatusOr<orc::WriterOptions> options_;  // an error does not stop reading
   const orc::TimeDefaults time_defaults_;
 };
@@ -139,10 +143,11 @@ class OrcFormat final : public DataFormat {
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<DataFormat>> MakeOrcFormat(fs::FileSystem& fs,
-                                                          const Properties& properties) {
+                                                          const Properties& properties,
+                                                          uint64_t write_memory) {
   SKEP_ASSIGN_OR_RETURN(orc::TimeDefaults time_defaults, orc::TimeDefaultsOf(properties));
   return std::make_unique<OrcFormat>(
-      fs, orc::WriterOptionsOf(properties), std::move(time_defaults));
+      fs, orc::WriterOptionsOf(properties), std::move(time_defaults), write_memory);
 }
 
 }  // namespace skep::format

@@ -8,6 +8,7 @@ namespace skep::format {
 
 // ORC files without the ACID columns. Errors: kInvalidRequest for a bad `orc.*` property.
 absl::StatusOr<std::unique_ptr<DataFormat>> MakeOrcFormat(fs::FileSystem& fs,
-                                                          const Properties& properties);
+                                                          const Properties& properties,
+                                                          uint64_t write_memory);
 
 }  // namespace skep::format

@@ -96,7 +96,7 @@ StripeStatistics::StripeStatistics(std::string metadata, size_t stripes, size_t 
     if (!more.ok()) return;
     if (!*more) break;
     if (field.number != kOfStripes) continue;
-    if (parts.size() == stripes || !has_columns(field.bytes)) return;
+    if (parts.size() == stripes || !field.has_bytes || !has_columns(field.bytes)) return;
     parts.push_back(
         {static_cast<size_t>(field.bytes.data() - metadata_.data()), field.bytes.size()});
   }

@@ -74,8 +74,8 @@ absl::StatusOr<ParquetOptions> ParquetOptionsOf(const Properties& properties) {
 
 class ParquetFormat final : public DataFormat {
  public:
-  ParquetFormat(fs::FileSystem& fs, Properties properties)
-      : fs_(fs), properties_(std::move(properties)) {}
+  ParquetFormat(fs::FileSystem& fs, Properties properties, uint64_t write_memory)
+      : fs_(fs), properties_(std::move(properties)), budget_(write_memory) {}
 
   absl::StatusOr<std::unique_ptr<RowReader>> OpenReader(
       const std::string& path, const std::vector<Column>& table_columns) override {
@@ -160,13 +160,15 @@ class ParquetFormat final : public DataFormat {
 
   fs::FileSystem& fs_;
   const Properties properties_;
-  orc::MemoryBudget budget_{kWriteMemory};
+  orc::MemoryBudget budget_;
 };
 
 }  // namespace
 
-std::unique_ptr<DataFormat> MakeParquetFormat(fs::FileSystem& fs, const Properties& properties) {
-  return std::make_unique<ParquetFormat>(fs, properties);
+std::unique_ptr<DataFormat> MakeParquetFormat(fs::FileSystem& fs,
+                                              const Properties& properties,
+                                              uint64_t write_memory) {
+  return std::make_unique<ParquetFormat>(fs, properties, write_memory);
 }
 
 }  // namespace skep::format

@@ -11,6 +11,8 @@ namespace skep::format {
 inline constexpr std::string_view kParquetTimestampProperty = "skep.parquet.timestamp";
 
 // Writing fails with kInvalidRequest for a bad `parquet.compression`.
-std::unique_ptr<DataFormat> MakeParquetFormat(fs::FileSystem& fs, const Properties& properties);
+std::unique_ptr<DataFormat> MakeParquetFormat(fs::FileSystem& fs,
+                                              const Properties& properties,
+                                              uint64_t write_memory);
 
 }  // namespace skep::format

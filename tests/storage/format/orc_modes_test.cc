@@ -50,7 +50,7 @@ void AppendKeys(const Batch& batch, std::vector<AcidRun>* keys) {
     for (int64_t i = 0; i < run.length; ++i) {
       AcidRun one = run;
       one.length = i + 1;
-      one.row_id = one.LastRowId();
+      one.row_id = one.LastKey().row_id;
       one.length = 1;
       one.row_id_step = 0;
       keys->push_back(one);

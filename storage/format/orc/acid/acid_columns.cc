@@ -28,7 +28,7 @@ bool Continues(const AcidRun& run, const AcidRun& next) {
       run.bucket != next.bucket || run.current_write_id != next.current_write_id) {
     return false;
   }
-  const int64_t step = Minus(next.row_id, run.LastRowId());
+  const int64_t step = Minus(next.row_id, run.LastKey().row_id);
   return (run.length == 1 || step == run.row_id_step) &&
          (next.length == 1 || step == next.row_id_step);
 }

@@ -1,11 +1,13 @@
 #pragma once
 
-// The five system columns of a batch of events: their order is checked, and what is constant in
-// them or counts up is written as such.
+// The five system columns of a series of events: their order is checked, and they are written as
+// runs.
 
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
+#include <vector>
 
 #include <absl/status/status.h>
 
@@ -15,11 +17,13 @@
 
 namespace skep::orc {
 
+// Of a batch that has its system columns as vectors.
+std::vector<AcidRun> RunsOfEvents(const Batch& batch);
+
 // Confined to one thread.
 class AcidEvents {
  public:
-  // RW-8 from batch to batch; counts operations. Errors: kInternal naming `path` and both keys.
-  absl::Status Check(const Batch& batch, const std::string& path);
+  // RW-8 from run to run; counts operations. Errors: kInternal naming `path` and both keys.
   absl::Status CheckRun(const AcidRun& run, const std::string& path);
   // The same for `count` inserts that are known to ascend from `first` to `last`.
   absl::Status CheckInserts(const AcidKey& first,
@@ -29,12 +33,10 @@ class AcidEvents {
 
   const AcidStats& stats() const { return stats_; }
 
-  // Appends events [from, from + count) to the first five children of `root`, and their rows to the
-  // root.
-  static void Append(const Batch& batch, int64_t from, int64_t count, ColumnWriter* root);
+  // Appends the events to the first five children of `root`, and their rows to the root.
+  static void Append(std::span<const AcidRun> runs, ColumnWriter* root);
 
  private:
-  absl::Status CheckEach(const Batch& batch, const std::string& path);
   absl::Status CheckStep(const AcidKey& key, int64_t current, const std::string& path) const;
   absl::Status Count(int32_t operation, int64_t events, const std::string& path);
 

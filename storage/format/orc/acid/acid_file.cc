@@ -133,7 +133,12 @@ AcidFile::AcidFile(std::unique_ptr<fs::WritableFile> file,
 
 absl::Status AcidFile::Append(const Batch& batch) {
   SKEP_RETURN_IF_ERROR(CheckShape(batch));
-  if (!plain_) SKEP_RETURN_IF_ERROR(events_.Check(batch, path_));
+  const std::vector<AcidRun> converted = RunsOfEvents(batch);
+  const std::vector<AcidRun>& runs = converted.empty() ? batch.runs : converted;
+  if (!plain_) {
+    for (const AcidRun& run : runs) SKEP_RETURN_IF_ERROR(events_.CheckRun(run, path_));
+  }
+  AcidRunSlicer ids(runs);
   row_validity_.clear();
   if (batch.row_struct_validity != nullptr && batch.row_struct_validity->null_count() > 0) {
     row_validity_.assign(static_cast<size_t>(batch.length + 7) / 8, 0);
@@ -143,7 +148,7 @@ absl::Status AcidFile::Append(const Batch& batch) {
   for (int64_t from = 0; from < batch.length;) {
     const int64_t count = RowsOfNextPart(batch, from);
     const uint64_t before = stripe_.size();
-    SKEP_RETURN_IF_ERROR(AppendPart(batch, from, count));
+    SKEP_RETURN_IF_ERROR(AppendPart(batch, ids, from, count));
     const uint64_t after = stripe_.size();
     // What is held grows in leaps, and a column gives back with its dictionary: the average of the
     // stripe counts as well, and the estimate falls slowly.
@@ -172,11 +177,12 @@ int64_t AcidFile::RowsOfNextPart(const Batch& batch, int64_t from) const {
 }
 
 absl::Status AcidFile::CheckShape(const Batch& batch) const {
-  const auto rows = static_cast<size_t>(batch.length);
-  const bool vectors = batch.operation.size() == rows && batch.original_write_id.size() == rows &&
-                       batch.bucket.size() == rows && batch.row_id.size() == rows &&
-                       batch.current_write_id.size() == rows;
-  if (!vectors && !plain_)
+  const size_t rows = batch.row_id.size();
+  const bool even = batch.operation.size() == rows && batch.original_write_id.size() == rows &&
+                    batch.bucket.size() == rows && batch.current_write_id.size() == rows;
+  int64_t events = std::ssize(batch.row_id);
+  for (const AcidRun& run : batch.runs) events += run.length;
+  if (!even || (events != batch.length && !plain_))
     return MakeError(ErrorReason::kInternal, path_ + ": ACID columns of unequal length");
   if (batch.rows == nullptr) return absl::OkStatus();
   bool fits = batch.rows->num_rows() == batch.length &&
@@ -190,20 +196,23 @@ absl::Status AcidFile::CheckShape(const Batch& batch) const {
                           path_ + ": rows of another schema: " + batch.rows->schema()->ToString());
 }
 
-absl::Status AcidFile::AppendPart(const Batch& batch, int64_t from, int64_t count) {
-  if (stripe_.rows() == 0 && !plain_) {
-    const auto at = static_cast<size_t>(from);
-    first_in_stripe_ = {batch.original_write_id[at], batch.bucket[at], batch.row_id[at]};
-  }
+absl::Status AcidFile::AppendPart(const Batch& batch,
+                                  AcidRunSlicer& ids,
+                                  int64_t from,
+                                  int64_t count) {
+  std::vector<AcidRun> runs;
   const absl::Status status = stripe_.Append(count, [&](int64_t first, int64_t rows) {
-    if (!plain_) AcidEvents::Append(batch, from + first, rows, &stripe_.root());
+    if (!plain_) {
+      runs.clear();
+      ids.Slice(from + first, rows, &runs);
+      if (stripe_.rows() == 0) first_in_stripe_ = runs.front().KeyAt(0);
+      last_in_stripe_ = runs.back().LastKey();
+      AcidEvents::Append(runs, &stripe_.root());
+    }
     return AppendRow(batch, from + first, rows);
   });
   if (!status.ok()) return AtColumn(status, batch, from, count);
   rows_ += count;
-  if (plain_) return absl::OkStatus();
-  const auto last = static_cast<size_t>(from + count - 1);
-  last_in_stripe_ = {batch.original_write_id[last], batch.bucket[last], batch.row_id[last]};
   return absl::OkStatus();
 }
 
@@ -332,7 +341,7 @@ absl::Status AcidFile::TakeKeys(Reader& source, size_t stripe) {
     if (!more) return absl::OkStatus();
     for (const AcidRun& run : batch.runs) {
       SKEP_RETURN_IF_ERROR(events_.CheckRun(run, path_));
-      last_in_stripe_ = {run.original_write_id, run.bucket, run.LastRowId()};
+      last_in_stripe_ = run.LastKey();
     }
   }
 }

@@ -64,7 +64,7 @@ class AcidFile {
 
  private:
   absl::Status CheckShape(const Batch& batch) const;
-  absl::Status AppendPart(const Batch& batch, int64_t from, int64_t count);
+  absl::Status AppendPart(const Batch& batch, AcidRunSlicer& ids, int64_t from, int64_t count);
   absl::Status EmitStripe();
   absl::Status TakeKeys(Reader& source, size_t stripe);
   absl::Status AppendRow(const Batch& batch, int64_t from, int64_t count);

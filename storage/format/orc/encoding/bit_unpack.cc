@@ -4,6 +4,8 @@
 #include <cstring>
 #include <utility>
 
+#include "storage/base/vectorized.h"
+
 namespace skep::orc {
 
 namespace {
@@ -84,7 +86,7 @@ void ReverseBits(uint8_t* bytes, size_t count) {
   for (size_t i = 0; i < count; ++i) bytes[i] = static_cast<uint8_t>(reverse(bytes[i]));
 }
 
-void UnzigzagAll(uint64_t* values, size_t count) {
+SKEP_VECTORIZED void UnzigzagAll(uint64_t* values, size_t count) {
   for (size_t i = 0; i < count; ++i) values[i] = static_cast<uint64_t>(Unzigzag(values[i]));
 }
 

@@ -78,6 +78,18 @@ uint8_t* PackBits(const uint64_t* values, size_t count, uint32_t width, uint8_t*
   return out + (used + 7) / 8;
 }
 
+// Several values to a byte.
+template <uint32_t kWidth>
+uint8_t* PackNarrow(const uint64_t* values, size_t count, uint8_t* out) {
+  constexpr size_t kPerByte = 8 / kWidth;
+  for (; count >= kPerByte; count -= kPerByte) {
+    uint64_t byte = 0;
+    for (size_t i = 0; i < kPerByte; ++i) byte = byte << kWidth | *values++;
+    *out++ = static_cast<uint8_t>(byte);
+  }
+  return PackBits(values, count, kWidth, out);
+}
+
 }  // namespace
 
 PackedWidth WidthFor(uint32_t bits, Packing packing) {
@@ -86,6 +98,12 @@ PackedWidth WidthFor(uint32_t bits, Packing packing) {
 
 uint8_t* Pack(const uint64_t* values, size_t count, uint32_t width, uint8_t* out) {
   switch (width) {
+    case 1:
+      return PackNarrow<1>(values, count, out);
+    case 2:
+      return PackNarrow<2>(values, count, out);
+    case 4:
+      return PackNarrow<4>(values, count, out);
     case 8:
       for (size_t i = 0; i < count; ++i) out[i] = static_cast<uint8_t>(values[i]);
       return out + count;

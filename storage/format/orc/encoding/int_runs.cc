@@ -4,6 +4,8 @@
 #include <array>
 #include <bit>
 
+#include "storage/base/vectorized.h"
+
 namespace skep::orc {
 
 namespace {
@@ -33,6 +35,48 @@ struct Shape {
   bool has_distances = false;  // maximum - minimum fits 63 bits
 };
 
+SKEP_VECTORIZED Shape ShapeOf(const int64_t* values, size_t count, bool is_signed) {
+  const int64_t second = values[count > 1 ? 1 : 0];
+  int64_t low = std::min(values[0], second), high = std::max(values[0], second);
+  uint64_t ups = 0, downs = 0;  // the bits of the later differences, and of their negatives
+  size_t breaks = 0;
+  for (size_t i = 2; i < count; ++i) {
+    low = values[i] < low ? values[i] : low;
+    high = values[i] > high ? values[i] : high;
+    const uint64_t step = Distance(values[i - 1], values[i]);
+    breaks += step != Distance(values[i - 2], values[i - 1]) ? 1 : 0;
+    ups |= step;
+    downs |= 0 - step;
+  }
+  const bool rises = ups >> 63 == 0 && second >= values[0];
+  const bool falls = downs >> 63 == 0 && second <= values[0];
+  const bool has_distances = Distance(low, high) >> 63 == 0;
+  return {.bits = Bits(is_signed ? ZigZag(low) | ZigZag(high) : static_cast<uint64_t>(low | high)),
+          .minimum = low,
+          .maximum = high,
+          .breaks = breaks,
+          .monotone = rises != falls && has_distances,
+          .later_bits = Bits(rises ? ups : downs),
+          .has_distances = has_distances};
+}
+
+// Sets `even[i]` if the three values from `i` on have equal differences.
+SKEP_VECTORIZED void MarkEvenSteps(const int64_t* values, size_t count, bool* even) {
+  for (size_t i = 0; i + 2 < count; ++i)
+    even[i] = Distance(values[i], values[i + 1]) == Distance(values[i + 1], values[i + 2]);
+}
+
+// How many values need more than `bits` bits for their distance from `base`.
+SKEP_VECTORIZED size_t CountWider(const int64_t* values, size_t count, int64_t base, size_t bits) {
+  size_t wider = 0;
+  for (size_t i = 0; i < count; ++i) wider += Distance(base, values[i]) >> bits != 0 ? 1 : 0;
+  return wider;
+}
+
+SKEP_VECTORIZED void ZigZagAll(const int64_t* values, size_t count, uint64_t* out) {
+  for (size_t i = 0; i < count; ++i) out[i] = ZigZag(values[i]);
+}
+
 class Encoder {
  public:
   Encoder(Signedness signedness, Packing packing, uint8_t* out)
@@ -47,7 +91,6 @@ class Encoder {
   uint64_t Stored(int64_t value) const {
     return signed_ ? ZigZag(value) : static_cast<uint64_t>(value);
   }
-  Shape Look(const int64_t* values, size_t count) const;
   // Of a whole run of equal differences.
   size_t ArithmeticBytes(int64_t first, int64_t step, size_t count) const;
   size_t DeltaBytes(const int64_t* values, size_t count, const Shape& shape) const;
@@ -80,33 +123,6 @@ class Encoder {
   uint8_t* out_;
   std::array<uint64_t, kMaxIntRun + 2 * kMaxPatches> scratch_;
 };
-
-Shape Encoder::Look(const int64_t* values, size_t count) const {
-  Shape shape;
-  uint64_t all = Stored(values[0]), later = 0;
-  int64_t low = values[0], high = values[0];
-  bool rises = true, falls = true;
-  uint64_t before = count > 1 ? Distance(values[0], values[1]) : 0;
-  for (size_t i = 1; i < count; ++i) {
-    all |= Stored(values[i]);
-    low = std::min(low, values[i]);
-    high = std::max(high, values[i]);
-    rises &= values[i] >= values[i - 1];
-    falls &= values[i] <= values[i - 1];
-    const uint64_t step = Distance(values[i - 1], values[i]);
-    shape.breaks += step != before ? 1 : 0;
-    before = step;
-    const auto signed_step = static_cast<int64_t>(step);
-    later |= i > 1 ? (signed_step < 0 ? 0 - step : step) : 0;
-  }
-  shape.bits = Bits(all);
-  shape.minimum = low;
-  shape.maximum = high;
-  shape.has_distances = Distance(low, high) >> 63 == 0;
-  shape.monotone = rises != falls && shape.has_distances;
-  shape.later_bits = Bits(later);
-  return shape;
-}
 
 size_t Encoder::ArithmeticBytes(int64_t first, int64_t step, size_t count) const {
   if (step == 0 && count <= kMaxShortRepeat) {
@@ -143,7 +159,7 @@ size_t Encoder::DeltaBytes(const int64_t* values, size_t count, const Shape& sha
 
 // The block as runs of equal differences that are worth a run of their own, and what lies between.
 void Encoder::Encode(const int64_t* values, size_t count) {
-  const Shape whole = Look(values, count);
+  const Shape whole = ShapeOf(values, count, signed_);
   if (whole.breaks == 0 && (whole.has_distances || count < kMinRepeat)) {
     Arithmetic(
         values[0], static_cast<int64_t>(count > 1 ? Distance(values[0], values[1]) : 0), count);
@@ -156,20 +172,26 @@ void Encoder::Encode(const int64_t* values, size_t count) {
   }
   const size_t value_bits = WidthFor(whole.bits, packing_).bits;
   constexpr size_t kNextHeader = 3;
+  constexpr size_t kShortestRunBytes = 2;
+  const size_t least_even =
+      std::max(kMinRepeat, (kShortestRunBytes + kNextHeader) * 8 / value_bits) - 2;
+  std::array<bool, kMaxIntRun> even;
+  const bool* const last = even.data() + (whole.breaks + 2 + least_even <= count ? count - 2 : 0);
+  if (last != even.data()) MarkEvenSteps(values, count, even.data());
   size_t literal = 0;  // where values not yet written begin
-  for (size_t at = 0; at + kMinRepeat <= count;) {
-    const uint64_t step = Distance(values[at], values[at + 1]);
-    size_t end = at + 2;
-    while (end < count && Distance(values[end - 1], values[end]) == step) ++end;
-    const bool is_run = end - at >= kMinRepeat && (step == 0 || whole.has_distances);
-    if (is_run &&
-        (end - at) * value_bits / 8 >=
-            ArithmeticBytes(values[at], static_cast<int64_t>(step), end - at) + kNextHeader) {
+  for (const bool* next = even.data(); next < last;) {
+    next = std::search_n(next, last, least_even, true);
+    if (next == last) break;
+    const size_t at = next - even.data();
+    next = std::find(next, last, false);
+    const size_t end = next - even.data() + 2;
+    const auto step = static_cast<int64_t>(Distance(values[at], values[at + 1]));
+    if ((step == 0 || whole.has_distances) &&
+        (end - at) * value_bits / 8 >= ArithmeticBytes(values[at], step, end - at) + kNextHeader) {
       Segment(values + literal, at - literal);
-      Arithmetic(values[at], static_cast<int64_t>(step), end - at);
-      literal = at = end;
-    } else {
-      at = end - 1;
+      Arithmetic(values[at], step, end - at);
+      literal = end;
+      next = even.data() + end;
     }
   }
   if (literal == 0) {
@@ -181,7 +203,7 @@ void Encoder::Encode(const int64_t* values, size_t count) {
 
 void Encoder::Segment(const int64_t* values, size_t count) {
   if (count == 0) return;
-  Cheapest(values, count, Look(values, count));
+  Cheapest(values, count, ShapeOf(values, count, signed_));
 }
 
 void Encoder::Cheapest(const int64_t* values, size_t count, const Shape& shape) {
@@ -205,8 +227,9 @@ void Encoder::Cheapest(const int64_t* values, size_t count, const Shape& shape) 
 
 void Encoder::Direct(const int64_t* values, size_t count, PackedWidth width) {
   Header(kDirect, width.code, count);
-  for (size_t i = 0; i < count; ++i) scratch_[i] = Stored(values[i]);
-  out_ = Pack(scratch_.data(), count, width.bits, out_);
+  if (signed_) ZigZagAll(values, count, scratch_.data());
+  const uint64_t* stored = signed_ ? scratch_.data() : reinterpret_cast<const uint64_t*>(values);
+  out_ = Pack(stored, count, width.bits, out_);
 }
 
 void Encoder::Delta(const int64_t* values, size_t count, PackedWidth width) {
@@ -225,11 +248,15 @@ bool Encoder::Patched(const int64_t* values, size_t count, const Shape& shape, s
   const uint64_t magnitude = shape.minimum < 0 ? 0 - static_cast<uint64_t>(shape.minimum)
                                                : static_cast<uint64_t>(shape.minimum);
   if (!shape.has_distances || Bits(magnitude) > 56) return false;  // RL-15
+  const uint32_t full = Bits(Distance(shape.minimum, shape.maximum));
+  const size_t most = std::min<size_t>(kMaxPatches - 4, count / 20);
+  // Most segments have too many values outside even the widest width that would save enough.
+  if (full == 0) return false;
+  const size_t widest = std::min<size_t>(full - 1, limit * 7 / count);
+  if (CountWider(values, count, shape.minimum, widest) > most) return false;
   std::array<uint32_t, 65> with_bits{};
   for (size_t i = 0; i < count; ++i) ++with_bits[Bits(Distance(shape.minimum, values[i]))];
-  const uint32_t full = Bits(Distance(shape.minimum, shape.maximum));
   // The narrowest width that leaves few enough outside.
-  const size_t most = std::min<size_t>(kMaxPatches - 4, count / 20);
   uint32_t bits = full;
   for (size_t outside = 0; bits > 0 && outside + with_bits[bits] <= most; --bits)
     outside += with_bits[bits];

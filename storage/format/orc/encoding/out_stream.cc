@@ -10,6 +10,7 @@ namespace {
 constexpr size_t kPartBytes = 32 << 10;
 constexpr size_t kFirstBlockBytes = 512;
 constexpr size_t kProbeBytes = 8 << 10;
+constexpr uint64_t kMostSampledBlocks = 16;
 
 }  // namespace
 
@@ -38,18 +39,26 @@ void OutStream::Grow(size_t count) {
 bool OutStream::Compress(std::string_view block, std::string* out) {
   const size_t before = out->size();
   if (absl::Status status = compressor_->Append(block, out); !status.ok()) failure_ = status;
-  return out->size() - before < block.size() - block.size() / 64;
+  // Every later read would pay for inflating a block that is hardly smaller.
+  if (block.size() < kProbeBytes || out->size() - before < block.size() - block.size() / 8)
+    return true;
+  out->resize(before);
+  return false;
 }
 
 void OutStream::EndBlock() {
   const std::string_view block(block_.data(), block_.size());
-  // Random bytes are the slowest to compress. After a block of them, a sample decides.
+  // Random bytes are the slowest to compress. After a block of them, a sample decides. A sample
+  // misses repeats that lie far apart, so now and then a whole block is tried again.
   std::string sample;
-  if (incompressible_ && block.size() >= 4 * kProbeBytes &&
-      !Compress(block.substr(block.size() - kProbeBytes), &sample)) {
+  const bool hopeless = stored_blocks_ % kMostSampledBlocks != 0 &&
+                        block.size() >= 4 * kProbeBytes &&
+                        !Compress(block.substr(block.size() - kProbeBytes), &sample);
+  if (hopeless || !Compress(block, &part_)) {
     compressor_->AppendStored(block, &part_);
+    ++stored_blocks_;
   } else {
-    incompressible_ = !Compress(block, &part_);
+    stored_blocks_ = 0;
   }
   block_.clear();
   EndPart();
@@ -89,7 +98,6 @@ void OutStream::Clear() {
   // What one stripe needed the next one needs too, but a writer between stripes should be small.
   std::vector<std::string>().swap(full_);  // an assignment of {} would keep the capacity
   full_length_ = 0;
-  incompressible_ = false;
   std::string().swap(part_);
   std::vector<char>().swap(block_);
   failure_ = absl::OkStatus();

@@ -43,7 +43,8 @@ class OutStream {
 
  private:
   void Grow(size_t count);
-  bool Compress(std::string_view block, std::string* out);  // false if it hardly shrinks
+  // Appends nothing and returns false if the block hardly shrinks.
+  bool Compress(std::string_view block, std::string* out);
   void EndBlock();
   void EndPart();
 
@@ -56,7 +57,7 @@ class OutStream {
   std::vector<std::string> full_;
   uint64_t full_length_ = 0;
   std::string part_;
-  bool incompressible_ = false;  // the last block hardly shrank
+  uint64_t stored_blocks_ = 0;  // since the last one that shrank
   absl::Status failure_;
 };
 

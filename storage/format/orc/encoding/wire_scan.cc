@@ -12,6 +12,8 @@ namespace {
 using google::protobuf::Descriptor;
 using google::protobuf::FieldDescriptor;
 
+}  // namespace
+
 std::optional<uint64_t> TakeVarint(std::string_view* bytes) {
   uint64_t value = 0;
   for (int shift = 0; shift < 64 && !bytes->empty(); shift += 7) {
@@ -22,8 +24,6 @@ std::optional<uint64_t> TakeVarint(std::string_view* bytes) {
   }
   return std::nullopt;
 }
-
-}  // namespace
 
 absl::Status MalformedMessage() {
   return MakeError(ErrorReason::kCorruptFile, "malformed protobuf message");
@@ -39,8 +39,11 @@ absl::StatusOr<bool> FieldReader::Next(Field* field) {
   uint64_t length = 0;
   switch (*tag & 7) {
     case kVarint:
-      if (!TakeVarint(&rest_)) return MalformedMessage();
-      break;
+      if (std::string_view after = rest_; TakeVarint(&after)) {
+        length = rest_.size() - after.size();
+        break;
+      }
+      return MalformedMessage();
     case kFixed64:
       length = sizeof(uint64_t);
       break;

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string_view>
 
 #include <absl/status/status.h>
@@ -16,6 +17,8 @@
 
 namespace skep::orc {
 
+std::optional<uint64_t> TakeVarint(std::string_view* bytes);
+
 // The fields of a message one after another, without building it.
 class FieldReader {
  public:
@@ -24,7 +27,7 @@ class FieldReader {
   struct Field {
     uint32_t number = 0;
     bool has_bytes = false;  // a string, a submessage or packed numbers
-    std::string_view bytes;
+    std::string_view bytes;  // those, or a number as it is encoded
   };
   // False at the end. Errors: kCorruptFile where the bytes are no message.
   absl::StatusOr<bool> Next(Field* field);

@@ -1,5 +1,9 @@
 // Columns of decimals: unscaled values as varints, each with a scale of its own (TY-23).
 
+#ifdef __SSE2__
+#include <emmintrin.h>
+#endif
+
 #include <algorithm>
 #include <array>
 #include <bit>
@@ -9,6 +13,7 @@
 #include <utility>
 
 #include "storage/base/status_macros.h"
+#include "storage/base/vectorized.h"
 #include "storage/format/orc/read/column_reader.h"
 #include "storage/format/orc/read/spread.h"
 
@@ -18,6 +23,8 @@ namespace {
 
 __extension__ using Int128 = __int128;
 __extension__ using Unsigned128 = unsigned __int128;
+
+using Half [[gnu::may_alias]] = uint64_t;  // of an Int128
 
 constexpr int64_t kMostDigits = 38;
 constexpr std::string_view kTooLong = "a decimal of more than 38 digits";
@@ -53,16 +60,41 @@ uint64_t BitsOf(const uint8_t* bytes, size_t count) {
 
 // Which of the next 64 bytes end a varint: bit i for byte i.
 uint64_t StopsIn(const uint8_t* bytes) {
+  uint64_t continued = 0;
+#ifdef __SSE2__
+  for (size_t i = 0; i < 4; ++i) {
+    const __m128i part = _mm_loadu_si128(reinterpret_cast<const __m128i*>(bytes) + i);
+    continued |= static_cast<uint64_t>(_mm_movemask_epi8(part)) << (16 * i);
+  }
+#else
   constexpr uint64_t kLowBits = 0x0101010101010101U;
-  // Moves bit 8i to bit 56 + i.
-  constexpr uint64_t kTogether = 0x0102040810204080U;
-  uint64_t stops = 0;
+  constexpr uint64_t kTogether = 0x0102040810204080U;  // moves bit 8i to bit 56 + i
   for (size_t i = 0; i < 8; ++i) {
     uint64_t word = 0;
     std::memcpy(&word, bytes + 8 * i, sizeof(word));
-    stops |= ((~word >> 7 & kLowBits) * kTogether >> 56) << (8 * i);
+    continued |= ((word >> 7 & kLowBits) * kTogether >> 56) << (8 * i);
   }
-  return stops;
+#endif
+  return ~continued;
+}
+
+// Each of `words` begins with a varint. Returns the largest zigzag value, or a negative number if a
+// varint does not end within its word.
+SKEP_VECTORIZED int64_t DecodeWords(const uint64_t* __restrict words,
+                                    size_t count,
+                                    Half* __restrict halves) {
+  int64_t largest = 0;
+  uint64_t unended = 0;
+  for (size_t i = 0; i < count; ++i) {
+    const uint64_t stops = ~words[i] & 0x8080808080808080U;
+    unended |= ~stops & (stops - 1);
+    const uint64_t zigzag = Gather(words[i] & (stops ^ (stops - 1)));
+    largest = std::max(largest, static_cast<int64_t>(zigzag));
+    const uint64_t sign = 0 - (zigzag & 1);
+    halves[2 * i] = zigzag >> 1 ^ sign;
+    halves[2 * i + 1] = sign;
+  }
+  return unended >> 63 != 0 ? -1 : largest;
 }
 
 class DecimalReader final : public ColumnReader {
@@ -90,14 +122,16 @@ class DecimalReader final : public ColumnReader {
     auto* out = reinterpret_cast<Int128*>(buffer->mutable_data());
     SKEP_RETURN_IF_ERROR(Grow(&scratch_, slots.count));
     SKEP_RETURN_IF_ERROR(scales_.Next(scratch_.data(), static_cast<size_t>(slots.count)));
-    SKEP_RETURN_IF_ERROR(ReadVarints(out, slots.count));
+    SKEP_ASSIGN_OR_RETURN(const int64_t checked, ReadShortVarints(out, slots.count));
+    SKEP_RETURN_IF_ERROR(ReadVarints(out + checked, slots.count - checked));
     const int64_t scale = node().type.scale;
     int64_t others = 0;
     for (int64_t i = 0; i < slots.count; ++i) others |= scratch_[static_cast<size_t>(i)] ^ scale;
     for (int64_t i = 0; others != 0 && i < slots.count; ++i) {
       SKEP_RETURN_IF_ERROR(Rescale(scratch_[static_cast<size_t>(i)], out + i));
     }
-    SKEP_RETURN_IF_ERROR(CheckDigits(out, slots.count));
+    const int64_t first = others != 0 ? 0 : checked;
+    SKEP_RETURN_IF_ERROR(CheckDigits(out + first, slots.count - first));
     if (slots.valid != nullptr) Spread(out, slots.length, slots.bits(), slots.count);
     return Array(slots, {std::move(buffer)});
   }
@@ -125,10 +159,43 @@ class DecimalReader final : public ColumnReader {
   }
 
  private:
-  // Finds the ends of many values at once: then no value waits for the end of the one before it.
+  // The ends of the values in so many bytes are found at once: then no value waits for the end of
+  // the one before it.
+  static constexpr size_t kAtOnce = 64;
+  static_assert(ByteStream::kSlack >= sizeof(uint64_t));
+
+  // Reads values for as long as they have at most eight bytes and no more digits than the column.
+  // Returns their number.
+  absl::StatusOr<int64_t> ReadShortVarints(Int128* out, int64_t count) {
+    constexpr size_t kPiece = 512;
+    std::array<uint64_t, kPiece + kAtOnce> words;
+    int64_t done = 0;
+    while (!has_long_values_ && count - done >= static_cast<int64_t>(kAtOnce)) {
+      SKEP_RETURN_IF_ERROR(values_.Want(kAtOnce));
+      const size_t enough = std::min<size_t>(kPiece, count - done - kAtOnce + 1);
+      const uint8_t* const end = values_.data() + values_.available();
+      const uint8_t* next = values_.data();
+      size_t found = 0;
+      while (found < enough && end - next >= static_cast<ptrdiff_t>(kAtOnce)) {
+        const uint8_t* const window = next;
+        uint64_t stops = StopsIn(window);
+        if (stops == 0) break;
+        for (; stops != 0; stops &= stops - 1) {
+          std::memcpy(&words[found++], next, sizeof(uint64_t));
+          next = window + std::countr_zero(stops) + 1;
+        }
+      }
+      if (found == 0) break;
+      const int64_t largest = DecodeWords(words.data(), found, reinterpret_cast<Half*>(out + done));
+      has_long_values_ = largest < 0 || (largest + 1) / 2 >= kPowers[node().type.precision];
+      if (has_long_values_) break;
+      values_.Advance(static_cast<size_t>(next - values_.data()));
+      done += static_cast<int64_t>(found);
+    }
+    return done;
+  }
+
   absl::Status ReadVarints(Int128* out, int64_t count) {
-    static_assert(ByteStream::kSlack >= sizeof(uint64_t));
-    constexpr size_t kAtOnce = 64;
     Int128* const end = out + count;
     while (out < end) {
       SKEP_RETURN_IF_ERROR(values_.Want(kAtOnce));
@@ -213,6 +280,7 @@ class DecimalReader final : public ColumnReader {
   }
 
   ByteStream values_;
+  bool has_long_values_ = false;
   IntDecoder scales_;
   std::vector<int64_t> scratch_;
   ByteStream::Position saved_values_;

@@ -235,26 +235,32 @@ class DictionaryReader final : public TextReader {
     SKEP_RETURN_IF_ERROR(Grow(&scratch_, slots.count));
     SKEP_RETURN_IF_ERROR(Grow(&lengths_of_values_, slots.count));
     if (slots.count > 0 && !loaded_) SKEP_RETURN_IF_ERROR(LoadDictionary());
-    SKEP_RETURN_IF_ERROR(indexes_.Next(scratch_.data(), static_cast<size_t>(slots.count)));
+    // Locals, because a store of bytes makes the compiler load every member again.
+    const int64_t count = slots.count;
+    int64_t* const places = scratch_.data();  // indexes, and then where their entries start
+    int64_t* const lengths = lengths_of_values_.data();
+    const int64_t* const starts = starts_.data();
+    const uint8_t* const dictionary = dictionary_.get();
+    SKEP_RETURN_IF_ERROR(indexes_.Next(places, static_cast<size_t>(count)));
     const auto entries = static_cast<uint64_t>(starts_.empty() ? 0 : starts_.size() - 1);
     int64_t total = 0;
-    for (int64_t i = 0; i < slots.count; ++i) {
-      const auto index = static_cast<uint64_t>(scratch_[static_cast<size_t>(i)]);
+    for (int64_t i = 0; i < count; ++i) {
+      const auto index = static_cast<uint64_t>(places[i]);
       if (index >= entries) return indexes_.stream().Bad("a value past the end of its dictionary");
-      const int64_t length = starts_[index + 1] - starts_[index];
-      lengths_of_values_[static_cast<size_t>(i)] = length;
+      const int64_t start = starts[index], length = starts[index + 1] - start;
+      places[i] = start;
+      lengths[i] = length;
       total += length;
     }
     SKEP_RETURN_IF_ERROR(CheckTotal(total));
     SKEP_ASSIGN_OR_RETURN(auto values, NewBuffer(total));
     uint8_t* out = values->mutable_data();
-    for (int64_t i = 0; i < slots.count; ++i) {
-      const auto at = static_cast<size_t>(i);
-      const auto length = static_cast<size_t>(lengths_of_values_[at]);
-      CopyShort(dictionary_.get() + starts_[static_cast<size_t>(scratch_[at])], length, out);
+    for (int64_t i = 0; i < count; ++i) {
+      const auto length = static_cast<size_t>(lengths[i]);
+      CopyShort(dictionary + places[i], length, out);
       out += length;
     }
-    return Texts(slots, lengths_of_values_.data(), std::move(values), entries_fit_);
+    return Texts(slots, lengths, std::move(values), entries_fit_);
   }
 
   absl::Status SkipValues(uint64_t count) override { return indexes_.Skip(count); }

@@ -104,25 +104,6 @@ void Slice(const std::vector<T>& from, int64_t begin, int64_t end, std::vector<T
   to->assign(from.begin() + begin, from.begin() + end);
 }
 
-// The part [begin, end) of `runs`.
-void SliceRuns(const std::vector<AcidRun>& runs,
-               int64_t begin,
-               int64_t end,
-               std::vector<AcidRun>* out) {
-  out->clear();
-  int64_t at = 0;
-  for (const AcidRun& run : runs) {
-    const int64_t from = std::max(begin, at), to = std::min(end, at + run.length);
-    if (from < to) {
-      AcidRun& part = out->emplace_back(run);
-      part.length = from - at + 1;
-      part.row_id = part.LastRowId();
-      part.length = to - from;
-    }
-    at += run.length;
-  }
-}
-
 class Stream final : public BatchStream {
  public:
   Stream(std::shared_ptr<const OpenFile> file,
@@ -312,7 +293,8 @@ class Stream final : public BatchStream {
 
   void SliceKeys(int64_t begin, int64_t end, Batch* to) const {
     if (options_.acid_runs) {
-      SliceRuns(keys_.runs, begin, end, &to->runs);
+      to->runs.clear();
+      AcidRunSlicer(keys_.runs).Slice(begin, end - begin, &to->runs);
       return;
     }
     Slice(keys_.operation, begin, end, &to->operation);

@@ -10,6 +10,7 @@
 
 #include <absl/status/statusor.h>
 
+#include "storage/format/orc/acid/acid_run.h"
 #include "storage/format/orc/tail.h"
 #include "storage/fs/file_system.h"
 #include "storage/model/table.h"
@@ -42,24 +43,6 @@ struct RowRange {
   friend bool operator==(const RowRange&, const RowRange&) = default;
 };
 
-// Rows of an ACID file whose system columns are constant and whose row ids go up in even steps.
-struct AcidRun {
-  int64_t length = 0;
-  int32_t operation = 0;
-  int64_t original_write_id = 0;
-  int32_t bucket = 0;
-  int64_t row_id = 0;  // of the first row
-  int64_t row_id_step = 0;
-  int64_t current_write_id = 0;
-
-  int64_t LastRowId() const {
-    return static_cast<int64_t>(static_cast<uint64_t>(row_id) +
-                                static_cast<uint64_t>(length - 1) *
-                                    static_cast<uint64_t>(row_id_step));
-  }
-  friend bool operator==(const AcidRun&, const AcidRun&) = default;
-};
-
 // Rows in file order. `rows` holds the wanted columns in the vocabulary of
 // storage/format/vocabulary.h.
 struct Batch {
@@ -74,7 +57,8 @@ struct Batch {
   std::vector<int32_t> bucket;
   std::vector<int64_t> row_id;
   std::vector<int64_t> current_write_id;
-  // The same as runs, instead of the vectors, where ReadOptions::acid_runs asks for it.
+  // The same as runs, instead of the vectors, where ReadOptions::acid_runs asks for it. Writers
+  // take either form.
   std::vector<AcidRun> runs;
 };
 

@@ -16,37 +16,56 @@ namespace {
 constexpr uint64_t kMaxIndexBytes = 64 << 20;
 
 // A whole stream of the index. nullopt where there is none that can be what it should be.
-template <class Message>
-std::optional<Message> ReadIndex(StripeSource& source, const PlanNode& node, StreamKind kind) {
+std::optional<std::string> ReadIndex(StripeSource& source, const PlanNode& node, StreamKind kind) {
   const uint64_t length = source.StreamLength(node.column, kind);
   if (length == 0 || length > kMaxIndexBytes) return std::nullopt;
   ByteStream stream = source.Open(node, kind);
   std::string bytes;
   while (true) {
     if (!stream.Want(1).ok()) return std::nullopt;
-    if (stream.available() == 0) break;
+    if (stream.available() == 0) return bytes;
     if (bytes.size() + stream.available() > kMaxIndexBytes) return std::nullopt;
     bytes.append(reinterpret_cast<const char*>(stream.data()), stream.available());
     stream.Advance(stream.available());
   }
-  absl::StatusOr<Message> message = ParseWithin<Message>(bytes, &source.index_memory());
-  if (!message.ok()) return std::nullopt;
-  return *std::move(message);
+}
+
+// Every split of a stripe reads its whole index, for which Protobuf's objects are too slow.
+bool ParseEntry(std::string_view entry, RowGroup* group) {
+  FieldReader fields(entry);
+  FieldReader::Field field;
+  absl::StatusOr<bool> more;
+  while ((more = fields.Next(&field)).ok() && *more) {
+    if (field.number == proto::RowIndexEntry::kStatisticsFieldNumber && field.has_bytes)
+      group->encoded_statistics += field.bytes;
+    if (field.number != proto::RowIndexEntry::kPositionsFieldNumber) continue;
+    while (!field.bytes.empty()) {
+      const std::optional<uint64_t> position = TakeVarint(&field.bytes);
+      if (!position) return false;
+      group->positions.push_back(*position);
+    }
+  }
+  return more.ok();
 }
 
 bool ReadOne(StripeSource& source,
              const PlanNode& node,
              size_t groups,
              std::vector<RowGroup>* out) {
-  const auto index = ReadIndex<proto::RowIndex>(source, node, StreamKind::kRowIndex);
-  if (!index || static_cast<size_t>(index->entry_size()) != groups) return false;
+  const std::optional<std::string> index = ReadIndex(source, node, StreamKind::kRowIndex);
+  if (!index || groups > index->size()) return false;
+  const size_t memory = groups * sizeof(RowGroup) + 2 * sizeof(uint64_t) * index->size();
+  if (memory > source.index_memory()) return false;
+  source.index_memory() -= memory;
   out->reserve(groups);
-  for (const proto::RowIndexEntry& entry : index->entry()) {
-    RowGroup& group = out->emplace_back();
-    group.positions.assign(entry.positions().begin(), entry.positions().end());
-    if (entry.has_statistics()) group.statistics = FromProto(entry.statistics());
+  FieldReader entries(*index);
+  FieldReader::Field entry;
+  absl::StatusOr<bool> more;
+  while ((more = entries.Next(&entry)).ok() && *more) {
+    if (entry.number != proto::RowIndex::kEntryFieldNumber || !entry.has_bytes) continue;
+    if (out->size() == groups || !ParseEntry(entry.bytes, &out->emplace_back())) return false;
   }
-  return true;
+  return more.ok() && out->size() == groups;
 }
 
 }  // namespace
@@ -64,11 +83,23 @@ bool ReadIndexes(
          });
 }
 
+const ColumnStatistics* StatisticsOf(StripeSource& source, RowGroup& group) {
+  if (group.statistics == nullptr) {
+    const auto parsed =
+        ParseWithin<proto::ColumnStatistics>(group.encoded_statistics, &source.index_memory());
+    if (!parsed.ok()) return nullptr;
+    group.statistics = std::make_unique<ColumnStatistics>(FromProto(*parsed));
+  }
+  return group.statistics.get();
+}
+
 std::vector<BloomFilter> ReadBloomFilters(StripeSource& source,
                                           const PlanNode& node,
                                           size_t groups) {
-  auto index = ReadIndex<proto::BloomFilterIndex>(source, node, StreamKind::kBloomFilterUtf8);
-  if (!index || static_cast<size_t>(index->bloom_filter_size()) != groups) return {};
+  const std::optional<std::string> bytes = ReadIndex(source, node, StreamKind::kBloomFilterUtf8);
+  if (!bytes) return {};
+  auto index = ParseWithin<proto::BloomFilterIndex>(*bytes, &source.index_memory());
+  if (!index.ok() || static_cast<size_t>(index->bloom_filter_size()) != groups) return {};
   std::vector<BloomFilter> filters;
   filters.reserve(groups);
   for (proto::BloomFilter& entry : *index->mutable_bloom_filter()) {

@@ -4,10 +4,13 @@
 // are (RI-1 … RI-8).
 
 #include <cstdint>
+#include <memory>
 #include <span>
+#include <string>
 #include <unordered_map>
 #include <vector>
 
+#include <absl/container/inlined_vector.h>
 #include <absl/status/status.h>
 #include <absl/status/statusor.h>
 
@@ -19,8 +22,9 @@
 namespace skep::orc {
 
 struct RowGroup {
-  std::vector<uint64_t> positions;
-  ColumnStatistics statistics;  // of a group without any: everything unknown
+  absl::InlinedVector<uint64_t, 8> positions;
+  std::string encoded_statistics;
+  std::unique_ptr<ColumnStatistics> statistics;  // once StatisticsOf has parsed them
 };
 
 // The groups of the columns that were asked for, by column id.
@@ -60,6 +64,9 @@ class PositionCursor {
 // absent, damaged or has not `groups` entries: the stripe is then read without.
 bool ReadIndexes(
     StripeSource& source, const PlanNode& node, bool below, size_t groups, StripeIndexes* indexes);
+
+// Null where they are damaged. Of a group without any, everything is unknown.
+const ColumnStatistics* StatisticsOf(StripeSource& source, RowGroup& group);
 
 // The bloom filters of `node`'s column, one for each of `groups` row groups; nothing where they are
 // absent or damaged, or of the kind that hashed text in the writer's own character set (RI-9).

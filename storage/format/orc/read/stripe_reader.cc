@@ -103,7 +103,7 @@ const ColumnStatistics* StripeReader::StatisticsOfGroup(uint32_t column, size_t 
     indexes_missing_.insert(column);
     return nullptr;
   }
-  return &indexes_.at(column)[group].statistics;
+  return StatisticsOf(*source_, indexes_.at(column)[group]);
 }
 
 bool StripeReader::GroupMayHold(uint32_t column,

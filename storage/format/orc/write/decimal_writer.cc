@@ -1,10 +1,13 @@
 #include <algorithm>
 #include <array>
+#include <bit>
 #include <cstring>
 #include <optional>
 
 #include "storage/base/status_macros.h"
+#include "storage/base/vectorized.h"
 #include "storage/format/orc/encoding/decimal_text.h"
+#include "storage/format/orc/write/int_column_writer.h"
 #include "storage/format/orc/write/scalar_writers.h"
 #include "storage/model/errors.h"
 
@@ -35,6 +38,28 @@ uint8_t* AppendVarint(int128_t value, uint8_t* out) {
   return out;
 }
 
+// Returns false if the varint of a value has more than eight bytes. Otherwise `narrow` has the
+// values, and `words` seven of their zigzag bits in each byte.
+SKEP_VECTORIZED bool SpreadShort(const uint8_t* values,
+                                 int64_t count,
+                                 int64_t* __restrict narrow,
+                                 uint64_t* __restrict words) {
+  uint64_t beyond = 0;
+  for (int64_t i = 0; i < count; ++i) {
+    uint64_t low = 0, high = 0;
+    std::memcpy(&low, values + i * kDecimalBytes, sizeof(low));
+    std::memcpy(&high, values + i * kDecimalBytes + sizeof(low), sizeof(high));
+    const uint64_t sign = 0 - (low >> 63);
+    uint64_t word = low << 1 ^ sign;
+    beyond |= (high ^ sign) | word >> 56;
+    word = (word & 0x000000000fffffffU) | (word & 0x00fffffff0000000U) << 4;
+    word = (word & 0x00003fff00003fffU) | (word & 0x0fffc0000fffc000U) << 2;
+    words[i] = (word & 0x007f007f007f007fU) | (word & 0x3f803f803f803f80U) << 1;
+    narrow[i] = static_cast<int64_t>(low);
+  }
+  return beyond == 0;
+}
+
 class DecimalWriter final : public ColumnWriter {
  public:
   DecimalWriter(const ColumnContext& context, const HiveType& type, uint32_t column)
@@ -55,17 +80,12 @@ class DecimalWriter final : public ColumnWriter {
     std::array<uint8_t, kPart * kMostBytes> bytes;
     for (int64_t at = 0; at < count;) {
       const int64_t part = std::min(count - at, kPart);
-      uint8_t* end = bytes.data();
-      for (int64_t i = 0; i < part; ++i, values += kDecimalBytes) {
-        const int128_t value = Load(values);
-        minimum_ = !any_ || value < minimum_ ? value : minimum_;
-        maximum_ = !any_ || value > maximum_ ? value : maximum_;
-        any_ = true;
-        if (sum_ && __builtin_add_overflow(*sum_, value, &*sum_)) sum_.reset();
-        end = AppendVarint(value, end);
-        if (bloom_ != nullptr) bloom_->AddBytes(DecimalText(value, scale_));
-      }
+      const uint8_t* end = EncodeShort(values, part, bytes.data());
+      if (end == nullptr) end = EncodeAny(values, part, bytes.data());
       data_.Append(bytes.data(), static_cast<size_t>(end - bytes.data()));
+      for (int64_t i = 0; bloom_ != nullptr && i < part; ++i)
+        bloom_->AddBytes(DecimalText(Load(values + i * kDecimalBytes), scale_));
+      values += part * kDecimalBytes;
       at += part;
     }
     if (minimum_ < -most_ || maximum_ > most_) {
@@ -103,6 +123,39 @@ class DecimalWriter final : public ColumnWriter {
  private:
   static constexpr int64_t kPart = 256;
   static constexpr size_t kMostBytes = 19;
+
+  void Note(int128_t low, int128_t high, int128_t sum) {
+    minimum_ = !any_ || low < minimum_ ? low : minimum_;
+    maximum_ = !any_ || high > maximum_ ? high : maximum_;
+    any_ = true;
+    if (sum_ && __builtin_add_overflow(*sum_, sum, &*sum_)) sum_.reset();
+  }
+
+  // Returns the end of the varints, or null if one would have more than eight bytes.
+  uint8_t* EncodeShort(const uint8_t* values, int64_t count, uint8_t* out) {
+    std::array<int64_t, kPart> narrow;
+    std::array<uint64_t, kPart> words;
+    if (!SpreadShort(values, count, narrow.data(), words.data())) return nullptr;
+    IntRange range;
+    range.Add(narrow.data(), static_cast<size_t>(count));
+    Note(range.minimum, range.maximum, range.sum);
+    for (int64_t i = 0; i < count; ++i) {
+      const int unused = std::countl_zero(words[i] | 1) / 8;
+      const uint64_t word = words[i] | 0x0080808080808080U >> (8 * unused);
+      std::memcpy(out, &word, sizeof(word));
+      out += sizeof(word) - unused;
+    }
+    return out;
+  }
+
+  uint8_t* EncodeAny(const uint8_t* values, int64_t count, uint8_t* out) {
+    for (int64_t i = 0; i < count; ++i) {
+      const int128_t value = Load(values + i * kDecimalBytes);
+      Note(value, value, value);
+      out = AppendVarint(value, out);
+    }
+    return out;
+  }
 
   const int32_t scale_;
   const int128_t most_;

@@ -3,10 +3,47 @@
 #include <algorithm>
 #include <optional>
 
+#include "storage/base/vectorized.h"
 #include "storage/model/calendar.h"
 #include "storage/model/errors.h"
 
 namespace skep::orc {
+
+namespace {
+
+// The sum wraps at 64 bits.
+template <class T>
+SKEP_VECTORIZED IntRange WrappedRangeOf(const T* values, size_t count) {
+  T low = values[0], high = values[0];
+  uint64_t sum = 0;
+  for (size_t i = 0; i < count; ++i) {
+    low = values[i] < low ? values[i] : low;
+    high = values[i] > high ? values[i] : high;
+    sum += static_cast<uint64_t>(values[i]);
+  }
+  return {low, high, static_cast<int64_t>(sum)};
+}
+
+}  // namespace
+
+template <class T>
+void IntRange::Add(const T* values, size_t count) {
+  if (count == 0) return;
+  const IntRange added = WrappedRangeOf(values, count);
+  minimum = std::min(minimum, added.minimum);
+  maximum = std::max(maximum, added.maximum);
+  const __int128 times = count;
+  if (added.minimum * times >= INT64_MIN && added.maximum * times <= INT64_MAX) {
+    sum += added.sum;
+  } else {
+    for (size_t i = 0; i < count; ++i) sum += values[i];
+  }
+}
+
+template void IntRange::Add(const int8_t*, size_t);
+template void IntRange::Add(const int16_t*, size_t);
+template void IntRange::Add(const int32_t*, size_t);
+template void IntRange::Add(const int64_t*, size_t);
 
 void IntRange::AddArithmetic(int64_t first, int64_t step, int64_t count) {
   const int64_t last = first + step * (count - 1);

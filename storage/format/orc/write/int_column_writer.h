@@ -1,11 +1,10 @@
 #pragma once
 
 // SMALLINT, INT, BIGINT and DATE columns. Apart from the other types because the five system
-// columns of ACID files are filled from vectors and, mostly, from constants.
+// columns of ACID files are filled from runs.
 
 #include <cstdint>
 #include <limits>
-#include <span>
 
 #include "storage/format/orc/write/column_writer.h"
 
@@ -18,17 +17,7 @@ struct IntRange {
   __int128 sum = 0;
 
   template <class T>
-  void Add(const T* values, size_t count) {
-    int64_t low = minimum, high = maximum;
-    for (size_t i = 0; i < count; ++i) {
-      const auto value = static_cast<int64_t>(values[i]);
-      low = value < low ? value : low;
-      high = value > high ? value : high;
-      sum += value;
-    }
-    minimum = low;
-    maximum = high;
-  }
+  void Add(const T* values, size_t count);  // of signed integers
   void AddArithmetic(int64_t first, int64_t step, int64_t count);
   // As integer statistics; starts anew.
   void Take(proto::ColumnStatistics* out);
@@ -38,12 +27,6 @@ class IntColumnWriter final : public OneStreamWriter<IntEncoder> {
  public:
   IntColumnWriter(const ColumnContext& context, TypeKind kind, uint32_t column);
 
-  // Values that are there, not from an Arrow array.
-  template <class T>
-  void AppendValues(std::span<const T> values) {
-    NotePresent(static_cast<int64_t>(values.size()));
-    AddValues(values.data(), values.size());
-  }
   // first, first + step, …: costs nothing per value.
   void AppendArithmetic(int64_t first, int64_t step, int64_t count);
 

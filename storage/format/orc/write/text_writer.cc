@@ -180,8 +180,8 @@ class TextWriter final : public ColumnWriter {
   // Compresses the newest values in both forms. Of the dictionary counts what these values added.
   absl::StatusOr<bool> DictionaryPays(Outlook outlook) {
     if (spelt_out_ - dictionary_.bytes().size() > kSureGain) return true;
-    if (IsFull()) return false;
     const size_t values = indexes_.size();
+    if (IsFull() || dictionary_.size() >= values - values / 128) return false;
     const size_t from = StartOfSample(outlook == Outlook::kNothingFollows ? values : kSample);
     OutStream direct(context_.compressor, context_.block_size);
     OutStream entries(context_.compressor, context_.block_size);

@@ -5,6 +5,7 @@
 
 #include "storage/base/status_macros.h"
 #include "storage/format/orc/encoding/time_code.h"
+#include "storage/format/orc/write/int_column_writer.h"
 #include "storage/format/orc/write/scalar_writers.h"
 #include "storage/model/calendar.h"
 #include "storage/model/errors.h"
@@ -13,7 +14,6 @@
 namespace skep::orc {
 
 namespace {
-
 
 constexpr int64_t kUtcBase = 1420070400;  // 2015-01-01 00:00:00 UTC
 constexpr uint32_t kMilli = 1'000'000;
@@ -45,7 +45,9 @@ class TimestampWriter final : public ColumnWriter {
     const int16_t* const sub = data.child_data[1]->GetValues<int16_t>(1);
     for (int64_t at = 0; at < count;) {
       const auto part = static_cast<size_t>(std::min<int64_t>(count - at, kPart));
-      for (size_t i = 0; i < part; ++i) {
+      const bool converted =
+          sub != nullptr && bloom_ == nullptr && ConvertUsual(us + at, sub + first + at, part);
+      for (size_t i = 0; !converted && i < part; ++i) {
         const auto slot = at + static_cast<int64_t>(i);
         SKEP_RETURN_IF_ERROR(
             Convert({us[slot], sub == nullptr ? int16_t{0} : sub[first + slot]}, i));
@@ -91,6 +93,26 @@ class TimestampWriter final : public ColumnWriter {
   static constexpr int64_t kPart = 512;
   static constexpr WallTime kHighest{std::numeric_limits<int64_t>::max(), 999};
   static constexpr WallTime kLowest{std::numeric_limits<int64_t>::min(), 0};
+
+  // Returns false unless all are whole microseconds from 1970 on, which need no further check.
+  bool ConvertUsual(const int64_t* us, const int16_t* sub, size_t count) {
+    IntRange range, below_micros;
+    range.Add(us, count);
+    below_micros.Add(sub, count);
+    if (range.minimum < 0 || range.maximum > kMaxWallMicros || below_micros.minimum != 0 ||
+        below_micros.maximum != 0) {
+      return false;
+    }
+    for (size_t i = 0; i < count; ++i) {
+      const auto micros = static_cast<uint64_t>(us[i]);
+      stored_seconds_[i] = static_cast<int64_t>(micros / kMicrosPerSecond) - kUtcBase;
+      stored_nanos_[i] =
+          static_cast<int64_t>(NanosCode(static_cast<uint32_t>(micros % kMicrosPerSecond * 1000)));
+    }
+    minimum_ = std::min(minimum_, WallTime{range.minimum, 0});
+    maximum_ = std::max(maximum_, WallTime{range.maximum, 0});
+    return true;
+  }
 
   absl::Status Convert(WallTime time, size_t slot) {
     if (time.us < kMinWallMicros || time.us > kMaxWallMicros || time.sub < 0 || time.sub > 999) {

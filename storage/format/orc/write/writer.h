@@ -91,7 +91,7 @@ std::unique_ptr<EventWriter> CreateStripeEncoder(const std::string& path,
 // Memory: a stripe and some blocks per column, whatever the batches are.
 class AcidWriter : public EventWriter {
  public:
-  // Takes the ACID vectors and `rows` (all columns, in order) of `batch`; rows == nullptr for
+  // Takes the system columns and `rows` (all columns, in order) of `batch`; rows == nullptr for
   // delete events. Where `row_struct_validity` is given, the row is null where that is.
   //
   // Errors: kValueOutOfRange with column and row: an instant in the last second before 1970 with a
