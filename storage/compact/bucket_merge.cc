@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <deque>
-#include <numeric>
 #include <optional>
 #include <utility>
 
@@ -30,32 +29,42 @@ EventMerge::Options EventOptions(EventKind kind,
           .after_batch = [&poll](int64_t) { return poll(); }};
 }
 
-// Indices of the run whose own write id is valid.
-std::vector<int64_t> KeepValid(const EventRun& run, const WriteIdSnapshot& write_ids) {
-  std::vector<int64_t> kept(static_cast<size_t>(run.end - run.begin));
-  std::iota(kept.begin(), kept.end(), run.begin);
-  if (!table::RowsNeedCheck(*run.source, write_ids)) return kept;
-  std::erase_if(kept, [&](int64_t i) {
-    return !write_ids.IsValid(WriteId(run.events->current_write_id[static_cast<size_t>(i)]));
-  });
-  return kept;
+// Sort-merge of rows and delete events: both ascend. The rows lie at `position` of their batch.
+absl::Status AppendUndeleted(const orc::AcidRun& ids,
+                             int64_t position,
+                             KeyCursor& deletes,
+                             std::vector<table::RowRun>* kept) {
+  for (int64_t row = 0; row < ids.length;) {
+    SKEP_RETURN_IF_ERROR(deletes.SeekValid(ids.KeyAt(row)));
+    const int64_t hit =
+        deletes.done() ? ids.length : std::max(row, ids.CountBelow(deletes.run().first));
+    table::AppendRun(position + row, hit - row, kept);
+    row = hit;
+    while (row < ids.length && ids.KeyAt(row) <= deletes.run().last()) ++row;
+  }
+  return absl::OkStatus();
 }
 
-// Sort-merge of rows and delete events: both ascend.
-absl::Status DropDeleted(const EventRun& run, KeyCursor& deletes, std::vector<int64_t>* kept) {
-  auto live = kept->begin();
-  auto next = kept->begin();
-  const auto key_at = [&](int64_t i) { return run.KeyAt(i); };
-  while (next != kept->end()) {
-    SKEP_RETURN_IF_ERROR(deletes.SeekValid(run.KeyAt(*next)));
-    if (deletes.done()) break;
-    const auto hit = std::ranges::lower_bound(next, kept->end(), deletes.run().first, {}, key_at);
-    live = live == next ? hit : std::copy(next, hit, live);
-    next = hit;
-    while (next != kept->end() && run.KeyAt(*next) <= deletes.run().last()) ++next;
+// Appends the events whose own write id is valid and that `deletes`, which may be null, does not
+// name. Returns the number of valid ones.
+absl::StatusOr<int64_t> KeepLive(const EventRun& run,
+                                 const WriteIdSnapshot& write_ids,
+                                 KeyCursor* deletes,
+                                 std::vector<table::RowRun>* kept) {
+  const bool check = table::RowsNeedCheck(*run.source, write_ids);
+  int64_t valid = 0;
+  int64_t next = run.begin;
+  for (const orc::AcidRun& ids : run.ids) {
+    const int64_t position = std::exchange(next, next + ids.length);
+    if (check && !write_ids.IsValid(WriteId(ids.current_write_id))) continue;
+    valid += ids.length;
+    if (deletes == nullptr) {
+      table::AppendRun(position, ids.length, kept);
+    } else {
+      SKEP_RETURN_IF_ERROR(AppendUndeleted(ids, position, *deletes, kept));
+    }
   }
-  kept->erase(live, next);
-  return absl::OkStatus();
+  return valid;
 }
 
 // The part of a delete file that may name rows of the piece.
@@ -77,7 +86,7 @@ absl::StatusOr<table::SourceFile> MergeDeleteGroup(fs::FileSystem& fs,
                                                    const std::string& path,
                                                    const MergeOptions& options,
                                                    const Action& poll) {
-  constexpr int64_t kEventBytes = 32;
+  constexpr int64_t kEventBytes = sizeof(orc::AcidRun);
   // It holds valid events only, so it does not matter whose write id range it is given.
   const table::SourceFile merged{.path = path, .dir = group[0].dir, .bucket = group[0].bucket};
   orc::WriterOptions format = options.orc;
@@ -90,7 +99,9 @@ absl::StatusOr<table::SourceFile> MergeDeleteGroup(fs::FileSystem& fs,
   while (true) {
     SKEP_ASSIGN_OR_RETURN(const std::optional<EventRun> run, events.Next());
     if (!run) break;
-    SKEP_RETURN_IF_ERROR(output.Add(*run, KeepValid(*run, options.write_ids)));
+    std::vector<table::RowRun> kept;
+    SKEP_RETURN_IF_ERROR(KeepLive(*run, options.write_ids, nullptr, &kept).status());
+    SKEP_RETURN_IF_ERROR(output.Add(*run, kept));
   }
   SKEP_RETURN_IF_ERROR(output.Close().status());
   return merged;
@@ -134,11 +145,11 @@ absl::StatusOr<MergeTotals> MergePiece(fs::FileSystem& fs,
   while (true) {
     SKEP_ASSIGN_OR_RETURN(const std::optional<EventRun> run, rows.Next());
     if (!run) return totals;
-    std::vector<int64_t> kept = KeepValid(*run, options.write_ids);
-    const int64_t valid = std::ssize(kept);
-    if (victims) SKEP_RETURN_IF_ERROR(DropDeleted(*run, *victims, &kept));
+    std::vector<table::RowRun> kept;
+    SKEP_ASSIGN_OR_RETURN(const int64_t valid,
+                          KeepLive(*run, options.write_ids, victims ? &*victims : nullptr, &kept));
     totals += {.rows_read = run->end - run->begin,
-               .rows_deleted = valid - std::ssize(kept),
+               .rows_deleted = valid - table::CountRows(kept),
                .rows_aborted = run->end - run->begin - valid};
     SKEP_RETURN_IF_ERROR(sink(*run, kept));
   }

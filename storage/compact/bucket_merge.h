@@ -19,6 +19,7 @@
 #include "storage/fs/file_system.h"
 #include "storage/model/hive_type.h"
 #include "storage/model/snapshot.h"
+#include "storage/table/row_filter.h"
 #include "storage/table/sources.h"
 
 namespace skep::compact {
@@ -79,8 +80,9 @@ struct Piece {
   bool ends_bucket = false;
 };
 
-// `kept` are ascending indices into the run's batch.
-using RowSink = std::function<absl::Status(const EventRun& run, const std::vector<int64_t>& kept)>;
+// `kept` are ascending rows of the run's batch.
+using RowSink =
+    std::function<absl::Status(const EventRun& run, const std::vector<table::RowRun>& kept)>;
 
 // OUT-8, OUT-10, OUT-11: passes the piece's valid rows to `sink` in order, except those named in
 // `deletes`, which may be null. Counts the rows read, deleted and aborted. Errors: those of

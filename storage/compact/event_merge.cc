@@ -19,11 +19,6 @@ namespace {
 
 constexpr size_t kOriginalWriteIdColumn = 2;  // ORC's column id in an ACID file (RW-1)
 
-orc::AcidKey KeyOf(const orc::Batch& events, int64_t i) {
-  const auto at = static_cast<size_t>(i);
-  return {events.original_write_id[at], events.bucket[at], events.row_id[at]};
-}
-
 orc::AcidKey FirstKeyOf(int64_t write_id) {
   return {write_id, std::numeric_limits<int32_t>::min(), std::numeric_limits<int64_t>::min()};
 }
@@ -58,8 +53,6 @@ orc::AcidKey LowestPossibleKey(const table::SourceFile& file) {
   return FirstKeyOf(std::numeric_limits<int64_t>::min());
 }
 
-orc::AcidKey EventRun::KeyAt(int64_t i) const { return KeyOf(*events, i); }
-
 struct EventMerge::Position {
   orc::AcidKey key;
   int64_t newness = 0;  // the current write id, negative: the newest delete of one key comes first
@@ -82,6 +75,7 @@ class EventMerge::Cursor {
       if (events_ == nullptr) return false;
     } while (events_->length == 0);
     at_ = 0;
+    next_run_ = 0;
     rows_.reset();
     if (mapping_) {
       SKEP_ASSIGN_OR_RETURN(rows_, mapping_->Apply(events_->rows, events_->length));
@@ -89,39 +83,38 @@ class EventMerge::Cursor {
     return true;
   }
 
-  Position PositionAt(int64_t i) const {
-    return {KeyOf(*events_, i), -events_->current_write_id[static_cast<size_t>(i)]};
-  }
-  Position position() const { return PositionAt(at_); }
+  Position position() const { return PositionIn(events_->runs[next_run_], 0); }
 
-  // The first event at or after the cursor that does not come before `limit`; at least one event
-  // on.
-  int64_t EndBefore(const Position& limit) const {
-    int64_t low = at_ + 1;
-    int64_t high = events_->length;
-    while (low < high) {
-      const int64_t middle = low + (high - low) / 2;
-      if (PositionAt(middle) < limit) {
-        low = middle + 1;
-      } else {
-        high = middle;
-      }
+  // Moves past the batch's events that come before `limit`, and at least one. Returns their ids.
+  void TakeBefore(const std::optional<Position>& limit, std::vector<orc::AcidRun>* ids) {
+    ids->clear();
+    for (; next_run_ < events_->runs.size(); ++next_run_) {
+      orc::AcidRun& rest = events_->runs[next_run_];
+      int64_t count = limit ? rest.CountBelow(limit->key) : rest.length;
+      while (limit && count < rest.length && PositionIn(rest, count) < *limit) ++count;
+      if (ids->empty()) count = std::max<int64_t>(count, 1);
+      if (count > 0) ids->push_back(rest.Slice(0, count));
+      at_ += count;
+      rest = rest.Slice(count, rest.length - count);
+      if (rest.length > 0) return;
     }
-    return low;
   }
 
   const table::SourceFile& file() const { return file_; }
-  const orc::Batch& events() const { return *events_; }
   const std::shared_ptr<arrow::RecordBatch>& rows() const { return rows_; }
   int64_t at() const { return at_; }
   int64_t length() const { return events_->length; }
-  void MoveTo(int64_t i) { at_ = i; }
 
  private:
+  static Position PositionIn(const orc::AcidRun& run, int64_t row) {
+    return {run.KeyAt(row), -run.current_write_id};
+  }
+
   const table::SourceFile file_;
   const std::unique_ptr<table::SourceReader> reader_;
   const std::optional<table::ColumnMapping> mapping_;
-  std::unique_ptr<orc::Batch> events_;
+  std::unique_ptr<orc::Batch> events_;  // its runs are used up from the front
+  size_t next_run_ = 0;
   std::shared_ptr<arrow::RecordBatch> rows_;
   int64_t at_ = 0;
 };
@@ -142,8 +135,10 @@ bool EventMerge::Later(const std::unique_ptr<Cursor>& a, const std::unique_ptr<C
 
 absl::StatusOr<std::unique_ptr<EventMerge::Cursor>> EventMerge::Open(Input input) {
   table::SourceFile& file = input.file;
-  orc::ReadOptions read_options{
-      .columns = std::vector<std::string>(), .rows = input.rows, .batch_rows = options_.batch_rows};
+  orc::ReadOptions read_options{.columns = std::vector<std::string>(),
+                                .rows = input.rows,
+                                .batch_rows = options_.batch_rows,
+                                .acid_runs = true};
   std::optional<table::ColumnMapping> mapping;
   if (options_.kind == EventKind::kInserts && !options_.columns.empty()) {
     SKEP_RETURN_IF_ERROR(LoadTail(fs_, &file));
@@ -193,9 +188,7 @@ absl::Status EventMerge::OpenDue() {
 absl::Status EventMerge::Advance() {
   if (current_ == nullptr) return absl::OkStatus();
   std::unique_ptr<Cursor> cursor = std::move(current_);
-  if (current_end_ < cursor->length()) {
-    cursor->MoveTo(current_end_);
-  } else {
+  if (cursor->at() == cursor->length()) {
     SKEP_ASSIGN_OR_RETURN(const bool more, cursor->NextBatch());
     if (!more) return absl::OkStatus();
     events_read_ += cursor->length();
@@ -207,15 +200,16 @@ absl::Status EventMerge::Advance() {
 }
 
 absl::Status EventMerge::CheckOrder(const Cursor& next) {
-  if (!any_ || options_.kind == EventKind::kDeletes) return absl::OkStatus();
+  if (ids_.empty() || options_.kind == EventKind::kDeletes) return absl::OkStatus();
   const orc::AcidKey key = next.position().key;
-  if (last_ < key) return absl::OkStatus();
+  const orc::AcidKey last = ids_.back().LastKey();
+  if (last < key) return absl::OkStatus();
   return MakeError(ErrorReason::kCorruptFile,
                    fmt::format("{} has a row with row id {} after row id {} of {}: row ids must be "
                                "unique and ascend; the inputs are unchanged",
                                Printable(next.file().path),
                                FormatKey(key),
-                               FormatKey(last_),
+                               FormatKey(last),
                                Printable(last_path_)),
                    {{"path", next.file().path}, {"other", last_path_}});
 }
@@ -229,20 +223,14 @@ absl::StatusOr<std::optional<EventRun>> EventMerge::Next() {
   open_.pop_back();
   SKEP_RETURN_IF_ERROR(CheckOrder(*current_));
 
-  current_end_ = current_->length();
-  if (!open_.empty()) current_end_ = current_->EndBefore(open_.front()->position());
-  if (!pending_.empty()) {
-    const Position limit{pending_.back().lowest, std::numeric_limits<int64_t>::min()};
-    current_end_ = std::min(current_end_, current_->EndBefore(limit));
-  }
-  any_ = true;
-  last_ = KeyOf(current_->events(), current_end_ - 1);
+  std::optional<Position> limit;
+  if (!pending_.empty()) limit = {pending_.back().lowest, std::numeric_limits<int64_t>::min()};
+  if (!open_.empty() && (!limit || open_.front()->position() < *limit))
+    limit = open_.front()->position();
+  const int64_t begin = current_->at();
+  current_->TakeBefore(limit, &ids_);
   last_path_ = current_->file().path;
-  return EventRun{.source = &current_->file(),
-                  .events = &current_->events(),
-                  .rows = current_->rows(),
-                  .begin = current_->at(),
-                  .end = current_end_};
+  return EventRun{&current_->file(), ids_, current_->rows(), begin, current_->at()};
 }
 
 }  // namespace skep::compact

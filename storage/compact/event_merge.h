@@ -8,6 +8,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -29,13 +30,11 @@ namespace skep::compact {
 // Some neighbouring events of one source. Valid until the next call of Next.
 struct EventRun {
   const table::SourceFile* source = nullptr;
-  const orc::Batch* events = nullptr;
+  std::span<const orc::AcidRun> ids;
   std::shared_ptr<arrow::RecordBatch>
       rows;           // of the whole batch, in the table's columns; null for deletes
   int64_t begin = 0;  // events [begin, end) of the batch
   int64_t end = 0;
-
-  orc::AcidKey KeyAt(int64_t i) const;
 };
 
 enum class EventKind { kInserts, kDeletes };
@@ -87,9 +86,7 @@ class EventMerge {
   std::vector<Input> pending_;                 // the one to open first is the last
   std::vector<std::unique_ptr<Cursor>> open_;  // a heap: the lowest key first
   std::unique_ptr<Cursor> current_;            // whose run was returned last
-  int64_t current_end_ = 0;
-  bool any_ = false;
-  orc::AcidKey last_;  // of the run that was returned last
+  std::vector<orc::AcidRun> ids_;              // of that run
   std::string last_path_;
   int64_t events_read_ = 0;
 };

@@ -6,7 +6,6 @@
 
 #include "storage/base/status_macros.h"
 #include "storage/model/errors.h"
-#include "storage/table/row_filter.h"
 
 namespace skep::compact {
 
@@ -26,39 +25,34 @@ EventOutput::EventOutput(std::unique_ptr<orc::EventWriter> writer,
 
 EventOutput::~EventOutput() = default;
 
-void EventOutput::TakeEvents(const orc::Batch& events, const std::vector<int64_t>& kept) {
-  const bool inserts = kind_ == EventKind::kInserts;
-  const auto before = static_cast<size_t>(buffer_.length);
-  const size_t size = before + kept.size();
-  buffer_.length = static_cast<int64_t>(size);
-  buffer_.operation.resize(size, inserts ? kInsert : kDelete);
-  if (next_key_) {
-    buffer_.original_write_id.resize(size, next_key_->original_write_id);
-    buffer_.current_write_id.resize(size, next_key_->original_write_id);
-    buffer_.bucket.resize(size, next_key_->bucket);
-    while (buffer_.row_id.size() < size) buffer_.row_id.push_back(next_key_->row_id++);
-    return;
+void EventOutput::TakeEvents(const EventRun& run, const std::vector<table::RowRun>& kept) {
+  const size_t before = buffer_.runs.size();
+  orc::AcidRunSlicer ids(run.ids);
+  for (const table::RowRun& rows : kept)
+    ids.Slice(rows.first - run.begin, rows.length, &buffer_.runs);
+  for (orc::AcidRun& taken : std::span(buffer_.runs).subspan(before)) {
+    buffer_.length += taken.length;
+    taken.operation = kind_ == EventKind::kInserts ? kInsert : kDelete;
+    if (next_key_) {
+      taken.original_write_id = next_key_->original_write_id;
+      taken.bucket = next_key_->bucket;
+      taken.row_id = std::exchange(next_key_->row_id, next_key_->row_id + taken.length);
+      taken.row_id_step = 1;
+    }
+    if (kind_ == EventKind::kInserts) taken.current_write_id = taken.original_write_id;
   }
-  const auto take = [&](const auto& from, auto* to) {
-    to->resize(size);
-    for (size_t i = 0; i < kept.size(); ++i) (*to)[before + i] = from[static_cast<size_t>(kept[i])];
-  };
-  take(events.original_write_id, &buffer_.original_write_id);
-  take(events.bucket, &buffer_.bucket);
-  take(events.row_id, &buffer_.row_id);
-  take(inserts ? events.original_write_id : events.current_write_id, &buffer_.current_write_id);
 }
 
-absl::Status EventOutput::Add(const EventRun& run, const std::vector<int64_t>& kept) {
+absl::Status EventOutput::Add(const EventRun& run, const std::vector<table::RowRun>& kept) {
   if (!kept.empty()) {
-    TakeEvents(*run.events, kept);
+    TakeEvents(run, kept);
     if (kind_ == EventKind::kInserts) {
       SKEP_ASSIGN_OR_RETURN(std::shared_ptr<arrow::RecordBatch> rows,
-                            table::TakeRows(run.rows, kept));
+                            table::TakeRuns(run.rows, kept));
       row_pieces_.push_back(std::move(rows));
     }
   }
-  if (run.end == run.events->length && !row_pieces_.empty()) ++finished_batches_;
+  if (!row_pieces_.empty() && run.end == run.rows->num_rows()) ++finished_batches_;
   if (buffer_.length < kFlushRows && finished_batches_ < kMaxFinishedBatches) {
     return absl::OkStatus();
   }

@@ -14,6 +14,7 @@
 
 #include "storage/compact/event_merge.h"
 #include "storage/format/orc/write/writer.h"
+#include "storage/table/row_filter.h"
 
 namespace arrow {
 class RecordBatch;
@@ -30,13 +31,13 @@ class EventOutput {
               std::optional<orc::AcidKey> renumber_from = std::nullopt);
   ~EventOutput();
 
-  // `kept`: ascending indices within the run. Inserts get operation 0 and their own write id as the
-  // current one (OUT-8); deletes keep theirs.
-  absl::Status Add(const EventRun& run, const std::vector<int64_t>& kept);
+  // `kept`: ascending rows of the run's batch. Inserts get operation 0 and their own write id as
+  // the current one (OUT-8); deletes keep theirs.
+  absl::Status Add(const EventRun& run, const std::vector<table::RowRun>& kept);
   absl::StatusOr<orc::FileSummary> Close();
 
  private:
-  void TakeEvents(const orc::Batch& events, const std::vector<int64_t>& kept);
+  void TakeEvents(const EventRun& run, const std::vector<table::RowRun>& kept);
   absl::Status Flush();
   absl::StatusOr<std::shared_ptr<arrow::RecordBatch>> JoinRows();
 

@@ -85,7 +85,7 @@ class PieceEncoder {
                BucketFiles* files)
       : merge_(merge), options_(options), task_(task), files_(files) {}
 
-  absl::Status Add(int32_t bucket, const EventRun& run, const std::vector<int64_t>& kept) {
+  absl::Status Add(int32_t bucket, const EventRun& run, const std::vector<table::RowRun>& kept) {
     if (!output_) Open(bucket, std::nullopt);
     return output_->Add(run, kept);
   }
@@ -94,11 +94,12 @@ class PieceEncoder {
   absl::Status AddRenumbered(int64_t row,
                              int64_t total,
                              const EventRun& run,
-                             const std::vector<int64_t>& kept) {
-    if (row + std::ssize(kept) > total) return InputChanged(run.source->path);
-    for (auto next = kept.begin(); next != kept.end();) {
+                             const std::vector<table::RowRun>& kept) {
+    if (row + table::CountRows(kept) > total) return InputChanged(run.source->path);
+    table::RowRunCursor rest(kept);
+    while (rest.remaining() > 0) {
       const KeyRun ids = options_.rebalancing.RowsOf(bucket_, total);
-      const int64_t count = std::min(kept.end() - next, ids.first.row_id + ids.length - row);
+      const int64_t count = std::min(rest.remaining(), ids.first.row_id + ids.length - row);
       if (count <= 0) {
         if (output_) SKEP_RETURN_IF_ERROR(output_->Close().status());
         output_.reset();
@@ -106,8 +107,7 @@ class PieceEncoder {
         continue;
       }
       if (!output_) Open(bucket_, ids.KeyAt(row - ids.first.row_id));
-      SKEP_RETURN_IF_ERROR(output_->Add(run, std::vector<int64_t>(next, next + count)));
-      next += count;
+      SKEP_RETURN_IF_ERROR(output_->Add(run, rest.Take(count)));
       row += count;
     }
     return absl::OkStatus();
@@ -160,8 +160,8 @@ absl::StatusOr<std::vector<int64_t>> CountLiveRows(fs::FileSystem& fs,
   std::vector<int64_t> counts(pieces.size() + 1);
   SKEP_RETURN_IF_ERROR(runner.Run(pieces.size(), [&](const Task& task) {
     const Piece& piece = pieces[task.index];
-    const auto count = [&](const EventRun&, const std::vector<int64_t>& kept) {
-      counts[task.index + 1] += std::ssize(kept);
+    const auto count = [&](const EventRun&, const std::vector<table::RowRun>& kept) {
+      counts[task.index + 1] += table::CountRows(kept);
       return absl::OkStatus();
     };
     return MergePiece(fs, piece, options.DeletesOf(piece.bucket), merge, task.poll, count).status();
@@ -205,9 +205,9 @@ absl::StatusOr<MergeTotals> WriteRows(fs::FileSystem& fs,
     }
     PieceEncoder encoder(merge, options, task, &files);
     int64_t added = 0;
-    const auto add = [&](const EventRun& run, const std::vector<int64_t>& kept) {
+    const auto add = [&](const EventRun& run, const std::vector<table::RowRun>& kept) {
       if (starts.empty()) return encoder.Add(piece.bucket, run, kept);
-      const int64_t row = starts[task.index] + std::exchange(added, added + std::ssize(kept));
+      const int64_t row = starts[task.index] + std::exchange(added, added + table::CountRows(kept));
       return encoder.AddRenumbered(row, starts.back(), run, kept);
     };
     SKEP_ASSIGN_OR_RETURN(

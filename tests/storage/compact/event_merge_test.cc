@@ -41,8 +41,8 @@ class EventMergeTest : public ::testing::Test {
       auto run = merge.Next();
       if (!run.ok()) return run.status();
       if (!run->has_value()) return runs;
-      const orc::AcidKey first = (*run)->KeyAt((*run)->begin);
-      const orc::AcidKey last = (*run)->KeyAt((*run)->end - 1);
+      const orc::AcidKey first = (*run)->ids.front().KeyAt(0);
+      const orc::AcidKey last = (*run)->ids.back().LastKey();
       runs.push_back(std::to_string(first.original_write_id) + "/" + std::to_string(first.row_id) +
                      "-" + std::to_string(last.original_write_id) + "/" +
                      std::to_string(last.row_id));
