@@ -47,7 +47,7 @@ class DeleteSet {
   };
 
   // Keeps each event whose own write id the snapshot sees (D-3); the victim's write id is not
-  // looked at. `fs` and `write_ids` must outlive the set. Errors: those of OpenSource.
+  // looked at. `fs` must outlive the set. Errors: those of OpenSource.
   static absl::StatusOr<std::unique_ptr<DeleteSet>> Load(fs::FileSystem& fs,
                                                          std::vector<SourceFile> files,
                                                          const WriteIdSnapshot& write_ids,
@@ -80,13 +80,20 @@ class DeleteSet {
 
   fs::FileSystem& fs_;
   const std::vector<SourceFile> files_;
-  const WriteIdSnapshot& write_ids_;
+  const WriteIdSnapshot write_ids_;
   const Options options_;
   orc::AcidKey first_;  // of the window, inclusive
   orc::AcidKey last_;
   std::map<Group, std::vector<int64_t>> groups_;  // after loading: row ids ascending, each once
   int64_t size_ = 0;
   int64_t bytes_ = 0;
+};
+
+// The deletes that a scan read last.
+struct LoadedDeletes {
+  std::unique_ptr<DeleteSet> set;
+  std::shared_ptr<const std::vector<SourceFile>>
+      whole;  // its files, if it serves any of their rows
 };
 
 }  // namespace skep::table

@@ -17,7 +17,8 @@ absl::StatusOr<std::unique_ptr<FileScan>> FileScan::Open(const Spec& spec,
                                                          DeleteSet* deletes) {
   std::unique_ptr<FileScan> scan(new FileScan(spec, deletes));
   scan->check_write_ids_ = RowsNeedCheck(piece.file, spec.write_ids);
-  if (spec.cache != nullptr && piece.in_base) SKEP_RETURN_IF_ERROR(scan->LookUp(piece));
+  if (spec.cache != nullptr && (piece.in_base || spec.cache->takes_deltas()))
+    SKEP_RETURN_IF_ERROR(scan->LookUp(piece));
   if (scan->cached_ != nullptr) return scan;
   if (spec.plain_format == nullptr) {
     SKEP_RETURN_IF_ERROR(scan->OpenAcidFile(piece));
@@ -40,16 +41,20 @@ absl::Status FileScan::LookUp(const ScanPiece& piece) {
   const absl::StatusOr<fs::FileInfo> info = spec_.fs.Stat(piece.file.path);
   SKEP_RETURN_IF_ERROR(GoneIfNotFound(info.status(), piece.file.path));
   const orc::RowRange rows = piece.rows.value_or(orc::RowRange());
-  std::string key = fmt::format("{}\n{} {} {} {} {}\n{}",
-                                piece.file.path,
-                                info->size,
-                                info->modified.time_since_epoch().count(),
-                                rows.begin,
-                                rows.end,
-                                piece.file.synthetic ? piece.file.synthetic->first_row_id : -1,
-                                spec_.cache_scope);
+  ScanCache::Key key = spec_.cache_key;
+  key.piece = fmt::format("{}\n{} {} {} {} {} {}\n{}",
+                          piece.file.path,
+                          info->size,
+                          piece.file.logical_length.value_or(-1),
+                          info->modified.time_since_epoch().count(),
+                          rows.begin,
+                          rows.end,
+                          piece.file.synthetic ? piece.file.synthetic->first_row_id : -1,
+                          key.piece);
   cached_ = spec_.cache->Find(key);
-  if (cached_ == nullptr) cache_key_ = std::move(key);
+  if (cached_ != nullptr) return absl::OkStatus();
+  collects_ = spec_.cache->Admits(key);
+  missed_ = std::move(key);
   return absl::OkStatus();
 }
 
@@ -71,7 +76,10 @@ absl::Status FileScan::OpenAcidFile(const ScanPiece& piece) {
                         .acid_runs = true};
   // Statistics are found by the table's names.
   if (spec_.predicate && mapping_.by_name()) read.predicate = &*spec_.predicate;
-  selects_ = cache_key_.empty() && !file.synthetic && (check_write_ids_ || !deletes_->empty());
+  const bool may_select = !collects_ && !file.synthetic;
+  if (may_select && read.predicate != nullptr && static_cast<int64_t>(tail->rows) > read.batch_rows)
+    probe_ = FilterProbe::Make(spec_.fs, file, spec_.time_defaults, read, spec_.partition);
+  selects_ = may_select && (check_write_ids_ || !deletes_->empty() || probe_ != nullptr);
   if (selects_) {
     read.select = [this](const orc::Batch& keys, std::vector<orc::RowRange>* wanted) {
       return Select(keys, wanted);
@@ -102,15 +110,22 @@ absl::Status FileScan::Judge(const std::vector<orc::AcidRun>& ids, std::vector<R
 }
 
 absl::Status FileScan::Select(const orc::Batch& keys, std::vector<orc::RowRange>* wanted) {
-  constexpr int64_t kGap = 256;  // fewer dead rows are cheaper to decode than to skip
+  constexpr int64_t kGap = 1024;  // fewer dead rows are cheaper to decode than to skip
   selected_first_row_ = keys.first_row;
   selected_.clear();
   next_selected_ = 0;
   SKEP_RETURN_IF_ERROR(Judge(keys.runs, &selected_));
-  for (const RowRun& run : selected_) {
-    if (wanted->empty() || run.first - wanted->back().end >= kGap) wanted->push_back({run.first});
-    wanted->back().end = run.first + run.length;
+  if (probe_ != nullptr) {
+    SKEP_ASSIGN_OR_RETURN(const std::vector<RowRun> passing, probe_->Next(keys));
+    selected_ = Intersect(selected_, passing);
   }
+  int64_t decoded = 0;
+  for (const RowRun& run : selected_) {
+    if (wanted->empty() || run.first - wanted->back().end >= kGap)
+      wanted->push_back({run.first, run.first});
+    decoded += run.first + run.length - std::exchange(wanted->back().end, run.first + run.length);
+  }
+  if (decoded > keys.length / 2) probe_.reset();
   return absl::OkStatus();
 }
 
@@ -145,23 +160,32 @@ absl::StatusOr<bool> FileScan::Decode() {
 }
 
 void FileScan::Remember() {
-  collected_bytes_ += arrow::util::TotalBufferSize(*decoded_.rows) +
-                      static_cast<int64_t>(decoded_.ids.size() * sizeof(orc::AcidRun));
-  collected_.push_back(decoded_);
-  if (collected_bytes_ <= spec_.cache->capacity()) return;
-  cache_key_.clear();
+  decoded_bytes_ += arrow::util::TotalBufferSize(*decoded_.rows) +
+                    static_cast<int64_t>(decoded_.ids.size() * sizeof(orc::AcidRun));
+  if (collects_) collected_.push_back(decoded_);
+  if (decoded_bytes_ <= spec_.cache->capacity()) return;
+  collects_ = false;
   collected_ = {};
+}
+
+void FileScan::TellCache() {
+  ScanCache::Key key = *std::exchange(missed_, std::nullopt);
+  const orc::ReadCounters counters = source_ ? source_->counters() : orc::ReadCounters();
+  if (counters.stripes_skipped + counters.groups_skipped == 0) key.predicate.clear();
+  if (collects_) {
+    spec_.cache->Insert(std::move(key), std::move(collected_), decoded_bytes_);
+  } else if (decoded_bytes_ > 0 && probe_ == nullptr) {  // a lookup is no reason to decode it all
+    spec_.cache->NoteRead(key, decoded_bytes_);
+  }
 }
 
 absl::StatusOr<const DecodedRows*> FileScan::Next(std::vector<RowRun>* live) {
   SKEP_ASSIGN_OR_RETURN(const bool more, Decode());
   if (!more) {
-    if (!cache_key_.empty()) {
-      spec_.cache->Insert(std::exchange(cache_key_, ""), std::move(collected_), collected_bytes_);
-    }
+    if (missed_) TellCache();
     return nullptr;
   }
-  if (!cache_key_.empty()) Remember();
+  if (missed_) Remember();
   if (selects_) {
     TakeSelected(live);
   } else if (deletes_ != nullptr) {

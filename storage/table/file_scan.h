@@ -11,6 +11,8 @@
 
 #include "storage/format/predicate.h"
 #include "storage/table/delete_set.h"
+#include "storage/table/filter_probe.h"
+#include "storage/table/partition_values.h"
 #include "storage/table/plain_files.h"
 #include "storage/table/scan_cache.h"
 #include "storage/table/scan_pieces.h"
@@ -29,10 +31,11 @@ class FileScan {
     int64_t batch_rows = 0;
     orc::TimeDefaults time_defaults;
     ScanCache* cache = nullptr;
-    std::string cache_scope;  // identifies the rest of this struct in the cache
+    ScanCache::Key cache_key;  // identifies the rest of this struct; a file adds to `piece`
     std::vector<Column> table_columns;
     std::vector<Column> wanted;                        // of the table's
-    std::optional<format::BoundPredicate> predicate;   // skips, but does not filter
+    std::vector<PartitionValue> partition;             // those that are wanted
+    std::optional<format::BoundPredicate> predicate;   // skips, but need not filter
     std::unique_ptr<format::DataFormat> plain_format;  // null for a full-ACID table
     FileFormat format = FileFormat::kOrc;
   };
@@ -58,6 +61,7 @@ class FileScan {
   // Fills `decoded_`; returns false at the end.
   absl::StatusOr<bool> Decode();
   void Remember();
+  void TellCache();
   absl::Status Judge(const std::vector<orc::AcidRun>& ids, std::vector<RowRun>* live);
   absl::Status Select(const orc::Batch& keys, std::vector<orc::RowRange>* wanted);
   void TakeSelected(std::vector<RowRun>* live);
@@ -71,15 +75,17 @@ class FileScan {
 
   ScanCache::Entry cached_;
   size_t next_cached_ = 0;
-  std::string cache_key_;  // set while the batches are collected for the cache
+  std::optional<ScanCache::Key> missed_;
+  bool collects_ = false;  // for the cache
   std::vector<DecodedRows> collected_;
-  int64_t collected_bytes_ = 0;
+  int64_t decoded_bytes_ = 0;
 
   // Rows are judged before they are decoded, unless the cache needs all of them.
   bool selects_ = false;
   int64_t selected_first_row_ = 0;
   std::vector<RowRun> selected_;
   size_t next_selected_ = 0;
+  std::unique_ptr<FilterProbe> probe_;  // for as long as it spares most of the decoding
 
   std::optional<PlainFileReader> plain_;
   ColumnMapping mapping_;

@@ -1,15 +1,17 @@
 #include "storage/table/for_each.h"
 
+#include <algorithm>
 #include <atomic>
 #include <thread>
 #include <vector>
 
 namespace skep::table {
 
-absl::Status ForEachIndex(size_t count, const std::function<absl::Status(size_t)>& work) {
-  constexpr size_t kMinCountForThreads = 150;
+absl::Status ForEachIndex(size_t count,
+                          const std::function<absl::Status(size_t)>& work,
+                          size_t min_count_for_threads) {
   constexpr size_t kThreads = 16;
-  std::vector<absl::Status> results(count < kMinCountForThreads ? 1 : kThreads);
+  std::vector<absl::Status> results(count < min_count_for_threads ? 1 : std::min(count, kThreads));
   std::atomic<size_t> next = 0;
   const auto run = [&](absl::Status* result) {
     for (size_t index = next++; index < count; index = next++) {

@@ -125,6 +125,19 @@ ArrayOr RepeatPartitionValue(const PartitionValue& value, int64_t length) {
   return Repeat(builder.Finish()->GetScalar(0).ValueOrDie(), length);
 }
 
+absl::StatusOr<std::shared_ptr<arrow::RecordBatch>> WithPartitionValues(
+    const std::shared_ptr<arrow::RecordBatch>& rows, const std::vector<PartitionValue>& values) {
+  if (values.empty()) return rows;
+  arrow::FieldVector fields = rows->schema()->fields();
+  arrow::ArrayVector columns = rows->columns();
+  for (const PartitionValue& value : values) {
+    SKEP_ASSIGN_OR_RETURN(columns.emplace_back(), RepeatPartitionValue(value, rows->num_rows()));
+    fields.push_back(arrow::field(value.column.name, columns.back()->type()));
+  }
+  return arrow::RecordBatch::Make(
+      arrow::schema(std::move(fields)), rows->num_rows(), std::move(columns));
+}
+
 absl::StatusOr<std::optional<std::string>> PartitionText(const arrow::Array& array,
                                                          int64_t index,
                                                          const HiveType& type) {

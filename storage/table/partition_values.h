@@ -14,6 +14,7 @@
 
 namespace arrow {
 class Array;
+class RecordBatch;
 }  // namespace arrow
 
 namespace skep::table {
@@ -33,6 +34,10 @@ absl::StatusOr<std::vector<PartitionValue>> PartitionValuesOf(const std::string&
 // value of the column's type; kNotSupported for types that cannot partition a table.
 absl::StatusOr<std::shared_ptr<arrow::Array>> RepeatPartitionValue(const PartitionValue& value,
                                                                    int64_t length);
+
+// Appends a column for each value. Errors: as above.
+absl::StatusOr<std::shared_ptr<arrow::RecordBatch>> WithPartitionValues(
+    const std::shared_ptr<arrow::RecordBatch>& rows, const std::vector<PartitionValue>& values);
 
 // The text of one value of a partition column (as Hive names the directory); nullopt: NULL.
 absl::StatusOr<std::optional<std::string>> PartitionText(const arrow::Array& array,

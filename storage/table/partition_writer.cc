@@ -1,8 +1,5 @@
 #include "storage/table/partition_writer.h"
 
-#include <algorithm>
-#include <map>
-#include <numeric>
 #include <utility>
 
 #include <arrow/api.h>
@@ -21,7 +18,7 @@ namespace {
 
 constexpr int32_t kInsert = 0;
 constexpr int32_t kDelete = 2;
-constexpr size_t kDeletesPerBatch = 65536;
+constexpr size_t kDeleteRunsPerBatch = 16384;
 constexpr std::string_view kAcidVersion = "2";
 
 void AddSummary(const orc::FileSummary& file, WriteSummary* summary) {
@@ -73,7 +70,8 @@ absl::Status PartitionWriter::CheckNotOverwritten() {
                    {{"path", base}, {"operation", "write"}});
 }
 
-absl::StatusOr<std::string> PartitionWriter::MakeDirectory(acid::DirKind kind) {
+absl::StatusOr<std::string> PartitionWriter::MakeDirectory(acid::DirKind kind,
+                                                           int32_t statement_id) {
   const bool base = kind == acid::DirKind::kBase;
   if (base) SKEP_RETURN_IF_ERROR(CheckNotOverwritten());
   std::string name;
@@ -82,7 +80,7 @@ absl::StatusOr<std::string> PartitionWriter::MakeDirectory(acid::DirKind kind) {
   } else if (target_.batch) {
     name = acid::DeltaDirName(kind, target_.batch->first, target_.batch->last, {});
   } else {
-    name = acid::DeltaDirName(kind, target_.write_id, target_.write_id, target_.statement_id);
+    name = acid::DeltaDirName(kind, target_.write_id, target_.write_id, statement_id);
   }
   const std::string path = fs::JoinPath(directory_, name);
   const auto there = fs_.Stat(path);
@@ -101,7 +99,9 @@ absl::StatusOr<std::string> PartitionWriter::MakeDirectory(acid::DirKind kind) {
 absl::StatusOr<std::string> PartitionWriter::DataDirectory() {
   if (!data_dir_.empty()) return data_dir_;
   SKEP_ASSIGN_OR_RETURN(
-      data_dir_, MakeDirectory(target_.overwrite ? acid::DirKind::kBase : acid::DirKind::kDelta));
+      data_dir_,
+      MakeDirectory(target_.overwrite ? acid::DirKind::kBase : acid::DirKind::kDelta,
+                    target_.statement_id));
   return data_dir_;
 }
 
@@ -153,18 +153,44 @@ absl::Status PartitionWriter::Insert(const std::shared_ptr<arrow::RecordBatch>& 
   if (file.rows == 0) SKEP_RETURN_IF_ERROR(OpenDataFile(bucket, &file));
   const int64_t first = std::exchange(file.rows, file.rows + rows->num_rows());
   if (file.plain != nullptr) return file.plain->Append(rows);
-  const size_t count = static_cast<size_t>(rows->num_rows());
-  orc::Batch batch;
-  batch.length = rows->num_rows();
-  batch.rows = rows;
-  batch.operation.assign(count, kInsert);
-  batch.original_write_id.assign(count, target_.write_id.value());
-  batch.current_write_id.assign(count, target_.write_id.value());
-  batch.bucket.assign(count, acid::EncodeBucket(bucket, target_.statement_id));
-  batch.row_id.resize(count);
-  std::iota(batch.row_id.begin(), batch.row_id.end(), first - file.flushed_rows);
+  if (std::exchange(file.write_id, target_.write_id) != target_.write_id) file.next_row_id = 0;
+  const orc::Batch batch{
+      .length = rows->num_rows(),
+      .rows = rows,
+      .runs = {{.length = rows->num_rows(),
+                .operation = kInsert,
+                .original_write_id = target_.write_id.value(),
+                .bucket = acid::EncodeBucket(bucket, target_.statement_id),
+                .row_id = std::exchange(file.next_row_id, file.next_row_id + rows->num_rows()),
+                .row_id_step = 1,
+                .current_write_id = target_.write_id.value()}}};
   return format::RenumberRow(file.acid->Append(batch),
                              [first](int64_t row) { return row - first; });
+}
+
+void PartitionWriter::Adopt(StagedFile file) {
+  has_inserts_ = true;
+  adopted_[target_.overwrite ? target_.statement_id : file.statement_id].push_back(std::move(file));
+}
+
+absl::Status PartitionWriter::MoveAdopted(WriteSummary* summary) {
+  const bool acid = plain_format_ == nullptr;
+  for (auto& [statement_id, files] : std::exchange(adopted_, {})) {
+    const bool own = statement_id == target_.statement_id;
+    SKEP_ASSIGN_OR_RETURN(
+        const std::string directory,
+        own ? DataDirectory() : MakeDirectory(acid::DirKind::kDelta, statement_id));
+    SKEP_ASSIGN_OR_RETURN(
+        const FileSizes moved,
+        MoveStagedFiles(fs_, std::move(files), directory, target_.schema.columns, acid));
+    for (const auto& [path, size] : moved) {
+      NoteWritten(path, size);
+      summary->bytes += size;
+      ++summary->files;
+    }
+    if (!own) SKEP_RETURN_IF_ERROR(acid ? Seal(directory) : fs_.SyncDirectory(directory));
+  }
+  return absl::OkStatus();
 }
 
 absl::Status PartitionWriter::Delete(const RowIds& victims) {
@@ -181,7 +207,8 @@ absl::Status PartitionWriter::Delete(const RowIds& victims) {
                                    key.row_id),
                        {{"field", "row_id"}});
     }
-    victims_.push_back(key);
+    // The file is the victim's bucket, whoever deletes it (W-6).
+    if (!victims_[decoded->bucket].Insert(key)) deleted_twice_ = key;
   }
   return absl::OkStatus();
 }
@@ -223,6 +250,7 @@ absl::Status PartitionWriter::Flush(WriteSummary* summary) {
 absl::Status PartitionWriter::Close(WriteSummary* summary) {
   SKEP_RETURN_IF_ERROR(target_.overwrite ? DataDirectory().status() : CheckNotOverwritten());
   SKEP_RETURN_IF_ERROR(CloseBuckets(summary));
+  SKEP_RETURN_IF_ERROR(MoveAdopted(summary));
   if (dropped_) {
     SKEP_RETURN_IF_ERROR(fs::WriteSmallFile(fs_, fs::JoinPath(data_dir_, acid::kDroppedFile), ""));
   }
@@ -243,9 +271,7 @@ absl::Status PartitionWriter::Close(WriteSummary* summary) {
 
 absl::Status PartitionWriter::WriteDeletes(WriteSummary* summary) {
   if (victims_.empty()) return absl::OkStatus();
-  std::sort(victims_.begin(), victims_.end());
-  const auto twice = std::adjacent_find(victims_.begin(), victims_.end());
-  if (twice != victims_.end()) {
+  if (const std::optional<orc::AcidKey>& twice = deleted_twice_) {
     return MakeError(ErrorReason::kInvalidRequest,
                      fmt::format("row ({},{},{}) is named twice in one statement (W-7)",
                                  twice->original_write_id,
@@ -253,14 +279,9 @@ absl::Status PartitionWriter::WriteDeletes(WriteSummary* summary) {
                                  twice->row_id),
                      {{"field", "row_id"}});
   }
-  // The file is the victim's bucket, whoever deletes it (W-6).
-  std::map<int32_t, std::vector<orc::AcidKey>> by_bucket;
-  for (const orc::AcidKey& key : victims_) {
-    SKEP_ASSIGN_OR_RETURN(const acid::BucketProperty property, acid::DecodeBucket(key.bucket));
-    by_bucket[property.bucket].push_back(key);
-  }
-  SKEP_ASSIGN_OR_RETURN(const std::string directory, MakeDirectory(acid::DirKind::kDeleteDelta));
-  for (const auto& [bucket, keys] : by_bucket) {
+  SKEP_ASSIGN_OR_RETURN(const std::string directory,
+                        MakeDirectory(acid::DirKind::kDeleteDelta, target_.statement_id));
+  for (const auto& [bucket, keys] : victims_) {
     SKEP_RETURN_IF_ERROR(WriteDeletesOfBucket(directory, bucket, keys, summary));
   }
   return Seal(directory);
@@ -268,26 +289,27 @@ absl::Status PartitionWriter::WriteDeletes(WriteSummary* summary) {
 
 absl::Status PartitionWriter::WriteDeletesOfBucket(const std::string& directory,
                                                    int32_t bucket,
-                                                   const std::vector<orc::AcidKey>& keys,
+                                                   const RowIdSet& victims,
                                                    WriteSummary* summary) {
   orc::WriterOptions options = orc_;
   options.budget = nullptr;
   const std::string path = fs::JoinPath(directory, acid::BucketFileName(bucket));
   SKEP_ASSIGN_OR_RETURN(auto writer,
                         orc::CreateAcidWriter(fs_, path, target_.schema.columns, options));
-  for (size_t first = 0; first < keys.size(); first += kDeletesPerBatch) {
-    const size_t count = std::min(kDeletesPerBatch, keys.size() - first);
-    orc::Batch batch;
-    batch.length = static_cast<int64_t>(count);
-    batch.operation.assign(count, kDelete);
-    batch.current_write_id.assign(count, target_.write_id.value());
-    for (size_t i = first; i < first + count; ++i) {
-      batch.original_write_id.push_back(keys[i].original_write_id);
-      batch.bucket.push_back(keys[i].bucket);
-      batch.row_id.push_back(keys[i].row_id);
-    }
-    SKEP_RETURN_IF_ERROR(writer->Append(batch));
-  }
+  orc::Batch batch;
+  SKEP_RETURN_IF_ERROR(victims.ForEachRun([&](const orc::AcidKey& first, int64_t length) {
+    batch.length += length;
+    batch.runs.push_back({.length = length,
+                          .operation = kDelete,
+                          .original_write_id = first.original_write_id,
+                          .bucket = first.bucket,
+                          .row_id = first.row_id,
+                          .row_id_step = 1,
+                          .current_write_id = target_.write_id.value()});
+    if (batch.runs.size() < kDeleteRunsPerBatch) return absl::OkStatus();
+    return writer->Append(std::exchange(batch, {}));
+  }));
+  SKEP_RETURN_IF_ERROR(writer->Append(batch));
   SKEP_ASSIGN_OR_RETURN(const orc::FileSummary file, writer->Close());
   AddSummary(file, summary);
   NoteWritten(path, file.bytes);

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -20,6 +21,7 @@
 #include "storage/fs/file_system.h"
 #include "storage/model/hive_type.h"
 #include "storage/model/ids.h"
+#include "storage/table/row_id_set.h"
 #include "storage/table/writer.h"
 
 namespace arrow {
@@ -45,8 +47,7 @@ class PartitionWriter {
   // Makes the delta or base unless it is there, and returns its path.
   absl::StatusOr<std::string> DataDirectory();
 
-  // An unbucketed table has as many buckets as a statement has writers: one here (P-7). The row in
-  // the metadata of a value's error is an index into `rows`.
+  // The row in the metadata of a value's error is an index into `rows`.
   absl::Status Insert(const std::shared_ptr<arrow::RecordBatch>& rows, int32_t bucket);
   bool IsOpen(int32_t bucket) const { return inserts_.contains(bucket); }
   // Completes the open file of `bucket`, which can take no more rows then.
@@ -54,6 +55,8 @@ class PartitionWriter {
   absl::Status CloseBuckets(WriteSummary* summary);
   // Copies a file in as it is. Not together with Insert.
   absl::Status Load(const std::string& source);
+  // Has Close move the file in. Not together with Insert or Load.
+  void Adopt(StagedFile file);
   absl::Status Delete(const RowIds& victims);
   // Data files, their directories and version files are durable; the partition's own directory is
   // not synced. Adds what was written to `summary`. After CloseBuckets it no longer uses the
@@ -61,7 +64,7 @@ class PartitionWriter {
   absl::Status Close(WriteSummary* summary);
   void MarkDropped() { dropped_ = true; }
 
-  // For a batch: makes the rows of the current write id durable and readable.
+  // For a batch: makes the rows so far durable and readable.
   absl::Status Flush(WriteSummary* summary);
 
   void Keep() { made_.clear(); }
@@ -75,16 +78,19 @@ class PartitionWriter {
     orc::StreamingAcidWriter* streaming = nullptr;  // `acid`, in a batch
     std::string path;
     int64_t rows = 0;
-    int64_t flushed_rows = 0;  // of earlier write ids
+    int64_t flushed_rows = 0;
+    WriteId write_id;  // of the last row
+    int64_t next_row_id = 0;
   };
 
   absl::Status CheckNotOverwritten();
   absl::Status OpenDataFile(int32_t bucket, DataFile* file);
-  absl::StatusOr<std::string> MakeDirectory(acid::DirKind kind);
+  absl::StatusOr<std::string> MakeDirectory(acid::DirKind kind, int32_t statement_id);
+  absl::Status MoveAdopted(WriteSummary* summary);
   absl::Status WriteDeletes(WriteSummary* summary);
   absl::Status WriteDeletesOfBucket(const std::string& directory,
                                     int32_t bucket,
-                                    const std::vector<orc::AcidKey>& keys,
+                                    const RowIdSet& victims,
                                     WriteSummary* summary);
   absl::Status Seal(const std::string& directory);
   void NoteWritten(const std::string& path, int64_t size);
@@ -94,14 +100,16 @@ class PartitionWriter {
   const orc::WriterOptions& orc_;
   format::DataFormat* const plain_format_;
   const std::string directory_;
-  std::vector<std::string> made_;  // directories to remove unless they are kept
-  std::string data_dir_;           // the delta or base
+  std::vector<std::string> made_;        // directories to remove unless they are kept
+  std::string data_dir_;                 // the delta or base
   std::map<int32_t, DataFile> inserts_;  // the open files, by bucket
   bool has_inserts_ = false;
   bool sealed_ = false;
   bool dropped_ = false;
   int32_t loaded_files_ = 0;
-  std::vector<orc::AcidKey> victims_;
+  std::map<int32_t, std::vector<StagedFile>> adopted_;  // by the statement id of their delta
+  std::map<int32_t, RowIdSet> victims_;                 // by bucket
+  std::optional<orc::AcidKey> deleted_twice_;
   FileSizes written_;
 };
 

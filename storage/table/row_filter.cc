@@ -4,6 +4,7 @@
 #include <utility>
 
 #include <arrow/api.h>
+#include <arrow/util/bit_run_reader.h>
 #include <arrow/util/bitmap_ops.h>
 
 #include "storage/model/errors.h"
@@ -104,6 +105,44 @@ class RunGatherer {
 
 }  // namespace
 
+int64_t CountRows(std::span<const RowRun> runs) {
+  int64_t count = 0;
+  for (const RowRun& run : runs) count += run.length;
+  return count;
+}
+
+std::vector<RowRun> TrueRows(const arrow::BooleanArray& flags) {
+  std::vector<RowRun> runs;
+  arrow::internal::SetBitRunReader reader(flags.values()->data(), flags.offset(), flags.length());
+  for (auto run = reader.NextRun(); run.length > 0; run = reader.NextRun())
+    runs.push_back({run.position, run.length});
+  return runs;
+}
+
+std::vector<RowRun> Intersect(std::span<const RowRun> a, std::span<const RowRun> b) {
+  std::vector<RowRun> both;
+  for (auto x = a.begin(), y = b.begin(); x != a.end() && y != b.end();) {
+    const int64_t first = std::max(x->first, y->first);
+    const int64_t end = std::min(x->first + x->length, y->first + y->length);
+    AppendRun(first, end - first, &both);
+    ++(end == x->first + x->length ? x : y);
+  }
+  return both;
+}
+
+std::vector<RowRun> RowRunCursor::Take(int64_t count) {
+  std::vector<RowRun> taken;
+  for (remaining_ -= count; count > 0;) {
+    RowRun& rest = runs_[next_];
+    const int64_t length = std::min(count, rest.length);
+    taken.push_back({rest.first, length});
+    rest = {rest.first + length, rest.length - length};
+    if (rest.length == 0) ++next_;
+    count -= length;
+  }
+  return taken;
+}
+
 absl::StatusOr<std::shared_ptr<arrow::RecordBatch>> TakeRows(
     const std::shared_ptr<arrow::RecordBatch>& batch, const std::vector<int64_t>& indices) {
   return TakeRuns(batch, RunsOf(indices));
@@ -116,8 +155,7 @@ absl::StatusOr<std::shared_ptr<arrow::RecordBatch>> TakeRuns(
     if (runs[0].length == batch->num_rows()) return batch;
     return batch->Slice(runs[0].first, runs[0].length);
   }
-  int64_t length = 0;
-  for (const Run& run : runs) length += run.length;
+  const int64_t length = CountRows(runs);
   const RunGatherer gatherer(runs, length);
   arrow::ArrayDataVector columns;
   for (const std::shared_ptr<arrow::ArrayData>& column : batch->column_data()) {

@@ -4,11 +4,14 @@
 
 #include <cstdint>
 #include <memory>
+#include <span>
+#include <utility>
 #include <vector>
 
 #include <absl/status/statusor.h>
 
 namespace arrow {
+class BooleanArray;
 class RecordBatch;
 }  // namespace arrow
 
@@ -30,6 +33,28 @@ inline void AppendRun(int64_t first, int64_t length, std::vector<RowRun>* runs) 
     runs->push_back({first, length});
   }
 }
+
+int64_t CountRows(std::span<const RowRun> runs);
+// `flags` must have no nulls.
+std::vector<RowRun> TrueRows(const arrow::BooleanArray& flags);
+// The rows that are in both. Each must ascend.
+std::vector<RowRun> Intersect(std::span<const RowRun> a, std::span<const RowRun> b);
+
+// Hands out the rows of runs in order, a given number at a time.
+class RowRunCursor {
+ public:
+  explicit RowRunCursor(std::vector<RowRun> runs = {})
+      : runs_(std::move(runs)), remaining_(CountRows(runs_)) {}
+
+  int64_t remaining() const { return remaining_; }
+  // `count` must be at most remaining().
+  std::vector<RowRun> Take(int64_t count);
+
+ private:
+  std::vector<RowRun> runs_;
+  size_t next_ = 0;
+  int64_t remaining_;
+};
 
 // The rows `indices` of the batch, in that order. Runs of neighbours are copied as one; the batch
 // itself comes back where all of its rows are asked for in order. A batch without columns keeps its

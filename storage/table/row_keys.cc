@@ -19,7 +19,8 @@ namespace {
 constexpr uint64_t kSignBit = uint64_t{1} << 63;
 
 void AppendUnsignedKey(uint64_t value, std::string* key) {
-  for (int shift = 56; shift >= 0; shift -= 8) key->push_back(static_cast<char>(value >> shift));
+  value = __builtin_bswap64(value);
+  key->append(reinterpret_cast<const char*>(&value), sizeof(value));
 }
 
 void AppendSignedKey(int64_t value, std::string* key) {

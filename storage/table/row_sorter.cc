@@ -1,16 +1,12 @@
 #include "storage/table/row_sorter.h"
 
 #include <algorithm>
-#include <numeric>
 #include <utility>
 
 #include <arrow/api.h>
-#include <arrow/io/interfaces.h>
-#include <arrow/ipc/api.h>
 #include <arrow/util/byte_size.h>
 
 #include "storage/base/status_macros.h"
-#include "storage/format/arrow_files.h"
 #include "storage/format/arrow_status.h"
 #include "storage/format/vocabulary.h"
 #include "storage/table/row_filter.h"
@@ -20,8 +16,6 @@ namespace {
 
 constexpr size_t kMaxOpenRuns = 32;
 constexpr int64_t kRunBatchBytes = 1 << 20;
-// Above the nesting of any Hive type, in which a map takes two of Arrow's levels.
-constexpr int kMaxArrowDepth = 256;
 
 using SortKey = std::pair<int64_t, std::string>;
 
@@ -49,28 +43,43 @@ std::shared_ptr<arrow::Schema> SchemaWithGroup(const std::vector<Column>& column
   return arrow::schema(std::move(fields));
 }
 
-// The unread rows of a run, which is a series of Arrow IPC record batches without a schema.
+// The numbers of the keys in ascending order, and among equal keys ascending too.
+std::vector<int64_t> SortedOrder(const std::vector<SortKey>& keys) {
+  // Most comparisons end within the first bytes, which thus lie beside the number.
+  struct Entry {
+    int64_t group;
+    uint64_t prefix[2];
+    int64_t row;
+  };
+  std::vector<Entry> entries(keys.size());
+  for (size_t row = 0; row < keys.size(); ++row) {
+    Entry& entry = entries[row] = {keys[row].first, {}, static_cast<int64_t>(row)};
+    keys[row].second.copy(reinterpret_cast<char*>(entry.prefix), sizeof(entry.prefix));
+    for (uint64_t& word : entry.prefix) word = __builtin_bswap64(word);
+  }
+  // A merge sort, because the rows often come in sorted pieces.
+  std::ranges::stable_sort(entries, [&](const Entry& a, const Entry& b) {
+    if (a.group != b.group) return a.group < b.group;
+    if (a.prefix[0] != b.prefix[0]) return a.prefix[0] < b.prefix[0];
+    if (a.prefix[1] != b.prefix[1]) return a.prefix[1] < b.prefix[1];
+    return keys[a.row].second < keys[b.row].second;
+  });
+  std::vector<int64_t> order(keys.size());
+  std::ranges::transform(entries, order.begin(), &Entry::row);
+  return order;
+}
+
+// The unread rows of a run.
 struct RunReader {
-  std::string path;
-  std::shared_ptr<arrow::io::RandomAccessFile> file;
+  BatchFileReader file;
   format::BatchPtr rows = nullptr;  // null at the end
   std::vector<SortKey> keys = {};
   int64_t next = 0;
 
-  absl::Status Refill(const std::shared_ptr<arrow::Schema>& schema, const RowKeys& order) {
+  absl::Status Refill(const RowKeys& order) {
     if (next < std::ssize(keys)) return absl::OkStatus();
-    rows = nullptr;
-    SKEP_ASSIGN_OR_RETURN(const auto message,
-                          format::FileStatus(path, arrow::ipc::ReadMessage(file.get())));
-    if (message == nullptr) return absl::OkStatus();
-    arrow::ipc::IpcReadOptions options;
-    options.max_recursion_depth = kMaxArrowDepth;
-    options.use_threads = false;
-    const arrow::ipc::DictionaryMemo no_dictionaries;
-    SKEP_ASSIGN_OR_RETURN(
-        rows,
-        format::FileStatus(
-            path, arrow::ipc::ReadRecordBatch(*message, schema, &no_dictionaries, options)));
+    SKEP_ASSIGN_OR_RETURN(rows, file.Next());
+    if (rows == nullptr) return absl::OkStatus();
     keys = SortKeysOf(*rows, order);
     next = 0;
     return absl::OkStatus();
@@ -110,10 +119,7 @@ absl::Status RowSorter::SortBatches(std::vector<format::BatchPtr> batches,
   SKEP_ASSIGN_OR_RETURN(const format::BatchPtr rows,
                         format::FromArrow(arrow::ConcatenateRecordBatches(batches)));
   batches.clear();
-  const std::vector<SortKey> keys = SortKeysOf(*rows, options_.keys);
-  std::vector<int64_t> order(keys.size());
-  std::iota(order.begin(), order.end(), 0);
-  std::ranges::stable_sort(order, [&](int64_t a, int64_t b) { return keys[a] < keys[b]; });
+  const std::vector<int64_t> order = SortedOrder(SortKeysOf(*rows, options_.keys));
   const int64_t step =
       std::clamp<int64_t>(kRunBatchBytes * rows->num_rows() / arrow::util::TotalBufferSize(*rows),
                           1,
@@ -132,11 +138,11 @@ absl::Status RowSorter::SortBatches(std::vector<format::BatchPtr> batches,
 absl::Status RowSorter::MergeRuns(std::span<const std::string> paths, const BatchSink& sink) const {
   std::vector<RunReader> inputs;
   for (const std::string& path : paths) {
-    SKEP_ASSIGN_OR_RETURN(auto file, format::OpenArrowFile(fs_, path));
-    inputs.push_back({path, std::move(file)});
+    SKEP_ASSIGN_OR_RETURN(auto file, BatchFileReader::Open(fs_, path, schema_));
+    inputs.push_back({std::move(file)});
   }
   while (true) {
-    for (RunReader& input : inputs) SKEP_RETURN_IF_ERROR(input.Refill(schema_, options_.keys));
+    for (RunReader& input : inputs) SKEP_RETURN_IF_ERROR(input.Refill(options_.keys));
     std::erase_if(inputs, [](const RunReader& input) { return input.rows == nullptr; });
     if (inputs.empty()) return absl::OkStatus();
     const auto lowest = std::ranges::min_element(
@@ -159,15 +165,7 @@ absl::Status RowSorter::MergeRuns(std::span<const std::string> paths, const Batc
 absl::Status RowSorter::WriteRun(const std::function<absl::Status(const BatchSink&)>& produce) {
   SKEP_ASSIGN_OR_RETURN(const std::string directory, options_.directory());
   const std::string path = fs::JoinPath(directory, "_sort_" + std::to_string(runs_written_++));
-  SKEP_ASSIGN_OR_RETURN(const std::shared_ptr<fs::WritableFile> file, fs_.Create(path));
-  const auto stream = format::AsArrowStream(file);
-  arrow::ipc::IpcWriteOptions options;
-  options.max_recursion_depth = kMaxArrowDepth;
-  options.use_threads = false;
-  SKEP_RETURN_IF_ERROR(produce([&](const format::BatchPtr& rows) {
-    return format::FileStatus(path, arrow::ipc::SerializeRecordBatch(*rows, options, stream.get()));
-  }));
-  SKEP_RETURN_IF_ERROR(file->Close());
+  SKEP_RETURN_IF_ERROR(WriteBatchFile(fs_, path, produce));
   runs_.push_back(path);
   return absl::OkStatus();
 }

@@ -10,6 +10,7 @@
 #include <absl/status/statusor.h>
 
 #include "storage/format/data_format.h"
+#include "storage/table/batch_file.h"
 #include "storage/table/row_keys.h"
 
 namespace skep::table {
@@ -41,9 +42,7 @@ class RowSorter {
   absl::Status Drain(const Sink& sink);
 
  private:
-  // These batches have the group as a last column.
-  using BatchSink = std::function<absl::Status(const format::BatchPtr&)>;
-
+  // The batches of these have the group as a last column.
   absl::Status SortBatches(std::vector<format::BatchPtr> batches, const BatchSink& sink) const;
   absl::Status MergeRuns(std::span<const std::string> paths, const BatchSink& sink) const;
   // Writes what `produce` passes on to a new temporary file at the end of `runs_`.

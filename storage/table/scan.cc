@@ -34,52 +34,31 @@ void AppendPredicateKey(const format::Predicate& predicate, std::string* key) {
 }
 
 // Everything but the file that decides which rows are decoded, and how.
-std::string CacheScopeOf(const ScanOptions& options, const FileScan::Spec& spec) {
-  std::string key = std::to_string(options.batch_rows);
-  for (const auto* columns : {&spec.table_columns, &spec.wanted}) {
-    key += '\n';
-    for (const Column& column : *columns) key += column.name + " " + column.type.ToString() + ",";
-  }
+ScanCache::Key CacheKeyOf(const ScanOptions& options, const FileScan::Spec& spec) {
+  ScanCache::Key key{.table = spec.write_ids.table_id};
+  key.piece = fmt::format("{} {}\n", key.table.value(), options.batch_rows);
+  for (const Column& column : spec.table_columns)
+    key.piece += column.name + " " + column.type.ToString() + ",";
   for (const auto& [name, value] : options.properties) {
-    if (!name.starts_with("_meta")) key += fmt::format("\n{}={}", name, value);
+    if (!name.starts_with("_meta")) key.piece += fmt::format("\n{}={}", name, value);
   }
-  if (options.predicate) AppendPredicateKey(*options.predicate, &key);
+  if (options.predicate) AppendPredicateKey(*options.predicate, &key.predicate);
+  for (const Column& column : spec.wanted) key.columns.insert(column.name);
   return key;
 }
 
-std::vector<RowRun> PassingRows(const std::vector<RowRun>& live,
-                                const arrow::BooleanArray& passes) {
-  std::vector<RowRun> kept;
-  for (const RowRun& run : live) {
-    for (int64_t row = run.first; row < run.first + run.length; ++row) {
-      if (passes.IsValid(row) && passes.Value(row)) AppendRun(row, 1, &kept);
-    }
-  }
-  return kept;
-}
-
-void AddRowIds(const std::vector<orc::AcidRun>& ids,
-               const std::vector<RowRun>& live,
-               ScanBatch* batch) {
-  const auto count = static_cast<size_t>(batch->rows->num_rows());
-  batch->write_id.reserve(count);
-  batch->bucket.reserve(count);
-  batch->row_id.resize(count);
+void AddRowIds(const std::vector<orc::AcidRun>& ids, ScanBatch* batch) {
+  std::vector<orc::AcidRun> live;
+  orc::AcidRunSlicer slicer(ids);
+  for (const RowRun& run : batch->live) slicer.Slice(run.first, run.length, &live);
+  batch->row_id.resize(CountRows(batch->live));
+  batch->write_id.reserve(batch->row_id.size());
+  batch->bucket.reserve(batch->row_id.size());
   int64_t* row_id = batch->row_id.data();
-  auto source = ids.begin();
-  int64_t source_first = 0;
-  for (RowRun run : live) {
-    while (run.length > 0) {
-      while (source_first + source->length <= run.first) source_first += (source++)->length;
-      const int64_t offset = run.first - source_first;
-      const int64_t taken = std::min(run.length, source->length - offset);
-      batch->write_id.insert(batch->write_id.end(), taken, source->original_write_id);
-      batch->bucket.insert(batch->bucket.end(), taken, source->bucket);
-      const int64_t first = source->row_id;
-      const int64_t step = source->row_id_step;
-      for (int64_t i = offset; i < offset + taken; ++i) *row_id++ = first + i * step;
-      run = {run.first + taken, run.length - taken};
-    }
+  for (const orc::AcidRun run : live) {
+    batch->write_id.insert(batch->write_id.end(), run.length, run.original_write_id);
+    batch->bucket.insert(batch->bucket.end(), run.length, run.bucket);
+    for (int64_t i = 0; i < run.length; ++i) *row_id++ = run.KeyAt(i).row_id;
   }
 }
 
@@ -94,7 +73,8 @@ Scan::Scan(fs::FileSystem& fs, WriteIdSnapshot write_ids, ScanOptions options)
             .matching = ColumnMatchingOf(options_.format, options_.properties),
             .batch_rows = options_.batch_rows,
             .time_defaults = options_.time_defaults,
-            .cache = options_.cache.get()} {}
+            // Other programs may rewrite the files of an external table.
+            .cache = options_.kind == TableKind::kExternal ? nullptr : options_.cache.get()} {}
 
 Scan::~Scan() = default;
 
@@ -214,27 +194,35 @@ absl::Status Scan::ResolveColumns() {
       spec_.wanted.push_back(column);
     }
   }
+  for (const PartitionValue& value : options_.partition) {
+    if (std::ranges::count(needed, value.column.name) > 0) spec_.partition.push_back(value);
+  }
   if (options_.kind != TableKind::kFullAcid) {
     spec_.format = options_.format;
     SKEP_ASSIGN_OR_RETURN(spec_.plain_format,
                           format::MakeDataFormat(fs_, options_.format, options_.properties));
   }
-  if (options_.cache != nullptr) spec_.cache_scope = CacheScopeOf(options_, spec_);
+  if (spec_.cache != nullptr) spec_.cache_key = CacheKeyOf(options_, spec_);
   return absl::OkStatus();
 }
 
 absl::Status Scan::LoadDeletes(const ScanPiece& piece) {
-  if (piece.deletes == nullptr || piece.deletes.get() == whole_deletes_) return absl::OkStatus();
+  constexpr uint64_t kFewEvents = 1 << 18;  // all are read faster than a range for each piece
+  if (piece.deletes == nullptr || piece.deletes == deletes_->whole) return absl::OkStatus();
+  uint64_t events = 0;
+  for (const SourceFile& file : *piece.deletes) events += file.tail ? file.tail->rows : kFewEvents;
+  const bool whole = !piece.rows || piece.deletes->empty() ||
+                     (options_.last_deletes != nullptr && events < kFewEvents);
   DeleteSet::Options options{.memory = options_.delete_memory, .check_alive = options_.check_alive};
-  if (piece.rows && !piece.deletes->empty()) {
+  if (!whole) {
     SKEP_ASSIGN_OR_RETURN(const auto first, ReadRowId(fs_, piece.file, piece.rows->begin));
     SKEP_ASSIGN_OR_RETURN(const auto last, ReadRowId(fs_, piece.file, piece.rows->end - 1));
     options.first = first.value_or(options.first);
     options.last = last.value_or(options.last);
   }
-  deletes_.reset();
-  SKEP_ASSIGN_OR_RETURN(deletes_, DeleteSet::Load(fs_, *piece.deletes, write_ids_, options));
-  whole_deletes_ = piece.rows ? nullptr : piece.deletes.get();
+  *deletes_ = {};
+  SKEP_ASSIGN_OR_RETURN(deletes_->set, DeleteSet::Load(fs_, *piece.deletes, write_ids_, options));
+  if (whole) deletes_->whole = piece.deletes;
   stats_.delete_files_read += std::ssize(*piece.deletes);
   return absl::OkStatus();
 }
@@ -242,7 +230,7 @@ absl::Status Scan::LoadDeletes(const ScanPiece& piece) {
 absl::Status Scan::StartPiece(const ScanPiece& piece) {
   SKEP_RETURN_IF_ERROR(CheckUnchanged(fs_, piece));
   SKEP_RETURN_IF_ERROR(LoadDeletes(piece));
-  SKEP_ASSIGN_OR_RETURN(file_, FileScan::Open(spec_, piece, deletes_.get()));
+  SKEP_ASSIGN_OR_RETURN(file_, FileScan::Open(spec_, piece, deletes_->set.get()));
   ++stats_.files_read;
   return CheckAlive();
 }
@@ -265,39 +253,46 @@ absl::StatusOr<std::unique_ptr<ScanBatch>> Scan::Next() {
     }
     SKEP_ASSIGN_OR_RETURN(auto batch, Finish(*decoded, std::move(live)));
     if (batch == nullptr) continue;
-    stats_.rows_returned += batch->rows->num_rows();
+    stats_.rows_returned += CountRows(batch->live);
     return batch;
   }
   return nullptr;
 }
 
+absl::Status Scan::Filter(const arrow::RecordBatch& rows, std::vector<RowRun>* live) {
+  constexpr int kBatchesBetweenTries = 30;
+  constexpr int64_t kFewRows = 8;  // one in so many
+  if (unfiltered_batches_ > 0) {
+    --unfiltered_batches_;
+    return absl::OkStatus();
+  }
+  SKEP_ASSIGN_OR_RETURN(const auto passes, spec_.predicate->Evaluate(rows));
+  if (options_.filter_rows || passes->true_count() * kFewRows <= rows.num_rows()) {
+    *live = Intersect(*live, TrueRows(*passes));
+  } else {
+    unfiltered_batches_ = kBatchesBetweenTries;
+  }
+  return absl::OkStatus();
+}
+
 absl::StatusOr<std::unique_ptr<ScanBatch>> Scan::Finish(const DecodedRows& decoded,
-                                                        std::vector<RowRun> live) const {
+                                                        std::vector<RowRun> live) {
   if (live.empty()) return nullptr;
-  const int64_t length = decoded.rows->num_rows();
-  std::vector<std::shared_ptr<arrow::Field>> fields = decoded.rows->schema()->fields();
-  std::vector<std::shared_ptr<arrow::Array>> columns = decoded.rows->columns();
-  for (const PartitionValue& value : options_.partition) {
-    SKEP_ASSIGN_OR_RETURN(auto repeated, RepeatPartitionValue(value, length));
-    fields.push_back(arrow::field(value.column.name, repeated->type()));
-    columns.push_back(std::move(repeated));
-  }
-  const auto rows =
-      arrow::RecordBatch::Make(arrow::schema(std::move(fields)), length, std::move(columns));
-  if (spec_.predicate && options_.filter_rows) {
-    SKEP_ASSIGN_OR_RETURN(const auto passes, spec_.predicate->Evaluate(*rows));
-    live = PassingRows(live, *passes);
-    if (live.empty()) return nullptr;
-  }
+  SKEP_ASSIGN_OR_RETURN(const auto rows, WithPartitionValues(decoded.rows, spec_.partition));
+  if (spec_.predicate) SKEP_RETURN_IF_ERROR(Filter(*rows, &live));
+  if (live.empty()) return nullptr;
   std::vector<std::shared_ptr<arrow::Array>> result;
   for (const Column& column : result_columns_) {
     result.push_back(rows->GetColumnByName(column.name));
   }
   auto batch = std::make_unique<ScanBatch>();
-  SKEP_ASSIGN_OR_RETURN(
-      batch->rows,
-      TakeRuns(arrow::RecordBatch::Make(result_schema_, length, std::move(result)), live));
-  if (options_.row_ids && !decoded.ids.empty()) AddRowIds(decoded.ids, live, batch.get());
+  batch->rows = arrow::RecordBatch::Make(result_schema_, rows->num_rows(), std::move(result));
+  batch->live = std::move(live);
+  if (options_.row_ids && !decoded.ids.empty()) AddRowIds(decoded.ids, batch.get());
+  if (options_.gather_rows) {
+    SKEP_ASSIGN_OR_RETURN(batch->rows, TakeRuns(batch->rows, batch->live));
+    batch->live = {{0, batch->rows->num_rows()}};
+  }
   return batch;
 }
 

@@ -47,11 +47,15 @@ struct ScanOptions {
   std::optional<std::vector<std::string>> columns;
   // Rows for which it is TRUE. May name any column of table and partition.
   std::optional<format::Predicate> predicate;
-  bool filter_rows = true;  // false: the predicate only skips stripes and row groups
+  // False: the caller filters too, so the predicate is applied only where it leaves few rows.
+  bool filter_rows = true;
+  bool gather_rows = true;  // false: a batch keeps the rows that ScanBatch::live leaves out
   int64_t batch_rows = 16384;
   bool row_ids = true;
   int64_t delete_memory = kDefaultDeleteMemory;
-  std::shared_ptr<ScanCache> cache;  // of bases and originals; may be null
+  // If set, scans that follow each other over the pieces of one plan pass their deletes on in it.
+  std::shared_ptr<LoadedDeletes> last_deletes;
+  std::shared_ptr<ScanCache> cache;  // may be null
   orc::TimeDefaults time_defaults;
   // Asked after the listing and after each open; an error ends the scan with it. A reader's lease
   // goes in here: rows are returned only from files that were opened while it held.
@@ -61,10 +65,11 @@ struct ScanOptions {
   std::function<void(const std::string&)> on_warning;  // about a file that was read; may be null
 };
 
-// `rows` in the vocabulary; the row ids have as many entries as it has rows, and none unless the
-// table is full ACID.
+// `rows` in the vocabulary; the row ids have an entry for each live row, and none unless the table
+// is full ACID.
 struct ScanBatch {
   std::shared_ptr<arrow::RecordBatch> rows;
+  std::vector<RowRun> live;       // of `rows`
   std::vector<int64_t> write_id;  // original write id
   std::vector<int32_t> bucket;    // bucket property
   std::vector<int64_t> row_id;
@@ -119,9 +124,10 @@ class Scan {
   absl::Status LoadDeletes(const ScanPiece& piece);
   absl::Status StartPiece(const ScanPiece& piece);
   absl::Status CheckAlive() const;
+  absl::Status Filter(const arrow::RecordBatch& rows, std::vector<RowRun>* live);
   // The rows in `live` that pass the predicate, or nullptr if there are none.
   absl::StatusOr<std::unique_ptr<ScanBatch>> Finish(const DecodedRows& decoded,
-                                                    std::vector<RowRun> live) const;
+                                                    std::vector<RowRun> live);
 
   fs::FileSystem& fs_;
   const WriteIdSnapshot write_ids_;
@@ -134,9 +140,10 @@ class Scan {
   std::vector<ScanPiece> pieces_;
   size_t next_piece_ = 0;
   size_t warned_piece_ = 0;  // `next_piece_` at the last warning
-  std::unique_ptr<DeleteSet> deletes_;
-  const std::vector<SourceFile>* whole_deletes_ = nullptr;  // what `deletes_` has for any row
+  const std::shared_ptr<LoadedDeletes> deletes_ =
+      options_.last_deletes ? options_.last_deletes : std::make_shared<LoadedDeletes>();
   std::unique_ptr<FileScan> file_;
+  int unfiltered_batches_ = 0;  // until the predicate is tried again
   ScanStats stats_;
 };
 

@@ -4,13 +4,16 @@
 #include <list>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
+#include <unordered_map>
 #include <vector>
 
 #include <absl/synchronization/mutex.h>
 
 #include "storage/format/data_format.h"
-#include "storage/format/orc/read/reader.h"
+#include "storage/format/orc/acid/acid_run.h"
+#include "storage/model/ids.h"
 
 namespace skep::table {
 
@@ -20,10 +23,23 @@ struct DecodedRows {
   std::vector<orc::AcidRun> ids;  // empty unless the table is full ACID
 };
 
-// Decoded files, least recently used first out. Entries do not depend on a snapshot, so new deltas
-// and deletes leave them valid. Thread-safe.
+// Decoded pieces of files, least recently used first out. Entries do not depend on a snapshot, so
+// new deltas and deletes leave them valid. Thread-safe.
 class ScanCache {
  public:
+  enum class Admission {
+    kBases,  // at their first read
+    // Bases and deltas, at their second read, so that a single query pays nothing. A piece pushes
+    // out others only if it would have survived since its last read: a table that is larger than
+    // the cache keeps the part that fits.
+    kRepeated,
+  };
+  struct Key {
+    TableId table;
+    std::string piece;      // identifies the rows of a file, and how they are decoded
+    std::string predicate;  // by which stripes or row groups were left out; may be empty
+    std::set<std::string> columns;
+  };
   using Entry = std::shared_ptr<const std::vector<DecodedRows>>;
   struct Stats {
     int64_t hits = 0;
@@ -31,26 +47,48 @@ class ScanCache {
     int64_t bytes = 0;
   };
 
-  explicit ScanCache(int64_t capacity_bytes) : capacity_(capacity_bytes) {}
+  explicit ScanCache(int64_t capacity_bytes, Admission admission = Admission::kBases)
+      : capacity_(capacity_bytes), admission_(admission) {}
 
   int64_t capacity() const { return capacity_; }
+  bool takes_deltas() const { return admission_ == Admission::kRepeated; }
   Stats stats() const;
-  // Returns null if it is not cached.
-  Entry Find(const std::string& key);
-  void Insert(const std::string& key, std::vector<DecodedRows> batches, int64_t bytes);
+  Stats StatsOf(TableId table) const;
+  // Of which some piece is cached.
+  std::set<std::string> ColumnsOf(TableId table) const;
+
+  // Returns batches with at least these columns and rows, or null.
+  Entry Find(const Key& key);
+  // After a miss: whether to collect the piece for Insert.
+  bool Admits(const Key& key) const;
+  // The piece was decoded, to `bytes`, but not collected.
+  void NoteRead(const Key& key, int64_t bytes);
+  void Insert(Key key, std::vector<DecodedRows> batches, int64_t bytes);
 
  private:
   struct Item {
-    std::string key;
+    Key key;
     Entry entry;
     int64_t bytes = 0;
   };
+  using Items = std::list<Item>;
+  struct Read {
+    int64_t bytes = 0;
+    int64_t began = 0;  // as `bytes_read_`
+  };
+
+  void Evict(Items::iterator item) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   const int64_t capacity_;
+  const Admission admission_;
   mutable absl::Mutex mutex_;
-  std::list<Item> items_ ABSL_GUARDED_BY(mutex_);  // most recently used first
-  std::map<std::string, std::list<Item>::iterator> index_ ABSL_GUARDED_BY(mutex_);
-  Stats stats_ ABSL_GUARDED_BY(mutex_);
+  Items items_ ABSL_GUARDED_BY(mutex_);  // most recently used first
+  std::multimap<std::string, Items::iterator> index_ ABSL_GUARDED_BY(mutex_);  // piece, predicate
+  std::unordered_map<size_t, Read> reads_
+      ABSL_GUARDED_BY(mutex_);                      // by a hash of piece and columns
+  int64_t bytes_read_ ABSL_GUARDED_BY(mutex_) = 0;  // hits included
+  int64_t bytes_ ABSL_GUARDED_BY(mutex_) = 0;
+  std::map<TableId, Stats> tables_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace skep::table

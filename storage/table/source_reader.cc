@@ -98,12 +98,9 @@ class CheckedReader final : public SourceReader {
     for (const orc::AcidRun& run : batch.runs) {
       // Consecutive row ids are in order if the first and the last one are.
       const int64_t stride = run.row_id_step == 1 ? std::max<int64_t>(1, run.length - 1) : 1;
-      orc::AcidRun prefix = run;
-      for (prefix.length = 1; prefix.length <= run.length; prefix.length += stride) {
-        const orc::AcidKey key{run.original_write_id, run.bucket, prefix.LastRowId()};
+      for (int64_t i = 0; i < run.length; i += stride)
         SKEP_RETURN_IF_ERROR(
-            CheckEvent(run.operation, key, run.current_write_id, row + prefix.length - 1));
-      }
+            CheckEvent(run.operation, run.KeyAt(i), run.current_write_id, row + i));
       row += run.length;
     }
     return absl::OkStatus();

@@ -121,7 +121,7 @@ orc::WriterOptions WithBudget(orc::WriterOptions options, orc::MemoryBudget* bud
 StatementWriter::StatementWriter(fs::FileSystem& fs, WriteTarget target, orc::WriterOptions options)
     : fs_(fs),
       target_(std::move(target)),
-      budget_(format::kWriteMemory),
+      budget_(target_.file_memory),
       options_(WithBudget(std::move(options), &budget_)) {
   for (const std::string& name : target_.partitions) {
     directories_[name] = name;
@@ -148,7 +148,7 @@ absl::StatusOr<std::unique_ptr<StatementWriter>> StatementWriter::Open(fs::FileS
   }
   const absl::StatusOr<orc::WriterOptions> options = orc::WriterOptionsOf(target.properties);
   if (!options.ok()) return Annotate(options.status(), target.name.ToString());
-  auto format = format::MakeDataFormat(fs, target.format, target.properties);
+  auto format = format::MakeDataFormat(fs, target.format, target.properties, target.file_memory);
   if (!format.ok()) return Annotate(format.status(), target.name.ToString());
   // Trial writes have no filesystem from which to read avro.schema.url.
   if (IsSorted(target.properties) && format::HasOwnAvroSchema(target.properties)) {
@@ -167,7 +167,10 @@ absl::StatusOr<std::unique_ptr<StatementWriter>> StatementWriter::Open(fs::FileS
 
 size_t StatementWriter::Touch(const std::string& partition) {
   const std::string name = DirectoryOf(partition);
-  if (touched_.insert(name).second) undeclared_.push_back(name);
+  if (touched_.insert(name).second) {
+    undeclared_.push_back(name);
+    unflushed_.insert(name);
+  }
   const auto [entry, added] = writer_index_.try_emplace(name, writers_.size());
   if (added) {
     writers_.push_back(std::make_unique<PartitionWriter>(
@@ -241,7 +244,7 @@ std::map<int64_t, std::vector<int64_t>> StatementWriter::RowsByFile(
   for (const auto& [partition, indices] : routes) {
     const int64_t first_file = static_cast<int64_t>(Touch(partition)) * kFilesPerPartition;
     if (buckets.empty()) {
-      std::vector<int64_t>& all = by_file[first_file];
+      std::vector<int64_t>& all = by_file[first_file + target_.own_bucket];
       all.insert(all.end(), indices.begin(), indices.end());
     } else {
       for (const int64_t row : indices) by_file[first_file + buckets[row]].push_back(row);
@@ -412,6 +415,17 @@ absl::Status StatementWriter::Update(const std::string& partition,
   return InsertInto(partition, rows);
 }
 
+absl::Status StatementWriter::Adopt(const std::string& partition, StagedFile file) {
+  SKEP_RETURN_IF_ERROR(CheckGivenPartition(partition));
+  writers_[Touch(partition)]->Adopt(std::move(file));
+  return absl::OkStatus();
+}
+
+void StatementWriter::SetWriteId(WriteId write_id) {
+  target_.write_id = write_id;
+  touched_.clear();
+}
+
 absl::Status StatementWriter::SyncParents() const {
   // Deepest first: a directory's name is in its parent.
   std::map<size_t, std::set<std::string>, std::greater<>> by_depth;
@@ -433,7 +447,7 @@ absl::Status StatementWriter::SyncParents() const {
 absl::StatusOr<WriteSummary> StatementWriter::Flush() {
   WriteSummary summary;
   SKEP_RETURN_IF_ERROR(WriteDeferred(&summary));
-  for (const std::string& partition : std::exchange(touched_, {})) {
+  for (const std::string& partition : std::exchange(unflushed_, {})) {
     SKEP_RETURN_IF_ERROR(writers_[writer_index_[partition]]->Flush(&summary));
     summary.written[partition] = writers_[writer_index_[partition]]->TakeWritten();
     summary.partitions.push_back(partition);

@@ -24,6 +24,7 @@
 #include "storage/model/names.h"
 #include "storage/model/table.h"
 #include "storage/table/row_sorter.h"
+#include "storage/table/staged_files.h"
 
 namespace arrow {
 class RecordBatch;
@@ -62,6 +63,9 @@ struct WriteTarget {
   int64_t sort_memory = 128 << 20;
   // The data files that are written as their rows arrive. In a batch each has a side file open too.
   int32_t max_open_files = 128;
+  uint64_t file_memory = format::kWriteMemory;  // what they may buffer together
+  // A table without buckets has one for each writer of a statement (P-7). This is the writer's.
+  int32_t own_bucket = 0;
 };
 
 // Victims of a delete or update: row ids of one partition, in any order, each once.
@@ -88,8 +92,8 @@ class PartitionWriter;
 // `max_open_files` of them stay open. The rows of the others, and all rows of a sorted table, wait
 // in an external sort, and their files are written one after another at the end.
 //
-// Thread-compatible. Memory: the row ids of all deletes, what the open files buffer, `sort_memory`,
-// and about a kilobyte per partition.
+// Thread-compatible. Memory: a RowIdSet of the deletes, `file_memory`, `sort_memory`, and
+// about a kilobyte per partition.
 //
 // Order of durability (W-14): data file, its directory, `_orc_acid_version`, the directories above
 // up to the table. Close returns only after all of it. Not closed, or closed with an error: what
@@ -133,10 +137,15 @@ class StatementWriter {
                     const std::string& path,
                     const RowCheck& check = {});
 
-  // For a batch: makes the current write id's rows durable. They stay whatever happens next.
+  // Takes a file that another writer made with this write id. Close moves it into the partition.
+  absl::Status Adopt(const std::string& partition, StagedFile file);
+
+  // For a batch: makes the rows so far durable. They stay whatever happens next.
   absl::StatusOr<WriteSummary> Flush();
-  // For a batch, after Flush: the next rows belong to `write_id`.
-  void SetWriteId(WriteId write_id) { target_.write_id = write_id; }
+  // For a batch: the next rows belong to `write_id`.
+  void SetWriteId(WriteId write_id);
+  // The partitions of the current write id.
+  const std::set<std::string>& touched() const { return touched_; }
   // Whether rows had to wait for their file. Flush closes those files, so a batch cannot go on.
   bool deferred_rows() const { return sorter_ != nullptr; }
 
@@ -176,6 +185,7 @@ class StatementWriter {
   // Of a sorted table. An error refuses new rows, but not deletes.
   std::optional<absl::StatusOr<RowKeys>> sort_keys_;
   std::set<std::string> touched_;  // by the current write id
+  std::set<std::string> unflushed_;
   std::vector<std::string> undeclared_;
   std::set<size_t> waiting_;  // of `writers_`, those with rows in `sorter_`
   size_t synced_partitions_ = 0;
