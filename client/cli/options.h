@@ -241,6 +241,7 @@ struct Ingest {
   std::vector<std::string> merge_on;
   std::string when_matched = "update";
   std::string when_not_matched;
+  std::string memory_limit;  // empty: the default
   std::string source;
   std::string format;  // empty: detect
   std::string delimiter;

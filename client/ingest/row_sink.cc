@@ -1,16 +1,19 @@
 #include "client/ingest/row_sink.h"
 
 #include <algorithm>
+#include <map>
 #include <utility>
 
 #include <arrow/api.h>
 
 #include "client/session/lease.h"
 #include "client/session/transaction_core.h"
+#include "client/table/merge_rows.h"
 #include "skep/stream_writer.h"
 #include "skep/table_writer.h"
 #include "storage/base/status_macros.h"
 #include "storage/format/arrow_status.h"
+#include "storage/table/row_spool.h"
 
 namespace skep::ingest {
 namespace {
@@ -51,7 +54,7 @@ absl::Status InsertRows(Writer& writer,
 
 class DryRunSink final : public RowSink {
  public:
-  absl::Status Write(ParsedRows /*parsed*/) override { return absl::OkStatus(); }
+  absl::Status Write(const ParsedRows& /*parsed*/) override { return absl::OkStatus(); }
   absl::StatusOr<client::MergeResult> Commit(const std::string& /*position*/) override {
     return client::MergeResult();
   }
@@ -62,12 +65,27 @@ class AppendSink final : public RowSink {
   AppendSink(std::unique_ptr<client::StreamWriter> writer, std::string partition, Target target)
       : writer_(std::move(writer)), partition_(std::move(partition)), target_(std::move(target)) {}
 
-  absl::Status Write(ParsedRows parsed) override {
+  absl::Status Write(const ParsedRows& parsed) override {
     return InsertRows(*writer_, partition_, target_, parsed);
   }
   absl::StatusOr<client::MergeResult> Commit(const std::string& position) override {
     SKEP_RETURN_IF_ERROR(writer_->Commit(position));
     return client::MergeResult();
+  }
+  absl::Status CommitEach(const std::vector<ParsedTransaction>& all,
+                          const OnCommit& on_commit) override {
+    std::vector<client::StreamTransaction> transactions;
+    for (const ParsedTransaction& one : all) {
+      const auto insert = [this, &one] {
+        for (const ParsedRows& parsed : one.batches) SKEP_RETURN_IF_ERROR(Write(parsed));
+        return absl::OkStatus();
+      };
+      transactions.push_back({insert, one.position});
+    }
+    size_t committed = 0;
+    absl::Status status = writer_->CommitEach(transactions, &committed);
+    for (; committed > 0; --committed) on_commit({});
+    return status;
   }
   void Idle() override { writer_->Idle(); }
 
@@ -82,7 +100,7 @@ class OverwriteSink final : public RowSink {
   OverwriteSink(client::Session& session, const IngestOptions& options, Target target)
       : session_(session), options_(options), target_(std::move(target)) {}
 
-  absl::Status Write(ParsedRows parsed) override {
+  absl::Status Write(const ParsedRows& parsed) override {
     if (writer_ == nullptr) {
       const TableName& table = options_.table;
       SKEP_ASSIGN_OR_RETURN(
@@ -114,18 +132,25 @@ class OverwriteSink final : public RowSink {
 class MergeSink final : public RowSink {
  public:
   MergeSink(client::Session& session, const IngestOptions& options, std::string position)
-      : session_(session), options_(options), position_(std::move(position)) {}
+      : session_(session),
+        options_(options),
+        position_(std::move(position)),
+        rows_(scratch_, options.merge->memory / 8) {}
 
-  absl::Status Write(ParsedRows parsed) override {
+  absl::Status Write(const ParsedRows& parsed) override {
     SKEP_ASSIGN_OR_RETURN(auto rows,
                           format::FromArrow(parsed.rows->SelectColumns(parsed.given_columns)));
-    if (!rows_.empty() && !rows->schema()->Equals(rows_.front()->schema())) {
+    if (rows_.rows() == 0) given_columns_ = parsed.given_columns;
+    if (parsed.given_columns != given_columns_) {
       return InputError(parsed.places.Of(0),
                         "has other columns than the input before it; merge the two separately");
     }
-    rows_.push_back(std::move(rows));
-    places_.push_back(std::move(parsed.places));
-    return absl::OkStatus();
+    if (inputs_.empty() || inputs_.rbegin()->second != parsed.places.prefix)
+      inputs_[rows_.rows()] = parsed.places.prefix;
+    const auto numbers = std::make_shared<arrow::Int64Array>(
+        rows->num_rows(), arrow::Buffer::Wrap(parsed.places.numbers));
+    SKEP_ASSIGN_OR_RETURN(rows, format::FromArrow(rows->AddColumn(0, "#place", numbers)));
+    return rows_.Add(rows);
   }
 
   absl::StatusOr<client::MergeResult> Commit(const std::string& position) override {
@@ -136,22 +161,31 @@ class MergeSink final : public RowSink {
       result = MergeAndCommit(position);
     SKEP_RETURN_IF_ERROR(result.status());
     position_ = position;
-    rows_.clear();
-    places_.clear();
+    rows_.Clear();
+    inputs_.clear();
     return result;
   }
 
  private:
+  absl::StatusOr<client::MergeResult> Merge(client::Transaction& txn,
+                                            const client::MergeOptions& options) const {
+    const auto read = [this](const table::BatchSink& sink) {
+      return rows_.ForEach([&](const format::BatchPtr& numbered) {
+        const auto rows = format::FromArrow(numbered->RemoveColumn(0));
+        return rows.ok() ? sink(*rows) : rows.status();
+      });
+    };
+    return client::MergeRows(txn, options_.table, {rows_.rows(), read}, options);
+  }
+
   absl::StatusOr<client::MergeResult> Count() {
     client::MergeOptions options = *options_.merge;
     options.dry_run = true;
     SKEP_ASSIGN_OR_RETURN(const auto txn,
                           session_.Begin({.mode = client::TransactionMode::kReadOnly}));
-    auto result = client::Merge(*txn, options_.table, rows_, options);
+    auto result = Merge(*txn, options);
     if (options_.create && ReasonOf(result.status()) == ErrorReason::kNoSuchTable) {
-      result = client::MergeResult();
-      for (const auto& batch : rows_)
-        result->inserted += options.insert_unmatched ? batch->num_rows() : 0;
+      result = client::MergeResult{.inserted = options.insert_unmatched ? rows_.rows() : 0};
     }
     if (!result.ok()) return WithPlaces(result.status());
     SKEP_RETURN_IF_ERROR(txn->Commit());
@@ -172,7 +206,7 @@ class MergeSink final : public RowSink {
                        {{"table", table.ToString()}});
     }
     table_id_ = info.id;
-    auto result = client::Merge(*txn, table, rows_, *options_.merge);
+    auto result = Merge(*txn, *options_.merge);
     if (!result.ok()) return WithPlaces(result.status());
     if (!options_.source.empty()) {
       SKEP_RETURN_IF_ERROR(txn->CompareAndSetCommitProperty(
@@ -186,11 +220,18 @@ class MergeSink final : public RowSink {
   absl::Status WithPlaces(const absl::Status& status) const {
     std::vector<std::string> found;
     for (const char* key : {"otherRow", "row"}) {
-      int64_t row = RowOf(status, key).value_or(-1);
-      for (auto batch = places_.begin(); row >= 0 && batch != places_.end(); ++batch) {
-        if (row < std::ssize(batch->numbers)) found.push_back(batch->Of(row));
-        row -= std::ssize(batch->numbers);
-      }
+      const int64_t row = RowOf(status, key).value_or(-1);
+      if (row < 0) continue;
+      const std::string& prefix = std::prev(inputs_.upper_bound(row))->second;
+      int64_t first = 0;
+      const auto find = [&](const format::BatchPtr& rows) {
+        const int64_t index = row - std::exchange(first, first + rows->num_rows());
+        if (index >= 0 && index < rows->num_rows())
+          found.push_back(prefix +
+                          std::to_string(rows->column_data(0)->GetValues<int64_t>(1)[index]));
+        return absl::OkStatus();
+      };
+      rows_.ForEach(find).IgnoreError();  // the error matters more than its place
     }
     return found.empty() ? status : Annotate(status, JoinText(found, " and "));
   }
@@ -199,11 +240,23 @@ class MergeSink final : public RowSink {
   const IngestOptions& options_;
   std::string position_;
   TableId table_id_;  // that an unfinished merge of `rows_` began on
-  std::vector<format::BatchPtr> rows_;
-  std::vector<RowPlaces> places_;  // one for each of `rows_`
+  table::ScratchDirectory scratch_;
+  table::RowSpool rows_;  // each with the number of its place, followed by the given columns
+  std::vector<int> given_columns_;
+  std::map<int64_t, std::string> inputs_;  // the prefixes of places, by their first row
 };
 
 }  // namespace
+
+absl::Status RowSink::CommitEach(const std::vector<ParsedTransaction>& all,
+                                 const OnCommit& on_commit) {
+  for (const ParsedTransaction& one : all) {
+    for (const ParsedRows& parsed : one.batches) SKEP_RETURN_IF_ERROR(Write(parsed));
+    SKEP_ASSIGN_OR_RETURN(const client::MergeResult merged, Commit(one.position));
+    on_commit(merged);
+  }
+  return absl::OkStatus();
+}
 
 absl::StatusOr<std::unique_ptr<RowSink>> OpenRowSink(client::Session& session,
                                                      const IngestOptions& options,

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
@@ -17,15 +18,24 @@ struct ParsedRows {
   std::vector<int> given_columns;
 };
 
+struct ParsedTransaction {
+  std::vector<ParsedRows> batches;
+  std::string position;
+};
+
 // Writes rows in a series of transactions. The destructor aborts the open one. Errors about a row
 // name its place in the input. Thread-compatible.
 class RowSink {
  public:
   virtual ~RowSink() = default;
 
-  virtual absl::Status Write(ParsedRows parsed) = 0;
+  virtual absl::Status Write(const ParsedRows& parsed) = 0;
   // `position` is stored if the ingest has a source name. The result counts only a merge's rows.
   virtual absl::StatusOr<client::MergeResult> Commit(const std::string& position) = 0;
+  // Write and Commit for each, up to the first error. Calls `on_commit` for each commit.
+  using OnCommit = std::function<void(const client::MergeResult&)>;
+  virtual absl::Status CommitEach(const std::vector<ParsedTransaction>& all,
+                                  const OnCommit& on_commit);
   // The input has nothing for now.
   virtual void Idle() {}
 };

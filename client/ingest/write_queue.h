@@ -1,9 +1,10 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
+#include <deque>
 #include <memory>
 #include <string>
+#include <variant>
 
 #include <absl/synchronization/mutex.h>
 
@@ -13,8 +14,8 @@
 namespace skep::ingest {
 
 // Runs a sink on its own thread, so that rows are encoded and committed while the next ones are
-// parsed. Each call returns the sink's first error so far; nothing is run after one. For one
-// caller.
+// parsed. Transactions that have queued up go to the sink together. Each call returns the sink's
+// first error so far; nothing is run after one. For one caller.
 class WriteQueue {
  public:
   struct Committed {
@@ -36,11 +37,24 @@ class WriteQueue {
   Committed committed() const;
 
  private:
-  absl::Status Post(std::function<absl::Status()> call);
+  struct CommitStep {
+    int64_t rows = 0;
+    std::string position;
+  };
+  using Step = std::variant<std::monostate, ParsedRows, CommitStep>;  // the first is Idle
+
+  absl::Status Post(Step step, int64_t bytes = 0);
+  bool HasRoom() const ABSL_SHARED_LOCKS_REQUIRED(mutex_);
+  // These run on the thread.
+  void RunQueued();
+  absl::Status Run(std::deque<Step> steps);
+  void Count(int64_t rows, const client::MergeResult& merged);
 
   const std::unique_ptr<RowSink> sink_;
   mutable absl::Mutex mutex_;
-  int queued_ ABSL_GUARDED_BY(mutex_) = 0;
+  std::deque<Step> queued_ ABSL_GUARDED_BY(mutex_);
+  int64_t queued_bytes_ ABSL_GUARDED_BY(mutex_) = 0;
+  bool idle_ ABSL_GUARDED_BY(mutex_) = true;
   absl::Status error_ ABSL_GUARDED_BY(mutex_);
   Committed committed_ ABSL_GUARDED_BY(mutex_);
   SystemClock clock_;

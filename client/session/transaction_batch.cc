@@ -44,6 +44,10 @@ absl::StatusOr<std::unique_ptr<TransactionBatch>> TransactionBatch::Open(
   return batch;
 }
 
+std::shared_ptr<TransactionCore> TransactionBatch::Peek(size_t skipped) const {
+  return txns_[used_ + skipped];
+}
+
 void TransactionBatch::Close() {
   if (lock_holder_ == nullptr) return;
   const auto unused = std::span{txns_}.subspan(std::exchange(used_, txns_.size()));

@@ -32,8 +32,10 @@ class TransactionBatch {
   // Only if there are several.
   WriteId first_write_id() const { return first_write_id_; }
   WriteId last_write_id() const { return WriteId(first_write_id_.value() + std::ssize(txns_) - 1); }
-  bool used_up() const { return used_ == txns_.size(); }
-  // Must not be used up.
+  size_t unused() const { return txns_.size() - used_; }
+  // The transaction that Next will return after `skipped` others. It still counts as unused.
+  std::shared_ptr<TransactionCore> Peek(size_t skipped) const;
+  // There must be an unused one.
   std::unique_ptr<Transaction> Next() { return std::make_unique<Transaction>(txns_[used_++]); }
   // Aborts the unused transactions and releases the lock. It waits for a server that restarts,
   // because both would otherwise stay until their lease ends.

@@ -1,185 +1,323 @@
+// A sort-merge join of the source with those rows of the table whose keys pass its bloom filter.
+// Nothing is written before all rows are matched.
+
 #include "skep/merge.h"
 
 #include <algorithm>
-#include <unordered_map>
+#include <map>
+#include <numeric>
 #include <utility>
 
 #include <arrow/api.h>
 #include <fmt/format.h>
 
+#include "client/table/merge_rows.h"
 #include "client/table/snapshot_scan.h"
 #include "client/table/statement.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/format/arrow_status.h"
 #include "storage/format/file_errors.h"
+#include "storage/format/orc/bloom_filter.h"
 #include "storage/format/vocabulary.h"
 #include "storage/remote/uri_file_system.h"
 #include "storage/table/row_filter.h"
-#include "storage/table/row_keys.h"
+#include "storage/table/row_spool.h"
 
 namespace skep::client {
 namespace {
 
 using format::BatchPtr;
 
+// The BIGINT columns that follow the table's. A row of the source has only the first, and a row of
+// the table only the others.
+enum Extra { kSourceRow, kPartitionIndex, kWriteId, kBucket, kRowId, kExtras };
+
+const arrow::Int64Array& ExtraOf(const arrow::RecordBatch& rows, Extra extra) {
+  return static_cast<const arrow::Int64Array&>(
+      *rows.columns()[rows.num_columns() - kExtras + extra]);
+}
+
+std::shared_ptr<arrow::Array> NumberArray(std::vector<int64_t> values) {
+  const int64_t length = std::ssize(values);
+  return std::make_shared<arrow::Int64Array>(length, arrow::Buffer::FromVector(std::move(values)));
+}
+
 class Merger {
  public:
-  Merger(Transaction& transaction, TableInfo table, const MergeOptions& options)
-      : transaction_(transaction), table_(std::move(table)), options_(options) {
+  Merger(Transaction& transaction, TableInfo table, const MergeOptions& options, int64_t rows)
+      : transaction_(transaction),
+        table_(std::move(table)),
+        options_(options),
+        source_keys_(std::clamp<int64_t>(rows, 1, kMostFilteredKeys), kFalsePositives),
+        matched_(scratch_, options.memory / 8),
+        unmatched_(scratch_, options.memory / 8),
+        more_undecided_(scratch_, options.memory / 8) {
     columns_ = table_.schema.columns;
     const std::vector<Column>& keys = table_.schema.partition_columns;
     columns_.insert(columns_.end(), keys.begin(), keys.end());
   }
 
-  absl::StatusOr<MergeResult> Run(const std::vector<BatchPtr>& source) {
+  absl::StatusOr<MergeResult> Run(const MergeSource& source) {
     SKEP_ASSIGN_OR_RETURN(keys_, table::RowKeys::Make(columns_, options_.on));
-    SKEP_RETURN_IF_ERROR(IndexSource(source));
-    SKEP_RETURN_IF_ERROR(FindMatches());
+    std::vector<Column> extended = columns_;
+    for (int extra = 0; extra < kExtras; ++extra)
+      extended.push_back({fmt::format("EXTRA{}", extra), {TypeKind::kBigint}});
+    schema_ = format::ArrowSchemaOf(extended);
+    // The sort is stable, so the source's rows of a key come before the table's.
+    sorter_.emplace(scratch_.fs(),
+                    table::RowSorter::Options{
+                        extended, keys_, options_.memory / 2, [this] { return scratch_.Path(); }});
+    SKEP_RETURN_IF_ERROR(source.read([this](const BatchPtr& rows) { return AddSource(rows); }));
+    if (source_rows_ == 0) return MergeResult();
+    SKEP_RETURN_IF_ERROR(AddTable());
+    SKEP_RETURN_IF_ERROR(
+        sorter_->Drain([this](int64_t /*group*/, const BatchPtr& rows) { return Match(rows); }));
+    SKEP_RETURN_IF_ERROR(Match(nullptr));
     SKEP_RETURN_IF_ERROR(Write());
-    return result_;
+    return MergeResult{.inserted = unmatched_.rows(),
+                       .updated = updates() ? matched_.rows() : 0,
+                       .deleted = updates() ? 0 : matched_.rows()};
   }
 
  private:
-  struct SourceRows {
-    int64_t first = 0;
-    int64_t second = -1;
-    bool matched = false;
-  };
-  // Rows of one batch of the table.
-  struct Matches {
-    std::string partition;
-    RowIds ids;
-    BatchPtr kept;  // the columns that the source lacks
-    std::vector<int64_t> source_rows;
-  };
+  static constexpr int64_t kMostFilteredKeys = 10'000'000;
+  static constexpr double kFalsePositives = 0.01;
 
   bool updates() const { return options_.when_matched == MergeOptions::Matched::kUpdate; }
   bool ignores() const { return options_.when_matched == MergeOptions::Matched::kIgnore; }
+  bool IsGiven(const std::string& column) const { return std::ranges::count(given_, column) > 0; }
 
-  absl::Status IndexSource(const std::vector<BatchPtr>& batches) {
-    SKEP_ASSIGN_OR_RETURN(const BatchPtr all,
-                          format::FromArrow(arrow::ConcatenateRecordBatches(batches)));
-    for (const std::string& name : all->schema()->field_names()) given_.push_back(AsciiLower(name));
-    SKEP_ASSIGN_OR_RETURN(source_, format::ToVocabulary(*all, columns_));
-    arrow::ArrayVector key_columns;
-    for (const std::string& name : keys_.names()) {
-      if (std::ranges::count(given_, name) == 0) {
-        return MakeError(ErrorReason::kInvalidRequest,
-                         "the rows to merge lack the key column `" + name + "`",
-                         {{"field", "rows"}, {"column", name}});
-      }
-      key_columns.push_back(source_->GetColumnByName(name));
+  // The columns that `rows` and `extras` lack are null.
+  absl::StatusOr<BatchPtr> Extend(const arrow::RecordBatch& rows,
+                                  std::map<Extra, std::vector<int64_t>> extras) const {
+    arrow::ArrayVector arrays(schema_->num_fields());
+    for (auto& [extra, values] : extras)
+      arrays[columns_.size() + extra] = NumberArray(std::move(values));
+    for (int i = 0; i < schema_->num_fields(); ++i) {
+      if (arrays[i] == nullptr) arrays[i] = rows.GetColumnByName(schema_->field(i)->name());
+      if (arrays[i] != nullptr) continue;
+      SKEP_ASSIGN_OR_RETURN(
+          arrays[i],
+          format::FromArrow(arrow::MakeArrayOfNull(schema_->field(i)->type(), rows.num_rows())));
     }
-    std::vector<std::string> keys = keys_.Encode(*source_);
-    index_.reserve(keys.size());
-    entries_.resize(keys.size());
-    for (int64_t row = 0; row < std::ssize(keys); ++row) {
-      if (std::ranges::any_of(key_columns, [&](const auto& key) { return key->IsNull(row); })) {
-        continue;
-      }
-      const auto [entry, is_new] = index_.try_emplace(std::move(keys[row]), SourceRows{row});
-      if (!is_new && entry->second.second < 0) entry->second.second = row;
-      entries_[row] = &entry->second;
+    return arrow::RecordBatch::Make(schema_, rows.num_rows(), std::move(arrays));
+  }
+
+  absl::Status CheckColumns(const arrow::Schema& schema) {
+    std::vector<std::string> names;
+    for (const std::string& name : schema.field_names()) names.push_back(AsciiLower(name));
+    if (!given_.empty() && names != given_) {
+      return MakeError(ErrorReason::kInvalidRequest,
+                       "the batches to merge have different columns; merge them separately",
+                       {{"field", "rows"}});
+    }
+    given_ = std::move(names);
+    for (const std::string& name : keys_.names()) {
+      if (IsGiven(name)) continue;
+      return MakeError(ErrorReason::kInvalidRequest,
+                       "the rows to merge lack the key column `" + name + "`",
+                       {{"field", "rows"}, {"column", name}});
     }
     return absl::OkStatus();
   }
 
-  absl::Status CardinalityError(const SourceRows& rows) const {
-    std::vector<std::string> parts;
-    for (const std::string& name : keys_.names()) {
-      const Column& column = *std::ranges::find(columns_, name, &Column::name);
-      format::AppendJson(*source_->GetColumnByName(name),
-                         rows.first,
-                         column.type,
-                         &parts.emplace_back(name + "="));
-    }
-    return MakeError(ErrorReason::kInvalidRequest,
-                     fmt::format("cardinality violation: more than one source row matches the row "
-                                 "of {} with {}; keep one source row per key",
-                                 table_.name.ToString(),
-                                 Printable(JoinText(parts, ", "))),
-                     {{"field", "rows"},
-                      {"row", std::to_string(rows.second)},
-                      {"otherRow", std::to_string(rows.first)}});
+  absl::Status AddSource(const BatchPtr& given) {
+    const absl::StatusOr<BatchPtr> converted = format::ToVocabulary(*given, columns_);
+    SKEP_RETURN_IF_ERROR(
+        format::RenumberRow(converted.status(), [&](int64_t row) { return source_rows_ + row; }));
+    SKEP_RETURN_IF_ERROR(CheckColumns(*given->schema()));
+    for (int64_t first = 0; first < given->num_rows(); first += format::kReadBatchRows)
+      SKEP_RETURN_IF_ERROR(SortSource(*(*converted)->Slice(first, format::kReadBatchRows)));
+    return absl::OkStatus();
   }
 
-  absl::Status FindMatches() {
+  absl::Status SortSource(const arrow::RecordBatch& converted) {
+    std::vector<int64_t> numbers(converted.num_rows());
+    std::iota(numbers.begin(), numbers.end(), source_rows_);
+    source_rows_ += converted.num_rows();
+    SKEP_ASSIGN_OR_RETURN(const BatchPtr rows, Extend(converted, {{kSourceRow, numbers}}));
+    arrow::ArrayVector key_columns;
+    for (const std::string& name : keys_.names())
+      key_columns.push_back(rows->GetColumnByName(name));
+    const std::vector<std::string> keys = keys_.Encode(*rows);
+    std::vector<int64_t> with_key, with_null;
+    for (int64_t row = 0; row < rows->num_rows(); ++row) {
+      const bool null =
+          std::ranges::any_of(key_columns, [&](auto& key) { return key->IsNull(row); });
+      (null ? with_null : with_key).push_back(row);
+      if (!null) source_keys_.AddBytes(keys[row]);
+    }
+    SKEP_RETURN_IF_ERROR(AddUnmatched(rows, with_null));
+    SKEP_ASSIGN_OR_RETURN(const BatchPtr keyed, table::TakeRows(rows, with_key));
+    return sorter_->Add(keyed, std::vector<int64_t>(with_key.size()));
+  }
+
+  absl::Status AddTable() {
     SnapshotScanOptions read{.columns = keys_.names()};
     for (const Column& column : columns_) {
-      if (updates() && std::ranges::count(given_, column.name) == 0) {
-        read.columns.push_back(column.name);
-      }
+      if (updates() && !IsGiven(column.name)) read.columns.push_back(column.name);
     }
     SKEP_ASSIGN_OR_RETURN(const auto scan,
                           SnapshotScan::Open(transaction_.core(), fs_, table_.name, read));
     while (true) {
       SKEP_ASSIGN_OR_RETURN(const std::optional<SnapshotBatch> next, scan->Next());
       if (!next) return absl::OkStatus();
-      SKEP_RETURN_IF_ERROR(MatchBatch(next->partition, *next->batch));
+      if (partitions_.empty() || partitions_.back() != next->partition)
+        partitions_.push_back(next->partition);
+      SKEP_RETURN_IF_ERROR(SortCandidates(*next->batch));
     }
   }
 
-  absl::Status MatchBatch(const std::string& partition, const table::ScanBatch& batch) {
-    Matches matches{.partition = partition};
-    std::vector<int64_t> rows;
+  absl::Status SortCandidates(const table::ScanBatch& batch) {
     const std::vector<std::string> keys = keys_.Encode(*batch.rows);
+    std::vector<int64_t> candidates;
+    std::map<Extra, std::vector<int64_t>> extras;
     for (int64_t row = 0; row < std::ssize(keys); ++row) {
-      const auto found = index_.find(keys[row]);
-      if (found == index_.end()) continue;
-      found->second.matched = true;
-      if (ignores()) continue;
-      if (found->second.second >= 0) return CardinalityError(found->second);
-      rows.push_back(row);
-      matches.source_rows.push_back(found->second.first);
-      matches.ids.write_id.push_back(batch.write_id[row]);
-      matches.ids.bucket.push_back(batch.bucket[row]);
-      matches.ids.row_id.push_back(batch.row_id[row]);
+      if (!source_keys_.MayContainBytes(keys[row])) continue;
+      candidates.push_back(row);
+      if (ignores()) continue;  // the table may have no row ids
+      extras[kPartitionIndex].push_back(std::ssize(partitions_) - 1);
+      extras[kWriteId].push_back(batch.write_id[row]);
+      extras[kBucket].push_back(batch.bucket[row]);
+      extras[kRowId].push_back(batch.row_id[row]);
     }
-    if (rows.empty()) return absl::OkStatus();
-    SKEP_ASSIGN_OR_RETURN(const BatchPtr kept, table::TakeRows(batch.rows, rows));
-    // A slice would keep the whole batch in memory; concatenation copies it.
-    SKEP_ASSIGN_OR_RETURN(matches.kept, format::FromArrow(arrow::ConcatenateRecordBatches({kept})));
-    matches_.push_back(std::move(matches));
+    if (candidates.empty()) return absl::OkStatus();
+    SKEP_ASSIGN_OR_RETURN(BatchPtr rows, table::TakeRows(batch.rows, candidates));
+    SKEP_ASSIGN_OR_RETURN(rows, Extend(*rows, std::move(extras)));
+    return sorter_->Add(rows, std::vector<int64_t>(candidates.size()));
+  }
+
+  absl::Status CardinalityError(const arrow::RecordBatch& rows, int64_t first) const {
+    std::vector<std::string> parts;
+    for (const std::string& name : keys_.names()) {
+      const Column& column = *std::ranges::find(columns_, name, &Column::name);
+      format::AppendJson(
+          *rows.GetColumnByName(name), first, column.type, &parts.emplace_back(name + "="));
+    }
+    const arrow::Int64Array& numbers = ExtraOf(rows, kSourceRow);
+    return MakeError(ErrorReason::kInvalidRequest,
+                     fmt::format("cardinality violation: more than one source row matches the row "
+                                 "of {} with {}; keep one source row per key",
+                                 table_.name.ToString(),
+                                 Printable(JoinText(parts, ", "))),
+                     {{"field", "rows"},
+                      {"row", std::to_string(numbers.Value(first + 1))},
+                      {"otherRow", std::to_string(numbers.Value(first))}});
+  }
+
+  // Takes the next sorted rows, or null at the end.
+  absl::Status Match(const BatchPtr& next) {
+    const bool resumes = undecided_ != nullptr;
+    BatchPtr rows = resumes ? std::exchange(undecided_, nullptr) : next;
+    if (rows == nullptr) return absl::OkStatus();
+    if (resumes && next != nullptr) {
+      SKEP_ASSIGN_OR_RETURN(rows, format::FromArrow(arrow::ConcatenateRecordBatches({rows, next})));
+    }
+    const std::vector<std::string> keys = keys_.Encode(*rows);
+    const arrow::Int64Array& numbers = ExtraOf(*rows, kSourceRow);
+    std::vector<int64_t> sources, targets, unmatched;
+    for (int64_t first = 0, end = 0; first < rows->num_rows(); first = end) {
+      while (end < rows->num_rows() && keys[end] == keys[first]) ++end;
+      int64_t first_target = first;
+      while (first_target < end && numbers.IsValid(first_target)) ++first_target;
+      if (first_target == first) continue;
+      const bool resumed = resumes && first == 0;
+      const bool found = first_target < end || (resumed && undecided_found_);
+      if (found && !ignores() && first_target - first > 1) return CardinalityError(*rows, first);
+      for (int64_t row = first_target; row < end && !ignores(); ++row) {
+        sources.push_back(first);
+        targets.push_back(row);
+      }
+      if (end == rows->num_rows() && next != nullptr) {
+        SKEP_RETURN_IF_ERROR(Postpone(*rows->Slice(first, first_target - first), found));
+        break;
+      }
+      for (int64_t row = first; row < first_target && !found; ++row) unmatched.push_back(row);
+      if (resumed) SKEP_RETURN_IF_ERROR(EndPostponed(found));
+    }
+    SKEP_RETURN_IF_ERROR(AddMatched(rows, sources, targets));
+    return AddUnmatched(rows, unmatched);
+  }
+
+  // Keeps the source's rows of a key that the next batch may go on with. Two are enough to judge
+  // it.
+  absl::Status Postpone(const arrow::RecordBatch& rows, bool found) {
+    undecided_ = rows.Slice(0, 2);
+    undecided_found_ = found;
+    return more_undecided_.Add(rows.Slice(undecided_->num_rows()));
+  }
+
+  absl::Status EndPostponed(bool found) {
+    if (!found && options_.insert_unmatched) {
+      SKEP_RETURN_IF_ERROR(
+          more_undecided_.ForEach([this](const BatchPtr& rows) { return unmatched_.Add(rows); }));
+    }
+    more_undecided_.Clear();
     return absl::OkStatus();
   }
 
-  // Inserts the source's `rows`, with the columns that it lacks from `kept` if that is set.
-  absl::Status Insert(Statement& statement,
-                      const std::vector<int64_t>& rows,
-                      const BatchPtr& kept) {
-    SKEP_ASSIGN_OR_RETURN(const BatchPtr taken, table::TakeRows(source_, rows));
-    arrow::FieldVector fields;
-    arrow::ArrayVector arrays;
-    for (const auto& field : taken->schema()->fields()) {
-      const BatchPtr& from = std::ranges::count(given_, field->name()) > 0 ? taken : kept;
-      if (from == nullptr) continue;
-      fields.push_back(field);
-      arrays.push_back(from->GetColumnByName(field->name()));
+  absl::Status AddUnmatched(const BatchPtr& rows, const std::vector<int64_t>& indices) {
+    if (!options_.insert_unmatched) return absl::OkStatus();
+    SKEP_ASSIGN_OR_RETURN(const BatchPtr taken, table::TakeRows(rows, indices));
+    return unmatched_.Add(taken);
+  }
+
+  // Keeps the table's rows, with the columns that the source gives.
+  absl::Status AddMatched(const BatchPtr& rows,
+                          const std::vector<int64_t>& sources,
+                          const std::vector<int64_t>& targets) {
+    SKEP_ASSIGN_OR_RETURN(const BatchPtr source, table::TakeRows(rows, sources));
+    SKEP_ASSIGN_OR_RETURN(const BatchPtr target, table::TakeRows(rows, targets));
+    arrow::ArrayVector arrays = target->columns();
+    for (size_t i = 0; i <= columns_.size(); ++i) {
+      if (i == columns_.size() || IsGiven(columns_[i].name)) arrays[i] = source->columns()[i];
     }
-    const auto batch = arrow::RecordBatch::Make(arrow::schema(fields), std::ssize(rows), arrays);
-    return format::RenumberRow(statement.Insert(*batch), [&](int64_t row) {
-      return row >= 0 && row < std::ssize(rows) ? rows[row] : row;
+    return matched_.Add(arrow::RecordBatch::Make(schema_, target->num_rows(), std::move(arrays)));
+  }
+
+  absl::Status Delete(Statement& statement, const arrow::RecordBatch& rows) const {
+    std::map<int64_t, RowIds> by_partition;
+    const arrow::Int64Array& partitions = ExtraOf(rows, kPartitionIndex);
+    const arrow::Int64Array& write_ids = ExtraOf(rows, kWriteId);
+    const arrow::Int64Array& buckets = ExtraOf(rows, kBucket);
+    const arrow::Int64Array& row_ids = ExtraOf(rows, kRowId);
+    for (int64_t row = 0; row < rows.num_rows(); ++row) {
+      RowIds& ids = by_partition[partitions.Value(row)];
+      ids.write_id.push_back(write_ids.Value(row));
+      ids.bucket.push_back(static_cast<int32_t>(buckets.Value(row)));
+      ids.row_id.push_back(row_ids.Value(row));
+    }
+    for (const auto& [partition, ids] : by_partition)
+      SKEP_RETURN_IF_ERROR(statement.Delete(partitions_[partition], ids));
+    return absl::OkStatus();
+  }
+
+  // A new row lacks the columns that the source lacks, so that they get their defaults.
+  absl::Status Insert(Statement& statement, const arrow::RecordBatch& rows, bool is_new) const {
+    std::vector<int> indices;
+    for (int i = 0; i < std::ssize(columns_); ++i) {
+      if (!is_new || IsGiven(columns_[i].name)) indices.push_back(i);
+    }
+    SKEP_ASSIGN_OR_RETURN(const BatchPtr chosen, format::FromArrow(rows.SelectColumns(indices)));
+    return format::RenumberRow(statement.Insert(*chosen), [&](int64_t row) {
+      return row >= 0 && row < rows.num_rows() ? ExtraOf(rows, kSourceRow).Value(row) : row;
     });
   }
 
   absl::Status Write() {
-    std::vector<int64_t> unmatched;
-    for (int64_t row = 0; options_.insert_unmatched && row < std::ssize(entries_); ++row) {
-      if (entries_[row] == nullptr || !entries_[row]->matched) unmatched.push_back(row);
-    }
-    result_.inserted = std::ssize(unmatched);
-    for (const Matches& matches : matches_)
-      (updates() ? result_.updated : result_.deleted) += std::ssize(matches.source_rows);
-    if (options_.dry_run || (unmatched.empty() && matches_.empty())) return absl::OkStatus();
+    if (options_.dry_run || matched_.rows() + unmatched_.rows() == 0) return absl::OkStatus();
     const WriteKind kind = ignores() ? WriteKind::kInsert : WriteKind::kUpdate;
-    SKEP_ASSIGN_OR_RETURN(const auto statement,
-                          Statement::Open(transaction_.core(), fs_, table_.name, kind));
-    for (const Matches& matches : matches_) {
-      SKEP_RETURN_IF_ERROR(statement->Delete(matches.partition, matches.ids));
-      if (updates()) SKEP_RETURN_IF_ERROR(Insert(*statement, matches.source_rows, matches.kept));
-    }
-    if (!unmatched.empty()) SKEP_RETURN_IF_ERROR(Insert(*statement, unmatched, nullptr));
+    const int64_t memory = std::max(options_.memory / 2, StatementOptions::kLeastMemory);
+    SKEP_ASSIGN_OR_RETURN(
+        const auto statement,
+        Statement::Open(transaction_.core(), fs_, table_.name, kind, {.memory = memory}));
+    SKEP_RETURN_IF_ERROR(matched_.ForEach([&](const BatchPtr& rows) {
+      SKEP_RETURN_IF_ERROR(Delete(*statement, *rows));
+      return updates() ? Insert(*statement, *rows, /*is_new=*/false) : absl::OkStatus();
+    }));
+    SKEP_RETURN_IF_ERROR(unmatched_.ForEach(
+        [&](const BatchPtr& rows) { return Insert(*statement, *rows, /*is_new=*/true); }));
     return statement->Finish().status();
   }
 
@@ -187,14 +325,21 @@ class Merger {
   const TableInfo table_;
   const MergeOptions& options_;
   fs::UriFileSystem fs_;
-  std::vector<Column> columns_;  // the table's, then its partition columns
+  std::vector<Column> columns_;            // the table's, then its partition columns
+  std::shared_ptr<arrow::Schema> schema_;  // those and the extras: of all rows that are kept here
   table::RowKeys keys_;
   std::vector<std::string> given_;  // the source's columns
-  BatchPtr source_;                 // with all of `columns_`
-  std::unordered_map<std::string, SourceRows> index_;
-  std::vector<const SourceRows*> entries_;  // by source row; null if its key has a null
-  std::vector<Matches> matches_;
-  MergeResult result_;
+  int64_t source_rows_ = 0;
+  orc::BloomFilter source_keys_;
+  std::vector<std::string> partitions_;  // by kPartitionIndex
+  table::ScratchDirectory scratch_;
+  std::optional<table::RowSorter> sorter_;
+  table::RowSpool matched_;
+  table::RowSpool unmatched_;
+  // The source's rows of the last key so far, and whether the table has it.
+  BatchPtr undecided_;
+  table::RowSpool more_undecided_;
+  bool undecided_found_ = false;
 };
 
 }  // namespace
@@ -203,6 +348,19 @@ absl::StatusOr<MergeResult> Merge(Transaction& transaction,
                                   const TableName& table,
                                   const std::vector<BatchPtr>& source,
                                   const MergeOptions& options) {
+  const auto read = [&](const table::BatchSink& sink) {
+    for (const BatchPtr& rows : source) SKEP_RETURN_IF_ERROR(sink(rows));
+    return absl::OkStatus();
+  };
+  int64_t count = 0;
+  for (const BatchPtr& rows : source) count += rows->num_rows();
+  return MergeRows(transaction, table, {count, read}, options);
+}
+
+absl::StatusOr<MergeResult> MergeRows(Transaction& transaction,
+                                      const TableName& table,
+                                      const MergeSource& source,
+                                      const MergeOptions& options) {
   if (options.on.empty()) {
     return MakeError(ErrorReason::kInvalidRequest, "a merge needs a key column", {{"field", "on"}});
   }
@@ -218,8 +376,7 @@ absl::StatusOr<MergeResult> Merge(Transaction& transaction,
                          ": only the rows of a full-ACID table have ids",
                      {{"table", table.ToString()}, {"operation", "merge"}});
   }
-  if (source.empty()) return MergeResult();
-  return Merger(transaction, std::move(info), options).Run(source);
+  return Merger(transaction, std::move(info), options, source.rows).Run(source);
 }
 
 }  // namespace skep::client

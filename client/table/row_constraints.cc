@@ -31,18 +31,6 @@ std::optional<int64_t> FirstNull(const arrow::Array& values, bool partitions) {
   return std::nullopt;
 }
 
-absl::StatusOr<format::BatchPtr> WithPartitionValues(format::BatchPtr rows,
-                                                     const std::string& partition,
-                                                     const std::vector<Column>& keys) {
-  SKEP_ASSIGN_OR_RETURN(const auto values, table::PartitionValuesOf(partition, keys));
-  for (const table::PartitionValue& value : values) {
-    SKEP_ASSIGN_OR_RETURN(const auto array, table::RepeatPartitionValue(value, rows->num_rows()));
-    SKEP_ASSIGN_OR_RETURN(
-        rows, format::FromArrow(rows->AddColumn(rows->num_columns(), value.column.name, array)));
-  }
-  return rows;
-}
-
 }  // namespace
 
 bool IsEnforced(const TableConstraint& constraint) {
@@ -92,8 +80,9 @@ absl::StatusOr<format::BatchPtr> RowConstraints::WithDefaults(const arrow::Recor
 absl::Status RowConstraints::Check(format::BatchPtr rows, const std::string& partition) {
   if (empty() || rows->num_rows() == 0) return absl::OkStatus();
   if (rows->num_columns() == std::ssize(table_.schema.columns) && table_.partitioned()) {
-    SKEP_ASSIGN_OR_RETURN(rows,
-                          WithPartitionValues(rows, partition, table_.schema.partition_columns));
+    SKEP_ASSIGN_OR_RETURN(const auto values,
+                          table::PartitionValuesOf(partition, table_.schema.partition_columns));
+    SKEP_ASSIGN_OR_RETURN(rows, table::WithPartitionValues(rows, values));
   }
   for (const TableConstraint& constraint : table_.constraints) {
     std::optional<int64_t> row;

@@ -100,7 +100,7 @@ absl::Status SnapshotScan::Configure(const SnapshotScanOptions& options) {
     if (column == known.end()) return UnknownColumn(table_, wanted);
     columns_.push_back(*column);
   }
-  if (options.columns.empty()) columns_ = known;
+  if (options.columns.empty() && !options.no_columns) columns_ = known;
 
   scan_options_.kind = table_.kind;
   scan_options_.table_columns = table_.schema.columns;
@@ -112,9 +112,11 @@ absl::Status SnapshotScan::Configure(const SnapshotScanOptions& options) {
     SKEP_RETURN_IF_ERROR(format::BoundPredicate::Bind(*scan_options_.predicate, known).status());
   }
   scan_options_.batch_rows = options.batch_rows;
+  scan_options_.last_deletes = options.last_deletes;
   scan_options_.row_ids = options.row_ids;
   scan_options_.delete_memory = options.delete_memory;
   scan_options_.filter_rows = options.filter_rows;
+  scan_options_.gather_rows = options.gather_rows;
   scan_options_.cache = options.cache;
   where_ = options.where;
   scan_options_.on_warning = on_warning_ = options.on_warning;

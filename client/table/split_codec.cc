@@ -5,7 +5,7 @@
 #include <nlohmann/json.hpp>
 
 #include "client/table/split.h"
-#include "storage/base/crc32c.h"
+#include "client/table/table_json.h"
 #include "storage/base/status_macros.h"
 #include "storage/model/errors.h"
 
@@ -14,25 +14,6 @@ namespace {
 
 using SplitJson = nlohmann::json;
 using DeleteFiles = std::vector<table::SourceFile>;
-
-constexpr int kSplitVersion = 1;
-
-SplitJson EncodeColumns(const std::vector<Column>& columns) {
-  SplitJson list = SplitJson::array();
-  for (const Column& column : columns) {
-    list.push_back(SplitJson::array({column.name, column.type.ToString()}));
-  }
-  return list;
-}
-
-absl::StatusOr<std::vector<Column>> DecodeColumns(const SplitJson& list) {
-  std::vector<Column> columns;
-  for (const SplitJson& column : list) {
-    SKEP_ASSIGN_OR_RETURN(HiveType type, ParseStoredType(column.at(1).get<std::string>()));
-    columns.push_back({column.at(0), std::move(type)});
-  }
-  return columns;
-}
 
 SplitJson EncodeFile(const table::SourceFile& file) {
   SplitJson json = {{"path", file.path}, {"bucket", file.bucket}};
@@ -102,12 +83,7 @@ absl::StatusOr<Split::Partition> DecodePartition(const SplitJson& json, TableKin
 
 absl::StatusOr<Split> DecodeBody(const SplitJson& json) {
   Split split;
-  SKEP_ASSIGN_OR_RETURN(split.table.name, ParseTableName(json.at("table").get<std::string>()));
-  split.table.kind = json.at("kind");
-  split.table.format = json.at("format");
-  SKEP_ASSIGN_OR_RETURN(split.table.schema.columns, DecodeColumns(json.at("schema")));
-  SKEP_ASSIGN_OR_RETURN(split.table.schema.partition_columns, DecodeColumns(json.at("keys")));
-  json.at("properties").get_to(split.table.properties);
+  SKEP_ASSIGN_OR_RETURN(split.table, TableFromJson(json));
   split.write_ids.ids.high = json.at("high");
   json.at("open").get_to(split.write_ids.ids.open);
   json.at("own").get_to(split.write_ids.own);
@@ -125,25 +101,14 @@ absl::StatusOr<Split> DecodeBody(const SplitJson& json) {
   return split;
 }
 
-std::string DumpSplitJson(const SplitJson& json) {
-  return json.dump(-1, ' ', false, SplitJson::error_handler_t::replace);
-}
-
 }  // namespace
 
 std::string EncodeSplit(const Split& split) {
-  Properties properties = split.table.properties;
-  std::erase_if(properties, [](const auto& entry) { return entry.first.starts_with("_meta"); });
-  SplitJson json = {{"table", split.table.name.ToString()},
-                    {"kind", split.table.kind},
-                    {"format", split.table.format},
-                    {"schema", EncodeColumns(split.table.schema.columns)},
-                    {"keys", EncodeColumns(split.table.schema.partition_columns)},
-                    {"properties", properties},
-                    {"high", split.write_ids.ids.high},
-                    {"open", split.write_ids.ids.open},
-                    {"own", split.write_ids.own},
-                    {"columns", split.columns}};
+  SplitJson json = TableToJson(split.table);
+  json["high"] = split.write_ids.ids.high;
+  json["open"] = split.write_ids.ids.open;
+  json["own"] = split.write_ids.own;
+  json["columns"] = split.columns;
   json["aborted"] = json["where"] = json["partitions"] = SplitJson::array();
   for (const auto& [first, last] : split.write_ids.ids.aborted.intervals()) {
     json["aborted"].push_back({first, last});
@@ -154,18 +119,13 @@ std::string EncodeSplit(const Split& split) {
   for (const Split::Partition& partition : split.partitions) {
     json["partitions"].push_back(EncodePartition(partition));
   }
-  return DumpSplitJson(
-      {{"skepSplit", kSplitVersion}, {"crc32c", Crc32c(DumpSplitJson(json))}, {"body", json}});
+  return SealJson("skepSplit", json);
 }
 
 absl::StatusOr<Split> DecodeSplit(std::string_view text) {
   std::string problem = "it was changed, or planned by another version of Skep";
   try {
-    const SplitJson json = SplitJson::parse(text);
-    const SplitJson& body = json.at("body");
-    if (json.at("skepSplit") == kSplitVersion && json.at("crc32c") == Crc32c(DumpSplitJson(body))) {
-      return DecodeBody(body);
-    }
+    if (const auto body = UnsealJson("skepSplit", text)) return DecodeBody(*body);
   } catch (const std::exception&) {
     problem = "it is cut short or is some other text";
   }

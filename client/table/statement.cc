@@ -63,15 +63,14 @@ Statement::~Statement() {
                              {{"table", write_.table.name.ToString()}}));
 }
 
-absl::StatusOr<std::unique_ptr<Statement>> Statement::Open(
-    std::shared_ptr<TransactionCore> core,
-    fs::FileSystem& fs,
-    const TableName& table,
-    WriteKind kind,
-    std::optional<table::WriteIdBatch> batch) {
+absl::StatusOr<std::unique_ptr<Statement>> Statement::Open(std::shared_ptr<TransactionCore> core,
+                                                           fs::FileSystem& fs,
+                                                           const TableName& table,
+                                                           WriteKind kind,
+                                                           const StatementOptions& options) {
   SKEP_ASSIGN_OR_RETURN(WriteStatement write, core->BeginWrite(table, OpOf(kind)));
   std::unique_ptr<Statement> statement(new Statement(std::move(core), std::move(write), kind));
-  statement->batch_ = batch;
+  statement->options_ = options;
   SKEP_RETURN_IF_ERROR(statement->Note(statement->Start(fs)));
   return statement;
 }
@@ -110,21 +109,23 @@ absl::Status Statement::Start(fs::FileSystem& fs) {
     if (!may_write.ok()) abandoned_ = true;
     return may_write;
   });
-  SKEP_ASSIGN_OR_RETURN(writer_,
-                        table::StatementWriter::Open(*fenced_,
-                                                     {.name = table.name,
-                                                      .location = table.location,
-                                                      .kind = table.kind,
-                                                      .format = table.format,
-                                                      .schema = table.schema,
-                                                      .properties = table.properties,
-                                                      .write_id = write_.write_id,
-                                                      .statement_id = write_.statement_id,
-                                                      .declare_partitions = declare,
-                                                      .partitions = std::move(existing),
-                                                      .overwrite = kind_ == WriteKind::kOverwrite,
-                                                      .batch = batch_,
-                                                      .trino_readers = table.trino_readers}));
+  table::WriteTarget target{.name = table.name,
+                            .location = table.location,
+                            .kind = table.kind,
+                            .format = table.format,
+                            .schema = table.schema,
+                            .properties = table.properties,
+                            .write_id = write_.write_id,
+                            .statement_id = write_.statement_id,
+                            .declare_partitions = declare,
+                            .partitions = std::move(existing),
+                            .overwrite = kind_ == WriteKind::kOverwrite,
+                            .batch = options_.batch,
+                            .trino_readers = table.trino_readers,
+                            .sort_memory = options_.memory / 3,
+                            .file_memory = static_cast<uint64_t>(options_.memory / 3 * 2),
+                            .own_bucket = options_.own_bucket};
+  SKEP_ASSIGN_OR_RETURN(writer_, table::StatementWriter::Open(*fenced_, std::move(target)));
   const bool replaces_table = kind_ == WriteKind::kOverwrite && !table.partitioned();
   return replaces_table ? writer_->Truncate("") : absl::OkStatus();
 }
@@ -268,15 +269,37 @@ absl::Status Statement::Load(const std::string& partition, const std::string& pa
   }));
 }
 
+absl::Status Statement::Adopt(const std::string& partition, table::StagedFile file) {
+  SKEP_RETURN_IF_ERROR(Check(Part::kInsert));
+  return Note(writer_->Adopt(partition, std::move(file)));
+}
+
+absl::Status Statement::EndShares(const table::WriteSummary& flushed) {
+  using Wrote = TransactionCore::Wrote;
+  unfinished_.push_back({core_, write_, writer_->touched()});
+  for (auto& [core, write, partitions] : std::exchange(unfinished_, {})) {
+    write.files.emplace();
+    for (const std::string& name : partitions) (*write.files)[name] = flushed.written.at(name);
+    SKEP_RETURN_IF_ERROR(
+        core->EndWrite(write, partitions.empty() ? Wrote::kNothing : Wrote::kRows));
+  }
+  return absl::OkStatus();
+}
+
 absl::StatusOr<WriteResult> Statement::Finish() {
   SKEP_RETURN_IF_ERROR(Check(kind_ == WriteKind::kDelete ? Part::kDelete : Part::kInsert));
-  absl::StatusOr<table::WriteSummary> summary = batch_ ? writer_->Flush() : writer_->Close();
+  absl::StatusOr<table::WriteSummary> summary =
+      options_.batch ? writer_->Flush() : writer_->Close();
   if (!summary.ok()) return Note(summary.status());
   const auto wrote =
       summary->files > 0 ? TransactionCore::Wrote::kRows : TransactionCore::Wrote::kNothing;
   // The files are whole now; from here on only the transaction's end decides about them.
-  write_.files = std::move(summary->written);
-  ended_ = core_->EndWrite(write_, wrote);
+  if (options_.batch) {
+    ended_ = EndShares(*summary);
+  } else {
+    write_.files = std::move(summary->written);
+    ended_ = core_->EndWrite(write_, wrote);
+  }
   SKEP_RETURN_IF_ERROR(*ended_);
   return WriteResult{.inserted = summary->inserted,
                      .deleted = summary->deleted,
@@ -284,6 +307,7 @@ absl::StatusOr<WriteResult> Statement::Finish() {
 }
 
 absl::Status Statement::Continue(std::shared_ptr<TransactionCore> core) {
+  if (!ended_) unfinished_.push_back({core_, write_, writer_->touched()});
   SKEP_ASSIGN_OR_RETURN(write_, core->BeginWrite(write_.table.name, OpOf(kind_)));
   core_ = std::move(core);
   constraints_.emplace(core_, write_.table);

@@ -7,7 +7,9 @@
 #include <atomic>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
+#include <vector>
 
 #include <absl/status/status.h>
 #include <absl/status/statusor.h>
@@ -22,17 +24,27 @@
 
 namespace skep::client {
 
+struct StatementOptions {
+  static constexpr int64_t kLeastMemory = 48 << 20;  // with less, stripes would be tiny
+  static constexpr int64_t kDefaultMemory = 384 << 20;
+
+  std::optional<table::WriteIdBatch> batch = {};
+  int64_t memory = kDefaultMemory;  // for the open files and the rows that wait for theirs
+  int32_t own_bucket = 0;           // as in table::WriteTarget
+};
+
 // Thread-compatible. The contract of each call is TableWriter's.
 class Statement {
  public:
   // `fs` must outlive the statement.
-  static absl::StatusOr<std::unique_ptr<Statement>> Open(
-      std::shared_ptr<TransactionCore> core,
-      fs::FileSystem& fs,
-      const TableName& table,
-      WriteKind kind,
-      std::optional<table::WriteIdBatch> batch = std::nullopt);
+  static absl::StatusOr<std::unique_ptr<Statement>> Open(std::shared_ptr<TransactionCore> core,
+                                                         fs::FileSystem& fs,
+                                                         const TableName& table,
+                                                         WriteKind kind,
+                                                         const StatementOptions& options = {});
   ~Statement();
+
+  const WriteStatement& write() const { return write_; }
 
   absl::Status Insert(const arrow::RecordBatch& rows);
   absl::Status InsertInto(const std::string& partition, const arrow::RecordBatch& rows);
@@ -43,10 +55,13 @@ class Statement {
   absl::Status Truncate(const std::string& partition);
   absl::Status Load(const std::string& partition, const std::string& path);
   absl::Status MarkDropped(const std::string& partition);
+  // As table::StatementWriter::Adopt.
+  absl::Status Adopt(const std::string& partition, table::StagedFile file);
   // In a batch the files stay open for the next transaction.
   absl::StatusOr<WriteResult> Finish();
 
-  // After Finish: goes on in the next transaction of the batch.
+  // Goes on in the next transaction of the batch. If the current one is not finished, the next
+  // Finish finishes both.
   absl::Status Continue(std::shared_ptr<TransactionCore> core);
   // Whether the statement has written more files than a batch can keep open.
   bool outgrew_batch() const { return writer_ != nullptr && writer_->deferred_rows(); }
@@ -55,6 +70,12 @@ class Statement {
 
  private:
   enum class Part { kInsert, kDelete, kUpdate, kTruncate };
+  // One transaction's part of a batch.
+  struct Share {
+    std::shared_ptr<TransactionCore> core;
+    WriteStatement write;
+    std::set<std::string> partitions;
+  };
 
   Statement(std::shared_ptr<TransactionCore> core, WriteStatement write, WriteKind kind);
   absl::Status Start(fs::FileSystem& fs);
@@ -70,12 +91,14 @@ class Statement {
   // reader's batch has them), with that partition's values.
   absl::StatusOr<std::shared_ptr<arrow::RecordBatch>> WithoutPartition(
       const arrow::RecordBatch& rows, const std::string& partition);
+  absl::Status EndShares(const table::WriteSummary& flushed);
   // Passes the status on; the first error fails the statement.
   absl::Status Note(absl::Status status);
 
   std::shared_ptr<TransactionCore> core_;  // shared with the Transaction handle
   WriteStatement write_;
-  std::optional<table::WriteIdBatch> batch_;
+  StatementOptions options_;
+  std::vector<Share> unfinished_;  // of earlier transactions
   const WriteKind kind_;
   std::optional<RowConstraints> constraints_;  // of `write_`
   std::atomic<bool> abandoned_ = false;        // cleaning up does not wait for the server

@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include <absl/cleanup/cleanup.h>
 #include <arrow/record_batch.h>
 #include <arrow/util/byte_size.h>
 
@@ -80,6 +81,7 @@ class StreamWriter::Impl {
   const std::string& position() const { return position_; }
 
   absl::Status Insert(const std::optional<std::string>& partition, const arrow::RecordBatch& rows) {
+    if (writes_ahead_) return Write(partition, rows);
     SKEP_RETURN_IF_ERROR(InTransaction([&] { return Write(partition, rows); }));
     uncommitted_.Add(partition, rows);
     return absl::OkStatus();
@@ -90,7 +92,24 @@ class StreamWriter::Impl {
     if (txn_ == nullptr && !moves) return absl::OkStatus();
     SKEP_RETURN_IF_ERROR(InTransaction([&] { return TryCommit(position); }));
     uncommitted_ = {};
-    if (batch_->used_up() || statement_->outgrew_batch() || IsOld()) EndBatch();
+    if (batch_->unused() == 0 || statement_->outgrew_batch() || IsOld()) EndBatch();
+    return absl::OkStatus();
+  }
+
+  absl::Status CommitEach(std::span<const StreamTransaction> all, size_t* committed) {
+    bool together = true;
+    for (*committed = 0; *committed < all.size();) {
+      const auto rest = all.subspan(*committed);
+      const bool between_commits = batch_ != nullptr && txn_ == nullptr && !IsOld();
+      const size_t count = between_commits ? std::min(rest.size(), batch_->unused()) : 0;
+      if (together && count > 1) {
+        SKEP_ASSIGN_OR_RETURN(together, CommitTogether(rest.first(count), committed));
+        continue;
+      }
+      SKEP_RETURN_IF_ERROR(rest.front().insert());
+      SKEP_RETURN_IF_ERROR(Commit(rest.front().position));
+      ++*committed;
+    }
     return absl::OkStatus();
   }
 
@@ -104,6 +123,50 @@ class StreamWriter::Impl {
   }
 
  private:
+  // Writes the rows of the batch's next transactions. Returns false if they need too many files.
+  absl::StatusOr<bool> WriteAhead(std::span<const StreamTransaction> all) {
+    writes_ahead_ = true;
+    const absl::Cleanup restore = [this] { writes_ahead_ = false; };
+    for (size_t i = 0; i < all.size(); ++i) {
+      SKEP_RETURN_IF_ERROR(statement_->Continue(batch_->Peek(i)));
+      SKEP_RETURN_IF_ERROR(all[i].insert());
+      if (statement_->outgrew_batch()) return false;
+    }
+    SKEP_RETURN_IF_ERROR(statement_->Finish().status());
+    return true;
+  }
+
+  // Returns false, and ends the batch, if the uncommitted ones are to be written again singly. That
+  // commits those before a bad row, and outlasts a lease that ran out.
+  absl::StatusOr<bool> CommitTogether(std::span<const StreamTransaction> all, size_t* committed) {
+    const absl::StatusOr<bool> written = WriteAhead(all);
+    absl::Status status = written.status();
+    for (size_t i = 0; written.value_or(false) && status.ok(); ++i) {
+      if (i == all.size()) {
+        if (batch_->unused() == 0 || IsOld()) EndBatch();
+        return true;
+      }
+      txn_ = batch_->Next();
+      status = CommitFinished(all[i].position);
+      if (status.ok()) ++*committed;
+    }
+    if (txn_ == nullptr) txn_ = batch_->Next();  // so that the files are left as they were flushed
+    const ErrorReason reason = ReasonOf(status);
+    const bool bad_row = !written.ok() && (reason == ErrorReason::kValueOutOfRange ||
+                                           reason == ErrorReason::kInvalidRequest);
+    const bool again = status.ok() || bad_row || HasExpired(status);
+    EndBatch(status);
+    if (!again) return status;
+    interrupted_table_ = table_id_;
+    return false;
+  }
+
+  // The error may also be that the cleaner has removed the expired transaction's directory.
+  bool HasExpired(const absl::Status& status) const {
+    return IsLeaseExpiry(status) ||
+           (txn_ != nullptr && !IsServerAway(status) && IsLeaseExpiry(txn_->core()->CheckLease()));
+  }
+
   // `cause` is the error that ends it, if any.
   void EndBatch(const absl::Status& cause = absl::OkStatus()) {
     if (batch_ == nullptr) return;
@@ -140,14 +203,12 @@ class StreamWriter::Impl {
   // may while the server is out of reach, has not committed, so its rows go into another.
   absl::Status InTransaction(const std::function<absl::Status()>& step) {
     constexpr int kMaxAttempts = 3;
-    TableId expected;
+    TableId expected = std::exchange(interrupted_table_, TableId());
     for (int attempt = 1; true; ++attempt) {
       absl::Status status = txn_ == nullptr ? Begin(expected) : absl::OkStatus();
       if (status.ok()) status = step();
       if (status.ok()) return status;
-      // The error may also be that the cleaner has removed the expired transaction's directory.
-      const bool expired = IsLeaseExpiry(status) || (txn_ != nullptr && !IsServerAway(status) &&
-                                                     IsLeaseExpiry(txn_->core()->CheckLease()));
+      const bool expired = HasExpired(status);
       EndBatch(status);
       if (!expired || !uncommitted_.complete() || attempt == kMaxAttempts) {
         uncommitted_ = {};
@@ -181,7 +242,8 @@ class StreamWriter::Impl {
     std::optional<table::WriteIdBatch> write_ids;
     if (size_ > 1) write_ids = {batch_->first_write_id(), batch_->last_write_id()};
     SKEP_ASSIGN_OR_RETURN(
-        statement_, Statement::Open(txn_->core(), fs_, table_, WriteKind::kInsert, write_ids));
+        statement_,
+        Statement::Open(txn_->core(), fs_, table_, WriteKind::kInsert, {.batch = write_ids}));
     for (const auto& [partition, rows] : uncommitted_.inserts()) {
       SKEP_RETURN_IF_ERROR(Write(partition, *rows));
     }
@@ -194,6 +256,10 @@ class StreamWriter::Impl {
 
   absl::Status TryCommit(const std::string& position) {
     SKEP_RETURN_IF_ERROR(statement_->Finish().status());
+    return CommitFinished(position);
+  }
+
+  absl::Status CommitFinished(const std::string& position) {
     if (!options_.source.empty()) {
       SKEP_RETURN_IF_ERROR(txn_->CompareAndSetCommitProperty(
           table_, SourcePositionKey(options_.source), position_, position));
@@ -213,8 +279,10 @@ class StreamWriter::Impl {
   std::string position_;
   int32_t size_;  // of the current or next batch
   int32_t commits_ = 0;
+  bool writes_ahead_ = false;
   MonoTime opened_;
-  TableId table_id_;  // of the current or last batch
+  TableId table_id_;           // of the current or last batch
+  TableId interrupted_table_;  // for which CommitTogether has left transactions
   UncommittedRows uncommitted_;
   std::unique_ptr<TransactionBatch> batch_;
   std::unique_ptr<Transaction> txn_;
@@ -250,6 +318,12 @@ absl::Status StreamWriter::InsertInto(const std::string& partition,
 }
 
 absl::Status StreamWriter::Commit(const std::string& position) { return impl_->Commit(position); }
+
+absl::Status StreamWriter::CommitEach(std::span<const StreamTransaction> transactions,
+                                      size_t* committed) {
+  return impl_->CommitEach(transactions, committed);
+}
+
 void StreamWriter::Abort() { impl_->Abort(); }
 void StreamWriter::Idle() { impl_->Idle(); }
 

@@ -27,8 +27,11 @@ SnapshotScanOptions ScanOptionsOf(const ReadOptions& options) {
 
 }  // namespace
 
-ReadCache::ReadCache(int64_t capacity_bytes)
-    : impl_(std::make_shared<table::ScanCache>(capacity_bytes)) {}
+ReadCache::ReadCache(int64_t capacity_bytes, Policy policy)
+    : impl_(std::make_shared<table::ScanCache>(capacity_bytes,
+                                               policy == Policy::kBases
+                                                   ? table::ScanCache::Admission::kBases
+                                                   : table::ScanCache::Admission::kRepeated)) {}
 
 ReadCache::Stats ReadCache::stats() const {
   const table::ScanCache::Stats stats = impl_->stats();

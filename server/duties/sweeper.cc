@@ -236,6 +236,8 @@ absl::Status Sweeper::CleanTable(const TableSurvey& survey, const TableFacts& fa
   const compact::AbortedScope scope{facts.write_ids, VisibilityOf(table, facts.txns)};
   absl::Status first_error;
   bool aborted_output_left = false;
+  // The tasks of a shared write keep their files here for all partitions.
+  if (may_clean && !survey.contains("")) RemoveAbandonedWork(fs_, table.location, facts.txns);
   for (const auto& [partition, found] : survey) {
     const std::string dir = PartitionDirectory(table.location, partition);
     const bool may_remove = may_clean && !current_.damaged.contains(partition);

@@ -1,20 +1,9 @@
 """Apache Hive reads each kind of table that Skep writes. All tables go through one JVM."""
 
-import json
-import os
-import shutil
 import subprocess
 
-from harness import (
-    ALL_TYPES,
-    ALL_VALUES,
-    KINDS,
-    SKEPCTL,
-    DaemonTest,
-    canonical,
-    json_lines,
-    wait_for,
-)
+from harness import ALL_TYPES, ALL_VALUES, KINDS, SKEPCTL, DaemonTest, json_lines, wait_for
+from hive_readings import HiveReadings
 
 STORAGE = {
     "acid": "STORED AS ORC",
@@ -29,17 +18,8 @@ STORAGE = {
 
 class Hive(DaemonTest):
     def test_hive_reads_what_skep_writes(self):
-        if "SKEP_HIVE_READ" not in os.environ:
-            print("[  SKIPPED ] set SKEP_HIVE_READ; see tests/interop/README.md")
-            self.skipTest("no Hive")
-        readings = []
-
-        def keep(table, ddl, name, rows):
-            copy = self.home / name
-            shutil.copytree(self.location(table), copy)
-            write_ids = self.ctl("show", "snapshot", table, "-o", "hive").strip()
-            readings.append((f"{copy}\t{self.file(ddl)}\t{write_ids}\t-\t-\t{copy}.jsonl\n", name, rows))
-
+        hive = HiveReadings(self)
+        keep = hive.keep
         for kind, options in KINDS.items():
             table = self.create(ALL_TYPES, "--partitioned-by", "p int", "--clustered-by", "k", "--buckets", 2, *options)
             ddl = (f"CREATE TABLE t ({ALL_TYPES}) PARTITIONED BY (p int) CLUSTERED BY (k) INTO 2 BUCKETS {STORAGE[kind]}"
@@ -88,9 +68,4 @@ class Hive(DaemonTest):
         self.insert(table, rows, "--commit-every", 100, "--batch-size", 5)
         keep(table, ddl, "more-files-than-stay-open", rows * 2)
 
-        subprocess.run([os.environ["SKEP_HIVE_READ"], "--batch", self.file("".join(line for line, _, _ in readings))],
-                       check=False)
-        for _, name, rows in readings:
-            with self.subTest(name):
-                lines = (self.home / f"{name}.jsonl").read_text().split("\n")[:-1]
-                self.assertEqual(canonical(json.loads(line)["row"] for line in lines), canonical(rows))
+        hive.check()

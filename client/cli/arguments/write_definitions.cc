@@ -58,6 +58,12 @@ void AddMergeOptions(CLI::App& command, Ingest& options) {
       ->type_name("ACTION")
       ->transform(CLI::IsMember({"insert", "ignore"}, CLI::ignore_case))
       ->needs(merge);
+  command
+      .add_option("--memory-limit",
+                  options.memory_limit,
+                  "further rows of a merge wait in TMPDIR; default: 256MiB")
+      ->type_name("SIZE")
+      ->needs(merge);
 }
 
 void AddIngestOptions(CLI::App& command, Draft<Ingest>& draft) {

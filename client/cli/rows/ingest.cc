@@ -66,14 +66,18 @@ absl::StatusOr<ingest::InputOptions> InputOptionsOf(const Ingest& options) {
   return input;
 }
 
-client::MergeOptions MergeOptionsOf(const Run& run, const Ingest& options) {
+absl::StatusOr<client::MergeOptions> MergeOptionsOf(const Run& run, const Ingest& options) {
   using Matched = client::MergeOptions::Matched;
   client::MergeOptions merge{.on = options.merge_on, .lock = run.lock_options()};
   if (options.when_matched == "delete") merge.when_matched = Matched::kDelete;
   if (options.when_matched == "ignore") merge.when_matched = Matched::kIgnore;
   merge.insert_unmatched = options.when_not_matched.empty() ? merge.when_matched != Matched::kDelete
                                                             : options.when_not_matched == "insert";
-  return merge;
+  if (options.memory_limit.empty()) return merge;
+  merge.memory = ParseByteSize(options.memory_limit).value_or(0);
+  if (merge.memory >= 1'000'000) return merge;
+  return UsageError("--memory-limit takes a size of at least 1MB, such as 2GB, not '" +
+                    Printable(options.memory_limit) + "'");
 }
 
 absl::StatusOr<ingest::IngestOptions> IngestOptionsOf(Run& run, const Ingest& options) {
@@ -97,7 +101,9 @@ absl::StatusOr<ingest::IngestOptions> IngestOptionsOf(Run& run, const Ingest& op
   if (out.inputs.empty()) out.inputs = {"-"};
   SKEP_ASSIGN_OR_RETURN(out.input, InputOptionsOf(options));
   SKEP_RETURN_IF_ERROR(SetCommitEvery(options.commit_every, &out));
-  if (!options.merge_on.empty()) out.merge = MergeOptionsOf(run, options);
+  if (!options.merge_on.empty()) {
+    SKEP_ASSIGN_OR_RETURN(out.merge, MergeOptionsOf(run, options));
+  }
   if (!options.create) return out;
   if (!resource.partition.empty()) {
     return UsageError("--create takes DB.TABLE; name partition columns with --partitioned-by");

@@ -26,7 +26,8 @@ struct MergeOptions {
   Matched when_matched = Matched::kUpdate;
   bool insert_unmatched = true;
   LockOptions lock = {};
-  bool dry_run = false;  // only counts; takes no lock, so a read-only transaction will do
+  bool dry_run = false;        // only counts; takes no lock, so a read-only transaction will do
+  int64_t memory = 256 << 20;  // bytes; further rows wait in files in $TMPDIR
 };
 
 struct MergeResult {
@@ -36,8 +37,7 @@ struct MergeResult {
 };
 
 // Takes EXCL_WRITE on the table and reads all of it, so call it before the transaction's first read
-// or write. The source and the rows it matches are held in memory. The batches have one schema, as
-// for TableWriter::Insert.
+// or write. The batches have the same columns, as for TableWriter::Insert.
 //
 // Errors: those of TableReader and TableWriter; INVALID_REQUEST if two source rows match the same
 // row of the table, with their positions in the metadata `row` and `otherRow`. Nothing is written

@@ -4,8 +4,10 @@
 
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 
 #include <absl/status/statusor.h>
@@ -28,6 +30,13 @@ struct StreamOptions {
   std::string source = {};
   std::string agent = {};  // as in BeginOptions
   std::optional<std::chrono::milliseconds> lease = std::nullopt;
+};
+
+// For StreamWriter::CommitEach.
+struct StreamTransaction {
+  // Calls the writer's Insert or InsertInto, and returns their error. It may be called again.
+  std::function<absl::Status()> insert;
+  std::string position = {};
 };
 
 // In a local unsorted full-ACID table, a batch of transactions appends to one file per partition
@@ -59,6 +68,9 @@ class StreamWriter {
   // With a source, stores `position` atomically with the rows. Errors: those of
   // Transaction::Commit; WRITE_CONFLICT if another writer has moved the source's position.
   absl::Status Commit(const std::string& position = "");
+  // Writes and commits each in turn, up to the first error, and counts them in `committed`. It is
+  // faster than single commits, because those of one batch share a stripe and a sync.
+  absl::Status CommitEach(std::span<const StreamTransaction> transactions, size_t* committed);
   void Abort();
   // Call this every second or so while there is nothing to write.
   void Idle();

@@ -27,8 +27,8 @@ namespace skep::client {
 
 enum class TimestampResolution { kMicroseconds, kNanoseconds };
 
-// Keeps the decoded rows of bases in memory for later reads with the same columns and conditions.
-// Deltas and deletes are applied afterwards, so writes do not invalidate it. Thread-safe.
+// Keeps decoded rows in memory for later reads of the same columns or some of them. Deletes are
+// applied afterwards, so writes do not invalidate it. Thread-safe.
 class ReadCache {
  public:
   struct Stats {
@@ -37,8 +37,13 @@ class ReadCache {
     int64_t bytes = 0;
   };
 
+  enum class Policy {
+    kBases,     // keeps bases from their first read
+    kRepeated,  // keeps bases and deltas from their second read
+  };
+
   // A file, or a split's part of one, is cached only if it fits as a whole.
-  explicit ReadCache(int64_t capacity_bytes);
+  explicit ReadCache(int64_t capacity_bytes, Policy policy = Policy::kBases);
   Stats stats() const;
 
   const std::shared_ptr<table::ScanCache>& impl() const { return impl_; }

@@ -7,17 +7,17 @@
 
 #include "client/session/transaction_core.h"
 
-namespace skep::sql {
+namespace skep::client {
 
 // Plays the server for tables that only this process uses, so that they are read and written like
 // any other. Each statement has a write id of its own. Thread-compatible, but any thread may call
 // CheckLease and CheckMayWrite.
-class LocalTables final : public client::TransactionCore {
+class LocalTables : public TransactionCore {
  public:
-  void Add(client::TableInfo table);
+  void Add(TableInfo table);
   void Remove(const TableName& name) { tables_.erase(name); }
   // Null if there is none.
-  const client::TableInfo* Find(const TableName& name) const;
+  const TableInfo* Find(const TableName& name) const;
   std::vector<TableName> Names() const;
   // These end the writes since the last call of either.
   void Commit();
@@ -26,7 +26,7 @@ class LocalTables final : public client::TransactionCore {
   TxnId id() const override { return {}; }
   absl::Status CheckLease() const override { return absl::OkStatus(); }
   absl::Status CheckMayWrite(bool /*ask*/) override { return absl::OkStatus(); }
-  absl::StatusOr<client::TableInfo> GetTable(const TableName& name) override {
+  absl::StatusOr<TableInfo> GetTable(const TableName& name) override {
     return tables_.at(name).info;
   }
   absl::StatusOr<std::vector<std::string>> ListPartitions(const TableName& name) override;
@@ -45,18 +45,17 @@ class LocalTables final : public client::TransactionCore {
     return std::vector<FileRecord>();
   }
   void ReportDamage(const TableName& /*table*/, const std::string& /*partition*/) override {}
-  absl::StatusOr<client::WriteStatement> BeginWrite(const TableName& name, WriteOp op) override;
-  absl::Status DeclarePartitions(const client::WriteStatement& statement,
+  absl::StatusOr<WriteStatement> BeginWrite(const TableName& name, WriteOp op) override;
+  absl::Status DeclarePartitions(const WriteStatement& statement,
                                  const std::vector<std::string>& partitions) override;
-  absl::Status EndWrite(const client::WriteStatement& /*statement*/, Wrote /*wrote*/) override {
+  absl::Status EndWrite(const WriteStatement& /*statement*/, Wrote /*wrote*/) override {
     return absl::OkStatus();
   }
-  void FailWrite(const client::WriteStatement& /*statement*/,
-                 const absl::Status& /*why*/) override {}
+  void FailWrite(const WriteStatement& /*statement*/, const absl::Status& /*why*/) override {}
 
  private:
   struct Table {
-    client::TableInfo info;
+    TableInfo info;
     ValidIds ids = {};
     int64_t ended = 0;  // the write ids above it are open
     std::set<std::string> partitions = {};
@@ -66,4 +65,4 @@ class LocalTables final : public client::TransactionCore {
   std::map<TableName, Table> tables_;
 };
 
-}  // namespace skep::sql
+}  // namespace skep::client

@@ -1,15 +1,15 @@
-#include "client/sql/statements/local_tables.h"
+#include "client/table/local_tables.h"
 
 #include <utility>
 
-namespace skep::sql {
+namespace skep::client {
 
-void LocalTables::Add(client::TableInfo table) {
+void LocalTables::Add(TableInfo table) {
   const TableName name = table.name;
   tables_[name] = {std::move(table)};
 }
 
-const client::TableInfo* LocalTables::Find(const TableName& name) const {
+const TableInfo* LocalTables::Find(const TableName& name) const {
   const auto found = tables_.find(name);
   return found == tables_.end() ? nullptr : &found->second.info;
 }
@@ -52,16 +52,15 @@ absl::StatusOr<WriteIdSnapshot> LocalTables::GetValidWriteIds(const TableName& n
   return WriteIdSnapshot{.table = name, .ids = tables_.at(name).ids};
 }
 
-absl::StatusOr<client::WriteStatement> LocalTables::BeginWrite(const TableName& name, WriteOp op) {
+absl::StatusOr<WriteStatement> LocalTables::BeginWrite(const TableName& name, WriteOp op) {
   Table& table = tables_.at(name);
-  return client::WriteStatement{
-      .table = table.info, .write_id = WriteId(++table.ids.high), .op = op};
+  return WriteStatement{.table = table.info, .write_id = WriteId(++table.ids.high), .op = op};
 }
 
-absl::Status LocalTables::DeclarePartitions(const client::WriteStatement& statement,
+absl::Status LocalTables::DeclarePartitions(const WriteStatement& statement,
                                             const std::vector<std::string>& partitions) {
   tables_.at(statement.table.name).partitions.insert(partitions.begin(), partitions.end());
   return absl::OkStatus();
 }
 
-}  // namespace skep::sql
+}  // namespace skep::client

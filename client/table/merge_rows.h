@@ -1,0 +1,22 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+
+#include "skep/merge.h"
+#include "storage/table/batch_file.h"
+
+namespace skep::client {
+
+struct MergeSource {
+  int64_t rows = 0;
+  std::function<absl::Status(const table::BatchSink&)> read;  // passes them on in order
+};
+
+// Merge for a source that need not be in memory.
+absl::StatusOr<MergeResult> MergeRows(Transaction& transaction,
+                                      const TableName& table,
+                                      const MergeSource& source,
+                                      const MergeOptions& options);
+
+}  // namespace skep::client
