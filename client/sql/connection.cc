@@ -153,6 +153,7 @@ Connection::~Connection() = default;
 absl::StatusOr<std::unique_ptr<Connection>> Connection::Open(Environment environment) {
   SKEP_ASSIGN_OR_RETURN(std::unique_ptr<Engine> engine, Engine::Open(environment.fs));
   auto state = std::make_unique<State>(std::move(environment), std::move(engine));
+  SKEP_RETURN_IF_ERROR(state->settings.memory.SetLimit(*state->engine, std::nullopt));
   return std::unique_ptr<Connection>(new Connection(std::move(state)));
 }
 

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "client/sql/engine/time_zone.h"
+#include "client/sql/session_memory.h"
 #include "client/sql/syntax/variables.h"
 #include "skep/session.h"
 #include "storage/base/clock.h"
@@ -29,6 +30,7 @@ struct Settings {
   bool timing = false;
   TimeZone zone;
   Variables variables;
+  SessionMemory memory;
 };
 
 }  // namespace skep::sql

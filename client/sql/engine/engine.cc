@@ -22,9 +22,32 @@ std::string SpillDirectory() {
   return (error ? "." : parent) / fmt::format("skep-sql-{:08x}{:08x}", random(), random());
 }
 
+// Returns false if a factor is too large.
+bool MultiplyAll(const std::vector<VectorReader>& factors,
+                 idx_t size,
+                 const HiveType& type,
+                 duckdb_vector output) {
+  thread_local std::vector<int64_t> scratch;
+  scratch.resize(2 * size);
+  const std::span<int64_t> left(scratch.data(), size), right(scratch.data() + size, size);
+  if (!factors[0].LoadNarrow(left) || !factors[1].LoadNarrow(right)) return false;
+  auto* const products = static_cast<duckdb_hugeint*>(duckdb_vector_get_data(output));
+  for (idx_t row = 0; row < size; ++row) {
+    const Int128 product = Int128{left[row]} * right[row];
+    products[row] = {static_cast<uint64_t>(product), static_cast<int64_t>(product >> 64)};
+  }
+  for (const VectorReader& factor : factors) {
+    for (idx_t row = 0; factor.may_have_nulls() && row < size; ++row) {
+      if (factor.IsNull(row)) StoreScalar(nullptr, type, output, row);
+    }
+  }
+  return true;
+}
+
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<Engine>> Engine::Open(fs::FileSystem& fs) {
+  SKEP_RETURN_IF_ERROR(duckdb_library.Load());
   const std::pair<const char*, std::string> options[] = {
       {"autoinstall_known_extensions", "false"},
       {"autoload_known_extensions", "false"},
@@ -38,7 +61,7 @@ absl::StatusOr<std::unique_ptr<Engine>> Engine::Open(fs::FileSystem& fs) {
   if (duckdb_open_ext(nullptr, &*engine->database_, *config, &error) == DuckDBError ||
       duckdb_connect(*engine->database_, &*engine->connection_) == DuckDBError ||
       !engine->scans_.Register(*engine->connection_)) {
-    const std::unique_ptr<char, void (*)(void*)> owner(error, duckdb_free);
+    const std::unique_ptr<char, void (*)(void*)> owner(error, duckdb_free.get());
     return MakeError(
         ErrorReason::kInternal,
         fmt::format("cannot start DuckDB: {}", error != nullptr ? error : "no reason"));
@@ -50,7 +73,8 @@ absl::StatusOr<std::unique_ptr<Engine>> Engine::Open(fs::FileSystem& fs) {
 std::string Engine::DefineFunction(const std::string& label,
                                    const std::vector<HiveType>& parameters,
                                    const HiveType& result,
-                                   Kernel kernel) {
+                                   Kernel kernel,
+                                   Shortcut shortcut) {
   std::string key = label + " " + result.ToString();
   for (const HiveType& parameter : parameters) key += " " + parameter.ToString();
   const auto [entry, is_new] = functions_.try_emplace(key);
@@ -59,7 +83,8 @@ std::string Engine::DefineFunction(const std::string& label,
   function = {fmt::format("hive_{}_{}", label.substr(0, label.find(' ')), functions_.size()),
               parameters,
               result,
-              std::move(kernel)};
+              std::move(kernel),
+              shortcut};
   const Owned<duckdb_scalar_function, duckdb_destroy_scalar_function> definition(
       duckdb_create_scalar_function());
   duckdb_scalar_function_set_name(*definition, function.name.c_str());
@@ -82,9 +107,13 @@ void Engine::CallFunction(duckdb_function_info info,
   for (const HiveType& parameter : function.parameters) {
     readers.emplace_back(duckdb_data_chunk_get_vector(input, readers.size()), parameter);
   }
+  const idx_t size = duckdb_data_chunk_get_size(input);
+  if (function.shortcut == Shortcut::kProduct &&
+      MultiplyAll(readers, size, function.result, output))
+    return;
   std::vector<Scalar> arguments(readers.size());
   Scalar result;
-  for (idx_t row = 0, size = duckdb_data_chunk_get_size(input); row < size; ++row) {
+  for (idx_t row = 0; row < size; ++row) {
     size_t loaded = 0;
     for (; loaded < readers.size() && !readers[loaded].IsNull(row); ++loaded) {
       readers[loaded].Load(row, &arguments[loaded]);

@@ -39,7 +39,8 @@ class Engine {
   std::string DefineFunction(const std::string& label,
                              const std::vector<HiveType>& parameters,
                              const HiveType& result,
-                             Kernel kernel);
+                             Kernel kernel,
+                             Shortcut shortcut = Shortcut::kNone);
 
   // Streams the result. Errors: those of the scans and of `consume`; kValueOutOfRange for a value
   // that cannot be computed; CANCELLED after Interrupt.
@@ -59,6 +60,7 @@ class Engine {
     std::vector<HiveType> parameters;
     HiveType result;
     Kernel kernel;
+    Shortcut shortcut;
   };
 
   explicit Engine(fs::FileSystem& fs) : scans_(fs) {}

@@ -25,7 +25,7 @@ void Delete(void* object) {
   delete static_cast<T*>(object);
 }
 
-// Files are read for at least one column.
+// Files without row ids are read for at least one column.
 const Column& CheapestColumn(const TableScan& scan) {
   if (scan.table.partitioned()) return scan.columns.back();
   return *std::ranges::min_element(scan.columns, {}, [](const Column& c) { return c.type.kind; });
@@ -43,6 +43,7 @@ absl::StatusOr<client::SnapshotBatch> NumberedBatch(const arrow::RecordBatch& ro
   for (const std::string& name : columns) indices.push_back(rows.schema()->GetFieldIndex(name));
   auto batch = std::make_unique<table::ScanBatch>();
   SKEP_ASSIGN_OR_RETURN(batch->rows, format::FromArrow(rows.SelectColumns(indices)));
+  table::AppendRun(0, rows.num_rows(), &batch->live);
   batch->row_id.resize(rows.num_rows());
   std::iota(batch->row_id.begin(), batch->row_id.end(), 0);
   return client::SnapshotBatch{std::move(batch), ""};
@@ -60,16 +61,18 @@ struct ScanFunction::Shared {
 
 struct ScanFunction::Cursor {
   std::unique_ptr<client::SnapshotScan> reader;
+  std::shared_ptr<table::LoadedDeletes> deletes = std::make_shared<table::LoadedDeletes>();
   std::optional<client::SnapshotBatch> current;
-  int64_t row = 0;
+  table::RowRunCursor live;  // of `current`
+  int64_t row = 0;           // the number of live rows that were emitted
 
-  int64_t remaining() const { return current ? current->batch->rows->num_rows() - row : 0; }
   void Emit(const Shared& shared, int64_t count, duckdb_data_chunk output);
 };
 
 void ScanFunction::Cursor::Emit(const Shared& shared, int64_t count, duckdb_data_chunk output) {
   const table::ScanBatch& batch = *current->batch;
   const std::vector<std::string>& partitions = shared.scan.partitions;
+  const std::vector<table::RowRun> rows = live.Take(count);
   int batch_column = 0;
   for (size_t i = 0; i < shared.positions.size(); ++i) {
     duckdb_vector vector = duckdb_data_chunk_get_vector(output, i);
@@ -84,7 +87,7 @@ void ScanFunction::Cursor::Emit(const Shared& shared, int64_t count, duckdb_data
       CopyIds(position == kWriteId ? batch.write_id : batch.row_id, row, count, vector);
     } else {
       const HiveType& type = shared.scan.columns[position - kFirstTableColumn].type;
-      CopyToVector(*batch.rows->column(batch_column++), row, count, type, vector);
+      CopyToVector(*batch.rows->column(batch_column++), rows, type, vector);
     }
   }
   duckdb_data_chunk_set_size(output, count);
@@ -145,7 +148,8 @@ void ScanFunction::Init(duckdb_init_info info) {
     if (position < kFirstTableColumn) continue;
     shared->columns.push_back(scan.columns.at(position - kFirstTableColumn).name);
   }
-  if (shared->columns.empty()) shared->columns.push_back(CheapestColumn(scan).name);
+  if (shared->columns.empty() && !HasRowIds(scan.table.kind))
+    shared->columns.push_back(CheapestColumn(scan).name);
   duckdb_init_set_max_threads(info, std::max<size_t>(scan.splits.size(), 1));
   static_cast<ScanFunction*>(duckdb_init_get_extra_info(info))->splits_ += std::ssize(scan.splits);
 }
@@ -168,7 +172,12 @@ absl::Status ScanFunction::Advance(Shared& shared, Cursor& cursor) {
       if (next >= shared.scan.splits.size()) break;
       client::Split split = shared.scan.splits[next];
       split.columns = shared.columns;
-      client::SnapshotScanOptions options{.row_ids = shared.row_ids, .filter_rows = false};
+      client::SnapshotScanOptions options{.row_ids = shared.row_ids,
+                                          .cache = shared.scan.cache,
+                                          .last_deletes = cursor.deletes,
+                                          .filter_rows = false,
+                                          .gather_rows = false,
+                                          .no_columns = true};
       options.on_warning = [this](const std::string& message) {
         const absl::MutexLock lock(&mutex_);
         warnings_.insert(message);
@@ -183,7 +192,8 @@ absl::Status ScanFunction::Advance(Shared& shared, Cursor& cursor) {
       ++splits_done_;
     }
   }
-  rows_ += cursor.remaining();
+  if (cursor.current) cursor.live = table::RowRunCursor(std::move(cursor.current->batch->live));
+  rows_ += cursor.live.remaining();
   return absl::OkStatus();
 }
 
@@ -191,7 +201,7 @@ void ScanFunction::Produce(duckdb_function_info info, duckdb_data_chunk output) 
   auto& self = *static_cast<ScanFunction*>(duckdb_function_get_extra_info(info));
   auto& shared = *static_cast<Shared*>(duckdb_function_get_init_data(info));
   auto& cursor = *static_cast<Cursor*>(duckdb_function_get_local_init_data(info));
-  if (cursor.remaining() == 0) {
+  if (cursor.live.remaining() == 0) {
     if (const absl::Status status = self.Advance(shared, cursor); !status.ok()) {
       duckdb_function_set_error(info, MessageOf(status).c_str());
       const absl::MutexLock lock(&self.mutex_);
@@ -199,7 +209,8 @@ void ScanFunction::Produce(duckdb_function_info info, duckdb_data_chunk output) 
       return;
     }
   }
-  const int64_t count = std::min(cursor.remaining(), static_cast<int64_t>(duckdb_vector_size()));
+  const int64_t count =
+      std::min(cursor.live.remaining(), static_cast<int64_t>(duckdb_vector_size()));
   if (count > 0) cursor.Emit(shared, count, output);
 }
 

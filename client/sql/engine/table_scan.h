@@ -2,11 +2,10 @@
 
 // The table function through which DuckDB reads Skep's tables.
 
-#include <duckdb.h>
-
 #include <atomic>
 #include <cstdint>
 #include <deque>
+#include <memory>
 #include <set>
 #include <string>
 #include <string_view>
@@ -15,9 +14,11 @@
 #include <absl/status/status.h>
 #include <absl/synchronization/mutex.h>
 
+#include "client/sql/engine/duckdb_api.h"
 #include "client/table/split.h"
 #include "storage/format/data_format.h"
 #include "storage/fs/file_system.h"
+#include "storage/table/scan_cache.h"
 
 namespace skep::sql {
 
@@ -36,7 +37,7 @@ inline std::vector<Column> AllColumns(const TableSchema& schema) {
 struct TableScan {
   client::TableInfo table;
   std::vector<Column> columns = {};  // partition columns last
-  // These skip partitions, stripes and row groups. DuckDB filters the rows, which it does faster.
+  // These leave out rows where that saves work. DuckDB filters them all the same.
   std::vector<client::Condition> where = {};
   bool null_extended = false;  // by an outer join
   int64_t min_write_id = 0;    // older rows are not needed
@@ -46,7 +47,8 @@ struct TableScan {
 
   // Planned before the statement writes, so that it does not read its own rows.
   std::vector<client::Split> splits = {};
-  std::vector<std::string> partitions = {};  // of the splits, sorted
+  std::vector<std::string> partitions = {};      // of the splits, sorted
+  std::shared_ptr<table::ScanCache> cache = {};  // may be null
   int64_t estimated_rows = 0;
   bool has_statistics = false;  // the estimate comes from them
 };

@@ -84,4 +84,10 @@ enum class Computed { kValue, kNull, kError };
 // in `result->text`. Called from several threads.
 using Kernel = std::function<Computed(std::span<const Scalar> arguments, Scalar* result)>;
 
+// What the engine may compute in place of a kernel, for many rows at once.
+enum class Shortcut {
+  kNone,
+  kProduct,  // of two unscaled values of up to 64 bits, as a decimal of more than 18 digits
+};
+
 }  // namespace skep::sql

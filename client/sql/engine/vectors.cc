@@ -1,14 +1,18 @@
 #include "client/sql/engine/vectors.h"
 
+#include <algorithm>
 #include <array>
 #include <cstring>
 
 #include <arrow/api.h>
 
+#include "storage/base/vectorized.h"
 #include "storage/format/timestamp_type.h"
 
 namespace skep::sql {
 namespace {
+
+using Runs = std::span<const table::RowRun>;
 
 duckdb_type PrimitiveTypeId(TypeKind kind) {
   constexpr std::pair<TypeKind, duckdb_type> kTypes[] = {
@@ -72,11 +76,22 @@ void StoreInteger(Int128 value, int width, void* data, idx_t row) {
   std::memcpy(static_cast<char*>(data) + row * width, &value, width);
 }
 
-template <size_t Width>
-void CopyDecimals(const uint8_t* from, int64_t count, void* to) {
-  for (int64_t i = 0; i < count; ++i) {
-    std::memcpy(static_cast<char*>(to) + i * Width, from + i * sizeof(Int128), Width);
+// Of values of `From` bytes, keeps the first `To`.
+template <size_t From, size_t To>
+SKEP_VECTORIZED void CopyValues(const arrow::Array& array, Runs rows, void* data) {
+  const auto* values = array.data()->GetValues<char>(1, array.offset() * From);
+  auto* to = static_cast<char*>(data);
+  for (const auto [first, length] : rows) {
+    const char* const from = values + first * From;
+    for (int64_t i = 0; i < length; ++i) std::memcpy(to + i * To, from + i * From, To);
+    to += length * To;
   }
+}
+
+template <class T>
+bool Widen(const void* data, std::span<int64_t> out) {
+  std::copy_n(static_cast<const T*>(data), out.size(), out.begin());
+  return true;
 }
 
 // DuckDB expects the fields of a null struct to be null too.
@@ -89,87 +104,101 @@ void SetNull(const HiveType& type, duckdb_vector vector, idx_t row) {
   }
 }
 
-void CopyStrings(const arrow::BinaryArray& array,
-                 int64_t first,
-                 int64_t count,
-                 bool trim,
-                 duckdb_vector vector) {
-  auto* strings = static_cast<duckdb_string_t*>(duckdb_vector_get_data(vector));
-  constexpr size_t kInlineBytes = sizeof(strings->value.inlined.inlined);
-  static constexpr auto kMasks = [] {
-    std::array<unsigned __int128, kInlineBytes + 1> masks{};
-    for (size_t i = 1; i < masks.size(); ++i) masks[i] = masks[i - 1] << 8 | 0xFF;
-    return masks;
-  }();
-  const int32_t* offsets = array.raw_value_offsets() + first;
-  const auto* bytes = reinterpret_cast<const char*>(array.raw_data());
-  const char* end = bytes + offsets[count];
-  for (int64_t i = 0; i < count; ++i) {
-    std::string_view text(bytes + offsets[i], offsets[i + 1] - offsets[i]);
-    if (trim) text = text.substr(0, text.find_last_not_of(' ') + 1);
-    if (text.size() > kInlineBytes) {
-      duckdb_unsafe_vector_assign_string_element_len(vector, i, text.data(), text.size());
-      continue;
+// DuckDB's form of a short string: its length in four bytes, its text, and zeros.
+using InlinedString = uint32_t __attribute__((vector_size(sizeof(duckdb_string_t))));
+constexpr size_t kLengthBytes = sizeof(uint32_t);
+constexpr size_t kInlineBytes = sizeof(InlinedString) - kLengthBytes;
+
+// By length: which bytes of that form are text.
+constexpr auto kTextMasks = [] {
+  std::array<std::array<uint8_t, sizeof(InlinedString)>, kInlineBytes + 1> masks{};
+  for (size_t i = 0; i < masks.size(); ++i) std::fill_n(masks[i].begin() + kLengthBytes, i, 0xFF);
+  return masks;
+}();
+
+template <bool kTrim>
+void CopyStrings(const arrow::BinaryArray& array, Runs rows, duckdb_vector vector) {
+  auto* const strings = static_cast<duckdb_string_t*>(duckdb_vector_get_data(vector));
+  const int32_t* const offsets = array.raw_value_offsets();
+  const auto* const bytes = reinterpret_cast<const char*>(array.raw_data());
+  // A load of fixed size is faster than a copy of the string's own length. It must stay inside.
+  const auto whole_loads = static_cast<size_t>(
+      std::max<int64_t>(offsets[array.length()] - int64_t{sizeof(InlinedString)}, 0));
+  idx_t at = 0;
+  for (const auto [first, length] : rows) {
+    for (int64_t row = first; row < first + length; ++row, ++at) {
+      const size_t start = offsets[row];
+      size_t size = offsets[row + 1] - start;
+      while (kTrim && size > 0 && bytes[start + size - 1] == ' ') --size;
+      if (size > kInlineBytes || start - kLengthBytes >= whole_loads) [[unlikely]] {
+        duckdb_unsafe_vector_assign_string_element_len(
+            vector, at, size > 0 ? bytes + start : "", size);
+        continue;
+      }
+      InlinedString value, mask;
+      std::memcpy(&value, bytes + start - kLengthBytes, sizeof(value));
+      std::memcpy(&mask, kTextMasks[size].data(), sizeof(mask));
+      value = (value & mask) | InlinedString{static_cast<uint32_t>(size)};
+      std::memcpy(&strings[at], &value, sizeof(value));
     }
-    // A load of fixed size is faster than a copy of the string's own length.
-    unsigned __int128 word = 0;
-    if (end - text.data() >= static_cast<ptrdiff_t>(sizeof(word))) {
-      std::memcpy(&word, text.data(), sizeof(word));
-      word &= kMasks[text.size()];
-    } else {
-      text.copy(reinterpret_cast<char*>(&word), text.size());
-    }
-    word = word << 32 | text.size();
-    std::memcpy(&strings[i], &word, sizeof(word));
   }
 }
 
 void CopyLists(const arrow::ListArray& lists,
-               int64_t first,
-               int64_t count,
+               Runs rows,
                const HiveType& type,
                duckdb_vector vector) {
-  const int32_t start = lists.value_offset(first);
-  const int32_t elements = lists.value_offset(first + count) - start;
-  auto* entries = static_cast<duckdb_list_entry*>(duckdb_vector_get_data(vector));
-  for (int64_t i = 0; i < count; ++i) {
-    entries[i].offset = lists.value_offset(first + i) - start;
-    entries[i].length = lists.value_length(first + i);
+  auto* entry = static_cast<duckdb_list_entry*>(duckdb_vector_get_data(vector));
+  std::vector<table::RowRun> elements;
+  idx_t count = 0;
+  for (const auto [first, length] : rows) {
+    for (int64_t row = first; row < first + length; ++row, count += (entry++)->length) {
+      *entry = {count, static_cast<idx_t>(lists.value_length(row))};
+      table::AppendRun(lists.value_offset(row), lists.value_length(row), &elements);
+    }
   }
-  if (duckdb_list_vector_reserve(vector, elements) == DuckDBError) throw std::bad_alloc();
-  duckdb_list_vector_set_size(vector, elements);
+  if (duckdb_list_vector_reserve(vector, count) == DuckDBError) throw std::bad_alloc();
+  duckdb_list_vector_set_size(vector, count);
   const HiveType element = type.kind == TypeKind::kList
                                ? type.children[0]
                                : HiveType{.kind = TypeKind::kStruct, .children = type.children};
-  CopyToVector(*lists.values(), start, elements, element, duckdb_list_vector_get_child(vector));
+  CopyToVector(*lists.values(), elements, element, duckdb_list_vector_get_child(vector));
 }
 
-void CopyFixedWidth(
-    const arrow::Array& array, int64_t first, int64_t count, const HiveType& type, void* data) {
+// Calls `visit(row, at)`, where `at` counts from 0.
+template <class Visit>
+void ForEachRow(Runs rows, const Visit& visit) {
+  idx_t at = 0;
+  for (const auto [first, length] : rows) {
+    for (int64_t row = first; row < first + length; ++row) visit(row, at++);
+  }
+}
+
+void CopyFixedWidth(const arrow::Array& array, Runs rows, const HiveType& type, void* data) {
   if (type.kind == TypeKind::kBoolean) {
-    const auto& booleans = static_cast<const arrow::BooleanArray&>(array);
-    for (int64_t i = 0; i < count; ++i) static_cast<bool*>(data)[i] = booleans.Value(first + i);
-    return;
+    const auto& flags = static_cast<const arrow::BooleanArray&>(array);
+    return ForEachRow(
+        rows, [&](int64_t row, idx_t at) { static_cast<bool*>(data)[at] = flags.Value(row); });
   }
   if (IsTimestamp(type)) {
     const format::TimestampReader times(array);
-    for (int64_t i = 0; i < count; ++i) {
-      const WallTime time = times.At(first + i);
-      StoreInteger(Int128{time.us} * 1000 + time.sub, sizeof(Int128), data, i);
-    }
-    return;
+    return ForEachRow(rows, [&](int64_t row, idx_t at) {
+      const WallTime time = times.At(row);
+      StoreInteger(Int128{time.us} * 1000 + time.sub, sizeof(Int128), data, at);
+    });
   }
-  const int width = array.type()->byte_width();
-  const auto* values = array.data()->GetValues<uint8_t>(1, (array.offset() + first) * width);
-  switch (type.kind == TypeKind::kDecimal ? IntegerWidth(type) : 0) {
+  const bool decimal = type.kind == TypeKind::kDecimal;
+  switch (decimal ? IntegerWidth(type) : array.type()->byte_width()) {
+    case 1:
+      return CopyValues<1, 1>(array, rows, data);
     case 2:
-      return CopyDecimals<2>(values, count, data);
+      return decimal ? CopyValues<16, 2>(array, rows, data) : CopyValues<2, 2>(array, rows, data);
     case 4:
-      return CopyDecimals<4>(values, count, data);
+      return decimal ? CopyValues<16, 4>(array, rows, data) : CopyValues<4, 4>(array, rows, data);
     case 8:
-      return CopyDecimals<8>(values, count, data);
+      return decimal ? CopyValues<16, 8>(array, rows, data) : CopyValues<8, 8>(array, rows, data);
     default:
-      std::memcpy(data, values, count * width);
+      return CopyValues<16, 16>(array, rows, data);
   }
 }
 
@@ -178,32 +207,28 @@ void CopyFixedWidth(
 LogicalType MakeLogicalType(const HiveType& type) { return LogicalType(NewLogicalType(type)); }
 
 void CopyToVector(const arrow::Array& array,
-                  int64_t first,
-                  int64_t count,
+                  Runs rows,
                   const HiveType& type,
                   duckdb_vector vector) {
-  if (count == 0) return;
-  if (type.kind == TypeKind::kUnion) {
-    return CopyToVector(array, first, count, UnionAsStruct(type), vector);
-  }
+  if (rows.empty()) return;
+  if (type.kind == TypeKind::kUnion) return CopyToVector(array, rows, UnionAsStruct(type), vector);
   if (type.kind == TypeKind::kStruct) {
     for (int i = 0; i < array.num_fields(); ++i) {
       const auto& field = static_cast<const arrow::StructArray&>(array).field(i);
-      CopyToVector(
-          *field, first, count, type.children[i], duckdb_struct_vector_get_child(vector, i));
+      CopyToVector(*field, rows, type.children[i], duckdb_struct_vector_get_child(vector, i));
     }
   } else if (!type.children.empty()) {
-    CopyLists(static_cast<const arrow::ListArray&>(array), first, count, type, vector);
+    CopyLists(static_cast<const arrow::ListArray&>(array), rows, type, vector);
   } else if (arrow::is_binary_like(array.type_id())) {
-    const bool trim = type.kind == TypeKind::kChar;
-    CopyStrings(static_cast<const arrow::BinaryArray&>(array), first, count, trim, vector);
+    const auto copy = type.kind == TypeKind::kChar ? CopyStrings<true> : CopyStrings<false>;
+    copy(static_cast<const arrow::BinaryArray&>(array), rows, vector);
   } else {
-    CopyFixedWidth(array, first, count, type, duckdb_vector_get_data(vector));
+    CopyFixedWidth(array, rows, type, duckdb_vector_get_data(vector));
   }
   if (array.null_count() == 0) return;
-  for (int64_t i = 0; i < count; ++i) {
-    if (array.IsNull(first + i)) SetNull(type, vector, i);
-  }
+  ForEachRow(rows, [&](int64_t row, idx_t at) {
+    if (array.IsNull(row)) SetNull(type, vector, at);
+  });
 }
 
 void StoreScalar(const Scalar* value, const HiveType& type, duckdb_vector vector, idx_t row) {
@@ -252,6 +277,20 @@ Int128 VectorReader::Integer(idx_t row) const {
       std::memcpy(&value, static_cast<const duckdb_hugeint*>(data_) + row, sizeof(value));
       return value;
   }
+}
+
+bool VectorReader::LoadNarrow(std::span<int64_t> out) const {
+  if (width_ == 1) return Widen<int8_t>(data_, out);
+  if (width_ == 2) return Widen<int16_t>(data_, out);
+  if (width_ == 4) return Widen<int32_t>(data_, out);
+  if (width_ == 8) return Widen<int64_t>(data_, out);
+  const auto* const values = static_cast<const duckdb_hugeint*>(data_);
+  int64_t beyond = 0;
+  for (size_t i = 0; i < out.size(); ++i) {
+    out[i] = static_cast<int64_t>(values[i].lower);
+    beyond |= values[i].upper ^ out[i] >> 63;
+  }
+  return beyond == 0;
 }
 
 double VectorReader::Real(idx_t row) const {

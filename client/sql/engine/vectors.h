@@ -2,19 +2,20 @@
 
 // Moves values between Arrow arrays and DuckDB's vectors.
 
-#include <duckdb.h>
-
 #include <cstdint>
+#include <span>
 #include <string_view>
 #include <vector>
 
+#include "client/sql/engine/duckdb_api.h"
 #include "client/sql/engine/types.h"
 #include "storage/format/column_builder.h"
+#include "storage/table/row_filter.h"
 
 namespace skep::sql {
 
 // Owns an object of DuckDB's C API.
-template <class Handle, void (*Destroy)(Handle*)>
+template <class Handle, const auto& Destroy>
 class Owned {
  public:
   explicit Owned(Handle handle = {}) : handle_(handle) {}
@@ -32,10 +33,9 @@ class Owned {
 using LogicalType = Owned<duckdb_logical_type, duckdb_destroy_logical_type>;
 LogicalType MakeLogicalType(const HiveType& type);
 
-// Copies `count` values of `array`, starting at `first`, to the start of an empty vector.
+// Copies the rows of `array` to the start of an empty vector.
 void CopyToVector(const arrow::Array& array,
-                  int64_t first,
-                  int64_t count,
+                  std::span<const table::RowRun> rows,
                   const HiveType& type,
                   duckdb_vector vector);
 // A null pointer stores NULL.
@@ -49,7 +49,10 @@ class VectorReader {
   bool IsNull(idx_t row) const {
     return validity_ != nullptr && (validity_[row / 64] >> (row % 64) & 1) == 0;
   }
+  bool may_have_nulls() const { return validity_ != nullptr; }
   Int128 Integer(idx_t row) const;
+  // The first integers. Returns false if one has more than 64 bits, as a null's may.
+  bool LoadNarrow(std::span<int64_t> out) const;
   void Load(idx_t row, Scalar* value) const;
   // Returns false, and leaves `builder` unusable, if the value is outside the range of its type.
   bool AppendTo(idx_t row, format::ColumnBuilder& builder) const;

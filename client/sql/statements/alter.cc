@@ -12,6 +12,7 @@
 #include "client/sql/statements/statements.h"
 #include "client/table/row_constraints.h"
 #include "storage/base/status_macros.h"
+#include "storage/base/text.h"
 #include "storage/model/column_matching.h"
 
 namespace skep::sql {

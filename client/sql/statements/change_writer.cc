@@ -1,6 +1,5 @@
 #include "client/sql/statements/change_writer.h"
 
-#include <algorithm>
 #include <map>
 #include <utility>
 
@@ -13,9 +12,9 @@ namespace skep::sql {
 
 ChangeWriter::MatchedRow ChangeWriter::MatchedRowAt(const Chunk& chunk, idx_t row) {
   return {static_cast<int32_t>(chunk.columns[kPartitionIndexColumn].Integer(row)),
-          static_cast<int32_t>(chunk.columns[kBucketColumn].Integer(row)),
-          static_cast<int64_t>(chunk.columns[kWriteIdColumn].Integer(row)),
-          static_cast<int64_t>(chunk.columns[kRowIdColumn].Integer(row))};
+          {static_cast<int64_t>(chunk.columns[kWriteIdColumn].Integer(row)),
+           static_cast<int32_t>(chunk.columns[kBucketColumn].Integer(row)),
+           static_cast<int64_t>(chunk.columns[kRowIdColumn].Integer(row))}};
 }
 
 absl::Status ChangeWriter::Apply(const Chunk& chunk) {
@@ -24,7 +23,7 @@ absl::Status ChangeWriter::Apply(const Chunk& chunk) {
     int32_t partition = 0;
     if (!chunk.columns[kPartitionIndexColumn].IsNull(row)) {
       const MatchedRow matched = MatchedRowAt(chunk, row);
-      if (change_.source) matched_.push_back(matched);
+      if (change_.source) SKEP_RETURN_IF_ERROR(NoteMatch(matched));
       partition = matched.partition;
     }
     if (chunk.columns[kActionColumn].IsNull(row)) continue;
@@ -45,10 +44,10 @@ absl::Status ChangeWriter::Write(const Chunk& chunk,
   }
   client::RowIds ids;
   for (const idx_t row : rows) {
-    const MatchedRow matched = MatchedRowAt(chunk, row);
-    ids.write_id.push_back(matched.write_id);
-    ids.bucket.push_back(matched.bucket);
-    ids.row_id.push_back(matched.row_id);
+    const orc::AcidKey id = MatchedRowAt(chunk, row).id;
+    ids.write_id.push_back(id.original_write_id);
+    ids.bucket.push_back(id.bucket);
+    ids.row_id.push_back(id.row_id);
   }
   const std::string& partition = target_.partitions[MatchedRowAt(chunk, rows[0]).partition];
   if (kind == Action::Kind::kDelete) return writer_.Delete(partition, ids);
@@ -56,11 +55,9 @@ absl::Status ChangeWriter::Write(const Chunk& chunk,
   return batch.ok() ? writer_.Update(partition, ids, **batch) : batch.status();
 }
 
-absl::Status ChangeWriter::CheckMatchedOnce() {
-  std::ranges::sort(matched_, {}, &MatchedRow::key);
-  const auto twice = std::ranges::adjacent_find(matched_, {}, &MatchedRow::key);
-  if (twice == matched_.end()) return absl::OkStatus();
-  const std::string& partition = target_.partitions[twice->partition];
+absl::Status ChangeWriter::NoteMatch(const MatchedRow& row) {
+  if (matched_[row.partition].Insert(row.id)) return absl::OkStatus();
+  const std::string& partition = target_.partitions[row.partition];
   return MakeError(
       ErrorReason::kInvalidRequest,
       fmt::format(
@@ -69,9 +66,9 @@ absl::Status ChangeWriter::CheckMatchedOnce() {
           target_.table.name.ToString(),
           partition.empty() ? "" : "/",
           partition,
-          twice->write_id,
-          twice->bucket,
-          twice->row_id));
+          row.id.original_write_id,
+          row.id.bucket,
+          row.id.row_id));
 }
 
 }  // namespace skep::sql

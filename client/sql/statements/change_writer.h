@@ -1,7 +1,6 @@
 #pragma once
 
 #include <cstdint>
-#include <tuple>
 #include <vector>
 
 #include <absl/status/status.h>
@@ -9,6 +8,7 @@
 #include "client/sql/engine/engine.h"
 #include "client/sql/syntax/ast.h"
 #include "client/table/statement.h"
+#include "storage/table/row_id_set.h"
 
 namespace skep::sql {
 
@@ -16,25 +16,25 @@ namespace skep::sql {
 class ChangeWriter {
  public:
   ChangeWriter(client::Statement& writer, const TableScan& target, const Change& change)
-      : writer_(writer), target_(target), change_(change), counts_(change.actions.size()) {}
+      : writer_(writer),
+        target_(target),
+        change_(change),
+        counts_(change.actions.size()),
+        matched_(target.partitions.size()) {}
 
   absl::Status Apply(const Chunk& chunk);
-  // Hive's cardinality check: no row of the target may match two rows of the source.
-  absl::Status CheckMatchedOnce();
   // The number of rows of each action.
   const std::vector<int64_t>& counts() const { return counts_; }
 
  private:
   struct MatchedRow {
     int32_t partition;
-    int32_t bucket;
-    int64_t write_id;
-    int64_t row_id;
-
-    auto key() const { return std::tuple(partition, bucket, write_id, row_id); }
+    orc::AcidKey id;
   };
 
   static MatchedRow MatchedRowAt(const Chunk& chunk, idx_t row);
+  // Hive's cardinality check: no row of the target may match two rows of the source.
+  absl::Status NoteMatch(const MatchedRow& row);
   // `rows` have the same action and partition.
   absl::Status Write(const Chunk& chunk, Action::Kind kind, const std::vector<idx_t>& rows);
 
@@ -42,7 +42,7 @@ class ChangeWriter {
   const TableScan& target_;
   const Change& change_;
   std::vector<int64_t> counts_;
-  std::vector<MatchedRow> matched_;
+  std::vector<table::RowIdSet> matched_;  // by partition
 };
 
 }  // namespace skep::sql

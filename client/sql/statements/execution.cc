@@ -20,7 +20,7 @@ namespace skep::sql {
 namespace {
 
 // Small enough to keep all threads busy, large enough that loading its deletes does not matter.
-constexpr int64_t kSplitBytes = 16 << 20;
+constexpr int64_t kSplitBytes = 6 << 20;
 
 // Ignores deletes. Only the files of full-ACID tables have been opened.
 int64_t EstimateRows(const table::ScanPiece& piece) {
@@ -39,6 +39,8 @@ absl::Status PlanScan(Context& context, TableScan& scan) {
                                  scan.table.name,
                                  {.where = scan.where, .on_warning = context.environment.warn}));
   SKEP_ASSIGN_OR_RETURN(scan.splits, planner->PlanSplits(kSplitBytes));
+  if (IsTransactional(scan.table.kind) && !scan.table.temporary)
+    scan.cache = context.settings.memory.cache();
   std::set<std::string> partitions;
   for (client::Split& split : scan.splits) {
     for (auto& [name, pieces] : split.partitions) {
@@ -155,7 +157,6 @@ absl::StatusOr<std::vector<int64_t>> ChangeRows(Context& context,
   ChangeWriter changes(writer->statement(), plan.scans[0], change);
   SKEP_RETURN_IF_ERROR(
       context.engine.Run(plan, [&](const Chunk& chunk) { return changes.Apply(chunk); }));
-  SKEP_RETURN_IF_ERROR(changes.CheckMatchedOnce());
   SKEP_RETURN_IF_ERROR(writer->Finish().status());
   return changes.counts();
 }

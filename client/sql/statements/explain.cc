@@ -46,6 +46,19 @@ std::set<std::string> DirectoriesOf(const TableScan& scan) {
   return directories;
 }
 
+std::string CacheLine(const table::ScanCache& cache, TableId table) {
+  const table::ScanCache::Stats stats = cache.StatsOf(table);
+  const std::set<std::string> names = cache.ColumnsOf(table);
+  const std::string columns = JoinText(std::vector(names.begin(), names.end()), ", ");
+  return fmt::format("  cache: {}, {} {}; {}",
+                     Counted(stats.hits, "hit"),
+                     stats.misses,
+                     stats.misses == 1 ? "miss" : "misses",
+                     names.empty()
+                         ? "a file is kept when it is read again"
+                         : fmt::format("holds {:.1f} MB of {}", 1e-6 * stats.bytes, columns));
+}
+
 void AddScan(const TableScan& scan, std::vector<std::string>* lines) {
   lines->push_back(fmt::format("Scan {}{} at {}",
                                scan.table.view ? "materialized view " : "",
@@ -57,6 +70,7 @@ void AddScan(const TableScan& scan, std::vector<std::string>* lines) {
                                Counted(scan.estimated_rows, "row"),
                                scan.has_statistics ? "statistics" : "the files",
                                Counted(std::ssize(scan.splits), "split")));
+  if (scan.cache != nullptr) lines->push_back(CacheLine(*scan.cache, scan.table.id));
   for (const std::string& directory : DirectoriesOf(scan))
     lines->push_back("  directory " + directory);
 }

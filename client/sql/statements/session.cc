@@ -50,19 +50,19 @@ absl::Status ApplySetting(Context& context, const std::string& name, std::string
   if (name == "hive.materializedview.rewriting")
     return SetFlag(value, &context.settings.rewrite_with_views);
   if (name == "skep.timing") return SetFlag(value, &context.settings.timing);
-  if (name == "skep.threads" || name == "skep.memory.limit") {
-    const bool threads = name == "skep.threads";
+  if (name == "skep.memory.limit") return context.settings.memory.SetLimit(context.engine, value);
+  if (name == "skep.cache.size") return context.settings.memory.SetCacheSize(context.engine, value);
+  if (name == "skep.threads") {
     const int64_t count = ParseInt64(value).value_or(0);
-    const std::string sql = (threads ? "SET threads = " : "SET memory_limit = ") + StringSql(value);
-    if ((!threads || (count >= 1 && count <= 1024)) && context.engine.FirstRow({sql}).ok())
+    if (count >= 1 && count <= 1024 &&
+        context.engine.FirstRow({"SET threads = " + StringSql(value)}).ok())
       return absl::OkStatus();
-    return MakeError(ErrorReason::kInvalidRequest,
-                     threads ? "expected a number from 1 to 1024" : "expected a size such as 4GB");
+    return MakeError(ErrorReason::kInvalidRequest, "expected a number from 1 to 1024");
   }
   if (name.starts_with("skep.") || AsciiEqualsIgnoreCase(name, "autocommit")) {
     return MakeError(ErrorReason::kNotSupported,
-                     "the settings are skep.threads, skep.memory.limit, skep.timing, "
-                     "hive.local.time.zone and hive.materializedview.rewriting");
+                     "the settings are skep.threads, skep.memory.limit, skep.cache.size, "
+                     "skep.timing, hive.local.time.zone and hive.materializedview.rewriting");
   }
   const bool prefixed = name.find(':') != std::string::npos;
   context.settings.variables[prefixed ? name : "hiveconf:" + name] = value;
@@ -151,7 +151,9 @@ absl::Status Reset(Context& context) {
   if (resets("skep.threads"))
     SKEP_RETURN_IF_ERROR(context.engine.FirstRow({"RESET threads"}).status());
   if (resets("skep.memory.limit"))
-    SKEP_RETURN_IF_ERROR(context.engine.FirstRow({"RESET memory_limit"}).status());
+    SKEP_RETURN_IF_ERROR(settings.memory.SetLimit(context.engine, std::nullopt));
+  if (resets("skep.cache.size"))
+    SKEP_RETURN_IF_ERROR(settings.memory.SetCacheSize(context.engine, std::nullopt));
   if (resets("skep.timing")) settings.timing = false;
   constexpr std::string_view kPrefix = "hiveconf:";
   std::erase_if(settings.variables, [&](const auto& variable) {

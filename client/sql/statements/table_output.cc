@@ -62,7 +62,11 @@ absl::StatusOr<std::unique_ptr<TableOutput>> TableOutput::Open(
       auto core, table.kind == TableKind::kExternal ? output->Stage() : context.CoreOf(table));
   SKEP_ASSIGN_OR_RETURN(
       output->statement_,
-      client::Statement::Open(std::move(core), context.environment.fs, table.name, kind));
+      client::Statement::Open(std::move(core),
+                              context.environment.fs,
+                              table.name,
+                              kind,
+                              {.memory = context.settings.memory.writer_bytes()}));
   if (partition && kind == client::WriteKind::kOverwrite)
     SKEP_RETURN_IF_ERROR(output->statement_->Truncate(*partition));
   return output;
@@ -90,7 +94,7 @@ absl::StatusOr<std::shared_ptr<client::TransactionCore>> TableOutput::Stage() {
   stand_in.kind = TableKind::kInsertOnly;
   stand_in.location = fs::JoinPath(staging_, "new");
   SKEP_RETURN_IF_ERROR(fs.CreateDirectories(stand_in.location));
-  auto local = std::make_shared<LocalTables>();
+  auto local = std::make_shared<client::LocalTables>();
   local->Add(std::move(stand_in));
   return local;
 }

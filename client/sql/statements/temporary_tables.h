@@ -3,7 +3,7 @@
 #include <memory>
 #include <string>
 
-#include "client/sql/statements/local_tables.h"
+#include "client/table/local_tables.h"
 #include "storage/fs/file_system.h"
 
 namespace skep::sql {
@@ -21,11 +21,11 @@ class TemporaryTables {
   // Gives it a location unless it is external. The name must be free.
   absl::Status Create(client::TableInfo table);
   absl::Status Drop(const TableName& name);
-  const std::shared_ptr<LocalTables>& tables() const { return tables_; }
+  const std::shared_ptr<client::LocalTables>& tables() const { return tables_; }
 
  private:
   fs::FileSystem& fs_;
-  const std::shared_ptr<LocalTables> tables_ = std::make_shared<LocalTables>();
+  const std::shared_ptr<client::LocalTables> tables_ = std::make_shared<client::LocalTables>();
   std::string directory_;  // made for the first table
   int64_t created_ = 0;
 };

@@ -36,15 +36,19 @@ Value DecimalArithmetic(const Site& site, char operation, Value left, Value righ
     *operand = Cast(site, *operand, AsDecimal(operand->type));
   }
   const HiveType exact = UnlimitedResultType(operation, left.type, right.type);
-  if (operation == '/' || operation == '%' || exact.precision > kMaxPrecision) {
+  constexpr int32_t kDigitsOfInt64 = 18;
+  // DuckDB's product of 128-bit numbers is much slower than the shortcut.
+  const bool wide_product = operation == '*' && exact.precision > kDigitsOfInt64;
+  if (operation == '/' || operation == '%' || exact.precision > kMaxPrecision || wide_product) {
     const HiveType result = LimitPrecision(exact);
-    return site.Call(fmt::format("decimal {}", operation),
-                     {left, right},
-                     result,
-                     DecimalOperator(operation, left.type, right.type, result));
+    return site.Call(
+        fmt::format("decimal {}", operation),
+        {left, right},
+        result,
+        DecimalOperator(operation, left.type, right.type, result),
+        wide_product && result.scale == exact.scale ? Shortcut::kProduct : Shortcut::kNone);
   }
   // DuckDB does not widen a result beyond the 18 digits of a 64-bit integer by itself.
-  constexpr int32_t kDigitsOfInt64 = 18;
   if (exact.precision > kDigitsOfInt64 && left.type.precision <= kDigitsOfInt64) {
     left = Cast(site, left, DecimalType(kDigitsOfInt64 + 1, left.type.scale));
   }

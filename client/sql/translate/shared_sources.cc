@@ -1,7 +1,9 @@
 // The sources that a statement reads more than once: WITH names, and the FROM clause of several
 // inserts. Each use is translated anew, with its own pushed-down conditions, unless the uses could
-// then get different rows or the translation would grow exponentially.
+// then get different rows, the translation would grow exponentially, or each use would compute the
+// same groups.
 
+#include <algorithm>
 #include <utility>
 
 #include <fmt/format.h>
@@ -25,8 +27,17 @@ Translator::From Translator::TranslateShared(const Source& source) {
   From from = TranslateUnshared(source, nullptr);
   const bool repeatable = std::exchange(unstable_, unstable) == unstable &&
                           budget_.sources() - sources <= kMaxRepeatedSources;
+  // A condition on a partition column would spare a use more than sharing does.
+  const auto selects_partitions = [&](const ScopeColumn& column) {
+    const std::optional<ScanCondition>& origin = column.value.origin;
+    return origin && std::ranges::count(scans_[origin->scan].table.schema.partition_columns,
+                                        origin->condition.column,
+                                        &Column::name) > 0;
+  };
+  const bool worth_sharing = !options_.store && source.query && !source.query->group_by.empty() &&
+                             std::ranges::none_of(from.columns, selects_partitions);
   Shared& shared = shared_[source.uses.get()];
-  if (!repeatable && status_.ok()) {
+  if ((!repeatable || worth_sharing) && status_.ok()) {
     shared = {NewAlias() + "_rows", from.columns};
     const Relation rows = SelectAll(from);
     if (options_.store) {

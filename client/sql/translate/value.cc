@@ -82,7 +82,8 @@ void Site::Check(const absl::Status& error) const {
 Value Site::Call(const std::string& label,
                  const std::vector<Value>& arguments,
                  const HiveType& result,
-                 Kernel kernel) const {
+                 Kernel kernel,
+                 Shortcut shortcut) const {
   std::vector<HiveType> types;
   std::vector<Scalar> literals;
   for (const Value& argument : arguments) {
@@ -97,7 +98,7 @@ Value Site::Call(const std::string& label,
       return MakeLiteral(result, std::move(folded));
     }
   }
-  const std::string name = engine.DefineFunction(label, types, result, std::move(kernel));
+  const std::string name = engine.DefineFunction(label, types, result, std::move(kernel), shortcut);
   return {.sql = name + "(" + ListSql(arguments) + ")",
           .type = result,
           .constant = std::ranges::all_of(arguments, &Value::constant)};

@@ -83,7 +83,8 @@ struct Site {
   Value Call(const std::string& label,
              const std::vector<Value>& arguments,
              const HiveType& result,
-             Kernel kernel) const;
+             Kernel kernel,
+             Shortcut shortcut = Shortcut::kNone) const;
   // For the label of a kernel that depends on the time zone.
   std::string InZone(const std::string& label) const { return label + " in " + zone.name(); }
   // The value of a constant of a primitive type; nullopt for NULL and for any other expression.

@@ -1,0 +1,91 @@
+#pragma once
+
+// The functions of DuckDB's C API that Skep calls. Engine::Open loads the library.
+
+#include <duckdb.h>
+
+#include "storage/base/shared_library.h"
+
+namespace skep::sql {
+
+inline constinit SharedLibrary duckdb_library("libduckdb.so", "duckdb_open_ext");
+
+SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_bind_add_result_column);
+SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_bind_get_extra_info);
+SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_bind_get_parameter);
+SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_bind_set_bind_data);
+SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_bind_set_cardinality);
+SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_close);
+SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_connect);
+SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_create_config);
+SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_create_decimal_type);
+SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_create_list_type);
+SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_create_logical_type);
+SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_create_map_type);
+SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_create_scalar_function);
+SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_create_struct_type);
+SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_create_table_function);
+SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_data_chunk_get_size);
+SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_data_chunk_get_vector);
+SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_data_chunk_set_size);
+SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_destroy_config);
+SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_destroy_data_chunk);
+SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_destroy_logical_type);
+SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_destroy_prepare);
+SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_destroy_result);
+SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_destroy_scalar_function);
+SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_destroy_table_function);
+SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_destroy_value);
+SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_disconnect);
+SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_execute_prepared_streaming);
+SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_fetch_chunk);
+SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_free);
+SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_function_get_extra_info);
+SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_function_get_init_data);
+SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_function_get_local_init_data);
+SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_function_set_error);
+SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_get_int32);
+SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_init_get_bind_data);
+SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_init_get_column_count);
+SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_init_get_column_index);
+SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_init_get_extra_info);
+SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_init_set_init_data);
+SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_init_set_max_threads);
+SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_interrupt);
+SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_list_vector_get_child);
+SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_list_vector_reserve);
+SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_list_vector_set_size);
+SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_open_ext);
+SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_prepare);
+SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_prepare_error);
+SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_query);
+SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_register_scalar_function);
+SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_register_table_function);
+SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_result_error);
+SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_scalar_function_add_parameter);
+SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_scalar_function_get_extra_info);
+SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_scalar_function_set_error);
+SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_scalar_function_set_extra_info);
+SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_scalar_function_set_function);
+SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_scalar_function_set_name);
+SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_scalar_function_set_return_type);
+SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_set_config);
+SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_string_t_data);
+SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_string_t_length);
+SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_struct_vector_get_child);
+SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_table_function_add_parameter);
+SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_table_function_set_bind);
+SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_table_function_set_extra_info);
+SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_table_function_set_function);
+SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_table_function_set_init);
+SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_table_function_set_local_init);
+SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_table_function_set_name);
+SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_table_function_supports_projection_pushdown);
+SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_unsafe_vector_assign_string_element_len);
+SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_validity_set_row_invalid);
+SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_vector_ensure_validity_writable);
+SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_vector_get_data);
+SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_vector_get_validity);
+SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_vector_size);
+
+}  // namespace skep::sql

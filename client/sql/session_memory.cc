@@ -1,0 +1,60 @@
+#include "client/sql/session_memory.h"
+
+#include <algorithm>
+#include <string>
+
+#include <fmt/format.h>
+
+#include "client/sql/engine/engine.h"
+#include "client/table/statement.h"
+#include "storage/base/status_macros.h"
+#include "storage/base/text.h"
+
+namespace skep::sql {
+namespace {
+
+absl::Status NotASize() {
+  return MakeError(ErrorReason::kInvalidRequest, "expected a size such as 4GB");
+}
+
+}  // namespace
+
+absl::Status SessionMemory::SetLimit(Engine& engine, std::optional<std::string_view> size) {
+  // DuckDB knows the memory of the machine or container, and takes "50%" too.
+  if (!engine.FirstRow({size ? "SET memory_limit = " + StringSql(*size) : "RESET memory_limit"})
+           .ok())
+    return NotASize();
+  std::optional<int64_t> limit = ParseByteSize(size.value_or(""));
+  if (!limit) {
+    SKEP_ASSIGN_OR_RETURN(const auto row,
+                          engine.FirstRow({"SELECT current_setting('memory_limit')", {{}}}));
+    limit = ParseByteSize(row[0].value_or(Scalar()).text);
+  }
+  limit_ = limit.value_or(INT64_MAX);
+  return Divide(engine);
+}
+
+absl::Status SessionMemory::SetCacheSize(Engine& engine, std::optional<std::string_view> size) {
+  const std::optional<int64_t> bytes = size ? ParseByteSize(*size) : kDefaultCacheSize;
+  if (!bytes) return NotASize();
+  cache_size_ = *bytes;
+  return Divide(engine);
+}
+
+absl::Status SessionMemory::Divide(Engine& engine) {
+  using Writer = client::StatementOptions;
+  constexpr int64_t kOnlyForTheEngine = 256 << 20;  // below it, many queries cannot run at all
+  const int64_t share = std::max<int64_t>(limit_ - kOnlyForTheEngine, 0) / 3;
+  const int64_t cache_bytes = std::min(cache_size_, share);
+  writer_bytes_ = std::clamp(share, Writer::kLeastMemory, Writer::kDefaultMemory);
+  if (cache_bytes == 0) {
+    cache_.reset();
+  } else if (cache_ == nullptr || cache_->capacity() != cache_bytes) {
+    cache_ =
+        std::make_shared<table::ScanCache>(cache_bytes, table::ScanCache::Admission::kRepeated);
+  }
+  const int64_t rest = limit_ - cache_bytes - std::min(writer_bytes_, share);
+  return engine.FirstRow({fmt::format("SET memory_limit = '{} bytes'", rest)}).status();
+}
+
+}  // namespace skep::sql

@@ -1,0 +1,91 @@
+"""Filters, the cache and the memory limit change the work of a scan, and never its rows."""
+
+import random
+import re
+from decimal import Decimal
+
+from harness import json_lines
+from sql_harness import SqlTest
+
+ROWS = 60_000  # several batches and row groups
+COLUMNS = ("k BIGINT, t TINYINT, b BOOLEAN, d DECIMAL(12,2), w DECIMAL(30,4), s STRING, c CHAR(4), day DATE, "
+           "at TIMESTAMP, l ARRAY<STRUCT<x:INT,y:STRING>>")
+
+
+def random_row(dice, key):
+    number = dice.randrange(-3000, 3000)
+    row = {"t": dice.randrange(-128, 128), "b": dice.random() < 0.01, "d": f"{number / 100:.2f}",
+           "w": f"{number * 10 ** dice.choice([0, 20])}.5", "s": "x" * dice.randrange(20) + str(number),
+           "c": str(abs(number)), "day": f"{2000 + number % 30}-01-{1 + number % 28:02}",
+           "at": f"2020-01-01 00:{number % 60:02}:00.{abs(number):09}",
+           "l": [{"x": key, "y": str(number)}] * dice.randrange(3)}
+    return {"k": key, "p": key % 2, **{name: value for name, value in row.items() if dice.random() > 0.02}}
+
+
+def random_condition(dice):
+    column, form = dice.choice([("k", "{}"), ("t", "{}"), ("d", "{}"), ("w", "{}BD"), ("s", "'{}'"), ("c", "'{}'"),
+                                ("day", "DATE '{}'"), ("at", "TIMESTAMP '{}'"), ("b", "{}"), ("p", "{}")])
+    rows = (random_row(dice, dice.randrange(ROWS)) for _ in range(20))
+    values = [form.format(row[column]) for row in rows if column in row]
+    return column + dice.choice([f" = {values[0]}", f" = {values[0]}", f" IN ({', '.join(values[:3])})", " IS NULL",
+                                 f" < {values[0]}", f" >= {values[0]}", f" <> {values[0]}",
+                                 f" BETWEEN {values[0]} AND {values[1]}"])
+
+
+class Scans(SqlTest):
+    def fill(self):
+        dice = random.Random(1)
+        self.sql(f"CREATE TABLE t ({COLUMNS}) PARTITIONED BY (p INT)")
+        self.ctl("ingest", f"{self.database}.t", stdin=json_lines([random_row(dice, key) for key in range(ROWS)]))
+        self.sql("DELETE FROM t WHERE k % 97 = 3 OR k BETWEEN 10000 AND 15000")
+
+    def test_generated_conditions_give_the_rows_that_duckdb_alone_gives(self):
+        self.fill()
+        dice = random.Random(2)
+        conditions = [" AND ".join(random_condition(dice) for _ in range(dice.randint(1, 3))) for _ in range(60)]
+        query = "SELECT count(*), sum(k), sum(hash(t, b, d, w, s, c, day, at, l)), sum(ROW__ID.rowid) FROM t WHERE {};"
+        expected = self.sql("SET skep.cache.size = 0;" + "".join(query.format(f"if({c}, true, false)") for c in conditions))
+        self.assertGreater(sum(0 < count < 100 for count, *_ in expected), 5)
+        for size in ("0", "1GB", "4MB"):
+            with self.subTest(size):
+                self.assertEqual(self.sql(f"SET skep.cache.size = {size};" + "".join(map(query.format, conditions))), expected)
+
+    def test_the_cache_serves_the_third_read_and_outlasts_writes(self):
+        self.fill()
+        query = "SELECT count(d), sum(k) FROM t;"
+        changes = "DELETE FROM t WHERE k < 100; INSERT INTO t (k, d, p) VALUES (-5, 1, 0);"
+        rows = self.sql(f"{query * 3} EXPLAIN {query} {changes} {query} SELECT sum(k) FROM t; EXPLAIN {query}")
+        lines = [row[0].strip() for row in rows if "cache:" in str(row[0])]
+        self.assertRegex(lines[0], r"cache: 2 hits, 4 misses; holds [\d.]+ MB of d, k$")
+        self.assertGreaterEqual(int(re.findall(r"(\d+) hits", lines[1])[0]), 6)
+        self.assertIn(self.sql(query)[0], rows[3:])
+        self.assertNotEqual(self.sql(query)[0], rows[0])
+
+    def test_a_table_of_the_same_name_has_its_own_entries(self):
+        script = "CREATE TABLE t (k INT); INSERT INTO t VALUES ({});" + "SELECT k FROM t;" * 3 + "DROP TABLE t PURGE;"
+        self.assertEqual(self.sql(script.format(1) + script.format(2)), [(1,)] * 3 + [(2,)] * 3)
+
+    def test_a_small_limit_leaves_no_cache(self):
+        self.sql("CREATE TABLE t (k INT)")
+        for setting, cached in (("memory.limit = 200MB", False), ("memory.limit = 2GB", True), ("cache.size = 0", False),
+                                ("cache.size = 0; RESET", True)):
+            lines = self.sql(f"SET skep.{setting}; EXPLAIN SELECT k FROM t")
+            self.assertEqual(any("cache:" in line for (line,) in lines), cached, setting)
+        self.refused("expected a size", "SET skep.cache.size = lots")
+
+    def test_products_of_wide_decimals_are_exact(self):
+        dice = random.Random(3)
+        self.sql("CREATE TABLE t (k INT, a DECIMAL(25,2), b DECIMAL(12,3))")
+        # The first chunks have only values of 64 bits.
+        pairs = [(dice.randrange(-(10 ** (18 if key < 5000 else 24)), 10**18), dice.randrange(-(10**11), 10**11))
+                 for key in range(6000)]
+        rows = [{"k": key, "a": f"{a}e-2", "b": None if key % 7 == 0 else f"{b}e-3"} for key, (a, b) in enumerate(pairs)]
+        self.ctl("ingest", f"{self.database}.t", stdin=json_lines(rows))
+        products = [row[0] and Decimal(row[0]) for row in self.sql("SELECT CAST(a * b AS STRING) FROM t ORDER BY k")]
+        self.assertEqual(products, [None if key % 7 == 0 else Decimal(f"{a * b}e-5") for key, (a, b) in enumerate(pairs)])
+
+    def test_a_grouped_definition_is_computed_once(self):
+        self.sql("CREATE TABLE t (k INT, v INT); INSERT INTO t VALUES (1, 5), (1, 6), (2, 7)")
+        query = "WITH g AS (SELECT k, sum(v) s FROM t GROUP BY k) SELECT k FROM g WHERE s = (SELECT max(s) FROM g)"
+        self.assertEqual(self.explain(query).count("Scan "), 1)
+        self.assertEqual(self.sql(query), [(1,)])
