@@ -10,4 +10,6 @@ target_compile_definitions(skep_client_cli PRIVATE SKEP_VERSION="${PROJECT_VERSI
 
 add_executable(skepctl)
 skep_sources(skepctl PROFILE cold SOURCES main.cc)
+include(SkepStartup)
+skep_link_for_fast_start(skepctl)
 target_link_libraries(skepctl PRIVATE skep_options skep::client_cli skep::storage_remote)

@@ -1,3 +1,4 @@
+#include <malloc.h>
 #include <poll.h>
 #include <pwd.h>
 #include <signal.h>
@@ -46,6 +47,12 @@ bool ReaderIsGone() {
   return poll(&output, 1, 0) == 1 && (output.revents & POLLERR) != 0;
 }
 
+// By default the buffers of each split go back to the kernel, and the next split faults them in.
+void KeepFreedMemory() {
+  mallopt(M_MMAP_THRESHOLD, 8 << 20);   // NOLINT(concurrency-mt-unsafe): there is one thread yet
+  mallopt(M_TRIM_THRESHOLD, 32 << 20);  // NOLINT(concurrency-mt-unsafe)
+}
+
 std::string UserName() {
   if (const passwd* entry = getpwuid(getuid())) return entry->pw_name;
   return "uid-" + std::to_string(getuid());
@@ -57,6 +64,7 @@ int main(int argc, char** argv) {
   // A reader that closes its end is seen as a failed write, not as a signal.
   signal(SIGPIPE, SIG_IGN);
   setenv("GRPC_VERBOSITY", "NONE", 0);  // its errors reach the user as statuses
+  KeepFreedMemory();
   std::ios::sync_with_stdio(false);
   skep::ConfigureLogging({.level = skep::LogLevel::kError}).IgnoreError();
   skep::SystemClock clock;

@@ -67,3 +67,18 @@ else()
   target_link_options(skep_parquet INTERFACE "-Wl,--push-state,--no-as-needed,-lssl,-lcrypto,--pop-state")
   set(SKEP_ARROW_FROM_WHEEL ON)
 endif()
+
+set(SKEP_DUCKDB_DIR "${PROJECT_SOURCE_DIR}/build/deps/duckdb" CACHE PATH "Directory with duckdb.h and libduckdb.so")
+if(NOT EXISTS "${SKEP_DUCKDB_DIR}/duckdb.h" OR NOT EXISTS "${SKEP_DUCKDB_DIR}/libduckdb.so")
+  message(FATAL_ERROR "DuckDB is not in ${SKEP_DUCKDB_DIR}: run deploy/setup.sh, or set SKEP_DUCKDB_DIR")
+endif()
+add_library(skep::duckdb SHARED IMPORTED GLOBAL)
+set_target_properties(skep::duckdb PROPERTIES IMPORTED_LOCATION "${SKEP_DUCKDB_DIR}/libduckdb.so")
+# Skep's programs load DuckDB from their run path at the first query. Users of the installed library link it, and so do
+# sanitizer builds, whose dlopen ignores the caller's run path.
+list(APPEND CMAKE_BUILD_RPATH "${SKEP_DUCKDB_DIR}")
+if(SKEP_SANITIZE)
+  set(SKEP_DUCKDB skep::duckdb)
+else()
+  set(SKEP_DUCKDB "$<INSTALL_INTERFACE:skep::duckdb>")
+endif()

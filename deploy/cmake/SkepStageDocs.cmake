@@ -3,7 +3,7 @@
 cmake_policy(VERSION 3.22)
 
 function(skep_stage_docs source stage)
-  file(GLOB_RECURSE pages RELATIVE "${source}" "${source}/docs/*.md")
+  file(GLOB_RECURSE pages RELATIVE "${source}" "${source}/docs/*.md" "${source}/docs/*.svg")
   list(APPEND pages README.md CHANGELOG.md)
   # The copies under share/skep belong to the server's package, which a client host lacks.
   set(examples client/examples/orders.sql client/examples/customer_history.sql deploy/skepd.toml
