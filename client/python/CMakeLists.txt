@@ -13,7 +13,8 @@ nanobind_add_module(skep_python NB_DOMAIN skep NB_SUPPRESS_WARNINGS NOMINSIZE PR
 set_target_properties(skep_python PROPERTIES OUTPUT_NAME _native LIBRARY_OUTPUT_DIRECTORY "${package}")
 target_compile_definitions(skep_python PRIVATE "SKEP_PACKAGE_VERSION=\"${PROJECT_VERSION}\"")
 target_link_libraries(skep_python PRIVATE skep_options skep::client_sql skep::client_table skep::arrow)
-target_link_options(skep_python PRIVATE LINKER:--exclude-libs,ALL LINKER:--as-needed)
+target_link_options(skep_python PRIVATE LINKER:--exclude-libs,ALL LINKER:--as-needed
+  "LINKER:--push-state,--no-as-needed,${SKEP_DUCKDB_DIR}/libduckdb.so,--pop-state")  # renamed below
 set_target_properties(nanobind-static-ps PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 0)
 if(SKEP_QUICK_BUILD)
   target_compile_options(nanobind-static-ps PUBLIC -O0)

@@ -22,6 +22,7 @@
 
 #include "client/python/capsules.h"
 #include "client/python/handle.h"
+#include "client/python/shared_write.h"
 #include "client/python/sql.h"
 #include "skep/errors.h"
 #include "skep/merge.h"
@@ -135,7 +136,11 @@ std::optional<Batch> NextBatch(const Reader& reader) {
   return reader.row_ids ? WithRowIds(*std::move(batch)) : Batch{batch->rows};
 }
 
-Reader OpenReader(const Transaction& txn, const std::string& table, client::ReadOptions options) {
+Reader OpenReader(const Transaction& txn,
+                  const std::string& table,
+                  client::ReadOptions options,
+                  const client::ReadCache* cache) {
+  options.cache = cache;
   const auto warnings = CollectWarnings(options);
   auto reader = Check(client::TableReader::Open(*txn.Get(), NameOf(table), options));
   return {Handle<client::TableReader>(std::move(reader)), options.row_ids, warnings};
@@ -325,6 +330,14 @@ void DefineReading(nb::module_& module) {
       .def("empty_batch", EmptyBatch)
       .def("next", NextBatch, Unlocked())
       .def("take_warnings", [](const Reader& reader) { return Take(*reader.warnings); });
+  nb::class_<client::ReadCache>(module, "ReadCache")
+      .def("stats", [](const client::ReadCache& cache) {
+        const auto [hits, misses, bytes] = cache.stats();
+        return std::tuple(hits, misses, bytes);
+      });
+  module.def("read_cache", [](int64_t bytes) {
+    return client::ReadCache(bytes, client::ReadCache::Policy::kRepeated);
+  });
   module.def("read_options", MakeReadOptions);
   module.def("open_split", OpenSplit, Unlocked());
 }
@@ -362,7 +375,7 @@ void DefineTransaction(nb::module_& module) {
       .def("commit", commit, Unlocked())
       .def("abort", abort, Unlocked())
       .def("lock", Lock, Unlocked())
-      .def("read", OpenReader, Unlocked())
+      .def("read", OpenReader, nb::arg(), nb::arg(), nb::arg().none(), Unlocked())
       .def("splits", PlanSplits)
       .def("write", OpenWriter, Unlocked())
       .def("merge", Merge);
@@ -408,6 +421,7 @@ void DefineModule(nb::module_& module) {
   DefineStream(module);
   DefineTransaction(module);
   DefineSession(module);
+  DefineSharedWrite(module);
   DefineSql(module);
 }
 

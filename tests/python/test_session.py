@@ -193,3 +193,16 @@ class Credentials(PackageTest):
             self.replace_tokens(self.home / "other.token")
             with self.assertRaisesRegex(skep.AccessDeniedError, "token is not known"):
                 session.transaction()
+
+
+class Cache(PackageTest):
+    def test_a_session_keeps_what_it_reads_again(self):
+        table = self.table({"k": "bigint"}, {"k": [1, 2, 3]})
+        for size, hits in ((1 << 20, 2), (0, 0)):
+            with skep.connect(self.env["SKEP_ENDPOINT"], cache_bytes=size) as session, session.transaction() as txn:
+                for _ in range(3):
+                    self.assertEqual(txn.read(table).to_arrow()["k"].to_pylist(), [1, 2, 3])
+                txn.delete(table, where=[("k", "=", 2)])
+                self.assertEqual(txn.read(table).to_arrow()["k"].to_pylist(), [1, 3])
+                self.assertEqual(session.cache_stats().hits, hits)
+                txn.abort()

@@ -22,7 +22,7 @@ from skep._errors import (
 )
 from skep._listings import CompactionInfo, DatabaseInfo, LockInfo, TableInfo, TransactionInfo
 from skep._rows import ROW_ID, Rows, read_split
-from skep._session import Session, connect
+from skep._session import CacheStats, Session, connect
 from skep._sql import SqlResult, SqlWarning
 from skep._stream import StreamWriter
 from skep._transaction import MergeResult, Transaction
@@ -33,6 +33,7 @@ __all__ = [
     "ROW_ID",
     "AccessDeniedError",
     "AlreadyExistsError",
+    "CacheStats",
     "CompactionError",
     "CompactionInfo",
     "Condition",

@@ -10,7 +10,7 @@ import sys
 import threading
 import time
 from collections.abc import Mapping, Sequence
-from typing import Any, Literal, Self
+from typing import Any, Literal, NamedTuple, Self
 
 import pyarrow as pa
 
@@ -38,6 +38,7 @@ def connect(
     tls_cert: str | os.PathLike[str] = "",
     tls_key: str | os.PathLike[str] = "",
     token_file: str | os.PathLike[str] = "",
+    cache_bytes: int = 256 << 20,
 ) -> "Session":
     """Returns a session. It connects when the first call needs the server.
 
@@ -51,20 +52,28 @@ def connect(
         tls_cert: A client certificate. The default is $SKEP_TLS_CERT.
         tls_key: Its private key. The default is $SKEP_TLS_KEY.
         token_file: A file that holds a token. The default is $SKEP_TOKEN_FILE.
+        cache_bytes: For the decoded rows of files that `Transaction.read` reads more than once. 0 keeps none.
     """
     files = [os.fspath(path) for path in (tls_ca, tls_cert, tls_key, token_file)]
     endpoint = endpoint or os.environ.get("SKEP_ENDPOINT") or _DEFAULT_ENDPOINT
     agent = agent or os.path.basename(sys.argv[0]) or "python"
     lock_wait_ms = math.ceil(lock_timeout * 1000)
     native = _native.connect(endpoint, user or _login_name(), agent, math.ceil(timeout * 1000), lock_wait_ms, *files)
-    return Session(native, endpoint, lock_wait_ms)
+    return Session(native, endpoint, lock_wait_ms, _native.read_cache(cache_bytes) if cache_bytes > 0 else None)
+
+
+class CacheStats(NamedTuple):
+    hits: int
+    misses: int
+    bytes: int
 
 
 class Session:
     """A connection to one server, made by `connect`. Threads may share it. Tables are named "database.table"."""
 
-    def __init__(self, native: _native.Session, endpoint: str, lock_wait_ms: int) -> None:
+    def __init__(self, native: _native.Session, endpoint: str, lock_wait_ms: int, cache: _native.ReadCache | None) -> None:
         self._native = native
+        self._cache = cache
         self._lock_wait_ms = lock_wait_ms
         self._connections = Connections(native)
         self._blocks: dict[Transaction, int] = {}
@@ -83,6 +92,11 @@ class Session:
         """Ends the session. Transactions that are still open can commit or abort, but not write."""
         self._connections.close()
         self._native.close()
+        self._cache = None
+
+    def cache_stats(self) -> CacheStats:
+        """Counts the files that `Transaction.read` found in the cache and did not. SQL has a cache of its own."""
+        return CacheStats(*self._cache.stats()) if self._cache else CacheStats(0, 0, 0)
 
     def transaction(self, *, read_only: bool = False, serializable: bool = False) -> Transaction:
         """Begins a transaction. A background thread keeps its lease until it ends.
@@ -90,7 +104,7 @@ class Session:
         The commit of a serializable one also conflicts if what it has read has changed since its snapshot.
         """
         native = self._native.begin(read_only, serializable)
-        return Transaction(native, self._describe, read_only, self._lock_wait_ms, self._blocks)
+        return Transaction(native, self._describe, read_only, self._lock_wait_ms, self._blocks, self._cache)
 
     def sql(self, statement: str, parameters: Sequence[object] = (), *, timestamps: TimeUnit = "us") -> SqlResult:
         """Runs one statement of Hive's SQL, in which each `?` stands for the next of `parameters`.

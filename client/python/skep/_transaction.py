@@ -1,6 +1,8 @@
 """Transactions: reads and write statements."""
 
 import contextlib
+import functools
+import itertools
 import threading
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from typing import Literal, NamedTuple, Self, TypeVar, cast
@@ -14,10 +16,12 @@ from skep._errors import Error, InvalidArgumentError, choose, invalid
 from skep._interrupt import interruptible
 from skep._listings import TableInfo
 from skep._native import LockMode, Matched, WriteKind
-from skep._rows import ROW_ID, Rows, TimeUnit, is_nanoseconds, warn_unread
+from skep._rows import ROW_ID, Rows, TimeUnit, is_nanoseconds, read_split, warn_unread
 
 T = TypeVar("T")
 State = Literal["open", "committed", "aborted", "unknown"]
+
+_CHANGE_SPLIT_BYTES = 8 << 20  # the rows of one split are in memory while they are changed
 
 
 class MergeResult(NamedTuple):
@@ -40,7 +44,9 @@ class Transaction:
         read_only: bool,
         lock_wait_ms: int,
         blocks: dict["Transaction", int],
+        cache: _native.ReadCache | None,
     ) -> None:
+        self._cache = cache
         self._blocks = blocks  # the session's open `with` blocks, and their threads
         self._native = native
         self._describe = describe
@@ -111,7 +117,7 @@ class Transaction:
         if row_ids and not self._read_only:
             self.lock(table)
         options = self._read_options(table, columns, where, row_ids, timestamps)
-        return Rows(lambda: self._native.read(table, options))
+        return Rows(lambda: self._native.read(table, options, self._cache))
 
     def splits(
         self,
@@ -145,7 +151,7 @@ class Transaction:
     def delete(self, table: str, *, where: Sequence[Condition]) -> int:
         """Deletes the rows that meet all conditions and returns their number. `where=[]` deletes every row."""
         self.lock(table)
-        return self._delete(table, self._scan(table, [], where, iter))
+        return self._delete(table, self._matching(table, [], where))
 
     def delete_rows(self, table: str, rows: Data) -> int:
         """Deletes rows that were read from this table with `row_ids=True`, and returns their number."""
@@ -154,16 +160,15 @@ class Transaction:
             return 0
         wanted = _row_ids.ids_of(given)
         self.lock(table)
-        found = self._scan(table, [], (), lambda batches: _row_ids.find(table, wanted, batches))
-        return self._delete(table, [batch for batch, _ in found])
+        return self._delete(table, [batch for batch, _ in self._find(table, [], wanted)])
 
     def update(self, table: str, values: Mapping[str, object], *, where: Sequence[Condition]) -> int:
         """Sets columns to constants in the rows that meet all conditions, and returns the number of rows."""
         self.lock(table)
         converter = self._converter(table)
         constants = {name: converter.column(name, to_array(value)) for name, value in values.items()}
-        found = self._scan(table, self._other_columns(table, constants), where, iter)
-        return self._update(table, pa.table(constants), [(batch, pa.repeat(0, len(batch))) for batch in found])
+        found = self._matching(table, self._other_columns(table, constants), where)
+        return self._update(table, pa.table(constants), ((batch, pa.repeat(0, len(batch))) for batch in found))
 
     def update_rows(self, table: str, rows: Data) -> int:
         """Writes back rows that were read from this table with `row_ids=True`, and returns their number.
@@ -179,7 +184,7 @@ class Transaction:
         names = [name for name in given.column_names if name != ROW_ID]
         new = pa.table({name: converter.column(name, given[name].combine_chunks()) for name in names})
         kept = self._other_columns(table, names)
-        return self._update(table, new, self._scan(table, kept, (), lambda old: _row_ids.find(table, wanted, old)))
+        return self._update(table, new, self._find(table, kept, wanted))
 
     def merge(
         self,
@@ -233,19 +238,20 @@ class Transaction:
         conditions = _conditions.translate(where, self._columns(table)) if where else []
         return _native.read_options(as_list(columns or []), conditions, row_ids, is_nanoseconds(timestamps))
 
-    def _scan(
-        self, table: str, columns: list[str], where: Sequence[Condition], select: Callable[[Rows], Iterator[T]]
-    ) -> list[T]:
-        """Collects what `select` picks from the rows, which come with their ids and with exact timestamps."""
-        if not columns:  # a reader needs one, so take one whose values always fit
-            types = self._columns(table)
-            columns = [min(types, key=lambda name: "timestamp" in types[name])]
-        try:
-            return list(select(self.read(table, columns=columns, where=where, row_ids=True, timestamps="us")))
-        except InvalidArgumentError as error:
-            if error.reason != "VALUE_OUT_OF_RANGE":
-                raise
-        return list(select(self.read(table, columns=columns, where=where, row_ids=True, timestamps="ns")))
+    def _at_least_one(self, table: str, columns: list[str]) -> list[str]:
+        """A reader needs a column, so without any this takes one whose values always fit."""
+        types = self._columns(table)
+        return columns or [min(types, key=lambda name: "timestamp" in types[name])]
+
+    def _matching(self, table: str, columns: list[str], where: Sequence[Condition]) -> Iterator[pa.RecordBatch]:
+        """Yields the rows with their ids. Their files are chosen before the caller writes any."""
+        columns = self._at_least_one(table, columns)
+        for split in self.splits(table, columns=columns, where=where, split_bytes=_CHANGE_SPLIT_BYTES):
+            yield from _with_exact_timestamps(functools.partial(read_split, split, row_ids=True), iter)
+
+    def _find(self, table: str, columns: list[str], wanted: pa.Table) -> list[tuple[pa.RecordBatch, pa.Array]]:
+        read = functools.partial(self.read, table, columns=self._at_least_one(table, columns), row_ids=True)
+        return _with_exact_timestamps(read, lambda rows: _row_ids.find(table, wanted, rows))
 
     @contextlib.contextmanager
     def _statement(self, table: str, kind: WriteKind) -> Iterator[_native.Writer]:
@@ -253,19 +259,22 @@ class Transaction:
             yield writer
             writer.finish()
 
-    def _delete(self, table: str, found: list[pa.RecordBatch]) -> int:
-        if found:
+    def _delete(self, table: str, found: Iterable[pa.RecordBatch]) -> int:
+        count = 0
+        if (batches := _unless_empty(found)) is not None:
             with self._statement(table, WriteKind.DELETE) as writer:
-                for batch in found:
+                for batch in batches:
                     _delete_batch(writer, batch)
-        return sum(len(batch) for batch in found)
+                    count += len(batch)
+        return count
 
-    def _update(self, table: str, new: pa.Table, found: list[tuple[pa.RecordBatch, pa.Array]]) -> int:
+    def _update(self, table: str, new: pa.Table, found: Iterable[tuple[pa.RecordBatch, pa.Array]]) -> int:
         """Replaces old rows. Each batch of them comes with the positions of its new values in `new`."""
         changed = {name.lower() for name in new.column_names}
-        if found:
+        count = 0
+        if (pairs := _unless_empty(found)) is not None:
             with self._statement(table, WriteKind.UPDATE) as writer:
-                for old, positions in found:
+                for old, positions in pairs:
                     _delete_batch(writer, old)
                     rows = new.take(positions)
                     for name in old.schema.names:
@@ -273,7 +282,24 @@ class Transaction:
                             rows = rows.append_column(name, old[name])
                     for batch in rows.to_batches():
                         writer.insert(batch)
-        return sum(len(old) for old, _ in found)
+                    count += len(old)
+        return count
+
+
+def _unless_empty(items: Iterable[T]) -> Iterator[T] | None:
+    rest = iter(items)
+    first = list(itertools.islice(rest, 1))
+    return itertools.chain(first, rest) if first else None
+
+
+def _with_exact_timestamps(read: Callable[..., Rows], select: Callable[[Rows], Iterator[T]]) -> list[T]:
+    """Collects what `select` picks from the rows, which are read with a unit that holds their timestamps."""
+    try:
+        return list(select(read(timestamps="us")))
+    except InvalidArgumentError as error:
+        if error.reason != "VALUE_OUT_OF_RANGE":
+            raise
+    return list(select(read(timestamps="ns")))
 
 
 def as_list(names: str | Sequence[str]) -> list[str]:

@@ -5,19 +5,20 @@
     orders.write.format("skep").mode("append").save("sales.archive")
 """
 
+import contextlib
 import json
-import os
-import shutil
 import uuid
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
 import pyarrow as pa
+from pyspark import TaskContext
 from pyspark.sql import DataFrame, SparkSession
 from pyspark.sql.datasource import (
     DataSource,
     DataSourceArrowWriter,
     DataSourceReader,
+    DataSourceStreamArrowWriter,
     InputPartition,
     WriterCommitMessage,
 )
@@ -25,12 +26,14 @@ from pyspark.sql.pandas.types import from_arrow_schema, to_arrow_schema
 from pyspark.sql.types import StructType
 
 import skep
+from skep import _keeper, _native
 from skep._convert import Converter
-from skep._errors import invalid
+from skep._errors import choose, invalid
 
 __all__ = ["SkepDataSource", "read", "register"]
 
 _SPLIT_BYTES = 128 << 20
+_SNAPSHOT_SECONDS = 6 * 3600
 
 
 def register(spark: SparkSession) -> None:
@@ -73,20 +76,41 @@ class SkepDataSource(DataSource):
         return _Reader((self._plan or self._make_plan(schema.names)).splits, schema)
 
     def writer(self, schema: StructType, overwrite: bool) -> DataSourceArrowWriter:
+        write = self._describe_write(uuid.uuid4().hex, schema, overwrite)
+        write.begin()
+        return _BatchWriter(write)
+
+    def streamWriter(self, schema: StructType, overwrite: bool) -> DataSourceStreamArrowWriter:
+        # Spark makes another writer to commit each batch, which finds the transaction by this name.
+        query = self.options.get("checkpointLocation") or self.options.get("queryName")
+        if not query:
+            raise invalid("give the streaming query the option checkpointLocation", field="checkpointLocation")
+        return _StreamWriter(self._describe_write(f"{_table_name(self.options)} {query}", schema, overwrite))
+
+    def _describe_write(self, key: str, schema: StructType, overwrite: bool) -> "_Write":
         with skep.connect(self.options.get("endpoint"), agent="spark") as session:
             table = session.table(_table_name(self.options))
+        all_partitions = False
         if overwrite and table.partition_by:
-            raise invalid(f"{table.name} is partitioned, so Spark can only append to it", table=table.name)
+            mode = self.options.get("partitionOverwriteMode")
+            if mode is None:
+                message = (
+                    f'{table.name} is partitioned; set the option partitionOverwriteMode to "dynamic" to replace the '
+                    'partitions that get rows, or to "static" to replace all'
+                )
+                raise invalid(message, table=table.name)
+            all_partitions = choose("partitionOverwriteMode", mode.lower(), {"dynamic": False, "static": True})
+        write = _Write(key, session.endpoint, table.name, table.columns, _arrow_schema(schema), overwrite, all_partitions)
         # Refuses unknown columns and the wrong kind of timestamp before the job runs.
-        Converter(table.name, table.columns).batch(pa.RecordBatch.from_pylist([], _arrow_schema(schema)))
-        staging = os.path.join(self.options.get("staging", table.location), f".skep-spark-{uuid.uuid4().hex}")
-        os.mkdir(staging)
-        return _Writer(session.endpoint, table.name, _arrow_schema(schema), overwrite, staging)
+        Converter(table.name, table.columns).batch(pa.RecordBatch.from_pylist([], write.schema))
+        return write
 
     def _make_plan(self, columns: Sequence[str] | None) -> "_Plan":
         where = json.loads(self.options.get("where", "[]"))
         split_bytes = int(self.options.get("split_bytes", _SPLIT_BYTES))
         session = skep.connect(self.options.get("endpoint"), agent="spark")
+        if (seconds := float(self.options.get("snapshot_seconds", _SNAPSHOT_SECONDS))) > 0:
+            _keeper.call("pin", session.endpoint, _table_name(self.options), seconds)
         with session, session.transaction(read_only=True) as txn:
             return _Plan.make(txn, _table_name(self.options), columns, where, split_bytes)
 
@@ -123,46 +147,81 @@ class _Reader(DataSourceReader):
 
 
 @dataclass
-class _StagedFile(WriterCommitMessage):
-    path: str
+class _TaskResult(WriterCommitMessage):
+    files: str
+    query_id: str | None  # of a streaming query; it lasts as long as the checkpoint
+
+
+_Results = Sequence[WriterCommitMessage | None]
 
 
 @dataclass
-class _Writer(DataSourceArrowWriter):
-    """Each task attempt stages a file of its own, and the commit inserts those of the attempts that Spark accepted."""
+class _Write:
+    """One transaction. Each task attempt writes files of its own, and the commit takes those that Spark accepted."""
 
+    key: str
     endpoint: str
     table: str
+    columns: dict[str, str]
     schema: pa.Schema
     overwrite: bool
-    staging: str
+    all_partitions: bool
+    ticket: str = ""
 
-    def write(self, iterator: Iterator[pa.RecordBatch]) -> _StagedFile:
-        path = os.path.join(self.staging, f"{uuid.uuid4().hex}.arrow")
-        # The file format's footer makes a truncated file an error, which the stream format would not.
-        with pa.ipc.new_file(path, self.schema, options=pa.ipc.IpcWriteOptions(compression="lz4")) as file:
-            for batch in iterator:
-                file.write_batch(batch.cast(self.schema))
-        return _StagedFile(path)
+    def begin(self) -> None:
+        self.ticket = self.ticket or _keeper.call("begin", self.key, self.endpoint, self.table, self.overwrite)
 
-    def commit(self, messages: list[_StagedFile]) -> None:
-        try:
-            rows = pa.RecordBatchReader.from_batches(self.schema, _staged_batches(messages))
-            with skep.connect(self.endpoint, agent="spark") as session, session.transaction() as txn:
-                txn.insert(self.table, rows, overwrite=self.overwrite)
-        finally:
-            self.abort(messages)
+    def run_task(self, batches: Iterator[pa.RecordBatch]) -> _TaskResult:
+        task = TaskContext.get()
+        assert task is not None
+        converter = Converter(self.table, self.columns)
+        with contextlib.closing(_native.open_task(self.ticket, task.partitionId())) as writer:
+            for batch in batches:
+                writer.insert(converter.batch(batch.cast(self.schema)))
+            return _TaskResult(writer.finish(), task.getLocalProperty("sql.streaming.queryId"))
 
-    def abort(self, messages: Sequence[_StagedFile | None]) -> None:
-        shutil.rmtree(self.staging, ignore_errors=True)
+    def commit(self, messages: _Results, batch_id: int | None = None) -> None:
+        results = [message for message in messages if isinstance(message, _TaskResult)]
+        if len(results) < len(messages):
+            raise invalid("a task has no result, so no row was written", table=self.table)
+        batch = (f"spark.{results[0].query_id}", batch_id) if batch_id is not None and results else None
+        _keeper.call("commit", self.key, [result.files for result in results], self.all_partitions, batch)
+
+    def abort(self) -> None:
+        _keeper.call("abort", self.key)
 
 
-def _staged_batches(files: list[_StagedFile]) -> Iterator[pa.RecordBatch]:
-    for staged in files:
-        with pa.OSFile(staged.path) as source:
-            file = pa.ipc.open_file(source)
-            for index in range(file.num_record_batches):
-                yield file.get_batch(index)
+@dataclass
+class _BatchWriter(DataSourceArrowWriter):
+    _write: _Write
+
+    def write(self, iterator: Iterator[pa.RecordBatch]) -> _TaskResult:
+        return self._write.run_task(iterator)
+
+    def commit(self, messages: _Results) -> None:
+        self._write.commit(messages)
+
+    def abort(self, messages: _Results) -> None:
+        self._write.abort()
+
+
+@dataclass
+class _StreamWriter(DataSourceStreamArrowWriter):
+    _write: _Write
+
+    def __getstate__(self) -> dict[str, object]:
+        # Only the writer that goes to the tasks of a batch is pickled, and Spark has no other call at that point.
+        self._write.begin()
+        return self.__dict__
+
+    def write(self, iterator: Iterator[pa.RecordBatch]) -> _TaskResult:
+        return self._write.run_task(iterator)
+
+    def commit(self, messages: _Results, batchId: int) -> None:
+        self._write.commit(messages, batchId)
+
+    def abort(self, messages: _Results, batchId: int) -> None:
+        self._write.abort()
 
 
 def _arrow_schema(schema: StructType) -> pa.Schema:

@@ -1,0 +1,72 @@
+#include "client/python/shared_write.h"
+
+#include <string>
+#include <vector>
+
+#include <arrow/record_batch.h>
+#include <nanobind/stl/string.h>
+#include <nanobind/stl/vector.h>
+
+#include "client/python/capsules.h"
+#include "client/python/handle.h"
+#include "client/table/shared_write.h"
+#include "skep/stream_writer.h"
+
+namespace skep::python {
+namespace {
+
+using SharedHandle = Handle<client::SharedWrite>;
+using TaskHandle = Handle<client::TaskWriter>;
+
+SharedHandle OpenSharedWrite(const Handle<client::Transaction>& txn,
+                             const std::string& table,
+                             client::WriteKind kind) {
+  return SharedHandle(
+      Check(client::SharedWrite::Open(txn->core(), Check(ParseTableName(table)), kind)));
+}
+
+void FinishSharedWrite(const SharedHandle& write,
+                       const std::vector<std::string>& results,
+                       bool all_partitions) {
+  if (all_partitions) Check(write->TruncateAllPartitions());
+  Check(write->Finish(results));
+}
+
+void MovePosition(const Handle<client::Transaction>& txn,
+                  const std::string& table,
+                  const std::string& source,
+                  const std::string& from,
+                  const std::string& to) {
+  Check(txn->CompareAndSetCommitProperty(
+      Check(ParseTableName(table)), client::SourcePositionKey(source), from, to));
+}
+
+TaskHandle OpenTask(const std::string& ticket, int64_t task) {
+  return TaskHandle(Check(client::TaskWriter::Open(ticket, task)));
+}
+
+void InsertInTask(const TaskHandle& task, nanobind::handle batch) {
+  const auto rows = ImportBatch(batch);
+  const nanobind::gil_scoped_release unlocked;
+  Check(task->Insert(*rows));
+}
+
+}  // namespace
+
+void DefineSharedWrite(nanobind::module_& module) {
+  using WithoutGil = nanobind::call_guard<nanobind::gil_scoped_release>;
+  nanobind::class_<SharedHandle>(module, "SharedWrite")
+      .def("ticket", [](const SharedHandle& write) { return std::string(write->ticket()); })
+      .def("finish", FinishSharedWrite, WithoutGil())
+      .def("close", &SharedHandle::Close, WithoutGil());
+  nanobind::class_<TaskHandle>(module, "TaskWriter")
+      .def("insert", InsertInTask)
+      .def(
+          "finish", [](const TaskHandle& task) { return Check(task->Finish()); }, WithoutGil())
+      .def("close", &TaskHandle::Close, WithoutGil());
+  module.def("open_shared_write", OpenSharedWrite, WithoutGil());
+  module.def("move_position", MovePosition, WithoutGil());
+  module.def("open_task", OpenTask, WithoutGil());
+}
+
+}  // namespace skep::python
