@@ -6,15 +6,13 @@ Usage: ingest_bench.py BUILD_DIR [ROWS]. Needs the packages of tests/bench/cli/r
 
 import os
 import random
-import statistics
-import subprocess
 import sys
 import time
 from functools import partial
 from pathlib import Path
 
 import pyarrow as pa
-from bench_support import ROUNDS, daemon, ratio, seconds
+from bench_support import ROUNDS, daemon, report, run, seconds
 from pyarrow import csv, orc
 
 COLUMNS = "id bigint, status string, note string, amount decimal(12,2), score double, at timestamp"
@@ -38,25 +36,18 @@ def convert_with_arrow(source: Path, target: Path) -> None:
         os.fsync(written.fileno())
 
 
-def report(name: str, baseline: list[float], ours: list[float], rows: int) -> None:
-    print(f"{name:36} {ratio(baseline, ours)}  {rows / statistics.median(ours):,.0f} rows/s")
-
-
 def measure(skepctl: list[str], home: Path, rows: int) -> None:
-    def run(*args: str) -> None:
-        subprocess.run([*skepctl, *args], check=True, stdout=subprocess.DEVNULL)
-
     source = home / "rows.csv"
     write_csv(source, rows)
-    run("create", "table", "d.t", "--columns", COLUMNS)
+    run(skepctl, "create", "table", "d.t", "--columns", COLUMNS)
     arrow, bulk, batched = [], [], []
     for _ in range(ROUNDS):
         arrow.append(seconds(partial(convert_with_arrow, source, home / "rows.orc")))
-        bulk.append(seconds(partial(run, "ingest", "d.t", str(source))))
-        batched.append(seconds(partial(run, "ingest", "d.t", str(source), "--commit-every", "1000")))
+        bulk.append(seconds(partial(run, skepctl, "ingest", "d.t", source)))
+        batched.append(seconds(partial(run, skepctl, "ingest", "d.t", source, "--commit-every", "1000")))
     print(f"{rows:,} rows, {source.stat().st_size >> 20} MiB of CSV")
-    report("CSV ingest / pyarrow", arrow, bulk, rows)
-    report("commit every 1000 rows / one commit", bulk, batched, rows)
+    report("CSV ingest / pyarrow", arrow, bulk)
+    report("commit every 1000 rows / one commit", bulk, batched)
 
 
 def main() -> None:

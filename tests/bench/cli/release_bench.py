@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Times commits, scans of small deltas and compactions against an earlier release.
+"""Times the start of skepctl, commits, scans of small deltas and compactions against an earlier release.
 
 Usage: release_bench.py BUILD_DIR EARLIER_BUILD_DIR. Both builds should have the same preset.
 """
@@ -34,7 +34,8 @@ def run_round(skepctl: list[str], home: Path, table: str) -> dict[str, float]:
     def compact(name: str) -> float:
         return run("compact", name, "--type", "major", "--wait")
 
-    times = {f"{DELTAS:,} commits, a delta each": ingest(table, 100 * DELTAS, DELTAS, 1),
+    times = {"skepctl --version": statistics.median(run("--version") for _ in range(ROUNDS)),
+             f"{DELTAS:,} commits, a delta each": ingest(table, 100 * DELTAS, DELTAS, 1),
              f"{DELTAS:,} commits in batches of 100": ingest(f"{table}_batches", 100 * DELTAS, DELTAS, 100),
              f"scan of {DELTAS:,} deltas": run("sql", f"SELECT sum(k), max(s) FROM {table}"),
              f"compaction of {DELTAS:,} deltas": compact(table)}

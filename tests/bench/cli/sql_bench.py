@@ -5,16 +5,13 @@ Needs the packages of tests/bench/cli/requirements.txt.
 """
 
 import argparse
-import re
-import statistics
-import subprocess
 from decimal import Decimal
 from functools import partial
 from pathlib import Path
 
 import deltalake
 import duckdb
-from bench_support import ROUNDS, daemon, ratio, seconds
+from bench_support import ROUNDS, daemon, fetch, report, run, seconds, time_statements
 from pyarrow import parquet
 
 EXAMPLE = Path(__file__).parents[3] / "client/examples/orders.sql"
@@ -35,21 +32,6 @@ def write_rows(path: Path, ids: str, seed: int) -> None:
         FROM ({ids})) TO '{path}' (COMPRESSION zstd)""")
 
 
-def run(skepctl: list[str], *arguments: object) -> str:
-    return subprocess.run([*skepctl, *map(str, arguments)], check=True, capture_output=True, text=True).stdout
-
-
-def time_sql(skepctl: list[str], statement: str) -> float:
-    """Without the start of the process, as for the libraries."""
-    done = subprocess.run([*skepctl, "sql", "--timing", statement], check=True, capture_output=True, text=True)
-    return float(re.findall(r"Time: (\S+)", done.stderr)[-1])
-
-
-def report(name: str, baseline: list[float], ours: list[float]) -> None:
-    print(f"{name:44} {ratio(baseline, ours)}  {statistics.median(ours):.3f} s against "
-          f"{statistics.median(baseline):.3f} s")
-
-
 def check_same_rows(skepctl: list[str], relation: duckdb.DuckDBPyRelation) -> None:
     lines = run(skepctl, "sql", QUERY.format("t"), "-o", "hive").splitlines()
     ours = [(status, int(count), Decimal(total)) for status, count, total in map(str.split, lines)]
@@ -57,12 +39,19 @@ def check_same_rows(skepctl: list[str], relation: duckdb.DuckDBPyRelation) -> No
 
 
 def measure_query(skepctl: list[str], live: Path) -> None:
-    theirs, ours = [], []
+    theirs, first, cached = [], [], []
     for _ in range(ROUNDS):
-        theirs.append(seconds(lambda: duckdb.sql(QUERY.format(f"'{live}'")).fetchall()))
-        ours.append(time_sql(skepctl, QUERY.format("t")))
+        theirs.append(seconds(partial(fetch, QUERY.format(f"'{live}'"))))
+        times = time_statements(skepctl, (QUERY.format("t") + ";") * 3)
+        first.append(times[0])
+        cached.append(times[2])
     check_same_rows(skepctl, duckdb.read_parquet(str(live)))
-    report("filtered aggregate / DuckDB on Parquet", theirs, ours)
+    report("filtered aggregate / DuckDB on Parquet", theirs, first)
+    report("the same from the cache / DuckDB on Parquet", theirs, cached)
+    for name, query in {"count(*)": "SELECT count(*) FROM {}", "lookup by key": "SELECT * FROM {} WHERE id = 5000001",
+                        "lookup by another column": "SELECT * FROM {} WHERE amount = 123.45"}.items():
+        theirs = [seconds(partial(fetch, query.format(f"'{live}'"))) for _ in range(ROUNDS)]
+        report(f"{name} / DuckDB on Parquet", theirs, [time_statements(skepctl, query.format("t"))[0] for _ in theirs])
 
 
 def merge_with_delta(table: Path, changes: Path) -> None:
@@ -83,7 +72,7 @@ def measure_merge(skepctl: list[str], live: Path, rows: int) -> None:
         write_rows(changes, f"SELECT range AS id FROM range({rows * 11 // 10}) WHERE hash(range, {seed}) % 110 = 0", seed)
         run(skepctl, "ingest", "default.changes", changes, "--overwrite")
         theirs.append(seconds(partial(merge_with_delta, delta, changes)))
-        ours.append(time_sql(skepctl, MERGE))
+        ours += time_statements(skepctl, MERGE)
     check_same_rows(skepctl, duckdb.read_parquet(deltalake.DeltaTable(delta).file_uris()))
     report("MERGE of 1% / deltalake", theirs, ours)
 

@@ -1,0 +1,89 @@
+#!/usr/bin/env python3
+"""Times `skepctl compact --type major --wait` against `cp` + `sync` of the same table, and against Hive's compactor.
+
+Needs the packages of tests/bench/cli/requirements.txt.
+"""
+
+import argparse
+import json
+import shutil
+from dataclasses import dataclass
+from functools import partial
+from pathlib import Path
+
+import duckdb
+from bench_support import ROUNDS, daemon, report, run, seconds
+
+DDL = """CREATE TABLE {} (id BIGINT, name STRING, amount DECIMAL(12,2), ts TIMESTAMP) STORED AS ORC
+    TBLPROPERTIES ('transactional'='true', 'NO_CLEANUP'='true')"""
+
+
+@dataclass
+class Table:
+    name: str
+    description: str
+    rows: int
+    deltas: int
+    deletes: bool = False
+
+
+def make_table(skepctl: list[str], home: Path, table: Table) -> Path:
+    """Returns its directory."""
+    source = home / "rows.parquet"
+    duckdb.sql(f"""COPY (
+        SELECT CAST(hash(range, 1) >> 24 AS BIGINT) AS id, 'customer-' || hash(range, 2) % 100000000 AS name,
+               CAST(CAST(hash(range, 3) % 10000000 AS BIGINT) * 0.01 AS DECIMAL(12,2)) AS amount,
+               epoch_ms(1600000000000 + CAST(hash(range, 4) % 150000000000 AS BIGINT)) AS ts
+        FROM range({table.rows})) TO '{source}'""")
+    run(skepctl, "sql", "-q", DDL.format(table.name))
+    run(skepctl, "ingest", f"default.{table.name}", source, "-q", "--batch-size=1",
+        f"--commit-every={table.rows // table.deltas}")
+    if table.deletes:
+        run(skepctl, "sql", "-q", f"DELETE FROM {table.name} WHERE id % 100 = 37")
+    return next((home / "warehouse").rglob(table.name))
+
+
+def copy_and_sync(source: Path, target: Path) -> None:
+    run(["cp", "-r"], source, target)
+    run(["sync", "-f"], target)
+
+
+def measure(skepctl: list[str], home: Path, table: Table, hive_compact: str | None) -> None:
+    source, copy, ddl = make_table(skepctl, home, table), home / "warehouse/copy", home / "ddl.sql"
+    ddl.write_text(DDL.format("t"))
+    copies, ours = [], []
+    for _ in range(ROUNDS):
+        run(["sync", "-f"], home)
+        copies.append(seconds(partial(copy_and_sync, source, copy)))
+        run(skepctl, "register", "table", "default.t", copy, "--ddl", ddl)
+        ours.append(seconds(partial(run, skepctl, "compact", "default.t", "--type=major", "--wait")))
+        run(skepctl, "drop", "table", "default.t", "--yes")
+        shutil.rmtree(copy)
+    report(f"compaction {table.description} / cp + sync", copies, ours)
+    if hive_compact:
+        write_ids = f"default.t:{table.deltas + table.deletes}:9223372036854775807::"
+        hive = json.loads(run([hive_compact], source, ddl, write_ids, "major", home / "hive"))["seconds"]
+        shutil.rmtree(home / "hive")
+        report(f"compaction {table.description} / Hive", [hive] * ROUNDS, ours)
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("build", type=Path)
+    parser.add_argument("--rows", type=int, default=10_000_000)
+    parser.add_argument("--only", choices=["clean", "deletes", "small"])
+    parser.add_argument("--hive", metavar="PROGRAM",
+                        help='runs Hive\'s compactor as PROGRAM TABLE DDL WRITE_IDS major OUT; prints {"seconds": N}')
+    options = parser.parse_args()
+    duckdb.sql("SET enable_progress_bar = false")
+    tables = [Table("clean", "without deletes", options.rows, 20),
+              Table("deletes", "with 1% deleted", options.rows, 20, deletes=True),
+              Table("small", "of small deltas", options.rows // 10, options.rows // 10_000)]
+    with daemon(options.build) as (skepctl, home):
+        for table in tables:
+            if options.only in (None, table.name):
+                measure(skepctl, home, table, options.hive if table.name != "small" else None)
+
+
+if __name__ == "__main__":
+    main()

@@ -1,5 +1,0 @@
-add_executable(compact_bench)
-skep_sources(compact_bench PROFILE arrow SOURCES *.cc ../rpc/figure.cc ALONE ../orc/bench_rows.cc)
-target_link_libraries(compact_bench PRIVATE skep_options skep::storage_compact fmt::fmt)
-add_test(NAME compact_bench_smoke COMMAND compact_bench --rows 20000 --rounds 1)
-set_tests_properties(compact_bench_smoke PROPERTIES LABELS e2e TIMEOUT 120)
