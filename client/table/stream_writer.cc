@@ -92,7 +92,7 @@ class StreamWriter::Impl {
     if (txn_ == nullptr && !moves) return absl::OkStatus();
     SKEP_RETURN_IF_ERROR(InTransaction([&] { return TryCommit(position); }));
     uncommitted_ = {};
-    if (batch_->unused() == 0 || statement_->outgrew_batch() || IsOld()) EndBatch();
+    if (IsSpent()) EndBatch();
     return absl::OkStatus();
   }
 
@@ -123,27 +123,28 @@ class StreamWriter::Impl {
   }
 
  private:
-  // Writes the rows of the batch's next transactions. Returns false if they need too many files.
-  absl::StatusOr<bool> WriteAhead(std::span<const StreamTransaction> all) {
+  // Writes the rows of the batch's next transactions, and returns their number. One that needs more
+  // files than stay open is the last.
+  absl::StatusOr<size_t> WriteAhead(std::span<const StreamTransaction> all) {
     writes_ahead_ = true;
     const absl::Cleanup restore = [this] { writes_ahead_ = false; };
-    for (size_t i = 0; i < all.size(); ++i) {
-      SKEP_RETURN_IF_ERROR(statement_->Continue(batch_->Peek(i)));
-      SKEP_RETURN_IF_ERROR(all[i].insert());
-      if (statement_->outgrew_batch()) return false;
+    size_t count = 0;
+    for (; count < all.size() && !statement_->outgrew_batch(); ++count) {
+      SKEP_RETURN_IF_ERROR(statement_->Continue(batch_->Peek(count)));
+      SKEP_RETURN_IF_ERROR(all[count].insert());
     }
     SKEP_RETURN_IF_ERROR(statement_->Finish().status());
-    return true;
+    return count;
   }
 
   // Returns false, and ends the batch, if the uncommitted ones are to be written again singly. That
   // commits those before a bad row, and outlasts a lease that ran out.
   absl::StatusOr<bool> CommitTogether(std::span<const StreamTransaction> all, size_t* committed) {
-    const absl::StatusOr<bool> written = WriteAhead(all);
+    const absl::StatusOr<size_t> written = WriteAhead(all);
     absl::Status status = written.status();
-    for (size_t i = 0; written.value_or(false) && status.ok(); ++i) {
-      if (i == all.size()) {
-        if (batch_->unused() == 0 || IsOld()) EndBatch();
+    for (size_t i = 0; status.ok(); ++i) {
+      if (i == *written) {
+        if (IsSpent()) EndBatch();
         return true;
       }
       txn_ = batch_->Next();
@@ -154,7 +155,7 @@ class StreamWriter::Impl {
     const ErrorReason reason = ReasonOf(status);
     const bool bad_row = !written.ok() && (reason == ErrorReason::kValueOutOfRange ||
                                            reason == ErrorReason::kInvalidRequest);
-    const bool again = status.ok() || bad_row || HasExpired(status);
+    const bool again = bad_row || HasExpired(status);
     EndBatch(status);
     if (!again) return status;
     interrupted_table_ = table_id_;
@@ -189,6 +190,8 @@ class StreamWriter::Impl {
   }
 
   bool IsOld() const { return ClockOf(session_).MonoNow() - opened_ >= options_.batch_age; }
+
+  bool IsSpent() const { return batch_->unused() == 0 || statement_->outgrew_batch() || IsOld(); }
 
   // What would have fit into the batch's time. Growth is limited so that a short stream leaves few
   // unused ids.

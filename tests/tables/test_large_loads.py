@@ -70,7 +70,7 @@ class QueuedCommits(DaemonTest):
         self.assertEqual(sorted((row["row"]["k"], row["writeid"]) for row in numbered),
                          [(key, key // 10 + 1) for key in range(1200)])
         self.assertEqual({row["rowid"] for row in numbered}, set(range(10)))
-        self.ctl("verify", table)
+        self.ctl("check", self.location(table))
 
     def test_those_before_a_refused_row_commit(self):
         table = self.new_name()
@@ -84,4 +84,4 @@ class QueuedCommits(DaemonTest):
         rows = [(key, key // 2) for key in range(400)]
         self.ctl(*self.ingest_command(table, rows))
         self.assert_rows(table, [{"k": k, "v": v} for k, v in rows])
-        self.ctl("verify", table)
+        self.ctl("check", self.location(table))
