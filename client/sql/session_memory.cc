@@ -14,7 +14,7 @@ namespace skep::sql {
 namespace {
 
 absl::Status NotASize() {
-  return MakeError(ErrorReason::kInvalidRequest, "expected a size such as 4GB");
+  return MakeError(ErrorReason::kInvalidRequest, "expected a size such as 4GB, without quotes");
 }
 
 }  // namespace

@@ -63,7 +63,7 @@ class Scans(SqlTest):
 
     def test_a_table_of_the_same_name_has_its_own_entries(self):
         script = "CREATE TABLE t (k INT); INSERT INTO t VALUES ({});" + "SELECT k FROM t;" * 3 + "DROP TABLE t PURGE;"
-        self.assertEqual(self.sql(script.format(1) + script.format(2)), [(1,)] * 3 + [(2,)] * 3)
+        self.assertEqual(self.sql(script.format(1) + script.format(2)), [[1]] * 3 + [[2]] * 3)
 
     def test_a_small_limit_leaves_no_cache(self):
         self.sql("CREATE TABLE t (k INT)")
@@ -88,4 +88,4 @@ class Scans(SqlTest):
         self.sql("CREATE TABLE t (k INT, v INT); INSERT INTO t VALUES (1, 5), (1, 6), (2, 7)")
         query = "WITH g AS (SELECT k, sum(v) s FROM t GROUP BY k) SELECT k FROM g WHERE s = (SELECT max(s) FROM g)"
         self.assertEqual(self.explain(query).count("Scan "), 1)
-        self.assertEqual(self.sql(query), [(1,)])
+        self.assertEqual(self.sql(query), [[1]])

@@ -42,6 +42,11 @@ class ScriptTest(SqlTest):
         self.assertIn("has no effect", self.said("SET hive.exec.dynamic.partition.mode=nonstrict"))
         self.assertIn("Time: ", self.said("SET skep.threads=1; SET skep.memory.limit=1GB; SET skep.timing=true; USE default"))
         self.refused("expected a size", "SET skep.memory.limit=much")
+        shown = self.sql("SET skep.threads=3; SET skep.threads; SET skep.cache.size=2GB; SET skep.cache.size; RESET;"
+                         "SET skep.cache.size; SET skep.timing")
+        self.assertEqual(shown, [["skep.threads=3"], ["skep.cache.size=2GB"], ["skep.cache.size=1GiB"], ["skep.timing=false"]])
+        too_small = self.try_ctl("sql", "SET skep.memory.limit=1KB; SELECT DISTINCT explode(array('a', 'b'))")
+        self.assertIn("raise skep.memory.limit", too_small.stderr)
 
     def test_variables(self):
         script = "SET n=2; SET hivevar:b=${a}${hiveconf:n};\n-- ${hivevar:c}\nSELECT '${hivevar:b}', ${a}, '${c}'"

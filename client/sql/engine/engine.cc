@@ -141,8 +141,11 @@ absl::Status Engine::ErrorOf(std::string_view message) const {
         std::string(message.substr(0, message.find('\n'))) +
             (message.starts_with("Overflow") ? " CAST an operand to a wider type" : ""));
   }
-  if (message.starts_with("Out of Memory"))
-    return absl::ResourceExhaustedError(std::string(message));
+  if (message.starts_with("Out of Memory")) {  // the other lines name DuckDB's settings
+    return absl::ResourceExhaustedError(
+        std::string(message.substr(0, message.find('\n'))) +
+        "; raise skep.memory.limit, lower skep.threads, or make room in TMPDIR");
+  }
   const bool internal = message.starts_with("INTERNAL") || message.starts_with("FATAL");
   message = message.substr(0, message.find('\n'));
   if (internal) return MakeError(ErrorReason::kInternal, "DuckDB failed: " + std::string(message));

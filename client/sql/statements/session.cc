@@ -40,15 +40,27 @@ std::optional<std::string> ValueOf(const Settings& settings, const std::string& 
   if (name == kTimeZoneSetting) return settings.zone.name();
   if (name == "hive.materializedview.rewriting")
     return settings.rewrite_with_views ? "true" : "false";
+  if (name == "skep.timing") return settings.timing ? "true" : "false";
   const auto found =
       settings.variables.find(name.find(':') != name.npos ? name : "hiveconf:" + name);
-  return found == settings.variables.end() ? std::nullopt : std::optional(found->second);
+  if (found != settings.variables.end()) return found->second;
+  if (name == "skep.memory.limit") return "80%";
+  if (name == "skep.cache.size") return "1GiB";
+  return std::nullopt;
 }
 
-absl::Status ApplySetting(Context& context, const std::string& name, std::string_view value) {
-  if (name == kTimeZoneSetting) return SetTimeZone(std::string(value), &context.settings.zone);
-  if (name == "hive.materializedview.rewriting")
-    return SetFlag(value, &context.settings.rewrite_with_views);
+absl::Status Show(Context& context, const std::string& name) {
+  std::optional<std::string> value = ValueOf(context.settings, name);
+  if (name == "skep.threads") {
+    SKEP_ASSIGN_OR_RETURN(
+        const auto row,
+        context.engine.FirstRow({"SELECT CAST(current_setting('threads') AS VARCHAR)", {{}}}));
+    value = row[0].value_or(Scalar()).text;
+  }
+  return context.EmitLines("set", {name + (value ? "=" + *value : " is undefined")});
+}
+
+absl::Status ApplyOwnSetting(Context& context, const std::string& name, std::string_view value) {
   if (name == "skep.timing") return SetFlag(value, &context.settings.timing);
   if (name == "skep.memory.limit") return context.settings.memory.SetLimit(context.engine, value);
   if (name == "skep.cache.size") return context.settings.memory.SetCacheSize(context.engine, value);
@@ -59,14 +71,20 @@ absl::Status ApplySetting(Context& context, const std::string& name, std::string
       return absl::OkStatus();
     return MakeError(ErrorReason::kInvalidRequest, "expected a number from 1 to 1024");
   }
-  if (name.starts_with("skep.") || AsciiEqualsIgnoreCase(name, "autocommit")) {
-    return MakeError(ErrorReason::kNotSupported,
-                     "the settings are skep.threads, skep.memory.limit, skep.cache.size, "
-                     "skep.timing, hive.local.time.zone and hive.materializedview.rewriting");
-  }
+  return MakeError(ErrorReason::kNotSupported,
+                   "the settings are skep.threads, skep.memory.limit, skep.cache.size, "
+                   "skep.timing, hive.local.time.zone and hive.materializedview.rewriting");
+}
+
+absl::Status ApplySetting(Context& context, const std::string& name, std::string_view value) {
+  if (name == kTimeZoneSetting) return SetTimeZone(std::string(value), &context.settings.zone);
+  if (name == "hive.materializedview.rewriting")
+    return SetFlag(value, &context.settings.rewrite_with_views);
+  const bool own = name.starts_with("skep.") || AsciiEqualsIgnoreCase(name, "autocommit");
+  if (own) SKEP_RETURN_IF_ERROR(ApplyOwnSetting(context, name, value));
   const bool prefixed = name.find(':') != std::string::npos;
   context.settings.variables[prefixed ? name : "hiveconf:" + name] = value;
-  if (!prefixed && name.find('.') != std::string::npos)
+  if (!own && !prefixed && name.find('.') != std::string::npos)
     context.environment.warn(name + " has no effect in Skep");
   return absl::OkStatus();
 }
@@ -133,10 +151,9 @@ absl::Status Set(Context& context) {
   const std::string name(TrimBlanks(text.substr(0, equals)));
   if (equals != std::string_view::npos)
     return context.At(offset, ApplySetting(context, name, TrimBlanks(text.substr(equals + 1))));
-  if (name.empty() || name.find(' ') != std::string::npos || name.starts_with("skep."))
+  if (name.empty() || name.find(' ') != std::string::npos)
     return context.parser.ErrorAt(offset, "expected SET name = value");
-  const std::optional<std::string> value = ValueOf(context.settings, name);
-  return context.EmitLines("set", {name + (value ? "=" + *value : " is undefined")});
+  return Show(context, name);
 }
 
 absl::Status Reset(Context& context) {
