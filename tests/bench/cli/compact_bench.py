@@ -61,6 +61,7 @@ def measure(skepctl: list[str], home: Path, table: Table, hive_compact: str | No
         shutil.rmtree(copy)
     report(f"compaction {table.description} / cp + sync", copies, ours)
     if hive_compact:
+        ddl.write_text(DDL.format("t").replace("'NO_CLEANUP'='true'", "'NO_CLEANUP'='false'"))
         write_ids = f"default.t:{table.deltas + table.deletes}:9223372036854775807::"
         hive = json.loads(run([hive_compact], source, ddl, write_ids, "major", home / "hive"))["seconds"]
         shutil.rmtree(home / "hive")
