@@ -214,6 +214,10 @@ class Merger {
     if (resumes && next != nullptr) {
       SKEP_ASSIGN_OR_RETURN(rows, format::FromArrow(arrow::ConcatenateRecordBatches({rows, next})));
     }
+    return MatchKeys(rows, resumes, /*last=*/next == nullptr);
+  }
+
+  absl::Status MatchKeys(const BatchPtr& rows, bool resumes, bool last) {
     const std::vector<std::string> keys = keys_.Encode(*rows);
     const arrow::Int64Array& numbers = ExtraOf(*rows, kSourceRow);
     std::vector<int64_t> sources, targets, unmatched;
@@ -229,7 +233,7 @@ class Merger {
         sources.push_back(first);
         targets.push_back(row);
       }
-      if (end == rows->num_rows() && next != nullptr) {
+      if (end == rows->num_rows() && !last) {
         SKEP_RETURN_IF_ERROR(Postpone(*rows->Slice(first, first_target - first), found));
         break;
       }

@@ -88,13 +88,15 @@ absl::Status DecodeTicket(std::string_view ticket, WriteStatement* write, std::s
 absl::StatusOr<std::unique_ptr<SharedWrite>> SharedWrite::Open(
     std::shared_ptr<TransactionCore> core, const TableName& table, WriteKind kind) {
   std::unique_ptr<SharedWrite> shared(new SharedWrite);
-  shared->core_ = core;
-  SKEP_ASSIGN_OR_RETURN(shared->statement_, Statement::Open(core, shared->fs_, table, kind));
+  shared->core_ = std::move(core);
+  SKEP_ASSIGN_OR_RETURN(shared->statement_,
+                        Statement::Open(shared->core_, shared->fs_, table, kind));
   const WriteStatement& write = shared->statement_->write();
   if (write.statement_id != 0)
     return BadHandover("a write by several tasks needs a transaction of its own");
-  SKEP_ASSIGN_OR_RETURN(const std::string user, core->GetUser());
-  shared->staging_ = fs::JoinPath(write.table.location, acid::CompactorTempDirName(core->id()));
+  SKEP_ASSIGN_OR_RETURN(const std::string user, shared->core_->GetUser());
+  shared->staging_ =
+      fs::JoinPath(write.table.location, acid::CompactorTempDirName(shared->core_->id()));
   SKEP_RETURN_IF_ERROR(shared->fs_.CreateDirectories(shared->staging_));
   SKEP_RETURN_IF_ERROR(
       fs::WriteSmallFile(shared->fs_, fs::JoinPath(shared->staging_, kOpenMarker), ""));

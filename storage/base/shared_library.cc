@@ -14,8 +14,8 @@ absl::Status SharedLibrary::Load() {
   if (::dlsym(RTLD_DEFAULT, symbol_) != nullptr) {
     handle_ = RTLD_DEFAULT;
   } else if (handle_ = ::dlopen(file_, RTLD_LAZY | RTLD_LOCAL); handle_ == nullptr) {
-    return absl::FailedPreconditionError(std::string("cannot load ") + ::dlerror() +
-                                         "; install Skep again");
+    const std::string why = ::dlerror();  // NOLINT(concurrency-mt-unsafe): glibc's is per thread
+    return absl::FailedPreconditionError("cannot load " + why + "; install Skep again");
   }
   loaded_ = true;
   return absl::OkStatus();

@@ -13,7 +13,8 @@ namespace skep {
 class SharedLibrary {
  public:
   // `symbol` is any of its functions.
-  constexpr SharedLibrary(const char* file, const char* symbol) : file_(file), symbol_(symbol) {}
+  constexpr SharedLibrary(const char* file, const char* symbol) noexcept
+      : file_(file), symbol_(symbol) {}
 
   absl::Status Load();
   // Load must have succeeded.
@@ -31,7 +32,7 @@ class SharedLibrary {
 template <class Function>
 class LibraryFunction {
  public:
-  constexpr LibraryFunction(SharedLibrary& library, const char* name)
+  constexpr LibraryFunction(SharedLibrary& library, const char* name) noexcept
       : library_(library), name_(name) {}
 
   Function* get() const {
@@ -53,6 +54,6 @@ class LibraryFunction {
 
 // Hides the C function `name` in the current namespace.
 #define SKEP_LIBRARY_FUNCTION(library, name) \
-  inline constinit const ::skep::LibraryFunction<decltype(::name)> name(library, #name)
+  inline constinit ::skep::LibraryFunction<decltype(::name)> name(library, #name)
 
 }  // namespace skep

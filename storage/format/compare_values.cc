@@ -30,7 +30,7 @@ SKEP_VECTORIZED void CompareNumbers(
   const int8_t less = wanted.less ? 1 : 0, equal = wanted.equal ? 1 : 0;
   const int8_t greater = wanted.greater ? 1 : 0, unordered = wanted.unordered ? 1 : 0;
   for (int64_t i = 0; i < count; ++i) {
-    const Wide value = values[i];
+    const Wide value = values[i];  // NOLINT(bugprone-signed-char-misuse): a tinyint
     const int8_t rest = value == literal ? equal : unordered;
     out[i] = value < literal ? less : value > literal ? greater : rest;
   }
@@ -39,11 +39,11 @@ SKEP_VECTORIZED void CompareNumbers(
 // `order` returns a number below, equal to or above zero for a row.
 template <class OrderAt>
 void CompareEach(const OrderAt& order, Orders wanted, std::vector<int8_t>& out) {
-  const int8_t results[] = {wanted.less, wanted.equal, wanted.greater};
+  const bool results[] = {wanted.less, wanted.equal, wanted.greater};
   int8_t* const to = out.data();
   for (int64_t row = 0, count = std::ssize(out); row < count; ++row) {
     const int sign = order(row);
-    to[row] = results[1 + (sign > 0) - (sign < 0)];
+    to[row] = static_cast<int8_t>(results[1 + (sign > 0) - (sign < 0)]);
   }
 }
 

@@ -21,7 +21,8 @@ ScratchDirectory::~ScratchDirectory() {
 
 absl::StatusOr<std::string> ScratchDirectory::Path() {
   if (!path_.empty()) return path_;
-  const char* const chosen = std::getenv("TMPDIR");
+  const char* const chosen =
+      std::getenv("TMPDIR");  // NOLINT(concurrency-mt-unsafe): nothing sets it
   const std::string parent = chosen != nullptr && *chosen == '/' ? chosen : "/tmp";
   std::string path = fs::JoinPath(parent, "skep-rows-XXXXXX");
   if (::mkdtemp(path.data()) != nullptr) return path_ = path;

@@ -8,8 +8,8 @@ from harness import wait_for
 from package_test import PackageTest
 from skep import _native
 
-LAYOUTS = [{}, {"partition_by": ["p"]}, {"bucket_by": ["k"], "buckets": 3},
-           {"bucket_by": ["k"], "buckets": 2, "partition_by": ["p"]}]
+LAYOUTS: list[dict] = [{}, {"partition_by": ["p"]}, {"bucket_by": ["k"], "buckets": 3},
+                       {"bucket_by": ["k"], "buckets": 2, "partition_by": ["p"]}]
 
 
 def run_task(ticket, task, keys):

@@ -5,7 +5,7 @@ from spark_cluster import spark_cluster
 from warehouses import hdfs_warehouse, s3_warehouse
 
 
-class Writes:
+class Writes(RemoteTest):
     def test_append_and_overwrite(self):
         spark = self.enterContext(spark_cluster(self.home, self.env))
         table = self.create("k bigint", "--partitioned-by", "p bigint")
@@ -20,13 +20,16 @@ class Writes:
         self.assertEqual(self.entries(table), ["p=0", "p=1"])
 
 
-class OnS3(Writes, RemoteTest):
+class OnS3(Writes):
     @classmethod
     def open_warehouse(cls):
         return cls.enterClassContext(s3_warehouse())
 
 
-class OnHdfs(Writes, RemoteTest):
+class OnHdfs(Writes):
     @classmethod
     def open_warehouse(cls):
         return cls.enterClassContext(hdfs_warehouse())
+
+
+del Writes

@@ -27,16 +27,17 @@ class SpillingMerge(DaemonTest):
         dice = random.Random(1)
         # Keys 7 and -1 fill several batches: one in the table, the other in the source.
         old = [(dice.choice([None, 7, dice.randrange(40_000)]), row, row % 3) for row in range(60_000)]
-        source = [(key, -key) for key in {7, *dice.sample(range(80_000), 30_000)}]
+        source: list[tuple] = [(key, -key) for key in {7, *dice.sample(range(80_000), 30_000)}]
         source += [(dice.choice([None, -1, -1, -2]), row) for row in range(40_000)]
         dice.shuffle(source)
         new = dict(source)
         new.pop(None)
         known = {key for key, _, _ in old} - {None}
         inserted = [(key, value, None) for key, value in source if key not in known]
-        outcomes = {"update": [(key, new.get(key, value), kept) for key, value, kept in old] + inserted,
-                    "ignore": old + inserted,
-                    "delete": [row for row in old if row[0] not in new]}
+        outcomes: dict[str, list] = {
+            "update": [(key, new.get(key, value), kept) for key, value, kept in old] + inserted,
+            "ignore": old + inserted,
+            "delete": [row for row in old if row[0] not in new]}
         for action, expected in outcomes.items():
             with self.subTest(action):
                 table = self.create("k int, v int, kept int")

@@ -212,7 +212,7 @@ def serve(driver: int) -> None:
         listener.listen()
         driver_ended = os.pidfd_open(driver)
         print(flush=True)
-        while driver_ended not in (ready := select.select([listener, driver_ended], [], [], 1)[0]):
+        while driver_ended not in (ready := select.select([listener.fileno(), driver_ended], [], [], 1)[0]):
             if ready:
                 threading.Thread(target=_answer, args=(keeper, listener.accept()[0])).start()
             keeper.release_pins(time.monotonic())

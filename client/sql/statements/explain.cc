@@ -50,13 +50,14 @@ std::string CacheLine(const table::ScanCache& cache, TableId table) {
   const table::ScanCache::Stats stats = cache.StatsOf(table);
   const std::set<std::string> names = cache.ColumnsOf(table);
   const std::string columns = JoinText(std::vector(names.begin(), names.end()), ", ");
-  return fmt::format("  cache: {}, {} {}; {}",
-                     Counted(stats.hits, "hit"),
-                     stats.misses,
-                     stats.misses == 1 ? "miss" : "misses",
-                     names.empty()
-                         ? "a file is kept when it is read again"
-                         : fmt::format("holds {:.1f} MB of {}", 1e-6 * stats.bytes, columns));
+  return fmt::format(
+      "  cache: {}, {} {}; {}",
+      Counted(stats.hits, "hit"),
+      stats.misses,
+      stats.misses == 1 ? "miss" : "misses",
+      names.empty()
+          ? "a file is kept when it is read again"
+          : fmt::format("holds {:.1f} MB of {}", 1e-6 * static_cast<double>(stats.bytes), columns));
 }
 
 void AddScan(const TableScan& scan, std::vector<std::string>* lines) {
