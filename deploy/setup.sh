@@ -6,6 +6,7 @@
 #   deploy/setup.sh --tests        also installs what the tests and linters need
 #   deploy/setup.sh --monitoring   installs Chromium and promtool, for tests/run.sh --interop
 #   deploy/setup.sh --clang        installs the second compiler, for tests/run.sh --all
+#   deploy/setup.sh --hosts        installs what makes and parts test hosts, for tests/run.sh --all
 #   deploy/setup.sh --duckdb       only fetches DuckDB and lzokay, for a build by pip
 #   deploy/setup.sh --packaging    installs what builds the Debian packages, and --package-tests what tests them
 set -euo pipefail
@@ -145,10 +146,11 @@ case "${1:-}" in
     install_promtool
     ;;
   --clang) install_packages <(printf '%s\n' clang-14 clang-tidy-14 libclang-rt-14-dev) ;;
+  --hosts) install_packages <(printf '%s\n' iproute2 nftables) ;;
   --duckdb) install_duckdb; install_lzokay; exit ;;
   --packaging) install_packages <(printf '%s\n' build-essential debhelper) ;;
   --package-tests) install_packages <(printf '%s\n' debootstrap lintian systemd-container) ;;
-  *) fail "unknown argument $1; usage: deploy/setup.sh [--tests | --monitoring | --clang | --duckdb | --packaging | --package-tests]" ;;
+  *) fail "unknown argument $1; usage: deploy/setup.sh [--tests | --monitoring | --clang | --hosts | --duckdb | --packaging | --package-tests]" ;;
 esac
 install_arrow &
 arrow=$!

@@ -8,7 +8,7 @@
 #   tests/run.sh --release  also the end-to-end tests on the release build, which the packages ship
 #   tests/run.sh --packages also builds the Debian packages and tests them in a clean root; needs root
 #   tests/run.sh --all      full seed loops, slow tests, benchmarks, all sanitizers, the Clang build (thread-safety
-#                           analysis, libFuzzer) and clang-tidy on the whole product
+#                           analysis, libFuzzer) and clang-tidy on the whole product; needs root
 #
 # SKEP_FIXTURES names the folder of real table files (default ../shared/fixtures).
 set -euo pipefail
@@ -24,7 +24,7 @@ jobs="$(nproc)"
 
 deploy/setup.sh --tests
 [[ "$mode" != --interop ]] || deploy/setup.sh --monitoring
-[[ "$mode" != --all ]] || deploy/setup.sh --clang
+[[ "$mode" != --all ]] || { deploy/setup.sh --clang; deploy/setup.sh --hosts; }
 if [[ "$mode" == --interop ]]; then deploy/setup-python.sh --spark; else deploy/setup-python.sh; fi
 
 build() {  # build PRESET

@@ -43,6 +43,7 @@ absl::StatusOr<int> RunCommand(Run& run, const ReadSplits& options);
 absl::StatusOr<int> RunCommand(Run& run, const WatchEvents& options);
 absl::StatusOr<int> RunCommand(Run& run, const Read& options);
 absl::StatusOr<int> RunCommand(Run& run, const Backup& options);
+absl::StatusOr<int> RunCommand(Run& run, const HandOver& options);
 absl::StatusOr<int> RunCommand(Run& run, const CreateToken& options);
 absl::StatusOr<int> RunCommand(Run& run, const Doctor& options);
 absl::StatusOr<int> RunCommand(Run& run, const AcceptFiles& options);

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "storage/base/endpoint.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/fs/location.h"
@@ -33,8 +34,8 @@ absl::StatusOr<client::Session*> Run::session() {
   if (session_ != nullptr) return session_.get();
   client::SessionOptions options = session_options();
   options.stream = false;  // one call or two
-  // A person waits: a second and a half of attempts tells enough.
-  options.retry.max_attempts = 6;
+  // A person waits: a second and a half of attempts tells enough, unless a standby may take over.
+  if (SplitEndpoints(options.endpoint).size() == 1) options.retry.max_attempts = 6;
   SKEP_ASSIGN_OR_RETURN(session_, context_.connect(options));
   return session_.get();
 }

@@ -42,6 +42,9 @@ struct GlobalOptions {
 
 struct Status {};
 struct Backup {};
+struct HandOver {
+  std::string successor;  // empty: the first standby
+};
 struct Doctor {};
 struct AcceptFiles {
   std::string target;  // DB.TABLE[/PARTITION]
@@ -285,6 +288,7 @@ struct Orc {
 
 using Command = std::variant<Status,
                              Backup,
+                             HandOver,
                              Doctor,
                              AcceptFiles,
                              CreateToken,

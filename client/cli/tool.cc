@@ -18,6 +18,7 @@ namespace {
 // "cannot …": commands are verbs, but for a few.
 std::string Deed(const std::string& words) {
   if (words == "backup") return "back up the store";
+  if (words == "handover") return "hand over";
   if (words == "doctor") return "examine the server";
   if (words == "convert-config") return "convert the configuration";
   if (words == "token create") return "create a token";

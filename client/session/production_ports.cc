@@ -4,7 +4,7 @@
 #include "client/session/session_impl.h"
 #include "client/session/stream/grpc_session.h"
 #include "client/session/transport/grpc_transport.h"
-#include "proto/wire/channel.h"
+#include "storage/base/endpoint.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/base/thread_executor.h"
@@ -16,12 +16,12 @@ namespace {
 // The one composition of threads and channels. Goes down in this order: no new work, then the calls
 // under way, then what they used.
 struct ProductionPorts {
-  ProductionPorts(const std::string& endpoint, const Credentials& credentials)
+  explicit ProductionPorts(const std::shared_ptr<wire::Connection>& connection)
       : executor("skep-client", 1, clock),
         heartbeat_executor("skep-beat", 1, clock),
-        calls(std::make_unique<GrpcTransport>(endpoint, clock, credentials)),
-        heartbeats(std::make_unique<GrpcTransport>(endpoint, clock, credentials)),
-        connector(calls->channel()) {}
+        calls(std::make_unique<GrpcTransport>(connection, clock, 0)),
+        heartbeats(std::make_unique<GrpcTransport>(connection, clock, 1)),
+        connector(connection) {}
   ~ProductionPorts() {
     executor.Stop();
     heartbeat_executor.Stop();
@@ -59,11 +59,9 @@ absl::Status CheckEndpoint(const std::string& endpoint) {
 
 absl::StatusOr<SessionPorts> MakeProductionPorts(const std::string& endpoint,
                                                  const Credentials& credentials) {
-  absl::Status valid = CheckEndpoint(endpoint);
-  if (!valid.ok()) return valid;
-  SKEP_ASSIGN_OR_RETURN(const Credentials resolved,
-                        wire::ResolveCredentials(endpoint, credentials));
-  auto owned = std::make_shared<ProductionPorts>(endpoint, resolved);
+  for (const std::string& one : SplitEndpoints(endpoint)) SKEP_RETURN_IF_ERROR(CheckEndpoint(one));
+  SKEP_ASSIGN_OR_RETURN(const auto connection, OpenConnection(endpoint, credentials, 2));
+  auto owned = std::make_shared<ProductionPorts>(connection);
   return SessionPorts{*owned->calls,
                       *owned->heartbeats,
                       owned->executor,

@@ -14,6 +14,7 @@
 #include "proto/wire/base_wire.h"
 #include "proto/wire/enums_wire.h"
 #include "storage/base/backoff.h"
+#include "storage/base/endpoint.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/model/errors.h"
@@ -23,6 +24,7 @@ namespace {
 
 using std::chrono::milliseconds;
 
+constexpr milliseconds kLongestFailoverPause{100};
 constexpr milliseconds kFirstCompactionPause{100};
 constexpr milliseconds kLongestCompactionPause{1'000};
 
@@ -102,6 +104,9 @@ absl::StatusOr<std::unique_ptr<Session>> Session::Connect(const SessionOptions& 
                         MakeProductionPorts(options.endpoint, options.credentials));
   SessionOptions complete = options;
   if (complete.host.empty()) complete.host = ThisHost();
+  // A long pause would go on after another daemon has been found.
+  if (SplitEndpoints(options.endpoint).size() > 1)
+    complete.retry.longest_pause = std::max(options.retry.first_pause, kLongestFailoverPause);
   return std::make_unique<Session>(
       std::make_shared<SessionImpl>(std::move(complete), std::move(ports)));
 }

@@ -97,3 +97,37 @@ groups:
         annotations:
           summary: "A reload was rejected; the previous settings and tokens still apply"
           action: "skepd --check-config"
+      - alert: SkepNoActiveDaemon
+        expr: max(skep_failover_active) == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "All daemons are standbys"
+          action: "curl /readyz of each daemon, and check PostgreSQL"
+      - alert: SkepNoStandby
+        expr: skep_failover_peers == 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "No standby is running"
+          action: "skepctl status"
+      - alert: SkepStandbyBlocked
+        expr: skep_failover_blocked == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A standby could not take over"
+          action: "curl its /readyz"
+      - alert: SkepFrequentTakeovers
+        expr: delta(skep_failover_epoch[15m]) > 4
+        labels: {severity: warning}
+        annotations:
+          summary: "The active daemon keeps changing"
+          action: "Search the logs for failover.renewal_failed"
+      - alert: SkepDatabaseUnsafe
+        expr: skep_failover_database_unsafe == 1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "PostgreSQL can lose commits"
+          action: "skepctl doctor"

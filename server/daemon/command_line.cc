@@ -4,6 +4,7 @@
 
 #include "server/daemon/exit_codes.h"
 #include "server/daemon/setting_table.h"
+#include "storage/base/endpoint.h"
 
 namespace skep::daemon {
 
@@ -46,11 +47,17 @@ CommandLine ParseCommandLine(int argc, const char* const* argv) {
       "Credentials for --server: SKEP_TLS_CA, SKEP_TLS_CERT, SKEP_TLS_KEY and SKEP_TOKEN_FILE.");
   MetastoreOptions metastore;
   CLI::Option* metastore_uris = AddMetastoreFlags(*worker, metastore);
-  worker->add_option("--server", line.worker_server, "unix:/absolute/path or HOST:PORT")
+  worker
+      ->add_option("--server",
+                   line.worker_server,
+                   "unix:/absolute/path or HOST:PORT, or several with commas")
       ->excludes(metastore_uris)
-      ->check([](const std::string& endpoint) {
-        const std::string rule = CheckEndpoint(endpoint);
-        return rule.empty() ? rule : "'" + endpoint + "' is not valid: " + rule;
+      ->check([](const std::string& endpoints) -> std::string {
+        for (const std::string& endpoint : SplitEndpoints(endpoints)) {
+          const std::string rule = CheckEndpoint(endpoint);
+          if (!rule.empty()) return "'" + endpoint + "' is not valid: " + rule;
+        }
+        return {};
       });
   worker->add_option("--name",
                      line.worker_name,
@@ -62,7 +69,12 @@ CommandLine ParseCommandLine(int argc, const char* const* argv) {
       "restore",
       "Replace the store of a stopped skepd with a backup, reconciled with the warehouse");
   restoring->fallthrough();
-  restoring->add_option("backup", restore.backup, "A file that `skepctl backup` wrote")->required();
+  CLI::Option* backup =
+      restoring->add_option("backup", restore.backup, "A file that `skepctl backup` wrote");
+  bool current = false;
+  restoring
+      ->add_flag("--current", current, "Use what PostgreSQL holds now, after it has lost commits")
+      ->excludes(backup);
   restoring
       ->add_option("--aborted", restore.aborted, "Writes that did not commit; also DB.TABLE or all")
       ->type_name("DB.TABLE=5,7-9")
@@ -72,11 +84,18 @@ CommandLine ParseCommandLine(int argc, const char* const* argv) {
       ->type_name("DB.TABLE=5,7-9")
       ->allow_extra_args(false);
   restoring->add_flag("--dry-run", restore.dry_run, "Print the report and change nothing");
+  app.add_subcommand("move-store",
+                     "Move the store between store.path and store.url while no skepd runs")
+      ->fallthrough()
+      ->add_option("--to", line.move_store, "Where the store goes")
+      ->required()
+      ->check(CLI::IsMember({"postgresql", "sqlite"}));
   try {  // CLI11 throws: it stops here
     app.parse(argc, argv);
     if (*worker && !*metastore_uris && line.worker_server.empty()) {
       throw CLI::RequiredError("--server or --metastore");
     }
+    if (*restoring && restore.backup.empty() && !current) throw CLI::RequiredError("backup");
   } catch (const CLI::CallForHelp&) {
     line.message = app.help();
     return line;

@@ -21,6 +21,7 @@ struct CommandLine {
   std::string worker_name;                                   // empty: host name and process id
   std::optional<MetastoreOptions> metastore;                 // set by `skepd worker --metastore`
   std::optional<RestoreOptions> restore;                     // set by `skepd restore`
+  std::string move_store;                                    // "postgresql", "sqlite", empty: no
   std::map<std::string, std::vector<std::string>> settings;  // by key: the flags that were given
 
   // Not empty: print and end with `exit_code`.

@@ -86,7 +86,8 @@ void AddFile(const std::string& path, Layers* layers, Config* config) {
   }
 }
 
-std::string ShowRaw(const RawValue& value) {
+std::string ShowRaw(const std::string& key, const RawValue& value) {
+  if (key == "store.url") return Printable(WithoutPassword(JoinText(value.items, ",")));
   std::vector<std::string> shown;
   for (const std::string& item : value.items) shown.push_back(fs::PrintableLocation(item));
   return JoinText(shown, ",");
@@ -104,7 +105,7 @@ void Apply(const Layers& layers, Config* config) {
     config->problems.push_back(fmt::format("{}: {} = {}: must be {}",
                                            given->second.place,
                                            setting.key,
-                                           ShowRaw(given->second.value),
+                                           ShowRaw(setting.key, given->second.value),
                                            broken));
     others_are_wrong |= !given->second.flag;
   }

@@ -10,13 +10,13 @@
 
 #include "server/daemon/security.h"
 #include "server/daemon/setting_table.h"
-#include "server/daemon/store_options.h"
+#include "server/daemon/setting_values.h"
+#include "server/daemon/signals.h"
 #include "server/daemon/unix_socket.h"
 #include "server/daemon/version.h"
 #include "server/daemon/worker_process.h"
 #include "server/duties/table_move.h"
 #include "server/duties/table_survey.h"
-#include "storage/base/endpoint.h"
 #include "storage/base/log.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
@@ -70,11 +70,20 @@ absl::Duration Until(std::chrono::system_clock::time_point deadline) {
 
 }  // namespace
 
-Daemon::Daemon(const Settings& settings, DaemonHooks hooks)
-    : settings_(settings), hooks_(std::move(hooks)), backend_(BackendOf(settings, clock_.Now())) {
+Daemon::Daemon(const Settings& settings,
+               const Process& process,
+               std::unique_ptr<meta::MetaStore> store)
+    : settings_(settings),
+      hooks_(process.hooks),
+      backend_(process.backend),
+      http_(process.http),
+      store_(std::move(store)),
+      fs_(term_ != nullptr ? leased_fs_.emplace(confined_fs_, term_->lease())
+                           : static_cast<fs::FileSystem&>(confined_fs_)) {
   facts_.version = kVersion;
-  facts_.start_time = clock_.Now();
-  facts_.store_path = settings.store.path;
+  facts_.start_time = process.start_time;
+  facts_.store_path = term_ != nullptr ? WithoutPassword(settings.store.url) : settings.store.path;
+  facts_.store_id = store_->id();
   facts_.warehouse_roots = settings.warehouse.roots;
   facts_.txn_timeout = settings.txn.timeout;
 }
@@ -84,7 +93,6 @@ Daemon::~Daemon() { Stop(std::chrono::system_clock::now()); }
 Daemon::StartResult Daemon::Start() {
   StartResult result;
   for (const auto step : {&Daemon::OpenGuard,
-                          &Daemon::OpenStore,
                           &Daemon::OpenLoop,
                           &Daemon::Serve,
                           &Daemon::StartMonitor,
@@ -93,6 +101,7 @@ Daemon::StartResult Daemon::Start() {
     if (result.code != kExitOk) return result;
   }
   StartDuties();
+  if (term_ != nullptr) KeepPublishingSuspendedTables(ExecutorFor("failover"));
   server_->port().Post([this] { health_->SetServing(true); });
   notifier_.Ready("serving on " + JoinText(server_->endpoints(), ", "));
   return result;
@@ -121,19 +130,6 @@ std::vector<loop::Service> Daemon::Wrapped(std::vector<loop::Service> services) 
   return services;
 }
 
-ExitCode Daemon::OpenStore(absl::Status* status) {
-  notifier_.Status("opening the store");
-  *status = backend_->CheckNoRestorePending();
-  if (!status->ok()) return kExitConfig;
-  absl::StatusOr<std::unique_ptr<meta::MetaStore>> store = backend_->Open();
-  if (!store.ok()) {
-    *status = store.status();
-    return ExitCodeOfStore(*status);
-  }
-  store_ = *std::move(store);
-  return kExitOk;
-}
-
 ExitCode Daemon::OpenLoop(absl::Status* status) {
   notifier_.Status("loading the state");
   meta::MetaStore* store = store_.get();
@@ -150,17 +146,43 @@ ExitCode Daemon::OpenLoop(absl::Status* status) {
     return kExitIo;
   }
   server_ = *std::move(server);
-  server_->OnFatal(on_fatal_);
+  server_->OnFatal([this] {
+    failed_ = true;
+    Signals::RaiseFatal();
+  });
   server_->core().OnEvents([this](const auto& events) { activity_.Record(events); });
   notifier_.Status("checking tables against the store");
   // The loop's thread has not started yet, so this command runs here and may do I/O.
-  server_->core().RunOwned(loop::MakeCommand(
-      [this](state::State& state, state::Now, state::Unit& unit) {
-        duties::FinishMovesAtStart(fs_, state, unit);
-        duties::CheckTablesAtStart(fs_, state, clock_, std::chrono::seconds(5));
-      },
-      [](const absl::Status&) {}));
+  server_->core().RunOwned(loop::MakeCommand(std::bind_front(&Daemon::RecoverAtStart, this),
+                                             [](const absl::Status&) {}));
   return kExitOk;
+}
+
+void Daemon::RecoverAtStart(state::State& state, state::Now now, state::Unit& unit) {
+  const meta::Term::Predecessor before =
+      term_ != nullptr ? term_->predecessor() : meta::Term::Predecessor();
+  duties::FinishMovesAtStart(fs_, state, unit);
+  const std::chrono::milliseconds budget(before.watched ? 300 : 5'000);
+  duties::CheckTablesAtStart(fs_, state, clock_, budget, before.suspended);
+  if (before.name.empty()) return;
+  const auto was_its_own = [prefix = before.name + "-"](const std::string& worker) {
+    return worker.starts_with(prefix) && ParseInt64(worker.substr(prefix.size())).has_value();
+  };
+  duties::ReleaseClaims(state, was_its_own, now, unit).IgnoreError();  // or else they expire
+}
+
+void Daemon::KeepPublishingSuspendedTables(Executor& executor) {
+  server_->port().Run(
+      [this](state::State& state, state::Now, state::Unit&) {
+        std::vector<TableId> suspended;
+        for (const state::SweepTarget& table : state.SweepTargets()) {
+          if (table.suspended_at) suspended.push_back(table.id);
+        }
+        term_->SetSuspendedTables(suspended);
+      },
+      [](const absl::Status&) {});
+  executor.PostAt(clock_.MonoNow() + std::chrono::seconds(5),
+                  [this, &executor] { KeepPublishingSuspendedTables(executor); });
 }
 
 ExitCode Daemon::Serve(absl::Status* status) {
@@ -179,10 +201,15 @@ ExitCode Daemon::Serve(absl::Status* status) {
       *pool_,
       clock_,
       fs_);
-  restore_report_ = backend_->UnreviewedRestore();
+  restore_report_ = backend_.UnreviewedRestore();
   DescribeSettings()();
+  const auto hand_over = [this](const std::string& successor) {
+    const absl::MutexLock lock(&successor_mutex_);
+    successor_ = successor;
+    Signals::RaiseHandOver();
+  };
   dependencies_ = std::make_unique<rpc::Dependencies>(
-      rpc::Dependencies{server_->port(), *pool_, fs_, *desk_, facts_, backend_.get()});
+      rpc::Dependencies{server_->port(), *pool_, fs_, *desk_, facts_, &backend_, hand_over});
   std::vector<loop::Service> services = rpc::MakeServices(*dependencies_);
   queue_ = std::make_unique<duties::LocalQueue>(*port_);
   services.push_back(rpc::MakeWorkerService(*queue_, server_->port()));
@@ -251,23 +278,13 @@ ExitCode Daemon::StartMonitor(absl::Status* status) {
                                 .failed_write_batches = server_->core().counts().failed_units,
                                 .activity = activity_,
                                 .calls = call_meter_.counts(),
-                                .certificate_expiry = facts_.certificate_expiry};
+                                .certificate_expiry = facts_.certificate_expiry,
+                                .failover = backend_.Failover()};
   };
   monitor_ = std::make_unique<monitor::AdminServer>(
-      monitor::AdminServer::Options{listen, settings_.monitor.interval, facts},
-      *port_,
-      fs_,
-      clock_);
-  const absl::StatusOr<std::string> address = monitor_->Start();
-  *status = address.status();
-  if (!address.ok()) return kExitUnavailable;
-  Log(LogLevel::kInfo, "monitor.ready", {{"url", "http://" + *address}});
-  if (!IsLocalEndpoint(listen)) {
-    Log(LogLevel::kWarn,
-        "monitor.listen_insecure",
-        {{"endpoint", listen}, {"note", "anyone who can connect sees table and user names"}});
-  }
-  return kExitOk;
+      monitor::AdminServer::Options{settings_.monitor.interval, facts}, http_, *port_, fs_, clock_);
+  *status = http_.Start(listen);
+  return status->ok() ? kExitOk : kExitUnavailable;
 }
 
 ExitCode Daemon::StartThrift(absl::Status* status) {
@@ -319,6 +336,7 @@ void Daemon::StartDuties() {
                      .aborted_retention = settings_.cleaner.aborted_retention};
   options.warehouse_roots = settings_.warehouse.roots;
   options.worker = WorkerOptionsOf(settings_, hooks_);
+  if (const auto failover = backend_.Failover()) options.worker.name = failover->name;
   options.workers = static_cast<int>(settings_.compactor.workers);
   if (options.cleaner && hooks_.before_removal) {
     options.cleaner->before_removal = [this](const auto&) { hooks_.before_removal(); };
@@ -345,14 +363,14 @@ std::function<void()> Daemon::DescribeSettings() {
   const bool cleaner = settings_.cleaner.enabled && restore_report_.empty();
   desk_->Configure(Rules(), {cleaner, settings_.compactor.workers > 0});
   const std::string directory = settings_.backup.directory.empty()
-                                    ? backend_->DefaultBackupDirectory()
+                                    ? backend_.DefaultBackupDirectory()
                                     : settings_.backup.directory;
   return [this,
           settings = settings_,
           report,
           cleaner,
           directory,
-          last = backend_->LastBackupTime(directory)] {
+          last = backend_.LastBackupTime(directory)] {
     facts_.initiator = settings.initiator.enabled && report.empty();
     facts_.workers = settings.compactor.workers;
     facts_.cleaner = cleaner;
@@ -385,7 +403,7 @@ absl::Status Daemon::Reconfigure(const Settings& settings) {
     guard_->SetPolicy(std::move(policy));
     guard_->SetAuditLog(std::move(audit));
   });
-  const std::string report = backend_->UnreviewedRestore();
+  const std::string report = backend_.UnreviewedRestore();
   const bool restart = report != restore_report_ || settings.initiator != settings_.initiator ||
                        settings.compactor != settings_.compactor ||
                        settings.cleaner != settings_.cleaner;
@@ -410,16 +428,25 @@ void Daemon::Stop(std::chrono::system_clock::time_point deadline) {
   if (!serving_ || stopped_) return;
   stopped_ = true;
   const MonoTime begin = clock_.MonoNow();
-  notifier_.Stopping();
+  // Clients wait for a successor from the drain on, so they need not wait for these too.
+  if (term_ != nullptr) StopDuties(deadline);
   server_->port().Post([this] {
     facts_.draining = true;
     health_->SetServing(false);
   });
   server_->Drain();
   thrift_.reset();
-  StopDuties(deadline);
+  if (term_ == nullptr) StopDuties(deadline);
   for (const auto& [name, executor] : executors_) executor->Stop();
   pool_->Stop();
+  if (term_ != nullptr) {
+    term_->Resign([this] {
+      const absl::MutexLock lock(&successor_mutex_);
+      return successor_;
+    }());
+    deadline =
+        std::min(deadline, std::chrono::system_clock::now() + std::chrono::milliseconds(200));
+  }
   monitor_.reset();
   server_->Stop(deadline);
   RemoveUnixSockets(settings_.server.listen);

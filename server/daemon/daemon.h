@@ -1,19 +1,23 @@
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include <absl/status/status.h>
+#include <absl/synchronization/mutex.h>
 
 #include "proto/wire/tls.h"
 #include "server/access/guard.h"
 #include "server/daemon/adapters.h"
 #include "server/daemon/exit_codes.h"
 #include "server/daemon/hooks.h"
+#include "server/daemon/leased_file_system.h"
 #include "server/daemon/notify.h"
 #include "server/daemon/settings.h"
 #include "server/duties/directory_desk.h"
@@ -35,13 +39,21 @@
 
 namespace skep::daemon {
 
-// The parts of skepd, put together. Start → Stop, once each; the main thread calls them.
+// The parts that serve an open store, put together. Start → Stop, once each; the main thread calls
+// them. With a shared store there is one of these for each time that this process is active.
 class Daemon {
  public:
-  Daemon(const Settings& settings, DaemonHooks hooks);
+  // What outlives it.
+  struct Process {
+    const DaemonHooks& hooks;
+    const meta::StoreBackend& backend;
+    monitor::HttpServer& http;
+    Timestamp start_time;
+  };
+  Daemon(const Settings& settings, const Process& process, std::unique_ptr<meta::MetaStore> store);
   ~Daemon();
 
-  // Store, sockets, loop, duties, in this order; ready to serve when it returns.
+  // State, sockets, loop, duties, in this order; ready to serve when it returns.
   struct StartResult {
     ExitCode code = kExitOk;
     absl::Status status;  // why not; the message names the way out
@@ -49,8 +61,9 @@ class Daemon {
   StartResult Start();
   const std::vector<std::string>& endpoints() const { return server_->endpoints(); }
 
-  // Called on the loop's thread when the process must end with status 74. Before Start.
-  void OnFatal(std::function<void()> on_fatal) { on_fatal_ = std::move(on_fatal); }
+  // Whether it has raised Signal::kFatal, and whether that is because its lease has ended.
+  bool HasFailed() const { return failed_; }
+  bool IsDeposed() const { return term_ != nullptr && !term_->lease().Check().ok(); }
 
   // Refuses new work, gives compactions back, lets running calls end until `deadline`, closes the
   // store.
@@ -64,7 +77,6 @@ class Daemon {
   absl::Status Reconfigure(const Settings& settings);
   void RecordReload(const std::string& changed, const absl::Status& outcome);
   void ReopenAuditLog();
-  const Settings& settings() const { return settings_; }
 
   // Writes one empty unit through the loop; once it is durable, tells systemd that we live.
   void ProveLife();
@@ -72,8 +84,9 @@ class Daemon {
 
  private:
   ExitCode OpenGuard(absl::Status* status);
-  ExitCode OpenStore(absl::Status* status);
   ExitCode OpenLoop(absl::Status* status);
+  void RecoverAtStart(state::State& state, state::Now now, state::Unit& unit);
+  void KeepPublishingSuspendedTables(Executor& executor);
   ExitCode Serve(absl::Status* status);
   // Keeps the expiry in `facts_` current; the file can be replaced without a reload.
   void WatchCertificate(const wire::TlsFiles& files, bool was_valid, Executor& executor);
@@ -91,21 +104,28 @@ class Daemon {
 
   Settings settings_;
   std::string restore_report_;  // set while it is unreviewed
-  const DaemonHooks hooks_;
-  std::function<void()> on_fatal_;
+  const DaemonHooks& hooks_;
+  const meta::StoreBackend& backend_;
+  monitor::HttpServer& http_;
+  std::unique_ptr<meta::MetaStore> store_;
+  meta::Term* const term_ = store_->term();
+  absl::Mutex successor_mutex_;
+  std::string successor_ ABSL_GUARDED_BY(successor_mutex_);
   SystemClock clock_;
-  const std::unique_ptr<meta::StoreBackend> backend_;
   fs::UriFileSystem unconfined_fs_;
-  fs::ConfinedFileSystem fs_{unconfined_fs_, [roots = settings_.warehouse.roots] { return roots; }};
+  fs::ConfinedFileSystem confined_fs_{unconfined_fs_,
+                                      [roots = settings_.warehouse.roots] { return roots; }};
+  std::optional<LeasedFileSystem> leased_fs_;
+  fs::FileSystem& fs_;
   Notifier notifier_;
   rpc::ServerFacts facts_;
-  monitor::Activity activity_;  // used on the loop's thread
+  monitor::Activity activity_;             // used on the loop's thread
   monitor::CallMeter call_meter_{clock_};  // likewise
+  std::atomic<bool> failed_ = false;
   bool serving_ = false;
   bool stopped_ = false;
   // In the order in which each stands on those before it.
   std::unique_ptr<access::Guard> guard_;
-  std::unique_ptr<meta::MetaStore> store_;
   std::unique_ptr<meta::MetaStore> wrapped_store_;
   std::unique_ptr<loop::LoopServer> server_;
   std::unique_ptr<LoopCommandPort> port_;

@@ -88,7 +88,8 @@ absl::StatusOr<std::string> Restore(const Settings& settings, const RestoreOptio
   SKEP_ASSIGN_OR_RETURN(const auto restore,
                         BackendOf(settings, reconcile.now)->StageRestore(options.backup));
   const auto result = ReconcileBackup(*restore, std::move(reconcile));
-  SKEP_RETURN_IF_ERROR(Annotate(result.status(), Printable(options.backup)));
+  SKEP_RETURN_IF_ERROR(
+      Annotate(result.status(), options.backup.empty() ? "the store" : Printable(options.backup)));
   std::string report;
   for (const std::string& line : result->report) report += line + "\n";
   if (options.dry_run) return report;

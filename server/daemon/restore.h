@@ -8,7 +8,7 @@
 namespace skep::daemon {
 
 struct RestoreOptions {
-  std::string backup;
+  std::string backup;                  // empty: what the store holds now
   std::vector<std::string> aborted;    // each "DB.TABLE=5,7-9"
   std::vector<std::string> committed;  // likewise
   bool dry_run = false;

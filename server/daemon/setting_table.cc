@@ -10,6 +10,7 @@
 #include "storage/base/text.h"
 #include "storage/fs/file_system.h"
 #include "storage/fs/location.h"
+#include "storage/meta/postgres/connection.h"
 
 namespace skep::daemon {
 namespace {
@@ -94,6 +95,12 @@ void AddServerKeys(std::vector<Setting>* table) {
       "Endpoints of the gRPC services. Set up [tls] and [auth] before adding one for other hosts.",
       [](Settings & s) -> auto& { return s.server.listen; },
       ReadEndpoint));
+  table->push_back(TextKey(
+      "server.name",
+      "",
+      "This daemon's name among those that share store.url; empty: the host's name and the port.",
+      [](Settings & s) -> auto& { return s.server.name; },
+      CheckPool));
   table->push_back(DurationKey(
       "server.drain_timeout",
       "20s",
@@ -122,6 +129,32 @@ void AddServerKeys(std::vector<Setting>* table) {
       [](Settings & s) -> auto& { return s.server.max_in_flight_per_client; },
       1,
       1'000'000));
+}
+
+Setting StoreUrlKey() {
+  Setting setting{"store.url",
+                  Quote(""),
+                  "postgresql://USER@HOST/DATABASE keeps the store there, shared with standby "
+                  "daemons; empty: in store.path."};
+  setting.set = [](const RawValue& value, Settings* settings) -> std::string {
+    if (value.type != RawValue::Type::kText && !value.items.empty()) return "a quoted string";
+    // A flag or variable was split at the commas between the hosts.
+    settings->store.url = JoinText(value.items, ",");
+    return settings->store.url.empty() ? "" : meta::postgres::CheckUrl(settings->store.url);
+  };
+  setting.show = [](const Settings& s) { return Quote(WithoutPassword(s.store.url)); };
+  return setting;
+}
+
+void AddStoreKeys(std::vector<Setting>* table) {
+  table->push_back(StoreUrlKey());
+  table->push_back(DurationKey(
+      "store.lease",
+      "5s",
+      "With store.url: how long the active daemon may be silent before a standby takes over.",
+      [](Settings & s) -> auto& { return s.store.lease; },
+      kSecond,
+      milliseconds(60'000)));
   table->push_back(TextKey(
       "store.path",
       "/var/lib/skep/skep.db",
@@ -587,6 +620,7 @@ const std::vector<Setting>& SettingTable() {
   static const std::vector<Setting>* const table = [] {
     auto* made = new std::vector<Setting>();  // lives as long as the process
     AddServerKeys(made);
+    AddStoreKeys(made);
     AddThriftKeys(made);
     AddSecurityKeys(made);
     AddTxnKeys(made);

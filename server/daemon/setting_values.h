@@ -37,4 +37,7 @@ std::string NearestName(std::string_view text, const Names& names) {
   return nearest;
 }
 
+// A connection URL with asterisks in place of its passwords.
+std::string WithoutPassword(std::string url);
+
 }  // namespace skep::daemon

@@ -12,6 +12,7 @@ namespace skep::daemon {
 struct Settings {
   struct Server {
     std::vector<std::string> listen;
+    std::string name;  // empty: from the host and the port
     std::chrono::milliseconds drain_timeout{0};
     int64_t max_message = 0;
     int64_t max_in_flight = 0;
@@ -19,6 +20,8 @@ struct Settings {
   } server;
   struct Store {
     std::string path;
+    std::string url;  // empty: the store is local
+    std::chrono::milliseconds lease{0};
     std::string form;         // "log", "tables"
     std::string synchronous;  // "full", "extra"
     bool auto_migrate = false;

@@ -9,11 +9,13 @@ namespace skep::daemon {
 namespace {
 
 int FatalSignal() { return SIGRTMIN; }
+int HandOverSignal() { return SIGRTMIN + 1; }
 
 sigset_t Handled() {
   sigset_t set;
   sigemptyset(&set);
-  for (const int signal : {SIGTERM, SIGINT, SIGHUP, SIGUSR1, SIGUSR2, FatalSignal()})
+  for (const int signal :
+       {SIGTERM, SIGINT, SIGHUP, SIGUSR1, SIGUSR2, FatalSignal(), HandOverSignal()})
     sigaddset(&set, signal);
   return set;
 }
@@ -36,9 +38,12 @@ Signal Signals::Wait(std::chrono::nanoseconds timeout) {
   if (signal == SIGUSR1) return Signal::kReopenLog;
   if (signal == SIGUSR2) return Signal::kDumpState;
   if (signal == FatalSignal()) return Signal::kFatal;
+  if (signal == HandOverSignal()) return Signal::kHandOver;
   return Signal::kNone;
 }
 
 void Signals::RaiseFatal() { ::kill(::getpid(), FatalSignal()); }
+
+void Signals::RaiseHandOver() { ::kill(::getpid(), HandOverSignal()); }
 
 }  // namespace skep::daemon

@@ -4,7 +4,7 @@
 
 namespace skep::daemon {
 
-enum class Signal { kNone, kStop, kReload, kReopenLog, kDumpState, kFatal };
+enum class Signal { kNone, kStop, kReload, kReopenLog, kDumpState, kFatal, kHandOver };
 
 // The process's signals, taken by the main thread alone: every other one has them blocked.
 class Signals {
@@ -16,6 +16,7 @@ class Signals {
   static Signal Wait(std::chrono::nanoseconds timeout);
   // Makes Wait say kFatal. Thread-safe.
   static void RaiseFatal();
+  static void RaiseHandOver();
 };
 
 }  // namespace skep::daemon

@@ -6,12 +6,19 @@
 
 #include "server/daemon/exit_codes.h"
 #include "server/daemon/version.h"
+#include "server/daemon/worker_process.h"
 #include "storage/base/text.h"
 #include "storage/meta/local_backend.h"
+#include "storage/meta/postgres/backend.h"
+#include "storage/meta/postgres/move.h"
+#include "storage/meta/sqlite/backup.h"
+#include "storage/model/errors.h"
 
 namespace skep::daemon {
 
-std::unique_ptr<meta::StoreBackend> BackendOf(const Settings& settings, Timestamp now) {
+namespace {
+
+meta::LogStoreOptions LocalOptions(const Settings& settings, Timestamp now) {
   meta::LogStoreOptions options;
   options.tables.path = settings.store.path;
   options.tables.synchronous = settings.store.synchronous == "extra"
@@ -21,8 +28,55 @@ std::unique_ptr<meta::StoreBackend> BackendOf(const Settings& settings, Timestam
   options.tables.now = now;
   options.reserve_bytes = settings.store.reserve;
   options.tables.program = std::string("skepd ") + kVersion;
+  return options;
+}
+
+std::string DaemonName(const Settings::Server& server) {
+  if (!server.name.empty()) return server.name;
+  for (const std::string& endpoint : server.listen) {
+    if (!endpoint.starts_with("unix:")) return HostName() + endpoint.substr(endpoint.rfind(':'));
+  }
+  return HostName() + server.listen.front().substr(server.listen.front().find(':'));
+}
+
+meta::postgres::Options PostgresOptions(const Settings& settings, Timestamp now) {
+  const std::string& backups = settings.backup.directory;
+  return {.url = settings.store.url,
+          .lease = settings.store.lease,
+          .name = DaemonName(settings.server),
+          .endpoints = JoinText(settings.server.listen, ","),
+          .version = kVersion,
+          .local = LocalOptions(settings, now),
+          .backup_directory =
+              backups.empty() ? meta::DefaultBackupDirectoryOf(settings.store.path) : backups};
+}
+
+}  // namespace
+
+std::unique_ptr<meta::StoreBackend> BackendOf(const Settings& settings, Timestamp now) {
+  if (!settings.store.url.empty())
+    return meta::postgres::MakeBackend(PostgresOptions(settings, now));
   const bool tables = settings.store.form == "tables";
-  return meta::MakeLocalBackend(tables ? meta::StoreForm::kTables : meta::StoreForm::kLog, options);
+  return meta::MakeLocalBackend(tables ? meta::StoreForm::kTables : meta::StoreForm::kLog,
+                                LocalOptions(settings, now));
+}
+
+int MoveStore(const Settings& settings, const std::string& destination) {
+  const meta::postgres::Options options = PostgresOptions(settings, SystemClock().Now());
+  if (options.url.empty()) {
+    fmt::print(stderr, "skepd: cannot move the store: set store.url, whichever way it goes\n");
+    return kExitUsage;
+  }
+  const absl::StatusOr<std::string> report = destination == "sqlite"
+                                                 ? meta::postgres::MoveToSqlite(options, HostName())
+                                                 : meta::postgres::MoveToPostgres(options);
+  if (report.ok()) {
+    fmt::print("{}", *report);
+    return kExitOk;
+  }
+  fmt::print(stderr, "skepd: cannot move the store: {}\n", MessageOf(report.status()));
+  const bool usage = ReasonOf(report.status()) == ErrorReason::kInvalidRequest;
+  return usage ? kExitUsage : ExitCodeOfStore(report.status());
 }
 
 int CheckStoreFiles(const Settings& settings, meta::CheckDepth depth) {

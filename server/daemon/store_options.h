@@ -1,6 +1,7 @@
 #pragma once
 
 #include <memory>
+#include <string>
 
 #include "server/daemon/settings.h"
 #include "storage/base/clock.h"
@@ -10,6 +11,9 @@ namespace skep::daemon {
 
 // The store from the configuration. `now`: the time of the start.
 std::unique_ptr<meta::StoreBackend> BackendOf(const Settings& settings, Timestamp now);
+
+// skepd move-store. Prints a report and returns the exit code.
+int MoveStore(const Settings& settings, const std::string& destination);
 
 // skepd --check-store: looks for what is wrong with a store at rest and tells it on standard
 // output, one line each. kExitOk: sound; kExitIo: damaged; else as a start that fails, told on

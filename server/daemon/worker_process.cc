@@ -9,7 +9,6 @@
 #include <absl/synchronization/blocking_counter.h>
 #include <fmt/format.h>
 
-#include "proto/wire/channel.h"
 #include "server/daemon/notify.h"
 #include "server/daemon/signals.h"
 #include "server/rpc/remote_queue.h"
@@ -20,15 +19,12 @@
 #include "storage/remote/uri_file_system.h"
 
 namespace skep::daemon {
-namespace {
 
 std::string HostName() {
   char name[256] = {};
   if (::gethostname(name, sizeof(name) - 1) != 0 || name[0] == '\0') return "localhost";
   return name;
 }
-
-}  // namespace
 
 void WaitForStopSignal() {
   while (true) {
@@ -65,10 +61,9 @@ absl::Status RunWorkerProcess(const Settings& settings,
                               const std::string& name,
                               const DaemonHooks& hooks) {
   SystemClock clock;
-  SKEP_ASSIGN_OR_RETURN(const Credentials credentials, wire::ResolveCredentials(endpoint, {}));
-  rpc::RemoteQueue queue(endpoint, credentials);
+  SKEP_ASSIGN_OR_RETURN(const auto queue, rpc::RemoteQueue::Connect(endpoint));
   fs::UriFileSystem remote;
-  fs::ConfinedFileSystem fs(remote, [&queue] { return queue.WarehouseRoots(); });
+  fs::ConfinedFileSystem fs(remote, [&queue] { return queue->WarehouseRoots(); });
   duties::Worker::Options options = WorkerOptionsOf(settings, hooks);
   options.rest = std::chrono::milliseconds(500);
   options.publish_attempts = 600;  // finished work is worth waiting for a server restart
@@ -84,7 +79,7 @@ absl::Status RunWorkerProcess(const Settings& settings,
   for (int i = 1; i <= count; ++i) {
     options.name = fmt::format("{}-{}", prefix, i);
     Executor& executor = executors.emplace_back(fmt::format("skep-worker-{}", i), 1, clock);
-    workers.emplace_back(options, queue, executor, clock, fs).Start();
+    workers.emplace_back(options, *queue, executor, clock, fs).Start();
   }
   Notifier notifier;
   notifier.Ready("compacting for " + endpoint);

@@ -9,6 +9,8 @@
 
 namespace skep::daemon {
 
+std::string HostName();
+
 // Options shared by the server's own workers and by `skepd worker`. The name is the host's.
 duties::Worker::Options WorkerOptionsOf(const Settings& settings, const DaemonHooks& hooks);
 

@@ -14,17 +14,8 @@ state::WorkerQueue::ClaimResult ReleaseAndClaim(state::State& state,
                                                 const state::ClaimCompaction& command,
                                                 state::Now now,
                                                 state::Unit& unit) {
-  const state::ListCompactions working{.states = {CompactionState::kWorking},
-                                       .limit = std::numeric_limits<int64_t>::max()};
-  for (const CompactionRow& row : state.Compactions(working)) {
-    if (row.worker != command.worker) continue;
-    SKEP_RETURN_IF_ERROR(state.Finish({.id = row.id,
-                                       .claim = row.claim,
-                                       .state = CompactionState::kInitiated,
-                                       .message = "worker exited without reporting a result"},
-                                      now,
-                                      unit));
-  }
+  const auto is_asking = [&](const std::string& worker) { return worker == command.worker; };
+  SKEP_RETURN_IF_ERROR(ReleaseClaims(state, is_asking, now, unit));
   return state.Claim(command, now, unit);
 }
 
@@ -36,6 +27,24 @@ auto BindCommand(Method method, const Command& command) {
 }
 
 }  // namespace
+
+absl::Status ReleaseClaims(state::State& state,
+                           absl::FunctionRef<bool(const std::string&)> is_gone,
+                           state::Now now,
+                           state::Unit& unit) {
+  const state::ListCompactions working{.states = {CompactionState::kWorking},
+                                       .limit = std::numeric_limits<int64_t>::max()};
+  for (const CompactionRow& row : state.Compactions(working)) {
+    if (!is_gone(row.worker)) continue;
+    SKEP_RETURN_IF_ERROR(state.Finish({.id = row.id,
+                                       .claim = row.claim,
+                                       .state = CompactionState::kInitiated,
+                                       .message = "worker exited without reporting a result"},
+                                      now,
+                                      unit));
+  }
+  return absl::OkStatus();
+}
 
 void LocalQueue::Claim(const state::ClaimCompaction& command, Claimed done) {
   // The snapshot belongs to the write batch that claimed, so it is read once that is durable.

@@ -1,9 +1,19 @@
 #pragma once
 
+#include <string>
+
+#include <absl/functional/function_ref.h>
+
 #include "server/duties/command_port.h"
 #include "server/state/compaction/worker_queue.h"
 
 namespace skep::duties {
+
+// Queues the compactions of the workers with these names again, without waiting for their leases.
+absl::Status ReleaseClaims(state::State& state,
+                           absl::FunctionRef<bool(const std::string&)> is_gone,
+                           state::Now now,
+                           state::Unit& unit);
 
 // The compaction queue of this process. `port` must outlive the queue and its pending calls.
 class LocalQueue final : public state::WorkerQueue {

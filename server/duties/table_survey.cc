@@ -154,12 +154,14 @@ absl::Status JudgeSurvey(fs::FileSystem& fs,
 void CheckTablesAtStart(fs::FileSystem& fs,
                         state::State& state,
                         const Clock& clock,
-                        std::chrono::milliseconds budget) {
+                        std::chrono::milliseconds budget,
+                        const std::optional<std::vector<TableId>>& only) {
   const MonoTime deadline = clock.MonoNow() + budget;
   std::vector<state::SweepTarget> targets = state.SweepTargets();
   if (targets.empty()) return;
   const TxnSnapshot txns = state.View(targets.front().id).value().txns;
   for (state::SweepTarget& target : targets) {
+    if (only && std::ranges::count(*only, target.id) == 0) continue;
     const auto survey = SurveyTable(fs, target, [&] { return clock.MonoNow() >= deadline; });
     const TableRow table = state.GetTable(target.name).value().row;
     target.suspended_at = TxnId(txns.ids.high);

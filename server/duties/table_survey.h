@@ -6,7 +6,9 @@
 #include <chrono>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
+#include <vector>
 
 #include <absl/status/statusor.h>
 
@@ -41,11 +43,12 @@ absl::Status JudgeSurvey(fs::FileSystem& fs,
                          const TableRow& table,
                          const TxnSnapshot& txns);
 
-// Checks every table before the server starts to listen. Tables that it does not reach within
-// `budget` stay suspended until the sweeper has checked them.
+// Checks every table, or `only` some, before the server starts to listen. Tables that it does not
+// reach within `budget` stay suspended until the sweeper has checked them.
 void CheckTablesAtStart(fs::FileSystem& fs,
                         state::State& state,
                         const Clock& clock,
-                        std::chrono::milliseconds budget);
+                        std::chrono::milliseconds budget,
+                        const std::optional<std::vector<TableId>>& only = std::nullopt);
 
 }  // namespace skep::duties

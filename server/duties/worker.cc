@@ -219,7 +219,8 @@ void Worker::Published(const absl::Status& status, int attempt) {
   }
   // Not known to have happened, and not known not to: asking again is safe, removing anything is
   // not.
-  const bool transient = WasNotTaken(status) || absl::IsDeadlineExceeded(status);
+  const bool transient = WasNotTaken(status) || absl::IsDeadlineExceeded(status) ||
+                         ReasonOf(status) == ErrorReason::kOutcomeUnknown;
   if (!transient || attempt >= options_.publish_attempts || pacer_.stopping()) {
     return Finish(status, PassResult::Next::kRest);
   }

@@ -7,6 +7,7 @@
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/meta/check_store.h"
+#include "storage/meta/failover.h"
 #include "storage/model/errors.h"
 
 namespace skep::loop {
@@ -100,10 +101,19 @@ void BatchCore::Tick() {
   const MonoTime now = clock_.MonoNow();
   const std::chrono::nanoseconds pause = now - last_tick_;
   last_tick_ = now;
+  CheckLease();
   if (pause <= options_.stall) return;
   Log(LogLevel::kWarn, "loop.stall", {{"took_ms", Milliseconds(pause)}});
   state_->ExtendLeases(pause);
   if (observer_ != nullptr) observer_->Stalled(pause);
+}
+
+// Reads and heartbeats append nothing, so only the lease keeps a deposed daemon from answering
+// them.
+void BatchCore::CheckLease() {
+  if (term_ == nullptr || !fatal_.ok()) return;
+  fatal_ = term_->lease().Check();
+  if (!fatal_.ok()) term_->lease().End();
 }
 
 void BatchCore::Run(Command& command) { RunMember({&command, nullptr}); }
@@ -114,6 +124,7 @@ void BatchCore::RunOwned(std::unique_ptr<Command> command) {
 }
 
 void BatchCore::RunMember(Member member) {
+  CheckLease();
   if (!fatal_.ok()) {
     member.command->Failed(fatal_);
     return;
@@ -198,13 +209,19 @@ void BatchCore::Fail(const absl::Status& status) {
   ++counts_.failed_units;
   const ErrorReason reason = ReasonOf(status);
   const bool clean = reason == ErrorReason::kStoreBusy || reason == ErrorReason::kStoreFull;
-  Log(clean ? LogLevel::kWarn : LogLevel::kCritical,
+  const bool deposed = term_ != nullptr && !term_->lease().Check().ok();
+  Log(clean || deposed ? LogLevel::kWarn : LogLevel::kCritical,
       "store.unit_failed",
       {{"seq", unit_->seq().value()},
        {"commands", static_cast<int64_t>(batch_.size())},
        {"error", MessageOf(status)}});
   absl::Status answer = status;
-  if (!clean) {
+  if (!clean && deposed) {
+    answer = MakeError(ErrorReason::kOutcomeUnknown,
+                       "this daemon is no longer the active one: repeat the call",
+                       {{"cause", "failover"}});
+    CheckLease();
+  } else if (!clean) {
     answer = MakeError(ErrorReason::kOutcomeUnknown,
                        "syncing the store failed: query the outcome after the restart (" +
                            MessageOf(status) + ")");

@@ -127,7 +127,7 @@ class BatchCore {
   const Clock& clock() const { return clock_; }
 
   // Not OK: the outcome of a unit is unknown or the store is damaged; the process must end (exit
-  // status 74).
+  // status 74). Or the lease has ended, and the daemon must step down.
   const absl::Status& fatal() const { return fatal_; }
 
   // Durable facts for those who drive the core: units written, answers delivered.
@@ -151,6 +151,7 @@ class BatchCore {
 
   state::Now Now() const { return {clock_.Now(), clock_.MonoNow()}; }
   absl::Status LoadState();
+  void CheckLease();
   void RunMember(Member member);
   bool MayLeaveAtOnce(const Verdict& verdict) const;
   void NoteTouched();
@@ -166,6 +167,7 @@ class BatchCore {
 
   const Options options_;
   meta::MetaStore& store_;
+  meta::Term* const term_ = store_.term();
   Clock& clock_;
   Executor& executor_;
   std::unique_ptr<state::State> state_;

@@ -1,4 +1,3 @@
-pkg_check_modules(libpq REQUIRED IMPORTED_TARGET GLOBAL libpq)
 pkg_check_modules(libmariadb REQUIRED IMPORTED_TARGET GLOBAL libmariadb)
 
 # MariaDB's header defines many macros with common names.

@@ -2,49 +2,49 @@
 
 #include <chrono>
 #include <functional>
-#include <memory>
+#include <optional>
 #include <string>
-#include <thread>
 
 #include "server/monitor/delta_census.h"
+#include "server/monitor/http_server.h"
 #include "storage/base/thread_executor.h"
-
-namespace httplib {
-class Server;
-}
 
 namespace skep::monitor {
 
-// Serves /, /metrics, /livez and /readyz over HTTP.
+// The pages of a standby, or of a daemon that has stopped serving its local store.
+absl::StatusOr<std::string> InactivePage(Page page,
+                                         const std::string& version,
+                                         const std::optional<meta::FailoverStatus>& failover);
+
+// Supplies the pages of a daemon that is serving, for as long as it lives.
 class AdminServer {
  public:
   struct Options {
-    std::string listen;  // HOST:PORT; port 0 picks a free one
     std::chrono::milliseconds census_interval{0};
     std::function<DaemonFacts()> facts;  // called on the loop's thread
   };
 
   // All must outlive the server.
-  AdminServer(Options options, duties::CommandPort& port, fs::FileSystem& fs, Clock& clock);
+  AdminServer(Options options,
+              HttpServer& http,
+              duties::CommandPort& port,
+              fs::FileSystem& fs,
+              Clock& clock);
   ~AdminServer();
 
-  // Returns the address that it listens on.
-  absl::StatusOr<std::string> Start();
-
  private:
-  void AddRoutes();
+  absl::StatusOr<std::string> Render(Page page);
   absl::StatusOr<Overview> TakeOverview();
   // Whether the loop answers and, if `ready`, takes new transactions.
   absl::Status CheckHealth(bool ready);
   void RunCensus();
 
   const Options options_;
+  HttpServer& http_;
   duties::CommandPort& port_;
   Clock& clock_;
   DeltaCensus census_;
   ThreadExecutor executor_;
-  std::unique_ptr<httplib::Server> http_;
-  std::thread listener_;
 };
 
 }  // namespace skep::monitor

@@ -61,8 +61,25 @@ int64_t CountOf(const std::map<Key, int64_t>& counts, Key key) {
   return counts.contains(key) ? counts.at(key) : 0;
 }
 
+void AddVersion(const std::string& version, Families& out) {
+  out.Family("skep_build_info", "The running version.").Add(1, {{"version", version}});
+}
+
+void AddFailover(const meta::FailoverStatus& failover, Families& out) {
+  out.Family("skep_failover_active", "1 on the active daemon, 0 on a standby.")
+      .Add(failover.active);
+  out.Family("skep_failover_epoch", "Grows by one with each takeover.").Add(failover.epoch);
+  out.Family("skep_failover_peers", "Other daemons that are running.")
+      .Add(failover.running_peers());
+  out.Family("skep_failover_blocked", "1 on a standby that could not take over.")
+      .Add(!failover.problem.empty());
+  out.Family("skep_failover_database_unsafe", "1 if PostgreSQL can lose commits.")
+      .Add(!failover.risk.empty());
+}
+
 void AddServer(const DaemonFacts& daemon, Families& out) {
-  out.Family("skep_build_info", "The running version.").Add(1, {{"version", daemon.version}});
+  AddVersion(daemon.version, out);
+  if (daemon.failover) AddFailover(*daemon.failover, out);
   out.Family("skep_store_full", "1 while a full disk keeps new transactions out.")
       .Add(daemon.store_full);
   out.Family("skep_restore_unreviewed", "1 while a restore keeps the initiator and cleaner off.")
@@ -168,6 +185,13 @@ void AddCompactions(const Overview& overview, Families& out) {
 }
 
 }  // namespace
+
+std::string StandbyMetricsText(const std::string& version, const meta::FailoverStatus& failover) {
+  Families out;
+  AddVersion(version, out);
+  AddFailover(failover, out);
+  return out.Text();
+}
 
 std::string MetricsText(const Overview& overview) {
   Families out;

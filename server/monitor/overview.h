@@ -9,6 +9,7 @@
 #include "server/monitor/activity.h"
 #include "server/monitor/call_meter.h"
 #include "server/state/state.h"
+#include "storage/meta/failover.h"
 
 namespace skep::monitor {
 
@@ -33,6 +34,7 @@ struct DaemonFacts {
   Activity activity;
   std::map<std::string, CallCounts> calls;  // by method
   std::optional<Timestamp> certificate_expiry;
+  std::optional<meta::FailoverStatus> failover;
 };
 
 // The server at one moment.

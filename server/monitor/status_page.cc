@@ -69,6 +69,11 @@ std::string Summary(const Overview& overview) {
       overview.totals.open_txns,
       overview.totals.queued,
       daemon.last_backup == Timestamp() ? "never" : Age(overview, daemon.last_backup) + " ago");
+  if (daemon.failover) {
+    html += fmt::format("<p>{} is the active daemon. Standbys: {}.</p>\n",
+                        Escape(daemon.failover->name),
+                        daemon.failover->running_peers());
+  }
   if (daemon.store_full) {
     html +=
         "<p role=\"alert\">Disk full: rejecting new transactions; commits and aborts "
@@ -139,6 +144,17 @@ std::string Compactions(const Overview& overview) {
 }
 
 }  // namespace
+
+std::string StandbyPage(const meta::FailoverStatus& failover) {
+  const std::string alert =
+      "<p role=\"alert\">It cannot take over: " + Escape(failover.problem) + "</p>\n";
+  return fmt::format(
+      "{}<p>{} is a standby. The lease was last taken by {}.</p>\n{}</body></html>\n",
+      kHead,
+      Escape(failover.name),
+      Escape(failover.holder),
+      failover.problem.empty() ? "" : alert);
+}
 
 std::string StatusPage(const Overview& overview) {
   Rows partitions;

@@ -8,5 +8,6 @@ namespace skep::monitor {
 
 // A complete HTML document without scripts.
 std::string StatusPage(const Overview& overview);
+std::string StandbyPage(const meta::FailoverStatus& failover);
 
 }  // namespace skep::monitor

@@ -11,6 +11,7 @@
 #include "server/rpc/commands/compaction_commands.h"
 #include "server/rpc/commands/lock_commands.h"
 #include "server/rpc/commands/txn_commands.h"
+#include "server/rpc/failover_methods.h"
 #include "server/rpc/services.h"
 #include "server/rpc/ticket.h"
 #include "server/rpc/unary.h"
@@ -263,6 +264,7 @@ loop::Service MakeAdminService(const Dependencies& d) {
       Path("GetStatus"),
       {.call_class = loop::CallClass::kOperator},
       [&d](const auto&, Context& context, auto* response) {
+        AddFailoverStatus(d, response);
         return GetStatus(d.facts, context, response);
       }));
   methods.push_back(MakeMethod<v1::SeedTransactionIdsRequest, v1::SeedTransactionIdsResponse>(
@@ -281,6 +283,7 @@ loop::Service MakeAdminService(const Dependencies& d) {
       Path("CreateBackup"), {}, [&d](const auto&, Context& context, auto*) {
         return CreateBackup(d, context);
       }));
+  AddFailoverMethods(d, service);
   return service;
 }
 

@@ -3,13 +3,7 @@
 #include <chrono>
 #include <utility>
 
-#include <absl/synchronization/notification.h>
-#include <grpcpp/generic/generic_stub.h>
-#include <grpcpp/grpcpp.h>
-#include <grpcpp/impl/codegen/proto_utils.h>
-
 #include "proto/wire/base_wire.h"
-#include "proto/wire/channel.h"
 #include "proto/wire/compaction_wire.h"
 #include "proto/wire/enums_wire.h"
 #include "proto/wire/file_wire.h"
@@ -26,28 +20,15 @@
 namespace skep::rpc {
 namespace {
 
-std::shared_ptr<grpc::Channel> ConnectWorker(const std::string& endpoint,
-                                             const Credentials& credentials) {
-  grpc::ChannelArguments arguments;
-  arguments.SetInt(GRPC_ARG_MAX_RECONNECT_BACKOFF_MS, 2'000);
-  return wire::OpenChannel(endpoint, credentials, arguments);
-}
-
-absl::Status CallServer(const std::shared_ptr<grpc::Channel>& channel,
+absl::Status CallServer(wire::Connection& connection,
                         const std::string& method,
                         const google::protobuf::Message& request,
                         google::protobuf::Message* response) {
-  grpc::TemplatedGenericStub<google::protobuf::Message, google::protobuf::Message> stub(channel);
   grpc::ClientContext context;
   context.set_deadline(std::chrono::system_clock::now() + std::chrono::seconds(10));
-  const std::string path = "/skep.v1." + method;
-  absl::Status result;
-  absl::Notification finished;
-  stub.UnaryCall(&context, path, {}, &request, response, [&](const grpc::Status& status) {
-    result = wire::FromGrpc(status);
-    finished.Notify();
-  });
-  finished.WaitForNotification();
+  wire::Connection::Call call(connection, context);
+  absl::Status result = wire::FromGrpc(call.Finish(
+      wire::CallAndWait(call.channel(), context, "/skep.v1." + method, request, response)));
   if (absl::IsUnavailable(result) && MessageOf(result).ends_with("Socket closed"))
     return Annotate(result, "if the server uses TLS, check SKEP_TLS_CA and SKEP_TLS_CERT");
   return result;
@@ -74,8 +55,12 @@ state::WorkerQueue::ClaimResult ParseClaim(const v1::ClaimCompactionResponse& re
 
 }  // namespace
 
-RemoteQueue::RemoteQueue(const std::string& endpoint, const Credentials& credentials)
-    : channel_(ConnectWorker(endpoint, credentials)) {}
+absl::StatusOr<std::unique_ptr<RemoteQueue>> RemoteQueue::Connect(const std::string& endpoints) {
+  grpc::ChannelArguments arguments;
+  arguments.SetInt(GRPC_ARG_MAX_RECONNECT_BACKOFF_MS, 2'000);
+  SKEP_ASSIGN_OR_RETURN(auto connection, wire::Connection::Open(endpoints, {}, arguments));
+  return std::unique_ptr<RemoteQueue>(new RemoteQueue(std::move(connection)));
+}
 
 void RemoteQueue::Claim(const state::ClaimCompaction& command, Claimed done) {
   v1::ClaimCompactionRequest request;
@@ -83,7 +68,7 @@ void RemoteQueue::Claim(const state::ClaimCompaction& command, Claimed done) {
   request.set_pool(command.pool);
   v1::ClaimCompactionResponse response;
   const absl::Status status =
-      CallServer(channel_, "WorkerService/ClaimCompaction", request, &response);
+      CallServer(*connection_, "WorkerService/ClaimCompaction", request, &response);
   done(status.ok() ? ParseClaim(response) : ClaimResult(status));
 }
 
@@ -93,7 +78,7 @@ void RemoteQueue::Heartbeat(const state::HeartbeatCompaction& command, Done done
   request.set_claim(command.claim);
   wire::ToProto(command.bytes, request.mutable_bytes());
   v1::HeartbeatCompactionResponse response;
-  done(CallServer(channel_, "WorkerService/HeartbeatCompaction", request, &response));
+  done(CallServer(*connection_, "WorkerService/HeartbeatCompaction", request, &response));
 }
 
 void RemoteQueue::Publish(const state::PublishCompaction& command, Done done) {
@@ -107,7 +92,7 @@ void RemoteQueue::Publish(const state::PublishCompaction& command, Done done) {
   request.set_files_listed(command.files.has_value());
   if (command.files) wire::ToProto(*command.files, request.mutable_files());
   v1::PublishCompactionResponse response;
-  done(CallServer(channel_, "WorkerService/PublishCompaction", request, &response));
+  done(CallServer(*connection_, "WorkerService/PublishCompaction", request, &response));
 }
 
 void RemoteQueue::Fail(const state::FinishCompaction& command, Done done) {
@@ -119,13 +104,13 @@ void RemoteQueue::Fail(const state::FinishCompaction& command, Done done) {
   request.set_nothing_to_do(command.nothing_to_do);
   request.set_damaged(command.damaged);
   v1::FailCompactionResponse response;
-  done(CallServer(channel_, "WorkerService/FailCompaction", request, &response));
+  done(CallServer(*connection_, "WorkerService/FailCompaction", request, &response));
 }
 
 absl::StatusOr<std::vector<std::string>> RemoteQueue::WarehouseRoots() {
   v1::GetStatusResponse response;
   SKEP_RETURN_IF_ERROR(
-      CallServer(channel_, "AdminService/GetStatus", v1::GetStatusRequest(), &response));
+      CallServer(*connection_, "AdminService/GetStatus", v1::GetStatusRequest(), &response));
   return std::vector<std::string>(response.warehouse_roots().begin(),
                                   response.warehouse_roots().end());
 }

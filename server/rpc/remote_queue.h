@@ -4,12 +4,8 @@
 #include <string>
 #include <vector>
 
+#include "proto/wire/connection.h"
 #include "server/state/compaction/worker_queue.h"
-#include "storage/model/credentials.h"
-
-namespace grpc {
-class Channel;
-}  // namespace grpc
 
 namespace skep::rpc {
 
@@ -17,8 +13,7 @@ namespace skep::rpc {
 // demand. Each call blocks for at most ten seconds and runs its callback before it returns.
 class RemoteQueue final : public state::WorkerQueue {
  public:
-  // `credentials` come from wire::ResolveCredentials.
-  RemoteQueue(const std::string& endpoint, const Credentials& credentials);
+  static absl::StatusOr<std::unique_ptr<RemoteQueue>> Connect(const std::string& endpoints);
 
   void Claim(const state::ClaimCompaction& command, Claimed done) override;
   void Heartbeat(const state::HeartbeatCompaction& command, Done done) override;
@@ -28,7 +23,10 @@ class RemoteQueue final : public state::WorkerQueue {
   absl::StatusOr<std::vector<std::string>> WarehouseRoots();
 
  private:
-  const std::shared_ptr<grpc::Channel> channel_;
+  explicit RemoteQueue(std::shared_ptr<wire::Connection> connection)
+      : connection_(std::move(connection)) {}
+
+  const std::shared_ptr<wire::Connection> connection_;
 };
 
 }  // namespace skep::rpc

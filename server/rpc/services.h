@@ -1,5 +1,6 @@
 #pragma once
 
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -19,6 +20,7 @@ struct ServerFacts {
   std::string version;
   Timestamp start_time{};
   std::string store_path;
+  uint64_t store_id = 0;
   std::vector<std::string> warehouse_roots;  // normalised
   std::vector<std::string> endpoints;        // filled in once they are bound
   std::chrono::milliseconds txn_timeout{0};
@@ -42,6 +44,8 @@ struct Dependencies {
   duties::DirectoryPort& directories;
   ServerFacts& facts;
   const meta::StoreBackend* store = nullptr;  // without one there are no backups
+  // Makes the daemon step down in favour of the named standby. Must not block.
+  std::function<void(const std::string&)> hand_over = {};
 };
 
 // Every service of skep.v1 with unary methods. A set of its own for each caller: SessionService

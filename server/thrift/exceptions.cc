@@ -10,6 +10,8 @@ namespace skep::thrift {
 void Check(const absl::Status& status) {
   if (status.ok()) return;
   const ErrorReason reason = ReasonOf(status);
+  if (reason == ErrorReason::kShuttingDown || MetadataOf(status)["cause"] == "failover")
+    throw HangUp();
   std::string message = MessageOf(status);
   if (reason != ErrorReason::kUnspecified)
     message = fmt::format("{}: {}", ReasonName(reason), message);

@@ -34,6 +34,9 @@ struct LeftToClient {
   std::string reason;
 };
 
+// Closes the connection without a reply, upon which engines try their next metastore.
+struct HangUp {};
+
 // For the methods in which Hive reports a missing object, or a name that is taken, as another
 // exception.
 template <class Exception, class Work>

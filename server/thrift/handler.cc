@@ -73,6 +73,8 @@ class Processor final : public hive::MetastoreServiceProcessor {
       out->writeMessageEnd();
       out->getTransport()->flush();
       return true;
+    } catch (const HangUp&) {
+      return false;
     }
   }
 

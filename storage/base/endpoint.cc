@@ -17,6 +17,20 @@ bool IsLocalEndpoint(std::string_view endpoint) {
   return host == "localhost" || host == "[::1]";
 }
 
+std::vector<std::string> SplitEndpoints(const std::string& list) {
+  if (list.starts_with("ipv4:") || list.starts_with("ipv6:")) return {list};
+  std::vector<std::string> endpoints;
+  for (const std::string_view part : SplitText(list, ',')) {
+    if (!endpoints.empty() && endpoints.back().starts_with("unix:") &&
+        part.find(':') == std::string_view::npos) {
+      endpoints.back().append(",").append(part);
+    } else {
+      endpoints.emplace_back(TrimBlanks(part));
+    }
+  }
+  return endpoints.size() > 1 ? endpoints : std::vector{list};
+}
+
 HostAndPort SplitAddress(std::string_view address) {
   const size_t colon = address.rfind(':');
   const std::string_view host = address.substr(0, colon);

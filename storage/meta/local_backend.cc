@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "storage/base/status_macros.h"
+#include "storage/base/text.h"
 #include "storage/fs/posix_file_system.h"
 #include "storage/meta/local_restore.h"
 #include "storage/meta/sqlite/backup.h"
@@ -16,6 +18,7 @@ class LocalBackend final : public StoreBackend {
       : form_(form), options_(std::move(options)) {}
 
   absl::Status CheckNoRestorePending() const override {
+    SKEP_RETURN_IF_ERROR(CheckNotMoved());
     if (!Exists(RestoreMarkerPath(path()))) return absl::OkStatus();
     return MakeError(
         ErrorReason::kCorruptStore,
@@ -34,15 +37,14 @@ class LocalBackend final : public StoreBackend {
   absl::StatusOr<Backup> BackUp(const BackupRequest& request) const override {
     return BackUpStore(path(), request);
   }
-  std::string DefaultBackupDirectory() const override {
-    return fs::JoinPath(fs::ParentPath(path()), "backup");
-  }
+  std::string DefaultBackupDirectory() const override { return DefaultBackupDirectoryOf(path()); }
   Timestamp LastBackupTime(const std::string& directory) const override {
     return meta::LastBackupTime(path(), directory);
   }
 
   absl::StatusOr<std::unique_ptr<StagedRestore>> StageRestore(
       const std::string& backup) const override {
+    SKEP_RETURN_IF_ERROR(CheckNotMoved());
     return StageLocalRestore(options_, backup);
   }
   std::string UnreviewedRestore() const override {
@@ -50,6 +52,13 @@ class LocalBackend final : public StoreBackend {
   }
 
  private:
+  absl::Status CheckNotMoved() const {
+    if (!Exists(PositionFilePath(path()))) return absl::OkStatus();
+    return MakeError(ErrorReason::kNotSupported,
+                     "this host's store is in PostgreSQL; set store.url, or bring it back with "
+                     "`skepd move-store --to sqlite`. If that database is lost, remove " +
+                         Printable(PositionFilePath(path())));
+  }
   static bool Exists(const std::string& file) { return fs::PosixFileSystem().Stat(file).ok(); }
   const std::string& path() const { return options_.tables.path; }
 

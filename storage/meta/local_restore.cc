@@ -14,72 +14,12 @@
 #include "storage/fs/copy_file.h"
 #include "storage/fs/posix_file_system.h"
 #include "storage/meta/lock_file.h"
-#include "storage/meta/log/recovery.h"
-#include "storage/meta/open_store.h"
 #include "storage/meta/sqlite/backup.h"
+#include "storage/meta/state_copy.h"
 #include "storage/model/errors.h"
 
 namespace skep::meta {
 namespace {
-
-// Files that root creates could not be opened by the daemon's user.
-absl::Status CheckOwner(const std::string& directory) {
-  struct stat info {};
-  if (::geteuid() != 0 || ::stat(directory.c_str(), &info) != 0 || info.st_uid == 0)
-    return absl::OkStatus();
-  return MakeError(
-      ErrorReason::kInvalidRequest,
-      "run this as the user who owns " + Printable(directory) + ", for example with sudo -u skep");
-}
-
-// With the log of a backup that was taken before a migration.
-absl::Status CopyBackup(fs::FileSystem& fs, const std::string& backup, const std::string& store) {
-  SKEP_ASSIGN_OR_RETURN(const auto file, fs.OpenForRead(backup));
-  std::string magic(6, '\0');
-  if (!file->ReadAt(0, std::ssize(magic), magic.data()).ok() || magic != "SQLite") {
-    return MakeError(
-        ErrorReason::kInvalidRequest,
-        Printable(backup) + " is not a backup; give a file that `skepctl backup` wrote",
-        {{"path", backup}});
-  }
-  SKEP_RETURN_IF_ERROR(fs::CopyFile(fs, backup, store));
-  const std::string name = fs::BaseName(backup);
-  const std::string directory =
-      backup.find('/') == std::string::npos ? "." : fs::ParentPath(backup);
-  SKEP_ASSIGN_OR_RETURN(const std::vector<fs::DirEntry> entries, fs.List(directory));
-  for (const fs::DirEntry& entry : entries) {
-    if (!entry.name.starts_with(name + "-log.") && entry.name != name + "-wal") continue;
-    SKEP_RETURN_IF_ERROR(fs::CopyFile(
-        fs, fs::JoinPath(directory, entry.name), store + entry.name.substr(name.size())));
-  }
-  return absl::OkStatus();
-}
-
-struct LoadedStore {
-  std::unique_ptr<SqliteStore> store;
-  StoredState state;
-  uint64_t id = 0;
-};
-
-// Checks, migrates and loads a private copy of a store. `damaged` is the message for a damaged one.
-absl::StatusOr<LoadedStore> LoadCopy(fs::FileSystem& fs,
-                                     LogStoreOptions options,
-                                     const std::string& path,
-                                     const std::string& damaged) {
-  options.tables.path = path;
-  options.tables.auto_migrate = true;
-  const auto findings = CheckStore(options, SqliteStore::Depth::kDeep);
-  if (ReasonOf(findings.status()) == ErrorReason::kCorruptStore)
-    return MakeError(ErrorReason::kCorruptStore, damaged);
-  SKEP_RETURN_IF_ERROR(findings.status());
-  if (!findings->empty())
-    return MakeError(ErrorReason::kCorruptStore, damaged + " (" + findings->front() + ")");
-  SKEP_ASSIGN_OR_RETURN(RecoveredTables opened, OpenTablesAfterLog(fs, options.tables));
-  LoadedStore loaded{.store = std::move(opened.tables)};
-  SKEP_ASSIGN_OR_RETURN(loaded.state, loaded.store->Load());
-  SKEP_ASSIGN_OR_RETURN(loaded.id, loaded.store->StoreId());
-  return loaded;
-}
 
 class LocalRestore final : public StagedRestore {
  public:
@@ -94,17 +34,11 @@ class LocalRestore final : public StagedRestore {
   LocalRestore& operator=(const LocalRestore&) = delete;
 
   absl::Status Stage() {
-    const std::string copy = fs::JoinPath(work_, name_);
-    SKEP_RETURN_IF_ERROR(fs_.RemoveTree(work_));
-    SKEP_RETURN_IF_ERROR(fs_.CreateDirectories(work_));
-    SKEP_RETURN_IF_ERROR(CopyBackup(fs_, backup_path_, copy));
-    auto loaded = LoadCopy(fs_, options_, copy, "the backup is damaged; use an older one");
-    if (!loaded.ok()) return Annotate(loaded.status(), Printable(backup_path_));
-    backup_ = *std::move(loaded);
+    SKEP_ASSIGN_OR_RETURN(backup_, LoadBackup(options_, backup_path_, work_));
     return absl::OkStatus();
   }
 
-  const StoredState& backup() const override { return backup_.state; }
+  const StoredState& backup() const override { return backup_.copy.state; }
 
   // Reads a copy, because opening a store changes its files.
   absl::StatusOr<StoredState> LoadPrevious() override {
@@ -119,12 +53,9 @@ class LocalRestore final : public StagedRestore {
     }
     const std::string copy = fs::JoinPath(work, name_);
     if (!fs_.Stat(copy).ok()) return absl::NotFoundError("it is missing");
-    SKEP_ASSIGN_OR_RETURN(LoadedStore previous, LoadCopy(fs_, options_, copy, "it is damaged"));
-    if (previous.id != backup_.id)
-      return absl::FailedPreconditionError("the backup is of another store");
-    if (previous.state.counters.seq <= backup_.state.counters.seq)
-      return absl::FailedPreconditionError("it is no newer than the backup");
-    return std::move(previous.state);
+    SKEP_ASSIGN_OR_RETURN(LoadedStore previous, LoadStoreFile(options_, copy, "it is damaged"));
+    SKEP_RETURN_IF_ERROR(CheckContinues(previous.copy, backup_.copy));
+    return std::move(previous.copy.state);
   }
 
   absl::StatusOr<std::string> Install(const Effects& effects, std::string report) override {
@@ -203,9 +134,23 @@ class LocalRestore final : public StagedRestore {
 
 }  // namespace
 
+absl::Status CheckDataDirectoryOwner(const std::string& store) {
+  const std::string directory = fs::ParentPath(store);
+  struct stat info {};
+  if (::geteuid() != 0 || ::stat(directory.c_str(), &info) != 0 || info.st_uid == 0)
+    return absl::OkStatus();
+  return MakeError(
+      ErrorReason::kInvalidRequest,
+      "run this as the user who owns " + Printable(directory) + ", for example with sudo -u skep");
+}
+
 absl::StatusOr<std::unique_ptr<StagedRestore>> StageLocalRestore(const LogStoreOptions& options,
                                                                  const std::string& backup) {
-  SKEP_RETURN_IF_ERROR(CheckOwner(fs::ParentPath(options.tables.path)));
+  if (backup.empty()) {
+    return MakeError(ErrorReason::kInvalidRequest,
+                     "--current is for a store in PostgreSQL; give a backup, or set store.url");
+  }
+  SKEP_RETURN_IF_ERROR(CheckDataDirectoryOwner(options.tables.path));
   SKEP_ASSIGN_OR_RETURN(LockFile lock, SqliteStore::Lock(options.tables));
   auto restore = std::make_unique<LocalRestore>(options, backup, std::move(lock));
   SKEP_RETURN_IF_ERROR(restore->Stage());

@@ -11,6 +11,8 @@
 
 namespace skep::meta {
 
+class Term;
+
 // The port to the durable store. One owner, one thread at a time (confined to the loop thread after
 // Load).
 class MetaStore {
@@ -41,6 +43,11 @@ class MetaStore {
 
   // Work that is better done when nothing waits (checkpoint). Bounded to a few milliseconds.
   virtual void Idle() = 0;
+
+  // A number that no other store has. Backups and moves keep it.
+  virtual uint64_t id() const { return 0; }
+  // Null unless other daemons can take the store over.
+  virtual Term* term() { return nullptr; }
 };
 
 }  // namespace skep::meta

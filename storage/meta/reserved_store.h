@@ -37,6 +37,7 @@ class ReservedStore final : public MetaStore {
   absl::Status Append(const Effects& effects) override;
   void Idle() override { store_->Idle(); }
   bool HasRoom() override;
+  uint64_t id() const override { return store_->id(); }
   Lag TablesLag() const override { return store_->TablesLag(); }
 
  private:

@@ -4,12 +4,14 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include <absl/status/statusor.h>
 
 #include "storage/base/clock.h"
+#include "storage/meta/failover.h"
 #include "storage/meta/meta_store.h"
 
 namespace skep::meta {
@@ -53,6 +55,8 @@ class StoreBackend {
   // Opens or creates the store, and owns it as long as the result lives. Errors: kStoreBusy if
   // another process owns it; kNotSupported for its version; kCorruptStore; kStoreFull.
   virtual absl::StatusOr<std::unique_ptr<MetaStore>> Open() const = 0;
+  // Unset unless several daemons can share the store. If so, a standby keeps calling Open.
+  virtual std::optional<FailoverStatus> Failover() const { return std::nullopt; }
   // What is wrong with a store that nobody owns, one sentence each. Errors: those of Open.
   virtual absl::StatusOr<std::vector<std::string>> Check(CheckDepth depth) const = 0;
 
@@ -62,6 +66,7 @@ class StoreBackend {
   // The epoch if `directory` has no backup.
   virtual Timestamp LastBackupTime(const std::string& directory) const = 0;
 
+  // An empty `backup` stands for the store itself.
   // Errors: kStoreBusy; kInvalidRequest if `backup` is none; kCorruptStore if it is damaged.
   virtual absl::StatusOr<std::unique_ptr<StagedRestore>> StageRestore(
       const std::string& backup) const = 0;

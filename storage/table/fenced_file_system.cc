@@ -84,6 +84,20 @@ absl::Status FencedFileSystem::RemoveTree(const std::string& path) {
   return base_.RemoveTree(path);
 }
 
+absl::Status FencedFileSystem::CopyObject(const std::string& from, const std::string& to) {
+  SKEP_RETURN_IF_ERROR(check_());
+  return base_.CopyObject(from, to);
+}
+
+absl::Status FencedFileSystem::RemoveEmptyDirectory(const std::string& dir) {
+  SKEP_RETURN_IF_ERROR(check_());
+  return base_.RemoveEmptyDirectory(dir);
+}
+
+absl::StatusOr<std::string> FencedFileSystem::Owner(const std::string& path) {
+  return base_.Owner(path);
+}
+
 absl::Status FencedFileSystem::SyncDirectory(const std::string& dir) {
   return base_.SyncDirectory(dir);
 }

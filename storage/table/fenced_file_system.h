@@ -16,7 +16,7 @@ namespace skep::table {
 //
 // A call that was under way when the process stalled still takes effect. That is harmless, since a
 // location never gets a write id twice and readers refuse files that no commit listed.
-class FencedFileSystem final : public fs::FileSystem {
+class FencedFileSystem : public fs::FileSystem {
  public:
   // `check` is asked before each change, on any thread, and its error is returned instead. `base`
   // must outlive this, and this its files.
@@ -30,8 +30,11 @@ class FencedFileSystem final : public fs::FileSystem {
   absl::StatusOr<std::unique_ptr<fs::WritableFile>> Create(const std::string& path) override;
   absl::Status CreateDirectories(const std::string& dir) override;
   absl::Status RenameNoReplace(const std::string& from, const std::string& to) override;
+  absl::Status CopyObject(const std::string& from, const std::string& to) override;
   absl::Status RemoveFile(const std::string& path) override;
   absl::Status RemoveTree(const std::string& path) override;
+  absl::Status RemoveEmptyDirectory(const std::string& dir) override;
+  absl::StatusOr<std::string> Owner(const std::string& path) override;
   absl::Status SyncDirectory(const std::string& dir) override;
   absl::StatusOr<std::string> Canonical(const std::string& path) override;
 

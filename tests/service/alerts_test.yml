@@ -155,3 +155,53 @@ tests:
             exp_annotations:
               summary: "A reload was rejected; the previous settings and tokens still apply"
               action: "skepd --check-config"
+  - interval: 1m
+    input_series:
+      - {series: 'skep_failover_active', values: 1x60 0x60}
+    alert_rule_test:
+      - {alertname: SkepNoActiveDaemon, eval_time: 59m}
+      - alertname: SkepNoActiveDaemon
+        eval_time: 100m
+        exp_alerts:
+          - exp_labels: {severity: critical}
+            exp_annotations: {summary: "All daemons are standbys", action: "curl /readyz of each daemon, and check PostgreSQL"}
+  - interval: 1m
+    input_series:
+      - {series: 'skep_failover_peers', values: 1x60 0x60}
+    alert_rule_test:
+      - {alertname: SkepNoStandby, eval_time: 59m}
+      - alertname: SkepNoStandby
+        eval_time: 100m
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations: {summary: "No standby is running", action: "skepctl status"}
+  - interval: 1m
+    input_series:
+      - {series: 'skep_failover_blocked', values: 0x60 1x60}
+    alert_rule_test:
+      - {alertname: SkepStandbyBlocked, eval_time: 59m}
+      - alertname: SkepStandbyBlocked
+        eval_time: 100m
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations: {summary: "A standby could not take over", action: "curl its /readyz"}
+  - interval: 1m
+    input_series:
+      - {series: 'skep_failover_epoch', values: 1x60 2+1x60}
+    alert_rule_test:
+      - {alertname: SkepFrequentTakeovers, eval_time: 59m}
+      - alertname: SkepFrequentTakeovers
+        eval_time: 100m
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations: {summary: "The active daemon keeps changing", action: "Search the logs for failover.renewal_failed"}
+  - interval: 1m
+    input_series:
+      - {series: 'skep_failover_database_unsafe', values: 0x60 1x60}
+    alert_rule_test:
+      - {alertname: SkepDatabaseUnsafe, eval_time: 59m}
+      - alertname: SkepDatabaseUnsafe
+        eval_time: 100m
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations: {summary: "PostgreSQL can lose commits", action: "skepctl doctor"}

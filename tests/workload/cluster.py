@@ -127,6 +127,7 @@ class Server(Process):
 
     def __init__(self, journal: Journal, role: str, name: str, command: list[str], log: Path) -> None:
         super().__init__(journal, role, name, command)
+        self.command = command
         self.ready = threading.Event()
         self.trigger: tuple[str, Callable[[], None]] | None = None
         self.reader = journal.spawn(lambda: self.follow(log))
@@ -137,13 +138,15 @@ class Server(Process):
                 if (trigger := self.trigger) and re.search(trigger[0], line):
                     trigger[1]()
                 file.write(line)
-                if " daemon.ready " in line or " worker.start " in line:
+                if re.search(r" (daemon\.ready|daemon\.standby|worker\.start) ", line):
                     self.ready.set()
                 if " compaction.done " in line:
                     self.journal.note(self.name, line.split(maxsplit=2)[2].strip(), "compactions")
         code = self.finish()
         self.ready.set()
-        if not self.was_killed:
+        if code == -signal.SIGKILL and not self.was_killed and any("--store.url" in word for word in self.command):
+            self.journal.note(self.name, "its lease ended while it removed a file", "daemons killed by their lease")
+        elif not self.was_killed:
             raise Violation(f"{self.name} ended by itself with status {code}; see {log}")
 
     def wait_for_line(self, pattern: str, seconds: float) -> bool:
@@ -192,8 +195,8 @@ class Cluster:
     def directory(self, table: str) -> Path:
         return self.warehouse / "default.db" / table
 
-    def skepd(self, store: Path) -> list[str]:
-        settings = {
+    def settings(self, store: Path) -> dict[str, object]:
+        return {
             "server.listen": self.endpoint, "store.path": store / "skep.db", "store.reserve": "1MiB",
             "warehouse.roots": self.warehouse, "backup.directory": self.home / "backup", "backup.keep": 20,
             "txn.timeout": f"{LEASE:.0f}s", "txn.reaper-interval": "1s",
@@ -202,7 +205,9 @@ class Cluster:
             "compactor.failed-threshold": 1000, "compactor.pool-timeout": "1s",
             "cleaner.interval": "100ms", "cleaner.retry-base": "1s", "cleaner.trash-retention": "0s",
         }
-        return [os.environ["SKEPD"], *(f"--{key}={value}" for key, value in settings.items())]
+
+    def skepd(self, store: Path) -> list[str]:
+        return [os.environ["SKEPD"], *(f"--{key}={value}" for key, value in self.settings(store).items())]
 
     def start_daemon(self) -> None:
         self.daemon = Server(self.journal, "daemon", "daemon", self.skepd(self.store), self.home / "daemon.log")

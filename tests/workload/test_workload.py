@@ -8,6 +8,7 @@ import time
 import unittest
 from pathlib import Path
 
+from cluster import Cluster
 from model import Change, Operation, Row, Table, Violation, check
 from workload import Workload
 
@@ -16,7 +17,7 @@ class WorkloadTest(unittest.TestCase):
     def test_no_row_is_lost_doubled_or_resurrected(self):
         seed = int(os.environ.get("SKEP_WORKLOAD_SEED", "1"))
         home = Path(tempfile.mkdtemp(prefix="skep-workload-")).resolve()
-        workload, start = Workload(home, seed), time.monotonic()
+        workload, start = Workload(Cluster(home), seed), time.monotonic()
         journal = workload.journal
         self.addCleanup(journal.file.close)
         try:

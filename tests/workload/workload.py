@@ -4,7 +4,6 @@ import itertools
 import threading
 import time
 from functools import partial
-from pathlib import Path
 from random import Random
 
 import model
@@ -20,9 +19,9 @@ SCHEDULE = ("stalled writer", "restore", "restore without the store", "", "", ""
 
 
 class Workload:
-    def __init__(self, home: Path, seed: int) -> None:
+    def __init__(self, cluster: Cluster, seed: int) -> None:
         self.seed = seed
-        self.cluster = Cluster(home)
+        self.cluster = cluster
         self.journal = self.cluster.journal
         self.random = Random(seed)
         self.finished = threading.Event()

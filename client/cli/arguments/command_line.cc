@@ -109,7 +109,7 @@ void GroupCommands(CLI::App& app) {
       {"Compactions, transactions and locks", "compact cancel abort release"},
       {"Databases, tables and partitions", "create alter rename set add drop"},
       {"Existing tables", "register import export upgrade-check"},
-      {"Setup", "backup token convert-config completion man"}};
+      {"Setup", "backup handover token convert-config completion man"}};
   for (const auto& [heading, names] : kGroups) {
     for (const std::string_view name : SplitText(names, ' '))
       app.get_subcommand(std::string(name))->group(heading);
@@ -117,10 +117,10 @@ void GroupCommands(CLI::App& app) {
 }
 
 void DefineGlobals(CLI::App& app, RawGlobal& raw, GlobalOptions& global) {
-  app.add_option(
-         "-e,--endpoint",
-         global.endpoint,
-         "unix:/path/to/skepd.sock or HOST:PORT (or SKEP_ENDPOINT; default the local socket)")
+  app.add_option("-e,--endpoint",
+                 global.endpoint,
+                 "unix:/path/to/skepd.sock or HOST:PORT, or several with commas (or SKEP_ENDPOINT; "
+                 "default the local socket)")
       ->type_name("ENDPOINT");
   for (const auto& [flag, path, help] :
        {std::tuple("--tls-ca",
@@ -384,6 +384,7 @@ std::variant<Invocation, CommandLineAnswer> ParseCommandLine(
   }
   if (invocation.global.dry_run && IsOneOf<CreateTable,
                                            Backup,
+                                           HandOver,
                                            CreateToken,
                                            Sql,
                                            SetProperties,

@@ -53,6 +53,16 @@ void DefineOperations(CLI::App& app, const Choose& choose) {
               "Backs up the running server's store into its backup.directory.\n\nExample:\n  "
               "skepctl backup\n",
               [](CLI::App&, auto&) {});
+  Add<HandOver>(
+      app,
+      choose,
+      "handover",
+      "Makes a standby the active daemon, and the active one a standby.\n\nExample:\n  "
+      "skepctl handover --to b:7083\n",
+      [](CLI::App& command, auto& draft) {
+        command.add_option("--to", draft.options.successor, "a standby's name, as status shows it")
+            ->type_name("NAME");
+      });
   CLI::App& token = *app.add_subcommand("token", "Creates access tokens.");
   token.require_subcommand(1);
   Add<CreateToken>(

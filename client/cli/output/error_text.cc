@@ -88,6 +88,8 @@ std::string ErrorText(std::string_view what,
     connection = "No answer from " + std::string(endpoint) +
                  ": is skepd running there (systemctl status skepd)? To use another server, give "
                  "--endpoint.";
+    if (endpoint.find(',') != std::string_view::npos)
+      connection += " If all daemons are standbys, their logs say why none takes over.";
     if (!endpoint.starts_with("unix:") && !absl::StrContains(message, "Connection refused")) {
       connection +=
           " If the server uses TLS, check --tls-ca, the host name in its certificate, and whether "

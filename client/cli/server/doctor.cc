@@ -39,6 +39,7 @@ class Examination {
     CheckServer();
     CheckConfiguration();
     CheckStore();
+    if (status_.has_failover()) CheckFailover(status_.failover());
     CheckThisHost();
     SKEP_RETURN_IF_ERROR(CheckFiles());
     SKEP_RETURN_IF_ERROR(CheckLocks());
@@ -146,6 +147,28 @@ class Examination {
           never ? "the store has no backup"
                 : "the newest backup is " + FormatSpan(Age(status_.last_backup_time())) + " old",
           "run `skepctl backup`, and enable skep-backup.timer");
+    }
+  }
+
+  void CheckFailover(const v1::Failover& failover) {
+    if (!failover.database_risk().empty()) {
+      Add("postgresql",
+          "PostgreSQL is not safe for the store: " + failover.database_risk(),
+          "keep fsync on, and name the replicas in synchronous_standby_names");
+    }
+    if (std::ranges::none_of(failover.peers(), &v1::Failover::Peer::running)) {
+      Add("standby",
+          "no standby is running, so nobody takes over if " + failover.name() + " fails",
+          "start skepd with the same store.url on another host");
+    }
+    for (const v1::Failover::Peer& peer : failover.peers()) {
+      if (!peer.running() || peer.version() == status_.version()) continue;
+      Add("version",
+          fmt::format("skepd is {} and the standby {} is {}",
+                      status_.version(),
+                      peer.name(),
+                      peer.version()),
+          "finish the upgrade");
     }
   }
 

@@ -28,6 +28,22 @@ std::string DutiesThatAreOff(const v1::GetStatusResponse& reply) {
   return JoinText(off, ", ");
 }
 
+void AddRoles(const v1::Failover& failover, TextBlock& block) {
+  block.Add("active",
+            fmt::format("{}, epoch {}, lease {}",
+                        failover.name(),
+                        failover.epoch(),
+                        FormatSpan(SpanOf(failover.lease()))));
+  if (failover.peers().empty()) block.Add("standby", "none");
+  for (const v1::Failover::Peer& peer : failover.peers()) {
+    const std::string state = peer.running()
+                                  ? fmt::format("at commit sequence {}", peer.commit_seq())
+                                  : "silent for " + FormatSpan(SpanOf(peer.silence()));
+    block.Add(peer.running() ? "standby" : "down",
+              fmt::format("{}, {}, {}", peer.name(), peer.version(), state));
+  }
+}
+
 }  // namespace
 
 absl::StatusOr<int> RunCommand(Run& run, const Status&) {
@@ -37,6 +53,7 @@ absl::StatusOr<int> RunCommand(Run& run, const Status&) {
   block.Add("skepd", reply.version() + (reply.draining() ? ", draining" : ""));
   std::string started = times.Show(reply.start_time());
   block.Add("started", started);
+  if (reply.has_failover()) AddRoles(reply.failover(), block);
   block.Add("listens on", Joined(reply.endpoints()));
   block.Add("warehouse", Joined(reply.warehouse_roots()));
   block.Add("store",

@@ -45,10 +45,12 @@ struct RetryOptions {
 };
 
 struct SessionOptions {
-  std::string endpoint;  // "unix:/run/skep/skepd.sock" or "host:port"
-  std::string user;      // shown to operators, as are host and agent
-  std::string host;      // empty: this machine's name
-  std::string agent;     // the program, the query
+  // "unix:/run/skep/skepd.sock" or "host:port". Of several, "a:7083,b:7083", the session follows
+  // the active daemon.
+  std::string endpoint;
+  std::string user;   // shown to operators, as are host and agent
+  std::string host;   // empty: this machine's name
+  std::string agent;  // the program, the query
   std::chrono::milliseconds call_deadline{10'000};
   std::chrono::milliseconds lock_deadline{60'000};  // how long a writer waits for its lock
   RetryOptions retry;

@@ -23,9 +23,9 @@ class GrpcConnection final
     : public SessionConnection,
       private grpc::ClientBidiReactor<v1::SessionRequest, v1::SessionResponse> {
  public:
-  GrpcConnection(v1::SessionService::Stub& stub, SessionEvents events)
-      : events_(std::move(events)) {
-    stub.async()->Session(&context_, this);
+  GrpcConnection(wire::Connection& connection, SessionEvents events)
+      : events_(std::move(events)), route_(connection, context_), stub_(route_.channel()) {
+    stub_.async()->Session(&context_, this);
     AddHold();  // writes come from elsewhere: the call stays until reading has ended
     StartRead(&incoming_);
     StartCall();
@@ -77,13 +77,16 @@ class GrpcConnection final
     if (ok && !muted()) events_.written();
   }
 
-  void OnDone(const grpc::Status& status) override {
+  void OnDone(const grpc::Status& ended) override {
+    const grpc::Status status = route_.Finish(ended);
     if (!muted()) events_.ended(wire::FromGrpc(status), !FailedBeforeSending(status));
     done_.Notify();
   }
 
   const SessionEvents events_;
   grpc::ClientContext context_;
+  wire::Connection::Call route_;
+  v1::SessionService::Stub stub_;
   v1::SessionResponse incoming_;
   std::atomic<bool> muted_{false};
   absl::Mutex mutex_;
@@ -94,18 +97,8 @@ class GrpcConnection final
 
 }  // namespace
 
-struct GrpcSessionConnector::Stub {
-  explicit Stub(std::shared_ptr<grpc::Channel> channel) : service(std::move(channel)) {}
-  v1::SessionService::Stub service;
-};
-
-GrpcSessionConnector::GrpcSessionConnector(std::shared_ptr<grpc::Channel> channel)
-    : stub_(std::make_unique<Stub>(std::move(channel))) {}
-
-GrpcSessionConnector::~GrpcSessionConnector() = default;
-
 std::unique_ptr<SessionConnection> GrpcSessionConnector::Open(SessionEvents events) {
-  return std::make_unique<GrpcConnection>(stub_->service, std::move(events));
+  return std::make_unique<GrpcConnection>(*connection_, std::move(events));
 }
 
 }  // namespace skep::client

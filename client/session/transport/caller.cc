@@ -62,12 +62,14 @@ void Caller::Attempt(std::shared_ptr<Operation> operation) {
 }
 
 void Caller::Answered(std::shared_ptr<Operation> operation, TransportReply reply) {
-  if (reply.status.code() != absl::StatusCode::kUnavailable) {
+  const bool failover = ReasonOf(reply.status) == ErrorReason::kOutcomeUnknown &&
+                        MetadataOf(reply.status)["cause"] == "failover";
+  if (reply.status.code() != absl::StatusCode::kUnavailable && !failover) {
     operation->done(std::move(reply.status));
     return;
   }
   // A refusal with a reason is the server's word that nothing was done.
-  const bool refused = ReasonOf(reply.status) != ErrorReason::kUnspecified;
+  const bool refused = ReasonOf(reply.status) != ErrorReason::kUnspecified && !failover;
   if (reply.maybe_sent && !refused) MarkAsRepeat(*operation->request);
 
   using Millis = std::chrono::duration<double, std::milli>;

@@ -20,7 +20,8 @@ namespace skep::client {
 
 // Calls with retries: the one place where a client decides to send something again.
 //
-// Only UNAVAILABLE is repeated, after a growing, jittered pause of at least the server's RetryInfo,
+// Only UNAVAILABLE, and the OUTCOME_UNKNOWN of a daemon that lost its lease, are repeated: after a
+// growing, jittered pause of at least the server's RetryInfo,
 // as the same message with the same request id. `repeat` is set from the first attempt on that may
 // have reached a server without a refusal in return: a request that was surely never
 // executed is not a repeat. Thread-safe.

@@ -5,26 +5,11 @@
 #include <grpcpp/impl/codegen/proto_utils.h>
 
 #include "proto/wire/base_wire.h"
-#include "proto/wire/channel.h"
 #include "proto/wire/status_wire.h"
 #include "storage/base/random.h"
 
 namespace skep::client {
 namespace {
-
-std::shared_ptr<grpc::Channel> MakeChannel(const std::string& endpoint,
-                                           const Credentials& credentials) {
-  grpc::ChannelArguments arguments;
-  // Without it channels to one address share a connection, and a heartbeat would wait behind a
-  // large answer.
-  arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
-  // A restarted server is found soon; gRPC's own defaults are a second and two minutes.
-  arguments.SetInt(GRPC_ARG_INITIAL_RECONNECT_BACKOFF_MS, 100);
-  arguments.SetInt(GRPC_ARG_MAX_RECONNECT_BACKOFF_MS, 500);
-  arguments.SetInt(GRPC_ARG_ENABLE_RETRIES,
-                   0);  // retries are the caller's, who marks them as repeats
-  return wire::OpenChannel(endpoint, credentials, arguments);
-}
 
 std::string DrawClientId() {
   SystemRandom random;
@@ -33,27 +18,42 @@ std::string DrawClientId() {
 
 }  // namespace
 
+absl::StatusOr<std::shared_ptr<wire::Connection>> OpenConnection(const std::string& endpoints,
+                                                                 const Credentials& credentials,
+                                                                 int channels) {
+  grpc::ChannelArguments arguments;
+  // A restarted server is found soon; gRPC's own defaults are a second and two minutes.
+  arguments.SetInt(GRPC_ARG_INITIAL_RECONNECT_BACKOFF_MS, 100);
+  arguments.SetInt(GRPC_ARG_MAX_RECONNECT_BACKOFF_MS, 500);
+  arguments.SetInt(GRPC_ARG_ENABLE_RETRIES,
+                   0);  // retries are the caller's, who marks them as repeats
+  return wire::Connection::Open(endpoints, credentials, arguments, channels);
+}
+
 bool FailedBeforeSending(const grpc::Status& status) {
   return status.error_code() == grpc::StatusCode::UNAVAILABLE &&
          status.error_message().rfind("failed to connect to all addresses", 0) == 0;
 }
 
 struct GrpcTransport::Pending {
+  Pending(wire::Connection& connection, int channel) : route(connection, context, channel) {}
+
   std::string method;
   grpc::ClientContext context;
+  wire::Connection::Call route;
   grpc::ByteBuffer request;
   grpc::ByteBuffer reply;
   std::shared_ptr<google::protobuf::Message> response;
   Done done;
 };
 
-GrpcTransport::GrpcTransport(const std::string& endpoint,
+GrpcTransport::GrpcTransport(std::shared_ptr<wire::Connection> connection,
                              Clock& clock,
-                             const Credentials& credentials)
+                             int channel)
     : clock_(clock),
       client_id_(DrawClientId()),
-      channel_(MakeChannel(endpoint, credentials)),
-      stub_(channel_) {}
+      connection_(std::move(connection)),
+      channel_(channel) {}
 
 GrpcTransport::~GrpcTransport() {
   absl::MutexLock lock(&mutex_);
@@ -67,7 +67,7 @@ void GrpcTransport::Call(const std::string& method,
                          std::shared_ptr<google::protobuf::Message> response,
                          MonoTime deadline,
                          Done done) {
-  auto* call = new Pending;
+  auto* call = new Pending(*connection_, channel_);
   call->method = method;
   call->response = std::move(response);
   call->done = std::move(done);
@@ -84,17 +84,18 @@ void GrpcTransport::Call(const std::string& method,
   }
   // An empty buffer would be sent if this failed; it fails only for messages above 2 GiB.
   if (!serialized.ok()) call->context.TryCancel();
-  stub_.UnaryCall(&call->context,
-                  method,
-                  grpc::StubOptions(),
-                  &call->request,
-                  &call->reply,
-                  [this, call](grpc::Status status) { Finish(call, status); });
+  grpc::GenericStub stub(call->route.channel());
+  stub.UnaryCall(&call->context,
+                 method,
+                 grpc::StubOptions(),
+                 &call->request,
+                 &call->reply,
+                 [this, call](grpc::Status status) { Finish(call, status); });
 }
 
 void GrpcTransport::Finish(Pending* call, const grpc::Status& status) {
   TransportReply reply;
-  grpc::Status outcome = status;
+  grpc::Status outcome = call->route.Finish(status);
   if (outcome.ok()) {
     outcome = grpc::SerializationTraits<google::protobuf::Message>::Deserialize(
         &call->reply, call->response.get());

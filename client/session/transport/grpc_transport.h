@@ -10,7 +10,7 @@
 #include <grpcpp/grpcpp.h>
 
 #include "client/session/transport/transport.h"
-#include "storage/model/credentials.h"
+#include "proto/wire/connection.h"
 
 namespace skep::client {
 
@@ -19,13 +19,17 @@ namespace skep::client {
 // else.
 bool FailedBeforeSending(const grpc::Status& status);
 
-// A channel of its own to one server, never shared with another transport of the process. `done`
-// runs on gRPC's threads. Thread-safe.
+// A connection with a client's settings. Each of its channels has a socket of its own, so that a
+// heartbeat does not wait behind a large answer.
+absl::StatusOr<std::shared_ptr<wire::Connection>> OpenConnection(const std::string& endpoints,
+                                                                 const Credentials& credentials,
+                                                                 int channels = 1);
+
+// Calls over one channel of a connection. `done` runs on gRPC's threads. Thread-safe.
 class GrpcTransport final : public Transport {
  public:
-  // `endpoint`: "unix:/path" or "host:port". `clock` must outlive the transport and run in real
-  // time. `credentials` come from wire::ResolveCredentials.
-  GrpcTransport(const std::string& endpoint, Clock& clock, const Credentials& credentials = {});
+  // `clock` must outlive the transport and run in real time.
+  GrpcTransport(std::shared_ptr<wire::Connection> connection, Clock& clock, int channel = 0);
   ~GrpcTransport() override;
 
   void Call(const std::string& method,
@@ -34,17 +38,14 @@ class GrpcTransport final : public Transport {
             MonoTime deadline,
             Done done) override;
 
-  // For the session stream of the same client.
-  std::shared_ptr<grpc::Channel> channel() const { return channel_; }
-
  private:
   struct Pending;
   void Finish(Pending* call, const grpc::Status& status);
 
   Clock& clock_;
   const std::string client_id_;  // without one all clients would share one client's slots
-  std::shared_ptr<grpc::Channel> channel_;
-  grpc::GenericStub stub_;
+  const std::shared_ptr<wire::Connection> connection_;
+  const int channel_;
   absl::Mutex mutex_;
   std::set<Pending*> pending_ ABSL_GUARDED_BY(mutex_);
 };

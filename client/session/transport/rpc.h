@@ -28,6 +28,7 @@ SKEP_RPC(AdminService, ExplainCleaner);
 SKEP_RPC(AdminService, ExplainCompaction);
 SKEP_RPC(AdminService, ExplainLock);
 SKEP_RPC(AdminService, GetStatus);
+SKEP_RPC(AdminService, HandOver);
 SKEP_RPC(CompactionService, CancelCompaction);
 SKEP_RPC(CompactionService, EnqueueCompaction);
 SKEP_RPC(CompactionService, GetCompaction);

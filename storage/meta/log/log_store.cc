@@ -33,7 +33,7 @@ absl::StatusOr<std::unique_ptr<LogStore>> LogStore::Open(const LogStoreOptions& 
   SKEP_ASSIGN_OR_RETURN(RecoveredTables recovered, OpenTablesAfterLog(fs, options.tables));
   SegmentLog::Options segments;
   segments.store_path = options.tables.path;
-  SKEP_ASSIGN_OR_RETURN(segments.store_id, recovered.tables->StoreId());
+  segments.store_id = recovered.tables->id();
   SKEP_ASSIGN_OR_RETURN(segments.last, recovered.tables->Sequence());
   segments.first_number = recovered.highest_segment + 1;
   segments.first_bytes = options.first_segment_bytes;

@@ -69,6 +69,7 @@ class LogStore final : public MetaStore {
   absl::Status Append(const Effects& effects) override;
   bool HasRoom() override { return true; }
   void Idle() override {}
+  uint64_t id() const override { return tables_->id(); }
   Lag TablesLag() const override ABSL_LOCKS_EXCLUDED(lag_mutex_);
 
  private:

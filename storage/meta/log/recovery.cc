@@ -190,7 +190,7 @@ absl::StatusOr<uint64_t> RecoverLog(fs::FileSystem& fs,
                                     const std::string& store_path,
                                     SqliteStore& tables) {
   SKEP_ASSIGN_OR_RETURN(const std::vector<SegmentFile> segments, ListSegments(fs, store_path));
-  SKEP_ASSIGN_OR_RETURN(const uint64_t store_id, tables.StoreId());
+  const uint64_t store_id = tables.id();
   SKEP_ASSIGN_OR_RETURN(const CommitSeq sequence, tables.Sequence());
   Replay replay(tables, sequence);
   std::vector<Link> links;

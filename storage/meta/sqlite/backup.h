@@ -23,6 +23,10 @@ absl::Status CopyTables(fs::FileSystem& fs, Database& db, const std::string& cop
 // running; those of SQLite and the filesystem.
 absl::StatusOr<Backup> BackUpStore(const std::string& store_path, const BackupRequest& options);
 
+inline std::string DefaultBackupDirectoryOf(const std::string& store_path) {
+  return fs::JoinPath(fs::ParentPath(store_path), "backup");
+}
+
 // The time of the newest backup in `directory`, or the epoch if there is none.
 Timestamp LastBackupTime(const std::string& store_path, const std::string& directory);
 

@@ -123,6 +123,8 @@ absl::Status SqliteStore::PrepareUnits() {
   SKEP_ASSIGN_OR_RETURN(commit_, db_->Prepare("COMMIT"));
   SKEP_ASSIGN_OR_RETURN(rollback_, db_->Prepare("ROLLBACK"));
   SKEP_ASSIGN_OR_RETURN(stored_ids_, ReadStoredIds(*db_));
+  SKEP_ASSIGN_OR_RETURN(const int64_t id, db_->QueryInt("SELECT store_id FROM store_identity"));
+  id_ = static_cast<uint64_t>(id);
   return absl::OkStatus();
 }
 
@@ -207,10 +209,11 @@ absl::StatusOr<CommitSeq> SqliteStore::Sequence() {
   return CommitSeq(seq);
 }
 
-absl::StatusOr<uint64_t> SqliteStore::StoreId() {
-  SKEP_RETURN_IF_ERROR(broken_);
-  SKEP_ASSIGN_OR_RETURN(const int64_t id, db_->QueryInt("SELECT store_id FROM store_identity"));
-  return static_cast<uint64_t>(id);
+absl::Status SqliteStore::SetId(uint64_t id) {
+  id_ = id;
+  return db_->Execute(
+      fmt::format("UPDATE store_identity SET store_id = {}", static_cast<int64_t>(id)),
+      "set the store's id");
 }
 
 absl::StatusOr<std::vector<std::string>> SqliteStore::CheckFile(Depth depth) {

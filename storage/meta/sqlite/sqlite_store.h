@@ -67,8 +67,9 @@ class SqliteStore final : public MetaStore {
 
   // The sequence of the newest unit in the tables; 0 before the first.
   absl::StatusOr<CommitSeq> Sequence();
-  // A number that no other store has.
-  absl::StatusOr<uint64_t> StoreId();
+  uint64_t id() const override { return id_; }
+  // For a new store that is a copy of another.
+  absl::Status SetId(uint64_t id);
 
   // What SQLite itself finds wrong with the file; empty if nothing. Reads all of it.
   enum class Depth { kQuick, kDeep };
@@ -93,6 +94,7 @@ class SqliteStore final : public MetaStore {
   Statement commit_;
   Statement rollback_;
   StoredIds stored_ids_;
+  uint64_t id_ = 0;
   absl::Status broken_;
 };
 

@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <cstdlib>
 #include <functional>
 
 #include <fmt/format.h>
@@ -60,6 +61,30 @@ std::string Note(const Measured& real, const Measured& echo, double sync_us) {
 }
 
 }  // namespace
+
+std::vector<Figure> PostgresFigures(const Places& places, const Effort& effort) {
+  const char* const url = std::getenv("SKEP_BENCH_STORE_URL");  // NOLINT(concurrency-mt-unsafe)
+  if (url == nullptr) return {};
+  const auto local = Bed::Daemon(places, "sqlite");
+  const auto shared = Bed::Daemon(places, "postgres", {{"--store.url", url}});
+  local->MakeTables();
+  shared->MakeTables();
+  const double sync_us = ProbeSync(places.dir, 500);
+  Figure figure{"open, allocate, commit ÷ SQLite, 64 in flight", Bound::kAtLeast, 0.5, 0.8};
+  Cycles shared_cycles(true);
+  Cycles local_cycles(true);
+  Pairs(*shared, *local, effort)
+      .Each(shared_cycles.Calls(),
+            local_cycles.Calls(),
+            false,
+            64,
+            effort.calls,
+            [&](const Measured& run, const Measured& bare) {
+              figure.values.push_back(run.load.rate() / bare.load.rate());
+              figure.note = Note(run, bare, sync_us);
+            });
+  return {figure};
+}
 
 std::vector<Figure> CallFigures(const Places& places, const Effort& effort) {
   const auto echo = Bed::Echo(places);

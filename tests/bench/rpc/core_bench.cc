@@ -25,11 +25,12 @@ constexpr Part kParts[] = {{"calls", CallFigures},
                            {"locks", LockFigures},
                            {"history", HistoryFigures},
                            {"security", SecurityFigures},
-                           {"overload", OverloadFigures}};
+                           {"overload", OverloadFigures},
+                           {"postgres", PostgresFigures}};
 
 int Usage() {
   std::fputs(
-      "usage: core_bench [--only calls|sessions|open|locks|history|security|overload]\n"
+      "usage: core_bench [--only calls|sessions|open|locks|history|security|overload|postgres]\n"
       "                  [--rounds N] [--calls N] [--open N]\n"
       "                  [--waiters N] [--history N] [--tables N] [--dir DIR] [--skepd PATH]\n"
       "                  [--no-floors]\n",

@@ -19,6 +19,8 @@ struct Effort {
 
 // Calls against the echo: rates, latencies, reads.
 std::vector<Figure> CallFigures(const Places& places, const Effort& effort);
+// A store in PostgreSQL, whose URL is in SKEP_BENCH_STORE_URL, against the local one.
+std::vector<Figure> PostgresFigures(const Places& places, const Effort& effort);
 // Session streams against the echo.
 std::vector<Figure> SessionFigures(const Places& places, const Effort& effort);
 // What a hundred thousand open transactions cost: snapshots, memory, heartbeats.

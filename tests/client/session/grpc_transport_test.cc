@@ -86,7 +86,7 @@ class GrpcTransportTest : public ::testing::Test {
 
 TEST_F(GrpcTransportTest, CarriesRequestsAndAnswers) {
   Serve();
-  GrpcTransport transport(endpoint_, clock_);
+  GrpcTransport transport(*OpenConnection(endpoint_, {}), clock_);
   auto response = std::make_shared<v1::GetTransactionResponse>();
   EXPECT_THAT(Call(transport, Get(17), response).status, IsOk());
   EXPECT_EQ(response->transaction().txn_id(), 17);
@@ -94,7 +94,7 @@ TEST_F(GrpcTransportTest, CarriesRequestsAndAnswers) {
 
 TEST_F(GrpcTransportTest, CarriesReasonsAndWishesToWait) {
   Serve();
-  GrpcTransport transport(endpoint_, clock_);
+  GrpcTransport transport(*OpenConnection(endpoint_, {}), clock_);
   auto response = std::make_shared<v1::GetTransactionResponse>();
   TransportReply missing = Call(transport, Get(404), response);
   EXPECT_THAT(missing.status, HasReason(ErrorReason::kNoSuchTxn));
@@ -106,7 +106,7 @@ TEST_F(GrpcTransportTest, CarriesReasonsAndWishesToWait) {
 }
 
 TEST_F(GrpcTransportTest, KnowsThatNothingWasSentWithoutAServer) {
-  GrpcTransport transport(endpoint_, clock_);
+  GrpcTransport transport(*OpenConnection(endpoint_, {}), clock_);
   TransportReply reply = Call(transport, Get(1), std::make_shared<v1::GetTransactionResponse>());
   EXPECT_THAT(reply.status, StatusIs(absl::StatusCode::kUnavailable));
   EXPECT_EQ(ReasonOf(reply.status), ErrorReason::kUnspecified);
@@ -114,7 +114,7 @@ TEST_F(GrpcTransportTest, KnowsThatNothingWasSentWithoutAServer) {
 }
 
 TEST_F(GrpcTransportTest, FindsAServerThatComesLater) {
-  GrpcTransport transport(endpoint_, clock_);
+  GrpcTransport transport(*OpenConnection(endpoint_, {}), clock_);
   auto response = std::make_shared<v1::GetTransactionResponse>();
   EXPECT_THAT(Call(transport, Get(1), response).status, StatusIs(absl::StatusCode::kUnavailable));
   Serve();
@@ -128,7 +128,7 @@ TEST_F(GrpcTransportTest, FindsAServerThatComesLater) {
 
 TEST_F(GrpcTransportTest, EndsACallAtItsDeadline) {
   Serve();
-  GrpcTransport transport(endpoint_, clock_);
+  GrpcTransport transport(*OpenConnection(endpoint_, {}), clock_);
   TransportReply reply = Call(transport,
                               v1::GetSnapshotRequest(),
                               std::make_shared<v1::GetSnapshotResponse>(),
@@ -140,7 +140,7 @@ TEST_F(GrpcTransportTest, EndsACallAtItsDeadline) {
 
 TEST_F(GrpcTransportTest, EndsCallsUnderWayWhenItGoes) {
   Serve();
-  auto transport = std::make_unique<GrpcTransport>(endpoint_, clock_);
+  auto transport = std::make_unique<GrpcTransport>(*OpenConnection(endpoint_, {}), clock_);
   absl::Status status;
   transport->Call(Rpc<v1::GetSnapshotRequest>::kMethod,
                   std::make_shared<v1::GetSnapshotRequest>(),

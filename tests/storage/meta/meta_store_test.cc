@@ -8,7 +8,9 @@
 #include <gtest/gtest.h>
 
 #include "storage/meta/log/log_store.h"
+#include "storage/meta/postgres/backend.h"
 #include "storage/meta/sqlite/sqlite_store.h"
+#include "tests/storage/meta/postgres_database.h"
 #include "tests/storage/meta/store_files.h"
 #include "tests/testing/manual_executor.h"
 #include "tests/testing/memory_store.h"
@@ -87,6 +89,27 @@ class LogBackend final : public Backend {
   skep::testing::ManualClock clock_;
   skep::testing::ManualExecutor never_{clock_};
   std::unique_ptr<LogStore> store_;
+};
+
+// Each opening is a new daemon's.
+class PostgresBackend final : public Backend {
+ public:
+  explicit PostgresBackend(int64_t checkpoint_log_bytes) {
+    options_.checkpoint_log_bytes = checkpoint_log_bytes;
+    Reopen();
+  }
+  MetaStore& store() override { return *store_; }
+  void Reopen() override {
+    store_.reset();
+    backend_ = postgres::MakeBackend(options_);
+    SKEP_ASSERT_OK_AND_ASSIGN(store_, backend_->Open());
+  }
+
+ private:
+  const TempDir dir_ = TempDir::InMemory();
+  postgres::Options options_ = NewPostgresStore(dir_.path());
+  std::unique_ptr<StoreBackend> backend_;
+  std::unique_ptr<MetaStore> store_;
 };
 
 struct BackendKind {
@@ -183,7 +206,9 @@ INSTANTIATE_TEST_SUITE_P(
         BackendKind{"LogAndTables",
                     [] { return std::make_unique<LogBackend>(LogBackend::Tables::kFollow); }},
         BackendKind{"LogAlone",
-                    [] { return std::make_unique<LogBackend>(LogBackend::Tables::kStay); }}),
+                    [] { return std::make_unique<LogBackend>(LogBackend::Tables::kStay); }},
+        BackendKind{"PostgresLog", [] { return std::make_unique<PostgresBackend>(INT64_MAX); }},
+        BackendKind{"PostgresCheckpoints", [] { return std::make_unique<PostgresBackend>(1); }}),
     [](const auto& info) { return info.param.name; });
 
 // -- what tests of the rooms above rely on

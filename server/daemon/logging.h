@@ -1,0 +1,11 @@
+#pragma once
+
+#include <absl/status/status.h>
+
+#include "server/daemon/settings.h"
+
+namespace skep::daemon {
+
+absl::Status ConfigureLog(const Settings::Log& log);
+
+}  // namespace skep::daemon

@@ -1,0 +1,124 @@
+#include "storage/meta/postgres/move.h"
+
+#include <fmt/format.h>
+
+#include "storage/base/status_macros.h"
+#include "storage/base/text.h"
+#include "storage/fs/posix_file_system.h"
+#include "storage/fs/posix_in_place_file.h"
+#include "storage/meta/check_store.h"
+#include "storage/meta/local_restore.h"
+#include "storage/meta/postgres/idle_store.h"
+#include "storage/meta/postgres/position_file.h"
+#include "storage/meta/sqlite/backup.h"
+#include "storage/meta/sqlite/file_care.h"
+#include "storage/model/errors.h"
+
+namespace skep::meta::postgres {
+namespace {
+
+absl::Status Refusal(const std::string& message) {
+  return MakeError(ErrorReason::kInvalidRequest, message);
+}
+
+absl::Status RestoreUnreviewed() {
+  return Refusal("the last restore has not been reviewed; `skepctl status` says how to finish it");
+}
+
+absl::StatusOr<LoadedStore> LoadLocalStore(const Options& options) {
+  return LoadStoreFile(options.local,
+                       options.local.tables.path,
+                       "the local store is damaged; run `skepd --check-store` without store.url");
+}
+
+bool IsSame(const StateCopy& a, const StateCopy& b) {
+  return a.store_id == b.store_id && a.state == b.state;
+}
+
+// The database may hold what an interrupted move left, a store that was moved away, or one that a
+// daemon created and nobody used.
+absl::Status CheckReplaceable(IdleStore& store, const StateCopy& copy) {
+  if (!store.head()) return absl::OkStatus();
+  SKEP_ASSIGN_OR_RETURN(const StateCopy found, store.Load());
+  const bool unused = found.state.counters.next_table == StoredState().counters.next_table &&
+                      found.state.databases.empty();
+  const bool moved_away = !store.head().value_or(Head()).moved_to.empty() &&
+                          found.store_id == copy.store_id &&
+                          found.state.counters.seq <= copy.state.counters.seq;
+  if (unused || moved_away || IsSame(found, copy)) return absl::OkStatus();
+  return Refusal(fmt::format(
+      "the database of store.url already holds a store, with {} tables; use an empty database",
+      found.state.tables.size()));
+}
+
+}  // namespace
+
+absl::StatusOr<std::string> MoveToPostgres(const Options& options) {
+  const std::string& path = options.local.tables.path;
+  fs::PosixFileSystem fs{fs::NewFileAccess::kUmask};
+  fs::PosixInPlaceFiles files;
+  SKEP_RETURN_IF_ERROR(CheckDataDirectoryOwner(path));
+  if (fs.Stat(RestoreReportPath(path)).ok() || fs.Stat(RestoreMarkerPath(path)).ok())
+    return RestoreUnreviewed();
+  SKEP_ASSIGN_OR_RETURN(LoadedStore local, LoadLocalStore(options));
+  SKEP_ASSIGN_OR_RETURN(const std::unique_ptr<IdleStore> store, IdleStore::Open(options));
+  SKEP_RETURN_IF_ERROR(CheckReplaceable(*store, local.copy));
+  // From here on, no daemon opens the local store.
+  SKEP_RETURN_IF_ERROR(WritePositionFile(path, {static_cast<int64_t>(local.copy.store_id)}));
+  SKEP_RETURN_IF_ERROR(SyncFileAndName(fs, files, PositionFilePath(path)));
+  const absl::StatusOr<Position> position = store->Replace(local.copy, "");
+  SKEP_RETURN_IF_ERROR(Annotate(position.status(), "the move is unfinished, run it again"));
+  SKEP_RETURN_IF_ERROR(WritePositionFile(path, *position));
+  local.store.reset();
+  const std::string aside = path + "-moved-" + CompactTime(options.local.tables.now);
+  SKEP_RETURN_IF_ERROR(fs.RenameNoReplace(path, aside));
+  SKEP_RETURN_IF_ERROR(fs.SyncDirectory(DirectoryOf(path)));
+  return fmt::format(
+      "Moved the store ({} tables) to PostgreSQL. Start the daemons with store.url. The old file "
+      "is "
+      "now {}.\n",
+      local.copy.state.tables.size(),
+      Printable(aside));
+}
+
+absl::StatusOr<std::string> MoveToSqlite(const Options& options, const std::string& host) {
+  const std::string& path = options.local.tables.path;
+  const std::string destination = host + ":" + path;
+  fs::PosixFileSystem fs{fs::NewFileAccess::kUmask};
+  SKEP_RETURN_IF_ERROR(CheckDataDirectory(path));
+  SKEP_RETURN_IF_ERROR(CheckDataDirectoryOwner(path));
+  SKEP_ASSIGN_OR_RETURN(const std::unique_ptr<IdleStore> store, IdleStore::Open(options));
+  SKEP_ASSIGN_OR_RETURN(const StateCopy copy, store->Load());
+  const Head head = store->head().value_or(Head());
+  if (!head.halted.empty() && head.moved_to != destination) return Refusal(head.halted);
+  if (const auto seen = ReadPositionFile(path); seen && WentBack(*seen, head.position))
+    return Refusal("PostgreSQL lacks write batches that this host has seen; run `skepd restore`");
+  SKEP_ASSIGN_OR_RETURN(const bool unreviewed, HasRestoreReport(options));
+  if (unreviewed) return RestoreUnreviewed();
+  SKEP_RETURN_IF_ERROR(RequireSound(copy.state));
+  if (fs.Stat(path).ok()) {
+    SKEP_ASSIGN_OR_RETURN(const LoadedStore local, LoadLocalStore(options));
+    if (!IsSame(local.copy, copy))
+      return Refusal(Printable(path) + " already holds another store; move it away");
+    SKEP_RETURN_IF_ERROR(store->MarkMoved(destination));
+  } else {
+    const std::string work = path + "-move.new";
+    SqliteOptions staged = options.local.tables;
+    staged.path = fs::JoinPath(work, fs::BaseName(path));
+    SKEP_RETURN_IF_ERROR(fs.RemoveTree(work));
+    SKEP_RETURN_IF_ERROR(fs.CreateDirectories(work));
+    SKEP_RETURN_IF_ERROR(WriteStoreFile(staged, copy));
+    SKEP_RETURN_IF_ERROR(store->MarkMoved(destination));
+    SKEP_RETURN_IF_ERROR(fs.RenameNoReplace(staged.path, path));
+    SKEP_RETURN_IF_ERROR(fs.RemoveTree(work));
+  }
+  SKEP_RETURN_IF_ERROR(fs.SyncDirectory(DirectoryOf(path)));
+  SKEP_RETURN_IF_ERROR(fs.RemoveFile(PositionFilePath(path)));
+  return fmt::format(
+      "Moved the store ({} tables) to {}. Start one daemon without store.url. The tables in "
+      "PostgreSQL (skep_*) are no longer served, and can be dropped.\n",
+      copy.state.tables.size(),
+      Printable(path));
+}
+
+}  // namespace skep::meta::postgres
