@@ -41,11 +41,19 @@ absl::Status SessionMemory::SetCacheSize(Engine& engine, std::optional<std::stri
   return Divide(engine);
 }
 
-absl::Status SessionMemory::Divide(Engine& engine) {
+absl::Status SessionMemory::LendCache(Engine& engine, absl::FunctionRef<absl::Status()> run) {
+  if (cache_ != nullptr) cache_->Clear();
+  absl::Status status = Divide(engine, /*with_cache=*/false);
+  if (status.ok()) status = run();
+  status.Update(Divide(engine));
+  return status;
+}
+
+absl::Status SessionMemory::Divide(Engine& engine, bool with_cache) {
   using Writer = client::StatementOptions;
   constexpr int64_t kOnlyForTheEngine = 256 << 20;  // below it, many queries cannot run at all
   const int64_t share = std::max<int64_t>(limit_ - kOnlyForTheEngine, 0) / 3;
-  const int64_t cache_bytes = std::min(cache_size_, share);
+  const int64_t cache_bytes = with_cache ? std::min(cache_size_, share) : 0;
   writer_bytes_ = std::clamp(share, Writer::kLeastMemory, Writer::kDefaultMemory);
   if (cache_bytes == 0) {
     cache_.reset();
@@ -54,7 +62,15 @@ absl::Status SessionMemory::Divide(Engine& engine) {
         std::make_shared<table::ScanCache>(cache_bytes, table::ScanCache::Admission::kRepeated);
   }
   const int64_t rest = limit_ - cache_bytes - std::min(writer_bytes_, share);
-  return engine.FirstRow({fmt::format("SET memory_limit = '{} bytes'", rest)}).status();
+  const auto set = [&engine](std::string_view name, int64_t bytes) {
+    return engine.FirstRow({fmt::format("SET {} = '{} bytes'", name, bytes)}).status();
+  };
+  // These two are outside its limit. Once the buffer of results is full, only one thread works.
+  SKEP_RETURN_IF_ERROR(
+      set("streaming_buffer_size", std::clamp<int64_t>(rest / 64, 1 << 20, 128 << 20)));
+  SKEP_RETURN_IF_ERROR(
+      set("allocator_bulk_deallocation_flush_threshold", std::min<int64_t>(rest / 16, 512 << 20)));
+  return set("memory_limit", rest);
 }
 
 }  // namespace skep::sql

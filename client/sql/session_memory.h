@@ -5,6 +5,7 @@
 #include <optional>
 #include <string_view>
 
+#include <absl/functional/function_ref.h>
 #include <absl/status/status.h>
 
 namespace skep::table {
@@ -23,6 +24,10 @@ class SessionMemory {
   absl::Status SetLimit(Engine& engine, std::optional<std::string_view> size);
   absl::Status SetCacheSize(Engine& engine, std::optional<std::string_view> size);
 
+  // Empties the cache, and gives its share to DuckDB while `run` runs. That must not use the cache.
+  absl::Status LendCache(Engine& engine, absl::FunctionRef<absl::Status()> run);
+
+  int64_t limit() const { return limit_; }
   // Null if there is none.
   const std::shared_ptr<table::ScanCache>& cache() const { return cache_; }
   int64_t writer_bytes() const { return writer_bytes_; }
@@ -30,7 +35,7 @@ class SessionMemory {
  private:
   static constexpr int64_t kDefaultCacheSize = 1 << 30;
 
-  absl::Status Divide(Engine& engine);
+  absl::Status Divide(Engine& engine, bool with_cache = true);
 
   int64_t limit_ = 0;
   int64_t cache_size_ = kDefaultCacheSize;

@@ -117,6 +117,7 @@ absl::Status SnapshotScan::Configure(const SnapshotScanOptions& options) {
   scan_options_.delete_memory = options.delete_memory;
   scan_options_.filter_rows = options.filter_rows;
   scan_options_.gather_rows = options.gather_rows;
+  scan_options_.narrow = options.narrow;
   scan_options_.cache = options.cache;
   where_ = options.where;
   scan_options_.on_warning = on_warning_ = options.on_warning;

@@ -32,10 +32,11 @@ struct SnapshotScanOptions {
   bool row_ids = true;
   int64_t delete_memory = table::kDefaultDeleteMemory;
   std::shared_ptr<table::ScanCache> cache;
-  // These three are as in table::ScanOptions.
+  // These four are as in table::ScanOptions.
   std::shared_ptr<table::LoadedDeletes> last_deletes;
   bool filter_rows = true;
   bool gather_rows = true;
+  decltype(table::ScanOptions::narrow) narrow = nullptr;
   bool no_columns = false;  // an empty `columns` means none; only for a full-ACID table
 };
 

@@ -19,6 +19,17 @@ int64_t BytesOfGroup(size_t capacity) {
   return static_cast<int64_t>(kNodeBytes + capacity * sizeof(int64_t));
 }
 
+// Sorts ids that are a few ascending runs, one of each file.
+void MergeRuns(std::vector<int64_t>::iterator begin, std::vector<int64_t>::iterator end) {
+  std::vector bounds{begin};
+  while (bounds.back() != end) bounds.push_back(std::is_sorted_until(bounds.back(), end));
+  const size_t runs = bounds.size() - 1;
+  for (size_t width = 1; width < runs; width *= 2) {
+    for (size_t i = 0; i + width < runs; i += 2 * width)
+      std::inplace_merge(bounds[i], bounds[i + width], bounds[std::min(i + 2 * width, runs)]);
+  }
+}
+
 struct Range {
   int64_t first = 0;
   int64_t last = 0;
@@ -151,7 +162,7 @@ void DeleteSet::Add(const orc::AcidKey& key) {
 void DeleteSet::SortGroups() {
   size_ = 0;
   for (auto& [group, rows] : groups_) {
-    if (!std::ranges::is_sorted(rows)) std::ranges::sort(rows);
+    MergeRuns(rows.begin(), rows.end());
     rows.erase(std::unique(rows.begin(), rows.end()), rows.end());
     size_ += std::ssize(rows);
   }

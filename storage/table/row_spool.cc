@@ -27,9 +27,8 @@ absl::StatusOr<std::string> ScratchDirectory::Path() {
   std::string path = fs::JoinPath(parent, "skep-rows-XXXXXX");
   if (::mkdtemp(path.data()) != nullptr) return path_ = path;
   return MakeError(ErrorReason::kStorageUnwritable,
-                   "cannot keep the rows that exceed the memory limit in " + Printable(parent) +
-                       ": " + std::generic_category().message(errno) +
-                       "; set TMPDIR to another directory",
+                   "cannot make a directory for temporary rows in " + Printable(parent) + ": " +
+                       std::generic_category().message(errno) + "; set TMPDIR to another directory",
                    {{"path", parent}});
 }
 

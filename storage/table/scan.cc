@@ -287,6 +287,8 @@ absl::StatusOr<std::unique_ptr<ScanBatch>> Scan::Finish(const DecodedRows& decod
   }
   auto batch = std::make_unique<ScanBatch>();
   batch->rows = arrow::RecordBatch::Make(result_schema_, rows->num_rows(), std::move(result));
+  if (options_.narrow) options_.narrow(*batch->rows, &live);
+  if (live.empty()) return nullptr;
   batch->live = std::move(live);
   if (options_.row_ids && !decoded.ids.empty()) AddRowIds(decoded.ids, batch.get());
   if (options_.gather_rows) {

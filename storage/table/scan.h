@@ -50,6 +50,8 @@ struct ScanOptions {
   // False: the caller filters too, so the predicate is applied only where it leaves few rows.
   bool filter_rows = true;
   bool gather_rows = true;  // false: a batch keeps the rows that ScanBatch::live leaves out
+  // If set, may remove further rows from `live`, judging by the wanted columns.
+  std::function<void(const arrow::RecordBatch& rows, std::vector<RowRun>* live)> narrow;
   int64_t batch_rows = 16384;
   bool row_ids = true;
   int64_t delete_memory = kDefaultDeleteMemory;

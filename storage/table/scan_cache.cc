@@ -79,6 +79,11 @@ void ScanCache::Evict(Items::iterator item) {
   items_.erase(item);
 }
 
+void ScanCache::Clear() {
+  const absl::MutexLock lock(&mutex_);
+  while (!items_.empty()) Evict(items_.begin());
+}
+
 void ScanCache::Insert(Key key, std::vector<DecodedRows> batches, int64_t bytes) {
   NoteRead(key, bytes);
   const std::string name = key.piece + key.predicate;

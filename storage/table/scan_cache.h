@@ -64,6 +64,7 @@ class ScanCache {
   // The piece was decoded, to `bytes`, but not collected.
   void NoteRead(const Key& key, int64_t bytes);
   void Insert(Key key, std::vector<DecodedRows> batches, int64_t bytes);
+  void Clear();
 
  private:
   struct Item {

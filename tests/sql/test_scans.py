@@ -89,3 +89,36 @@ class Scans(SqlTest):
         query = "WITH g AS (SELECT k, sum(v) s FROM t GROUP BY k) SELECT k FROM g WHERE s = (SELECT max(s) FROM g)"
         self.assertEqual(self.explain(query).count("Scan "), 1)
         self.assertEqual(self.sql(query), [[1]])
+
+    def test_a_lookup_reads_no_row_group_that_a_bloom_filter_rules_out(self):
+        dice = random.Random(4)
+        keys = [2 * dice.randrange(2**61) for _ in range(ROWS)]
+        for table, properties in (("plain", ", 'note'=''"), ("filtered", ", 'orc.bloom.filter.columns'='k'")):
+            self.sql(f"CREATE TABLE {table} (k BIGINT) TBLPROPERTIES ('orc.bloom.filter.fpp'='0.0001'{properties})")
+            self.ctl("ingest", f"{self.database}.{table}", stdin=json_lines([{"k": key} for key in keys]))
+            self.assertEqual(self.sql(f"SELECT k FROM {table} WHERE k = {keys[-1]}"), [[keys[-1]]])
+            (file,) = (self.home / f"warehouse/{self.database}.db/{table}").glob("delta*/bucket*")
+            data = file.read_bytes()
+            file.write_bytes(data[:-400_000] + b"\xff" * 390_000 + data[-10_000:])  # the values, not the indexes
+        self.assertEqual(self.sql(f"SELECT k FROM filtered WHERE k = {keys[0] + 1}"), [])
+        self.refused("CORRUPT_FILE", f"SELECT k FROM plain WHERE k = {keys[0] + 1}")
+
+    def test_a_merge_with_a_small_source_changes_the_rows_that_a_plain_join_finds(self):
+        dice = random.Random(5)
+        self.sql("CREATE TABLE t (k BIGINT, i INT, s STRING, v INT) PARTITIONED BY (p INT); CREATE TABLE c (k INT, s STRING)")
+        rows = [{"k": key, "i": None if key % 9 == 0 else -key, "s": str(key), "v": 0, "p": key % 3} for key in range(ROWS)]
+        self.ctl("ingest", f"{self.database}.t", stdin=json_lines(rows))
+        keys = dice.sample(range(-ROWS, ROWS), 900)
+        self.ctl("ingest", f"{self.database}.c", stdin=json_lines([{"k": key, "s": str(key)} for key in keys] + [{}]))
+        self.sql("DELETE FROM t WHERE k % 7 = 1")
+        for source, condition in (
+                ("c", "t.k = x.k"), ("c", "x.k = t.i AND t.p <> 1"), ("c", "t.s = x.s"), ("c", "t.k = x.s"), ("c", "t.i <=> x.k"),
+                ("c", "NOT t.k <> x.k"), ("c", "t.k = x.k OR t.k = 5 AND x.k IS NULL"), ("(SELECT 2 k FROM c LIMIT 1)", "t.p = x.k"),
+                ("(SELECT k FROM c WHERE k > 100 UNION SELECT 14)", "t.k = x.k"), ("(SELECT k + 1 k FROM c)", "t.k = x.k"),
+                ("(SELECT k FROM c WHERE s LIKE '1%')", "t.k = x.k"),
+                ("(SELECT k FROM c FULL JOIN (SELECT 14 k) o USING (k))", "t.k = x.k")):
+            with self.subTest(condition, source=source):
+                expected = self.sql(f"SELECT count(*), sum(t.k) FROM t JOIN {source} x ON {condition}")
+                self.assertGreater(expected[0][0], 0)
+                self.assertEqual(self.sql(f"BEGIN; MERGE INTO t USING {source} x ON {condition} WHEN MATCHED THEN UPDATE SET v = 1;"
+                                          "SELECT count(*), sum(k) FROM t WHERE v = 1; ROLLBACK"), expected)

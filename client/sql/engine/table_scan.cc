@@ -1,12 +1,14 @@
 #include "client/sql/engine/table_scan.h"
 
 #include <algorithm>
+#include <functional>
 #include <numeric>
 #include <optional>
 #include <utility>
 
 #include <arrow/api.h>
 
+#include "client/sql/engine/key_filter.h"
 #include "client/sql/engine/vectors.h"
 #include "client/table/snapshot_scan.h"
 #include "storage/base/status_macros.h"
@@ -178,6 +180,10 @@ absl::Status ScanFunction::Advance(Shared& shared, Cursor& cursor) {
                                           .filter_rows = false,
                                           .gather_rows = false,
                                           .no_columns = true};
+      if (const auto& filter = shared.scan.key_filter) {
+        options.narrow = std::bind_front(&KeyFilter::Narrow, filter);
+        options.batch_rows *= 8;  // so that the few rows that pass still fill a chunk
+      }
       options.on_warning = [this](const std::string& message) {
         const absl::MutexLock lock(&mutex_);
         warnings_.insert(message);

@@ -33,6 +33,15 @@ inline std::vector<Column> AllColumns(const TableSchema& schema) {
   return columns;
 }
 
+class KeyFilter;
+
+// Only rows are needed whose `column` has a value that `other_column` has in the scan `other`.
+struct JoinKey {
+  std::string column;
+  size_t other = 0;
+  std::string other_column;
+};
+
 // One occurrence of a table in a statement.
 struct TableScan {
   client::TableInfo table;
@@ -41,6 +50,8 @@ struct TableScan {
   std::vector<client::Condition> where = {};
   bool null_extended = false;  // by an outer join
   int64_t min_write_id = 0;    // older rows are not needed
+  std::vector<JoinKey> join_keys = {};
+  std::shared_ptr<const KeyFilter> key_filter = {};  // for one of those; may be null
 
   // Read in place of the table if set. Each row's `rowid` is its index.
   format::BatchPtr rows = {};

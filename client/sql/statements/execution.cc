@@ -6,6 +6,7 @@
 
 #include <arrow/api.h>
 
+#include "client/sql/engine/key_filter.h"
 #include "client/sql/statements/change_writer.h"
 #include "client/sql/statements/statistics.h"
 #include "client/sql/translate/conversions.h"
@@ -57,6 +58,44 @@ absl::Status PlanScan(Context& context, TableScan& scan) {
   scan.has_statistics = statistics && statistics->valid && scan.min_write_id == 0;
   if (scan.has_statistics) scan.estimated_rows = statistics->EstimateRows(scan.where);
   return absl::OkStatus();
+}
+
+// Null unless the scan is joined with one that is much smaller. Reads that one's keys.
+absl::StatusOr<std::shared_ptr<KeyFilter>> MakeKeyFilter(Context& context,
+                                                         const Plan& plan,
+                                                         const TableScan& scan) {
+  constexpr int64_t kMostKeys = 4'000'000;
+  constexpr int64_t kLeastRatio = 8;
+  for (const JoinKey& key : scan.join_keys) {
+    const TableScan& other = plan.scans[key.other];
+    const auto own_column = std::ranges::find(scan.columns, key.column, &Column::name);
+    const auto column = std::ranges::find(other.columns, key.other_column, &Column::name);
+    // The files of an external table may change between two reads.
+    if (!IsTransactional(other.table.kind) || own_column == scan.columns.end() ||
+        column == other.columns.end() || !KeyFilter::Supports(own_column->type, column->type) ||
+        other.estimated_rows > std::min(kMostKeys, scan.estimated_rows / kLeastRatio)) {
+      continue;
+    }
+    auto filter = std::make_shared<KeyFilter>(key.column, other.estimated_rows);
+    Plan keys{fmt::format("SELECT {} FROM {}(0)", IdentifierSql(column->name), kScanFunction),
+              {*column},
+              {other}};
+    keys.scans[0].cache.reset();
+    SKEP_RETURN_IF_ERROR(context.engine.Run(keys, [&](const Chunk& chunk) {
+      filter->Add(chunk.columns[0], column->type, chunk.size);
+      return absl::OkStatus();
+    }));
+    return filter;
+  }
+  return nullptr;
+}
+
+// Whether two of the scans would each fill a hash table of `bytes`.
+bool JoinsMoreThan(const Plan& plan, int64_t bytes) {
+  constexpr int64_t kBytesPerRow = 64;
+  return std::ranges::count_if(plan.scans, [bytes](const TableScan& scan) {
+           return scan.estimated_rows > bytes / kBytesPerRow;
+         }) >= 2;
 }
 
 // Of an interval or an instant that is not NULL.
@@ -155,8 +194,18 @@ absl::StatusOr<std::vector<int64_t>> ChangeRows(Context& context,
                                                      : client::WriteKind::kUpdate;
   SKEP_ASSIGN_OR_RETURN(const auto writer, TableOutput::Open(context, plan.scans[0].table, kind));
   ChangeWriter changes(writer->statement(), plan.scans[0], change);
-  SKEP_RETURN_IF_ERROR(
-      context.engine.Run(plan, [&](const Chunk& chunk) { return changes.Apply(chunk); }));
+  Plan filtered = plan;
+  SKEP_ASSIGN_OR_RETURN(filtered.scans[0].key_filter, MakeKeyFilter(context, plan, plan.scans[0]));
+  const auto run = [&] {
+    return context.engine.Run(filtered, [&](const Chunk& chunk) { return changes.Apply(chunk); });
+  };
+  SessionMemory& memory = context.settings.memory;
+  if (JoinsMoreThan(plan, memory.limit())) {
+    for (TableScan& scan : filtered.scans) scan.cache.reset();
+    SKEP_RETURN_IF_ERROR(memory.LendCache(context.engine, run));
+  } else {
+    SKEP_RETURN_IF_ERROR(run());
+  }
   SKEP_RETURN_IF_ERROR(writer->Finish().status());
   return changes.counts();
 }

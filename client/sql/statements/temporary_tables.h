@@ -5,6 +5,7 @@
 
 #include "client/table/local_tables.h"
 #include "storage/fs/file_system.h"
+#include "storage/table/row_spool.h"
 
 namespace skep::sql {
 
@@ -14,9 +15,6 @@ class TemporaryTables {
  public:
   // `fs` must outlive this object.
   explicit TemporaryTables(fs::FileSystem& fs) : fs_(fs) {}
-  ~TemporaryTables();
-  TemporaryTables(const TemporaryTables&) = delete;
-  TemporaryTables& operator=(const TemporaryTables&) = delete;
 
   // Gives it a location unless it is external. The name must be free.
   absl::Status Create(client::TableInfo table);
@@ -26,7 +24,7 @@ class TemporaryTables {
  private:
   fs::FileSystem& fs_;
   const std::shared_ptr<client::LocalTables> tables_ = std::make_shared<client::LocalTables>();
-  std::string directory_;  // made for the first table
+  table::ScratchDirectory directory_;
   int64_t created_ = 0;
 };
 

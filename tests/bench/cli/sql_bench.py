@@ -5,6 +5,7 @@ Needs the packages of tests/bench/cli/requirements.txt.
 """
 
 import argparse
+import os
 from decimal import Decimal
 from functools import partial
 from pathlib import Path
@@ -72,6 +73,7 @@ def measure_merge(skepctl: list[str], live: Path, rows: int) -> None:
         write_rows(changes, f"SELECT range AS id FROM range({rows * 11 // 10}) WHERE hash(range, {seed}) % 110 = 0", seed)
         run(skepctl, "ingest", "default.changes", changes, "--overwrite")
         theirs.append(seconds(partial(merge_with_delta, delta, changes)))
+        os.sync()  # or Skep's commit would wait for the files that deltalake leaves unsynced
         ours += time_statements(skepctl, MERGE)
     check_same_rows(skepctl, duckdb.read_parquet(deltalake.DeltaTable(delta).file_uris()))
     report("MERGE of 1% / deltalake", theirs, ours)

@@ -1,0 +1,34 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "client/sql/engine/vectors.h"
+#include "storage/table/row_filter.h"
+
+namespace skep::sql {
+
+// The keys on one side of a join, with which a scan of the other leaves out most rows that have no
+// partner. It keeps a bit for each hash. Thread-safe once it is filled.
+class KeyFilter {
+ public:
+  // Whether columns of these types have equal hashes for equal values.
+  static bool Supports(const HiveType& a, const HiveType& b);
+
+  // `column` is that of the scan.
+  KeyFilter(std::string column, int64_t expected_keys);
+  void Add(const VectorReader& keys, const HiveType& type, idx_t count);
+  void Narrow(const arrow::RecordBatch& rows, std::vector<table::RowRun>* live) const;
+
+ private:
+  template <class Array>
+  std::vector<table::RowRun> Matching(const Array& keys,
+                                      const std::vector<table::RowRun>& live) const;
+
+  const std::string column_;
+  const int shift_;
+  std::vector<uint64_t> bits_;
+};
+
+}  // namespace skep::sql
