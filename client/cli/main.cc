@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include <atomic>
+#include <cstdio>
 #include <cstdlib>
 #include <filesystem>
 #include <iostream>
@@ -89,5 +90,12 @@ int main(int argc, char** argv) {
       .reader_is_gone = ReaderIsGone,
       .out_is_terminal = isatty(STDOUT_FILENO) == 1,
   };
-  return skep::cli::RunTool(std::vector<std::string>(argv + 1, argv + argc), context);
+  const int code = skep::cli::RunTool(std::vector<std::string>(argv + 1, argv + argc), context);
+#if !defined(__SANITIZE_ADDRESS__) && !defined(__SANITIZE_THREAD__)
+  // The libraries' destructors would only free memory.
+  std::cout.flush();
+  std::fflush(nullptr);
+  _exit(code);
+#endif
+  return code;
 }

@@ -20,6 +20,8 @@
 
 namespace skep::python {
 
+using Unlocked = nanobind::call_guard<nanobind::gil_scoped_release>;
+
 // Becomes a skep.Error when it reaches Python. May be thrown without the GIL.
 struct StatusError {
   absl::Status status;

@@ -40,7 +40,6 @@ using std::chrono::milliseconds;
 using Strings = std::vector<std::string>;
 using Columns = std::vector<std::tuple<std::string, std::string>>;  // name and Hive type
 using Conditions = std::vector<std::tuple<std::string, client::Comparison, Strings>>;
-using Unlocked = nb::call_guard<nb::gil_scoped_release>;
 
 using Session = Handle<client::Session>;
 using Transaction = Handle<client::Transaction>;

@@ -54,19 +54,18 @@ void InsertInTask(const TaskHandle& task, nanobind::handle batch) {
 }  // namespace
 
 void DefineSharedWrite(nanobind::module_& module) {
-  using WithoutGil = nanobind::call_guard<nanobind::gil_scoped_release>;
   nanobind::class_<SharedHandle>(module, "SharedWrite")
       .def("ticket", [](const SharedHandle& write) { return std::string(write->ticket()); })
-      .def("finish", FinishSharedWrite, WithoutGil())
-      .def("close", &SharedHandle::Close, WithoutGil());
+      .def("finish", FinishSharedWrite, Unlocked())
+      .def("close", &SharedHandle::Close, Unlocked());
   nanobind::class_<TaskHandle>(module, "TaskWriter")
       .def("insert", InsertInTask)
       .def(
-          "finish", [](const TaskHandle& task) { return Check(task->Finish()); }, WithoutGil())
-      .def("close", &TaskHandle::Close, WithoutGil());
-  module.def("open_shared_write", OpenSharedWrite, WithoutGil());
-  module.def("move_position", MovePosition, WithoutGil());
-  module.def("open_task", OpenTask, WithoutGil());
+          "finish", [](const TaskHandle& task) { return Check(task->Finish()); }, Unlocked())
+      .def("close", &TaskHandle::Close, Unlocked());
+  module.def("open_shared_write", OpenSharedWrite, Unlocked());
+  module.def("move_position", MovePosition, Unlocked());
+  module.def("open_task", OpenTask, Unlocked());
 }
 
 }  // namespace skep::python

@@ -61,13 +61,12 @@ nanobind::tuple ExecuteSql(const SqlHandle& sql,
 }  // namespace
 
 void DefineSql(nanobind::module_& module) {
-  using WithoutGil = nanobind::call_guard<nanobind::gil_scoped_release>;
   nanobind::class_<SqlHandle>(module, "Sql")
       .def("execute", ExecuteSql)
       .def(
-          "interrupt", [](const SqlHandle& sql) { sql->connection->Interrupt(); }, WithoutGil())
-      .def("close", &SqlHandle::Close, WithoutGil());
-  module.def("open_sql", OpenSql, WithoutGil());
+          "interrupt", [](const SqlHandle& sql) { sql->connection->Interrupt(); }, Unlocked())
+      .def("close", &SqlHandle::Close, Unlocked());
+  module.def("open_sql", OpenSql, Unlocked());
 }
 
 }  // namespace skep::python

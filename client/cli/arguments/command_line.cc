@@ -242,7 +242,7 @@ std::vector<std::string> NamesOfCommands(const CLI::App* app) {
 // Walks the words of the command itself. Says what is wrong with them, before CLI11 does in its own
 // words.
 std::optional<CommandLineAnswer> CheckWords(const CLI::App& root,
-                                            const std::vector<std::string>& arguments) {
+                                            std::vector<std::string>& arguments) {
   const CLI::App* app = &root;
   for (size_t i = 0; i < arguments.size(); ++i) {
     const std::string& argument = arguments[i];
@@ -264,6 +264,7 @@ std::optional<CommandLineAnswer> CheckWords(const CLI::App& root,
                               : " Did you mean '" + nearest + "'?\n";
       return CommandLineAnswer{kUsage, text};
     }
+    arguments[i] = command->get_name();  // CLI11's ignore_case would double the time of parsing
     app = command;
   }
   if (NamesOfCommands(app).empty()) return std::nullopt;
@@ -337,14 +338,13 @@ bool IsOneOf(const Command& command) {
 
 std::variant<Invocation, CommandLineAnswer> ParseCommandLine(
     const std::vector<std::string>& given) {
-  const std::vector<std::string> arguments = JoinWatchInterval(given);
+  std::vector<std::string> arguments = JoinWatchInterval(given);
   Invocation invocation;
   RawGlobal raw;
   CLI::App app(kPurpose);
   app.name("skepctl");
   app.formatter(std::make_shared<FirstLines>());
   app.fallthrough();
-  app.ignore_case();  // of commands, not of options
   app.require_subcommand(1);
   DefineGlobals(app, raw, invocation.global);
   const Choose choose = [&invocation](Command command, std::string words) {

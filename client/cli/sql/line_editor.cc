@@ -12,10 +12,24 @@
 
 #include <absl/strings/ascii.h>
 
+#include "storage/base/shared_library.h"
 #include "storage/base/text.h"
 
 namespace skep::cli {
 namespace {
+
+constinit SharedLibrary edit_library("libedit.so.2", "el_init");
+SKEP_LIBRARY_FUNCTION(edit_library, el_end);
+SKEP_LIBRARY_FUNCTION(edit_library, el_get);
+SKEP_LIBRARY_FUNCTION(edit_library, el_gets);
+SKEP_LIBRARY_FUNCTION(edit_library, el_init);
+SKEP_LIBRARY_FUNCTION(edit_library, el_insertstr);
+SKEP_LIBRARY_FUNCTION(edit_library, el_line);
+SKEP_LIBRARY_FUNCTION(edit_library, el_set);
+SKEP_LIBRARY_FUNCTION(edit_library, el_source);
+SKEP_LIBRARY_FUNCTION(edit_library, history_end);
+SKEP_LIBRARY_FUNCTION(edit_library, history_init);
+constinit LibraryFunction<decltype(::history)> run_history(edit_library, "history");
 
 constexpr int kHistoryEntries = 1000;
 
@@ -35,19 +49,21 @@ bool HasPendingInput() {
 
 }  // namespace
 
+absl::Status LineEditor::LoadLibrary() { return edit_library.Load(); }
+
 LineEditor::LineEditor(std::string history_file, std::function<std::vector<std::string>()> words)
     : history_file_(std::move(history_file)), words_(std::move(words)), history_(history_init()) {
   // libedit drops every character that the locale lacks, and statements are UTF-8.
   std::setlocale(LC_CTYPE, "C.UTF-8");  // NOLINT(concurrency-mt-unsafe): no other thread uses it
   editor_ = el_init("skepctl", stdin, stderr, stderr);
   HistEvent event;
-  ::history(history_, &event, H_SETSIZE, kHistoryEntries);
-  ::history(history_, &event, H_SETUNIQUE, 1);
-  ::history(history_, &event, H_LOAD, history_file_.c_str());
+  run_history(history_, &event, H_SETSIZE, kHistoryEntries);
+  run_history(history_, &event, H_SETUNIQUE, 1);
+  run_history(history_, &event, H_LOAD, history_file_.c_str());
   el_set(editor_, EL_CLIENTDATA, this);
   el_set(editor_, EL_EDITOR, "emacs");
   el_set(editor_, EL_SIGNAL, 1);
-  el_set(editor_, EL_HIST, ::history, history_);
+  el_set(editor_, EL_HIST, run_history.get(), history_);
   el_set(
       editor_, EL_PROMPT, +[](EditLine* editor) { return Of(editor).prompt_.data(); });
   el_set(editor_, EL_ADDFN, "complete", "Complete a word", Complete);
@@ -81,8 +97,8 @@ LineEditor::Result LineEditor::Read(const std::string& prompt, std::string* line
 
 void LineEditor::Remember(const std::string& entry) {
   HistEvent event;
-  ::history(history_, &event, H_ENTER, entry.c_str());
-  ::history(history_, &event, H_SAVE, history_file_.c_str());
+  run_history(history_, &event, H_ENTER, entry.c_str());
+  run_history(history_, &event, H_SAVE, history_file_.c_str());
 }
 
 unsigned char LineEditor::Complete(EditLine* editor, int /*key*/) {

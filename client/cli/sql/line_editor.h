@@ -4,6 +4,8 @@
 #include <string>
 #include <vector>
 
+#include <absl/status/status.h>
+
 struct editline;
 struct history;
 
@@ -13,6 +15,9 @@ namespace skep::cli {
 class LineEditor {
  public:
   enum class Result { kLine, kInterrupted, kEnd };
+
+  // Must have succeeded before an editor is made.
+  static absl::Status LoadLibrary();
 
   // `words` returns the candidates for completion. An empty `history_file` keeps no history.
   LineEditor(std::string history_file, std::function<std::vector<std::string>()> words);

@@ -235,8 +235,10 @@ absl::StatusOr<int> RunCommand(Run& run, const Sql& options) {
     const bool piped = options.files[i] == "-";
     shell.RunScript(piped ? run.io().in : files[i], piped ? "SQL" : Printable(options.files[i]));
   }
-  if (options.statements.empty() && files.empty())
+  if (options.statements.empty() && files.empty()) {
+    if (run.io().in_is_terminal) SKEP_RETURN_IF_ERROR(LineEditor::LoadLibrary());
     run.io().in_is_terminal ? shell.RunPrompt() : shell.RunScript(run.io().in, "SQL");
+  }
   return shell.Finish();
 }
 
