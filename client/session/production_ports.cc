@@ -40,13 +40,14 @@ struct ProductionPorts {
 };
 
 absl::Status CheckEndpoint(const std::string& endpoint) {
-  const std::string shape = "give unix:/path/to/skepd.sock or HOST:PORT";
+  const std::string shape = "give unix:/path/to/skepd.sock or HOST:PORT, or several with commas";
   if (endpoint.rfind("unix:", 0) == 0) {
     if (endpoint.size() > 5 && endpoint[5] == '/' && endpoint.size() < 5 + 108)
       return absl::OkStatus();
-  } else if (size_t colon = endpoint.rfind(':'); colon != std::string::npos && colon > 0 &&
-                                                 !endpoint.starts_with("http://") &&
-                                                 !endpoint.starts_with("https://")) {
+  } else if (size_t colon = endpoint.rfind(':');
+             colon != std::string::npos && colon > 0 &&
+             endpoint.find_first_of("; ") == std::string::npos &&
+             !endpoint.starts_with("http://") && !endpoint.starts_with("https://")) {
     std::optional<int64_t> port = ParseInt64(endpoint.substr(colon + 1));
     if (port.has_value() && *port > 0 && *port < 65536) return absl::OkStatus();
   }

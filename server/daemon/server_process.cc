@@ -85,7 +85,10 @@ class ServerProcess {
       } else if (backend_->Failover() && ReasonOf(store.status()) == ErrorReason::kStoreBusy) {
         outcome = StandBy(store.status());
       } else {
-        outcome = Fail(store.status(), ExitCodeOfStore(store.status()));
+        const bool unreachable =
+            backend_->Failover() && ReasonOf(store.status()) == ErrorReason::kStorageUnreadable;
+        outcome =
+            Fail(store.status(), unreachable ? kExitUnavailable : ExitCodeOfStore(store.status()));
       }
     }
     return *outcome;

@@ -45,6 +45,7 @@ meta::postgres::Options PostgresOptions(const Settings& settings, Timestamp now)
           .lease = settings.store.lease,
           .name = DaemonName(settings.server),
           .endpoints = JoinText(settings.server.listen, ","),
+          .warehouse_roots = JoinText(settings.warehouse.roots, "\n"),
           .version = kVersion,
           .local = LocalOptions(settings, now),
           .backup_directory =

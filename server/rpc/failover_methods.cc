@@ -55,6 +55,9 @@ void AddFailoverStatus(const Dependencies& dependencies, v1::GetStatusResponse* 
     out.set_name(peer.name);
     out.set_running(peer.is_running());
     out.set_endpoints(peer.endpoints);
+    for (const std::string_view root : SplitText(peer.warehouse_roots, '\n')) {
+      if (!root.empty()) out.add_warehouse_roots(std::string(root));
+    }
     out.set_version(peer.version);
     out.set_commit_seq(peer.seq.value());
     wire::ToProto(peer.silence, out.mutable_silence());

@@ -6,4 +6,4 @@ skep_module(storage_meta SOURCES *.cc */*.cc EXCLUDE postgres/*.cc
 
 skep_module(storage_postgres PROFILE cold SOURCES postgres/*.cc
   PUBLIC skep::storage_meta PkgConfig::libpq
-  PRIVATE absl::strings fmt::fmt)
+  PRIVATE fmt::fmt)

@@ -17,6 +17,7 @@ namespace skep::meta {
 struct PeerStatus {
   std::string name;
   std::string endpoints;
+  std::string warehouse_roots;  // one per line
   std::string version;
   CommitSeq seq;  // the newest write batch that it has read
   std::chrono::milliseconds silence{0};

@@ -54,10 +54,11 @@ class LocalBackend final : public StoreBackend {
  private:
   absl::Status CheckNotMoved() const {
     if (!Exists(PositionFilePath(path()))) return absl::OkStatus();
-    return MakeError(ErrorReason::kNotSupported,
-                     "this host's store is in PostgreSQL; set store.url, or bring it back with "
-                     "`skepd move-store --to sqlite`. If that database is lost, remove " +
-                         Printable(PositionFilePath(path())));
+    return MakeError(
+        ErrorReason::kNotSupported,
+        "this host's store is in PostgreSQL; set store.url, or bring it back with "
+        "`skepd move-store --to sqlite`. If it is lost or has moved to another host, remove " +
+            Printable(PositionFilePath(path())));
   }
   static bool Exists(const std::string& file) { return fs::PosixFileSystem().Stat(file).ok(); }
   const std::string& path() const { return options_.tables.path; }

@@ -44,7 +44,8 @@ class OperationsTest(GroupTest):
         self.assert_refuses(self.a, "in use", "move-store", "--to", "postgresql")
         self.a.stop(signal.SIGKILL)
         self.assert_refuses(self.a, "move-store --to postgresql")
-        self.assertIn("(1 tables)", self.assert_runs(self.a, "move-store", "--to", "postgresql"))
+        for report in ("Moved the store", "already in PostgreSQL"):
+            self.assertIn(report, self.assert_runs(self.a, "move-store", "--to", "postgresql"))
         self.a.settings["store.url"] = ""
         self.assert_refuses(self.a, "this host's store is in PostgreSQL")
         self.b.start()
@@ -63,6 +64,8 @@ class OperationsTest(GroupTest):
         self.b.stop()
 
         self.b.settings["store.url"] = url
+        self.assert_refuses(self.b, "without store.url")
+        self.assert_runs(self.b, "move-store", "--to", "sqlite")
         self.assert_runs(self.b, "move-store", "--to", "postgresql")
         self.a.start()
         self.assertEqual(self.rows(), [1, 2, 3])
@@ -75,10 +78,20 @@ class OperationsTest(GroupTest):
         self.b.start()
         self.b.stop()
         self.b.settings["store.url"] = self.postgres.url()
-        self.assert_refuses(self.b, "already holds a store, with 1 tables", "move-store", "--to", "postgresql")
+        self.assert_refuses(self.b, "already holds a store; use", "move-store", "--to", "postgresql")
         self.assert_refuses(self.b, "already holds another store", "move-store", "--to", "sqlite")
         self.a.start()
         self.assertEqual(self.sql("SHOW TABLES"), ["t"])
+
+    def test_daemons_that_do_not_match(self):
+        self.b.settings["warehouse.roots"] = self.home / "elsewhere"
+        self.start()
+        self.assertRegex(self.try_ctl("doctor").stdout, "the warehouse of b is '.*/elsewhere'")
+        self.assertIn("failover.other_warehouse daemon=a", self.b.log())
+        self.b.stop()
+        self.b.settings["server.name"] = "a"
+        self.assert_refuses(self.b, "another running daemon is named a")
+        self.assertEqual(self.rows(), [1])
 
     def test_tls_and_passwords(self):
         make_certificate(self.home, "ca")

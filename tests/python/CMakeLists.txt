@@ -1,7 +1,7 @@
 set(Python_FIND_UNVERSIONED_NAMES FIRST)
 find_package(Python REQUIRED COMPONENTS Interpreter)
 set(deps "${PROJECT_SOURCE_DIR}/build/deps")
-set(path "${PROJECT_BINARY_DIR}/client/python:${PROJECT_SOURCE_DIR}/tests/tables:${PROJECT_SOURCE_DIR}/tests/remote:${deps}/python:${deps}/spark")
+set(path "${PROJECT_BINARY_DIR}/client/python:${PROJECT_SOURCE_DIR}/tests/tables:${PROJECT_SOURCE_DIR}/tests/remote:${PROJECT_SOURCE_DIR}/tests/failover:${deps}/python:${deps}/spark")
 
 function(skep_python_test name label)
   add_test(NAME python_${name} COMMAND Python::Interpreter -B -m unittest ${ARGN}
@@ -11,7 +11,7 @@ function(skep_python_test name label)
 endfunction()
 
 skep_python_test(package e2e test_transactions test_values test_session test_sql test_catalog_objects test_processes
-                 test_shared_writes)
+                 test_shared_writes test_failover)
 skep_python_test(spark interop test_spark test_spark_remote)
 skep_python_test(hive interop test_hive_reads_tasks)
 skep_python_test(install interop test_install)

@@ -7,12 +7,12 @@ add_custom_command(
 add_custom_target(endpoint_python ALL DEPENDS hive_endpoint/MetastoreService.py)
 
 set(path "${PROJECT_SOURCE_DIR}/tests/tables:${PROJECT_SOURCE_DIR}/tests/service:${PROJECT_SOURCE_DIR}/tests/metastore")
-string(APPEND path ":${PROJECT_SOURCE_DIR}/tests/remote:${PROJECT_SOURCE_DIR}/tests/sql")
+string(APPEND path ":${PROJECT_SOURCE_DIR}/tests/remote:${PROJECT_SOURCE_DIR}/tests/sql:${PROJECT_SOURCE_DIR}/tests/failover")
 set(environment "SKEPD=$<TARGET_FILE:skepd>" "SKEPCTL=$<TARGET_FILE:skepctl>"
                 "PYTHONPATH=${path}:${CMAKE_CURRENT_BINARY_DIR}:${PROJECT_BINARY_DIR}/tests/metastore"
                 ${SKEP_TEST_ENVIRONMENT})
 set(interop trino trino_catalog random_trino hive_driver spark_catalog pyiceberg kerberos_login takeover differences
-            generated_sql)
+            generated_sql trino_failover)
 foreach(suite protocol access definitions hive_calls outputs misreads whole_calls s3_renames many_drops ${interop})
   add_test(NAME endpoint_${suite} COMMAND "${SKEP_THRIFT_PYTHON}" -B -m unittest test_${suite}
            WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}")

@@ -88,8 +88,9 @@ std::string ErrorText(std::string_view what,
     connection = "No answer from " + std::string(endpoint) +
                  ": is skepd running there (systemctl status skepd)? To use another server, give "
                  "--endpoint.";
-    if (endpoint.find(',') != std::string_view::npos)
-      connection += " If all daemons are standbys, their logs say why none takes over.";
+    connection += endpoint.find(',') != std::string_view::npos
+                      ? " If all daemons are standbys, their logs say why none takes over."
+                      : " A standby does not answer; list all daemons, with commas.";
     if (!endpoint.starts_with("unix:") && !absl::StrContains(message, "Connection refused")) {
       connection +=
           " If the server uses TLS, check --tls-ca, the host name in its certificate, and whether "

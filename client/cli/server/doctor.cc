@@ -162,6 +162,15 @@ class Examination {
           "start skepd with the same store.url on another host");
     }
     for (const v1::Failover::Peer& peer : failover.peers()) {
+      if (peer.running() &&
+          !std::ranges::equal(peer.warehouse_roots(), status_.warehouse_roots())) {
+        Add("standby",
+            fmt::format("the warehouse of {} is '{}', not '{}'",
+                        peer.name(),
+                        Joined(peer.warehouse_roots()),
+                        Joined(status_.warehouse_roots())),
+            "give all daemons the same warehouse.roots");
+      }
       if (!peer.running() || peer.version() == status_.version()) continue;
       Add("version",
           fmt::format("skepd is {} and the standby {} is {}",

@@ -76,6 +76,9 @@ void Caller::Answered(std::shared_ptr<Operation> operation, TransportReply reply
   const Millis planned =
       Backoff(operation->attempts - 1, retry_.first_pause, retry_.longest_pause, retry_.growth);
   Millis pause(Jitter(ports_.random, planned.count(), retry_.jitter));
+  // A server that shuts down asks for the time of a restart, which a standby does not need.
+  if (reply.retry_after.has_value() && ReasonOf(reply.status) == ErrorReason::kShuttingDown)
+    reply.retry_after = std::min(*reply.retry_after, retry_.longest_pause);
   if (reply.retry_after.has_value()) pause = std::max(pause, Millis(*reply.retry_after));
   const MonoTime now = ports_.clock.MonoNow();
   MonoTime when = now + std::chrono::duration_cast<std::chrono::nanoseconds>(pause);

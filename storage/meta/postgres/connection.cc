@@ -6,8 +6,6 @@
 #include <cerrno>
 #include <vector>
 
-#include <absl/strings/str_join.h>
-#include <absl/strings/str_split.h>
 #include <fmt/format.h>
 
 #include "storage/base/status_macros.h"
@@ -173,12 +171,15 @@ absl::StatusOr<Rows> Connection::Await(int sent, size_t bytes) {
 }
 
 absl::Status Connection::Fail(std::string_view message, const char* sqlstate) {
-  const std::string line = absl::StrJoin(
-      absl::StrSplit(std::string(message), absl::ByAnyChar(" \t\n"), absl::SkipEmpty()), " ");
+  std::vector<std::string> lines;
+  for (const std::string_view line : SplitText(message, '\n')) {
+    if (!line.empty() && line[0] != '\t') lines.emplace_back(line);  // the others are guesses
+  }
   ErrorMetadata metadata;
   if (sqlstate != nullptr) metadata["sqlstate"] = sqlstate;
   Disconnect();
-  return MakeError(ErrorReason::kStorageUnreadable, "PostgreSQL: " + Printable(line), metadata);
+  return MakeError(
+      ErrorReason::kStorageUnreadable, "PostgreSQL: " + Printable(JoinText(lines, "; ")), metadata);
 }
 
 }  // namespace skep::meta::postgres

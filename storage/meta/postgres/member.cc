@@ -18,6 +18,7 @@ namespace skep::meta::postgres {
 namespace {
 
 constexpr std::chrono::milliseconds kReportInterval{500};
+constexpr int64_t kReportsOfNewDaemon = 4;
 
 // The update of skep_head waits for an append that is running, and fences all later ones.
 constexpr char kTakeOver[] = R"sql(
@@ -36,12 +37,14 @@ UPDATE skep_head SET token = 0, halted = $1, halted_seq = $2
 WHERE halted_seq < $2 AND generation = $3
 )sql";
 
+// The query sees this daemon's row as it was before, and returns it if another process wrote it.
 constexpr char kReport[] = R"sql(
 WITH report AS (
-  INSERT INTO skep_daemons VALUES ($1, $2, $3, $4, now()) ON CONFLICT (name)
-  DO UPDATE SET endpoints = $2, version = $3, seq = $4, seen_at = now())
-SELECT name, endpoints, version, seq, (extract(epoch FROM now() - seen_at) * 1000)::bigint
-FROM skep_daemons WHERE name <> $1 AND seen_at > now() - interval '1 day' ORDER BY name
+  INSERT INTO skep_daemons VALUES ($1, $2, $3, $4, $5, $6, now()) ON CONFLICT (name) DO UPDATE
+  SET process = $2, endpoints = $3, warehouse_roots = $4, version = $5, seq = $6, seen_at = now())
+SELECT name, endpoints, warehouse_roots, version, seq,
+  (extract(epoch FROM now() - seen_at) * 1000)::bigint
+FROM skep_daemons WHERE process <> $2 AND seen_at > now() - interval '1 day' ORDER BY name
 )sql";
 
 constexpr char kRisk[] = R"sql(
@@ -68,11 +71,15 @@ Member::Member(Options options)
 Member::~Member() {
   if (!joined_ || !status().problem.empty()) return;
   // A row that stays shows as a daemon that is down.
-  connection_.Run("DELETE FROM skep_daemons WHERE name = $1", {options_.name}).IgnoreError();
+  connection_.Run("DELETE FROM skep_daemons WHERE process = $1", {process_}).IgnoreError();
 }
 
 absl::Status Member::Join() {
   const std::string& path = options_.local.tables.path;
+  const absl::StatusOr<Head> head = ReadHead(connection_);
+  const bool absent = absl::IsNotFound(head.status());
+  if (!head.ok() && !absent) return Annotate(head.status(), "store.url");
+  if (head.ok() && !head->moved_to.empty()) return HaltedError(*head);
   if (fs::PosixFileSystem().Stat(path).ok()) {
     return MakeError(ErrorReason::kNotSupported,
                      fmt::format("store.url is set, but {} holds a store too; run `skepd "
@@ -80,9 +87,6 @@ absl::Status Member::Join() {
                                  Printable(path)));
   }
   saved_ = ReadPositionFile(path);
-  const absl::StatusOr<Head> head = ReadHead(connection_);
-  const bool absent = absl::IsNotFound(head.status());
-  if (!head.ok() && !absent) return Annotate(head.status(), "store.url");
   if (saved_ && (absent || (head->position.store_id != saved_->store_id &&
                             head->position.generation <= saved_->generation))) {
     return MakeError(
@@ -225,18 +229,38 @@ absl::StatusOr<std::unique_ptr<MetaStore>> Member::TakeOver(const Head& head) {
 absl::Status Member::Report(Connection& connection) {
   SavePosition();
   const int64_t seq = replica_.position().value_or(Position()).seq;
-  SKEP_ASSIGN_OR_RETURN(
-      const Rows rows,
-      connection.Run(kReport, {options_.name, options_.endpoints, options_.version, seq}));
+  SKEP_ASSIGN_OR_RETURN(const Rows rows,
+                        connection.Run(kReport,
+                                       {options_.name,
+                                        process_,
+                                        options_.endpoints,
+                                        options_.warehouse_roots,
+                                        options_.version,
+                                        seq}));
   SKEP_ASSIGN_OR_RETURN(const Rows risk, connection.Run(kRisk));
   const absl::MutexLock lock(&mutex_);
-  status_.peers.clear();
+  const std::vector<PeerStatus> before = std::exchange(status_.peers, {});
+  bool name_is_taken = false;
   for (int row = 0; row < rows.size(); ++row) {
-    status_.peers.push_back({std::string(rows.Text(row, 0)),
-                             std::string(rows.Text(row, 1)),
-                             std::string(rows.Text(row, 2)),
-                             CommitSeq(rows.Integer(row, 3)),
-                             std::chrono::milliseconds(rows.Integer(row, 4))});
+    const auto text = [&](int column) { return std::string(rows.Text(row, column)); };
+    name_is_taken |= text(0) == options_.name;
+    if (text(0) == options_.name) continue;
+    status_.peers.push_back({text(0),
+                             text(1),
+                             text(2),
+                             text(3),
+                             CommitSeq(rows.Integer(row, 4)),
+                             std::chrono::milliseconds(rows.Integer(row, 5))});
+    const auto is_known = [&](const PeerStatus& peer) {
+      return peer.name == text(0) && peer.warehouse_roots == text(2);
+    };
+    if (text(2) != options_.warehouse_roots && std::ranges::none_of(before, is_known))
+      Log(LogLevel::kWarn, "failover.other_warehouse", {{"daemon", text(0)}, {"roots", text(2)}});
+  }
+  // The first report replaces the row of this daemon's last run. Of two that run, the new one goes.
+  if (++reports_ > 1 && reports_ <= kReportsOfNewDaemon && name_is_taken) {
+    return MakeError(ErrorReason::kNotSupported,
+                     "another running daemon is named " + options_.name + "; set server.name");
   }
   if (!risk.Text(0, 0).empty() && status_.risk != risk.Text(0, 0))
     Log(LogLevel::kWarn, "failover.database_unsafe", {{"reason", std::string(risk.Text(0, 0))}});

@@ -9,6 +9,7 @@
 #include <absl/status/statusor.h>
 #include <absl/synchronization/mutex.h>
 
+#include "storage/base/random.h"
 #include "storage/meta/failover.h"
 #include "storage/meta/meta_store.h"
 #include "storage/meta/postgres/options.h"
@@ -53,6 +54,8 @@ class Member {
   Connection connection_;
   Replica replica_;
   LeaseWatch watch_;
+  const int64_t process_ = static_cast<int64_t>(SystemRandom().NextUint64());
+  int64_t reports_ = 0;
   bool joined_ = false;
   std::optional<int64_t> token_;  // of this daemon's last term
   std::chrono::steady_clock::time_point next_report_;

@@ -46,9 +46,7 @@ absl::Status CheckReplaceable(IdleStore& store, const StateCopy& copy) {
                           found.store_id == copy.store_id &&
                           found.state.counters.seq <= copy.state.counters.seq;
   if (unused || moved_away || IsSame(found, copy)) return absl::OkStatus();
-  return Refusal(fmt::format(
-      "the database of store.url already holds a store, with {} tables; use an empty database",
-      found.state.tables.size()));
+  return Refusal("the database of store.url already holds a store; use an empty database");
 }
 
 }  // namespace
@@ -60,6 +58,8 @@ absl::StatusOr<std::string> MoveToPostgres(const Options& options) {
   SKEP_RETURN_IF_ERROR(CheckDataDirectoryOwner(path));
   if (fs.Stat(RestoreReportPath(path)).ok() || fs.Stat(RestoreMarkerPath(path)).ok())
     return RestoreUnreviewed();
+  if (!fs.Stat(path).ok() && fs.Stat(PositionFilePath(path)).ok())
+    return "This host's store is already in PostgreSQL.\n";
   SKEP_ASSIGN_OR_RETURN(LoadedStore local, LoadLocalStore(options));
   SKEP_ASSIGN_OR_RETURN(const std::unique_ptr<IdleStore> store, IdleStore::Open(options));
   SKEP_RETURN_IF_ERROR(CheckReplaceable(*store, local.copy));
@@ -74,10 +74,9 @@ absl::StatusOr<std::string> MoveToPostgres(const Options& options) {
   SKEP_RETURN_IF_ERROR(fs.RenameNoReplace(path, aside));
   SKEP_RETURN_IF_ERROR(fs.SyncDirectory(DirectoryOf(path)));
   return fmt::format(
-      "Moved the store ({} tables) to PostgreSQL. Start the daemons with store.url. The old file "
+      "Moved the store to PostgreSQL. Start the daemons with store.url. The old file "
       "is "
       "now {}.\n",
-      local.copy.state.tables.size(),
       Printable(aside));
 }
 
@@ -98,7 +97,9 @@ absl::StatusOr<std::string> MoveToSqlite(const Options& options, const std::stri
   SKEP_RETURN_IF_ERROR(RequireSound(copy.state));
   if (fs.Stat(path).ok()) {
     SKEP_ASSIGN_OR_RETURN(const LoadedStore local, LoadLocalStore(options));
-    if (!IsSame(local.copy, copy))
+    const bool moved_here = !head.moved_to.empty() && local.copy.store_id == copy.store_id &&
+                            local.copy.state.counters.seq >= copy.state.counters.seq;
+    if (!moved_here && !IsSame(local.copy, copy))
       return Refusal(Printable(path) + " already holds another store; move it away");
     SKEP_RETURN_IF_ERROR(store->MarkMoved(destination));
   } else {
@@ -115,9 +116,8 @@ absl::StatusOr<std::string> MoveToSqlite(const Options& options, const std::stri
   SKEP_RETURN_IF_ERROR(fs.SyncDirectory(DirectoryOf(path)));
   SKEP_RETURN_IF_ERROR(fs.RemoveFile(PositionFilePath(path)));
   return fmt::format(
-      "Moved the store ({} tables) to {}. Start one daemon without store.url. The tables in "
+      "Moved the store to {}. Start one daemon without store.url. The tables in "
       "PostgreSQL (skep_*) are no longer served, and can be dropped.\n",
-      copy.state.tables.size(),
       Printable(path));
 }
 

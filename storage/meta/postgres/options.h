@@ -14,6 +14,7 @@ struct Options {
   // How other daemons list this one. The name must be unique among them.
   std::string name;
   std::string endpoints;
+  std::string warehouse_roots;
   std::string version;
   // The local store that this one replaces: its path names the position file and the backups.
   LogStoreOptions local;

@@ -63,7 +63,9 @@ CREATE TABLE skep_checkpoint (
 CREATE TABLE skep_restore_report (report text NOT NULL);
 CREATE UNLOGGED TABLE skep_daemons (
   name text PRIMARY KEY,
+  process bigint NOT NULL,
   endpoints text NOT NULL,
+  warehouse_roots text NOT NULL,
   version text NOT NULL,
   seq bigint NOT NULL,
   seen_at timestamptz NOT NULL);

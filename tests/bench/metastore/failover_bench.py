@@ -68,7 +68,7 @@ class Rates(EndpointTest):
         for delay in DELAYS_MS:
             with running("postgres") as postgres, delayed(postgres["SKEP_TEST_POSTGRES"], delay) as url:
                 print(f"{delay} ms added: ", end="", flush=True)
-                subprocess.run([BUILD / "tests/bench/core_bench", "--only", "postgres", "--no-floors"],
+                subprocess.run([BUILD / "tests/bench/rpc/core_bench", "--only", "postgres", "--no-floors"],
                                env={**os.environ, "SKEP_BENCH_STORE_URL": url}, check=True)
 
     def rate(self, port: int) -> float:
