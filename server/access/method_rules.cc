@@ -40,7 +40,7 @@ const MethodRule* FindMethodRule(const std::string& path) {
       {"/skep.v1.AdminService/ExplainCompaction", {kReader}},
       {"/skep.v1.AdminService/SeedTransactionIds", Audited(kOperator)},
       {"/skep.v1.AdminService/CreateBackup", Audited(kOperator)},
-      {"/skep.v1.AdminService/FindActive", {}},
+      {"/skep.v1.AdminService/FindActive", AnyReader()},
       {"/skep.v1.AdminService/HandOver", Audited(kOperator)},
       {"/skep.v1.CompactionService/EnqueueCompaction", Audited(kWriter)},
       {"/skep.v1.CompactionService/GetCompaction", {kReader}},

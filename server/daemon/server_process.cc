@@ -6,8 +6,8 @@
 #include <atomic>
 #include <cerrno>
 #include <cstdio>
-#include <cstring>
 #include <optional>
+#include <system_error>
 #include <thread>
 #include <utility>
 
@@ -61,7 +61,7 @@ void WarnOfMissingRoots(const Settings& settings) {
     const int error = errno;
     Log(LogLevel::kWarn,
         "warehouse.unreachable",
-        {{"root", root}, {"error", std::strerror(error)}});
+        {{"root", root}, {"error", std::generic_category().message(error)}});
   }
 }
 

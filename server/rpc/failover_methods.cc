@@ -20,7 +20,7 @@ std::optional<meta::FailoverStatus> FailoverOf(const Dependencies& d) {
 absl::Status HandOver(const Dependencies& d, const std::string& successor) {
   const std::optional<meta::FailoverStatus> status = FailoverOf(d);
   if (!status) {
-    return MakeError(ErrorReason::kNotSupported,
+    return MakeError(ErrorReason::kOperationNotAllowed,
                      "this daemon has a local store, and so no standby; see store.url");
   }
   if (successor == status->name) return absl::OkStatus();

@@ -118,6 +118,8 @@ class Witness:
 
 
 class FailoverWorkload(Workload):
+    cluster: Group
+
     def run(self, takeovers):
         self.cluster.start_daemon()
         self.witness = Witness(self.cluster, self.finished)
@@ -163,7 +165,8 @@ class FailoverWorkload(Workload):
             host.drop("input", postgres.format("sport", *POSTGRES_PORTS))
         elif self.cluster.try_ctl("handover").returncode != 0:
             return
-        wait_for(lambda: self.raise_failures() or self.witness.epoch > epoch, f"a takeover after: {fault}")
+        wait_for(lambda: self.journal.failures or self.witness.epoch > epoch, f"a takeover after: {fault}")
+        self.raise_failures()
         self.journal.note(host.name, fault, "planned handovers" if fault == "handover" else "takeovers")
         time.sleep(self.random.uniform(0, 0.3))
         host.heal()

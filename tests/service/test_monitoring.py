@@ -67,6 +67,8 @@ class EndpointTest(MonitorTest):
     def test_documents_name_the_metrics_that_exist(self):
         served = set(re.findall(r"^# TYPE (\w+)", self.get("/metrics"), re.MULTILINE))
         served.add("skep_tls_certificate_expiry_timestamp_seconds")  # only with TLS; see test_security
+        # Only with store.url; see tests/failover.
+        served |= {f"skep_failover_{name}" for name in ("active", "epoch", "peers", "blocked", "database_unsafe")}
 
         def named(path):
             return set(re.findall(r"\b(?:skep|process)_\w+", (ROOT / path).read_text()))

@@ -112,7 +112,7 @@ class Scans(SqlTest):
         self.ctl("ingest", f"{self.database}.c", stdin=json_lines([{"k": key, "s": str(key)} for key in keys] + [{}]))
         self.sql("DELETE FROM t WHERE k % 7 = 1")
         for source, condition in (
-                ("c", "t.k = x.k"), ("c", "x.k = t.i AND t.p <> 1"), ("c", "t.s = x.s"), ("c", "t.k = x.s"), ("c", "t.i <=> x.k"),
+                ("c", "t.k = x.k"), ("c", "x.k = t.i AND t.p <> 1"), ("c", "t.s = x.s"), ("c", "t.i = x.s"), ("c", "t.i <=> x.k"),
                 ("c", "NOT t.k <> x.k"), ("c", "t.k = x.k OR t.k = 5 AND x.k IS NULL"), ("(SELECT 2 k FROM c LIMIT 1)", "t.p = x.k"),
                 ("(SELECT k FROM c WHERE k > 100 UNION SELECT 14)", "t.k = x.k"), ("(SELECT k + 1 k FROM c)", "t.k = x.k"),
                 ("(SELECT k FROM c WHERE s LIKE '1%')", "t.k = x.k"),

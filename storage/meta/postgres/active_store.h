@@ -65,7 +65,7 @@ class ActiveStore final : public MetaStore, private Term {
   const Predecessor predecessor_;
   SystemClock clock_;
 
-  Connection appends_{options_.url, options_.lease / 2};
+  Connection& appends_ = member_.connection();  // a new one might first wait for a dead host
   RecordWriter writer_;
   std::atomic<int64_t> seq_;
   int64_t chain_;

@@ -127,16 +127,13 @@ class Backend final : public StoreBackend {
         options(), std::move(store), backup.empty() ? "the store" : backup, std::move(copy));
   }
   std::string UnreviewedRestore() const override {
-    // Without an answer, the cleaner stays as it was.
-    unreviewed_ = HasRestoreReport(options()).value_or(unreviewed_.load());
-    return unreviewed_ ? kReportPlace : "";
+    return member_->IsRestoreUnreviewed() ? kReportPlace : "";
   }
 
  private:
   const Options& options() const { return member_->options(); }
 
   const std::unique_ptr<Member> member_;
-  mutable std::atomic<bool> unreviewed_ = true;
 };
 
 }  // namespace

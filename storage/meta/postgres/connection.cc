@@ -150,7 +150,8 @@ absl::StatusOr<Rows> Connection::Await(int sent, size_t bytes) {
     const int unsent = PQflush(link);
     if (unsent < 0) break;
     if (unsent > 0 || PQisBusy(link) != 0) {
-      pollfd socket{PQsocket(link), static_cast<short>(unsent > 0 ? POLLIN | POLLOUT : POLLIN), 0};
+      pollfd socket{
+          PQsocket(link), static_cast<int16_t>(unsent > 0 ? POLLIN | POLLOUT : POLLIN), 0};
       if (::poll(&socket, 1, patience) == 0)
         return Fail(fmt::format("no answer for {} ms", patience));
       alive = PQconsumeInput(link) == 1;

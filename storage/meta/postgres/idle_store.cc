@@ -98,10 +98,4 @@ absl::Status IdleStore::MarkMoved(const std::string& destination) {
   return connection_.RunScript("COMMIT");
 }
 
-absl::StatusOr<bool> HasRestoreReport(const Options& options) {
-  Connection connection(options.url, options.lease);
-  SKEP_ASSIGN_OR_RETURN(const Rows rows, connection.Run("SELECT FROM skep_restore_report"));
-  return !rows.empty();
-}
-
 }  // namespace skep::meta::postgres

@@ -35,6 +35,4 @@ class IdleStore {
   std::optional<Head> head_;
 };
 
-absl::StatusOr<bool> HasRestoreReport(const Options& options);
-
 }  // namespace skep::meta::postgres

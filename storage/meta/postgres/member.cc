@@ -65,7 +65,7 @@ absl::Status HaltedError(const Head& head) {
 
 Member::Member(Options options)
     : options_(std::move(options)),
-      connection_(options_.url, options_.lease),
+      connection_(options_.url, options_.lease / 2),
       status_{.name = options_.name, .lease = options_.lease} {}
 
 Member::~Member() {
@@ -129,7 +129,7 @@ absl::Status Member::Halt(const Position& seen) {
 
 absl::StatusOr<Head> Member::Follow() {
   absl::StatusOr<Head> head = replica_.CatchUp(connection_);
-  if (absl::IsOutOfRange(head.status())) return Halt(replica_.position().value());
+  if (absl::IsOutOfRange(head.status())) return Halt(replica_.position().value_or(Position()));
   if (head.ok() && !head->halted.empty()) return HaltedError(*head);
   return head;
 }
@@ -218,7 +218,7 @@ absl::StatusOr<std::unique_ptr<MetaStore>> Member::TakeOver(const Head& head) {
     status_.epoch = after.epoch;
     status_.holder = options_.name;
   }
-  connection_.Disconnect();  // it is not used during the term
+  unreviewed_ = after.unreviewed;
   Log(LogLevel::kInfo,
       "failover.active",
       {{"epoch", after.epoch}, {"seq", after.position.seq}, {"previous", before.holder}});
@@ -258,7 +258,8 @@ absl::Status Member::Report(Connection& connection) {
       Log(LogLevel::kWarn, "failover.other_warehouse", {{"daemon", text(0)}, {"roots", text(2)}});
   }
   // The first report replaces the row of this daemon's last run. Of two that run, the new one goes.
-  if (++reports_ > 1 && reports_ <= kReportsOfNewDaemon && name_is_taken) {
+  ++reports_;
+  if (reports_ > 1 && reports_ <= kReportsOfNewDaemon && name_is_taken) {
     return MakeError(ErrorReason::kNotSupported,
                      "another running daemon is named " + options_.name + "; set server.name");
   }
@@ -285,6 +286,14 @@ void Member::SavePosition() {
 FailoverStatus Member::status() const {
   const absl::MutexLock lock(&mutex_);
   return status_;
+}
+
+bool Member::IsRestoreUnreviewed() {
+  if (!unreviewed_) return false;
+  Connection connection(options_.url, options_.lease);
+  if (const absl::StatusOr<Head> head = ReadHead(connection); head.ok())
+    unreviewed_ = head->unreviewed;
+  return unreviewed_;
 }
 
 void Member::SetActive(bool active) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <memory>
 #include <optional>
@@ -18,8 +19,8 @@
 namespace skep::meta::postgres {
 
 // One of the daemons that share a store. As a standby it follows the log and watches the lease.
-// status() and replica() are thread-safe. The rest belongs to the thread that calls Poll, and while
-// this daemon is active, to its ActiveStore.
+// status(), replica() and IsRestoreUnreviewed() are thread-safe. The rest belongs to the thread
+// that calls Poll, and while this daemon is active, to its ActiveStore.
 class Member {
  public:
   explicit Member(Options options);
@@ -34,7 +35,10 @@ class Member {
   absl::Status Report(Connection& connection);
 
   FailoverStatus status() const ABSL_LOCKS_EXCLUDED(mutex_);
+  // Asks the database only if it was so at the takeover.
+  bool IsRestoreUnreviewed();
   void SetActive(bool active) ABSL_LOCKS_EXCLUDED(mutex_);
+  Connection& connection() { return connection_; }
   Replica& replica() { return replica_; }
   const Options& options() const { return options_; }
 
@@ -56,6 +60,7 @@ class Member {
   LeaseWatch watch_;
   const int64_t process_ = static_cast<int64_t>(SystemRandom().NextUint64());
   int64_t reports_ = 0;
+  std::atomic<bool> unreviewed_ = false;
   bool joined_ = false;
   std::optional<int64_t> token_;  // of this daemon's last term
   std::chrono::steady_clock::time_point next_report_;

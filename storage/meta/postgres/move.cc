@@ -49,12 +49,44 @@ absl::Status CheckReplaceable(IdleStore& store, const StateCopy& copy) {
   return Refusal("the database of store.url already holds a store; use an empty database");
 }
 
+// Afterwards no daemon opens the local store.
+absl::Status RetireLocalStore(fs::FileSystem& fs, const std::string& path, const StateCopy& copy) {
+  SKEP_RETURN_IF_ERROR(WritePositionFile(path, {static_cast<int64_t>(copy.store_id)}));
+  fs::PosixInPlaceFiles files;
+  return SyncFileAndName(fs, files, PositionFilePath(path));
+}
+
+// A local store may be in the way only if an earlier move made it.
+absl::Status CheckMovedHere(const Options& options, const Head& head, const StateCopy& copy) {
+  SKEP_ASSIGN_OR_RETURN(const LoadedStore local, LoadLocalStore(options));
+  const bool continues = !head.moved_to.empty() && local.copy.store_id == copy.store_id &&
+                         local.copy.state.counters.seq >= copy.state.counters.seq;
+  if (continues || IsSame(local.copy, copy)) return absl::OkStatus();
+  return Refusal(Printable(options.local.tables.path) +
+                 " already holds another store; move it away");
+}
+
+// `give_up_source` runs when the file is complete, and before it has its name.
+absl::Status InstallLocally(fs::FileSystem& fs,
+                            const SqliteOptions& local,
+                            const StateCopy& copy,
+                            absl::FunctionRef<absl::Status()> give_up_source) {
+  const std::string work = local.path + "-move.new";
+  SqliteOptions staged = local;
+  staged.path = fs::JoinPath(work, fs::BaseName(local.path));
+  SKEP_RETURN_IF_ERROR(fs.RemoveTree(work));
+  SKEP_RETURN_IF_ERROR(fs.CreateDirectories(work));
+  SKEP_RETURN_IF_ERROR(WriteStoreFile(staged, copy));
+  SKEP_RETURN_IF_ERROR(give_up_source());
+  SKEP_RETURN_IF_ERROR(fs.RenameNoReplace(staged.path, local.path));
+  return fs.RemoveTree(work);
+}
+
 }  // namespace
 
 absl::StatusOr<std::string> MoveToPostgres(const Options& options) {
   const std::string& path = options.local.tables.path;
   fs::PosixFileSystem fs{fs::NewFileAccess::kUmask};
-  fs::PosixInPlaceFiles files;
   SKEP_RETURN_IF_ERROR(CheckDataDirectoryOwner(path));
   if (fs.Stat(RestoreReportPath(path)).ok() || fs.Stat(RestoreMarkerPath(path)).ok())
     return RestoreUnreviewed();
@@ -63,9 +95,7 @@ absl::StatusOr<std::string> MoveToPostgres(const Options& options) {
   SKEP_ASSIGN_OR_RETURN(LoadedStore local, LoadLocalStore(options));
   SKEP_ASSIGN_OR_RETURN(const std::unique_ptr<IdleStore> store, IdleStore::Open(options));
   SKEP_RETURN_IF_ERROR(CheckReplaceable(*store, local.copy));
-  // From here on, no daemon opens the local store.
-  SKEP_RETURN_IF_ERROR(WritePositionFile(path, {static_cast<int64_t>(local.copy.store_id)}));
-  SKEP_RETURN_IF_ERROR(SyncFileAndName(fs, files, PositionFilePath(path)));
+  SKEP_RETURN_IF_ERROR(RetireLocalStore(fs, path, local.copy));
   const absl::StatusOr<Position> position = store->Replace(local.copy, "");
   SKEP_RETURN_IF_ERROR(Annotate(position.status(), "the move is unfinished, run it again"));
   SKEP_RETURN_IF_ERROR(WritePositionFile(path, *position));
@@ -92,26 +122,14 @@ absl::StatusOr<std::string> MoveToSqlite(const Options& options, const std::stri
   if (!head.halted.empty() && head.moved_to != destination) return Refusal(head.halted);
   if (const auto seen = ReadPositionFile(path); seen && WentBack(*seen, head.position))
     return Refusal("PostgreSQL lacks write batches that this host has seen; run `skepd restore`");
-  SKEP_ASSIGN_OR_RETURN(const bool unreviewed, HasRestoreReport(options));
-  if (unreviewed) return RestoreUnreviewed();
+  if (head.unreviewed) return RestoreUnreviewed();
   SKEP_RETURN_IF_ERROR(RequireSound(copy.state));
   if (fs.Stat(path).ok()) {
-    SKEP_ASSIGN_OR_RETURN(const LoadedStore local, LoadLocalStore(options));
-    const bool moved_here = !head.moved_to.empty() && local.copy.store_id == copy.store_id &&
-                            local.copy.state.counters.seq >= copy.state.counters.seq;
-    if (!moved_here && !IsSame(local.copy, copy))
-      return Refusal(Printable(path) + " already holds another store; move it away");
+    SKEP_RETURN_IF_ERROR(CheckMovedHere(options, head, copy));
     SKEP_RETURN_IF_ERROR(store->MarkMoved(destination));
   } else {
-    const std::string work = path + "-move.new";
-    SqliteOptions staged = options.local.tables;
-    staged.path = fs::JoinPath(work, fs::BaseName(path));
-    SKEP_RETURN_IF_ERROR(fs.RemoveTree(work));
-    SKEP_RETURN_IF_ERROR(fs.CreateDirectories(work));
-    SKEP_RETURN_IF_ERROR(WriteStoreFile(staged, copy));
-    SKEP_RETURN_IF_ERROR(store->MarkMoved(destination));
-    SKEP_RETURN_IF_ERROR(fs.RenameNoReplace(staged.path, path));
-    SKEP_RETURN_IF_ERROR(fs.RemoveTree(work));
+    SKEP_RETURN_IF_ERROR(InstallLocally(
+        fs, options.local.tables, copy, [&] { return store->MarkMoved(destination); }));
   }
   SKEP_RETURN_IF_ERROR(fs.SyncDirectory(DirectoryOf(path)));
   SKEP_RETURN_IF_ERROR(fs.RemoveFile(PositionFilePath(path)));

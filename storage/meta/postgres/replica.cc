@@ -81,7 +81,7 @@ absl::StatusOr<Head> Replica::CatchUp(Connection& connection) {
   const absl::MutexLock lock(&mutex_);
   SKEP_RETURN_IF_ERROR(ApplyQueue());
   absl::StatusOr<Head> head = ReadHead(connection);
-  if (!head.ok() || head->position == position_) return head;
+  if (!head.ok() || (loaded_ && head->position == position_)) return head;
   SKEP_RETURN_IF_ERROR(connection.RunScript("BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY"));
   head = ReadSnapshot(connection);
   if (head.ok()) {
@@ -94,9 +94,9 @@ absl::StatusOr<Head> Replica::CatchUp(Connection& connection) {
 
 absl::StatusOr<Head> Replica::ReadSnapshot(Connection& connection) {
   SKEP_ASSIGN_OR_RETURN(Head head, ReadHead(connection));
-  if (position_ && WentBack(*position_, head.position)) return LostBatches();
-  if (!position_ || position_->generation != head.position.generation ||
-      position_->seq < head.log_start) {
+  if (loaded_ && WentBack(position_, head.position)) return LostBatches();
+  if (!loaded_ || position_.generation != head.position.generation ||
+      position_.seq < head.log_start) {
     SKEP_RETURN_IF_ERROR(ReadCheckpoint(connection, head));
   }
   if (std::exchange(checkpoint_id_, head.checkpoint_id) != head.checkpoint_id) log_bytes_ = 0;
@@ -115,6 +115,7 @@ absl::Status Replica::ReadCheckpoint(Connection& connection, const Head& head) {
     bytes += std::ssize(rows.Text(0, 1));
   }
   state_ = std::move(state);
+  loaded_ = true;
   position_ = head.checkpoint;
   checkpoint_bytes_ = bytes;
   log_bytes_ = 0;
@@ -122,16 +123,15 @@ absl::Status Replica::ReadCheckpoint(Connection& connection, const Head& head) {
 }
 
 absl::Status Replica::ReadLog(Connection& connection, const Head& head) {
-  const Position& position = position_.value();
-  while (position.seq < head.position.seq) {
-    SKEP_ASSIGN_OR_RETURN(const Rows rows, connection.Run(kSelectLog, {position.seq}));
-    if (rows.empty()) return DamagedRow(fmt::format("the write batch after {}", position.seq));
+  while (position_.seq < head.position.seq) {
+    SKEP_ASSIGN_OR_RETURN(const Rows rows, connection.Run(kSelectLog, {position_.seq}));
+    if (rows.empty()) return DamagedRow(fmt::format("the write batch after {}", position_.seq));
     for (int row = 0; row < rows.size(); ++row) {
       // A record that directly follows another history, as opposed to a missing row.
       const std::string_view record = rows.Text(row, 2);
       const auto header = ReadRecordHeader(record, static_cast<uint64_t>(rows.Integer(row, 0)));
-      if (header && header->before.value() == position.seq &&
-          rows.Integer(row, 0) != position.chain)
+      if (header && header->before.value() == position_.seq &&
+          rows.Integer(row, 0) != position_.chain)
         return LostBatches();
       SKEP_RETURN_IF_ERROR(Apply(record, rows.Integer(row, 1)));
     }
@@ -140,12 +140,11 @@ absl::Status Replica::ReadLog(Connection& connection, const Head& head) {
 }
 
 absl::Status Replica::Apply(std::string_view record, int64_t schema) {
-  Position& position = position_.value();
-  SKEP_RETURN_IF_ERROR(ApplyRecord(record, position.chain, schema, state_, [&] {
-    return fmt::format("the write batch after {}", position.seq);
+  SKEP_RETURN_IF_ERROR(ApplyRecord(record, position_.chain, schema, state_, [seq = position_.seq] {
+    return fmt::format("the write batch after {}", seq);
   }));
-  position.seq = state_.counters.seq.value();
-  position.chain = ChainAfter(record);
+  position_.seq = state_.counters.seq.value();
+  position_.chain = ChainAfter(record);
   log_bytes_ += std::ssize(record);
   return absl::OkStatus();
 }
@@ -170,21 +169,21 @@ absl::Status Replica::ApplyQueue() {
 std::optional<Position> Replica::position() {
   const absl::MutexLock lock(&mutex_);
   ApplyQueue().IgnoreError();  // every other call returns it
-  return position_;
+  return loaded_ ? std::optional(position_) : std::nullopt;
 }
 
 absl::StatusOr<StateCopy> Replica::Copy() {
   const absl::MutexLock lock(&mutex_);
   SKEP_RETURN_IF_ERROR(ApplyQueue());
-  if (!position_) return MakeError(ErrorReason::kStoreBusy, "the store has not been read yet");
-  return StateCopy{static_cast<uint64_t>(position_->store_id), state_};
+  if (!loaded_) return MakeError(ErrorReason::kStoreBusy, "the store has not been read yet");
+  return StateCopy{static_cast<uint64_t>(position_.store_id), state_};
 }
 
 absl::StatusOr<std::optional<Checkpoint>> Replica::CheckpointIfDue(int64_t min_log_bytes) {
   const absl::MutexLock lock(&mutex_);
   SKEP_RETURN_IF_ERROR(ApplyQueue());
-  if (!position_ || log_bytes_ < std::max(min_log_bytes, checkpoint_bytes_)) return std::nullopt;
-  SKEP_ASSIGN_OR_RETURN(Checkpoint checkpoint, Checkpoint::Of(state_, *position_));
+  if (!loaded_ || log_bytes_ < std::max(min_log_bytes, checkpoint_bytes_)) return std::nullopt;
+  SKEP_ASSIGN_OR_RETURN(Checkpoint checkpoint, Checkpoint::Of(state_, position_));
   checkpoint_bytes_ = checkpoint.bytes;
   log_bytes_ = 0;
   return std::optional(std::move(checkpoint));

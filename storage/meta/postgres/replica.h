@@ -57,7 +57,8 @@ class Replica {
 
   absl::Mutex mutex_;
   StoredState state_ ABSL_GUARDED_BY(mutex_);
-  std::optional<Position> position_ ABSL_GUARDED_BY(mutex_);
+  bool loaded_ ABSL_GUARDED_BY(mutex_) = false;
+  Position position_ ABSL_GUARDED_BY(mutex_);
   int64_t checkpoint_id_ ABSL_GUARDED_BY(mutex_) = 0;
   int64_t checkpoint_bytes_ ABSL_GUARDED_BY(mutex_) = 0;
   int64_t log_bytes_ ABSL_GUARDED_BY(mutex_) = 0;  // since the last checkpoint

@@ -78,7 +78,7 @@ constexpr char kReadHead[] = R"sql(
 SELECT format, store_id, generation, seq, chain, epoch, record_schema, log_start,
   checkpoint_id, checkpoint_parts, checkpoint_seq, checkpoint_chain, halted, moved_to,
   l.token, changes, holder, duration_ms, released, successor, server, synchronous,
-  suspended_tables IS NOT NULL, suspended_tables
+  EXISTS (SELECT FROM skep_restore_report), suspended_tables IS NOT NULL, suspended_tables
 FROM skep_head, skep_lease l
 )sql";
 
@@ -111,6 +111,7 @@ absl::StatusOr<Head> ReadHead(Connection& connection) {
   head.lease.successor = text();
   head.lease.server = text();
   head.lease.synchronous = integer() != 0;
+  head.unreviewed = integer() != 0;
   if (integer() != 0) head.lease.suspended_tables = text();
   if (format == kTableFormat && head.record_schema <= CurrentRecordSchema()) return head;
   return MakeError(ErrorReason::kNotSupported,

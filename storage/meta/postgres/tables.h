@@ -46,6 +46,7 @@ struct Head {
   std::string halted;  // why no daemon may serve the store
   std::string moved_to;
   LeaseRow lease;
+  bool unreviewed = false;  // skep_restore_report has a row
 };
 
 // Errors: NOT_FOUND if the database has no store; kNotSupported for a newer one; those of Run.
