@@ -202,16 +202,17 @@ Connection::Call::~Call() {
 }
 
 grpc::Status Connection::Call::Finish(const grpc::Status& status) {
-  if (connection_.addresses_.size() == 1) return status;
-  const absl::MutexLock lock(&connection_.mutex_);
-  connection_.calls_.erase(this);
-  if (status.error_code() == grpc::StatusCode::CANCELLED && abandoned_)
-    return {grpc::StatusCode::UNAVAILABLE, "another daemon has taken over"};
-  if (!abandoned_ && MayHaveGone(status)) {
-    connection_.failed_ = std::chrono::steady_clock::now();
-    connection_.changed_.SignalAll();
+  if (connection_.addresses_.size() > 1) {
+    const absl::MutexLock lock(&connection_.mutex_);
+    connection_.calls_.erase(this);
+    if (!abandoned_ && MayHaveGone(status)) {
+      connection_.failed_ = std::chrono::steady_clock::now();
+      connection_.changed_.SignalAll();
+    }
   }
-  return status;
+  // By this connection, or by a daemon that would not wait for it any longer.
+  if (status.error_code() != grpc::StatusCode::CANCELLED) return status;
+  return {grpc::StatusCode::UNAVAILABLE, "the daemon stopped serving during the call"};
 }
 
 }  // namespace skep::wire

@@ -48,7 +48,8 @@ class Connection {
     Call& operator=(const Call&) = delete;
 
     const std::shared_ptr<grpc::Channel>& channel() const { return channel_; }
-    // Takes the call's status from gRPC, and returns the one to report.
+    // Takes the call's status from gRPC, and returns the one to report. CANCELLED becomes
+    // UNAVAILABLE, so this is not for a call that its caller has cancelled.
     grpc::Status Finish(const grpc::Status& status);
 
    private:

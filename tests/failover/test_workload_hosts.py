@@ -1,5 +1,6 @@
 """The workload of tests/workload, while its daemons take the store from each other. README.md has the parameters."""
 
+import faulthandler
 import itertools
 import os
 import shutil
@@ -10,11 +11,13 @@ import unittest
 from functools import partial
 from pathlib import Path
 
+import grpc
 from cluster import PATIENCE, Cluster, Server, wait_for
+from google.protobuf import message_factory
 from hosts import HUB, Host, make_hub
 from model import Violation
 from postgres_server import Postgres
-from secure_daemon import Client
+from secure_daemon import METHODS
 from sql_client import Round
 from workload import Workload
 
@@ -69,6 +72,17 @@ class Group(Cluster):
         self.replica.close()
 
 
+def call(channel, name, **fields):
+    """Returns the reply, or None."""
+    method = METHODS[name]
+    request, reply = map(message_factory.GetMessageClass, (method.input_type, method.output_type))
+    stub = channel.unary_unary(f"/{method.containing_service.full_name}/{name}", request.SerializeToString, reply.FromString)
+    try:
+        return stub(request(**fields), timeout=3)
+    except grpc.RpcError:
+        return None
+
+
 class Witness:
     """Calls every daemon directly: none may answer after its successor has, and no id may be given twice."""
 
@@ -81,33 +95,30 @@ class Witness:
             group.journal.spawn(partial(self.watch, host))
 
     def watch(self, host):
-        connect = partial(Client, f"{host.address}:{PORT}", options=[("grpc.use_local_subchannel_pool", 1)], timeout=3)
-        client = connect()
         while not self.finished.wait(0.05):
-            known = self.epoch
-            code, reply = client.call("FindActive")
-            if code != "OK":
-                client.channel.close()
-                client = connect()
-                continue
-            epoch = int(reply["epoch"])
-            with self.lock:
-                if epoch < known or self.hosts_by_epoch.setdefault(epoch, host) != host:
-                    raise Violation(f"{host.name} answered in epoch {epoch}, after epoch {known} had begun")
-                if epoch > self.epoch:
-                    self.epoch, self.active = epoch, host
-            self.take_ids(client)
+            with grpc.insecure_channel(f"{host.address}:{PORT}", [("grpc.use_local_subchannel_pool", 1)]) as channel:
+                while not self.finished.wait(0.05) and self.check_epoch(host, channel):
+                    self.take_ids(channel)
 
-    def take_ids(self, client):
-        code, opened = client.call("OpenTransactions", count=1, user="witness", host="hub")
-        if code != "OK":
+    def check_epoch(self, host, channel):
+        known = self.epoch
+        if (reply := call(channel, "FindActive")) is None:
+            return False
+        with self.lock:
+            if reply.epoch < known or self.hosts_by_epoch.setdefault(reply.epoch, host) != host:
+                raise Violation(f"{host.name} answered in epoch {reply.epoch}, after epoch {known} had begun")
+            if reply.epoch > self.epoch:
+                self.epoch, self.active = reply.epoch, host
+        return True
+
+    def take_ids(self, channel):
+        if (opened := call(channel, "OpenTransactions", count=1, user="witness", host="hub")) is None:
             return
-        txn = opened["first_txn_id"]
+        txn = opened.first_txn_id
         self.note_id("transaction", txn)
-        code, allocated = client.call("AllocateWriteIds", table={"database": "default", "table": "witness"}, txn_ids=[txn])
-        if code == "OK":
-            self.note_id("write", allocated["allocations"][0]["write_id"])
-        client.call("CommitTransaction", txn_id=txn)
+        if allocated := call(channel, "AllocateWriteIds", table={"database": "default", "table": "witness"}, txn_ids=[txn]):
+            self.note_id("write", allocated.allocations[0].write_id)
+        call(channel, "CommitTransaction", txn_id=txn)
 
     def note_id(self, kind, number):
         with self.lock:
@@ -185,6 +196,7 @@ class WorkloadTest(unittest.TestCase):
         try:
             workload.run(int(os.environ.get("SKEP_WORKLOAD_TAKEOVERS", "300")))
         except Exception as error:
+            faulthandler.dump_traceback()
             error.add_note(f"Seed {seed}. The history, logs and tables are in {home}.")
             raise
         finally:

@@ -32,9 +32,8 @@ STATUS_NAMES = {code.value[0]: code.name for code in grpc.StatusCode}
 class Client:
     """Every call returns the name of its status code, and the first reply or the error's text."""
 
-    def __init__(self, endpoint, token=None, options=(), timeout=60):
-        self.channel = grpc.insecure_channel(endpoint, options)
-        self.timeout = timeout
+    def __init__(self, endpoint, token=None):
+        self.channel = grpc.insecure_channel(endpoint)
         self.metadata = [("authorization", f"Bearer {token}")] if token else []
 
     def stream(self, name, requests):
@@ -43,7 +42,7 @@ class Client:
         stub = self.channel.stream_stream(f"/{method.containing_service.full_name}/{method.name}",
                                           request_type.SerializeToString, reply_type.FromString)
         messages = (json_format.ParseDict(request, request_type()) for request in requests)
-        return stub(messages, metadata=self.metadata, timeout=self.timeout)
+        return stub(messages, metadata=self.metadata, timeout=60)
 
     def call(self, method, /, **request):
         replies = self.stream(method, [request])

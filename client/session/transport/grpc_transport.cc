@@ -56,6 +56,7 @@ GrpcTransport::GrpcTransport(std::shared_ptr<wire::Connection> connection,
       channel_(channel) {}
 
 GrpcTransport::~GrpcTransport() {
+  closing_ = true;
   absl::MutexLock lock(&mutex_);
   for (Pending* call : pending_) call->context.TryCancel();
   auto none_left = [this]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) { return pending_.empty(); };
@@ -95,7 +96,7 @@ void GrpcTransport::Call(const std::string& method,
 
 void GrpcTransport::Finish(Pending* call, const grpc::Status& status) {
   TransportReply reply;
-  grpc::Status outcome = call->route.Finish(status);
+  grpc::Status outcome = closing_ ? status : call->route.Finish(status);
   if (outcome.ok()) {
     outcome = grpc::SerializationTraits<google::protobuf::Message>::Deserialize(
         &call->reply, call->response.get());

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <atomic>
 #include <memory>
 #include <set>
 #include <string>
@@ -46,6 +47,7 @@ class GrpcTransport final : public Transport {
   const std::string client_id_;  // without one all clients would share one client's slots
   const std::shared_ptr<wire::Connection> connection_;
   const int channel_;
+  std::atomic<bool> closing_ = false;
   absl::Mutex mutex_;
   std::set<Pending*> pending_ ABSL_GUARDED_BY(mutex_);
 };
