@@ -21,9 +21,13 @@ absl::Status SharedLibrary::Load() {
   return absl::OkStatus();
 }
 
-void* SharedLibrary::Find(const char* name) {
+void* SharedLibrary::FindOptional(const char* name) {
   const std::lock_guard lock(mutex_);
-  void* const address = loaded_ ? ::dlsym(handle_, name) : nullptr;
+  return loaded_ ? ::dlsym(handle_, name) : nullptr;
+}
+
+void* SharedLibrary::Find(const char* name) {
+  void* const address = FindOptional(name);
   SKEP_CHECK(address != nullptr);
   return address;
 }

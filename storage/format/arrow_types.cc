@@ -1,5 +1,7 @@
 // Types of the vocabulary: between HiveType and Arrow's.
 
+#include <arrow/array.h>
+#include <arrow/record_batch.h>
 #include <arrow/type.h>
 
 #include "storage/base/status_macros.h"
@@ -192,6 +194,19 @@ std::shared_ptr<arrow::Schema> ArrowSchemaOf(const std::vector<Column>& columns)
   for (const Column& column : columns)
     fields.push_back(arrow::field(column.name, ArrowTypeOf(column.type)));
   return arrow::schema(std::move(fields));
+}
+
+std::shared_ptr<arrow::RecordBatch> BatchWithDictionaries(std::shared_ptr<arrow::Schema> schema,
+                                                          int64_t length,
+                                                          arrow::ArrayVector columns) {
+  arrow::FieldVector fields;
+  for (size_t i = 0; i < columns.size(); ++i) {
+    if (columns[i]->type_id() != arrow::Type::DICTIONARY) continue;
+    if (fields.empty()) fields = schema->fields();
+    fields[i] = fields[i]->WithType(columns[i]->type());
+  }
+  if (!fields.empty()) schema = arrow::schema(std::move(fields));
+  return arrow::RecordBatch::Make(std::move(schema), length, std::move(columns));
 }
 
 }  // namespace skep::format

@@ -182,8 +182,18 @@ struct BoundPredicate::Node {
     for (const auto& child : children) child->Collect(names);
   }
 
-  Truths Leaf(const arrow::Array& array) const {
-    const bool tests_null = literals.empty();
+  // Whatever it returns for a null is of no use.
+  Truths OfValues(const arrow::Array& array) const {
+    if (array.type_id() == arrow::Type::DICTIONARY) {
+      const Truths entries =
+          OfValues(*static_cast<const arrow::DictionaryArray&>(array).dictionary());
+      const uint8_t* const indexes = array.data()->GetValues<uint8_t>(1);
+      Truths out(array.length());
+      std::transform(indexes, indexes + out.size(), out.begin(), [of = entries.data()](uint8_t i) {
+        return of[i];
+      });
+      return out;
+    }
     const bool between = op == PredicateOp::kBetween;
     Truths out(array.length(), between ? 1 : 0);
     for (const Literal& literal : literals) {
@@ -192,7 +202,13 @@ struct BoundPredicate::Node {
       Combine(!between, CompareValues(array, type.kind, literal, wanted), out);
     }
     for (int8_t& truth : out) truth *= kTrue;
+    return out;
+  }
+
+  Truths Leaf(const arrow::Array& array) const {
+    Truths out = OfValues(array);
     if (array.null_count() == 0) return out;
+    const bool tests_null = literals.empty();
     const Truth of_null = tests_null ? kTrue : op == PredicateOp::kNullSafeEq ? kFalse : kUnknown;
     for (int64_t row = 0; row < array.length(); ++row) {
       if (array.IsNull(row)) out[row] = of_null;

@@ -40,6 +40,13 @@ std::shared_ptr<arrow::DataType> ArrowTypeOf(const HiveType& type);
 absl::StatusOr<HiveType> HiveTypeOf(const arrow::DataType& type);
 std::shared_ptr<arrow::Schema> ArrowSchemaOf(const std::vector<Column>& columns);
 
+// A reader that is asked to may return a string column of some batches as a dictionary array with
+// indexes of one byte. This makes a batch of `schema` in which such columns have their own type.
+std::shared_ptr<arrow::RecordBatch> BatchWithDictionaries(
+    std::shared_ptr<arrow::Schema> schema,
+    int64_t length,
+    std::vector<std::shared_ptr<arrow::Array>> columns);
+
 // The public writers' door: converts a batch as users make it (timestamp[s|ms|us|ns] with or
 // without zone, dictionary and large arrays, columns in any order) into the vocabulary under
 // `columns`; absent columns are null. Errors: kInvalidRequest (a column the table lacks, a type

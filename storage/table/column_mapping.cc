@@ -185,7 +185,7 @@ absl::StatusOr<std::shared_ptr<arrow::RecordBatch>> ColumnMapping::Apply(
     }
     columns.push_back(std::move(column));
   }
-  return arrow::RecordBatch::Make(schema_, length, std::move(columns));
+  return format::BatchWithDictionaries(schema_, length, std::move(columns));
 }
 
 }  // namespace skep::table

@@ -79,6 +79,7 @@ absl::Status FileScan::OpenAcidFile(const ScanPiece& piece) {
   const bool may_select = !collects_ && !file.synthetic;
   if (may_select && read.predicate != nullptr && static_cast<int64_t>(tail->rows) > read.batch_rows)
     probe_ = FilterProbe::Make(spec_.fs, file, spec_.time_defaults, read, spec_.partition);
+  read.dictionaries = spec_.dictionaries && !mapping_.evolved();
   selects_ = may_select && (check_write_ids_ || !deletes_->empty() || probe_ != nullptr);
   if (selects_) {
     read.select = [this](const orc::Batch& keys, std::vector<orc::RowRange>* wanted) {

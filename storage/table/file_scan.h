@@ -29,6 +29,7 @@ class FileScan {
     const WriteIdSnapshot& write_ids;
     ColumnMatching matching = ColumnMatching::kUnambiguous;
     int64_t batch_rows = 0;
+    bool dictionaries = false;
     orc::TimeDefaults time_defaults;
     ScanCache* cache = nullptr;
     ScanCache::Key cache_key;  // identifies the rest of this struct; a file adds to `piece`

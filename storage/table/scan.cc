@@ -36,7 +36,7 @@ void AppendPredicateKey(const format::Predicate& predicate, std::string* key) {
 // Everything but the file that decides which rows are decoded, and how.
 ScanCache::Key CacheKeyOf(const ScanOptions& options, const FileScan::Spec& spec) {
   ScanCache::Key key{.table = spec.write_ids.table_id};
-  key.piece = fmt::format("{} {}\n", key.table.value(), options.batch_rows);
+  key.piece = fmt::format("{} {} {}\n", key.table.value(), options.batch_rows, spec.dictionaries);
   for (const Column& column : spec.table_columns)
     key.piece += column.name + " " + column.type.ToString() + ",";
   for (const auto& [name, value] : options.properties) {
@@ -72,6 +72,7 @@ Scan::Scan(fs::FileSystem& fs, WriteIdSnapshot write_ids, ScanOptions options)
             .write_ids = write_ids_,
             .matching = ColumnMatchingOf(options_.format, options_.properties),
             .batch_rows = options_.batch_rows,
+            .dictionaries = !options_.gather_rows,
             .time_defaults = options_.time_defaults,
             // Other programs may rewrite the files of an external table.
             .cache = options_.kind == TableKind::kExternal ? nullptr : options_.cache.get()} {}
@@ -286,7 +287,7 @@ absl::StatusOr<std::unique_ptr<ScanBatch>> Scan::Finish(const DecodedRows& decod
     result.push_back(rows->GetColumnByName(column.name));
   }
   auto batch = std::make_unique<ScanBatch>();
-  batch->rows = arrow::RecordBatch::Make(result_schema_, rows->num_rows(), std::move(result));
+  batch->rows = format::BatchWithDictionaries(result_schema_, rows->num_rows(), std::move(result));
   if (options_.narrow) options_.narrow(*batch->rows, &live);
   if (live.empty()) return nullptr;
   batch->live = std::move(live);

@@ -49,7 +49,9 @@ struct ScanOptions {
   std::optional<format::Predicate> predicate;
   // False: the caller filters too, so the predicate is applied only where it leaves few rows.
   bool filter_rows = true;
-  bool gather_rows = true;  // false: a batch keeps the rows that ScanBatch::live leaves out
+  // False: a batch keeps the rows that ScanBatch::live leaves out, and its strings may keep their
+  // dictionaries (see format::BatchWithDictionaries).
+  bool gather_rows = true;
   // If set, may remove further rows from `live`, judging by the wanted columns.
   std::function<void(const arrow::RecordBatch& rows, std::vector<RowRun>* live)> narrow;
   int64_t batch_rows = 16384;

@@ -90,6 +90,27 @@ class Scans(SqlTest):
         self.assertEqual(self.explain(query).count("Scan "), 1)
         self.assertEqual(self.sql(query), [[1]])
 
+    def test_strings_that_keep_their_dictionary_give_the_rows_of_plain_ones(self):
+        dice = random.Random(6)
+        for table, threshold in (("coded", 1), ("plain", 0)):
+            self.sql(f"CREATE TABLE {table} (k INT, s STRING, c CHAR(5), v VARCHAR(30), st STRUCT<s:STRING>) "
+                     f"TBLPROPERTIES ('orc.dictionary.key.threshold'='{threshold}')")
+        for entries in (1, 3, 255, 256, 300):  # each file has its own dictionary
+            words = ["", "é ", "a string that is not inlined", *map(str, range(entries))][:entries]
+            rows = [{"k": key, "s": word, "c": word and word[:4], "v": dice.choice(words), "st": {"s": word}}
+                    for key, word in enumerate(dice.choices([*words, None], k=5000))]
+            for table in ("coded", "plain"):
+                self.ctl("ingest", f"{self.database}.{table}", stdin=json_lines(rows))
+                self.sql(f"DELETE FROM {table} WHERE k % 11 = 3 OR s = '7'; UPDATE {table} SET v = s WHERE c = '8'")
+        for query in ("SELECT s, count(*) FROM {0} GROUP BY s", "SELECT c, v, sum(k) FROM {0} GROUP BY c, v",
+                      "SELECT * FROM {0} WHERE s IN ('', '254', 'é ') AND k < 99", "SELECT k FROM {0} WHERE c = 'é' OR s IS NULL",
+                      "SELECT count(*) FROM {0} WHERE NOT v <=> '1' AND s > '2'", "SELECT DISTINCT st, length(c), md5(s) FROM {0}",
+                      "SELECT a.s, count(*) FROM {0} a JOIN (SELECT DISTINCT v FROM {0}) b ON a.s = b.v GROUP BY a.s"):
+            with self.subTest(query):
+                expected = sorted(map(repr, self.sql(query.format("plain"))))
+                thrice = self.sql(";".join([query.format("coded")] * 3))  # the last from the cache
+                self.assertEqual(sorted(map(repr, thrice)), sorted(expected * 3))
+
     def test_a_lookup_reads_no_row_group_that_a_bloom_filter_rules_out(self):
         dice = random.Random(4)
         keys = [2 * dice.randrange(2**61) for _ in range(ROWS)]

@@ -4,6 +4,7 @@
 #include <array>
 #include <cstring>
 
+#include <absl/cleanup/cleanup.h>
 #include <arrow/api.h>
 
 #include "storage/base/vectorized.h"
@@ -86,6 +87,26 @@ SKEP_VECTORIZED void CopyValues(const arrow::Array& array, Runs rows, void* data
     for (int64_t i = 0; i < length; ++i) std::memcpy(to + i * To, from + i * From, To);
     to += length * To;
   }
+}
+
+SKEP_VECTORIZED void WidenIndexes(const uint8_t* __restrict from, Runs rows, sel_t* __restrict to) {
+  for (const auto [first, length] : rows) {
+    for (int64_t i = 0; i < length; ++i) to[i] = from[first + i];
+    to += length;
+  }
+}
+
+// The C API cannot tell DuckDB the size of a dictionary, without which it makes no use of one. Its
+// handles point to C++ objects, so this calls Vector::Dictionary if the library exports it.
+void MakeDictionary(duckdb_vector vector,
+                    idx_t size,
+                    duckdb_selection_vector indexes,
+                    idx_t count) {
+  static const auto kMethod =
+      reinterpret_cast<void (*)(duckdb_vector, idx_t, duckdb_selection_vector, idx_t)>(
+          duckdb_library.FindOptional("_ZN6duckdb6Vector10DictionaryEmRKNS_15SelectionVectorEm"));
+  if (kMethod == nullptr) return duckdb_slice_vector(vector, indexes, count);
+  kMethod(vector, size, indexes, count);
 }
 
 template <class T>
@@ -174,6 +195,28 @@ void ForEachRow(Runs rows, const Visit& visit) {
   }
 }
 
+// DuckDB then filters and groups by each entry once, not by each row.
+void CopyDictionary(const arrow::DictionaryArray& array,
+                    Runs rows,
+                    const HiveType& type,
+                    duckdb_vector vector) {
+  const table::RowRun entries{0, array.dictionary()->length()};
+  CopyToVector(*array.dictionary(), {&entries, 1}, type, vector);
+  idx_t size = entries.length, count = 0;
+  for (const table::RowRun& run : rows) count += run.length;
+  duckdb_selection_vector selection = duckdb_create_selection_vector(count);
+  const absl::Cleanup destroy = [selection] { duckdb_destroy_selection_vector(selection); };
+  sel_t* const indexes = duckdb_selection_vector_get_data_ptr(selection);
+  WidenIndexes(array.data()->GetValues<uint8_t>(1), rows, indexes);
+  if (array.null_count() > 0) {
+    SetNull(type, vector, size++);
+    ForEachRow(rows, [&](int64_t row, idx_t at) {
+      if (array.IsNull(row)) indexes[at] = static_cast<sel_t>(entries.length);
+    });
+  }
+  MakeDictionary(vector, size, selection, count);
+}
+
 void CopyFixedWidth(const arrow::Array& array, Runs rows, const HiveType& type, void* data) {
   if (type.kind == TypeKind::kBoolean) {
     const auto& flags = static_cast<const arrow::BooleanArray&>(array);
@@ -212,6 +255,8 @@ void CopyToVector(const arrow::Array& array,
                   duckdb_vector vector) {
   if (rows.empty()) return;
   if (type.kind == TypeKind::kUnion) return CopyToVector(array, rows, UnionAsStruct(type), vector);
+  if (array.type_id() == arrow::Type::DICTIONARY)
+    return CopyDictionary(static_cast<const arrow::DictionaryArray&>(array), rows, type, vector);
   if (type.kind == TypeKind::kStruct) {
     for (int i = 0; i < array.num_fields(); ++i) {
       const auto& field = static_cast<const arrow::StructArray&>(array).field(i);

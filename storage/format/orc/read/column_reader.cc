@@ -29,7 +29,7 @@ absl::Status ColumnError(ErrorReason reason,
 
 ColumnReader::ColumnReader(StripeSource& source, const PlanNode& node)
     : source_(&source),
-      node_{node.column, node.type, node.name, {}},
+      node_{node.column, node.type, node.name, {}, node.keeps_dictionary},
       type_(format::ArrowTypeOf(node.type)),
       has_present_(source.StreamLength(node.column, StreamKind::kPresent) > 0),
       present_(source.Open(node, StreamKind::kPresent)) {}

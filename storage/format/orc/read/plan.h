@@ -18,6 +18,7 @@ struct PlanNode {
   HiveType type;        // with children and field names, as of the file
   std::string name;     // "st.a": the column for people
   std::vector<PlanNode> children;
+  bool keeps_dictionary = false;  // see ReadOptions::dictionaries
 
   PlanNode WithoutChildren() const;  // of a struct: to be filled with some of its fields
 };

@@ -3,10 +3,14 @@
 #include <algorithm>
 #include <cstring>
 #include <limits>
+#include <numeric>
 #include <string_view>
 #include <utility>
 
+#include <arrow/type.h>
+
 #include "storage/base/status_macros.h"
+#include "storage/base/vectorized.h"
 #include "storage/format/json_text.h"
 #include "storage/format/orc/read/column_reader.h"
 #include "storage/format/orc/read/spread.h"
@@ -30,6 +34,20 @@ void CopyShort(const uint8_t* from, size_t length, uint8_t* to) {
   } else {
     std::memcpy(to, from, length);
   }
+}
+
+// Returns false if an index is not below `limit`.
+SKEP_VECTORIZED bool NarrowIndexes(const int64_t* __restrict indexes,
+                                   int64_t count,
+                                   uint64_t limit,
+                                   uint8_t* __restrict out) {
+  uint64_t outside = 0;  // in the top bit
+  for (int64_t i = 0; i < count; ++i) {
+    const auto index = static_cast<uint64_t>(indexes[i]);
+    outside |= index | (limit - 1 - index);
+    out[i] = static_cast<uint8_t>(index);
+  }
+  return outside >> 63 == 0;
 }
 
 // Values of CHAR(n) are padded to n characters, those of VARCHAR(n) cut to it (TY-8); most need
@@ -233,20 +251,60 @@ class DictionaryReader final : public TextReader {
  protected:
   absl::StatusOr<Data> ReadValues(const Slots& slots) override {
     SKEP_RETURN_IF_ERROR(Grow(&scratch_, slots.count));
-    SKEP_RETURN_IF_ERROR(Grow(&lengths_of_values_, slots.count));
     if (slots.count > 0 && !loaded_) SKEP_RETURN_IF_ERROR(LoadDictionary());
+    SKEP_RETURN_IF_ERROR(indexes_.Next(scratch_.data(), static_cast<size_t>(slots.count)));
+    if (!node().keeps_dictionary || !IsSmall()) return Expand(slots, scratch_.data());
+    return Encoded(slots, scratch_.data());
+  }
+
+  absl::Status SkipValues(uint64_t count) override { return indexes_.Skip(count); }
+  absl::Status SeekValues(PositionCursor& positions) override {
+    const ByteStream::Position position = positions.Bytes();
+    return indexes_.Seek(position, positions.Number());
+  }
+  size_t PositionCount() const override { return PositionCursor::OfRuns(compressed()); }
+
+ private:
+  uint64_t entries() const { return starts_.empty() ? 0 : starts_.size() - 1; }
+  // Small enough to be copied with every few thousand rows.
+  bool IsSmall() const {
+    constexpr int64_t kSmallBytes = 8 << 10;
+    return entries() > 0 && entries() <= UINT8_MAX &&
+           fitter_.MostBytes(static_cast<int64_t>(entries()), starts_.back()) <= kSmallBytes;
+  }
+  absl::Status PastTheEnd() const {
+    return indexes_.stream().Bad("a value past the end of its dictionary");
+  }
+
+  absl::StatusOr<Data> Encoded(const Slots& slots, const int64_t* indexes) {
+    if (entry_array_ == nullptr) {
+      std::vector<int64_t> all(entries());
+      std::iota(all.begin(), all.end(), 0);
+      SKEP_ASSIGN_OR_RETURN(entry_array_, Expand(Slots::All(std::ssize(all)), all.data()));
+    }
+    SKEP_ASSIGN_OR_RETURN(auto buffer, NewBuffer(slots.length));
+    uint8_t* const bytes = buffer->mutable_data();
+    if (!NarrowIndexes(indexes, slots.count, entries(), bytes)) return PastTheEnd();
+    if (slots.valid != nullptr) Spread(bytes, slots.length, slots.bits(), slots.count);
+    Data data = Array(slots, {std::move(buffer)});
+    data->type = arrow::dictionary(arrow::uint8(), type());
+    data->dictionary = entry_array_;
+    return data;
+  }
+
+  // `places` holds indexes, and then where their entries start.
+  absl::StatusOr<Data> Expand(const Slots& slots, int64_t* const places) {
+    SKEP_RETURN_IF_ERROR(Grow(&lengths_of_values_, slots.count));
     // Locals, because a store of bytes makes the compiler load every member again.
     const int64_t count = slots.count;
-    int64_t* const places = scratch_.data();  // indexes, and then where their entries start
     int64_t* const lengths = lengths_of_values_.data();
     const int64_t* const starts = starts_.data();
     const uint8_t* const dictionary = dictionary_.get();
-    SKEP_RETURN_IF_ERROR(indexes_.Next(places, static_cast<size_t>(count)));
-    const auto entries = static_cast<uint64_t>(starts_.empty() ? 0 : starts_.size() - 1);
+    const uint64_t limit = entries();
     int64_t total = 0;
     for (int64_t i = 0; i < count; ++i) {
       const auto index = static_cast<uint64_t>(places[i]);
-      if (index >= entries) return indexes_.stream().Bad("a value past the end of its dictionary");
+      if (index >= limit) return PastTheEnd();
       const int64_t start = starts[index], length = starts[index + 1] - start;
       places[i] = start;
       lengths[i] = length;
@@ -263,14 +321,6 @@ class DictionaryReader final : public TextReader {
     return Texts(slots, lengths, std::move(values), entries_fit_);
   }
 
-  absl::Status SkipValues(uint64_t count) override { return indexes_.Skip(count); }
-  absl::Status SeekValues(PositionCursor& positions) override {
-    const ByteStream::Position position = positions.Bytes();
-    return indexes_.Seek(position, positions.Number());
-  }
-  size_t PositionCount() const override { return PositionCursor::OfRuns(compressed()); }
-
- private:
   absl::Status LoadDictionary() {
     const auto entries = static_cast<int64_t>(source().encoding(node().column).dictionary_size);
     ByteStream bytes = source().Open(node(), StreamKind::kDictionaryData);
@@ -310,6 +360,7 @@ class DictionaryReader final : public TextReader {
   bool entries_fit_ = true;                // padding is left to the batches, which have a budget
   std::unique_ptr<uint8_t[]> dictionary_;  // kSlack bytes behind the last entry
   std::vector<int64_t> starts_;            // of each entry, and the end
+  Data entry_array_;                       // made at the first use
   std::vector<int64_t> scratch_;
   std::vector<int64_t> lengths_of_values_;
 };

@@ -349,6 +349,7 @@ class FileReader final : public Reader {
     } else {
       plan.columns = file_->nodes;
     }
+    for (PlanNode& column : plan.columns) column.keeps_dictionary = options.dictionaries;
     std::vector<size_t> stripes;
     if (options.stripes) {
       stripes = *options.stripes;

@@ -78,6 +78,8 @@ struct ReadOptions {
   // this file; must outlive the stream.
   const format::BoundPredicate* predicate = nullptr;
   bool acid_runs = false;
+  // Columns that a stripe stores with a small dictionary come as dictionary arrays.
+  bool dictionaries = false;
   // ACID files: sees the system columns of a batch before `row` is decoded and says which of its
   // rows are wanted, as ascending ranges of positions in the batch. Rows outside of them are not
   // delivered; where all are, `row` is decoded for the wanted ranges alone.

@@ -190,13 +190,13 @@ absl::Status StripeReader::ReadRows(int64_t row, int64_t most, Batch* batch) {
     batch->row_struct_validity = arrow::MakeArray(arrow::ArrayData::Make(
         arrow::struct_({}), data->length, {data->buffers[0]}, data->GetNullCount()));
   }
-  std::vector<ColumnReader::Data> columns;
+  arrow::ArrayVector columns;
   if (plan_->is_acid || plan_->root_is_struct) {
-    columns = data->child_data;
+    for (const auto& child : data->child_data) columns.push_back(arrow::MakeArray(child));
   } else {
-    columns = {data};
+    columns = {arrow::MakeArray(data)};
   }
-  batch->rows = arrow::RecordBatch::Make(schema_, data->length, std::move(columns));
+  batch->rows = format::BatchWithDictionaries(schema_, data->length, std::move(columns));
   return absl::OkStatus();
 }
 
