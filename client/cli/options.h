@@ -232,6 +232,22 @@ struct Sql {
   bool echo = false;
   bool timing = false;
 };
+struct KafkaInput {
+  std::string brokers;  // empty: the input is files
+  std::string topic;
+  std::string config_file;
+  std::string registry;
+  std::string key_format;  // empty: detect
+  std::string key_column;
+  std::string partition_column;
+  std::string offset_column;
+  std::string time_column;
+  std::string reject_table;
+  bool ignore_tombstones = false;
+  std::string start = "earliest";
+  std::vector<std::string> skip_to;
+  bool until_end = false;
+};
 struct Ingest {
   std::string resource;  // DB.TABLE[/PART]
   std::vector<std::string> files;
@@ -255,6 +271,7 @@ struct Ingest {
   std::string date_order;  // "dmy", "mdy"
   std::string decimal;     // "point", "comma"
   bool ignore_extra_columns = false;
+  KafkaInput kafka;
 };
 struct Load {
   std::string resource;  // DB.TABLE[/PART]

@@ -44,6 +44,18 @@ std::optional<size_t> FindColumnByName(const std::vector<Column>& columns, std::
   return std::ranges::find_if(columns, alike) - columns.begin();
 }
 
+absl::StatusOr<format::Cast> CastForInput(const std::string& place,
+                                          const Column& from,
+                                          const HiveType& to) {
+  std::optional<format::Cast> cast = format::Cast::Make(from.type, to, format::CastRule::kAny);
+  if (cast) return *std::move(cast);
+  return InputError(place,
+                    fmt::format("column `{}` is {}, which does not fit {}",
+                                Printable(from.name),
+                                from.type.ToString(),
+                                to.ToString()));
+}
+
 absl::Status UnknownColumnError(const std::string& place,
                                 std::string_view name,
                                 const std::vector<Column>& columns) {

@@ -10,6 +10,7 @@
 #include <absl/status/statusor.h>
 
 #include "client/ingest/row_source.h"
+#include "storage/format/cast.h"
 
 namespace skep::ingest {
 
@@ -28,6 +29,11 @@ absl::StatusOr<std::vector<std::optional<size_t>>> MatchColumns(
     const std::vector<std::string>& names,
     const Target& target,
     const InputOptions& options);
+
+// From the type of an input's column to that of the table's.
+absl::StatusOr<format::Cast> CastForInput(const std::string& place,
+                                          const Column& from,
+                                          const HiveType& to);
 
 absl::Status UnknownColumnError(const std::string& place,
                                 std::string_view name,

@@ -2,80 +2,21 @@
 #include <utility>
 
 #include <arrow/api.h>
-#include <arrow/csv/parser.h>
 #include <arrow/util/utf8.h>
 #include <fmt/format.h>
 
 #include "client/ingest/column_names.h"
-#include "client/ingest/csv_layout.h"
+#include "client/ingest/csv_block.h"
 #include "client/ingest/row_source.h"
 #include "client/ingest/value_parser.h"
 #include "storage/base/counted.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
-#include "storage/format/arrow_status.h"
 #include "storage/format/value_text.h"
 #include "storage/model/errors.h"
 
 namespace skep::ingest {
 namespace {
-
-using Fields = std::span<const std::string_view>;
-
-// Consecutive rows with the same number of fields.
-struct CsvBlock {
-  std::unique_ptr<arrow::csv::BlockParser> parser;  // owns the fields' bytes
-  std::vector<std::string_view> fields;             // row by row
-  std::vector<bool> starts_quoted;                  // by row
-  size_t rows = 0;
-  size_t bytes = 0;       // of the text; 0 if it has no complete row
-  bool too_wide = false;  // the first row has too many fields, and was not parsed
-
-  Fields Row(size_t row) const {
-    const size_t width = fields.size() / rows;
-    return Fields(fields).subspan(row * width, width);
-  }
-};
-
-// Arrow parses rows of one width, so a block ends before a row of another. `width` is a guess at
-// the first row's, and is corrected.
-absl::StatusOr<CsvBlock> ParseCsvBlock(std::string_view text,
-                                       const CsvLayout& layout,
-                                       int64_t max_rows,
-                                       int32_t* width) {
-  std::optional<std::pair<size_t, int32_t>> odd_row;  // offset and width
-  arrow::csv::ParseOptions options = layout.parse;
-  options.invalid_row_handler = [&](const arrow::csv::InvalidRow& row) {
-    odd_row.emplace(row.text.data() - text.data(), row.actual_columns);
-    return arrow::csv::InvalidRowResult::Error;
-  };
-  CsvBlock block;
-  block.parser = std::make_unique<arrow::csv::BlockParser>(options, *width, -1, max_rows);
-  uint32_t bytes = 0;
-  const arrow::Status status = block.parser->Parse(text, &bytes);
-  if (odd_row) {
-    const bool first = text.find_first_not_of("\r\n") >= odd_row->first;
-    if (first && odd_row->second > kMaxCsvFields) return CsvBlock{.too_wide = true};
-    if (first) *width = odd_row->second;
-    return ParseCsvBlock(first ? text : text.substr(0, odd_row->first), layout, max_rows, width);
-  }
-  SKEP_RETURN_IF_ERROR(format::FromArrow(status));
-  block.bytes = bytes;
-  block.rows = block.parser->num_rows();
-  block.fields.resize(block.rows * *width);
-  for (int32_t column = 0; column < *width && block.rows > 0; ++column) {
-    size_t at = column;
-    SKEP_RETURN_IF_ERROR(format::FromArrow(block.parser->VisitColumn(
-        column, [&](const uint8_t* data, uint32_t size, bool quoted, auto...) {
-          if (column == 0) block.starts_quoted.push_back(quoted);
-          const std::string_view field(reinterpret_cast<const char*>(data), size);
-          block.fields[at] = layout.padded ? TrimBlanks(field) : field;
-          at += *width;
-          return arrow::Status::OK();
-        })));
-  }
-  return block;
-}
 
 bool IsBlankField(std::string_view field) {
   return std::ranges::all_of(field, [](char c) { return c == ' ' || c == '\t'; });

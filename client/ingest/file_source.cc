@@ -52,17 +52,10 @@ class FileSource final : public RowSource {
     std::vector<std::string> wanted;
     for (size_t i = 0; i < indices.size(); ++i) {
       if (!indices[i]) continue;
-      const HiveType& from = reader_->columns()[i].type;
-      const HiveType& to = target.columns[*indices[i]].type;
-      std::optional<format::Cast> cast = format::Cast::Make(from, to, format::CastRule::kAny);
-      if (!cast) {
-        return InputError(name_,
-                          fmt::format("column `{}` is {}, which does not fit {}",
-                                      Printable(names[i]),
-                                      from.ToString(),
-                                      to.ToString()));
-      }
-      origins_[*indices[i]] = {names[i], *std::move(cast)};
+      SKEP_ASSIGN_OR_RETURN(
+          format::Cast cast,
+          CastForInput(name_, reader_->columns()[i], target.columns[*indices[i]].type));
+      origins_[*indices[i]] = {names[i], std::move(cast)};
       wanted.push_back(names[i]);
     }
     return AsInputStatus(reader_->Start(wanted));

@@ -58,17 +58,10 @@ class Ingester {
     return Commit();
   }
 
-  absl::Status SetTarget(const std::vector<client::ColumnSpec>& columns,
-                         const std::vector<client::ColumnSpec>& partition_columns) {
-    target_ = {.data_columns = columns.size(),
-               .fixed_partition = !options_.partition.empty(),
-               .merging = options_.merge.has_value()};
-    for (const auto* specs : {&columns, &partition_columns}) {
-      for (const client::ColumnSpec& spec : *specs) {
-        SKEP_ASSIGN_OR_RETURN(HiveType type, ParseStoredType(spec.type));
-        target_.columns.push_back({.name = spec.name, .type = std::move(type)});
-      }
-    }
+  absl::Status SetTarget(const client::TableDescription& table) {
+    SKEP_ASSIGN_OR_RETURN(target_, TargetOf(table));
+    target_.fixed_partition = !options_.partition.empty();
+    target_.merging = options_.merge.has_value();
     return absl::OkStatus();
   }
 
@@ -82,25 +75,9 @@ class Ingester {
                        MetadataOf(table.status()));
     }
     SKEP_RETURN_IF_ERROR(table.status());
-    if (table->view) {
-      const std::string name = options_.table.ToString();
-      return MakeError(ErrorReason::kOperationNotAllowed,
-                       name + (table->view->materialized ? " is a materialized" : " is a") +
-                           " view; write to its sources",
-                       {{"table", name}, {"operation", "ingest"}});
-    }
     const auto stored = table->properties.find(client::SourcePositionKey(options_.source));
     if (stored != table->properties.end()) stored_position_ = stored->second;
-    SKEP_RETURN_IF_ERROR(SetTarget(table->columns, table->partition_columns));
-    for (size_t i = 0; i < target_.data_columns; ++i) {
-      const auto gives_default = [&](const TableConstraint& one) {
-        return one.enabled && one.kind == TableConstraint::Kind::kDefault &&
-               one.columns[0] == target_.columns[i].name;
-      };
-      if (std::ranges::any_of(table->constraints, gives_default))
-        target_.defaulted.push_back(static_cast<int>(i));
-    }
-    return absl::OkStatus();
+    return SetTarget(*table);
   }
 
   // The table is created only when its first rows have been parsed.
@@ -120,7 +97,7 @@ class Ingester {
       spec.columns.push_back({column.name, column.type.ToString(), ""});
     }
     if (options_.dry_run) options_.on_create(spec);
-    return SetTarget(spec.columns, spec.partition_columns);
+    return SetTarget({.columns = spec.columns, .partition_columns = spec.partition_columns});
   }
 
   absl::Status CreateTableIfPending() {

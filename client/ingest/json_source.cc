@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "client/ingest/column_names.h"
+#include "client/ingest/json_columns.h"
 #include "client/ingest/row_source.h"
 #include "client/ingest/value_parser.h"
 #include "storage/base/status_macros.h"
@@ -57,11 +58,12 @@ class JsonSource final : public RowSource {
     merging_ = target.merging;
     if (!merging_) defaulted_ = target.defaulted;
     rows_.emplace(columns_);
+    members_.emplace(columns_, options_.ignore_extra_columns);
     SKEP_RETURN_IF_ERROR(input_->FillSample(kConventionSampleBytes, 1));
     std::vector<std::string> names;  // one per column; unknown keys are reported with their line
     for (const JsonValue& object : ParseSample()) {
       for (const JsonValue& member : object.children) {
-        const std::optional<size_t> index = ColumnOf(member.key);
+        const std::optional<size_t> index = members_->Find(member.key);
         if (!index) continue;
         const Column& column = columns_[*index];
         if (std::ranges::count(names, column.name) == 0) names.push_back(column.name);
@@ -201,14 +203,6 @@ class JsonSource final : public RowSource {
     return has_strings && !time ? HiveType{.kind = TypeKind::kString} : type;
   }
 
-  std::optional<size_t> ColumnOf(const std::string& key) {
-    const auto known = columns_by_key_.find(key);
-    if (known != columns_by_key_.end()) return known->second;
-    const std::optional<size_t> index = FindColumnByName(columns_, key);
-    if (index) columns_by_key_[key] = *index;
-    return index;
-  }
-
   // A missing key could mean null or unchanged.
   absl::Status CheckSameKeys() {
     std::vector<int> given;
@@ -228,7 +222,7 @@ class JsonSource final : public RowSource {
     std::vector<int> given = defaulted_;
     std::erase_if(given, [&](int column) {
       return std::ranges::none_of(object.children, [&](const JsonValue& member) {
-        return ColumnOf(member.key) == static_cast<size_t>(column);
+        return members_->Find(member.key) == static_cast<size_t>(column);
       });
     });
     if (lines_.empty()) given_ = given;
@@ -236,18 +230,8 @@ class JsonSource final : public RowSource {
   }
 
   absl::Status AppendObject(const JsonValue& object) {
-    for (const JsonValue& member : object.children) {
-      const std::optional<size_t> index = ColumnOf(member.key);
-      if (!index && options_.ignore_extra_columns) continue;
-      if (!index) return UnknownColumnError(Line(line_), member.key, columns_);
-      format::ColumnBuilder& column = rows_->column(*index);
-      while (column.length() < std::ssize(lines_)) column.AppendNull();
-      const absl::Status status = column.length() == std::ssize(lines_)
-                                      ? values_.AppendJson(member, column)
-                                      : InputError(format::QuotedValue(member.key), "given twice");
-      if (status.ok()) continue;
-      return Annotate(status, fmt::format("{}, column `{}`", Line(line_), columns_[*index].name));
-    }
+    SKEP_RETURN_IF_ERROR(members_->Append(
+        object, std::ssize(lines_), values_, *rows_, [this] { return Line(line_); }));
     if (merging_) SKEP_RETURN_IF_ERROR(CheckSameKeys());
     lines_.push_back(line_);
     return absl::OkStatus();
@@ -257,7 +241,7 @@ class JsonSource final : public RowSource {
   const InputOptions& options_;
   ValueParser values_;
   std::vector<Column> columns_;
-  std::map<std::string, size_t> columns_by_key_;
+  std::optional<JsonColumns> members_;
   bool merging_ = false;
   std::vector<int> defaulted_;
   // In a merge, the columns of the first object. Otherwise those of `defaulted_` in this batch.

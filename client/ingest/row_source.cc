@@ -33,6 +33,32 @@ bool LooksLikeJson(std::string_view head) {
 
 }  // namespace
 
+absl::StatusOr<Target> TargetOf(const client::TableDescription& table) {
+  if (table.view) {
+    const std::string name = table.name.ToString();
+    return MakeError(ErrorReason::kOperationNotAllowed,
+                     name + (table.view->materialized ? " is a materialized" : " is a") +
+                         " view; write to its sources",
+                     {{"table", name}, {"operation", "ingest"}});
+  }
+  Target target{.data_columns = table.columns.size()};
+  for (const auto* specs : {&table.columns, &table.partition_columns}) {
+    for (const client::ColumnSpec& spec : *specs) {
+      SKEP_ASSIGN_OR_RETURN(HiveType type, ParseStoredType(spec.type));
+      target.columns.push_back({.name = spec.name, .type = std::move(type)});
+    }
+  }
+  for (size_t i = 0; i < target.data_columns; ++i) {
+    const auto gives_default = [&](const TableConstraint& one) {
+      return one.enabled && one.kind == TableConstraint::Kind::kDefault &&
+             one.columns[0] == target.columns[i].name;
+    };
+    if (std::ranges::any_of(table.constraints, gives_default))
+      target.defaulted.push_back(static_cast<int>(i));
+  }
+  return target;
+}
+
 absl::StatusOr<std::unique_ptr<RowSource>> OpenRowSource(fs::FileSystem& fs,
                                                          const std::string& path,
                                                          const InputOptions& options) {

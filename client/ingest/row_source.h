@@ -25,7 +25,12 @@ struct Target {
   // A column that the input lacks keeps its values, so all rows must have the same columns.
   bool merging = false;
   std::vector<int> defaulted = {};  // the data columns that have a DEFAULT, ascending
+
+  friend bool operator==(const Target&, const Target&) = default;
 };
+
+// With `fixed_partition` and `merging` unset. Errors: kOperationNotAllowed for a view.
+absl::StatusOr<Target> TargetOf(const client::TableDescription& table);
 
 // Where the rows of a batch came from.
 struct RowPlaces {

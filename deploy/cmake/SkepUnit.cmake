@@ -9,7 +9,7 @@ if(SKEP_CONFDIR STREQUAL "/usr/etc/skep")
   set(SKEP_CONFDIR /etc/skep)  # GNUInstallDirs' rule for this prefix
 endif()
 set(SKEP_UNITS)
-foreach(unit skepd.service skep-worker.service skep-backup.service skep-backup.timer)
+foreach(unit skepd.service skep-worker.service skep-kafka@.service skep-backup.service skep-backup.timer)
   configure_file("${SKEP_UNIT_SOURCE}/${unit}" "${SKEP_UNIT_TARGET}/${unit}" @ONLY)
   list(APPEND SKEP_UNITS "${SKEP_UNIT_TARGET}/${unit}")
 endforeach()

@@ -8,8 +8,8 @@ namespace {
 void AddInputOptions(CLI::App& command, Ingest& options) {
   command.add_option("--format", options.format, "csv, tsv, jsonl, parquet, orc or avro")
       ->type_name("FORMAT")
-      ->transform(
-          CLI::IsMember({"csv", "tsv", "jsonl", "parquet", "orc", "avro"}, CLI::ignore_case));
+      ->transform(CLI::IsMember({"csv", "tsv", "json", "jsonl", "parquet", "orc", "avro"},
+                                CLI::ignore_case));
   command.add_option("--delimiter", options.delimiter, "default: detected among , ; tab and |")
       ->type_name("CHAR");
   command.add_flag("--no-header", options.no_header, "take the fields in the table's order");
@@ -66,6 +66,46 @@ void AddMergeOptions(CLI::App& command, Ingest& options) {
       ->needs(merge);
 }
 
+void AddKafkaOptions(CLI::App& command, KafkaInput& options) {
+  const auto not_empty = [](const std::string& text) { return text.empty() ? "it is empty" : ""; };
+  auto* const kafka =
+      command.add_option("--kafka", options.brokers, "read a topic from these brokers")
+          ->type_name("HOST:PORT,..")
+          ->check(not_empty)
+          ->group("Kafka")
+          ->excludes("files", "--create", "--overwrite", "--batch-size", "--encoding")
+          ->excludes("--when-matched", "--when-not-matched");
+  const auto add = [&](const char* name, auto& value, const char* type, const char* help) {
+    return command.add_option(name, value, help)->type_name(type)->needs(kafka)->group("Kafka");
+  };
+  kafka->needs(add("--topic", options.topic, "NAME", "the topic, and the default of --source")
+                   ->check(not_empty));
+  add("--kafka-config", options.config_file, "FILE", "settings of librdkafka, as for TLS and SASL");
+  add("--schema-registry", options.registry, "URL", "for Avro, which it makes the default format");
+  add("--key-format", options.key_format, "FORMAT", "text, json, avro or none; default: detected")
+      ->transform(CLI::IsMember({"text", "json", "avro", "none"}, CLI::ignore_case));
+  add("--key-column", options.key_column, "COLUMN", "gets the message's key");
+  add("--partition-column", options.partition_column, "COLUMN", "gets its partition in the topic");
+  add("--offset-column", options.offset_column, "COLUMN", "gets its offset");
+  add("--time-column", options.time_column, "COLUMN", "gets its time, in UTC");
+  add("--reject-table",
+      options.reject_table,
+      "DB.TABLE",
+      "gets bad messages; default: they stop it");
+  add("--start", options.start, "WHERE", "earliest (default) or latest, for a new source")
+      ->transform(CLI::IsMember({"earliest", "latest"}, CLI::ignore_case));
+  add("--skip-to", options.skip_to, "PARTITION:OFFSET", "give up the messages before this one")
+      ->delimiter(',')
+      ->allow_extra_args(false);
+  command
+      .add_flag("--ignore-tombstones", options.ignore_tombstones, "skip messages without a value")
+      ->needs(kafka)
+      ->group("Kafka");
+  command.add_flag("--until-end", options.until_end, "stop at the end that the topic has now")
+      ->needs(kafka)
+      ->group("Kafka");
+}
+
 void AddIngestOptions(CLI::App& command, Draft<Ingest>& draft) {
   Ingest& options = draft.options;
   command.add_option("resource", options.resource, "DB.TABLE or DB.TABLE/PARTITION")->required();
@@ -86,9 +126,10 @@ void AddIngestOptions(CLI::App& command, Draft<Ingest>& draft) {
   auto* overwrite = command.add_flag(
       "--overwrite", options.overwrite, "replace the table, or the partitions that get rows");
   command
-      .add_option("--commit-every",
-                  options.commit_every,
-                  "rows (10000), time (5s) or both (10000,5s); default: one transaction")
+      .add_option(
+          "--commit-every",
+          options.commit_every,
+          "rows (10000), time (5s) or both (10000,5s); default: at the end, or 10s from Kafka")
       ->type_name("WHEN")
       ->delimiter(',')
       ->allow_extra_args(false)
@@ -109,6 +150,7 @@ void AddIngestOptions(CLI::App& command, Draft<Ingest>& draft) {
       ->needs("--commit-every");
   AddMergeOptions(command, options);
   AddInputOptions(command, options);
+  AddKafkaOptions(command, options.kafka);
 }
 
 void AddSqlOptions(CLI::App& command, Draft<Sql>& draft) {
@@ -144,16 +186,18 @@ void DefineWrites(CLI::App& app, const Choose& choose) {
            "  skepctl sql \"UPDATE sales.orders SET status = 'paid' WHERE id = 1\"\n"
            "  skepctl sql -f report.sql -o csv > report.csv\n",
            AddSqlOptions);
-  Add<Ingest>(app,
-              choose,
-              "ingest",
-              "Adds rows from CSV, TSV, JSON lines, Parquet, ORC or Avro.\n\nExamples:\n"
-              "  skepctl ingest sales.orders orders.csv --create --partitioned-by order_date\n"
-              "  skepctl ingest sales.orders *.parquet --overwrite\n"
-              "  skepctl ingest sales.orders changes.csv --merge-on order_id\n"
-              "  tail -n +1 -f clicks.jsonl | skepctl ingest web.clicks --commit-every 5s "
-              "--source clicks\n",
-              AddIngestOptions);
+  Add<Ingest>(
+      app,
+      choose,
+      "ingest",
+      "Adds rows from CSV, TSV, JSON lines, Parquet, ORC or Avro, or from Kafka.\n\nExamples:\n"
+      "  skepctl ingest sales.orders orders.csv --create --partitioned-by order_date\n"
+      "  skepctl ingest sales.orders *.parquet --overwrite\n"
+      "  skepctl ingest sales.orders changes.csv --merge-on order_id\n"
+      "  tail -n +1 -f clicks.jsonl | skepctl ingest web.clicks --commit-every 5s "
+      "--source clicks\n"
+      "  skepctl ingest web.clicks --kafka broker:9092 --topic clicks\n",
+      AddIngestOptions);
   Add<Load>(app,
             choose,
             "load",

@@ -1,0 +1,190 @@
+#include <chrono>
+#include <map>
+#include <string>
+
+#include <fmt/format.h>
+
+#include "client/cli/arguments/resource.h"
+#include "client/cli/arguments/usage.h"
+#include "client/cli/output/exit_codes.h"
+#include "client/cli/output/print.h"
+#include "client/cli/rows/ingest_options.h"
+#include "client/ingest/text_input.h"
+#include "client/kafka/client_config.h"
+#include "client/kafka/ingest_topic.h"
+#include "storage/base/counted.h"
+#include "storage/base/status_macros.h"
+#include "storage/base/text.h"
+
+namespace skep::cli {
+namespace {
+
+absl::StatusOr<kafka::ClientConfig> ClientConfigOf(const Run& run, const KafkaInput& options) {
+  kafka::ClientConfig config;
+  if (!options.config_file.empty()) {
+    SKEP_ASSIGN_OR_RETURN(const auto file,
+                          ingest::TextInput::Open(run.AbsolutePath(options.config_file), ""));
+    SKEP_RETURN_IF_ERROR(file->FillSample(1 << 20, INT64_MAX));
+    SKEP_ASSIGN_OR_RETURN(config, kafka::ParseClientConfig(options.config_file, file->text()));
+  }
+  config.erase("metadata.broker.list");  // another name of the same setting
+  config[kafka::kBrokersSetting] = options.brokers;
+  if (!options.registry.empty()) config[kafka::kRegistrySetting] = options.registry;
+  const auto registry = config.find(kafka::kRegistrySetting);
+  if (registry == config.end()) return config;
+  const std::string& url = registry->second;
+  if ((url.starts_with("http://") || url.starts_with("https://")) &&
+      url.find_first_of("@,") == std::string::npos)
+    return config;
+  return UsageError(
+      fmt::format("--schema-registry takes one http:// or https:// URL; a password belongs in "
+                  "--kafka-config, as {}=USER:PASSWORD",
+                  kafka::kRegistryUserSetting));
+}
+
+absl::Status ChooseFormats(const KafkaInput& given, kafka::TopicOptions* options) {
+  using ingest::InputFormat;
+  using kafka::KeyFormat;
+  const bool has_registry = options->config.contains(kafka::kRegistrySetting);
+  InputFormat& format = options->input.format;
+  if (format == InputFormat::kDetect)
+    format = has_registry ? InputFormat::kAvro : InputFormat::kJsonLines;
+  if (format == InputFormat::kOrc || format == InputFormat::kParquet)
+    return UsageError("with --kafka, --format is json, csv, tsv or avro");
+  options->key_format = given.key_format == "text"   ? KeyFormat::kText
+                        : given.key_format == "json" ? KeyFormat::kJson
+                        : given.key_format == "avro" ? KeyFormat::kAvro
+                        : given.key_format == "none" ? KeyFormat::kNone
+                                                     : KeyFormat::kDetect;
+  if (!has_registry && (format == InputFormat::kAvro || options->key_format == KeyFormat::kAvro))
+    return UsageError("Avro messages need --schema-registry URL");
+  return absl::OkStatus();
+}
+
+absl::StatusOr<std::map<int32_t, int64_t>> ParseSkips(const std::vector<std::string>& values) {
+  std::map<int32_t, int64_t> skips;
+  for (const std::string& value : values) {
+    const size_t colon = value.find(':');
+    const int64_t partition = ParseInt64(value.substr(0, colon)).value_or(-1);
+    const int64_t offset = ParseInt64(value.substr(colon + 1)).value_or(-1);
+    if (colon == std::string::npos || partition < 0 || partition > INT32_MAX || offset < 0)
+      return UsageError("--skip-to takes PARTITION:OFFSET, not '" + Printable(value) + "'");
+    skips[static_cast<int32_t>(partition)] = offset;
+  }
+  return skips;
+}
+
+absl::StatusOr<kafka::TopicOptions> TopicOptionsOf(Run& run, const Ingest& given) {
+  const KafkaInput& kafka = given.kafka;
+  SKEP_ASSIGN_OR_RETURN(const ingest::IngestOptions common, IngestOptionsOf(run, given));
+  kafka::TopicOptions options{
+      .topic = kafka.topic,
+      .table = common.table,
+      .partition = common.partition,
+      .source = given.source.empty() ? kafka.topic : given.source,
+      .input = common.input,
+      .columns = {kafka.key_column, kafka.partition_column, kafka.offset_column, kafka.time_column},
+      .merge = common.merge,
+      .ignore_tombstones = kafka.ignore_tombstones,
+      .start_at_end = kafka.start == "latest",
+      .until_end = kafka.until_end || common.dry_run,
+      .commit_messages = common.commit_rows,
+      .dry_run = common.dry_run};
+  options.timeout = run.global().timeout.value_or(options.timeout);
+  options.commit_interval = common.commit_interval.value_or(options.commit_interval);
+  if (options.merge && !options.partition.empty())
+    return UsageError("a merge works on the whole table; name it without a partition");
+  SKEP_ASSIGN_OR_RETURN(options.config, ClientConfigOf(run, kafka));
+  SKEP_RETURN_IF_ERROR(ChooseFormats(kafka, &options));
+  SKEP_ASSIGN_OR_RETURN(options.skip_to, ParseSkips(kafka.skip_to));
+  if (kafka.reject_table.empty()) return options;
+  SKEP_ASSIGN_OR_RETURN(const Resource rejects, ParseResource(kafka.reject_table, Scope::kTable));
+  if (!rejects.partition.empty() || rejects.name() == options.table)
+    return UsageError("--reject-table takes another table, as DB.TABLE");
+  options.reject_table = rejects.name();
+  return options;
+}
+
+// On a terminal, one line that is rewritten every second. Elsewhere, a line a minute.
+class RateReport {
+ public:
+  explicit RateReport(Run& run) : run_(run), since_(run.io().clock.MonoNow()) {}
+
+  void Show(const kafka::TopicProgress& progress) {
+    Context& io = run_.io();
+    const std::chrono::duration<double> spent = io.clock.MonoNow() - since_;
+    if (spent.count() < (io.err_is_terminal ? 1 : 60) || run_.global().quiet) return;
+    const auto read = static_cast<double>(progress.messages_read - read_);
+    since_ = io.clock.MonoNow();
+    read_ = progress.messages_read;
+    std::string line = fmt::format("{:.0f} messages/s, lag {}, {} committed",
+                                   read / spent.count(),
+                                   progress.lag,
+                                   Counted(progress.rows, "row"));
+    if (progress.rejected > 0) line += fmt::format(", {} rejected", progress.rejected);
+    if (!io.err_is_terminal) return run_.Say(line);
+    io.err << '\r' << line << "\x1b[K" << std::flush;
+  }
+
+  void Clear() {
+    if (run_.io().err_is_terminal) run_.io().err << "\r\x1b[K" << std::flush;
+  }
+
+ private:
+  Run& run_;
+  MonoTime since_;
+  int64_t read_ = 0;
+};
+
+absl::Status PrintTopicIngested(Run& run,
+                                const kafka::TopicOptions& options,
+                                const kafka::TopicProgress& done) {
+  std::string text = fmt::format("{} {} into {} in {}",
+                                 options.dry_run ? "would ingest" : "ingested",
+                                 Counted(done.rows, "row"),
+                                 options.table.ToString(),
+                                 Counted(done.transactions, "transaction"));
+  if (done.tombstones > 0) text += "; " + Counted(done.tombstones, "tombstone");
+  if (done.rejected > 0) {
+    text += fmt::format(
+        "; {} to {}", Counted(done.rejected, "bad message"), options.reject_table->ToString());
+  }
+  return PrintReply(run,
+                    {{"table", options.table.ToString()},
+                     {"topic", options.topic},
+                     {"rows", done.rows},
+                     {"tombstones", done.tombstones},
+                     {"rejected", done.rejected},
+                     {"transactions", done.transactions},
+                     {"lag", done.lag},
+                     {"dryRun", options.dry_run}},
+                    fmt::format("{}; lag {}\n", text, done.lag));
+}
+
+}  // namespace
+
+absl::StatusOr<int> IngestFromKafka(Run& run, const Ingest& options) {
+  SKEP_ASSIGN_OR_RETURN(kafka::TopicOptions reading, TopicOptionsOf(run, options));
+  RateReport report(run);
+  reading.input.on_warning = [&](const std::string& message) {
+    report.Clear();
+    run.Warn(message);
+  };
+  bool catching = false;
+  reading.on_progress = [&](const kafka::TopicProgress& progress) {
+    if (!std::exchange(catching, true)) run.io().catch_interrupts(true);
+    report.Show(progress);
+    return !run.io().interrupted;
+  };
+  SKEP_ASSIGN_OR_RETURN(client::Session * session, run.streaming_session());
+  const absl::StatusOr<kafka::TopicProgress> done = kafka::IngestTopic(*session, reading);
+  report.Clear();
+  const absl::Status status = done.ok() ? PrintTopicIngested(run, reading, *done) : done.status();
+  const bool cut_short = reading.until_end && run.io().interrupted;
+  run.io().out.flush();  // after SIGTERM the next call does not return
+  run.io().catch_interrupts(false);
+  SKEP_RETURN_IF_ERROR(status);
+  return cut_short ? kInterrupted : kDone;
+}
+
+}  // namespace skep::cli

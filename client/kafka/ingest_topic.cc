@@ -1,0 +1,261 @@
+#include "client/kafka/ingest_topic.h"
+
+#include <algorithm>
+#include <map>
+#include <thread>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "client/kafka/message_decoder.h"
+#include "client/kafka/topic_reader.h"
+#include "client/kafka/topic_transaction.h"
+#include "skep/errors.h"
+#include "storage/base/status_macros.h"
+#include "storage/base/text.h"
+
+namespace skep::kafka {
+namespace {
+
+using std::chrono::milliseconds;
+using std::chrono::steady_clock;
+
+constexpr milliseconds kRefreshInterval{5000};  // of the list of partitions
+constexpr milliseconds kProgressInterval{100};
+
+class TopicIngester {
+ public:
+  TopicIngester(client::Session& session, const TopicOptions& options)
+      : session_(session), options_(options), registry_(options.config) {}
+
+  absl::StatusOr<TopicProgress> Run() {
+    constexpr int kMostAttemptsUntilEnd = 5;
+    while (!stopping_) {
+      const absl::Status status = ReadFromStoredPosition();
+      const bool refused = open_ && open_->refused();
+      if (refused) refused_[*open_->refused()] = status;
+      open_.reset();
+      reader_.reset();
+      if (status.ok()) break;
+      if (refused) continue;
+      ++failures_;
+      const bool passing = client::IsWorthARetry(status) ||
+                           client::IsWorthANewTransaction(status) ||
+                           ReasonOf(status) == ErrorReason::kOutcomeUnknown;
+      if (!passing || !started_ || stopping_ ||
+          (options_.until_end && failures_ == kMostAttemptsUntilEnd))
+        return status;
+      options_.input.on_warning(MessageOf(status) + "; trying again");
+      Pause();
+    }
+    return progress_;
+  }
+
+ private:
+  void Pause() {
+    const int ticks = 10 * std::min(failures_ - 1, 10);
+    for (int i = 0; i < ticks && !stopping_; ++i) {
+      std::this_thread::sleep_for(kProgressInterval);
+      stopping_ = !options_.on_progress(progress_);
+    }
+  }
+
+  // Takes up changes of the columns, and finds out what became of a commit that had no answer.
+  absl::Status ReadTable() {
+    SKEP_ASSIGN_OR_RETURN(description_, session_.GetTable(options_.table));
+    SKEP_ASSIGN_OR_RETURN(ingest::Target table, ingest::TargetOf(description_));
+    if (options_.merge && description_.kind != TableKindName(TableKind::kFullAcid))
+      return SetupError("--merge-on needs a full-ACID table, which " + Name() + " is not");
+    table.fixed_partition = !options_.partition.empty();
+    if (decoder_ == nullptr || table != table_) {
+      table_ = std::move(table);
+      SKEP_ASSIGN_OR_RETURN(decoder_, MessageDecoder::Make(options_, table_, registry_));
+    }
+    if (started_ && options_.dry_run) return absl::OkStatus();
+    SKEP_ASSIGN_OR_RETURN(TopicPosition stored,
+                          TopicPosition::FromProperties(description_.properties, options_.source));
+    if (!started_) {
+      committed_ = std::move(stored);
+    } else if (const auto mine = std::ranges::find(unanswered_, stored, &Attempt::position);
+               mine != unanswered_.end()) {
+      Count(Attempt(*mine));
+      if (reader_ != nullptr)
+        return absl::DeadlineExceededError("an earlier commit has succeeded late");
+    } else if (stored != committed_) {
+      return SetupError(fmt::format(
+          "the offsets of source {} in {} have changed: another ingest is reading topic {} into "
+          "it, "
+          "or the table was replaced. No message was written twice; run only one ingest",
+          options_.source,
+          Name(),
+          options_.topic));
+    }
+    return absl::OkStatus();
+  }
+
+  absl::Status ReadFromStoredPosition() {
+    SKEP_RETURN_IF_ERROR(ReadTable());
+    SKEP_ASSIGN_OR_RETURN(reader_, TopicReader::Open(options_, committed_));
+    if (!started_ && options_.reject_table && !options_.dry_run)
+      SKEP_RETURN_IF_ERROR(PrepareRejectTable(session_, *options_.reject_table));
+    started_ = true;
+    // From here on, a message that expires unread is noticed.
+    SKEP_RETURN_IF_ERROR(Commit());
+    auto refreshed = steady_clock::now();
+    while (!stopping_ && !(options_.until_end && reader_->at_end())) {
+      absl::Status read = ReadMessages();
+      if (read.ok() && steady_clock::now() >= refreshed + kRefreshInterval) {
+        read = reader_error_ = reader_->FindNewPartitions();
+        refreshed = steady_clock::now();
+        if (read.ok() && !open_) failures_ = 0;
+      }
+      // What was read before a bad message or the loss of the brokers is good.
+      if (!std::exchange(reader_error_, absl::OkStatus()).ok()) SKEP_RETURN_IF_ERROR(Commit());
+      SKEP_RETURN_IF_ERROR(read);
+      if (IsCommitDue()) SKEP_RETURN_IF_ERROR(Commit());
+      ReportProgress();
+    }
+    progress_.lag = reader_->Lag();
+    return Commit();
+  }
+
+  absl::Status ReadMessages() {
+    const int64_t room =
+        std::min(options_.commit_messages - open_messages_, format::kReadBatchRows);
+    absl::StatusOr<std::span<const Message>> polled = reader_->Next(room);
+    if (!polled.ok()) return reader_error_ = polled.status();
+    for (std::span<const Message> rest = *polled; !rest.empty();) {
+      if (!open_) {
+        SKEP_RETURN_IF_ERROR(ReadTable());
+        open_.emplace(session_, options_, description_, table_);
+        opened_ = steady_clock::now();
+      }
+      SKEP_ASSIGN_OR_RETURN(const size_t count, Apply(rest.first(std::min(window_, rest.size()))));
+      if (count > 0) reader_->Advance(rest.first(count));
+      rest = rest.subspan(count);
+      open_messages_ += static_cast<int64_t>(count);
+      progress_.messages_read += static_cast<int64_t>(count);
+    }
+    return absl::OkStatus();
+  }
+
+  // Returns how many it has dealt with: all or none. A bad message is found by halving `window_`.
+  absl::StatusOr<size_t> Apply(std::span<const Message> messages) {
+    absl::StatusOr<Changes> changes = Decode(messages);
+    if (changes.ok()) {
+      SKEP_RETURN_IF_ERROR(open_->Add(*std::move(changes)));
+      window_ = std::min<size_t>(2 * window_, format::kReadBatchRows);
+      return messages.size();
+    }
+    if (!IsBadData(changes.status())) return changes.status();
+    window_ = std::max<size_t>(messages.size() / 2, 1);
+    if (messages.size() > 1) return 0;
+    if (!options_.reject_table) return reader_error_ = BadMessage(messages[0].id, changes.status());
+    open_->Reject(messages[0], changes.status());
+    return 1;
+  }
+
+  absl::StatusOr<Changes> Decode(std::span<const Message> messages) {
+    for (size_t i = 0; i < messages.size() && !refused_.empty(); ++i) {
+      if (const auto found = refused_.find(messages[i].id); found != refused_.end())
+        return found->second;
+    }
+    SKEP_ASSIGN_OR_RETURN(Changes changes, decoder_->Decode(messages));
+    SKEP_RETURN_IF_ERROR(open_->Check(changes));
+    return changes;
+  }
+
+  absl::Status BadMessage(MessageId id, const absl::Status& why) const {
+    return MakeError(
+        ReasonOf(why),
+        fmt::format(
+            "topic {0}, partition {1}, offset {2}: {3}. {4} To set bad messages aside, give "
+            "--reject-table DB.TABLE; to drop this one, --skip-to {1}:{5}",
+            options_.topic,
+            id.partition,
+            id.offset,
+            MessageOf(why),
+            options_.dry_run ? "Nothing was written." : "The messages before it are committed.",
+            id.offset + 1),
+        {{"field", "input"},
+         {"partition", std::to_string(id.partition)},
+         {"offset", std::to_string(id.offset)}});
+  }
+
+  bool IsCommitDue() const {
+    return open_messages_ >= options_.commit_messages || (open_ && open_->full()) ||
+           steady_clock::now() >= opened_ + options_.commit_interval;
+  }
+
+  absl::Status Commit() {
+    opened_ = steady_clock::now();
+    open_messages_ = 0;
+    if (reader_->position() != committed_) {
+      if (!open_) open_.emplace(session_, options_, description_, table_);
+      const Attempt attempt{reader_->position(), open_->counts()};
+      const absl::Status status = open_->Commit(committed_, attempt.position);
+      if (ReasonOf(status) == ErrorReason::kOutcomeUnknown) unanswered_.push_back(attempt);
+      SKEP_RETURN_IF_ERROR(status);
+      Count(attempt);
+    }
+    open_.reset();
+    return absl::OkStatus();
+  }
+
+  struct Attempt {
+    TopicPosition position;
+    TopicProgress counts;
+  };
+
+  void Count(const Attempt& commit) {
+    committed_ = commit.position;
+    unanswered_.clear();
+    failures_ = 0;
+    std::erase_if(refused_, [this](const auto& entry) {
+      return entry.first.offset < committed_.offsets[entry.first.partition];
+    });
+    const TopicProgress& counts = commit.counts;
+    progress_.rows += counts.rows;
+    progress_.tombstones += counts.tombstones;
+    progress_.rejected += counts.rejected;
+    if (counts.rows + counts.tombstones + counts.rejected > 0) ++progress_.transactions;
+  }
+
+  void ReportProgress() {
+    if (steady_clock::now() < reported_ + kProgressInterval) return;
+    reported_ = steady_clock::now();
+    progress_.lag = reader_->Lag();
+    stopping_ = !options_.on_progress(progress_);
+  }
+
+  std::string Name() const { return options_.table.ToString(); }
+
+  client::Session& session_;
+  const TopicOptions& options_;
+  SchemaRegistry registry_;
+  client::TableDescription description_;
+  ingest::Target table_;
+  std::unique_ptr<MessageDecoder> decoder_;
+  TopicPosition committed_;
+  std::vector<Attempt> unanswered_;  // since the last known commit; one may have succeeded
+  std::map<MessageId, absl::Status> refused_;  // by the writer, in a transaction that is repeated
+  std::unique_ptr<TopicReader> reader_;
+  absl::Status reader_error_;  // an error that leaves the open transaction good
+  std::optional<TopicTransaction> open_;
+  int64_t open_messages_ = 0;
+  size_t window_ = format::kReadBatchRows;
+  steady_clock::time_point opened_;
+  steady_clock::time_point reported_;
+  bool started_ = false;
+  bool stopping_ = false;
+  int failures_ = 0;  // in a row
+  TopicProgress progress_;
+};
+
+}  // namespace
+
+absl::StatusOr<TopicProgress> IngestTopic(client::Session& session, const TopicOptions& options) {
+  return TopicIngester(session, options).Run();
+}
+
+}  // namespace skep::kafka

@@ -1,0 +1,275 @@
+#include "client/kafka/message_decoder.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include <arrow/api.h>
+#include <fmt/format.h>
+
+#include "client/ingest/input_errors.h"
+#include "storage/base/status_macros.h"
+#include "storage/format/arrow_status.h"
+#include "storage/format/column_builder.h"
+#include "storage/format/vocabulary.h"
+#include "storage/table/row_filter.h"
+
+namespace skep::kafka {
+namespace {
+
+using format::BatchPtr;
+
+// Chooses the format by the first byte, unless the options name it.
+class KeyDecoder final : public PayloadDecoder {
+ public:
+  // With `whole`, a key that looks like a JSON object is the text of the only column.
+  KeyDecoder(const std::vector<Column>& columns,
+             bool whole,
+             const TopicOptions& options,
+             SchemaRegistry& registry)
+      : options_(options),
+        whole_(whole),
+        has_registry_(registry.configured()),
+        binary_(columns[0].type.kind == TypeKind::kBinary) {
+    input_.on_warning = [](const std::string&) {};
+    const PayloadTarget target{.place = "key", .columns = columns, .scalar = columns.size() == 1};
+    text_ = target.scalar ? MakeTextDecoder(target, input_) : MakeCsvDecoder(target, input_);
+    json_ = MakeJsonDecoder(target, input_);
+    avro_ = MakeAvroDecoder(target, input_, registry);
+  }
+
+  absl::StatusOr<BatchPtr> Decode(std::span<const Payload> payloads) override {
+    PayloadDecoder* decoder = nullptr;
+    for (const Payload& payload : payloads) {
+      if (!payload) continue;
+      PayloadDecoder* const own = DecoderOf(*payload);
+      if (decoder != nullptr && decoder != own) return MixedMessages();
+      decoder = own;
+    }
+    return (decoder != nullptr ? decoder : json_.get())->Decode(payloads);
+  }
+
+ private:
+  PayloadDecoder* DecoderOf(std::string_view key) const {
+    if (options_.key_format == KeyFormat::kJson) return json_.get();
+    if (options_.key_format == KeyFormat::kAvro) return avro_.get();
+    if (options_.key_format != KeyFormat::kDetect || (whole_ && binary_)) return text_.get();
+    if (IsFramed(key)) {
+      return has_registry_ && options_.input.format == ingest::InputFormat::kAvro ? avro_.get()
+                                                                                  : json_.get();
+    }
+    return key.starts_with('{') && !whole_ ? json_.get() : text_.get();
+  }
+
+  const TopicOptions& options_;
+  ingest::InputOptions input_ = options_.input;
+  const bool whole_;
+  const bool has_registry_;
+  const bool binary_;
+  std::unique_ptr<PayloadDecoder> text_, json_, avro_;
+};
+
+absl::StatusOr<Column> ColumnNamed(const std::vector<Column>& columns,
+                                   const std::string& name,
+                                   std::string_view option) {
+  const auto found = std::ranges::find(columns, AsciiLower(name), &Column::name);
+  if (found != columns.end()) return *found;
+  return SetupError(fmt::format("{}: the table has no column `{}`", option, Printable(name)));
+}
+
+bool AppendMillis(int64_t millis, format::ColumnBuilder& out) {
+  constexpr int64_t kMillisPerDay = kMicrosPerDay / 1000;
+  if (out.type().kind == TypeKind::kBigint) return out.AppendInteger(millis);
+  if (out.type().kind == TypeKind::kDate) return out.AppendInteger(millis / kMillisPerDay);
+  return millis <= kMaxWallMicros / 1000 && out.AppendTime({.us = millis * 1000});
+}
+
+absl::StatusOr<BatchPtr> WithColumn(const arrow::RecordBatch& rows,
+                                    const std::string& name,
+                                    const std::shared_ptr<arrow::Array>& values) {
+  const int index = rows.schema()->GetFieldIndex(name);
+  const auto field = arrow::field(name, values->type());
+  return format::FromArrow(index < 0 ? rows.AddColumn(rows.num_columns(), field, values)
+                                     : rows.SetColumn(index, field, values));
+}
+
+}  // namespace
+
+absl::StatusOr<std::unique_ptr<MessageDecoder>> MessageDecoder::Make(const TopicOptions& options,
+                                                                     const ingest::Target& table,
+                                                                     SchemaRegistry& registry) {
+  std::unique_ptr<MessageDecoder> decoder(new MessageDecoder(options));
+  SKEP_RETURN_IF_ERROR(decoder->Bind(table, registry));
+  if (options.merge) SKEP_RETURN_IF_ERROR(decoder->BindMergeKey(table, registry));
+  return decoder;
+}
+
+absl::Status MessageDecoder::Bind(const ingest::Target& table, SchemaRegistry& registry) {
+  std::vector<Column> columns = table.columns;
+  if (table.fixed_partition) columns.resize(table.data_columns);
+  std::set<std::string> taken;
+  const auto take = [&](const std::string& name, std::string_view option) {
+    absl::StatusOr<Column> column = ColumnNamed(columns, name, option);
+    if (column.ok() && !taken.insert(column->name).second)
+      column = SetupError(fmt::format("{}: another option fills `{}`", option, column->name));
+    return column;
+  };
+  const MetadataColumns& names = options_.columns;
+  for (const auto& [fact, name, option] :
+       {std::tuple(Fact::kPartition, names.partition, "--partition-column"),
+        std::tuple(Fact::kOffset, names.offset, "--offset-column"),
+        std::tuple(Fact::kTime, names.time, "--time-column")}) {
+    if (name.empty()) continue;
+    SKEP_ASSIGN_OR_RETURN(const Column column, take(name, option));
+    const TypeKind kind = column.type.kind;
+    const bool is_time = kind >= TypeKind::kDate && kind <= TypeKind::kTimestampLocalTz;
+    if (kind != TypeKind::kBigint && !(fact == Fact::kTime && is_time) &&
+        !(fact == Fact::kPartition && kind == TypeKind::kInt)) {
+      return SetupError(fmt::format("{}: `{}` is {}, not {}bigint",
+                                    option,
+                                    column.name,
+                                    column.type.ToString(),
+                                    fact == Fact::kTime        ? "timestamp, date or "
+                                    : fact == Fact::kPartition ? "int or "
+                                                               : ""));
+    }
+    facts_.emplace_back(fact, column);
+  }
+  if (!names.key.empty()) {
+    SKEP_ASSIGN_OR_RETURN(const Column column, take(names.key, "--key-column"));
+    key_column_ = std::make_unique<KeyDecoder>(std::vector{column}, true, options_, registry);
+  }
+  PayloadTarget value{.place = "value"};
+  for (size_t i = 0; i < columns.size(); ++i) {
+    if (taken.contains(columns[i].name)) continue;
+    if (std::ranges::binary_search(table.defaulted, static_cast<int>(i)))
+      value.defaulted.push_back(static_cast<int>(value.columns.size()));
+    value.columns.push_back(columns[i]);
+  }
+  if (value.columns.empty()) return SetupError("the table has no column left for the value");
+  const ingest::InputOptions& input = options_.input;
+  values_ = input.format == ingest::InputFormat::kAvro ? MakeAvroDecoder(value, input, registry)
+            : input.format == ingest::InputFormat::kJsonLines ? MakeJsonDecoder(value, input)
+                                                              : MakeCsvDecoder(value, input);
+  return absl::OkStatus();
+}
+
+absl::Status MessageDecoder::BindMergeKey(const ingest::Target& table, SchemaRegistry& registry) {
+  for (const std::string& name : options_.merge->on) {
+    SKEP_ASSIGN_OR_RETURN(merge_columns_.emplace_back(),
+                          ColumnNamed(table.columns, name, "--merge-on"));
+  }
+  if (options_.key_format == KeyFormat::kNone) return absl::OkStatus();
+  const bool whole =
+      merge_columns_.size() == 1 && merge_columns_[0].name == AsciiLower(options_.columns.key);
+  merge_keys_ = std::make_unique<KeyDecoder>(merge_columns_, whole, options_, registry);
+  return absl::OkStatus();
+}
+
+absl::StatusOr<BatchPtr> MessageDecoder::DecodeRows(const std::vector<const Message*>& messages) {
+  std::vector<Payload> payloads(messages.size());
+  std::ranges::transform(messages, payloads.begin(), &Message::value);
+  SKEP_ASSIGN_OR_RETURN(BatchPtr rows, values_->Decode(payloads));
+  if (key_column_ != nullptr) {
+    std::ranges::transform(messages, payloads.begin(), &Message::key);
+    SKEP_ASSIGN_OR_RETURN(const BatchPtr keys, key_column_->Decode(payloads));
+    SKEP_ASSIGN_OR_RETURN(rows, WithColumn(*rows, keys->column_name(0), keys->column(0)));
+  }
+  for (const auto& [fact, column] : facts_) {
+    format::ColumnBuilder values(column.type);
+    for (const Message* message : messages) {
+      if (fact != Fact::kTime) {
+        values.AppendInteger(fact == Fact::kOffset ? message->id.offset : message->id.partition);
+      } else if (!message->time) {
+        values.AppendNull();
+      } else if (!AppendMillis(*message->time, values)) {
+        return ingest::InputError(
+            "time", fmt::format("{} ms do not fit {}", *message->time, column.type.ToString()));
+      }
+    }
+    SKEP_ASSIGN_OR_RETURN(rows, WithColumn(*rows, column.name, values.Finish()));
+  }
+  return rows;
+}
+
+// A key that is read wrongly would let tombstones miss their rows, so each value checks its key.
+absl::Status MessageDecoder::MatchKeys(const arrow::RecordBatch& keys, BatchPtr* rows) const {
+  for (int i = 0; i < keys.num_columns(); ++i) {
+    const Column& column = merge_columns_[i];
+    const std::shared_ptr<arrow::Array> given = (*rows)->GetColumnByName(column.name);
+    if (given == nullptr || given->null_count() == given->length()) {
+      SKEP_ASSIGN_OR_RETURN(*rows, WithColumn(**rows, column.name, keys.column(i)));
+    } else if (!given->Equals(keys.column(i))) {
+      std::string in_key, in_value;
+      format::AppendJson(*keys.column(i), 0, column.type, &in_key);
+      format::AppendJson(*given, 0, column.type, &in_value);
+      return ingest::InputError(
+          fmt::format("column `{}`", column.name),
+          fmt::format("the key has {} and the value {}; give --key-format, which is `none` if the "
+                      "topic is not keyed by this column",
+                      Printable(in_key),
+                      Printable(in_value)));
+    }
+  }
+  return absl::OkStatus();
+}
+
+absl::Status MessageDecoder::AddMergeKeys(std::span<const Message> messages, Changes* changes) {
+  std::vector<Payload> keys;
+  std::vector<int64_t> with_value;
+  for (const Message& message : messages) {
+    if (!message.value && options_.ignore_tombstones) continue;
+    changes->row_of_key.push_back(message.value ? std::ssize(with_value) : -1);
+    if (message.value) with_value.push_back(std::ssize(keys));
+    keys.push_back(merge_keys_ != nullptr ? message.key : std::nullopt);
+  }
+  if (keys.empty()) return absl::OkStatus();
+  const auto keyless = static_cast<size_t>(std::ranges::count(keys, Payload()));
+  if (keyless == 0) {
+    const absl::StatusOr<BatchPtr> decoded = merge_keys_->Decode(keys);
+    if (IsBadData(decoded.status()))
+      return MakeError(ErrorReason::kInvalidRequest,
+                       MessageOf(decoded.status()) + "; see --key-format");
+    SKEP_ASSIGN_OR_RETURN(changes->keys, decoded);
+    SKEP_ASSIGN_OR_RETURN(const BatchPtr of_rows, table::TakeRows(changes->keys, with_value));
+    if (changes->rows != nullptr) SKEP_RETURN_IF_ERROR(MatchKeys(*of_rows, &changes->rows));
+  } else if (keyless < keys.size()) {
+    return MixedMessages();
+  } else if (with_value.size() < keys.size()) {
+    return ingest::InputError("tombstone", "it has no key that says which row to delete");
+  } else {
+    std::vector<int> indices;
+    for (const Column& column : merge_columns_)
+      indices.push_back(changes->rows->schema()->GetFieldIndex(column.name));
+    if (std::ranges::count(indices, -1) > 0)
+      return ingest::InputError("value", "it lacks a column of --merge-on");
+    SKEP_ASSIGN_OR_RETURN(changes->keys, format::FromArrow(changes->rows->SelectColumns(indices)));
+  }
+  for (int i = 0; i < changes->keys->num_columns(); ++i) {
+    if (changes->keys->column(i)->null_count() == 0) continue;
+    return ingest::InputError(fmt::format("column `{}`", merge_columns_[i].name),
+                              "a column of --merge-on cannot be null");
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<Changes> MessageDecoder::Decode(std::span<const Message> messages) {
+  Changes changes;
+  std::vector<const Message*> with_value;
+  for (const Message& message : messages) {
+    if (message.value) {
+      with_value.push_back(&message);
+      changes.ids.push_back(message.id);
+    } else if (!options_.merge && !options_.ignore_tombstones) {
+      return ingest::InputError(
+          "tombstone", "give --merge-on to delete the row of its key, or --ignore-tombstones");
+    }
+  }
+  if (!with_value.empty()) {
+    SKEP_ASSIGN_OR_RETURN(changes.rows, DecodeRows(with_value));
+  }
+  if (options_.merge) SKEP_RETURN_IF_ERROR(AddMergeKeys(messages, &changes));
+  return changes;
+}
+
+}  // namespace skep::kafka

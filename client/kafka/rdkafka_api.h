@@ -1,0 +1,45 @@
+#pragma once
+
+// The functions of librdkafka that Skep calls. Consumer::Open loads the library.
+
+#include <librdkafka/rdkafka.h>
+
+#include "storage/base/shared_library.h"
+
+namespace skep::kafka {
+
+inline constinit SharedLibrary rdkafka_library("librdkafka.so.1", "rd_kafka_new");
+
+SKEP_LIBRARY_FUNCTION(rdkafka_library, rd_kafka_assign);
+SKEP_LIBRARY_FUNCTION(rdkafka_library, rd_kafka_clusterid);
+SKEP_LIBRARY_FUNCTION(rdkafka_library, rd_kafka_conf_destroy);
+SKEP_LIBRARY_FUNCTION(rdkafka_library, rd_kafka_conf_new);
+SKEP_LIBRARY_FUNCTION(rdkafka_library, rd_kafka_conf_set);
+SKEP_LIBRARY_FUNCTION(rdkafka_library, rd_kafka_conf_set_error_cb);
+SKEP_LIBRARY_FUNCTION(rdkafka_library, rd_kafka_conf_set_log_cb);
+SKEP_LIBRARY_FUNCTION(rdkafka_library, rd_kafka_conf_set_opaque);
+SKEP_LIBRARY_FUNCTION(rdkafka_library, rd_kafka_consume_batch_queue);
+SKEP_LIBRARY_FUNCTION(rdkafka_library, rd_kafka_destroy_flags);
+SKEP_LIBRARY_FUNCTION(rdkafka_library, rd_kafka_err2str);
+SKEP_LIBRARY_FUNCTION(rdkafka_library, rd_kafka_error_destroy);
+SKEP_LIBRARY_FUNCTION(rdkafka_library, rd_kafka_error_string);
+SKEP_LIBRARY_FUNCTION(rdkafka_library, rd_kafka_get_watermark_offsets);
+SKEP_LIBRARY_FUNCTION(rdkafka_library, rd_kafka_incremental_assign);
+SKEP_LIBRARY_FUNCTION(rdkafka_library, rd_kafka_mem_free);
+SKEP_LIBRARY_FUNCTION(rdkafka_library, rd_kafka_message_destroy);
+SKEP_LIBRARY_FUNCTION(rdkafka_library, rd_kafka_message_errstr);
+SKEP_LIBRARY_FUNCTION(rdkafka_library, rd_kafka_message_timestamp);
+SKEP_LIBRARY_FUNCTION(rdkafka_library, rd_kafka_metadata);
+SKEP_LIBRARY_FUNCTION(rdkafka_library, rd_kafka_metadata_destroy);
+SKEP_LIBRARY_FUNCTION(rdkafka_library, rd_kafka_new);
+SKEP_LIBRARY_FUNCTION(rdkafka_library, rd_kafka_offsets_for_times);
+SKEP_LIBRARY_FUNCTION(rdkafka_library, rd_kafka_poll);
+SKEP_LIBRARY_FUNCTION(rdkafka_library, rd_kafka_queue_destroy);
+SKEP_LIBRARY_FUNCTION(rdkafka_library, rd_kafka_queue_get_consumer);
+SKEP_LIBRARY_FUNCTION(rdkafka_library, rd_kafka_topic_destroy);
+SKEP_LIBRARY_FUNCTION(rdkafka_library, rd_kafka_topic_new);
+SKEP_LIBRARY_FUNCTION(rdkafka_library, rd_kafka_topic_partition_list_add);
+SKEP_LIBRARY_FUNCTION(rdkafka_library, rd_kafka_topic_partition_list_destroy);
+SKEP_LIBRARY_FUNCTION(rdkafka_library, rd_kafka_topic_partition_list_new);
+
+}  // namespace skep::kafka

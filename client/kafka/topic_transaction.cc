@@ -1,0 +1,204 @@
+#include "client/kafka/topic_transaction.h"
+
+#include <algorithm>
+#include <utility>
+
+#include <arrow/api.h>
+#include <arrow/util/byte_size.h>
+#include <fmt/format.h>
+
+#include "skep/merge.h"
+#include "storage/base/status_macros.h"
+#include "storage/base/text.h"
+#include "storage/format/vocabulary.h"
+#include "storage/table/row_filter.h"
+#include "storage/table/row_keys.h"
+
+namespace skep::kafka {
+namespace {
+
+using format::BatchPtr;
+
+constexpr char kAgent[] = "skepctl ingest --kafka";
+// A killed ingest holds its locks until the lease ends, and loses little by a short one.
+constexpr std::chrono::seconds kLease{15};
+
+std::vector<Column> RejectColumns() {
+  return {{"topic", {TypeKind::kString}},
+          {"kafka_partition", {TypeKind::kInt}},
+          {"kafka_offset", {TypeKind::kBigint}},
+          {"kafka_time", {TypeKind::kTimestamp}},
+          {"message_key", {TypeKind::kBinary}},
+          {"message_value", {TypeKind::kBinary}},
+          {"error", {TypeKind::kString}}};
+}
+
+}  // namespace
+
+absl::Status PrepareRejectTable(client::Session& session, const TableName& name) {
+  client::TableSpec spec{.name = name};
+  for (const Column& column : RejectColumns())
+    spec.columns.push_back({column.name, column.type.ToString(), ""});
+  absl::StatusOr<client::TableDescription> table = session.GetTable(name);
+  if (ReasonOf(table.status()) == ErrorReason::kNoSuchTable) table = session.CreateTable(spec);
+  SKEP_RETURN_IF_ERROR(table.status());
+  for (const client::ColumnSpec& wanted : spec.columns) {
+    const auto found = std::ranges::find(table->columns, wanted.name, &client::ColumnSpec::name);
+    const bool fits = found != table->columns.end() && found->type == wanted.type;
+    if (fits && table->partition_columns.empty()) continue;
+    return SetupError(fmt::format(
+        "--reject-table: {} needs the column `{}` {} and no partitions; name a new table, and it "
+        "is created",
+        name.ToString(),
+        wanted.name,
+        wanted.type));
+  }
+  return absl::OkStatus();
+}
+
+TopicTransaction::TopicTransaction(client::Session& session,
+                                   const TopicOptions& options,
+                                   const client::TableDescription& description,
+                                   const ingest::Target& table)
+    : session_(session),
+      options_(options),
+      has_constraints_(std::ranges::any_of(description.constraints, client::IsEnforced)),
+      table_(table),
+      rejected_(RejectColumns()) {}
+
+// The writer checks the constraints too, but cannot go on after a violation.
+absl::Status TopicTransaction::Check(const Changes& changes) {
+  if (!has_constraints_ || changes.rows == nullptr) return absl::OkStatus();
+  if (!constraints_) {
+    SKEP_ASSIGN_OR_RETURN(
+        checking_,
+        session_.Begin(
+            {.mode = client::TransactionMode::kReadOnly, .agent = kAgent, .lease = kLease}));
+    SKEP_ASSIGN_OR_RETURN(client::TableInfo info, checking_->core()->GetTable(options_.table));
+    constraints_.emplace(checking_->core(), std::move(info));
+  }
+  std::vector<Column> columns = table_.columns;
+  if (table_.fixed_partition) columns.resize(table_.data_columns);
+  SKEP_ASSIGN_OR_RETURN(BatchPtr rows, format::ToVocabulary(*changes.rows, columns));
+  SKEP_ASSIGN_OR_RETURN(rows, constraints_->WithDefaults(*changes.rows, std::move(rows)));
+  return constraints_->Check(std::move(rows), options_.partition);
+}
+
+absl::Status TopicTransaction::Begin() {
+  if (transaction_ != nullptr) return absl::OkStatus();
+  client::BeginOptions begin{.agent = kAgent, .lease = kLease};
+  if (!merged_.empty()) {
+    begin.locks = {
+        {options_.table.database, options_.table.table, "", client::LockMode::kExclWrite}};
+    begin.lock_options = options_.merge->lock;
+  }
+  SKEP_ASSIGN_OR_RETURN(transaction_, session_.Begin(begin));
+  return absl::OkStatus();
+}
+
+absl::Status TopicTransaction::Insert(const arrow::RecordBatch& rows,
+                                      const std::vector<MessageId>& ids) {
+  if (options_.dry_run || rows.num_rows() == 0) return absl::OkStatus();
+  if (writer_ == nullptr) {
+    SKEP_RETURN_IF_ERROR(Begin());
+    SKEP_ASSIGN_OR_RETURN(
+        writer_,
+        client::TableWriter::Open(*transaction_, options_.table, client::WriteKind::kInsert));
+  }
+  absl::Status status = options_.partition.empty() ? writer_->Insert(rows)
+                                                   : writer_->InsertInto(options_.partition, rows);
+  const int64_t row = IsBadData(status) ? ParseInt64(MetadataOf(status)["row"]).value_or(-1) : -1;
+  if (row >= 0 && row < std::ssize(ids)) refused_ = ids[row];
+  return status;
+}
+
+absl::Status TopicTransaction::Add(Changes changes) {
+  constexpr int64_t kBytesPerKey = 128;  // in `latest_` and `merged_`, beside the columns
+  counts_.rows += std::ssize(changes.ids);
+  counts_.tombstones += std::ranges::count(changes.row_of_key, -1);
+  if (changes.keys == nullptr)
+    return changes.rows != nullptr ? Insert(*changes.rows, changes.ids) : absl::OkStatus();
+  SKEP_ASSIGN_OR_RETURN(const auto keys, table::RowKeys::Make(table_.columns, options_.merge->on));
+  int64_t index = 0;
+  for (std::string& key : keys.Encode(*changes.keys))
+    latest_[std::move(key)] = {merged_.size(), index++};
+  held_bytes_ += index * kBytesPerKey + 2 * arrow::util::TotalBufferSize(*changes.keys);
+  if (changes.rows != nullptr) held_bytes_ += arrow::util::TotalBufferSize(*changes.rows);
+  merged_.push_back(std::move(changes));
+  return absl::OkStatus();
+}
+
+void TopicTransaction::Reject(const Message& message, const absl::Status& why) {
+  ++counts_.rejected;
+  const auto append = [this](size_t column, const Payload& bytes) {
+    held_bytes_ += std::ssize(bytes.value_or(""));
+    if (!bytes || !rejected_.column(column).AppendText(*bytes))
+      rejected_.column(column).AppendNull();
+  };
+  append(0, options_.topic);
+  rejected_.column(1).AppendInteger(message.id.partition);
+  rejected_.column(2).AppendInteger(message.id.offset);
+  const bool has_time = message.time && *message.time <= kMaxWallMicros / 1000;
+  if (!has_time || !rejected_.column(3).AppendTime({.us = *message.time * 1000}))
+    rejected_.column(3).AppendNull();
+  append(4, message.key);
+  append(5, message.value);
+  append(6, Printable(MessageOf(why)));
+}
+
+bool TopicTransaction::full() const {
+  // The merge itself needs the other half.
+  return held_bytes_ >= options_.merge.value_or(client::MergeOptions()).memory / 2;
+}
+
+// A message is the whole row, so the old rows of all keys go and the last values come.
+absl::Status TopicTransaction::WriteMerge() {
+  std::vector<std::vector<int64_t>> last_keys(merged_.size());
+  for (const auto& [key, place] : std::exchange(latest_, {}))
+    last_keys[place.first].push_back(place.second);
+  std::vector<BatchPtr> keys;
+  for (size_t i = 0; i < merged_.size(); ++i) {
+    std::ranges::sort(last_keys[i]);
+    SKEP_ASSIGN_OR_RETURN(keys.emplace_back(), table::TakeRows(merged_[i].keys, last_keys[i]));
+  }
+  client::MergeOptions removal = *options_.merge;
+  removal.when_matched = client::MergeOptions::Matched::kDelete;
+  removal.insert_unmatched = false;
+  removal.memory /= 2;
+  SKEP_RETURN_IF_ERROR(client::Merge(*transaction_, options_.table, keys, removal).status());
+  for (size_t i = 0; i < merged_.size(); ++i) {
+    const Changes changes = std::move(merged_[i]);
+    std::vector<int64_t> rows;
+    std::vector<MessageId> ids;
+    for (const int64_t key : last_keys[i]) {
+      if (changes.row_of_key[key] < 0) continue;
+      ids.push_back(changes.ids[rows.emplace_back(changes.row_of_key[key])]);
+    }
+    if (rows.empty()) continue;
+    SKEP_ASSIGN_OR_RETURN(const BatchPtr taken, table::TakeRows(changes.rows, rows));
+    SKEP_RETURN_IF_ERROR(Insert(*taken, ids));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status TopicTransaction::WriteRejected() {
+  SKEP_ASSIGN_OR_RETURN(
+      const auto writer,
+      client::TableWriter::Open(*transaction_, *options_.reject_table, client::WriteKind::kInsert));
+  SKEP_RETURN_IF_ERROR(writer->Insert(*rejected_.Finish(counts_.rejected)));
+  return writer->Finish().status();
+}
+
+absl::Status TopicTransaction::Commit(const TopicPosition& before, const TopicPosition& after) {
+  constraints_.reset();
+  if (checking_ != nullptr) checking_->Commit().IgnoreError();  // it has done its part
+  if (options_.dry_run) return absl::OkStatus();
+  SKEP_RETURN_IF_ERROR(Begin());
+  if (!merged_.empty()) SKEP_RETURN_IF_ERROR(WriteMerge());
+  if (writer_ != nullptr) SKEP_RETURN_IF_ERROR(writer_->Finish().status());
+  if (counts_.rejected > 0) SKEP_RETURN_IF_ERROR(WriteRejected());
+  SKEP_RETURN_IF_ERROR(after.StoreAtCommit(*transaction_, options_.table, options_.source, before));
+  return transaction_->Commit();
+}
+
+}  // namespace skep::kafka

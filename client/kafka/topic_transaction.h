@@ -1,0 +1,71 @@
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <unordered_map>
+#include <vector>
+
+#include <absl/status/statusor.h>
+
+#include "client/kafka/message_decoder.h"
+#include "client/kafka/topic_position.h"
+#include "client/table/row_constraints.h"
+#include "skep/session.h"
+#include "skep/table_writer.h"
+#include "storage/format/column_builder.h"
+
+namespace skep::kafka {
+
+// Creates the table for bad messages, or checks the one that is there.
+absl::Status PrepareRejectTable(client::Session& session, const TableName& name);
+
+// The effects of the messages between two commits. Appended rows are written at once. Those of a
+// merge wait in memory, so that the table is locked only during the commit. The destructor aborts.
+// Thread-compatible.
+class TopicTransaction {
+ public:
+  // The arguments must outlive the transaction.
+  TopicTransaction(client::Session& session,
+                   const TopicOptions& options,
+                   const client::TableDescription& description,
+                   const ingest::Target& table);
+
+  // Whether the table's constraints allow the rows. Changes nothing.
+  absl::Status Check(const Changes& changes);
+  // After an error of these two the transaction is of no use.
+  absl::Status Add(Changes changes);
+  absl::Status Commit(const TopicPosition& before, const TopicPosition& after);
+  // After such an error: the message whose row the table's files cannot hold, if that is the cause.
+  const std::optional<MessageId>& refused() const { return refused_; }
+
+  void Reject(const Message& message, const absl::Status& why);
+  // Whether it holds as much in memory as it may.
+  bool full() const;
+  const TopicProgress& counts() const { return counts_; }
+
+ private:
+  absl::Status Begin();
+  absl::Status Insert(const arrow::RecordBatch& rows, const std::vector<MessageId>& ids);
+  absl::Status WriteMerge();
+  absl::Status WriteRejected();
+
+  client::Session& session_;
+  const TopicOptions& options_;
+  const bool has_constraints_;
+  const ingest::Target& table_;
+  std::unique_ptr<client::Transaction> checking_;  // read-only, for `constraints_`
+  std::optional<client::RowConstraints> constraints_;
+  std::unique_ptr<client::Transaction> transaction_;
+  std::unique_ptr<client::TableWriter> writer_;  // removes its files before the transaction aborts
+  std::vector<Changes> merged_;
+  // By key: its last message, as indexes of `merged_` and of the keys there.
+  std::unordered_map<std::string, std::pair<size_t, int64_t>> latest_;
+  format::BatchBuilder rejected_;
+  int64_t held_bytes_ = 0;
+  std::optional<MessageId> refused_;
+  TopicProgress counts_;
+};
+
+}  // namespace skep::kafka
