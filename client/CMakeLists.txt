@@ -1,4 +1,4 @@
-foreach(room ddl session table catalog metastore ingest kafka sql cli examples)
+foreach(room ddl session table catalog metastore ingest kafka iceberg sql cli examples)
   if(EXISTS "${CMAKE_CURRENT_SOURCE_DIR}/${room}/CMakeLists.txt")
     add_subdirectory(${room})
   endif()

@@ -62,5 +62,6 @@ absl::StatusOr<int> RunCommand(Run& run, const CompactDirectory& options);
 absl::StatusOr<int> RunCommand(Run& run, const CancelCompactions& options);
 absl::StatusOr<int> RunCommand(Run& run, const TrashList& options);
 absl::StatusOr<int> RunCommand(Run& run, const TrashRestore& options);
+absl::StatusOr<int> RunCommand(Run& run, const IcebergSync& options);
 
 }  // namespace skep::cli

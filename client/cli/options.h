@@ -232,6 +232,18 @@ struct Sql {
   bool echo = false;
   bool timing = false;
 };
+struct IcebergSync {
+  std::string source;
+  std::string target;
+  hive::ConnectionOptions metastore;  // instead of Skep's catalog
+  std::string location;
+  std::string format = "parquet";
+  std::string every;  // empty: once
+  std::string keep = "1d";
+  std::vector<std::string> accepted_losses;
+  bool verify = false;
+  bool cutover = false;
+};
 struct KafkaInput {
   std::string brokers;  // empty: the input is files
   std::string topic;
@@ -354,7 +366,8 @@ using Command = std::variant<Status,
                              CompactDirectory,
                              CancelCompactions,
                              TrashList,
-                             TrashRestore>;
+                             TrashRestore,
+                             IcebergSync>;
 
 struct Invocation {
   GlobalOptions global;

@@ -15,6 +15,12 @@ service MetastoreCalls {
   list<string> get_all_tables(1: string db_name) throws (1: hive.MetaException o1)
   hive.GetTableResult get_table_req(1: hive.GetTableRequest req)
       throws (1: hive.MetaException o1, 2: hive.NoSuchObjectException o2)
+  void create_table(1: hive.Table tbl)
+      throws (1: hive.AlreadyExistsException o1, 2: hive.InvalidObjectException o2, 3: hive.MetaException o3,
+              4: hive.NoSuchObjectException o4)
+  void alter_table_with_environment_context(1: string dbname, 2: string tbl_name, 3: hive.Table new_tbl,
+                                            4: hive.EnvironmentContext environment_context)
+      throws (1: hive.InvalidOperationException o1, 2: hive.MetaException o2)
   list<string> get_partition_names(1: string db_name, 2: string tbl_name, 3: i16 max_parts)
       throws (1: hive.NoSuchObjectException o1, 2: hive.MetaException o2)
   hive.GetPartitionsByNamesResult get_partitions_by_names_req(1: hive.GetPartitionsByNamesRequest req)

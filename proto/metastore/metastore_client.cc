@@ -54,6 +54,10 @@ absl::Status CurrentExceptionStatus() {
     return MakeError(ErrorReason::kMetastoreFailed, Printable(error.message));
   } catch (const InvalidObjectException& error) {
     return MakeError(ErrorReason::kMetastoreFailed, Printable(error.message));
+  } catch (const InvalidOperationException& error) {
+    return MakeError(ErrorReason::kMetastoreFailed, Printable(error.message));
+  } catch (const AlreadyExistsException& error) {
+    return MakeError(ErrorReason::kAlreadyExists, Printable(error.message));
   } catch (const ConfigValSecurityException& error) {
     return MakeError(ErrorReason::kMetastoreFailed, Printable(error.message));
   } catch (const TApplicationException& error) {
@@ -356,6 +360,19 @@ absl::Status MetastoreClient::Heartbeat(TxnId txn) {
   HeartbeatRequest request;
   request.__set_txnid(txn.value());
   return Call("heartbeat", [&](Stub& stub) { stub.heartbeat(request); });
+}
+
+absl::Status MetastoreClient::CreateTable(const Table& table) {
+  return Call("create_table", [&](Stub& stub) { stub.create_table(table); });
+}
+
+absl::Status MetastoreClient::AlterTable(const Table& table,
+                                         const std::map<std::string, std::string>& context) {
+  EnvironmentContext environment;
+  environment.__set_properties(context);
+  return Call("alter_table", [&](Stub& stub) {
+    stub.alter_table_with_environment_context(table.dbName, table.tableName, table, environment);
+  });
 }
 
 absl::Status MetastoreClient::Commit(TxnId txn) {

@@ -48,6 +48,8 @@ class MetastoreClient {
   absl::StatusOr<Database> GetDatabase(const std::string& name);
   absl::StatusOr<std::vector<TableName>> ListTables(const std::string& database);
   absl::StatusOr<Table> GetTable(const TableName& name);
+  absl::Status CreateTable(const Table& table);
+  absl::Status AlterTable(const Table& table, const std::map<std::string, std::string>& context);
   absl::StatusOr<Partition> GetPartition(const TableName& table, const std::string& name);
   // Fetches the partitions in batches, and stops at the first error of `visit`.
   absl::Status ForEachPartition(const TableName& table,

@@ -196,6 +196,16 @@ std::shared_ptr<arrow::Schema> ArrowSchemaOf(const std::vector<Column>& columns)
   return arrow::schema(std::move(fields));
 }
 
+HiveType UnionAsStruct(const HiveType& type) {
+  HiveType result{.kind = TypeKind::kStruct, .children = {{TypeKind::kTinyint}}};
+  result.field_names.emplace_back("tag");
+  for (size_t i = 0; i < type.children.size(); ++i) {
+    result.children.push_back(type.children[i]);
+    result.field_names.push_back("f" + std::to_string(i));
+  }
+  return result;
+}
+
 std::shared_ptr<arrow::RecordBatch> BatchWithDictionaries(std::shared_ptr<arrow::Schema> schema,
                                                           int64_t length,
                                                           arrow::ArrayVector columns) {

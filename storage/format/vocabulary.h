@@ -40,6 +40,9 @@ std::shared_ptr<arrow::DataType> ArrowTypeOf(const HiveType& type);
 absl::StatusOr<HiveType> HiveTypeOf(const arrow::DataType& type);
 std::shared_ptr<arrow::Schema> ArrowSchemaOf(const std::vector<Column>& columns);
 
+// The struct that stands for a union.
+HiveType UnionAsStruct(const HiveType& type);
+
 // A reader that is asked to may return a string column of some batches as a dictionary array with
 // indexes of one byte. This makes a batch of `schema` in which such columns have their own type.
 std::shared_ptr<arrow::RecordBatch> BatchWithDictionaries(

@@ -40,6 +40,7 @@ const Known kKnown[] = {
     {.name = "NO_CLEANUP", .words = kBooleans},
     {.name = "compactorthreshold.hive.compactor.delta.num.threshold", .range = {{0, kNoEnd}}},
     {.name = "compactorthreshold.hive.compactor.delta.pct.threshold"},
+    {.name = "skep.read.only", .words = kBooleans},
     {.name = "skep.compaction.naming", .words = kNamings},
     {.name = "skep.column.matching", .words = kMatchings},
     {.name = "skep.parquet.timestamp", .words = kParquetTimestamps},

@@ -21,6 +21,8 @@ inline constexpr std::string_view kSortedByProperty = "skep.sorted.by";
 inline constexpr std::string_view kColumnMatchingProperty = "skep.column.matching";
 // The time zone of the site's Hive, for what depends on it without recording it.
 inline constexpr std::string_view kTimeZoneProperty = "skep.timezone.default";
+// While it is true, no transaction gets a new write id of the table.
+inline constexpr std::string_view kReadOnlyProperty = "skep.read.only";
 // An external table with this owns its files.
 inline constexpr char kPurgeProperty[] = "external.table.purge";
 // Set by ALTER TABLE: the stored columns that compaction may leave out, separated by commas.

@@ -33,6 +33,8 @@ def commands(options: argparse.Namespace) -> dict[str, list[object]]:
         "sql": script("cli/sql", *hive(options.hive_run)),
         "tpch": script("cli/tpch"),
         "ingest": script("cli/ingest"),
+        "kafka": script("cli/kafka"),
+        "iceberg": script("cli/iceberg"),
         "memory": script("cli/memory"),
         "partitions": script("cli/partitions", 20_000, 1_000_000),
         "spark": script("cli/spark"),

@@ -16,7 +16,8 @@ dir="$(mktemp -d)"
 trap 'rm -rf "$dir"' EXIT
 cp "$unit" "$(dirname "$unit")"/skep-*.{service,timer} "$dir"
 # The programs are not installed here: everything else must verify.
-problems="$(systemd-analyze verify --man=no "$dir"/* 2>&1 | grep -E 'skep(d|-[a-z]+)\.(service|timer)' | grep -vE 'is not executable|No such file' || true)"
+problems="$(systemd-analyze verify --man=no "$dir"/* 2>&1 | grep -E 'skep(d|-[a-z]+@?[a-z]*)\.(service|timer)' | grep -vE 'is not executable|No such file' || true)"
 [[ -z "$problems" ]] || { echo "$problems"; exit 1; }
 systemd-analyze security --offline=yes --threshold=20 "$dir/skepd.service" | tail -1
 systemd-analyze security --offline=yes --threshold=20 "$dir/skep-worker.service" | tail -1
+systemd-analyze security --offline=yes --threshold=20 "$dir/skep-kafka@.service" | tail -1

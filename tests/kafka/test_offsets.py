@@ -16,6 +16,10 @@ class Offsets(KafkaTest):
     def assert_numbers(self, table, numbers):
         self.assertEqual(sorted(row["n"] for row in self.read(table)), sorted(numbers))
 
+    def expire(self, partition, before):
+        for answer in self.admin.delete_records([TopicPartition(self.topic, partition, before)]).values():
+            answer.result(60)
+
     def test_kills_outages_and_second_copies_lose_and_repeat_nothing(self):
         seed = int(os.environ.get("SKEP_TEST_SEED", "1"))
         dice, table, rejects = random.Random(seed), self.create("n int"), self.new_name()
@@ -105,7 +109,7 @@ class Offsets(KafkaTest):
         for n in range(12):  # the mock keeps 5 MiB
             self.send({"n": n, "s": "x" * 500_000}, partition=2)
         if REAL:
-            self.admin.delete_records([TopicPartition(self.topic, 2, 2)]).popitem()[1].result()
+            self.expire(2, 2)
         self.assertIn("--skip-to 2:2", self.refuses("offsets 0 to 1 of partition 2 expired", table))
         self.assert_numbers(table, [])
         self.ingest(table, "--skip-to=2:2")
@@ -133,7 +137,7 @@ class Offsets(KafkaTest):
         self.ingest(table)
         self.assert_numbers(table, [0])
         # The markers and the aborted message are no loss.
-        self.admin.delete_records([TopicPartition(self.topic, 0, 4)]).popitem()[1].result()
+        self.expire(0, 4)
         producer.commit_transaction()
         self.follow(table)
         self.await_rows(table, 2)

@@ -59,6 +59,17 @@ class TableCases(RemoteTest):
         self.ctl("drop", "table", table, "--purge", "--yes")
         wait_for(lambda: table[2:] not in self.warehouse.names(self.warehouse.root + "/d.db"), "the purge")
 
+    def test_iceberg_sync(self) -> None:
+        for form in ("parquet", "orc"):
+            table = self.table_with(1)
+            self.insert(table, [{"k": k} for k in range(10)])
+            command = ["iceberg", "sync", table, "--to", table + "_ice", "--format", form, "--verify", "--json"]
+            self.ctl(*command)
+            self.ctl("sql", f"UPDATE {table} SET k = 20 WHERE k = 2")
+            result = json.loads(self.ctl(*command))
+            self.assertEqual((result["rows"], result["addedRows"], result["deletedRows"]), (11, 1, 1))
+            self.assertEqual(self.entries(table + "_ice"), ["_skep", "data", "metadata"])
+
     def test_minor_compaction_without_deletes_leaves_one_delta(self) -> None:
         table = self.table_with(1, 2)
         self.compact(table, "minor")

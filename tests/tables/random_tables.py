@@ -101,8 +101,8 @@ class RandomTable:
         first, self.next_key = self.next_key, self.next_key + self.dice.randint(3, 12)
         return [self.new_row(key) for key in range(first, self.next_key)]
 
-    def history(self):
-        """Changes the table, and yields a description whenever its rows should be compared."""
+    def steps(self, every=True):
+        """Changes the table, and yields a description after every step, or only after each group of them."""
         writes = ["insert", "copy", "overwrite", *(["merge", "update", "delete"] * 2 if self.kind == "acid" else [])]
         changes = ["add_column", "add_field", "widen", "respell", *(["rename"] if self.kind in ("acid", "orc", "text") else [])]
         changes = [change for change in changes if change not in self.without]
@@ -112,8 +112,14 @@ class RandomTable:
                       ["major"]):
             for step in steps:
                 getattr(self, step)()
-            done += steps
-            yield f"({self.column_list()}) after {', '.join(done)}"
+                done.append(step)
+                if every:
+                    yield ", ".join(done)
+            if not every:
+                yield f"({self.column_list()}) after {', '.join(done)}"
+
+    def history(self):
+        return self.steps(every=False)
 
     def insert(self):
         rows = self.new_rows()

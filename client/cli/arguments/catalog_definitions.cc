@@ -171,6 +171,51 @@ void DefineTransfers(CLI::App& app, const Choose& choose) {
       });
 }
 
+void AddSyncOptions(CLI::App& command, Draft<IcebergSync>& draft) {
+  IcebergSync& options = draft.options;
+  command.add_option("table", options.source, "DB.TABLE")->required();
+  command.add_option("--to", options.target, "the Iceberg table")
+      ->type_name("DB.TABLE")
+      ->required();
+  command.add_option("--location", options.location, "of a new one; default: with its database")
+      ->type_name("DIR");
+  command
+      .add_option(
+          "--format", options.format, "parquet (default), or orc to copy what can be copied")
+      ->type_name("FORMAT")
+      ->transform(CLI::IsMember({"parquet", "orc"}, CLI::ignore_case));
+  command.add_option("--accept-loss", options.accepted_losses, "nanoseconds, unions or utf8")
+      ->type_name("A,B")
+      ->delimiter(',')
+      ->allow_extra_args(false)
+      ->transform(CLI::IsMember({"nanoseconds", "unions", "utf8"}, CLI::ignore_case));
+  auto* every =
+      command.add_option("--every", options.every, "go on, and sync this often, as in 5m")
+          ->type_name("TIME");
+  command.add_option("--keep", options.keep, "how long replaced snapshots stay; default: 1d")
+      ->type_name("TIME");
+  command.add_flag("--verify", options.verify, "then compare counts and checksums of all rows");
+  command
+      .add_flag("--cutover", options.cutover, "stop the writers, and leave the source read-only")
+      ->excludes(every);
+  hive::AddConnectionFlags(
+      command, options.metastore, "Enter the table in this Hive metastore, not in Skep's catalog");
+}
+
+void DefineIceberg(CLI::App& app, const Choose& choose) {
+  CLI::App& iceberg = *app.add_subcommand("iceberg", "Publishes tables as Iceberg tables.");
+  iceberg.require_subcommand(1);
+  Add<IcebergSync>(
+      iceberg,
+      choose,
+      "sync",
+      "Publishes a table's snapshot as an Iceberg table, or what has changed since.\n\nExamples:\n"
+      "  skepctl iceberg sync sales.orders --to lake.orders --dry-run\n"
+      "  skepctl iceberg sync sales.orders --to lake.orders --every 5m\n"
+      "  skepctl iceberg sync sales.orders --to lake.orders --cutover --verify\n",
+      AddSyncOptions);
+}
+
 }  // namespace
 
 void DefineCatalog(CLI::App& app, const Choose& choose) {
@@ -178,6 +223,7 @@ void DefineCatalog(CLI::App& app, const Choose& choose) {
   DefinePartitions(app, choose);
   DefineAlter(app, choose);
   DefineTransfers(app, choose);
+  DefineIceberg(app, choose);
 }
 
 }  // namespace skep::cli

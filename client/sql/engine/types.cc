@@ -15,16 +15,6 @@ std::optional<WallTime> ToWallTime(Int128 nanoseconds) {
   return WallTime{static_cast<int64_t>(us), static_cast<int16_t>(nanoseconds - us * 1000)};
 }
 
-HiveType UnionAsStruct(const HiveType& type) {
-  HiveType result{.kind = TypeKind::kStruct, .children = {{TypeKind::kTinyint}}};
-  result.field_names.emplace_back("tag");
-  for (size_t i = 0; i < type.children.size(); ++i) {
-    result.children.push_back(type.children[i]);
-    result.field_names.push_back(fmt::format("f{}", i));
-  }
-  return result;
-}
-
 std::string TypeSql(const HiveType& type) {
   std::vector<std::string> members;
   for (size_t i = 0; i < type.children.size(); ++i) {

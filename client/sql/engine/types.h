@@ -17,6 +17,7 @@
 
 #include <arrow/util/decimal.h>
 
+#include "storage/format/vocabulary.h"
 #include "storage/model/hive_type.h"
 #include "storage/model/temporal.h"
 
@@ -64,7 +65,7 @@ inline Int128 FloorDivide(Int128 value, Int128 positive) {
 std::optional<WallTime> ToWallTime(Int128 nanoseconds);
 
 // The struct that holds a uniontype.
-HiveType UnionAsStruct(const HiveType& type);
+using format::UnionAsStruct;
 
 // In DuckDB's SQL.
 std::string TypeSql(const HiveType& type);

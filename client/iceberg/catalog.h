@@ -1,0 +1,46 @@
+#pragma once
+
+// An Iceberg table's entry in a catalog, as Iceberg's HiveCatalog keeps it.
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include <absl/status/statusor.h>
+
+#include "proto/metastore/connection_options.h"
+#include "skep/session.h"
+#include "storage/model/hive_type.h"
+
+namespace skep::iceberg {
+
+struct CatalogEntry {
+  std::string location;           // of the table, as a path or URI
+  std::string metadata_location;  // empty if the table is not Iceberg's
+  std::vector<Column> columns = {};
+};
+
+// Of one table. Thread-compatible.
+class Catalog {
+ public:
+  virtual ~Catalog() = default;
+
+  // Without its columns.
+  virtual absl::StatusOr<std::optional<CatalogEntry>> Find() = 0;
+  // Where a new table goes; empty if the catalog has no opinion. Errors: kNoSuchDatabase.
+  virtual absl::StatusOr<std::string> DatabaseLocation() = 0;
+  // Creates the table if `expected` is empty. Errors: kWriteConflict or kAlreadyExists, with
+  // nothing changed, unless the table's metadata is at `expected`.
+  virtual absl::Status Commit(const std::string& expected, const CatalogEntry& entry) = 0;
+};
+
+// `session` must outlive the result.
+std::unique_ptr<Catalog> OpenSkepCatalog(client::Session& session,
+                                         const TableName& table,
+                                         const client::LockOptions& lock);
+std::unique_ptr<Catalog> OpenHiveCatalog(const hive::ConnectionOptions& connection,
+                                         const TableName& table,
+                                         const client::LockOptions& lock);
+
+}  // namespace skep::iceberg

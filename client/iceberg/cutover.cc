@@ -1,0 +1,69 @@
+#include <chrono>
+#include <thread>
+
+#include "client/iceberg/sync.h"
+#include "storage/base/status_macros.h"
+#include "storage/model/errors.h"
+#include "storage/model/storage_properties.h"
+
+namespace skep::iceberg {
+namespace {
+
+// Those that have a write id may still commit, so this waits for them.
+absl::Status StopWriters(client::Session& session, const SyncOptions& options) {
+  const TableName& table = options.source;
+  SKEP_RETURN_IF_ERROR(
+      session.SetTableProperties(table, {{std::string(kReadOnlyProperty), "true"}}).status());
+  // An earlier release keeps the property and ignores it.
+  const absl::Status probe = session.Begin({.writes = {table}}).status();
+  if (probe.ok()) {
+    return MakeError(ErrorReason::kNotSupported,
+                     "this server cannot make a table read-only; upgrade it",
+                     {{"what", "read-only tables"}});
+  }
+  if (ReasonOf(probe) != ErrorReason::kOperationNotAllowed) return probe;
+  const auto deadline = std::chrono::steady_clock::now() + options.lock.wait;
+  do {
+    SKEP_ASSIGN_OR_RETURN(const auto looking,
+                          session.Begin({.mode = client::TransactionMode::kReadOnly}));
+    SKEP_ASSIGN_OR_RETURN(const client::VisibleWriteIds ids, looking->GetVisibleWriteIds(table));
+    SKEP_RETURN_IF_ERROR(looking->Commit());
+    if (ids.open.empty()) return absl::OkStatus();
+    SKEP_RETURN_IF_ERROR(options.poll());
+    std::this_thread::sleep_for(std::chrono::milliseconds(200));
+  } while (std::chrono::steady_clock::now() < deadline);
+  return absl::DeadlineExceededError(
+      table.ToString() +
+      " still has writers; see `skepctl show transactions`, and abort them or raise --timeout");
+}
+
+}  // namespace
+
+absl::StatusOr<SyncResult> CutOver(client::Session& session,
+                                   fs::FileSystem& fs,
+                                   const SyncOptions& options) {
+  if (options.dry_run) return Sync(session, fs, options);
+  SKEP_ASSIGN_OR_RETURN(const client::TableDescription table, session.GetTable(options.source));
+  // Most of the work, and most errors, come while the writers still run.
+  SyncOptions early = options;
+  early.verify = false;
+  SKEP_ASSIGN_OR_RETURN(const SyncResult first, Sync(session, fs, early));
+  const absl::Status stopped = StopWriters(session, options);
+  absl::StatusOr<SyncResult> last = stopped.ok() ? Sync(session, fs, options) : stopped;
+  if (!last.ok()) {
+    const std::string property(kReadOnlyProperty);
+    if (!IsTrue(table.properties, property) &&
+        !session.SetTableProperties(options.source, {}, {property}).ok())
+      options.on_warning(options.source.ToString() + " may stay read-only; unset " + property);
+    return last;
+  }
+  last->published |= first.published;
+  last->added_rows += first.added_rows;
+  last->deleted_rows += first.deleted_rows;
+  last->copied_files += first.copied_files;
+  last->written_files += first.written_files;
+  for (const auto& [loss, count] : first.losses) last->losses[loss] += count;
+  return last;
+}
+
+}  // namespace skep::iceberg

@@ -1,0 +1,181 @@
+#include "client/iceberg/digest.h"
+
+#include <algorithm>
+#include <bit>
+#include <cmath>
+#include <functional>
+
+#include <arrow/api.h>
+#include <fmt/format.h>
+
+#include "client/iceberg/parquet_files.h"
+#include "client/iceberg/values.h"
+#include "storage/base/status_macros.h"
+#include "storage/format/file_errors.h"
+#include "storage/format/orc/read/reader.h"
+
+namespace skep::iceberg {
+namespace {
+
+// MurmurHash3's finalizer.
+uint64_t Mix(uint64_t bits) {
+  bits = (bits ^ bits >> 33) * 0xff51afd7ed558ccdU;
+  bits = (bits ^ bits >> 33) * 0xc4ceb9fe1a85ec53U;
+  return bits ^ bits >> 33;
+}
+
+uint64_t HashOfReal(double value) { return std::isnan(value) ? 1 : std::bit_cast<uint64_t>(value); }
+
+// The same for a value and its promotion to a wider type.
+uint64_t HashOfValue(const arrow::Array& array, int64_t row) {
+  if (array.IsNull(row)) return 0x9e3779b97f4a7c15U;
+  const arrow::ArrayData& data = *array.data();
+  uint64_t hash = 1;
+  switch (array.type_id()) {
+    case arrow::Type::BOOL:
+      return static_cast<const arrow::BooleanArray&>(array).Value(row) ? 1 : 0;
+    case arrow::Type::INT32:
+    case arrow::Type::DATE32:
+      return static_cast<uint64_t>(int64_t{data.GetValues<int32_t>(1)[row]});
+    case arrow::Type::INT64:
+    case arrow::Type::TIMESTAMP:
+      return data.GetValues<uint64_t>(1)[row];
+    case arrow::Type::FLOAT:
+      return HashOfReal(data.GetValues<float>(1)[row]);
+    case arrow::Type::DOUBLE:
+      return HashOfReal(data.GetValues<double>(1)[row]);
+    case arrow::Type::DECIMAL128:
+      return std::hash<std::string_view>()(
+          static_cast<const arrow::Decimal128Array&>(array).GetView(row));
+    case arrow::Type::STRING:
+    case arrow::Type::BINARY:
+      return std::hash<std::string_view>()(
+          static_cast<const arrow::BinaryArray&>(array).GetView(row));
+    case arrow::Type::STRUCT:
+      for (const auto& field : static_cast<const arrow::StructArray&>(array).fields())
+        hash = Mix(hash + 1) ^ HashOfValue(*field, row);
+      return hash;
+    case arrow::Type::LIST:
+    case arrow::Type::MAP: {
+      const auto& lists = static_cast<const arrow::ListArray&>(array);
+      for (int64_t i = lists.value_offset(row); i < lists.value_offset(row + 1); ++i)
+        hash = Mix(hash + 1) ^ HashOfValue(*lists.values(), i);
+      return hash;
+    }
+    default:
+      return hash;
+  }
+}
+
+// `values` begins at the position `first`, and `ids` may reach beyond it.
+uint64_t SumOfColumn(const arrow::Array& values, std::span<const IdRun> ids, int64_t first) {
+  uint64_t sum = 0;
+  const int64_t end = first + values.length();
+  auto run = std::ranges::partition_point(
+      ids, [first](const IdRun& one) { return one.position + one.length <= first; });
+  for (; run != ids.end() && run->position < end; ++run) {
+    const uint64_t id = Mix(Mix(run->first.original_write_id) + run->first.bucket) +
+                        run->first.row_id - run->position;
+    for (int64_t at = std::max(run->position, first);
+         at < std::min(run->position + run->length, end);
+         ++at) {
+      if (values.IsValid(at - first))
+        sum += Mix(Mix(id + at) + HashOfValue(values, at - first) + 1);
+    }
+  }
+  return sum;
+}
+
+bool IsDataField(const Schema& schema, int32_t id) {
+  return std::ranges::count(std::span(schema.fields).first(schema.data_columns()), id, &Field::id) >
+         0;
+}
+
+// Passes on the table's columns of a copied file, as ToIceberg returns them.
+absl::Status ReadOrcCopy(fs::FileSystem& fs,
+                         const std::string& path,
+                         size_t columns,
+                         const std::function<absl::Status(const arrow::ArrayVector&)>& consume) {
+  SKEP_ASSIGN_OR_RETURN(auto file, fs.OpenForRead(path));
+  SKEP_ASSIGN_OR_RETURN(const auto reader, orc::OpenReader(std::move(file), {}));
+  const std::vector<uint32_t>& all = reader->tail().types.at(0).subtypes;
+  if (all.size() < columns) return format::DamagedFile(path, "it lacks columns");
+  const size_t hidden = all.size() - columns;
+  const auto wanted = std::span(all).subspan(hidden);
+  SKEP_ASSIGN_OR_RETURN(const auto stream,
+                        reader->Read({.column_ids = std::vector(wanted.begin(), wanted.end())}));
+  LossLedger losses = LossLedger::AcceptingAll();
+  for (orc::Batch batch; true;) {
+    SKEP_ASSIGN_OR_RETURN(const bool more, stream->Next(&batch));
+    if (!more) return absl::OkStatus();
+    arrow::ArrayVector arrays = batch.rows->columns();
+    for (size_t i = 0; i < columns; ++i) {
+      SKEP_ASSIGN_OR_RETURN(arrays[i],
+                            ToIceberg(arrays[i], {reader->columns()[hidden + i]}, losses));
+    }
+    SKEP_RETURN_IF_ERROR(consume(arrays));
+  }
+}
+
+}  // namespace
+
+absl::Status Digest::AddSourceRows(const Schema& schema,
+                                   const format::BatchPtr& batch,
+                                   const IdRuns& ids) {
+  if (ids.empty()) return absl::OkStatus();
+  LossLedger losses = LossLedger::AcceptingAll();
+  for (int i = 0; i < static_cast<int>(schema.data_columns()); ++i) {
+    SKEP_ASSIGN_OR_RETURN(const auto values, ToIceberg(batch->column(i), schema.fields[i], losses));
+    sums[schema.fields[i].id] += SumOfColumn(*values, ids, 0);
+  }
+  rows += CountIds(ids);
+  return absl::OkStatus();
+}
+
+absl::Status Digest::AddDataFile(const Schema& schema,
+                                 const TargetFiles& target,
+                                 const DataFile& file,
+                                 const IdRuns& ids) {
+  if (ids.empty()) return absl::OkStatus();
+  const std::string path = target.PathOf(file.content.path);
+  int64_t first = 0;
+  const auto add = [&](const arrow::ArrayVector& columns) -> absl::Status {
+    if (columns.size() != file.field_ids.size())
+      return format::DamagedFile(path, "it has other columns than were written");
+    for (size_t i = 0; i < columns.size(); ++i) {
+      if (IsDataField(schema, file.field_ids[i]))
+        sums[file.field_ids[i]] += SumOfColumn(*columns[i], ids, first);
+    }
+    first += columns[0]->length();
+    return absl::OkStatus();
+  };
+  SKEP_RETURN_IF_ERROR(
+      file.content.is_orc()
+          ? ReadOrcCopy(target.fs(), path, file.field_ids.size(), add)
+          : ReadParquetFile(target.fs(), path, [&](auto& batch) { return add(batch.columns()); }));
+  if (first != file.content.rows)
+    return format::DamagedFile(path,
+                               fmt::format("it has {} rows, not {}", first, file.content.rows));
+  rows += CountIds(ids);
+  return absl::OkStatus();
+}
+
+Digest& Digest::operator+=(const Digest& other) {
+  rows += other.rows;
+  for (const auto& [id, sum] : other.sums) sums[id] += sum;
+  return *this;
+}
+
+std::string Digest::Difference(const Digest& other, const Schema& schema) const {
+  if (rows != other.rows) return fmt::format("the number of rows ({} and {})", rows, other.rows);
+  const auto sum_of = [](const Digest& digest, int32_t id) {
+    const auto found = digest.sums.find(id);
+    return found == digest.sums.end() ? 0 : found->second;
+  };
+  for (const auto& [column, id] : schema.fields) {
+    if (sum_of(*this, id) != sum_of(other, id)) return "the values of `" + column.name + "`";
+  }
+  return "";
+}
+
+}  // namespace skep::iceberg

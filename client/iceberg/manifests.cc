@@ -1,0 +1,440 @@
+#include "client/iceberg/manifests.h"
+
+#include <algorithm>
+#include <cstring>
+#include <utility>
+
+#include <absl/strings/ascii.h>
+#include <arrow/api.h>
+#include <fmt/format.h>
+#include <nlohmann/json.hpp>
+
+#include "client/iceberg/parquet_files.h"
+#include "client/iceberg/values.h"
+#include "storage/base/status_macros.h"
+#include "storage/format/avro/binary.h"
+#include "storage/format/avro/container.h"
+#include "storage/format/file_errors.h"
+#include "storage/fs/location.h"
+#include "storage/table/partition_values.h"
+
+namespace skep::iceberg {
+namespace {
+
+using format::AppendAvroLong;
+using format::AppendAvroString;
+using Json = nlohmann::json;
+
+enum EntryStatus { kExisting, kAdded, kDeleted };
+enum Content { kData, kPositionDeletes };
+
+Json Required(const std::string& name, int32_t id, Json type) {
+  return {{"name", name}, {"field-id", id}, {"type", std::move(type)}};
+}
+
+Json Optional(const std::string& name, int32_t id, Json type) {
+  Json field = Required(name, id, Json::array({"null", std::move(type)}));
+  field["default"] = nullptr;
+  return field;
+}
+
+Json Record(const std::string& name, const std::vector<Json>& fields) {
+  return {{"type", "record"}, {"name", name}, {"fields", fields}};
+}
+
+// From field ids to `value`.
+Json MapType(int32_t key_id, const char* value) {
+  return {{"type", "array"},
+          {"logicalType", "map"},
+          {"items",
+           Record(fmt::format("k{}_v{}", key_id, key_id + 1),
+                  {Required("key", key_id, "int"), Required("value", key_id + 1, value)})}};
+}
+
+// Avro allows only letters, digits and underscores. Readers go by the id.
+std::string AvroName(const std::string& name) {
+  std::string valid = absl::ascii_isdigit(name[0]) ? "_" : "";
+  for (const char c : name) {
+    valid += absl::ascii_isalnum(c) || c == '_' ? std::string(1, c)
+                                                : fmt::format("_x{:X}", static_cast<uint8_t>(c));
+  }
+  return valid;
+}
+
+Json PartitionValueType(const HiveType& type, int32_t id) {
+  switch (type.kind) {
+    case TypeKind::kBigint:
+      return "long";
+    case TypeKind::kBinary:
+      return "bytes";
+    case TypeKind::kDate:
+      return {{"type", "int"}, {"logicalType", "date"}};
+    case TypeKind::kTimestamp:
+    case TypeKind::kTimestampLocalTz:
+      return {{"type", "long"},
+              {"logicalType", "timestamp-micros"},
+              {"adjust-to-utc", type.kind == TypeKind::kTimestampLocalTz}};
+    case TypeKind::kDecimal:
+      return {{"type", "fixed"},
+              {"name", fmt::format("decimal_{}", id)},
+              {"size", arrow::DecimalType::DecimalSize(type.precision)},
+              {"logicalType", "decimal"},
+              {"precision", type.precision},
+              {"scale", type.scale}};
+    default:
+      return type.ToString();
+  }
+}
+
+Json EntrySchema(const Schema& schema) {
+  std::vector<Json> partition;
+  for (size_t i = 0; i < schema.partition_columns; ++i) {
+    const Column& column = schema.fields[schema.data_columns() + i].column;
+    const auto id = static_cast<int32_t>(kFirstPartitionFieldId + i);
+    partition.push_back(
+        Optional(AvroName(column.name), id, PartitionValueType(PublishedType(column.type), id)));
+  }
+  const Json file = Record(
+      "r2",
+      {Required("content", 134, "int"),
+       Required("file_path", 100, "string"),
+       Required("file_format", 101, "string"),
+       Required("partition", 102, Record("r102", partition)),
+       Required("record_count", 103, "long"),
+       Required("file_size_in_bytes", 104, "long"),
+       Optional("value_counts", 109, MapType(119, "long")),
+       Optional("null_value_counts", 110, MapType(121, "long")),
+       Optional("lower_bounds", 125, MapType(126, "bytes")),
+       Optional("upper_bounds", 128, MapType(129, "bytes")),
+       Optional(
+           "split_offsets", 132, {{"type", "array"}, {"items", "long"}, {"element-id", 133}})});
+  return Record("manifest_entry",
+                {Required("status", 0, "int"),
+                 Optional("snapshot_id", 1, "long"),
+                 Optional("sequence_number", 3, "long"),
+                 Optional("file_sequence_number", 4, "long"),
+                 Required("data_file", 2, file)});
+}
+
+Json ListSchema() {
+  return Record("manifest_file",
+                {Required("manifest_path", 500, "string"),
+                 Required("manifest_length", 501, "long"),
+                 Required("partition_spec_id", 502, "int"),
+                 Required("content", 517, "int"),
+                 Required("sequence_number", 515, "long"),
+                 Required("min_sequence_number", 516, "long"),
+                 Required("added_snapshot_id", 503, "long"),
+                 Required("added_files_count", 504, "int"),
+                 Required("existing_files_count", 505, "int"),
+                 Required("deleted_files_count", 506, "int"),
+                 Required("added_rows_count", 512, "long"),
+                 Required("existing_rows_count", 513, "long"),
+                 Required("deleted_rows_count", 514, "long")});
+}
+
+void AppendPartitionValue(const arrow::Array& value, const HiveType& type, std::string* out) {
+  AppendAvroLong(value.IsValid(0) ? 1 : 0, out);
+  if (value.IsNull(0)) return;
+  const arrow::ArrayData& data = *value.data();
+  switch (type.kind) {
+    case TypeKind::kBoolean:
+      return out->push_back(static_cast<const arrow::BooleanArray&>(value).Value(0) ? '\1' : '\0');
+    case TypeKind::kInt:
+    case TypeKind::kDate:
+      return AppendAvroLong(*data.GetValues<int32_t>(1), out);
+    case TypeKind::kFloat:
+      return format::AppendAvroFloating(*data.GetValues<float>(1), out);
+    case TypeKind::kDouble:
+      return format::AppendAvroFloating(*data.GetValues<double>(1), out);
+    case TypeKind::kString:
+    case TypeKind::kBinary:
+      return AppendAvroString(static_cast<const arrow::BinaryArray&>(value).GetView(0), out);
+    case TypeKind::kDecimal: {
+      const char* const little_endian = data.GetValues<char>(1);
+      for (int32_t i = arrow::DecimalType::DecimalSize(type.precision); i-- > 0;)
+        out->push_back(little_endian[i]);
+      return;
+    }
+    default:
+      return AppendAvroLong(*data.GetValues<int64_t>(1), out);
+  }
+}
+
+absl::StatusOr<std::string> EncodePartition(const Schema& schema, const std::string& name) {
+  std::vector<Column> columns;
+  for (size_t i = schema.data_columns(); i < schema.fields.size(); ++i)
+    columns.push_back(schema.fields[i].column);
+  SKEP_ASSIGN_OR_RETURN(const auto values, table::PartitionValuesOf(name, columns));
+  LossLedger losses = LossLedger::AcceptingAll();  // they were counted with the rows
+  std::string out;
+  for (const table::PartitionValue& value : values) {
+    SKEP_ASSIGN_OR_RETURN(auto array, table::RepeatPartitionValue(value, 1));
+    SKEP_ASSIGN_OR_RETURN(array, ToIceberg(array, {value.column}, losses));
+    AppendPartitionValue(*array, PublishedType(value.column.type), &out);
+  }
+  return out;
+}
+
+// An optional array, of `count` elements.
+void AppendArray(size_t count, const std::string& elements, std::string* out) {
+  AppendAvroLong(count > 0 ? 1 : 0, out);
+  if (count == 0) return;
+  AppendAvroLong(static_cast<int64_t>(count), out);
+  *out += elements;
+  AppendAvroLong(0, out);
+}
+
+void AppendMetrics(const DataFile& file, std::string* out) {
+  for (const bool nulls : {false, true}) {
+    std::string counts;
+    for (const auto& [id, metrics] : file.metrics) {
+      AppendAvroLong(id, &counts);
+      AppendAvroLong(nulls ? metrics.nulls : file.content.rows, &counts);
+    }
+    AppendArray(file.metrics.size(), counts, out);
+  }
+  for (const auto side : {&ColumnMetrics::lower, &ColumnMetrics::upper}) {
+    std::string bounds;
+    size_t count = 0;
+    for (const auto& [id, metrics] : file.metrics) {
+      const std::optional<std::string>& bound = metrics.*side;
+      if (!bound) continue;
+      AppendAvroLong(id, &bounds);
+      AppendAvroString(*bound, &bounds);
+      ++count;
+    }
+    AppendArray(count, bounds, out);
+  }
+  std::string offsets;
+  for (const int64_t offset : file.split_offsets) AppendAvroLong(offset, &offsets);
+  AppendArray(file.split_offsets.size(), offsets, out);
+}
+
+// Not every reader takes the bound of an int for that of the long that it has become.
+Metrics ForSchema(const Metrics& written, const Schema& schema) {
+  Metrics metrics;
+  for (const auto& [column, id] : schema.fields) {
+    const auto found = written.find(id);
+    if (found == written.end()) continue;
+    ColumnMetrics& one = metrics[id] = found->second;
+    for (std::optional<std::string>* bound : {&one.lower, &one.upper}) {
+      if (column.type.kind == TypeKind::kBigint && bound->has_value())
+        (*bound)->resize(8, (static_cast<uint8_t>((*bound)->back()) & 0x80) != 0 ? '\xff' : '\0');
+    }
+  }
+  return metrics;
+}
+
+class ManifestWriter {
+ public:
+  ManifestWriter(TargetFiles& target, const SnapshotIds& snapshot, const Schema& schema)
+      : target_(target), snapshot_(snapshot), schema_(schema) {}
+
+  // Adds the data file, or its delete file.
+  absl::Status Add(Content content, bool deleted, const std::string& partition, DataFile file) {
+    constexpr size_t kManifestBytes = 8 << 20;
+    if (content == kPositionDeletes) {
+      // Equal bounds tell readers which file the deletes are for.
+      const std::string uri = target_.UriOf(file.content.path);
+      file = {.content = file.deletes.value_or(ContentFile()),
+              .metrics = {{kDeletedPathFieldId, {0, uri, uri}}}};
+    } else {
+      file.metrics = ForSchema(file.metrics, schema_);
+    }
+    const ContentFile& own = file.content;
+    const EntryStatus status = deleted                        ? kDeleted
+                               : own.snapshot == snapshot_.id ? kAdded
+                                                              : kExisting;
+    Pending& manifest = pending_[content];
+    std::string& out = manifest.entries.bytes;
+    AppendAvroLong(status, &out);
+    for (const int64_t number :
+         {deleted ? snapshot_.id : own.snapshot, own.sequence, own.sequence}) {
+      AppendAvroLong(1, &out);
+      AppendAvroLong(number, &out);
+    }
+    AppendAvroLong(content, &out);
+    AppendAvroString(target_.UriOf(own.path), &out);
+    AppendAvroString(own.is_orc() ? "ORC" : "PARQUET", &out);
+    out += partition;
+    AppendAvroLong(own.rows, &out);
+    AppendAvroLong(own.bytes, &out);
+    AppendMetrics(file, &out);
+    ++manifest.entries.records;
+    ++manifest.files[status];
+    manifest.rows[status] += own.rows;
+    if (!deleted) manifest.least_sequence = std::min(manifest.least_sequence, own.sequence);
+    Count(content, status, own);
+    return out.size() >= kManifestBytes ? Flush(content) : absl::OkStatus();
+  }
+
+  absl::StatusOr<WrittenManifests> Finish() {
+    for (const Content content : {kData, kPositionDeletes}) SKEP_RETURN_IF_ERROR(Flush(content));
+    SKEP_RETURN_IF_ERROR(WriteAvro(
+        "-list.avro",
+        ListSchema(),
+        {{"snapshot-id", std::to_string(snapshot_.id)},
+         {"parent-snapshot-id", snapshot_.parent == 0 ? "null" : std::to_string(snapshot_.parent)},
+         {"sequence-number", std::to_string(snapshot_.sequence)}},
+        list_));
+    for (const char* name : {"data-files",
+                             "records",
+                             "delete-files",
+                             "position-deletes",
+                             "equality-deletes",
+                             "files-size"})
+      result_.counts.try_emplace(std::string("total-") + name, 0);
+    return std::move(result_);
+  }
+
+ private:
+  struct Pending {
+    format::AvroBlock entries;
+    std::array<int64_t, 3> files{};  // by status
+    std::array<int64_t, 3> rows{};
+    int64_t least_sequence = INT64_MAX;
+  };
+
+  void Count(Content content, EntryStatus status, const ContentFile& file) {
+    const auto count = [&](const std::string& what, const std::string& how) {
+      result_.counts[what + (content == kData ? "-data-files" : "-delete-files")] += 1;
+      result_.counts[what + (content == kData ? "-records" : "-position-deletes")] += file.rows;
+      result_.counts[how + "-files-size"] += file.bytes;
+    };
+    if (status == kDeleted) {
+      result_.removed.push_back(file.path);
+      return count(content == kData ? "deleted" : "removed", "removed");
+    }
+    if (status == kAdded) count("added", "added");
+    count("total", "total");
+  }
+
+  absl::Status WriteAvro(std::string_view suffix,
+                         const Json& schema,
+                         format::AvroMetadata metadata,
+                         const format::AvroBlock& records) {
+    metadata.insert(
+        {{"avro.schema", schema.dump()}, {"avro.codec", "null"}, {"format-version", "2"}});
+    SKEP_ASSIGN_OR_RETURN(result_.paths.emplace_back(), target_.NewPath("metadata", suffix));
+    SKEP_ASSIGN_OR_RETURN(format::AvroBlockWriter writer,
+                          format::AvroBlockWriter::Create(
+                              target_.fs(), target_.PathOf(result_.paths.back()), metadata));
+    if (records.records > 0) SKEP_RETURN_IF_ERROR(writer.Append(records));
+    return writer.Close();
+  }
+
+  absl::Status Flush(Content content) {
+    const Pending manifest = std::exchange(pending_[content], {});
+    if (manifest.entries.records == 0) return absl::OkStatus();
+    SKEP_RETURN_IF_ERROR(WriteAvro("-manifest.avro",
+                                   EntrySchema(schema_),
+                                   {{"schema", SchemaJson(schema_).dump()},
+                                    {"schema-id", std::to_string(schema_.id)},
+                                    {"partition-spec", PartitionFieldsJson(schema_).dump()},
+                                    {"partition-spec-id", "0"},
+                                    {"content", content == kData ? "data" : "deletes"}},
+                                   manifest.entries));
+    SKEP_ASSIGN_OR_RETURN(const fs::FileInfo written,
+                          target_.fs().Stat(target_.PathOf(result_.paths.back())));
+    ++list_.records;
+    AppendAvroString(target_.UriOf(result_.paths.back()), &list_.bytes);
+    for (const int64_t number : {written.size,
+                                 int64_t{0},
+                                 int64_t{content},
+                                 snapshot_.sequence,
+                                 std::min(manifest.least_sequence, snapshot_.sequence),
+                                 snapshot_.id})
+      AppendAvroLong(number, &list_.bytes);
+    for (const auto& counts : {manifest.files, manifest.rows}) {
+      for (const EntryStatus status : {kAdded, kExisting, kDeleted})
+        AppendAvroLong(counts[status], &list_.bytes);
+    }
+    return absl::OkStatus();
+  }
+
+  TargetFiles& target_;
+  const SnapshotIds snapshot_;
+  const Schema& schema_;
+  std::array<Pending, 2> pending_;  // by content
+  format::AvroBlock list_;
+  WrittenManifests result_;
+};
+
+absl::Status ForEachAvroBatch(fs::FileSystem& fs,
+                              const std::string& uri,
+                              const std::vector<std::string>& columns,
+                              const std::function<absl::Status(const arrow::RecordBatch&)>& visit) {
+  SKEP_ASSIGN_OR_RETURN(const auto avro, format::MakeDataFormat(fs, FileFormat::kAvro, {}));
+  SKEP_ASSIGN_OR_RETURN(const auto reader, avro->OpenReader(fs::AbsoluteLocation("/", uri), {}));
+  SKEP_RETURN_IF_ERROR(reader->Start(columns));
+  while (true) {
+    SKEP_ASSIGN_OR_RETURN(const format::BatchPtr batch, reader->Next());
+    if (batch == nullptr) return absl::OkStatus();
+    SKEP_RETURN_IF_ERROR(visit(*batch));
+  }
+}
+
+// Null if the column is missing or of another type.
+template <class Array, class Columns>
+std::shared_ptr<Array> ColumnAs(const Columns& columns, const std::string& name) {
+  if constexpr (std::is_same_v<Columns, arrow::StructArray>) {
+    return std::dynamic_pointer_cast<Array>(columns.GetFieldByName(name));
+  } else {
+    return std::dynamic_pointer_cast<Array>(columns.GetColumnByName(name));
+  }
+}
+
+}  // namespace
+
+absl::StatusOr<WrittenManifests> WriteManifests(TargetFiles& target,
+                                                const SnapshotIds& snapshot,
+                                                const SyncState& before,
+                                                const SyncState& after) {
+  ManifestWriter writer(target, snapshot, after.schema);
+  std::set<std::string> listed;
+  for (const SyncState* state : {&after, &before}) {
+    for (const auto& [name, partition] : state->partitions) {
+      std::optional<std::string> values;
+      for (const DataFile& file : partition.files) {
+        const bool data = listed.insert(file.content.path).second;
+        const bool deletes = file.deletes && listed.insert(file.deletes->path).second;
+        if (!data && !deletes) continue;
+        if (!values) {
+          SKEP_ASSIGN_OR_RETURN(values, EncodePartition(after.schema, name));
+        }
+        const bool deleted = state == &before;
+        if (data) SKEP_RETURN_IF_ERROR(writer.Add(kData, deleted, *values, file));
+        if (deletes) SKEP_RETURN_IF_ERROR(writer.Add(kPositionDeletes, deleted, *values, file));
+      }
+    }
+  }
+  return writer.Finish();
+}
+
+absl::StatusOr<std::set<std::string>> ReadLiveFiles(fs::FileSystem& fs,
+                                                    const std::string& list_uri) {
+  std::vector<std::string> manifests;
+  SKEP_RETURN_IF_ERROR(ForEachAvroBatch(fs, list_uri, {"manifest_path"}, [&](const auto& rows) {
+    const auto paths = ColumnAs<arrow::StringArray>(rows, "manifest_path");
+    if (paths == nullptr) return format::DamagedFile(list_uri, "it is no manifest list");
+    for (int64_t row = 0; row < rows.num_rows(); ++row) manifests.push_back(paths->GetString(row));
+    return absl::OkStatus();
+  }));
+  std::set<std::string> files;
+  for (const std::string& uri : manifests) {
+    SKEP_RETURN_IF_ERROR(ForEachAvroBatch(fs, uri, {"status", "data_file"}, [&](const auto& rows) {
+      const auto statuses = ColumnAs<arrow::Int32Array>(rows, "status");
+      const auto file = ColumnAs<arrow::StructArray>(rows, "data_file");
+      const auto paths = file ? ColumnAs<arrow::StringArray>(*file, "file_path") : nullptr;
+      if (!statuses || !paths) return format::DamagedFile(uri, "it is no manifest");
+      for (int64_t row = 0; row < rows.num_rows(); ++row) {
+        if (statuses->Value(row) != kDeleted) files.insert(paths->GetString(row));
+      }
+      return absl::OkStatus();
+    }));
+  }
+  return files;
+}
+
+}  // namespace skep::iceberg

@@ -1,0 +1,385 @@
+#include "client/iceberg/partition_sync.h"
+
+#include <algorithm>
+#include <utility>
+
+#include <arrow/api.h>
+#include <fmt/format.h>
+
+#include "client/iceberg/digest.h"
+#include "client/iceberg/orc_copy.h"
+#include "client/iceberg/parquet_files.h"
+#include "storage/base/status_macros.h"
+#include "storage/base/text.h"
+#include "storage/format/file_errors.h"
+#include "storage/model/errors.h"
+#include "storage/table/row_filter.h"
+
+namespace skep::iceberg {
+namespace {
+
+// Sizes count the source's bytes, except that of a small file.
+constexpr int64_t kPieceBytes = 16 << 20;
+constexpr int64_t kLargestFileBytes = 256 << 20;
+constexpr int64_t kSmallFileBytes = 8 << 20;
+// With more in a partition, their rows are written again into one.
+constexpr int64_t kMostSmallFiles = 32;
+// Stands for the length of an insert-only file until it has been read.
+constexpr int64_t kUnknownRows = int64_t{1} << 50;
+
+// A file with more deleted rows is written again.
+bool IsMostlyLive(int64_t live, int64_t rows) { return 3 * live >= 2 * rows; }
+
+// Part of a file of the source.
+struct Piece {
+  SourceFile* file = nullptr;
+  table::ScanPiece rows;
+  int64_t bytes = 0;
+  IdRuns live;
+  IdRuns wanted;  // those of `live` that are not published
+};
+
+struct FileWithIds {
+  DataFile file;
+  IdRuns ids;  // of its live rows, by position
+  bool needs_deletes = false;
+};
+
+void AppendAll(const IdRuns& runs, IdRuns* all) {
+  all->insert(all->end(), runs.begin(), runs.end());
+}
+
+class PartitionSyncer {
+ public:
+  PartitionSyncer(const SyncContext& context,
+                  SourcePartition& partition,
+                  const PublishedPartition& before,
+                  const compact::TaskRunner& runner)
+      : context_(context), partition_(partition), before_(before), runner_(runner) {}
+
+  absl::StatusOr<PartitionChange> Run() {
+    SKEP_RETURN_IF_ERROR(CutPieces());
+    SKEP_RETURN_IF_ERROR(FindLiveIds());
+    SKEP_ASSIGN_OR_RETURN(std::vector<IdRuns> ids, ReadPublishedIds(context_.target, before_));
+    int64_t rows_before = 0;
+    for (size_t i = 0; i < ids.size(); ++i) {
+      rows_before += CountIds(ids[i]);
+      Division division = Divide(std::exchange(ids[i], {}), live_);
+      files_.push_back({before_.files[i], std::move(division.inside), !division.outside.empty()});
+    }
+    SKEP_ASSIGN_OR_RETURN(const bool same, PublishedRowsAreUnchanged());
+    if (!same) files_.clear();
+    const int64_t rows_kept = CountIds(PublishedIds());
+    DropFilesToRewrite();
+    const IdRuns published = PublishedIds();
+    for (Piece& piece : pieces_) piece.wanted = Divide(piece.live, published).outside;
+    if (context_.copy_orc) SKEP_RETURN_IF_ERROR(CopyFiles());
+    SKEP_RETURN_IF_ERROR(WriteFiles());
+    SKEP_RETURN_IF_ERROR(WriteDeletes());
+    change_.deleted_rows = rows_before - rows_kept;
+    change_.added_rows = CountIds(PublishedIds()) - rows_kept;
+    SKEP_RETURN_IF_ERROR(Record());
+    return std::move(change_);
+  }
+
+ private:
+  bool has_row_ids() const { return HasRowIds(partition_.table->kind); }
+
+  IdRuns PublishedIds() const {
+    IdRuns all;
+    for (const FileWithIds& file : files_) AppendAll(file.ids, &all);
+    SortById(&all);
+    return all;
+  }
+
+  // Gives each task neighbouring pieces, which share their deletes.
+  absl::Status ForEachPiece(
+      const std::function<absl::Status(Piece&, const std::shared_ptr<table::LoadedDeletes>&)>&
+          visit) {
+    const size_t tasks = std::min(pieces_.size(), 2 * runner_.threads);
+    return runner_.Run(tasks, [&](const compact::Task& task) -> absl::Status {
+      const auto deletes = std::make_shared<table::LoadedDeletes>();
+      for (size_t i = pieces_.size() * task.index / tasks;
+           i < pieces_.size() * (task.index + 1) / tasks;
+           ++i) {
+        SKEP_RETURN_IF_ERROR(task.poll());
+        SKEP_RETURN_IF_ERROR(visit(pieces_[i], deletes));
+      }
+      return absl::OkStatus();
+    });
+  }
+
+  absl::Status CutPieces() {
+    int64_t& last_number = change_.published.last_number = before_.last_number;
+    for (SourceFile& file : partition_.files) {
+      const auto seen = before_.seen.find(file.name);
+      file.number = seen != before_.seen.end() ? seen->second.number : ++last_number;
+      SKEP_ASSIGN_OR_RETURN(auto parts,
+                            table::CutPiece(context_.source.fs(), file.whole, kPieceBytes));
+      for (auto& [rows, bytes] : parts) pieces_.push_back({&file, std::move(rows), bytes});
+    }
+    return absl::OkStatus();
+  }
+
+  absl::Status FindLiveIds() {
+    SKEP_RETURN_IF_ERROR(ForEachPiece([this](Piece& piece, const auto& deletes) {
+      if (!has_row_ids()) {
+        const auto seen = before_.seen.find(piece.file->name);
+        const bool known =
+            seen != before_.seen.end() && before_.reading_rules == partition_.reading_rules;
+        Append({{piece.file->number, 0, 0}, known ? seen->second.rows : kUnknownRows}, &piece.live);
+        return absl::OkStatus();
+      }
+      const auto add = [&piece](const format::BatchPtr&, const IdRuns& ids) {
+        for (const IdRun& run : ids) Append({run.first, run.length, run.first.row_id}, &piece.live);
+        return absl::OkStatus();
+      };
+      return context_.source.Read(
+          partition_, *piece.file, piece.rows, Source::Columns::kNone, deletes, add);
+    }));
+    for (const Piece& piece : pieces_) AppendAll(piece.live, &live_);
+    if (SortById(&live_)) return absl::OkStatus();
+    return MakeError(ErrorReason::kMalformedDirectory,
+                     fmt::format("{} has two rows with one id; run `skepctl check` on it",
+                                 ObjectName(partition_.table->name, partition_.name)));
+  }
+
+  // An id may mean another row in a new file, or under other rules.
+  absl::StatusOr<bool> PublishedRowsAreUnchanged() {
+    const IdRuns published = PublishedIds();
+    absl::Mutex mutex;
+    Digest in_source, in_target;
+    IdRuns doubted;
+    SKEP_RETURN_IF_ERROR(ForEachPiece([&](Piece& piece, const auto& deletes) -> absl::Status {
+      if (before_.seen.contains(piece.file->name) &&
+          before_.reading_rules == partition_.reading_rules)
+        return absl::OkStatus();
+      const IdRuns ids = Divide(piece.live, published).inside;
+      if (ids.empty()) return absl::OkStatus();
+      Digest digest;
+      const auto add = [&](const format::BatchPtr& rows, const IdRuns& of_rows) {
+        return digest.AddSourceRows(context_.schema, rows, Divide(of_rows, published).inside);
+      };
+      SKEP_RETURN_IF_ERROR(context_.source.Read(
+          partition_, *piece.file, piece.rows, Source::Columns::kAll, deletes, add));
+      const absl::MutexLock lock(&mutex);
+      in_source += digest;
+      AppendAll(ids, &doubted);
+      return absl::OkStatus();
+    }));
+    if (doubted.empty()) return true;
+    SortById(&doubted);
+    SKEP_RETURN_IF_ERROR(runner_.Run(files_.size(), [&](const compact::Task& task) {
+      const FileWithIds& file = files_[task.index];
+      Digest digest;
+      const absl::Status status = digest.AddDataFile(
+          context_.schema, context_.target, file.file, Divide(file.ids, doubted).inside);
+      const absl::MutexLock lock(&mutex);
+      in_target += digest;
+      return status;
+    }));
+    return in_source.Difference(in_target, context_.schema).empty();
+  }
+
+  // Their live rows then count as not published.
+  void DropFilesToRewrite() {
+    const auto is_small = [](const FileWithIds& one) {
+      return one.file.content.bytes < kSmallFileBytes;
+    };
+    const bool merges = std::ranges::count_if(files_, is_small) > kMostSmallFiles;
+    std::erase_if(files_, [&](const FileWithIds& one) {
+      const auto is_outgrown = [&](const Field& field) {
+        return field.column.type.kind == TypeKind::kBigint &&
+               one.file.narrow_ids.contains(field.id);
+      };
+      return !IsMostlyLive(CountIds(one.ids), one.file.content.rows) || (merges && is_small(one)) ||
+             std::ranges::any_of(context_.schema.fields, is_outgrown);
+    });
+  }
+
+  void Add(DataFile file, IdRuns ids) {
+    file.content.snapshot = context_.snapshot;
+    file.content.sequence = context_.sequence;
+    const bool has_dead_rows = CountIds(ids) < file.content.rows;
+    files_.push_back({std::move(file), std::move(ids), has_dead_rows});
+  }
+
+  // Files of which nothing is published, and little is deleted.
+  std::vector<std::span<Piece>> FilesToCopy() {
+    std::vector<std::span<Piece>> whole;
+    int64_t small = 0;
+    for (auto first = pieces_.begin(), end = first; first != pieces_.end(); first = end) {
+      int64_t live = 0, wanted = 0;
+      for (; end != pieces_.end() && end->file == first->file; ++end) {
+        live += CountIds(end->live);
+        wanted += CountIds(end->wanted);
+      }
+      const auto& tail = first->file->whole.file.tail;
+      if (wanted == 0 || wanted < live ||
+          (tail != nullptr && !IsMostlyLive(live, static_cast<int64_t>(tail->rows))))
+        continue;
+      whole.emplace_back(first, end);
+      small += first->file->bytes < kSmallFileBytes ? 1 : 0;
+    }
+    if (small > kMostSmallFiles)
+      std::erase_if(whole, [](auto pieces) { return pieces[0].file->bytes < kSmallFileBytes; });
+    return whole;
+  }
+
+  absl::Status CopyFiles() {
+    const std::vector<std::span<Piece>> whole = FilesToCopy();
+    return runner_.Run(whole.size(), [&](const compact::Task& task) -> absl::Status {
+      const std::span<Piece> pieces = whole[task.index];
+      SKEP_ASSIGN_OR_RETURN(
+          std::optional<CopiedFile> copy,
+          CopyOrcFile(
+              partition_, *pieces[0].file, context_.schema, context_.target, context_.dry_run));
+      if (!copy) return absl::OkStatus();
+      IdRuns wanted;
+      for (Piece& piece : pieces) AppendAll(std::exchange(piece.wanted, {}), &wanted);
+      SortById(&wanted);
+      return task.deliver([this, file = copy->file, ids = Divide(copy->ids, wanted).inside] {
+        Add(file, ids);
+        return absl::OkStatus();
+      });
+    });
+  }
+
+  // The pieces of each new Parquet file.
+  std::vector<std::vector<const Piece*>> PlanFiles() const {
+    const auto wanted_bytes = [](const Piece& piece) {
+      const double share = static_cast<double>(CountIds(piece.wanted)) /
+                           static_cast<double>(std::max<int64_t>(CountIds(piece.live), 1));
+      return static_cast<int64_t>(share * static_cast<double>(piece.bytes));
+    };
+    int64_t total = 0;
+    for (const Piece& piece : pieces_) total += wanted_bytes(piece);
+    // As many as keep all threads busy to the end.
+    const auto threads = static_cast<int64_t>(runner_.threads);
+    const int64_t rounds = total / (threads * kLargestFileBytes) + 1;
+    const int64_t each = std::max(total / (threads * rounds) + 1, kPieceBytes);
+    std::vector<std::vector<const Piece*>> files;
+    int64_t done = 0, current = -1;
+    for (const Piece& piece : pieces_) {
+      if (piece.wanted.empty()) continue;
+      const int64_t file = (done + wanted_bytes(piece) / 2) / each;
+      if (std::exchange(current, file) != file) files.emplace_back();
+      files.back().push_back(&piece);
+      done += wanted_bytes(piece);
+    }
+    return files;
+  }
+
+  absl::Status WriteFile(const std::vector<const Piece*>& pieces, const compact::Task& task) {
+    const std::vector<Field>& fields = context_.schema.fields;
+    const auto deletes = std::make_shared<table::LoadedDeletes>();
+    std::unique_ptr<ParquetFileWriter> writer;
+    IdRuns written;
+    int64_t position = 0;
+    for (const Piece* piece : pieces) {
+      const auto write = [&](const format::BatchPtr& all, const IdRuns& ids) -> absl::Status {
+        SKEP_RETURN_IF_ERROR(task.poll());
+        std::vector<table::RowRun> runs;
+        for (const IdRun& run : Divide(ids, piece->wanted).inside) {
+          table::AppendRun(run.position, run.length, &runs);
+          Append({run.first, run.length, std::exchange(position, position + run.length)}, &written);
+        }
+        if (runs.empty()) return absl::OkStatus();
+        SKEP_ASSIGN_OR_RETURN(const format::BatchPtr rows, table::TakeRuns(all, runs));
+        arrow::ArrayVector columns = rows->columns();
+        for (size_t i = 0; i < fields.size(); ++i) {
+          SKEP_ASSIGN_OR_RETURN(columns[i], ToIceberg(columns[i], fields[i], context_.losses));
+        }
+        if (context_.dry_run) return absl::OkStatus();
+        if (writer == nullptr) {
+          SKEP_ASSIGN_OR_RETURN(writer, ParquetFileWriter::Create(context_.target, fields));
+        }
+        return writer->Append(rows->num_rows(), std::move(columns));
+      };
+      SKEP_RETURN_IF_ERROR(context_.source.Read(
+          partition_, *piece->file, piece->rows, Source::Columns::kAll, deletes, write));
+    }
+    if (position == 0) return absl::OkStatus();
+    DataFile file{.content = {.rows = position}};
+    if (writer != nullptr) {
+      SKEP_ASSIGN_OR_RETURN(file, writer->Close());
+    }
+    return task.deliver([this, file = std::move(file), written = std::move(written)] {
+      Add(file, written);
+      return absl::OkStatus();
+    });
+  }
+
+  absl::Status WriteFiles() {
+    for (Piece& piece : pieces_) SortById(&piece.wanted);
+    const auto planned = PlanFiles();
+    return runner_.Run(planned.size(), [&](const compact::Task& task) {
+      return WriteFile(planned[task.index], task);
+    });
+  }
+
+  absl::Status WriteDeletes() {
+    if (context_.dry_run) return absl::OkStatus();
+    return runner_.Run(files_.size(), [this](const compact::Task& task) -> absl::Status {
+      auto& [file, ids, needs_deletes] = files_[task.index];
+      if (!needs_deletes) return absl::OkStatus();
+      SKEP_ASSIGN_OR_RETURN(
+          ContentFile deletes,
+          WriteDeleteFile(context_.target, file.content, MissingPositions(ids, file.content.rows)));
+      deletes.snapshot = context_.snapshot;
+      deletes.sequence = context_.sequence;
+      file.deletes = std::move(deletes);
+      return absl::OkStatus();
+    });
+  }
+
+  absl::Status Record() {
+    PublishedPartition& after = change_.published;
+    after.seen_deletes = partition_.delete_files;
+    after.write_ids = partition_.write_ids;
+    after.reading_rules = partition_.reading_rules;
+    std::map<int64_t, int64_t> rows_by_number;
+    std::vector<IdRuns> ids;
+    for (FileWithIds& one : files_) {
+      for (size_t i = 0; i < one.ids.size() && !has_row_ids(); ++i)
+        rows_by_number[one.ids[i].first.original_write_id] += one.ids[i].length;
+      after.files.push_back(std::move(one.file));
+      ids.push_back(std::move(one.ids));
+    }
+    for (const SourceFile& file : partition_.files)
+      after.seen[file.name] = {file.number, rows_by_number[file.number]};
+    if (ids.empty() || context_.dry_run) return absl::OkStatus();
+    SKEP_ASSIGN_OR_RETURN(after.ids_path, context_.target.NewPath("_skep", ".ids"));
+    return context_.target.Write(after.ids_path, EncodeRuns(ids));
+  }
+
+  const SyncContext& context_;
+  SourcePartition& partition_;
+  const PublishedPartition& before_;
+  const compact::TaskRunner& runner_;
+  std::vector<Piece> pieces_;
+  IdRuns live_;  // of all pieces, sorted
+  std::vector<FileWithIds> files_;
+  PartitionChange change_;
+};
+
+}  // namespace
+
+absl::StatusOr<std::vector<IdRuns>> ReadPublishedIds(const TargetFiles& target,
+                                                     const PublishedPartition& partition) {
+  if (partition.files.empty()) return std::vector<IdRuns>();
+  const std::string path = target.PathOf(partition.ids_path);
+  SKEP_ASSIGN_OR_RETURN(const std::string bytes, target.Read(partition.ids_path));
+  SKEP_ASSIGN_OR_RETURN(std::vector<IdRuns> ids, DecodeRuns(path, bytes));
+  if (ids.size() != partition.files.size()) return format::DamagedFile(path, "it is another's");
+  return ids;
+}
+
+absl::StatusOr<PartitionChange> SyncPartition(const SyncContext& context,
+                                              SourcePartition& partition,
+                                              const PublishedPartition& before,
+                                              const compact::TaskRunner& runner) {
+  return PartitionSyncer(context, partition, before, runner).Run();
+}
+
+}  // namespace skep::iceberg

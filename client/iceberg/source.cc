@@ -1,0 +1,151 @@
+#include "client/iceberg/source.h"
+
+#include <algorithm>
+#include <utility>
+
+#include <arrow/record_batch.h>
+#include <fmt/format.h>
+
+#include "client/table/snapshot_scan.h"
+#include "client/table/table_partitions.h"
+#include "storage/base/crc32c.h"
+#include "storage/base/status_macros.h"
+#include "storage/model/errors.h"
+#include "storage/model/storage_properties.h"
+
+namespace skep::iceberg {
+namespace {
+
+// Properties that change often, and never what a file means.
+bool IsBookkeeping(const std::string& name) {
+  return name.starts_with("_meta") || name.starts_with("last_modified") ||
+         name == "transient_lastDdlTime" || name == kReadOnlyProperty;
+}
+
+std::string ReadingRulesOf(const client::TableInfo& table) {
+  std::string rules = fmt::format("{} {}\n", table.id.value(), FileFormatName(table.format));
+  for (const Column& column : table.schema.columns)
+    rules += column.name + " " + column.type.ToString() + "\n";
+  for (const auto& [name, value] : table.properties) {
+    if (!IsBookkeeping(name)) rules += fmt::format("{}={}\n", name, value);
+  }
+  const uint32_t forward = Crc32c(rules);
+  std::ranges::reverse(rules);
+  return fmt::format("{:08x}{:08x}", forward, Crc32c(rules));
+}
+
+IdRuns IdsOf(const table::ScanBatch& batch) {
+  IdRuns ids;
+  const int64_t rows = std::ssize(batch.row_id);
+  for (int64_t first = 0, end = 1; first < rows; first = end++) {
+    while (end < rows && batch.row_id[end] == batch.row_id[end - 1] + 1 &&
+           batch.write_id[end] == batch.write_id[first] && batch.bucket[end] == batch.bucket[first])
+      ++end;
+    ids.push_back(
+        {{batch.write_id[first], batch.bucket[first], batch.row_id[first]}, end - first, first});
+  }
+  return ids;
+}
+
+}  // namespace
+
+bool SourcePartition::IsAsPublished(const PublishedPartition& published) const {
+  const auto seen = [&](const SourceFile& file) { return published.seen.contains(file.name); };
+  return files.size() == published.seen.size() && std::ranges::all_of(files, seen) &&
+         delete_files == published.seen_deletes && write_ids == published.write_ids &&
+         reading_rules == published.reading_rules;
+}
+
+absl::StatusOr<Source> Source::Open(std::shared_ptr<client::TransactionCore> core,
+                                    fs::FileSystem& fs,
+                                    const TableName& name,
+                                    const std::function<void(const std::string&)>& on_warning) {
+  SKEP_ASSIGN_OR_RETURN(client::TableInfo table, core->GetTable(name));
+  if (!IsTransactional(table.kind)) {
+    return MakeError(ErrorReason::kTableNotTransactional,
+                     name.ToString() +
+                         " is not transactional; Iceberg's own procedures migrate an "
+                         "external table",
+                     {{"table", name.ToString()}});
+  }
+  SKEP_ASSIGN_OR_RETURN(const auto scan,
+                        client::SnapshotScan::Open(core, fs, name, {.on_warning = on_warning}));
+  Source source;
+  source.core_ = std::move(core);
+  source.fs_ = &fs;
+  source.table_ = std::make_shared<const client::TableInfo>(std::move(table));
+  source.write_ids_ = scan->write_ids();
+  source.columns_ = scan->columns();
+  const std::string usual_rules = ReadingRulesOf(*source.table_);
+  SKEP_RETURN_IF_ERROR(
+      scan->ForEachPartition([&](const std::string& directory, const table::Scan& files) {
+        SourcePartition partition{directory, source.table_, {}, {}, {}, usual_rules};
+        if (const PartitionStorage& own = scan->current().storage; own != PartitionStorage()) {
+          partition.table = std::make_shared<client::TableInfo>(AsStoredIn(*source.table_, own));
+          partition.reading_rules = ReadingRulesOf(*partition.table);
+        }
+        return source.AddPartition(std::move(partition), files.pieces());
+      }));
+  return source;
+}
+
+absl::StatusOr<std::string> Source::NameOf(const table::SourceFile& file, int64_t* bytes) const {
+  if (file.tail != nullptr) {
+    *bytes = static_cast<int64_t>(file.tail->file_length);
+  } else {
+    SKEP_ASSIGN_OR_RETURN(const fs::FileInfo info, fs_->Stat(file.path));
+    *bytes = info.size;
+  }
+  const size_t common = file.path.starts_with(table_->location) ? table_->location.size() : 0;
+  return fmt::format("{} {}", file.path.substr(common), *bytes);
+}
+
+absl::Status Source::AddPartition(SourcePartition partition,
+                                  const std::vector<table::ScanPiece>& files) {
+  bool depends_on_snapshot = false;
+  const std::vector<table::SourceFile>* last_deletes = nullptr;
+  for (const table::ScanPiece& piece : files) {
+    SourceFile& file = partition.files.emplace_back(SourceFile{.whole = piece});
+    SKEP_ASSIGN_OR_RETURN(file.name, NameOf(piece.file, &file.bytes));
+    if (piece.deletes == nullptr) continue;
+    depends_on_snapshot |= table::RowsNeedCheck(piece.file, write_ids_);
+    if (std::exchange(last_deletes, piece.deletes.get()) == piece.deletes.get()) continue;
+    for (const table::SourceFile& deletes : *piece.deletes) {
+      int64_t bytes = 0;
+      SKEP_ASSIGN_OR_RETURN(std::string name, NameOf(deletes, &bytes));
+      partition.delete_files.insert(std::move(name));
+      depends_on_snapshot |= table::RowsNeedCheck(deletes, write_ids_);
+    }
+  }
+  if (depends_on_snapshot) partition.write_ids = FormatWriteIdList(write_ids_);
+  if (!files.empty()) partitions_.push_back(std::move(partition));
+  return absl::OkStatus();
+}
+
+absl::Status Source::Read(const SourcePartition& partition,
+                          const SourceFile& file,
+                          const table::ScanPiece& piece,
+                          Columns columns,
+                          const std::shared_ptr<table::LoadedDeletes>& deletes,
+                          const Consume& consume) const {
+  client::Split split{.table = *partition.table,
+                      .write_ids = write_ids_,
+                      .partitions = {{partition.name, {piece}}}};
+  SKEP_ASSIGN_OR_RETURN(const auto scan,
+                        client::SnapshotScan::OpenSplit(
+                            *fs_,
+                            std::move(split),
+                            {.last_deletes = deletes, .no_columns = columns == Columns::kNone}));
+  for (int64_t row = 0; true;) {
+    SKEP_ASSIGN_OR_RETURN(const std::optional<client::SnapshotBatch> next, scan->Next());
+    if (!next) return core_->CheckLease();
+    const format::BatchPtr& rows = next->batch->rows;
+    SKEP_RETURN_IF_ERROR(consume(rows,
+                                 HasRowIds(table_->kind)
+                                     ? IdsOf(*next->batch)
+                                     : IdRuns{{{file.number, 0, row}, rows->num_rows(), 0}}));
+    row += rows->num_rows();
+  }
+}
+
+}  // namespace skep::iceberg

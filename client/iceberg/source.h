@@ -1,0 +1,80 @@
+#pragma once
+
+// One snapshot of the table that is published.
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include <absl/status/statusor.h>
+
+#include "client/iceberg/row_runs.h"
+#include "client/iceberg/state.h"
+#include "client/session/transaction_core.h"
+#include "storage/format/data_format.h"
+#include "storage/table/delete_set.h"
+#include "storage/table/scan_pieces.h"
+
+namespace skep::iceberg {
+
+struct SourceFile {
+  std::string name;  // within the table, and with its size
+  table::ScanPiece whole;
+  int64_t bytes = 0;
+  int64_t number = 0;  // see SeenFile
+};
+
+struct SourcePartition {
+  std::string name;
+  std::shared_ptr<const client::TableInfo> table;  // with the partition's format and properties
+  std::vector<SourceFile> files;
+  // As in PublishedPartition.
+  std::set<std::string> delete_files;
+  std::string write_ids;
+  std::string reading_rules;
+
+  bool IsAsPublished(const PublishedPartition& published) const;
+};
+
+// Thread-safe.
+class Source {
+ public:
+  // Gets live rows, and their ids with their positions in the batch.
+  using Consume = std::function<absl::Status(const format::BatchPtr& rows, const IdRuns& ids)>;
+  enum class Columns { kNone, kAll };
+
+  // `fs` must outlive the source.
+  static absl::StatusOr<Source> Open(std::shared_ptr<client::TransactionCore> core,
+                                     fs::FileSystem& fs,
+                                     const TableName& name,
+                                     const std::function<void(const std::string&)>& on_warning);
+
+  fs::FileSystem& fs() const { return *fs_; }
+  const client::TableInfo& table() const { return *table_; }
+  const WriteIdSnapshot& write_ids() const { return write_ids_; }
+  // Partition columns last.
+  const std::vector<Column>& columns() const { return columns_; }
+  std::vector<SourcePartition>& partitions() { return partitions_; }
+
+  // `piece` is part of `file`. Reads that share `deletes` pass the loaded ones on.
+  absl::Status Read(const SourcePartition& partition,
+                    const SourceFile& file,
+                    const table::ScanPiece& piece,
+                    Columns columns,
+                    const std::shared_ptr<table::LoadedDeletes>& deletes,
+                    const Consume& consume) const;
+
+ private:
+  absl::StatusOr<std::string> NameOf(const table::SourceFile& file, int64_t* bytes) const;
+  absl::Status AddPartition(SourcePartition partition, const std::vector<table::ScanPiece>& files);
+
+  std::shared_ptr<client::TransactionCore> core_;
+  fs::FileSystem* fs_ = nullptr;
+  std::shared_ptr<const client::TableInfo> table_;
+  WriteIdSnapshot write_ids_;
+  std::vector<Column> columns_;
+  std::vector<SourcePartition> partitions_;
+};
+
+}  // namespace skep::iceberg

@@ -1,0 +1,80 @@
+#pragma once
+
+// What a sync has published. It is stored beside the Iceberg table's metadata, for the next sync.
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <absl/status/statusor.h>
+
+#include "client/iceberg/column_metrics.h"
+#include "client/iceberg/schema.h"
+
+namespace skep::iceberg {
+
+// A data or delete file.
+struct ContentFile {
+  std::string path;  // relative to the table's location, as are all paths here
+  int64_t rows = 0;
+  int64_t bytes = 0;
+  int64_t snapshot = 0;  // that added it
+  int64_t sequence = 0;  // of that snapshot
+
+  bool is_orc() const { return path.ends_with(".orc"); }
+};
+
+struct DataFile {
+  ContentFile content;
+  Metrics metrics;
+  std::vector<int64_t> split_offsets;
+  std::vector<int32_t> field_ids;      // of its columns, in their order
+  std::set<int32_t> narrow_ids;        // stored with 8 or 16 bits, which Spark cannot read as long
+  std::optional<ContentFile> deletes;  // all of its position deletes
+};
+
+// A file of the source, as the last sync saw it.
+struct SeenFile {
+  // In an insert-only table: the write id in its rows' ids, and how many rows it has.
+  int64_t number = 0;
+  int64_t rows = 0;
+};
+
+struct PublishedPartition {
+  // While these stay, the partition's rows do. Files are named with their sizes.
+  std::map<std::string, SeenFile> seen;
+  std::set<std::string> seen_deletes;
+  std::string write_ids;      // only if a file has rows that the snapshot did not see
+  std::string reading_rules;  // the columns and properties by which the files were read
+
+  int64_t last_number = 0;
+  std::vector<DataFile> files;
+  std::string ids_path;  // the ids of each file's live rows; empty without files
+
+  int64_t LiveRows() const;
+};
+
+struct Garbage {
+  int64_t snapshot = 0;  // the last that needs the files; 0 if none does
+  std::vector<std::string> paths;
+};
+
+struct SyncState {
+  std::string source;
+  int64_t source_id = 0;
+  int64_t version = 0;  // counts commits
+  uint32_t metadata_checksum = 0;
+  Schema schema;
+  std::map<std::string, PublishedPartition> partitions;
+  std::vector<std::string> manifests;  // of the current snapshot, and their list
+  std::vector<Garbage> garbage;
+};
+
+std::string EncodeState(const SyncState& state);
+absl::StatusOr<SyncState> DecodeState(const std::string& path, std::string_view bytes);
+
+}  // namespace skep::iceberg

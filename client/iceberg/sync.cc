@@ -1,0 +1,335 @@
+#include "client/iceberg/sync.h"
+
+#include <algorithm>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "client/iceberg/catalog.h"
+#include "client/iceberg/partition_sync.h"
+#include "client/iceberg/table_metadata.h"
+#include "client/iceberg/verify.h"
+#include "storage/base/crc32c.h"
+#include "storage/base/status_macros.h"
+#include "storage/base/text.h"
+#include "storage/format/file_errors.h"
+#include "storage/fs/location.h"
+#include "storage/model/errors.h"
+#include "storage/table/partition_values.h"
+
+namespace skep::iceberg {
+namespace {
+
+// Each holds a row group in memory.
+constexpr size_t kMostThreads = 4;
+
+class Syncer {
+ public:
+  Syncer(client::Session& session, fs::FileSystem& fs, const SyncOptions& options)
+      : session_(session),
+        fs_(fs),
+        options_(options),
+        catalog_(options.metastore.uris.empty()
+                     ? OpenSkepCatalog(session, options.target, options.lock)
+                     : OpenHiveCatalog(options.metastore, options.target, options.lock)),
+        losses_(options.dry_run ? LossLedger::AcceptingAll() : LossLedger(options.accepted)) {}
+
+  absl::StatusOr<SyncResult> Run() {
+    // The target is read first, so that a sync that commits in between cannot be overwritten with
+    // an older snapshot.
+    SKEP_ASSIGN_OR_RETURN(const std::optional<CatalogEntry> entry, catalog_->Find());
+    SKEP_ASSIGN_OR_RETURN(const auto reading,
+                          session_.Begin({.mode = client::TransactionMode::kReadOnly,
+                                          .agent = "skepctl iceberg sync"}));
+    SKEP_ASSIGN_OR_RETURN(source_,
+                          Source::Open(reading->core(), fs_, options_.source, options_.on_warning));
+    SKEP_RETURN_IF_ERROR(entry ? OpenTarget(*entry) : PlanTarget(*reading->core()));
+    SKEP_RETURN_IF_ERROR(ChooseSchema());
+    snapshot_ = metadata_.NextSnapshot();
+    target_->StartAttempt(after_.version);
+    const absl::Status status = Publish();
+    if (!status.ok() && !may_have_committed_) target_->RemoveAttempt().IgnoreError();
+    SKEP_RETURN_IF_ERROR(status);
+    if (options_.verify && !options_.dry_run) SKEP_RETURN_IF_ERROR(Verify());
+    reading->Commit().IgnoreError();  // it has only held the files
+    result_.losses = losses_.counts();
+    result_.snapshot = metadata_.current_snapshot();
+    return result_;
+  }
+
+ private:
+  absl::Status Refuse(const std::string& why) const {
+    return MakeError(ErrorReason::kOperationNotAllowed,
+                     options_.target.ToString() + " " + Printable(why),
+                     {{"table", options_.target.ToString()}, {"operation", "sync"}});
+  }
+
+  absl::Status OpenTarget(const CatalogEntry& entry) {
+    constexpr std::string_view kAdvice = "; drop it, or give another table with --to";
+    result_.metadata_location = entry.metadata_location;
+    if (entry.metadata_location.empty())
+      return Refuse(fmt::format("exists and is no Iceberg table{}", kAdvice));
+    SKEP_ASSIGN_OR_RETURN(const std::string path, fs::NormalizeLocation(entry.metadata_location));
+    target_.emplace(fs_, fs::ParentPath(fs::ParentPath(path)), options_.target.ToString());
+    if (!options_.location.empty() && options_.location != target_->location())
+      return Refuse("is at " + target_->location() + "; leave out --location");
+    const std::string name = fs::BaseName(path);
+    committed_ = name.substr(0, name.find('.'));
+    const absl::StatusOr<std::string> state = target_->Read(TargetFiles::StatePath(committed_));
+    if (absl::IsNotFound(state.status())) {
+      return Refuse(
+          fmt::format("was last written by someone else, whose changes a sync would undo, "
+                      "or has lost {}{}",
+                      target_->PathOf(TargetFiles::StatePath(committed_)),
+                      kAdvice));
+    }
+    SKEP_RETURN_IF_ERROR(state.status());
+    SKEP_ASSIGN_OR_RETURN(before_,
+                          DecodeState(target_->PathOf(TargetFiles::StatePath(committed_)), *state));
+    if (before_.source != options_.source.ToString() &&
+        before_.source_id != source_->table().id.value())
+      return Refuse(fmt::format("is synced from {}{}", before_.source, kAdvice));
+    SKEP_ASSIGN_OR_RETURN(const std::string text,
+                          target_->Read(TargetFiles::MetadataPath(committed_)));
+    if (Crc32c(text) != before_.metadata_checksum)
+      return format::DamagedFile(path, "it is not as the last sync wrote it");
+    metadata_ = TableMetadata::Parse(text);
+    if (metadata_.location() != target_->UriOf(""))
+      return Refuse(fmt::format("was moved or copied from {}{}", metadata_.location(), kAdvice));
+    if (options_.dry_run) return absl::OkStatus();
+    return target_->Clean(committed_, metadata_.snapshots(), &before_);
+  }
+
+  absl::Status PlanTarget(client::TransactionCore& core) {
+    SKEP_ASSIGN_OR_RETURN(std::string parent, catalog_->DatabaseLocation());
+    if (parent.empty()) {
+      parent = fs::ParentPath(source_->table().location);
+      if (parent.ends_with(".db")) parent = fs::ParentPath(parent);
+      parent = fs::JoinPath(parent, options_.target.database + ".db");
+    }
+    SKEP_ASSIGN_OR_RETURN(const std::string location,
+                          fs::NormalizeLocation(options_.location.empty()
+                                                    ? fs::JoinPath(parent, options_.target.table)
+                                                    : options_.location));
+    SKEP_ASSIGN_OR_RETURN(const auto tables, core.ListTableLocations());
+    for (const auto& [table, directory] : tables) {
+      if (fs::IsInside(directory, location) || fs::IsInside(location, directory)) {
+        return Refuse(fmt::format(
+            "would share {} with {}; give another --location", location, table.ToString()));
+      }
+    }
+    target_.emplace(fs_, location, options_.target.ToString());
+    metadata_ = TableMetadata::New(target_->UriOf(""));
+    return absl::OkStatus();
+  }
+
+  absl::Status ChooseSchema() {
+    const client::TableInfo& table = source_->table();
+    after_ = before_;
+    after_.source = options_.source.ToString();
+    after_.source_id = table.id.value();
+    ++after_.version;
+    after_.schema =
+        Evolve(before_.schema, source_->columns(), table.schema.partition_columns.size());
+    if (!committed_.empty() &&
+        PartitionFieldsJson(after_.schema) != PartitionFieldsJson(before_.schema))
+      return Refuse("has other partition columns than its source; drop it and sync again");
+    if (after_.schema.fields == before_.schema.fields) return absl::OkStatus();
+    // The type itself is lost, whatever the values are.
+    for (const Column& column : source_->columns()) {
+      if (HasKind(column.type, TypeKind::kUnion, TypeKind::kUnion))
+        SKEP_RETURN_IF_ERROR(losses_.Note(column.name, Loss::kUnion, 0));
+    }
+    return absl::OkStatus();
+  }
+
+  SyncContext Context() {
+    return {*source_,
+            after_.schema,
+            *target_,
+            losses_,
+            options_.copy_orc,
+            options_.dry_run,
+            snapshot_.id,
+            snapshot_.sequence};
+  }
+
+  // Divides the threads among the partitions if there are enough of those, and else within each.
+  absl::Status ForEachPartition(
+      const std::vector<SourcePartition*>& partitions,
+      const std::function<absl::Status(size_t, const compact::TaskRunner&)>& visit) const {
+    const size_t threads = std::min(compact::AvailableCores(), kMostThreads);
+    const bool many = partitions.size() >= 4 * threads;
+    const compact::TaskRunner outer{many ? threads : 1, options_.poll};
+    return outer.Run(partitions.size(), [&](const compact::Task& task) {
+      return visit(task.index, {many ? 1 : threads, task.poll});
+    });
+  }
+
+  // A copied file does not hold them, so nothing else would look at them.
+  absl::Status CheckPartitionValues(const SourcePartition& partition) const {
+    SKEP_ASSIGN_OR_RETURN(
+        const auto values,
+        table::PartitionValuesOf(partition.name, partition.table->schema.partition_columns));
+    LossLedger losses(options_.accepted);
+    for (const table::PartitionValue& value : values) {
+      SKEP_ASSIGN_OR_RETURN(const auto array, table::RepeatPartitionValue(value, 1));
+      SKEP_RETURN_IF_ERROR(ToIceberg(array, {value.column}, losses).status());
+    }
+    return absl::OkStatus();
+  }
+
+  // Returns whether the state has changed.
+  absl::StatusOr<bool> SyncPartitions() {
+    std::vector<SourcePartition*> changed;
+    std::map<std::string, PublishedPartition> gone = std::exchange(after_.partitions, {});
+    for (SourcePartition& partition : source_->partitions()) {
+      const auto published = after_.partitions.insert(gone.extract(partition.name));
+      if (!published.inserted || !partition.IsAsPublished(published.position->second))
+        changed.push_back(&partition);
+      after_.partitions.try_emplace(partition.name);
+    }
+    std::vector<PartitionChange> changes(changed.size());
+    SKEP_RETURN_IF_ERROR(ForEachPartition(changed, [&](size_t i, const auto& runner) {
+      SyncContext context = Context();
+      context.copy_orc = context.copy_orc && CheckPartitionValues(*changed[i]).ok();
+      SKEP_ASSIGN_OR_RETURN(
+          changes[i],
+          SyncPartition(context, *changed[i], after_.partitions.at(changed[i]->name), runner));
+      return absl::OkStatus();
+    }));
+    for (size_t i = 0; i < changed.size(); ++i) {
+      result_.added_rows += changes[i].added_rows;
+      result_.deleted_rows += changes[i].deleted_rows;
+      std::swap(after_.partitions[changed[i]->name], changes[i].published);
+      unneeded_.push_back(changes[i].published.ids_path);
+    }
+    for (const auto& [name, partition] : gone) {
+      result_.deleted_rows += partition.LiveRows();
+      unneeded_.push_back(partition.ids_path);
+    }
+    std::erase(unneeded_, "");
+    return !changed.empty() || !gone.empty();
+  }
+
+  // Returns whether the snapshot differs from the current one.
+  bool CountFiles() {
+    for (const auto& [name, partition] : after_.partitions) {
+      for (const DataFile& file : partition.files) {
+        if (file.content.snapshot != snapshot_.id) continue;
+        ++(file.content.is_orc() ? result_.copied_files : result_.written_files);
+      }
+    }
+    for (const auto& [name, partition] : before_.partitions) result_.rows += partition.LiveRows();
+    result_.rows += result_.added_rows - result_.deleted_rows;
+    return committed_.empty() || after_.schema.id != before_.schema.id ||
+           result_.deleted_rows + result_.copied_files + result_.written_files > 0;
+  }
+
+  absl::Status AddSnapshot(int64_t now) {
+    SKEP_ASSIGN_OR_RETURN(WrittenManifests written,
+                          WriteManifests(*target_, snapshot_, before_, after_));
+    const bool adds = written.counts.contains("added-data-files");
+    const bool removes = !written.removed.empty() || written.counts.contains("added-delete-files");
+    const bool moves = result_.added_rows + result_.deleted_rows == 0;
+    std::map<std::string, std::string> summary = {
+        {"operation",
+         !removes ? "append"
+         : moves  ? "replace"
+         : adds   ? "overwrite"
+                  : "delete"},
+        {"skep.write-ids", FormatWriteIdList(source_->write_ids())}};
+    for (const auto& [name, count] : written.counts) summary[name] = std::to_string(count);
+    metadata_.AddSnapshot(
+        snapshot_, after_.schema, target_->UriOf(written.paths.back()), summary, now);
+    for (std::string& path : std::exchange(after_.manifests, std::move(written.paths)))
+      written.removed.push_back(std::move(path));
+    if (snapshot_.parent != 0) after_.garbage.push_back({snapshot_.parent, written.removed});
+    return absl::OkStatus();
+  }
+
+  absl::Status Publish() {
+    SKEP_ASSIGN_OR_RETURN(const bool changed, SyncPartitions());
+    result_.published = CountFiles();
+    // After a compaction only the state changes. It is stored, or the check would be repeated.
+    if (options_.dry_run || (!changed && !result_.published)) return absl::OkStatus();
+    const int64_t now = std::chrono::duration_cast<std::chrono::milliseconds>(
+                            std::chrono::system_clock::now().time_since_epoch())
+                            .count();
+    if (result_.published) SKEP_RETURN_IF_ERROR(AddSnapshot(now));
+    metadata_.Expire(now - options_.retention.count());
+    if (!committed_.empty()) {
+      after_.garbage.push_back({snapshot_.parent, {TargetFiles::MetadataPath(committed_)}});
+      unneeded_.push_back(TargetFiles::StatePath(committed_));
+      after_.garbage.push_back({0, unneeded_});
+    }
+    const std::string& attempt = target_->attempt();
+    const std::string text = metadata_.ToString();
+    after_.metadata_checksum = Crc32c(text);
+    SKEP_RETURN_IF_ERROR(target_->Prepare());
+    SKEP_RETURN_IF_ERROR(target_->Write(TargetFiles::StatePath(attempt), EncodeState(after_)));
+    SKEP_RETURN_IF_ERROR(target_->Write(TargetFiles::MetadataPath(attempt), text));
+    SKEP_RETURN_IF_ERROR(target_->SyncDirectories());
+    SKEP_RETURN_IF_ERROR(options_.poll());
+    SKEP_RETURN_IF_ERROR(Commit(target_->UriOf(TargetFiles::MetadataPath(attempt))));
+    const absl::Status cleaned = target_->Clean(attempt, metadata_.snapshots(), &after_);
+    if (!cleaned.ok()) options_.on_warning("old files stay for now: " + MessageOf(cleaned));
+    return absl::OkStatus();
+  }
+
+  absl::Status Commit(const std::string& metadata_uri) {
+    CatalogEntry entry{target_->location(), metadata_uri};
+    for (const Column& column : source_->columns())
+      entry.columns.push_back({column.name, PublishedType(column.type), column.comment});
+    const absl::Status status = catalog_->Commit(result_.metadata_location, entry);
+    may_have_committed_ = true;
+    if (!status.ok()) {
+      // A request that was sent again may have been refused because the first succeeded.
+      const auto now = catalog_->Find();
+      if (!now.ok() || now->value_or(CatalogEntry()).metadata_location != metadata_uri) {
+        const ErrorReason reason = ReasonOf(status);
+        may_have_committed_ = !now.ok() || (reason != ErrorReason::kWriteConflict &&
+                                            reason != ErrorReason::kLocationNotAllowed &&
+                                            !absl::IsPermissionDenied(status));
+        return status;
+      }
+    }
+    result_.metadata_location = metadata_uri;
+    return absl::OkStatus();
+  }
+
+  absl::Status Verify() {
+    SKEP_RETURN_IF_ERROR(VerifyManifests(*target_, after_, metadata_.manifest_list()));
+    std::vector<SourcePartition*> all;
+    for (SourcePartition& partition : source_->partitions()) all.push_back(&partition);
+    return ForEachPartition(all, [&](size_t i, const compact::TaskRunner& runner) {
+      return VerifyPartition(Context(), *all[i], after_.partitions.at(all[i]->name), runner);
+    });
+  }
+
+  client::Session& session_;
+  fs::FileSystem& fs_;
+  const SyncOptions& options_;
+  const std::unique_ptr<Catalog> catalog_;
+  LossLedger losses_;
+  std::optional<Source> source_;
+  std::optional<TargetFiles> target_;
+  std::string committed_;  // the attempt that made `before_`; empty for a new target
+  SyncState before_;
+  SyncState after_;
+  TableMetadata metadata_;
+  SnapshotIds snapshot_;
+  std::vector<std::string> unneeded_;  // files of `before_` that no snapshot refers to
+  bool may_have_committed_ = false;
+  SyncResult result_;
+};
+
+}  // namespace
+
+absl::StatusOr<SyncResult> Sync(client::Session& session,
+                                fs::FileSystem& fs,
+                                const SyncOptions& options) {
+  return Syncer(session, fs, options).Run();
+}
+
+}  // namespace skep::iceberg

@@ -1,0 +1,60 @@
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <set>
+#include <string>
+
+#include <absl/status/statusor.h>
+
+#include "client/iceberg/values.h"
+#include "proto/metastore/connection_options.h"
+#include "skep/session.h"
+#include "storage/fs/file_system.h"
+
+namespace skep::iceberg {
+
+struct SyncOptions {
+  TableName source;
+  TableName target;
+  hive::ConnectionOptions metastore;  // without URIs: the target is in Skep's catalog
+  std::string location;               // of a new target; empty: in its database's directory
+  bool copy_orc = false;
+  std::set<Loss> accepted;
+  // How long a snapshot stays readable after it is replaced.
+  std::chrono::milliseconds retention = std::chrono::hours(24);
+  bool verify = false;
+  bool dry_run = false;  // accepts and counts every loss
+  client::LockOptions lock;
+
+  std::function<void(const std::string&)> on_warning = [](const std::string&) {};
+  // Called regularly on the caller's thread. An error ends the sync.
+  std::function<absl::Status()> poll = [] { return absl::OkStatus(); };
+};
+
+struct SyncResult {
+  std::string metadata_location;
+  int64_t snapshot = 0;    // the current one afterwards
+  bool published = false;  // whether that is new
+  int64_t rows = 0;
+  int64_t added_rows = 0;
+  int64_t deleted_rows = 0;
+  int64_t copied_files = 0;   // as ORC
+  int64_t written_files = 0;  // as Parquet, without delete files
+  LossLedger::Counts losses;
+};
+
+// Publishes the source's current snapshot. Errors: kOperationNotAllowed if the target is not as the
+// last sync left it; kValueOutOfRange for a loss that is not accepted; those of VerifyPartition.
+absl::StatusOr<SyncResult> Sync(client::Session& session,
+                                fs::FileSystem& fs,
+                                const SyncOptions& options);
+
+// Syncs, makes the source read-only, waits for its running writers, and syncs again. After an error
+// the source is as it was.
+absl::StatusOr<SyncResult> CutOver(client::Session& session,
+                                   fs::FileSystem& fs,
+                                   const SyncOptions& options);
+
+}  // namespace skep::iceberg

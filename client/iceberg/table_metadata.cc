@@ -1,0 +1,88 @@
+#include "client/iceberg/table_metadata.h"
+
+#include <algorithm>
+
+#include "storage/base/random.h"
+
+namespace skep::iceberg {
+
+using Json = nlohmann::json;
+
+TableMetadata TableMetadata::New(const std::string& location_uri) {
+  SystemRandom random;
+  TableMetadata metadata;
+  metadata.json_ = {{"format-version", 2},
+                    {"table-uuid", FormatUuid(MakeUuid(random))},
+                    {"location", location_uri},
+                    {"last-sequence-number", 0},
+                    {"last-updated-ms", 0},
+                    {"schemas", Json::array()},
+                    {"default-spec-id", 0},
+                    {"default-sort-order-id", 0},
+                    {"sort-orders", Json::array({{{"order-id", 0}, {"fields", Json::array()}}})},
+                    {"properties", {{"write.parquet.compression-codec", "zstd"}}},
+                    {"snapshots", Json::array()},
+                    {"snapshot-log", Json::array()},
+                    {"metadata-log", Json::array()}};
+  return metadata;
+}
+
+TableMetadata TableMetadata::Parse(std::string_view text) {
+  TableMetadata metadata;
+  metadata.json_ = Json::parse(text);
+  return metadata;
+}
+
+SnapshotIds TableMetadata::NextSnapshot() const {
+  SystemRandom random;
+  return {.id = static_cast<int64_t>(random.NextUint64() >> 1 | 1),
+          .sequence = json_["last-sequence-number"].get<int64_t>() + 1,
+          .parent = current_snapshot()};
+}
+
+std::set<int64_t> TableMetadata::snapshots() const {
+  std::set<int64_t> ids;
+  for (const Json& snapshot : json_["snapshots"])
+    ids.insert(snapshot["snapshot-id"].get<int64_t>());
+  return ids;
+}
+
+void TableMetadata::AddSnapshot(const SnapshotIds& ids,
+                                const Schema& schema,
+                                const std::string& manifest_list_uri,
+                                const std::map<std::string, std::string>& summary,
+                                int64_t now) {
+  // Readers refuse a log that goes back in time.
+  now = std::max(now, json_["last-updated-ms"].get<int64_t>() + 1);
+  if (json_.value("current-schema-id", -1) != schema.id)
+    json_["schemas"].push_back(SchemaJson(schema));
+  Json snapshot = {{"snapshot-id", ids.id},
+                   {"sequence-number", ids.sequence},
+                   {"timestamp-ms", now},
+                   {"manifest-list", manifest_list_uri},
+                   {"summary", summary},
+                   {"schema-id", schema.id}};
+  if (ids.parent != 0) snapshot["parent-snapshot-id"] = ids.parent;
+  json_["snapshots"].push_back(std::move(snapshot));
+  json_["snapshot-log"].push_back({{"snapshot-id", ids.id}, {"timestamp-ms", now}});
+  json_.update({{"last-sequence-number", ids.sequence},
+                {"last-updated-ms", now},
+                {"last-column-id", schema.last_field_id},
+                {"current-schema-id", schema.id},
+                {"partition-specs",
+                 Json::array({{{"spec-id", 0}, {"fields", PartitionFieldsJson(schema)}}})},
+                {"last-partition-id", kFirstPartitionFieldId - 1 + schema.partition_columns},
+                {"current-snapshot-id", ids.id},
+                {"refs", {{"main", {{"snapshot-id", ids.id}, {"type", "branch"}}}}}});
+}
+
+void TableMetadata::Expire(int64_t time) {
+  Json& snapshots = json_["snapshots"];
+  int64_t expired = 0;
+  while (expired + 1 < std::ssize(snapshots) && snapshots[expired + 1]["timestamp-ms"] < time)
+    ++expired;
+  for (Json* list : {&snapshots, &json_["snapshot-log"]})
+    list->erase(list->begin(), list->begin() + expired);
+}
+
+}  // namespace skep::iceberg

@@ -1,0 +1,44 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <string_view>
+
+#include <nlohmann/json.hpp>
+
+#include "client/iceberg/manifests.h"
+#include "client/iceberg/schema.h"
+
+namespace skep::iceberg {
+
+// An Iceberg table's metadata.json. Times are in milliseconds since 1970.
+class TableMetadata {
+ public:
+  static TableMetadata New(const std::string& location_uri);
+  // Only for what ToString has returned.
+  static TableMetadata Parse(std::string_view text);
+  std::string ToString() const { return json_.dump(); }
+
+  std::string location() const { return json_["location"]; }
+  // With a random id.
+  SnapshotIds NextSnapshot() const;
+  int64_t current_snapshot() const { return json_.value("current-snapshot-id", int64_t{0}); }
+  std::set<int64_t> snapshots() const;
+  // Of the current snapshot.
+  std::string manifest_list() const { return json_["snapshots"].back()["manifest-list"]; }
+
+  void AddSnapshot(const SnapshotIds& ids,
+                   const Schema& schema,
+                   const std::string& manifest_list_uri,
+                   const std::map<std::string, std::string>& summary,
+                   int64_t now);
+  // Forgets the snapshots that were replaced before `time`.
+  void Expire(int64_t time);
+
+ private:
+  nlohmann::json json_;
+};
+
+}  // namespace skep::iceberg

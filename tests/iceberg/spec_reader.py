@@ -1,0 +1,147 @@
+"""Reads an Iceberg table as its specification says, and checks what the manifests claim about each file."""
+
+import base64
+import datetime
+import json
+import re
+import struct
+from decimal import Context, Decimal
+from pathlib import Path
+
+import fastavro
+from pyarrow import orc, parquet
+
+EPOCH = datetime.datetime(1970, 1, 1)
+DELETED_PATH = 2147483546
+
+
+def normal(kind, value, blurred=False):
+    """One notation for what skepctl, Arrow and Trino give. `kind` is a type of Iceberg's schema.
+
+    With `blurred`, an empty list or map of structs counts as null: pyiceberg cannot tell them apart.
+    """
+    inner = kind.get("element", kind.get("value")) if isinstance(kind, dict) else None
+    if value is None or (blurred and isinstance(inner, dict) and inner["type"] == "struct" and not value):
+        return None
+    if isinstance(kind, str):
+        return normal_scalar(kind, value)
+    if kind["type"] == "list":
+        return [normal(inner, element, blurred) for element in value]
+    if kind["type"] == "map":
+        pairs = value.items() if isinstance(value, dict) else value
+        return {str(normal(kind["key"], key)): normal(inner, item, blurred) for key, item in pairs}
+    fields = kind["fields"]
+    if isinstance(value, dict) and fields[0]["name"] == "tag" and len(value) == 1 < len(fields):  # a union
+        ((tag, member),) = value.items()
+        value = [int(tag), *(member if i == int(tag) else None for i in range(len(fields) - 1))]
+    values = value.values() if isinstance(value, dict) else value
+    return [normal(field["type"], one, blurred) for field, one in zip(fields, values, strict=True)]
+
+
+def normal_scalar(kind, value):
+    if kind in ("int", "long"):
+        return int(value)
+    if kind == "boolean":
+        return value in (True, "true")
+    if kind in ("float", "double"):
+        return repr(struct.unpack("f", struct.pack("f", float(value)))[0] if kind == "float" else float(value))
+    if kind.startswith("decimal"):
+        return Decimal(value).normalize(Context(prec=80))
+    if kind == "binary":
+        return value if isinstance(value, bytes) else base64.b64decode(value.removeprefix("base64:"))
+    if kind.startswith("timestamp"):
+        seconds, _, fraction = re.sub(r"( UTC|\+00:00)$", "", str(value)).partition(".")
+        return f"{seconds}.{fraction[:6]:0<6}"
+    return str(value)
+
+
+def bound_of(kind, raw):
+    if kind == "string":
+        return raw.decode()
+    if kind.startswith("decimal"):
+        scale = int(kind[:-1].split(",")[1])
+        return normal(kind, Decimal(int.from_bytes(raw, signed=True)).scaleb(-scale, Context(prec=80)))
+    assert len(raw) == (4 if kind in ("int", "date") else 8)
+    number = int.from_bytes(raw, "little", signed=True)
+    if kind == "date":
+        return normal(kind, EPOCH.date() + datetime.timedelta(days=number))
+    return normal(kind, EPOCH + datetime.timedelta(microseconds=number) if kind.startswith("timestamp") else number)
+
+
+def local(uri):
+    return Path(uri.removeprefix("file://"))
+
+
+def records(uri):
+    with local(uri).open("rb") as file:
+        return list(fastavro.reader(file))
+
+
+def as_dict(pairs):
+    return {pair["key"]: pair["value"] for pair in pairs or []}
+
+
+def read_columns(file):
+    """By field id."""
+    path = local(file["file_path"])
+    assert path.stat().st_size == file["file_size_in_bytes"]
+    if file["file_format"] == "ORC":
+        reader = orc.ORCFile(path)
+        table, key = reader.read([name for name in reader.schema.names if not name.startswith("_acid_")]), b"iceberg.id"
+    else:
+        table, key = parquet.ParquetFile(path).read(), b"PARQUET:field_id"
+    assert table.num_rows == file["record_count"]
+    return {int(field.metadata[key]): table[field.name].to_pylist() for field in table.schema}
+
+
+class IcebergTable:
+    def __init__(self, metadata_location, snapshot=-1):
+        self.metadata = json.loads(local(metadata_location).read_text())
+        self.snapshot = self.metadata["snapshots"][snapshot]
+        self.schema = next(one for one in self.metadata["schemas"] if one["schema-id"] == self.snapshot["schema-id"])
+        self.manifests = [manifest["manifest_path"] for manifest in records(self.snapshot["manifest-list"])]
+        self.entries = [entry for path in self.manifests for entry in records(path) if entry["status"] != 2]
+
+    def files(self, content=0):
+        return [entry["data_file"] for entry in self.entries if entry["data_file"]["content"] == content]
+
+    def normal_rows(self, rows, blurred):
+        return sorted((normal(self.schema, row, blurred) for row in rows),
+                      key=lambda row: json.dumps(row, default=str, sort_keys=True))
+
+    def deleted(self, entry):
+        positions = []
+        for other in self.entries:
+            file = other["data_file"]
+            if (file["content"] == 1 and other["sequence_number"] >= entry["sequence_number"]
+                    and as_dict(file["lower_bounds"])[DELETED_PATH].decode() == entry["data_file"]["file_path"]):
+                assert repr(file["partition"]) == repr(entry["data_file"]["partition"])
+                paths, numbers = read_columns(file).values()
+                assert set(paths) == {entry["data_file"]["file_path"]} and numbers == sorted(numbers)
+                positions += numbers
+        return set(positions)
+
+    def check_metrics(self, file, field, values):
+        number, kind = field["id"], field["type"]
+        assert as_dict(file["null_value_counts"]).get(number, values.count(None)) == values.count(None)
+        present = [normal(kind, value) for value in values if value is not None]
+        for side, extreme in (("lower_bounds", min), ("upper_bounds", max)):
+            if (raw := as_dict(file[side]).get(number)) is not None:
+                bound = bound_of(kind, raw)
+                assert extreme(bound, *present) == bound if kind == "string" else extreme(present) == bound, (field, bound)
+
+    def rows(self):
+        rows = []
+        sources = [field["source-id"] for field in self.metadata["partition-specs"][0]["fields"]]
+        for entry in self.entries:
+            file = entry["data_file"]
+            if file["content"] != 0:
+                continue
+            count, columns = file["record_count"], read_columns(file)
+            columns |= {source: [value] * count for source, value in zip(sources, file["partition"].values(), strict=True)}
+            wanted = [columns.get(field["id"], [None] * count) for field in self.schema["fields"]]
+            for field, values in zip(self.schema["fields"], wanted, strict=True):
+                self.check_metrics(file, field, values)
+            deleted = self.deleted(entry)
+            rows += [row for position, row in enumerate(zip(*wanted, strict=True)) if position not in deleted]
+        return rows

@@ -1,0 +1,116 @@
+"""pyiceberg, DuckDB, Trino and Spark read what a sync has published. The last two find it in Skep's catalog."""
+
+import json
+import os
+import re
+import sys
+from importlib import import_module
+from pathlib import Path
+
+from random_tables import seeds
+from sync_harness import SyncTest
+from trino_client import run_statement
+from warehouses import real_server
+
+
+class Catalog(SyncTest):
+    """A second daemon is the metastore, because one that serves Trino refuses some values."""
+
+    daemon_options = ("--thrift.listen", "0")
+
+
+class Readers(SyncTest):
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        cls.addClassCleanup(Catalog.doClassCleanups)
+        Catalog.setUpClass()
+        Catalog().ctl("create", "database", "d")
+        port = re.findall(r"thrift.ready .*127.0.0.1:(\d+)", (Catalog.home / "log").read_text())[-1]
+        cls.metastore = f"thrift://127.0.0.1:{port}"
+        packages = cls.enterClassContext(real_server("iceberg_readers"))["SKEP_TEST_ICEBERG_READERS"]
+        sys.path += [packages, cls.enterClassContext(real_server("pyiceberg"))["SKEP_TEST_PYICEBERG"]]
+        cls.trino = cls.enterClassContext(real_server("trino", SKEP_TRINO_METASTORE=cls.metastore))["SKEP_TEST_TRINO"]
+        cls.duckdb = import_module("duckdb").connect(config={"autoinstall_known_extensions": False})
+        for name in ("avro", "httpfs", "iceberg"):
+            cls.duckdb.sql(f"LOAD '{next(Path(packages).rglob(name + '.duckdb_extension'))}'")
+        cls.duckdb.sql("SET TimeZone = 'UTC'")
+        os.environ.update(SPARK_HOME=f"{packages}/pyspark", SPARK_LOCAL_IP="127.0.0.1")
+        catalog = {"": "org.apache.iceberg.spark.SparkCatalog", ".type": "hive", ".uri": cls.metastore, ".cache-enabled": "false"}
+        cls.spark = import_module("pyspark.sql").SparkSession.builder.master("local[1]").config(map={
+            **{f"spark.sql.catalog.ice{key}": value for key, value in catalog.items()},
+            "spark.driver.host": "127.0.0.1", "spark.driver.bindAddress": "127.0.0.1", "spark.ui.enabled": "false",
+            "spark.ui.showConsoleProgress": "false", "spark.sql.session.timeZone": "UTC", "spark.log.level": "OFF",
+            "spark.driver.extraJavaOptions": "-XX:+UseSerialGC -XX:TieredStopAtLevel=1",
+            "spark.sql.warehouse.dir": str(cls.home / "spark")}).getOrCreate()
+        cls.addClassCleanup(cls.spark.stop)
+
+    def sync(self, table, *options):
+        return super().sync(table, "--metastore", self.metastore, *options)
+
+    def drop_target(self, table):
+        Catalog.try_ctl("drop", "table", table + "_ice", "--yes")
+
+    def read_published(self, name, location, published):
+        readers = {
+            "the specification": published.rows,
+            "pyiceberg": lambda: import_module("pyiceberg.table").StaticTable.from_metadata(location).scan().to_arrow().to_pylist(),
+            "Trino": lambda: run_statement(self.trino, f"SELECT * FROM iceberg.{name}"),
+            "Spark": lambda: self.spark.table(f"ice.{name}").toArrow().to_pylist()}
+        if all(file["file_format"] == "PARQUET" for file in published.files()):
+            readers["DuckDB"] = lambda: self.duckdb.sql(f"FROM iceberg_scan('{location}')").to_arrow_table().to_pylist()
+
+        def attempt(read):
+            try:
+                return read()
+            except Exception as error:  # noqa: BLE001 (it is raised in the reader's subtest)
+                return error
+
+        return {reader: attempt(read) for reader, read in readers.items()}
+
+    def test_generated_histories(self):
+        for seed in seeds(4, 12):
+            self.check_histories(seed, ["acid", "orc", ["parquet", "text", "avro", "jsonl"][seed % 4]])
+
+    def test_tables_that_hive_wrote(self):
+        self.assertGreater(self.check_hives_tables("**/ddl.sql"), 100)
+
+    def test_bounds_skip_files_and_no_rows(self):
+        for form in ("parquet", "orc"):
+            table = self.create("k int, d decimal(30,2), s string, t timestamp")
+            for k in (-2, 5):
+                self.insert(table, [{"k": k, "d": k * 10**20, "s": f"{k}" * 50, "t": f"{1970 + k}-01-01 00:00:00.000001"}])
+                location = self.sync(table, "--format", form)["metadataLocation"]
+            for condition in ("k < 0", "d < -1", f"s = '{'-2' * 50}'", "t <= TIMESTAMP '1968-01-01 00:00:00.000001'"):
+                self.assertEqual(run_statement(self.trino, f"SELECT k FROM iceberg.{table}_ice WHERE {condition}"), [[-2]])
+                self.assertEqual(self.spark.sql(f"SELECT k FROM ice.{table}_ice WHERE {condition}").collect(), [(-2,)])
+            scan = import_module("pyiceberg.table").StaticTable.from_metadata(location).scan("k < 0")
+            self.assertEqual(len(list(scan.plan_files())), 1)
+
+    def test_engines_can_write_after_the_cutover_and_are_then_left_alone(self):
+        own = Catalog()
+        table = own.create("k int, p string")
+        for k in (1, 2):
+            own.insert(table, [{"k": k}] * 4)
+            own.sync(table, "--format=orc")
+        own.ctl("alter", "table", table, "--add-columns", "n int")
+        own.sync(table, "--cutover")
+        run_statement(self.trino, f"DELETE FROM iceberg.{table}_ice WHERE k = 1")
+        self.spark.sql(f"INSERT INTO ice.{table}_ice VALUES (3, 'a', 0)")
+        self.assertEqual(run_statement(self.trino, f"SELECT sum(k) FROM iceberg.{table}_ice"), [[11]])
+        own.refuses("written by someone else", table)
+
+
+class HiveMetastore(SyncTest):
+    def test_the_table_is_entered_in_hives_metastore(self):
+        with real_server("metastore") as hive:
+            uri, table = hive["SKEP_TEST_METASTORE"], self.create("k int")
+            command = ["iceberg", "sync", table, "--metastore", uri, "--json", "--to"]
+            self.fails("has no database", *command, "missing.t")
+            for k in (1, 2):
+                self.insert(table, [{"k": k}])
+                self.assertIn(hive["SKEP_TEST_METASTORE_WAREHOUSE"], json.loads(self.ctl(*command, "default.t"))["metadataLocation"])
+            with real_server("trino", SKEP_TRINO_METASTORE=uri) as trino:
+                run_statement(trino["SKEP_TEST_TRINO"], "INSERT INTO iceberg.default.t VALUES 3")
+                self.assertEqual(run_statement(trino["SKEP_TEST_TRINO"], "SELECT sum(k) FROM iceberg.default.t"), [[6]])
+            self.fails("written by someone else", *command, "default.t")

@@ -1,0 +1,207 @@
+"""Each Iceberg snapshot has the rows of one snapshot of its source."""
+
+import json
+import random
+import signal
+import subprocess
+import time
+
+from harness import SKEPCTL, wait_for
+from random_tables import seeds
+from spec_reader import IcebergTable, local
+from sync_harness import SyncTest
+
+
+class Sync(SyncTest):
+    def numbers(self, count=300, options=()):
+        table = self.create("k int, v string", *options)
+        self.insert(table, [{"k": k, "v": str(k)} for k in range(count)])
+        return table
+
+    def changes(self, table, *options):
+        result = self.assert_synced(table, *options)
+        return result["addedRows"], result["deletedRows"], result["writtenFiles"] + result["copiedFiles"]
+
+    def start(self, table, *options):
+        process = subprocess.Popen([SKEPCTL, "iceberg", "sync", table, "--to", table + "_ice", *options], env=self.env,
+                                   stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
+        self.addCleanup(process.communicate)
+        self.addCleanup(process.kill)
+        return process
+
+    def metadata_location(self, table):
+        return self.ctl("sql", f"SHOW TBLPROPERTIES {table}_ice ('metadata_location')", "-o", "hive").split()[-1]
+
+    def assert_no_stray_files(self, table):
+        location = self.metadata_location(table)
+        needed = set()
+        for i in range(len(IcebergTable(location).metadata["snapshots"])):
+            snapshot = IcebergTable(location, i)
+            needed |= {snapshot.snapshot["manifest-list"], *snapshot.manifests}
+            needed |= {file["file_path"] for file in snapshot.files(0) + snapshot.files(1)}
+        found = {path for path in local(location).parents[1].glob("[dm]*/*") if path.suffix != ".json"}
+        self.assertEqual(found, set(map(local, needed)))
+
+    def test_generated_histories(self):
+        for seed in seeds(1, 20):
+            self.check_histories(seed)
+
+    def test_tables_that_hive_wrote(self):
+        self.assertGreater(self.check_hives_tables("4.1.0/[bgj]*/**/ddl.sql"), 10)
+
+    def test_only_what_changed_is_published(self):
+        for form in ("parquet", "orc"):
+            table, option = self.numbers(), f"--format={form}"
+            self.assertEqual(self.changes(table, option), (300, 0, 1))
+            self.assertFalse(self.sync(table)["published"])
+            self.ctl("sql", f"UPDATE {table} SET v = 'new' WHERE k < 3; DELETE FROM {table} WHERE k = 7")
+            self.compact(table, "major")
+            self.assertEqual(self.changes(table, option), (3, 4, 1))
+            self.ctl("sql", f"ALTER TABLE {table} ADD COLUMNS (w INT); DELETE FROM {table} WHERE k = 8")
+            self.ctl("sql", f"ALTER TABLE {table} CHANGE v text STRING; ALTER TABLE {table} CHANGE k k BIGINT")
+            self.assertEqual(self.changes(table, option), (0, 1, 0))
+            self.compact(table, "major")
+            self.assertFalse(self.assert_synced(table)["published"])
+            published = IcebergTable(self.metadata_location(table))
+            self.assertEqual([(field["id"], field["name"]) for field in published.schema["fields"]], [(1, "k"), (2, "text"), (3, "w")])
+            self.assertEqual(published.files()[0]["file_format"], form.upper())
+            self.assertEqual([pair["key"] for pair in published.files()[0]["upper_bounds"]], [1, 2])
+            self.assertEqual(len(IcebergTable(self.metadata_location(table), 0).rows()), 300)
+
+    def test_ids_that_come_to_mean_other_rows_are_noticed(self):
+        table = self.numbers(30)
+        self.insert(table, [{"k": k} for k in range(100, 200)])
+        self.assert_synced(table)
+        # The rebalance gives the first 100 of the 130 rows the ids that the second insert had.
+        self.compact(table, "rebalance")
+        self.ctl("sql", f"DELETE FROM {table} WHERE k >= 170")
+        self.assertEqual(self.changes(table), (100, 130, 1))
+        self.ctl("alter", "table", table, "--drop-column", "v", "--yes")
+        self.compact(table, "major")
+        self.ctl("alter", "table", table, "--add-columns", "v string")
+        self.assertEqual(self.changes(table), (100, 100, 1))
+
+    def test_open_and_aborted_writes_are_left_out(self):
+        table = self.numbers(3)
+        with subprocess.Popen([SKEPCTL, "ingest", table, "--commit-every=2", "--batch-size=10"], env=self.env, text=True,
+                              stdin=subprocess.PIPE, stdout=subprocess.DEVNULL) as stream:
+            for rows in (5, 7):
+                stream.stdin.write('{"k":1}\n{"k":2}\n' + '{"k":3}\n' * (rows == 5))
+                stream.stdin.flush()
+                wait_for(lambda rows=rows: len(self.read(table)) == rows, "the commit")
+                self.assertEqual(self.assert_synced(table, "--format=orc")["rows"], rows)
+            stream.kill()
+        self.assertEqual(self.assert_synced(table)["rows"], 7)
+
+    def test_partitions_come_and_go(self):
+        table = self.create("k int", "--partitioned-by", "p decimal(20,2), `at 1` timestamp, d double")
+        self.insert(table, [{"k": k, "p": k - 5.5, "at 1": "1969-01-01 00:00:00.5", "d": k % 2 or None} for k in range(12)])
+        self.assertEqual(self.changes(table, "--format=orc"), (12, 0, 12))
+        self.ctl("drop", "partition", f"{table}/p=0.5", "--yes")
+        self.ctl("sql", f"DELETE FROM {table} WHERE k = 0")
+        self.assertEqual(self.changes(table), (0, 2, 0))
+        self.ctl("truncate", "table", table, "--yes")
+        self.assertEqual(self.changes(table), (0, 10, 0))
+
+    def test_the_target_is_kept_tidy(self):
+        table = self.numbers()
+        for k in range(36):
+            self.insert(table, [{"k": -k}])
+            self.sync(table, "--keep=1ms")
+        self.ctl("sql", f"DELETE FROM {table} WHERE k > 100")
+        published = IcebergTable(self.assert_synced(table, "--keep=1ms")["metadataLocation"])
+        self.assertLessEqual(len(published.files()), 6)
+        self.assertEqual((published.files(1), len(published.metadata["snapshots"])), ([], 2))
+        self.assert_no_stray_files(table)
+
+    def test_kills_and_second_copies_leave_a_whole_snapshot(self):
+        dice, table = random.Random(1), self.numbers(20_000)
+        began = time.monotonic()
+        self.sync(table)
+        took, counts = time.monotonic() - began, {20_000}
+        for k in range(12):
+            self.ctl("sql", f"DELETE FROM {table} WHERE k = {k}; UPDATE {table} SET v = 'x' WHERE k % 9 = {k}")
+            counts.add(19_999 - k)
+            copies = [self.start(table), self.start(table)]
+            time.sleep(dice.random() * took * 2)
+            copies[0].kill()
+            if k % 2:
+                copies[1].send_signal(signal.SIGINT)
+            for copy in copies:
+                copy.wait()
+            self.assertIn(len(IcebergTable(self.metadata_location(table)).rows()), counts)
+            self.ctl("abort", "transactions", "--older-than=1ms", "--yes")  # the lock of a killed one
+        self.insert(table, [{"k": -1}])
+        self.assert_synced(table)
+        self.assert_no_stray_files(table)
+
+    def test_losses_are_refused_by_column(self):
+        table = self.create("t array<timestamp>, u uniontype<int,string>, s string")
+        self.insert(table, [{"t": ["2024-01-01 00:00:00.000000001"], "u": {"0": 1}}])
+        self.ctl("sql", f"INSERT INTO {table} (s) SELECT 'é'")
+        done = self.try_ctl("iceberg", "sync", table, "--to", table + "_ice", "--dry-run", "--json", "--accept-loss=unions")
+        self.assertEqual((done.returncode, json.loads(done.stdout)["losses"]), (8, [
+            {"column": "t", "loss": "nanoseconds", "values": 1, "accepted": False},
+            {"column": "u", "loss": "unions", "values": 1, "accepted": True}]))
+        self.refuses("column `u` has unions", table)
+        self.refuses("--accept-loss nanoseconds", table, "--accept-loss=unions", "--format=orc")
+        self.assertEqual(list(self.location(table + "_ice").glob("*/*")), [])
+        self.assert_synced(table, "--accept-loss=unions,nanoseconds")
+        text = self.create("s string", "--format=text")
+        self.ctl("load", text, self.file(b"a\xffb\n"))
+        self.refuses("column `s` has strings that are not UTF-8", text)
+        self.assertEqual(IcebergTable(self.sync(text, "--accept-loss=utf8", "--verify")["metadataLocation"]).rows(), [("a\ufffdb",)])
+
+    def test_what_is_not_the_syncs_own_is_refused(self):
+        table, other = self.numbers(), self.numbers()
+        self.refuses("would share", table, "--location", self.location(other) / "inside")
+        self.fails("is no Iceberg table", "iceberg", "sync", table, "--to", other)
+        location = self.sync(table)["metadataLocation"]
+        self.fails(f"is synced from {table}", "iceberg", "sync", other, "--to", table + "_ice")
+        self.refuses("is not transactional", table + "_ice")
+        theirs = local(location).with_name("00002-other.metadata.json")
+        theirs.write_bytes(local(location).read_bytes())
+        self.ctl("set", "properties", table + "_ice", f"metadata_location={theirs}")
+        self.refuses("written by someone else", table)
+
+    def test_verify_finds_other_values_and_other_deletes(self):
+        for content, message in ((0, "the values of `v`"), (1, "are deleted")):
+            tables = [self.numbers(), self.create("k int, v string")]
+            self.insert(tables[1], [{"k": k, "v": "other"} for k in range(300)])
+            files = []
+            for table in tables:
+                self.sync(table)
+                self.ctl("sql", f"DELETE FROM {table} WHERE k = 1")
+                files.append(local(IcebergTable(self.sync(table)["metadataLocation"]).files(content)[0]["file_path"]))
+            files[0].write_bytes(files[1].read_bytes())
+            self.assertIn(message, self.refuses("differs from its source", tables[0], "--verify"))
+
+    def test_every_follows_the_table_through_an_outage(self):
+        table = self.numbers(1)
+        process = self.start(table, "--every=100ms", "--timeout=200ms")
+        self.assertIn("published 1 row", process.stdout.readline())
+        self.stop_daemon()
+        self.assertIn("trying again", process.stderr.readline())
+        self.start_daemon()
+        self.insert(table, [{"k": 2}])
+        self.assertIn("published 2 rows", process.stdout.readline())
+        process.send_signal(signal.SIGINT)
+        self.assertEqual(process.wait(), 0)
+
+    def test_cutover_waits_for_writers_and_stops_new_ones(self):
+        table = self.numbers(1)
+        with subprocess.Popen([SKEPCTL, "sql", "-q"], env=self.env, text=True, stdin=subprocess.PIPE) as writer:
+            writer.stdin.write(f"BEGIN; INSERT INTO {table} VALUES (2, 'late');\n")
+            writer.stdin.flush()
+            wait_for(lambda: len(list(self.location(table).glob("delta*"))) == 2, "the write")
+            self.assertEqual(self.start(table, "--cutover", "--timeout=500ms").wait(), 6)
+            self.insert(table, [{"k": 3}])
+            cutover = self.start(table, "--cutover", "--verify")
+            wait_for(lambda: "skep.read.only" in self.ctl("show", "table", table), "the property")
+            writer.stdin.write("COMMIT;\n")
+        self.assertIn("is now read-only", cutover.stdout.read())
+        self.assertEqual(len(IcebergTable(self.metadata_location(table)).rows()), 3)
+        for statement in (f"INSERT INTO {table} VALUES (4, '')", f"DELETE FROM {table}", f"TRUNCATE TABLE {table}"):
+            self.fails("read-only", "sql", statement)
+        self.compact(table, "major")
+        self.assertEqual(len(self.read(table)), 3)
