@@ -131,18 +131,25 @@ class HiveCatalog final : public Catalog {
     if (expected.empty()) return client_.CreateTable(NewTable(entry));
     SKEP_ASSIGN_OR_RETURN(const TxnId holder, Lock());
     const absl::Cleanup unlock = [&] { client_.Commit(holder).IgnoreError(); };
+    // The metastore's own comparison also stops writers that take no lock, but fails on some
+    // databases.
+    const absl::Status status = Alter(
+        expected,
+        entry,
+        {{"expected_parameter_key", kMetadataLocation}, {"expected_parameter_value", expected}});
+    return ReasonOf(status) == ErrorReason::kMetastoreFailed ? Alter(expected, entry, {}) : status;
+  }
+
+ private:
+  absl::Status Alter(const std::string& expected, const CatalogEntry& entry, Properties context) {
     SKEP_ASSIGN_OR_RETURN(hive::Table table, client_.GetTable(table_));
     SKEP_RETURN_IF_ERROR(CheckUnmoved(table_, table.parameters, expected));
     for (const auto& [name, value] : ParametersOf(expected, entry)) table.parameters[name] = value;
     table.sd.cols = hive::FieldsOf(entry.columns);
-    // The comparison also stops writers that take no lock, where the metastore knows it.
-    return client_.AlterTable(table,
-                              {{"DO_NOT_UPDATE_STATS", "true"},
-                               {"expected_parameter_key", kMetadataLocation},
-                               {"expected_parameter_value", expected}});
+    context["DO_NOT_UPDATE_STATS"] = "true";
+    return client_.AlterTable(table, context);
   }
 
- private:
   hive::Table NewTable(const CatalogEntry& entry) const {
     hive::StorageDescriptor sd;
     sd.__set_cols(hive::FieldsOf(entry.columns));

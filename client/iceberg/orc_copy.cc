@@ -67,12 +67,16 @@ std::optional<ColumnMetrics> MetricsOf(const orc::Tail& tail, size_t column, con
   return metrics;
 }
 
-// Arrow's ORC reader, and so pyiceberg, counts nanoseconds in 64 bits.
-bool FitsNanoseconds(const arrow::ArrayData& data) {
+// Arrow's ORC reader, and so pyiceberg, counts nanoseconds in 64 bits. Readers disagree on
+// fractions of the seconds before 1970.
+bool AreTimesReadAlike(const arrow::ArrayData& data) {
   if (data.type->id() != arrow::Type::TIMESTAMP)
-    return std::ranges::all_of(data.child_data, [](auto& part) { return FitsNanoseconds(*part); });
-  return std::ranges::all_of(std::span(data.GetValues<int64_t>(1), data.length),
-                             [](int64_t micros) { return std::abs(micros) < INT64_MAX / 1000; });
+    return std::ranges::all_of(data.child_data,
+                               [](auto& part) { return AreTimesReadAlike(*part); });
+  return std::ranges::all_of(
+      std::span(data.GetValues<int64_t>(1), data.length), [](int64_t micros) {
+        return std::abs(micros) < INT64_MAX / 1000 && micros % kMicrosPerSecond >= 0;
+      });
 }
 
 // Reads the ids and the timestamps, whose statistics have only milliseconds.
@@ -80,7 +84,7 @@ class FileSurvey {
  public:
   FileSurvey(const SourceFile& file, const Schema& schema) : file_(file), schema_(schema) {}
 
-  // Returns false if a timestamp has nanoseconds, or is too early or late for them.
+  // Returns false if a timestamp has nanoseconds, or some reader would misread it.
   absl::StatusOr<bool> Run(orc::Reader& reader, CopiedFile* copy) {
     orc::ReadOptions read{.columns = std::vector<std::string>(), .acid_runs = true};
     std::vector<const Field*> fields;
@@ -96,7 +100,7 @@ class FileSurvey {
       AddIds(batch, &copy->ids);
       for (int i = 0; i < std::ssize(fields); ++i) {
         const auto values = ToIceberg(batch.rows->column(i), *fields[i], none);
-        if (!values.ok() || !FitsNanoseconds(*(*values)->data())) return false;
+        if (!values.ok() || !AreTimesReadAlike(*(*values)->data())) return false;
         if ((*values)->type_id() == arrow::Type::TIMESTAMP) Widen(fields[i]->id, **values);
       }
     }
@@ -111,7 +115,7 @@ class FileSurvey {
 
  private:
   void AddIds(const orc::Batch& batch, IdRuns* ids) const {
-    int64_t position = batch.first_row;
+    const int64_t position = batch.first_row;
     if (batch.runs.empty()) {
       const auto first = file_.whole.file.synthetic.value_or(
           table::SourceFile::Synthetic{.write_id = file_.number});
@@ -120,12 +124,7 @@ class FileSurvey {
               position},
              ids);
     }
-    for (const orc::AcidRun& run : batch.runs) {
-      const int64_t step = run.row_id_step == 1 ? run.length : 1;
-      for (int64_t row = 0; row < run.length; row += step)
-        Append({run.KeyAt(row), step, position + row}, ids);
-      position += run.length;
-    }
+    AppendAcidRuns(batch.runs, position, ids);
   }
 
   void Widen(int32_t id, const arrow::Array& times) {

@@ -135,25 +135,28 @@ absl::StatusOr<ContentFile> WriteDeleteFile(TargetFiles& target,
                                             const ContentFile& data,
                                             const std::vector<int64_t>& positions) {
   constexpr int32_t kPositionFieldId = 2147483545;
-  constexpr int64_t kBatchRows = 4096;
-  ParquetFileWriter writer;
-  SKEP_RETURN_IF_ERROR(
-      writer.Open(target,
-                  {RequiredField("file_path", TypeKind::kString, kDeletedPathFieldId),
-                   RequiredField("pos", TypeKind::kBigint, kPositionFieldId)},
-                  "-deletes.parquet"));
-  const int64_t count = std::ssize(positions);
+  constexpr int64_t kBatchRows = format::kReadBatchRows;
+  // As a dictionary, the path is hashed once and not for each row.
+  const std::vector<int32_t> zeros(kBatchRows);
   SKEP_ASSIGN_OR_RETURN(
-      const auto paths,
+      const auto path,
       FileStatus(data.path,
-                 arrow::MakeArrayFromScalar(arrow::StringScalar(target.UriOf(data.path)),
-                                            std::min(count, kBatchRows))));
-  for (int64_t first = 0; first < count; first += kBatchRows) {
-    const int64_t rows = std::min(count - first, kBatchRows);
+                 arrow::MakeArrayFromScalar(arrow::StringScalar(target.UriOf(data.path)), 1)));
+  const arrow::DictionaryArray paths(
+      arrow::dictionary(arrow::int32(), arrow::utf8()),
+      std::make_shared<arrow::Int32Array>(kBatchRows, arrow::Buffer::Wrap(zeros)),
+      path);
+  ParquetFileWriter writer;
+  SKEP_RETURN_IF_ERROR(writer.Open(
+      target,
+      {RequiredField("file_path", TypeKind::kString, kDeletedPathFieldId)->WithType(paths.type()),
+       RequiredField("pos", TypeKind::kBigint, kPositionFieldId)},
+      "-deletes.parquet"));
+  for (int64_t first = 0; first < std::ssize(positions); first += kBatchRows) {
+    const int64_t rows = std::min(std::ssize(positions) - first, kBatchRows);
     const auto numbers =
         std::make_shared<arrow::Int64Array>(rows, arrow::Buffer::Wrap(&positions[first], rows));
-    SKEP_RETURN_IF_ERROR(writer.Append(rows, {paths->Slice(0, rows), numbers}));
-    writer.group_bytes_ = 0;  // the paths take no room in the file
+    SKEP_RETURN_IF_ERROR(writer.Append(rows, {paths.Slice(0, rows), numbers}));
   }
   SKEP_ASSIGN_OR_RETURN(const DataFile file, writer.Close());
   return file.content;

@@ -27,6 +27,15 @@ void Append(const IdRun& run, IdRuns* runs) {
   }
 }
 
+void AppendAcidRuns(std::span<const orc::AcidRun> from, int64_t position, IdRuns* runs) {
+  for (const orc::AcidRun& run : from) {
+    const int64_t step = run.row_id_step == 1 ? run.length : 1;
+    for (int64_t row = 0; row < run.length; row += step)
+      Append({run.KeyAt(row), step, position + row}, runs);
+    position += run.length;
+  }
+}
+
 int64_t CountIds(std::span<const IdRun> runs) {
   int64_t count = 0;
   for (const IdRun& run : runs) count += run.length;

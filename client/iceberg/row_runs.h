@@ -10,7 +10,7 @@
 
 #include <absl/status/statusor.h>
 
-#include "storage/format/orc/tail.h"
+#include "storage/format/orc/acid/acid_run.h"
 
 namespace skep::iceberg {
 
@@ -28,6 +28,8 @@ using IdRuns = std::vector<IdRun>;
 
 // Extends the last run if this one follows it.
 void Append(const IdRun& run, IdRuns* runs);
+// For rows from `position` on.
+void AppendAcidRuns(std::span<const orc::AcidRun> from, int64_t position, IdRuns* runs);
 int64_t CountIds(std::span<const IdRun> runs);
 // Returns false if an id is there twice.
 bool SortById(IdRuns* runs);

@@ -34,19 +34,6 @@ std::string ReadingRulesOf(const client::TableInfo& table) {
   return fmt::format("{:08x}{:08x}", forward, Crc32c(rules));
 }
 
-IdRuns IdsOf(const table::ScanBatch& batch) {
-  IdRuns ids;
-  const int64_t rows = std::ssize(batch.row_id);
-  for (int64_t first = 0, end = 1; first < rows; first = end++) {
-    while (end < rows && batch.row_id[end] == batch.row_id[end - 1] + 1 &&
-           batch.write_id[end] == batch.write_id[first] && batch.bucket[end] == batch.bucket[first])
-      ++end;
-    ids.push_back(
-        {{batch.write_id[first], batch.bucket[first], batch.row_id[first]}, end - first, first});
-  }
-  return ids;
-}
-
 }  // namespace
 
 bool SourcePartition::IsAsPublished(const PublishedPartition& published) const {
@@ -132,18 +119,19 @@ absl::Status Source::Read(const SourcePartition& partition,
                       .write_ids = write_ids_,
                       .partitions = {{partition.name, {piece}}}};
   SKEP_ASSIGN_OR_RETURN(const auto scan,
-                        client::SnapshotScan::OpenSplit(
-                            *fs_,
-                            std::move(split),
-                            {.last_deletes = deletes, .no_columns = columns == Columns::kNone}));
+                        client::SnapshotScan::OpenSplit(*fs_,
+                                                        std::move(split),
+                                                        {.last_deletes = deletes,
+                                                         .row_ids_as_runs = true,
+                                                         .no_columns = columns == Columns::kNone}));
   for (int64_t row = 0; true;) {
     SKEP_ASSIGN_OR_RETURN(const std::optional<client::SnapshotBatch> next, scan->Next());
     if (!next) return core_->CheckLease();
     const format::BatchPtr& rows = next->batch->rows;
-    SKEP_RETURN_IF_ERROR(consume(rows,
-                                 HasRowIds(table_->kind)
-                                     ? IdsOf(*next->batch)
-                                     : IdRuns{{{file.number, 0, row}, rows->num_rows(), 0}}));
+    IdRuns ids;
+    AppendAcidRuns(next->batch->runs, 0, &ids);
+    if (ids.empty()) ids = {{{file.number, 0, row}, rows->num_rows(), 0}};
+    SKEP_RETURN_IF_ERROR(consume(rows, ids));
     row += rows->num_rows();
   }
 }

@@ -40,10 +40,11 @@ class Syncer {
     SKEP_ASSIGN_OR_RETURN(const std::optional<CatalogEntry> entry, catalog_->Find());
     SKEP_ASSIGN_OR_RETURN(const auto reading,
                           session_.Begin({.mode = client::TransactionMode::kReadOnly,
-                                          .agent = "skepctl iceberg sync"}));
+                                          .agent = "skepctl iceberg sync",
+                                          .lease = std::chrono::seconds(60)}));
     SKEP_ASSIGN_OR_RETURN(source_,
                           Source::Open(reading->core(), fs_, options_.source, options_.on_warning));
-    SKEP_RETURN_IF_ERROR(entry ? OpenTarget(*entry) : PlanTarget(*reading->core()));
+    SKEP_RETURN_IF_ERROR(entry ? OpenTarget(*entry) : PlanTarget());
     SKEP_RETURN_IF_ERROR(ChooseSchema());
     snapshot_ = metadata_.NextSnapshot();
     target_->StartAttempt(after_.version);
@@ -64,8 +65,20 @@ class Syncer {
                      {{"table", options_.target.ToString()}, {"operation", "sync"}});
   }
 
+  // A table that was dropped and created again counts as the same.
+  absl::Status CheckSameSource() const {
+    if (before_.source_id == source_->table().id.value()) return absl::OkStatus();
+    SKEP_ASSIGN_OR_RETURN(const auto tables, session_.ListTables());
+    std::string name = before_.source;
+    for (const client::TableDescription& table : tables) {
+      if (table.id.value() == before_.source_id) name = table.name.ToString();
+    }
+    if (name == options_.source.ToString()) return absl::OkStatus();
+    return Refuse(fmt::format("is synced from {}; give another table with --to", name));
+  }
+
   absl::Status OpenTarget(const CatalogEntry& entry) {
-    constexpr std::string_view kAdvice = "; drop it, or give another table with --to";
+    constexpr std::string_view kAdvice = "; give another table with --to";
     result_.metadata_location = entry.metadata_location;
     if (entry.metadata_location.empty())
       return Refuse(fmt::format("exists and is no Iceberg table{}", kAdvice));
@@ -86,9 +99,7 @@ class Syncer {
     SKEP_RETURN_IF_ERROR(state.status());
     SKEP_ASSIGN_OR_RETURN(before_,
                           DecodeState(target_->PathOf(TargetFiles::StatePath(committed_)), *state));
-    if (before_.source != options_.source.ToString() &&
-        before_.source_id != source_->table().id.value())
-      return Refuse(fmt::format("is synced from {}{}", before_.source, kAdvice));
+    SKEP_RETURN_IF_ERROR(CheckSameSource());
     SKEP_ASSIGN_OR_RETURN(const std::string text,
                           target_->Read(TargetFiles::MetadataPath(committed_)));
     if (Crc32c(text) != before_.metadata_checksum)
@@ -100,7 +111,7 @@ class Syncer {
     return target_->Clean(committed_, metadata_.snapshots(), &before_);
   }
 
-  absl::Status PlanTarget(client::TransactionCore& core) {
+  absl::Status PlanTarget() {
     SKEP_ASSIGN_OR_RETURN(std::string parent, catalog_->DatabaseLocation());
     if (parent.empty()) {
       parent = fs::ParentPath(source_->table().location);
@@ -111,14 +122,23 @@ class Syncer {
                           fs::NormalizeLocation(options_.location.empty()
                                                     ? fs::JoinPath(parent, options_.target.table)
                                                     : options_.location));
-    SKEP_ASSIGN_OR_RETURN(const auto tables, core.ListTableLocations());
-    for (const auto& [table, directory] : tables) {
-      if (fs::IsInside(directory, location) || fs::IsInside(location, directory)) {
+    SKEP_ASSIGN_OR_RETURN(const auto tables, session_.ListTables());
+    for (const client::TableDescription& table : tables) {
+      if (table.location.empty()) continue;
+      if (fs::IsInside(table.location, location) || fs::IsInside(location, table.location)) {
         return Refuse(fmt::format(
-            "would share {} with {}; give another --location", location, table.ToString()));
+            "would share {} with {}; give another --location", location, table.name.ToString()));
       }
     }
     target_.emplace(fs_, location, options_.target.ToString());
+    SKEP_ASSIGN_OR_RETURN(const std::string found, target_->FindOtherFile());
+    if (!found.empty()) {
+      return Refuse(
+          fmt::format("needs an empty directory, and {} has {}; give another --location, "
+                      "or remove it if no table needs it",
+                      location,
+                      found));
+    }
     metadata_ = TableMetadata::New(target_->UriOf(""));
     return absl::OkStatus();
   }
@@ -209,7 +229,7 @@ class Syncer {
       unneeded_.push_back(partition.ids_path);
     }
     std::erase(unneeded_, "");
-    return !changed.empty() || !gone.empty();
+    return !changed.empty() || !gone.empty() || after_.source != before_.source;
   }
 
   // Returns whether the snapshot differs from the current one.

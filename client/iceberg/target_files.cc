@@ -1,5 +1,7 @@
 #include "client/iceberg/target_files.h"
 
+#include <algorithm>
+
 #include <fmt/format.h>
 
 #include "storage/base/random.h"
@@ -39,6 +41,24 @@ absl::Status TargetFiles::Write(const std::string& path, std::string_view bytes)
   SKEP_ASSIGN_OR_RETURN(const auto file, fs_.Create(PathOf(path)));
   SKEP_RETURN_IF_ERROR(file->Append(bytes));
   return file->Close();
+}
+
+absl::StatusOr<std::string> TargetFiles::FindOtherFile() const {
+  constexpr size_t kFirstAttemptLength = sizeof("00001-") - 1 + 36;
+  const auto directories = fs_.List(location_);
+  if (absl::IsNotFound(directories.status())) return "";
+  SKEP_RETURN_IF_ERROR(directories.status());
+  for (const fs::DirEntry& directory : *directories) {
+    if (directory.kind != fs::EntryKind::kDirectory ||
+        std::ranges::count(kDirectories, directory.name) == 0)
+      return directory.name;
+    SKEP_ASSIGN_OR_RETURN(const auto files, fs_.List(PathOf(directory.name)));
+    for (const fs::DirEntry& file : files) {
+      if (!fs_.Stat(PathOf(MarkerPath(file.name.substr(0, kFirstAttemptLength)))).ok())
+        return directory.name + "/" + file.name;
+    }
+  }
+  return "";
 }
 
 void TargetFiles::StartAttempt(int64_t version) {

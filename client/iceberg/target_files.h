@@ -36,6 +36,9 @@ class TargetFiles {
   absl::StatusOr<std::string> Read(const std::string& path) const;
   absl::Status Write(const std::string& path, std::string_view bytes) const;
 
+  // Of a new table: a file that no unfinished attempt has left; empty if there is none.
+  absl::StatusOr<std::string> FindOtherFile() const;
+
   // Names the attempt. Nothing is written before the first NewPath or Prepare.
   void StartAttempt(int64_t version);
   const std::string& attempt() const { return attempt_; }

@@ -11,14 +11,15 @@
 #include "client/iceberg/parquet_files.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/model/errors.h"
 
 namespace skep::iceberg {
 namespace {
 
 absl::Status Mismatch(const std::string& what) {
-  return absl::DataLossError(
-      "the Iceberg table differs from its source: " + Printable(what) +
-      ". Drop it, remove its directory and sync again; the source is not affected");
+  return absl::DataLossError("the Iceberg table differs from its source: " + Printable(what) +
+                             ". Sync to a new table, or drop this one, remove its directory and "
+                             "sync again; the source is not affected");
 }
 
 absl::Status VerifyDeletes(const TargetFiles& target, const DataFile& file, const IdRuns& live) {
@@ -69,8 +70,12 @@ absl::Status VerifyPartition(const SyncContext& context,
     Digest& digest = digests[task.index];
     if (task.index >= sources) {
       const size_t i = task.index - sources;
-      SKEP_RETURN_IF_ERROR(VerifyDeletes(context.target, published.files[i], ids[i]));
-      return digest.AddDataFile(context.schema, context.target, published.files[i], ids[i]);
+      absl::Status status = VerifyDeletes(context.target, published.files[i], ids[i]);
+      if (status.ok())
+        status = digest.AddDataFile(context.schema, context.target, published.files[i], ids[i]);
+      const bool damaged =
+          absl::IsNotFound(status) || ReasonOf(status) == ErrorReason::kCorruptFile;
+      return damaged ? Mismatch(MessageOf(status)) : status;
     }
     SourceFile& file = partition.files[task.index];
     file.number = published.seen.at(file.name).number;

@@ -62,11 +62,13 @@ absl::Status UnknownColumnError(const std::string& place,
   std::vector<std::string> names;
   names.reserve(columns.size());
   for (const Column& column : columns) names.push_back(column.name);
-  return InputError(place,
-                    fmt::format("the table has no column {} (it has {}); rename it, give "
-                                "--ignore-extra-columns, or start again if it was just added",
-                                format::QuotedValue(name),
-                                Quoted(JoinText(names, ", "), 200)));
+  return MakeError(ErrorReason::kInvalidRequest,
+                   fmt::format("{}: the table has no column {} (it has {}); rename it, give "
+                               "--ignore-extra-columns, or start again if it was just added",
+                               place,
+                               format::QuotedValue(name),
+                               Quoted(JoinText(names, ", "), 200)),
+                   {{"field", "input"}, {kUnknownColumnKey, std::string(name)}});
 }
 
 absl::StatusOr<std::vector<std::optional<size_t>>> MatchColumns(

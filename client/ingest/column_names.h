@@ -35,6 +35,8 @@ absl::StatusOr<format::Cast> CastForInput(const std::string& place,
                                           const Column& from,
                                           const HiveType& to);
 
+// Has the name in its metadata.
+inline constexpr char kUnknownColumnKey[] = "unknownColumn";
 absl::Status UnknownColumnError(const std::string& place,
                                 std::string_view name,
                                 const std::vector<Column>& columns);

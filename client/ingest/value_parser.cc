@@ -92,6 +92,7 @@ absl::StatusOr<std::string> ValueParser::ParseNumber(std::string_view text, cons
       return BadValue(
           text, fmt::format("can be {} or {}; give --decimal point or comma", *point, *comma));
     }
+    if (!learns_) return point ? *point : *comma;
     mark_ = point ? DecimalMark::kPoint : DecimalMark::kComma;
   }
   if (const auto& number = mark_ == DecimalMark::kPoint ? point : comma) return *number;
@@ -116,13 +117,14 @@ absl::StatusOr<WallTime> ValueParser::ParseTime(std::string_view text, const Hiv
   const auto day_first = ParseSpelledTime(text, DateOrder::kDayFirst, &format_hint_);
   const auto month_first = ParseSpelledTime(text, DateOrder::kMonthFirst, &format_hint_);
   if (!day_first && !month_first) {
+    if (ParseInt64(text)) return NotOfType(text, type, "; keep a count since 1970 in a bigint");
     return NotOfType(text, type, "; write it like 2024-01-31 or 2024-01-31 23:59:00");
   }
   if (day_first == month_first) return *day_first;
   if (day_first && month_first) {
     return BadValue(text, "can have the day or the month first; give --date-order dmy or mdy");
   }
-  order_ = day_first ? DateOrder::kDayFirst : DateOrder::kMonthFirst;
+  if (learns_) order_ = day_first ? DateOrder::kDayFirst : DateOrder::kMonthFirst;
   return day_first ? *day_first : *month_first;
 }
 
@@ -149,7 +151,10 @@ absl::Status ValueParser::AppendPrimitive(std::string_view text, format::ColumnB
         !text.starts_with("base64:") || absl::Base64Unescape(bytes.substr(7), &bytes);
     return valid && out.AppendText(bytes) ? absl::OkStatus() : NotOfType(text, type);
   }
-  const bool plain = !IsNumberType(type) || mark_ == DecimalMark::kPoint || !HasMark(text);
+  const bool takes_point =
+      mark_ == DecimalMark::kPoint ||
+      (!learns_ && mark_ == DecimalMark::kDetect && !doubt_point_ && type.kind > TypeKind::kBigint);
+  const bool plain = !IsNumberType(type) || takes_point || !HasMark(text);
   if (plain && out.AppendText(text)) return absl::OkStatus();
   text = TrimBlanks(text);
   if (IsNumberType(type)) {

@@ -25,6 +25,8 @@ class ValueParser {
 
   // Stops taking "1.234" for a decimal without evidence, as is right where semicolons are used.
   void DoubtDecimalPoint() { doubt_point_ = true; }
+  // Reads each value by itself, for an input whose values come from many writers.
+  void LearnNothing() { learns_ = false; }
   // Learns from a value ahead of its Append.
   void Observe(std::string_view text, const HiveType& type);
 
@@ -49,6 +51,7 @@ class ValueParser {
   DecimalMark mark_;
   DateOrder order_;
   bool doubt_point_ = false;
+  bool learns_ = true;
   size_t format_hint_ = 0;
 };
 

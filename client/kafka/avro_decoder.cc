@@ -90,6 +90,7 @@ class AvroPayloadDecoder final : public PayloadDecoder {
     const HiveType& record = schema->reading.type;
     const ingest::Target columns{.columns = target_.columns,
                                  .data_columns = target_.columns.size(),
+                                 .merging = target_.merging,
                                  .defaulted = target_.defaulted};
     SKEP_ASSIGN_OR_RETURN(
         const auto indices,

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include <absl/strings/ascii.h>
+#include <absl/strings/str_replace.h>
 #include <fmt/format.h>
 
 #include "client/ingest/input_errors.h"
@@ -22,7 +23,8 @@ absl::StatusOr<ClientConfig> ParseClientConfig(const std::string& path, std::str
   };
   ClientConfig config;
   int number = 0;
-  for (const std::string_view raw : SplitText(text, '\n')) {
+  const std::string lines = absl::StrReplaceAll(std::string(text), {{"\r\n", "\n"}, {"\r", "\n"}});
+  for (const std::string_view raw : SplitText(lines, '\n')) {
     const std::string place = fmt::format("{}, line {}", Printable(path), ++number);
     const std::string line = trim(raw);
     if (line.empty() || line[0] == '#' || line[0] == '!') continue;

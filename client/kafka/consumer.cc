@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <set>
 #include <utility>
 
 #include <fmt/format.h>
@@ -15,6 +16,8 @@ namespace skep::kafka {
 namespace {
 
 constexpr int kPollMillis = 100;
+// By default the queue is full at 64 MiB, or at 100,000 messages.
+constexpr size_t kLeastQueuedBytes = (64 << 20) / 100'000;
 
 // A site may change these. `group.id` is required, though no group is joined.
 constexpr std::pair<const char*, const char*> kDefaultSettings[] = {
@@ -60,6 +63,8 @@ absl::Status Configure(const ClientConfig& given, rd_kafka_conf_t* conf) {
                               fmt::format("remove {}: Skep keeps the offsets in the table", name));
   }
   std::array<char, 512> error{};
+  // Known from librdkafka 2.2 on; see WakeFetchers.
+  rd_kafka_conf_set(conf, "fetch.queue.backoff.ms", "10", error.data(), error.size());
   for (const auto& [name, value] : config) {
     if (IsRegistrySetting(name)) continue;
     if (rd_kafka_conf_set(conf, name.c_str(), value.c_str(), error.data(), error.size()) !=
@@ -88,7 +93,8 @@ absl::Status Consumer::Start() {
       conf, +[](rd_kafka_t*, int code, const char* reason, void* opaque) {
         auto& self = *static_cast<Consumer*>(opaque);
         if (code == RD_KAFKA_RESP_ERR__ALL_BROKERS_DOWN || self.refused_) return;
-        self.last_error_ = reason;
+        const std::string_view text = reason;  // the guess in it is wrong for any broker of today
+        self.last_error_ = text.substr(0, text.find(": probably due to broker version"));
         self.refused_ = code == RD_KAFKA_RESP_ERR__AUTHENTICATION || code == RD_KAFKA_RESP_ERR__SSL;
       });
   if (!options_.config.contains("debug"))
@@ -160,6 +166,13 @@ absl::StatusOr<int32_t> Consumer::CountPartitions() {
   if (metadata == nullptr) return Failure(code);
   code = metadata->topic_cnt == 1 ? metadata->topics[0].err : RD_KAFKA_RESP_ERR__PARTIAL;
   const int32_t count = metadata->topic_cnt == 1 ? metadata->topics[0].partition_cnt : 0;
+  std::set<int32_t> leaders;
+  one_per_leader_.clear();
+  for (int32_t i = 0; i < count; ++i) {
+    const auto& partition = metadata->topics[0].partitions[i];
+    if (partition.leader >= 0 && leaders.insert(partition.leader).second)
+      one_per_leader_.push_back({partition.id, RD_KAFKA_OFFSET_END});
+  }
   rd_kafka_metadata_destroy(metadata);
   if (code != RD_KAFKA_RESP_ERR_NO_ERROR) return Failure(code);
   return count;
@@ -204,11 +217,6 @@ int64_t Consumer::KnownEnd(int32_t partition) const {
 }
 
 absl::Status Consumer::Assign(std::span<const MessageId> starts) {
-  const rd_kafka_resp_err_t code = rd_kafka_assign(client_, ListOf(options_.topic, starts).get());
-  return code == RD_KAFKA_RESP_ERR_NO_ERROR ? absl::OkStatus() : Failure(code);
-}
-
-absl::Status Consumer::AssignMore(std::span<const MessageId> starts) {
   rd_kafka_error_t* const error =
       rd_kafka_incremental_assign(client_, ListOf(options_.topic, starts).get());
   if (error == nullptr) return absl::OkStatus();
@@ -224,9 +232,19 @@ void Consumer::ReleaseMessages() {
   polled_.ends.clear();
 }
 
+// A fetching thread of librdkafka 2.0 that finds the queue full sleeps for a second, in which the
+// queue runs dry many times over. Any request wakes it; the answer is not awaited.
+void Consumer::WakeFetchers() {
+  constexpr size_t kQuarterOfQueue = 16 << 20;
+  if (bytes_since_wake_ < kQuarterOfQueue) return;
+  bytes_since_wake_ = 0;
+  rd_kafka_offsets_for_times(client_, ListOf(options_.topic, one_per_leader_).get(), 1);
+}
+
 const Consumer::Polled& Consumer::Poll(size_t most) {
   ReleaseMessages();
   if (!polled_.error.ok()) return polled_;
+  WakeFetchers();
   // A call that may wait does so until it has `most`.
   held_.resize(most);
   ssize_t count = rd_kafka_consume_batch_queue(queue_, 0, held_.data(), most);
@@ -235,6 +253,7 @@ const Consumer::Polled& Consumer::Poll(size_t most) {
   for (const rd_kafka_message_t* message : held_) {
     const MessageId id{message->partition, message->offset};
     if (message->err == RD_KAFKA_RESP_ERR_NO_ERROR) {
+      bytes_since_wake_ += std::max(message->len, kLeastQueuedBytes);
       const int64_t time = rd_kafka_message_timestamp(message, nullptr);
       polled_.messages.push_back({.id = id,
                                   .time = time >= 0 ? std::optional(time) : std::nullopt,

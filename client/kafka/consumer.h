@@ -45,9 +45,9 @@ class Consumer {
   // As of the last fetch; negative before the first.
   int64_t KnownEnd(int32_t partition) const;
 
-  // Replaces the partitions that are read.
+  // Adds partitions. None is ever taken away: librdkafka 2.0 aborts if it is destroyed while it is
+  // still stopping one.
   absl::Status Assign(std::span<const MessageId> starts);
-  absl::Status AssignMore(std::span<const MessageId> starts);
   // Waits a tenth of a second at most.
   const Polled& Poll(size_t most);
 
@@ -56,6 +56,7 @@ class Consumer {
   absl::Status Start();
   absl::Status Failure(int code, const std::string& detail = "");
   void ReleaseMessages();
+  void WakeFetchers();
 
   const TopicOptions& options_;
   rd_kafka_s* client_ = nullptr;
@@ -63,6 +64,8 @@ class Consumer {
   rd_kafka_queue_s* queue_ = nullptr;
   std::vector<rd_kafka_message_s*> held_;
   Polled polled_;
+  std::vector<MessageId> one_per_leader_;
+  size_t bytes_since_wake_ = 0;
   std::string last_error_;  // of a connection
   bool refused_ = false;    // by TLS or SASL
 };

@@ -45,7 +45,9 @@ class TopicIngester {
       if (!passing || !started_ || stopping_ ||
           (options_.until_end && failures_ == kMostAttemptsUntilEnd))
         return status;
-      options_.input.on_warning(MessageOf(status) + "; trying again");
+      // A conflict is explained by the table's offsets, which are read next.
+      if (ReasonOf(status) != ErrorReason::kWriteConflict)
+        options_.input.on_warning(MessageOf(status) + "; trying again");
       Pause();
     }
     return progress_;
@@ -82,13 +84,16 @@ class TopicIngester {
       if (reader_ != nullptr)
         return absl::DeadlineExceededError("an earlier commit has succeeded late");
     } else if (stored != committed_) {
-      return SetupError(fmt::format(
-          "the offsets of source {} in {} have changed: another ingest is reading topic {} into "
-          "it, "
-          "or the table was replaced. No message was written twice; run only one ingest",
-          options_.source,
-          Name(),
-          options_.topic));
+      return MakeError(
+          ErrorReason::kOperationNotAllowed,
+          fmt::format(
+              "the offsets of source {} in {} have changed: another ingest is reading topic {} "
+              "into "
+              "it, "
+              "or the table was replaced. No message was written twice; run only one ingest",
+              options_.source,
+              Name(),
+              options_.topic));
     }
     return absl::OkStatus();
   }

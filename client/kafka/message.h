@@ -40,7 +40,7 @@ inline absl::Status MixedMessages() {
 
 // An error of the setup, which no choice of messages avoids.
 inline absl::Status SetupError(const std::string& message) {
-  return MakeError(ErrorReason::kOperationNotAllowed, message, {{"operation", "ingest"}});
+  return absl::InvalidArgumentError(message);
 }
 
 }  // namespace skep::kafka

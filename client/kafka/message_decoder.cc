@@ -1,12 +1,12 @@
 #include "client/kafka/message_decoder.h"
 
 #include <algorithm>
-#include <set>
 #include <utility>
 
 #include <arrow/api.h>
 #include <fmt/format.h>
 
+#include "client/ingest/column_names.h"
 #include "client/ingest/input_errors.h"
 #include "storage/base/status_macros.h"
 #include "storage/format/arrow_status.h"
@@ -32,8 +32,10 @@ class KeyDecoder final : public PayloadDecoder {
         has_registry_(registry.configured()),
         binary_(columns[0].type.kind == TypeKind::kBinary) {
     input_.on_warning = [](const std::string&) {};
+    input_.ignore_extra_columns = false;  // or different keys would count as one
     const PayloadTarget target{.place = "key", .columns = columns, .scalar = columns.size() == 1};
     text_ = target.scalar ? MakeTextDecoder(target, input_) : MakeCsvDecoder(target, input_);
+    if (options.key_format == KeyFormat::kInteger) text_ = MakeIntegerDecoder(target, input_);
     json_ = MakeJsonDecoder(target, input_);
     avro_ = MakeAvroDecoder(target, input_, registry);
   }
@@ -46,7 +48,16 @@ class KeyDecoder final : public PayloadDecoder {
       if (decoder != nullptr && decoder != own) return MixedMessages();
       decoder = own;
     }
-    return (decoder != nullptr ? decoder : json_.get())->Decode(payloads);
+    absl::StatusOr<BatchPtr> keys = (decoder != nullptr ? decoder : json_.get())->Decode(payloads);
+    if (!IsBadData(keys.status())) return keys;
+    const std::string field = MetadataOf(keys.status())[ingest::kUnknownColumnKey];
+    if (field.empty())
+      return MakeError(ErrorReason::kInvalidRequest,
+                       MessageOf(keys.status()) + "; see --key-format");
+    return ingest::InputError(
+        "key",
+        fmt::format("it has the field `{}`; add that to --merge-on, or see --key-format",
+                    Printable(field)));
   }
 
  private:
@@ -107,10 +118,9 @@ absl::StatusOr<std::unique_ptr<MessageDecoder>> MessageDecoder::Make(const Topic
 absl::Status MessageDecoder::Bind(const ingest::Target& table, SchemaRegistry& registry) {
   std::vector<Column> columns = table.columns;
   if (table.fixed_partition) columns.resize(table.data_columns);
-  std::set<std::string> taken;
   const auto take = [&](const std::string& name, std::string_view option) {
     absl::StatusOr<Column> column = ColumnNamed(columns, name, option);
-    if (column.ok() && !taken.insert(column->name).second)
+    if (column.ok() && !filled_.insert(column->name).second)
       column = SetupError(fmt::format("{}: another option fills `{}`", option, column->name));
     return column;
   };
@@ -139,9 +149,9 @@ absl::Status MessageDecoder::Bind(const ingest::Target& table, SchemaRegistry& r
     SKEP_ASSIGN_OR_RETURN(const Column column, take(names.key, "--key-column"));
     key_column_ = std::make_unique<KeyDecoder>(std::vector{column}, true, options_, registry);
   }
-  PayloadTarget value{.place = "value"};
+  PayloadTarget value{.place = "value", .merging = options_.merge.has_value()};
   for (size_t i = 0; i < columns.size(); ++i) {
-    if (taken.contains(columns[i].name)) continue;
+    if (filled_.contains(columns[i].name)) continue;
     if (std::ranges::binary_search(table.defaulted, static_cast<int>(i)))
       value.defaulted.push_back(static_cast<int>(value.columns.size()));
     value.columns.push_back(columns[i]);
@@ -169,7 +179,16 @@ absl::Status MessageDecoder::BindMergeKey(const ingest::Target& table, SchemaReg
 absl::StatusOr<BatchPtr> MessageDecoder::DecodeRows(const std::vector<const Message*>& messages) {
   std::vector<Payload> payloads(messages.size());
   std::ranges::transform(messages, payloads.begin(), &Message::value);
-  SKEP_ASSIGN_OR_RETURN(BatchPtr rows, values_->Decode(payloads));
+  const absl::StatusOr<BatchPtr> values = values_->Decode(payloads);
+  if (const std::string field = AsciiLower(MetadataOf(values.status())[ingest::kUnknownColumnKey]);
+      filled_.contains(field)) {
+    return ingest::InputError(
+        "value",
+        fmt::format("it has the field `{}`, whose column an option fills; give the option another "
+                    "column, or --ignore-extra-columns",
+                    field));
+  }
+  SKEP_ASSIGN_OR_RETURN(BatchPtr rows, values);
   if (key_column_ != nullptr) {
     std::ranges::transform(messages, payloads.begin(), &Message::key);
     SKEP_ASSIGN_OR_RETURN(const BatchPtr keys, key_column_->Decode(payloads));
@@ -226,11 +245,7 @@ absl::Status MessageDecoder::AddMergeKeys(std::span<const Message> messages, Cha
   if (keys.empty()) return absl::OkStatus();
   const auto keyless = static_cast<size_t>(std::ranges::count(keys, Payload()));
   if (keyless == 0) {
-    const absl::StatusOr<BatchPtr> decoded = merge_keys_->Decode(keys);
-    if (IsBadData(decoded.status()))
-      return MakeError(ErrorReason::kInvalidRequest,
-                       MessageOf(decoded.status()) + "; see --key-format");
-    SKEP_ASSIGN_OR_RETURN(changes->keys, decoded);
+    SKEP_ASSIGN_OR_RETURN(changes->keys, merge_keys_->Decode(keys));
     SKEP_ASSIGN_OR_RETURN(const BatchPtr of_rows, table::TakeRows(changes->keys, with_value));
     if (changes->rows != nullptr) SKEP_RETURN_IF_ERROR(MatchKeys(*of_rows, &changes->rows));
   } else if (keyless < keys.size()) {

@@ -1,7 +1,9 @@
 #pragma once
 
 #include <memory>
+#include <set>
 #include <span>
+#include <string>
 #include <vector>
 
 #include <absl/status/statusor.h>
@@ -47,6 +49,7 @@ class MessageDecoder {
   std::unique_ptr<PayloadDecoder> values_;
   std::unique_ptr<PayloadDecoder> key_column_;  // may be null
   std::vector<std::pair<Fact, Column>> facts_;
+  std::set<std::string> filled_;  // the columns of those two
   std::vector<Column> merge_columns_;
   std::unique_ptr<PayloadDecoder> merge_keys_;  // null unless keys are read for a merge
 };

@@ -25,7 +25,9 @@ using ingest::InputError;
 class TextualDecoder : public PayloadDecoder {
  public:
   TextualDecoder(PayloadTarget target, const ingest::InputOptions& options)
-      : target_(std::move(target)), options_(options), values_(options) {}
+      : target_(std::move(target)), options_(options), values_(options) {
+    values_.LearnNothing();
+  }
 
  protected:
   absl::Status InColumn(const absl::Status& status, size_t column) const {
@@ -104,7 +106,7 @@ class CsvDecoder final : public TextualDecoder {
     // Without line breaks of their own, as many rows as payloads can only be one of each.
     std::string text;
     for (const Payload& payload : payloads) {
-      std::string_view line = payload.value_or("");
+      std::string_view line = WithoutByteOrderMark(payload.value_or(""));
       while (line.ends_with('\n') || line.ends_with('\r')) line.remove_suffix(1);
       const bool breaks = line.find('\n') != line.npos || line.find('\r') != line.npos;
       if (breaks && payloads.size() > 1) return MixedMessages();
@@ -162,7 +164,34 @@ class TextDecoder final : public TextualDecoder {
   }
 };
 
+class IntegerDecoder final : public TextualDecoder {
+ public:
+  using TextualDecoder::TextualDecoder;
+
+  absl::StatusOr<BatchPtr> Decode(std::span<const Payload> payloads) override {
+    format::BatchBuilder rows(target_.columns);
+    for (const Payload& payload : payloads) {
+      if (!payload) {
+        rows.column(0).AppendNull();
+        continue;
+      }
+      if (!target_.scalar || (payload->size() != 2 && payload->size() != 4 && payload->size() != 8))
+        return InputError(target_.place, "expected one integer of 2, 4 or 8 bytes");
+      int64_t number = static_cast<int8_t>(payload->front()) < 0 ? -1 : 0;
+      for (const char byte : *payload) number = number << 8 | static_cast<uint8_t>(byte);
+      SKEP_RETURN_IF_ERROR(
+          InColumn(values_.AppendField(std::to_string(number), rows.column(0)), 0));
+    }
+    return rows.Finish(std::ssize(payloads));
+  }
+};
+
 }  // namespace
+
+std::unique_ptr<PayloadDecoder> MakeIntegerDecoder(PayloadTarget target,
+                                                   const ingest::InputOptions& options) {
+  return std::make_unique<IntegerDecoder>(std::move(target), options);
+}
 
 std::unique_ptr<PayloadDecoder> MakeJsonDecoder(PayloadTarget target,
                                                 const ingest::InputOptions& options) {

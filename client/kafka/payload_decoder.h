@@ -21,6 +21,7 @@ struct PayloadTarget {
   std::vector<Column> columns;
   std::vector<int> defaulted = {};  // those with a DEFAULT, ascending
   bool scalar = false;              // a payload may also be just the value of the only column
+  bool merging = false;             // the key may have the columns that a payload lacks
 };
 
 // Confluent's serializers put a zero byte and a schema's id before the data.
@@ -48,6 +49,9 @@ std::unique_ptr<PayloadDecoder> MakeCsvDecoder(PayloadTarget target,
 // The whole payload is the value of the only column.
 std::unique_ptr<PayloadDecoder> MakeTextDecoder(PayloadTarget target,
                                                 const ingest::InputOptions& options);
+// The same for a big-endian integer, as Java's serializers write one.
+std::unique_ptr<PayloadDecoder> MakeIntegerDecoder(PayloadTarget target,
+                                                   const ingest::InputOptions& options);
 std::unique_ptr<PayloadDecoder> MakeAvroDecoder(PayloadTarget target,
                                                 const ingest::InputOptions& options,
                                                 SchemaRegistry& registry);

@@ -10,7 +10,6 @@ namespace skep::kafka {
 
 inline constinit SharedLibrary rdkafka_library("librdkafka.so.1", "rd_kafka_new");
 
-SKEP_LIBRARY_FUNCTION(rdkafka_library, rd_kafka_assign);
 SKEP_LIBRARY_FUNCTION(rdkafka_library, rd_kafka_clusterid);
 SKEP_LIBRARY_FUNCTION(rdkafka_library, rd_kafka_conf_destroy);
 SKEP_LIBRARY_FUNCTION(rdkafka_library, rd_kafka_conf_new);

@@ -82,7 +82,7 @@ absl::Status TopicReader::CheckOffsets(const std::vector<int64_t>& firsts) const
   if (skips.empty()) return absl::OkStatus();
   if (skips.size() > 1)
     example += ", and some of " + Counted(std::ssize(skips) - 1, "other partition") + ",";
-  return SetupError(fmt::format(
+  return absl::DataLossError(fmt::format(
       "topic {}: {} expired before {} got them. To go on without them, give --skip-to {}",
       options_.topic,
       example,
@@ -94,10 +94,12 @@ absl::Status TopicReader::CheckLastMessage(const std::vector<int64_t>& firsts) {
   if (!position_.last) return absl::OkStatus();
   const MessageId id = position_.last->id;
   if (id.offset < firsts[id.partition] || id.offset >= ends_[id.partition]) return absl::OkStatus();
-  SKEP_RETURN_IF_ERROR(consumer_->Assign({&id, 1}));
+  SKEP_ASSIGN_OR_RETURN(const auto probe, Consumer::Open(options_));
+  SKEP_RETURN_IF_ERROR(probe->CountPartitions().status());
+  SKEP_RETURN_IF_ERROR(probe->Assign({&id, 1}));
   const auto deadline = std::chrono::steady_clock::now() + options_.timeout;
   while (std::chrono::steady_clock::now() < deadline) {
-    const Consumer::Polled& polled = consumer_->Poll(1);
+    const Consumer::Polled& polled = probe->Poll(1);
     SKEP_RETURN_IF_ERROR(polled.error);
     if (!polled.ends.empty()) return absl::OkStatus();
     if (polled.messages.empty()) continue;
@@ -123,7 +125,7 @@ absl::Status TopicReader::FindNewPartitions() {
   const size_t known = position_.offsets.size();
   if (std::cmp_less_equal(count, known)) return absl::OkStatus();
   position_.offsets.resize(count);
-  return consumer_->AssignMore(Starts(known));
+  return consumer_->Assign(Starts(known));
 }
 
 absl::StatusOr<std::span<const Message>> TopicReader::Next(size_t most) {

@@ -13,7 +13,8 @@
 namespace skep::kafka {
 
 // Reads all partitions of a topic from a position, and keeps that up to date. Errors: those of
-// Consumer, and SetupError if messages after the position are gone. Thread-compatible.
+// Consumer, DATA_LOSS if messages after the position are gone, and SetupError for another topic.
+// Thread-compatible.
 class TopicReader {
  public:
   // `options` must outlive the reader.

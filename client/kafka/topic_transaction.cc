@@ -96,19 +96,30 @@ absl::Status TopicTransaction::Begin() {
   return absl::OkStatus();
 }
 
-absl::Status TopicTransaction::Insert(const arrow::RecordBatch& rows,
-                                      const std::vector<MessageId>& ids) {
-  if (options_.dry_run || rows.num_rows() == 0) return absl::OkStatus();
+absl::Status TopicTransaction::Insert(BatchPtr rows, std::vector<MessageId> ids) {
+  if (options_.dry_run) return absl::OkStatus();
+  SKEP_RETURN_IF_ERROR(AwaitInsert());
   if (writer_ == nullptr) {
     SKEP_RETURN_IF_ERROR(Begin());
     SKEP_ASSIGN_OR_RETURN(
         writer_,
         client::TableWriter::Open(*transaction_, options_.table, client::WriteKind::kInsert));
   }
-  absl::Status status = options_.partition.empty() ? writer_->Insert(rows)
-                                                   : writer_->InsertInto(options_.partition, rows);
+  inserted_ids_ = std::move(ids);
+  constexpr size_t kWorthAThread = 256;
+  const auto policy =
+      inserted_ids_.size() < kWorthAThread ? std::launch::deferred : std::launch::async;
+  insert_ = std::async(policy, [this, rows = std::move(rows)] {
+    return options_.partition.empty() ? writer_->Insert(*rows)
+                                      : writer_->InsertInto(options_.partition, *rows);
+  });
+  return policy == std::launch::deferred ? AwaitInsert() : absl::OkStatus();
+}
+
+absl::Status TopicTransaction::AwaitInsert() {
+  absl::Status status = insert_.valid() ? insert_.get() : absl::OkStatus();
   const int64_t row = IsBadData(status) ? ParseInt64(MetadataOf(status)["row"]).value_or(-1) : -1;
-  if (row >= 0 && row < std::ssize(ids)) refused_ = ids[row];
+  if (row >= 0 && row < std::ssize(inserted_ids_)) refused_ = inserted_ids_[row];
   return status;
 }
 
@@ -117,7 +128,8 @@ absl::Status TopicTransaction::Add(Changes changes) {
   counts_.rows += std::ssize(changes.ids);
   counts_.tombstones += std::ranges::count(changes.row_of_key, -1);
   if (changes.keys == nullptr)
-    return changes.rows != nullptr ? Insert(*changes.rows, changes.ids) : absl::OkStatus();
+    return changes.rows != nullptr ? Insert(changes.rows, std::move(changes.ids))
+                                   : absl::OkStatus();
   SKEP_ASSIGN_OR_RETURN(const auto keys, table::RowKeys::Make(table_.columns, options_.merge->on));
   int64_t index = 0;
   for (std::string& key : keys.Encode(*changes.keys))
@@ -176,7 +188,7 @@ absl::Status TopicTransaction::WriteMerge() {
     }
     if (rows.empty()) continue;
     SKEP_ASSIGN_OR_RETURN(const BatchPtr taken, table::TakeRows(changes.rows, rows));
-    SKEP_RETURN_IF_ERROR(Insert(*taken, ids));
+    SKEP_RETURN_IF_ERROR(Insert(taken, std::move(ids)));
   }
   return absl::OkStatus();
 }
@@ -195,6 +207,7 @@ absl::Status TopicTransaction::Commit(const TopicPosition& before, const TopicPo
   if (options_.dry_run) return absl::OkStatus();
   SKEP_RETURN_IF_ERROR(Begin());
   if (!merged_.empty()) SKEP_RETURN_IF_ERROR(WriteMerge());
+  SKEP_RETURN_IF_ERROR(AwaitInsert());
   if (writer_ != nullptr) SKEP_RETURN_IF_ERROR(writer_->Finish().status());
   if (counts_.rejected > 0) SKEP_RETURN_IF_ERROR(WriteRejected());
   SKEP_RETURN_IF_ERROR(after.StoreAtCommit(*transaction_, options_.table, options_.source, before));

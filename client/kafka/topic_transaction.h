@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <future>
 #include <memory>
 #include <optional>
 #include <string>
@@ -47,7 +48,9 @@ class TopicTransaction {
 
  private:
   absl::Status Begin();
-  absl::Status Insert(const arrow::RecordBatch& rows, const std::vector<MessageId>& ids);
+  // Returns while the rows are still being written, so that the next can be decoded.
+  absl::Status Insert(format::BatchPtr rows, std::vector<MessageId> ids);
+  absl::Status AwaitInsert();
   absl::Status WriteMerge();
   absl::Status WriteRejected();
 
@@ -66,6 +69,8 @@ class TopicTransaction {
   int64_t held_bytes_ = 0;
   std::optional<MessageId> refused_;
   TopicProgress counts_;
+  std::vector<MessageId> inserted_ids_;
+  std::future<absl::Status> insert_;  // last, because it uses `writer_`
 };
 
 }  // namespace skep::kafka

@@ -114,6 +114,7 @@ absl::Status SnapshotScan::Configure(const SnapshotScanOptions& options) {
   scan_options_.batch_rows = options.batch_rows;
   scan_options_.last_deletes = options.last_deletes;
   scan_options_.row_ids = options.row_ids;
+  scan_options_.row_ids_as_runs = options.row_ids_as_runs;
   scan_options_.delete_memory = options.delete_memory;
   scan_options_.filter_rows = options.filter_rows;
   scan_options_.gather_rows = options.gather_rows;

@@ -32,8 +32,9 @@ struct SnapshotScanOptions {
   bool row_ids = true;
   int64_t delete_memory = table::kDefaultDeleteMemory;
   std::shared_ptr<table::ScanCache> cache;
-  // These four are as in table::ScanOptions.
+  // These five are as in table::ScanOptions.
   std::shared_ptr<table::LoadedDeletes> last_deletes;
+  bool row_ids_as_runs = false;
   bool filter_rows = true;
   bool gather_rows = true;
   decltype(table::ScanOptions::narrow) narrow = nullptr;

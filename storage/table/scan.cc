@@ -47,10 +47,11 @@ ScanCache::Key CacheKeyOf(const ScanOptions& options, const FileScan::Spec& spec
   return key;
 }
 
-void AddRowIds(const std::vector<orc::AcidRun>& ids, ScanBatch* batch) {
+void AddRowIds(const std::vector<orc::AcidRun>& ids, bool as_runs, ScanBatch* batch) {
   std::vector<orc::AcidRun> live;
   orc::AcidRunSlicer slicer(ids);
   for (const RowRun& run : batch->live) slicer.Slice(run.first, run.length, &live);
+  if (as_runs) return batch->runs.swap(live);
   batch->row_id.resize(CountRows(batch->live));
   batch->write_id.reserve(batch->row_id.size());
   batch->bucket.reserve(batch->row_id.size());
@@ -291,7 +292,8 @@ absl::StatusOr<std::unique_ptr<ScanBatch>> Scan::Finish(const DecodedRows& decod
   if (options_.narrow) options_.narrow(*batch->rows, &live);
   if (live.empty()) return nullptr;
   batch->live = std::move(live);
-  if (options_.row_ids && !decoded.ids.empty()) AddRowIds(decoded.ids, batch.get());
+  if (options_.row_ids && !decoded.ids.empty())
+    AddRowIds(decoded.ids, options_.row_ids_as_runs, batch.get());
   if (options_.gather_rows) {
     SKEP_ASSIGN_OR_RETURN(batch->rows, TakeRuns(batch->rows, batch->live));
     batch->live = {{0, batch->rows->num_rows()}};

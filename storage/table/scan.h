@@ -56,6 +56,7 @@ struct ScanOptions {
   std::function<void(const arrow::RecordBatch& rows, std::vector<RowRun>* live)> narrow;
   int64_t batch_rows = 16384;
   bool row_ids = true;
+  bool row_ids_as_runs = false;
   int64_t delete_memory = kDefaultDeleteMemory;
   // If set, scans that follow each other over the pieces of one plan pass their deletes on in it.
   std::shared_ptr<LoadedDeletes> last_deletes;
@@ -77,6 +78,7 @@ struct ScanBatch {
   std::vector<int64_t> write_id;  // original write id
   std::vector<int32_t> bucket;    // bucket property
   std::vector<int64_t> row_id;
+  std::vector<orc::AcidRun> runs;  // in place of those three, with `row_ids_as_runs`
 };
 
 struct ScanStats {

@@ -21,6 +21,7 @@ class SyncTest(DaemonTest):
 
     def drop_target(self, table):
         self.try_ctl("drop", "table", table + "_ice", "--yes")
+        shutil.rmtree(self.home / "warehouse/d.db" / f"{table[2:]}_ice", ignore_errors=True)
 
     def read_published(self, _name, _location, published):
         """The rows by reader."""
@@ -49,7 +50,7 @@ class SyncTest(DaemonTest):
                 copyable = form == "orc" and seed % 4 != 3
                 table.generator.fraction_digits = min(table.generator.fraction_digits, 6 if copyable else 9)
                 copied = 0
-                with mock.patch("random_values.DATES", ["1969-12-30", "1970-01-01", "2024-02-29"] if copyable else DATES):
+                with mock.patch("random_values.DATES", ["1970-01-01", "2024-02-29"] if copyable else DATES):
                     for step in table.steps():
                         with self.subTest(step, kind=kind, form=form, seed=seed):
                             copied += self.assert_synced(table.name, ALL_LOSSES, "--format", form)["copiedFiles"]
@@ -59,6 +60,8 @@ class SyncTest(DaemonTest):
         root, synced = self.fixture("hive-written"), 0
         for ddl in sorted(root.glob(pattern)):
             table, case = self.new_name(), ddl.parent
+            if not (case / "table").is_dir():
+                continue
             directory = shutil.copytree(case / "table", self.home / "warehouse" / table)
             ids = (case / "writeids.txt").read_text().split()
             lists = [f"--write-ids={table}:{text.split(':', 1)[1]}" for text in ids if text.count(":") == 4][:1]

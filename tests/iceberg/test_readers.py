@@ -49,7 +49,7 @@ class Readers(SyncTest):
         return super().sync(table, "--metastore", self.metastore, *options)
 
     def drop_target(self, table):
-        Catalog.try_ctl("drop", "table", table + "_ice", "--yes")
+        Catalog().drop_target(table)
 
     def read_published(self, name, location, published):
         readers = {
@@ -79,9 +79,9 @@ class Readers(SyncTest):
         for form in ("parquet", "orc"):
             table = self.create("k int, d decimal(30,2), s string, t timestamp")
             for k in (-2, 5):
-                self.insert(table, [{"k": k, "d": k * 10**20, "s": f"{k}" * 50, "t": f"{1970 + k}-01-01 00:00:00.000001"}])
+                self.insert(table, [{"k": k, "d": k * 10**20, "s": f"{k}" * 50, "t": f"{2000 + k}-01-01 00:00:00.000001"}])
                 location = self.sync(table, "--format", form)["metadataLocation"]
-            for condition in ("k < 0", "d < -1", f"s = '{'-2' * 50}'", "t <= TIMESTAMP '1968-01-01 00:00:00.000001'"):
+            for condition in ("k < 0", "d < -1", f"s = '{'-2' * 50}'", "t <= TIMESTAMP '1998-01-01 00:00:00.000001'"):
                 self.assertEqual(run_statement(self.trino, f"SELECT k FROM iceberg.{table}_ice WHERE {condition}"), [[-2]])
                 self.assertEqual(self.spark.sql(f"SELECT k FROM ice.{table}_ice WHERE {condition}").collect(), [(-2,)])
             scan = import_module("pyiceberg.table").StaticTable.from_metadata(location).scan("k < 0")

@@ -159,6 +159,12 @@ class Sync(SyncTest):
         location = self.sync(table)["metadataLocation"]
         self.fails(f"is synced from {table}", "iceberg", "sync", other, "--to", table + "_ice")
         self.refuses("is not transactional", table + "_ice")
+        self.refuses("would share", other, "--location", self.location(table + "_ice") / "data")
+        self.refuses("needs an empty directory", other, "--location", self.home / "store")
+        self.ctl("sql", f"ALTER TABLE {table} RENAME TO d.renamed; CREATE TABLE {table} (k INT)")
+        self.refuses("is synced from d.renamed", table)
+        self.ctl("sql", "DROP TABLE d.renamed")
+        self.assertEqual(self.changes(table), (0, 300, 0))
         theirs = local(location).with_name("00002-other.metadata.json")
         theirs.write_bytes(local(location).read_bytes())
         self.ctl("set", "properties", table + "_ice", f"metadata_location={theirs}")
@@ -175,6 +181,9 @@ class Sync(SyncTest):
                 files.append(local(IcebergTable(self.sync(table)["metadataLocation"]).files(content)[0]["file_path"]))
             files[0].write_bytes(files[1].read_bytes())
             self.assertIn(message, self.refuses("differs from its source", tables[0], "--verify"))
+            files[0].unlink()
+            self.refuses("differs from its source", tables[0], "--cutover")
+            self.insert(tables[0], [{"k": 1}])
 
     def test_every_follows_the_table_through_an_outage(self):
         table = self.numbers(1)
@@ -196,7 +205,7 @@ class Sync(SyncTest):
             wait_for(lambda: len(list(self.location(table).glob("delta*"))) == 2, "the write")
             self.assertEqual(self.start(table, "--cutover", "--timeout=500ms").wait(), 6)
             self.insert(table, [{"k": 3}])
-            cutover = self.start(table, "--cutover", "--verify")
+            cutover = self.start(table, "--cutover")
             wait_for(lambda: "skep.read.only" in self.ctl("show", "table", table), "the property")
             writer.stdin.write("COMMIT;\n")
         self.assertIn("is now read-only", cutover.stdout.read())

@@ -101,6 +101,7 @@ class Messages(KafkaTest):
     def test_a_merge_keeps_the_last_message_of_each_key(self):
         framed = self.registry.register("long"), self.registry.register(record(id="long")), self.registry.register(record(v="int"))
         forms = {"text": (str, lambda key, v: {"id": key, "v": v}, []),
+                 "integer": (lambda key: key.to_bytes(8), lambda key, v: {"id": key, "v": v}, ["--key-format=integer"]),
                  "json": (lambda key: {"id": key}, lambda _, v: {"v": v}, []),
                  "avro": (lambda key: framed[0](key) if key % 2 else framed[1]({"id": key}), lambda _, v: framed[2]({"v": v}),
                           ["--schema-registry", self.registry.url])}
@@ -129,10 +130,22 @@ class Messages(KafkaTest):
         self.assert_rows(table, [{"id": "b", "v": 2}])
         self.refuses("needs a full-ACID table", self.create("id int", "--format=parquet"), "--merge-on=id")
 
+    def test_no_message_decides_how_another_is_read(self):
+        table, rejects = self.create("x double, d date"), self.new_name()
+        self.send({"x": "1,5", "d": "13/02/2024"}, {"x": "1.234"}, {"d": "01/02/2024"}, {"x": "1,234"}, b'{"x":1}\0{"x":2}')
+        self.assertEqual(self.ingest(table, "--reject-table", rejects)["rejected"], 3)
+        self.assert_rows(table, [{"x": 1.5, "d": "2024-02-13"}, {"x": 1.234, "d": None}])
+
+    def test_a_key_loses_no_field(self):
+        table = self.create("a int, b int")
+        self.send({"b": 1}, key={"a": 1, "c": 1})
+        self.refuses("add that to --merge-on", table, "--merge-on=a", "--ignore-extra-columns")
+        self.refuses("whose column an option fills", table, "--partition-column=b")
+
     def test_wrong_options_are_refused(self):
         table = self.create("n int")
         for text, message in [("auto.offset.reset=latest", "remove auto.offset.reset"), ("no.such=1", "no.such"),
-                              ("acks=1\npassword", "line 2"), ("a=1\na=2", "set twice")]:
+                              ("# a comment\rpassword", "line 2"), ("a=1\na=2", "set twice")]:
             self.refuses(message, table, "--kafka-config", self.file(text))
         self.refuses("need --schema-registry", table, "--format=avro")
         self.assertNotIn("secret", self.refuses("a password belongs", table, "--schema-registry=http://a:secret@127.0.0.1"))

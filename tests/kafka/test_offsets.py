@@ -103,6 +103,11 @@ class Offsets(KafkaTest):
         first, self.topic = self.topic, self.new_topic()
         self.refuses(f"its name is {first}", table, "--source", first)
 
+    def test_a_topic_without_news_ends_cleanly(self):
+        table = self.create("n int")
+        self.send({"n": 1})
+        self.assertEqual(sum(self.ingest(table)["rows"] for _ in range(100 if REAL else 10)), 1)
+
     def test_expired_offsets_are_an_error(self):
         table = self.create("n int, s string")
         self.ingest(table)

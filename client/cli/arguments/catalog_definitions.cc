@@ -196,7 +196,8 @@ void AddSyncOptions(CLI::App& command, Draft<IcebergSync>& draft) {
       ->type_name("TIME");
   command.add_flag("--verify", options.verify, "then compare counts and checksums of all rows");
   command
-      .add_flag("--cutover", options.cutover, "stop the writers, and leave the source read-only")
+      .add_flag(
+          "--cutover", options.cutover, "stop the writers, verify, and leave the source read-only")
       ->excludes(every);
   hive::AddConnectionFlags(
       command, options.metastore, "Enter the table in this Hive metastore, not in Skep's catalog");
@@ -212,7 +213,7 @@ void DefineIceberg(CLI::App& app, const Choose& choose) {
       "Publishes a table's snapshot as an Iceberg table, or what has changed since.\n\nExamples:\n"
       "  skepctl iceberg sync sales.orders --to lake.orders --dry-run\n"
       "  skepctl iceberg sync sales.orders --to lake.orders --every 5m\n"
-      "  skepctl iceberg sync sales.orders --to lake.orders --cutover --verify\n",
+      "  skepctl iceberg sync sales.orders --to lake.orders --cutover\n",
       AddSyncOptions);
 }
 

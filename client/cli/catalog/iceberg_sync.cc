@@ -27,13 +27,14 @@ absl::StatusOr<TableName> WholeTable(const std::string& text) {
 
 absl::StatusOr<std::chrono::milliseconds> SpanOption(const std::string& text, const char* option) {
   if (const auto span = ParseSpan(text)) return *span;
-  return UsageError(fmt::format("{} takes a time such as 5m, not '{}'", option, Printable(text)));
+  return UsageError(
+      fmt::format("{} takes a positive time such as 5m, not '{}'", option, Printable(text)));
 }
 
 absl::StatusOr<iceberg::SyncOptions> SyncOptionsOf(Run& run, const IcebergSync& given) {
   iceberg::SyncOptions options{.metastore = given.metastore,
                                .copy_orc = given.format == "orc",
-                               .verify = given.verify,
+                               .verify = given.verify || given.cutover,
                                .dry_run = run.global().dry_run,
                                .lock = run.lock_options()};
   SKEP_ASSIGN_OR_RETURN(options.source, WholeTable(given.source));
@@ -102,6 +103,7 @@ absl::StatusOr<int> PrintSynced(Run& run,
   text += SyncSummary(options, done);
   const bool verified = options.verify && !options.dry_run;
   if (verified) text += "; counts and checksums match";
+  if (options.verify && options.dry_run) text += "; a dry run neither verifies nor cuts over";
   if (cutover && !options.dry_run) text += "; " + options.source.ToString() + " is now read-only";
   SKEP_RETURN_IF_ERROR(PrintReply(run,
                                   {{"source", options.source.ToString()},

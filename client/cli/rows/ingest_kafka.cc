@@ -51,11 +51,12 @@ absl::Status ChooseFormats(const KafkaInput& given, kafka::TopicOptions* options
     format = has_registry ? InputFormat::kAvro : InputFormat::kJsonLines;
   if (format == InputFormat::kOrc || format == InputFormat::kParquet)
     return UsageError("with --kafka, --format is json, csv, tsv or avro");
-  options->key_format = given.key_format == "text"   ? KeyFormat::kText
-                        : given.key_format == "json" ? KeyFormat::kJson
-                        : given.key_format == "avro" ? KeyFormat::kAvro
-                        : given.key_format == "none" ? KeyFormat::kNone
-                                                     : KeyFormat::kDetect;
+  options->key_format = given.key_format == "text"      ? KeyFormat::kText
+                        : given.key_format == "json"    ? KeyFormat::kJson
+                        : given.key_format == "avro"    ? KeyFormat::kAvro
+                        : given.key_format == "integer" ? KeyFormat::kInteger
+                        : given.key_format == "none"    ? KeyFormat::kNone
+                                                        : KeyFormat::kDetect;
   if (!has_registry && (format == InputFormat::kAvro || options->key_format == KeyFormat::kAvro))
     return UsageError("Avro messages need --schema-registry URL");
   return absl::OkStatus();

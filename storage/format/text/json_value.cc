@@ -189,6 +189,9 @@ absl::StatusOr<JsonValue> ParseJsonTree(std::string_view text, JsonLimits limits
 }  // namespace
 
 absl::StatusOr<JsonValue> ParseJson(std::string_view text, size_t max_values) {
+  // The parser would take it for the end of the text.
+  if (text.find('\0') != std::string_view::npos)
+    return MakeError(ErrorReason::kInvalidRequest, "not JSON: it has a zero byte");
   return ParseJsonTree(text, {.values = max_values, .nesting = 64}, /*whole=*/true);
 }
 
