@@ -65,11 +65,11 @@ absl::Status SessionMemory::Divide(Engine& engine, bool with_cache) {
   const auto set = [&engine](std::string_view name, int64_t bytes) {
     return engine.FirstRow({fmt::format("SET {} = '{} bytes'", name, bytes)}).status();
   };
-  // These two are outside its limit. Once the buffer of results is full, only one thread works.
+  // These are outside its limit. Once the buffer of results is full, only one thread works.
+  for (const char* name : {"streaming_buffer_size", "allocator_flush_threshold"})
+    SKEP_RETURN_IF_ERROR(set(name, std::clamp<int64_t>(rest / 64, 1 << 20, 128 << 20)));
   SKEP_RETURN_IF_ERROR(
-      set("streaming_buffer_size", std::clamp<int64_t>(rest / 64, 1 << 20, 128 << 20)));
-  SKEP_RETURN_IF_ERROR(
-      set("allocator_bulk_deallocation_flush_threshold", std::min<int64_t>(rest / 16, 512 << 20)));
+      set("allocator_bulk_deallocation_flush_threshold", std::min<int64_t>(rest / 64, 512 << 20)));
   return set("memory_limit", rest);
 }
 

@@ -124,6 +124,24 @@ class Scans(SqlTest):
         self.assertEqual(self.sql(f"SELECT k FROM filtered WHERE k = {keys[0] + 1}"), [])
         self.refused("CORRUPT_FILE", f"SELECT k FROM plain WHERE k = {keys[0] + 1}")
 
+    def test_a_merge_in_shares_changes_each_row_once(self):
+        dice = random.Random(7)
+        source = [{"k": key, "s": key and str(key % 50)} for key in [*dice.sample(range(9000), 3000), None, None]]
+        for condition in ("t.k = c.k", "t.s = c.s AND t.k = c.k", "t.k = c.k AND false"):
+            results = []
+            for estimate in (0, 60_000_000):  # the second makes four shares
+                self.sql("DROP TABLE IF EXISTS t; DROP TABLE IF EXISTS c; CREATE TABLE t (k BIGINT, s STRING, v INT); "
+                         "CREATE TABLE c (k INT, s STRING)")
+                self.ctl("ingest", f"{self.database}.t", stdin=json_lines([{"k": k, "s": str(k % 50), "v": 0} for k in range(6000)]))
+                self.ctl("ingest", f"{self.database}.c", stdin=json_lines(source))
+                for table in ("t", "c") if estimate else ():
+                    self.sql(f"ALTER TABLE {table} UPDATE STATISTICS SET ('numRows'='{estimate}')")
+                self.sql(f"SET skep.memory.limit = 512MiB; MERGE INTO t USING c ON {condition} "
+                         "WHEN MATCHED THEN UPDATE SET v = v + 1 WHEN NOT MATCHED THEN INSERT VALUES (-1, c.s, 9)")
+                results.append(self.sql("SELECT * FROM t ORDER BY k, s, v"))
+            self.assertEqual(results[0], results[1], condition)
+            self.assertEqual(sum(row[2] > 0 for row in results[1]), len(source))
+
     def test_a_merge_with_a_small_source_changes_the_rows_that_a_plain_join_finds(self):
         dice = random.Random(5)
         self.sql("CREATE TABLE t (k BIGINT, i INT, s STRING, v INT) PARTITIONED BY (p INT); CREATE TABLE c (k INT, s STRING)")

@@ -46,16 +46,26 @@ void KeyFilter::Add(const VectorReader& keys, const HiveType& type, idx_t count)
   }
 }
 
-// Whatever stands in place of a NULL is tested like a value; the join drops it.
-template <class Array>
-std::vector<table::RowRun> KeyFilter::Matching(const Array& keys,
-                                               const std::vector<table::RowRun>& live) const {
+KeyFilter KeyFilter::Share(std::string column, int64_t share, int64_t shares) {
+  KeyFilter filter(std::move(column), 0);
+  for (int64_t bit = share; bit < 64 * std::ssize(filter.bits_); bit += shares)
+    filter.bits_[bit / 64] |= uint64_t{1} << bit % 64;
+  filter.keeps_unread_ = share == 0;
+  return filter;
+}
+
+// A NULL has the hash 0.
+template <class HashAt>
+std::vector<table::RowRun> KeyFilter::Matching(const arrow::Array& keys,
+                                               const std::vector<table::RowRun>& live,
+                                               const HashAt& hash_at) const {
   std::vector<table::RowRun> matching;
   const uint64_t* const bits = bits_.data();
   const int shift = shift_;
+  const bool has_nulls = keys.null_count() > 0;
   for (const auto& [first, length] : live) {
     for (int64_t row = first, end = first + length; row < end; ++row) {
-      const uint64_t bit = KeyHash(keys.GetView(row)) >> shift;
+      const uint64_t bit = has_nulls && keys.IsNull(row) ? 0 : hash_at(row) >> shift;
       if ((bits[bit / 64] >> bit % 64 & 1) != 0) [[unlikely]]
         table::AppendRun(row, 1, &matching);
     }
@@ -65,13 +75,24 @@ std::vector<table::RowRun> KeyFilter::Matching(const Array& keys,
 
 void KeyFilter::Narrow(const arrow::RecordBatch& rows, std::vector<table::RowRun>* live) const {
   const std::shared_ptr<arrow::Array> keys = rows.GetColumnByName(column_);
-  const arrow::Type::type type = keys != nullptr ? keys->type_id() : arrow::Type::NA;
-  if (type == arrow::Type::INT32)
-    *live = Matching(static_cast<const arrow::Int32Array&>(*keys), *live);
-  if (type == arrow::Type::INT64)
-    *live = Matching(static_cast<const arrow::Int64Array&>(*keys), *live);
-  if (type == arrow::Type::STRING)
-    *live = Matching(static_cast<const arrow::StringArray&>(*keys), *live);
+  if (keys == nullptr) {
+    if (!keeps_unread_) live->clear();
+    return;
+  }
+  const auto narrow = [&](const auto& values) {
+    *live = Matching(*keys, *live, [&values](int64_t row) { return KeyHash(values.GetView(row)); });
+  };
+  if (keys->type_id() == arrow::Type::INT32)
+    return narrow(static_cast<const arrow::Int32Array&>(*keys));
+  if (keys->type_id() == arrow::Type::INT64)
+    return narrow(static_cast<const arrow::Int64Array&>(*keys));
+  if (keys->type_id() == arrow::Type::STRING)
+    return narrow(static_cast<const arrow::StringArray&>(*keys));
+  const auto& coded = static_cast<const arrow::DictionaryArray&>(*keys);
+  const auto& entries = static_cast<const arrow::StringArray&>(*coded.dictionary());
+  *live = Matching(*keys, *live, [&](int64_t row) {
+    return KeyHash(entries.GetView(coded.GetValueIndex(row)));
+  });
 }
 
 }  // namespace skep::sql

@@ -18,17 +18,21 @@ class KeyFilter {
 
   // `column` is that of the scan.
   KeyFilter(std::string column, int64_t expected_keys);
+  // Keeps share number `share` of all keys instead. Each row is in exactly one share.
+  static KeyFilter Share(std::string column, int64_t share, int64_t shares);
   void Add(const VectorReader& keys, const HiveType& type, idx_t count);
   void Narrow(const arrow::RecordBatch& rows, std::vector<table::RowRun>* live) const;
 
  private:
-  template <class Array>
-  std::vector<table::RowRun> Matching(const Array& keys,
-                                      const std::vector<table::RowRun>& live) const;
+  template <class HashAt>
+  std::vector<table::RowRun> Matching(const arrow::Array& keys,
+                                      const std::vector<table::RowRun>& live,
+                                      const HashAt& hash_at) const;
 
   const std::string column_;
   const int shift_;
   std::vector<uint64_t> bits_;
+  bool keeps_unread_ = true;  // the rows of a scan that does not read the column
 };
 
 }  // namespace skep::sql

@@ -102,11 +102,11 @@ void MakeDictionary(duckdb_vector vector,
                     idx_t size,
                     duckdb_selection_vector indexes,
                     idx_t count) {
-  static const auto kMethod =
+  static const auto method =
       reinterpret_cast<void (*)(duckdb_vector, idx_t, duckdb_selection_vector, idx_t)>(
           duckdb_library.FindOptional("_ZN6duckdb6Vector10DictionaryEmRKNS_15SelectionVectorEm"));
-  if (kMethod == nullptr) return duckdb_slice_vector(vector, indexes, count);
-  kMethod(vector, size, indexes, count);
+  if (method == nullptr) return duckdb_slice_vector(vector, indexes, count);
+  method(vector, size, indexes, count);
 }
 
 template <class T>

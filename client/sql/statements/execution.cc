@@ -5,6 +5,7 @@
 #include <utility>
 
 #include <arrow/api.h>
+#include <fmt/format.h>
 
 #include "client/sql/engine/key_filter.h"
 #include "client/sql/statements/change_writer.h"
@@ -60,6 +61,16 @@ absl::Status PlanScan(Context& context, TableScan& scan) {
   return absl::OkStatus();
 }
 
+bool CanFilterBy(const Plan& plan, const TableScan& scan, const JoinKey& key) {
+  const TableScan& other = plan.scans[key.other];
+  const auto own_column = std::ranges::find(scan.columns, key.column, &Column::name);
+  const auto column = std::ranges::find(other.columns, key.other_column, &Column::name);
+  // The files of an external table may change between two reads.
+  return IsTransactional(other.table.kind) && other.rows == nullptr &&
+         own_column != scan.columns.end() && column != other.columns.end() &&
+         KeyFilter::Supports(own_column->type, column->type);
+}
+
 // Null unless the scan is joined with one that is much smaller. Reads that one's keys.
 absl::StatusOr<std::shared_ptr<KeyFilter>> MakeKeyFilter(Context& context,
                                                          const Plan& plan,
@@ -68,14 +79,11 @@ absl::StatusOr<std::shared_ptr<KeyFilter>> MakeKeyFilter(Context& context,
   constexpr int64_t kLeastRatio = 8;
   for (const JoinKey& key : scan.join_keys) {
     const TableScan& other = plan.scans[key.other];
-    const auto own_column = std::ranges::find(scan.columns, key.column, &Column::name);
-    const auto column = std::ranges::find(other.columns, key.other_column, &Column::name);
-    // The files of an external table may change between two reads.
-    if (!IsTransactional(other.table.kind) || own_column == scan.columns.end() ||
-        column == other.columns.end() || !KeyFilter::Supports(own_column->type, column->type) ||
+    if (!CanFilterBy(plan, scan, key) ||
         other.estimated_rows > std::min(kMostKeys, scan.estimated_rows / kLeastRatio)) {
       continue;
     }
+    const auto column = std::ranges::find(other.columns, key.other_column, &Column::name);
     auto filter = std::make_shared<KeyFilter>(key.column, other.estimated_rows);
     Plan keys{fmt::format("SELECT {} FROM {}(0)", IdentifierSql(column->name), kScanFunction),
               {*column},
@@ -90,12 +98,34 @@ absl::StatusOr<std::shared_ptr<KeyFilter>> MakeKeyFilter(Context& context,
   return nullptr;
 }
 
+constexpr int64_t kJoinBytesPerRow = 64;
+
 // Whether two of the scans would each fill a hash table of `bytes`.
 bool JoinsMoreThan(const Plan& plan, int64_t bytes) {
-  constexpr int64_t kBytesPerRow = 64;
   return std::ranges::count_if(plan.scans, [bytes](const TableScan& scan) {
-           return scan.estimated_rows > bytes / kBytesPerRow;
+           return scan.estimated_rows > bytes / kJoinBytesPerRow;
          }) >= 2;
+}
+
+// A join that spills still needs memory for each of its partitions, and fails at about ten times
+// the limit. So a large MERGE of one table into another runs once for each share of the keys.
+absl::Status RunInShares(Plan& plan, int64_t memory, absl::FunctionRef<absl::Status()> run) {
+  constexpr int64_t kMostShares = 1024;
+  TableScan &target = plan.scans[0], &source = plan.scans[1];
+  const auto key = std::ranges::find_if(
+      target.join_keys, [&](const JoinKey& one) { return CanFilterBy(plan, target, one); });
+  if (plan.scans.size() != 2 || key == target.join_keys.end() || source.null_extended) return run();
+  const int64_t rows = std::min(target.estimated_rows, source.estimated_rows);
+  const int64_t shares = std::min(rows / (2 * memory / kJoinBytesPerRow + 1) + 1, kMostShares);
+  for (int64_t share = 0; share < shares; ++share) {
+    if (shares > 1) {
+      target.key_filter = std::make_shared<KeyFilter>(KeyFilter::Share(key->column, share, shares));
+      source.key_filter =
+          std::make_shared<KeyFilter>(KeyFilter::Share(key->other_column, share, shares));
+    }
+    SKEP_RETURN_IF_ERROR(run());
+  }
+  return absl::OkStatus();
 }
 
 // Of an interval or an instant that is not NULL.
@@ -202,7 +232,8 @@ absl::StatusOr<std::vector<int64_t>> ChangeRows(Context& context,
   SessionMemory& memory = context.settings.memory;
   if (JoinsMoreThan(plan, memory.limit())) {
     for (TableScan& scan : filtered.scans) scan.cache.reset();
-    SKEP_RETURN_IF_ERROR(memory.LendCache(context.engine, run));
+    SKEP_RETURN_IF_ERROR(memory.LendCache(
+        context.engine, [&] { return RunInShares(filtered, memory.limit(), run); }));
   } else {
     SKEP_RETURN_IF_ERROR(run());
   }

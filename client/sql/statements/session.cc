@@ -72,7 +72,8 @@ absl::Status ApplyOwnSetting(Context& context, const std::string& name, std::str
     return MakeError(ErrorReason::kInvalidRequest, "expected a number from 1 to 1024");
   }
   return MakeError(ErrorReason::kNotSupported,
-                   "the settings are skep.threads, skep.memory.limit, skep.cache.size, "
+                   "there is no such setting; the settings are skep.threads, skep.memory.limit, "
+                   "skep.cache.size, "
                    "skep.timing, hive.local.time.zone and hive.materializedview.rewriting");
 }
 
