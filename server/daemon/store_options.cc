@@ -76,6 +76,9 @@ int MoveStore(const Settings& settings, const std::string& destination) {
     return kExitOk;
   }
   fmt::print(stderr, "skepd: cannot move the store: {}\n", MessageOf(report.status()));
+  if (ReasonOf(report.status()) == ErrorReason::kStorageUnreadable &&
+      MetadataOf(report.status())["errno"].empty())
+    return kExitUnavailable;  // PostgreSQL is out of reach
   const bool usage = ReasonOf(report.status()) == ErrorReason::kInvalidRequest;
   return usage ? kExitUsage : ExitCodeOfStore(report.status());
 }

@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <chrono>
 
 #include <fmt/format.h>
@@ -34,6 +35,15 @@ absl::StatusOr<int> RunCommand(Run& run, const HandOver& options) {
   request.set_successor(options.successor);
   for (const v1::Failover::Peer& peer : before.peers()) {
     if (peer.running() && request.successor().empty()) request.set_successor(peer.name());
+    if (peer.name() != request.successor() ||
+        std::ranges::equal(peer.warehouse_roots(), status.warehouse_roots()))
+      continue;
+    const std::string problem =
+        Printable(peer.name()) + " has other warehouse.roots than the active daemon";
+    if (options.successor.empty())
+      return absl::FailedPreconditionError(problem +
+                                           "; if that is meant, name it as the successor");
+    run.Warn(problem);
   }
   SKEP_RETURN_IF_ERROR(run.Call(request).status());
   const std::string& successor = request.successor();

@@ -37,8 +37,8 @@ def open_data(data: Data) -> pa.RecordBatchReader:
         return data
     if isinstance(data, Rows):
         return data.to_reader()
-    pandas = sys.modules.get("pandas")
-    if pandas is not None and isinstance(data, pandas.DataFrame):
+    frame = getattr(sys.modules.get("pandas"), "DataFrame", None)  # another thread may still be importing it
+    if frame is not None and isinstance(data, frame):
         return _from_pandas(data).to_reader()
     if hasattr(data, "__arrow_c_stream__"):
         return pa.RecordBatchReader.from_stream(data)

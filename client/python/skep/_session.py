@@ -28,7 +28,7 @@ _DEFAULT_ENDPOINT = "unix:/run/skep/skepd.sock"
 
 
 def connect(
-    endpoint: str | None = None,
+    endpoint: str | list[str] | None = None,
     *,
     user: str | None = None,
     agent: str | None = None,
@@ -43,7 +43,8 @@ def connect(
     """Returns a session. It connects when the first call needs the server.
 
     Args:
-        endpoint: "unix:/path/to/skepd.sock" or "host:port". The default is $SKEP_ENDPOINT, or else the local socket.
+        endpoint: "unix:/path/to/skepd.sock" or "host:port"; for failover several, as a list or with commas. The default
+            is $SKEP_ENDPOINT, or else the local socket.
         user: Shown to operators in the listings. The default is the login name.
         agent: Shown likewise. The default is the program's name.
         timeout: Seconds that a call to the server may take, with its retries.
@@ -55,6 +56,8 @@ def connect(
         cache_bytes: For the decoded rows of files that `Transaction.read` reads more than once. 0 keeps none.
     """
     files = [os.fspath(path) for path in (tls_ca, tls_cert, tls_key, token_file)]
+    if endpoint is not None and not isinstance(endpoint, str):
+        endpoint = ",".join(endpoint)
     endpoint = endpoint or os.environ.get("SKEP_ENDPOINT") or _DEFAULT_ENDPOINT
     agent = agent or os.path.basename(sys.argv[0]) or "python"
     lock_wait_ms = math.ceil(lock_timeout * 1000)

@@ -91,8 +91,8 @@ def _parameter_row(parameters: Sequence[object]) -> pa.RecordBatch:
 
 
 def _parameter(value: object) -> pa.Array:
-    pandas = sys.modules.get("pandas")
-    if pandas is not None and (value is pandas.NA or value is pandas.NaT):
+    pandas = sys.modules.get("pandas")  # which another thread may still be importing
+    if any(value is getattr(pandas, name, None) for name in ("NA", "NaT")):
         return pa.nulls(1)
     if type(value) is int and -(2**31) <= value < 2**31:  # the type that it would have as a literal
         return pa.array([value], pa.int32())

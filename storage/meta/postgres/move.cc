@@ -82,6 +82,27 @@ absl::Status InstallLocally(fs::FileSystem& fs,
   return fs.RemoveTree(work);
 }
 
+// The last step of a move to PostgreSQL. Returns its report.
+absl::StatusOr<std::string> SetAside(fs::FileSystem& fs, const SqliteOptions& local) {
+  const std::string aside = local.path + "-moved-" + CompactTime(local.now);
+  SKEP_RETURN_IF_ERROR(fs.RenameNoReplace(local.path, aside));
+  SKEP_RETURN_IF_ERROR(fs.SyncDirectory(DirectoryOf(local.path)));
+  return fmt::format(
+      "Moved the store to PostgreSQL. Start the daemons with store.url. The old file is now {}.\n",
+      Printable(aside));
+}
+
+absl::Status CheckMayLeave(const Head& head,
+                           const StateCopy& copy,
+                           const std::string& path,
+                           const std::string& destination) {
+  if (!head.halted.empty() && head.moved_to != destination) return Refusal(head.halted);
+  if (const auto seen = ReadPositionFile(path); seen && WentBack(*seen, head.position))
+    return Refusal("PostgreSQL lacks write batches that this host has seen; run `skepd restore`");
+  if (head.unreviewed) return RestoreUnreviewed();
+  return RequireSound(copy.state);
+}
+
 }  // namespace
 
 absl::StatusOr<std::string> MoveToPostgres(const Options& options) {
@@ -100,14 +121,7 @@ absl::StatusOr<std::string> MoveToPostgres(const Options& options) {
   SKEP_RETURN_IF_ERROR(Annotate(position.status(), "the move is unfinished, run it again"));
   SKEP_RETURN_IF_ERROR(WritePositionFile(path, *position));
   local.store.reset();
-  const std::string aside = path + "-moved-" + CompactTime(options.local.tables.now);
-  SKEP_RETURN_IF_ERROR(fs.RenameNoReplace(path, aside));
-  SKEP_RETURN_IF_ERROR(fs.SyncDirectory(DirectoryOf(path)));
-  return fmt::format(
-      "Moved the store to PostgreSQL. Start the daemons with store.url. The old file "
-      "is "
-      "now {}.\n",
-      Printable(aside));
+  return SetAside(fs, options.local.tables);
 }
 
 absl::StatusOr<std::string> MoveToSqlite(const Options& options, const std::string& host) {
@@ -119,11 +133,8 @@ absl::StatusOr<std::string> MoveToSqlite(const Options& options, const std::stri
   SKEP_ASSIGN_OR_RETURN(const std::unique_ptr<IdleStore> store, IdleStore::Open(options));
   SKEP_ASSIGN_OR_RETURN(const StateCopy copy, store->Load());
   const Head head = store->head().value_or(Head());
-  if (!head.halted.empty() && head.moved_to != destination) return Refusal(head.halted);
-  if (const auto seen = ReadPositionFile(path); seen && WentBack(*seen, head.position))
-    return Refusal("PostgreSQL lacks write batches that this host has seen; run `skepd restore`");
-  if (head.unreviewed) return RestoreUnreviewed();
-  SKEP_RETURN_IF_ERROR(RequireSound(copy.state));
+  SKEP_RETURN_IF_ERROR(CheckMayLeave(head, copy, path, destination));
+  const bool again = head.moved_to == destination && fs.Stat(path).ok();
   if (fs.Stat(path).ok()) {
     SKEP_RETURN_IF_ERROR(CheckMovedHere(options, head, copy));
     SKEP_RETURN_IF_ERROR(store->MarkMoved(destination));
@@ -133,6 +144,7 @@ absl::StatusOr<std::string> MoveToSqlite(const Options& options, const std::stri
   }
   SKEP_RETURN_IF_ERROR(fs.SyncDirectory(DirectoryOf(path)));
   SKEP_RETURN_IF_ERROR(fs.RemoveFile(PositionFilePath(path)));
+  if (again) return fmt::format("The store is already in {}.\n", Printable(path));
   return fmt::format(
       "Moved the store to {}. Start one daemon without store.url. The tables in "
       "PostgreSQL (skep_*) are no longer served, and can be dropped.\n",
