@@ -15,7 +15,7 @@ absl::Status StopWriters(client::Session& session, const SyncOptions& options) {
   SKEP_RETURN_IF_ERROR(
       session.SetTableProperties(table, {{std::string(kReadOnlyProperty), "true"}}).status());
   // An earlier release keeps the property and ignores it.
-  const absl::Status probe = session.Begin({.writes = {table}}).status();
+  absl::Status probe = session.Begin({.writes = {table}}).status();
   if (probe.ok()) {
     return MakeError(ErrorReason::kNotSupported,
                      "this server cannot make a table read-only; upgrade it",

@@ -144,6 +144,51 @@ class FileSurvey {
   std::map<int32_t, std::pair<int64_t, int64_t>> ranges_;  // by field id
 };
 
+// The id of the table's first column in the file.
+size_t FirstColumn(const orc::Reader& reader) {
+  return reader.is_acid() ? reader.tail().types[0].subtypes.back() + 1 : 1;
+}
+
+DataFile Describe(const orc::Reader& reader, const Schema& schema) {
+  const orc::Tail& tail = reader.tail();
+  DataFile file{.content = {.rows = static_cast<int64_t>(tail.rows)}};
+  for (const orc::Stripe& stripe : tail.stripes)
+    file.split_offsets.push_back(static_cast<int64_t>(stripe.offset));
+  size_t in_file = FirstColumn(reader);
+  for (const auto& [column, id] : std::span(schema.fields).first(reader.columns().size())) {
+    file.field_ids.push_back(id);
+    if (column.type.kind == TypeKind::kTinyint || column.type.kind == TypeKind::kSmallint)
+      file.narrow_ids.insert(id);
+    const auto metrics = MetricsOf(tail, in_file, column.type);
+    if (metrics && column.type.children.empty()) file.metrics[id] = *metrics;
+    in_file += CountFieldIds(column.type);
+  }
+  return file;
+}
+
+absl::Status WriteCopy(const orc::Reader& reader,
+                       const Schema& schema,
+                       TargetFiles& target,
+                       ContentFile* copy) {
+  std::vector<int32_t> ids;  // of the columns and their parts
+  for (const auto& [column, id] : schema.fields) {
+    for (int32_t part = 0; part < CountFieldIds(column.type); ++part) ids.push_back(id + part);
+  }
+  std::set<size_t> map_keys;
+  for (const orc::TypeNode& node : reader.tail().types) {
+    if (node.type.kind == TypeKind::kMap) map_keys.insert(node.subtypes[0] - FirstColumn(reader));
+  }
+  const auto attributes = [&](int32_t index) -> std::map<std::string, std::string> {
+    return {{"iceberg.id", std::to_string(index < 0 ? kHiddenFieldIds - index : ids[index])},
+            {"iceberg.required", map_keys.contains(index) ? "true" : "false"}};
+  };
+  SKEP_ASSIGN_OR_RETURN(copy->path, target.NewPath("data", ".orc"));
+  SKEP_ASSIGN_OR_RETURN(const auto out, target.fs().Create(target.PathOf(copy->path)));
+  SKEP_RETURN_IF_ERROR(orc::CopyAsPlainFile(reader.file(), reader.tail(), attributes, *out));
+  copy->bytes = out->size();
+  return out->Close();
+}
+
 }  // namespace
 
 absl::StatusOr<std::optional<CopiedFile>> CopyOrcFile(const SourcePartition& partition,
@@ -162,39 +207,13 @@ absl::StatusOr<std::optional<CopiedFile>> CopyOrcFile(const SourcePartition& par
   if (tail.rows == 0 || reader->is_acid() != has_own_ids || !IsReadAsTheTable(*reader, schema))
     return std::nullopt;
 
-  CopiedFile copy;
-  copy.file.content.rows = static_cast<int64_t>(tail.rows);
-  for (const orc::Stripe& stripe : tail.stripes)
-    copy.file.split_offsets.push_back(static_cast<int64_t>(stripe.offset));
-  const size_t first_column = reader->is_acid() ? tail.types[0].subtypes.back() + 1 : 1;
-  std::vector<int32_t> ids;  // of the columns and their parts
-  for (size_t i = 0; i < reader->columns().size(); ++i) {
-    const auto& [column, id] = schema.fields[i];
-    copy.file.field_ids.push_back(id);
-    if (column.type.kind == TypeKind::kTinyint || column.type.kind == TypeKind::kSmallint)
-      copy.file.narrow_ids.insert(id);
-    const auto metrics = MetricsOf(tail, first_column + ids.size(), column.type);
-    if (metrics && column.type.children.empty()) copy.file.metrics[id] = *metrics;
-    for (int32_t part = 0; part < CountFieldIds(column.type); ++part) ids.push_back(id + part);
-  }
+  CopiedFile copy{Describe(*reader, schema)};
   SKEP_ASSIGN_OR_RETURN(const bool exact, FileSurvey(file, schema).Run(*reader, &copy));
   if (!exact) return std::nullopt;
   copy.file.content.path = ".orc";
   if (dry_run) return copy;
 
-  SKEP_ASSIGN_OR_RETURN(copy.file.content.path, target.NewPath("data", ".orc"));
-  SKEP_ASSIGN_OR_RETURN(const auto out, target.fs().Create(target.PathOf(copy.file.content.path)));
-  std::set<size_t> map_keys;
-  for (const orc::TypeNode& node : tail.types) {
-    if (node.type.kind == TypeKind::kMap) map_keys.insert(node.subtypes[0] - first_column);
-  }
-  const auto attributes = [&](int32_t index) -> std::map<std::string, std::string> {
-    return {{"iceberg.id", std::to_string(index < 0 ? kHiddenFieldIds - index : ids[index])},
-            {"iceberg.required", map_keys.contains(index) ? "true" : "false"}};
-  };
-  SKEP_RETURN_IF_ERROR(orc::CopyAsPlainFile(reader->file(), tail, attributes, *out));
-  copy.file.content.bytes = out->size();
-  SKEP_RETURN_IF_ERROR(out->Close());
+  SKEP_RETURN_IF_ERROR(WriteCopy(*reader, schema, target, &copy.file.content));
   return copy;
 }
 

@@ -60,15 +60,7 @@ class PartitionSyncer {
   absl::StatusOr<PartitionChange> Run() {
     SKEP_RETURN_IF_ERROR(CutPieces());
     SKEP_RETURN_IF_ERROR(FindLiveIds());
-    SKEP_ASSIGN_OR_RETURN(std::vector<IdRuns> ids, ReadPublishedIds(context_.target, before_));
-    int64_t rows_before = 0;
-    for (size_t i = 0; i < ids.size(); ++i) {
-      rows_before += CountIds(ids[i]);
-      Division division = Divide(std::exchange(ids[i], {}), live_);
-      files_.push_back({before_.files[i], std::move(division.inside), !division.outside.empty()});
-    }
-    SKEP_ASSIGN_OR_RETURN(const bool same, PublishedRowsAreUnchanged());
-    if (!same) files_.clear();
+    SKEP_RETURN_IF_ERROR(KeepPublishedRows());
     const int64_t rows_kept = CountIds(PublishedIds());
     DropFilesToRewrite();
     const IdRuns published = PublishedIds();
@@ -76,7 +68,7 @@ class PartitionSyncer {
     if (context_.copy_orc) SKEP_RETURN_IF_ERROR(CopyFiles());
     SKEP_RETURN_IF_ERROR(WriteFiles());
     SKEP_RETURN_IF_ERROR(WriteDeletes());
-    change_.deleted_rows = rows_before - rows_kept;
+    change_.deleted_rows = before_.LiveRows() - rows_kept;
     change_.added_rows = CountIds(PublishedIds()) - rows_kept;
     SKEP_RETURN_IF_ERROR(Record());
     return std::move(change_);
@@ -181,6 +173,18 @@ class PartitionSyncer {
     return in_source.Difference(in_target, context_.schema).empty();
   }
 
+  // Those that are still live, and still mean the same.
+  absl::Status KeepPublishedRows() {
+    SKEP_ASSIGN_OR_RETURN(std::vector<IdRuns> ids, ReadPublishedIds(context_.target, before_));
+    for (size_t i = 0; i < ids.size(); ++i) {
+      Division division = Divide(std::exchange(ids[i], {}), live_);
+      files_.push_back({before_.files[i], std::move(division.inside), !division.outside.empty()});
+    }
+    SKEP_ASSIGN_OR_RETURN(const bool same, PublishedRowsAreUnchanged());
+    if (!same) files_.clear();
+    return absl::OkStatus();
+  }
+
   // Their live rows then count as not published.
   void DropFilesToRewrite() {
     const auto is_small = [](const FileWithIds& one) {
@@ -270,8 +274,24 @@ class PartitionSyncer {
     return files;
   }
 
-  absl::Status WriteFile(const std::vector<const Piece*>& pieces, const compact::Task& task) {
+  // Creates the writer at the first rows.
+  absl::Status WriteRows(const format::BatchPtr& all,
+                         const std::vector<table::RowRun>& runs,
+                         std::unique_ptr<ParquetFileWriter>& writer) const {
     const std::vector<Field>& fields = context_.schema.fields;
+    SKEP_ASSIGN_OR_RETURN(const format::BatchPtr rows, table::TakeRuns(all, runs));
+    arrow::ArrayVector columns = rows->columns();
+    for (size_t i = 0; i < fields.size(); ++i) {
+      SKEP_ASSIGN_OR_RETURN(columns[i], ToIceberg(columns[i], fields[i], context_.losses));
+    }
+    if (context_.dry_run) return absl::OkStatus();
+    if (writer == nullptr) {
+      SKEP_ASSIGN_OR_RETURN(writer, ParquetFileWriter::Create(context_.target, fields));
+    }
+    return writer->Append(rows->num_rows(), std::move(columns));
+  }
+
+  absl::Status WriteFile(const std::vector<const Piece*>& pieces, const compact::Task& task) {
     const auto deletes = std::make_shared<table::LoadedDeletes>();
     std::unique_ptr<ParquetFileWriter> writer;
     IdRuns written;
@@ -285,16 +305,7 @@ class PartitionSyncer {
           Append({run.first, run.length, std::exchange(position, position + run.length)}, &written);
         }
         if (runs.empty()) return absl::OkStatus();
-        SKEP_ASSIGN_OR_RETURN(const format::BatchPtr rows, table::TakeRuns(all, runs));
-        arrow::ArrayVector columns = rows->columns();
-        for (size_t i = 0; i < fields.size(); ++i) {
-          SKEP_ASSIGN_OR_RETURN(columns[i], ToIceberg(columns[i], fields[i], context_.losses));
-        }
-        if (context_.dry_run) return absl::OkStatus();
-        if (writer == nullptr) {
-          SKEP_ASSIGN_OR_RETURN(writer, ParquetFileWriter::Create(context_.target, fields));
-        }
-        return writer->Append(rows->num_rows(), std::move(columns));
+        return WriteRows(all, runs, writer);
       };
       SKEP_RETURN_IF_ERROR(context_.source.Read(
           partition_, *piece->file, piece->rows, Source::Columns::kAll, deletes, write));

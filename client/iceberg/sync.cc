@@ -131,16 +131,18 @@ class Syncer {
       }
     }
     target_.emplace(fs_, location, options_.target.ToString());
-    SKEP_ASSIGN_OR_RETURN(const std::string found, target_->FindOtherFile());
-    if (!found.empty()) {
-      return Refuse(
-          fmt::format("needs an empty directory, and {} has {}; give another --location, "
-                      "or remove it if no table needs it",
-                      location,
-                      found));
-    }
     metadata_ = TableMetadata::New(target_->UriOf(""));
-    return absl::OkStatus();
+    return CheckDirectoryIsOwn();
+  }
+
+  absl::Status CheckDirectoryIsOwn() const {
+    SKEP_ASSIGN_OR_RETURN(const std::string found, target_->FindOtherFile());
+    if (found.empty()) return absl::OkStatus();
+    return Refuse(
+        fmt::format("needs an empty directory, and {} has {}; give another --location, "
+                    "or remove it if no table needs it",
+                    target_->location(),
+                    found));
   }
 
   absl::Status ChooseSchema() {
@@ -268,6 +270,16 @@ class Syncer {
     return absl::OkStatus();
   }
 
+  absl::Status WriteMetadata() {
+    const std::string& attempt = target_->attempt();
+    const std::string text = metadata_.ToString();
+    after_.metadata_checksum = Crc32c(text);
+    SKEP_RETURN_IF_ERROR(target_->Prepare());
+    SKEP_RETURN_IF_ERROR(target_->Write(TargetFiles::StatePath(attempt), EncodeState(after_)));
+    SKEP_RETURN_IF_ERROR(target_->Write(TargetFiles::MetadataPath(attempt), text));
+    return target_->SyncDirectories();
+  }
+
   absl::Status Publish() {
     SKEP_ASSIGN_OR_RETURN(const bool changed, SyncPartitions());
     result_.published = CountFiles();
@@ -284,12 +296,9 @@ class Syncer {
       after_.garbage.push_back({0, unneeded_});
     }
     const std::string& attempt = target_->attempt();
-    const std::string text = metadata_.ToString();
-    after_.metadata_checksum = Crc32c(text);
-    SKEP_RETURN_IF_ERROR(target_->Prepare());
-    SKEP_RETURN_IF_ERROR(target_->Write(TargetFiles::StatePath(attempt), EncodeState(after_)));
-    SKEP_RETURN_IF_ERROR(target_->Write(TargetFiles::MetadataPath(attempt), text));
-    SKEP_RETURN_IF_ERROR(target_->SyncDirectories());
+    SKEP_RETURN_IF_ERROR(WriteMetadata());
+    // Another first sync may have begun here meanwhile.
+    if (committed_.empty()) SKEP_RETURN_IF_ERROR(CheckDirectoryIsOwn());
     SKEP_RETURN_IF_ERROR(options_.poll());
     SKEP_RETURN_IF_ERROR(Commit(target_->UriOf(TargetFiles::MetadataPath(attempt))));
     const absl::Status cleaned = target_->Clean(attempt, metadata_.snapshots(), &after_);
@@ -301,7 +310,7 @@ class Syncer {
     CatalogEntry entry{target_->location(), metadata_uri};
     for (const Column& column : source_->columns())
       entry.columns.push_back({column.name, PublishedType(column.type), column.comment});
-    const absl::Status status = catalog_->Commit(result_.metadata_location, entry);
+    absl::Status status = catalog_->Commit(result_.metadata_location, entry);
     may_have_committed_ = true;
     if (!status.ok()) {
       // A request that was sent again may have been refused because the first succeeded.

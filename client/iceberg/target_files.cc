@@ -54,7 +54,9 @@ absl::StatusOr<std::string> TargetFiles::FindOtherFile() const {
       return directory.name;
     SKEP_ASSIGN_OR_RETURN(const auto files, fs_.List(PathOf(directory.name)));
     for (const fs::DirEntry& file : files) {
-      if (!fs_.Stat(PathOf(MarkerPath(file.name.substr(0, kFirstAttemptLength)))).ok())
+      const auto owner = Read(MarkerPath(file.name.substr(0, kFirstAttemptLength)));
+      // A kill may have left the marker empty.
+      if (!owner.ok() || (*owner != table_ && !owner->empty()))
         return directory.name + "/" + file.name;
     }
   }

@@ -36,7 +36,7 @@ class TargetFiles {
   absl::StatusOr<std::string> Read(const std::string& path) const;
   absl::Status Write(const std::string& path, std::string_view bytes) const;
 
-  // Of a new table: a file that no unfinished attempt has left; empty if there is none.
+  // Of a new table: a file that none of its unfinished attempts has left; empty if there is none.
   absl::StatusOr<std::string> FindOtherFile() const;
 
   // Names the attempt. Nothing is written before the first NewPath or Prepare.

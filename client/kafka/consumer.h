@@ -12,10 +12,12 @@
 #include "client/kafka/message.h"
 #include "client/kafka/options.h"
 
+// NOLINTBEGIN(readability-identifier-naming): librdkafka's
 struct rd_kafka_s;
 struct rd_kafka_topic_s;
 struct rd_kafka_queue_s;
 struct rd_kafka_message_s;
+// NOLINTEND(readability-identifier-naming)
 
 namespace skep::kafka {
 

@@ -5,6 +5,7 @@
 #include <thread>
 #include <utility>
 
+#include <absl/strings/str_replace.h>
 #include <fmt/format.h>
 
 #include "client/kafka/message_decoder.h"
@@ -23,6 +24,13 @@ using std::chrono::steady_clock;
 constexpr milliseconds kRefreshInterval{5000};  // of the list of partitions
 constexpr milliseconds kProgressInterval{100};
 
+// The writer counts the rows of a batch, which mean nothing to the user.
+absl::Status WithoutRowNumber(const absl::Status& status) {
+  const std::string row = "row " + MetadataOf(status)["row"];
+  return MakeError(ReasonOf(status),
+                   absl::StrReplaceAll(MessageOf(status), {{row + ": ", ""}, {", " + row, ""}}));
+}
+
 class TopicIngester {
  public:
   TopicIngester(client::Session& session, const TopicOptions& options)
@@ -31,9 +39,9 @@ class TopicIngester {
   absl::StatusOr<TopicProgress> Run() {
     constexpr int kMostAttemptsUntilEnd = 5;
     while (!stopping_) {
-      const absl::Status status = ReadFromStoredPosition();
+      absl::Status status = ReadFromStoredPosition();
       const bool refused = open_ && open_->refused();
-      if (refused) refused_[*open_->refused()] = status;
+      if (refused) refused_[*open_->refused()] = WithoutRowNumber(status);
       open_.reset();
       reader_.reset();
       if (status.ok()) break;
@@ -98,14 +106,18 @@ class TopicIngester {
     return absl::OkStatus();
   }
 
-  absl::Status ReadFromStoredPosition() {
+  absl::Status Resume() {
     SKEP_RETURN_IF_ERROR(ReadTable());
     SKEP_ASSIGN_OR_RETURN(reader_, TopicReader::Open(options_, committed_));
     if (!started_ && options_.reject_table && !options_.dry_run)
       SKEP_RETURN_IF_ERROR(PrepareRejectTable(session_, *options_.reject_table));
     started_ = true;
     // From here on, a message that expires unread is noticed.
-    SKEP_RETURN_IF_ERROR(Commit());
+    return Commit();
+  }
+
+  absl::Status ReadFromStoredPosition() {
+    SKEP_RETURN_IF_ERROR(Resume());
     auto refreshed = steady_clock::now();
     while (!stopping_ && !(options_.until_end && reader_->at_end())) {
       absl::Status read = ReadMessages();

@@ -52,8 +52,9 @@ class KeyDecoder final : public PayloadDecoder {
     if (!IsBadData(keys.status())) return keys;
     const std::string field = MetadataOf(keys.status())[ingest::kUnknownColumnKey];
     if (field.empty())
-      return MakeError(ErrorReason::kInvalidRequest,
-                       MessageOf(keys.status()) + "; see --key-format");
+      return MakeError(
+          ErrorReason::kInvalidRequest,
+          MessageOf(keys.status()) + "; --key-format can be text, json, avro or integer");
     return ingest::InputError(
         "key",
         fmt::format("it has the field `{}`; add that to --merge-on, or see --key-format",
@@ -93,6 +94,25 @@ bool AppendMillis(int64_t millis, format::ColumnBuilder& out) {
   if (out.type().kind == TypeKind::kBigint) return out.AppendInteger(millis);
   if (out.type().kind == TypeKind::kDate) return out.AppendInteger(millis / kMillisPerDay);
   return millis <= kMaxWallMicros / 1000 && out.AppendTime({.us = millis * 1000});
+}
+
+absl::StatusOr<BatchPtr> KeysOfRows(const arrow::RecordBatch& rows,
+                                    const std::vector<Column>& key) {
+  std::vector<int> indices;
+  for (const Column& column : key) {
+    if (indices.emplace_back(rows.schema()->GetFieldIndex(column.name)) < 0)
+      return ingest::InputError("value", "it lacks a column of --merge-on");
+  }
+  return format::FromArrow(rows.SelectColumns(indices));
+}
+
+absl::Status CheckNoNulls(const arrow::RecordBatch& keys) {
+  for (int i = 0; i < keys.num_columns(); ++i) {
+    if (keys.column(i)->null_count() == 0) continue;
+    return ingest::InputError(fmt::format("column `{}`", keys.column_name(i)),
+                              "a column of --merge-on cannot be null");
+  }
+  return absl::OkStatus();
 }
 
 absl::StatusOr<BatchPtr> WithColumn(const arrow::RecordBatch& rows,
@@ -253,19 +273,9 @@ absl::Status MessageDecoder::AddMergeKeys(std::span<const Message> messages, Cha
   } else if (with_value.size() < keys.size()) {
     return ingest::InputError("tombstone", "it has no key that says which row to delete");
   } else {
-    std::vector<int> indices;
-    for (const Column& column : merge_columns_)
-      indices.push_back(changes->rows->schema()->GetFieldIndex(column.name));
-    if (std::ranges::count(indices, -1) > 0)
-      return ingest::InputError("value", "it lacks a column of --merge-on");
-    SKEP_ASSIGN_OR_RETURN(changes->keys, format::FromArrow(changes->rows->SelectColumns(indices)));
+    SKEP_ASSIGN_OR_RETURN(changes->keys, KeysOfRows(*changes->rows, merge_columns_));
   }
-  for (int i = 0; i < changes->keys->num_columns(); ++i) {
-    if (changes->keys->column(i)->null_count() == 0) continue;
-    return ingest::InputError(fmt::format("column `{}`", merge_columns_[i].name),
-                              "a column of --merge-on cannot be null");
-  }
-  return absl::OkStatus();
+  return CheckNoNulls(*changes->keys);
 }
 
 absl::StatusOr<Changes> MessageDecoder::Decode(std::span<const Message> messages) {

@@ -118,13 +118,17 @@ class CsvDecoder final : public TextualDecoder {
     int32_t width = wanted;
     SKEP_ASSIGN_OR_RETURN(const ingest::CsvBlock block,
                           ingest::ParseCsvBlock(text, layout_, std::ssize(payloads), &width));
-    if (block.rows != payloads.size() || block.bytes != text.size())
-      return InputError(target_.place, format::QuotedValue(text) + " is not one row of CSV");
-    if (width < wanted || (width > wanted && !options_.ignore_extra_columns)) {
+    if (block.rows != payloads.size() || block.bytes != text.size()) {
       return InputError(
           target_.place,
-          fmt::format(
-              "{} where the table needs {}; check --delimiter", Counted(width, "field"), wanted));
+          format::QuotedValue(payloads[0].value_or("")) +
+              " is not exactly one row; if quotes are ordinary text, give --no-quoting");
+    }
+    if (width < wanted || (width > wanted && !options_.ignore_extra_columns)) {
+      return InputError(target_.place,
+                        fmt::format("{} where the table needs {}; check --delimiter and the quotes",
+                                    Counted(width, "field"),
+                                    wanted));
     }
     format::BatchBuilder rows(target_.columns);
     for (size_t row = 0; row < block.rows; ++row) {

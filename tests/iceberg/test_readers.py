@@ -6,6 +6,7 @@ import re
 import sys
 from importlib import import_module
 from pathlib import Path
+from typing import Any
 
 from random_tables import seeds
 from sync_harness import SyncTest
@@ -20,6 +21,11 @@ class Catalog(SyncTest):
 
 
 class Readers(SyncTest):
+    metastore: str
+    trino: str
+    duckdb: Any
+    spark: Any
+
     @classmethod
     def setUpClass(cls):
         super().setUpClass()

@@ -85,6 +85,7 @@ class Sync(SyncTest):
         table = self.numbers(3)
         with subprocess.Popen([SKEPCTL, "ingest", table, "--commit-every=2", "--batch-size=10"], env=self.env, text=True,
                               stdin=subprocess.PIPE, stdout=subprocess.DEVNULL) as stream:
+            assert stream.stdin
             for rows in (5, 7):
                 stream.stdin.write('{"k":1}\n{"k":2}\n' + '{"k":3}\n' * (rows == 5))
                 stream.stdin.flush()
@@ -170,6 +171,11 @@ class Sync(SyncTest):
         self.ctl("set", "properties", table + "_ice", f"metadata_location={theirs}")
         self.refuses("written by someone else", table)
 
+    def test_two_first_syncs_do_not_share_a_directory(self):
+        tables = [self.numbers(), self.numbers()]
+        copies = [self.start(table, "--location", self.home / "warehouse/contested") for table in tables]
+        self.assertLessEqual([copy.wait() for copy in copies].count(0), 1)
+
     def test_verify_finds_other_values_and_other_deletes(self):
         for content, message in ((0, "the values of `v`"), (1, "are deleted")):
             tables = [self.numbers(), self.create("k int, v string")]
@@ -200,6 +206,7 @@ class Sync(SyncTest):
     def test_cutover_waits_for_writers_and_stops_new_ones(self):
         table = self.numbers(1)
         with subprocess.Popen([SKEPCTL, "sql", "-q"], env=self.env, text=True, stdin=subprocess.PIPE) as writer:
+            assert writer.stdin
             writer.stdin.write(f"BEGIN; INSERT INTO {table} VALUES (2, 'late');\n")
             writer.stdin.flush()
             wait_for(lambda: len(list(self.location(table).glob("delta*"))) == 2, "the write")

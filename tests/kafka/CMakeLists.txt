@@ -1,6 +1,6 @@
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 set(environment "SKEPD=$<TARGET_FILE:skepd>" "SKEPCTL=$<TARGET_FILE:skepctl>" ${SKEP_TEST_ENVIRONMENT}
-    "PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/tables:${PROJECT_SOURCE_DIR}/build/deps/python")
+    "PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/tables:${PROJECT_SOURCE_DIR}/tests/remote:${PROJECT_SOURCE_DIR}/build/deps/python")
 
 function(skep_kafka_test name label suite)
   add_test(NAME kafka_${name} COMMAND Python3::Interpreter -B -m unittest ${suite}

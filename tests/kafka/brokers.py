@@ -3,20 +3,18 @@
 import base64
 import io
 import json
-import os
 import struct
 import subprocess
 import threading
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
-from pathlib import Path
 
 import fastavro
 from confluent_kafka import KafkaException, Producer
 from confluent_kafka.admin import AdminClient, NewTopic
 from harness import SKEPCTL, DaemonTest, wait_for
+from warehouses import USE_REAL_SERVERS as REAL
+from warehouses import real_server
 
-REAL = bool(os.environ.get("SKEP_TEST_REAL_SERVERS"))
-SERVERS = Path(__file__).parents[1] / "interop/servers.sh"
 PARTITIONS = 4  # of every topic of the mock
 
 
@@ -39,11 +37,12 @@ class Registry(ThreadingHTTPServer):
 
     def register(self, schema, references=()):
         """Returns a function that serializes a value."""
-        number, named = len(self.replies) + 300, {}
+        number = len(self.replies) + 300
+        named: dict = {}
         for reference in references:
             self.replies[f"/subjects/a%20{reference['name']}/versions/1"] = {"schema": json.dumps(reference)}
             fastavro.parse_schema(reference, named)
-        reply = {"schema": json.dumps(schema)}
+        reply: dict = {"schema": json.dumps(schema)}
         if references:
             reply["references"] = [{"name": r["name"], "subject": "a " + r["name"], "version": 1} for r in references]
         self.replies[f"/schemas/ids/{number}"] = reply
@@ -58,6 +57,8 @@ class Registry(ThreadingHTTPServer):
 
 
 class RegistryHandler(BaseHTTPRequestHandler):
+    server: Registry
+
     def do_GET(self):
         registry = self.server
         login = registry.user and "Basic " + base64.b64encode(registry.user.encode()).decode()
@@ -80,13 +81,16 @@ class RegistryHandler(BaseHTTPRequestHandler):
 
 
 class KafkaTest(DaemonTest):
+    broker: dict[str, str]
+    address: str
+    admin: AdminClient
+    producer: Producer
+
     @classmethod
     def setUpClass(cls):
         super().setUpClass()
         if REAL:
-            cls.addClassCleanup(subprocess.run, [SERVERS, "stop", "kafka"], check=True)
-            lines = subprocess.check_output([SERVERS, "start", "kafka"], text=True).splitlines()
-            cls.broker = dict(line.removeprefix("export ").split("=", 1) for line in lines)
+            cls.broker = cls.enterClassContext(real_server("kafka"))
             cls.address = cls.broker["SKEP_TEST_KAFKA"]
             cls.admin = AdminClient({"bootstrap.servers": cls.address, "log_level": 0})
             cls.producer = Producer({"bootstrap.servers": cls.address, "enable.idempotence": True, "log_level": 0})

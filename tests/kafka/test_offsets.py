@@ -23,7 +23,8 @@ class Offsets(KafkaTest):
     def test_kills_outages_and_second_copies_lose_and_repeat_nothing(self):
         seed = int(os.environ.get("SKEP_TEST_SEED", "1"))
         dice, table, rejects = random.Random(seed), self.create("n int"), self.new_name()
-        sent, bad, copies = 0, [], []
+        sent, bad = 0, []
+        copies: list = []
         for _ in range(200 if REAL else 20):
             copies = [copy for copy in copies if copy.poll() is None]
             while len(copies) < dice.choice([1, 1, 2]):
@@ -53,7 +54,7 @@ class Offsets(KafkaTest):
     def test_one_of_two_copies_stops(self):
         table = self.create("n int")
         copies = [self.follow(table), self.follow(table)]
-        numbers = []
+        numbers: list[int] = []
 
         def one_has_stopped():
             self.send({"n": len(numbers)})
@@ -67,7 +68,7 @@ class Offsets(KafkaTest):
 
     def test_it_outlasts_the_daemon_and_the_registry_and_sees_new_columns(self):
         table = self.create("n int")
-        schema = {"type": "record", "name": "R", "fields": [{"name": "n", "type": "int"}]}
+        schema: dict = {"type": "record", "name": "R", "fields": [{"name": "n", "type": "int"}]}
         self.send(self.registry.register(schema)({"n": 1}))
         process = self.follow(table, "--timeout=1s", "--schema-registry", self.registry.url)
         self.await_rows(table, 1)
