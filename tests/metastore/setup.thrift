@@ -10,8 +10,6 @@ service Setup extends calls.MetastoreCalls {
       throws (1: hive.AlreadyExistsException o1, 2: hive.InvalidObjectException o2, 3: hive.MetaException o3)
   void drop_database(1: string name, 2: bool deleteData, 3: bool cascade)
       throws (1: hive.NoSuchObjectException o1, 2: hive.InvalidOperationException o2, 3: hive.MetaException o3)
-  void create_table(1: hive.Table tbl)
-      throws (1: hive.AlreadyExistsException o1, 2: hive.InvalidObjectException o2, 3: hive.MetaException o3)
   void drop_table(1: string dbname, 2: string name, 3: bool deleteData)
       throws (1: hive.NoSuchObjectException o1, 2: hive.MetaException o3)
   hive.Partition add_partition(1: hive.Partition new_part)
