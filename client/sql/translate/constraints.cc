@@ -8,6 +8,7 @@
 #include "client/sql/syntax/parser.h"
 #include "client/sql/translate/casts.h"
 #include "client/sql/translate/translator.h"
+#include "storage/base/text.h"
 
 namespace skep::sql {
 

@@ -82,6 +82,18 @@ absl::Status InstallLocally(fs::FileSystem& fs,
   return fs.RemoveTree(work);
 }
 
+// Keeps the file that an interrupted move has installed.
+absl::Status InstallOnce(fs::FileSystem& fs,
+                         const Options& options,
+                         const Head& head,
+                         const StateCopy& copy,
+                         absl::FunctionRef<absl::Status()> give_up_source) {
+  if (!fs.Stat(options.local.tables.path).ok())
+    return InstallLocally(fs, options.local.tables, copy, give_up_source);
+  SKEP_RETURN_IF_ERROR(CheckMovedHere(options, head, copy));
+  return give_up_source();
+}
+
 // The last step of a move to PostgreSQL. Returns its report.
 absl::StatusOr<std::string> SetAside(fs::FileSystem& fs, const SqliteOptions& local) {
   const std::string aside = local.path + "-moved-" + CompactTime(local.now);
@@ -135,13 +147,8 @@ absl::StatusOr<std::string> MoveToSqlite(const Options& options, const std::stri
   const Head head = store->head().value_or(Head());
   SKEP_RETURN_IF_ERROR(CheckMayLeave(head, copy, path, destination));
   const bool again = head.moved_to == destination && fs.Stat(path).ok();
-  if (fs.Stat(path).ok()) {
-    SKEP_RETURN_IF_ERROR(CheckMovedHere(options, head, copy));
-    SKEP_RETURN_IF_ERROR(store->MarkMoved(destination));
-  } else {
-    SKEP_RETURN_IF_ERROR(InstallLocally(
-        fs, options.local.tables, copy, [&] { return store->MarkMoved(destination); }));
-  }
+  SKEP_RETURN_IF_ERROR(
+      InstallOnce(fs, options, head, copy, [&] { return store->MarkMoved(destination); }));
   SKEP_RETURN_IF_ERROR(fs.SyncDirectory(DirectoryOf(path)));
   SKEP_RETURN_IF_ERROR(fs.RemoveFile(PositionFilePath(path)));
   if (again) return fmt::format("The store is already in {}.\n", Printable(path));
