@@ -108,15 +108,24 @@ class Readers(SyncTest):
 
 
 class HiveMetastore(SyncTest):
-    def test_the_table_is_entered_in_hives_metastore(self):
+    def publish_twice(self, hive):
+        table = self.create("k int")
+        command = ["iceberg", "sync", table, "--metastore", hive["SKEP_TEST_METASTORE"], "--json", "--to"]
+        self.fails("has no database", *command, "missing.t")
+        for k in (1, 2):
+            self.insert(table, [{"k": k}])
+            self.assertIn(hive["SKEP_TEST_METASTORE_WAREHOUSE"], json.loads(self.ctl(*command, "default.t"))["metadataLocation"])
+        return [*command, "default.t"]
+
+    def test_on_derby_which_fails_a_conditional_alter_table(self):
         with real_server("metastore") as hive:
-            uri, table = hive["SKEP_TEST_METASTORE"], self.create("k int")
-            command = ["iceberg", "sync", table, "--metastore", uri, "--json", "--to"]
-            self.fails("has no database", *command, "missing.t")
-            for k in (1, 2):
-                self.insert(table, [{"k": k}])
-                self.assertIn(hive["SKEP_TEST_METASTORE_WAREHOUSE"], json.loads(self.ctl(*command, "default.t"))["metadataLocation"])
-            with real_server("trino", SKEP_TRINO_METASTORE=uri) as trino:
-                run_statement(trino["SKEP_TEST_TRINO"], "INSERT INTO iceberg.default.t VALUES 3")
-                self.assertEqual(run_statement(trino["SKEP_TEST_TRINO"], "SELECT sum(k) FROM iceberg.default.t"), [[6]])
-            self.fails("written by someone else", *command, "default.t")
+            self.ctl(*self.publish_twice(hive), "--verify")
+
+    def test_trino_finds_the_table_and_its_write_is_noticed(self):
+        with (real_server("postgres") as database,
+              real_server("metastore", SKEP_METASTORE_WITH="postgres", **database) as hive,
+              real_server("trino", SKEP_TRINO_METASTORE=hive["SKEP_TEST_METASTORE"]) as trino):
+            command = self.publish_twice(hive)
+            run_statement(trino["SKEP_TEST_TRINO"], "INSERT INTO iceberg.default.t VALUES 3")
+            self.assertEqual(run_statement(trino["SKEP_TEST_TRINO"], "SELECT sum(k) FROM iceberg.default.t"), [[6]])
+            self.fails("written by someone else", *command)

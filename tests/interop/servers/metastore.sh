@@ -4,7 +4,7 @@
 #   compactor   run Hive's own initiator and cleaner; the initiator takes requests back after 20 seconds
 #   tls         serve TLS with a new self-signed certificate
 #   kerberos    authenticate with Kerberos; needs the variables of `servers.sh start kdc`
-#   postgres    for benchmarks: use the database of `servers.sh start postgres` and the optimising compiler
+#   postgres    use the database of `servers.sh start postgres` and the optimising compiler
 #   privacy     with kerberos: also encrypt
 # SKEP_METASTORE_DATABASE names a directory for the database, to keep it when the server stops.
 # shellcheck shell=bash disable=SC2034,SC2154
