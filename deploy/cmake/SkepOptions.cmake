@@ -44,6 +44,7 @@ if(SKEP_SANITIZE)
   # (gRPC, Arrow) says nothing.
   set(SKEP_TEST_ENVIRONMENT
     "SKEP_SANITIZE=${SKEP_SANITIZE}"
+    "ARROW_DEFAULT_MEMORY_POOL=system"  # the sanitizers do not see Arrow's own allocator free a buffer
     "ASAN_OPTIONS=detect_stack_use_after_return=1:strict_string_checks=1:check_initialization_order=1"
     "LSAN_OPTIONS=print_suppressions=0:suppressions=${CMAKE_SOURCE_DIR}/tests/lsan.supp"
     "UBSAN_OPTIONS=print_stacktrace=1"

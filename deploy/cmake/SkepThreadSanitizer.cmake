@@ -9,14 +9,20 @@ target_link_libraries(skep_tsan_sync PUBLIC absl::synchronization)
 # The linker also wraps references from shared libraries, and rejects those to a hidden symbol.
 set_target_properties(skep_tsan_sync PROPERTIES CXX_VISIBILITY_PRESET default)
 link_libraries("$<BUILD_INTERFACE:skep_tsan_sync>")
-# The same for gRPC's callbacks and for shared_ptr. Both must be linked whole, and before any other library.
+# The same for gRPC's callbacks, shared_ptr and C11 threads. These must be linked whole, and before any other library.
 target_sources(skep_tsan_sync PRIVATE "${CMAKE_SOURCE_DIR}/tests/testing/tsan_grpc.cc"
-                                      "${CMAKE_SOURCE_DIR}/tests/testing/tsan_shared_ptr.cc")
+                                      "${CMAKE_SOURCE_DIR}/tests/testing/tsan_shared_ptr.cc"
+                                      "${CMAKE_SOURCE_DIR}/tests/testing/tsan_c11_threads.cc")
+foreach(prefix thrd mtx cnd)
+  add_link_options("LINKER:--export-dynamic-symbol=${prefix}_*")
+endforeach()
 add_link_options("LINKER:--push-state,--whole-archive,$<TARGET_FILE:skep_tsan_sync>,--pop-state")
 set(mutex _ZN4absl7debian35Mutex)
 set(notification 4absl7debian312Notification)
+set(variable _ZN4absl7debian37CondVar)
 foreach(symbol ${mutex}4LockEv ${mutex}6UnlockEv ${mutex}10ReaderLockEv ${mutex}12ReaderUnlockEv
         ${mutex}5AwaitERKNS0_9ConditionE ${mutex}16AwaitWithTimeoutERKNS0_9ConditionENS0_8DurationE
+        ${variable}4WaitEPNS0_5MutexE ${variable}15WaitWithTimeoutEPNS0_5MutexENS0_8DurationE
         _ZN${notification}6NotifyEv _ZNK${notification}19WaitForNotificationEv
         _ZNK${notification}30WaitForNotificationWithTimeoutENS0_8DurationE)
   add_link_options("LINKER:--wrap=${symbol}")

@@ -20,6 +20,8 @@
 #define SKEP_READER_UNLOCK SKEP_MUTEX(12ReaderUnlockEv)
 #define SKEP_AWAIT SKEP_MUTEX(5AwaitERKNS0_9ConditionE)
 #define SKEP_AWAIT_TIMEOUT SKEP_MUTEX(16AwaitWithTimeoutERKNS0_9ConditionENS0_8DurationE)
+#define SKEP_COND_WAIT _ZN4absl7debian37CondVar4WaitEPNS0_5MutexE
+#define SKEP_COND_WAIT_TIMEOUT _ZN4absl7debian37CondVar15WaitWithTimeoutEPNS0_5MutexENS0_8DurationE
 #define SKEP_NOTIFY _ZN4absl7debian312Notification6NotifyEv
 #define SKEP_WAIT _ZNK4absl7debian312Notification19WaitForNotificationEv
 #define SKEP_WAIT_TIMEOUT \
@@ -51,6 +53,8 @@ void SKEP_REAL(SKEP_READER_LOCK)(absl::Mutex*);
 void SKEP_REAL(SKEP_READER_UNLOCK)(absl::Mutex*);
 void SKEP_REAL(SKEP_AWAIT)(absl::Mutex*, const absl::Condition&);
 bool SKEP_REAL(SKEP_AWAIT_TIMEOUT)(absl::Mutex*, const absl::Condition&, absl::Duration);
+void SKEP_REAL(SKEP_COND_WAIT)(absl::CondVar*, absl::Mutex*);
+bool SKEP_REAL(SKEP_COND_WAIT_TIMEOUT)(absl::CondVar*, absl::Mutex*, absl::Duration);
 void SKEP_REAL(SKEP_NOTIFY)(absl::Notification*);
 void SKEP_REAL(SKEP_WAIT)(const absl::Notification*);
 bool SKEP_REAL(SKEP_WAIT_TIMEOUT)(const absl::Notification*, absl::Duration);
@@ -91,6 +95,21 @@ bool SKEP_WRAP(SKEP_AWAIT_TIMEOUT)(absl::Mutex* mutex,
       SKEP_REAL(SKEP_AWAIT_TIMEOUT)(mutex, absl::Condition(&watched, &Watched::Eval), timeout);
   __tsan_acquire(mutex);
   return held;
+}
+
+void SKEP_WRAP(SKEP_COND_WAIT)(absl::CondVar* variable, absl::Mutex* mutex) {
+  __tsan_release(mutex);
+  SKEP_REAL(SKEP_COND_WAIT)(variable, mutex);
+  __tsan_acquire(mutex);
+}
+
+bool SKEP_WRAP(SKEP_COND_WAIT_TIMEOUT)(absl::CondVar* variable,
+                                       absl::Mutex* mutex,
+                                       absl::Duration timeout) {
+  __tsan_release(mutex);
+  const bool timed_out = SKEP_REAL(SKEP_COND_WAIT_TIMEOUT)(variable, mutex, timeout);
+  __tsan_acquire(mutex);
+  return timed_out;
 }
 
 void SKEP_WRAP(SKEP_NOTIFY)(absl::Notification* notification) {
