@@ -35,7 +35,8 @@ struct Piece {
   SourceFile* file = nullptr;
   table::ScanPiece rows;
   int64_t bytes = 0;
-  IdRuns live;
+  IdRuns live;  // until `wanted` is known
+  int64_t live_rows = 0;
   IdRuns wanted;  // those of `live` that are not published
 };
 
@@ -47,6 +48,18 @@ struct FileWithIds {
 
 void AppendAll(const IdRuns& runs, IdRuns* all) {
   all->insert(all->end(), runs.begin(), runs.end());
+}
+
+// Each deleted row splits a run, so a list can be large. None has spare capacity or outlives its
+// use.
+template <typename Item>
+IdRuns Concatenate(const std::vector<Item>& items, IdRuns Item::*runs) {
+  size_t size = 0;
+  for (const Item& item : items) size += (item.*runs).size();
+  IdRuns all;
+  all.reserve(size);
+  for (const Item& item : items) AppendAll(item.*runs, &all);
+  return all;
 }
 
 class PartitionSyncer {
@@ -61,15 +74,14 @@ class PartitionSyncer {
     SKEP_RETURN_IF_ERROR(CutPieces());
     SKEP_RETURN_IF_ERROR(FindLiveIds());
     SKEP_RETURN_IF_ERROR(KeepPublishedRows());
-    const int64_t rows_kept = CountIds(PublishedIds());
+    const int64_t rows_kept = PublishedRows();
     DropFilesToRewrite();
-    const IdRuns published = PublishedIds();
-    for (Piece& piece : pieces_) piece.wanted = Divide(piece.live, published).outside;
+    FindWantedIds();
     if (context_.copy_orc) SKEP_RETURN_IF_ERROR(CopyFiles());
     SKEP_RETURN_IF_ERROR(WriteFiles());
     SKEP_RETURN_IF_ERROR(WriteDeletes());
     change_.deleted_rows = before_.LiveRows() - rows_kept;
-    change_.added_rows = CountIds(PublishedIds()) - rows_kept;
+    change_.added_rows = PublishedRows() - rows_kept;
     SKEP_RETURN_IF_ERROR(Record());
     return std::move(change_);
   }
@@ -78,10 +90,15 @@ class PartitionSyncer {
   bool has_row_ids() const { return HasRowIds(partition_.table->kind); }
 
   IdRuns PublishedIds() const {
-    IdRuns all;
-    for (const FileWithIds& file : files_) AppendAll(file.ids, &all);
+    IdRuns all = Concatenate(files_, &FileWithIds::ids);
     SortById(&all);
     return all;
+  }
+
+  int64_t PublishedRows() const {
+    int64_t rows = 0;
+    for (const FileWithIds& file : files_) rows += CountIds(file.ids);
+    return rows;
   }
 
   // Gives each task neighbouring pieces, which share their deletes.
@@ -114,7 +131,7 @@ class PartitionSyncer {
   }
 
   absl::Status FindLiveIds() {
-    SKEP_RETURN_IF_ERROR(ForEachPiece([this](Piece& piece, const auto& deletes) {
+    return ForEachPiece([this](Piece& piece, const auto& deletes) {
       if (!has_row_ids()) {
         const auto seen = before_.seen.find(piece.file->name);
         const bool known =
@@ -126,11 +143,16 @@ class PartitionSyncer {
         for (const IdRun& run : ids) Append({run.first, run.length, run.first.row_id}, &piece.live);
         return absl::OkStatus();
       };
-      return context_.source.Read(
+      absl::Status status = context_.source.Read(
           partition_, *piece.file, piece.rows, Source::Columns::kNone, deletes, add);
-    }));
-    for (const Piece& piece : pieces_) AppendAll(piece.live, &live_);
-    if (SortById(&live_)) return absl::OkStatus();
+      piece.live.shrink_to_fit();
+      return status;
+    });
+  }
+
+  absl::StatusOr<IdRuns> LiveIds() const {
+    IdRuns live = Concatenate(pieces_, &Piece::live);
+    if (SortById(&live)) return live;
     return MakeError(ErrorReason::kMalformedDirectory,
                      fmt::format("{} has two rows with one id; run `skepctl check` on it",
                                  ObjectName(partition_.table->name, partition_.name)));
@@ -173,16 +195,32 @@ class PartitionSyncer {
     return in_source.Difference(in_target, context_.schema).empty();
   }
 
-  // Those that are still live, and still mean the same.
-  absl::Status KeepPublishedRows() {
+  absl::Status KeepLiveRows() {
     SKEP_ASSIGN_OR_RETURN(std::vector<IdRuns> ids, ReadPublishedIds(context_.target, before_));
+    SKEP_ASSIGN_OR_RETURN(const IdRuns live, LiveIds());
     for (size_t i = 0; i < ids.size(); ++i) {
-      Division division = Divide(std::exchange(ids[i], {}), live_);
+      Division division = Divide(std::exchange(ids[i], {}), live);
+      division.inside.shrink_to_fit();
       files_.push_back({before_.files[i], std::move(division.inside), !division.outside.empty()});
     }
+    return absl::OkStatus();
+  }
+
+  // Those that are still live, and still mean the same.
+  absl::Status KeepPublishedRows() {
+    SKEP_RETURN_IF_ERROR(KeepLiveRows());
     SKEP_ASSIGN_OR_RETURN(const bool same, PublishedRowsAreUnchanged());
     if (!same) files_.clear();
     return absl::OkStatus();
+  }
+
+  void FindWantedIds() {
+    const IdRuns published = PublishedIds();
+    for (Piece& piece : pieces_) {
+      piece.live_rows = CountIds(piece.live);
+      piece.wanted = Divide(std::exchange(piece.live, {}), published).outside;
+      piece.wanted.shrink_to_fit();
+    }
   }
 
   // Their live rows then count as not published.
@@ -215,7 +253,7 @@ class PartitionSyncer {
     for (auto first = pieces_.begin(), end = first; first != pieces_.end(); first = end) {
       int64_t live = 0, wanted = 0;
       for (; end != pieces_.end() && end->file == first->file; ++end) {
-        live += CountIds(end->live);
+        live += end->live_rows;
         wanted += CountIds(end->wanted);
       }
       const auto& tail = first->file->whole.file.tail;
@@ -253,7 +291,7 @@ class PartitionSyncer {
   std::vector<std::vector<const Piece*>> PlanFiles() const {
     const auto wanted_bytes = [](const Piece& piece) {
       const double share = static_cast<double>(CountIds(piece.wanted)) /
-                           static_cast<double>(std::max<int64_t>(CountIds(piece.live), 1));
+                           static_cast<double>(std::max<int64_t>(piece.live_rows, 1));
       return static_cast<int64_t>(share * static_cast<double>(piece.bytes));
     };
     int64_t total = 0;
@@ -369,7 +407,6 @@ class PartitionSyncer {
   const PublishedPartition& before_;
   const compact::TaskRunner& runner_;
   std::vector<Piece> pieces_;
-  IdRuns live_;  // of all pieces, sorted
   std::vector<FileWithIds> files_;
   PartitionChange change_;
 };

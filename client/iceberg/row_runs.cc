@@ -122,6 +122,7 @@ absl::StatusOr<std::vector<IdRuns>> DecodeRuns(const std::string& path, std::str
       run.position += input.Long();
       runs.push_back(run);
     }
+    runs.shrink_to_fit();
   }
   if (!input.ok()) return format::DamagedFile(path, "it ends early");
   return files;
