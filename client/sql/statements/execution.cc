@@ -116,7 +116,7 @@ absl::Status RunInShares(Plan& plan, int64_t memory, absl::FunctionRef<absl::Sta
       target.join_keys, [&](const JoinKey& one) { return CanFilterBy(plan, target, one); });
   if (plan.scans.size() != 2 || key == target.join_keys.end() || source.null_extended) return run();
   const int64_t rows = std::min(target.estimated_rows, source.estimated_rows);
-  const int64_t shares = std::min(rows / (2 * memory / kJoinBytesPerRow + 1) + 1, kMostShares);
+  const int64_t shares = std::min(rows / (memory / kJoinBytesPerRow + 1) + 1, kMostShares);
   for (int64_t share = 0; share < shares; ++share) {
     if (shares > 1) {
       target.key_filter = std::make_shared<KeyFilter>(KeyFilter::Share(key->column, share, shares));

@@ -71,10 +71,10 @@ absl::Status ApplyOwnSetting(Context& context, const std::string& name, std::str
       return absl::OkStatus();
     return MakeError(ErrorReason::kInvalidRequest, "expected a number from 1 to 1024");
   }
-  return MakeError(ErrorReason::kNotSupported,
-                   "there is no such setting; the settings are skep.threads, skep.memory.limit, "
-                   "skep.cache.size, "
-                   "skep.timing, hive.local.time.zone and hive.materializedview.rewriting");
+  return MakeError(
+      ErrorReason::kNotSupported,
+      "there is no such setting; the settings are skep.threads, skep.memory.limit, "
+      "skep.cache.size, skep.timing, hive.local.time.zone and hive.materializedview.rewriting");
 }
 
 absl::Status ApplySetting(Context& context, const std::string& name, std::string_view value) {
