@@ -31,7 +31,7 @@ lintian --allow-root --fail-on error,warning "$system"/old/*.deb
 # Dependencies are downloaded first, with this machine's proxy settings, and installed after the boot.
 cp /etc/resolv.conf /etc/hosts "$system/etc"
 apt-config dump | { grep '^Acquire::.*::Proxy' || true; } >"$system/etc/apt/apt.conf.d/proxy"
-chroot "$system" sh -c 'apt-get update -qq && apt-get install -qq --download-only --no-install-recommends /old/skep-*.deb'
+chroot "$system" sh -c 'apt-get update -qq && apt-get install -qq --download-only --no-install-recommends /old/skep-*.deb kcat'
 
 cp "$root/tests/packaging/lifecycle.sh" "$system"
 systemd-nspawn --quiet --boot --register=no --keep-unit --private-network --console=passive --directory "$system" \

@@ -34,6 +34,22 @@ journalctl -u skep-worker | grep compaction.done
 systemctl kill --signal KILL skepd
 wait_for "skepctl status >/dev/null 2>&1"
 
+echo "== an ingest from Kafka, with librdkafka's mock cluster as the broker"
+apt-get install -qq --no-install-recommends kcat >/dev/null
+sleep infinity | kcat -P -t unused -b unused -X test.mock.num.brokers=1 >/tmp/broker 2>&1 &
+wait_for "grep -q 127.0.0.1: /tmp/broker"
+broker="$(grep -om1 '127.0.0.1:[0-9]*' /tmp/broker)"
+clicks() { echo "[ \"\$(skepctl sql 'SELECT sum(n) FROM sales.clicks' -o hive)\" = $1 ]"; }
+as ann skepctl sql "CREATE TABLE sales.clicks (n INT)"
+kcat -b "$broker" -t clicks -P <<<'{"n": 1}'
+mkdir -p /etc/skep/kafka
+echo "ARGUMENTS=sales.clicks --kafka $broker --topic clicks --commit-every 1s" >/etc/skep/kafka/clicks.conf
+systemctl start skep-kafka@clicks
+wait_for "$(clicks 1)"
+systemctl kill --signal KILL skep-kafka@clicks
+kcat -b "$broker" -t clicks -P <<<'{"n": 2}'
+wait_for "$(clicks 3)"
+
 echo "== authentication"
 skepctl token create bot --role reader >/tmp/token
 printf '[auth]\nenabled = true\ntoken_file = "/etc/skep/tokens"\nwriters = ["ann"]\n' >>/etc/skep/conf.d/local.toml
@@ -58,8 +74,9 @@ systemctl is-active skepd skep-worker
 grep -qx "# mine" /etc/skep/skepd.toml
 
 echo "== purge"
+systemctl restart skep-kafka@clicks
 apt-get purge -qq skep-server skep-client skep-common >/dev/null
-[[ "$(systemctl is-active skepd skep-worker | sort -u)" == inactive ]]
+[[ "$(systemctl is-active skepd skep-worker skep-kafka@clicks | sort -u)" == inactive ]]
 [[ ! -e /etc/skep/skepd.toml && ! -e /var/log/skep && ! -e /usr/lib/skep && ! -e /usr/sbin/skepd ]]
 [[ -s /var/lib/skep/skep.db && -d /var/lib/skep-warehouse/sales.db/orders ]]
 
