@@ -41,8 +41,12 @@ absl::Status SessionMemory::SetCacheSize(Engine& engine, std::optional<std::stri
   return Divide(engine);
 }
 
-absl::Status SessionMemory::LendCache(Engine& engine, absl::FunctionRef<absl::Status()> run) {
+void SessionMemory::ClearCache() {
   if (cache_ != nullptr) cache_->Clear();
+}
+
+absl::Status SessionMemory::LendCache(Engine& engine, absl::FunctionRef<absl::Status()> run) {
+  ClearCache();
   absl::Status status = Divide(engine, /*with_cache=*/false);
   if (status.ok()) status = run();
   status.Update(Divide(engine));

@@ -24,6 +24,7 @@ class SessionMemory {
   absl::Status SetLimit(Engine& engine, std::optional<std::string_view> size);
   absl::Status SetCacheSize(Engine& engine, std::optional<std::string_view> size);
 
+  void ClearCache();
   // Empties the cache, and gives its share to DuckDB while `run` runs. That must not use the cache.
   absl::Status LendCache(Engine& engine, absl::FunctionRef<absl::Status()> run);
 

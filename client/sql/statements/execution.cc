@@ -109,14 +109,19 @@ bool JoinsMoreThan(const Plan& plan, int64_t bytes) {
 
 // A join that spills still needs memory for each of its partitions, and fails at about ten times
 // the limit. So a large MERGE of one table into another runs once for each share of the keys.
-absl::Status RunInShares(Plan& plan, int64_t memory, absl::FunctionRef<absl::Status()> run) {
+absl::Status RunLargeJoin(Context& context, Plan& plan, absl::FunctionRef<absl::Status()> run) {
   constexpr int64_t kMostShares = 1024;
+  SessionMemory& memory = context.settings.memory;
+  for (TableScan& scan : plan.scans) scan.cache.reset();
   TableScan &target = plan.scans[0], &source = plan.scans[1];
   const auto key = std::ranges::find_if(
       target.join_keys, [&](const JoinKey& one) { return CanFilterBy(plan, target, one); });
-  if (plan.scans.size() != 2 || key == target.join_keys.end() || source.null_extended) return run();
+  if (plan.scans.size() != 2 || key == target.join_keys.end() || source.null_extended)
+    return memory.LendCache(context.engine, run);
+  // Its room is not lent: memory that one share has freed may still be resident during the next.
+  memory.ClearCache();
   const int64_t rows = std::min(target.estimated_rows, source.estimated_rows);
-  const int64_t shares = std::min(rows / (memory / kJoinBytesPerRow + 1) + 1, kMostShares);
+  const int64_t shares = std::min(rows / (memory.limit() / kJoinBytesPerRow + 1) + 1, kMostShares);
   for (int64_t share = 0; share < shares; ++share) {
     if (shares > 1) {
       target.key_filter = std::make_shared<KeyFilter>(KeyFilter::Share(key->column, share, shares));
@@ -229,14 +234,8 @@ absl::StatusOr<std::vector<int64_t>> ChangeRows(Context& context,
   const auto run = [&] {
     return context.engine.Run(filtered, [&](const Chunk& chunk) { return changes.Apply(chunk); });
   };
-  SessionMemory& memory = context.settings.memory;
-  if (JoinsMoreThan(plan, memory.limit())) {
-    for (TableScan& scan : filtered.scans) scan.cache.reset();
-    SKEP_RETURN_IF_ERROR(memory.LendCache(
-        context.engine, [&] { return RunInShares(filtered, memory.limit(), run); }));
-  } else {
-    SKEP_RETURN_IF_ERROR(run());
-  }
+  const bool large = JoinsMoreThan(plan, context.settings.memory.limit());
+  SKEP_RETURN_IF_ERROR(large ? RunLargeJoin(context, filtered, run) : run());
   SKEP_RETURN_IF_ERROR(writer->Finish().status());
   return changes.counts();
 }
