@@ -126,9 +126,10 @@ class Reads(LayoutTest):
             compactor = self.open(self.client)
             batch = self.location(table) / "delta_0000001_0000003"
             shutil.copytree(batch, f"{batch}_v{compactor:07}")
+            # It ends first. Once the batch is on record, the copy would be refused as a stray directory instead.
+            getattr(self.client, end)((hive.AbortTxnRequest if end == "abort_txn" else hive.CommitTxnRequest)(compactor))
             for txn in txns:
                 self.client.commit_txn(hive.CommitTxnRequest(txn))
-            getattr(self.client, end)((hive.AbortTxnRequest if end == "abort_txn" else hive.CommitTxnRequest)(compactor))
             self.assertIn(cause, self.refusal(table))
 
 
