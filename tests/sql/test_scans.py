@@ -126,18 +126,23 @@ class Scans(SqlTest):
 
     def test_a_merge_in_shares_changes_each_row_once(self):
         dice = random.Random(7)
-        source = [{"k": key, "s": key and str(key % 50)} for key in [*dice.sample(range(9000), 3000), None, None]]
-        for condition in ("t.k = c.k", "t.s = c.s AND t.k = c.k", "t.k = c.k AND false"):
+        target = [{"k": key, "s": str(key % 50), "v": 0, "p": key % 3} for key in range(6000)]
+        source = [{"k": key, "s": key and str(key % 50), "p": key and key % 3} for key in [*dice.sample(range(9000), 3000), None, None]]
+        plain, partitioned = ", p INT)", ") PARTITIONED BY (p INT)"
+        for condition, t_ending, c_ending in (
+                ("t.k = c.k", plain, plain), ("t.s = c.s AND t.k = c.k", plain, plain), ("t.k = c.k AND false", plain, plain),
+                ("t.p = c.p AND t.k = c.k", partitioned, plain), ("t.p = c.p AND t.k = c.k", plain, partitioned)):
             results = []
-            for estimate in (0, 60_000_000):  # the second makes four shares
-                self.sql("DROP TABLE IF EXISTS t; DROP TABLE IF EXISTS c; CREATE TABLE t (k BIGINT, s STRING, v INT); "
-                         "CREATE TABLE c (k INT, s STRING)")
-                self.ctl("ingest", f"{self.database}.t", stdin=json_lines([{"k": k, "s": str(k % 50), "v": 0} for k in range(6000)]))
-                self.ctl("ingest", f"{self.database}.c", stdin=json_lines(source))
+            for estimate in (0, 60_000_000):  # the second makes several shares
+                self.sql(f"DROP TABLE IF EXISTS t; DROP TABLE IF EXISTS c; CREATE TABLE t (k BIGINT, s STRING, v INT{t_ending}; "
+                         f"CREATE TABLE c (k SMALLINT, s STRING{c_ending}")
+                for table, rows in (("t", target), ("c", source)):
+                    self.ctl("ingest", f"{self.database}.{table}", stdin=json_lines(rows))
                 for table in ("t", "c") if estimate else ():
                     self.sql(f"ALTER TABLE {table} UPDATE STATISTICS SET ('numRows'='{estimate}')")
+                    self.assertIn(f"Cardinality: {estimate}", str(self.sql(f"EXPLAIN SELECT * FROM {table}")))
                 self.sql(f"SET skep.memory.limit = 512MiB; MERGE INTO t USING c ON {condition} "
-                         "WHEN MATCHED THEN UPDATE SET v = v + 1 WHEN NOT MATCHED THEN INSERT VALUES (-1, c.s, 9)")
+                         "WHEN MATCHED THEN UPDATE SET v = v + 1 WHEN NOT MATCHED THEN INSERT VALUES (-1, c.s, 9, 0)")
                 results.append(self.sql("SELECT * FROM t ORDER BY k, s, v"))
             self.assertEqual(results[0], results[1], condition)
             self.assertEqual(sum(row[2] > 0 for row in results[1]), len(source))

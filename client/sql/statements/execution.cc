@@ -123,11 +123,9 @@ absl::Status RunLargeJoin(Context& context, Plan& plan, absl::FunctionRef<absl::
   const int64_t rows = std::min(target.estimated_rows, source.estimated_rows);
   const int64_t shares = std::min(rows / (memory.limit() / kJoinBytesPerRow + 1) + 1, kMostShares);
   for (int64_t share = 0; share < shares; ++share) {
-    if (shares > 1) {
-      target.key_filter = std::make_shared<KeyFilter>(KeyFilter::Share(key->column, share, shares));
-      source.key_filter =
-          std::make_shared<KeyFilter>(KeyFilter::Share(key->other_column, share, shares));
-    }
+    target.key_filter = std::make_shared<KeyFilter>(KeyFilter::Share(key->column, share, shares));
+    source.key_filter =
+        std::make_shared<KeyFilter>(KeyFilter::Share(key->other_column, share, shares));
     SKEP_RETURN_IF_ERROR(run());
   }
   return absl::OkStatus();
