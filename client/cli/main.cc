@@ -91,7 +91,7 @@ int main(int argc, char** argv) {
       .out_is_terminal = isatty(STDOUT_FILENO) == 1,
   };
   const int code = skep::cli::RunTool(std::vector<std::string>(argv + 1, argv + argc), context);
-#if !defined(__SANITIZE_ADDRESS__) && !defined(__SANITIZE_THREAD__)
+#ifndef SKEP_SANITIZED
   // The libraries' destructors would only free memory.
   std::cout.flush();
   std::fflush(nullptr);

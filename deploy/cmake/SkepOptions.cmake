@@ -39,7 +39,7 @@ if(SKEP_SANITIZE)
   # optionals for uninitialised memory: that warning is the other presets'.
   add_compile_options("-fsanitize=${SKEP_SANITIZE}" -fno-omit-frame-pointer -fno-sanitize-recover=all -O1
                       -Wno-maybe-uninitialized)
-  add_compile_definitions(_GLIBCXX_ASSERTIONS)
+  add_compile_definitions(_GLIBCXX_ASSERTIONS SKEP_SANITIZED)
   # For every test and the programs it starts. What ThreadSanitizer sees inside libraries that are not instrumented
   # (gRPC, Arrow) says nothing.
   set(SKEP_TEST_ENVIRONMENT
