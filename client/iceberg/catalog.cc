@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include <chrono>
+#include <functional>
 #include <thread>
 #include <utility>
 
@@ -23,7 +24,6 @@ namespace skep::iceberg {
 namespace {
 
 constexpr char kMetadataLocation[] = "metadata_location";
-constexpr char kCatalogAgent[] = "skepctl iceberg sync";
 
 // With these Hive 4 reads the table too.
 constexpr char kSerde[] = "org.apache.iceberg.mr.hive.HiveIcebergSerDe";
@@ -88,7 +88,7 @@ class SkepCatalog final : public Catalog {
     SKEP_ASSIGN_OR_RETURN(
         const auto holder,
         session_.Begin(
-            {.agent = kCatalogAgent,
+            {.agent = kSyncAgent,
              .lease = std::chrono::seconds(30),
              .locks = {{table_.database, table_.table, "", client::LockMode::kExclusive}},
              .lock_options = lock_}));
@@ -107,8 +107,11 @@ class SkepCatalog final : public Catalog {
 
 class HiveCatalog final : public Catalog {
  public:
-  HiveCatalog(const hive::ConnectionOptions& connection, TableName table, client::LockOptions lock)
-      : client_(connection), table_(std::move(table)), lock_(std::move(lock)) {}
+  explicit HiveCatalog(const SyncOptions& options)
+      : client_(options.metastore),
+        table_(options.target),
+        lock_wait_(options.lock.wait),
+        poll_(options.poll) {}
 
   absl::StatusOr<std::optional<CatalogEntry>> Find() override {
     const absl::StatusOr<hive::Table> table = client_.GetTable(table_);
@@ -176,7 +179,7 @@ class HiveCatalog final : public Catalog {
     owner.__set_num_txns(1);
     owner.__set_user(UserName(::geteuid()));
     owner.__set_hostname("skepctl");
-    owner.__set_agentInfo(kCatalogAgent);
+    owner.__set_agentInfo(kSyncAgent);
     hive::LockComponent component;
     component.__set_type(hive::LockType::EXCLUSIVE);
     component.__set_level(hive::LockLevel::TABLE);
@@ -187,7 +190,7 @@ class HiveCatalog final : public Catalog {
     request.__set_component({component});
     request.__set_user(owner.user);
     request.__set_hostname(owner.hostname);
-    const auto deadline = std::chrono::steady_clock::now() + lock_.wait;
+    const auto deadline = std::chrono::steady_clock::now() + lock_wait_;
     do {
       SKEP_ASSIGN_OR_RETURN(const TxnId txn, client_.OpenTxn(owner));
       request.__set_txnid(txn.value());
@@ -195,6 +198,7 @@ class HiveCatalog final : public Catalog {
       if (lock.ok() && lock->state == hive::LockState::ACQUIRED) return txn;
       client_.Abort(txn).IgnoreError();  // its timeout ends it as well
       SKEP_RETURN_IF_ERROR(lock.status());
+      SKEP_RETURN_IF_ERROR(poll_());
       std::this_thread::sleep_for(std::chrono::seconds(1));
     } while (std::chrono::steady_clock::now() < deadline);
     return absl::DeadlineExceededError(table_.ToString() +
@@ -203,21 +207,18 @@ class HiveCatalog final : public Catalog {
 
   hive::MetastoreClient client_;
   const TableName table_;
-  const client::LockOptions lock_;
+  const std::chrono::milliseconds lock_wait_;
+  const std::function<absl::Status()> poll_;
 };
 
 }  // namespace
 
-std::unique_ptr<Catalog> OpenSkepCatalog(client::Session& session,
-                                         const TableName& table,
-                                         const client::LockOptions& lock) {
-  return std::make_unique<SkepCatalog>(session, table, lock);
+std::unique_ptr<Catalog> OpenSkepCatalog(client::Session& session, const SyncOptions& options) {
+  return std::make_unique<SkepCatalog>(session, options.target, options.lock);
 }
 
-std::unique_ptr<Catalog> OpenHiveCatalog(const hive::ConnectionOptions& connection,
-                                         const TableName& table,
-                                         const client::LockOptions& lock) {
-  return std::make_unique<HiveCatalog>(connection, table, lock);
+std::unique_ptr<Catalog> OpenHiveCatalog(const SyncOptions& options) {
+  return std::make_unique<HiveCatalog>(options);
 }
 
 }  // namespace skep::iceberg

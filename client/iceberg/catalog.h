@@ -9,11 +9,13 @@
 
 #include <absl/status/statusor.h>
 
-#include "proto/metastore/connection_options.h"
+#include "client/iceberg/sync.h"
 #include "skep/session.h"
 #include "storage/model/hive_type.h"
 
 namespace skep::iceberg {
+
+inline constexpr char kSyncAgent[] = "skepctl iceberg sync";
 
 struct CatalogEntry {
   std::string location;           // of the table, as a path or URI
@@ -35,12 +37,8 @@ class Catalog {
   virtual absl::Status Commit(const std::string& expected, const CatalogEntry& entry) = 0;
 };
 
-// `session` must outlive the result.
-std::unique_ptr<Catalog> OpenSkepCatalog(client::Session& session,
-                                         const TableName& table,
-                                         const client::LockOptions& lock);
-std::unique_ptr<Catalog> OpenHiveCatalog(const hive::ConnectionOptions& connection,
-                                         const TableName& table,
-                                         const client::LockOptions& lock);
+// For `options.target`. `session` must outlive the result.
+std::unique_ptr<Catalog> OpenSkepCatalog(client::Session& session, const SyncOptions& options);
+std::unique_ptr<Catalog> OpenHiveCatalog(const SyncOptions& options);
 
 }  // namespace skep::iceberg

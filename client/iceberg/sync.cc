@@ -29,9 +29,8 @@ class Syncer {
       : session_(session),
         fs_(fs),
         options_(options),
-        catalog_(options.metastore.uris.empty()
-                     ? OpenSkepCatalog(session, options.target, options.lock)
-                     : OpenHiveCatalog(options.metastore, options.target, options.lock)),
+        catalog_(options.metastore.uris.empty() ? OpenSkepCatalog(session, options)
+                                                : OpenHiveCatalog(options)),
         losses_(options.dry_run ? LossLedger::AcceptingAll() : LossLedger(options.accepted)) {}
 
   absl::StatusOr<SyncResult> Run() {
@@ -40,7 +39,7 @@ class Syncer {
     SKEP_ASSIGN_OR_RETURN(const std::optional<CatalogEntry> entry, catalog_->Find());
     SKEP_ASSIGN_OR_RETURN(const auto reading,
                           session_.Begin({.mode = client::TransactionMode::kReadOnly,
-                                          .agent = "skepctl iceberg sync",
+                                          .agent = kSyncAgent,
                                           .lease = std::chrono::seconds(60)}));
     SKEP_ASSIGN_OR_RETURN(source_,
                           Source::Open(reading->core(), fs_, options_.source, options_.on_warning));

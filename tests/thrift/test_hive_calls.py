@@ -1,8 +1,11 @@
 """The sequences of calls that Hive's Driver makes."""
 
 import shutil
+import signal
+import subprocess
 
 from catalog_harness import CatalogTest
+from harness import SKEPCTL, wait_for
 from hive_types import ttypes as hive
 from thrift.Thrift import TApplicationException
 from thrift_client import lock_request, table_of
@@ -150,3 +153,17 @@ class HiveCalls(CatalogTest):
         states = {txn.id: txn.state for txn in self.client.get_open_txns_info().open_txns}
         self.assertEqual((states[holder], states[waiter]), (hive.TxnState.OPEN, hive.TxnState.ABORTED))
         self.commit(holder)
+
+    def test_an_iceberg_sync_stops_waiting_for_hives_lock_when_interrupted(self):
+        table = self.create("k int")
+        sync = ["iceberg", "sync", table, "--to", table + "_ice", "--metastore", f"thrift://127.0.0.1:{self.port()}"]
+        self.ctl(*sync)
+        self.insert(table, [{"k": 1}])
+        holder = self.open(self.client)
+        self.client.lock(lock_request(holder, table + "_ice"))
+        with subprocess.Popen([SKEPCTL, *sync, "--timeout=100s"], env=self.env) as waiting:
+            wait_for(lambda: len(list(self.location(table + "_ice").glob("metadata/*.metadata.json"))) == 2, "the sync's files")
+            waiting.send_signal(signal.SIGINT)
+        self.assertEqual(waiting.returncode, 130)
+        self.commit(holder)
+        self.assertIn("published 1 row", self.ctl(*sync))
