@@ -97,6 +97,7 @@ class TakeoverTest(GroupTest):
         self.execute(session, "BEGIN", "INSERT INTO t VALUES (2)")
         self.assertIn("'c' is not a running standby; choose from b", self.try_ctl("handover", "--to", "c").stderr)
         self.assertEqual(self.try_ctl("handover", "--to", "b").stdout, "b is active\n")
+        self.assertRegex(self.a.log(), r"audit action=HandOver .*successor=\W+b\W+ outcome=OK")
         wait_for(lambda: "skep_failover_epoch 2" in self.a.get("/metrics")[1], "the old daemon to stand by")
         socket.create_connection(("127.0.0.1", thrift)).close()
         self.assertRegex(self.ctl("status"), r"active: +b, epoch 2, lease 1m00s\nstandby: +a, ")

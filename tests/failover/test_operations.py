@@ -88,6 +88,7 @@ class OperationsTest(GroupTest):
         self.start()
         self.assertRegex(self.try_ctl("doctor").stdout, "the warehouse of b is '.*/elsewhere'")
         self.assertIn("failover.other_warehouse daemon=a", self.b.log())
+        self.assertRegex(self.try_ctl("handover").stderr, "b has other warehouse.roots .* --to")
         self.b.stop()
         self.b.settings["server.name"] = "a"
         self.assert_refuses(self.b, "another running daemon is named a")

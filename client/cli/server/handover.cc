@@ -41,8 +41,7 @@ absl::StatusOr<int> RunCommand(Run& run, const HandOver& options) {
     const std::string problem =
         Printable(peer.name()) + " has other warehouse.roots than the active daemon";
     if (options.successor.empty())
-      return absl::FailedPreconditionError(problem +
-                                           "; if that is meant, name it as the successor");
+      return absl::FailedPreconditionError(problem + "; if that is meant, name it with --to");
     run.Warn(problem);
   }
   SKEP_RETURN_IF_ERROR(run.Call(request).status());
