@@ -96,9 +96,8 @@ class TopicIngester {
           ErrorReason::kOperationNotAllowed,
           fmt::format(
               "the offsets of source {} in {} have changed: another ingest is reading topic {} "
-              "into "
-              "it, "
-              "or the table was replaced. No message was written twice; run only one ingest",
+              "into it, or the table was replaced. No message was written twice; run only one "
+              "ingest",
               options_.source,
               Name(),
               options_.topic));

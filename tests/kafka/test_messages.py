@@ -145,7 +145,8 @@ class Messages(KafkaTest):
     def test_wrong_options_are_refused(self):
         table = self.create("n int")
         for text, message in [("auto.offset.reset=latest", "remove auto.offset.reset"), ("no.such=1", "no.such"),
-                              ("# a comment\rpassword", "line 2"), ("a=1\na=2", "set twice")]:
+                              ("# a comment\rpassword", "line 2"), ("a=1\na=2", "set twice"),
+                              ('schema.registry.url="http://127.0.0.1"', "schema.registry.url in /")]:
             self.refuses(message, table, "--kafka-config", self.file(text))
         self.refuses("need --schema-registry", table, "--format=avro")
         self.assertNotIn("secret", self.refuses("a password belongs", table, "--schema-registry=http://a:secret@127.0.0.1"))

@@ -36,10 +36,13 @@ absl::StatusOr<kafka::ClientConfig> ClientConfigOf(const Run& run, const KafkaIn
   if ((url.starts_with("http://") || url.starts_with("https://")) &&
       url.find_first_of("@,") == std::string::npos)
     return config;
-  return UsageError(
-      fmt::format("--schema-registry takes one http:// or https:// URL; a password belongs in "
-                  "--kafka-config, as {}=USER:PASSWORD",
-                  kafka::kRegistryUserSetting));
+  return UsageError(fmt::format(
+      "{} takes one http:// or https:// URL, without quotes; a password belongs in "
+      "--kafka-config, as {}=USER:PASSWORD",
+      options.registry.empty()
+          ? fmt::format("{} in {}", kafka::kRegistrySetting, Printable(options.config_file))
+          : "--schema-registry",
+      kafka::kRegistryUserSetting));
 }
 
 absl::Status ChooseFormats(const KafkaInput& given, kafka::TopicOptions* options) {
