@@ -44,7 +44,8 @@ class AvroPayloadDecoder final : public PayloadDecoder {
       if (!IsFramed(*payload)) {
         return ingest::InputError(target_.place,
                                   format::QuotedValue(*payload) +
-                                      " does not begin with the id of a schema; check --format");
+                                      " does not begin with the id of a schema; check --format, "
+                                      "whose default with a registry is avro");
       }
       if (id && id != SchemaIdOf(*payload)) return MixedMessages();
       id = SchemaIdOf(*payload);

@@ -182,20 +182,25 @@ class TopicIngester {
   }
 
   absl::Status BadMessage(MessageId id, const absl::Status& why) const {
-    return MakeError(
-        ReasonOf(why),
-        fmt::format(
-            "topic {0}, partition {1}, offset {2}: {3}. {4} To set bad messages aside, give "
-            "--reject-table DB.TABLE; to drop this one, --skip-to {1}:{5}",
-            options_.topic,
-            id.partition,
-            id.offset,
-            MessageOf(why),
-            options_.dry_run ? "Nothing was written." : "The messages before it are committed.",
-            id.offset + 1),
-        {{"field", "input"},
-         {"partition", std::to_string(id.partition)},
-         {"offset", std::to_string(id.offset)}});
+    // After a dry run, --skip-to would give up the good messages before this one too.
+    const std::string way_out =
+        options_.dry_run
+            ? "Nothing was written. To set bad messages aside, give --reject-table DB.TABLE"
+            : fmt::format(
+                  "The messages before it are committed. To set bad messages aside, give "
+                  "--reject-table DB.TABLE; to drop this one, --skip-to {}:{}",
+                  id.partition,
+                  id.offset + 1);
+    return MakeError(ReasonOf(why),
+                     fmt::format("topic {}, partition {}, offset {}: {}. {}",
+                                 options_.topic,
+                                 id.partition,
+                                 id.offset,
+                                 MessageOf(why),
+                                 way_out),
+                     {{"field", "input"},
+                      {"partition", std::to_string(id.partition)},
+                      {"offset", std::to_string(id.offset)}});
   }
 
   bool IsCommitDue() const {

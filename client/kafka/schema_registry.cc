@@ -53,7 +53,7 @@ absl::StatusOr<Json> SchemaRegistry::Get(const std::string& path) {
     return absl::UnauthenticatedError(fmt::format(
         "{}: {}; set {}=USER:PASSWORD in --kafka-config", place, why, kRegistryUserSetting));
   }
-  return SetupError(fmt::format("{}: {}, and no schema; check --schema-registry", place, why));
+  return SetupError(fmt::format("{}: {}, and no schema; check the registry's URL", place, why));
 }
 
 absl::Status SchemaRegistry::Collect(const std::string& path,

@@ -51,14 +51,20 @@ absl::Status TopicReader::Start() {
     return OtherTopic("it has " + Counted(std::ssize(position_.offsets), "partition"));
   position_.offsets.resize(count);
   SKEP_RETURN_IF_ERROR(CheckLastMessage(firsts));
+  std::vector<std::string> skipped;
   for (const auto& [partition, offset] : options_.skip_to) {
     if (partition >= count || offset > ends_[partition]) {
       return SetupError(fmt::format(
           "--skip-to {}:{} is beyond the end of topic {}", partition, offset, options_.topic));
     }
-    position_.offsets[partition] = std::max(position_.offsets[partition], offset);
+    int64_t& next = position_.offsets[partition];
+    if (offset <= next) continue;
+    skipped.push_back(fmt::format(
+        "{} of partition {}, from {}", Counted(offset - next, "offset"), partition, next));
+    next = offset;
   }
   SKEP_RETURN_IF_ERROR(CheckOffsets(firsts));
+  if (!skipped.empty()) options_.input.on_warning("--skip-to gives up " + JoinText(skipped, "; "));
   return consumer_->Assign(Starts(0));
 }
 
