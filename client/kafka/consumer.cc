@@ -76,6 +76,30 @@ absl::Status Configure(const ClientConfig& given, rd_kafka_conf_t* conf) {
   return absl::OkStatus();
 }
 
+// `error` is from rd_kafka_new, which names neither a file's path nor the default mechanism.
+absl::Status SettingsError(const ClientConfig& config, std::string error) {
+  const auto setting = config.find(error.substr(0, error.find(' ')));
+  if (setting != config.end() && setting->first.ends_with(".location")) {
+    error = fmt::format("cannot load {}; check that it exists and is readable ({})",
+                        Printable(setting->second),
+                        error);
+  } else if (error.find("sasl.kerberos") != std::string::npos) {
+    error += "; set sasl.mechanism unless the brokers use Kerberos";
+  }
+  return ingest::InputError("--kafka-config", error);
+}
+
+// Older versions repeat their nonce, which Kafka 4 reports as a wrong password.
+std::string ScramAdvice(const std::string& error) {
+  constexpr int kFirstCorrectVersion = 0x02060100;
+  if (error.find("invalid credentials with SASL mechanism SCRAM") == std::string::npos ||
+      rd_kafka_version() >= kFirstCorrectVersion)
+    return "";
+  return fmt::format(
+      ". Kafka 4 also refuses a correct password from librdkafka {}; install 2.6.1 or later",
+      rd_kafka_version_str());
+}
+
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<Consumer>> Consumer::Open(const TopicOptions& options) {
@@ -105,7 +129,7 @@ absl::Status Consumer::Start() {
   if (configured.ok()) client_ = rd_kafka_new(RD_KAFKA_CONSUMER, conf, error.data(), error.size());
   if (client_ == nullptr) {
     rd_kafka_conf_destroy(conf);
-    return configured.ok() ? ingest::InputError("--kafka-config", error.data()) : configured;
+    return configured.ok() ? SettingsError(options_.config, error.data()) : configured;
   }
   queue_ = rd_kafka_queue_get_consumer(client_);
   topic_ = rd_kafka_topic_new(client_, options_.topic.c_str(), nullptr);
@@ -142,8 +166,8 @@ absl::Status Consumer::Failure(int code, const std::string& detail) {
   }
   rd_kafka_poll(client_, 0);
   if (refused_) {
-    return absl::UnauthenticatedError(
-        fmt::format("{}: {}; check --kafka-config", place, Printable(last_error_)));
+    return absl::UnauthenticatedError(fmt::format(
+        "{}: {}; check --kafka-config{}", place, Printable(last_error_), ScramAdvice(last_error_)));
   }
   return absl::DeadlineExceededError(
       fmt::format("{}: {}", place, Printable(last_error_.empty() ? why : last_error_)));

@@ -40,5 +40,7 @@ SKEP_LIBRARY_FUNCTION(rdkafka_library, rd_kafka_topic_new);
 SKEP_LIBRARY_FUNCTION(rdkafka_library, rd_kafka_topic_partition_list_add);
 SKEP_LIBRARY_FUNCTION(rdkafka_library, rd_kafka_topic_partition_list_destroy);
 SKEP_LIBRARY_FUNCTION(rdkafka_library, rd_kafka_topic_partition_list_new);
+SKEP_LIBRARY_FUNCTION(rdkafka_library, rd_kafka_version);
+SKEP_LIBRARY_FUNCTION(rdkafka_library, rd_kafka_version_str);
 
 }  // namespace skep::kafka

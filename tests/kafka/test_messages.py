@@ -64,7 +64,7 @@ class Messages(KafkaTest):
                   old({"id": 3}), old({"id": 300})[:-1], b"\0\0\0\0\1\2", {"id": 4})
         rejects = self.new_name()
         self.refuses("for Avro, give --schema-registry", table)
-        self.refuses("check --schema-registry", table, "--schema-registry", self.registry.url + "/x", "--reject-table", rejects)
+        self.refuses("check the registry's URL", table, "--schema-registry", self.registry.url + "/x", "--reject-table", rejects)
         self.registry.user = "ann:secret"
         self.assertEqual(self.try_ctl(*self.command(table, "--schema-registry", self.registry.url)).returncode, 5)
         config = self.file(f"\ufeff# Ours\r\nschema.registry.url = {self.registry.url}/\r\nbasic.auth.user.info=ann:secret")
@@ -79,10 +79,12 @@ class Messages(KafkaTest):
     def test_a_bad_message_stops_the_stream_after_those_before_it(self):
         table = self.create("n int")
         self.send(*({"n": n} for n in range(100)), {"n": "many"}, {"n": 100}, None, {"n": 101}, partition=1)
+        self.assertNotIn("--skip-to", self.refuses("partition 1, offset 100", table, "--dry-run"))
+        self.refuses("gives up 101 offsets of partition 1, from 0", table, "--dry-run", "--skip-to=1:101")
         for _ in range(2):
             self.assertIn("--skip-to 1:101", self.refuses("partition 1, offset 100: value, column `n`", table))
             self.assertEqual(len(self.read(table)), 100)
-        self.refuses("offset 102: tombstone", table, "--skip-to=1:101")
+        self.assertIn("gives up 1 offset of", self.refuses("offset 102: tombstone", table, "--skip-to=1:101"))
         self.ingest(table, "--skip-to=1:101", "--ignore-tombstones")
         self.assert_rows(table, [{"n": n} for n in range(102)])
 
@@ -146,7 +148,9 @@ class Messages(KafkaTest):
         table = self.create("n int")
         for text, message in [("auto.offset.reset=latest", "remove auto.offset.reset"), ("no.such=1", "no.such"),
                               ("# a comment\rpassword", "line 2"), ("a=1\na=2", "set twice"),
-                              ('schema.registry.url="http://127.0.0.1"', "schema.registry.url in /")]:
+                              ('schema.registry.url="http://127.0.0.1"', "schema.registry.url in /"),
+                              ("security.protocol=SASL_SSL", "set sasl.mechanism"),
+                              (f"security.protocol=SSL\nssl.ca.location={self.home}/no.pem", f"cannot load {self.home}/no.pem")]:
             self.refuses(message, table, "--kafka-config", self.file(text))
         self.refuses("need --schema-registry", table, "--format=avro")
         self.assertNotIn("secret", self.refuses("a password belongs", table, "--schema-registry=http://a:secret@127.0.0.1"))

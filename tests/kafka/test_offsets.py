@@ -1,11 +1,15 @@
 """Each message arrives once, whatever happens to the command, the daemon or the topic."""
 
+import ctypes
 import os
 import random
 import signal
 import socket
 import time
+from pathlib import Path
+from unittest import mock
 
+import confluent_kafka
 from brokers import PARTITIONS, REAL, KafkaTest
 from confluent_kafka import Producer, TopicPartition
 from confluent_kafka.admin import NewPartitions
@@ -196,3 +200,12 @@ class Offsets(KafkaTest):
             self.assertIn(message, done.stderr)
         self.ingest(table, "--kafka-config", self.file(login + password + trust))
         self.assert_numbers(table, [1])
+        self.send({"n": 2})
+        scram = ["--kafka-config", self.file(login.replace("PLAIN", "SCRAM-SHA-512") + password + trust)]
+        if ctypes.CDLL("librdkafka.so.1").rd_kafka_version() < 0x02060100:
+            self.assertIn("install 2.6.1 or later", self.try_ctl(*self.command(table, *scram)).stderr)
+        (newer,) = Path(confluent_kafka.__file__).parents[1].glob("confluent_kafka.libs/librdkafka*")
+        (self.home / "librdkafka.so.1").symlink_to(newer)
+        with mock.patch.dict(self.env, LD_LIBRARY_PATH=str(self.home)):
+            self.ingest(table, *scram)
+        self.assert_numbers(table, [1, 2])

@@ -31,10 +31,12 @@ transaction.state.log.num.partitions=1
 log.index.size.max.bytes=65536
 ssl.keystore.type=PEM
 ssl.keystore.location=$state/keystore.pem
-sasl.enabled.mechanisms=PLAIN
+sasl.enabled.mechanisms=PLAIN,SCRAM-SHA-512
+listener.name.sasl_ssl.scram-sha-512.sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required;
 listener.name.sasl_ssl.plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required user_skep="$password";
 PROPERTIES
-  java -XX:TieredStopAtLevel=1 -cp "$cache/lib/*" kafka.tools.StorageTool format -t MkU3OEVBNTcwNTJENDM2Qg -c server.properties
+  java -XX:TieredStopAtLevel=1 -cp "$cache/lib/*" kafka.tools.StorageTool format -t MkU3OEVBNTcwNTJENDM2Qg -c server.properties \
+    --add-scram "SCRAM-SHA-512=[name=skep,password=$password]"
   spawn kafka java -Xmx600m -XX:+UseSerialGC -cp "$cache/lib/*" kafka.Kafka server.properties
   wait_for 180 bash -c "exec 3<>/dev/tcp/127.0.0.1/$plain"
   publish SKEP_TEST_KAFKA "127.0.0.1:$plain"
