@@ -50,7 +50,12 @@ class Syncer {
     const absl::Status status = Publish();
     if (!status.ok() && !may_have_committed_) target_->RemoveAttempt().IgnoreError();
     SKEP_RETURN_IF_ERROR(status);
-    if (options_.verify && !options_.dry_run) SKEP_RETURN_IF_ERROR(Verify());
+    if (options_.verify && !options_.dry_run) {
+      const absl::Status verified = Verify();
+      if (!verified.ok() && result_.published)
+        options_.on_warning("the new snapshot is published, but not verified");
+      SKEP_RETURN_IF_ERROR(verified);
+    }
     reading->Commit().IgnoreError();  // it has only held the files
     result_.losses = losses_.counts();
     result_.snapshot = metadata_.current_snapshot();

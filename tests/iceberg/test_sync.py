@@ -190,6 +190,7 @@ class Sync(SyncTest):
             files[0].unlink()
             self.refuses("differs from its source", tables[0], "--cutover")
             self.insert(tables[0], [{"k": 1}])
+            self.refuses("published, but not verified", tables[0], "--verify")
 
     def test_every_follows_the_table_through_an_outage(self):
         table = self.numbers(1)
