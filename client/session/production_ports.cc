@@ -60,7 +60,15 @@ absl::Status CheckEndpoint(const std::string& endpoint) {
 
 absl::StatusOr<SessionPorts> MakeProductionPorts(const std::string& endpoint,
                                                  const Credentials& credentials) {
-  for (const std::string& one : SplitEndpoints(endpoint)) SKEP_RETURN_IF_ERROR(CheckEndpoint(one));
+  for (const std::string& one : SplitEndpoints(endpoint)) {
+    if (one.empty() && one != endpoint) {
+      return MakeError(
+          ErrorReason::kInvalidRequest,
+          "the list of endpoints '" + Printable(endpoint) + "' has a stray comma; remove it",
+          {{"field", "endpoint"}, {"endpoint", endpoint}});
+    }
+    SKEP_RETURN_IF_ERROR(CheckEndpoint(one));
+  }
   SKEP_ASSIGN_OR_RETURN(const auto connection, OpenConnection(endpoint, credentials, 2));
   auto owned = std::make_shared<ProductionPorts>(connection);
   return SessionPorts{*owned->calls,

@@ -17,3 +17,7 @@ class FailoverTest(GroupTest):
                 self.a.stop(signal.SIGKILL)
             stream.commit(position="1")
         self.assertEqual(self.rows(), [1, 2, 3])
+
+    def test_a_stray_comma_is_named(self):
+        for endpoints in (self.endpoints + ",", self.endpoints.replace(",", ",,")):
+            self.assertRaisesRegex(skep.Error, "stray comma", skep.connect, endpoints)
