@@ -12,6 +12,6 @@ endfunction()
 
 skep_python_test(package e2e test_transactions test_values test_session test_sql test_catalog_objects test_processes
                  test_shared_writes test_failover)
-skep_python_test(spark interop test_spark test_spark_remote)
+skep_python_test(spark interop test_spark test_spark_remote test_spark_failover)
 skep_python_test(hive interop test_hive_reads_tasks)
 skep_python_test(install interop test_install)
