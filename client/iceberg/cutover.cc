@@ -51,6 +51,8 @@ absl::StatusOr<SyncResult> CutOver(client::Session& session,
   const absl::Status stopped = StopWriters(session, options);
   absl::StatusOr<SyncResult> last = stopped.ok() ? Sync(session, fs, options) : stopped;
   if (!last.ok()) {
+    if (first.published)
+      options.on_warning("a snapshot from before the cutover is published, but not verified");
     const std::string property(kReadOnlyProperty);
     if (!IsTrue(table.properties, property) &&
         !session.SetTableProperties(options.source, {}, {property}).ok())

@@ -191,6 +191,8 @@ class Sync(SyncTest):
             self.refuses("differs from its source", tables[0], "--cutover")
             self.insert(tables[0], [{"k": 1}])
             self.refuses("published, but not verified", tables[0], "--verify")
+            self.insert(tables[0], [{"k": 2}])
+            self.refuses("published, but not verified", tables[0], "--cutover")
 
     def test_every_follows_the_table_through_an_outage(self):
         table = self.numbers(1)
