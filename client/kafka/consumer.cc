@@ -80,11 +80,12 @@ absl::Status Configure(const ClientConfig& given, rd_kafka_conf_t* conf) {
 absl::Status SettingsError(const ClientConfig& config, std::string error) {
   const auto setting = config.find(error.substr(0, error.find(' ')));
   if (setting != config.end() && setting->first.ends_with(".location")) {
-    error = fmt::format("cannot load {}; check that it exists and is readable ({})",
+    error = fmt::format("cannot load {}; check that it is a readable certificate or key ({})",
                         Printable(setting->second),
                         error);
-  } else if (error.find("sasl.kerberos") != std::string::npos) {
-    error += "; set sasl.mechanism unless the brokers use Kerberos";
+  } else if (error.find("sasl.kerberos") != std::string::npos ||
+             error.find("GSSAPI") != std::string::npos) {
+    error = fmt::format("set sasl.mechanism unless the brokers use Kerberos ({})", error);
   }
   return ingest::InputError("--kafka-config", error);
 }

@@ -54,7 +54,7 @@ class KeyDecoder final : public PayloadDecoder {
     if (field.empty())
       return MakeError(
           ErrorReason::kInvalidRequest,
-          MessageOf(keys.status()) + "; --key-format can be text, json, avro or integer");
+          MessageOf(keys.status()) + "; --key-format can be text, json, avro, integer or none");
     return ingest::InputError(
         "key",
         fmt::format("it has the field `{}`; add that to --merge-on, or see --key-format",

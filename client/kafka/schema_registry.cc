@@ -53,6 +53,9 @@ absl::StatusOr<Json> SchemaRegistry::Get(const std::string& path) {
     return absl::UnauthenticatedError(fmt::format(
         "{}: {}; set {}=USER:PASSWORD in --kafka-config", place, why, kRegistryUserSetting));
   }
+  if (response.status == 0)
+    return SetupError(
+        fmt::format("{}: {}; check the registry's URL and {}", place, why, kRegistryCaSetting));
   return SetupError(fmt::format("{}: {}, and no schema; check the registry's URL", place, why));
 }
 

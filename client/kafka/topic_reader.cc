@@ -51,9 +51,16 @@ absl::Status TopicReader::Start() {
     return OtherTopic("it has " + Counted(std::ssize(position_.offsets), "partition"));
   position_.offsets.resize(count);
   SKEP_RETURN_IF_ERROR(CheckLastMessage(firsts));
+  SKEP_ASSIGN_OR_RETURN(const std::string skipped, Skip());
+  SKEP_RETURN_IF_ERROR(CheckOffsets(firsts));
+  if (!skipped.empty()) options_.input.on_warning("--skip-to gives up " + skipped);
+  return consumer_->Assign(Starts(0));
+}
+
+absl::StatusOr<std::string> TopicReader::Skip() {
   std::vector<std::string> skipped;
   for (const auto& [partition, offset] : options_.skip_to) {
-    if (partition >= count || offset > ends_[partition]) {
+    if (partition >= std::ssize(ends_) || offset > ends_[partition]) {
       return SetupError(fmt::format(
           "--skip-to {}:{} is beyond the end of topic {}", partition, offset, options_.topic));
     }
@@ -63,9 +70,7 @@ absl::Status TopicReader::Start() {
         "{} of partition {}, from {}", Counted(offset - next, "offset"), partition, next));
     next = offset;
   }
-  SKEP_RETURN_IF_ERROR(CheckOffsets(firsts));
-  if (!skipped.empty()) options_.input.on_warning("--skip-to gives up " + JoinText(skipped, "; "));
-  return consumer_->Assign(Starts(0));
+  return JoinText(skipped, "; ");
 }
 
 absl::Status TopicReader::CheckOffsets(const std::vector<int64_t>& firsts) const {

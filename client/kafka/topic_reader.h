@@ -37,6 +37,8 @@ class TopicReader {
   TopicReader(const TopicOptions& options, TopicPosition stored)
       : options_(options), position_(std::move(stored)) {}
   absl::Status Start();
+  // Applies --skip-to, and describes what that gives up.
+  absl::StatusOr<std::string> Skip();
   absl::StatusOr<int32_t> CountPartitions();
   absl::Status CheckOffsets(const std::vector<int64_t>& firsts) const;
   absl::Status CheckLastMessage(const std::vector<int64_t>& firsts);

@@ -65,6 +65,8 @@ class Messages(KafkaTest):
         rejects = self.new_name()
         self.refuses("for Avro, give --schema-registry", table)
         self.refuses("check the registry's URL", table, "--schema-registry", self.registry.url + "/x", "--reject-table", rejects)
+        self.refuses("and schema.registry.ssl.ca.location", table, "--schema-registry", self.registry.url.replace("http", "https"),
+                     "--kafka-config", self.file(f"schema.registry.ssl.ca.location={self.home}/no.pem"))
         self.registry.user = "ann:secret"
         self.assertEqual(self.try_ctl(*self.command(table, "--schema-registry", self.registry.url)).returncode, 5)
         config = self.file(f"\ufeff# Ours\r\nschema.registry.url = {self.registry.url}/\r\nbasic.auth.user.info=ann:secret")
