@@ -1,5 +1,6 @@
 """A daemon on a temporary directory, and skepctl against it."""
 
+import contextlib
 import itertools
 import json
 import os
@@ -55,7 +56,11 @@ def canonical(rows):
 
 def wait_for(condition, what):
     deadline = time.monotonic() + 60
-    while not condition():
+    while True:
+        # A listing fails if the daemon removes a directory meanwhile.
+        with contextlib.suppress(FileNotFoundError):
+            if condition():
+                return
         assert time.monotonic() < deadline, f"timed out waiting for {what}"
         time.sleep(0.02)
 
@@ -139,7 +144,8 @@ class DaemonTest(unittest.TestCase):
         return self.home / "warehouse/d.db" / table.split(".")[1]
 
     def data_files(self, directory):
-        paths = (path.relative_to(directory) for path in directory.rglob("*") if path.is_file())
+        # Unlike rglob, os.walk passes over a directory that the cleaner has just removed.
+        paths = (Path(parent, name).relative_to(directory) for parent, _, names in os.walk(directory) for name in names)
         return sorted(str(path) for path in paths if not any(part[0] in "._" for part in path.parts))
 
     def compact(self, table, kind):
