@@ -205,6 +205,8 @@ class Sync(SyncTest):
         self.assertIn("published 2 rows", process.stdout.readline())
         process.send_signal(signal.SIGINT)
         self.assertEqual(process.wait(), 0)
+        # A snapshot that the outage left open would hold back the cleaner in other tests.
+        self.ctl("abort", "transactions", "--older-than=1ms", "--yes")
 
     def test_cutover_waits_for_writers_and_stops_new_ones(self):
         table = self.numbers(1)
