@@ -69,6 +69,7 @@ class DatabaseTest(GroupTest):
         wait_for(lambda: "its replication is asynchronous" in self.try_ctl("doctor").stdout, "the doctor's warning")
         replica.crash()
         self.sql("INSERT INTO t VALUES (2)")
+        self.await_standby()  # its backup is restored below
         self.postgres.crash()
         replica.start()
         replica.promote()
