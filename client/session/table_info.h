@@ -7,6 +7,7 @@
 #include "skep/table.h"
 #include "storage/model/ids.h"
 #include "storage/model/names.h"
+#include "storage/model/root_marker.h"
 #include "storage/model/table.h"
 
 namespace skep::client {
@@ -30,6 +31,8 @@ struct TableInfo {
   std::vector<TableConstraint> constraints = {};
   std::vector<TableName> materialized_views = {};  // last built from it
   bool temporary = false;                          // known only to one SQL connection
+  RootMarker root_marker = {};                     // known only in a transaction
+  bool outside_roots = false;                      // likewise; only of a transactional table
 
   bool is_materialized_view() const { return view && view->materialized; }
   bool partitioned() const { return !schema.partition_columns.empty(); }

@@ -7,6 +7,7 @@
 #include "proto/wire/base_wire.h"
 #include "proto/wire/catalog_wire.h"
 #include "proto/wire/enums_wire.h"
+#include "proto/wire/root_wire.h"
 #include "proto/wire/table_wire.h"
 #include "storage/base/status_macros.h"
 #include "storage/model/storage_properties.h"
@@ -105,6 +106,8 @@ absl::StatusOr<TableInfo> TableInfoFromProto(const v1::Table& from) {
   info.adopted_txn_bound = view.row.adopted_txn_bound;
   info.adopted_aborted_txns = std::move(view.row.adopted_aborted_txns);
   info.trino_readers = from.trino_readers();
+  info.root_marker = wire::FromProto(from.root_marker());
+  info.outside_roots = from.outside_roots();
   info.view = std::move(view.row.view);
   info.statistics = std::move(view.row.statistics);
   info.constraints = std::move(view.row.constraints);

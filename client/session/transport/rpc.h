@@ -23,12 +23,15 @@ struct Rpc;
   }
 // NOLINTEND(bugprone-macro-parentheses)
 
+SKEP_RPC(AdminService, AcceptWarehouse);
 SKEP_RPC(AdminService, CreateBackup);
 SKEP_RPC(AdminService, ExplainCleaner);
 SKEP_RPC(AdminService, ExplainCompaction);
 SKEP_RPC(AdminService, ExplainLock);
 SKEP_RPC(AdminService, GetStatus);
 SKEP_RPC(AdminService, HandOver);
+SKEP_RPC(AdminService, MoveTable);
+SKEP_RPC(AdminService, PlanMove);
 SKEP_RPC(CompactionService, CancelCompaction);
 SKEP_RPC(CompactionService, EnqueueCompaction);
 SKEP_RPC(CompactionService, GetCompaction);
