@@ -187,7 +187,7 @@ absl::Status RemoteTransaction::CommitOnce(MonoTime deadline) {
         write->set_operation(wire::ToProto(op));
         if (!table.files) continue;
         if (const auto files = table.files->extract(partition)) {
-          wire::ToProto(files.mapped(), write->mutable_files());
+          wire::ToProto(files.mapped(), table.checksums[partition], write->mutable_files());
         }
       }
     }

@@ -30,6 +30,7 @@ struct WriteStatement {
   WriteOp op = WriteOp::kInsert;
   // By partition; set before EndWrite. If unset, the server has to find them.
   std::optional<std::map<std::string, FileSizes>> files = {};
+  std::map<std::string, FileChecksums> checksums = {};
 };
 
 // A transaction as its readers and writers see it. Shared by the Transaction handle and by

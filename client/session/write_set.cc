@@ -69,6 +69,9 @@ absl::Status WriteSet::End(const WriteStatement& statement, TransactionCore::Wro
     for (const auto& [partition, files] : *statement.files) {
       for (const auto& [path, size] : files) (*table.files)[partition][path] = size;
     }
+    for (const auto& [partition, checksums] : statement.checksums) {
+      for (const auto& [path, checksum] : checksums) table.checksums[partition][path] = checksum;
+    }
   } else {
     table.files.reset();
   }
@@ -99,7 +102,9 @@ absl::Status WriteSet::CheckComplete() const {
 
 std::vector<WriteSet::TableWrites> WriteSet::Tables() const {
   std::vector<TableWrites> result;
-  for (const auto& [name, table] : tables_) result.push_back({name, table.writes, table.files});
+  for (const auto& [name, table] : tables_) {
+    result.push_back({name, table.writes, table.files, table.checksums});
+  }
   return result;
 }
 

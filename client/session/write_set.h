@@ -28,6 +28,7 @@ class WriteSet {
     std::set<std::pair<std::string, WriteOp>>
         writes;  // partition ("" = the table) and what was done to it
     Files files;
+    std::map<std::string, FileChecksums> checksums = {};  // by partition
   };
 
   // The next statement id of the table, from 0. Errors: VALUE_OUT_OF_RANGE above 4095, the most
@@ -56,6 +57,7 @@ class WriteSet {
     std::map<int32_t, Statement> open;
     std::set<std::pair<std::string, WriteOp>> writes;
     Files files{std::in_place};
+    std::map<std::string, FileChecksums> checksums;
   };
   std::map<TableName, Table> tables_;
   std::string failure_;  // of the first failed statement

@@ -120,11 +120,14 @@ absl::Status SharedWrite::Adopt(std::string_view result, std::vector<int64_t>* t
     if (fs::ParentPath(attempt) != staging_)
       return BadHandover(Printable(attempt) + " belongs to another write");
     tasks->push_back(json.at("task"));
+    auto checksums = json.value("checksums", std::map<std::string, FileChecksums>());
     for (const auto& [partition, files] :
          json.at("files").get<std::map<std::string, FileSizes>>()) {
       for (const auto& [name, size] : files) {
         const std::string path = fs::JoinPath(PartitionDirectory(attempt, partition), name);
-        SKEP_RETURN_IF_ERROR(statement_->Adopt(partition, {path, size, json.at("statement")}));
+        SKEP_RETURN_IF_ERROR(statement_->Adopt(
+            partition,
+            {path, size, json.at("statement"), FindChecksum(checksums[partition], name)}));
       }
     }
     return absl::OkStatus();
@@ -187,7 +190,8 @@ absl::StatusOr<std::string> TaskWriter::Finish() {
                   {{"task", task_},
                    {"statement", write.statement_id},
                    {"directory", write.table.location},
-                   {"files", write.files.value()}});
+                   {"files", write.files.value()},
+                   {"checksums", write.checksums}});
 }
 
 }  // namespace skep::client

@@ -279,7 +279,10 @@ absl::Status Statement::EndShares(const table::WriteSummary& flushed) {
   unfinished_.push_back({core_, write_, writer_->touched()});
   for (auto& [core, write, partitions] : std::exchange(unfinished_, {})) {
     write.files.emplace();
-    for (const std::string& name : partitions) (*write.files)[name] = flushed.written.at(name);
+    for (const std::string& name : partitions) {
+      (*write.files)[name] = flushed.written.at(name);
+      write.checksums[name] = flushed.checksums.at(name);
+    }
     SKEP_RETURN_IF_ERROR(
         core->EndWrite(write, partitions.empty() ? Wrote::kNothing : Wrote::kRows));
   }
@@ -298,6 +301,7 @@ absl::StatusOr<WriteResult> Statement::Finish() {
     ended_ = EndShares(*summary);
   } else {
     write_.files = std::move(summary->written);
+    write_.checksums = std::move(summary->checksums);
     ended_ = core_->EndWrite(write_, wrote);
   }
   SKEP_RETURN_IF_ERROR(*ended_);

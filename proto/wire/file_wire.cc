@@ -5,12 +5,15 @@
 
 namespace skep::wire {
 
-void ToProto(const FileSizes& from, DataFiles* to) {
+void ToProto(const FileSizes& from, const FileChecksums& checksums, DataFiles* to) {
   to->Reserve(static_cast<int>(from.size()));
   for (const auto& [path, size] : from) {
     v1::DataFile* file = to->Add();
     file->set_path(path);
     file->set_size(size);
+    if (const auto checksum = FindChecksum(checksums, path)) {
+      file->mutable_checksum()->set_crc32c(*checksum);
+    }
   }
 }
 
@@ -31,9 +34,21 @@ absl::StatusOr<FileSizes> FromProto(const DataFiles& from, const std::string& fi
   return files;
 }
 
+FileChecksums ChecksumsFromProto(const DataFiles& from) {
+  FileChecksums checksums;
+  for (const v1::DataFile& file : from) {
+    if (!file.has_checksum()) continue;
+    checksums.insert_or_assign(checksums.end(), file.path(), file.checksum().crc32c());
+  }
+  return checksums;
+}
+
 void ToProto(const FileRecord& from, v1::FileRecord* to) {
   to->set_partition(from.partition);
-  ToProto(from.files, to->mutable_files());
+  ToProto(from.files, from.checksums, to->mutable_files());
+  for (v1::DataFile& file : *to->mutable_files()) {
+    file.set_damaged(from.damaged.contains(file.path()));
+  }
   for (const auto& [first, last] : from.unrecorded.intervals()) {
     v1::IdRange* range = to->add_unrecorded();
     range->set_first(first);
@@ -44,6 +59,10 @@ void ToProto(const FileRecord& from, v1::FileRecord* to) {
 absl::StatusOr<FileRecord> FromProto(const v1::FileRecord& from) {
   FileRecord record{.partition = from.partition()};
   SKEP_ASSIGN_OR_RETURN(record.files, FromProto(from.files(), "files"));
+  record.checksums = ChecksumsFromProto(from.files());
+  for (const v1::DataFile& file : from.files()) {
+    if (file.damaged()) record.damaged.insert(file.path());
+  }
   for (const v1::IdRange& range : from.unrecorded()) {
     record.unrecorded.AddRange(range.first(), range.last());
   }

@@ -14,9 +14,10 @@ namespace skep::wire {
 
 using DataFiles = google::protobuf::RepeatedPtrField<v1::DataFile>;
 
-void ToProto(const FileSizes& from, DataFiles* to);
+void ToProto(const FileSizes& from, const FileChecksums& checksums, DataFiles* to);
 // Errors: kInvalidRequest naming `field`.
 absl::StatusOr<FileSizes> FromProto(const DataFiles& from, const std::string& field);
+FileChecksums ChecksumsFromProto(const DataFiles& from);
 
 void ToProto(const FileRecord& from, v1::FileRecord* to);
 absl::StatusOr<FileRecord> FromProto(const v1::FileRecord& from);

@@ -61,7 +61,7 @@ template <class Visit>
 void ForEachRecordedFile(const StoredState& state, TableId table, const Visit& visit) {
   const auto end = state.files.lower_bound({table.Next(), "", ""});
   for (auto it = state.files.lower_bound({table, "", ""}); it != end; ++it) {
-    visit(std::get<1>(it->first), std::get<2>(it->first), it->second);
+    visit(std::get<1>(it->first), std::get<2>(it->first), it->second.size);
   }
 }
 

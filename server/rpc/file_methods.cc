@@ -40,6 +40,8 @@ v1::FileProblem::Kind ProblemKindToProto(table::FileProblem::Kind kind) {
       return v1::FileProblem::KIND_MISSING;
     case table::FileProblem::Kind::kResized:
       return v1::FileProblem::KIND_RESIZED;
+    case table::FileProblem::Kind::kChanged:
+      return v1::FileProblem::KIND_CHANGED;
     case table::FileProblem::Kind::kUnexpected:
       break;
   }

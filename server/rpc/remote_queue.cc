@@ -90,7 +90,7 @@ void RemoteQueue::Publish(const state::PublishCompaction& command, Done done) {
   request.set_nothing_to_do(command.nothing_to_do);
   request.set_promoted(command.promoted);
   request.set_files_listed(command.files.has_value());
-  if (command.files) wire::ToProto(*command.files, request.mutable_files());
+  if (command.files) wire::ToProto(*command.files, command.checksums, request.mutable_files());
   v1::PublishCompactionResponse response;
   done(CallServer(*connection_, "WorkerService/PublishCompaction", request, &response));
 }
@@ -103,6 +103,7 @@ void RemoteQueue::Fail(const state::FinishCompaction& command, Done done) {
   request.set_message(wire::WireText(command.message));
   request.set_nothing_to_do(command.nothing_to_do);
   request.set_damaged(command.damaged);
+  request.set_damaged_file(command.damaged_file);
   v1::FailCompactionResponse response;
   done(CallServer(*connection_, "WorkerService/FailCompaction", request, &response));
 }

@@ -78,7 +78,8 @@ class WorkerHandlers {
                     .bytes = bytes,
                     .nothing_to_do = request.nothing_to_do(),
                     .promoted = request.promoted(),
-                    .files = std::move(files)},
+                    .files = std::move(files),
+                    .checksums = wire::ChecksumsFromProto(request.files())},
                    Acknowledge<v1::PublishCompactionResponse>(context));
     return absl::OkStatus();
   }
@@ -91,7 +92,8 @@ class WorkerHandlers {
                  .state = state,
                  .message = Quoted(request.message(), kMaxMessageBytes),
                  .nothing_to_do = request.nothing_to_do(),
-                 .damaged = request.damaged()},
+                 .damaged = request.damaged(),
+                 .damaged_file = request.damaged_file()},
                 Acknowledge<v1::FailCompactionResponse>(context));
     return absl::OkStatus();
   }

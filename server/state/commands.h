@@ -65,6 +65,7 @@ struct PartitionWrite {
   std::string partition;  // empty: the table (all partitions of a partitioned one)
   WriteOp op = WriteOp::kInsert;
   FileSizes files = {};
+  FileChecksums checksums = {};
 };
 // Everything the transaction wrote to one table.
 struct TableWrites {
@@ -454,6 +455,26 @@ struct RecordUpdate {
   bool rows_changed = false;           // an operator accepted missing or unknown files
 };
 
+// What reading a recorded file whole has shown.
+struct FileCheck {
+  FileRow before;                    // the entry that it was compared with
+  std::optional<uint32_t> checksum;  // unset: it is damaged
+  bool accepted = false;             // an operator vouches for contents that differ
+};
+
+// A partition with files that the scrub should read.
+struct DuePartition {
+  Timestamp checked_at{};  // the oldest among them
+  TableId table;
+  std::string partition;
+  friend auto operator<=>(const DuePartition&, const DuePartition&) = default;
+};
+// A file is due if it was last checked no later than this.
+struct ScrubCutoff {
+  Timestamp intact{};
+  Timestamp damaged{};
+};
+
 // ---- compaction ----
 
 struct EnqueueCompaction {
@@ -515,6 +536,7 @@ struct PublishCompaction {
   bool nothing_to_do = false;           // published only so that the cleaner runs
   bool promoted = false;                // a minor compaction ran as a major one
   std::optional<FileSizes> files = {};  // of the outputs; unset: the worker does not say
+  FileChecksums checksums = {};
 };
 struct FinishCompaction {  // failed, or refused because there is nothing to do
   CompactionId id;
@@ -524,6 +546,7 @@ struct FinishCompaction {  // failed, or refused because there is nothing to do
   std::string message;
   bool nothing_to_do = false;
   bool damaged = false;  // the partition's files differ from the record
+  std::string damaged_file = {};  // a recorded file whose contents are wrong
 };
 
 // ---- cleaning ----

@@ -201,8 +201,12 @@ struct State::Impl {
 
   // -- files (file_commands.cc)
 
-  // An OK status clears it.
+  // An OK status clears it, unless the contents of a file are damaged.
   void SetDamage(TableId table, const std::string& partition, const absl::Status& why);
+  // Follows a change of the files that are marked as damaged.
+  void RefreshDamage(TableId table, const std::string& partition);
+  // Marks a recorded file.
+  void SetDamagedFile(FileRow row, Now now, Unit& unit);
   // The error of the first damaged partition.
   absl::Status CheckNotDamaged(TableId table) const;
 

@@ -102,6 +102,9 @@ absl::StatusOr<std::unique_ptr<State>> State::Load(const Options& options,
   s.next_table = stored.counters.next_table;
   s.registry.Load(stored);
   s.files.Load(stored);
+  for (const auto& [key, file] : stored.files) {
+    if (file.damaged) s.RefreshDamage(std::get<0>(key), std::get<1>(key));
+  }
   s.attachments.Load(stored);
   s.recent_commits.StartAfter(TxnId(stored.counters.next_txn.value() - 1));
   s.retired.Load(stored);

@@ -284,8 +284,14 @@ class State {
   // Bracket a pass that records the unrecorded files of all partitions but the `unseen` ones.
   void BeginRecording(TableId table, Unit& unit);
   void FinishRecording(TableId table, std::set<std::string> unseen, Unit& unit);
-  // Not stored: all files are verified after each start.
+  // Only damaged contents are stored: names and sizes are verified after each start.
   std::set<std::string> DamagedPartitions(TableId table) const;
+  std::vector<DuePartition> DuePartitions(TableId table, const ScrubCutoff& cutoff) const;
+  std::vector<FileRow> DueFiles(TableId table,
+                                const std::string& partition,
+                                const ScrubCutoff& cutoff) const;
+  // Returns false, and does nothing, if the entry is gone or has another size or checksum by now.
+  bool NoteFileCheck(const FileCheck& check, Now now, Unit& unit);
 
   // -- databases
   // Returns false if it exists.

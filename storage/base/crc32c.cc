@@ -2,10 +2,13 @@
 
 #include <string.h>
 
+#include <algorithm>
 #include <array>
 #include <bit>
 
-#if defined(__x86_64__)
+#if defined(SKEP_HAVE_ISAL)
+#include <isa-l/crc.h>
+#elif defined(__x86_64__)
 #include <nmmintrin.h>
 #endif
 
@@ -39,7 +42,19 @@ uint32_t OneByte(uint32_t state, char byte) {
   return (state >> 8) ^ kTables[0][(state ^ static_cast<uint8_t>(byte)) & 0xff];
 }
 
-#if defined(__x86_64__)
+#if defined(SKEP_HAVE_ISAL)
+uint32_t WithIsal(std::string_view bytes, uint32_t crc) {
+  constexpr size_t kMostAtOnce = 1 << 30;  // the length is an int
+  uint32_t state = ~crc;
+  while (!bytes.empty()) {
+    const size_t count = std::min(bytes.size(), kMostAtOnce);
+    auto* const data = reinterpret_cast<unsigned char*>(const_cast<char*>(bytes.data()));
+    state = crc32_iscsi(data, static_cast<int>(count), state);
+    bytes.remove_prefix(count);
+  }
+  return ~state;
+}
+#elif defined(__x86_64__)
 __attribute__((target("sse4.2"))) uint32_t WithInstruction(std::string_view bytes, uint32_t crc) {
   uint64_t state = ~crc;
   while (bytes.size() >= 8) {
@@ -73,11 +88,14 @@ uint32_t Crc32cPortable(std::string_view bytes, uint32_t crc) {
 }
 
 uint32_t Crc32c(std::string_view bytes, uint32_t crc) {
-#if defined(__x86_64__)
+#if defined(SKEP_HAVE_ISAL)
+  return WithIsal(bytes, crc);
+#elif defined(__x86_64__)
   static const bool has_instruction = __builtin_cpu_supports("sse4.2") != 0;
-  if (has_instruction) return WithInstruction(bytes, crc);
-#endif
+  return has_instruction ? WithInstruction(bytes, crc) : Crc32cPortable(bytes, crc);
+#else
   return Crc32cPortable(bytes, crc);
+#endif
 }
 
 }  // namespace skep

@@ -16,6 +16,7 @@
 #include "storage/acid/obsolete.h"
 #include "storage/acid/selection.h"
 #include "storage/fs/file_system.h"
+#include "storage/model/file_record.h"
 #include "storage/model/ids.h"
 #include "storage/model/snapshot.h"
 #include "storage/model/table.h"
@@ -47,6 +48,11 @@ struct CleanRequest {
   // Called before each removal; an error (no longer the cleaner) ends the pass with it. For tests
   // also the place to stop.
   std::function<absl::Status(const acid::Removal&)> before_removal;
+  // For reading a compaction's output before its inputs are removed. `poll` is called often
+  // meanwhile, if set; an error ends the pass with it.
+  FileFormat format = FileFormat::kOther;
+  FileRecord recorded = {};
+  std::function<absl::Status()> poll = nullptr;
 };
 
 struct CleanFailure {

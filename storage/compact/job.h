@@ -30,6 +30,7 @@
 #include "storage/format/orc/tail.h"
 #include "storage/fs/file_system.h"
 #include "storage/model/compaction.h"
+#include "storage/model/file_record.h"
 #include "storage/model/hive_type.h"
 #include "storage/model/ids.h"
 #include "storage/model/snapshot.h"
@@ -70,6 +71,7 @@ struct CompactionRequest {
   int32_t rebalance_buckets = 0;  // 0: as many as the inputs have
   // If set, outputs are built and installed in this existing directory and `directory` is only read.
   std::string output_directory;
+  FileRecord recorded = {};  // the inputs must match its checksums
   int threads = 1;  // 1: everything runs on the calling thread; 0: one per core
 
   int64_t batch_rows = 16384;
@@ -91,6 +93,7 @@ struct CompactionResult {
   MergeTotals totals;
   CompactionBytes bytes;
   std::vector<std::string> outputs;  // directories installed, by name
+  FileChecksums checksums = {};      // of their files
 };
 
 // What would be done; looks at the directory and at tails and row ids, writes nothing.

@@ -27,6 +27,7 @@ struct FileInfo {
   EntryKind kind = EntryKind::kFile;
   int64_t size = 0;
   Timestamp modified{};
+  Timestamp changed{};  // POSIX's ctime, which a copy cannot preserve; elsewhere unset
 };
 
 // Random reads of a file whose length does not change. Thread-safe.

@@ -87,6 +87,8 @@ absl::StatusOr<FileInfo> PosixFileSystem::Stat(const std::string& path) {
   result.size = S_ISREG(info.st_mode) ? info.st_size : 0;
   result.modified = Timestamp(std::chrono::seconds(info.st_mtim.tv_sec) +
                               std::chrono::milliseconds(info.st_mtim.tv_nsec / 1'000'000));
+  result.changed = Timestamp(std::chrono::seconds(info.st_ctim.tv_sec) +
+                             std::chrono::milliseconds(info.st_ctim.tv_nsec / 1'000'000));
   return result;
 }
 

@@ -161,7 +161,12 @@ void Columns(Io& io, Row& row) {
   io("table_id", row.table);
   io("partition_name", row.partition);
   io("path", row.path);
-  io("size", row.size);
+  io("size", row.file.size);
+  if (Since(io, 12)) {
+    io("checksum", row.file.checksum);
+    io("checked_time_ms", row.file.checked_at);
+    io("damaged", row.file.damaged);
+  }
 }
 
 template <class Io, RowOf<UnrecordedRow> Row>

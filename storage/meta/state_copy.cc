@@ -85,8 +85,8 @@ absl::Status ForEachBatchOf(const StoredState& state,
   batcher.AddValues(state.compactions, state.requests);
   for (const auto& [key, value] : state.attachments)
     batcher.Add(AttachmentRow{std::get<0>(key), std::get<1>(key), std::get<2>(key), {value}});
-  for (const auto& [key, size] : state.files)
-    batcher.Add(FileRow{std::get<0>(key), std::get<1>(key), std::get<2>(key), size});
+  for (const auto& [key, file] : state.files)
+    batcher.Add(FileRow{std::get<0>(key), std::get<1>(key), std::get<2>(key), file});
   return batcher.Flush();
 }
 

@@ -2,8 +2,14 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
+#include <set>
 #include <string>
+#include <string_view>
 
+#include <absl/status/status.h>
+
+#include "storage/base/clock.h"
 #include "storage/model/id_set.h"
 
 namespace skep {
@@ -14,6 +20,26 @@ namespace skep {
 // "NAME/" too, whose size is a checksum of its inputs.
 using FileSizes = std::map<std::string, int64_t>;
 
+// For the entries of a FileSizes whose contents are known: the CRC-32C of that many bytes from the
+// start of the file.
+using FileChecksums = std::map<std::string, uint32_t>;
+std::optional<uint32_t> FindChecksum(const FileChecksums& checksums, const std::string& path);
+
+// What the store keeps for one entry.
+struct RecordedFile {
+  static constexpr int64_t kNoChecksum = -1;
+
+  int64_t size = 0;
+  int64_t checksum = kNoChecksum;
+  Timestamp checked_at{};  // when it was written with a checksum, or last read whole
+  bool damaged = false;    // as of then
+
+  std::optional<uint32_t> known_checksum() const {
+    return checksum < 0 ? std::nullopt : std::optional(static_cast<uint32_t>(checksum));
+  }
+  friend bool operator==(const RecordedFile&, const RecordedFile&) = default;
+};
+
 // The files that the server knows one partition, or one unpartitioned table, to have. It includes
 // replaced files until they are cleaned.
 struct FileRecord {
@@ -21,6 +47,12 @@ struct FileRecord {
   FileSizes files;
   // Committed write ids whose files the server has not seen yet. 0 stands for original files.
   IdSet unrecorded;
+  FileChecksums checksums = {};
+  std::set<std::string> damaged = {};  // files whose contents were wrong when last read
 };
+
+// kCorruptFile, with the way out.
+absl::Status ChecksumMismatch(const std::string& path, std::string_view part = "the file");
+bool IsChecksumMismatch(const absl::Status& status);
 
 }  // namespace skep

@@ -12,6 +12,7 @@
 #include "storage/base/clock.h"
 #include "storage/model/catalog.h"
 #include "storage/model/compaction.h"
+#include "storage/model/file_record.h"
 #include "storage/model/ids.h"
 #include "storage/model/lock.h"
 #include "storage/model/names.h"
@@ -164,7 +165,7 @@ struct FileRow {
   TableId table;
   std::string partition;
   std::string path;
-  int64_t size = 0;
+  RecordedFile file;
   friend bool operator==(const FileRow&, const FileRow&) = default;
 };
 

@@ -32,7 +32,7 @@ class Applier {
     s_.attachments[{e.row.table, e.row.scope, e.row.key}] = e.row.value.bytes;
   }
   void operator()(const Put<FileRow>& e) {
-    s_.files[{e.row.table, e.row.partition, e.row.path}] = e.row.size;
+    s_.files[{e.row.table, e.row.partition, e.row.path}] = e.row.file;
   }
   void operator()(const Put<UnrecordedRow>& e) {
     s_.unrecorded[{e.row.table, e.row.partition}] = e.row;

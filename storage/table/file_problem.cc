@@ -37,9 +37,10 @@ std::string WayOut(const FileProblem& problem, const std::string& object) {
                                              : ", or make its rows part of the table " + accept);
   }
   return fmt::format(
-      "Check that the warehouse is mounted, or put it back from a backup. If a compaction wrote "
-      "it, move what is left of its output out and restore its inputs (`skepctl trash list {}`). "
-      "Failing that, {}{}accept the loss {}",
+      "{} it back from a backup. If a compaction wrote it, move what is left of its output out and "
+      "restore its inputs (`skepctl trash list {}`). Failing that, {}{}accept the loss {}",
+      problem.kind == FileProblem::Kind::kChanged ? "Put"
+                                                  : "Check that the warehouse is mounted, or put",
       object,
       problem.may_misdirect_deletes
           ? "as deletes could hit other rows, move the delete_delta directories out for good "
@@ -68,18 +69,22 @@ absl::Status FileProblem::ToStatus(const std::string& dir,
         what += " (or its _flush_length file says so)";
       }
       break;
+    case Kind::kChanged:
+      what = "has damaged or replaced contents";
+      break;
     case Kind::kUnexpected:
       what = "was not written by any commit or compaction";
       break;
   }
-  return MakeError(
-      kind == Kind::kResized ? ErrorReason::kCorruptFile : ErrorReason::kMalformedDirectory,
-      fmt::format("{0} {1}, so {2} is not read, compacted or cleaned. {3}",
-                  Printable(file),
-                  what,
-                  Printable(object),
-                  WayOut(*this, Printable(object))),
-      {{"path", file}, {"table", table.ToString()}, {"partition", partition}});
+  return MakeError(kind == Kind::kResized || kind == Kind::kChanged
+                       ? ErrorReason::kCorruptFile
+                       : ErrorReason::kMalformedDirectory,
+                   fmt::format("{0} {1}, so {2} is not read, compacted or cleaned. {3}",
+                               Printable(file),
+                               what,
+                               Printable(object),
+                               WayOut(*this, Printable(object))),
+                   {{"path", file}, {"table", table.ToString()}, {"partition", partition}});
 }
 
 std::vector<std::string> FindReplaceableOutput(fs::FileSystem& fs,

@@ -15,7 +15,7 @@
 namespace skep::table {
 
 struct FileProblem {
-  enum class Kind { kMissing, kResized, kUnexpected };
+  enum class Kind { kMissing, kResized, kUnexpected, kChanged };
   Kind kind = Kind::kMissing;
   std::string path;  // relative; a file, or a whole base or delta
   int64_t recorded_size = 0;

@@ -77,7 +77,7 @@ bool MayCloseAfterCommit(TableKind kind, const acid::AcidDirName& dir) {
          dir.visibility.is_none() && dir.min_write_id == dir.max_write_id;
 }
 
-bool MayGrow(TableKind kind, const acid::AcidDirName& dir) {
+bool FilesMayGrow(TableKind kind, const acid::AcidDirName& dir) {
   return MayBeBatch(kind, dir) || MayCloseAfterCommit(kind, dir);
 }
 
@@ -224,7 +224,7 @@ class RecordComparer {
              if (recorded == record_.files.end() || recorded->second == input.second) return true;
              const auto from =
                  acid::ParseDirName(DirectoryOfFile(input.first)).value_or(std::nullopt);
-             return from && MayGrow(kind_, *from) && recorded->second < input.second;
+             return from && FilesMayGrow(kind_, *from) && recorded->second < input.second;
            });
   }
 
@@ -245,7 +245,7 @@ class RecordComparer {
   void ComparePresent(const acid::AcidDir& dir) {
     const std::string& name = dir.name.name;
     const bool is_recorded = recorded_.contains(name);
-    const bool grows = MayGrow(kind_, dir.name) && FingerprintOf(dir.name) == 0;
+    const bool grows = FilesMayGrow(kind_, dir.name) && FingerprintOf(dir.name) == 0;
     Extra extra = is_recorded && !grows ? Extra::kReport : ExtraIn(dir);
     if (is_recorded && grows && MayCloseAfterCommit(kind_, dir.name) && recorded_[name].empty())
       extra = Extra::kRecord;
@@ -431,6 +431,11 @@ acid::Listing WithRecordedFiles(acid::Listing listing,
     if (write_ids.IsAborted(WriteId(added.name.max_write_id))) added.metadata = "compacted";
   }
   return listing;
+}
+
+bool MayGrow(TableKind kind, std::string_view path) {
+  const auto dir = acid::ParseDirName(DirectoryOfFile(path)).value_or(std::nullopt);
+  return dir && FilesMayGrow(kind, *dir);
 }
 
 std::string_view DirectoryOfFile(std::string_view path) {

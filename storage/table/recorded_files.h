@@ -63,6 +63,8 @@ acid::Listing WithRecordedFiles(acid::Listing listing,
                                 const FileSizes& recorded,
                                 const WriteIdSnapshot& write_ids);
 
+// Whether a stream may still append to the file with this recorded path.
+bool MayGrow(TableKind kind, std::string_view path);
 // The base or delta that a recorded path belongs to; empty for an original file.
 std::string_view DirectoryOfFile(std::string_view path);
 // The entries of `files` that are `name` or lie below it.

@@ -114,6 +114,7 @@ class Scan {
   const std::map<int32_t, BucketSources>& sources() const { return sources_; }
   // The files to read, each of them whole.
   const std::vector<ScanPiece>& pieces() const { return pieces_; }
+  const std::optional<FileRecord>& record() const { return options_.record; }
   // Of the batches.
   const std::vector<Column>& columns() const { return result_columns_; }
   const ScanStats& stats() const { return stats_; }
@@ -126,6 +127,9 @@ class Scan {
   Scan(fs::FileSystem& fs, WriteIdSnapshot write_ids, ScanOptions options);
   absl::Status FindPieces(const std::string& dir, const acid::Visibility& visibility);
   absl::Status CollectPieces(const std::string& dir, FileSizes* found);
+  absl::Status CheckContents(const std::string& dir,
+                             const acid::Listing& listing,
+                             const FileSizes& found);
   absl::Status ResolveColumns();
   absl::Status LoadDeletes(const ScanPiece& piece);
   absl::Status StartPiece(const ScanPiece& piece);

@@ -3,6 +3,7 @@
 // Data files that other processes wrote for a statement, in a hidden directory of the table.
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -18,6 +19,7 @@ struct StagedFile {
   std::string path;  // its last part is the file's name in a delta or base
   int64_t size = 0;
   int32_t statement_id = 0;
+  std::optional<uint32_t> checksum = {};
 };
 
 // Moves the files into `directory`, which is not synced, and returns their paths and sizes there.

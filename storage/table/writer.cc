@@ -148,19 +148,18 @@ absl::StatusOr<std::unique_ptr<StatementWriter>> StatementWriter::Open(fs::FileS
   }
   const absl::StatusOr<orc::WriterOptions> options = orc::WriterOptionsOf(target.properties);
   if (!options.ok()) return Annotate(options.status(), target.name.ToString());
-  auto format = format::MakeDataFormat(fs, target.format, target.properties, target.file_memory);
-  if (!format.ok()) return Annotate(format.status(), target.name.ToString());
-  // Trial writes have no filesystem from which to read avro.schema.url.
-  if (IsSorted(target.properties) && format::HasOwnAvroSchema(target.properties)) {
-    if (const auto schema = format::LoadAvroSchema(fs, target.properties, target.location);
-        schema.ok())
-      target.properties["avro.schema.literal"] = schema->json;
-  }
   std::unique_ptr<StatementWriter> writer(new StatementWriter(fs, std::move(target), *options));
+  WriteTarget& own = writer->target_;
+  auto format = format::MakeDataFormat(writer->fs_, own.format, own.properties, own.file_memory);
+  if (!format.ok()) return Annotate(format.status(), own.name.ToString());
+  // Trial writes have no filesystem from which to read avro.schema.url.
+  if (IsSorted(own.properties) && format::HasOwnAvroSchema(own.properties)) {
+    if (const auto schema = format::LoadAvroSchema(fs, own.properties, own.location); schema.ok())
+      own.properties["avro.schema.literal"] = schema->json;
+  }
   writer->format_ = *std::move(format);
-  if (IsSorted(writer->target_.properties)) {
-    writer->sort_keys_ =
-        RowKeys::SortOrderOf(writer->target_.schema.columns, writer->target_.properties);
+  if (IsSorted(own.properties)) {
+    writer->sort_keys_ = RowKeys::SortOrderOf(own.schema.columns, own.properties);
   }
   return writer;
 }
@@ -417,6 +416,7 @@ absl::Status StatementWriter::Update(const std::string& partition,
 
 absl::Status StatementWriter::Adopt(const std::string& partition, StagedFile file) {
   SKEP_RETURN_IF_ERROR(CheckGivenPartition(partition));
+  if (file.checksum) fs_.Note(file.path, {file.size, *file.checksum});
   writers_[Touch(partition)]->Adopt(std::move(file));
   return absl::OkStatus();
 }
@@ -444,13 +444,19 @@ absl::Status StatementWriter::SyncParents() const {
   return absl::OkStatus();
 }
 
+void StatementWriter::TakeWritten(const std::string& partition, WriteSummary* summary) {
+  PartitionWriter& writer = *writers_[writer_index_[partition]];
+  const FileSizes& files = summary->written[partition] = writer.TakeWritten();
+  summary->checksums[partition] = fs_.ChecksumsOf(writer.directory(), files);
+  summary->partitions.push_back(partition);
+}
+
 absl::StatusOr<WriteSummary> StatementWriter::Flush() {
   WriteSummary summary;
   SKEP_RETURN_IF_ERROR(WriteDeferred(&summary));
   for (const std::string& partition : std::exchange(unflushed_, {})) {
     SKEP_RETURN_IF_ERROR(writers_[writer_index_[partition]]->Flush(&summary));
-    summary.written[partition] = writers_[writer_index_[partition]]->TakeWritten();
-    summary.partitions.push_back(partition);
+    TakeWritten(partition, &summary);
   }
   if (std::exchange(synced_partitions_, writers_.size()) < writers_.size()) {
     SKEP_RETURN_IF_ERROR(SyncParents());
@@ -471,8 +477,7 @@ absl::StatusOr<WriteSummary> StatementWriter::Close() {
     summary.deleted += parts[index].deleted;
     summary.files += parts[index].files;
     summary.bytes += parts[index].bytes;
-    summary.written[partition] = writers_[index]->TakeWritten();
-    summary.partitions.push_back(partition);
+    TakeWritten(partition, &summary);
   }
   SKEP_RETURN_IF_ERROR(SyncParents());
   for (const auto& writer : writers_) writer->Keep();

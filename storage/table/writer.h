@@ -23,6 +23,7 @@
 #include "storage/model/ids.h"
 #include "storage/model/names.h"
 #include "storage/model/table.h"
+#include "storage/table/checksumming_file_system.h"
 #include "storage/table/row_sorter.h"
 #include "storage/table/staged_files.h"
 
@@ -83,7 +84,8 @@ struct WriteSummary {
   int64_t bytes = 0;
   std::vector<std::string>
       partitions;  // that got a file, canonical, in byte order; "" for the table itself
-  std::map<std::string, FileSizes> written;  // by partition
+  std::map<std::string, FileSizes> written;        // by partition
+  std::map<std::string, FileChecksums> checksums;  // likewise
 };
 
 class PartitionWriter;
@@ -176,7 +178,9 @@ class StatementWriter {
                      const std::vector<int64_t>& files);
   absl::Status WriteDeferred(WriteSummary* summary);
 
-  fs::FileSystem& fs_;
+  void TakeWritten(const std::string& partition, WriteSummary* summary);
+
+  mutable ChecksummingFileSystem fs_;
   WriteTarget target_;
   // Of all partitions that the statement writes to; outlives their writers.
   orc::MemoryBudget budget_;

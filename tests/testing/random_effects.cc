@@ -255,7 +255,8 @@ Effect RandomEffects::NextPut(int kind) {
       return Put<DatabaseRow>{
           DatabaseRow{Name().database, Text(), Text(), Text(), SomeProperties()}};
     case 17:
-      return Put<FileRow>{{NextId<TableId>(), Partition(), Text(), Below(99)}};
+      return Put<FileRow>{
+          {NextId<TableId>(), Partition(), Text(), {Below(99), Below(99) - 1, Time(), Coin()}}};
     case 18:
       return Put<UnrecordedRow>{{NextId<TableId>(), Partition(), NextId<WriteId>(), WriteId(9)}};
     case 19:

@@ -42,6 +42,7 @@ absl::StatusOr<state::TableWrites> ReadWrites(const v1::TableWrites& from,
     if (!write.files().empty()) {
       SKEP_ASSIGN_OR_RETURN(to.files,
                             FromProto(write.files(), FieldOf(field + ".writes", i, "files")));
+      to.checksums = wire::ChecksumsFromProto(write.files());
     }
     // The most restrictive where the caller does not say.
     to.op = WriteOp::kUpdate;

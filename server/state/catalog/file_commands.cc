@@ -43,7 +43,42 @@ void State::UpdateRecord(const RecordUpdate& update, Unit& unit) {
     // Rows may be numbered differently now, so deletes that are under way must not commit.
     s.marks.Record(update.table, update.partition, WriteOp::kUpdate, unit.seq(), TxnId());
   }
-  if (update.damage) s.SetDamage(update.table, update.partition, *update.damage);
+  if (update.damage) return s.SetDamage(update.table, update.partition, *update.damage);
+  if (s.damaged.contains({update.table, update.partition})) {
+    s.RefreshDamage(update.table, update.partition);
+  }
+}
+
+std::vector<DuePartition> State::DuePartitions(TableId table, const ScrubCutoff& cutoff) const {
+  return impl_->files.DuePartitions(table, cutoff);
+}
+
+std::vector<FileRow> State::DueFiles(TableId table,
+                                     const std::string& partition,
+                                     const ScrubCutoff& cutoff) const {
+  return impl_->files.DueFiles(table, partition, cutoff);
+}
+
+bool State::NoteFileCheck(const FileCheck& check, Now now, Unit& unit) {
+  Impl& s = *impl_;
+  FileRow row = check.before;
+  const RecordedFile* const known = s.files.Find(row);
+  if (known == nullptr || s.registry.Find(row.table) == nullptr || known->size != row.file.size ||
+      known->checksum != row.file.checksum) {
+    return false;
+  }
+  if (!check.checksum) {
+    s.SetDamagedFile(std::move(row), now, unit);
+    return true;
+  }
+  const bool was_damaged = known->damaged;
+  row.file = {row.file.size, *check.checksum, now.wall};
+  s.files.Put(row, unit);
+  if (was_damaged) {
+    UpdateRecord({.table = row.table, .partition = row.partition, .rows_changed = check.accepted},
+                 unit);
+  }
+  return true;
 }
 
 CommitSeq State::LastRowChange(TableId table) const {
@@ -81,11 +116,30 @@ std::set<std::string> State::DamagedPartitions(TableId table) const {
 }
 
 void State::Impl::SetDamage(TableId table, const std::string& partition, const absl::Status& why) {
-  if (why.ok()) {
-    damaged.erase({table, partition});
-  } else {
+  const TableRow* const row = registry.Find(table);
+  if (!why.ok()) {
     damaged[{table, partition}] = why;
+  } else if (const std::string* path = row ? files.FindDamaged(table, partition) : nullptr) {
+    damaged[{table, partition}] =
+        ChecksumMismatch(PartitionDirectory(row->location, partition) + "/" + *path);
+  } else {
+    damaged.erase({table, partition});
   }
+}
+
+void State::Impl::RefreshDamage(TableId table, const std::string& partition) {
+  const auto known = damaged.find({table, partition});
+  if (known == damaged.end() || IsChecksumMismatch(known->second)) {
+    SetDamage(table, partition, absl::OkStatus());
+  }
+}
+
+void State::Impl::SetDamagedFile(FileRow row, Now now, Unit& unit) {
+  const RecordedFile* const known = files.Find(row);
+  if (known == nullptr || row.path.ends_with('/')) return;
+  row.file = {known->size, known->checksum, now.wall, /*damaged=*/true};
+  files.Put(row, unit);
+  RefreshDamage(row.table, row.partition);
 }
 
 absl::Status State::Impl::CheckNotDamaged(TableId table) const {

@@ -15,7 +15,19 @@ const UnrecordedRow& Widen(std::map<std::string, UnrecordedRow>& ranges,
   return known;
 }
 
+bool IsDue(const std::string& path, const RecordedFile& file, const ScrubCutoff& cutoff) {
+  return !path.ends_with('/') && file.checked_at <= (file.damaged ? cutoff.damaged : cutoff.intact);
+}
+
 }  // namespace
+
+const FileRecords::Files& FileRecords::FilesOf(TableId table, const std::string& partition) const {
+  static const Files* const kNone = new Files;
+  const auto known = tables_.find(table);
+  if (known == tables_.end()) return *kNone;
+  const auto files = known->second.files.find(partition);
+  return files == known->second.files.end() ? *kNone : files->second;
+}
 
 FileRecord FileRecords::Of(const TableRow& table, const std::string& partition) const {
   FileRecord record{.partition = partition};
@@ -23,8 +35,12 @@ FileRecord FileRecords::Of(const TableRow& table, const std::string& partition) 
   const auto found = tables_.find(table.id);
   if (found == tables_.end()) return record;
   const Table& known = found->second;
-  if (const auto files = known.files.find(partition); files != known.files.end()) {
-    record.files = files->second;
+  for (const auto& [path, file] : FilesOf(table.id, partition)) {
+    record.files.emplace_hint(record.files.end(), path, file.size);
+    if (const auto checksum = file.known_checksum()) {
+      record.checksums.emplace_hint(record.checksums.end(), path, *checksum);
+    }
+    if (file.damaged) record.damaged.insert(path);
   }
   for (const std::string& scope : {std::string(), partition}) {
     const auto range = known.unrecorded.find(scope);
@@ -34,16 +50,65 @@ FileRecord FileRecords::Of(const TableRow& table, const std::string& partition) 
   return record;
 }
 
+const RecordedFile* FileRecords::Find(const FileRow& key) const {
+  const Files& files = FilesOf(key.table, key.partition);
+  const auto file = files.find(key.path);
+  return file == files.end() ? nullptr : &file->second;
+}
+
+const std::string* FileRecords::FindDamaged(TableId table, const std::string& partition) const {
+  for (const auto& [path, file] : FilesOf(table, partition)) {
+    if (file.damaged) return &path;
+  }
+  return nullptr;
+}
+
+std::vector<DuePartition> FileRecords::DuePartitions(TableId table,
+                                                     const ScrubCutoff& cutoff) const {
+  std::vector<DuePartition> due;
+  const auto known = tables_.find(table);
+  if (known == tables_.end()) return due;
+  for (const auto& [partition, files] : known->second.files) {
+    Timestamp oldest = Timestamp::max();
+    for (const auto& [path, file] : files) {
+      if (IsDue(path, file, cutoff)) oldest = std::min(oldest, file.checked_at);
+    }
+    if (oldest != Timestamp::max()) due.push_back({oldest, table, partition});
+  }
+  return due;
+}
+
+std::vector<FileRow> FileRecords::DueFiles(TableId table,
+                                           const std::string& partition,
+                                           const ScrubCutoff& cutoff) const {
+  std::vector<FileRow> due;
+  for (const auto& [path, file] : FilesOf(table, partition)) {
+    if (IsDue(path, file, cutoff)) due.push_back({table, partition, path, file});
+  }
+  return due;
+}
+
 void FileRecords::Put(TableId table,
                       const std::string& partition,
                       const FileSizes& files,
-                      Unit& unit) {
+                      Unit& unit,
+                      const FileChecksums& checksums,
+                      Timestamp written_at) {
   if (files.empty()) return;
-  FileSizes& known = tables_[table].files[partition];
+  Files& known = tables_[table].files[partition];
   for (const auto& [path, size] : files) {
-    known.insert_or_assign(known.end(), path, size);
-    unit.Add(skep::Put<FileRow>{{table, partition, path, size}});
+    RecordedFile file{.size = size};
+    const std::optional<uint32_t> checksum = FindChecksum(checksums, path);
+    if (checksum) file = {size, *checksum, written_at};
+    RecordedFile& entry = known.try_emplace(known.end(), path, file)->second;
+    if (checksum || entry.size != size) entry = file;
+    unit.Add(skep::Put<FileRow>{{table, partition, path, entry}});
   }
+}
+
+void FileRecords::Put(const FileRow& row, Unit& unit) {
+  tables_[row.table].files[row.partition][row.path] = row.file;
+  unit.Add(skep::Put<FileRow>{row});
 }
 
 void FileRecords::Erase(TableId table,
@@ -60,7 +125,7 @@ void FileRecords::Erase(TableId table,
 void FileRecords::ErasePartition(TableId table, const std::string& partition, Unit& unit) {
   Table& known = tables_[table];
   if (const auto files = known.files.extract(partition)) {
-    for (const auto& [path, size] : files.mapped()) unit.Add(EraseFile{table, partition, path});
+    for (const auto& [path, file] : files.mapped()) unit.Add(EraseFile{table, partition, path});
   }
   if (known.unrecorded.erase(partition) > 0) unit.Add(EraseUnrecorded{table, partition});
   if (known.added) known.added->erase(partition);
@@ -105,10 +170,10 @@ void FileRecords::FinishRecording(TableId table, const std::set<std::string>& un
 }
 
 void FileRecords::Load(const StoredState& stored) {
-  for (const auto& [key, size] : stored.files) {
+  for (const auto& [key, file] : stored.files) {
     const auto& [table, partition, path] = key;
-    FileSizes& files = tables_[table].files[partition];
-    files.emplace_hint(files.end(), path, size);
+    Files& files = tables_[table].files[partition];
+    files.emplace_hint(files.end(), path, file);
   }
   for (const auto& [key, row] : stored.unrecorded) {
     tables_[row.table].unrecorded[row.partition] = row;
@@ -118,7 +183,7 @@ void FileRecords::Load(const StoredState& stored) {
 void FileRecords::Store(StoredState& out) const {
   for (const auto& [table, known] : tables_) {
     for (const auto& [partition, files] : known.files) {
-      for (const auto& [path, size] : files) out.files[{table, partition, path}] = size;
+      for (const auto& [path, file] : files) out.files[{table, partition, path}] = file;
     }
     for (const auto& [partition, row] : known.unrecorded) out.unrecorded[{table, partition}] = row;
   }

@@ -4,6 +4,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "server/state/state.h"
 #include "storage/model/file_record.h"
@@ -17,7 +18,22 @@ class FileRecords {
  public:
   FileRecord Of(const TableRow& table, const std::string& partition) const;
 
-  void Put(TableId table, const std::string& partition, const FileSizes& files, Unit& unit);
+  const RecordedFile* Find(const FileRow& key) const;
+  // The path of a file that is marked as damaged, or null.
+  const std::string* FindDamaged(TableId table, const std::string& partition) const;
+  std::vector<DuePartition> DuePartitions(TableId table, const ScrubCutoff& cutoff) const;
+  std::vector<FileRow> DueFiles(TableId table,
+                                const std::string& partition,
+                                const ScrubCutoff& cutoff) const;
+
+  // An entry that gets neither another size nor a checksum stays as it is.
+  void Put(TableId table,
+           const std::string& partition,
+           const FileSizes& files,
+           Unit& unit,
+           const FileChecksums& checksums = {},
+           Timestamp written_at = {});
+  void Put(const FileRow& row, Unit& unit);
   void Erase(TableId table, const std::string& partition, const std::string& path, Unit& unit);
   void ErasePartition(TableId table, const std::string& partition, Unit& unit);
   // Has no effects, because EraseTable covers these rows.
@@ -37,11 +53,14 @@ class FileRecords {
 
  private:
   using Ranges = std::map<std::string, UnrecordedRow>;  // by partition
+  using Files = std::map<std::string, RecordedFile>;    // by path
   struct Table {
-    std::map<std::string, FileSizes> files;  // by partition
+    std::map<std::string, Files> files;  // by partition
     Ranges unrecorded;
     std::optional<Ranges> added;  // since BeginRecording; not stored
   };
+
+  const Files& FilesOf(TableId table, const std::string& partition) const;
 
   std::map<TableId, Table> tables_;
 };

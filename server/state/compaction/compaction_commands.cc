@@ -437,7 +437,7 @@ absl::Status State::Publish(const PublishCompaction& command, Now now, Unit& uni
     row.reason += "; ran as a major compaction because of Hive 3 names";
   }
   if (command.files) {
-    s.files.Put(row.table, row.partition, *command.files, unit);
+    s.files.Put(row.table, row.partition, *command.files, unit, command.checksums, now.wall);
   } else {
     const WriteId id = command.highest_write_id;
     s.files.AddUnrecorded({row.table, row.partition, id, id}, unit);
@@ -477,6 +477,9 @@ absl::Status State::Finish(const FinishCompaction& command, Now now, Unit& unit)
   if (command.damaged) {
     s.SetDamage(
         row.table, row.partition, MakeError(ErrorReason::kMalformedDirectory, command.message));
+  }
+  if (!command.damaged_file.empty()) {
+    s.SetDamagedFile({row.table, row.partition, command.damaged_file, {}}, now, unit);
   }
   // Brings the initiator back without a new write.
   if (command.state == CompactionState::kFailed)

@@ -248,6 +248,7 @@ void RecordFiles(State::Impl& s,
                  const std::vector<DeclaredTable>& declared,
                  const PartitionDirectories& directories,
                  const std::set<Write>& new_partitions,
+                 Now now,
                  Unit& unit) {
   std::set<TableId> listed;
   for (size_t i = 0; i < declared.size(); ++i) {
@@ -256,7 +257,9 @@ void RecordFiles(State::Impl& s,
     listed.insert(declared[i].table);
     for (size_t j = 0; j < table.writes.size(); ++j) {
       const Write& write = declared[i].writes[j];
-      s.files.Put(write.table, directories.Of(write), table.writes[j].files, unit);
+      const PartitionWrite& written = table.writes[j];
+      s.files.Put(
+          write.table, directories.Of(write), written.files, unit, written.checksums, now.wall);
     }
   }
   for (const auto& [table, id] : txn.write_ids.all()) {
@@ -470,7 +473,7 @@ absl::StatusOr<CommittedTxn> State::Commit(const CommitTxn& command, Now now, Un
   for (const Write& write : new_partitions) {
     s.registry.AddPartition(write.table, directories.Of(write), unit);
   }
-  RecordFiles(s, *txn, command, declared, directories, new_partitions, unit);
+  RecordFiles(s, *txn, command, declared, directories, new_partitions, now, unit);
   writes = directories.Of(std::move(writes));
   s.ApplyWrites(id, writes, now, unit);
   alterations.Apply(s, id, now, unit);

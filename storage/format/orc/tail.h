@@ -40,6 +40,10 @@ struct Stripe {
   uint64_t data_length = 0;
   uint64_t footer_length = 0;
   uint64_t rows = 0;
+  // In a file with Skep's checksums (checksums.h): the length of those that follow the stripe, and
+  // the CRC-32C of the stripe's footer and them.
+  uint64_t checksums_length = 0;
+  uint32_t footer_checksum = 0;
   uint64_t length() const { return index_length + data_length + footer_length; }
 };
 
@@ -104,6 +108,8 @@ struct Tail {
   std::string software_version;
   Calendar calendar = Calendar::kUnknown;
   bool encrypted = false;
+  // Only in a file with Skep's checksums: the CRC-32C that its `file_length` bytes should have.
+  std::optional<uint32_t> checksum;
   std::vector<Stripe> stripes;
   std::vector<TypeNode> types;
   HiveType root;  // the tree of `types` as a HiveType

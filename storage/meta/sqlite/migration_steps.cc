@@ -306,6 +306,12 @@ CREATE TABLE attachments (
 ) STRICT, WITHOUT ROWID;
 )sql";
 
+constexpr std::string_view kChecksums = R"sql(
+ALTER TABLE files ADD COLUMN checksum INTEGER NOT NULL DEFAULT -1;
+ALTER TABLE files ADD COLUMN checked_time_ms INTEGER NOT NULL DEFAULT 0;
+ALTER TABLE files ADD COLUMN damaged INTEGER NOT NULL DEFAULT 0;
+)sql";
+
 constexpr MigrationStep kSteps[] = {
     {1, "first schema", kFirstSchema},
     {2, "store identity", kStoreIdentity},
@@ -318,6 +324,7 @@ constexpr MigrationStep kSteps[] = {
     {9, "files and retired locations", kFiles},
     {10, "views, statistics, constraints and partition storage", kCatalogObjects},
     {11, "attachments, database definitions and moving tables", kAttachments},
+    {12, "checksums of files", kChecksums},
 };
 
 }  // namespace

@@ -1,0 +1,67 @@
+#include "storage/fs/checksum.h"
+
+#include <algorithm>
+#include <memory>
+
+#include "storage/base/crc32c.h"
+#include "storage/base/status_macros.h"
+#include "storage/model/file_record.h"
+
+namespace skep::fs {
+
+absl::Status ReadBlocks(const RandomAccessFile& file,
+                        int64_t offset,
+                        int64_t length,
+                        absl::FunctionRef<absl::Status(std::string_view)> take) {
+  constexpr int64_t kBlockBytes = 256 << 10;
+  if (length <= 0) return absl::OkStatus();
+  const auto block =
+      std::make_unique_for_overwrite<char[]>(static_cast<size_t>(std::min(length, kBlockBytes)));
+  for (int64_t done = 0; done < length; done += kBlockBytes) {
+    const int64_t count = std::min(length - done, kBlockBytes);
+    SKEP_RETURN_IF_ERROR(file.ReadAt(offset + done, count, block.get()));
+    SKEP_RETURN_IF_ERROR(take({block.get(), static_cast<size_t>(count)}));
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<uint32_t> ChecksumOf(const RandomAccessFile& file, int64_t size, const Poll& poll) {
+  uint32_t checksum = 0;
+  SKEP_RETURN_IF_ERROR(ReadBlocks(file, 0, size, [&](std::string_view block) {
+    checksum = Crc32c(block, checksum);
+    return poll ? poll() : absl::OkStatus();
+  }));
+  return checksum;
+}
+
+absl::Status VerifyChecksum(FileSystem& fs,
+                            const std::string& path,
+                            const ExpectedContents& expected,
+                            const Poll& poll) {
+  SKEP_ASSIGN_OR_RETURN(const auto file, fs.OpenForRead(path));
+  SKEP_ASSIGN_OR_RETURN(const uint32_t checksum, ChecksumOf(*file, expected.size, poll));
+  return checksum == expected.checksum ? absl::OkStatus() : ChecksumMismatch(path);
+}
+
+absl::StatusOr<ExpectedContents> CopyAndVerify(FileSystem& fs,
+                                               const std::string& from,
+                                               const std::string& to,
+                                               const std::optional<ExpectedContents>& expected,
+                                               const Poll& poll) {
+  SKEP_ASSIGN_OR_RETURN(const auto source, fs.OpenForRead(from));
+  SKEP_ASSIGN_OR_RETURN(const auto copy, fs.Create(to));
+  uint32_t checksum = 0;
+  const auto append = [&](std::string_view block) {
+    if (poll) SKEP_RETURN_IF_ERROR(poll());
+    checksum = Crc32c(block, checksum);
+    return copy->Append(block);
+  };
+  const int64_t known = expected ? expected->size : 0;
+  SKEP_RETURN_IF_ERROR(ReadBlocks(*source, 0, known, append));
+  if (expected && checksum != expected->checksum) return ChecksumMismatch(from);
+  SKEP_RETURN_IF_ERROR(ReadBlocks(*source, known, source->size() - known, append));
+  SKEP_RETURN_IF_ERROR(copy->Close());
+  return ExpectedContents{source->size(), checksum};
+}
+
+}  // namespace skep::fs
