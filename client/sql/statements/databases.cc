@@ -70,7 +70,7 @@ absl::Status DropDatabase(Context& context) {
         ErrorReason::kOperationNotAllowed);
   }
   // Those that only read another table's files go first, or the files would stay.
-  std::ranges::stable_partition(tables, [](const client::TableDescription& table) {
+  std::stable_partition(tables.begin(), tables.end(), [](const client::TableDescription& table) {
     return !IsTrue(table.properties, kPurgeProperty);
   });
   for (const client::TableDescription& table : tables)

@@ -40,10 +40,11 @@ absl::Status Redefine(const Registry& registry, const TableDefinition& wanted, T
   if (wanted.view.has_value() != table.view.has_value() ||
       (wanted.view && wanted.view->materialized))
     return TableMayNot(table.name, "change the kind of", "drop it and create another");
-  const auto names_of = [](const TableSchema& schema) {
-    return schema.partition_columns | std::views::transform(&Column::name);
-  };
-  if (!std::ranges::equal(names_of(wanted.schema), names_of(table.schema)))
+  if (!std::ranges::equal(wanted.schema.partition_columns,
+                          table.schema.partition_columns,
+                          {},
+                          &Column::name,
+                          &Column::name))
     return TableMayNot(table.name, "change the partition columns of", "create another table");
   const bool retypes = !std::ranges::equal(wanted.schema.partition_columns,
                                            table.schema.partition_columns,
