@@ -13,6 +13,10 @@
 #include "storage/fs/file_system.h"
 #include "storage/meta/store_backend.h"
 
+namespace skep::duties {
+class WarehouseRoots;
+}
+
 namespace skep::rpc {
 
 // What an operator is told about the server itself.
@@ -46,6 +50,7 @@ struct Dependencies {
   const meta::StoreBackend* store = nullptr;  // without one there are no backups
   // Makes the daemon step down in favour of the named standby. Must not block.
   std::function<void(const std::string&)> hand_over = {};
+  duties::WarehouseRoots* roots = nullptr;  // without them, any storage is taken for a root
 };
 
 // Every service of skep.v1 with unary methods. A set of its own for each caller: SessionService

@@ -8,6 +8,7 @@
 #include "server/rpc/commands/table_commands.h"
 #include "server/rpc/database_methods.h"
 #include "server/rpc/file_methods.h"
+#include "server/rpc/root_methods.h"
 #include "server/rpc/services.h"
 #include "server/rpc/table_changes.h"
 #include "server/rpc/ticket.h"
@@ -59,7 +60,8 @@ absl::Status Register(const Dependencies& d,
   return absl::OkStatus();
 }
 
-absl::Status Get(const v1::GetTableRequest& request,
+absl::Status Get(const Dependencies& d,
+                 const v1::GetTableRequest& request,
                  Context& context,
                  v1::GetTableResponse* response) {
   SKEP_ASSIGN_OR_RETURN(const TableName name, wire::FromProto(request.name(), "name"));
@@ -75,6 +77,7 @@ absl::Status Get(const v1::GetTableRequest& request,
                      {{"what", "partition storage"}});
   }
   wire::ToProto(info, response->mutable_table());
+  if (request.txn_id() != 0) AddRootOfTable(d, info.row, response->mutable_table());
   return absl::OkStatus();
 }
 
@@ -155,11 +158,15 @@ absl::Status ListPartitions(const v1::ListPartitionsRequest& request,
   return absl::OkStatus();
 }
 
-absl::Status Drop(const v1::DropTableRequest& request, Context& context, v1::DropTableResponse*) {
+absl::Status Drop(const Dependencies& d, const v1::DropTableRequest& request, Context& context) {
   SKEP_ASSIGN_OR_RETURN(const TableName name, wire::FromProto(request.name(), "name"));
   SKEP_RETURN_IF_ERROR(wire::CheckId("txn_id", request.txn_id()));
-  return context.state.Drop(
-      TxnId(request.txn_id()), name, context.now, context.unit, LockId(request.lock_id()));
+  const auto drop = [name, txn = TxnId(request.txn_id()), lock = LockId(request.lock_id())](
+                        state::State& state, state::Now now, state::Unit& unit) {
+    return state.Drop(txn, name, now, unit, lock);
+  };
+  return RunBeforeRemoval(
+      d, name, context, drop, [](Ticket& ticket) { ticket.Reply(v1::DropTableResponse()); });
 }
 
 absl::Status SetProperties(const v1::SetTablePropertiesRequest& request,
@@ -240,14 +247,18 @@ loop::Service MakeTableService(const Dependencies& d) {
       Path("InspectTable"), {}, [&d](const auto& request, Context& context, auto*) {
         return Register(d, request.request(), context, InspectTable, request.place_only());
       }));
-  methods.push_back(
-      MakeMethod<v1::GetTableRequest, v1::GetTableResponse>(Path("GetTable"), {}, Get));
+  methods.push_back(MakeMethod<v1::GetTableRequest, v1::GetTableResponse>(
+      Path("GetTable"), {}, [&d](const auto& request, Context& context, auto* response) {
+        return Get(d, request, context, response);
+      }));
   methods.push_back(
       MakeMethod<v1::ListTablesRequest, v1::ListTablesResponse>(Path("ListTables"), {}, List));
   methods.push_back(MakeMethod<v1::ListPartitionsRequest, v1::ListPartitionsResponse>(
       Path("ListPartitions"), {}, ListPartitions));
   methods.push_back(MakeMethod<v1::DropTableRequest, v1::DropTableResponse>(
-      Path("DropTable"), {.makes = true}, Drop));
+      Path("DropTable"), {.makes = true}, [&d](const auto& request, Context& context, auto*) {
+        return Drop(d, request, context);
+      }));
   methods.push_back(MakeMethod<v1::SetTablePropertiesRequest, v1::SetTablePropertiesResponse>(
       Path("SetTableProperties"), {.makes = true}, SetProperties));
   methods.push_back(MakeMethod<v1::ListDirectoriesRequest, v1::ListDirectoriesResponse>(
@@ -256,7 +267,7 @@ loop::Service MakeTableService(const Dependencies& d) {
       }));
   AddWriteIdMethods(&service);
   AddDatabaseMethods(&service);
-  AddUpdateMethods(&service);
+  AddUpdateMethods(d, &service);
   AddFileMethods(d, &service);
   return service;
 }

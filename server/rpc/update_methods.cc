@@ -7,6 +7,7 @@
 #include "proto/wire/catalog_wire.h"
 #include "proto/wire/table_wire.h"
 #include "server/rpc/commands/table_commands.h"
+#include "server/rpc/root_methods.h"
 #include "server/rpc/unary.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
@@ -84,9 +85,9 @@ absl::Status UpdateTable(const v1::UpdateTableRequest& request,
   return absl::OkStatus();
 }
 
-absl::Status SetPartitions(const v1::SetPartitionsRequest& request,
-                           Context& context,
-                           v1::SetPartitionsResponse* /*response*/) {
+absl::Status SetPartitions(const Dependencies& d,
+                           const v1::SetPartitionsRequest& request,
+                           Context& context) {
   state::SetPartitionStorage command;
   SKEP_ASSIGN_OR_RETURN(command.table, wire::FromProto(request.table(), "table"));
   SKEP_RETURN_IF_ERROR(wire::CheckCount("partitions",
@@ -107,7 +108,13 @@ absl::Status SetPartitions(const v1::SetPartitionsRequest& request,
   SKEP_ASSIGN_OR_RETURN(
       command.attachments,
       wire::FromProto(request.attachments(), wire::AttachedTo::kOwnerOrPartitions));
-  return context.state.SetPartitions(std::move(command), context.unit);
+  if (command.drop.empty()) return context.state.SetPartitions(std::move(command), context.unit);
+  const auto set = [command](state::State& state, state::Now, state::Unit& unit) {
+    return state.SetPartitions(command, unit);
+  };
+  return RunBeforeRemoval(d, command.table, context, set, [](Ticket& ticket) {
+    ticket.Reply(v1::SetPartitionsResponse());
+  });
 }
 
 absl::Status GetAttachments(const v1::GetAttachmentsRequest& request,
@@ -128,12 +135,16 @@ absl::Status GetAttachments(const v1::GetAttachmentsRequest& request,
 
 }  // namespace
 
-void AddUpdateMethods(loop::Service* service) {
+void AddUpdateMethods(const Dependencies& d, loop::Service* service) {
   const std::string prefix = "/" + service->name + "/";
   service->methods.push_back(MakeMethod<v1::UpdateTableRequest, v1::UpdateTableResponse>(
       prefix + "UpdateTable", {.makes = true}, UpdateTable));
   service->methods.push_back(MakeMethod<v1::SetPartitionsRequest, v1::SetPartitionsResponse>(
-      prefix + "SetPartitions", {.makes = true}, SetPartitions));
+      prefix + "SetPartitions",
+      {.makes = true},
+      [&d](const auto& request, Context& context, auto*) {
+        return SetPartitions(d, request, context);
+      }));
   service->methods.push_back(MakeMethod<v1::GetAttachmentsRequest, v1::GetAttachmentsResponse>(
       prefix + "GetAttachments", {}, GetAttachments));
 }

@@ -1,10 +1,10 @@
 #pragma once
 
-#include "server/loop/call.h"
+#include "server/rpc/services.h"
 
 namespace skep::rpc {
 
 // UpdateTable and SetPartitions of the table service.
-void AddUpdateMethods(loop::Service* service);
+void AddUpdateMethods(const Dependencies& dependencies, loop::Service* service);
 
 }  // namespace skep::rpc

@@ -81,6 +81,7 @@ struct State::Impl {
     TxnId highest_txn;
   };
   std::map<TableId, Suspension> suspended;
+  std::map<std::string, absl::Status> root_problems;  // of those that are not recognized
   std::map<std::pair<TableId, std::string>, absl::Status> damaged;  // by partition
   ChangeLog changes;
   LockTable lock_table;
@@ -270,6 +271,7 @@ struct State::Impl {
 
   // OK unless the table is suspended (sweep_commands.cc).
   absl::Status CheckNotSuspended(TableId table) const;
+  absl::Status CheckRootOf(const std::string& location) const;
 
   // -- cleaning (clean_commands.cc)
 

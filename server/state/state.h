@@ -9,6 +9,7 @@
 #include <absl/status/status.h>
 #include <absl/status/statusor.h>
 
+#include "server/state/catalog/roots.h"
 #include "server/state/commands.h"
 #include "server/state/events.h"
 #include "storage/model/stored_state.h"
@@ -271,6 +272,23 @@ class State {
   absl::Status BeginMove(TableId table, const std::string& target, Unit& unit);
   void FinishMove(TableId table, bool moved, Unit& unit);
   std::vector<TableRow> MovingTables() const;
+
+  // -- warehouse roots (root_commands.cc)
+  std::vector<RootMarker> RootMarkers() const;
+  // Stores the marker. Until `problem` is OK again, the root's tables count as suspended.
+  void SetRoot(const RootMarker& marker, const absl::Status& problem, Unit& unit);
+  // Some directories that the root must have: those of tables, also of ones that await their purge.
+  std::vector<std::string> DirectoriesIn(const std::string& root, size_t limit) const;
+  WorkStamp Stamp() const;
+  bool MayHaveWritten(const std::string& root, const WorkStamp& since) const;
+  // The transactional ones, by name.
+  std::vector<TableName> TablesOutside(const std::vector<std::string>& roots) const;
+
+  // -- switching a table to a copy (relocation_commands.cc)
+  // Errors: kNoSuchTable, kLocationNotAllowed; kOperationNotAllowed if a copy would not be whole.
+  absl::StatusOr<RelocationPlan> PlanRelocation(const RelocateTable& command) const;
+  // Returns false if the plan's version has changed.
+  absl::StatusOr<bool> Relocate(const RelocateTable& command, Now now, Unit& unit);
 
   // -- files
   // Also of a dropped table that a snapshot can still read. Errors: kNoSuchTable.

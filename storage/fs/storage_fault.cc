@@ -10,7 +10,7 @@ StorageFault FaultOf(const absl::Status& status) {
   const std::string name = MetadataOf(status)["errno"];
   if (name == "EACCES" || name == "EPERM" || name == "EROFS") return StorageFault::kDenied;
   if (name == "ENOSPC" || name == "EDQUOT") return StorageFault::kFull;
-  if (name == "EHOSTUNREACH") return StorageFault::kUnreachable;
+  if (name == "EHOSTUNREACH" || name == "ENOMEDIUM") return StorageFault::kUnreachable;
   return name == "EIO" ? StorageFault::kDevice : StorageFault::kOther;
 }
 

@@ -42,7 +42,7 @@ std::vector<PurgeTarget> State::PurgeTargets() const {
   const CommitSeq oldest = s.live.OldestOr(s.published);
   std::vector<PurgeTarget> targets;
   for (const auto& [id, row] : s.registry.dropped()) {
-    if (!row.purge || row.dropped_seq > oldest) continue;
+    if (!row.purge || row.dropped_seq > oldest || !s.CheckRootOf(row.location).ok()) continue;
     targets.push_back({id, row.name, row.location, "", row.dropped_seq});
     if (s.attachments.Find(id, "", kTrashAttachment).empty()) continue;
     const int64_t high = s.registry.RowOfDropped(id)->next_write_id.value() - 1;
@@ -52,7 +52,7 @@ std::vector<PurgeTarget> State::PurgeTargets() const {
     const Registry::PartitionMap& dropped = s.registry.DroppedPartitions(id);
     if (dropped.empty() || s.suspended.contains(id)) continue;
     const TableRow& table = *s.registry.Find(id);
-    if (ForbidsCleanup(table.properties)) continue;
+    if (ForbidsCleanup(table.properties) || !s.CheckRootOf(table.location).ok()) continue;
     const std::set<std::string> written = PartitionsBeingWritten(s, id);
     for (const auto& [partition, seq] : dropped) {
       if (seq > oldest || written.contains(partition) || IsBeingCompacted(s, id, partition))

@@ -154,6 +154,10 @@ int Registry::UsersOf(const std::string& directory, TableId except) const {
   return users;
 }
 
+bool Registry::HasExternalIn(const std::string& directory) const {
+  return FindOverlap(shared_locations_, directory) != shared_locations_.end();
+}
+
 absl::Status Registry::CheckLocation(const TableName& name,
                                      const std::string& location,
                                      bool external) const {

@@ -62,6 +62,8 @@ class Registry {
                              bool external) const;
   // As State::UsersOf, without the table `except` and its partitions.
   int UsersOf(const std::string& directory, TableId except = {}) const;
+  // Whether an external table or a partition has its location below `directory`.
+  bool HasExternalIn(const std::string& directory) const;
   // The materialized views whose last rebuild read the table.
   std::vector<TableName> ViewsOf(TableId source) const;
   const std::map<TableName, TableId>& names() const { return names_; }

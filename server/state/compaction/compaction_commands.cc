@@ -90,6 +90,7 @@ LockTarget WorkerLock(const TableRow& table, const CompactionRow& row) {
 
 bool IsClaimable(const State::Impl& s, const CompactionRow& row) {
   if (row.state != CompactionState::kInitiated || s.suspended.contains(row.table)) return false;
+  if (!s.CheckRootOf(s.registry.Find(row.table)->location).ok()) return false;
   // A delete above an open write id would be left out and refer to row ids that are gone.
   if (row.type == CompactionType::kRebalance && s.write_ids.open_count(row.table) > 0) return false;
   return s.IsFree(WorkerLock(*s.registry.Find(row.table), row));

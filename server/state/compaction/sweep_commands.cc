@@ -3,6 +3,7 @@
 #include <vector>
 
 #include "server/state/impl.h"
+#include "storage/base/status_macros.h"
 #include "storage/model/errors.h"
 
 namespace skep::state {
@@ -43,7 +44,9 @@ absl::Status State::CheckNotSuspended(TableId table) const {
 }
 
 absl::Status State::Impl::CheckNotSuspended(TableId table) const {
-  if (const TableRow* row = registry.Find(table); row != nullptr && !row->moving_to.empty()) {
+  const TableRow* const row = registry.Find(table);
+  if (row != nullptr) SKEP_RETURN_IF_ERROR(CheckRootOf(row->location));
+  if (row != nullptr && !row->moving_to.empty()) {
     return MakeError(ErrorReason::kStoreBusy,
                      row->name.ToString() + " is being moved to " + row->moving_to +
                          "; try again, and if this lasts, mount the warehouse and restart skepd",

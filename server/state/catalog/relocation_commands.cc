@@ -1,0 +1,150 @@
+// Switching a table to a copy of its directories, which the caller has made and verified.
+
+#include <algorithm>
+#include <map>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "server/state/errors.h"
+#include "server/state/impl.h"
+#include "storage/base/status_macros.h"
+#include "storage/base/text.h"
+
+namespace skep::state {
+namespace {
+
+std::string Relocated(const std::string& location, const RelocateTable& command) {
+  if (!IsInside(location, command.from)) return location;
+  return command.to + location.substr(command.from.size());
+}
+
+// Paths in these would go on pointing to the old directory.
+absl::Status CheckNoStoredPaths(const State::Impl& s, const TableRow& table, std::string from) {
+  if (table.properties.contains("metadata_location") ||
+      table.properties.contains("storage_handler")) {
+    return TableMayNot(table.name,
+                       "move",
+                       "it belongs to Iceberg or another storage handler, whose metadata holds "
+                       "absolute paths; copy it with that engine");
+  }
+  // Engines spell the scheme in their own way.
+  if (const size_t scheme = from.find("://"); scheme != std::string::npos) from.erase(0, scheme);
+  for (const auto& [key, value] : table.properties) {
+    if (key.starts_with("_meta") || value.find(from) == std::string::npos) continue;
+    return TableMayNot(
+        table.name,
+        "move",
+        fmt::format("its property {} names the old location; change that first", Printable(key)));
+  }
+  for (const Attachment& attachment : s.attachments.WithPrefix(table.id, "", "")) {
+    if (attachment.value.find(from) == std::string::npos) continue;
+    return TableMayNot(table.name,
+                       "move",
+                       "its SerDe properties name the old location, as Spark's `path` does; copy "
+                       "the files, and set the location with the engine that created it");
+  }
+  return absl::OkStatus();
+}
+
+// Whatever adds a file to the table, or lets the store forget one, changes this.
+int64_t VersionOf(const State::Impl& s, const RelocationPlan& plan) {
+  const TableRow& table = plan.table;
+  Fingerprint print;
+  print.Add(table.id.value()).Add(table.next_write_id.value()).Add(table.cleaned_seq.value());
+  print.Add(s.write_ids.open_count(table.id)).Add(s.write_ids.aborted_count(table.id));
+  print.Add(std::ssize(s.registry.Partitions(table.id)));
+  for (const CompactionId id : s.queue.OfTable(table.id)) {
+    const CompactionRow& row = *s.queue.Find(id);
+    if (row.state == CompactionState::kInitiated) continue;
+    print.Add(id.value()).Add(static_cast<int64_t>(row.state));
+  }
+  for (const RelocationPlan::Directory& directory : plan.directories) print.Add(directory.from);
+  return print.value();
+}
+
+}  // namespace
+
+absl::StatusOr<RelocationPlan> State::PlanRelocation(const RelocateTable& command) const {
+  const Impl& s = *impl_;
+  const TableRow* const table = s.registry.Find(command.name);
+  if (table == nullptr) return NoSuchTable(command.name);
+  if (IsInside(command.from, command.to) || IsInside(command.to, command.from))
+    return InvalidField("to", "overlaps " + command.from + "; choose another directory");
+  if (!table->moving_to.empty()) SKEP_RETURN_IF_ERROR(s.CheckNotSuspended(table->id));
+  RelocationPlan plan{*table};
+  if (IsTransactional(table->kind) && !IsInside(table->location, command.from)) return plan;
+  std::vector<std::string> locations = {table->location};
+  for (const auto& [name, storage] : s.registry.Storage(table->id)) {
+    if (storage.location.empty()) continue;
+    locations.push_back(storage.location);
+    if (!IsInside(storage.location, command.from) && !IsInside(storage.location, command.to))
+      ++plan.staying_partitions;
+  }
+  std::ranges::sort(locations);
+  std::map<std::string, std::string> moving;
+  for (const std::string& location : locations) {
+    if (IsInside(location, command.from) && FindOverlap(moving, location) == moving.end())
+      moving.emplace(location, Relocated(location, command));
+  }
+  if (!moving.empty()) SKEP_RETURN_IF_ERROR(CheckNoStoredPaths(s, *table, command.from));
+  for (const auto& [from, to] : moving) {
+    if (s.registry.UsersOf(from, table->id) > 0) {
+      return TableMayNot(table->name,
+                         "move",
+                         "another table uses " + from +
+                             "; drop all but one of them, move that, and create the others again");
+    }
+    SKEP_RETURN_IF_ERROR(CheckFree({}, to));
+    plan.directories.push_back({from, to});
+  }
+  plan.version = VersionOf(s, plan);
+  return plan;
+}
+
+absl::StatusOr<bool> State::Relocate(const RelocateTable& command, Now now, Unit& unit) {
+  Impl& s = *impl_;
+  SKEP_RETURN_IF_ERROR(s.Use(command.txn, now, unit).status());
+  if (!s.HoldsTable(command.txn, LockId(), command.name, LockKind::kExclusive)) {
+    return TxnMayNot(command.txn,
+                     "move " + command.name.ToString(),
+                     "it does not hold EXCLUSIVE on the table; acquire that lock first");
+  }
+  SKEP_ASSIGN_OR_RETURN(RelocationPlan plan, PlanRelocation(command));
+  if (plan.directories.empty()) return true;  // a repeated call
+  TableRow& row = plan.table;
+  const TableId id = row.id;
+  if (const auto open = s.write_ids.OpenOf(id); !open.empty()) {
+    return TableMayNot(row.name,
+                       "move",
+                       fmt::format("transaction {} is writing it without a lock; run the move "
+                                   "again when that has ended",
+                                   open.front().txn.value()));
+  }
+  if (plan.version != command.version) return false;
+
+  // A copy, because SetStorage changes the original.
+  auto partitions = s.registry.Storage(id);
+  for (auto& [name, storage] : partitions) {
+    storage.location = Relocated(storage.location, command);
+    s.registry.SetStorage(id, name, std::move(storage), unit);
+  }
+  if (IsInside(row.location, command.from)) s.retired.Retire(row, s.write_ids.AbortedOf(id), unit);
+  row.location = Relocated(row.location, command);
+  // A stalled writer of a table that was dropped there must not meet its write id again.
+  if (IsTransactional(row.kind))
+    row.next_write_id = std::max(row.next_write_id, s.retired.FirstWriteIdAt(row.location));
+  const std::vector<Column> columns = row.schema.columns;
+  s.registry.Relocate(std::move(row), unit);
+  // As after a rename: whoever knows the old location takes a new snapshot, or is refused.
+  unit.events().Add(
+      TableAlteredEvent{s.EventTableOf(id), std::make_shared<const TableAlteredEvent::Changes>()});
+  s.marks.Record(id, "", WriteOp::kOverwrite, unit.seq(), command.txn);
+  s.registry.Alter(id, command.name, columns, unit);
+  s.changes.Record(id, "", unit.seq());
+  return true;
+}
+
+}  // namespace skep::state

@@ -1,0 +1,106 @@
+// Warehouse roots: their markers, and the tables that lie in them.
+
+#include <algorithm>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <fmt/format.h>
+
+#include "server/state/impl.h"
+#include "storage/base/text.h"
+
+namespace skep::state {
+namespace {
+
+// A marker is an attachment without an owner. Its key is this and the root, its value
+// "ID.GENERATION".
+constexpr std::string_view kMarkerKey = "skep.root:";
+
+RootMarker ParseMarker(const std::string& key, const std::string& value) {
+  const size_t dot = value.find('.');
+  return {.root = key.substr(kMarkerKey.size()),
+          .id = value.substr(0, dot),
+          .generation = ParseInt64(value.substr(dot + 1)).value_or(0)};
+}
+
+}  // namespace
+
+std::vector<RootMarker> StoredRootMarkers(const StoredState& stored) {
+  std::vector<RootMarker> markers;
+  for (const auto& [owner, value] : stored.attachments) {
+    const auto& [table, scope, key] = owner;
+    if (!table.is_none() || !scope.empty()) break;
+    if (key.starts_with(kMarkerKey)) markers.push_back(ParseMarker(key, value));
+  }
+  return markers;
+}
+
+std::vector<RootMarker> State::RootMarkers() const {
+  std::vector<RootMarker> markers;
+  for (const Attachment& one : AttachmentsOf(TableId(), "", std::string(kMarkerKey)))
+    markers.push_back(ParseMarker(one.key, one.value));
+  return markers;
+}
+
+void State::SetRoot(const RootMarker& marker, const absl::Status& problem, Unit& unit) {
+  const std::string value =
+      marker.id.empty() ? "" : fmt::format("{}.{}", marker.id, marker.generation);
+  impl_->attachments.Apply(TableId(), {{"", std::string(kMarkerKey) + marker.root, value}}, unit);
+  impl_->root_problems.erase(marker.root);
+  if (!problem.ok()) impl_->root_problems.emplace(marker.root, problem);
+}
+
+absl::Status State::Impl::CheckRootOf(const std::string& location) const {
+  for (const auto& [root, problem] : root_problems) {
+    if (IsInside(location, root)) return problem;
+  }
+  return absl::OkStatus();
+}
+
+std::vector<std::string> State::DirectoriesIn(const std::string& root, size_t limit) const {
+  const Registry& registry = impl_->registry;
+  std::vector<std::string> directories;
+  for (const auto& [name, id] : registry.names()) {
+    if (directories.size() == limit) return directories;
+    const std::string& location = registry.Find(id)->location;
+    if (IsInside(location, root)) directories.push_back(location);
+  }
+  for (const auto& [id, row] : registry.dropped()) {
+    if (directories.size() == limit) return directories;
+    // Its own directory goes before the purge is recorded.
+    if (row.purge && IsInside(row.location, root))
+      directories.push_back(row.location.substr(0, row.location.rfind('/')));
+  }
+  return directories;
+}
+
+WorkStamp State::Stamp() const {
+  const Impl& s = *impl_;
+  return {s.published, s.next_table, s.txns.next().value() - s.txns.open_count()};
+}
+
+bool State::MayHaveWritten(const std::string& root, const WorkStamp& since) const {
+  const Impl& s = *impl_;
+  const WorkStamp now = Stamp();
+  if (now.next_table != since.next_table) return true;
+  // The server is not told what a transaction writes to an external table.
+  if (now.ended_txns != since.ended_txns && s.registry.HasExternalIn(root)) return true;
+  return std::ranges::any_of(s.changes.Since(since.seq), [&](const ChangeLog::Resource& change) {
+    const TableRow* const table = s.registry.Find(change.first);
+    return table != nullptr && IsInside(table->location, root);
+  });
+}
+
+std::vector<TableName> State::TablesOutside(const std::vector<std::string>& roots) const {
+  std::vector<TableName> outside;
+  for (const auto& [name, id] : impl_->registry.names()) {
+    const TableRow& table = *impl_->registry.Find(id);
+    const auto holds_it = [&](const std::string& root) { return IsInside(table.location, root); };
+    if (IsTransactional(table.kind) && std::ranges::none_of(roots, holds_it))
+      outside.push_back(name);
+  }
+  return outside;
+}
+
+}  // namespace skep::state

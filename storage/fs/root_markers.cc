@@ -1,0 +1,89 @@
+#include "storage/fs/root_markers.h"
+
+#include <algorithm>
+#include <vector>
+
+#include <fmt/format.h>
+
+#include "storage/base/status_macros.h"
+#include "storage/base/text.h"
+#include "storage/fs/location.h"
+#include "storage/fs/storage_fault.h"
+#include "storage/model/errors.h"
+
+namespace skep::fs {
+namespace {
+
+constexpr std::string_view kMarkerText =
+    "Skep recognizes its warehouse by the name of this file. Copy it with the tables.\n";
+
+std::string MarkerDir(const RootMarker& marker) { return JoinPath(marker.root, kRootMarkerDir); }
+
+std::string MarkerPath(const RootMarker& marker, int64_t generation) {
+  return JoinPath(MarkerDir(marker), fmt::format("{}.{}", marker.id, generation));
+}
+
+absl::StatusOr<std::vector<int64_t>> ListGenerations(FileSystem& fs, const RootMarker& marker) {
+  std::vector<int64_t> generations;
+  const absl::StatusOr<std::vector<DirEntry>> entries = fs.List(MarkerDir(marker));
+  if (absl::IsNotFound(entries.status())) return generations;
+  SKEP_RETURN_IF_ERROR(entries.status());
+  const std::string prefix = marker.id + ".";
+  for (const DirEntry& entry : *entries) {
+    if (!entry.name.starts_with(prefix)) continue;
+    if (const auto generation = ParseInt64(entry.name.substr(prefix.size())))
+      generations.push_back(*generation);
+  }
+  return generations;
+}
+
+}  // namespace
+
+absl::Status CheckRootMarker(FileSystem& fs, const RootMarker& marker) {
+  if (marker.id.empty()) return absl::OkStatus();
+  absl::Status status = fs.Stat(MarkerPath(marker, marker.generation)).status();
+  if (absl::IsNotFound(status)) status = ReadRootGeneration(fs, marker).status();
+  return FaultOf(status) == StorageFault::kDenied ? absl::OkStatus() : status;
+}
+
+absl::StatusOr<int64_t> ReadRootGeneration(FileSystem& fs, const RootMarker& marker) {
+  SKEP_ASSIGN_OR_RETURN(const std::vector<int64_t> generations, ListGenerations(fs, marker));
+  if (generations.empty()) {
+    return UnrecognizedRoot(marker.root,
+                            fmt::format("is not mounted, or is another disk: its marker in {} is "
+                                        "missing",
+                                        kRootMarkerDir));
+  }
+  const int64_t newest = std::ranges::max(generations);
+  if (newest >= marker.generation) return newest;
+  return UnrecognizedRoot(
+      marker.root,
+      fmt::format(
+          "is an older copy: its marker has generation {}, not {}", newest, marker.generation));
+}
+
+absl::Status WriteRootMarker(FileSystem& fs, const RootMarker& marker) {
+  if (!IsUri(marker.root)) SKEP_RETURN_IF_ERROR(fs.Stat(marker.root).status());
+  SKEP_RETURN_IF_ERROR(fs.CreateDirectories(MarkerDir(marker)));
+  SKEP_RETURN_IF_ERROR(WriteSmallFile(fs, MarkerPath(marker, marker.generation), kMarkerText));
+  // One that stays does no harm, and goes the next time.
+  for (const int64_t generation : ListGenerations(fs, marker).value_or(std::vector<int64_t>())) {
+    if (generation < marker.generation) fs.RemoveFile(MarkerPath(marker, generation)).IgnoreError();
+  }
+  return absl::OkStatus();
+}
+
+absl::Status UnrecognizedRoot(const std::string& root, std::string_view finding) {
+  return MakeError(ErrorReason::kStorageUnreadable,
+                   fmt::format("the warehouse root {0} {1}; mount the warehouse on this host, or "
+                               "if it was replaced on purpose, run `skepctl accept-warehouse {0}`",
+                               Printable(root),
+                               finding),
+                   {{"path", root}, {"errno", "ENOMEDIUM"}});
+}
+
+bool IsUnrecognizedRoot(const absl::Status& status) {
+  return MetadataOf(status)["errno"] == "ENOMEDIUM";
+}
+
+}  // namespace skep::fs

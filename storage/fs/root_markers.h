@@ -1,0 +1,35 @@
+#pragma once
+
+// The markers that tell a warehouse root from an empty mount point, another disk or an older copy.
+// A marker is only a name, so a kill cannot leave half of one. Stores that share a root each have
+// their own.
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include <absl/status/statusor.h>
+
+#include "storage/fs/file_system.h"
+#include "storage/model/root_marker.h"
+
+namespace skep::fs {
+
+inline constexpr std::string_view kRootMarkerDir = ".skep-warehouse";
+
+// Whether the root has this marker or a newer one of its id. A newer one is left by a kill or a
+// restore. Also OK without an id, and for a process that may not read the marker. Errors:
+// UnrecognizedRoot; those of the filesystem.
+absl::Status CheckRootMarker(FileSystem& fs, const RootMarker& marker);
+
+// The same, but returns the newest generation and always lists the markers.
+absl::StatusOr<int64_t> ReadRootGeneration(FileSystem& fs, const RootMarker& marker);
+
+// Durable on return. Then removes the older markers of its id. Never creates a local root.
+absl::Status WriteRootMarker(FileSystem& fs, const RootMarker& marker);
+
+// kStorageUnreadable with errno ENOMEDIUM. `finding` completes "the warehouse root ROOT ...".
+absl::Status UnrecognizedRoot(const std::string& root, std::string_view finding);
+bool IsUnrecognizedRoot(const absl::Status& status);
+
+}  // namespace skep::fs
