@@ -13,6 +13,7 @@
 #include <arrow/record_batch.h>
 
 #include "storage/base/check.h"
+#include "storage/base/crc32c.h"
 #include "storage/format/orc/encoding/rle.h"
 #include "storage/format/orc/orc.pb.h"
 #include "storage/format/orc/read/prune.h"
@@ -83,8 +84,9 @@ void DrainMatches(orc::Reader& reader) {
   }
 }
 
-void RunFile(std::string_view bytes) {
-  const auto reader = orc::OpenReader(std::make_unique<BytesFile>(std::string(bytes)), {});
+void ReadFile(std::string_view bytes, const orc::ReaderOptions& reader_options) {
+  const auto reader =
+      orc::OpenReader(std::make_unique<BytesFile>(std::string(bytes)), reader_options);
   CheckRefusal(reader.status());
   if (!reader.ok()) return;
   for (const bool middle : {false, true}) {
@@ -94,6 +96,23 @@ void RunFile(std::string_view bytes) {
     Drain(**reader, options);
   }
   DrainMatches(**reader);
+}
+
+// A changed byte seldom gets past a checksum. So a file with checksums is read again as if its
+// stripes' footers matched theirs, and once more as if it had none.
+void RunFile(std::string_view bytes) {
+  ReadFile(bytes, {});
+  absl::StatusOr<orc::Tail> tail = orc::ReadTail(BytesFile(std::string(bytes)), std::ssize(bytes));
+  if (!tail.ok() || !tail->checksum) return;
+  for (orc::Stripe& stripe : tail->stripes) {
+    stripe.footer_checksum =
+        Crc32c(bytes.substr(stripe.offset + stripe.index_length + stripe.data_length,
+                            stripe.footer_length + stripe.checksums_length));
+  }
+  ReadFile(bytes, {.tail = std::make_shared<const orc::Tail>(*tail)});
+  tail->checksum.reset();
+  for (orc::Stripe& stripe : tail->stripes) stripe.checksums_length = 0;
+  ReadFile(bytes, {.tail = std::make_shared<const orc::Tail>(*std::move(tail))});
 }
 
 // What a copied stripe's statistics go through, and what a predicate is held against.

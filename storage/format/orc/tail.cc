@@ -5,8 +5,10 @@
 #include <limits>
 #include <utility>
 
+#include "storage/base/crc32c.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/format/orc/checksums.h"
 #include "storage/format/orc/encoding/chunks.h"
 #include "storage/format/orc/encoding/wire_scan.h"
 #include "storage/format/orc/errors.h"
@@ -15,6 +17,7 @@
 #include "storage/format/orc/types.h"
 #include "storage/model/calendar.h"
 #include "storage/model/errors.h"
+#include "storage/model/file_record.h"
 
 namespace skep::orc {
 
@@ -144,13 +147,18 @@ absl::Status TakeStripes(const std::string& path,
                          Tail* out) {
   for (const proto::StripeInformation& info : footer.stripes()) {
     if (info.has_encrypt_stripe_id() || info.encrypted_local_keys_size() > 0) out->encrypted = true;
-    const Stripe stripe{info.offset(),
-                        info.index_length(),
-                        info.data_length(),
-                        info.footer_length(),
-                        info.number_of_rows()};
+    Stripe stripe{info.offset(),
+                  info.index_length(),
+                  info.data_length(),
+                  info.footer_length(),
+                  info.number_of_rows()};
+    if (out->checksum) {
+      stripe.checksums_length = info.skep_checksums_length();
+      stripe.footer_checksum = info.skep_footer_checksum();
+    }
     uint64_t end = stripe.offset;
-    for (const uint64_t part : {stripe.index_length, stripe.data_length, stripe.footer_length}) {
+    for (const uint64_t part :
+         {stripe.index_length, stripe.data_length, stripe.footer_length, stripe.checksums_length}) {
       if (part > body || end > body || end + part > body) {
         return CorruptFile(
             path,
@@ -207,6 +215,28 @@ absl::Status TakeFooter(const std::string& path,
   if (!types.ok()) return AtFile(types.status(), path, body);
   if (types->empty()) return CorruptFile(path, "footer without types", body);
   return absl::OkStatus();
+}
+
+absl::StatusOr<proto::Footer> ParseFooter(std::string_view section, const Tail& tail) {
+  SKEP_ASSIGN_OR_RETURN(
+      const std::string bytes,
+      DecodeSection(tail.compression, tail.block_size, section, DecodedLimit(section.size())));
+  size_t memory = kLeastMemory + MemoryFor(section.size());
+  return ParseWithin<proto::Footer>(bytes, &memory);
+}
+
+// `bytes` run from the metadata to the end of the file.
+bool MatchesChecksum(const proto::PostScript& ps, std::string_view bytes) {
+  return ps.has_skep_tail_checksum() && bytes.size() >= kBytesBehindTailChecksum &&
+         Crc32c(bytes.substr(0, bytes.size() - kBytesBehindTailChecksum)) ==
+             ps.skep_tail_checksum();
+}
+
+// Skep 0.3 copies a file for Iceberg by editing its footer, and keeps the fields it does not know.
+bool IsIcebergCopy(const proto::Footer& footer) {
+  return std::ranges::any_of(footer.types(), [](const proto::Type& type) {
+    return std::ranges::count(type.attributes(), "iceberg.id", &proto::UserMetadataItem::name) > 0;
+  });
 }
 
 void TakeStripeStatistics(std::string_view section, Tail* out) {
@@ -297,21 +327,28 @@ absl::Status ReadTailAsFar(const fs::RandomAccessFile& file, int64_t length, Tai
   if (metadata_at < tail.start())
     SKEP_RETURN_IF_ERROR(ReadEnd(file, tail.length - metadata_at, &tail));
 
-  const absl::StatusOr<std::string> bytes = DecodeSection(out.compression,
-                                                          out.block_size,
-                                                          tail.Slice(footer_at, ps.footer_length()),
-                                                          DecodedLimit(ps.footer_length()));
-  if (!bytes.ok()) return AtFile(Annotate(bytes.status(), "footer"), path, footer_at);
-  size_t memory = kLeastMemory + MemoryFor(ps.footer_length());
-  const absl::StatusOr<proto::Footer> footer = ParseWithin<proto::Footer>(*bytes, &memory);
-  if (!footer.ok()) return AtFile(Annotate(footer.status(), "footer"), path, footer_at);
+  const std::string_view whole = tail.Slice(metadata_at, tail.length - metadata_at);
+  const bool verified = MatchesChecksum(ps, whole);
+  const absl::StatusOr<proto::Footer> footer =
+      ParseFooter(tail.Slice(footer_at, ps.footer_length()), out);
+  if (!footer.ok()) {
+    if (ps.has_skep_tail_checksum() && !verified) return ChecksumMismatch(path, "its tail");
+    return AtFile(Annotate(footer.status(), "footer"), path, footer_at);
+  }
   if (static_cast<uint64_t>(footer->types_size()) > kColumnsForNothing + ps.footer_length()) {
     return CorruptFile(path,
                        "footer of " + std::to_string(ps.footer_length()) + " bytes with " +
                            std::to_string(footer->types_size()) + " columns",
                        footer_at);
   }
-  SKEP_RETURN_IF_ERROR(TakeFooter(path, *footer, body, &out));
+  if (verified) out.checksum = Crc32c(whole, footer->skep_body_checksum());
+  const absl::Status taken = TakeFooter(path, *footer, body, &out);
+  // Either field shows that there is a checksum, so damage to one cannot turn the check off.
+  const bool has_checksum = ps.has_skep_tail_checksum() || footer->has_skep_body_checksum();
+  if (has_checksum && !verified && !IsIcebergCopy(*footer)) {
+    return ChecksumMismatch(path, "its tail");
+  }
+  SKEP_RETURN_IF_ERROR(taken);
   TakeStripeStatistics(tail.Slice(metadata_at, ps.metadata_length()), &out);
   return absl::OkStatus();
 }

@@ -10,6 +10,7 @@
 #include <arrow/util/bit_util.h>
 #include <arrow/util/byte_size.h>
 
+#include "storage/base/crc32c.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/format/orc/acid/acid_schema.h"
@@ -262,6 +263,7 @@ absl::Status AcidFile::AtColumn(const absl::Status& status,
 absl::Status AcidFile::Write(std::string_view bytes) {
   SKEP_RETURN_IF_ERROR(file_->Append(bytes));
   offset_ += bytes.size();
+  checksum_ = Crc32c(bytes, checksum_);
   return absl::OkStatus();
 }
 
@@ -319,10 +321,11 @@ absl::Status AcidFile::CopyStripe(Reader& source, size_t stripe) {
   SKEP_RETURN_IF_ERROR(EndStripe());
   SKEP_RETURN_IF_ERROR(TakeKeys(source, stripe));
   if (offset_ == 0) SKEP_RETURN_IF_ERROR(Write(kMagic));
-  Stripe copied = source.tail().stripes[stripe];
-  SKEP_RETURN_IF_ERROR(file_->AppendFrom(
-      source.file(), static_cast<int64_t>(copied.offset), static_cast<int64_t>(copied.length())));
-  copied.offset = std::exchange(offset_, offset_ + copied.length());
+  const uint64_t offset = offset_;
+  SKEP_ASSIGN_OR_RETURN(Stripe copied, CopyStripeBytes(source, stripe, [&](std::string_view bytes) {
+                          return Write(bytes);
+                        }));
+  copied.offset = offset;
   tail_.stripes.push_back(copied);
   tail_.stripe_statistics.push_back(StatisticsOf(source.tail(), stripe));
   key_index_.push_back(last_in_stripe_);
@@ -354,7 +357,7 @@ absl::Status AcidFile::WriteTail() {
     tail_.user_metadata[std::string(kKeyIndexEntry)] = FormatKeyIndex(key_index_);
     tail_.user_metadata[std::string(kAcidStatsEntry)] = FormatAcidStats(events_.stats());
   }
-  SKEP_ASSIGN_OR_RETURN(const std::string tail, SerializeTail(tail_, offset_));
+  SKEP_ASSIGN_OR_RETURN(const std::string tail, SerializeTail(tail_, offset_, checksum_));
   SKEP_RETURN_IF_ERROR(Write(tail));
   rows_in_tail_ = rows_;
   return absl::OkStatus();

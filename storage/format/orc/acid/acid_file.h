@@ -93,6 +93,7 @@ class AcidFile {
   std::vector<uint8_t> row_validity_;  // of the batch that is being appended
   int64_t rows_ = 0, rows_in_tail_ = -1;
   uint64_t offset_ = 0;
+  uint32_t checksum_ = 0;       // of the bytes up to there
   uint64_t bytes_per_row_ = 0;  // as the last part took them
 };
 

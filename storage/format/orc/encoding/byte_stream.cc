@@ -6,8 +6,10 @@
 
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/format/orc/checksums.h"
 #include "storage/format/orc/encoding/decompress.h"
 #include "storage/model/errors.h"
+#include "storage/model/file_record.h"
 
 namespace skep::orc {
 
@@ -50,8 +52,42 @@ absl::Status ByteStream::FillOrFail(size_t count) {
   return available() >= count ? absl::OkStatus() : Bad("a stream ends early");
 }
 
+// The first place from `at` on where a read may end and still be verified.
+uint64_t ByteStream::BlockEnd(uint64_t at) const {
+  if (spec_.checksums.empty()) return at;
+  return std::min(spec_.length, ChecksumBlocksOf(at) * kChecksumBlock);
+}
+
+// Reads whole blocks.
+absl::Status ByteStream::ReadVerified(uint64_t at, size_t count, uint8_t* out) const {
+  SKEP_RETURN_IF_ERROR(spec_.file->ReadAt(
+      static_cast<int64_t>(spec_.offset + at), static_cast<int64_t>(count), out));
+  if (spec_.checksums.empty()) return absl::OkStatus();
+  const int64_t damaged =
+      FindDamagedBlock(spec_.checksums, at, {reinterpret_cast<const char*>(out), count});
+  if (damaged < 0) return absl::OkStatus();
+  const std::string offset = std::to_string(spec_.offset + static_cast<uint64_t>(damaged));
+  const absl::Status mismatch =
+      ChecksumMismatch(spec_.file->path(), "column " + spec_.column + " at offset " + offset);
+  ErrorMetadata metadata = MetadataOf(mismatch);
+  metadata.insert({{"column", spec_.column}, {"offset", offset}});
+  return MakeError(ErrorReason::kCorruptFile, MessageOf(mismatch), metadata);
+}
+
+// Reads up to a BlockEnd. Only after a seek does it begin inside a block.
+absl::Status ByteStream::ReadStored(uint64_t at, size_t count, uint8_t* out) const {
+  const auto head = static_cast<size_t>(BlockEnd(at) - at);
+  if (head > 0) {
+    const auto skipped = static_cast<size_t>(at % kChecksumBlock);
+    const auto block = std::make_unique_for_overwrite<uint8_t[]>(skipped + head);
+    SKEP_RETURN_IF_ERROR(ReadVerified(at - skipped, skipped + head, block.get()));
+    std::memcpy(out, block.get() + skipped, head);
+  }
+  return head == count ? absl::OkStatus() : ReadVerified(at + head, count - head, out + head);
+}
+
 // Makes at least `count` stored bytes available.
-absl::Status ByteStream::NeedInput(size_t count) {
+absl::Status ByteStream::NeedInput(size_t count, bool read_ahead) {
   const size_t have = input_available();
   if (have >= count) return absl::OkStatus();
   const size_t missing = count - have;
@@ -60,8 +96,9 @@ absl::Status ByteStream::NeedInput(size_t count) {
   const size_t piece = compressed()
                            ? std::clamp<size_t>(spec_.block_size, kLeastReadAhead, kMostReadAhead)
                            : kMostReadAhead;
-  const auto take = static_cast<size_t>(std::min<uint64_t>(
-      spec_.length - fetched_, std::max(missing, piece - std::min(piece, have))));
+  const size_t wanted = read_ahead ? std::max(missing, piece - std::min(piece, have)) : missing;
+  const auto take =
+      static_cast<size_t>(BlockEnd(std::min<uint64_t>(spec_.length, fetched_ + wanted)) - fetched_);
   if (input_capacity_ < have + take + kSlack) {
     input_capacity_ = have + take + kSlack + kRest;
     auto larger = std::make_unique_for_overwrite<uint8_t[]>(input_capacity_);
@@ -70,11 +107,10 @@ absl::Status ByteStream::NeedInput(size_t count) {
   } else if (have > 0) {
     std::memmove(input_.get(), input_at_, have);
   }
-  SKEP_RETURN_IF_ERROR(spec_.file->ReadAt(static_cast<int64_t>(spec_.offset + fetched_),
-                                          static_cast<int64_t>(take),
-                                          input_.get() + have));
   input_at_ = input_.get();
-  input_end_ = input_at_ + have + take;
+  input_end_ = input_at_ + have;
+  SKEP_RETURN_IF_ERROR(ReadStored(fetched_, take, input_.get() + have));
+  input_end_ += take;
   fetched_ += take;
   return absl::OkStatus();
 }
@@ -171,12 +207,17 @@ absl::Status ByteStream::Read(uint8_t* out, size_t count) {
       // What the read-ahead may hold of them is given up.
       const uint64_t here = Tell().offset;
       if (count > spec_.length - here) return Bad("a stream ends early");
-      SKEP_RETURN_IF_ERROR(spec_.file->ReadAt(
-          static_cast<int64_t>(spec_.offset + here), static_cast<int64_t>(count), out));
-      fetched_ = here + count;
+      // A block that is needed only in part goes through the window.
+      const size_t rest =
+          BlockEnd(here + count) == here + count ? 0 : (here + count) % kChecksumBlock;
+      SKEP_RETURN_IF_ERROR(ReadStored(here, count - rest, out));
+      out += count - rest;
+      fetched_ = here + count - rest;
       input_at_ = input_end_ = input_.get();
-      SetWindow(input_at_, 0);
-      return absl::OkStatus();
+      const absl::Status status = NeedInput(rest, /*read_ahead=*/false);
+      SetWindow(input_at_, input_available());
+      if (!status.ok() || rest == 0) return status;
+      count = rest;
     }
     SKEP_RETURN_IF_ERROR(Need(1));
     const size_t take = std::min(count, available());

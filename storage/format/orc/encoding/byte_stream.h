@@ -9,6 +9,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -31,6 +32,8 @@ struct StreamSpec {
   std::shared_ptr<const std::string> loaded;  // if set: bytes of the file from `loaded_at`, which
   uint64_t loaded_at = 0;                     // hold the stream and kSlack bytes more
   std::string column;                         // for errors
+  // Of its blocks (checksums.h), or empty. `loaded` has been verified. Must outlive the stream.
+  std::span<const uint32_t> checksums;
 };
 
 // Confined to one thread.
@@ -97,7 +100,10 @@ class ByteStream {
   absl::Status Fill(size_t count);
   absl::Status FillPlain(size_t count);
   absl::StatusOr<bool> AppendChunk();
-  absl::Status NeedInput(size_t count);
+  absl::Status NeedInput(size_t count, bool read_ahead = true);
+  absl::Status ReadStored(uint64_t at, size_t count, uint8_t* out) const;
+  absl::Status ReadVerified(uint64_t at, size_t count, uint8_t* out) const;
+  uint64_t BlockEnd(uint64_t at) const;
   void KeepRest();  // moves what is left of the window to the front of block_
   void Reserve(size_t count);
   size_t input_available() const { return static_cast<size_t>(input_end_ - input_at_); }

@@ -1,11 +1,14 @@
 #include "storage/format/orc/read/stripe.h"
 
+#include "storage/base/crc32c.h"
 #include "storage/base/status_macros.h"
+#include "storage/format/orc/checksums.h"
 #include "storage/format/orc/encoding/chunks.h"
 #include "storage/format/orc/encoding/wire_scan.h"
 #include "storage/format/orc/errors.h"
 #include "storage/format/orc/orc.pb.h"
 #include "storage/model/errors.h"
+#include "storage/model/file_record.h"
 
 namespace skep::orc {
 
@@ -19,16 +22,22 @@ constexpr uint32_t kEncryptedIndex = 9, kEncryptedData = 10;  // kinds of stream
 
 absl::StatusOr<proto::StripeFooter> ReadFooter(const fs::RandomAccessFile& file,
                                                const Tail& tail,
-                                               size_t index) {
+                                               size_t index,
+                                               std::vector<uint32_t>* checksums) {
   const Stripe& stripe = tail.stripes[index];
   const uint64_t at = stripe.offset + stripe.index_length + stripe.data_length;
-  if (stripe.footer_length > kMaxFooterLength) {
-    return CorruptFile(
-        file.path(), "stripe footer of " + std::to_string(stripe.footer_length) + " bytes", at);
+  const uint64_t length = stripe.footer_length + stripe.checksums_length;
+  if (length > kMaxFooterLength) {
+    return CorruptFile(file.path(), "stripe footer of " + std::to_string(length) + " bytes", at);
   }
-  std::string section(static_cast<size_t>(stripe.footer_length), '\0');
+  std::string section(static_cast<size_t>(length), '\0');
   SKEP_RETURN_IF_ERROR(
       file.ReadAt(static_cast<int64_t>(at), static_cast<int64_t>(section.size()), section.data()));
+  if (tail.checksum && Crc32c(section) != stripe.footer_checksum) {
+    return ChecksumMismatch(file.path(), "the footer of stripe " + std::to_string(index));
+  }
+  *checksums = DecodeChecksums(std::string_view(section).substr(stripe.footer_length));
+  section.resize(stripe.footer_length);
   const absl::StatusOr<std::string> bytes =
       DecodeSection(tail.compression, tail.block_size, section, DecodedLimit(section.size()));
   if (!bytes.ok()) return AtFile(Annotate(bytes.status(), "stripe footer"), file.path(), at);
@@ -43,6 +52,11 @@ absl::StatusOr<proto::StripeFooter> ReadFooter(const fs::RandomAccessFile& file,
 }
 
 }  // namespace
+
+std::span<const uint32_t> StripeLayout::ChecksumsOf(const StreamRange& stream) const {
+  if (checksums.empty()) return {};
+  return std::span(checksums).subspan(stream.first_block, ChecksumBlocksOf(stream.length));
+}
 
 const StreamRange* StripeLayout::Find(uint32_t column, StreamKind kind) const {
   for (const StreamRange& stream : streams) {
@@ -60,12 +74,14 @@ absl::StatusOr<StripeLayout> ReadStripeLayout(const fs::RandomAccessFile& file,
   }
   const Stripe& stripe = tail.stripes[index];
   const uint64_t end = stripe.offset + stripe.index_length + stripe.data_length;
-  SKEP_ASSIGN_OR_RETURN(const proto::StripeFooter footer, ReadFooter(file, tail, index));
+  StripeLayout layout;
+  SKEP_ASSIGN_OR_RETURN(const proto::StripeFooter footer,
+                        ReadFooter(file, tail, index, &layout.checksums));
   if (footer.encryption_size() > 0) return UnsupportedFile(file.path(), "column encryption");
 
-  StripeLayout layout;
   layout.writer_zone = footer.writer_timezone();
   uint64_t offset = stripe.offset;
+  size_t blocks = 0;
   for (const proto::Stream& stream : footer.streams()) {
     if (stream.length() > end - offset) {
       return CorruptFile(
@@ -76,8 +92,13 @@ absl::StatusOr<StripeLayout> ReadStripeLayout(const fs::RandomAccessFile& file,
     if (stream.kind() == kEncryptedIndex || stream.kind() == kEncryptedData)
       return UnsupportedFile(file.path(), "column encryption");
     layout.streams.push_back(
-        {static_cast<StreamKind>(stream.kind()), stream.column(), offset, stream.length()});
+        {static_cast<StreamKind>(stream.kind()), stream.column(), offset, stream.length(), blocks});
     offset += stream.length();
+    blocks += ChecksumBlocksOf(stream.length());
+  }
+  if (tail.checksum && blocks != layout.checksums.size()) {
+    return CorruptFile(
+        file.path(), "the checksums of stripe " + std::to_string(index) + " do not fit it", end);
   }
   if (static_cast<size_t>(footer.columns_size()) != tail.types.size()) {
     return CorruptFile(file.path(),

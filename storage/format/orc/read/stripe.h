@@ -3,6 +3,7 @@
 // One stripe's footer as plain values: where its streams lie and how its columns are encoded.
 
 #include <cstdint>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -36,6 +37,7 @@ struct StreamRange {
   uint32_t column = 0;
   uint64_t offset = 0;  // in the file
   uint64_t length = 0;
+  size_t first_block = 0;  // in StripeLayout::checksums
 };
 
 // ColumnEncoding.bloom_encoding: text as UTF-8, instants in UTC (RI-9).
@@ -55,12 +57,15 @@ struct StripeLayout {
   std::vector<StreamRange> streams;  // in the order of the file
   std::vector<Encoding> encodings;   // by column id
   std::string writer_zone;           // "" = none written
+  std::vector<uint32_t> checksums;   // of the blocks of all streams, if the file has them
 
+  // Empty if the file has no checksums.
+  std::span<const uint32_t> ChecksumsOf(const StreamRange& stream) const;
   // nullptr where the stripe has no such stream or an empty one.
   const StreamRange* Find(uint32_t column, StreamKind kind) const;
 };
 
-// Errors: kCorruptFile (a footer that does not parse or does not fit the stripe), kNotSupported
+// Errors: kCorruptFile (a footer that is damaged or does not fit the stripe), kNotSupported
 // (encryption, an unknown encoding).
 absl::StatusOr<StripeLayout> ReadStripeLayout(const fs::RandomAccessFile& file,
                                               const Tail& tail,

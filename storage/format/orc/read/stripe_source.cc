@@ -4,6 +4,7 @@
 
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/format/orc/checksums.h"
 #include "storage/format/orc/encoding/wire_scan.h"
 #include "storage/model/errors.h"
 
@@ -48,6 +49,7 @@ ByteStream StripeSource::Open(const PlanNode& node, StreamKind kind) const {
     const StreamRange& stream = layout_.streams[at->second];
     spec.offset = stream.offset;
     spec.length = stream.length;
+    spec.checksums = layout_.ChecksumsOf(stream);
     if (loaded_ != nullptr && stream.offset >= loaded_at_ &&
         stream.offset + stream.length + ByteStream::kSlack <= loaded_at_ + loaded_->size()) {
       spec.loaded = loaded_;
@@ -72,6 +74,13 @@ absl::Status StripeSource::Load(uint64_t begin, uint64_t end) {
       std::make_shared<std::string>(static_cast<size_t>(end - begin) + ByteStream::kSlack, '\0');
   SKEP_RETURN_IF_ERROR(
       file_->ReadAt(static_cast<int64_t>(begin), static_cast<int64_t>(end - begin), bytes->data()));
+  for (const StreamRange& stream : layout_.streams) {
+    if (layout_.checksums.empty() || stream.offset < begin || stream.offset + stream.length > end)
+      continue;
+    const auto stored = std::string_view(*bytes).substr(stream.offset - begin, stream.length);
+    // The streams then read for themselves, and fail only if they need the damaged block.
+    if (FindDamagedBlock(layout_.ChecksumsOf(stream), 0, stored) >= 0) return absl::OkStatus();
+  }
   loaded_ = std::move(bytes);
   loaded_at_ = begin;
   return absl::OkStatus();

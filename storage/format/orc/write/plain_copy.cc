@@ -1,10 +1,13 @@
 #include "storage/format/orc/write/plain_copy.h"
 
+#include "storage/base/crc32c.h"
 #include "storage/base/status_macros.h"
 #include "storage/format/orc/acid/acid_schema.h"
 #include "storage/format/orc/encoding/chunks.h"
 #include "storage/format/orc/errors.h"
 #include "storage/format/orc/write/tail_writer.h"
+#include "storage/fs/checksum.h"
+#include "storage/model/file_record.h"
 
 namespace skep::orc {
 namespace {
@@ -54,6 +57,23 @@ void Retype(const Tail& tail, const AttributesOf& attributes, proto::Footer& foo
     item = item->name().starts_with("hive.acid.") ? metadata.erase(item) : item + 1;
 }
 
+// Copies the first `length` bytes, and verifies the whole file if it has checksums.
+absl::Status CopyStart(const fs::RandomAccessFile& file,
+                       const Tail& tail,
+                       uint64_t length,
+                       fs::WritableFile& out) {
+  if (!tail.checksum) return out.AppendFrom(file, 0, static_cast<int64_t>(length));
+  uint32_t checksum = 0;
+  const auto copy = [&](std::string_view block) {
+    checksum = Crc32c(block, checksum);
+    block = block.substr(0, length);
+    length -= block.size();
+    return out.Append(block);
+  };
+  SKEP_RETURN_IF_ERROR(fs::ReadBlocks(file, 0, static_cast<int64_t>(tail.file_length), copy));
+  return checksum == tail.checksum ? absl::OkStatus() : ChecksumMismatch(file.path());
+}
+
 }  // namespace
 
 absl::Status CopyAsPlainFile(const fs::RandomAccessFile& file,
@@ -75,6 +95,8 @@ absl::Status CopyAsPlainFile(const fs::RandomAccessFile& file,
   if (!footer.ParseFromString(bytes) || footer.types_size() != std::ssize(tail.types))
     return CorruptFile(file.path(), "bad footer", end);
   Retype(tail, attributes, footer);
+  footer.clear_skep_body_checksum();
+  postscript.clear_skep_tail_checksum();
 
   bytes = footer.SerializeAsString();
   if (tail.compression != Compression::kNone) {
@@ -83,7 +105,7 @@ absl::Status CopyAsPlainFile(const fs::RandomAccessFile& file,
   }
   postscript.set_footer_length(bytes.size());
   const std::string last = postscript.SerializeAsString();
-  SKEP_RETURN_IF_ERROR(out.AppendFrom(file, 0, static_cast<int64_t>(end)));
+  SKEP_RETURN_IF_ERROR(CopyStart(file, tail, end, out));
   return out.Append(bytes + last + static_cast<char>(last.size()));
 }
 

@@ -4,11 +4,15 @@
 #include <optional>
 #include <string>
 
+#include "storage/base/crc32c.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/format/orc/checksums.h"
 #include "storage/format/orc/names.h"
 #include "storage/format/orc/read/stripe.h"
 #include "storage/format/orc/write/writer.h"
+#include "storage/fs/checksum.h"
+#include "storage/model/file_record.h"
 
 namespace skep::orc {
 
@@ -146,6 +150,43 @@ absl::StatusOr<std::string> CopyMisfit(const Reader& source,
   if (misfit) return *misfit;
   SKEP_ASSIGN_OR_RETURN(const StripeLayout layout, ReadStripeLayout(source.file(), from, stripe));
   return LayoutMisfit(from, stripe, layout, into).value_or("");
+}
+
+absl::StatusOr<Stripe> CopyStripeBytes(const Reader& source,
+                                       size_t stripe,
+                                       const std::function<absl::Status(std::string_view)>& write) {
+  const fs::RandomAccessFile& file = source.file();
+  SKEP_ASSIGN_OR_RETURN(const StripeLayout layout, ReadStripeLayout(file, source.tail(), stripe));
+  Stripe entry = source.tail().stripes[stripe];
+  StreamChecksummer checksummer;
+  auto stream = layout.streams.begin();
+  uint64_t at = entry.offset;
+  const auto copy_streams = [&](std::string_view block) {
+    std::string_view rest = block;
+    for (; stream != layout.streams.end(); ++stream) {
+      const std::string_view part = rest.substr(0, stream->offset + stream->length - at);
+      checksummer.Add(part);
+      rest.remove_prefix(part.size());
+      at += part.size();
+      if (at < stream->offset + stream->length) break;
+      checksummer.EndStream();
+    }
+    return write(block);
+  };
+  const auto begin = static_cast<int64_t>(entry.offset);
+  const auto length = static_cast<int64_t>(entry.index_length + entry.data_length);
+  SKEP_RETURN_IF_ERROR(fs::ReadBlocks(file, begin, length, copy_streams));
+  std::string end(entry.footer_length, '\0');
+  SKEP_RETURN_IF_ERROR(file.ReadAt(begin + length, std::ssize(end), end.data()));
+  end += checksummer.encoded();
+  const uint32_t checksum = Crc32c(end);
+  if (source.tail().checksum && checksum != entry.footer_checksum) {
+    return ChecksumMismatch(source.path(), "stripe " + std::to_string(stripe));
+  }
+  SKEP_RETURN_IF_ERROR(write(end));
+  entry.checksums_length = checksummer.encoded().size();
+  entry.footer_checksum = checksum;
+  return entry;
 }
 
 std::vector<proto::ColumnStatistics> StatisticsOf(const Tail& source, size_t stripe) {

@@ -5,6 +5,8 @@
 // once, for all of its stripes (CF-8, ST-2, ST-3). Encodings, dictionaries and the writer's zone
 // are the stripe's own and travel with it.
 
+#include <functional>
+#include <string_view>
 #include <vector>
 
 #include <absl/status/statusor.h>
@@ -20,6 +22,12 @@ namespace skep::orc {
 absl::StatusOr<std::string> CopyMisfit(const Reader& source,
                                        size_t stripe,
                                        const TailContents& into);
+
+// Passes the stripe's bytes to `write`, followed by their checksums, and returns its entry without
+// the offset. Errors: kCorruptFile, after it has written, if the source's own checksums differ.
+absl::StatusOr<Stripe> CopyStripeBytes(const Reader& source,
+                                       size_t stripe,
+                                       const std::function<absl::Status(std::string_view)>& write);
 
 // The stripe's statistics as they stand, by column. Precondition: it has no CopyMisfit.
 std::vector<proto::ColumnStatistics> StatisticsOf(const Tail& source, size_t stripe);

@@ -3,6 +3,8 @@
 #include <string>
 #include <utility>
 
+#include "storage/base/crc32c.h"
+#include "storage/format/orc/checksums.h"
 #include "storage/format/orc/write/tail_writer.h"
 
 namespace skep::orc {
@@ -41,31 +43,45 @@ class StripeOutput {
                const std::function<absl::Status(std::string_view)>& write)
       : context_(context), write_(write) {}
 
-  absl::StatusOr<uint64_t> Section(const std::string& bytes) {
-    SKEP_ASSIGN_OR_RETURN(const std::string framed,
-                          FrameSection(context_.compressor, context_.block_size, bytes));
-    SKEP_RETURN_IF_ERROR(write_(framed));
-    return framed.size();
-  }
   absl::Status IndexStream(StreamKind kind, uint32_t column, const std::string& bytes) {
-    SKEP_ASSIGN_OR_RETURN(const uint64_t length, Section(bytes));
-    List(kind, column, length);
-    index_length_ += length;
+    SKEP_ASSIGN_OR_RETURN(const std::string framed, Frame(bytes));
+    SKEP_RETURN_IF_ERROR(Write(framed));
+    List(kind, column, framed.size());
+    index_length_ += framed.size();
     return absl::OkStatus();
   }
   absl::Status DataStream(const FinishedStream& stream, uint32_t column) {
-    for (const std::string_view part : stream.stream->parts()) SKEP_RETURN_IF_ERROR(write_(part));
+    for (const std::string_view part : stream.stream->parts()) SKEP_RETURN_IF_ERROR(Write(part));
     List(stream.kind, column, stream.stream->length());
     data_length_ += stream.stream->length();
     return absl::OkStatus();
   }
+  // Writes the footer and the checksums.
+  absl::StatusOr<Stripe> Finish(uint64_t rows) {
+    SKEP_ASSIGN_OR_RETURN(std::string end, Frame(footer_.SerializeAsString()));
+    const uint64_t footer_length = end.size();
+    end += checksummer_.encoded();
+    SKEP_RETURN_IF_ERROR(write_(end));
+    return Stripe{.index_length = index_length_,
+                  .data_length = data_length_,
+                  .footer_length = footer_length,
+                  .rows = rows,
+                  .checksums_length = checksummer_.encoded().size(),
+                  .footer_checksum = Crc32c(end)};
+  }
 
   proto::StripeFooter& footer() { return footer_; }
-  uint64_t index_length() const { return index_length_; }
-  uint64_t data_length() const { return data_length_; }
 
  private:
+  absl::StatusOr<std::string> Frame(const std::string& bytes) const {
+    return FrameSection(context_.compressor, context_.block_size, bytes);
+  }
+  absl::Status Write(std::string_view bytes) {
+    checksummer_.Add(bytes);
+    return write_(bytes);
+  }
   void List(StreamKind kind, uint32_t column, uint64_t length) {
+    checksummer_.EndStream();
     proto::Stream* stream = footer_.add_streams();
     stream->set_kind(static_cast<uint32_t>(kind));
     stream->set_column(column);
@@ -75,6 +91,7 @@ class StripeOutput {
   const ColumnContext& context_;
   const std::function<absl::Status(std::string_view)>& write_;
   proto::StripeFooter footer_;
+  StreamChecksummer checksummer_;
   uint64_t index_length_ = 0, data_length_ = 0;
 };
 
@@ -111,11 +128,7 @@ absl::StatusOr<FinishedStripe> StripeWriter::End(
     stripe.statistics.push_back(column->statistics());
   }
   out.footer().set_writer_timezone("UTC");
-  stripe.lengths.rows = rows_;
-  stripe.lengths.index_length = out.index_length();
-  stripe.lengths.data_length = out.data_length();
-  SKEP_ASSIGN_OR_RETURN(stripe.lengths.footer_length,
-                        out.Section(out.footer().SerializeAsString()));
+  SKEP_ASSIGN_OR_RETURN(stripe.lengths, out.Finish(rows_));
   root_->Clear();
   rows_ = 0;
   return stripe;

@@ -49,7 +49,8 @@ class StripeWriter {
     return absl::OkStatus();
   }
 
-  // Writes index, data and footer of the stripe, which has rows, and starts the next one.
+  // Writes index, data, footer and checksums of the stripe, which has rows, and starts the next
+  // one.
   absl::StatusOr<FinishedStripe> End(const std::function<absl::Status(std::string_view)>& write);
 
  private:

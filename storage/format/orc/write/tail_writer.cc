@@ -1,5 +1,6 @@
 #include "storage/format/orc/write/tail_writer.h"
 
+#include "storage/base/crc32c.h"
 #include "storage/base/status_macros.h"
 #include "storage/format/orc/statistics.h"
 #include "storage/format/orc/types.h"
@@ -22,10 +23,11 @@ std::vector<proto::ColumnStatistics> FileStatistics(const TailContents& contents
   return all;
 }
 
-proto::Footer FooterOf(const TailContents& contents, uint64_t body_length) {
+proto::Footer FooterOf(const TailContents& contents, uint64_t body_length, uint32_t body_checksum) {
   proto::Footer footer;
   footer.set_header_length(kHeaderBytes);
   footer.set_content_length(body_length);
+  footer.set_skep_body_checksum(body_checksum);
   uint64_t rows = 0;
   for (const Stripe& stripe : contents.stripes) {
     proto::StripeInformation* info = footer.add_stripes();
@@ -34,6 +36,8 @@ proto::Footer FooterOf(const TailContents& contents, uint64_t body_length) {
     info->set_data_length(stripe.data_length);
     info->set_footer_length(stripe.footer_length);
     info->set_number_of_rows(stripe.rows);
+    info->set_skep_checksums_length(stripe.checksums_length);
+    info->set_skep_footer_checksum(stripe.footer_checksum);
     rows += stripe.rows;
   }
   AppendTypes(contents.types, &footer);
@@ -72,7 +76,9 @@ absl::StatusOr<std::string> FrameSection(BlockCompressor* compressor,
   return out;
 }
 
-absl::StatusOr<std::string> SerializeTail(const TailContents& contents, uint64_t body_length) {
+absl::StatusOr<std::string> SerializeTail(const TailContents& contents,
+                                          uint64_t body_length,
+                                          uint32_t body_checksum) {
   proto::Metadata metadata;
   for (const auto& stripe : contents.stripe_statistics) {
     proto::StripeStatistics* out = metadata.add_stripe_statistics();
@@ -85,7 +91,7 @@ absl::StatusOr<std::string> SerializeTail(const TailContents& contents, uint64_t
   SKEP_ASSIGN_OR_RETURN(std::string out, encode(metadata.SerializeAsString()));
   const size_t metadata_length = out.size();
   SKEP_ASSIGN_OR_RETURN(const std::string footer,
-                        encode(FooterOf(contents, body_length).SerializeAsString()));
+                        encode(FooterOf(contents, body_length, body_checksum).SerializeAsString()));
   out += footer;
 
   proto::PostScript ps;
@@ -97,6 +103,8 @@ absl::StatusOr<std::string> SerializeTail(const TailContents& contents, uint64_t
   ps.add_version(12);
   ps.set_metadata_length(metadata_length);
   ps.set_writer_version(kSkepWriterVersion);
+  // Fields are serialized by number, so those set so far are the ones before the checksum.
+  ps.set_skep_tail_checksum(Crc32c(ps.SerializeAsString(), Crc32c(out)));
   ps.set_magic("ORC");
   const std::string bytes = ps.SerializeAsString();
   out += bytes;

@@ -40,6 +40,8 @@ absl::StatusOr<std::string> FrameSection(BlockCompressor* compressor,
 
 // The bytes to write at `body_length`, the end of the last stripe. File statistics are merged from
 // the stripes'.
-absl::StatusOr<std::string> SerializeTail(const TailContents& contents, uint64_t body_length);
+absl::StatusOr<std::string> SerializeTail(const TailContents& contents,
+                                          uint64_t body_length,
+                                          uint32_t body_checksum);
 
 }  // namespace skep::orc
