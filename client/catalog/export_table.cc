@@ -17,6 +17,7 @@
 #include "storage/base/text.h"
 #include "storage/fs/location.h"
 #include "storage/remote/uri_file_system.h"
+#include "storage/table/file_verifier.h"
 #include "storage/table/source_errors.h"
 
 namespace skep::client {
@@ -100,9 +101,11 @@ class Exporter {
     }
     const std::vector<table::SourceFile>* copied_deletes = nullptr;
     for (const table::ScanPiece& piece : scan.pieces()) {
-      SKEP_RETURN_IF_ERROR(AddFile(piece.file));
+      SKEP_RETURN_IF_ERROR(AddDataFile(piece.file, scan));
       if (std::exchange(copied_deletes, piece.deletes.get()) == piece.deletes.get()) continue;
-      for (const table::SourceFile& file : *piece.deletes) SKEP_RETURN_IF_ERROR(AddFile(file));
+      for (const table::SourceFile& file : *piece.deletes) {
+        SKEP_RETURN_IF_ERROR(AddDataFile(file, scan));
+      }
     }
     return absl::OkStatus();
   }
@@ -150,6 +153,26 @@ class Exporter {
     SKEP_RETURN_IF_ERROR(table::GoneIfNotFound(copied.status(), file.path));
     manifest_.files.push_back(*std::move(copied));
     return absl::OkStatus();
+  }
+
+  // The manifest's checksum must not vouch for a file that was damaged before the export.
+  absl::Status AddDataFile(const table::SourceFile& file, const table::Scan& scan) {
+    SKEP_RETURN_IF_ERROR(AddFile(file));
+    const ExportManifest::File& copied = manifest_.files.back();
+    std::optional<fs::ExpectedContents> expected;
+    if (const std::optional<FileRecord>& record = scan.record()) {
+      const std::string dir = PartitionDirectory(table_.location, record->partition);
+      expected = table::RecordedContents(*record, table::PathBelow(dir, file.path));
+    }
+    if (expected && expected->size != copied.bytes) {  // a stream has written on
+      SKEP_RETURN_IF_ERROR(fs::VerifyChecksum(fs_, file.path, *expected));
+      expected.reset();
+    }
+    if (!expected && table_.format == FileFormat::kOrc) {
+      expected = table::ReadOwnContents(fs_, file.path, copied.bytes);
+    }
+    const bool intact = !expected || expected->checksum == copied.crc32c;
+    return intact ? absl::OkStatus() : ChecksumMismatch(file.path);
   }
 
   fs::FileSystem& fs_;

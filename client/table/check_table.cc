@@ -1,6 +1,7 @@
 #include "client/table/check_table.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include <fmt/format.h>
@@ -10,6 +11,7 @@
 #include "storage/base/text.h"
 #include "storage/compact/skipped_files.h"
 #include "storage/model/errors.h"
+#include "storage/table/file_verifier.h"
 #include "storage/table/manifest.h"
 #include "storage/table/schema_inference.h"
 #include "storage/table/source_errors.h"
@@ -69,6 +71,7 @@ class TableChecker {
     metadata.emplace("path", default_path);
     const std::string message = MessageOf(status);
     if (std::ranges::count(report_.problems, message, &CheckFinding::message) > 0) return;
+    if (IsChecksumMismatch(status) && !mismatched_.insert(metadata["path"]).second) return;
     report_.problems.push_back({metadata["path"], message});
   }
 
@@ -136,6 +139,9 @@ class TableChecker {
   absl::Status CheckPlainFiles(const std::string& dir, const table::ScanOptions& options) {
     SKEP_ASSIGN_OR_RETURN(
         const auto scan, table::Scan::Open(fs_, dir, local_.write_ids, local_.visibility, options));
+    for (const table::ScanPiece& piece : scan->pieces()) {
+      if (local_.format == FileFormat::kOrc) Record(piece.file.path, VerifyOwnChecksum(piece.file));
+    }
     absl::Status status = CountRows(*scan);
     report_.files += scan->stats().files_read;
     return status;
@@ -159,10 +165,18 @@ class TableChecker {
     Record(dir, CheckRunsDisjoint(std::move(runs)));
   }
 
+  // Covers the bytes that decoding skips, such as indexes, which other readers use.
+  absl::Status VerifyOwnChecksum(const table::SourceFile& file) {
+    const auto own =
+        file.tail ? table::OwnContents(*file.tail) : table::ReadOwnContents(fs_, file.path);
+    return own ? fs::VerifyChecksum(fs_, file.path, *own) : absl::OkStatus();
+  }
+
   absl::Status DecodeFile(const table::SourceFile& file,
                           const orc::TimeDefaults& defaults,
                           std::vector<RowIdRun>* runs) {
     ++report_.files;
+    SKEP_RETURN_IF_ERROR(VerifyOwnChecksum(file));
     SKEP_ASSIGN_OR_RETURN(const auto reader,
                           table::OpenSource(fs_, file, {.time_defaults = defaults}, {}));
     while (true) {
@@ -192,6 +206,7 @@ class TableChecker {
   const LocalTable& local_;
   table::SchemaInference inference_;
   std::vector<std::pair<std::string, acid::Selection>> selections_;  // by directory
+  std::set<std::string> mismatched_;                                 // paths
   CheckReport report_;
 };
 

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "server/duties/ask.h"
+#include "server/duties/content_audit.h"
 #include "server/duties/file_audit.h"
 #include "server/duties/table_facts.h"
 #include "storage/base/backoff.h"
@@ -118,6 +119,10 @@ void Cleaner::CleanEntry(const Task& task) {
   }
   if (report.ok()) return Conclude(task.clean, dir, *report);
   if (ReasonOf(report.status()) == ErrorReason::kShuttingDown) return Finish(absl::OkStatus());
+  if (const auto row = EntryOfCorruptFile(report.status(), task.now.table, task.record)) {
+    damaged_output_ = {*row};
+    return Retry(task.clean, dir, MessageOf(ChangedFileError(fs_, task.now.table, *row)));
+  }
   Retry(task.clean, dir, MessageOf(report.status()));
 }
 
@@ -135,15 +140,22 @@ compact::CleanRequest Cleaner::RequestOf(const Task& task, const std::string& di
   request.before_removal = [this, &clean, dir](const acid::Removal& removal) {
     return BeforeRemoval(clean, dir, removal);
   };
+  request.format = clean.table.format;
+  request.recorded = task.record;
+  request.poll = [this] { return CheckNotStopping(); };
   return request;
+}
+
+absl::Status Cleaner::CheckNotStopping() const {
+  if (!pacer_.stopping()) return absl::OkStatus();
+  return MakeError(ErrorReason::kShuttingDown, "the cleaner was told to stop");
 }
 
 // The proof is in the log before the bytes are gone.
 absl::Status Cleaner::BeforeRemoval(const state::CleanTask& task,
                                     const std::string& dir,
                                     const acid::Removal& removal) {
-  if (pacer_.stopping())
-    return MakeError(ErrorReason::kShuttingDown, "the cleaner was told to stop");
+  SKEP_RETURN_IF_ERROR(CheckNotStopping());
   Log(LogLevel::kInfo,
       "clean.delete",
       {{"path", fs::JoinPath(dir, removal.name)},
@@ -192,9 +204,12 @@ void Cleaner::Report(state::FinishClean command) {
   AskStatus(
       port_,
       executor_,
-      [command = std::move(command), update = std::exchange(update_, {})](
+      [command = std::move(command),
+       update = std::exchange(update_, {}),
+       check = std::exchange(damaged_output_, {})](
           state::State& state, state::Now now, state::Unit& unit) {
         state.UpdateRecord(update, unit);
+        if (check) state.NoteFileCheck(*check, now, unit);
         return state.FinishCleaning(command, now, unit);
       },
       [this, done](const absl::Status& status) {

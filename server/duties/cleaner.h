@@ -56,6 +56,7 @@ class Cleaner {
   void NextEntry();
   void CleanEntry(const Task& task);
   compact::CleanRequest RequestOf(const Task& task, const std::string& dir);
+  absl::Status CheckNotStopping() const;
   absl::Status BeforeRemoval(const state::CleanTask& task,
                              const std::string& dir,
                              const acid::Removal& removal);
@@ -77,6 +78,7 @@ class Cleaner {
   std::deque<CompactionId> todo_;
   bool cleaned_any_ = false;
   state::RecordUpdate update_;  // stored with the outcome of the current entry
+  std::optional<state::FileCheck> damaged_output_;  // likewise
 
   Pacer pacer_;  // last: it calls the others
 };

@@ -1,6 +1,7 @@
 #include "server/duties/directory_desk.h"
 
 #include "server/duties/ask.h"
+#include "server/duties/content_audit.h"
 #include "server/duties/worker.h"
 #include "storage/base/status_macros.h"
 
@@ -108,6 +109,7 @@ void DirectoryDesk::ListDirectories(TableName table,
 void DirectoryDesk::AuditTable(TableName table,
                                std::string partition,
                                AuditMode mode,
+                               std::vector<std::string> suspects,
                                Done<AuditReport> done) {
   Ask<AuditRequest>(
       port_,
@@ -122,9 +124,21 @@ void DirectoryDesk::AuditTable(TableName table,
         return AuditRequest{
             id, partition.empty() ? state.StoredPartitions(id) : std::move(facts.partitions), mode};
       },
-      [this, done = std::move(done)](absl::StatusOr<AuditRequest> request) mutable {
+      [this, suspects = std::move(suspects), done = std::move(done)](
+          absl::StatusOr<AuditRequest> request) mutable {
         if (!request.ok()) return done(request.status());
-        AuditFiles(port_, executor_, fs_, *std::move(request), std::move(done));
+        auto then = [this, request = *request, suspects, done = std::move(done)](
+                        absl::StatusOr<AuditReport> report) mutable {
+          if (!report.ok()) return done(report.status());
+          AuditContents(port_,
+                        executor_,
+                        fs_,
+                        std::move(request),
+                        suspects,
+                        *std::move(report),
+                        std::move(done));
+        };
+        AuditFiles(port_, executor_, fs_, *std::move(request), std::move(then));
       });
 }
 

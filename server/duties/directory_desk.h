@@ -50,6 +50,7 @@ class DirectoryDesk final : public DirectoryPort {
   void AuditTable(TableName table,
                   std::string partition,
                   AuditMode mode,
+                  std::vector<std::string> suspects,
                   Done<AuditReport> done) override;
   // nullopt: every table with something to clean. Oldest compaction first, at most 1 000. Errors:
   // kNoSuchTable.

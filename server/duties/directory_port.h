@@ -29,10 +29,11 @@ class DirectoryPort {
   virtual void ListDirectories(TableName table,
                                std::string partition,
                                Done<std::vector<DirectoryInfo>> done) = 0;
-  // An empty partition: all.
+  // An empty partition: all. `suspects` are files to read whole, relative to the table.
   virtual void AuditTable(TableName table,
                           std::string partition,
                           AuditMode mode,
+                          std::vector<std::string> suspects,
                           Done<AuditReport> done) = 0;
   // No table: every one with something to clean.
   virtual void ExplainCleaner(std::optional<TableName> table,

@@ -5,6 +5,7 @@
 
 #include "server/duties/abandoned_work.h"
 #include "server/duties/ask.h"
+#include "server/duties/content_audit.h"
 #include "server/duties/table_facts.h"
 #include "storage/base/log.h"
 #include "storage/base/status_macros.h"
@@ -63,6 +64,7 @@ compact::CompactionRequest JobOf(const state::ClaimedCompaction& claimed) {
     request.naming = OutputNaming::kHive3;
   }
   request.rebalance_buckets = claimed.row.buckets;
+  request.recorded = claimed.files.value_or(FileRecord());
   return request;
 }
 
@@ -116,6 +118,17 @@ absl::Status Worker::VerifyFiles(const state::ClaimedCompaction& claimed) {
   return problems.front().ToStatus(dir, table.name, claimed.row.partition);
 }
 
+// An intact file can be refused as corrupt too, for example if it repeats another's row ids.
+void Worker::BlameContents(const state::ClaimedCompaction& claimed, const absl::Status& error) {
+  const auto row = EntryOfCorruptFile(error, claimed.table, claimed.files.value_or(FileRecord()));
+  if (!row) return;
+  const auto verified =
+      table::VerifyFile(fs_, FileToVerifyOf(claimed.table, *row), [this] { return Progress({}); });
+  if (ReasonOf(verified.status()) != ErrorReason::kCorruptFile) return;
+  damaged_file_ = row->path;
+  refusal_ = ChangedFileError(fs_, claimed.table, *row);
+}
+
 void Worker::Work(const state::ClaimedCompaction& claimed) {
   began_ = clock_.MonoNow();
   row_ = claimed.row;
@@ -129,6 +142,7 @@ void Worker::Work(const state::ClaimedCompaction& claimed) {
   };
   refusal_ = absl::OkStatus();
   damaged_ = false;
+  damaged_file_.clear();
   watch_ = std::make_shared<ClaimWatch>(queue_, clock_, row_.id, row_.claim, options_.beat);
   Log(LogLevel::kInfo,
       "compaction.start",
@@ -142,6 +156,7 @@ void Worker::Work(const state::ClaimedCompaction& claimed) {
   if (refusal_.ok() && ReasonOf(result.status()) == ErrorReason::kCorruptFile) {
     // The record explains a file that is cut short better than its format can.
     if (const absl::Status verified = VerifyFiles(claimed); damaged_) refusal_ = verified;
+    if (!damaged_) BlameContents(claimed, result.status());
   }
   if (!refusal_.ok()) return GiveUp(CompactionState::kFailed, MessageOf(refusal_));
   Conclude(result, request);
@@ -182,7 +197,8 @@ void Worker::Conclude(const absl::StatusOr<compact::CompactionResult>& result,
                   .bytes = result->bytes,
                   .nothing_to_do = result->plan.outcome != compact::PlanOutcome::kMerge,
                   .promoted = result->plan.type != row_.type,
-                  .files = ListOutputs(fs_, request, result->outputs)};
+                  .files = ListOutputs(fs_, request, result->outputs),
+                  .checksums = result->checksums};
   Publish(1);
 }
 
@@ -241,7 +257,7 @@ void Worker::GiveUp(CompactionState state, const std::string& message, bool noth
     if (IsClaimLost(status)) return Finish(absl::OkStatus(), PassResult::Next::kRest);
     Finish(status, PassResult::Next::kGoOn);
   };
-  queue_.Fail({row_.id, row_.claim, state, message, nothing_to_do, damaged_},
+  queue_.Fail({row_.id, row_.claim, state, message, nothing_to_do, damaged_, damaged_file_},
               OnExecutor(executor_, finish));
 }
 

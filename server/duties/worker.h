@@ -63,6 +63,7 @@ class Worker {
   void Work(const state::ClaimedCompaction& claimed);
   absl::Status Progress(const CompactionBytes& bytes);
   absl::Status VerifyFiles(const state::ClaimedCompaction& claimed);
+  void BlameContents(const state::ClaimedCompaction& claimed, const absl::Status& error);
   void Conclude(const absl::StatusOr<compact::CompactionResult>& result,
                 const compact::CompactionRequest& request);
   void Publish(int attempt);
@@ -82,6 +83,7 @@ class Worker {
   MonoTime began_{};
   absl::Status refusal_;  // why the job must not go on
   bool damaged_ = false;  // the directory differs from the claim's record
+  std::string damaged_file_;  // an input whose contents are wrong
   state::PublishCompaction publication_;
   std::vector<std::string> unpublished_;  // paths that are invisible until the publication
   std::shared_ptr<ClaimWatch> watch_;

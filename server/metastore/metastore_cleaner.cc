@@ -104,6 +104,8 @@ absl::Status MetastoreCleaner::CleanEntry(const hive::CompactionEntry& entry,
       request.obsolete->visibility.txns.ids.CutAt(entry.txnId);
     }
     request.before_removal = [&](const acid::Removal&) { return check_stop(); };
+    request.format = target.table.format;
+    request.poll = check_stop;
     SKEP_ASSIGN_OR_RETURN(forget, CleanDirectory(fs_, request, highest));
   }
   hive::CompactionInfoStruct info = InfoOf(entry);

@@ -1,7 +1,9 @@
 #include "server/rpc/file_methods.h"
 
 #include <string>
+#include <type_traits>
 #include <utility>
+#include <vector>
 
 #include "proto/wire/base_wire.h"
 #include "proto/wire/file_wire.h"
@@ -54,6 +56,13 @@ loop::Method MakeAuditMethod(const Dependencies& d, std::string path, duties::Au
     SKEP_ASSIGN_OR_RETURN(TableName table, wire::FromProto(request.table(), "table"));
     SKEP_ASSIGN_OR_RETURN(std::string partition,
                           wire::PartitionFromProto(request.partition(), "partition"));
+    std::vector<std::string> suspects;
+    if constexpr (std::is_same_v<Request, v1::CheckFilesRequest>) {
+      constexpr int kMaxSuspects = 1'000;
+      SKEP_RETURN_IF_ERROR(
+          wire::CheckCount("suspect_files", request.suspect_files_size(), 0, kMaxSuspects));
+      suspects.assign(request.suspect_files().begin(), request.suspect_files().end());
+    }
     context.release = loop::Release::kLater;
     auto reply = [ticket = Ticket(context.call.call, d.port),
                   mode](const absl::StatusOr<duties::AuditReport>& report) mutable {
@@ -73,7 +82,8 @@ loop::Method MakeAuditMethod(const Dependencies& d, std::string path, duties::Au
       }
       ticket.Reply(std::move(response));
     };
-    d.directories.AuditTable(std::move(table), std::move(partition), mode, std::move(reply));
+    d.directories.AuditTable(
+        std::move(table), std::move(partition), mode, std::move(suspects), std::move(reply));
     return absl::OkStatus();
   };
   return MakeMethod<Request, Response>(std::move(path), {}, handler);

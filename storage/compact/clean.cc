@@ -5,6 +5,7 @@
 
 #include "storage/acid/names.h"
 #include "storage/base/status_macros.h"
+#include "storage/compact/content_check.h"
 #include "storage/compact/input_check.h"
 #include "storage/compact/replacement.h"
 #include "storage/compact/trash.h"
@@ -105,6 +106,9 @@ absl::StatusOr<CleanReport> Clean(fs::FileSystem& fs, const CleanRequest& reques
                      .unread_originals = found.replaced.unread_originals};
   for (const Unmerged& unmerged : found.replaced.unmerged) {
     report.failed.push_back({.removal = {.name = unmerged.name}, .status = unmerged.problem});
+  }
+  for (const std::string& output : found.replaced.outputs) {
+    if (report.failed.empty()) SKEP_RETURN_IF_ERROR(VerifyOutputContents(fs, request, output));
   }
   for (const std::vector<acid::Removal>& round : found.replaced.rounds) {
     if (!report.failed.empty()) break;

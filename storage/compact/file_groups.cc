@@ -10,7 +10,6 @@
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/format/file_errors.h"
-#include "storage/fs/copy_file.h"
 #include "storage/table/plain_files.h"
 #include "storage/table/source_errors.h"
 
@@ -105,7 +104,8 @@ absl::StatusOr<int64_t> WriteFileGroup(fs::FileSystem& fs,
                                        const Action& poll) {
   const std::string path = fs::JoinPath(output_dir, group.name);
   if (group.is_copy()) {
-    SKEP_RETURN_IF_ERROR(fs::CopyFile(fs, group.inputs.front(), path, poll));
+    SKEP_RETURN_IF_ERROR(
+        fs::CopyAndVerify(fs, group.inputs.front(), path, group.expected, poll).status());
   } else if (group.respelled.empty()) {
     SKEP_RETURN_IF_ERROR(format.Merge(group.inputs, path, poll));
   } else {

@@ -4,6 +4,7 @@
 // their values become one file; all others are copied into the output as they are.
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -11,6 +12,7 @@
 
 #include "storage/compact/tasks.h"
 #include "storage/format/data_format.h"
+#include "storage/fs/checksum.h"
 #include "storage/table/manifest.h"
 
 namespace skep::compact {
@@ -23,6 +25,7 @@ struct FileGroup {
   // If not empty, the rows are rewritten with these columns: the inputs' own, but with struct
   // fields spelled as in the table.
   std::vector<Column> respelled;
+  std::optional<fs::ExpectedContents> expected = {};  // of the input of a copy
 
   bool is_copy() const { return inputs.size() == 1 && respelled.empty(); }
 };

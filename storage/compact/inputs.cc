@@ -13,6 +13,7 @@
 #include "storage/compact/input_check.h"
 #include "storage/compact/plan.h"
 #include "storage/model/errors.h"
+#include "storage/table/file_verifier.h"
 #include "storage/table/plain_files.h"
 #include "storage/table/source_errors.h"
 
@@ -146,6 +147,7 @@ class InputCollector {
     for (SurveyedFile& file : files) {
       BucketInputs& bucket = inputs_.buckets[file.source.bucket];
       if (file.stripes.empty()) continue;
+      file.own_contents = table::OwnContents(*file.source.tail);
       tail_bytes_ += EstimateTailBytes(*file.source.tail);
       if (tail_bytes_ > kTailCacheBytes) file.source.tail.reset();
       (bucket.*kind).push_back(std::move(file));

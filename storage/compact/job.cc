@@ -11,6 +11,7 @@
 #include "storage/acid/names.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/compact/content_check.h"
 #include "storage/compact/file_groups.h"
 #include "storage/compact/input_check.h"
 #include "storage/compact/inputs.h"
@@ -22,6 +23,7 @@
 #include "storage/fs/location.h"
 #include "storage/model/errors.h"
 #include "storage/model/storage_properties.h"
+#include "storage/table/checksumming_file_system.h"
 #include "storage/table/field_spelling.h"
 #include "storage/table/source_errors.h"
 #include "storage/table/sources.h"
@@ -127,6 +129,7 @@ class Job {
  public:
   Job(fs::FileSystem& fs, const CompactionRequest& request)
       : fs_(fs),
+        checksumming_(fs),
         request_(request),
         installer_(Installer::Choose(fs, request)),
         runner_{
@@ -153,8 +156,11 @@ class Job {
       installer_->Discard();
       return status;
     }
-    return CompactionResult{
-        .plan = std::move(plan_), .totals = totals_, .bytes = progress_.bytes, .outputs = names_};
+    return CompactionResult{.plan = std::move(plan_),
+                            .totals = totals_,
+                            .bytes = progress_.bytes,
+                            .outputs = names_,
+                            .checksums = std::move(checksums_)};
   }
 
  private:
@@ -188,8 +194,8 @@ class Job {
     }
     SKEP_ASSIGN_OR_RETURN(manifest_,
                           ListInsertOnlyInputs(fs_, request_.directory, prepared_.inputs));
-    SKEP_ASSIGN_OR_RETURN(format_,
-                          format::MakeDataFormat(fs_, request_.format, request_.properties));
+    SKEP_ASSIGN_OR_RETURN(
+        format_, format::MakeDataFormat(checksumming_, request_.format, request_.properties));
     const GroupingOptions options{.bucketed = request_.bucketed,
                                   .sorted = IsSorted(request_.properties)};
     SKEP_ASSIGN_OR_RETURN(
@@ -225,6 +231,7 @@ class Job {
   }
 
   absl::Status RunSteps() {
+    if (inputs_) SKEP_RETURN_IF_ERROR(VerifyInputRows(fs_, request_, manifest_, *inputs_, runner_));
     SKEP_RETURN_IF_ERROR(Prepare());
     const TaskRunner few{std::min(runner_.threads, kMaxDeleteMergeThreads), runner_.poll};
     SKEP_RETURN_IF_ERROR(
@@ -305,15 +312,24 @@ class Job {
       totals_ += {.deletes_written = merged->valid.count,
                   .bytes_written = static_cast<int64_t>(merged->source.tail->file_length),
                   .files_written = 1};
+      NoteChecksum(plan_.delete_delta, merged->source.path, *merged->source.tail);
     }
+  }
+
+  void NoteChecksum(const std::string& output, const std::string& path, const orc::Tail& tail) {
+    if (tail.checksum) checksums_[fs::JoinPath(output, fs::BaseName(path))] = *tail.checksum;
   }
 
   // Each file is verified as it is written. The plan has no buckets, so Verify has nothing to do.
   absl::Status MergeFiles() {
-    for (const FileGroup& group : groups_) {
-      SKEP_ASSIGN_OR_RETURN(
-          const int64_t bytes,
-          WriteFileGroup(fs_, *format_, group, BuildDir(insert_output()), runner_.poll));
+    const std::string dir = BuildDir(insert_output());
+    for (FileGroup& group : groups_) {
+      SKEP_RETURN_IF_ERROR(VerifyInputFiles(fs_, request_, manifest_, group, runner_.poll));
+      SKEP_ASSIGN_OR_RETURN(const int64_t bytes,
+                            WriteFileGroup(checksumming_, *format_, group, dir, runner_.poll));
+      for (const auto& [name, checksum] : checksumming_.ChecksumsOf(dir, {{group.name, bytes}})) {
+        checksums_[fs::JoinPath(insert_output(), name)] = checksum;
+      }
       totals_ += {.bytes_written = bytes, .files_written = 1};
       (group.is_copy() ? progress_.bytes.copied : progress_.bytes.rewritten) += group.bytes;
       ++progress_.buckets_merged;
@@ -400,9 +416,16 @@ class Job {
         expected.emplace_back(bucket, KeyDigest::Of(rows_.rebalancing.RowsOf(bucket, live)));
       }
     }
-    SKEP_RETURN_IF_ERROR(runner_.Run(expected.size(), [&](const Task& task) {
+    SKEP_RETURN_IF_ERROR(runner_.Run(expected.size(), [&](const Task& task) -> absl::Status {
       const auto& [bucket, digest] = expected[task.index];
-      return VerifyOutput(fs_, {.path = rows_.PathOf(bucket), .bucket = bucket}, digest, task.poll);
+      table::SourceFile file{.path = rows_.PathOf(bucket), .bucket = bucket};
+      SKEP_RETURN_IF_ERROR(VerifyOutput(fs_, file, digest, task.poll));
+      if (digest.count == 0) return absl::OkStatus();
+      SKEP_RETURN_IF_ERROR(LoadTail(fs_, &file));
+      return task.deliver([this, file] {
+        NoteChecksum(insert_output(), file.path, *file.tail);
+        return absl::OkStatus();
+      });
     }));
     Step(kStepVerified);
     return absl::OkStatus();
@@ -430,6 +453,7 @@ class Job {
   }
 
   fs::FileSystem& fs_;
+  table::ChecksummingFileSystem checksumming_;  // for the outputs of an insert-only table
   const CompactionRequest& request_;
   const std::unique_ptr<Installer> installer_;
   const TaskRunner runner_;
@@ -445,6 +469,7 @@ class Job {
   CompactionProgress progress_;
   MergeTotals totals_;
   std::vector<std::string> names_;  // outputs that will be installed, in order
+  FileChecksums checksums_;         // of their files
 };
 
 }  // namespace

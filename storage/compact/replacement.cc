@@ -25,6 +25,7 @@ struct Witness {
   const acid::AcidDir* dir = nullptr;
   std::optional<table::Manifest> manifest;
   bool has_files = true;
+  bool vouches = false;  // for at least one file
 
   // No commit stands behind a delta without `_vN`: it may be an interrupted copy, or half of a
   // pair.
@@ -35,16 +36,16 @@ struct Witness {
   }
 
   // Strikes the files that the manifest lists from `path`.
-  bool VouchFor(ObsoletePath& path) const {
+  bool VouchFor(ObsoletePath& path) {
     if (!manifest) return CoversByName(path);
     // A batch is compacted only after all its transactions have ended. Whatever a stalled writer
     // appends later is not committed.
     const bool grows = path.dir != nullptr && acid::IsStreamingDelta(path.dir->name);
-    std::erase_if(path.unread, [&](const auto& file) {
-      const auto listed = manifest->find(file.first);
-      if (file.second == 0 || listed == manifest->end()) return file.second == 0;
-      return grows ? listed->second <= file.second : listed->second == file.second;
-    });
+    vouches |= 0 < std::erase_if(path.unread, [&](const auto& file) {
+                 const auto listed = manifest->find(file.first);
+                 if (file.second == 0 || listed == manifest->end()) return file.second == 0;
+                 return grows ? listed->second <= file.second : listed->second == file.second;
+               });
     return path.unread.empty();
   }
 };
@@ -93,17 +94,20 @@ absl::StatusOr<Replacement> FollowProofs(fs::FileSystem& fs,
                                          std::vector<ObsoletePath> unproven,
                                          std::vector<const acid::AcidDir*> trusted) {
   Replacement result;
-  while (!unproven.empty() && !trusted.empty()) {
-    SKEP_ASSIGN_OR_RETURN(const std::vector<Witness> witnesses, LoadWitnesses(fs, dir, trusted));
+  for (bool live = true; !unproven.empty() && !trusted.empty(); live = false) {
+    SKEP_ASSIGN_OR_RETURN(std::vector<Witness> witnesses, LoadWitnesses(fs, dir, trusted));
     trusted.clear();
     std::vector<acid::Removal> round;
     for (ObsoletePath& path : std::exchange(unproven, {})) {
-      if (std::ranges::none_of(witnesses, [&](const Witness& w) { return w.VouchFor(path); })) {
+      if (std::ranges::none_of(witnesses, [&](Witness& w) { return w.VouchFor(path); })) {
         unproven.push_back(std::move(path));
         continue;
       }
       if (path.dir != nullptr) trusted.push_back(path.dir);
       round.push_back(std::move(path.removal));
+    }
+    for (const Witness& witness : witnesses) {
+      if (live && witness.vouches) result.outputs.push_back(witness.dir->name.name);
     }
     if (!round.empty()) result.rounds.insert(result.rounds.begin(), std::move(round));
   }

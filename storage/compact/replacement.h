@@ -28,6 +28,7 @@ struct Unmerged {
 struct Replacement {
   // In removal order. Each round holds the proof for the one before it, so it may go only after it.
   std::vector<std::vector<acid::Removal>> rounds;
+  std::vector<std::string> outputs;  // the live directories with a manifest that vouch for any
   std::vector<Unmerged> unmerged;
   std::vector<std::string> unread_originals;  // beside a base whose compaction did not read them
 };

@@ -4,12 +4,14 @@
 // key indexes are missing or wrong in too many files.
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include <absl/status/statusor.h>
 
 #include "storage/compact/key_cursor.h"
+#include "storage/fs/checksum.h"
 
 namespace skep::compact {
 
@@ -39,6 +41,7 @@ struct SurveyedFile {
   KeyDigest valid;                      // the valid events, as a compaction would write them
   int64_t invalid = 0;
   int64_t row_bytes = 1;  // estimated size of a decoded row
+  std::optional<fs::ExpectedContents> own_contents = {};  // if the file has Skep's checksums
 };
 
 // `write_ids` is in a reader's form. Errors: those of KeyCursor.

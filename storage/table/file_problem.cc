@@ -10,6 +10,7 @@
 #include "storage/table/manifest.h"
 #include "storage/table/rebalance_check.h"
 #include "storage/table/recorded_files.h"
+#include "storage/table/sources.h"
 
 namespace skep::table {
 namespace {
@@ -85,6 +86,19 @@ absl::Status FileProblem::ToStatus(const std::string& dir,
                                Printable(object),
                                WayOut(*this, Printable(object))),
                    {{"path", file}, {"table", table.ToString()}, {"partition", partition}});
+}
+
+FileProblem ChangedFile(fs::FileSystem& fs,
+                        const std::string& dir,
+                        const std::string& relative,
+                        int64_t size) {
+  FileProblem problem{FileProblem::Kind::kChanged, relative, size, size};
+  const auto name = acid::ParseDirName(DirectoryOfFile(relative)).value_or(std::nullopt);
+  if (!name || name->statement) return problem;
+  if (const absl::StatusOr<acid::Listing> listing = ListDirectory(fs, dir); listing.ok()) {
+    problem.replaceable_output = FindReplaceableOutput(fs, dir, *listing, *name);
+  }
+  return problem;
 }
 
 std::vector<std::string> FindReplaceableOutput(fs::FileSystem& fs,

@@ -39,6 +39,12 @@ struct FileProblem {
                         const std::string& partition) const;
 };
 
+// The problem of a recorded file in `dir` whose contents are wrong.
+FileProblem ChangedFile(fs::FileSystem& fs,
+                        const std::string& dir,
+                        const std::string& relative,
+                        int64_t size);
+
 // If `damaged` is a compaction's output and all of its inputs are in `dir`, returns what is left of
 // that output. Not for a rebalance.
 std::vector<std::string> FindReplaceableOutput(fs::FileSystem& fs,

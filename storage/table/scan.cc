@@ -12,8 +12,10 @@
 #include "storage/model/errors.h"
 #include "storage/table/column_mapping.h"
 #include "storage/table/file_facts.h"
+#include "storage/table/file_verifier.h"
 #include "storage/table/recorded_files.h"
 #include "storage/table/row_filter.h"
+#include "storage/table/source_errors.h"
 
 namespace skep::table {
 namespace {
@@ -137,10 +139,37 @@ absl::Status Scan::FindPieces(const std::string& dir, const acid::Visibility& vi
                                                               write_ids_,
                                                               visibility)
                                                 .problems;
-  if (problems.empty()) return collected;
+  if (problems.empty()) return collected.ok() ? CheckContents(dir, found) : collected;
   if (problems.front().kind == FileProblem::Kind::kUnexpected) SKEP_RETURN_IF_ERROR(collected);
   SKEP_RETURN_IF_ERROR(CheckAlive());
   return problems.front().ToStatus(dir, write_ids_.table, options_.record->partition);
+}
+
+// Reading verifies the bytes of Skep's own ORC files, but not that each is the recorded one. A file
+// that is known to be damaged is read whole, so that it counts again as soon as it is repaired.
+absl::Status Scan::CheckContents(const std::string& dir, const FileSizes& found) {
+  const FileRecord& record = *options_.record;
+  const auto changed = [&](const std::string& relative) {
+    return ChangedFile(fs_, dir, relative, record.files.at(relative))
+        .ToStatus(dir, write_ids_.table, record.partition);
+  };
+  for (const std::string& relative : record.damaged) {
+    if (!found.contains(relative)) continue;
+    const auto file = FileToVerify::OfRecord(dir, record, relative, options_.kind, options_.format);
+    const absl::Status status = VerifyFile(fs_, file, options_.check_alive).status();
+    if (ReasonOf(status) == ErrorReason::kCorruptFile) return changed(relative);
+    SKEP_RETURN_IF_ERROR(GoneIfNotFound(status, file.path));
+  }
+  for (const auto& [bucket, files] : sources_) {
+    for (const auto* of_kind : {&files.inserts, &files.deletes}) {
+      for (const SourceFile& file : *of_kind) {
+        const std::optional<fs::ExpectedContents> own = OwnContents(*file.tail);
+        const std::string relative = PathBelow(dir, file.path);
+        if (own && ContradictsRecord(record, relative, *own)) return changed(relative);
+      }
+    }
+  }
+  return absl::OkStatus();
 }
 
 absl::Status Scan::CollectPieces(const std::string& dir, FileSizes* found) {

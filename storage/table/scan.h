@@ -127,9 +127,7 @@ class Scan {
   Scan(fs::FileSystem& fs, WriteIdSnapshot write_ids, ScanOptions options);
   absl::Status FindPieces(const std::string& dir, const acid::Visibility& visibility);
   absl::Status CollectPieces(const std::string& dir, FileSizes* found);
-  absl::Status CheckContents(const std::string& dir,
-                             const acid::Listing& listing,
-                             const FileSizes& found);
+  absl::Status CheckContents(const std::string& dir, const FileSizes& found);
   absl::Status ResolveColumns();
   absl::Status LoadDeletes(const ScanPiece& piece);
   absl::Status StartPiece(const ScanPiece& piece);

@@ -40,7 +40,7 @@ absl::StatusOr<int> RunCommand(Run& run, const AcceptFiles& options) {
         const Answer answer,
         Confirm(run,
                 "Accept these? Rows of missing files are lost, rows that they deleted or replaced "
-                "may return, and unexpected files are read."));
+                "may return, and unexpected and changed files are read."));
     if (answer == Answer::kNo) {
       run.Say("nothing was accepted");
       return kFailed;

@@ -12,9 +12,15 @@ FileAuditor::FileAuditor(Run& run)
   invocation_.global.timeout = run.global().timeout.value_or(std::chrono::minutes(30));
 }
 
-absl::StatusOr<v1::CheckFilesResponse> FileAuditor::Check(const TableName& table,
-                                                          const std::string& partition) {
+absl::StatusOr<v1::CheckFilesResponse> FileAuditor::Check(
+    const TableName& table,
+    const std::string& partition,
+    const std::vector<std::string>& suspects) {
+  constexpr int kMaxSuspects = 1'000;
   v1::CheckFilesRequest request;
+  for (const std::string& path : suspects) {
+    if (request.suspect_files_size() < kMaxSuspects) request.add_suspect_files(path);
+  }
   *request.mutable_table() = ProtoName(table);
   request.set_partition(partition);
   absl::StatusOr<v1::CheckFilesResponse> reply = run_.Call(request);

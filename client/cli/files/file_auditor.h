@@ -1,6 +1,7 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include <absl/status/statusor.h>
 
@@ -15,9 +16,10 @@ class FileAuditor {
   explicit FileAuditor(Run& run);
 
   // The reply is empty if the server is too old to keep a record. An empty partition stands for
-  // all.
+  // all. The server reads `suspects`, which are relative to the table, whole.
   absl::StatusOr<v1::CheckFilesResponse> Check(const TableName& table,
-                                               const std::string& partition = "");
+                                               const std::string& partition = "",
+                                               const std::vector<std::string>& suspects = {});
   // The same, but makes the record match.
   absl::StatusOr<v1::CheckFilesResponse> Accept(const TableName& table,
                                                 const std::string& partition);

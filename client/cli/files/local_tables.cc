@@ -10,6 +10,7 @@
 #include "client/cli/commands.h"
 #include "client/cli/compaction/compaction_text.h"
 #include "client/cli/files/file_auditor.h"
+#include "client/cli/files/suspect_files.h"
 #include "client/cli/output/exit_codes.h"
 #include "client/cli/output/print.h"
 #include "client/table/check_table.h"
@@ -36,7 +37,7 @@ absl::StatusOr<client::LocalTable> OpenTableDirectory(Run& run, const TableDirec
 }
 
 // The table and partition in `directory`, if a server is running here and has one there.
-std::optional<std::pair<TableName, std::string>> FindRegistered(Run& run,
+std::optional<std::pair<v1::Table, std::string>> FindRegistered(Run& run,
                                                                 const std::string& directory) {
   fs::FileSystem& file_system = run.io().fs;
   const std::string endpoint = run.endpoint();
@@ -54,8 +55,7 @@ std::optional<std::pair<TableName, std::string>> FindRegistered(Run& run,
     std::string location = table.location();
     if (!fs::IsUri(location)) location = file_system.Canonical(location).value_or(location);
     if (location.empty() || !fs::IsInside(location, path)) continue;
-    return std::pair(TableName{table.name().database(), table.name().table()},
-                     path.substr(std::min(path.size(), location.size() + 1)));
+    return std::pair(table, path.substr(std::min(path.size(), location.size() + 1)));
   }
   return std::nullopt;
 }
@@ -63,13 +63,20 @@ std::optional<std::pair<TableName, std::string>> FindRegistered(Run& run,
 void CheckAgainstServer(Run& run, const std::string& directory, client::CheckReport& report) {
   const auto registered = FindRegistered(run, directory);
   if (!registered) return;
-  const auto reply = FileAuditor(run).Check(registered->first, registered->second);
+  const auto& [table, partition] = *registered;
+  const auto suspects = FindSuspectFiles(run, table, partition);
+  const TableName name{table.name().database(), table.name().table()};
+  const auto reply =
+      suspects.ok() ? FileAuditor(run).Check(name, partition, *suspects) : suspects.status();
   if (!reply.ok()) {
     report.warnings.push_back(
         {directory, "the server cannot verify the files: " + MessageOf(reply.status())});
     return;
   }
   for (const v1::FileProblem& problem : reply->problems()) {
+    if (problem.kind() == v1::FileProblem::KIND_CHANGED) {  // the server knows the ways out
+      std::erase_if(report.problems, [&](const auto& own) { return own.path == problem.path(); });
+    }
     report.problems.push_back({problem.path(), problem.message()});
   }
 }

@@ -130,6 +130,7 @@ class World::NoDirectories final : public duties::DirectoryPort {
   void AuditTable(TableName,
                   std::string,
                   duties::AuditMode,
+                  std::vector<std::string>,
                   Done<duties::AuditReport> done) override {
     done(duties::AuditReport());
   }

@@ -106,7 +106,7 @@ TEST_F(DirectoryDeskTest, ListsWhatEachDirectoryIsFor) {
 TEST_F(DirectoryDeskTest, AcceptsNoFilesWhileACompactionRuns) {
   const auto audit = [&](AuditMode mode) {
     return Answer<AuditReport>(
-        [&](auto done) { desk_.AuditTable(NameOf("t"), "", mode, std::move(done)); });
+        [&](auto done) { desk_.AuditTable(NameOf("t"), "", mode, {}, std::move(done)); });
   };
   world_.CreateTable("t");
   for (int i = 0; i < 2; ++i) world_.InsertOne("t");

@@ -31,6 +31,7 @@ class FakeDirectories final : public duties::DirectoryPort {
   void AuditTable(TableName,
                   std::string,
                   duties::AuditMode,
+                  std::vector<std::string>,
                   Done<duties::AuditReport> done) override {
     done(duties::AuditReport());
   }

@@ -1,0 +1,285 @@
+"""Files whose contents change while their size stays."""
+
+import contextlib
+import os
+import random
+import shutil
+import sqlite3
+
+from harness import wait_for
+from test_recorded_files import FilesCase
+
+FORMATS = ("ORC", "ORC TBLPROPERTIES ('transactional_properties'='insert_only')", "PARQUET", "AVRO", "TEXTFILE",
+           "JSONFILE")
+
+
+def crc32c(data):
+    crc = 0xFFFFFFFF
+    for byte in data:
+        crc ^= byte
+        for _ in range(8):
+            crc = crc >> 1 ^ (0x82F63B78 if crc & 1 else 0)
+    return crc ^ 0xFFFFFFFF
+
+
+def overwrite(file, content):
+    """As a failing disk or `cp -p` does it: the modification time stays."""
+    times = file.stat()
+    with open(file, "r+b") as opened:
+        opened.write(content)
+    os.utime(file, ns=(times.st_atime_ns, times.st_mtime_ns))
+
+
+def flip(file, at=None):
+    """Returns the good contents."""
+    good = file.read_bytes()
+    at = len(good) // 2 if at is None else at
+    overwrite(file, good[:at] + bytes([good[at] ^ 1]) + good[at + 1:])
+    return good
+
+
+def strip_checksums(file):
+    """Makes one of Skep's uncompressed ORC files look like another program's, by renumbering its two fields."""
+    content = file.read_bytes()
+    at = content.rindex(b"\xcd\xb5\x03", 0, len(content) - 15)
+    file.write_bytes(content[:at] + b"\xdd" + content[at + 1:-15] + b"\xdd" + content[-14:])
+
+
+class ChecksumCase(FilesCase):
+    def name(self, table):
+        return f"{self.database}.{table}"
+
+    def fill(self, table, options="", rows=2000):
+        """Returns the one data file and the sum of its values, which fill most of it."""
+        values = [random.Random(k).randrange(2**40) for k in range(rows)]
+        self.sql(f"CREATE TABLE {table} (k bigint) {options}")
+        self.ctl("ingest", self.name(table), self.file("k\n" + "\n".join(map(str, values)), ".csv"))
+        return self.one(table, "delta_*/[b0]*"), sum(values)
+
+    def total(self, table):
+        return self.sql(f"SELECT sum(k) FROM {table}")[0][0]
+
+    def wait_for_alert(self, count):
+        wait_for(lambda: self.metrics()["skep_damaged_partitions"] == count, f"{count} damaged partitions")
+
+    def checksums(self, table):
+        with contextlib.closing(sqlite3.connect(f"file:{self.home}/store/skep.db?mode=ro", uri=True)) as store:
+            return dict(store.execute(
+                "SELECT path, checksum FROM files JOIN tables USING (table_id) "
+                "WHERE database_name = ? AND table_name = ? AND path NOT LIKE '%/'", (self.database, table)))
+
+    def wait_for_checksums(self, table):
+        def matches():
+            directory = self.path(table)
+            return self.checksums(table) == {
+                name: crc32c((directory / name).read_bytes()) for name in self.data_files(directory)}
+        wait_for(matches, "the checksums of " + table)
+
+    def register_foreign(self, table, damage=lambda file: None, rows=2000):
+        """A table with one ORC file that has no checksum anywhere."""
+        file, total = self.fill("source", "TBLPROPERTIES ('orc.compress'='NONE')", rows)
+        copy = self.path(table) / file.parent.name / file.name
+        shutil.copytree(file.parent, copy.parent)
+        self.sql("DROP TABLE source")
+        strip_checksums(copy)
+        good = copy.read_bytes()
+        damage(copy)
+        ddl = self.file(f"CREATE TABLE {table} (k bigint) STORED AS ORC "
+                        "TBLPROPERTIES ('transactional'='true', 'orc.compress'='NONE')")
+        self.ctl("register", "table", self.name(table), self.path(table), "--ddl", ddl)
+        return copy, good, total
+
+
+def break_the_values(file):
+    """Leaves runs that need more bytes than their stream has."""
+    content = file.read_bytes()
+    third = len(content) // 3
+    overwrite(file, content[:third] + b"\x7f\xff" * (third // 2) + content[third + third // 2 * 2:])
+
+
+class WithoutScrubTest(ChecksumCase):
+    daemon_options = (*FilesCase.daemon_options, "--scrub.enabled", "false", "--cleaner.retry-base", "1s")
+
+    def test_commits_loads_and_compactions_record_checksums_in_every_format(self):
+        for number, stored_as in enumerate(FORMATS):
+            with self.subTest(stored_as):
+                table = f"t{number}"
+                self.sql(f"CREATE TABLE {table} (k int) STORED AS {stored_as};"
+                         f"INSERT INTO {table} VALUES (1); INSERT INTO {table} VALUES (2)")
+                if number > 0:
+                    loaded = self.file(self.one(table, "delta_0000001_*/0*").read_bytes())
+                    self.sql(f"LOAD DATA LOCAL INPATH '{loaded}' INTO TABLE {table}")
+                else:
+                    self.sql("DELETE FROM t0 WHERE k = 1")
+                self.wait_for_checksums(table)
+                for kind in ("minor", "major"):
+                    self.compact(self.name(table), kind)
+                    self.wait_for_checksums(table)
+
+    def test_a_stream_records_the_checksum_of_what_it_has_flushed(self):
+        self.sql("CREATE TABLE a (k int)")
+        self.insert(self.name("a"), [{"k": k} for k in range(3)], "--commit-every", "1", "--batch-size", "3")
+        self.assertEqual(len(self.data_files(self.path("a"))), 1)
+        self.wait_for_checksums("a")
+
+    def test_a_read_refuses_a_flipped_bit_until_the_file_is_back(self):
+        for number, stored_as in enumerate(FORMATS[:2]):
+            with self.subTest(stored_as):
+                file, total = self.fill(f"t{number}", "STORED AS " + stored_as)
+                good = flip(file)
+                error = self.select_fails(f"{file}: column k", f"t{number}")
+                self.assertIn("CORRUPT_FILE", error)
+                self.assertIn("Put a good copy back", error)
+                overwrite(file, good)
+                self.assertEqual(self.total(f"t{number}"), total)
+
+    def test_a_read_refuses_another_intact_file_of_the_same_size(self):
+        for table, k in (("a", 1), ("b", 2)):
+            self.sql(f"CREATE TABLE {table} (k int) TBLPROPERTIES ('orc.compress'='NONE');"
+                     f"INSERT INTO {table} VALUES ({k}); INSERT INTO {table} VALUES (3)")
+        file = self.one("a", "delta_0000001_*/bucket_*")
+        shutil.copyfile(self.one("b", "delta_0000001_*/bucket_*"), file)
+        self.select_fails(f"{file} has damaged or replaced contents", "a")
+        self.fails(str(file), "compact", self.name("a"), "--type", "major", "--wait")
+        self.assertIn("changed", self.ctl("accept-files", self.name("a"), "--yes"))
+        self.assertEqual(self.ids("a"), [2, 3])
+
+    def test_check_finds_a_flipped_bit_in_every_format_and_stops_reads(self):
+        for number, stored_as in enumerate(FORMATS):
+            with self.subTest(stored_as):
+                table = f"t{number}"
+                file, total = self.fill(table, "STORED AS " + stored_as)
+                good = flip(file)
+                self.fails(f"{file} has damaged", "check", self.path(table))
+                self.select_fails(f"{file} has damaged", table)
+                self.fails(str(file), "doctor")
+                self.wait_for_alert(1)
+                overwrite(file, good)
+                self.assertEqual(self.total(table), total)
+                self.assertNotIn(str(file), self.try_ctl("doctor").stdout)
+                self.wait_for_alert(0)
+
+    def test_commands_on_a_directory_need_no_daemon_to_notice(self):
+        file, _ = self.fill("a")
+        copy = shutil.copytree(self.path("a"), self.home / f"copy{next(self.names)}")
+        file = copy / file.parent.name / file.name
+        good = flip(file)
+        for command in (("check", copy), ("dump", copy), ("compact-dir", copy, "--out", self.home / "out")):
+            self.fails(f"{file}: ", *command)
+        overwrite(file, good)
+        flip(file, 10)  # in an index, which only other readers would use
+        self.fails(f"{file}: the file does not match", "check", copy)
+
+    def test_compaction_and_export_refuse_a_damaged_file_in_every_format(self):
+        for number, stored_as in enumerate(FORMATS):
+            with self.subTest(stored_as):
+                table = f"t{number}"
+                file, total = self.fill(table, "STORED AS " + stored_as)
+                self.sql(f"INSERT INTO {table} VALUES (1)")
+                good = flip(file)
+                self.fails(str(file), "export", self.name(table), self.home / f"export{next(self.names)}")
+                self.fails(f"{file} has damaged", "compact", self.name(table), "--type", "major", "--wait")
+                self.wait_for_alert(1)
+                overwrite(file, good)
+                self.compact(self.name(table), "major")
+                self.assertEqual(self.total(table), total + 1)
+                self.wait_for_alert(0)
+
+    def test_compaction_decodes_stripes_that_nothing_has_verified_before_it_copies_them(self):
+        file, good, total = self.register_foreign("a", break_the_values)
+        self.fails(f"{file} has damaged", "compact", self.name("a"), "--type", "major", "--wait")
+        overwrite(file, good)
+        self.compact(self.name("a"), "major")
+        self.assertEqual(self.total("a"), total)
+        flip(self.one("a", "base_*/bucket_*"))
+        self.select_fails("does not match its checksum", "a")
+
+    def test_the_cleaner_keeps_the_inputs_of_a_damaged_output(self):
+        for number, stored_as in enumerate(("ORC", "TEXTFILE")):
+            with self.subTest(stored_as):
+                table = f"t{number}"
+                file, total = self.fill(table, "STORED AS " + stored_as)
+                self.sql(f"INSERT INTO {table} VALUES (1)")
+                reader = self.start()
+                self.send(reader, f"BEGIN; SELECT count(*) FROM {table}")
+                self.ctl("compact", self.name(table), "--type", "major", "--wait")
+                output = self.one(table, "base_*/[b0]*")
+                flip(output)
+                self.send(reader, "COMMIT")
+                self.wait_for_alert(1)
+                self.assertTrue(file.exists())
+                self.select_fails(f"Move {output.parent.name} out of the table", table)
+                self.fails("Nothing is lost", "accept-files", self.name(table), "--yes")
+                shutil.rmtree(output.parent)
+                self.assertEqual(self.total(table), total + 1)
+                self.wait_for_alert(0)
+
+    def test_the_loss_of_a_file_that_contradicts_itself_can_be_accepted_but_not_the_file(self):
+        file, _ = self.fill("a")
+        self.sql("INSERT INTO a VALUES (1)")
+        flip(file)
+        self.fails("move it out and accept the loss", "check", self.path("a"))
+        self.fails("move it out and accept the loss", "accept-files", self.name("a"), "--yes")
+        file.unlink()
+        self.ctl("accept-files", self.name("a"), "--yes")
+        self.assertEqual(self.ids("a"), [1])
+        self.wait_for_alert(0)
+
+    def test_an_overwrite_is_a_way_out(self):
+        file, _ = self.fill("a")
+        flip(file)
+        self.fails(str(file), "check", self.path("a"))
+        self.sql("INSERT OVERWRITE TABLE a VALUES (1)")
+        self.assertEqual(self.ids("a"), [1])
+        self.compact(self.name("a"), "major")
+        self.wait_for_alert(0)
+
+    def test_the_cache_of_reads_forgets_damage_once_it_is_repaired(self):
+        self.sql("CREATE TABLE a (k int) STORED AS TEXTFILE; INSERT OVERWRITE TABLE a VALUES (2)")
+        file = self.one("a", "base_*/0*")
+        good = flip(file, 0)
+        session = self.start()
+        for _ in range(3):
+            self.assertIn("3", str(self.send(session, "SELECT k FROM a")))
+        overwrite(file, good)
+        self.assertIn("2", str(self.send(session, "SELECT k FROM a")))
+
+
+class ScrubTest(ChecksumCase):
+    daemon_options = (*FilesCase.daemon_options, "--scrub.interval", "100ms", "--scrub.rate", "1GiB")
+
+    def test_damage_raises_the_alert_across_a_restart_until_it_is_repaired(self):
+        file, total = self.fill("a", "STORED AS PARQUET")
+        good = flip(file)
+        self.wait_for_alert(1)
+        self.assertIn(f"{file} has damaged", self.log())
+        self.stop_daemon()
+        self.start_daemon()
+        self.select_fails(str(file), "a")
+        self.wait_for_alert(1)
+        overwrite(file, good)
+        self.wait_for_alert(0)
+        self.assertEqual(self.total("a"), total)
+
+    def test_a_change_can_be_accepted(self):
+        self.sql("CREATE TABLE a (k int) STORED AS TEXTFILE; INSERT INTO a VALUES (2)")
+        flip(self.one("a", "delta_*/0*"), 0)
+        self.wait_for_alert(1)
+        self.assertIn("changed", self.ctl("accept-files", self.name("a"), "--yes"))
+        self.wait_for_alert(0)
+        self.wait_for_checksums("a")
+        self.assertEqual(self.ids("a"), [3])
+
+    def test_another_programs_file_gets_a_checksum_that_protects_it(self):
+        file, _, _ = self.register_foreign("a")
+        self.wait_for_checksums("a")
+        flip(file)
+        self.wait_for_alert(1)
+        self.select_fails(str(file), "a")
+
+    def test_a_file_that_cannot_be_decoded_gets_no_checksum(self):
+        file, good, _ = self.register_foreign("a", break_the_values)
+        self.wait_for_alert(1)
+        overwrite(file, good)
+        self.wait_for_alert(0)
+        self.wait_for_checksums("a")
