@@ -16,7 +16,7 @@
 #include "server/daemon/version.h"
 #include "server/daemon/worker_process.h"
 #include "server/duties/table_move.h"
-#include "server/duties/table_survey.h"
+#include "server/rpc/check_gate.h"
 #include "storage/base/log.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
@@ -119,6 +119,7 @@ ExitCode Daemon::OpenGuard(absl::Status* status) {
 }
 
 void Daemon::Wrap(loop::Method& method) {
+  rpc::WaitForChecks(*checker_, method);
   guard_->Protect(method);
   if (!settings_.monitor.listen.empty()) call_meter_.Measure(method);
 }
@@ -151,7 +152,12 @@ ExitCode Daemon::OpenLoop(absl::Status* status) {
     Signals::RaiseFatal();
   });
   server_->core().OnEvents([this](const auto& events) { activity_.Record(events); });
-  notifier_.Status("checking tables against the store");
+  port_ = std::make_unique<LoopCommandPort>(*server_);
+  // A store without tables has none to check.
+  const int threads =
+      server_->core().state().SweepTargets().empty() ? 0 : duties::ParallelLister::kThreads;
+  checker_ = std::make_unique<duties::TableChecker>(
+      duties::TableChecker::Options(), *port_, ExecutorFor("checker", threads), fs_);
   // The loop's thread has not started yet, so this command runs here and may do I/O.
   server_->core().RunOwned(loop::MakeCommand(std::bind_front(&Daemon::RecoverAtStart, this),
                                              [](const absl::Status&) {}));
@@ -162,8 +168,7 @@ void Daemon::RecoverAtStart(state::State& state, state::Now now, state::Unit& un
   const meta::Term::Predecessor before =
       term_ != nullptr ? term_->predecessor() : meta::Term::Predecessor();
   duties::FinishMovesAtStart(fs_, state, unit);
-  const std::chrono::milliseconds budget(before.watched ? 300 : 5'000);
-  duties::CheckTablesAtStart(fs_, state, clock_, budget, before.suspended);
+  checker_->SuspendTables(state, before.suspended);
   if (before.name.empty()) return;
   const auto was_its_own = [prefix = before.name + "-"](const std::string& worker) {
     return worker.starts_with(prefix) && ParseInt64(worker.substr(prefix.size())).has_value();
@@ -192,7 +197,6 @@ ExitCode Daemon::Serve(absl::Status* status) {
     return ReasonOf(*status) == ErrorReason::kStorageUnwritable ? ExitCodeOfStore(*status)
                                                                 : kExitUnavailable;
   }
-  port_ = std::make_unique<LoopCommandPort>(*server_);
   pool_ = std::make_unique<ThreadExecutor>("skep-pool", 2, clock_);
   desk_ = std::make_unique<duties::DirectoryDesk>(
       Rules(),
@@ -238,7 +242,8 @@ ExitCode Daemon::Serve(absl::Status* status) {
   streams.push_back(lock_watch_->MakeStreams());
   if (!settings_.thrift.listen.empty())
     thrift_backend_ = std::make_unique<thrift::Backend>(Wrapped(rpc::MakeServices(*dependencies_)),
-                                                        server_->core());
+                                                        server_->core(),
+                                                        *checker_);
   *status = server_->Start(Wrapped(std::move(services)), std::move(streams));
   if (!status->ok()) return kExitUnavailable;
   serving_ = true;
@@ -313,9 +318,9 @@ duties::InitiatorRules Daemon::Rules() const {
   return rules;
 }
 
-Executor& Daemon::ExecutorFor(const std::string& name) {
+Executor& Daemon::ExecutorFor(const std::string& name, int threads) {
   std::unique_ptr<ThreadExecutor>& executor = executors_[name];
-  if (!executor) executor = std::make_unique<ThreadExecutor>("skep-" + name, 1, clock_);
+  if (!executor) executor = std::make_unique<ThreadExecutor>("skep-" + name, threads, clock_);
   return *executor;
 }
 
@@ -433,6 +438,7 @@ void Daemon::Stop(std::chrono::system_clock::time_point deadline) {
   server_->port().Post([this] {
     facts_.draining = true;
     health_->SetServing(false);
+    checker_->Stop();
   });
   server_->Drain();
   thrift_.reset();

@@ -22,6 +22,7 @@
 #include "server/daemon/settings.h"
 #include "server/duties/directory_desk.h"
 #include "server/duties/duties.h"
+#include "server/duties/table_checker.h"
 #include "server/loop/loop_server.h"
 #include "server/monitor/admin_server.h"
 #include "server/monitor/call_meter.h"
@@ -92,14 +93,14 @@ class Daemon {
   void WatchCertificate(const wire::TlsFiles& files, bool was_valid, Executor& executor);
   ExitCode StartMonitor(absl::Status* status);
   ExitCode StartThrift(absl::Status* status);
-  // Puts access control and metrics in front of a handler.
+  // Puts the wait for unchecked tables, access control and metrics in front of a handler.
   void Wrap(loop::Method& method);
   std::vector<loop::Service> Wrapped(std::vector<loop::Service> services);
   void StartDuties();
   // Passes the settings that can change to `desk_`, and returns what puts them into `facts_`.
   std::function<void()> DescribeSettings();
   void StopDuties(std::chrono::system_clock::time_point deadline);
-  Executor& ExecutorFor(const std::string& name);
+  Executor& ExecutorFor(const std::string& name, int threads = 1);
   duties::InitiatorRules Rules() const;
 
   Settings settings_;
@@ -129,6 +130,7 @@ class Daemon {
   std::unique_ptr<meta::MetaStore> wrapped_store_;
   std::unique_ptr<loop::LoopServer> server_;
   std::unique_ptr<LoopCommandPort> port_;
+  std::unique_ptr<duties::TableChecker> checker_;
   std::unique_ptr<duties::LocalQueue> queue_;
   std::unique_ptr<ThreadExecutor> pool_;
   std::unique_ptr<duties::DirectoryDesk> desk_;

@@ -19,8 +19,12 @@ Duties::Duties(const Options& options,
         std::make_unique<Cleaner>(*options.cleaner, port, executor_for("cleaner"), clock, fs);
   }
   if (options.sweeper) {
-    sweeper_ =
-        std::make_unique<Sweeper>(*options.sweeper, port, executor_for("cleaner"), clock, fs);
+    Sweeper::Options sweeper = *options.sweeper;
+    sweeper.resumed = [this] {
+      if (initiator_ != nullptr) initiator_->Wake();
+      WakeCompactors();
+    };
+    sweeper_ = std::make_unique<Sweeper>(sweeper, port, executor_for("cleaner"), clock, fs);
   }
   if (options.sweeper && options.sweeper->clean) {
     const Purger::Options purger{
@@ -34,10 +38,12 @@ Duties::Duties(const Options& options,
         worker, queue_, executor_for("worker-" + std::to_string(i)), clock, fs));
   }
   // A row that is put may be work for any of them: one enqueued, given back, published.
-  port.WatchCompactions([this] {
-    for (const auto& worker : workers_) worker->Wake();
-    if (cleaner_ != nullptr) cleaner_->Wake();
-  });
+  port.WatchCompactions([this] { WakeCompactors(); });
+}
+
+void Duties::WakeCompactors() {
+  for (const auto& worker : workers_) worker->Wake();
+  if (cleaner_ != nullptr) cleaner_->Wake();
 }
 
 void Duties::Start() {

@@ -50,6 +50,8 @@ class Duties {
   const std::vector<std::unique_ptr<Worker>>& workers() const { return workers_; }
 
  private:
+  void WakeCompactors();
+
   LocalQueue queue_;
   std::unique_ptr<Sweeper> sweeper_;
   std::unique_ptr<Purger> purger_;

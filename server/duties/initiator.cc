@@ -5,6 +5,7 @@
 #include <absl/status/statusor.h>
 
 #include "server/duties/ask.h"
+#include "server/state/table_check.h"
 #include "storage/base/log.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
@@ -89,6 +90,7 @@ void Initiator::NextCandidate() {
         absl::StatusOr<state::TableView> view = state.View(candidate.first);
         facts.table_gone = !view.ok();
         if (facts.table_gone) return facts;
+        facts.unchecked = state::ProgressOf(state.CheckNotSuspended(candidate.first)).has_value();
         facts.view = *std::move(view);
         state::ListCompactions of_object;
         of_object.table = facts.view.table.name;
@@ -107,7 +109,8 @@ void Initiator::NextCandidate() {
 }
 
 void Initiator::Consider(const Candidate& candidate, const Facts& facts) {
-  if (facts.table_gone) return NextCandidate();
+  if (facts.unchecked) PutOff(candidate, clock_.Now());
+  if (facts.table_gone || facts.unchecked) return NextCandidate();
   const TableRow& table = facts.view.table;
   const std::string& partition = candidate.second;
   const std::optional<Obstacle> obstacle =

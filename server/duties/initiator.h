@@ -50,6 +50,7 @@ class Initiator {
   // What the loop knows of a candidate. `table_gone`: nothing else is set.
   struct Facts {
     bool table_gone = false;
+    bool unchecked = false;  // the table, since the start
     state::TableView view;
     std::vector<CompactionRow> of_object;
   };

@@ -5,6 +5,7 @@
 
 #include "server/duties/abandoned_work.h"
 #include "server/duties/ask.h"
+#include "server/state/table_check.h"
 #include "storage/base/log.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
@@ -128,29 +129,35 @@ void Sweeper::VisitNext() {
       fs::FaultOf(current_.survey.status()) == fs::StorageFault::kUnreachable ? 2 : 20;
   visit.not_before = visit.began + pause * (clock_.MonoNow() - visit.began);
   if (pacer_.stopping()) return Finish(absl::OkStatus());
-  if (!current_.survey.ok()) return Judge();
-  Ask<TableFacts>(
+  // The table may have been checked on demand, and used, since the pass began.
+  using Facts = std::pair<TableFacts, bool>;  // and whether it is in service
+  Ask<Facts>(
       port_,
       executor_,
-      [name = target.name](state::State& state, state::Now, state::Unit&) {
-        return ReadTableFacts(state, name, "");
+      [name = target.name](state::State& state, state::Now, state::Unit&) -> absl::StatusOr<Facts> {
+        SKEP_ASSIGN_OR_RETURN(TableFacts facts, ReadTableFacts(state, name, ""));
+        const bool in_service = state.CheckNotSuspended(facts.table.id).ok();
+        return Facts(std::move(facts), in_service);
       },
-      [this](absl::StatusOr<TableFacts> facts) {
+      [this](absl::StatusOr<Facts> facts) {
         if (WasNotTaken(facts.status())) return Finish(facts.status());
-        if (!facts.ok() || facts->table.id != current_.target.id) return VisitNext();
-        current_.facts = *std::move(facts);
-        Judge();
+        if (!facts.ok() || facts->first.table.id != current_.target.id) return VisitNext();
+        current_.facts = std::move(facts->first);
+        Judge(facts->second);
       });
 }
 
-void Sweeper::Judge() {
+void Sweeper::Judge(bool in_service) {
   auto& [target, survey, facts, suspension, damaged] = current_;
+  const bool was_suspended = target.suspended_at.has_value();
+  if (in_service) target.suspended_at.reset();
   suspension = JudgeSurvey(fs_, target, survey, facts.table, facts.txns);
   if (survey.ok() && links_) {
     // Such a link also makes the table seem ahead of the store.
     absl::Status linked = CheckLinks(*links_, target, *survey);
     if (!linked.ok()) suspension = std::move(linked);
   }
+  resumed_ |= was_suspended && suspension.ok();
   if (!survey.ok() || !suspension.ok()) return Conclude();
   Audit();
 }
@@ -302,7 +309,9 @@ void Sweeper::Record(TableId table, const absl::Status& suspension, const IdSet&
       port_,
       executor_,
       [table, suspension, part](state::State& state, state::Now, state::Unit& unit) {
-        state.SuspendTable(table, suspension);
+        // A failure to list it does not undo a check that has passed since.
+        if (!state::ProgressOf(suspension) || !state.CheckNotSuspended(table).ok())
+          state.SuspendTable(table, suspension);
         state.ForgetAbortedWriteIds(table, part, unit);
         return absl::OkStatus();
       },
@@ -332,6 +341,7 @@ void Sweeper::UnlistAbortedTxns() {
 void Sweeper::Finish(absl::Status status) {
   due_.clear();
   current_ = {};
+  if (std::exchange(resumed_, false) && options_.resumed) options_.resumed();
   // The next pass may begin inside the call.
   Pacer::Finished finished = std::move(finished_);
   finished({std::move(status)});

@@ -2,6 +2,7 @@
 
 #include <chrono>
 #include <deque>
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -32,6 +33,8 @@ class Sweeper {
     std::chrono::milliseconds trash_retention{0};  // zero: no trash
     // How long the writer of an aborted transaction may go on creating files.
     std::chrono::milliseconds aborted_retention = std::chrono::hours(24);
+    // Called after a pass that found tables suspended and left them in service.
+    std::function<void()> resumed = nullptr;
   };
 
   // The references must outlive the sweeper.
@@ -66,7 +69,7 @@ class Sweeper {
   void Pass(Pacer::Finished finished);
   bool IsDue(const state::SweepTarget& target, const Visit& last) const;
   void VisitNext();
-  void Judge();
+  void Judge(bool in_service);
   void Audit();
   void FinishAudit(AuditMode mode, absl::StatusOr<AuditReport> report);
   void Conclude();
@@ -89,6 +92,7 @@ class Sweeper {
   std::optional<table::TableLinks> links_;  // of all tables when the pass began
   std::deque<state::SweepTarget> due_;      // in the running pass
   Current current_;
+  bool resumed_ = false;  // a table, in the running pass
   Pacer::Finished finished_;
   Pacer pacer_;  // last, because it calls the other members
 };

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "server/state/table_check.h"
 #include "storage/acid/obsolete.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
@@ -17,18 +18,6 @@
 
 namespace skep::duties {
 namespace {
-
-SurveyedDirectory SurveyLeaf(const std::vector<fs::DirEntry>& entries) {
-  SurveyedDirectory found{.is_empty = entries.empty()};
-  for (const fs::DirEntry& entry : entries) {
-    if (entry.kind != fs::EntryKind::kDirectory) continue;
-    found.has_trash |= entry.name == acid::kTrashDir;
-    found.has_temporary |= acid::ParseCompactorTempDirName(entry.name).has_value();
-    const auto name = acid::ParseDirName(entry.name);
-    if (name.ok() && name->has_value()) found.listing.dirs.push_back({.name = **name});
-  }
-  return found;
-}
 
 absl::Status AheadOfStore(const TableRow& table, const std::string& path, std::string_view why) {
   return MakeError(
@@ -100,6 +89,18 @@ absl::Status CheckNotAhead(fs::FileSystem& fs,
 
 }  // namespace
 
+SurveyedDirectory SurveyDirectory(const std::vector<fs::DirEntry>& entries) {
+  SurveyedDirectory found{.is_empty = entries.empty()};
+  for (const fs::DirEntry& entry : entries) {
+    if (entry.kind != fs::EntryKind::kDirectory) continue;
+    found.has_trash |= entry.name == acid::kTrashDir;
+    found.has_temporary |= acid::ParseCompactorTempDirName(entry.name).has_value();
+    const auto name = acid::ParseDirName(entry.name);
+    if (name.ok() && name->has_value()) found.listing.dirs.push_back({.name = **name});
+  }
+  return found;
+}
+
 absl::StatusOr<TableSurvey> SurveyTable(fs::FileSystem& fs,
                                         const state::SweepTarget& target,
                                         const std::function<bool()>& stop) {
@@ -109,7 +110,7 @@ absl::StatusOr<TableSurvey> SurveyTable(fs::FileSystem& fs,
     if (stop()) return interrupted;
     if (dir.level > 0 && absl::IsNotFound(dir.entries.status())) return absl::OkStatus();
     if (dir.entries.ok() && dir.level == target.partition_levels)
-      survey[dir.partition] = SurveyLeaf(*dir.entries);
+      survey[dir.partition] = SurveyDirectory(*dir.entries);
     return dir.entries.status();
   };
   if (stop()) return interrupted;
@@ -137,36 +138,14 @@ absl::Status JudgeSurvey(fs::FileSystem& fs,
   const bool refused = ReasonOf(survey.status()) == ErrorReason::kStorageUnreadable &&
                        fs::FaultOf(survey.status()) != fs::StorageFault::kUnreachable;
   if (!target.suspended_at || refused) return absl::OkStatus();
-  if (absl::IsNotFound(survey.status())) {
-    return table::MalformedError(
-        target.location,
-        "is missing, so the table cannot be checked against the store; "
-        "mount the warehouse, put the directory back or run `skepctl drop table`");
-  }
-  return MakeError(ErrorReason::kStoreBusy,
-                   fmt::format("{} has not been checked against the store since the server "
-                               "started ({}); try again shortly",
-                               target.name.ToString(),
-                               MessageOf(survey.status())),
-                   {{"table", target.name.ToString()}});
-}
-
-void CheckTablesAtStart(fs::FileSystem& fs,
-                        state::State& state,
-                        const Clock& clock,
-                        std::chrono::milliseconds budget,
-                        const std::optional<std::vector<TableId>>& only) {
-  const MonoTime deadline = clock.MonoNow() + budget;
-  std::vector<state::SweepTarget> targets = state.SweepTargets();
-  if (targets.empty()) return;
-  const TxnSnapshot txns = state.View(targets.front().id).value().txns;
-  for (state::SweepTarget& target : targets) {
-    if (only && std::ranges::count(*only, target.id) == 0) continue;
-    const auto survey = SurveyTable(fs, target, [&] { return clock.MonoNow() >= deadline; });
-    const TableRow table = state.GetTable(target.name).value().row;
-    target.suspended_at = TxnId(txns.ids.high);
-    state.SuspendTable(target.id, JudgeSurvey(fs, target, survey, table, txns));
-  }
+  constexpr auto kFailed = state::CheckProgress::kFailed;
+  if (!absl::IsNotFound(survey.status()))
+    return NotChecked(target.id, target.name, kFailed, survey.status());
+  const absl::Status missing = table::MalformedError(
+      target.location,
+      "is missing, so the table cannot be checked against the store; "
+      "mount the warehouse, put the directory back or run `skepctl drop table`");
+  return MarkUnchecked(missing, target.id, kFailed);
 }
 
 }  // namespace skep::duties

@@ -3,10 +3,8 @@
 // Compares the directories of a table with what the store knows of it. A store restored from an
 // older copy would otherwise hide committed rows, reuse write ids and clean live data.
 
-#include <chrono>
 #include <functional>
 #include <map>
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -23,6 +21,8 @@ struct SurveyedDirectory {
   bool has_trash = false;
   bool has_temporary = false;
 };
+
+SurveyedDirectory SurveyDirectory(const std::vector<fs::DirEntry>& entries);
 
 // By partition name, registered or not. An unpartitioned table has one entry with an empty name.
 using TableSurvey = std::map<std::string, SurveyedDirectory>;
@@ -42,13 +42,5 @@ absl::Status JudgeSurvey(fs::FileSystem& fs,
                          const absl::StatusOr<TableSurvey>& survey,
                          const TableRow& table,
                          const TxnSnapshot& txns);
-
-// Checks every table, or `only` some, before the server starts to listen. Tables that it does not
-// reach within `budget` stay suspended until the sweeper has checked them.
-void CheckTablesAtStart(fs::FileSystem& fs,
-                        state::State& state,
-                        const Clock& clock,
-                        std::chrono::milliseconds budget,
-                        const std::optional<std::vector<TableId>>& only = std::nullopt);
 
 }  // namespace skep::duties

@@ -67,6 +67,8 @@ class Call {
   virtual bool ordered() const { return false; }
   // Keeps those later calls, except heartbeats, from being decided until this one is answered.
   virtual void HoldLaterCalls() {}
+  // Whether the client has been promised that the call will not run any more.
+  virtual bool withdrawn() const { return false; }
 
   // For a call whose lock request was queued by the unit that is open. True: whoever carries the
   // call waits for the end of the request in its stead (a session), so that WAITING is the answer

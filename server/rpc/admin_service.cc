@@ -15,6 +15,7 @@
 #include "server/rpc/services.h"
 #include "server/rpc/ticket.h"
 #include "server/rpc/unary.h"
+#include "server/state/table_check.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/model/errors.h"
@@ -55,7 +56,9 @@ absl::Status GetStatus(const ServerFacts& facts,
   response->mutable_duties()->set_cleaner(facts.cleaner);
   response->mutable_duties()->set_active_workers(totals.active_workers);
   for (const state::SweepTarget& table : context.state.SweepTargets()) {
-    if (table.suspended_at && response->suspended_tables_size() < 100)
+    if (!table.suspended_at || response->suspended_tables_size() == 100) continue;
+    const auto progress = state::ProgressOf(context.state.CheckNotSuspended(table.id));
+    if (!progress || progress == state::CheckProgress::kFailed)
       response->add_suspended_tables(table.name.ToString());
   }
   response->set_restore_report_path(facts.restore_report);

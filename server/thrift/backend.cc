@@ -1,9 +1,13 @@
 #include "server/thrift/backend.h"
 
 #include <memory>
+#include <optional>
+#include <set>
 #include <utility>
 
 #include <absl/synchronization/notification.h>
+
+#include "server/state/table_check.h"
 
 namespace skep::thrift {
 namespace {
@@ -74,7 +78,10 @@ class LocalCall final : public loop::Call, public loop::Command {
 
 }  // namespace
 
-Backend::Backend(std::vector<loop::Service> services, loop::BatchCore& core) : core_(core) {
+Backend::Backend(std::vector<loop::Service> services,
+                 loop::BatchCore& core,
+                 duties::TableChecker& checker)
+    : core_(core), checker_(checker) {
   for (loop::Service& service : services) {
     for (loop::Method& method : service.methods) {
       std::string request = method.path.substr(method.path.rfind('/') + 1) + "Request";
@@ -88,10 +95,41 @@ absl::Status Backend::Call(const loop::Peer& peer,
                            Message* response,
                            const Prepare& prepare) {
   loop::Method& method = methods_.at(request.GetDescriptor()->name());
-  return LocalCall({core_, method, peer, request, *response, prepare}).Run();
+  return AfterChecks([&] {
+    return LocalCall({core_, method, peer, request, *response, prepare}).Run();
+  });
 }
 
 absl::Status Backend::Run(const Command& command) {
+  return AfterChecks([&] { return RunOnce(command); });
+}
+
+absl::Status Backend::AfterChecks(absl::FunctionRef<absl::Status()> attempt) {
+  std::set<TableId> awaited;
+  while (true) {
+    absl::Status status = attempt();
+    const std::optional<TableId> table = state::UncheckedTableOf(status);
+    if (!table || !awaited.insert(*table).second) return status;
+    AwaitCheck(*table);
+  }
+}
+
+void Backend::AwaitCheck(TableId table) {
+  constexpr absl::Duration kLongestStep = absl::Minutes(5);
+  for (bool first = true, running = true; running; first = false) {
+    const auto progress = std::make_shared<absl::Notification>();
+    const auto waiter =
+        std::make_shared<duties::TableChecker::Waiter>([progress] { progress->Notify(); });
+    const absl::Status asked = RunOnce([&](state::State& state, state::Now, state::Unit&) {
+      if (first) checker_.Begin(state, table);
+      running = checker_.Await(state, {table}, waiter);
+      return absl::OkStatus();
+    });
+    running = asked.ok() && running && progress->WaitForNotificationWithTimeout(kLongestStep);
+  }
+}
+
+absl::Status Backend::RunOnce(const Command& command) {
   absl::Status result;
   absl::Notification done;
   core_.executor().Post([&] {

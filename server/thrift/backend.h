@@ -6,9 +6,11 @@
 #include <unordered_map>
 #include <vector>
 
+#include <absl/functional/function_ref.h>
 #include <absl/status/status.h>
 #include <google/protobuf/message.h>
 
+#include "server/duties/table_checker.h"
 #include "server/loop/call.h"
 
 namespace skep::thrift {
@@ -24,8 +26,10 @@ class Backend {
 
   using Command = std::function<absl::Status(state::State&, state::Now, state::Unit&)>;
 
-  // `core` must outlive the backend and keep running while calls are made.
-  Backend(std::vector<loop::Service> services, loop::BatchCore& core);
+  // `core` and `checker` must outlive the backend, and the loop must run while calls are made.
+  Backend(std::vector<loop::Service> services,
+          loop::BatchCore& core,
+          duties::TableChecker& checker);
 
   // Calls the method that the type of `request` is named after, and waits for its reply.
   absl::Status Call(const loop::Peer& peer,
@@ -37,8 +41,15 @@ class Backend {
   absl::Status Run(const Command& command);
 
  private:
+  // Thrift clients do not retry. So an attempt that is refused for an unchecked table is made again
+  // after the check.
+  absl::Status AfterChecks(absl::FunctionRef<absl::Status()> attempt);
+  void AwaitCheck(TableId table);
+  absl::Status RunOnce(const Command& command);
+
   std::unordered_map<std::string, loop::Method> methods_;  // by the name of the request
   loop::BatchCore& core_;
+  duties::TableChecker& checker_;
 };
 
 }  // namespace skep::thrift

@@ -37,6 +37,7 @@ def commands(options: argparse.Namespace) -> dict[str, list[object]]:
         "iceberg": script("cli/iceberg"),
         "memory": script("cli/memory"),
         "partitions": script("cli/partitions", 20_000, 1_000_000),
+        "restart": script("cli/restart"),
         "spark": script("cli/spark"),
         "storage": script("cli/storage"),
         **({"release": script("cli/release", options.earlier)} if options.earlier else {}),

@@ -16,6 +16,7 @@ endfunction()
 
 skep_remote_test(tables e2e test_tables)
 skep_remote_test(faults e2e test_faults)
+skep_remote_test(slow_storage e2e test_slow_storage)
 skep_remote_test(setups e2e "test_s3_setups;test_hdfs_setups")
 skep_remote_test(minio interop "test_tables.S3Tables;test_minio_policy" SKEP_TEST_REAL_SERVERS=1)
 skep_remote_test(hdfs interop test_tables.HdfsTables SKEP_TEST_REAL_SERVERS=1)

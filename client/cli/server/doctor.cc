@@ -57,6 +57,10 @@ class Examination {
     return now_ - TimeOf(time).value_or(now_);
   }
 
+  void AddSuspended(const std::string& table) {
+    Add("tables", table + " is suspended", "`skepctl read " + table + " --limit 1` says why");
+  }
+
   void CheckServer() {
     const auto& duties = status_.duties();
     if (const std::string report = status_.restore_report_path(); !report.empty()) {
@@ -74,9 +78,7 @@ class Examination {
           "deletes them once no older transaction is open, and a lease after the abort of one",
           count));
     }
-    for (const std::string& name : status_.suspended_tables()) {
-      Add("tables", name + " is suspended", "`skepctl read " + name + " --limit 1` says why");
-    }
+    for (const std::string& name : status_.suspended_tables()) AddSuspended(name);
     if (status_.warehouse_roots().empty())
       Add("warehouse", "no table can be created", "set warehouse.roots");
     if (const auto& oldest = status_.oldest_open_transaction();
@@ -99,6 +101,12 @@ class Examination {
       if (std::find(suspended.begin(), suspended.end(), TableOf(name)) != suspended.end()) continue;
       const auto reply = auditor.Check({name.database(), name.table()});
       if (ReasonOf(reply.status()) == ErrorReason::kNoSuchTable) continue;
+      // This may have been the first use of the table since the daemon started.
+      if (ReasonOf(reply.status()) == ErrorReason::kTableAheadOfStore ||
+          MetadataOf(reply.status())["check"] == "failed") {
+        AddSuspended(TableOf(name));
+        continue;
+      }
       if (!reply.ok()) {
         Add("files",
             "the files of " + TableOf(name) + " cannot be verified: " + MessageOf(reply.status()),

@@ -56,6 +56,8 @@ const Peer& SessionCall::peer() { return session_->peer; }
 
 void SessionCall::HoldLaterCalls() { session_->holder = this; }
 
+bool SessionCall::withdrawn() const { return session_->fenced; }
+
 void SessionCall::Refuse(const absl::Status& status) {
   answer_ = RefusalBytes(number(), status);
   status_ = status;

@@ -89,6 +89,7 @@ class SessionCall final : public Call, public Command {
   const Peer& peer() override;
   bool ordered() const override { return true; }
   void HoldLaterCalls() override;
+  bool withdrawn() const override;
   bool WatchLock(LockId lock, WhenLockEnds then) override {
     return home_.WatchLock(*this, lock, std::move(then));
   }

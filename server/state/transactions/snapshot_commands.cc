@@ -7,6 +7,7 @@
 
 #include "server/state/errors.h"
 #include "server/state/impl.h"
+#include "server/state/table_check.h"
 #include "storage/base/status_macros.h"
 
 namespace skep::state {
@@ -150,7 +151,9 @@ absl::StatusOr<ValidWriteIds> State::ValidWriteIdsOf(const GetValidWriteIds& com
   std::vector<const TableRow*> tables;
   for (const TableName& name : command.tables) {
     SKEP_ASSIGN_OR_RETURN(const TableRow* table, s.ResolveAsOf(txn->row, name));
-    SKEP_RETURN_IF_ERROR(s.CheckNotSuspended(table->id));
+    const absl::Status suspension = s.CheckNotSuspended(table->id);
+    if (!command.checks_files || ProgressOf(suspension) != CheckProgress::kPartial)
+      SKEP_RETURN_IF_ERROR(suspension);
     if (!command.checks_files) SKEP_RETURN_IF_ERROR(s.CheckNotDamaged(table->id));
     if (txn->row.snapshot_seq < table->cleaned_seq) {
       return SnapshotTooOld(

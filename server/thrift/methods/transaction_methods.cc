@@ -130,12 +130,16 @@ void TransactionMethods::get_open_txns(hive::GetOpenTxnsResponse& result) {
 WriteIdSnapshot TransactionMethods::WriteIdsOf(const TableName& name,
                                                const std::optional<ValidIds>& txns) {
   caller_.CheckMayRead(name.database);
-  return Check(caller_.Read([&](const state::State& state) -> absl::StatusOr<WriteIdSnapshot> {
+  WriteIdSnapshot write_ids{.table = name};
+  Check(caller_.Run([&](state::State& state, state::Now, state::Unit&) -> absl::Status {
     const TableRow* const table = state.FindTable(name);
-    if (table == nullptr) return WriteIdSnapshot{.table = name};
+    if (table == nullptr) return absl::OkStatus();
     SKEP_RETURN_IF_ERROR(state.CheckNotSuspended(table->id));
-    return state.WriteIdsUnder(table->id, txns.value_or(ValidIds{.high = INT64_MAX}));
+    SKEP_ASSIGN_OR_RETURN(
+        write_ids, state.WriteIdsUnder(table->id, txns.value_or(ValidIds{.high = INT64_MAX})));
+    return absl::OkStatus();
   }));
+  return write_ids;
 }
 
 // The caller's transaction, opened earlier, pins every table and keeps their directories from

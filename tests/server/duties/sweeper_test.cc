@@ -6,6 +6,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "server/duties/table_checker.h"
 #include "tests/server/duties/duty_world.h"
 #include "tests/testing/status_matchers.h"
 
@@ -49,10 +50,15 @@ class SweeperTest : public ::testing::Test {
     world_.Abort(txn);
   }
 
-  void RestartOn(const StoredState& store, std::chrono::milliseconds budget = minutes(1)) {
+  void RestartOn(const StoredState& store, bool asked = true) {
     world_.port.stored() = store;
     world_.port.Restart();
-    CheckTablesAtStart(world_.fs, world_.port.state(), world_.clock, budget);
+    State& state = world_.port.state();
+    TableChecker checker({}, world_.port, world_.executor, world_.fs);
+    checker.SuspendTables(state);
+    if (!asked) return;
+    for (const state::SweepTarget& table : state.SweepTargets()) checker.Begin(state, table.id);
+    world_.executor.RunReady();
   }
 
   absl::Status TryToWrite(const std::string& table) {
@@ -215,8 +221,8 @@ TEST_F(SweeperTest, ChecksATableThatIsMountedLate) {
   EXPECT_THAT(TryToWrite("t"), HasReason(ErrorReason::kTableAheadOfStore));
 }
 
-TEST_F(SweeperTest, ChecksWhatTheStartDidNotReach) {
-  RestartOn(world_.port.stored(), minutes(0));
+TEST_F(SweeperTest, ChecksWhatNobodyAsksFor) {
+  RestartOn(world_.port.stored(), /*asked=*/false);
   EXPECT_TRUE(absl::IsUnavailable(TryToWrite("t")));
   SweepFor(minutes(0));
   EXPECT_THAT(TryToWrite("t"), IsOk());

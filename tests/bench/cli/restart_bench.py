@@ -1,0 +1,125 @@
+#!/usr/bin/env python3
+"""Times the first uses of a small and a large table after a restart, on a mock of S3 that delays each request."""
+
+import argparse
+import bisect
+import contextlib
+import os
+import signal
+import subprocess
+import sys
+import tempfile
+import threading
+import time
+from collections.abc import Iterator
+from functools import partial
+from pathlib import Path
+
+from bench_support import run, seconds
+
+sys.path.append(str(Path(__file__).parents[2] / "remote"))
+from mock_s3 import MockS3, document, element
+from mock_server import Reply, Request
+from warehouses import environment_without_settings, warehouse_on_mock_s3
+
+FLOOR = 2.0  # seconds from `daemon.ready` to the rows of the small table
+
+
+class LargeS3(MockS3):
+    """Has pages of 1,000 keys, as S3 has, and lists through an index."""
+
+    def __init__(self) -> None:
+        self.latency = 0.0
+        self.index: list[str] = []
+        super().__init__()
+
+    def dispatch(self, line: str, request: Request) -> Reply | None:
+        time.sleep(self.latency)
+        with self.lock:
+            return self.serve(request)
+
+    def list_objects(self, query: dict[str, str]) -> Reply:
+        if len(self.index) != len(self.objects):  # nothing is deleted here
+            self.index = sorted(self.objects)
+        prefix, limit = query.get("prefix", ""), int(query.get("max-keys", 1000))
+        at = bisect.bisect_left(self.index, query.get("continuation-token", prefix))
+        entries: list[str] = []
+        while at < len(self.index) and (key := self.index[at]).startswith(prefix):
+            if len(entries) == limit:
+                return document("ListBucketResult", *entries, IsTruncated="true", NextContinuationToken=key)
+            if query.get("delimiter") and (slash := key.find("/", len(prefix))) >= 0:
+                entries.append(element("CommonPrefixes", Prefix=key[: slash + 1]))
+                at = bisect.bisect_left(self.index, key[:slash] + "0")  # "0" follows "/"
+            else:
+                entries.append(element("Contents", Key=key, Size=len(self.objects[key][0])))
+                at += 1
+        return document("ListBucketResult", *entries)
+
+
+@contextlib.contextmanager
+def killed_daemon(build: Path, home: Path, root: str) -> Iterator[None]:
+    """Enters when the daemon is ready."""
+    command = [build / "server/daemon/skepd", "--server.listen", f"unix:{home}/socket", "--store.path", home / "skep.db",
+               "--warehouse.roots", root]
+    with subprocess.Popen(list(map(str, command)), stderr=subprocess.PIPE, text=True) as process:
+        assert process.stderr is not None
+        if not any("daemon.ready" in line for line in process.stderr):
+            sys.exit("skepd did not start")
+        reader = threading.Thread(target=process.stderr.read)
+        reader.start()
+        try:
+            yield
+        finally:
+            process.send_signal(signal.SIGKILL)
+            reader.join()
+
+
+def fill(server: LargeS3, skepctl: list[str], root: str, partitions: int) -> None:
+    """The large table comes first in every order. Most of its partitions are empty, which costs a check no less."""
+    run(skepctl, "sql", "CREATE TABLE seed (k int) PARTITIONED BY (p int); INSERT INTO seed VALUES (7, 0)")
+    run(skepctl, "drop", "table", "default.seed", "--yes")
+    with server.lock:
+        for key in [key for key in server.objects if "/seed/" in key]:
+            server.objects[key.replace("/seed/", "/large/")] = server.objects[key]
+        server.objects.update({f"warehouse/default.db/large/p={p}/": (b"", 0) for p in range(partitions)})
+    run(skepctl, "register", "table", "default.large", f"{root}/default.db/large")
+    run(skepctl, "sql", "CREATE TABLE small (k int); INSERT INTO small VALUES (7)")
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("build", type=Path)
+    parser.add_argument("--partitions", type=int, default=100_000)
+    parser.add_argument("--latency-ms", type=float, default=20)
+    options = parser.parse_args()
+    with LargeS3() as server, tempfile.TemporaryDirectory() as name:
+        home, warehouse = Path(name), warehouse_on_mock_s3(server)
+        env = {**environment_without_settings(), **warehouse.env}
+        os.environ.clear()
+        os.environ.update(env)
+        skepctl = [str(options.build / "client/cli/skepctl"), "-e", f"unix:{home}/socket", "--quiet", "--timeout", "1h"]
+        start = partial(killed_daemon, options.build, home, warehouse.root)
+
+        def use(what: str, statement: str, expected: str) -> float:
+            rows: list[str] = []
+            took = seconds(lambda: rows.append(run(skepctl, "sql", "-o", "hive", statement).strip()))
+            assert rows == [expected], rows
+            print(f"{what:60} {took:7.2f} s", flush=True)
+            return took
+
+        with start():
+            fill(server, skepctl, warehouse.root, options.partitions)
+        server.latency = options.latency_ms / 1000
+        print(f"after a restart, with {options.partitions:,} partitions and {options.latency_ms:g} ms per request:")
+        with start():
+            small = use(f"read the small table (floor: {FLOOR} s)", "SELECT k FROM small", "7")
+        with start():
+            use("read one partition of the large table", "SELECT k FROM large WHERE p = 0", "7")
+            busy = use("then read the small table, while the large one is checked", "SELECT k FROM small", "7")
+        with start():
+            use("write one partition of the large table", "INSERT INTO large VALUES (8, 1)", "")
+    sys.exit(0 if max(small, busy) <= FLOOR else "below the floor")
+
+
+if __name__ == "__main__":
+    main()

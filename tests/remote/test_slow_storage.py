@@ -1,0 +1,82 @@
+"""A daemon whose storage does not answer for some tables."""
+
+import threading
+
+from harness import wait_for
+from mock_s3 import MockS3
+from mock_server import Reply, Serve
+from remote_harness import FaultTest
+from warehouses import Warehouse, path_of, warehouse_on_mock_s3
+
+
+class SlowStorageTest(FaultTest):
+    server: MockS3
+
+    @classmethod
+    def open_warehouse(cls) -> Warehouse:
+        cls.server = cls.enterClassContext(MockS3())
+        return warehouse_on_mock_s3(cls.server)
+
+    def stall_all(self, pattern: str) -> tuple[threading.Event, threading.Event]:
+        """Like `stall`, for every matching request."""
+        arrived, released = threading.Event(), threading.Event()
+        self.addCleanup(released.set)
+
+        def hold(serve: Serve) -> Reply | None:
+            arrived.set()
+            released.wait()
+            return serve()
+
+        self.server.inject(pattern, hold, times=10**6)
+        return arrived, released
+
+
+class ChecksOnDemand(SlowStorageTest):
+    def test_a_table_is_served_while_the_sweeper_waits_for_another(self) -> None:
+        first, wanted, last = self.table_with(1), self.table_with(2, 3), self.table_with(4)
+        dropped = self.table_with(5)
+        self.stop_daemon()
+        arrived, released = self.stall_all(f"prefix=.*/({first[2:]}|{last[2:]}|{dropped[2:]})/")
+        self.start_daemon()
+        self.assertTrue(arrived.wait(60))
+        self.ctl("sql", f"INSERT INTO {wanted} SELECT k + 10 FROM {wanted}")
+        self.assertEqual(self.keys(wanted), [2, 3, 12, 13])
+        self.assertIn("has not been checked", self.try_ctl("read", first, "--timeout", "500ms").stderr)
+        self.assertNotIn("suspendedTables\":[\"", "".join(self.ctl("status", "--json").split()))
+        waiting = [self.start_ctl("compact", last, "--type", "major", "--wait"),
+                   self.start_ctl("sql", f"DROP TABLE {dropped}"),
+                   self.start_ctl("sql", f"UPDATE {first} SET k = 6")]
+        released.set()
+        self.assertEqual([process.wait() for process in waiting], [0, 0, 0])
+        self.assertEqual(self.keys(first), [6])
+
+    def test_a_table_that_is_ahead_is_refused_at_its_first_use(self) -> None:
+        first, ahead, last = self.table_with(1), self.table_with(2), self.table_with(3)
+        self.stop_daemon()
+        stray = path_of(self.uri(ahead))[1:] + "/delta_0000002_0000002_0000/"
+        self.server.objects[stray] = b"", 0
+        arrived, released = self.stall_all(f"prefix=.*/({first[2:]}|{last[2:]})/")
+        self.start_daemon()
+        self.assertTrue(arrived.wait(60))
+        self.fails("TABLE_AHEAD_OF_STORE", "sql", f"INSERT INTO {ahead} VALUES (4)")
+        del self.server.objects[stray]
+        released.set()
+        wait_for(lambda: self.try_ctl("read", ahead).returncode == 0, "the sweeper")
+
+
+class LargeTable(SlowStorageTest):
+    def test_a_partition_is_read_before_the_others_are_checked(self) -> None:
+        table = self.new_name()
+        self.ctl("sql", f"CREATE TABLE {table} (k int) PARTITIONED BY (p int); INSERT INTO {table} VALUES (7, 0)")
+        self.ctl("drop", "table", table, "--yes")
+        with self.server.lock:
+            self.server.objects.update({f"{path_of(self.uri(table))[1:]}/p={p}/": (b"", 0) for p in range(1001)})
+        self.ctl("register", "table", table, self.uri(table))
+        self.stop_daemon()
+        _, released = self.stall_all("prefix=.*/p=999/(&|$)")
+        self.start_daemon()
+        self.assertEqual(self.ctl("sql", "-o", "hive", f"SELECT k FROM {table} WHERE p = 0"), "7\n")
+        insert = ("sql", f"INSERT INTO {table} VALUES (8, 0)")
+        self.assertIn("has not been checked", self.try_ctl(*insert, "--timeout", "500ms").stderr)
+        released.set()
+        self.ctl(*insert)
