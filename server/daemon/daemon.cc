@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <utility>
 
-#include <absl/synchronization/notification.h>
 #include <absl/time/time.h>
 
 #include "server/daemon/security.h"
@@ -422,9 +421,9 @@ absl::Status Daemon::Reconfigure(const Settings& settings) {
 
 void Daemon::StopDuties(std::chrono::system_clock::time_point deadline) {
   if (duties_.empty()) return;
-  auto stopped = std::make_shared<absl::Notification>();  // outlives us where a job hangs
-  duties_.back()->Stop([stopped] { stopped->Notify(); });
-  if (!stopped->WaitForNotificationWithTimeout(Until(deadline) + absl::Seconds(5))) {
+  absl::Notification& stopped = duties_stopped_.emplace_back();
+  duties_.back()->Stop([&stopped] { stopped.Notify(); });
+  if (!stopped.WaitForNotificationWithTimeout(Until(deadline) + absl::Seconds(4))) {
     Log(LogLevel::kWarn, "daemon.duty_hangs");
   }
 }
@@ -443,22 +442,27 @@ void Daemon::Stop(std::chrono::system_clock::time_point deadline) {
   server_->Drain();
   thrift_.reset();
   if (term_ == nullptr) StopDuties(deadline);
+  // An executor that stops drops its tasks, which would leave a pass unfinished.
+  for (const absl::Notification& stopped : duties_stopped_) stopped.WaitForNotification();
   for (const auto& [name, executor] : executors_) executor->Stop();
   pool_->Stop();
   if (term_ != nullptr) {
-    term_->Resign([this] {
-      const absl::MutexLock lock(&successor_mutex_);
-      return successor_;
-    }());
+    Resign();
     deadline =
         std::min(deadline, std::chrono::system_clock::now() + std::chrono::milliseconds(200));
   }
   monitor_.reset();
+  uses_storage_ = false;
   server_->Stop(deadline);
   RemoveUnixSockets(settings_.server.listen);
   store_.reset();  // the rest stays for Hurry, which may come at any time
   const auto took = std::chrono::duration_cast<std::chrono::milliseconds>(clock_.MonoNow() - begin);
   Log(LogLevel::kInfo, "daemon.stopped", {{"took_ms", took.count()}});
+}
+
+void Daemon::Resign() {
+  const absl::MutexLock lock(&successor_mutex_);
+  if (term_ != nullptr && !std::exchange(resigned_, true)) term_->Resign(successor_);
 }
 
 void Daemon::Hurry() { server_->CancelCalls(); }

@@ -2,6 +2,7 @@
 
 #include <atomic>
 #include <chrono>
+#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -11,6 +12,7 @@
 
 #include <absl/status/status.h>
 #include <absl/synchronization/mutex.h>
+#include <absl/synchronization/notification.h>
 
 #include "proto/wire/tls.h"
 #include "server/access/guard.h"
@@ -67,10 +69,14 @@ class Daemon {
   bool IsDeposed() const { return term_ != nullptr && !term_->lease().Check().ok(); }
 
   // Refuses new work, gives compactions back, lets running calls end until `deadline`, closes the
-  // store.
+  // store. Waits for storage without a limit.
   void Stop(std::chrono::system_clock::time_point deadline);
-  // A Stop that runs in another thread ends what it waits for now.
+  // These three are for another thread than the one in Stop. Hurry ends the calls that it waits for.
   void Hurry();
+  // Whether some thread may still be using the warehouse.
+  bool UsesStorage() const { return uses_storage_; }
+  // Lets a standby take over. From then on no file is changed.
+  void Resign() ABSL_LOCKS_EXCLUDED(successor_mutex_);
 
   // Applies the settings of PlanReload, and looks again for the report of a restore. If that
   // changes the background services they restart, and running compactions are given back.
@@ -99,6 +105,7 @@ class Daemon {
   void StartDuties();
   // Passes the settings that can change to `desk_`, and returns what puts them into `facts_`.
   std::function<void()> DescribeSettings();
+  // Returns when they have ended, or some seconds after `deadline`.
   void StopDuties(std::chrono::system_clock::time_point deadline);
   Executor& ExecutorFor(const std::string& name, int threads = 1);
   duties::InitiatorRules Rules() const;
@@ -112,6 +119,7 @@ class Daemon {
   meta::Term* const term_ = store_->term();
   absl::Mutex successor_mutex_;
   std::string successor_ ABSL_GUARDED_BY(successor_mutex_);
+  bool resigned_ ABSL_GUARDED_BY(successor_mutex_) = false;
   SystemClock clock_;
   fs::UriFileSystem unconfined_fs_;
   fs::ConfinedFileSystem confined_fs_{unconfined_fs_,
@@ -123,6 +131,7 @@ class Daemon {
   monitor::Activity activity_;             // used on the loop's thread
   monitor::CallMeter call_meter_{clock_};  // likewise
   std::atomic<bool> failed_ = false;
+  std::atomic<bool> uses_storage_ = true;
   bool serving_ = false;
   bool stopped_ = false;
   // In the order in which each stands on those before it.
@@ -143,6 +152,7 @@ class Daemon {
   std::map<std::string, std::unique_ptr<ThreadExecutor>> executors_;
   // The last one runs. Earlier ones stay because the loop may still hold their callbacks.
   std::vector<std::unique_ptr<duties::Duties>> duties_;
+  std::deque<absl::Notification> duties_stopped_;  // for those that were told to stop
   std::unique_ptr<monitor::AdminServer> monitor_;
   std::unique_ptr<thrift::Backend> thrift_backend_;
   std::unique_ptr<thrift::ThriftServer> thrift_;

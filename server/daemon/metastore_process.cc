@@ -12,6 +12,7 @@
 #include <absl/synchronization/blocking_counter.h>
 #include <fmt/format.h>
 
+#include "server/daemon/hung_stop.h"
 #include "server/daemon/notify.h"
 #include "server/daemon/worker_process.h"
 #include "server/metastore/hive3_merge.h"
@@ -174,7 +175,7 @@ ExitCode RunMetastoreProcess(const Settings& settings,
   for (duties::Worker& one : workers) one.Stop(stopped);
   for (PeriodicService& service : services) service.pacer.Stop(stopped);
   Log(LogLevel::kInfo, "worker.stopping");
-  running.Wait();
+  StopOrExit(settings.server.drain_timeout, [&running] { running.Wait(); });
   for (ThreadExecutor& executor : executors) executor.Stop();
   for (PeriodicService& service : services) service.executor.Stop();
   Log(LogLevel::kInfo, "worker.stopped");

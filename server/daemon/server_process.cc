@@ -17,11 +17,13 @@
 #include "proto/wire/protobuf_log.h"
 #include "server/daemon/config.h"
 #include "server/daemon/daemon.h"
+#include "server/daemon/hung_stop.h"
 #include "server/daemon/logging.h"
 #include "server/daemon/reload.h"
 #include "server/daemon/security.h"
 #include "server/daemon/signals.h"
 #include "server/daemon/store_options.h"
+#include "server/daemon/unix_socket.h"
 #include "server/daemon/version.h"
 #include "storage/base/log.h"
 #include "storage/base/text.h"
@@ -33,26 +35,8 @@ namespace {
 
 constexpr std::chrono::seconds kTick{1};
 constexpr std::chrono::milliseconds kStandbyTick{50};
-
-// Stops in a thread of its own: this one hears a further signal, which ends the waiting. Returns
-// whether there was one.
-bool StopDaemon(Daemon& daemon, std::chrono::milliseconds timeout) {
-  std::atomic<bool> stopped{false};
-  std::thread stopper([&] {
-    daemon.Stop(std::chrono::system_clock::now() + timeout);
-    stopped = true;
-  });
-  bool hurried = false;
-  while (!stopped) {
-    if (Signals::Wait(std::chrono::milliseconds(20)) == Signal::kStop) {
-      Log(LogLevel::kWarn, "daemon.hurry");
-      daemon.Hurry();
-      hurried = true;
-    }
-  }
-  stopper.join();
-  return hurried;
-}
+// How long a daemon that has stepped down waits for its storage before it has itself restarted.
+constexpr std::chrono::seconds kStepDownGrace{30};
 
 // Not a reason to refuse the start: what lies elsewhere is served, and it may be mounted later.
 void WarnOfMissingRoots(const Settings& settings) {
@@ -139,17 +123,42 @@ class ServerProcess {
       const bool asked = signal == Signal::kHandOver;
       Log(asked ? LogLevel::kInfo : LogLevel::kWarn,
           asked ? "failover.handover" : "failover.deposed");
-      return StopDaemon(daemon, std::chrono::seconds(1)) ? Outcome(kExitOk) : std::nullopt;
+      return StopDaemon(daemon, std::chrono::seconds(1), std::nullopt);
     }
     notifier_.Stopping();
     if (signal == Signal::kFatal) {
       Log(LogLevel::kCritical, "daemon.store_outcome_unknown");
-      daemon.Stop(std::chrono::system_clock::now() + std::chrono::seconds(1));
-      return kExitIo;
+      return StopDaemon(daemon, std::chrono::seconds(1), kExitIo);
     }
     Log(LogLevel::kInfo, "daemon.stopping");
-    StopDaemon(daemon, settings_.server.drain_timeout);
-    return kExitOk;
+    return StopDaemon(daemon, settings_.server.drain_timeout, kExitOk);
+  }
+
+  // Stops in a thread of its own. This one hears a further signal, which ends the wait for calls
+  // and makes a daemon that was to become a standby exit. Exits if storage hangs.
+  Outcome StopDaemon(Daemon& daemon, std::chrono::milliseconds timeout, Outcome outcome) {
+    std::atomic<bool> stopped{false};
+    const std::jthread stopper([&] {
+      daemon.Stop(std::chrono::system_clock::now() + timeout);
+      stopped = true;
+    });
+    MonoTime give_up = clock_.MonoNow() + timeout + kStorageGrace;
+    while (!stopped) {
+      if (Signals::Wait(std::chrono::milliseconds(20)) == Signal::kStop) {
+        Log(LogLevel::kWarn, "daemon.hurry");
+        daemon.Hurry();
+        outcome = outcome.value_or(kExitOk);
+        give_up = std::min<MonoTime>(give_up, clock_.MonoNow() + kStorageGrace);
+      }
+      if (!daemon.UsesStorage()) continue;
+      notifier_.Watchdog();
+      if (clock_.MonoNow() < give_up) continue;
+      daemon.Resign();
+      if (!outcome && clock_.MonoNow() < give_up + kStepDownGrace) continue;
+      RemoveUnixSockets(settings_.server.listen);
+      ExitWithoutWaiting(outcome.value_or(kExitUnavailable));
+    }
+    return outcome;
   }
 
   // Handles signals until one ends the serving.

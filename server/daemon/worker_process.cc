@@ -9,6 +9,7 @@
 #include <absl/synchronization/blocking_counter.h>
 #include <fmt/format.h>
 
+#include "server/daemon/hung_stop.h"
 #include "server/daemon/notify.h"
 #include "server/daemon/signals.h"
 #include "server/rpc/remote_queue.h"
@@ -88,7 +89,7 @@ absl::Status RunWorkerProcess(const Settings& settings,
 
   absl::BlockingCounter running(count);
   for (duties::Worker& worker : workers) worker.Stop([&running] { running.DecrementCount(); });
-  running.Wait();
+  StopOrExit(settings.server.drain_timeout, [&running] { running.Wait(); });
   for (ThreadExecutor& executor : executors) executor.Stop();
   Log(LogLevel::kInfo, "worker.stopped");
   return absl::OkStatus();

@@ -1,8 +1,10 @@
 """A daemon whose storage does not answer for some tables."""
 
+import signal
+import subprocess
 import threading
 
-from harness import wait_for
+from harness import SKEPCTL, wait_for
 from mock_s3 import MockS3
 from mock_server import Reply, Serve
 from remote_harness import FaultTest
@@ -80,3 +82,50 @@ class LargeTable(SlowStorageTest):
         self.assertIn("has not been checked", self.try_ctl(*insert, "--timeout", "500ms").stderr)
         released.set()
         self.ctl(*insert)
+
+
+class Stops(SlowStorageTest):
+    daemon_options = ("--server.drain-timeout", "100ms")
+
+    def test_the_daemon_exits_although_storage_hangs_since_before_a_reload(self) -> None:
+        kept, dropped = self.table_with(1), self.table_with(2)
+        arrived, released = self.stall(f"HEAD .*/{dropped[2:]}$")
+        self.ctl("drop", "table", dropped, "--yes", "--purge")
+        self.assertTrue(arrived.wait(60))
+        self.daemon.send_signal(signal.SIGHUP)
+        self.stop_daemon()
+        self.assertIn("daemon.storage_hangs", (self.home / "log").read_text())
+        released.set()
+        self.start_daemon()
+        self.assertEqual(self.keys(kept), [1])
+        wait_for(lambda: not self.entries(dropped), "the purge")
+
+
+class Cleaning(SlowStorageTest):
+    def run_while_cleaned(self, script: str) -> str:
+        """Compacts the table {busy} while the script waits for the table {slow}."""
+        slow, busy, target = self.table_with(1), self.table_with(2, 3), self.create("k int")
+        self.ctl("sql", f"CREATE VIEW {slow}_view AS SELECT k FROM {slow} UNION ALL SELECT k FROM {busy}")
+        wait_for(lambda: any(f"/{target[2:]}/&" in line + "&" for line in self.server.log), "the sweeper")
+        arrived, released = self.stall(f"prefix=.*/{slow[2:]}/delta")
+        command = [SKEPCTL, "sql", "-q", "-o", "hive", script.format(slow=slow, busy=busy, target=target)]
+        with subprocess.Popen(command, env=self.env, stdout=subprocess.PIPE, encoding="utf-8") as statement:
+            self.assertTrue(arrived.wait(60))
+            if script.startswith("BEGIN"):
+                self.ctl("compact", busy, "--type", "major", "--wait")
+                self.assertIn("transaction", self.ctl("explain", "cleaner", busy))
+            else:
+                self.compact(busy, "major")
+            released.set()
+            rows = statement.communicate()[0]
+        self.assertEqual(statement.returncode, 0)
+        return " ".join(sorted(rows.split()))
+
+    def test_a_statement_outlasts_the_cleaning_of_a_table_that_it_has_not_reached(self) -> None:
+        for script in ("SELECT k FROM {slow}_view",
+                       "CREATE TABLE {slow}_copy AS SELECT k FROM {slow}_view; SELECT k FROM {slow}_copy",
+                       "MERGE INTO {target} t USING {slow}_view s ON t.k = s.k WHEN NOT MATCHED THEN INSERT VALUES (s.k);"
+                       "SELECT k FROM {target}",
+                       "BEGIN; INSERT INTO {target} SELECT k FROM {slow}_view; SELECT k FROM {target}; COMMIT"):
+            with self.subTest(script):
+                self.assertEqual(self.run_while_cleaned(script), "1 2 3")
