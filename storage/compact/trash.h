@@ -3,7 +3,8 @@
 // The trash of one table or partition directory. Each cleaner pass moves what it removes into a
 // batch, `.skep-trash/20261001T120000.123Z-replaced/`, under unchanged relative paths. The trash
 // lies in the directory itself so that a removal is a rename and access rights stay the table's.
-// A dropped table goes to the trash of the directory above it.
+// A dropped table goes to the trash of the directory above it. A batch that an interrupted move,
+// restore or expiry has left incomplete is known as such (trash_markers.h).
 
 #include <string>
 #include <string_view>
@@ -20,6 +21,8 @@ enum class TrashReason { kReplaced, kAborted, kDropped };
 std::string_view TrashReasonName(TrashReason reason);
 
 struct TrashBatch {
+  static constexpr char kTimeFormat[] = "%E4Y%m%dT%H%M%E3SZ";  // Hadoop paths cannot hold colons
+
   Timestamp time{};
   TrashReason reason = TrashReason::kReplaced;
 
@@ -28,13 +31,15 @@ struct TrashBatch {
 };
 
 // Moves `name`, a path relative to `dir`, into the batch. The caller syncs `dir` and the batch.
+// A move of the cleaner's that was interrupted is finished in the batch where it began.
 absl::Status MoveToTrash(fs::FileSystem& fs,
                          const std::string& dir,
                          const std::string& name,
                          const TrashBatch& batch);
 
 // Moves the directory of a dropped table or partition, at `name` below `parent`, into a new batch,
-// and syncs. `write_ids` are stored beside it, in NAME.write-ids.
+// and syncs. `write_ids` are stored beside it, in NAME.write-ids. With them, a move that was
+// interrupted is finished in the batch where it began.
 absl::Status TrashDirectory(fs::FileSystem& fs,
                             const std::string& parent,
                             const std::string& name,
@@ -44,8 +49,18 @@ absl::Status TrashDirectory(fs::FileSystem& fs,
 // Oldest first. Anything in the trash that is not named like a batch is ignored.
 absl::StatusOr<std::vector<TrashBatch>> ListTrash(fs::FileSystem& fs, const std::string& dir);
 
+// Why the batch must not be taken for whole, with the way out. Empty if it is whole.
+absl::StatusOr<std::string> WhyIncomplete(fs::FileSystem& fs,
+                                          const std::string& dir,
+                                          const TrashBatch& batch);
+// Errors: kOperationNotAllowed for an incomplete batch, unless a restore to `destination` began it.
+absl::Status CheckRestorable(fs::FileSystem& fs,
+                             const std::string& dir,
+                             const TrashBatch& batch,
+                             const std::string& destination);
+
 // Moves the batch's contents to `destination` and returns their relative paths. Never overwrites,
-// and can be repeated after a crash. Errors: kAlreadyExists, before anything is moved;
+// and can be repeated after a crash. Errors: CheckRestorable's; kAlreadyExists, before any move;
 // kOperationNotAllowed for aborted writes and a destination inside `dir`, because once their write
 // ids are forgotten they would be read as committed.
 absl::StatusOr<std::vector<std::string>> RestoreFromTrash(fs::FileSystem& fs,
@@ -53,8 +68,8 @@ absl::StatusOr<std::vector<std::string>> RestoreFromTrash(fs::FileSystem& fs,
                                                           const TrashBatch& batch,
                                                           const std::string& destination);
 
-// Deletes the batches made at or before `cutoff`, and the trash itself if that empties it. Must
-// not run concurrently with MoveToTrash.
+// Deletes the batches made at or before `cutoff`, and the trash itself if that empties it. Keeps
+// one whose move or restore can still be finished. Must not run concurrently with MoveToTrash.
 absl::Status ExpireTrash(fs::FileSystem& fs, const std::string& dir, Timestamp cutoff);
 
 }  // namespace skep::compact

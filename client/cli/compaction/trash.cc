@@ -26,6 +26,7 @@ struct FoundBatch {
   compact::TrashBatch batch;
   std::vector<std::string> contents = {};  // set by Measure, as is the size
   int64_t bytes = 0;
+  std::string why_incomplete = {};
 
   std::string reason() const { return std::string(compact::TrashReasonName(batch.reason)); }
 };
@@ -73,6 +74,7 @@ Json BatchJson(const FoundBatch& found) {
               {"partition", Printable(found.partition)},
               {"time", absl::FormatTime("%Y-%m-%dT%H:%M:%E3SZ", time, absl::UTCTimeZone())},
               {"reason", found.reason()},
+              {"incomplete", !found.why_incomplete.empty()},
               {"bytes", std::to_string(found.bytes)},
               {"contents", found.contents}};
 }
@@ -85,7 +87,7 @@ Listing MakeTrashListing(const std::vector<FoundBatch>& batches, const TimeCells
     listing.rows.push_back({found.batch.Name(),
                             Printable(found.partition),
                             times.Show(found.batch.time),
-                            found.reason(),
+                            found.reason() + (found.why_incomplete.empty() ? "" : ", incomplete"),
                             times.ShowBytes(found.bytes),
                             Joined(found.contents)});
   }
@@ -117,6 +119,7 @@ absl::Status CheckRestoreDestination(fs::FileSystem& fs,
 absl::StatusOr<std::string> RestoreBatch(Run& run, FoundBatch& found, const std::string& to) {
   std::string destination = to.empty() ? found.dir : PartitionDirectory(to, found.partition);
   SKEP_RETURN_IF_ERROR(CheckRestoreDestination(run.io().fs, found.dir, to, found.batch));
+  SKEP_RETURN_IF_ERROR(compact::CheckRestorable(run.io().fs, found.dir, found.batch, destination));
   SKEP_RETURN_IF_ERROR(Measure(run.io().fs, found));
   if (run.global().dry_run) return destination;
   SKEP_RETURN_IF_ERROR(
@@ -133,14 +136,21 @@ absl::StatusOr<int> RunCommand(Run& run, const TrashList& options) {
   std::vector<FoundBatch> listed;
   for (FoundBatch& one : found) {
     const absl::Status measured = Measure(run.io().fs, one);
-    if (absl::IsNotFound(measured)) continue;  // expired meanwhile
-    SKEP_RETURN_IF_ERROR(measured);
+    // Afterwards, so that what a move or an expiry has cut short meanwhile is not called whole.
+    const auto why = measured.ok() ? compact::WhyIncomplete(run.io().fs, one.dir, one.batch)
+                                   : absl::StatusOr<std::string>(measured);
+    if (absl::IsNotFound(why.status())) continue;  // expired meanwhile
+    SKEP_ASSIGN_OR_RETURN(one.why_incomplete, why);
     batches.push_back(BatchJson(listed.emplace_back(one)));
     if (std::ssize(batches) == run.global().limit) break;
   }
   const auto make = [&](const TimeCells& times) { return MakeTrashListing(listed, times); };
   SKEP_RETURN_IF_ERROR(
       PrintList(run, {{"batches", batches}}, {"batches", make, nullptr, "the trash is empty"}));
+  for (const FoundBatch& one : listed) {
+    if (!one.why_incomplete.empty())
+      run.Say("note: " + one.batch.Name() + " is incomplete: " + one.why_incomplete);
+  }
   return kDone;
 }
 
