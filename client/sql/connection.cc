@@ -164,25 +164,43 @@ absl::StatusOr<std::string> Connection::Execute(const StatementText& statement,
   state.interrupted = false;
   const absl::StatusOr<std::string> text =
       SubstituteVariables(statement.text, state.settings.variables);
-  Context context{state.environment,
-                  *state.engine,
-                  state.transactions,
-                  state.settings,
-                  state.interrupted,
-                  sink,
-                  Parser(text.ok() ? *text : statement.text, parameters)};
-  const size_t start = context.parser.offset();
-  absl::Status status = text.ok() ? Dispatch(context) : text.status();
-  for (const std::string& warning : state.engine->TakeWarnings()) state.environment.warn(warning);
-  if (status.ok()) status = state.transactions.EndStatement();
-  if (status.ok()) return std::move(context.message);
-  state.transactions.Fail();
+  bool has_result = false;
+  const ResultSink watched_sink{[&](const ResultHeader& header) {
+                                  has_result = true;
+                                  return sink.start(header);
+                                },
+                                sink.batch};
+  const auto new_parser = [&] { return Parser(text.ok() ? *text : statement.text, parameters); };
+  // A statement pins its tables one by one, so the cleaner may reach one before it does. It then
+  // runs again, and this time holds back the cleaning of all tables.
+  absl::Status status;
+  for (const bool pins_all : {false, true}) {
+    state.transactions.set_pins_all(pins_all);
+    const bool in_block = state.transactions.in_block();
+    Context context{state.environment,
+                    *state.engine,
+                    state.transactions,
+                    state.settings,
+                    state.interrupted,
+                    watched_sink,
+                    new_parser()};
+    status = text.ok() ? Dispatch(context) : text.status();
+    for (const std::string& warning : state.engine->TakeWarnings()) state.environment.warn(warning);
+    if (status.ok()) status = state.transactions.EndStatement();
+    if (status.ok()) return std::move(context.message);
+    state.transactions.Fail();
+    if (ReasonOf(status) != ErrorReason::kSnapshotTooOld || in_block || has_result ||
+        context.wrote_external || state.interrupted) {
+      break;
+    }
+  }
   if (state.interrupted && ReasonOf(status) != ErrorReason::kOutcomeUnknown &&
       !absl::IsCancelled(status)) {
     status = absl::CancelledError("interrupted");
   }
   if (ddl::HasPosition(status)) return statement.Relocate(status);
-  ErrorMetadata place = MetadataOf(statement.Relocate(context.parser.ErrorAt(start, "")));
+  const Parser parser = new_parser();
+  ErrorMetadata place = MetadataOf(statement.Relocate(parser.ErrorAt(parser.offset(), "")));
   return Annotate(status, fmt::format("line {}, column {}", place["line"], place["column"]));
 }
 

@@ -83,6 +83,9 @@ struct BeginOptions {
   std::vector<TableName> reads;   // their lists, with that of transactions
   std::vector<TableName> writes;  // their write ids
   Isolation isolation = Isolation::kSnapshot;
+  // A transaction delays the cleaning of the tables that it has used, and gets SNAPSHOT_TOO_OLD for
+  // another that was cleaned before its first use. With this, it delays the cleaning of all tables.
+  bool keep_all_pinned = false;
 };
 
 struct DropOptions {

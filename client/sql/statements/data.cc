@@ -172,6 +172,7 @@ absl::Status ExecuteDataStatement(Context& context) {
         attempt == kMaxAttempts)
       return status;
     context.transactions.Fail();
+    if (reason == ErrorReason::kSnapshotTooOld) context.transactions.set_pins_all(true);
     context.message.clear();
   }
 }

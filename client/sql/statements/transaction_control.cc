@@ -7,7 +7,8 @@
 
 namespace skep::sql {
 
-absl::Status TransactionControl::BeginBlock(const client::BeginOptions& options) {
+absl::Status TransactionControl::BeginBlock(client::BeginOptions options) {
+  options.keep_all_pinned = true;
   SKEP_ASSIGN_OR_RETURN(transaction_, environment_.session.Begin(options));
   only_reads_ = false;
   serializable_ = options.isolation == client::Isolation::kSerializable;
@@ -33,7 +34,8 @@ absl::StatusOr<client::Transaction*> TransactionControl::ForReading() {
   if (transaction_ == nullptr) {
     only_reads_ = true;
     SKEP_ASSIGN_OR_RETURN(transaction_,
-                          environment_.session.Begin({.mode = client::TransactionMode::kReadOnly}));
+                          environment_.session.Begin({.mode = client::TransactionMode::kReadOnly,
+                                                      .keep_all_pinned = pins_all_}));
   }
   return transaction_.get();
 }
@@ -41,7 +43,7 @@ absl::StatusOr<client::Transaction*> TransactionControl::ForReading() {
 absl::StatusOr<client::Transaction*> TransactionControl::ForWriting() {
   if (!in_block_) {
     SKEP_RETURN_IF_ERROR(EndStatement());
-    SKEP_ASSIGN_OR_RETURN(transaction_, environment_.session.Begin());
+    SKEP_ASSIGN_OR_RETURN(transaction_, environment_.session.Begin({.keep_all_pinned = pins_all_}));
   }
   only_reads_ = false;
   return transaction_.get();

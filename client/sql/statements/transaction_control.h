@@ -21,7 +21,8 @@ class TransactionControl {
   explicit TransactionControl(const Environment& environment)
       : environment_(environment), temporary_(environment.fs) {}
 
-  absl::Status BeginBlock(const client::BeginOptions& options);
+  // A block pins all tables, since its statements cannot be run again.
+  absl::Status BeginBlock(client::BeginOptions options);
   absl::Status CommitBlock();
   absl::Status RollbackBlock();
   bool in_block() const { return in_block_; }
@@ -29,6 +30,8 @@ class TransactionControl {
   // The block's transaction has been aborted.
   bool failed() const { return in_block_ && transaction_ == nullptr; }
 
+  // Whether the transactions that these two begin pin all tables.
+  void set_pins_all(bool on) { pins_all_ = on; }
   absl::StatusOr<client::Transaction*> ForReading();
   // Outside a block, begins a new one.
   absl::StatusOr<client::Transaction*> ForWriting();
@@ -58,6 +61,7 @@ class TransactionControl {
   TemporaryTables temporary_;
   bool in_block_ = false;
   bool serializable_ = false;
+  bool pins_all_ = false;
   bool only_reads_ = false;  // opened by ForReading
   mutable absl::Mutex mutex_;
   std::optional<std::stop_source> wait_ ABSL_GUARDED_BY(mutex_);
