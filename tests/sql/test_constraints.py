@@ -24,6 +24,12 @@ class ConstraintTest(SqlTest):
             MERGE INTO t USING (SELECT 5 AS id) s ON t.id = s.id WHEN NOT MATCHED THEN INSERT (id, day) VALUES (s.id, 'b')""")
         self.assertEqual(self.rows(), [[1, 7, "X"], [2, 7, None], [3, None, "X"], [4, 7, "y"], [5, 7, "X"]])
 
+    def test_show_table_says_which_are_not_enforced(self):
+        self.sql("CREATE TABLE t (a INT NOT NULL, b INT NOT NULL DISABLE, PRIMARY KEY (a) DISABLE)")
+        shown = self.ctl("show", "table", f"{self.database}.t")
+        for text in ("not null (a)\n", "not null (b), not enforced\n", "primary key (a), not enforced\n"):
+            self.assertIn(text, shown)
+
     def test_sql_refuses_the_whole_statement(self):
         self.sql(f"{TABLE}; INSERT INTO t VALUES (1, 1, 'a', 'a'), (99, 1, 'b', 'any')")
         for problem, statement in (

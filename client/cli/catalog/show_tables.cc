@@ -7,6 +7,8 @@
 #include "client/cli/output/print.h"
 #include "client/cli/output/text_block.h"
 #include "client/session/table_wire.h"
+#include "client/table/row_constraints.h"
+#include "proto/wire/catalog_wire.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 
@@ -57,7 +59,8 @@ std::string Describe(const v1::Constraint& constraint) {
     text += fmt::format(
         " references {} ({})", TableOf(constraint.parent()), Joined(constraint.parent_columns()));
   }
-  return text + ", not enforced";
+  const absl::StatusOr<TableConstraint> known = wire::FromProto(constraint, "constraint");
+  return known.ok() && client::IsEnforced(*known) ? text : text + ", not enforced";
 }
 
 Listing MakeDirectories(const v1::ListDirectoriesResponse& reply, const TimeCells& times) {
