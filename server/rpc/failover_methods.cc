@@ -50,6 +50,8 @@ void AddFailoverStatus(const Dependencies& dependencies, v1::GetStatusResponse* 
   failover.set_epoch(status->epoch);
   wire::ToProto(status->lease, failover.mutable_lease());
   failover.set_database_risk(status->risk);
+  failover.set_head_table_bytes(status->head_table_bytes);
+  failover.set_oldest_snapshot(wire::WireText(status->oldest_snapshot));
   for (const meta::PeerStatus& peer : status->peers) {
     v1::Failover::Peer& out = *failover.add_peers();
     out.set_name(peer.name);

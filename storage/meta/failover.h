@@ -34,6 +34,8 @@ struct FailoverStatus {
   std::vector<PeerStatus> peers;
   std::string risk;     // why the database can lose commits; empty: it cannot
   std::string problem;  // why this standby could not take over; empty: it could
+  int64_t head_table_bytes = 0;
+  std::string oldest_snapshot = {};  // who holds it; set only while that table is bloated
 
   int64_t running_peers() const { return std::ranges::count_if(peers, &PeerStatus::is_running); }
 };

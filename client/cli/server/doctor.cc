@@ -164,6 +164,14 @@ class Examination {
           "PostgreSQL is not safe for the store: " + failover.database_risk(),
           "keep fsync on, and name the replicas in synchronous_standby_names");
     }
+    if (failover.head_table_bytes() >= 1 << 20) {
+      const std::string& holder = failover.oldest_snapshot();
+      const std::string vacuum = "run `VACUUM FULL skep_head` in PostgreSQL";
+      Add("postgresql",
+          "the table skep_head has one row but takes " + FormatBytes(failover.head_table_bytes()) +
+              (holder.empty() ? "" : "; the oldest snapshot is held by " + Printable(holder)),
+          holder.empty() ? vacuum : "end that snapshot, and then " + vacuum);
+    }
     if (std::ranges::none_of(failover.peers(), &v1::Failover::Peer::running)) {
       Add("standby",
           "no standby is running, so nobody takes over if " + failover.name() + " fails",

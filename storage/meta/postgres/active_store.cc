@@ -22,9 +22,19 @@ constexpr std::string_view kDiskFull = "53100";
 // even if the first attempt was committed on the primary alone.
 constexpr char kAppend[] = R"sql(
 WITH head AS (
-  UPDATE skep_head SET seq = $3, chain = $5 WHERE token = $1 AND seq IN ($2, $3) RETURNING 1),
+  UPDATE skep_head SET seq = $3, chain = $5 WHERE token = $1 AND seq IN ($2, $3) RETURNING ctid),
 log AS (INSERT INTO skep_log SELECT $3, $4, $6, $7 FROM head ON CONFLICT DO NOTHING)
-SELECT FROM head
+SELECT ctid::text FROM head
+)sql";
+
+// The same, with the address at which the last append left the row. That spares reading all the
+// versions that PostgreSQL keeps for an old snapshot. Finds nothing if the row has moved since.
+constexpr char kAppendAt[] = R"sql(
+WITH head AS (
+  UPDATE skep_head SET seq = $3, chain = $5
+  WHERE ctid = $8::tid AND token = $1 AND seq IN ($2, $3) RETURNING ctid),
+log AS (INSERT INTO skep_log SELECT $3, $4, $6, $7 FROM head ON CONFLICT DO NOTHING)
+SELECT ctid::text FROM head
 )sql";
 
 // Also vouches that this server has all write batches up to $2.
@@ -105,18 +115,30 @@ absl::Status ActiveStore::Append(const Effects& effects) {
   return MakeError(ErrorReason::kOutcomeUnknown, MessageOf(status));
 }
 
+absl::StatusOr<Rows> ActiveStore::RunAppend(std::string_view record, int64_t seq) {
+  const int64_t chain = ChainAfter(record);
+  const int64_t schema = CurrentRecordSchema();
+  const Parameter bytes = Parameter::Bytes(record);
+  const std::string address = std::exchange(head_address_, {});
+  Rows rows;
+  if (!address.empty()) {
+    SKEP_ASSIGN_OR_RETURN(
+        rows,
+        appends_.Run(kAppendAt, {token_, seq_.load(), seq, chain_, chain, schema, bytes, address}));
+  }
+  if (rows.empty()) {
+    SKEP_ASSIGN_OR_RETURN(
+        rows, appends_.Run(kAppend, {token_, seq_.load(), seq, chain_, chain, schema, bytes}));
+  }
+  if (!rows.empty()) head_address_ = rows.Text(0, 0);
+  return rows;
+}
+
 absl::Status ActiveStore::Insert(std::string_view record, int64_t seq) {
   const MonoTime deadline = clock_.MonoNow() + options_.lease;
   for (bool first = true;; first = false) {
     SKEP_RETURN_IF_ERROR(lease_->Check());
-    const absl::StatusOr<Rows> rows = appends_.Run(kAppend,
-                                                   {token_,
-                                                    seq_.load(),
-                                                    seq,
-                                                    chain_,
-                                                    ChainAfter(record),
-                                                    CurrentRecordSchema(),
-                                                    Parameter::Bytes(record)});
+    const absl::StatusOr<Rows> rows = RunAppend(record, seq);
     if (rows.ok() && !rows->empty()) return absl::OkStatus();
     if (rows.ok()) return absl::AbortedError("the store no longer accepts this daemon's writes");
     if (first && MetadataOf(rows.status())["sqlstate"] == kDiskFull)

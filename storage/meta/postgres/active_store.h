@@ -49,6 +49,8 @@ class ActiveStore final : public MetaStore, private Term {
   void SetSuspendedTables(const SuspendedTables& tables) override ABSL_LOCKS_EXCLUDED(mutex_);
   void Resign(const std::string& successor) override;
 
+  // Returns no row if another daemon has taken over.
+  absl::StatusOr<Rows> RunAppend(std::string_view record, int64_t seq);
   absl::Status Insert(std::string_view record, int64_t seq);
   // Returns false if the database no longer knows this term as it was left.
   absl::StatusOr<bool> UpdateLease(bool release, const std::string& successor)
@@ -69,6 +71,7 @@ class ActiveStore final : public MetaStore, private Term {
   RecordWriter writer_;
   std::atomic<int64_t> seq_;
   int64_t chain_;
+  std::string head_address_;  // the ctid of skep_head's row; empty if unknown
 
   Connection renewals_{options_.url, options_.lease / 2};
   absl::Mutex mutex_;

@@ -8,6 +8,7 @@
 
 #include <fmt/format.h>
 
+#include "storage/base/random.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/model/errors.h"
@@ -21,13 +22,15 @@ constexpr Oid kText = 25;
 constexpr int kBinaryFormat = 1;
 constexpr size_t kBytesPerMillisecond = 2'000;  // the slowest disk that is waited for
 
-// The timeouts free what a daemon that vanished or was paused still holds on the server.
+// The timeouts free what a daemon that vanished or was paused still holds on the server. The
+// page cost has a row found by its address even if its table was small when the plan was made.
 constexpr char kSessionSettings[] = R"sql(
 SET statement_timeout = 0;
 SET lock_timeout = '2s';
 SET idle_in_transaction_session_timeout = '1min';
 SET default_transaction_isolation = 'read committed';
 SET client_min_messages = warning;
+SET random_page_cost = 0.1;
 SET tcp_keepalives_idle = 2;
 SET tcp_keepalives_interval = 1;
 SET tcp_keepalives_count = 8;
@@ -35,11 +38,24 @@ SELECT set_config('synchronous_commit', 'on', false)
 WHERE current_setting('synchronous_commit') <> 'remote_apply'
 )sql";
 
-// The first eight digits of a WAL file's name are the timeline.
+// The first eight digits of a WAL file's name are the timeline. Amazon Aurora refuses to tell it,
+// and every start of a server then counts as a possible failover.
 constexpr char kServerIdentity[] = R"sql(
-SELECT system_identifier || '/' || left(pg_walfile_name(pg_current_wal_lsn()), 8)
-FROM pg_control_system()
+DO $$ BEGIN
+  PERFORM set_config('skep.server',
+    system_identifier || '/' || left(pg_walfile_name(pg_current_wal_lsn()), 8), false)
+  FROM pg_control_system();
+EXCEPTION WHEN OTHERS THEN
+  PERFORM set_config('skep.server',
+    'started/' || extract(epoch FROM pg_postmaster_start_time()), false);
+END $$;
+SELECT current_setting('skep.server')
 )sql";
+
+constexpr std::string_view kUnknownStatement = "26000";
+constexpr std::string_view kPoolAdvice =
+    "a connection pool in transaction mode shares the sessions of its clients, and skepd needs its "
+    "own; connect directly, or set the pool to session mode (PgBouncer's pool_mode)";
 
 void NoteWarning(void* warning, const PGresult* notice) {
   const char* const message = PQresultErrorField(notice, PG_DIAG_MESSAGE_PRIMARY);
@@ -91,6 +107,8 @@ absl::Status Connection::Connect() {
   const char* const values[] = {"skepd", "2", url_.c_str(), "UTF8", "read-write", nullptr};
   link_.reset(PQconnectdbParams(keys, values, /*expand_dbname=*/1));
   prepared_.clear();
+  // Should a pool mix sessions after all, no connection runs the statements of another.
+  statement_prefix_ = fmt::format("skep_{:x}_", SystemRandom().NextUint64());
   if (PQstatus(link_.get()) != CONNECTION_OK || PQsetnonblocking(link_.get(), 1) != 0)
     return Fail(PQerrorMessage(link_.get()));
   PQsetNoticeReceiver(link_.get(), NoteWarning, &warning_);
@@ -100,9 +118,29 @@ absl::Status Connection::Connect() {
   return absl::OkStatus();
 }
 
+absl::StatusOr<std::string> Connection::ServerProcess() {
+  SKEP_RETURN_IF_ERROR(Connect());
+  SKEP_ASSIGN_OR_RETURN(const Rows rows,
+                        Await(PQsendQuery(link_.get(), "SELECT pg_backend_pid()")));
+  return std::string(rows.Text(0, 0));
+}
+
+// A pool that prefers the session used last gives it to both connections. Any other gives one
+// connection different ones.
+absl::Status Connection::CheckHasOwnSession() {
+  SKEP_ASSIGN_OR_RETURN(const std::string own, ServerProcess());
+  Connection other(url_, timeout_);
+  for (Connection* const connection : {&other, this, this, &other, &other, this}) {
+    SKEP_ASSIGN_OR_RETURN(const std::string process, connection->ServerProcess());
+    if ((process == own) != (connection == this))
+      return MakeError(ErrorReason::kNotSupported, kPoolAdvice);
+  }
+  return absl::OkStatus();
+}
+
 absl::Status Connection::Prepare(const char* sql, std::initializer_list<Parameter> parameters) {
   if (prepared_.contains(sql)) return absl::OkStatus();
-  const std::string name = fmt::format("skep{}", prepared_.size());
+  const std::string name = statement_prefix_ + std::to_string(prepared_.size());
   std::vector<Oid> types;
   for (const Parameter& parameter : parameters) types.push_back(parameter.type);
   const int count = static_cast<int>(types.size());
@@ -176,6 +214,7 @@ absl::Status Connection::Fail(std::string_view message, const char* sqlstate) {
   for (const std::string_view line : SplitText(message, '\n')) {
     if (!line.empty() && line[0] != '\t') lines.emplace_back(line);  // the others are guesses
   }
+  if (sqlstate != nullptr && sqlstate == kUnknownStatement) lines.emplace_back(kPoolAdvice);
   ErrorMetadata metadata;
   if (sqlstate != nullptr) metadata["sqlstate"] = sqlstate;
   Disconnect();

@@ -56,16 +56,21 @@ class Connection {
   Connection& operator=(const Connection&) = delete;
 
   absl::Status Connect();
+  // Errors: kNotSupported behind a pool in transaction or statement mode. That would lose the
+  // session's settings, on which the durability of commits depends. Opens a second connection.
+  absl::Status CheckHasOwnSession();
   // `sql` is one statement, and must be a literal: it is prepared once.
   absl::StatusOr<Rows> Run(const char* sql, std::initializer_list<Parameter> parameters = {});
   // Any number of statements, as one transaction unless they say otherwise.
   absl::Status RunScript(const char* sql);
   void Disconnect() { link_.reset(); }
 
-  // Changes when a replica is promoted or the database is restored elsewhere. Needs Connect.
+  // Changes when a replica is promoted or the database is restored elsewhere; on a server that
+  // hides its timeline, with each restart. Needs Connect.
   const std::string& server() const { return server_; }
 
  private:
+  absl::StatusOr<std::string> ServerProcess();
   absl::Status Prepare(const char* sql, std::initializer_list<Parameter> parameters);
   // Waits for the last result of what libpq was given; `sent` is what libpq returned.
   absl::StatusOr<Rows> Await(int sent, size_t bytes = 0);
@@ -75,6 +80,7 @@ class Connection {
   const std::chrono::milliseconds timeout_;  // of silence
   std::unique_ptr<PGconn, decltype(&PQfinish)> link_{nullptr, PQfinish};
   std::map<const char*, std::string> prepared_;
+  std::string statement_prefix_;
   std::string server_;
   std::string warning_;
 };

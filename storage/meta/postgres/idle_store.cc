@@ -34,6 +34,7 @@ absl::Status DaemonIsActive(const std::string& name) {
 
 absl::StatusOr<std::unique_ptr<IdleStore>> IdleStore::Open(const Options& options) {
   std::unique_ptr<IdleStore> store(new IdleStore(options));
+  SKEP_RETURN_IF_ERROR(Annotate(store->connection_.CheckHasOwnSession(), "store.url"));
   for (LeaseWatch watch;; std::this_thread::sleep_for(std::chrono::milliseconds(100))) {
     const absl::StatusOr<Head> head = ReadHead(store->connection_);
     if (absl::IsNotFound(head.status())) return store;

@@ -56,6 +56,20 @@ SELECT CASE
 END
 )sql";
 
+// Any user may see these columns. Transactions that have just begun, as the daemons' own, are left
+// out.
+constexpr char kBloat[] = R"sql(
+SELECT bytes, CASE WHEN bytes >= 1 << 20 THEN (
+  SELECT format('%s, %s transactions ago', holder, age) FROM (
+    SELECT format('process %s (%s)', pid, concat_ws(', ', usename, nullif(application_name, ''))),
+      greatest(age(backend_xmin), age(backend_xid))
+    FROM pg_stat_activity WHERE datname IS NULL OR datname = current_database()
+    UNION ALL SELECT 'the replication slot ' || slot_name, age(xmin) FROM pg_replication_slots
+    UNION ALL SELECT 'the prepared transaction ' || gid, age(transaction) FROM pg_prepared_xacts
+  ) AS holders (holder, age) WHERE age > 100 ORDER BY age DESC LIMIT 1) END
+FROM pg_relation_size('skep_head') AS bytes
+)sql";
+
 absl::Status HaltedError(const Head& head) {
   return MakeError(head.moved_to.empty() ? ErrorReason::kCorruptStore : ErrorReason::kNotSupported,
                    head.halted);
@@ -76,6 +90,7 @@ Member::~Member() {
 
 absl::Status Member::Join() {
   const std::string& path = options_.local.tables.path;
+  SKEP_RETURN_IF_ERROR(Annotate(connection_.CheckHasOwnSession(), "store.url"));
   const absl::StatusOr<Head> head = ReadHead(connection_);
   const bool absent = absl::IsNotFound(head.status());
   if (!head.ok() && !absent) return Annotate(head.status(), "store.url");
@@ -238,7 +253,10 @@ absl::Status Member::Report(Connection& connection) {
                                         options_.version,
                                         seq}));
   SKEP_ASSIGN_OR_RETURN(const Rows risk, connection.Run(kRisk));
+  const absl::StatusOr<Rows> bloat = connection.Run(kBloat);  // no reason not to take over
   const absl::MutexLock lock(&mutex_);
+  status_.head_table_bytes = bloat.ok() ? bloat->Integer(0, 0) : 0;
+  status_.oldest_snapshot = bloat.ok() ? bloat->Text(0, 1) : "";
   const std::vector<PeerStatus> before = std::exchange(status_.peers, {});
   bool name_is_taken = false;
   for (int row = 0; row < rows.size(); ++row) {
