@@ -140,7 +140,10 @@ class TableChecker {
     SKEP_ASSIGN_OR_RETURN(
         const auto scan, table::Scan::Open(fs_, dir, local_.write_ids, local_.visibility, options));
     for (const table::ScanPiece& piece : scan->pieces()) {
-      if (local_.format == FileFormat::kOrc) Record(piece.file.path, VerifyOwnChecksum(piece.file));
+      if (local_.format != FileFormat::kOrc) break;
+      // The scan has better words for a file that is not ORC.
+      const absl::Status verified = VerifyOwnChecksum(piece.file);
+      if (IsChecksumMismatch(verified)) Record(piece.file.path, verified);
     }
     absl::Status status = CountRows(*scan);
     report_.files += scan->stats().files_read;
@@ -167,8 +170,8 @@ class TableChecker {
 
   // Covers the bytes that decoding skips, such as indexes, which other readers use.
   absl::Status VerifyOwnChecksum(const table::SourceFile& file) {
-    const auto own =
-        file.tail ? table::OwnContents(*file.tail) : table::ReadOwnContents(fs_, file.path);
+    SKEP_ASSIGN_OR_RETURN(const auto own,
+                          table::ReadOwnContents(fs_, file.path, file.logical_length));
     return own ? fs::VerifyChecksum(fs_, file.path, *own) : absl::OkStatus();
   }
 

@@ -38,6 +38,23 @@ constexpr Tables MakeTables() {
 
 constexpr Tables kTables = MakeTables();
 
+// The product of two polynomials modulo the CRC's. The highest bit stands for 1.
+constexpr uint32_t Multiply(uint32_t a, uint32_t b) {
+  uint32_t product = 0;
+  for (; a != 0; a <<= 1) {
+    product ^= b & (0 - (a >> 31));
+    b = (b >> 1) ^ (kPolynomial & (0 - (b & 1)));
+  }
+  return product;
+}
+
+// [k]: the factor by which 2^k further bytes change a value.
+constexpr std::array<uint32_t, 64> kShifts = [] {
+  std::array<uint32_t, 64> shifts{uint32_t{1} << (31 - 8)};
+  for (size_t k = 1; k < shifts.size(); ++k) shifts[k] = Multiply(shifts[k - 1], shifts[k - 1]);
+  return shifts;
+}();
+
 uint32_t OneByte(uint32_t state, char byte) {
   return (state >> 8) ^ kTables[0][(state ^ static_cast<uint8_t>(byte)) & 0xff];
 }
@@ -70,6 +87,13 @@ __attribute__((target("sse4.2"))) uint32_t WithInstruction(std::string_view byte
 #endif
 
 }  // namespace
+
+uint32_t Crc32cCombine(uint32_t first, uint32_t second, uint64_t second_length) {
+  for (; second_length != 0; second_length &= second_length - 1) {
+    first = Multiply(kShifts[std::countr_zero(second_length)], first);
+  }
+  return first ^ second;
+}
 
 uint32_t Crc32cPortable(std::string_view bytes, uint32_t crc) {
   uint32_t state = ~crc;

@@ -6,6 +6,7 @@
 
 #include "storage/base/status_macros.h"
 #include "storage/table/file_verifier.h"
+#include "storage/table/recorded_files.h"
 #include "storage/table/source_errors.h"
 
 namespace skep::compact {
@@ -98,9 +99,11 @@ absl::Status VerifyInputFiles(fs::FileSystem& fs,
 absl::Status VerifyOutputContents(fs::FileSystem& fs,
                                   const CleanRequest& request,
                                   const std::string& name) {
-  const bool is_orc = request.kind == TableKind::kFullAcid || request.format == FileFormat::kOrc;
-  SKEP_ASSIGN_OR_RETURN(const table::Manifest files,
-                        table::ListInputFiles(fs, request.directory, {name}));
+  const bool is_orc = request.format == FileFormat::kOrc;
+  SKEP_ASSIGN_OR_RETURN(
+      const FileSizes files,
+      table::ListDataFiles(
+          fs, request.directory, acid::ParseDirName(name).value().value(), request.kind));
   for (const auto& [relative, size] : files) {
     const table::FileToVerify file{.path = fs::JoinPath(request.directory, relative),
                                    .size = size,

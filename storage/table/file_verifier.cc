@@ -112,13 +112,14 @@ std::optional<fs::ExpectedContents> OwnContents(const orc::Tail& tail) {
   return fs::ExpectedContents{static_cast<int64_t>(tail.file_length), *tail.checksum};
 }
 
-std::optional<fs::ExpectedContents> ReadOwnContents(fs::FileSystem& fs,
-                                                    const std::string& path,
-                                                    std::optional<int64_t> size) {
-  const auto file = fs.OpenForRead(path);
-  if (!file.ok()) return std::nullopt;
-  const absl::StatusOr<orc::Tail> tail = orc::ReadTail(**file, size.value_or((*file)->size()));
-  return tail.ok() ? OwnContents(*tail) : std::nullopt;
+absl::StatusOr<std::optional<fs::ExpectedContents>> ReadOwnContents(fs::FileSystem& fs,
+                                                                    const std::string& path,
+                                                                    std::optional<int64_t> size) {
+  SKEP_ASSIGN_OR_RETURN(const auto file, fs.OpenForRead(path));
+  const absl::StatusOr<orc::Tail> tail = orc::ReadTail(*file, size.value_or(file->size()));
+  if (IsRefusedValue(tail.status())) return std::nullopt;
+  SKEP_RETURN_IF_ERROR(tail.status());
+  return OwnContents(*tail);
 }
 
 std::string PathBelow(const std::string& dir, const std::string& path) {

@@ -70,10 +70,9 @@ absl::Status DecodeStripes(orc::Reader& reader,
 
 // What the tail of one of Skep's own ORC files says of the whole. Unset for any other file.
 std::optional<fs::ExpectedContents> OwnContents(const orc::Tail& tail);
-// The same for a file's first `size` bytes, by default for all. Unset if they end in no such tail.
-std::optional<fs::ExpectedContents> ReadOwnContents(fs::FileSystem& fs,
-                                                    const std::string& path,
-                                                    std::optional<int64_t> size = {});
+// The same for a file's first `size` bytes, by default for all. Errors: those of orc::ReadTail.
+absl::StatusOr<std::optional<fs::ExpectedContents>> ReadOwnContents(
+    fs::FileSystem& fs, const std::string& path, std::optional<int64_t> size = {});
 
 // `path`, which was joined to `dir`, as the record of `dir` spells it.
 std::string PathBelow(const std::string& dir, const std::string& path);

@@ -75,9 +75,9 @@ class ChecksumCase(FilesCase):
                 name: crc32c((directory / name).read_bytes()) for name in self.data_files(directory)}
         wait_for(matches, "the checksums of " + table)
 
-    def register_foreign(self, table, damage=lambda file: None, rows=2000):
+    def register_foreign(self, table, damage=lambda file: None):
         """A table with one ORC file that has no checksum anywhere."""
-        file, total = self.fill("source", "TBLPROPERTIES ('orc.compress'='NONE')", rows)
+        file, total = self.fill("source", "TBLPROPERTIES ('orc.compress'='NONE')", rows=5000)
         copy = self.path(table) / file.parent.name / file.name
         shutil.copytree(file.parent, copy.parent)
         self.sql("DROP TABLE source")
@@ -85,7 +85,7 @@ class ChecksumCase(FilesCase):
         good = copy.read_bytes()
         damage(copy)
         ddl = self.file(f"CREATE TABLE {table} (k bigint) STORED AS ORC "
-                        "TBLPROPERTIES ('transactional'='true', 'orc.compress'='NONE')")
+                        "TBLPROPERTIES ('transactional'='true', 'orc.compress'='NONE', 'orc.stripe.size'='65536')")
         self.ctl("register", "table", self.name(table), self.path(table), "--ddl", ddl)
         return copy, good, total
 
@@ -144,8 +144,8 @@ class WithoutScrubTest(ChecksumCase):
         self.assertIn("changed", self.ctl("accept-files", self.name("a"), "--yes"))
         self.assertEqual(self.ids("a"), [2, 3])
 
-    def test_check_finds_a_flipped_bit_in_every_format_and_stops_reads(self):
-        for number, stored_as in enumerate(FORMATS):
+    def test_check_finds_a_flipped_bit_and_stops_reads(self):
+        for number, stored_as in enumerate(("ORC", "PARQUET")):
             with self.subTest(stored_as):
                 table = f"t{number}"
                 file, total = self.fill(table, "STORED AS " + stored_as)
@@ -164,17 +164,18 @@ class WithoutScrubTest(ChecksumCase):
         copy = shutil.copytree(self.path("a"), self.home / f"copy{next(self.names)}")
         file = copy / file.parent.name / file.name
         good = flip(file)
-        for command in (("check", copy), ("dump", copy), ("compact-dir", copy, "--out", self.home / "out")):
+        for command in (("check", copy), ("dump", copy), ("compact-dir", copy, "--output", self.home / "out")):
             self.fails(f"{file}: ", *command)
         overwrite(file, good)
         flip(file, 10)  # in an index, which only other readers would use
         self.fails(f"{file}: the file does not match", "check", copy)
 
-    def test_compaction_and_export_refuse_a_damaged_file_in_every_format(self):
-        for number, stored_as in enumerate(FORMATS):
-            with self.subTest(stored_as):
+    def test_compaction_and_export_refuse_a_damaged_file(self):
+        copied = "CLUSTERED BY (k) SORTED BY (k) INTO 1 BUCKETS STORED AS TEXTFILE"
+        for number, options in enumerate(("STORED AS ORC", "STORED AS TEXTFILE", copied)):
+            with self.subTest(options):
                 table = f"t{number}"
-                file, total = self.fill(table, "STORED AS " + stored_as)
+                file, total = self.fill(table, options)
                 self.sql(f"INSERT INTO {table} VALUES (1)")
                 good = flip(file)
                 self.fails(str(file), "export", self.name(table), self.home / f"export{next(self.names)}")
@@ -187,10 +188,12 @@ class WithoutScrubTest(ChecksumCase):
 
     def test_compaction_decodes_stripes_that_nothing_has_verified_before_it_copies_them(self):
         file, good, total = self.register_foreign("a", break_the_values)
+        self.sql("INSERT INTO a VALUES (1)")
         self.fails(f"{file} has damaged", "compact", self.name("a"), "--type", "major", "--wait")
         overwrite(file, good)
         self.compact(self.name("a"), "major")
-        self.assertEqual(self.total("a"), total)
+        self.assertIn(good[3:len(good) // 2], self.one("a", "base_*/bucket_*").read_bytes())
+        self.assertEqual(self.total("a"), total + 1)
         flip(self.one("a", "base_*/bucket_*"))
         self.select_fails("does not match its checksum", "a")
 

@@ -17,6 +17,7 @@ void StreamChecksummer::Add(std::string_view bytes) {
 void StreamChecksummer::EndStream() {
   if (block_bytes_ == 0) return;
   for (int shift = 0; shift < 32; shift += 8) encoded_ += static_cast<char>(checksum_ >> shift);
+  total_ = Crc32cCombine(total_, checksum_, block_bytes_);
   checksum_ = 0;
   block_bytes_ = 0;
 }

@@ -38,10 +38,13 @@ class StreamChecksummer {
   void EndStream();
   // As they are stored behind the stripe.
   const std::string& encoded() const { return encoded_; }
+  // Of all streams that have ended.
+  uint32_t total() const { return total_; }
 
  private:
   std::string encoded_;
-  uint32_t checksum_ = 0;
+  uint32_t total_ = 0;
+  uint32_t checksum_ = 0;  // of the current block
   uint64_t block_bytes_ = 0;
 };
 

@@ -332,7 +332,7 @@ absl::Status ReadTailAsFar(const fs::RandomAccessFile& file, int64_t length, Tai
   const absl::StatusOr<proto::Footer> footer =
       ParseFooter(tail.Slice(footer_at, ps.footer_length()), out);
   if (!footer.ok()) {
-    if (ps.has_skep_tail_checksum() && !verified) return ChecksumMismatch(path, "its tail");
+    if (ps.has_skep_tail_checksum() && !verified) return ChecksumMismatch(path, "its footer");
     return AtFile(Annotate(footer.status(), "footer"), path, footer_at);
   }
   if (static_cast<uint64_t>(footer->types_size()) > kColumnsForNothing + ps.footer_length()) {
@@ -346,7 +346,7 @@ absl::Status ReadTailAsFar(const fs::RandomAccessFile& file, int64_t length, Tai
   // Either field shows that there is a checksum, so damage to one cannot turn the check off.
   const bool has_checksum = ps.has_skep_tail_checksum() || footer->has_skep_body_checksum();
   if (has_checksum && !verified && !IsIcebergCopy(*footer)) {
-    return ChecksumMismatch(path, "its tail");
+    return ChecksumMismatch(path, "its footer");
   }
   SKEP_RETURN_IF_ERROR(taken);
   TakeStripeStatistics(tail.Slice(metadata_at, ps.metadata_length()), &out);

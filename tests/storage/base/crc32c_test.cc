@@ -39,5 +39,15 @@ TEST(Crc32c, IsTheSameInPiecesAndWithoutTheInstruction) {
   }
 }
 
+TEST(Crc32c, CombinesTheValuesOfTwoPieces) {
+  std::string bytes;
+  for (int i = 0; bytes.size() < 70'000; ++i) bytes += std::to_string(i);
+  for (const size_t length : {0, 1, 7, 16'384, 65'535, 70'000}) {
+    const std::string_view first = std::string_view(bytes).substr(0, bytes.size() - length);
+    const std::string_view second = std::string_view(bytes).substr(first.size());
+    EXPECT_EQ(Crc32cCombine(Crc32c(first), Crc32c(second), length), Crc32c(bytes)) << length;
+  }
+}
+
 }  // namespace
 }  // namespace skep

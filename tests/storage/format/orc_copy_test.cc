@@ -321,6 +321,8 @@ void Retell(const std::string& path,
   proto::Footer footer;
   ASSERT_TRUE(footer.ParseFromString(bytes.substr(footer_at, ps.footer_length())));
   change(&footer, &ps);
+  footer.clear_skep_body_checksum();
+  ps.clear_skep_tail_checksum();
   const std::string new_footer = footer.SerializeAsString();
   ps.set_footer_length(new_footer.size());
   const std::string new_ps = ps.SerializeAsString();

@@ -321,15 +321,13 @@ absl::Status AcidFile::CopyStripe(Reader& source, size_t stripe) {
   SKEP_RETURN_IF_ERROR(EndStripe());
   SKEP_RETURN_IF_ERROR(TakeKeys(source, stripe));
   if (offset_ == 0) SKEP_RETURN_IF_ERROR(Write(kMagic));
-  const uint64_t offset = offset_;
-  SKEP_ASSIGN_OR_RETURN(Stripe copied, CopyStripeBytes(source, stripe, [&](std::string_view bytes) {
-                          return Write(bytes);
-                        }));
-  copied.offset = offset;
-  tail_.stripes.push_back(copied);
+  SKEP_ASSIGN_OR_RETURN(const CopiedStripe copied, CopyStripeBytes(source, stripe, *file_));
+  const uint64_t length = copied.entry.length() + copied.entry.checksums_length;
+  tail_.stripes.emplace_back(copied.entry).offset = std::exchange(offset_, offset_ + length);
+  checksum_ = Crc32cCombine(checksum_, copied.checksum, length);
   tail_.stripe_statistics.push_back(StatisticsOf(source.tail(), stripe));
   key_index_.push_back(last_in_stripe_);
-  rows_ += static_cast<int64_t>(copied.rows);
+  rows_ += static_cast<int64_t>(copied.entry.rows);
   return absl::OkStatus();
 }
 

@@ -34,7 +34,7 @@ absl::StatusOr<proto::StripeFooter> ReadFooter(const fs::RandomAccessFile& file,
   SKEP_RETURN_IF_ERROR(
       file.ReadAt(static_cast<int64_t>(at), static_cast<int64_t>(section.size()), section.data()));
   if (tail.checksum && Crc32c(section) != stripe.footer_checksum) {
-    return ChecksumMismatch(file.path(), "the footer of stripe " + std::to_string(index));
+    return ChecksumMismatch(file.path(), "the stripe footer at offset " + std::to_string(at));
   }
   *checksums = DecodeChecksums(std::string_view(section).substr(stripe.footer_length));
   section.resize(stripe.footer_length);

@@ -152,15 +152,16 @@ absl::StatusOr<std::string> CopyMisfit(const Reader& source,
   return LayoutMisfit(from, stripe, layout, into).value_or("");
 }
 
-absl::StatusOr<Stripe> CopyStripeBytes(const Reader& source,
-                                       size_t stripe,
-                                       const std::function<absl::Status(std::string_view)>& write) {
+absl::StatusOr<CopiedStripe> CopyStripeBytes(const Reader& source,
+                                             size_t stripe,
+                                             fs::WritableFile& out) {
   const fs::RandomAccessFile& file = source.file();
   SKEP_ASSIGN_OR_RETURN(const StripeLayout layout, ReadStripeLayout(file, source.tail(), stripe));
   Stripe entry = source.tail().stripes[stripe];
   StreamChecksummer checksummer;
   auto stream = layout.streams.begin();
   uint64_t at = entry.offset;
+  uint32_t unlisted = 0;  // the checksum of any bytes between the last stream and the footer
   const auto copy_streams = [&](std::string_view block) {
     std::string_view rest = block;
     for (; stream != layout.streams.end(); ++stream) {
@@ -171,7 +172,8 @@ absl::StatusOr<Stripe> CopyStripeBytes(const Reader& source,
       if (at < stream->offset + stream->length) break;
       checksummer.EndStream();
     }
-    return write(block);
+    unlisted = Crc32c(rest, unlisted);
+    return out.Append(block);
   };
   const auto begin = static_cast<int64_t>(entry.offset);
   const auto length = static_cast<int64_t>(entry.index_length + entry.data_length);
@@ -183,10 +185,12 @@ absl::StatusOr<Stripe> CopyStripeBytes(const Reader& source,
   if (source.tail().checksum && checksum != entry.footer_checksum) {
     return ChecksumMismatch(source.path(), "stripe " + std::to_string(stripe));
   }
-  SKEP_RETURN_IF_ERROR(write(end));
+  SKEP_RETURN_IF_ERROR(out.Append(end));
   entry.checksums_length = checksummer.encoded().size();
   entry.footer_checksum = checksum;
-  return entry;
+  const uint32_t streams =
+      Crc32cCombine(checksummer.total(), unlisted, static_cast<uint64_t>(begin + length) - at);
+  return CopiedStripe{entry, Crc32cCombine(streams, checksum, end.size())};
 }
 
 std::vector<proto::ColumnStatistics> StatisticsOf(const Tail& source, size_t stripe) {

@@ -5,8 +5,6 @@
 // once, for all of its stripes (CF-8, ST-2, ST-3). Encodings, dictionaries and the writer's zone
 // are the stripe's own and travel with it.
 
-#include <functional>
-#include <string_view>
 #include <vector>
 
 #include <absl/status/statusor.h>
@@ -23,11 +21,16 @@ absl::StatusOr<std::string> CopyMisfit(const Reader& source,
                                        size_t stripe,
                                        const TailContents& into);
 
-// Passes the stripe's bytes to `write`, followed by their checksums, and returns its entry without
-// the offset. Errors: kCorruptFile, after it has written, if the source's own checksums differ.
-absl::StatusOr<Stripe> CopyStripeBytes(const Reader& source,
-                                       size_t stripe,
-                                       const std::function<absl::Status(std::string_view)>& write);
+struct CopiedStripe {
+  Stripe entry;           // without the offset
+  uint32_t checksum = 0;  // of all that was appended
+};
+
+// Appends the stripe's bytes to `out`, followed by their checksums. Errors: kCorruptFile, after it
+// has written, if the source's own checksums differ.
+absl::StatusOr<CopiedStripe> CopyStripeBytes(const Reader& source,
+                                             size_t stripe,
+                                             fs::WritableFile& out);
 
 // The stripe's statistics as they stand, by column. Precondition: it has no CopyMisfit.
 std::vector<proto::ColumnStatistics> StatisticsOf(const Tail& source, size_t stripe);
