@@ -12,6 +12,7 @@ Reload PlanReload(const Settings& running, const Settings& configured) {
   next.initiator = configured.initiator;
   next.compactor = configured.compactor;
   next.cleaner = configured.cleaner;
+  next.scrub = configured.scrub;
   next.log = configured.log;
   next.audit = configured.audit;
   if (configured.auth.enabled == running.auth.enabled) next.auth = configured.auth;

@@ -109,6 +109,12 @@ struct Settings {
     std::chrono::milliseconds aborted_retention{0};
     bool operator==(const Cleaner&) const = default;
   } cleaner;
+  struct Scrub {
+    bool enabled = false;
+    std::chrono::milliseconds interval{0};
+    int64_t rate = 0;  // bytes per second
+    bool operator==(const Scrub&) const = default;
+  } scrub;
   struct History {
     int64_t succeeded = 0;
     int64_t failed = 0;

@@ -31,6 +31,10 @@ Duties::Duties(const Options& options,
         options.sweeper->interval, options.sweeper->trash_retention, options.warehouse_roots};
     purger_ = std::make_unique<Purger>(purger, port, executor_for("cleaner"), clock, fs);
   }
+  if (options.scrubber) {
+    scrubber_ =
+        std::make_unique<Scrubber>(*options.scrubber, port, executor_for("scrub"), clock, fs);
+  }
   for (int i = 1; i <= options.workers; ++i) {
     Worker::Options worker = options.worker;
     worker.name += "-" + std::to_string(i);
@@ -51,12 +55,14 @@ void Duties::Start() {
   if (cleaner_ != nullptr) cleaner_->Start();
   if (sweeper_ != nullptr) sweeper_->Start();
   if (purger_ != nullptr) purger_->Start();
+  if (scrubber_ != nullptr) scrubber_->Start();
   for (const auto& worker : workers_) worker->Start();
 }
 
 void Duties::Stop(std::function<void()> stopped) {
   const int duties = static_cast<int>(workers_.size()) + (initiator_ != nullptr) +
-                     (cleaner_ != nullptr) + (sweeper_ != nullptr) + (purger_ != nullptr);
+                     (cleaner_ != nullptr) + (sweeper_ != nullptr) + (purger_ != nullptr) +
+                     (scrubber_ != nullptr);
   if (duties == 0) return stopped();
   // Shared by the duties that still run; the last one reports.
   auto left = std::make_shared<std::atomic<int>>(duties);
@@ -67,6 +73,7 @@ void Duties::Stop(std::function<void()> stopped) {
   if (cleaner_ != nullptr) cleaner_->Stop(one_less);
   if (sweeper_ != nullptr) sweeper_->Stop(one_less);
   if (purger_ != nullptr) purger_->Stop(one_less);
+  if (scrubber_ != nullptr) scrubber_->Stop(one_less);
   for (const auto& worker : workers_) worker->Stop(one_less);
 }
 

@@ -11,6 +11,7 @@
 #include "server/duties/initiator.h"
 #include "server/duties/local_queue.h"
 #include "server/duties/purger.h"
+#include "server/duties/scrubber.h"
 #include "server/duties/sweeper.h"
 #include "server/duties/worker.h"
 
@@ -24,6 +25,7 @@ class Duties {
     std::optional<Initiator::Options> initiator = Initiator::Options();  // none: off
     std::optional<Cleaner::Options> cleaner = Cleaner::Options();        // none: off
     std::optional<Sweeper::Options> sweeper;                             // none: off
+    std::optional<Scrubber::Options> scrubber;                           // none: off
     Worker::Options worker;  // its name gets "-1", "-2", …
     int workers = 1;
     std::vector<std::string> warehouse_roots;
@@ -57,6 +59,7 @@ class Duties {
   std::unique_ptr<Purger> purger_;
   std::unique_ptr<Initiator> initiator_;
   std::unique_ptr<Cleaner> cleaner_;
+  std::unique_ptr<Scrubber> scrubber_;
   std::vector<std::unique_ptr<Worker>> workers_;
 };
 
