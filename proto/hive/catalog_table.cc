@@ -17,6 +17,8 @@ namespace {
 
 constexpr char kTranslatedProperty[] = "TRANSLATED_TO_EXTERNAL";
 constexpr char kSparkSchemaProperty[] = "spark.sql.sources.schema";
+constexpr char kSparkSchemaPartsProperty[] = "spark.sql.sources.schema.numParts";
+constexpr char kWithheldScheme[] = "transactional-table-needs-hive-trino-or-skep:";
 constexpr size_t kLargeParameter = 32 << 10;
 constexpr size_t kLargeAvroSchema = 384 << 10;
 constexpr int32_t kMostBuckets = 4095;
@@ -194,12 +196,25 @@ void DisownFiles(Properties& parameters) {
 void MakeSparkRefuse(Table& table) {
   table.parameters[kSparkSchemaProperty] =
       '"' + table.dbName + "." + table.tableName + kNeedsTransactions + '"';
+  table.parameters[kSparkSchemaPartsProperty] = "1";  // without it, Spark 3.1 does not look
 }
+
+void WithholdLocation(const TableName& table, StorageDescriptor& sd) {
+  sd.__set_location(std::string(kWithheldScheme) + "/" + table.database + "/" + table.table);
+  // Spark prefers this parameter, in any case of letters.
+  for (auto& [key, value] : sd.serdeInfo.parameters) {
+    if (AsciiEqualsIgnoreCase(key, "path")) value = sd.location;
+  }
+}
+
+bool IsWithheld(std::string_view location) { return location.starts_with(kWithheldScheme); }
 
 absl::StatusOr<CatalogTable> ToCatalog(Table table) {
   if (PropertyIgnoreCase(table.parameters, kSparkSchemaProperty).find(kNeedsTransactions) !=
-      std::string::npos)
+      std::string::npos) {
     table.parameters.erase(kSparkSchemaProperty);
+    table.parameters.erase(kSparkSchemaPartsProperty);
+  }
   if (table.tableType == "MATERIALIZED_VIEW") {
     return MakeError(
         ErrorReason::kNotSupported,
@@ -208,6 +223,7 @@ absl::StatusOr<CatalogTable> ToCatalog(Table table) {
   }
   const bool is_view = table.tableType == "VIRTUAL_VIEW";
   const bool transactional = !is_view && IsTrue(table.parameters, "transactional");
+  if (transactional && IsWithheld(table.sd.location)) table.sd.location.clear();
   if (!is_view && !transactional && table.tableType != "EXTERNAL_TABLE" &&
       !IsTrue(table.parameters, "EXTERNAL")) {
     for (const char* key : {"EXTERNAL", kPurgeProperty, kTranslatedProperty})

@@ -62,7 +62,13 @@ inline constexpr char kNeedsTransactions[] =
     " is transactional, and this client would read or write its files without a transaction; in "
     "Spark, use skep.spark";
 // Puts that sentence where Spark expects its own schema, so that Spark fails and prints it. Other
-// clients ignore the parameter, and ToCatalog removes it.
+// clients ignore the parameters, and ToCatalog removes them.
 void MakeSparkRefuse(Table& table);
+
+// Replaces the location with one that no filesystem has, and whose scheme says why. An empty one
+// would not do: engines then assume the default, which is where the files are.
+void WithholdLocation(const TableName& table, StorageDescriptor& sd);
+// When a client sends such a location back, it stands for the real one.
+bool IsWithheld(std::string_view location);
 
 }  // namespace skep::hive

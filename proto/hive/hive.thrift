@@ -339,6 +339,7 @@ struct GetTableRequest {
   4: optional string catName
   7: optional bool getColumnStats
   10: optional string engine
+  8: optional list<string> processorCapabilities
 }
 
 struct GetTableResult {
@@ -611,6 +612,7 @@ struct GetTablesRequest {
   2: optional list<string> tblNames
   3: optional ClientCapabilities capabilities
   8: optional string tablesPattern
+  5: optional list<string> processorCapabilities
 }
 
 struct CreateTableRequest {

@@ -36,8 +36,10 @@ StorageDescriptor WithStorage(StorageDescriptor sd,
 
 }  // namespace
 
-PartitionCodec::PartitionCodec(const CatalogTable& table, Lookup lookup)
-    : table_(table.row), descriptor_(hive::FromCatalog(table).sd), lookup_(std::move(lookup)) {}
+PartitionCodec::PartitionCodec(const CatalogTable& table, Lookup lookup, bool locates)
+    : table_(table.row), descriptor_(hive::FromCatalog(table).sd), lookup_(std::move(lookup)) {
+  if (!locates) WithholdLocation(table_.name, descriptor_);
+}
 
 std::optional<PartitionStorage> PartitionCodec::StorageFor(const StorageDescriptor& sd) const {
   const FileFormat format = FormatOf(sd);
@@ -69,7 +71,7 @@ absl::Status PartitionCodec::CheckLikeTable(const std::string& name,
   std::string location = PathOfLocation(sd.location);
   while (location.ends_with('/')) location.pop_back();
   std::string problem;
-  if (!location.empty() && location != expected) {
+  if (!location.empty() && location != expected && !IsWithheld(sd.location)) {
     problem = "is at " + Printable(sd.location) + "; move it to " + expected;
   } else if (StorageFor(sd) || (!sd.inputFormat.empty() &&
                                 std::max(sd.numBuckets, 0) != table_.schema.bucketing.count)) {
@@ -146,7 +148,9 @@ absl::StatusOr<PackedPartition> PartitionCodec::FromCatalog(const StoredPartitio
   SKEP_RETURN_IF_ERROR(DecodeInto(fields, own.fields));
   SKEP_ASSIGN_OR_RETURN(own.values, PartitionValuesOf(partition.name));
   own.location =
-      LocationUri(PartitionDirectory(table_.location, partition.name, partition.storage));
+      IsWithheld(descriptor_.location)
+          ? PartitionDirectory(descriptor_.location, partition.name)
+          : LocationUri(PartitionDirectory(table_.location, partition.name, partition.storage));
   SKEP_ASSIGN_OR_RETURN(std::shared_ptr<Partition> shared, SharedBy(partition.storage, own.fields));
   return PackedPartition(std::move(shared), std::move(own));
 }

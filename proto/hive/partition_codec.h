@@ -24,8 +24,9 @@ class PartitionCodec {
   // Returns the table's attachment with this key; empty if there is none.
   using Lookup = std::function<std::string(const std::string& key)>;
 
-  // `table` must outlive the codec.
-  PartitionCodec(const CatalogTable& table, Lookup lookup);
+  // `table` must outlive the codec. Unless it `locates`, the locations that it gives are withheld
+  // (catalog_table.h).
+  PartitionCodec(const CatalogTable& table, Lookup lookup, bool locates = true);
 
   // Appends what goes with the partition to `attachments`. Errors: those of PartitionNameOf;
   // kNotSupported if it is transactional and has another location, format or buckets than its
@@ -47,7 +48,7 @@ class PartitionCodec {
                                                       const PartitionFields& fields);
 
   const TableRow& table_;
-  const StorageDescriptor descriptor_;  // the table's
+  StorageDescriptor descriptor_;  // the table's
   const Lookup lookup_;
   std::map<std::string, int64_t> numbers_;  // by encoded descriptor
   std::map<int64_t, StorageDescriptor> descriptors_;

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "proto/hive/catalog_table.h"
+#include "server/thrift/client_abilities.h"
 #include "server/thrift/client_locks.h"
 #include "server/thrift/exceptions.h"
 #include "server/thrift/name_mutex.h"
@@ -58,6 +59,7 @@ class Caller {
   // Only Hive's own client makes certain calls. Any other is taken for Trino.
   void MarkAsHive() { reader_ = Reader::kHive; }
   Reader reader() const { return reader_; }
+  ClientAbilities& abilities() { return abilities_; }
 
   absl::Status TryCall(const google::protobuf::Message& request,
                        google::protobuf::Message* response,
@@ -132,6 +134,7 @@ class Caller {
   std::optional<loop::Peer> peer_;
   std::string user_ = "thrift";
   Reader reader_ = Reader::kTrino;
+  ClientAbilities abilities_;
 };
 
 }  // namespace skep::thrift

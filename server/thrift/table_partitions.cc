@@ -33,11 +33,16 @@ absl::Status CheckStillThere(const state::State& state, const TableRow& table) {
 }  // namespace
 
 TablePartitions::TablePartitions(Caller& caller, const hive::CatalogTable& table)
-    : caller_(caller), table_(table.row), codec_(table, [this](Text key) {
-        return caller_.Read([&](const state::State& state) {
-          return std::string(state.AttachmentOf(table_.id, "", key));
-        });
-      }) {}
+    : caller_(caller),
+      table_(table.row),
+      codec_(
+          table,
+          [this](Text key) {
+            return caller_.Read([&](const state::State& state) {
+              return std::string(state.AttachmentOf(table_.id, "", key));
+            });
+          },
+          caller.abilities().MayLocate(table.row.kind)) {}
 
 std::string TablePartitions::NameFor(const Strings& values) const {
   return Check(hive::PartitionNameOf(table_, values));

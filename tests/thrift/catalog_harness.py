@@ -3,7 +3,7 @@
 import copy
 
 from hive_types import ttypes as hive
-from thrift_client import EndpointTest, table_of
+from thrift_client import EndpointTest, table_of, table_request
 
 TEXT = {"inputFormat": "org.apache.hadoop.mapred.TextInputFormat",
         "outputFormat": "org.apache.hadoop.hive.ql.io.HiveIgnoreKeyTextOutputFormat"}
@@ -34,7 +34,7 @@ class CatalogTest(EndpointTest):
         self.client = self.connect()
 
     def get(self, name):
-        return self.client.get_table_req(hive.GetTableRequest(*name.split("."))).table
+        return self.client.get_table_req(table_request(name)).table
 
     def define(self, table):
         self.client.create_table(table)

@@ -43,19 +43,6 @@ class Definitions(CatalogTest):
         view.tableType = "MATERIALIZED_VIEW"
         self.assertRaisesRegex(hive.MetaException, "skepctl sql", self.client.create_table, view)
 
-    def test_a_client_without_transactions_is_refused_a_transactional_table(self):
-        name = self.create("k int").split(".")
-        self.assertRaisesRegex(hive.MetaException, "is transactional", self.client.get_table, *name)
-        request = hive.GetTableRequest(*name, hive.ClientCapabilities([]))
-        self.assertRaisesRegex(hive.MetaException, "is transactional", self.client.get_table_req, request)
-
-    def test_the_refusal_for_spark_is_not_stored_when_a_client_sends_it_back(self):
-        name = self.create("k int")
-        table = self.client.get_table_req(hive.GetTableRequest(*name.split("."), catName="hive")).table
-        self.assertIn("is transactional", table.parameters["spark.sql.sources.schema"])
-        self.client.alter_table(*name.split("."), table)
-        self.assertNotIn("spark.sql.sources.schema", self.get(name).parameters)
-
     def test_the_fields_of_an_avro_table_are_those_of_its_schema(self):
         schema = '{"type": "record", "name": "r", "fields": [{"name": "Id", "type": ["null", "long"]}]}'
         name = self.create("dummy int", "--format", "avro", "--set", f"avro.schema.literal={schema}")

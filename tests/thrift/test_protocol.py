@@ -12,7 +12,7 @@ from datetime import UTC, datetime, timedelta
 from harness import KINDS, json_lines
 from hive_types import ttypes as hive
 from thrift.Thrift import TApplicationException
-from thrift_client import EndpointTest, lock_request, table_of
+from thrift_client import EndpointTest, lock_request, table_of, table_request
 
 
 class Transactions(EndpointTest):
@@ -83,7 +83,7 @@ class Transactions(EndpointTest):
         table = table_of(name)
         table.sd.cols[0].type = text
         client.create_table(table)
-        self.assertEqual(client.get_table_req(hive.GetTableRequest(*name.split("."))).table.sd.cols[0].type, text)
+        self.assertEqual(client.get_table_req(table_request(name)).table.sd.cols[0].type, text)
         self.assertIn("array<struct<firstName:int,`US$`:struct<`two Words`:date>>>", self.ctl("describe", "table", name))
 
     def test_type_changes_that_trino_would_misread_are_refused(self):
@@ -145,7 +145,7 @@ class Transactions(EndpointTest):
 
 class Catalog(EndpointTest):
     def get(self, client, name):
-        return client.get_table_req(hive.GetTableRequest(*name.split("."))).table
+        return client.get_table_req(table_request(name)).table
 
     def test_databases(self):
         client = self.connect()

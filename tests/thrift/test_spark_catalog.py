@@ -14,6 +14,7 @@ FORMATS = ("STORED AS TEXTFILE", "STORED AS ORC", "USING parquet")
 class Spark(EndpointTest):
     """With Hive 3's client, Spark claims to know transactions."""
 
+    version = ""  # that of tests/python
     client = "3.1.3"
     url: str
 
@@ -21,7 +22,8 @@ class Spark(EndpointTest):
     def setUpClass(cls):
         super().setUpClass()
         env = {"SKEP_SPARK_METASTORE": f"thrift://127.0.0.1:{cls.port()}",
-               "SKEP_SPARK_WAREHOUSE": f"{cls.home}/warehouse", "SKEP_SPARK_CLIENT": cls.client}
+               "SKEP_SPARK_WAREHOUSE": f"{cls.home}/warehouse", "SKEP_SPARK_CLIENT": cls.client,
+               "SKEP_SPARK_VERSION": cls.version}
         cls.url = cls.enterClassContext(running("spark", env=env))["SKEP_TEST_SPARK"]
         run_statement(cls.url, "CREATE DATABASE d")
 
@@ -58,17 +60,44 @@ class Spark(EndpointTest):
             self.sql(statement)
         self.assertIn(cause, str(raised.exception))
 
-    def test_a_transactional_table_is_refused(self):
-        for options in ((), ("--format", "parquet")):
-            table = self.create("k int", *options)
-            self.insert(table, [{"k": 1}])
+    def test_the_files_of_a_transactional_table_are_out_of_reach(self):
+        for options in ((), ("--format", "parquet"), ("--partitioned-by", "p int")):
+            row = {"k": 1, "p": 1} if "p int" in options else {"k": 1}
+            table, values = self.create("k int", *options), ", ".join("1" * len(row))
+            self.insert(table, [row])
             files = self.data_files(self.location(table))
-            for statement in (f"SELECT * FROM {table}", f"INSERT INTO {table} VALUES (2)",
-                              f"INSERT OVERWRITE {table} VALUES (2)", f"TRUNCATE TABLE {table}"):
-                self.assert_refused("is transactional", statement)
+            for convert in ("true", "false"):
+                for file_format in ("Orc", "Parquet"):
+                    self.sql(f"SET spark.sql.hive.convertMetastore{file_format} = {convert}")
+                for statement in (f"SELECT * FROM {table}", f"SELECT count(*) FROM {table} WHERE k = 1",
+                                  f"INSERT INTO {table} VALUES ({values})", f"TRUNCATE TABLE {table}",
+                                  f"INSERT OVERWRITE {table} VALUES ({values})", f"DROP TABLE {table}",
+                                  f"ANALYZE TABLE {table} COMPUTE STATISTICS"):
+                    with self.subTest(statement, convert=convert):
+                        self.assert_refused("transactional", statement)
+            self.sql("RESET")
             self.assertIn(table.split(".")[1], [row[1] for row in self.sql("SHOW TABLES IN d")])
+            if not self.client:
+                self.assertEqual(self.described(table)["k"], "int")
+                self.assertTrue(self.sql("SHOW TABLE EXTENDED IN d LIKE '*'"))
             self.assertEqual(self.data_files(self.location(table)), files)
-            self.assert_rows(table, [{"k": 1}])
+            self.assert_rows(table, [row])
+
+
+class Spark31(Spark):
+    """Its Hive 2.3.7 calls get_table_req without capabilities."""
+
+    version, client = "3.1.3", ""
+
+
+class Spark31WithHive3(Spark):
+    version, client = "3.1.3", "3.1.2"
+
+
+class Spark35(Spark):
+    """Its Hive 2.3.9 calls get_table."""
+
+    version, client = "3.5.6", ""
 
 
 class Statements(Spark):

@@ -5,7 +5,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 from hive_types import ttypes as hive
 from thrift.Thrift import TException
-from thrift_client import EndpointTest, lock_request, table_of
+from thrift_client import EndpointTest, lock_request, table_of, table_request
 
 
 class WholeCalls(EndpointTest):
@@ -13,7 +13,7 @@ class WholeCalls(EndpointTest):
         self.client = self.connect()
 
     def get(self, name):
-        return self.client.get_table_req(hive.GetTableRequest(*name.split("."))).table
+        return self.client.get_table_req(table_request(name)).table
 
     def widened(self, name, column="n", **properties):
         table = self.get(name)

@@ -23,6 +23,11 @@ def lock_request(txn, table, kind="SHARED_READ", operation="SELECT", dynamic=Fal
     return hive.LockRequest([component], txn, "ann", "host")
 
 
+def table_request(name):
+    """From a client that knows transactional tables, and is neither Trino nor Spark."""
+    return hive.GetTableRequest(*name.split("."), processorCapabilities=["HIVEFULLACIDREAD", "HIVEMANAGEDINSERTREAD"])
+
+
 def table_of(name, **changes):
     descriptor = hive.StorageDescriptor([hive.FieldSchema("k", "int")], None, f"{ORC}InputFormat", f"{ORC}OutputFormat",
                                         serdeInfo=hive.SerDeInfo(serializationLib=f"{ORC}Serde"))

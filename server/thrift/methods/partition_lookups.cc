@@ -112,12 +112,19 @@ void PartitionLookups::get_partitions_req(hive::PartitionList& result,
   result = ListOf(found);
 }
 
+// After a restart, Hive's client repeats its call on a new connection. Trino makes none of these
+// calls, and Hive 3 and later name a catalog.
+hive::CatalogTable PartitionLookups::TableToSearch(Text database, Text table) {
+  if (!database.starts_with('@')) caller_.abilities().Declare();
+  return caller_.GetTable(database, table);
+}
+
 void PartitionLookups::get_partitions_ps(hive::PackedPartitions& result,
                                          Text database,
                                          Text table,
                                          const Strings& values,
                                          int16_t limit) {
-  const hive::CatalogTable found = caller_.GetTable(database, table);
+  const hive::CatalogTable found = TableToSearch(database, table);
   TablePartitions all(caller_, found);
   result = all.GetPacked(all.Names(ByValues(found.row, values, limit)));
 }
@@ -157,7 +164,7 @@ void PartitionLookups::get_partitions_by_names_req(hive::GetPartitionsByNamesRes
 
 void PartitionLookups::get_partitions_by_filter(
     hive::PackedPartitions& result, Text database, Text table, Text filter, int16_t limit) {
-  const hive::CatalogTable found = caller_.GetTable(database, table);
+  const hive::CatalogTable found = TableToSearch(database, table);
   TablePartitions all(caller_, found);
   result = all.GetPacked(all.Names(ByFilter(found.row, filter, limit)));
 }

@@ -100,6 +100,8 @@ class PartitionLookups : public virtual hive::MetastoreServiceIf {
   void partition_name_to_vals(Strings& result, Text name) override;
 
  private:
+  hive::CatalogTable TableToSearch(Text database, Text table);
+
   Caller& caller_;
 };
 

@@ -14,16 +14,13 @@
 #include "storage/fs/location.h"
 
 namespace skep::thrift {
-namespace {
 
-// For the clients of Hive 2 and before, which Spark uses. It would list the table's files, and read
-// aborted, deleted and compacted rows.
-void RefuseIfTransactional(const TableRow& table) {
-  if (!IsTransactional(table.kind)) return;
-  Throw<hive::MetaException>("NOT_SUPPORTED: " + table.name.ToString() + hive::kNeedsTransactions);
+hive::Table TableLookups::Describe(const hive::CatalogTable& table) {
+  hive::Table result = hive::FromCatalog(table);
+  if (!caller_.abilities().MayLocate(table.row.kind))
+    hive::WithholdLocation(table.row.name, result.sd);
+  return result;
 }
-
-}  // namespace
 
 void TableLookups::ForEachTable(Text database,
                                 const std::function<void(const hive::CatalogTable&)>& visit) {
@@ -98,20 +95,17 @@ void TableLookups::get_table_names_by_filter(Strings& result,
 }
 
 void TableLookups::get_table(hive::Table& result, Text database, Text table) {
-  const hive::CatalogTable found = caller_.GetTable(database, table);
-  RefuseIfTransactional(found.row);
-  result = hive::FromCatalog(found);
+  caller_.abilities().Declare();
+  result = Describe(caller_.GetTable(database, table));
 }
 
 void TableLookups::get_table_req(hive::GetTableResult& result, const hive::GetTableRequest& given) {
+  caller_.abilities().Declare(given.capabilities, given.processorCapabilities);
   const hive::CatalogTable found = caller_.GetTable(given.dbName, given.tblName);
-  if (given.__isset.capabilities &&
-      std::ranges::count(given.capabilities.values, hive::ClientCapability::INSERT_ONLY_TABLES) ==
-          0)
-    RefuseIfTransactional(found.row);
-  result.table = hive::FromCatalog(found);
+  result.table = Describe(found);
   // With the client of Hive 3 or 4, Spark's call is the same as that of a stream.
-  if (IsTransactional(found.row.kind) && given.__isset.catName && caller_.reader() != Reader::kHive)
+  if (IsTransactional(found.row.kind) && caller_.abilities().MayLocate(found.row.kind) &&
+      given.__isset.catName && caller_.reader() != Reader::kHive)
     hive::MakeSparkRefuse(result.table);
   // Scripts set EXTERNAL to keep a managed table's files, and Hive reports only changed values.
   // So it gets a spelling that no script has.
@@ -129,16 +123,17 @@ void TableLookups::get_table_req(hive::GetTableResult& result, const hive::GetTa
 void TableLookups::get_table_objects_by_name(std::vector<hive::Table>& result,
                                              Text database,
                                              const Strings& names) {
+  caller_.abilities().Declare();
   std::set<std::string> seen;
   for (Text name : names) {
     if (!seen.insert(AsciiLower(name)).second) continue;
-    if (const auto found = caller_.FindTable(database, name))
-      result.push_back(hive::FromCatalog(*found));
+    if (const auto found = caller_.FindTable(database, name)) result.push_back(Describe(*found));
   }
 }
 
 void TableLookups::get_table_objects_by_name_req(hive::TableList& result,
                                                  const hive::GetTablesRequest& given) {
+  caller_.abilities().Declare(given.capabilities, given.processorCapabilities);
   WithMissingAs<hive::UnknownDBException>([&] { caller_.GetDatabase(given.dbName); });
   Strings names = given.tblNames;
   if (!given.__isset.tblNames && given.__isset.tablesPattern) get_all_tables(names, given.dbName);

@@ -39,6 +39,8 @@ class TableLookups : public virtual hive::MetastoreServiceIf {
   }
 
  private:
+  // With its location only if the client may learn that.
+  hive::Table Describe(const hive::CatalogTable& table);
   // Visits the database's tables by name.
   void ForEachTable(Text database, const std::function<void(const hive::CatalogTable&)>& visit);
   hive::Table TableWithColumns(Text database, Text table);

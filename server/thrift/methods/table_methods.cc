@@ -150,6 +150,19 @@ void TableMethods::drop_table(Text database, Text table, bool delete_data) {
     caller_.Pause();
 }
 
+// Hive's client calls this. Spark overwrites a table with saveAsTable by dropping it, and would put
+// a plain one in its place.
+void TableMethods::drop_table_with_environment_context(Text database,
+                                                       Text table,
+                                                       bool delete_data) {
+  const TableRow row = caller_.GetTable(database, table).row;
+  if (!caller_.abilities().MayLocate(row.kind))
+    Throw<hive::MetaException>("NOT_SUPPORTED: " + row.name.ToString() +
+                               " is transactional, and this client knows no transactions; drop it "
+                               "with skepctl, Hive or Trino, or write it with skep.spark");
+  drop_table(database, table, delete_data);
+}
+
 void TableMethods::Truncate(Text database,
                             Text table,
                             const Strings& partitions,

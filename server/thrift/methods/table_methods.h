@@ -18,9 +18,7 @@ class TableMethods : public virtual hive::MetastoreServiceIf {
   void create_table_req(const hive::CreateTableRequest& given) override;
   void translate_table_dryrun(hive::Table& result, const hive::CreateTableRequest& given) override;
   void drop_table(Text database, Text table, bool delete_data) override;
-  void drop_table_with_environment_context(Text database, Text table, bool delete_data) override {
-    drop_table(database, table, delete_data);
-  }
+  void drop_table_with_environment_context(Text database, Text table, bool delete_data) override;
   void drop_table_req(const hive::DropTableRequest& given) override {
     drop_table(given.dbName, given.tableName, given.deleteData);
   }

@@ -2,9 +2,19 @@
 #
 # Spark chooses the locations of new databases itself: set SKEP_SPARK_WAREHOUSE to the metastore's warehouse. Its Hive
 # client calls get_table, which Hive's metastore 4.0.1 no longer has. SKEP_SPARK_CLIENT=3.1.3 selects that Hive's client.
+# SKEP_SPARK_VERSION selects an older Spark; those before 3.3 run on Java 8, which micromamba fetches.
 # shellcheck shell=bash disable=SC2034,SC2154
 
 fetch() { :; }  # PySpark is shared with tests/python, and has its own pin
+
+fetch_version() {
+  [[ -d "$cache/$1/pyspark" ]] ||
+    python3 -m pip install --quiet --root-user-action=ignore --no-compile --target "$cache/$1" "pyspark==$1"
+  [[ "$1" == 3.[0-2].* ]] || return 0
+  need micromamba "install it from conda-forge"
+  [[ -d "$cache/java8" ]] || micromamba create --quiet --yes -p "$cache/java8" -c conda-forge openjdk=8
+  export JAVA_HOME="$cache/java8"
+}
 
 is_ready() {
   PYTHONPATH="$root/tests/thrift" python3 -B -c 'import sys, spark_client
@@ -13,15 +23,20 @@ assert spark_client.run_statement(sys.argv[1], "SELECT 1")' "$1"
 
 start() {
   need java "install the package openjdk-17-jre-headless"
-  "$root/deploy/setup-python.sh" --spark
-  local port client=()
+  local port client=() packages="$root/build/deps/spark"
+  if [[ -n "${SKEP_SPARK_VERSION:-}" ]]; then
+    fetch_version "$SKEP_SPARK_VERSION"
+    packages="$cache/$SKEP_SPARK_VERSION"
+  else
+    "$root/deploy/setup-python.sh" --spark
+  fi
   if [[ -n "${SKEP_SPARK_CLIENT:-}" ]]; then
     "$here/servers.sh" fetch streaming
     client=(spark.sql.hive.metastore.{version="$SKEP_SPARK_CLIENT",jars="$cache/../streaming/*:$cache/../streaming/lib/*"})
   fi
   port="$(free_ports 1)"
   cd "$state" || return
-  spawn spark env PYTHONPATH="$root/build/deps/spark" SPARK_LOCAL_IP=127.0.0.1 \
+  spawn spark env PYTHONPATH="$packages" SPARK_LOCAL_IP=127.0.0.1 \
     python3 -B "$here/servers/spark_server.py" "$port" "${client[@]}" \
     spark.hadoop.hive.metastore.uris="${SKEP_SPARK_METASTORE:?}" \
     spark.sql.warehouse.dir="${SKEP_SPARK_WAREHOUSE:-$state/warehouse}" \

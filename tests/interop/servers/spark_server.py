@@ -7,12 +7,11 @@ import json
 import sys
 from http.server import BaseHTTPRequestHandler, HTTPServer
 
-from py4j.protocol import Py4JError
-from pyspark.errors import PySparkException
+from pyspark import SparkConf
 from pyspark.sql import SparkSession
 
-SETTINGS = dict(argument.split("=", 1) for argument in sys.argv[2:])
-SPARK = SparkSession.builder.master("local[2]").config(map=SETTINGS).enableHiveSupport().getOrCreate()
+SETTINGS = SparkConf().setAll([(key, value) for key, _, value in (argument.partition("=") for argument in sys.argv[2:])])
+SPARK = SparkSession.builder.master("local[2]").config(conf=SETTINGS).enableHiveSupport().getOrCreate()
 
 
 class Handler(BaseHTTPRequestHandler):
@@ -20,7 +19,7 @@ class Handler(BaseHTTPRequestHandler):
         statement = self.rfile.read(int(self.headers["Content-Length"])).decode()
         try:
             reply = json.dumps({"rows": SPARK.sql(statement).collect()}, default=str)
-        except (PySparkException, Py4JError) as error:
+        except Exception as error:  # the versions of Spark have no class of errors in common
             reply = json.dumps({"error": str(error)})
         self.send_response(200)
         self.end_headers()

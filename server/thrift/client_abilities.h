@@ -1,0 +1,29 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "proto/hive/hive_types.h"
+#include "storage/model/table.h"
+
+namespace skep::thrift {
+
+// What the client of one connection has shown about transactional tables. One that knows no
+// transactions would list their files, read aborted and deleted rows or none, and overwrite them.
+class ClientAbilities {
+ public:
+  // For each lookup of a table, with what it declares. Hive 2's client declares nothing.
+  void Declare(const hive::ClientCapabilities& client = {},
+               const std::vector<std::string>& processor = {});
+
+  // Whether the client may learn where the files of such a table are. Trino looks up partitions on
+  // new connections, so one that has declared nothing yet may.
+  bool MayLocate(TableKind kind) const;
+
+ private:
+  bool declared_ = false;
+  bool full_acid_ = false;
+  bool insert_only_ = false;
+};
+
+}  // namespace skep::thrift
