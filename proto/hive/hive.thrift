@@ -201,6 +201,7 @@ struct TableStatsRequest {
   2: required string tblName
   3: required list<string> colNames
   6: optional string engine
+  4: optional string catName
 }
 
 struct TableStatsResult {
@@ -214,6 +215,7 @@ struct PartitionsStatsRequest {
   3: required list<string> colNames
   4: required list<string> partNames
   7: optional string engine
+  5: optional string catName
 }
 
 struct PartitionsStatsResult {
@@ -228,6 +230,7 @@ struct DeleteColumnStatisticsRequest {
   5: optional list<string> col_names
   6: optional string engine
   7: optional bool tableLevel
+  1: optional string catName
 }
 
 struct AggrStats {
@@ -374,6 +377,7 @@ struct Empty {}
 // These stand for the requests of which only the first fields are used.
 struct DatabaseRequest {
   1: optional string name
+  2: optional string catName
 }
 
 struct TableRequest {
@@ -441,6 +445,7 @@ struct DropDatabaseRequest {
   3: required bool ignoreUnknownDb
   4: required bool deleteData
   5: required bool cascade
+  2: optional string catName
 }
 
 struct ResourceUri {
@@ -464,6 +469,7 @@ struct GetFunctionsRequest {
   1: required string dbName
   3: optional string pattern
   4: optional bool returnNames = true
+  2: optional string catName
 }
 
 struct GetFunctionsResponse {
@@ -597,12 +603,14 @@ struct ForeignKeysRequest {
   2: optional string parent_tbl_name
   3: optional string foreign_db_name
   4: optional string foreign_tbl_name
+  5: optional string catName
 }
 
 struct DropConstraintRequest {
   1: required string dbname
   2: required string tablename
   3: required string constraintname
+  4: optional string catName
 }
 
 // ---- Changes of tables ----
@@ -613,6 +621,7 @@ struct GetTablesRequest {
   3: optional ClientCapabilities capabilities
   8: optional string tablesPattern
   5: optional list<string> processorCapabilities
+  4: optional string catName
 }
 
 struct CreateTableRequest {
@@ -629,6 +638,7 @@ struct DropTableRequest {
   2: required string dbName
   3: required string tableName
   4: optional bool deleteData
+  1: optional string catName
 }
 
 struct TruncateTableRequest {
@@ -645,6 +655,7 @@ struct AlterTableRequest {
   5: optional EnvironmentContext environmentContext
   10: optional string expectedParameterKey
   11: optional string expectedParameterValue
+  1: optional string catName
 }
 
 // ---- Partitions ----
@@ -653,6 +664,7 @@ struct GetPartitionRequest {
   2: required string dbName
   3: required string tblName
   4: required list<string> partVals
+  1: optional string catName
 }
 
 struct GetPartitionResponse {
@@ -663,6 +675,7 @@ struct PartitionsRequest {
   2: required string dbName
   3: required string tblName
   4: optional i16 maxParts = -1
+  1: optional string catName
 }
 
 // Also GetPartitionNamesPsRequest.
@@ -672,6 +685,7 @@ struct GetPartitionsPsWithAuthRequest {
   4: optional list<string> partVals
   5: optional i16 maxParts = -1
   13: optional list<string> partNames
+  1: optional string catName
 }
 
 struct GetPartitionsByFilterRequest {
@@ -679,6 +693,7 @@ struct GetPartitionsByFilterRequest {
   3: optional string tblName
   4: optional string filter
   5: optional i16 maxParts = -1
+  1: optional string catName
 }
 
 struct PartitionsByExprRequest {
@@ -687,6 +702,7 @@ struct PartitionsByExprRequest {
   3: required binary expr
   5: optional i16 maxParts = -1
   7: optional string order
+  6: optional string catName
 }
 
 struct PartitionsByExprResult {
@@ -724,6 +740,7 @@ struct GetPartitionsRequest {
   2: optional string dbName
   3: optional string tblName
   8: optional GetPartitionsFilterSpec filterSpec
+  1: optional string catName
 }
 
 struct GetPartitionsResponse {
@@ -741,6 +758,7 @@ struct AddPartitionsRequest {
   4: required bool ifNotExists
   5: optional bool needResult = true
   9: optional list<FieldSchema> partitionColSchema
+  6: optional string catName
 }
 
 struct AddPartitionsResult {
@@ -753,6 +771,7 @@ struct AlterPartitionsRequest {
   3: required string tableName
   4: required list<Partition> partitions
   9: optional list<FieldSchema> partitionColSchema
+  1: optional string catName
 }
 
 struct RenamePartitionRequest {
@@ -760,6 +779,7 @@ struct RenamePartitionRequest {
   3: required string tableName
   4: required list<string> partVals
   5: required Partition newPart
+  1: optional string catName
 }
 
 struct DropPartitionRequest {
@@ -768,6 +788,7 @@ struct DropPartitionRequest {
   4: optional string partName
   5: optional list<string> partVals
   6: optional bool deleteData
+  1: optional string catName
 }
 
 struct DropPartitionsExpr {
@@ -786,6 +807,7 @@ struct DropPartitionsRequest {
   4: optional bool deleteData
   5: optional bool ifExists = true
   8: optional bool needResult = true
+  9: optional string catName
 }
 
 // ---- Skep's own: what its catalog keeps in attachments, in Thrift's compact protocol ----

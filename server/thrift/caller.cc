@@ -110,12 +110,14 @@ hive::CatalogDatabase Caller::GetDatabase(Text name) {
 }
 
 Strings Caller::ListDatabases(Text pattern) {
+  const std::string wanted =
+      WithMissingAs<hive::MetaException>([&] { return DatabaseName(pattern); });
   Strings names;
   const auto all = List<v1::ListDatabasesResponse>(v1::ListDatabasesRequest());
   for (const auto& database : all.databases()) names.push_back(database.name());
   if (!std::ranges::binary_search(names, "default"))
     names.insert(std::ranges::lower_bound(names, "default"), "default");
-  std::erase_if(names, [&](Text name) { return !MatchesPattern(name, DatabaseName(pattern)); });
+  std::erase_if(names, [&](Text name) { return !MatchesPattern(name, wanted); });
   return names;
 }
 

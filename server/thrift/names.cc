@@ -6,12 +6,30 @@
 
 #include <absl/strings/str_replace.h>
 
+#include "server/thrift/exceptions.h"
 #include "storage/base/text.h"
 
 namespace skep::thrift {
 
+void CheckCatalog(Text catalog) {
+  if (catalog.empty() || AsciiEqualsIgnoreCase(catalog, "hive")) return;
+  Throw<hive::NoSuchObjectException>("there is no catalog " + Printable(catalog) +
+                                     "; Skep has only one, so set metastore.catalog.default=hive");
+}
+
 std::string DatabaseName(Text given) {
-  return AsciiLower(given.starts_with('@') ? given.substr(given.find('#') + 1) : given);
+  size_t start = 0;
+  while (given[start] == '@') {
+    const size_t end = given.find('#', start);
+    if (end == std::string::npos) break;
+    CheckCatalog(given.substr(start + 1, end - start - 1));
+    start = end + 1;
+  }
+  return AsciiLower(given.substr(start));
+}
+
+std::string InCatalog(Text catalog, Text database) {
+  return catalog.empty() ? database : "@" + catalog + "#" + database;
 }
 
 v1::TableName NameOf(Text database, Text table) {

@@ -14,8 +14,15 @@ namespace skep::thrift {
 using Text = const std::string&;
 using Strings = std::vector<std::string>;
 
-// In lower case, and without the "@catalog#" that Hive's client puts before it.
+// Skep has only the catalog `hive`, for which an empty name stands too. Throws
+// NoSuchObjectException for any other.
+void CheckCatalog(Text catalog);
+// In lower case, and without the "@catalog#" that Hive's client puts before it, which is checked.
 std::string DatabaseName(Text given);
+// The other way to name a catalog is a field. These put it before the database's name.
+std::string InCatalog(Text catalog, Text database);
+std::string DatabaseOf(const auto& request) { return InCatalog(request.catName, request.dbName); }
+
 v1::TableName NameOf(Text database, Text table);
 v1::TableName NameOf(const TableName& name);
 // As the catalog spells it, if it is valid.

@@ -94,14 +94,14 @@ void AlterMethods::alter_table_req(hive::Empty& /*result*/, const hive::AlterTab
     context["expected_parameter_key"] = given.expectedParameterKey;
     context["expected_parameter_value"] = given.expectedParameterValue;
   }
-  Alter(given.dbName, given.tableName, given.table, context);
+  Alter(DatabaseOf(given), given.tableName, given.table, context);
 }
 
 void AlterMethods::Alter(Text database, Text table, hive::Table given, const Properties& context) {
   AsAlteration([&] {
     const HeldTable current = caller_.HoldTable(database, table);
     CheckExpectedParameter(current, context);
-    given.dbName = DatabaseName(given.dbName);
+    given.dbName = DatabaseName(DatabaseOf(given));
     given.__set_createTime(current.fields.table.createTime);
     given.parameters.emplace("transient_lastDdlTime", std::to_string(caller_.WallSeconds()));
     if (hive::WasTranslated(current.row) && WasSet(context, "EXTERNAL") &&

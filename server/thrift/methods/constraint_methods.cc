@@ -9,6 +9,18 @@
 
 namespace skep::thrift {
 
+void CheckCatalogs(const hive::SQLAllTableConstraints& constraints) {
+  const auto check = [](const auto& entries) {
+    for (const auto& entry : entries) CheckCatalog(entry.catName);
+  };
+  check(constraints.primaryKeys);
+  check(constraints.foreignKeys);
+  check(constraints.uniqueConstraints);
+  check(constraints.notNullConstraints);
+  check(constraints.defaultConstraints);
+  check(constraints.checkConstraints);
+}
+
 hive::SQLAllTableConstraints ConstraintMethods::Of(Text database, Text table) {
   const TableRow row = caller_.FindTable(database, table).value_or(hive::CatalogTable()).row;
   Constraints all = hive::ConstraintsOf(row);
@@ -30,6 +42,7 @@ hive::SQLAllTableConstraints ConstraintMethods::Of(Text database, Text table) {
 
 void ConstraintMethods::get_foreign_keys(hive::ForeignKeyList& result,
                                          const hive::ForeignKeysRequest& given) {
+  CheckCatalog(given.catName);
   std::vector<hive::TableMeta> children(1);
   children[0].dbName = given.foreign_db_name;
   children[0].tableName = given.foreign_tbl_name;
@@ -47,6 +60,7 @@ void ConstraintMethods::get_foreign_keys(hive::ForeignKeyList& result,
 }
 
 void ConstraintMethods::Add(Text database, Text table, const Constraints& added) {
+  CheckCatalogs(added);
   const TableRow row = caller_.GetTable(database, table).row;
   v1::UpdateTableRequest request;
   *request.mutable_name() = NameOf(row.name);
@@ -60,7 +74,7 @@ void ConstraintMethods::Add(Text database, Text table, const Constraints& added)
 
 void ConstraintMethods::drop_constraint(const hive::DropConstraintRequest& given) {
   v1::UpdateTableRequest request;
-  *request.mutable_name() = NameOf(given.dbname, given.tablename);
+  *request.mutable_name() = NameOf(InCatalog(given.catName, given.dbname), given.tablename);
   request.add_drop_constraints(given.constraintname);
   caller_.Call<v1::UpdateTableResponse>(request);
 }

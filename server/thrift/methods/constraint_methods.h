@@ -5,6 +5,8 @@
 
 namespace skep::thrift {
 
+void CheckCatalogs(const hive::SQLAllTableConstraints& constraints);
+
 class ConstraintMethods : public virtual hive::MetastoreServiceIf {
  public:
   explicit ConstraintMethods(Caller& caller) : caller_(caller) {}
@@ -60,7 +62,7 @@ class ConstraintMethods : public virtual hive::MetastoreServiceIf {
 
   // As in Hive, a table that does not exist has none.
   Constraints Of(Text database, Text table);
-  Constraints Of(const auto& request) { return Of(request.dbName, request.tblName); }
+  Constraints Of(const auto& request) { return Of(DatabaseOf(request), request.tblName); }
 
   void Add(Text database, Text table, const Constraints& added);
   template <class Entry>

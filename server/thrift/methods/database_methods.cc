@@ -26,7 +26,7 @@ void DatabaseMethods::get_database(hive::Database& result, Text name) {
 }
 
 v1::CreateDatabaseRequest DatabaseMethods::DefinitionOf(hive::Database database) const {
-  database.name = DatabaseName(database.name);
+  database.name = DatabaseName(InCatalog(database.catalogName, database.name));
   hive::CatalogDatabase converted = Check(hive::ToCatalog(std::move(database)));
   if (converted.row.location == caller_.environment().DefaultLocationOf(converted.row.name))
     converted.row.location.clear();
@@ -38,7 +38,8 @@ v1::CreateDatabaseRequest DatabaseMethods::DefinitionOf(hive::Database database)
 void DatabaseMethods::create_database(const hive::Database& given) {
   hive::Database database = given;
   database.__set_createTime(caller_.WallSeconds());
-  const v1::CreateDatabaseRequest request = DefinitionOf(std::move(database));
+  const v1::CreateDatabaseRequest request =
+      WithMissingAs<hive::InvalidObjectException>([&] { return DefinitionOf(database); });
   if (request.name() == "default" || !caller_.Call<v1::CreateDatabaseResponse>(request).created())
     Check(MakeError(ErrorReason::kAlreadyExists, "database " + request.name() + " exists"));
 }

@@ -15,7 +15,7 @@ class DatabaseMethods : public virtual hive::MetastoreServiceIf {
   }
   void get_database(hive::Database& result, Text name) override;
   void get_database_req(hive::Database& result, const hive::DatabaseRequest& given) override {
-    get_database(result, given.name);
+    get_database(result, InCatalog(given.catName, given.name));
   }
   void create_database(const hive::Database& given) override;
   void create_database_req(const hive::Database& given) override { create_database(given); }
@@ -25,6 +25,7 @@ class DatabaseMethods : public virtual hive::MetastoreServiceIf {
   }
   void drop_database(Text name, bool delete_data, bool cascade) override;
   void drop_database_req(const hive::DropDatabaseRequest& given) override {
+    CheckCatalog(given.catName);
     if (!given.ignoreUnknownDb || caller_.FindDatabase(given.name))
       drop_database(given.name, given.deleteData, given.cascade);
   }

@@ -22,7 +22,8 @@ Attachment RemovalOfFunction(Text name) {
 
 std::vector<hive::Function> FunctionMethods::FunctionsOf(Text database, Text prefix) {
   v1::GetAttachmentsRequest request;
-  request.mutable_owner()->set_database(DatabaseName(database));
+  request.mutable_owner()->set_database(
+      WithMissingAs<hive::MetaException>([&] { return DatabaseName(database); }));
   request.set_prefix(hive::kFunctionPrefix + prefix);
   std::vector<hive::Function> functions;
   const auto found = caller_.Call<v1::GetAttachmentsResponse>(request);
@@ -47,18 +48,18 @@ void FunctionMethods::ChangeFunctions(Text database, const Attachments& changes)
 void FunctionMethods::create_function(const hive::Function& given) {
   if (given.functionName.empty() || given.className.empty())
     Throw<hive::InvalidObjectException>("a function needs a name and a class");
-  const NameMutex::Lock lock(caller_.shared().changing, DatabaseName(given.dbName));
-  if (FindFunction(given.dbName, given.functionName))
+  const NameMutex::Lock lock(caller_.shared().changing, DatabaseName(DatabaseOf(given)));
+  if (FindFunction(DatabaseOf(given), given.functionName))
     Check(MakeError(ErrorReason::kAlreadyExists,
-                    "function " + FunctionText(given.dbName, given.functionName) + " exists"));
+                    "function " + FunctionText(DatabaseOf(given), given.functionName) + " exists"));
   hive::Function function = given;
-  function.dbName = DatabaseName(given.dbName);
+  function.dbName = DatabaseName(DatabaseOf(given));
   function.__set_createTime(caller_.WallSeconds());
-  ChangeFunctions(given.dbName, {hive::AttachmentOf(std::move(function))});
+  ChangeFunctions(DatabaseOf(given), {hive::AttachmentOf(std::move(function))});
 }
 
 void FunctionMethods::alter_function(Text database, Text name, const hive::Function& given) {
-  if (DatabaseName(given.dbName) != DatabaseName(database))
+  if (DatabaseName(DatabaseOf(given)) != DatabaseName(database))
     Unsupported("move a function to another database", "create it there");
   const NameMutex::Lock lock(caller_.shared().changing, DatabaseName(database));
   hive::Function function;
@@ -99,8 +100,9 @@ void FunctionMethods::get_functions_req(hive::GetFunctionsResponse& result,
                                         const hive::GetFunctionsRequest& given) {
   result.__isset.function_names = given.returnNames;
   result.__isset.functions = !given.returnNames;
-  if (given.returnNames) return get_functions(result.function_names, given.dbName, given.pattern);
-  result.functions = FunctionsOf(given.dbName, "");
+  if (given.returnNames)
+    return get_functions(result.function_names, DatabaseOf(given), given.pattern);
+  result.functions = FunctionsOf(DatabaseOf(given), "");
   std::erase_if(result.functions, [&](const hive::Function& one) {
     return !MatchesPattern(one.functionName, given.pattern);
   });

@@ -80,7 +80,7 @@ void PartitionLookups::get_partition_names_ps(
 void PartitionLookups::get_partition_names_req(Strings& result,
                                                const hive::PartitionsByExprRequest& given) {
   if (!given.order.empty()) Unsupported("sort the names of partitions", "leave out ORDER BY");
-  const hive::CatalogTable found = caller_.GetTable(given.dbName, given.tblName);
+  const hive::CatalogTable found = caller_.GetTable(DatabaseOf(given), given.tblName);
   const bool all = given.expr.size() <= 1;
   result =
       TablePartitions(caller_, found)
@@ -108,7 +108,7 @@ void PartitionLookups::get_partition_by_name(hive::Partition& result,
 void PartitionLookups::get_partitions_req(hive::PartitionList& result,
                                           const hive::PartitionsRequest& given) {
   hive::PackedPartitions found;
-  get_partitions(found, given.dbName, given.tblName, given.maxParts);
+  get_partitions(found, DatabaseOf(given), given.tblName, given.maxParts);
   result = ListOf(found);
 }
 
@@ -133,9 +133,9 @@ void PartitionLookups::get_partitions_ps_with_auth_req(
     hive::PartitionList& result, const hive::GetPartitionsPsWithAuthRequest& given) {
   hive::PackedPartitions found;
   if (given.__isset.partNames) {
-    get_partitions_by_names(found, given.dbName, given.tblName, given.partNames);
+    get_partitions_by_names(found, DatabaseOf(given), given.tblName, given.partNames);
   } else {
-    get_partitions_ps(found, given.dbName, given.tblName, given.partVals, given.maxParts);
+    get_partitions_ps(found, DatabaseOf(given), given.tblName, given.partVals, given.maxParts);
   }
   result = ListOf(found);
 }
@@ -177,7 +177,7 @@ int32_t PartitionLookups::get_num_partitions_by_filter(Text database, Text table
 
 void PartitionLookups::get_partitions_by_expr(hive::PartitionsByExprResult& result,
                                               const hive::PartitionsByExprRequest& given) {
-  const hive::CatalogTable found = caller_.GetTable(given.dbName, given.tblName);
+  const hive::CatalogTable found = caller_.GetTable(DatabaseOf(given), given.tblName);
   TablePartitions all(caller_, found);
   result.partitions = all.Get(all.Names(ByExpression(found.row, given)));
 }
@@ -194,12 +194,12 @@ void PartitionLookups::get_partitions_with_specs(hive::GetPartitionsResponse& re
   const Strings& filters = given.filterSpec.filters;
   hive::PackedPartitions found;
   if (filters.empty() || given.filterSpec.filterMode == hive::PartitionFilterMode::BY_VALUES) {
-    get_partitions_ps(found, given.dbName, given.tblName, filters, -1);
+    get_partitions_ps(found, DatabaseOf(given), given.tblName, filters, -1);
   } else if (given.filterSpec.filterMode == hive::PartitionFilterMode::BY_NAMES) {
-    get_partitions_by_names(found, given.dbName, given.tblName, filters);
+    get_partitions_by_names(found, DatabaseOf(given), given.tblName, filters);
   } else {
     get_partitions_by_filter(
-        found, given.dbName, given.tblName, "(" + JoinText(filters, ") AND (") + ")", -1);
+        found, DatabaseOf(given), given.tblName, "(" + JoinText(filters, ") AND (") + ")", -1);
   }
   result.partitionSpec = AsSpecifications(hive::Unpack(found));
 }

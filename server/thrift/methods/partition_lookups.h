@@ -14,14 +14,14 @@ class PartitionLookups : public virtual hive::MetastoreServiceIf {
     get_partition_names_ps(result, database, table, {}, limit);
   }
   void fetch_partition_names_req(Strings& result, const hive::PartitionsRequest& given) override {
-    get_partition_names(result, given.dbName, given.tblName, given.maxParts);
+    get_partition_names(result, DatabaseOf(given), given.tblName, given.maxParts);
   }
   void get_partition_names_ps(
       Strings& result, Text database, Text table, const Strings& values, int16_t limit) override;
   void get_partition_names_ps_req(hive::NameList& result,
                                   const hive::GetPartitionsPsWithAuthRequest& given) override {
     get_partition_names_ps(
-        result.names, given.dbName, given.tblName, given.partVals, given.maxParts);
+        result.names, DatabaseOf(given), given.tblName, given.partVals, given.maxParts);
   }
   void get_partition_names_req(Strings& result,
                                const hive::PartitionsByExprRequest& given) override;
@@ -42,7 +42,7 @@ class PartitionLookups : public virtual hive::MetastoreServiceIf {
                              Text name) override;
   void get_partition_req(hive::GetPartitionResponse& result,
                          const hive::GetPartitionRequest& given) override {
-    get_partition(result.partition, given.dbName, given.tblName, given.partVals);
+    get_partition(result.partition, DatabaseOf(given), given.tblName, given.partVals);
   }
 
   void get_partitions(hive::PackedPartitions& result,
@@ -86,7 +86,8 @@ class PartitionLookups : public virtual hive::MetastoreServiceIf {
                                 int16_t limit) override;
   void get_partitions_by_filter_req(hive::PackedPartitions& result,
                                     const hive::GetPartitionsByFilterRequest& given) override {
-    get_partitions_by_filter(result, given.dbName, given.tblName, given.filter, given.maxParts);
+    get_partitions_by_filter(
+        result, DatabaseOf(given), given.tblName, given.filter, given.maxParts);
   }
   int32_t get_num_partitions_by_filter(Text database, Text table, Text filter) override;
   void get_partitions_by_expr(hive::PartitionsByExprResult& result,

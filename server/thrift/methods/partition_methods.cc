@@ -36,17 +36,18 @@ Strings NamesInRepairExpression(Text expression) {
 }  // namespace
 
 HeldTable PartitionMethods::TableToExtend(Text database, Text table, const Partitions& partitions) {
-  for (const hive::Partition& partition : partitions) {
-    if (DatabaseName(partition.dbName) != DatabaseName(database) ||
-        !AsciiEqualsIgnoreCase(partition.tableName, table))
-      Unsupported("add partitions to several tables at once", "make one call per table");
-  }
-  return WithMissingAs<hive::InvalidObjectException>(
-      [&] { return caller_.HoldTable(database, table); });
+  return WithMissingAs<hive::InvalidObjectException>([&] {
+    for (const hive::Partition& partition : partitions) {
+      if (DatabaseName(DatabaseOf(partition)) != DatabaseName(database) ||
+          !AsciiEqualsIgnoreCase(partition.tableName, table))
+        Unsupported("add partitions to several tables at once", "make one call per table");
+    }
+    return caller_.HoldTable(database, table);
+  });
 }
 
 void PartitionMethods::add_partition(hive::Partition& result, const hive::Partition& given) {
-  const HeldTable table = TableToExtend(given.dbName, given.tableName, {});
+  const HeldTable table = TableToExtend(DatabaseOf(given), given.tableName, {});
   TablePartitions all(caller_, table);
   const Partitions added = all.Get(all.Add({given}, IfPresent::kFail));
   result = added.empty() ? given : added.front();
@@ -54,7 +55,7 @@ void PartitionMethods::add_partition(hive::Partition& result, const hive::Partit
 
 int32_t PartitionMethods::add_partitions(const Partitions& given) {
   if (given.empty()) return 0;
-  const HeldTable table = TableToExtend(given[0].dbName, given[0].tableName, given);
+  const HeldTable table = TableToExtend(DatabaseOf(given[0]), given[0].tableName, given);
   // Two inserts by Trino may both create a partition.
   TablePartitions(caller_, table)
       .Add(given, IsTransactional(table.row.kind) ? IfPresent::kSkip : IfPresent::kFail);
@@ -64,7 +65,7 @@ int32_t PartitionMethods::add_partitions(const Partitions& given) {
 void PartitionMethods::add_partitions_req(hive::AddPartitionsResult& result,
                                           const hive::AddPartitionsRequest& given) {
   if (given.parts.empty()) return;
-  const HeldTable table = TableToExtend(given.dbName, given.tblName, given.parts);
+  const HeldTable table = TableToExtend(DatabaseOf(given), given.tblName, given.parts);
   TablePartitions all(caller_, table);
   Strings added = all.Add(WithColumns(given.parts, given.partitionColSchema),
                           given.ifNotExists ? IfPresent::kSkip : IfPresent::kFail);
@@ -76,6 +77,7 @@ void PartitionMethods::add_partitions_req(hive::AddPartitionsResult& result,
 
 void PartitionMethods::alter_partitions(Text database, Text table, const Partitions& given) {
   AsAlteration([&] {
+    for (const hive::Partition& partition : given) CheckCatalog(partition.catName);
     const HeldTable held = caller_.HoldTable(database, table);
     TablePartitions(caller_, held).Alter(given);
   });
@@ -84,7 +86,7 @@ void PartitionMethods::alter_partitions(Text database, Text table, const Partiti
 void PartitionMethods::alter_partitions_req(hive::Empty& /*result*/,
                                             const hive::AlterPartitionsRequest& given) {
   alter_partitions(
-      given.dbName, given.tableName, WithColumns(given.partitions, given.partitionColSchema));
+      DatabaseOf(given), given.tableName, WithColumns(given.partitions, given.partitionColSchema));
 }
 
 void PartitionMethods::rename_partition(Text database,
@@ -93,6 +95,7 @@ void PartitionMethods::rename_partition(Text database,
                                         const hive::Partition& given) {
   if (values.empty()) return alter_partition(database, table, given);
   AsAlteration([&] {
+    CheckCatalog(given.catName);
     const HeldTable held = caller_.HoldTable(database, table);
     TablePartitions all(caller_, held);
     all.Rename(all.NameFor(values), given);
@@ -122,7 +125,7 @@ bool PartitionMethods::drop_partition_by_name(Text database,
 
 void PartitionMethods::drop_partitions_req(hive::PartitionList& result,
                                            const hive::DropPartitionsRequest& given) {
-  const HeldTable held = caller_.HoldTable(given.dbName, given.tblName);
+  const HeldTable held = caller_.HoldTable(DatabaseOf(given), given.tblName);
   TablePartitions all(caller_, held);
   Strings wanted;
   for (Text name : given.parts.names) wanted.push_back(PartitionName(name));

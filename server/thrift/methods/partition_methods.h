@@ -42,7 +42,7 @@ class PartitionMethods : public virtual hive::MetastoreServiceIf {
                         const hive::Partition& given) override;
   void rename_partition_req(hive::Empty& /*result*/,
                             const hive::RenamePartitionRequest& given) override {
-    rename_partition(given.dbName, given.tableName, given.partVals, given.newPart);
+    rename_partition(DatabaseOf(given), given.tableName, given.partVals, given.newPart);
   }
 
   bool drop_partition(Text database, Text table, const Strings& values, bool delete_data) override;
@@ -56,8 +56,8 @@ class PartitionMethods : public virtual hive::MetastoreServiceIf {
   bool drop_partition_req(const hive::DropPartitionRequest& given) override {
     return given.__isset.partName
                ? drop_partition_by_name(
-                     given.dbName, given.tblName, given.partName, given.deleteData)
-               : drop_partition(given.dbName, given.tblName, given.partVals, given.deleteData);
+                     DatabaseOf(given), given.tblName, given.partName, given.deleteData)
+               : drop_partition(DatabaseOf(given), given.tblName, given.partVals, given.deleteData);
   }
   void drop_partitions_req(hive::PartitionList& result,
                            const hive::DropPartitionsRequest& given) override;

@@ -12,14 +12,14 @@ namespace skep::thrift {
 
 void StatisticsMethods::get_table_statistics_req(hive::TableStatsResult& result,
                                                  const hive::TableStatsRequest& given) {
-  if (const auto table = caller_.FindTable(given.dbName, given.tblName))
+  if (const auto table = caller_.FindTable(DatabaseOf(given), given.tblName))
     result.tableStats =
         ReadStatistics(caller_, table->row, given.engine, {""}, &given.colNames)[""];
 }
 
 void StatisticsMethods::get_partitions_statistics_req(hive::PartitionsStatsResult& result,
                                                       const hive::PartitionsStatsRequest& given) {
-  if (const auto table = caller_.FindTable(given.dbName, given.tblName))
+  if (const auto table = caller_.FindTable(DatabaseOf(given), given.tblName))
     result.partStats =
         ReadStatistics(caller_, table->row, given.engine, given.partNames, &given.colNames);
 }
@@ -47,11 +47,11 @@ bool StatisticsMethods::Store(const std::vector<hive::ColumnStatistics>& given,
                               bool merge) {
   if (given.empty()) return true;
   const hive::ColumnStatisticsDesc& first = given[0].statsDesc;
-  const HeldTable table = caller_.HoldTable(first.dbName, first.tableName);
+  const HeldTable table = caller_.HoldTable(DatabaseOf(first), first.tableName);
   Attachments changes;
   for (const hive::ColumnStatistics& statistics : given) {
     const hive::ColumnStatisticsDesc& of = statistics.statsDesc;
-    if (of.dbName != first.dbName || of.tableName != first.tableName)
+    if (DatabaseName(DatabaseOf(of)) != table.row.name.database || of.tableName != first.tableName)
       Unsupported("store statistics of several tables at once", "make one call per table");
     const std::string partition = of.isTblLevel ? "" : PartitionName(of.partName);
     Text author = statistics.engine.empty() ? engine : statistics.engine;
@@ -96,7 +96,8 @@ bool StatisticsMethods::delete_partition_column_statistics(
 
 bool StatisticsMethods::delete_column_statistics_req(
     const hive::DeleteColumnStatisticsRequest& given) {
-  const hive::CatalogTable table = caller_.GetTable(given.db_name, given.tbl_name);
+  const hive::CatalogTable table =
+      caller_.GetTable(InCatalog(given.catName, given.db_name), given.tbl_name);
   Strings partitions = given.part_names;
   if (given.tableLevel || table.row.schema.partition_columns.empty()) partitions = {""};
   if (partitions.empty()) partitions = TablePartitions(caller_, table).Names({});

@@ -25,7 +25,8 @@ hive::Table TableLookups::Describe(const hive::CatalogTable& table) {
 void TableLookups::ForEachTable(Text database,
                                 const std::function<void(const hive::CatalogTable&)>& visit) {
   constexpr int64_t kTablesPerPage = 100;
-  const std::string name = DatabaseName(database);
+  const std::string name =
+      WithMissingAs<hive::MetaException>([&] { return DatabaseName(database); });
   if (name.empty()) return;
   caller_.CheckMayRead(name);
   for (std::string after;;) {
@@ -101,7 +102,7 @@ void TableLookups::get_table(hive::Table& result, Text database, Text table) {
 
 void TableLookups::get_table_req(hive::GetTableResult& result, const hive::GetTableRequest& given) {
   caller_.abilities().Declare(given.capabilities, given.processorCapabilities);
-  const hive::CatalogTable found = caller_.GetTable(given.dbName, given.tblName);
+  const hive::CatalogTable found = caller_.GetTable(DatabaseOf(given), given.tblName);
   result.table = Describe(found);
   // With the client of Hive 3 or 4, Spark's call is the same as that of a stream.
   if (IsTransactional(found.row.kind) && caller_.abilities().MayLocate(found.row.kind) &&
@@ -134,12 +135,13 @@ void TableLookups::get_table_objects_by_name(std::vector<hive::Table>& result,
 void TableLookups::get_table_objects_by_name_req(hive::TableList& result,
                                                  const hive::GetTablesRequest& given) {
   caller_.abilities().Declare(given.capabilities, given.processorCapabilities);
-  WithMissingAs<hive::UnknownDBException>([&] { caller_.GetDatabase(given.dbName); });
+  WithMissingAs<hive::UnknownDBException>([&] { caller_.GetDatabase(DatabaseOf(given)); });
   Strings names = given.tblNames;
-  if (!given.__isset.tblNames && given.__isset.tablesPattern) get_all_tables(names, given.dbName);
+  if (!given.__isset.tblNames && given.__isset.tablesPattern)
+    get_all_tables(names, DatabaseOf(given));
   std::erase_if(names,
                 [&](Text name) { return !MatchesPattern(AsciiLower(name), given.tablesPattern); });
-  get_table_objects_by_name(result.tables, given.dbName, names);
+  get_table_objects_by_name(result.tables, DatabaseOf(given), names);
 }
 
 hive::Table TableLookups::TableWithColumns(Text database, Text table) {

@@ -31,11 +31,11 @@ class TableLookups : public virtual hive::MetastoreServiceIf {
                                      const hive::GetTablesRequest& given) override;
   void get_fields(std::vector<hive::FieldSchema>& result, Text database, Text table) override;
   void get_fields_req(hive::FieldList& result, const hive::CatalogTableRequest& given) override {
-    get_fields(result.fields, given.dbName, given.tblName);
+    get_fields(result.fields, DatabaseOf(given), given.tblName);
   }
   void get_schema(std::vector<hive::FieldSchema>& result, Text database, Text table) override;
   void get_schema_req(hive::FieldList& result, const hive::CatalogTableRequest& given) override {
-    get_schema(result.fields, given.dbName, given.tblName);
+    get_schema(result.fields, DatabaseOf(given), given.tblName);
   }
 
  private:

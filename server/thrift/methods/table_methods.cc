@@ -7,6 +7,7 @@
 #include "proto/hive/table_conversion.h"
 #include "proto/wire/catalog_wire.h"
 #include "server/state/errors.h"
+#include "server/thrift/methods/constraint_methods.h"
 #include "server/thrift/table_partitions.h"
 #include "storage/base/text.h"
 #include "storage/model/errors.h"
@@ -36,7 +37,7 @@ void TableMethods::ForgetPlan(const TableName& table) {
 }
 
 hive::CatalogTable TableMethods::Prepare(hive::Table table, Vacancy vacancy) {
-  table.dbName = DatabaseName(table.dbName);
+  table.dbName = DatabaseName(DatabaseOf(table));
   table.__set_createTime(caller_.WallSeconds());
   table.parameters.emplace("transient_lastDdlTime", std::to_string(table.createTime));
   hive::CatalogTable result = Check(hive::ToCatalog(std::move(table)));
@@ -73,11 +74,13 @@ void TableMethods::create_table_req(const hive::CreateTableRequest& given) {
   all.notNullConstraints = given.notNullConstraints;
   all.defaultConstraints = given.defaultConstraints;
   all.checkConstraints = given.checkConstraints;
+  CheckCatalogs(all);
   Create(given.table, hive::FromThrift(all));
 }
 
 void TableMethods::Create(const hive::Table& given, std::vector<TableConstraint> constraints) {
-  hive::CatalogTable table = Prepare(given, Vacancy::kNoTable);
+  hive::CatalogTable table = WithMissingAs<hive::InvalidObjectException>(
+      [&] { return Prepare(given, Vacancy::kNoTable); });
   TableRow& row = table.row;
   row.constraints = std::move(constraints);
   v1::CreateTableRequest request = wire::RequestToCreate(row);

@@ -20,7 +20,7 @@ class TableMethods : public virtual hive::MetastoreServiceIf {
   void drop_table(Text database, Text table, bool delete_data) override;
   void drop_table_with_environment_context(Text database, Text table, bool delete_data) override;
   void drop_table_req(const hive::DropTableRequest& given) override {
-    drop_table(given.dbName, given.tableName, given.deleteData);
+    drop_table(DatabaseOf(given), given.tableName, given.deleteData);
   }
   void truncate_table(Text database, Text table, const Strings& partitions) override {
     Truncate(database, table, partitions, WriteId());

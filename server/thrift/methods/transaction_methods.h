@@ -28,7 +28,8 @@ class TransactionMethods : public virtual hive::MetastoreServiceIf {
   void add_dynamic_partitions(const hive::AddDynamicPartitions& given) override;
   void get_max_allocated_table_write_id(hive::MaxAllocatedWriteId& result,
                                         const hive::TableRequest& given) override {
-    result.maxWriteId = caller_.GetTable(given.dbName, given.tblName).row.next_write_id.value() - 1;
+    result.maxWriteId =
+        caller_.GetTable(DatabaseOf(given), given.tblName).row.next_write_id.value() - 1;
   }
   int64_t get_latest_txnid_in_conflict(int64_t txn) override;
   void add_write_ids_to_min_history() override {}
