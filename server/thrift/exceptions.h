@@ -28,7 +28,7 @@ T Check(absl::StatusOr<T> value) {
 
 [[noreturn]] void Unsupported(const std::string& what, const std::string& advice);
 
-// Is sent as UNKNOWN_METHOD, upon which Hive evaluates a partition filter itself. It is no
+// Is sent as UNKNOWN_METHOD, upon which Hive 2 or 3 evaluates a partition filter itself. It is no
 // std::exception, which the generated code would catch.
 struct LeftToClient {
   std::string reason;

@@ -126,11 +126,15 @@ class HiveCalls(CatalogTest):
             self.assertEqual(self.client.get_latest_txnid_in_conflict(txn) > txn, outdated)
             self.client.abort_txn(hive.AbortTxnRequest(txn))
 
-    def test_an_expression_that_is_not_understood_selects_and_drops_nothing(self):
+    def test_an_expression_that_is_not_understood_loses_and_drops_no_partition(self):
         parts = self.create("k int", "--partitioned-by", "p int").split(".")
         self.client.add_partition(hive.Partition(["1"], *parts))
+        request = hive.PartitionsByExprRequest(*parts, b"\1\2", maxParts=0)
+        for_hive_4 = self.client.get_partitions_spec_by_expr(request)
+        self.assertTrue(for_hive_4.hasUnknownPartitions)
+        self.assertEqual([one.values for one in for_hive_4.partitionsSpec[0].partitionList.partitions], [["1"]])
         with self.assertRaises(TApplicationException) as raised:
-            self.client.get_partitions_spec_by_expr(hive.PartitionsByExprRequest(*parts, b"\1\2"))
+            self.client.get_partitions_by_expr(request)
         self.assertEqual(raised.exception.type, TApplicationException.UNKNOWN_METHOD)
         drop = hive.DropPartitionsRequest(*parts, hive.RequestPartsSpec(exprs=[hive.DropPartitionsExpr(b"\1\2")]), True)
         self.assertRaises(hive.MetaException, self.client.drop_partitions_req, drop)

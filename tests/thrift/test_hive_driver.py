@@ -319,6 +319,16 @@ class Definitions(TablesTest):
                                 ("IS NOT NULL", [[1]]), ("NOT BETWEEN 'a' AND 'b'", [[2]]), ("NOT IN ('a', 'b')", [[2]])):
             self.assertEqual(self.sql(f"SELECT k FROM {table} WHERE p {condition}"), rows, condition)
 
+    def test_a_condition_with_a_function_hides_no_partition_from_the_rest_of_the_query(self):
+        for kind, options in (("TABLE", ACID), ("EXTERNAL TABLE", "")):
+            table = self.new_table(f"(k int) PARTITIONED BY (d date) {options}", kind)
+            self.sql(f"INSERT INTO {table} VALUES (1, '2025-01-01'), (2, '2026-01-01'), (3, NULL)")
+            years = " UNION ALL ".join(f"SELECT k FROM {table} WHERE year(d) = {year}" for year in (2026, 2025))
+            self.assertCountEqual(self.column(years), [1, 2])
+            self.assertEqual(self.column(f"SELECT k FROM {table} WHERE year(d) = 2026"), [2])
+            self.assertEqual(self.column(f"SELECT count(*) FROM {table} WHERE year(d) < 2026"), [1])
+            self.assertCountEqual(self.column(f"SELECT k FROM {table}"), [1, 2, 3])
+
     def test_setting_external_keeps_the_files_of_a_table_that_was_imported_as_managed(self):
         for setting, kept in (("'EXTERNAL'='TRUE'", True), ("'a'='b'", False)):
             table = self.new_table("(k int) TBLPROPERTIES ('skep.imported.managed'='true')")

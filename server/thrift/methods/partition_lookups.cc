@@ -37,10 +37,9 @@ Selection ByFilter(const TableRow& table, Text filter, int64_t limit) {
                        limit);
 }
 
-Selection ByExpression(const TableRow& table, const hive::PartitionsByExprRequest& given) {
-  const auto filter = PartitionFilter::Decode(given.expr, table.schema.partition_columns);
-  if (!filter.ok()) throw LeftToClient{MessageOf(filter.status())};
-  return Selection::Of(*filter, given.maxParts);
+absl::StatusOr<PartitionFilter> FilterOf(const TableRow& table,
+                                         const hive::PartitionsByExprRequest& given) {
+  return PartitionFilter::Decode(given.expr, table.schema.partition_columns);
 }
 
 hive::Partition OnlyPartition(Caller& caller, const hive::CatalogTable& table, Text name) {
@@ -82,12 +81,8 @@ void PartitionLookups::get_partition_names_req(Strings& result,
   if (!given.order.empty()) Unsupported("sort the names of partitions", "leave out ORDER BY");
   const hive::CatalogTable found = caller_.GetTable(DatabaseOf(given), given.tblName);
   const bool all = given.expr.size() <= 1;
-  result =
-      TablePartitions(caller_, found)
-          .Names(Selection::Of(
-              all ? PartitionFilter()
-                  : Check(PartitionFilter::Decode(given.expr, found.row.schema.partition_columns)),
-              given.maxParts));
+  const PartitionFilter filter = all ? PartitionFilter() : Check(FilterOf(found.row, given));
+  result = TablePartitions(caller_, found).Names(Selection::Of(filter, given.maxParts));
 }
 
 void PartitionLookups::get_partition(hive::Partition& result,
@@ -177,16 +172,24 @@ int32_t PartitionLookups::get_num_partitions_by_filter(Text database, Text table
 
 void PartitionLookups::get_partitions_by_expr(hive::PartitionsByExprResult& result,
                                               const hive::PartitionsByExprRequest& given) {
-  const hive::CatalogTable found = caller_.GetTable(DatabaseOf(given), given.tblName);
+  const hive::CatalogTable found = TableToSearch(DatabaseOf(given), given.tblName);
+  const absl::StatusOr<PartitionFilter> filter = FilterOf(found.row, given);
+  if (!filter.ok()) throw LeftToClient{MessageOf(filter.status())};
   TablePartitions all(caller_, found);
-  result.partitions = all.Get(all.Names(ByExpression(found.row, given)));
+  result.partitions = all.Get(all.Names(Selection::Of(*filter, given.maxParts)));
 }
 
+// Hive 4 calls this. It must not be left to prune by itself: it would remove names from the list
+// in its caches, and later queries would miss those partitions. So it gets them all, and applies
+// its condition to the rows.
 void PartitionLookups::get_partitions_spec_by_expr(hive::PartitionsSpecByExprResult& result,
                                                    const hive::PartitionsByExprRequest& given) {
-  hive::PartitionsByExprResult plain;
-  get_partitions_by_expr(plain, given);
-  result.partitionsSpec = AsSpecifications(std::move(plain.partitions));
+  const hive::CatalogTable found = caller_.GetTable(DatabaseOf(given), given.tblName);
+  const absl::StatusOr<PartitionFilter> filter = FilterOf(found.row, given);
+  TablePartitions all(caller_, found);
+  result.hasUnknownPartitions = !filter.ok();
+  result.partitionsSpec = AsSpecifications(
+      all.Get(all.Names(filter.ok() ? Selection::Of(*filter, given.maxParts) : Selection())));
 }
 
 void PartitionLookups::get_partitions_with_specs(hive::GetPartitionsResponse& result,
