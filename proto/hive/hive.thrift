@@ -1,5 +1,8 @@
 // The structures and exceptions of the Hive 4 metastore that Skep uses, with Hive's names and field ids.
 //
+// A field of a request is left out only if ignoring it cannot change what a call does to the catalog or to files, or
+// which objects it returns: hints for caches and statistics, and requests for a smaller reply.
+//
 // Fields that Hive declares without a requiredness are optional here. Generated C++ would otherwise always write them,
 // and the metastore takes an empty string for a value.
 
@@ -646,6 +649,7 @@ struct TruncateTableRequest {
   2: required string tableName
   3: optional list<string> partNames
   4: optional i64 writeId
+  6: optional EnvironmentContext environmentContext
 }
 
 struct AlterTableRequest {
@@ -703,6 +707,7 @@ struct PartitionsByExprRequest {
   5: optional i16 maxParts = -1
   7: optional string order
   6: optional string catName
+  4: optional string defaultPartitionName
 }
 
 struct PartitionsByExprResult {
@@ -780,6 +785,7 @@ struct RenamePartitionRequest {
   4: required list<string> partVals
   5: required Partition newPart
   1: optional string catName
+  8: optional bool clonePart
 }
 
 struct DropPartitionRequest {
@@ -845,6 +851,7 @@ struct CommitTxnRequest {
   5: optional Empty keyValue
   6: optional bool exclWriteEnabled
   7: optional TxnType txn_type
+  4: optional Empty replLastIdInfo
 }
 
 struct AbortTxnRequest {
@@ -1071,6 +1078,7 @@ struct ShowCompactRequest {
   6: optional CompactionType type
   7: optional string state  // one letter: i, w, r, ...
   8: optional i64 limit
+  9: optional string order
 }
 
 struct ShowCompactResponseElement {

@@ -147,15 +147,17 @@ void ActivityMethods::show_locks(hive::ShowLocksResponse& result,
   result.__isset.locks = true;
   const auto all = caller_.List<v1::ListLocksResponse>(request);
   for (const v1::Lock& lock : all.locks()) {
-    // Hive does not list the locks above the one that is asked for.
-    const bool above = (!given.tablename.empty() && lock.resource().table().empty()) ||
-                       (!given.partname.empty() && lock.resource().partition().empty());
-    if (!above) result.locks.push_back(ElementOf(lock));
+    // Hive does not list the locks above the one that is asked for, and needs no database.
+    const v1::LockResource& on = lock.resource();
+    if ((given.tablename.empty() || AsciiEqualsIgnoreCase(given.tablename, on.table())) &&
+        (given.partname.empty() || PartitionName(given.partname) == on.partition()))
+      result.locks.push_back(ElementOf(lock));
   }
 }
 
 void ActivityMethods::show_compact(hive::ShowCompactResponse& result,
                                    const hive::ShowCompactRequest& given) {
+  if (!given.order.empty()) Unsupported("sort compactions", "leave out ORDER BY");
   v1::ListCompactionsRequest request;
   if (!given.dbName.empty() && !given.tbName.empty()) {
     if (!caller_.FindTable(given.dbName, given.tbName)) return;
@@ -173,6 +175,12 @@ void ActivityMethods::compact2(hive::CompactionResponse& result,
                                const hive::CompactionRequest& given) {
   if (given.type != hive::CompactionType::MAJOR && given.type != hive::CompactionType::MINOR)
     Unsupported("request this type of compaction", "use skepctl compact");
+  // The other properties tune Hive's own jobs.
+  const bool changes_output = std::ranges::any_of(
+      given.properties, [](const auto& one) { return one.first.starts_with("tblprops."); });
+  if (changes_output || !given.orderByClause.empty() || given.numberOfBuckets > 0)
+    Unsupported("give a compaction an order, buckets or table properties of its own",
+                "set the properties on the table, or use skepctl compact");
   v1::EnqueueCompactionRequest request;
   *request.mutable_table() = NameOf(given.dbname, given.tablename);
   request.set_partition(given.partitionname);

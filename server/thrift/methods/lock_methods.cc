@@ -108,6 +108,10 @@ void LockMethods::lock(hive::LockResponse& result, const hive::LockRequest& give
   request.set_user(given.user);
   request.set_host(given.hostname);
   request.set_agent(given.agentInfo);
+  request.set_no_wait(given.zeroWaitReadEnabled && given.txnid > 0 &&
+                      std::ranges::all_of(given.component, [](const hive::LockComponent& one) {
+                        return one.type == hive::LockType::SHARED_READ;
+                      }));
   for (const hive::LockComponent& from : given.component) {
     v1::LockComponent* const to = request.add_components();
     to->mutable_resource()->set_database(DatabaseName(from.dbname));

@@ -7,6 +7,7 @@
 #include "server/state/errors.h"
 #include "server/thrift/column_statistics.h"
 #include "storage/base/text.h"
+#include "storage/model/errors.h"
 
 namespace skep::thrift {
 namespace {
@@ -39,6 +40,10 @@ Selection ByFilter(const TableRow& table, Text filter, int64_t limit) {
 
 absl::StatusOr<PartitionFilter> FilterOf(const TableRow& table,
                                          const hive::PartitionsByExprRequest& given) {
+  if (!given.defaultPartitionName.empty() && given.defaultPartitionName != kDefaultPartitionValue)
+    return MakeError(ErrorReason::kNotSupported,
+                     "Skep's partition for NULL is " + std::string(kDefaultPartitionValue) +
+                         "; leave hive.exec.default.partition.name unset");
   return PartitionFilter::Decode(given.expr, table.schema.partition_columns);
 }
 

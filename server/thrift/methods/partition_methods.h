@@ -42,6 +42,7 @@ class PartitionMethods : public virtual hive::MetastoreServiceIf {
                         const hive::Partition& given) override;
   void rename_partition_req(hive::Empty& /*result*/,
                             const hive::RenamePartitionRequest& given) override {
+    if (given.clonePart) Unsupported("keep a copy of a renamed partition", "leave clonePart unset");
     rename_partition(DatabaseOf(given), given.tableName, given.partVals, given.newPart);
   }
 

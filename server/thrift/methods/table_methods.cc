@@ -1,5 +1,6 @@
 #include "server/thrift/methods/table_methods.h"
 
+#include <algorithm>
 #include <chrono>
 #include <utility>
 
@@ -11,6 +12,7 @@
 #include "server/thrift/table_partitions.h"
 #include "storage/base/text.h"
 #include "storage/model/errors.h"
+#include "storage/model/storage_properties.h"
 
 namespace skep::thrift {
 namespace {
@@ -164,6 +166,18 @@ void TableMethods::drop_table_with_environment_context(Text database,
                                " is transactional, and this client knows no transactions; drop it "
                                "with skepctl, Hive or Trino, or write it with skep.spark");
   drop_table(database, table, delete_data);
+}
+
+// Hive skips the deletion where an empty base replaces the rows, and where a storage handler has
+// already emptied the table in its own way.
+void TableMethods::truncate_table_req(hive::Empty& /*result*/,
+                                      const hive::TruncateTableRequest& given) {
+  if (IsTrue(given.environmentContext.properties, "truncateSkipDataDeletion") &&
+      !IsTransactional(WithMissingAs<hive::MetaException>(
+          [&] { return caller_.GetTable(given.dbName, given.tableName).row.kind; })))
+    return;
+  Truncate(
+      given.dbName, given.tableName, given.partNames, WriteId(std::max<int64_t>(given.writeId, 0)));
 }
 
 void TableMethods::Truncate(Text database,

@@ -25,13 +25,7 @@ class TableMethods : public virtual hive::MetastoreServiceIf {
   void truncate_table(Text database, Text table, const Strings& partitions) override {
     Truncate(database, table, partitions, WriteId());
   }
-  void truncate_table_req(hive::Empty& /*result*/,
-                          const hive::TruncateTableRequest& given) override {
-    Truncate(given.dbName,
-             given.tableName,
-             given.partNames,
-             WriteId(std::max<int64_t>(given.writeId, 0)));
-  }
+  void truncate_table_req(hive::Empty& result, const hive::TruncateTableRequest& given) override;
 
  private:
   std::optional<PlannedTables::Plan> PlanOf(const TableRow& table);

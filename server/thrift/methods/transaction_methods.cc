@@ -60,7 +60,8 @@ void TransactionMethods::open_txns(hive::OpenTxnsResponse& result,
 // the write set; declaring an insert keeps a write id alone from counting as an update.
 void TransactionMethods::commit_txn(const hive::CommitTxnRequest& given) {
   RefuseReplication(given.replPolicy);
-  if (given.__isset.keyValue) Unsupported("set a property in a commit", "use the gRPC services");
+  if (given.__isset.keyValue || given.__isset.replLastIdInfo)
+    Unsupported("set a property in a commit", "use the gRPC services");
   v1::CommitTransactionRequest request;
   request.set_txn_id(given.txnid);
   caller_.Call<v1::CommitTransactionResponse>(
