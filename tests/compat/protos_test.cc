@@ -103,6 +103,7 @@ void ExpectOnlyAddedTo(const std::string& name, int released_services) {
 TEST(ReleasedProtos, AreOnlyAddedTo) {
   ExpectOnlyAddedTo("protos-0.1.0.binpb", 7);
   ExpectOnlyAddedTo("protos-0.2.0.binpb", 8);
+  ExpectOnlyAddedTo("protos-0.3.0.binpb", 8);
 }
 
 }  // namespace

@@ -1,4 +1,4 @@
-"""A daemon on a store that release 0.2.0 wrote."""
+"""A daemon on a store that a release wrote."""
 
 import fcntl
 import json
@@ -12,20 +12,21 @@ from harness import FIXTURES
 from test_restore import RestoreCase
 
 RELEASES = FIXTURES / "../releases"
-RELEASE = RELEASES / "98ade6d"
+RELEASE_2, RELEASE_3 = RELEASES / "98ade6d", RELEASES / "f682200c"
 
 
-def released(name):
-    """The content of a JSON file of the release. Skips the test without it."""
-    if not (RELEASE / name).exists():
-        print(f"[  SKIPPED ] {RELEASE / name} is missing: set SKEP_FIXTURES")
+def released(path):
+    """The content of a JSON file of a release. Skips the test without it."""
+    if not path.exists():
+        print(f"[  SKIPPED ] {path} is missing: set SKEP_FIXTURES")
         raise unittest.SkipTest("no released stores")
-    return json.loads((RELEASE / name).read_text())
+    return json.loads(path.read_text())
 
 
 class ReleaseCase(RestoreCase):
     """Each test has its own copy of a store, and its own daemon."""
 
+    release = RELEASE_2
     warehouse: str
     # What these two duties do to a released store depends on its age: they empty the trash, for one.
     daemon_options: tuple = ("--initiator.enabled", "false", "--cleaner.enabled", "false")
@@ -54,7 +55,7 @@ class ReleaseCase(RestoreCase):
     def unpack(self, archive, root, locks):
         """Stores hold absolute paths, so `root` becomes a link to the copy. Its users take turns through `locks`."""
         directory = self.enterContext(tempfile.TemporaryDirectory(prefix="skep-"))
-        subprocess.run(["tar", "xzf", RELEASE / archive, "-C", directory], check=True)
+        subprocess.run(["tar", "xzf", self.release / archive, "-C", directory], check=True)
         for path in sorted(locks):
             fcntl.flock(self.enterContext(path.open()), fcntl.LOCK_EX)
         if root.is_symlink():
@@ -82,5 +83,5 @@ class CatalogCase(ReleaseCase):
     database = "shop"
 
     def setUp(self):
-        self.catalog = released("catalog.json")
-        self.unpack("catalog.tar.gz", Path("/var/tmp/skep-release-catalog"), [RELEASE / "catalog.json"])
+        self.catalog = released(self.release / "catalog.json")
+        self.unpack("catalog.tar.gz", Path("/var/tmp/skep-release-catalog"), RELEASES.glob("*/catalog.json"))

@@ -191,7 +191,7 @@ TEST_P(ReleasedStore, ResumesAnInterruptedUpgrade) {
 
 INSTANTIATE_TEST_SUITE_P(Stores,
                          ReleasedStore,
-                         ::testing::Combine(::testing::Values("d27ee33", "98ade6d"),
+                         ::testing::Combine(::testing::Values("d27ee33", "98ade6d", "f682200c"),
                                             ::testing::Values("clean", "killed")));
 
 }  // namespace

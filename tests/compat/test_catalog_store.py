@@ -1,4 +1,4 @@
-"""What release 0.2.0 kept in its catalog and beside it still shows and works, however the store came to be opened.
+"""What a release kept in its catalog and beside it still shows and works, however the store came to be opened.
 
 Views and statistics are checked through SQL only, so the tests hold wherever the store keeps them.
 """
@@ -6,16 +6,18 @@ Views and statistics are checked through SQL only, so the tests hold wherever th
 import json
 
 from harness import json_lines
-from release_harness import CatalogCase
+from release_harness import RELEASE_3, CatalogCase
 
 FRESH_QUERY = "SELECT s, count(*) AS n FROM hashed GROUP BY s"
 STALE_QUERY = "SELECT day, sum(amount) AS total FROM orders GROUP BY day"
 COUNTS = [["a", 1], ["b", 1], ["c", 1]]
 TOTALS = [["2026-01-01", "1.50"], ["2026-01-02", "6.50"]]
-BACKUP = "store/backup/skep.db.20261226T174944.186Z.backup"
 
 
 class CatalogChecks(CatalogCase):
+    backup = "store/backup/skep.db.20261226T174944.186Z.backup"
+    batches = ("20261226T174939.902Z-replaced", "20261226T174940.127Z-replaced", "20261226T174940.316Z-replaced")
+
     def check_everything(self):
         """The checks write, so their order matters and they run once."""
         self.check_rows()
@@ -55,7 +57,7 @@ class CatalogChecks(CatalogCase):
                 for batch in map(json.loads, self.ctl("trash", "list", table, "-o", "jsonl").splitlines())]
 
     def check_rows(self):
-        self.assertCountEqual(self.ctl("show", "tables", "-o", "name").split(),
+        self.assertCountEqual(self.ctl("show", "tables", "shop", "-o", "name").split(),
                               [f"shop.{table}" for table in self.catalog["rows"]])
         script = "".join(f"SELECT * FROM {table}; SELECT 0 AS next;" for table in self.catalog["rows"])
         results = self.ctl("sql", "-d", "shop", "-o", "jsonl", script).split('{"next":0}\n')
@@ -96,11 +98,11 @@ class CatalogChecks(CatalogCase):
 
     def check_trash(self):
         first = "delta_0000001_0000001_0000"
-        replaced = ("20261226T174939.902Z-replaced", "day=2026-01-01",
+        replaced = (self.batches[0], "day=2026-01-01",
                     ["delete_delta_0000002_0000002_0000", first, "delta_0000002_0000002_0000"])
-        dropped = ("20261226T174940.127Z-replaced", "day=2026-01-03", [first])
+        dropped = (self.batches[1], "day=2026-01-03", [first])
         self.assertEqual(self.trash("shop.orders"), [replaced, dropped])
-        self.assertEqual(self.trash("shop.altered"), [("20261226T174940.316Z-replaced", "", [first])])
+        self.assertEqual(self.trash("shop.altered"), [(self.batches[2], "", [first])])
         self.ctl("trash", "restore", "shop.orders", replaced[0], "--to", self.home / "recovered")
         self.assertEqual(json.loads(self.ctl("dump", self.home / "recovered"))["row"],
                          {"id": 1, "note": "z", "amount": "1.5", "at": "2026-01-01 10:00:00.123456789"})
@@ -134,14 +136,14 @@ class CatalogStoreTest(CatalogChecks):
 
     def test_the_backup_replaces_the_upgraded_store(self):
         self.upgrade()
-        self.restore(self.home / BACKUP)
+        self.restore(self.home / self.backup)
         self.check_restored()
 
     def test_the_backup_replaces_a_lost_store(self):
         self.upgrade()
         self.lose_store()
         # The ingest left these ids of its batch unused. They are in a directory's name, so the restore asks.
-        self.restore(self.home / BACKUP, "--aborted", "shop.clicks=3-11")
+        self.restore(self.home / self.backup, "--aborted", "shop.clicks=3-11")
         self.check_restored()
 
 
@@ -155,3 +157,31 @@ class CleanedCatalogStoreTest(CatalogChecks):
         self.check_rows()
         self.check_statistics()
         self.check_fresh_view()
+
+
+class OfRelease3(CatalogChecks):
+    release = RELEASE_3
+    backup = "store/backup/skep.db.20261229T192941.129Z.backup"
+    batches = ("20261229T192938.646Z-replaced", "20261229T192938.776Z-replaced", "20261229T192938.834Z-replaced")
+
+    def check_rows(self):
+        super().check_rows()
+        self.refused("NOT NULL", "INSERT INTO ruled (id) VALUES (NULL)")
+        self.assertEqual(self.sql("SHOW PARTITIONS outer_rows"), [["p=1"], ["p=2"]])
+
+
+class CatalogStoreOfRelease3Test(OfRelease3, CatalogStoreTest):
+    def test_the_iceberg_copy_is_continued(self):
+        self.upgrade()
+        data = self.home / "wh/lake.db/ruled/data"
+        (first,) = data.iterdir()
+        self.sql("INSERT INTO ruled (id) VALUES (2)")
+        self.ctl("iceberg", "sync", "shop.ruled", "--to", "lake.ruled", "--verify")
+        self.assertEqual(len(set(data.iterdir()) - {first}), 1)
+        latest = json.loads(max((data.parent / "metadata").glob("*.metadata.json")).read_text())
+        self.assertEqual([(one["summary"]["operation"], one["summary"]["total-records"]) for one in latest["snapshots"]],
+                         [("append", "1"), ("append", "2")])
+
+
+class CleanedCatalogStoreOfRelease3Test(OfRelease3, CleanedCatalogStoreTest):
+    pass

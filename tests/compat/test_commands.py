@@ -1,4 +1,4 @@
-"""Every command, flag and setting that release 0.2.0 offered is still there."""
+"""Every command, flag and setting that a release offered is still there."""
 
 import functools
 import json
@@ -8,7 +8,7 @@ import subprocess
 import unittest
 
 from harness import SKEPCTL
-from release_harness import released
+from release_harness import RELEASE_2, RELEASE_3, released
 
 
 @functools.cache
@@ -31,7 +31,8 @@ class OfferedTest(unittest.TestCase):
 
     def setUp(self):
         # The entries are "COMMAND", "COMMAND --flag", "section.key" and, for test_json_fields, "COMMAND --json .path".
-        entries = {entry for entry in released("catalog.json")["offered"] if " --json ." not in entry}
+        entries = {entry for release in (RELEASE_2, RELEASE_3) for entry in released(release / "catalog.json")["offered"]
+                   if " --json ." not in entry}
         self.flags = {entry for entry in entries if "--" in entry}
         self.settings = {entry for entry in entries - self.flags if "." in entry}
         self.commands = entries - self.flags - self.settings

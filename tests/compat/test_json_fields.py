@@ -1,20 +1,22 @@
-"""Every field that `skepctl --json` printed in release 0.2.0 is still printed, with the same type and form."""
+"""Every field that `skepctl --json` printed in a release is still printed, with the same type and form."""
 
 import json
 import re
 from collections import defaultdict
 
-from release_harness import CatalogCase
+from release_harness import RELEASE_3, CatalogCase
 
 # The JSON text of a value, and the fields that have it. The release followed the JSON mapping of protobuf, in which
 # 64-bit integers are strings.
 FORMS = {
-    r"true|false": "cleaner draining duties.initiator nothingToDo reloadFailed storeFull trinoReaders",
+    r"true|false": """cleaner draining duties.initiator enabled materialized nothingToDo reloadFailed rely
+        rewriteDisabled storeFull trinoReaders validated""",
     r"\d+": "bucketCount bucketing.count cleanAttemptCount",
     r'"\d+"': """activeWorkers adoptedTxnBound bytes commitSeq compactionId copied createdSeq files heldLockCount
         highestWriteId initiatedCompactionCount logBacklogBytes logBacklogLimitBytes nextWriteId openTransactionCount
         openWriteIdCount partitionCount publishedSeq readyForCleaningCount rewritten tableCount tableId total txnId
-        waitingLockCount workers workingCompactionCount""",
+        waitingLockCount workers workingCompactionCount distinct highWatermark nulls own[] pendingPurgeCount rows
+        snapshotSeq""",
     r'"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?Z"':
         "commitTime createTime endTime enqueueTime lastBackupTime nowTime startTime",
     r'"\d+(\.\d+)?s"': "txnTimeout",
@@ -22,14 +24,15 @@ FORMS = {
     r'"COMPACTION_TYPE_[A-Z_]+"': "compactions[].type",
     r'"FILE_FORMAT_[A-Z_]+"': "format",
     r'"ROLE_[A-Z_]+"': "role",
-    r'"TABLE_KIND_[A-Z_]+"': "kind",
+    r'"TABLE_KIND_[A-Z_]+"': "table.kind tables[].kind",
+    r'"KIND_[A-Z_]+"': "constraints[].kind",
     r'".*"': """columns[] columns[].type comment compactions[].initiator database endpoints[] errorMessage location
         logBacklogCause name nextPageToken partition partitionColumns[].type partitions[] pool reason restoreReportPath
-        storePath table version warehouseRoots[] worker""",
+        storePath table version warehouseRoots[] worker definition expression max min owner query""",
 }
 
 # Objects that the release left out where they did not apply. Every other field is there even if it is empty or zero.
-OPTIONAL = {".compactions[].bytes", ".tables[].bucketing"}
+OPTIONAL = {".compactions[].bytes", ".tables[].bucketing", ".tables[].statistics", ".tables[].view"}
 
 
 def form_of(path):
@@ -72,3 +75,7 @@ class JsonFieldTest(CatalogCase):
                     self.assertTrue(values, "the field is nowhere")
                     for value in values:
                         self.assertRegex(json.dumps(value), f"^({form_of(path)})$")
+
+
+class JsonFieldOfRelease3Test(JsonFieldTest):
+    release = RELEASE_3

@@ -1,4 +1,4 @@
-"""A program written for the Python package of release 0.2.0 finds every name, and its calls mean the same."""
+"""A program written for the Python package of a release finds every name, and its calls mean the same."""
 
 import ast
 import unittest
@@ -30,7 +30,12 @@ class PythonApiTest(unittest.TestCase):
     maxDiff = None
 
     def test_the_api_is_only_added_to(self):
-        released = signatures(Path(__file__).with_name("python-api-0.2.0.txt").read_text().splitlines())
+        for version in ("0.2.0", "0.3.0"):
+            with self.subTest(version):
+                self.check(version)
+
+    def check(self, version):
+        released = signatures(Path(__file__).with_name(f"python-api-{version}.txt").read_text().splitlines())
         current = signatures(Package(lambda path: (ROOT / path).read_bytes()).lines())
         self.assertIn("skep.connect function", released)
         self.assertEqual([name for name in released if name not in current], [], "these are gone")

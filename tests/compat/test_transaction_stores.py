@@ -1,9 +1,9 @@
-"""What expected.json says about the two stores of release 0.2.0 beyond what released_store_test.cc compares."""
+"""What expected.json says about the two stores of a release beyond what released_store_test.cc compares."""
 
 import json
 from pathlib import Path
 
-from release_harness import RELEASES, ReleaseCase, released
+from release_harness import RELEASE_3, RELEASES, ReleaseCase, released
 
 
 class TransactionStoreTest(ReleaseCase):
@@ -17,7 +17,7 @@ class TransactionStoreTest(ReleaseCase):
         return [write_id for write_id in range(1, int(ids["highWatermark"]) + 1) if write_id not in hidden]
 
     def check(self, archive):
-        expected = released("expected.json")
+        expected = released(self.release / "expected.json")
         # All releases have the same root, and released_store_test.cc locks the file of the one that it opens.
         self.unpack(archive, Path(expected["root"]), RELEASES.glob("*/expected.json"))
         for start in (self.upgrade, self.kill_and_start):
@@ -31,3 +31,7 @@ class TransactionStoreTest(ReleaseCase):
 
     def test_the_killed_store_keeps_its_commits(self):
         self.check("store-killed.tar.gz")
+
+
+class TransactionStoreOfRelease3Test(TransactionStoreTest):
+    release = RELEASE_3
