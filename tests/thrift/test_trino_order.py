@@ -1,0 +1,83 @@
+"""Trino lists a table's partitions before it opens its transaction. Skep and Hive's metastore show the same."""
+
+import contextlib
+import select
+import socket
+import socketserver
+import threading
+from concurrent.futures import ThreadPoolExecutor
+
+from metastore_servers import running
+from thrift_client import EndpointTest
+from trino_client import run_statement
+
+
+class Relay(socketserver.ThreadingTCPServer):
+    """Passes connections on to `port`. Once `holding` is set, the next open_txns waits for `released`."""
+
+    daemon_threads = True
+
+    def __init__(self):
+        super().__init__(("127.0.0.1", 0), socketserver.BaseRequestHandler)
+        self.port, self.holding = 0, False
+        self.held, self.released = threading.Event(), threading.Event()
+
+    def finish_request(self, request, client_address):
+        with contextlib.suppress(OSError), socket.create_connection(("127.0.0.1", self.port)) as server:
+            while data := (source := select.select([request, server], [], [])[0][0]).recv(1 << 16):
+                if self.holding and b"open_txns" in data:
+                    self.holding = False
+                    self.held.set()
+                    self.released.wait()
+                (server if source is request else request).sendall(data)
+
+
+class Order(EndpointTest):
+    def rows_seen_during_insert(self, table):
+        """The insert runs between the reader's listing and its transaction. 3 of its 10 rows go to `new`."""
+        self.relay.held.clear()
+        self.relay.released.clear()
+        self.relay.holding = True
+        with ThreadPoolExecutor() as pool:
+            reader = pool.submit(run_statement, self.url, f"SELECT count(*) FROM {table} WHERE k > 0")
+            try:
+                self.assertTrue(self.relay.held.wait(120))
+                run_statement(self.url, f"INSERT INTO {table} SELECT k, IF(k <= 7, 'old', 'new') "
+                                        "FROM UNNEST(sequence(1, 10)) AS n(k)")
+            finally:
+                self.relay.released.set()
+            return reader.result()[0][0]
+
+    def outcomes(self, port, schema):
+        self.relay.port = port
+        run_statement(self.url, f"CREATE SCHEMA {schema}")
+        seen = {}
+        for name in ("unknown", "created_before"):
+            table = f"{schema}.{name}"
+            run_statement(self.url, f"CREATE TABLE {table} (k bigint, p varchar) WITH (transactional = true, "
+                                    "partitioned_by = ARRAY['p'], bucketed_by = ARRAY['k'], bucket_count = 2)")
+            run_statement(self.url, f"INSERT INTO {table} VALUES (0, 'old')")
+            if name == "created_before":
+                self.create_partition(port, schema, name)
+            seen[name] = self.rows_seen_during_insert(table)
+            self.assertEqual(run_statement(self.url, f"SELECT count(*) FROM {table} WHERE k > 0"), [[10]])
+        return seen
+
+    def create_partition(self, port, schema, name):
+        if port == self.port():
+            self.ctl("sql", f"ALTER TABLE {schema}.{name} ADD PARTITION (p = 'new')")
+        else:
+            run_statement(self.url, f"INSERT INTO {schema}.{name} VALUES (0, 'new')")
+
+    def test_an_insert_in_between_is_seen_without_its_new_partition(self):
+        self.relay = self.enterContext(Relay())
+        threading.Thread(target=self.relay.serve_forever).start()
+        self.addCleanup(self.relay.shutdown)
+        hive = self.enterContext(running("metastore"))["SKEP_TEST_METASTORE"]
+        self.url = self.enterContext(running("trino", env={
+            "SKEP_TRINO_METASTORE": f"thrift://127.0.0.1:{self.relay.server_address[1]}",
+            "SKEP_TRINO_CATALOG": "hive.metastore.thrift.client.read-timeout=2m"}))["SKEP_TEST_TRINO"]
+        expected = {"unknown": 7, "created_before": 10}
+        self.assertEqual({"Skep": self.outcomes(self.port(), "on_skep"),
+                          "Hive": self.outcomes(int(hive.rsplit(":", 1)[1]), "on_hive")},
+                         {"Skep": expected, "Hive": expected})
