@@ -4,6 +4,7 @@
 #include "storage/base/check.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/fs/file_system.h"
 
 namespace skep::access {
 namespace {
@@ -99,6 +100,28 @@ absl::StatusOr<std::string_view> Guard::AdmitStream(const loop::Peer& peer,
   if (status.ok()) return caller.user;
   audit_.Record(EventOf(path, caller, peer), status, now);
   return status;
+}
+
+loop::Reach Guard::ReachOf(const std::vector<std::string>& roots,
+                           const loop::Peer& peer,
+                           const state::State& state) const {
+  if (!policy_) return {};
+  const Identity caller = policy_->Authenticate(peer, clock_.Now()).value_or(Identity());
+  if (caller.roles.Has(Role::kWriter)) return {};
+  std::map<std::string, bool> directories;
+  const auto add = [&](const std::string& database, const std::string& location) {
+    const bool writable = caller.Has(Role::kWriter, database);
+    if (!location.empty()) directories[location] |= writable;
+    for (const std::string& root : roots)
+      directories[fs::JoinPath(root, database + ".db")] |= writable;
+  };
+  for (const state::DatabaseInfo& database : state.Databases("", INT64_MAX))
+    add(database.row.name, database.row.location);
+  // A database comes into being with its first table.
+  for (const Grants* grants : caller.grants) {
+    for (const auto& [database, roles] : grants->databases) add(database, "");
+  }
+  return {std::string(caller.user), std::move(directories)};
 }
 
 void Guard::Audit(const std::string& action,

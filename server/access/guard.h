@@ -5,6 +5,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include <absl/functional/function_ref.h>
 #include <absl/status/statusor.h>
@@ -13,6 +14,7 @@
 #include "server/access/method_rules.h"
 #include "server/access/policy.h"
 #include "server/loop/call.h"
+#include "server/loop/reach.h"
 
 namespace skep::access {
 
@@ -28,6 +30,11 @@ class Guard {
   void Protect(loop::Method& method);
   // For GrpcTransport::Options::admit_stream.
   absl::StatusOr<std::string_view> AdmitStream(const loop::Peer& peer, const std::string& path);
+
+  // A writer on the whole server reaches all of `roots`, and one on a database its directories.
+  loop::Reach ReachOf(const std::vector<std::string>& roots,
+                      const loop::Peer& peer,
+                      const state::State& state) const;
 
   void SetPolicy(std::optional<Policy> policy) { policy_ = std::move(policy); }
   void SetAuditLog(AuditLog audit) { audit_.Redirect(std::move(audit)); }

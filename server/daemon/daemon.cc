@@ -213,6 +213,8 @@ ExitCode Daemon::Serve(absl::Status* status) {
   };
   dependencies_ = std::make_unique<rpc::Dependencies>(
       rpc::Dependencies{server_->port(), *pool_, fs_, *desk_, facts_, &backend_, hand_over});
+  dependencies_->reach_of =
+      std::bind_front(&access::Guard::ReachOf, guard_.get(), settings_.warehouse.roots);
   std::vector<loop::Service> services = rpc::MakeServices(*dependencies_);
   queue_ = std::make_unique<duties::LocalQueue>(*port_);
   services.push_back(rpc::MakeWorkerService(*queue_, server_->port()));
@@ -240,9 +242,8 @@ ExitCode Daemon::Serve(absl::Status* status) {
   lock_watch_ = std::make_unique<rpc::LockWatch>(server_->core());
   streams.push_back(lock_watch_->MakeStreams());
   if (!settings_.thrift.listen.empty())
-    thrift_backend_ = std::make_unique<thrift::Backend>(Wrapped(rpc::MakeServices(*dependencies_)),
-                                                        server_->core(),
-                                                        *checker_);
+    thrift_backend_ = std::make_unique<thrift::Backend>(
+        Wrapped(rpc::MakeServices(*dependencies_)), server_->core(), *checker_);
   *status = server_->Start(Wrapped(std::move(services)), std::move(streams));
   if (!status->ok()) return kExitUnavailable;
   serving_ = true;
@@ -301,8 +302,12 @@ ExitCode Daemon::StartThrift(absl::Status* status) {
           .keytab = settings_.thrift.keytab,
           .tls = TlsFilesOf(settings_),
           .require_client_certificate = settings_.tls.client_auth == "require"},
-      thrift::Environment{
-          fs_, clock_, settings_.warehouse.roots, settings_.txn.timeout, settings_.thrift.max_copy},
+      thrift::Environment{fs_,
+                          clock_,
+                          settings_.warehouse.roots,
+                          settings_.txn.timeout,
+                          settings_.thrift.max_copy,
+                          dependencies_->reach_of},
       *thrift_backend_);
   const absl::StatusOr<std::string> address = thrift_->Start();
   *status = address.status();

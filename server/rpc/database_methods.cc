@@ -1,5 +1,7 @@
 #include "server/rpc/database_methods.h"
 
+#include <algorithm>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -39,18 +41,33 @@ absl::StatusOr<DatabaseRow> ReadDatabase(std::string name, const v1::CreateDatab
   return row;
 }
 
-absl::Status CreateDatabase(const v1::CreateDatabaseRequest& request,
+// A role on a database reaches its directory, so its holder must not choose that freely.
+absl::Status CheckLocation(const Dependencies& d, Context& context, const std::string& location) {
+  const bool in_warehouse =
+      !location.empty() &&
+      std::ranges::any_of(d.facts.warehouse_roots, [&](const std::string& root) {
+        return fs::IsInside(root, location) || fs::IsInside(location, root);
+      });
+  if (!in_warehouse) return absl::OkStatus();
+  return d.reach_of(context.call.call.peer(), context.state)
+      .CheckFiles(location, "put a database at");
+}
+
+absl::Status CreateDatabase(const Dependencies& d,
+                            const v1::CreateDatabaseRequest& request,
                             Context& context,
                             v1::CreateDatabaseResponse* response) {
   SKEP_ASSIGN_OR_RETURN(const std::string name, ReadDatabaseName(request.name()));
   SKEP_ASSIGN_OR_RETURN(const DatabaseRow row, ReadDatabase(name, request));
+  SKEP_RETURN_IF_ERROR(CheckLocation(d, context, row.location));
   SKEP_ASSIGN_OR_RETURN(const Attachments attachments,
                         wire::FromProto(request.attachments(), wire::AttachedTo::kOwner));
   response->set_created(context.state.CreateDatabase(row, context.unit, attachments));
   return absl::OkStatus();
 }
 
-absl::Status UpdateDatabase(const v1::UpdateDatabaseRequest& request,
+absl::Status UpdateDatabase(const Dependencies& d,
+                            const v1::UpdateDatabaseRequest& request,
                             Context& context,
                             v1::UpdateDatabaseResponse* /*response*/) {
   SKEP_ASSIGN_OR_RETURN(const std::string name, ReadDatabaseName(request.name()));
@@ -59,7 +76,9 @@ absl::Status UpdateDatabase(const v1::UpdateDatabaseRequest& request,
     return MakeError(
         ErrorReason::kNoSuchDatabase, "there is no database " + name, {{"database", name}});
   if (request.has_definition()) {
+    const std::string former = row->location;
     SKEP_ASSIGN_OR_RETURN(row, ReadDatabase(name, request.definition()));
+    if (row->location != former) SKEP_RETURN_IF_ERROR(CheckLocation(d, context, row->location));
   }
   SKEP_ASSIGN_OR_RETURN(const Attachments attachments,
                         wire::FromProto(request.attachments(), wire::AttachedTo::kOwner));
@@ -107,12 +126,16 @@ absl::Status ListDatabases(const v1::ListDatabasesRequest& request,
 
 }  // namespace
 
-void AddDatabaseMethods(loop::Service* service) {
+void AddDatabaseMethods(const Dependencies& dependencies, loop::Service* service) {
   const std::string prefix = "/" + service->name + "/";
   service->methods.push_back(MakeMethod<v1::CreateDatabaseRequest, v1::CreateDatabaseResponse>(
-      prefix + "CreateDatabase", {.makes = true}, CreateDatabase));
+      prefix + "CreateDatabase",
+      {.makes = true},
+      std::bind_front(CreateDatabase, std::cref(dependencies))));
   service->methods.push_back(MakeMethod<v1::UpdateDatabaseRequest, v1::UpdateDatabaseResponse>(
-      prefix + "UpdateDatabase", {.makes = true}, UpdateDatabase));
+      prefix + "UpdateDatabase",
+      {.makes = true},
+      std::bind_front(UpdateDatabase, std::cref(dependencies))));
   service->methods.push_back(MakeMethod<v1::DropDatabaseRequest, v1::DropDatabaseResponse>(
       prefix + "DropDatabase", {}, DropDatabase));
   service->methods.push_back(MakeMethod<v1::ListDatabasesRequest, v1::ListDatabasesResponse>(

@@ -30,6 +30,17 @@ absl::StatusOr<state::RelocateTable> ReadMove(const v1::PlanMoveRequest& request
   return command;
 }
 
+// The table adopts whatever is at its destination.
+absl::Status CheckReach(const Dependencies& d,
+                        const state::RelocationPlan& plan,
+                        Context& context) {
+  if (!IsTransactional(plan.table.kind)) return absl::OkStatus();
+  const loop::Reach reach = d.reach_of(context.call.call.peer(), context.state);
+  for (const auto& [from, to] : plan.directories)
+    SKEP_RETURN_IF_ERROR(reach.CheckFiles(to, "move a table to"));
+  return absl::OkStatus();
+}
+
 // The rules for a new table's location. With `filled`, the server must see the copies in its roots.
 absl::Status CheckDestinations(const Dependencies& d,
                                const state::RelocationPlan& plan,
@@ -59,6 +70,7 @@ absl::Status CheckDestinations(const Dependencies& d,
 absl::Status PlanMove(const Dependencies& d, const v1::PlanMoveRequest& request, Context& context) {
   SKEP_ASSIGN_OR_RETURN(const state::RelocateTable command, ReadMove(request));
   SKEP_ASSIGN_OR_RETURN(const state::RelocationPlan plan, context.state.PlanRelocation(command));
+  SKEP_RETURN_IF_ERROR(CheckReach(d, plan, context));
   v1::PlanMoveResponse response;
   wire::ToProto(plan.table, response.mutable_table());
   for (const auto& [from, to] : plan.directories) {
@@ -85,6 +97,7 @@ absl::Status MoveTable(const Dependencies& d,
   command.txn = TxnId(request.txn_id());
   command.version = request.version();
   SKEP_ASSIGN_OR_RETURN(const state::RelocationPlan plan, context.state.PlanRelocation(command));
+  SKEP_RETURN_IF_ERROR(CheckReach(d, plan, context));
   const auto response = std::make_shared<v1::MoveTableResponse>();
   LookThenRun(
       d,

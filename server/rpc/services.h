@@ -7,6 +7,7 @@
 #include "server/duties/directory_port.h"
 #include "server/loop/call.h"
 #include "server/loop/loop_port.h"
+#include "server/loop/reach.h"
 #include "server/state/compaction/worker_queue.h"
 #include "storage/base/clock.h"
 #include "storage/base/executor.h"
@@ -51,6 +52,7 @@ struct Dependencies {
   // Makes the daemon step down in favour of the named standby. Must not block.
   std::function<void(const std::string&)> hand_over = {};
   duties::WarehouseRoots* roots = nullptr;  // without them, any storage is taken for a root
+  loop::ReachOf reach_of = [](const loop::Peer&, const state::State&) { return loop::Reach(); };
 };
 
 // Every service of skep.v1 with unary methods. A set of its own for each caller: SessionService

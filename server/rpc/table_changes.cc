@@ -247,13 +247,16 @@ void Inspect(const Registration& change) {
 
 void ResolveThen(Registration change,
                  duties::RegisterScanRequest scan,
+                 loop::Reach reach,
                  void (*next)(const Registration&)) {
   change->scan = std::move(scan);
-  change->dependencies.pool.Post([change, next] {
+  change->dependencies.pool.Post([change, reach = std::move(reach), next] {
     const Dependencies& d = change->dependencies;
     absl::StatusOr<std::string> place =
         ResolveLocation(d.fs, d.facts.warehouse_roots, change->command.location);
     if (!place.ok()) return change->ticket.Refuse(place.status());
+    if (const absl::Status reached = reach.CheckFiles(*place, "register"); !reached.ok())
+      return change->ticket.Refuse(reached);
     change->command.location = *place;
     change->scan.location = *std::move(place);
     next(change);
@@ -265,48 +268,58 @@ void ResolveThen(Registration change,
 void CreateTable(const Dependencies& dependencies,
                  state::CreateTable command,
                  std::string database_location,
+                 loop::Reach reach,
                  Ticket ticket) {
   auto change = std::make_shared<Change<state::CreateTable>>(
       dependencies, std::move(command), std::move(ticket));
   if (!change->command.has_files()) return Create(change);
-  dependencies.pool.Post([change, database_location = std::move(database_location)] {
-    const Dependencies& d = change->dependencies;
-    const std::vector<std::string>& roots = d.facts.warehouse_roots;
-    state::CreateTable& create = change->command;
-    change->default_location = create.location.empty();
-    if (change->default_location) {
-      const bool usable = create.external || fs::IsInsideAny(roots, database_location);
-      absl::StatusOr<std::string> place =
-          DefaultLocation(roots, create.name, usable ? database_location : "");
-      if (!place.ok()) return change->ticket.Refuse(place.status());
-      create.location = *std::move(place);
-    }
-    absl::StatusOr<std::string> place = create.external
-                                            ? ResolveExternalLocation(d.fs, roots, create.location)
-                                            : ResolveLocation(d.fs, roots, create.location);
-    if (!place.ok()) return change->ticket.Refuse(place.status());
-    create.location = *std::move(place);
-    ReserveForCreation(change);
-  });
+  dependencies.pool.Post(
+      [change, database_location = std::move(database_location), reach = std::move(reach)] {
+        const Dependencies& d = change->dependencies;
+        const std::vector<std::string>& roots = d.facts.warehouse_roots;
+        state::CreateTable& create = change->command;
+        change->default_location = create.location.empty();
+        if (change->default_location) {
+          const bool usable = create.external || fs::IsInsideAny(roots, database_location);
+          absl::StatusOr<std::string> place =
+              DefaultLocation(roots, create.name, usable ? database_location : "");
+          if (!place.ok()) return change->ticket.Refuse(place.status());
+          create.location = *std::move(place);
+        }
+        absl::StatusOr<std::string> place =
+            create.external ? ResolveExternalLocation(d.fs, roots, create.location)
+                            : ResolveLocation(d.fs, roots, create.location);
+        if (!place.ok()) return change->ticket.Refuse(place.status());
+        create.location = *std::move(place);
+        if (!create.external) {
+          const absl::Status reached = reach.CheckVacant(create.location, "create a table at");
+          if (!reached.ok()) return change->ticket.Refuse(reached);
+        }
+        ReserveForCreation(change);
+      });
 }
 
 void RegisterTable(const Dependencies& dependencies,
                    state::ReserveTable reserve,
                    duties::RegisterScanRequest scan,
+                   loop::Reach reach,
                    Ticket ticket) {
   ResolveThen(std::make_shared<Change<state::ReserveTable>>(
                   dependencies, std::move(reserve), std::move(ticket)),
               std::move(scan),
+              std::move(reach),
               ReserveForRegistration);
 }
 
 void InspectTable(const Dependencies& dependencies,
                   state::ReserveTable reserve,
                   duties::RegisterScanRequest scan,
+                  loop::Reach reach,
                   Ticket ticket) {
   ResolveThen(std::make_shared<Change<state::ReserveTable>>(
                   dependencies, std::move(reserve), std::move(ticket)),
               std::move(scan),
+              std::move(reach),
               Inspect);
 }
 

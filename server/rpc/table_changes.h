@@ -20,16 +20,19 @@ namespace skep::rpc {
 void CreateTable(const Dependencies& dependencies,
                  state::CreateTable command,
                  std::string database_location,
+                 loop::Reach reach,
                  Ticket ticket);
 void RegisterTable(const Dependencies& dependencies,
                    state::ReserveTable reserve,
                    duties::RegisterScanRequest scan,
+                   loop::Reach reach,
                    Ticket ticket);
 
 // Answers with what RegisterTable would do.
 void InspectTable(const Dependencies& dependencies,
                   state::ReserveTable reserve,
                   duties::RegisterScanRequest scan,
+                  loop::Reach reach,
                   Ticket ticket);
 
 }  // namespace skep::rpc

@@ -30,8 +30,11 @@ absl::Status Create(const Dependencies& d,
   SKEP_ASSIGN_OR_RETURN(state::CreateTable command, wire::FromProto(request));
   const auto database = context.state.FindDatabase(command.name.database);
   context.release = loop::Release::kLater;
-  CreateTable(
-      d, std::move(command), database ? database->location : "", Ticket(context.call.call, d.port));
+  CreateTable(d,
+              std::move(command),
+              database ? database->location : "",
+              d.reach_of(context.call.call.peer(), context.state),
+              Ticket(context.call.call, d.port));
   return absl::OkStatus();
 }
 
@@ -56,7 +59,11 @@ absl::Status Register(const Dependencies& d,
                           wire::FromProto(request.properties(), "properties"));
   }
   context.release = loop::Release::kLater;
-  start(d, std::move(reserve), std::move(scan), Ticket(context.call.call, d.port));
+  start(d,
+        std::move(reserve),
+        std::move(scan),
+        d.reach_of(context.call.call.peer(), context.state),
+        Ticket(context.call.call, d.port));
   return absl::OkStatus();
 }
 
@@ -266,7 +273,7 @@ loop::Service MakeTableService(const Dependencies& d) {
         return ListDirectories(d, request, context);
       }));
   AddWriteIdMethods(&service);
-  AddDatabaseMethods(&service);
+  AddDatabaseMethods(d, &service);
   AddUpdateMethods(d, &service);
   AddFileMethods(d, &service);
   return service;

@@ -31,8 +31,17 @@ v1::GetAttachmentsRequest RoleProbe(Text database) {
 absl::Status Caller::TryCall(const google::protobuf::Message& request,
                              google::protobuf::Message* response,
                              const Backend::Prepare& prepare) {
+  return backend_.Call(peer(), request, response, prepare);
+}
+
+const loop::Peer& Caller::peer() {
   if (!peer_) peer_ = identify_();
-  return backend_.Call(*peer_, request, response, prepare);
+  return *peer_;
+}
+
+loop::Reach Caller::Reach() {
+  const loop::Peer& who = peer();
+  return Read([&](const state::State& state) { return environment_.reach_of(who, state); });
 }
 
 bool Caller::MayRead(Text database) {

@@ -100,6 +100,8 @@ class Caller {
   // Whether the caller has the reader's role on the database.
   bool MayRead(Text database);
   void CheckMayRead(Text database);
+  // Where the daemon may delete or move files for the caller.
+  loop::Reach Reach();
   hive::CatalogTable GetTable(Text database, Text table);
   std::optional<hive::CatalogTable> FindTable(Text database, Text table);
   HeldTable HoldTable(Text database, Text table);
@@ -127,6 +129,8 @@ class Caller {
   static constexpr int kPageSize = 1000;
 
  private:
+  const loop::Peer& peer();
+
   Backend& backend_;
   const Environment& environment_;
   SharedState& shared_;

@@ -146,7 +146,15 @@ TableMove::TableMove(Caller& caller, const TableRow& table, Text wanted, int64_t
     return;
   const std::string target = VacantDirectory(
       caller, wanted, IsTransactional(table.kind) ? Vacancy::kNeverUsed : Vacancy::kNoDirectory);
-  if (MayChange(environment, target)) MoveTo(target);
+  // A transactional table was given its directory by someone who reached it.
+  const loop::Reach reach = caller.Reach();
+  absl::Status reached = reach.CheckVacant(target, "move a table to");
+  if (!IsTransactional(table.kind)) reached.Update(reach.CheckFiles(origin_, "move"));
+  if (!reached.ok()) {
+    LogKept(origin_, MessageOf(reached));
+  } else if (MayChange(environment, target)) {
+    MoveTo(target);
+  }
 }
 
 TableMove::~TableMove() {
@@ -202,6 +210,7 @@ void CheckMayMovePartition(Caller& caller,
                            const TableRow& table,
                            const StoredPartition& from,
                            Text to) {
+  CheckReach(caller, table, std::vector<StoredPartition>{from, {to}});
   const std::string target = PartitionDirectory(table.location, to);
   std::string_view obstacle = ObstacleToRemoving(caller, table, from, true);
   if (obstacle.empty()) obstacle = ObstacleToRemoving(caller, table, {to}, false);
@@ -239,6 +248,18 @@ void CreateDirectories(Caller& caller, const Strings& directories) {
     return IsInWarehouse(environment, directory) ? environment.fs.CreateDirectories(directory)
                                                  : absl::OkStatus();
   }));
+}
+
+void CheckReach(Caller& caller,
+                const TableRow& table,
+                std::span<const StoredPartition> partitions) {
+  const loop::Reach reach = caller.Reach();
+  for (const StoredPartition& partition : partitions) {
+    const std::string directory =
+        PartitionDirectory(table.location, partition.name, partition.storage);
+    if (IsInWarehouse(caller.environment(), directory))
+      Check(reach.CheckFiles(directory, "delete or move the files in"));
+  }
 }
 
 void RemoveDroppedTable(Caller& caller, const TableRow& table) {

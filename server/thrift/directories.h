@@ -1,9 +1,11 @@
 #pragma once
 
 // What Hive's metastore does to the directories of tables. None of it leaves the warehouse, follows
-// a link, or touches a directory that another table uses. These check no role.
+// a link, touches a directory that another table uses, or goes beyond the caller's reach. They do
+// not check that the caller may change the table.
 
 #include <cstdint>
+#include <span>
 #include <string>
 
 #include "server/thrift/caller.h"
@@ -59,6 +61,10 @@ bool MovePartition(Caller& caller, const TableRow& table, const StoredPartition&
 
 // Creates those that are in the warehouse.
 void CreateDirectories(Caller& caller, const Strings& directories);
+
+// Throws unless the caller reaches the files of these partitions; the empty name is the table.
+// For an external table that owns its files, before the catalog or any file changes.
+void CheckReach(Caller& caller, const TableRow& table, std::span<const StoredPartition> partitions);
 
 // These are for an external table that owns its files, and log what they cannot remove.
 void RemoveDroppedTable(Caller& caller, const TableRow& table);

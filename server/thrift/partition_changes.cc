@@ -249,7 +249,9 @@ void TablePartitions::Drop(const Strings& names, bool delete_data) {
         "delete the files of " + table_.name.ToString() + ", which is outside the warehouse",
         "add its directory to warehouse.roots, or set external.table.purge=false and remove them "
         "yourself");
-  InBatches(Find(names), [&](std::span<const StoredPartition> batch) {
+  const std::vector<StoredPartition> dropped = Find(names);
+  if (purges) CheckReach(caller_, table_, dropped);
+  InBatches(dropped, [&](std::span<const StoredPartition> batch) {
     v1::SetPartitionsRequest request;
     *request.mutable_table() = NameOf(table_.name);
     for (const StoredPartition& partition : batch) request.add_drop(partition.name);
@@ -278,8 +280,10 @@ void TablePartitions::Truncate(const Strings& names, WriteId write_id) {
     Unsupported("truncate " + table_.name.ToString() + ", which does not own its files",
                 "remove them yourself");
   caller_.Attach(table_.name, {});  // checks the writer's role
-  if (names.front().empty()) return EmptyDirectory(caller_, table_, {});
-  for (const StoredPartition& partition : Find(names)) EmptyDirectory(caller_, table_, partition);
+  const std::vector<StoredPartition> emptied =
+      names.front().empty() ? std::vector<StoredPartition>(1) : Find(names);
+  CheckReach(caller_, table_, emptied);
+  for (const StoredPartition& partition : emptied) EmptyDirectory(caller_, table_, partition);
 }
 
 }  // namespace skep::thrift

@@ -10,6 +10,7 @@
 #include <absl/status/statusor.h>
 
 #include "proto/wire/tls.h"
+#include "server/loop/reach.h"
 #include "server/thrift/backend.h"
 #include "storage/base/clock.h"
 #include "storage/fs/file_system.h"
@@ -27,6 +28,7 @@ struct Environment {
   std::vector<std::string> roots;  // of the warehouse; may be empty
   std::chrono::milliseconds txn_timeout{0};
   int64_t max_copy = 0;  // thrift.max_copy
+  loop::ReachOf reach_of;
 
   std::string DefaultLocationOf(const std::string& database) const {
     return roots.empty() ? "" : fs::JoinPath(roots.front(), database + ".db");

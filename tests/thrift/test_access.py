@@ -3,6 +3,7 @@
 import json
 import ssl
 
+from catalog_harness import partition_of, text_table, write
 from certificates import make_certificate
 from hive_types import ttypes as hive
 from thrift.Thrift import TApplicationException, TException
@@ -90,6 +91,52 @@ class Roles(EndpointTest):
         self.assertTrue((self.home / "warehouse/own.db/plain").is_dir())
         client.commit_txn(hive.CommitTxnRequest(txn))
         client.drop_table("own", "t", True)
+
+    def test_a_location_gives_a_role_on_one_database_no_other_files(self):
+        warehouse, client = self.home / "warehouse", self.connect_as("gus")
+        self.ctl("sql", "CREATE DATABASE IF NOT EXISTS own")
+        self.ctl("sql", "CREATE DATABASE IF NOT EXISTS hr")
+        (warehouse / "own.db").mkdir(exist_ok=True)
+        (warehouse / "own.db/link").symlink_to(warehouse / "hr.db")
+        self.connect_as("will").create_database(hive.Database("inner", locationUri=f"file:{warehouse}/own.db/outer/inner"))
+
+        def denied(call, *arguments):
+            with self.subTest(call.__name__), self.assertRaisesRegex(TException, "PERMISSION_DENIED"):
+                call(*arguments)
+
+        for place in ("hr.db/kept", "nobody", "own.db/link/behind", "own.db/outer"):
+            directory = write(warehouse / place, "1,a\n")
+            client.create_table(text_table("own.x", directory))
+            denied(client.truncate_table, "own", "x", [])
+            denied(client.drop_table, "own", "x", True)
+            client.drop_table("own", "x", False)
+            client.create_table(table := text_table("own.x", keys=["p"]))
+            client.add_partition(partition_of(table, "a", directory.resolve()))
+            denied(client.truncate_table, "own", "x", [])
+            denied(client.drop_partition, "own", "x", ["a"], True)
+            denied(client.drop_table, "own", "x", True)
+            client.drop_table("own", "x", False)
+            denied(client.alter_database, "own", hive.Database("own", locationUri=f"file:{directory.resolve()}"))
+            adopting = table_of("own.x", parameters={"transactional": "true", "trino_query_id": "1"})
+            adopting.sd.location = f"file:{directory}"
+            denied(client.create_table, adopting)
+            self.assertEqual((directory / "000000_0").read_text(), "1,a\n")
+        denied(client.alter_database, "own", hive.Database("own", locationUri=f"file:{self.home}"))
+        squatter = table_of("own.x")
+        squatter.sd.location = f"file:{warehouse}/hr.db/.skep-trash"
+        denied(client.create_table, squatter)
+
+    def test_a_role_on_a_database_reaches_the_directory_that_it_was_given(self):
+        place, client = self.home / "warehouse/granted", self.connect_as("gus")
+        self.ctl("sql", "CREATE DATABASE IF NOT EXISTS own")
+        self.connect_as("will").alter_database("own", hive.Database("own", locationUri=f"file:{place}"))
+        self.addCleanup(client.alter_database, "own", hive.Database("own", locationUri=f"file:{self.home}/warehouse/own.db"))
+        client.create_table(text_table("own.reached"))
+        write(place / "reached", "1,a\n")
+        client.truncate_table("own", "reached", [])
+        self.assertEqual(self.data_files(place / "reached"), [])
+        client.drop_table("own", "reached", True)
+        self.assertFalse((place / "reached").exists())
 
     def test_other_connections_fail(self):
         with self.assertRaises((TTransportException, OSError)):

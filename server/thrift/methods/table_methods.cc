@@ -130,8 +130,11 @@ void TableMethods::drop_table(Text database, Text table, bool delete_data) {
     request.set_lock_id(caller_.LockExclusively(commit.txn_id(), row.name));
     held = caller_.HoldTable(database, table);
     if (held->row.id != row.id) Check(state::NoSuchTable(row.name, "it has just been replaced"));
-    if (delete_data && hive::OwnsFiles(held->row))
+    if (delete_data && hive::OwnsFiles(held->row)) {
       elsewhere = TablePartitions(caller_, *held).Elsewhere();
+      CheckReach(caller_, held->row, std::vector<StoredPartition>(1));
+      CheckReach(caller_, held->row, elsewhere);
+    }
     caller_.Call<v1::DropTableResponse>(request);
     if (!purges) return;
     v1::TableAlteration* const purge = commit.add_alterations();
