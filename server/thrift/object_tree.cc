@@ -1,7 +1,6 @@
 #include "server/thrift/object_tree.h"
 
 #include <atomic>
-#include <ranges>
 #include <utility>
 
 #include <fmt/format.h>
@@ -72,8 +71,8 @@ absl::Status ObjectTree::Remove(const std::string& root) const {
   SKEP_RETURN_IF_ERROR(ForEachPath(files_, [&](const std::string& path, const compact::Task&) {
     return fs_->RemoveFile(root + path);
   }));
-  for (const std::vector<std::string>& level : std::views::reverse(directories_)) {
-    SKEP_RETURN_IF_ERROR(ForEachPath(level, [&](const std::string& path, const compact::Task&) {
+  for (auto level = directories_.rbegin(); level != directories_.rend(); ++level) {
+    SKEP_RETURN_IF_ERROR(ForEachPath(*level, [&](const std::string& path, const compact::Task&) {
       return fs_->RemoveEmptyDirectory(root + path);
     }));
   }
