@@ -53,7 +53,13 @@ absl::StatusOr<FilesToRead> ChooseFiles(const state::State& state,
 class ContentAudit {
  public:
   ContentAudit(fs::FileSystem& fs, TableRow table, bool accepts, AuditReport report)
-      : fs_(fs), table_(std::move(table)), accepts_(accepts), report_(std::move(report)) {}
+      : fs_(fs), table_(std::move(table)), accepts_(accepts), report_(std::move(report)) {
+    // These repeat what the record says, and are about to be read again.
+    const size_t repeated = std::erase_if(report_.problems, [](const AuditReport::Problem& one) {
+      return one.kind == table::FileProblem::Kind::kChanged;
+    });
+    report_.problem_count -= static_cast<int64_t>(repeated);
+  }
 
   void Examine(const FileRow& row) { report_.unreadable.Update(Read(row)); }
 

@@ -318,6 +318,12 @@ absl::StatusOr<PartitionAudit> AuditPartition(fs::FileSystem& fs,
     table::AddFingerprints(fs, dir, update.put);
     update.erase = OutdatedEntries(record, audit.listing, view.write_ids, visibility);
     if (mode != AuditMode::kRecord) update.damage = absl::OkStatus();
+    // Only reading such a file again can clear it, which is left to content_audit.h and the scrub.
+    for (const std::string& path : record.damaged) {
+      if (mode != AuditMode::kVerify || !found.contains(path)) continue;
+      audit.problems.push_back(table::ChangedFile(fs, dir, path, found.at(path)));
+      update.damage = audit.problems.front().ToStatus(dir, table.name, record.partition);
+    }
   } else if (mode == AuditMode::kAccept) {
     for (const table::FileProblem& problem : audit.problems) {
       if (!problem.CanBeAccepted()) return problem.ToStatus(dir, table.name, record.partition);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <utility>
 
 #include <fmt/format.h>
 
@@ -77,6 +78,8 @@ absl::Status FileProblem::ToStatus(const std::string& dir,
       what = "was not written by any commit or compaction";
       break;
   }
+  ErrorMetadata metadata{{"path", file}, {"table", table.ToString()}, {"partition", partition}};
+  if (kind == Kind::kChanged) metadata.merge(MetadataOf(ChecksumMismatch(file)));
   return MakeError(kind == Kind::kResized || kind == Kind::kChanged
                        ? ErrorReason::kCorruptFile
                        : ErrorReason::kMalformedDirectory,
@@ -85,7 +88,7 @@ absl::Status FileProblem::ToStatus(const std::string& dir,
                                what,
                                Printable(object),
                                WayOut(*this, Printable(object))),
-                   {{"path", file}, {"table", table.ToString()}, {"partition", partition}});
+                   std::move(metadata));
 }
 
 FileProblem ChangedFile(fs::FileSystem& fs,
