@@ -77,6 +77,13 @@ groups:
         annotations:
           summary: "The store has no backup from the last two days"
           action: "skepctl backup"
+      - alert: SkepArchiveLagging
+        expr: skep_archive_lag_seconds > 60
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The log's archive is behind, so a restore could lose changes"
+          action: "skepctl doctor"
       - alert: SkepRestoreUnreviewed
         expr: skep_restore_unreviewed == 1
         for: 30m

@@ -67,10 +67,10 @@ CommandLine ParseCommandLine(int argc, const char* const* argv) {
   RestoreOptions restore;
   CLI::App* restoring = app.add_subcommand(
       "restore",
-      "Replace the store of a stopped skepd with a backup, reconciled with the warehouse");
+      "Rebuild the store of a stopped skepd from a backup, the archived log and the warehouse");
   restoring->fallthrough();
   CLI::Option* backup =
-      restoring->add_option("backup", restore.backup, "A file that `skepctl backup` wrote");
+      restoring->add_option("backup", restore.backup, "A file or URI that `skepctl backup` wrote");
   bool current = false;
   restoring
       ->add_flag("--current", current, "Use what PostgreSQL holds now, after it has lost commits")

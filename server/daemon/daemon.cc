@@ -11,6 +11,7 @@
 #include "server/daemon/setting_table.h"
 #include "server/daemon/setting_values.h"
 #include "server/daemon/signals.h"
+#include "server/daemon/store_options.h"
 #include "server/daemon/unix_socket.h"
 #include "server/daemon/version.h"
 #include "server/daemon/worker_process.h"
@@ -76,7 +77,12 @@ Daemon::Daemon(const Settings& settings,
       hooks_(process.hooks),
       backend_(process.backend),
       http_(process.http),
-      store_(std::move(store)),
+      store_(std::make_unique<meta::ArchivingStore>(
+          std::move(store),
+          backend_,
+          meta::ArchivingStore::Options{settings.store.path,
+                                        std::make_shared<fs::UriFileSystem>(),
+                                        std::make_shared<SystemClock>()})),
       fs_(term_ != nullptr ? leased_fs_.emplace(confined_fs_, term_->lease())
                            : static_cast<fs::FileSystem&>(confined_fs_)) {
   facts_.version = kVersion;
@@ -215,6 +221,7 @@ ExitCode Daemon::Serve(absl::Status* status) {
       rpc::Dependencies{server_->port(), *pool_, fs_, *desk_, facts_, &backend_, hand_over});
   dependencies_->reach_of =
       std::bind_front(&access::Guard::ReachOf, guard_.get(), settings_.warehouse.roots);
+  dependencies_->archive = store_.get();
   std::vector<loop::Service> services = rpc::MakeServices(*dependencies_);
   queue_ = std::make_unique<duties::LocalQueue>(*port_);
   services.push_back(rpc::MakeWorkerService(*queue_, server_->port()));
@@ -273,7 +280,7 @@ ExitCode Daemon::StartMonitor(absl::Status* status) {
   const auto facts = [this] {
     return monitor::DaemonFacts{.version = facts_.version,
                                 .start_time = facts_.start_time,
-                                .last_backup = facts_.last_backup,
+                                .archive = store_->status(),
                                 .draining = facts_.draining,
                                 .store_full = !server_->core().HasRoom(),
                                 .restore_unreviewed = !facts_.restore_report.empty(),
@@ -371,22 +378,12 @@ std::function<void()> Daemon::DescribeSettings() {
   }
   const bool cleaner = settings_.cleaner.enabled && restore_report_.empty();
   desk_->Configure(Rules(), {cleaner, settings_.compactor.workers > 0});
-  const std::string directory = settings_.backup.directory.empty()
-                                    ? backend_.DefaultBackupDirectory()
-                                    : settings_.backup.directory;
-  return [this,
-          settings = settings_,
-          report,
-          cleaner,
-          directory,
-          last = backend_.LastBackupTime(directory)] {
+  store_->Configure(BackupDirectoryOf(settings_), settings_.backup.keep);
+  return [this, settings = settings_, report, cleaner] {
     facts_.initiator = settings.initiator.enabled && report.empty();
     facts_.workers = settings.compactor.workers;
     facts_.cleaner = cleaner;
     facts_.restore_report = report;
-    facts_.backup_directory = directory;
-    facts_.backup_keep = settings.backup.keep;
-    facts_.last_backup = last;
   };
 }
 

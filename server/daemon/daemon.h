@@ -37,6 +37,7 @@
 #include "server/thrift/thrift_server.h"
 #include "storage/base/thread_executor.h"
 #include "storage/fs/confined_file_system.h"
+#include "storage/meta/archive/archiving_store.h"
 #include "storage/meta/store_backend.h"
 #include "storage/remote/uri_file_system.h"
 
@@ -103,7 +104,8 @@ class Daemon {
   void Wrap(loop::Method& method);
   std::vector<loop::Service> Wrapped(std::vector<loop::Service> services);
   void StartDuties();
-  // Passes the settings that can change to `desk_`, and returns what puts them into `facts_`.
+  // Passes the settings that can change to `desk_` and `store_`, and returns what puts them into
+  // `facts_`.
   std::function<void()> DescribeSettings();
   // Returns when they have ended, or some seconds after `deadline`.
   void StopDuties(std::chrono::system_clock::time_point deadline);
@@ -115,7 +117,7 @@ class Daemon {
   const DaemonHooks& hooks_;
   const meta::StoreBackend& backend_;
   monitor::HttpServer& http_;
-  std::unique_ptr<meta::MetaStore> store_;
+  std::unique_ptr<meta::ArchivingStore> store_;
   meta::Term* const term_ = store_->term();
   absl::Mutex successor_mutex_;
   std::string successor_ ABSL_GUARDED_BY(successor_mutex_);

@@ -1,5 +1,6 @@
 #include "server/daemon/restore.h"
 
+#include <algorithm>
 #include <cstdio>
 #include <optional>
 #include <utility>
@@ -9,8 +10,12 @@
 #include "server/daemon/exit_codes.h"
 #include "server/daemon/store_options.h"
 #include "server/duties/reconcile.h"
+#include "server/state/catalog/roots.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/fs/location.h"
+#include "storage/fs/root_markers.h"
+#include "storage/meta/archive/known_state.h"
 #include "storage/meta/check_store.h"
 #include "storage/model/errors.h"
 #include "storage/remote/uri_file_system.h"
@@ -62,38 +67,72 @@ absl::StatusOr<duties::ReconcileOptions> ReadDeclarations(const RestoreOptions& 
                    "--aborted and --committed name the same writes; choose one");
 }
 
-absl::StatusOr<duties::Reconciliation> ReconcileBackup(meta::StagedRestore& restore,
-                                                       duties::ReconcileOptions options) {
-  const absl::StatusOr<StoredState> previous = restore.LoadPrevious();
-  if (previous.ok()) {
-    options.previous = &*previous;
-  } else {
-    fmt::print(stderr,
-               "skepd: the previous store cannot say which writes committed: {}\n",
-               MessageOf(previous.status()));
+absl::StatusOr<meta::StateCopy> LoadGivenBackup(const meta::RestoreSources& sources,
+                                                meta::StagedRestore& restore) {
+  if (!sources.backup_path.empty()) return meta::ReadBackup(sources, sources.backup_path);
+  SKEP_ASSIGN_OR_RETURN(meta::PreviousStore current, restore.LoadPrevious());
+  return std::move(current.copy);
+}
+
+// On an empty mount point or an older copy, committed writes would count as aborted.
+absl::Status CheckWarehouse(fs::FileSystem& files,
+                            const StoredState& known,
+                            const std::vector<std::string>& roots) {
+  for (const RootMarker& marker : state::StoredRootMarkers(known)) {
+    if (std::ranges::count(roots, marker.root) == 0) continue;
+    const absl::Status status = fs::CheckRootMarker(files, marker);
+    if (!fs::IsUnrecognizedRoot(status)) SKEP_RETURN_IF_ERROR(status);
+    if (status.ok()) continue;
+    return MakeError(ErrorReason::kStorageUnreadable,
+                     fmt::format("the warehouse root {} is not mounted, or is another disk or an "
+                                 "older copy; mount it. If it is lost or was replaced on purpose, "
+                                 "leave it out of --warehouse.roots for the restore",
+                                 Printable(marker.root)),
+                     MetadataOf(status));
   }
-  fs::UriFileSystem warehouse;
-  SKEP_ASSIGN_OR_RETURN(duties::Reconciliation result,
-                        duties::Reconcile(warehouse, restore.backup(), options));
-  StoredState restored = restore.backup();
-  ApplyEffects(restored, result.effects);
-  SKEP_RETURN_IF_ERROR(meta::RequireSound(restored));
-  return result;
+  return absl::OkStatus();
+}
+
+std::string Lines(const std::vector<std::string>& lines) {
+  return lines.empty() ? "" : JoinText(lines, "\n") + "\n";
 }
 
 // Returns the report.
 absl::StatusOr<std::string> Restore(const Settings& settings, const RestoreOptions& options) {
+  if (options.backup.empty() && settings.store.url.empty()) {
+    return MakeError(ErrorReason::kInvalidRequest,
+                     "--current is for a store in PostgreSQL; give a backup, or set store.url");
+  }
   SKEP_ASSIGN_OR_RETURN(duties::ReconcileOptions reconcile, ReadDeclarations(options));
   reconcile.now = SystemClock().Now();
-  SKEP_ASSIGN_OR_RETURN(const auto restore,
-                        BackendOf(settings, reconcile.now)->StageRestore(options.backup));
-  const auto result = ReconcileBackup(*restore, std::move(reconcile));
-  SKEP_RETURN_IF_ERROR(
-      Annotate(result.status(), options.backup.empty() ? "the store" : Printable(options.backup)));
-  std::string report;
-  for (const std::string& line : result->report) report += line + "\n";
+  reconcile.warehouse_roots = settings.warehouse.roots;
+  SKEP_ASSIGN_OR_RETURN(const auto restore, BackendOf(settings, reconcile.now)->StageRestore());
+  fs::UriFileSystem files;
+  const meta::LogStoreOptions local = LocalOptions(settings, reconcile.now);
+  meta::RestoreSources sources{files, local, options.backup, BackupDirectoryOf(settings)};
+  if (fs::IsUri(options.backup)) {
+    SKEP_ASSIGN_OR_RETURN(sources.backup_path, fs::NormalizeLocation(options.backup));
+  }
+  SKEP_ASSIGN_OR_RETURN(const meta::StateCopy backup, LoadGivenBackup(sources, *restore));
+  SKEP_ASSIGN_OR_RETURN(meta::KnownState known, meta::FindKnownState(sources, backup, *restore));
+  SKEP_RETURN_IF_ERROR(CheckWarehouse(files, known.copy.state, settings.warehouse.roots));
+  reconcile.complete = known.doubt.empty();
+  reconcile.known_until = known.time;
+  if (!reconcile.complete)
+    fmt::print(
+        stderr, "skepd: the previous store cannot say which writes committed: {}\n", known.doubt);
+
+  StoredState& state = known.copy.state;
+  const auto result = duties::Reconcile(files, state, backup.state, reconcile);
+  if (!result.ok()) {
+    fmt::print(stderr, "{}", Lines(known.report));  // a better source may spare the questions
+    return result.status();
+  }
+  ApplyEffects(state, result->effects);
+  SKEP_RETURN_IF_ERROR(meta::RequireSound(state));
+  std::string report = Lines(known.report) + Lines(result->report);
   if (options.dry_run) return report;
-  return restore->Install(result->effects, std::move(report));
+  return restore->Install(known.copy, std::move(report));
 }
 
 }  // namespace

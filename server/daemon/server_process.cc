@@ -255,7 +255,11 @@ int RunServerProcess(const CommandLine& line, const Settings& settings, const Da
         "failover.no_init",
         {{"advice", "run skepd under an init process: the lease's timer cannot kill process 1"}});
   }
-  return ServerProcess(line, settings, hooks).Run();
+  ServerProcess process(line, settings, hooks);
+  const int code = process.Run();
+  // One that waits for its storage still uses the backend.
+  if (meta::ArchivingStore::AnyThreadIsRunning()) ExitWithoutWaiting(static_cast<ExitCode>(code));
+  return code;
 }
 
 }  // namespace skep::daemon

@@ -190,13 +190,17 @@ void AddStoreKeys(std::vector<Setting>* table) {
   table->push_back(TextKey(
       "backup.directory",
       "",
-      "Where `skepctl backup` writes; empty: the directory backup beside the store.",
+      "Path or URI for backups and the log's archive; empty: the directory backup beside the store.",
       [](Settings & s) -> auto& { return s.backup.directory; },
-      [](const std::string& path) { return path.empty() ? "" : CheckPath(path); }));
+      [](const std::string& path) -> std::string {
+        if (!fs::IsUri(path)) return path.empty() ? "" : CheckPath(path);
+        const absl::Status valid = fs::NormalizeLocation(path).status();
+        return valid.ok() ? "" : "a valid URI; " + MessageOf(valid);
+      }));
   table->push_back(IntegerKey(
       "backup.keep",
       "14",
-      "How many backups stay when a new one is made; 0: all.",
+      "How many backups, and generations of the archive, stay when a new one is made; 0: all.",
       [](Settings & s) -> auto& { return s.backup.keep; },
       0,
       100'000));

@@ -8,6 +8,7 @@
 #include "server/daemon/version.h"
 #include "server/daemon/worker_process.h"
 #include "storage/base/text.h"
+#include "storage/fs/location.h"
 #include "storage/meta/local_backend.h"
 #include "storage/meta/postgres/backend.h"
 #include "storage/meta/postgres/move.h"
@@ -17,6 +18,30 @@
 namespace skep::daemon {
 
 namespace {
+
+std::string DaemonName(const Settings::Server& server) {
+  if (!server.name.empty()) return server.name;
+  for (const std::string& endpoint : server.listen) {
+    if (!endpoint.starts_with("unix:")) return HostName() + endpoint.substr(endpoint.rfind(':'));
+  }
+  return HostName() + server.listen.front().substr(server.listen.front().find(':'));
+}
+
+meta::postgres::Options PostgresOptions(const Settings& settings, Timestamp now) {
+  // A daemon that halts saves what it knew in a local file.
+  const std::string backups = BackupDirectoryOf(settings);
+  return {.url = settings.store.url,
+          .lease = settings.store.lease,
+          .name = DaemonName(settings.server),
+          .endpoints = JoinText(settings.server.listen, ","),
+          .warehouse_roots = JoinText(settings.warehouse.roots, "\n"),
+          .version = kVersion,
+          .local = LocalOptions(settings, now),
+          .backup_directory =
+              fs::IsUri(backups) ? meta::DefaultBackupDirectoryOf(settings.store.path) : backups};
+}
+
+}  // namespace
 
 meta::LogStoreOptions LocalOptions(const Settings& settings, Timestamp now) {
   meta::LogStoreOptions options;
@@ -31,28 +56,11 @@ meta::LogStoreOptions LocalOptions(const Settings& settings, Timestamp now) {
   return options;
 }
 
-std::string DaemonName(const Settings::Server& server) {
-  if (!server.name.empty()) return server.name;
-  for (const std::string& endpoint : server.listen) {
-    if (!endpoint.starts_with("unix:")) return HostName() + endpoint.substr(endpoint.rfind(':'));
-  }
-  return HostName() + server.listen.front().substr(server.listen.front().find(':'));
+std::string BackupDirectoryOf(const Settings& settings) {
+  const std::string& directory = settings.backup.directory;
+  if (directory.empty()) return meta::DefaultBackupDirectoryOf(settings.store.path);
+  return fs::NormalizeLocation(directory).value_or(directory);
 }
-
-meta::postgres::Options PostgresOptions(const Settings& settings, Timestamp now) {
-  const std::string& backups = settings.backup.directory;
-  return {.url = settings.store.url,
-          .lease = settings.store.lease,
-          .name = DaemonName(settings.server),
-          .endpoints = JoinText(settings.server.listen, ","),
-          .warehouse_roots = JoinText(settings.warehouse.roots, "\n"),
-          .version = kVersion,
-          .local = LocalOptions(settings, now),
-          .backup_directory =
-              backups.empty() ? meta::DefaultBackupDirectoryOf(settings.store.path) : backups};
-}
-
-}  // namespace
 
 std::unique_ptr<meta::StoreBackend> BackendOf(const Settings& settings, Timestamp now) {
   if (!settings.store.url.empty())

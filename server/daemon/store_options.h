@@ -5,9 +5,14 @@
 
 #include "server/daemon/settings.h"
 #include "storage/base/clock.h"
+#include "storage/meta/log/log_store.h"
 #include "storage/meta/store_backend.h"
 
 namespace skep::daemon {
+
+meta::LogStoreOptions LocalOptions(const Settings& settings, Timestamp now);
+// backup.directory, normalised, or else its default.
+std::string BackupDirectoryOf(const Settings& settings);
 
 // The store from the configuration. `now`: the time of the start.
 std::unique_ptr<meta::StoreBackend> BackendOf(const Settings& settings, Timestamp now);

@@ -1,6 +1,6 @@
 #pragma once
 
-// Brings the state of an old backup up to what the table directories show.
+// Brings the newest known state of a store up to what the table directories show.
 
 #include <map>
 #include <set>
@@ -23,7 +23,7 @@ struct Reconciliation {
   std::vector<std::string> report;  // lines for the operator
 };
 
-// The writes to which the operator gives one outcome. Ids override the previous store; `tables` and
+// The writes to which the operator gives one outcome. Ids override what is known; `tables` and
 // `all` only answer what would otherwise be asked. The more specific declaration wins.
 struct Declaration {
   std::map<TableName, IdSet> ids;
@@ -33,22 +33,25 @@ struct Declaration {
 };
 
 struct ReconcileOptions {
-  // A later state of the store that was backed up, or null.
-  const StoredState* previous = nullptr;
+  // No write batch came after the known state, unless a table is ahead of it.
+  bool complete = false;
+  Timestamp known_until{};  // for the report
+  std::vector<std::string> warehouse_roots;
   Declaration aborted;
   Declaration committed;
   Timestamp now{};
 };
 
-// Files do not say whether their transaction committed. The outcome of a write that the backup does
-// not know to have ended comes from the previous store, unless some table is ahead of that too;
-// from an unfinished file; from a compaction that merged it; or else from the operator. All
-// counters jump past every id that may have been issued. Tables and partitions that were created
-// since come from the previous store too. Changes no file.
+// Ends what was running in `known`, and makes all counters jump past every id that may have been
+// issued. Unless `known` is complete, later writes and definitions are taken from the files. Those
+// do not say whether their transaction committed: that comes from an unfinished file, from a
+// compaction that merged it, or else from the operator. The operator may also override the outcome
+// of what had not ended in `backup`, an earlier state or the same. Changes no file.
 //
 // Errors: kInvalidRequest for a declaration that is missing, not needed or contradicted; those of
 // listing, except for a missing directory, which is reported.
 absl::StatusOr<Reconciliation> Reconcile(fs::FileSystem& fs,
+                                         const StoredState& known,
                                          const StoredState& backup,
                                          const ReconcileOptions& options);
 

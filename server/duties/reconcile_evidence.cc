@@ -27,12 +27,12 @@ acid::AcidDirName DirectoryOfInput(const std::string& file) {
 class DirectoryExaminer {
  public:
   DirectoryExaminer(fs::FileSystem& fs,
-                    const StoredState& backup,
+                    const StoredState& known,
                     const TableRow& table,
                     const std::string& partition,
                     TableEvidence& evidence)
       : fs_(fs),
-        backup_(backup),
+        known_(known),
         table_(table),
         partition_(partition),
         dir_(PartitionDirectory(table.location, partition)),
@@ -80,9 +80,8 @@ class DirectoryExaminer {
         evidence_.merged.Add(input.max_write_id);
     }
     const TxnId txn = output.name.visibility;
-    if (txn <= table_.adopted_txn_bound ||
-        (txn < backup_.counters.next_txn && !backup_.txns.contains(txn)))
-      return;
+    if (txn <= table_.adopted_txn_bound) return;
+    if (HasEnded(known_, txn) && !evidence_.reopened.rebalances.contains(txn)) return;
     bool& needed = evidence_.compactions[txn];
     if (Has(output, acid::kUnfinishedFile)) return;
     // Only a committed output is read, and its manifest proves that its own inputs were merged.
@@ -126,7 +125,7 @@ class DirectoryExaminer {
   }
 
   fs::FileSystem& fs_;
-  const StoredState& backup_;
+  const StoredState& known_;
   const TableRow& table_;
   const std::string& partition_;
   const std::string dir_;
@@ -139,11 +138,11 @@ class DirectoryExaminer {
 }  // namespace
 
 absl::StatusOr<TableEvidence> GatherEvidence(fs::FileSystem& fs,
-                                             const StoredState& backup,
-                                             const TableRow& table) {
-  TableEvidence evidence;
-  evidence.undecided = OpenWriteIdsOf(backup, table.id);
-  evidence.undecided.AddRange(table.next_write_id.value(), INT64_MAX - 1);
+                                             const StoredState& known,
+                                             const TableRow& table,
+                                             const Reopened& reopened) {
+  TableEvidence evidence{.reopened = reopened};
+  evidence.undecided = UndecidedWriteIdsOf(known, table.id).With(reopened.write_ids);
   const state::SweepTarget target{
       table.id, table.name, table.location, table.schema.partition_columns.size()};
   absl::StatusOr<TableSurvey> survey = SurveyTable(fs, target, [] { return false; });
@@ -151,9 +150,9 @@ absl::StatusOr<TableEvidence> GatherEvidence(fs::FileSystem& fs,
   if (evidence.table_missing) return evidence;
   SKEP_ASSIGN_OR_RETURN(evidence.survey, std::move(survey));
   for (const auto& [partition, found] : evidence.survey)
-    DirectoryExaminer(fs, backup, table, partition, evidence).Run();
-  for (auto it = backup.partitions.lower_bound({table.id, ""});
-       it != backup.partitions.end() && it->second.table == table.id;
+    DirectoryExaminer(fs, known, table, partition, evidence).Run();
+  for (auto it = known.partitions.lower_bound({table.id, ""});
+       it != known.partitions.end() && it->second.table == table.id;
        ++it) {
     if (!evidence.survey.contains(it->second.name) && it->second.dropped_seq.is_none())
       evidence.missing_partitions.push_back(it->second.name);
@@ -168,6 +167,13 @@ IdSet OpenWriteIdsOf(const StoredState& state, TableId table) {
        ++it) {
     ids.Add(it->second.write_id.value());
   }
+  return ids;
+}
+
+IdSet UndecidedWriteIdsOf(const StoredState& state, TableId table) {
+  const auto row = state.tables.find(table);
+  IdSet ids = OpenWriteIdsOf(state, table);
+  ids.AddRange(row == state.tables.end() ? 1 : row->second.next_write_id.value(), INT64_MAX - 1);
   return ids;
 }
 

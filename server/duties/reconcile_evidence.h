@@ -1,6 +1,6 @@
 #pragma once
 
-// What the directories of a table show of the writes and compactions since a backup.
+// What the directories of a table show of the writes and compactions after the known state.
 
 #include <map>
 #include <set>
@@ -22,11 +22,18 @@ struct FoundDirectory {
   acid::AcidDirName name;
 };
 
+// What has ended in the known state, but is to be decided again.
+struct Reopened {
+  IdSet write_ids;
+  std::set<TxnId> rebalances;
+};
+
 struct TableEvidence {
+  Reopened reopened;
   TableSurvey survey;
   bool table_missing = false;
   std::vector<std::string> missing_partitions;
-  IdSet undecided;  // the write ids that were open in the backup or not yet issued
+  IdSet undecided;  // the write ids that are open, not yet issued or reopened
   int64_t highest_write_id = 0;
 
   // Directories with undecided write ids.
@@ -40,8 +47,8 @@ struct TableEvidence {
   IdSet merged;                               // a compaction read them, so they committed
   IdSet covered;                              // the write ids that any directory may hold
 
-  // The compactions that the backup does not know to have ended, and whether readers need their
-  // output. The others can be discarded, whether they committed or not.
+  // The compactions that are not known to have ended, and whether readers need their output. The
+  // others can be discarded, whether they committed or not.
   std::map<TxnId, bool> compactions;
   // Of the others, the rebalances that deletes follow, with their output. Those deletes name its
   // row ids if it committed, and the old ones if not.
@@ -50,18 +57,29 @@ struct TableEvidence {
 
 // Errors: those of listing, except for a missing directory.
 absl::StatusOr<TableEvidence> GatherEvidence(fs::FileSystem& fs,
-                                             const StoredState& backup,
-                                             const TableRow& table);
+                                             const StoredState& known,
+                                             const TableRow& table,
+                                             const Reopened& reopened);
+
+inline bool HasEnded(const StoredState& state, TxnId txn) {
+  return txn < state.counters.next_txn && !state.txns.contains(txn);
+}
+inline bool HasCommittedWrite(const acid::AcidDirName& name, const IdSet& aborted) {
+  return aborted.CountWithin(name.min_write_id, name.max_write_id) <=
+         name.max_write_id - name.min_write_id;
+}
 
 IdSet OpenWriteIdsOf(const StoredState& state, TableId table);
+// Open or not yet issued; all of them if `state` has no such table.
+IdSet UndecidedWriteIdsOf(const StoredState& state, TableId table);
 IdSet AbortedWriteIdsOf(const StoredState& state, TableId table);
 
-// Calls visit(partition, path, size) for each recorded file of the table.
+// Calls visit(partition, path) for each recorded file of the table.
 template <class Visit>
 void ForEachRecordedFile(const StoredState& state, TableId table, const Visit& visit) {
   const auto end = state.files.lower_bound({table.Next(), "", ""});
   for (auto it = state.files.lower_bound({table, "", ""}); it != end; ++it) {
-    visit(std::get<1>(it->first), std::get<2>(it->first), it->second.size);
+    visit(std::get<1>(it->first), std::get<2>(it->first));
   }
 }
 

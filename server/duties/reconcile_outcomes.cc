@@ -38,11 +38,6 @@ IdSet WithoutJumps(const IdSet& ids) {
   return ids.Without(jumps);
 }
 
-IdSet DeclaredIds(const Declaration& declaration, const TableName& table) {
-  const auto found = declaration.ids.find(table);
-  return found == declaration.ids.end() ? IdSet() : found->second;
-}
-
 absl::Status DeclarationError(const TableName& table, const IdSet& ids, std::string_view problem) {
   if (ids.empty()) return absl::OkStatus();
   return MakeError(
@@ -70,20 +65,18 @@ class OutcomeFinder {
   OutcomeFinder(fs::FileSystem& fs, const ReconcileOptions& options, const RestoredTable& table)
       : fs_(fs),
         options_(options),
-        backup_(table.backup),
+        known_(table.known),
         table_(table.row),
         evidence_(table.evidence),
-        previous_(table.previous),
-        later_(table.later) {}
+        complete_(table.complete),
+        newer_than_backup_(table.newer_than_backup) {}
 
   absl::StatusOr<Outcomes> Run() {
-    const Findings findings = later_ != nullptr ? FindInStore() : FindInFiles();
+    const Findings findings = complete_ ? FindInStore() : FindInFiles();
     outcomes_.next_write_id = findings.next_write_id;
     SKEP_ASSIGN_OR_RETURN(outcomes_.aborted, Decide(findings));
-    for (const auto& [txn, needed] : evidence_.compactions) {
-      const bool counts = later_ != nullptr ? CompactionCommitted(txn) : needed;
-      outcomes_.compactions[txn] = DeclaredRebalance(txn).value_or(counts);
-    }
+    for (const auto& [txn, needed] : evidence_.compactions)
+      outcomes_.compactions[txn] = DeclaredRebalance(txn).value_or(needed && !complete_);
     ReportWrites(outcomes_.aborted);
     return std::move(outcomes_);
   }
@@ -99,23 +92,13 @@ class OutcomeFinder {
 
   // A commit is in the store before it is acknowledged, so what is open there did not commit.
   Findings FindInStore() const {
-    const int64_t next = std::max(table_.next_write_id, later_->next_write_id).value();
-    const IdSet known = AbortedWriteIdsOf(backup_, table_.id);
+    const int64_t next = table_.next_write_id.value();
     Findings findings{
         .next_write_id = std::min(next + kWriteIdGap, AboveAllWriteIds(next, options_.now)),
-        .declarable = evidence_.undecided};
+        .declarable = evidence_.undecided,
+        .aborted = AbortedWriteIdsOf(known_, table_.id).With(OpenWriteIdsOf(known_, table_.id))};
     findings.declarable.RemoveAbove(next - 1);
-    findings.aborted = AbortedWriteIdsOf(*previous_, later_->id);
-    findings.aborted = findings.aborted.With(OpenWriteIdsOf(*previous_, later_->id));
-    if (later_->id == table_.id) {
-      findings.aborted = findings.aborted.Intersect(findings.declarable).With(known);
-    } else {
-      findings.declarable = findings.declarable.With(known);
-    }
-    const IdSet unfinished = UnfinishedIds();
-    findings.unfinished = unfinished.Intersect(findings.aborted);
-    findings.questions.push_back({unfinished.Without(findings.aborted),
-                                  "committed in the previous store, but a file is incomplete"});
+    findings.unfinished = UnfinishedIds().Intersect(findings.aborted);
     return findings;
   }
 
@@ -130,8 +113,7 @@ class OutcomeFinder {
     findings.aborted = findings.unfinished.With(WithoutJumps(undecided.Without(evidence_.covered)));
 
     // A missing directory may be an unmounted one, with files of any write id.
-    const bool unseen =
-        evidence_.table_missing ? previous_ == nullptr : !evidence_.missing_partitions.empty();
+    const bool unseen = evidence_.table_missing || !evidence_.missing_partitions.empty();
     const IdSet open = undecided.Without(findings.unfinished).Without(evidence_.merged);
     if (unseen) {
       findings.questions.push_back(
@@ -147,40 +129,42 @@ class OutcomeFinder {
     return findings;
   }
 
-  // The backup's aborted write ids must not hide the rows of a table that was created at this
-  // location later.
+  // Aborted write ids must not hide the rows of a table that was put at this location later.
   void ReviewAborts(Findings& findings) const {
-    const IdSet known = AbortedWriteIdsOf(backup_, table_.id);
+    const IdSet aborted = AbortedWriteIdsOf(known_, table_.id);
     const acid::Listing all = AllDirectories(evidence_.survey);
-    const auto compacted_before_backup = [&](const acid::AcidDir& dir) {
+    const std::vector<acid::AcidDirName> recorded = RecordedDirectories(all);
+    const auto is_known_output = [&](const acid::AcidDir& dir) {
       return dir.name.visibility > table_.adopted_txn_bound &&
-             dir.name.visibility < backup_.counters.next_txn;
+             dir.name.visibility < known_.counters.next_txn;
     };
-    if (all.dirs.empty() || std::ranges::any_of(all.dirs, compacted_before_backup)) {
-      findings.aborted = findings.aborted.With(known);
+    if (all.dirs.empty() || std::ranges::any_of(all.dirs, is_known_output) ||
+        (newer_than_backup_ && !recorded.empty())) {
+      findings.aborted = findings.aborted.With(aborted);
       return;
     }
-    const IdSet doubted = known.Without(RecordedBatches(all));
-    findings.aborted = findings.aborted.With(known.Without(doubted.Intersect(evidence_.covered)));
-    findings.declarable = findings.declarable.With(known);
+    IdSet batches;  // most end with unused ids
+    for (const acid::AcidDirName& name : recorded) {
+      if (acid::IsStreamingDelta(name)) batches.AddRange(name.min_write_id, name.max_write_id);
+    }
+    const IdSet doubted = aborted.Without(batches);
+    findings.aborted = findings.aborted.With(aborted.Without(doubted.Intersect(evidence_.covered)));
+    findings.declarable = findings.declarable.With(aborted);
     findings.questions.push_back(
         {evidence_.missing_partitions.empty() ? acid::WriteIdsOnDisk(all, doubted) : doubted,
-         "aborted in the backup; committed only if the table was dropped and created again"});
+         "known to have aborted; committed only if the table was dropped and created again"});
   }
 
-  // The write ids of the batches in `listing` that the backup knows. Most end with unused ids.
-  IdSet RecordedBatches(const acid::Listing& listing) const {
+  std::vector<acid::AcidDirName> RecordedDirectories(const acid::Listing& listing) const {
     std::set<std::string_view> recorded;
-    ForEachRecordedFile(backup_, table_.id, [&](const auto&, const std::string& path, int64_t) {
+    ForEachRecordedFile(known_, table_.id, [&](const auto&, const std::string& path) {
       recorded.insert(table::DirectoryOfFile(path));
     });
-    IdSet ids;
+    std::vector<acid::AcidDirName> names;
     for (const acid::AcidDir& dir : listing.dirs) {
-      if (acid::IsStreamingDelta(dir.name) && recorded.contains(dir.name.name)) {
-        ids.AddRange(dir.name.min_write_id, dir.name.max_write_id);
-      }
+      if (recorded.contains(dir.name.name)) names.push_back(dir.name);
     }
-    return ids;
+    return names;
   }
 
   // Applies the declarations, notes the questions that they leave, and returns the aborted ids.
@@ -228,8 +212,6 @@ class OutcomeFinder {
                       warning.empty() ? "" : fmt::format(" (warning: {})", warning));
     }
     ListNewest(asked);
-    if ((rest_committed || rest_aborted) && later_ != nullptr && !evidence_.writes.empty())
-      Report("the previous store shows the outcomes; to override one, name its write id");
     return aborted;
   }
 
@@ -246,15 +228,6 @@ class OutcomeFinder {
       outcomes_.questions += fmt::format("    {} {}\n", FormatRfc3339(time), Printable(path));
   }
 
-  bool CompactionCommitted(TxnId txn) const {
-    if (txn <= later_->adopted_txn_bound)
-      return std::ranges::count(later_->adopted_aborted_txns, txn.value()) == 0;
-    const auto after = previous_->aborted_txns.upper_bound(txn);
-    const bool aborted =
-        after != previous_->aborted_txns.begin() && txn <= std::prev(after)->second.last;
-    return !aborted && !previous_->txns.contains(txn);
-  }
-
   // Whether the operator says that an unclear rebalance committed. Notes a question if nothing
   // does.
   std::optional<bool> DeclaredRebalance(TxnId txn) {
@@ -262,7 +235,7 @@ class OutcomeFinder {
     if (rebalance == evidence_.unclear_rebalances.end()) return std::nullopt;
     if (options_.committed.rebalances.contains({table_.name, txn})) return true;
     if (options_.aborted.rebalances.contains({table_.name, txn})) return false;
-    if (later_ != nullptr) return std::nullopt;
+    if (complete_) return std::nullopt;
     outcomes_.questions += fmt::format(
         "  --committed or --aborted {}=v{} (warning: may be a rebalance, after which rows were "
         "deleted; name it in either answer)\n    {}\n",
@@ -293,22 +266,25 @@ class OutcomeFinder {
     const IdSet discarded = ids.Intersect(aborted);
     std::string counted = discarded.empty() ? "all" : "all but " + RangesText(discarded);
     if (discarded == ids) counted = "none";
-    Report(fmt::format("write ids not decided in the backup: {}; {} count as committed",
-                       RangesText(ids),
-                       counted));
+    Report(fmt::format("undecided write ids: {}; {} count as committed", RangesText(ids), counted));
   }
 
   fs::FileSystem& fs_;
   const ReconcileOptions& options_;
-  const StoredState& backup_;
+  const StoredState& known_;
   const TableRow& table_;
   const TableEvidence& evidence_;
-  const StoredState* const previous_;
-  const TableRow* const later_;
+  const bool complete_;
+  const bool newer_than_backup_;
   Outcomes outcomes_;
 };
 
 }  // namespace
+
+IdSet DeclaredIds(const Declaration& declaration, const TableName& table) {
+  const auto found = declaration.ids.find(table);
+  return found == declaration.ids.end() ? IdSet() : found->second;
+}
 
 absl::StatusOr<Outcomes> DecideOutcomes(fs::FileSystem& fs,
                                         const ReconcileOptions& options,
@@ -316,23 +292,23 @@ absl::StatusOr<Outcomes> DecideOutcomes(fs::FileSystem& fs,
   return OutcomeFinder(fs, options, table).Run();
 }
 
-absl::Status CheckDeclarations(const StoredState& backup,
+absl::Status CheckDeclarations(const StoredState& known,
                                const ReconcileOptions& options,
                                const std::map<TableId, TableEvidence>& evidence) {
-  std::map<TableName, const TableEvidence*> known;
-  for (const auto& [id, found] : evidence) known[backup.tables.at(id).name] = &found;
+  std::map<TableName, const TableEvidence*> by_name;
+  for (const auto& [id, found] : evidence) by_name[known.tables.at(id).name] = &found;
   for (const Declaration* declaration : {&options.aborted, &options.committed}) {
     for (const auto& [table, ids] : declaration->ids) {
-      if (!known.contains(table))
-        return DeclarationError(table, ids, "are not in doubt: the backup has no such table");
+      if (!by_name.contains(table))
+        return DeclarationError(table, ids, "are not in doubt: there is no such table");
     }
     for (const TableName& table : declaration->tables) {
-      if (known.contains(table)) continue;
+      if (by_name.contains(table)) continue;
       return MakeError(ErrorReason::kInvalidRequest,
-                       "the backup has no transactional table " + table.ToString());
+                       "there is no transactional table " + table.ToString());
     }
     for (const auto& [table, txn] : declaration->rebalances) {
-      if (known.contains(table) && known.at(table)->unclear_rebalances.contains(txn)) continue;
+      if (by_name.contains(table) && by_name.at(table)->unclear_rebalances.contains(txn)) continue;
       return MakeError(
           ErrorReason::kInvalidRequest,
           fmt::format(

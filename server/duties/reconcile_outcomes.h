@@ -1,6 +1,6 @@
 #pragma once
 
-// Decides which writes and compactions of one table committed after a backup.
+// Decides which writes and compactions of one table committed after the known state.
 
 #include <chrono>
 #include <cstdint>
@@ -16,11 +16,11 @@
 namespace skep::duties {
 
 struct RestoredTable {
-  const StoredState& backup;
-  const TableRow& row;  // of the backup
+  const StoredState& known;
+  const TableRow& row;
   const TableEvidence& evidence;
-  const StoredState* previous;  // null unless it can be trusted
-  const TableRow* later;        // the table that `previous` has at this location, or null
+  bool complete = false;           // no write batch came after `known`
+  bool newer_than_backup = false;  // `known` is
 };
 
 struct Outcomes {
@@ -31,13 +31,15 @@ struct Outcomes {
   std::vector<std::string> report;
 };
 
+IdSet DeclaredIds(const Declaration& declaration, const TableName& table);
+
 // Errors: kInvalidRequest for a declaration that is not needed, or is contradicted.
 absl::StatusOr<Outcomes> DecideOutcomes(fs::FileSystem& fs,
                                         const ReconcileOptions& options,
                                         const RestoredTable& table);
 
 // Refuses declarations about tables and rebalances that are not in `evidence`.
-absl::Status CheckDeclarations(const StoredState& backup,
+absl::Status CheckDeclarations(const StoredState& known,
                                const ReconcileOptions& options,
                                const std::map<TableId, TableEvidence>& evidence);
 

@@ -87,7 +87,9 @@ void AddServer(const DaemonFacts& daemon, Families& out) {
   out.Family("skep_config_reload_failed", "1 if the last reload was rejected.")
       .Add(daemon.reload_failed);
   out.Family("skep_backup_last_success_timestamp_seconds", "Time of the newest backup, or 0.")
-      .Add(Seconds(daemon.last_backup.time_since_epoch()));
+      .Add(Seconds(daemon.archive.last_backup.time_since_epoch()));
+  out.Family("skep_archive_lag_seconds", "Age of the oldest write batch that is not archived.")
+      .Add(Seconds(daemon.archive.lag));
   out.Family("skep_rpc_in_flight", "Unary calls being served.").Add(daemon.calls_in_flight);
   out.Family("skep_store_batches_total", "Write batches sent to the store.")
       .Add(daemon.write_batches, {{"result", "written"}})

@@ -9,6 +9,7 @@
 #include "server/monitor/activity.h"
 #include "server/monitor/call_meter.h"
 #include "server/state/state.h"
+#include "storage/meta/archive/archiving_store.h"
 #include "storage/meta/failover.h"
 
 namespace skep::monitor {
@@ -23,7 +24,7 @@ struct PartitionDeltas {
 struct DaemonFacts {
   std::string version;
   Timestamp start_time{};
-  Timestamp last_backup{};
+  meta::ArchiveStatus archive;
   bool draining = false;
   bool store_full = false;
   bool restore_unreviewed = false;

@@ -68,7 +68,9 @@ std::string Summary(const Overview& overview) {
       overview.totals.tables,
       overview.totals.open_txns,
       overview.totals.queued,
-      daemon.last_backup == Timestamp() ? "never" : Age(overview, daemon.last_backup) + " ago");
+      daemon.archive.last_backup == Timestamp()
+          ? "never"
+          : Age(overview, daemon.archive.last_backup) + " ago");
   if (daemon.failover) {
     html += fmt::format("<p>{} is the active daemon. Standbys: {}.</p>\n",
                         Escape(daemon.failover->name),

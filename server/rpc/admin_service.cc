@@ -62,8 +62,6 @@ absl::Status GetStatus(const ServerFacts& facts,
       response->add_suspended_tables(table.name.ToString());
   }
   response->set_restore_report_path(facts.restore_report);
-  if (facts.last_backup != Timestamp())
-    wire::ToProto(facts.last_backup, response->mutable_last_backup_time());
   response->set_pending_purge_count(context.state.PendingPurges());
   response->set_reload_failed(facts.reload_failed);
   if (facts.certificate_expiry)
@@ -77,6 +75,16 @@ absl::Status GetStatus(const ServerFacts& facts,
     wire::ToProto(lag.since, response->mutable_log_backlog_since_time());
   }
   return absl::OkStatus();
+}
+
+void AddArchiveStatus(const meta::ArchiveStatus& status, v1::GetStatusResponse* response) {
+  if (status.last_backup != Timestamp())
+    wire::ToProto(status.last_backup, response->mutable_last_backup_time());
+  if (!status.enabled) return;
+  v1::Archive* archive = response->mutable_archive();
+  archive->set_commit_seq(status.seq.value());
+  wire::ToProto(status.lag, archive->mutable_lag());
+  archive->set_error(wire::WireText(MessageOf(status.error)));
 }
 
 void AddStep(int level,
@@ -235,19 +243,14 @@ absl::Status ExplainCompaction(const Dependencies& d,
 }
 
 absl::Status CreateBackup(const Dependencies& d, Context& context) {
-  if (d.store == nullptr) return MakeError(ErrorReason::kNotSupported, "this store has no backups");
+  if (d.archive == nullptr) return MakeError(ErrorReason::kNotSupported, "this store has no backups");
   // A backup copies the tables, and would lack what is only in the log.
   SKEP_RETURN_IF_ERROR(Annotate(context.call.core.StoreLag().cause,
                                 "no backup is possible while the store's tables are behind"));
-  const meta::BackupRequest options{d.facts.backup_directory,
-                                    d.facts.backup_keep,
-                                    context.state.Summary(context.now).seq,
-                                    context.now.wall};
   context.release = loop::Release::kLater;
-  d.pool.Post([&d, options, ticket = Ticket(context.call.call, d.port)]() mutable {
-    const absl::StatusOr<meta::Backup> backup = d.store->BackUp(options);
+  d.pool.Post([&d, ticket = Ticket(context.call.call, d.port)]() mutable {
+    const absl::StatusOr<meta::Backup> backup = d.archive->BackUp();
     if (!backup.ok()) return ticket.Refuse(backup.status());
-    d.port.Post([&d, time = options.now] { d.facts.last_backup = time; });
     v1::CreateBackupResponse response;
     response.set_path(backup->path);
     response.set_size_bytes(backup->bytes);
@@ -268,6 +271,7 @@ loop::Service MakeAdminService(const Dependencies& d) {
       {.call_class = loop::CallClass::kOperator},
       [&d](const auto&, Context& context, auto* response) {
         AddFailoverStatus(d, response);
+        if (d.archive != nullptr) AddArchiveStatus(d.archive->status(), response);
         return GetStatus(d.facts, context, response);
       }));
   methods.push_back(MakeMethod<v1::SeedTransactionIdsRequest, v1::SeedTransactionIdsResponse>(

@@ -12,6 +12,7 @@
 #include "storage/base/clock.h"
 #include "storage/base/executor.h"
 #include "storage/fs/file_system.h"
+#include "storage/meta/archive/archiving_store.h"
 #include "storage/meta/store_backend.h"
 
 namespace skep::duties {
@@ -34,9 +35,6 @@ struct ServerFacts {
   bool cleaner = false;
   bool draining = false;
   std::string restore_report;  // set while it keeps the initiator and the cleaner off
-  std::string backup_directory;
-  int64_t backup_keep = 0;
-  Timestamp last_backup{};
   bool reload_failed = false;
   std::optional<Timestamp> certificate_expiry;
 };
@@ -48,11 +46,12 @@ struct Dependencies {
   fs::FileSystem& fs;
   duties::DirectoryPort& directories;
   ServerFacts& facts;
-  const meta::StoreBackend* store = nullptr;  // without one there are no backups
+  const meta::StoreBackend* store = nullptr;
   // Makes the daemon step down in favour of the named standby. Must not block.
   std::function<void(const std::string&)> hand_over = {};
   duties::WarehouseRoots* roots = nullptr;  // without them, any storage is taken for a root
   loop::ReachOf reach_of = [](const loop::Peer&, const state::State&) { return loop::Reach(); };
+  meta::ArchivingStore* archive = nullptr;  // without one there are no backups
 };
 
 // Every service of skep.v1 with unary methods. A set of its own for each caller: SessionService

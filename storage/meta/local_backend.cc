@@ -37,15 +37,10 @@ class LocalBackend final : public StoreBackend {
   absl::StatusOr<Backup> BackUp(const BackupRequest& request) const override {
     return BackUpStore(path(), request);
   }
-  std::string DefaultBackupDirectory() const override { return DefaultBackupDirectoryOf(path()); }
-  Timestamp LastBackupTime(const std::string& directory) const override {
-    return meta::LastBackupTime(path(), directory);
-  }
 
-  absl::StatusOr<std::unique_ptr<StagedRestore>> StageRestore(
-      const std::string& backup) const override {
+  absl::StatusOr<std::unique_ptr<StagedRestore>> StageRestore() const override {
     SKEP_RETURN_IF_ERROR(CheckNotMoved());
-    return StageLocalRestore(options_, backup);
+    return StageLocalRestore(options_);
   }
   std::string UnreviewedRestore() const override {
     return Exists(RestoreReportPath(path())) ? RestoreReportPath(path()) : "";

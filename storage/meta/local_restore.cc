@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include <climits>
+#include <map>
 #include <optional>
 #include <utility>
 
@@ -14,6 +15,7 @@
 #include "storage/fs/copy_file.h"
 #include "storage/fs/posix_file_system.h"
 #include "storage/meta/lock_file.h"
+#include "storage/meta/log/segment.h"
 #include "storage/meta/sqlite/backup.h"
 #include "storage/meta/state_copy.h"
 #include "storage/model/errors.h"
@@ -23,55 +25,49 @@ namespace {
 
 class LocalRestore final : public StagedRestore {
  public:
-  LocalRestore(LogStoreOptions options, std::string backup, LockFile lock)
-      : options_(std::move(options)), backup_path_(std::move(backup)), lock_(std::move(lock)) {}
+  LocalRestore(LogStoreOptions options, LockFile lock)
+      : options_(std::move(options)), lock_(std::move(lock)) {}
   // The next restore removes what is left.
-  ~LocalRestore() override {
-    backup_.store.reset();
-    fs_.RemoveTree(work_).IgnoreError();
-  }
+  ~LocalRestore() override { fs_.RemoveTree(work_).IgnoreError(); }
   LocalRestore(const LocalRestore&) = delete;
   LocalRestore& operator=(const LocalRestore&) = delete;
 
-  absl::Status Stage() {
-    SKEP_ASSIGN_OR_RETURN(backup_, LoadBackup(options_, backup_path_, work_));
-    return absl::OkStatus();
+  absl::StatusOr<PreviousStore> LoadPrevious() override {
+    absl::StatusOr<StateCopy> whole = LoadCopy(/*with_log=*/true);
+    if (whole.ok()) return PreviousStore{*std::move(whole)};
+    if (ReasonOf(whole.status()) != ErrorReason::kCorruptStore) return whole.status();
+    SKEP_ASSIGN_OR_RETURN(StateCopy tables, LoadCopy(/*with_log=*/false));
+    return PreviousStore{std::move(tables), "its log is damaged"};
   }
 
-  const StoredState& backup() const override { return backup_.copy.state; }
-
-  // Reads a copy, because opening a store changes its files.
-  absl::StatusOr<StoredState> LoadPrevious() override {
-    const std::string work = fs::JoinPath(work_, "previous.d");
-    SKEP_RETURN_IF_ERROR(fs_.CreateDirectories(work));
-    for (const std::string& directory : {directory_, InterruptedInstall().value_or("")}) {
-      for (const auto& [name, kind] : fs_.List(directory).value_or(std::vector<fs::DirEntry>())) {
-        if (!IsStoreFile(name) || name.ends_with("-shm")) continue;
-        SKEP_RETURN_IF_ERROR(
-            fs::CopyFile(fs_, fs::JoinPath(directory, name), fs::JoinPath(work, name)));
-      }
+  std::vector<std::string> PreviousLog() override {
+    std::map<uint64_t, std::string> by_number;
+    for (const std::string& directory : PreviousDirectories()) {
+      const auto segments = ListSegments(fs_, fs::JoinPath(directory, name_));
+      for (const auto& [number, path] : segments.value_or(std::vector<SegmentFile>()))
+        by_number[number] = path;
     }
-    const std::string copy = fs::JoinPath(work, name_);
-    if (!fs_.Stat(copy).ok()) return absl::NotFoundError("it is missing");
-    SKEP_ASSIGN_OR_RETURN(LoadedStore previous, LoadStoreFile(options_, copy, "it is damaged"));
-    SKEP_RETURN_IF_ERROR(CheckContinues(previous.copy, backup_.copy));
-    return std::move(previous.copy.state);
+    std::vector<std::string> paths;
+    paths.reserve(by_number.size());
+    for (const auto& [number, path] : by_number) paths.push_back(path);
+    return paths;
   }
 
-  absl::StatusOr<std::string> Install(const Effects& effects, std::string report) override {
-    SKEP_RETURN_IF_ERROR(backup_.store->Append(effects));
-    backup_.store.reset();
+  absl::StatusOr<std::string> Install(const StateCopy& copy, std::string report) override {
+    SKEP_RETURN_IF_ERROR(EmptyWorkDirectory());
+    SqliteOptions staged = options_.tables;
+    staged.path = fs::JoinPath(work_, name_);
+    SKEP_RETURN_IF_ERROR(WriteStoreFile(staged, copy));
     SKEP_ASSIGN_OR_RETURN(const std::string aside, BeginInstall());
     SKEP_RETURN_IF_ERROR(SetAsideOldStore(aside, report));
     const std::string report_path = RestoreReportPath(path_);
     report += fmt::format(
-        "Restored {}. Automatic compaction and cleaning stay off until you have checked the "
+        "Restored the store. Automatic compaction and cleaning stay off until you have checked the "
         "tables, removed {} and reloaded skepd.\n",
-        Printable(backup_path_),
         Printable(report_path));
     SKEP_RETURN_IF_ERROR(fs_.RemoveFile(report_path));
     SKEP_RETURN_IF_ERROR(fs::WriteSmallFile(fs_, report_path, report));
-    SKEP_RETURN_IF_ERROR(fs_.RenameNoReplace(fs::JoinPath(work_, name_), path_));
+    SKEP_RETURN_IF_ERROR(fs_.RenameNoReplace(staged.path, path_));
     SKEP_RETURN_IF_ERROR(fs_.SyncDirectory(directory_));
     SKEP_RETURN_IF_ERROR(fs_.RemoveFile(RestoreMarkerPath(path_)));
     SKEP_RETURN_IF_ERROR(fs_.SyncDirectory(directory_));
@@ -79,9 +75,38 @@ class LocalRestore final : public StagedRestore {
   }
 
  private:
+  absl::Status EmptyWorkDirectory() {
+    SKEP_RETURN_IF_ERROR(fs_.RemoveTree(work_));
+    return fs_.CreateDirectories(work_);
+  }
+
+  std::vector<std::string> PreviousDirectories() {
+    std::vector<std::string> directories = {directory_};
+    if (const std::optional<std::string> aside = InterruptedInstall())
+      directories.push_back(*aside);
+    return directories;
+  }
+
+  // Reads a copy, because opening a store changes its files.
+  absl::StatusOr<StateCopy> LoadCopy(bool with_log) {
+    SKEP_RETURN_IF_ERROR(EmptyWorkDirectory());
+    for (const std::string& directory : PreviousDirectories()) {
+      for (const auto& [name, kind] : fs_.List(directory).value_or(std::vector<fs::DirEntry>())) {
+        if (!IsStoreFile(name) || name.ends_with("-shm") || (IsLogFile(name) && !with_log))
+          continue;
+        SKEP_RETURN_IF_ERROR(
+            fs::CopyFile(fs_, fs::JoinPath(directory, name), fs::JoinPath(work_, name)));
+      }
+    }
+    const std::string copy = fs::JoinPath(work_, name_);
+    if (!fs_.Stat(copy).ok()) return absl::NotFoundError("it is missing");
+    SKEP_ASSIGN_OR_RETURN(LoadedStore previous, LoadStoreFile(options_, copy, "it is damaged"));
+    return std::move(previous.copy);
+  }
+
+  bool IsLogFile(const std::string& name) const { return name.starts_with(name_ + "-log."); }
   bool IsStoreFile(const std::string& name) const {
-    return name == name_ || name == name_ + "-wal" || name == name_ + "-shm" ||
-           name.starts_with(name_ + "-log.");
+    return name == name_ || name == name_ + "-wal" || name == name_ + "-shm" || IsLogFile(name);
   }
 
   std::string AsideStem() const { return path_ + "-replaced-"; }
@@ -122,14 +147,12 @@ class LocalRestore final : public StagedRestore {
   }
 
   const LogStoreOptions options_;
-  const std::string backup_path_;
   const LockFile lock_;
   const std::string path_ = options_.tables.path;
   const std::string name_ = fs::BaseName(path_);
   const std::string directory_ = fs::ParentPath(path_);
   const std::string work_ = path_ + "-restore.new";
   fs::PosixFileSystem fs_{fs::NewFileAccess::kUmask};
-  LoadedStore backup_;
 };
 
 }  // namespace
@@ -144,17 +167,10 @@ absl::Status CheckDataDirectoryOwner(const std::string& store) {
       "run this as the user who owns " + Printable(directory) + ", for example with sudo -u skep");
 }
 
-absl::StatusOr<std::unique_ptr<StagedRestore>> StageLocalRestore(const LogStoreOptions& options,
-                                                                 const std::string& backup) {
-  if (backup.empty()) {
-    return MakeError(ErrorReason::kInvalidRequest,
-                     "--current is for a store in PostgreSQL; give a backup, or set store.url");
-  }
+absl::StatusOr<std::unique_ptr<StagedRestore>> StageLocalRestore(const LogStoreOptions& options) {
   SKEP_RETURN_IF_ERROR(CheckDataDirectoryOwner(options.tables.path));
   SKEP_ASSIGN_OR_RETURN(LockFile lock, SqliteStore::Lock(options.tables));
-  auto restore = std::make_unique<LocalRestore>(options, backup, std::move(lock));
-  SKEP_RETURN_IF_ERROR(restore->Stage());
-  return restore;
+  return std::make_unique<LocalRestore>(options, std::move(lock));
 }
 
 }  // namespace skep::meta

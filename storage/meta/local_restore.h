@@ -1,6 +1,6 @@
 #pragma once
 
-// Replaces the files of a local store by those of a backup.
+// Replaces the files of a local store by a restored state.
 
 #include <memory>
 #include <string>
@@ -22,7 +22,6 @@ inline std::string PositionFilePath(const std::string& store) { return store + "
 absl::Status CheckDataDirectoryOwner(const std::string& store);
 
 // As StoreBackend::StageRestore.
-absl::StatusOr<std::unique_ptr<StagedRestore>> StageLocalRestore(const LogStoreOptions& options,
-                                                                 const std::string& backup);
+absl::StatusOr<std::unique_ptr<StagedRestore>> StageLocalRestore(const LogStoreOptions& options);
 
 }  // namespace skep::meta

@@ -143,12 +143,4 @@ absl::StatusOr<LoadedStore> LoadBackup(const LogStoreOptions& options,
   return loaded;
 }
 
-absl::Status CheckContinues(const StateCopy& previous, const StateCopy& backup) {
-  if (previous.store_id != backup.store_id)
-    return absl::FailedPreconditionError("the backup is of another store");
-  if (previous.state.counters.seq <= backup.state.counters.seq)
-    return absl::FailedPreconditionError("it is no newer than the backup");
-  return absl::OkStatus();
-}
-
 }  // namespace skep::meta

@@ -14,11 +14,6 @@
 
 namespace skep::meta {
 
-struct StateCopy {
-  uint64_t store_id = 0;
-  StoredState state;
-};
-
 // Calls `take` with batches of puts that together make `state`. Each ends with the counters.
 absl::Status ForEachBatchOf(const StoredState& state,
                             absl::FunctionRef<absl::Status(const Effects&)> take);
@@ -42,8 +37,5 @@ absl::StatusOr<LoadedStore> LoadStoreFile(LogStoreOptions options,
 absl::StatusOr<LoadedStore> LoadBackup(const LogStoreOptions& options,
                                        const std::string& backup,
                                        const std::string& work);
-
-// Why `previous` cannot tell what happened after `backup`, as a clause; or OK.
-absl::Status CheckContinues(const StateCopy& previous, const StateCopy& backup);
 
 }  // namespace skep::meta

@@ -28,21 +28,32 @@ struct BackupRequest {
 struct Backup {
   std::string path;
   int64_t bytes = 0;
+  CommitSeq seq;  // its last write batch
 };
 
-// A checked backup that is ready to replace the store. It owns the store while it lives, and
-// changes nothing before Install.
+struct StateCopy {
+  uint64_t store_id = 0;
+  StoredState state;
+};
+
+struct PreviousStore {
+  StateCopy copy;
+  std::string doubt = {};  // why it may lack its newest write batches, as a clause
+};
+
+// The right to replace the store. It owns the store while it lives, and changes nothing before
+// Install.
 class StagedRestore {
  public:
   virtual ~StagedRestore() = default;
 
-  virtual const StoredState& backup() const = 0;
-  // The state of the store that is being replaced, if it continues the backup. An error says why
-  // not, as a clause.
-  virtual absl::StatusOr<StoredState> LoadPrevious() = 0;
-  // Makes the backup, changed by `effects`, the store. The previous one is kept, and so is
-  // `report`, which is returned with the last steps added.
-  virtual absl::StatusOr<std::string> Install(const Effects& effects, std::string report) = 0;
+  // The store that is being replaced. An error says why it cannot be read, as a clause.
+  virtual absl::StatusOr<PreviousStore> LoadPrevious() = 0;
+  // The segments of its log, oldest first. They may outlast its tables.
+  virtual std::vector<std::string> PreviousLog() { return {}; }
+  // Makes `copy` the store. The previous one is kept, and so is `report`, which is returned with
+  // the last steps added.
+  virtual absl::StatusOr<std::string> Install(const StateCopy& copy, std::string report) = 0;
 };
 
 // Thread-safe.
@@ -62,14 +73,9 @@ class StoreBackend {
 
   // Works while the store is open, without stopping its writer. Errors: kStoreBusy.
   virtual absl::StatusOr<Backup> BackUp(const BackupRequest& request) const = 0;
-  virtual std::string DefaultBackupDirectory() const = 0;
-  // The epoch if `directory` has no backup.
-  virtual Timestamp LastBackupTime(const std::string& directory) const = 0;
 
-  // An empty `backup` stands for the store itself.
-  // Errors: kStoreBusy; kInvalidRequest if `backup` is none; kCorruptStore if it is damaged.
-  virtual absl::StatusOr<std::unique_ptr<StagedRestore>> StageRestore(
-      const std::string& backup) const = 0;
+  // Errors: kStoreBusy.
+  virtual absl::StatusOr<std::unique_ptr<StagedRestore>> StageRestore() const = 0;
   // Where the report of a restore is, until an operator removes it. Otherwise empty.
   virtual std::string UnreviewedRestore() const = 0;
 };

@@ -33,6 +33,26 @@ class OperationsTest(GroupTest):
         self.b.start()
         self.assertEqual(self.rows(), [1, 2])
 
+    def test_the_archive_goes_on_after_a_takeover(self):
+        self.configure({"backup.directory": self.home / "backups"})
+        self.start()
+        backup = self.ctl("backup").strip()
+        self.sql("ALTER TABLE t RENAME TO u")
+        self.a.send(signal.SIGSTOP)
+        self.sql("INSERT INTO u VALUES (2)")
+        self.a.send(signal.SIGCONT)
+        wait_for(self.a.is_standby, "the deposed daemon")
+        self.sql("ALTER TABLE u RENAME TO v")
+        seq = int(self.status()["commitSeq"])
+        wait_for(lambda: int(self.status().get("archive", {}).get("commitSeq", 0)) >= seq, "the archive")
+        self.a.stop()
+        self.b.stop(signal.SIGKILL)
+        self.postgres.sql("CREATE DATABASE empty OWNER skep")
+        self.configure({"store.url": self.postgres.url(database="empty")})
+        self.assertNotIn("Not used", self.assert_runs(self.a, "restore", backup))
+        self.a.start()
+        self.assertEqual(self.sql("SELECT k FROM v ORDER BY k"), ["1", "2"])
+
     def test_the_store_moves_there_and_back(self):
         url = self.postgres.url()
         self.a.settings["store.url"] = ""

@@ -123,6 +123,16 @@ tests:
             exp_annotations: {summary: "The store has no backup from the last two days", action: "skepctl backup"}
   - interval: 1m
     input_series:
+      - {series: 'skep_archive_lag_seconds', values: 1x60 61x60}
+    alert_rule_test:
+      - {alertname: SkepArchiveLagging, eval_time: 59m}
+      - alertname: SkepArchiveLagging
+        eval_time: 100m
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations: {summary: "The log's archive is behind, so a restore could lose changes", action: "skepctl doctor"}
+  - interval: 1m
+    input_series:
       - {series: 'skep_restore_unreviewed', values: 0x60 1x60}
     alert_rule_test:
       - {alertname: SkepRestoreUnreviewed, eval_time: 59m}

@@ -40,8 +40,14 @@ class RestoreCase(SqlTest):
         self.daemon.kill()
         self.daemon.wait()
 
-    def lose_store(self):
+    def await_archive(self):
+        seq = int(self.status()["commitSeq"])
+        wait_for(lambda: int(self.status().get("archive", {}).get("commitSeq", 0)) >= seq, "the archive")
+
+    def lose_store(self, keep_archive=False):
         self.crash()
+        for path in () if keep_archive else (self.home / "store/backup").glob("archive-*"):
+            shutil.rmtree(path)
         for path in (self.home / "store").glob("skep.db*"):
             if path.is_file():
                 path.unlink()
@@ -133,7 +139,7 @@ class RestoreTest(RestoreCase):
         self.leave_open("INSERT INTO t VALUES (-1, 1), (-2, 3); INSERT INTO u VALUES (-1)")
         backup = self.backup()
         self.sql("INSERT INTO t VALUES (3, 2); INSERT INTO u VALUES (3); BEGIN; INSERT INTO u VALUES (-3); ROLLBACK")
-        self.assertIn("2-3; all but 2 count as committed", self.restore(backup))
+        self.assertIn("t: undecided write ids: 2; none count as committed", self.restore(backup))
         self.assertEqual((self.ids(), self.ids("u")), ([1, 2, 3], [3]))
         self.assertEqual(self.sql("SHOW PARTITIONS t"), [["p=1"], ["p=2"]])
 
@@ -224,7 +230,7 @@ class RestoreTest(RestoreCase):
             stream.stdin.flush()
             wait_for(lambda: self.ids() == [1, 2], "two commits")
             stream.kill()
-        self.assertIn("1-5; all but 3-5 count", self.restore(backup))
+        self.assertIn("3-5; none count", self.restore(backup))
         self.ctl(*ingest, stdin='{"k": 1}\n{"k": 2}\n{"k": 3}\n')
         self.assertEqual(self.ids(), [1, 2, 3])
         self.lose_store()
@@ -357,7 +363,9 @@ class RestoreTest(RestoreCase):
             self.assertIn(answer, self.refusal(backup, "--committed", "all"))
             self.assertIn("not a rebalance in doubt", self.refusal(backup, "--committed", answer + "0"))
             self.assertIn("choose one", self.refusal(backup, "--committed", answer, "--aborted", answer))
-            self.restore(backup, "--committed", "all", "--committed" if committed else "--aborted", answer)
+            self.restore(backup, "--committed", "all", "--aborted" if committed else "--committed", answer)
+            self.assertNotEqual(self.try_sql(f"SELECT k FROM {name} ORDER BY k", "-o", "hive").stdout, "1\n3\n4\n")
+            self.restore(backup, "--committed" if committed else "--aborted", answer)
             self.accept()
             self.assertEqual(self.ids(name), [1, 3, 4])
 
@@ -368,7 +376,7 @@ class RestoreTest(RestoreCase):
         wait_for(lambda: self.status()["pendingPurgeCount"] == "0", "the purge")
         self.sql("CREATE TABLE t (name string, k int) STORED AS PARQUET; INSERT INTO t VALUES ('a', 2)")
         self.assertEqual(self.directory(), directory)
-        self.assertIn("created again", self.restore(backup))
+        self.restore(backup)
         self.accept()
         self.assertEqual(self.sql("SELECT * FROM t"), [["a", 2]])
 
@@ -393,10 +401,10 @@ class RestoreTest(RestoreCase):
         ingest = ("ingest", f"{self.database}.n", "--source", "s")
         self.ctl(*ingest, stdin="k\n4\n")
         self.send(self.start(), "BEGIN; INSERT INTO n VALUES (-2)")
-        self.assertIn(f"t_later {self.database}.t`", self.restore(backup))
+        self.assertIn("Nothing goes back", self.restore(backup))
         self.accept()
         self.ctl(*ingest, stdin="k\n4\n5\n")
-        self.assertEqual([self.ids(name) for name in ("t", "t_later", "n", "v")], [[1], [2, 3], [4, 5], [2, 3]])
+        self.assertEqual([self.ids(name) for name in ("old", "t", "n", "v")], [[1], [2, 3], [4, 5], [2, 3]])
 
     def test_write_ids_of_a_table_that_the_backup_lacks_are_not_issued_again(self):
         self.sql("CREATE TABLE t (k int)")
@@ -459,7 +467,7 @@ class RestoreTest(RestoreCase):
         self.lose_store()
         shutil.rmtree(self.directory())
         self.directory("newer").rename(self.directory())
-        self.assertIn(f"--aborted {self.database}.t=1 (warning: aborted in the backup", self.refusal(backup))
+        self.assertIn(f"--aborted {self.database}.t=1 (warning: known to have aborted", self.refusal(backup))
         self.restore(backup, "--committed", f"{self.database}.t=1", "--committed", "all")
         self.accept()
         self.compact(f"{self.database}.t", "major")
@@ -487,13 +495,14 @@ class RestoreTest(RestoreCase):
         backup = self.backup()
         self.sql("CREATE TABLE newer (k int); DROP TABLE t")
         wait_for(lambda: not (self.home / f"warehouse/{self.database}.db/t").exists(), "the purge")
-        report = self.restore(backup)
-        self.assertIn(".newer: was created after the backup", report)
-        self.assertIn(".db/t is missing", report)
-        self.fails(f"{self.database}.t is suspended", "doctor")
+        self.restore(backup)
+        self.assertEqual(self.sql("SHOW TABLES"), [["newer"]])
         self.lose_store()
         self.assertIn("directory is missing; mount it", self.refusal(backup, "--committed", "all"))
-        self.assertIn(".db/newer is not in the backup", self.restore(backup, "--aborted", f"{self.database}.t"))
+        report = self.restore(backup, "--aborted", f"{self.database}.t")
+        self.assertIn(".db/newer belongs to no known table", report)
+        self.assertIn(".db/t is missing", report)
+        self.fails(f"{self.database}.t is suspended", "doctor")
         self.accept()
 
     def test_aborting_a_compacted_write_is_reported(self):
@@ -552,7 +561,9 @@ class RestoreTest(RestoreCase):
         other = Path(self.backup()).parent / "notes.txt"
         other.touch()
         made = [self.backup() for _ in range(5)]
-        self.assertEqual({str(path) for path in other.parent.iterdir()}, {*made[2:], str(other)})
+        self.assertEqual({str(path) for path in other.parent.iterdir() if path.is_file()}, {*made[2:], str(other)})
+        generations = other.parent.glob("archive-*/*/base-*")
+        self.assertLessEqual({Path(path).name for path in made[2:]}, {mark.read_text() for mark in generations})
 
     def test_clean_stop_checkpoints_beside_an_idle_reader(self):
         with contextlib.closing(sqlite3.connect(f"file:{self.home}/store/skep.db?mode=ro", uri=True)) as reader:

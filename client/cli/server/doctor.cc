@@ -156,6 +156,15 @@ class Examination {
                 : "the newest backup is " + FormatSpan(Age(status_.last_backup_time())) + " old",
           "run `skepctl backup`, and enable skep-backup.timer");
     }
+    const v1::Archive& archive = status_.archive();
+    if (const auto lag = SpanOf(archive.lag()); !archive.error().empty() || lag > minutes(1)) {
+      Add("archive",
+          fmt::format("the log's archive is {} behind, so a restore could lose changes{}{}",
+                      FormatSpan(lag),
+                      archive.error().empty() ? "" : ": ",
+                      archive.error()),
+          "make backup.directory reachable and free space there; the archive then catches up");
+    }
   }
 
   void CheckFailover(const v1::Failover& failover) {

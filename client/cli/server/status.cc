@@ -70,6 +70,13 @@ absl::StatusOr<int> RunCommand(Run& run, const Status&) {
     block.Add("restored", "check the tables, remove " + report + " and reload skepd");
   }
   block.Add("last backup", times.Show(reply.last_backup_time()));
+  if (const v1::Archive& archive = reply.archive(); reply.has_archive()) {
+    block.Add("archive",
+              fmt::format("at commit sequence {}{}{}",
+                          archive.commit_seq(),
+                          archive.error().empty() ? "" : "; ",
+                          archive.error()));
+  }
   block.Add("tables", std::to_string(reply.table_count()));
   std::string transactions = std::to_string(reply.open_transaction_count()) + " open";
   if (reply.has_txn_timeout()) transactions += ", lease " + FormatSpan(SpanOf(reply.txn_timeout()));

@@ -6,12 +6,10 @@
 
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
-#include "storage/fs/posix_file_system.h"
 #include "storage/meta/check_store.h"
 #include "storage/meta/local_restore.h"
 #include "storage/meta/postgres/idle_store.h"
 #include "storage/meta/postgres/member.h"
-#include "storage/meta/sqlite/backup.h"
 #include "storage/model/errors.h"
 
 namespace skep::meta::postgres {
@@ -21,35 +19,22 @@ constexpr char kReportPlace[] = "the row in PostgreSQL's table skep_restore_repo
 
 class Restore final : public StagedRestore {
  public:
-  Restore(const Options& options,
-          std::unique_ptr<IdleStore> store,
-          std::string name,
-          StateCopy copy)
-      : options_(options),
-        store_(std::move(store)),
-        name_(std::move(name)),
-        backup_(std::move(copy)) {}
+  Restore(Options options, std::unique_ptr<IdleStore> store)
+      : options_(std::move(options)), store_(std::move(store)) {}
 
-  const StoredState& backup() const override { return backup_.state; }
-
-  absl::StatusOr<StoredState> LoadPrevious() override {
+  absl::StatusOr<PreviousStore> LoadPrevious() override {
     SKEP_ASSIGN_OR_RETURN(StateCopy previous, store_->Load());
-    // What such a store says of a write may be contradicted by a batch that it has lost.
-    if (!store_->head().value_or(Head()).halted.empty())
-      return absl::FailedPreconditionError("it went back in time or was moved");
-    SKEP_RETURN_IF_ERROR(CheckContinues(previous, backup_));
-    return std::move(previous.state);
+    const bool halted = !store_->head().value_or(Head()).halted.empty();
+    return PreviousStore{std::move(previous), halted ? "it went back in time or was moved" : ""};
   }
 
-  absl::StatusOr<std::string> Install(const Effects& effects, std::string report) override {
+  absl::StatusOr<std::string> Install(const StateCopy& copy, std::string report) override {
     SKEP_RETURN_IF_ERROR(KeepPrevious(report));
     report += fmt::format(
-        "Restored {}. Automatic compaction and cleaning stay off until you have checked the "
+        "Restored the store. Automatic compaction and cleaning stay off until you have checked the "
         "tables, removed {} and reloaded skepd.\n",
-        Printable(name_),
         kReportPlace);
-    ApplyEffects(backup_.state, effects);
-    SKEP_RETURN_IF_ERROR(store_->Replace(backup_, report).status());
+    SKEP_RETURN_IF_ERROR(store_->Replace(copy, report).status());
     return report;
   }
 
@@ -73,18 +58,7 @@ class Restore final : public StagedRestore {
 
   const Options options_;
   const std::unique_ptr<IdleStore> store_;
-  const std::string name_;
-  StateCopy backup_;
 };
-
-absl::StatusOr<StateCopy> ReadBackup(const LogStoreOptions& local, const std::string& backup) {
-  const std::string work = local.tables.path + "-restore.new";
-  absl::StatusOr<LoadedStore> loaded = LoadBackup(local, backup, work);
-  if (loaded.ok()) loaded->store.reset();
-  fs::PosixFileSystem().RemoveTree(work).IgnoreError();  // the next restore removes what is left
-  SKEP_RETURN_IF_ERROR(loaded.status());
-  return std::move(loaded->copy);
-}
 
 class Backend final : public StoreBackend {
  public:
@@ -110,21 +84,11 @@ class Backend final : public StoreBackend {
     of_copy.seq = copy.state.counters.seq;  // the replica has all that was acknowledged
     return BackUpState(options().local.tables, copy, of_copy);
   }
-  std::string DefaultBackupDirectory() const override {
-    return DefaultBackupDirectoryOf(options().local.tables.path);
-  }
-  Timestamp LastBackupTime(const std::string& directory) const override {
-    return meta::LastBackupTime(options().local.tables.path, directory);
-  }
 
-  absl::StatusOr<std::unique_ptr<StagedRestore>> StageRestore(
-      const std::string& backup) const override {
+  absl::StatusOr<std::unique_ptr<StagedRestore>> StageRestore() const override {
     SKEP_RETURN_IF_ERROR(CheckDataDirectoryOwner(options().local.tables.path));
     SKEP_ASSIGN_OR_RETURN(std::unique_ptr<IdleStore> store, IdleStore::Open(options()));
-    SKEP_ASSIGN_OR_RETURN(StateCopy copy,
-                          backup.empty() ? store->Load() : ReadBackup(options().local, backup));
-    return std::make_unique<Restore>(
-        options(), std::move(store), backup.empty() ? "the store" : backup, std::move(copy));
+    return std::make_unique<Restore>(options(), std::move(store));
   }
   std::string UnreviewedRestore() const override {
     return member_->IsRestoreUnreviewed() ? kReportPlace : "";

@@ -79,18 +79,10 @@ absl::StatusOr<std::vector<std::string>> ListBackups(fs::FileSystem& fs,
   return paths;
 }
 
-// `newest` stays even if the clock has gone back.
-absl::Status RemoveOldBackups(fs::FileSystem& fs,
-                              const std::string& store_path,
-                              const BackupRequest& options,
-                              const std::string& newest) {
-  if (options.keep == 0) return absl::OkStatus();
-  SKEP_ASSIGN_OR_RETURN(std::vector<std::string> others,
-                        ListBackups(fs, store_path, options.directory));
-  std::erase(others, newest);
-  for (int64_t i = 0; i + options.keep <= std::ssize(others); ++i)
-    SKEP_RETURN_IF_ERROR(fs.RemoveFile(others[i]));
-  return absl::OkStatus();
+absl::StatusOr<CommitSeq> SequenceOfCopy(const std::string& path) {
+  SKEP_ASSIGN_OR_RETURN(const auto copy, Database::Open({.path = path, .read_only = true}));
+  SKEP_ASSIGN_OR_RETURN(const int64_t seq, copy->QueryInt("SELECT seq FROM counters"));
+  return CommitSeq(seq);
 }
 
 absl::Status NoRoomForBackup(const std::string& directory, const std::string& detail) {
@@ -168,18 +160,35 @@ absl::StatusOr<Backup> BackUpStore(const std::string& store_path, const BackupRe
   const std::string path = fs::JoinPath(options.directory, BackupName(store_path, options.now));
   SKEP_RETURN_IF_ERROR(WriteBackup(fs, store_path, options, path));
   SKEP_ASSIGN_OR_RETURN(const fs::FileInfo info, fs.Stat(path));
+  SKEP_ASSIGN_OR_RETURN(const CommitSeq seq, SequenceOfCopy(path));
   Log(LogLevel::kInfo, "store.backup", {{"path", path}, {"bytes", info.size}});
-  if (const absl::Status removed = RemoveOldBackups(fs, store_path, options, path); !removed.ok()) {
-    Log(LogLevel::kWarn, "store.backup_cleanup_failed", {{"error", MessageOf(removed)}});
-  }
-  return Backup{path, info.size};
+  RemoveOldBackups(fs, store_path, options, path);
+  return Backup{path, info.size, seq};
 }
 
-Timestamp LastBackupTime(const std::string& store_path, const std::string& directory) {
-  fs::PosixFileSystem fs;
+void RemoveOldBackups(fs::FileSystem& fs,
+                      const std::string& store_path,
+                      const BackupRequest& options,
+                      const std::string& newest) {
+  if (options.keep == 0) return;
+  const auto listed = ListBackups(fs, store_path, options.directory);
+  std::vector<std::string> others = listed.value_or(std::vector<std::string>());
+  std::erase(others, newest);
+  absl::Status status = listed.status();
+  for (int64_t i = 0; status.ok() && i + options.keep <= std::ssize(others); ++i)
+    status = fs.RemoveFile(others[i]);
+  if (!status.ok())
+    Log(LogLevel::kWarn, "store.backup_cleanup_failed", {{"error", MessageOf(status)}});
+}
+
+absl::StatusOr<Timestamp> LastBackupTime(fs::FileSystem& fs,
+                                         const std::string& store_path,
+                                         const std::string& directory) {
   const auto paths = ListBackups(fs, store_path, directory);
-  if (!paths.ok() || paths->empty()) return {};
-  return fs.Stat(paths->back()).value_or(fs::FileInfo()).modified;
+  if (absl::IsNotFound(paths.status()) || (paths.ok() && paths->empty())) return Timestamp();
+  SKEP_RETURN_IF_ERROR(paths.status());
+  SKEP_ASSIGN_OR_RETURN(const fs::FileInfo info, fs.Stat(paths->back()));
+  return info.modified;
 }
 
 }  // namespace skep::meta

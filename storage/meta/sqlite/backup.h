@@ -27,7 +27,16 @@ inline std::string DefaultBackupDirectoryOf(const std::string& store_path) {
   return fs::JoinPath(fs::ParentPath(store_path), "backup");
 }
 
+// Leaves the newest `options.keep` backups, among them `newest` even if the clock has gone back. A
+// failure is logged.
+void RemoveOldBackups(fs::FileSystem& fs,
+                      const std::string& store_path,
+                      const BackupRequest& options,
+                      const std::string& newest);
+
 // The time of the newest backup in `directory`, or the epoch if there is none.
-Timestamp LastBackupTime(const std::string& store_path, const std::string& directory);
+absl::StatusOr<Timestamp> LastBackupTime(fs::FileSystem& fs,
+                                         const std::string& store_path,
+                                         const std::string& directory);
 
 }  // namespace skep::meta
