@@ -56,6 +56,17 @@ class Reads(LayoutTest):
             self.lock_partition(reader, table, "p=1")
         self.client.abort_txn(hive.AbortTxnRequest(reader))
 
+    def test_a_file_that_is_known_to_be_damaged_stops_reads_until_it_is_repaired(self):
+        table = self.create("k int", "--format", "text")
+        self.insert(table, [{"k": 1}])
+        (file,) = self.location(table).glob("delta_*/0*")
+        file.write_text("2\n")
+        self.fails(str(file), "check", self.location(table))
+        self.assertIn(f"{file} has damaged", self.refusal(table))
+        file.write_text("1\n")
+        self.ctl("accept-files", table, "--dry-run")
+        self.assertEqual(self.refusal(table), "")
+
     def test_other_partitions_are_served_and_writers_go_on(self):
         table = self.hive4_table(manual=True)
         reader, writer = self.open(self.client), self.open(self.client)
