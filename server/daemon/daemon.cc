@@ -350,6 +350,9 @@ void Daemon::StartDuties() {
                      .clean = options.cleaner.has_value(),
                      .trash_retention = settings_.cleaner.trash_retention,
                      .aborted_retention = settings_.cleaner.aborted_retention};
+  if (settings_.scrub.enabled && restore_report_.empty()) {
+    options.scrubber = {settings_.scrub.interval, settings_.scrub.rate};
+  }
   options.warehouse_roots = settings_.warehouse.roots;
   options.worker = WorkerOptionsOf(settings_, hooks_);
   if (const auto failover = backend_.Failover()) options.worker.name = failover->name;
@@ -412,7 +415,7 @@ absl::Status Daemon::Reconfigure(const Settings& settings) {
   const std::string report = backend_.UnreviewedRestore();
   const bool restart = report != restore_report_ || settings.initiator != settings_.initiator ||
                        settings.compactor != settings_.compactor ||
-                       settings.cleaner != settings_.cleaner;
+                       settings.cleaner != settings_.cleaner || settings.scrub != settings_.scrub;
   if (restart) StopDuties(std::chrono::system_clock::now());
   settings_ = settings;
   restore_report_ = report;

@@ -545,6 +545,25 @@ void AddCleanerKeys(std::vector<Setting>* table) {
       [](Settings & s) -> auto& { return s.cleaner.aborted_retention; },
       kSecond,
       3650 * kDay));
+  table->push_back(BooleanKey(
+      "scrub.enabled",
+      "true",
+      "Read the files of transactional tables in the background, and compare their checksums.",
+      [](Settings & s) -> auto& { return s.scrub.enabled; }));
+  table->push_back(DurationKey(
+      "scrub.interval",
+      "30d",
+      "How long after it was written or last read a file is read again.",
+      [](Settings & s) -> auto& { return s.scrub.interval; },
+      milliseconds(10),
+      3650 * kDay));
+  table->push_back(SizeKey(
+      "scrub.rate",
+      "16MiB",
+      "How much is read per second at most.",
+      [](Settings & s) -> auto& { return s.scrub.rate; },
+      int64_t{1} << 10,
+      int64_t{64} << 30));
   table->push_back(IntegerKey(
       "history.succeeded",
       "3",
