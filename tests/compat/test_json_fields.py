@@ -11,7 +11,7 @@ from release_harness import RELEASE_3, CatalogCase
 FORMS = {
     r"true|false": """cleaner draining duties.initiator enabled materialized nothingToDo reloadFailed rely
         rewriteDisabled storeFull trinoReaders validated""",
-    r"\d+": "bucketCount bucketing.count cleanAttemptCount",
+    r"\d+": "bucketCount bucketing.count cleanAttemptCount definition",
     r'"\d+"': """activeWorkers adoptedTxnBound bytes commitSeq compactionId copied createdSeq files heldLockCount
         highestWriteId initiatedCompactionCount logBacklogBytes logBacklogLimitBytes nextWriteId openTransactionCount
         openWriteIdCount partitionCount publishedSeq readyForCleaningCount rewritten tableCount tableId total txnId
@@ -28,7 +28,7 @@ FORMS = {
     r'"KIND_[A-Z_]+"': "constraints[].kind",
     r'".*"': """columns[] columns[].type comment compactions[].initiator database endpoints[] errorMessage location
         logBacklogCause name nextPageToken partition partitionColumns[].type partitions[] pool reason restoreReportPath
-        storePath table version warehouseRoots[] worker definition expression max min owner query""",
+        storePath table version warehouseRoots[] worker expression max min owner query""",
 }
 
 # Objects that the release left out where they did not apply. Every other field is there even if it is empty or zero.
