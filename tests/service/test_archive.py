@@ -1,7 +1,9 @@
 """The archive of the store's log, and restores that replay it."""
 
+import contextlib
 import re
 import shutil
+import sqlite3
 import threading
 from pathlib import Path
 
@@ -177,6 +179,21 @@ class ArchiveTest(ArchiveCase):
         self.lose_store(keep_archive=True)
         self.restore(backup)
         self.assertEqual(self.tables(), ["b"])
+
+    def test_a_table_whose_creation_was_open_is_dropped(self):
+        self.sql("CREATE TABLE t (k int); INSERT INTO t VALUES " + ",".join(f"({k})" for k in range(1000)))
+        backup = self.backup()
+        endless = self.start("CREATE TABLE c AS SELECT sum(a.k * b.k + c.k * d.k) AS s FROM t a, t b, t c, t d")
+
+        def is_stored():
+            with contextlib.closing(sqlite3.connect(f"file:{self.home}/store/skep.db?mode=ro", uri=True)) as store:
+                return store.execute("SELECT 1 FROM tables WHERE table_name = 'c'").fetchall()
+
+        wait_for(is_stored, "the new table")
+        endless.kill()
+        self.assertIn(".c: was being created and is dropped", self.restore(backup))
+        self.sql("CREATE TABLE c (k int)")
+        self.assertEqual(self.ids("c"), [])
 
     def test_old_generations_are_removed(self):
         made = [Path(self.backup()).name for _ in range(5)]
