@@ -192,6 +192,7 @@ class ArchiveTest(ArchiveCase):
         wait_for(is_stored, "the new table")
         endless.kill()
         self.assertIn(".c: was being created and is dropped", self.restore(backup))
+        self.assertEqual(self.sql("SELECT count(*) FROM t; SHOW TABLES"), [[1000], ["t"]])
         self.sql("CREATE TABLE c (k int)")
         self.assertEqual(self.ids("c"), [])
 

@@ -17,7 +17,7 @@ from warehouses import s3_warehouse
 
 
 class RestoreCase(SqlTest):
-    daemon_options = ("--backup.keep", "3", "--cleaner.trash-retention", "0s")
+    daemon_options: tuple = ("--backup.keep", "3", "--cleaner.trash-retention", "0s")
 
     def tearDown(self):
         if self.daemon.poll() is not None:
