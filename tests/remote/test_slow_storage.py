@@ -68,17 +68,18 @@ class ChecksOnDemand(SlowStorageTest):
 
 class LargeTable(SlowStorageTest):
     def test_a_partition_is_read_before_the_others_are_checked(self) -> None:
-        table = self.new_name()
+        table = "default.large"
+        location = f"{self.warehouse.root}/default.db/large"
         self.ctl("sql", f"CREATE TABLE {table} (k int) PARTITIONED BY (p int); INSERT INTO {table} VALUES (7, 0)")
         self.ctl("drop", "table", table, "--yes")
         with self.server.lock:
-            self.server.objects.update({f"{path_of(self.uri(table))[1:]}/p={p}/": (b"", 0) for p in range(1001)})
-        self.ctl("register", "table", table, self.uri(table))
+            self.server.objects.update({f"{path_of(location)[1:]}/p={p}/": (b"", 0) for p in range(1001)})
+        self.ctl("register", "table", table, location)
         self.stop_daemon()
         _, released = self.stall_all("prefix=.*/p=999/(&|$)")
         self.start_daemon()
-        self.assertEqual(self.ctl("sql", "-o", "hive", f"SELECT k FROM {table} WHERE p = 0"), "7\n")
-        insert = ("sql", f"INSERT INTO {table} VALUES (8, 0)")
+        self.assertEqual(self.ctl("sql", "-o", "hive", f"SELECT k FROM {table} WHERE p = '0'"), "7\n")
+        insert = ("sql", f"INSERT INTO {table} VALUES (8, '0')")
         self.assertIn("has not been checked", self.try_ctl(*insert, "--timeout", "500ms").stderr)
         released.set()
         self.ctl(*insert)

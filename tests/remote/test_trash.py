@@ -136,3 +136,17 @@ class Trash(FaultTest):
         self.assertEqual(self.batches(), [(whole, False), (half, True)])
         self.fails(f"restore {whole}", "trash", "restore", self.parent, half)
         self.assert_restores(whole)
+
+    def test_local_batches_that_were_cut_short(self) -> None:
+        parent = self.home / "warehouse" / self.database
+        trash = parent / ".skep-trash"
+        restoring, empty = "29990101T000000.000Z-dropped", "29990102T000000.000Z-dropped"
+        for directory in (parent / "a", trash / restoring / "b", trash / empty):
+            directory.mkdir(parents=True)
+        (trash / f"{restoring}.restoring").write_text(str(parent))
+        (trash / empty / "c.write-ids").write_text("d.c:1:9223372036854775807::")
+        self.assertEqual(self.batches(str(parent)), [(restoring, True), (empty, True)])
+        self.fails("c did not arrive", "trash", "restore", parent, empty)
+        self.fails(f"restore to {parent} has not finished", "trash", "restore", parent, restoring, "--to", self.home / "to")
+        self.ctl("trash", "restore", parent, restoring)
+        self.assertEqual([path.name for path in (*sorted(parent.glob("?")), *trash.iterdir())], ["a", "b", empty])

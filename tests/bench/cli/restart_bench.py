@@ -75,7 +75,7 @@ def killed_daemon(build: Path, home: Path, root: str) -> Iterator[None]:
 
 
 def fill(server: LargeS3, skepctl: list[str], root: str, partitions: int) -> None:
-    """The large table comes first in every order. Most of its partitions are empty, which costs a check no less."""
+    """All partitions but one are empty, which costs a check no less. Registering makes their column a string."""
     run(skepctl, "sql", "CREATE TABLE seed (k int) PARTITIONED BY (p int); INSERT INTO seed VALUES (7, 0)")
     run(skepctl, "drop", "table", "default.seed", "--yes")
     with server.lock:
@@ -83,6 +83,7 @@ def fill(server: LargeS3, skepctl: list[str], root: str, partitions: int) -> Non
             server.objects[key.replace("/seed/", "/large/")] = server.objects[key]
         server.objects.update({f"warehouse/default.db/large/p={p}/": (b"", 0) for p in range(partitions)})
     run(skepctl, "register", "table", "default.large", f"{root}/default.db/large")
+    assert len(run(skepctl, "sql", "-o", "hive", "SHOW PARTITIONS large").split()) == partitions
     run(skepctl, "sql", "CREATE TABLE small (k int); INSERT INTO small VALUES (7)")
 
 
@@ -114,10 +115,10 @@ def main() -> None:
         with start():
             small = use(f"read the small table (floor: {FLOOR} s)", "SELECT k FROM small", "7")
         with start():
-            use("read one partition of the large table", "SELECT k FROM large WHERE p = 0", "7")
+            use("read one partition of the large table", "SELECT k FROM large WHERE p = '0'", "7")
             busy = use("then read the small table, while the large one is checked", "SELECT k FROM small", "7")
         with start():
-            use("write one partition of the large table", "INSERT INTO large VALUES (8, 1)", "")
+            use("write one partition of the large table", "INSERT INTO large VALUES (8, '1')", "")
     sys.exit(0 if max(small, busy) <= FLOOR else "below the floor")
 
 
