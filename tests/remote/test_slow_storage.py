@@ -86,14 +86,19 @@ class LargeTable(SlowStorageTest):
 
 
 class Stops(SlowStorageTest):
-    daemon_options = ("--server.drain-timeout", "100ms")
+    @classmethod
+    def skepd_command(cls) -> list[object]:
+        (cls.home / "skepd.toml").touch()
+        return [*super().skepd_command(), "--server.drain-timeout", "100ms", "--config", cls.home / "skepd.toml"]
 
     def test_the_daemon_exits_although_storage_hangs_since_before_a_reload(self) -> None:
         kept, dropped = self.table_with(1), self.table_with(2)
         arrived, released = self.stall(f"HEAD .*/{dropped[2:]}$")
         self.ctl("drop", "table", dropped, "--yes", "--purge")
         self.assertTrue(arrived.wait(60))
+        (self.home / "skepd.toml").write_text('[cleaner]\nretry_base = "2s"\n')
         self.daemon.send_signal(signal.SIGHUP)
+        wait_for(lambda: "changed=cleaner.retry_base" in (self.home / "log").read_text(), "the reload")
         self.stop_daemon()
         self.assertIn("daemon.storage_hangs", (self.home / "log").read_text())
         released.set()
