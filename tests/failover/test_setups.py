@@ -25,7 +25,7 @@ class TransactionPool(socketserver.ThreadingTCPServer):
     daemon_threads = True
 
     def __init__(self, postgres):
-        super().__init__(("127.0.0.1", 0), None)
+        super().__init__(("127.0.0.1", 0), socketserver.BaseRequestHandler)
         self.lock = threading.Lock()
         with socket.create_connection((postgres.host, postgres.port)) as link:
             self.session = link.makefile("rwb")
@@ -80,7 +80,8 @@ class SetupTest(GroupTest):
         self.assertNotIn("skep_head", self.try_ctl("doctor").stdout)
         report = self.spawn([str(BIN / "psql"), "-XqAt", self.postgres.url() + "?application_name=report"])
         self.send(report, "BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1")
-        report.stdout.readline()
+        assert report.stdout
+        self.assertEqual(report.stdout.readline(), "1\n")
         self.postgres.sql("""DO $$ BEGIN FOR i IN 1..800 LOOP
             UPDATE skep_head SET moved_to = repeat('x', 1500); UPDATE skep_head SET moved_to = ''; COMMIT;
             END LOOP; END $$""")
@@ -102,7 +103,7 @@ class SetupTest(GroupTest):
         released = threading.Event()
         self.addCleanup(released.set)
         self.sql("CREATE TABLE gone (k int)")
-        fault = server.inject("HEAD .*/gone$", lambda serve: released.wait() and serve())
+        fault = server.inject("HEAD .*/gone$", lambda serve: serve() if released.wait() else None)
         self.ctl("drop", "table", "default.gone", "--yes", "--purge")
         wait_for(lambda: fault.hits, "the purger")
         self.ctl("handover")

@@ -128,10 +128,10 @@ class Cleaning(SlowStorageTest):
         return " ".join(sorted(rows.split()))
 
     def test_a_statement_outlasts_the_cleaning_of_a_table_that_it_has_not_reached(self) -> None:
+        merge = "MERGE INTO {target} t USING {slow}_view s ON t.k = s.k WHEN NOT MATCHED THEN INSERT VALUES (s.k)"
         for script in ("SELECT k FROM {slow}_view",
                        "CREATE TABLE {slow}_copy AS SELECT k FROM {slow}_view; SELECT k FROM {slow}_copy",
-                       "MERGE INTO {target} t USING {slow}_view s ON t.k = s.k WHEN NOT MATCHED THEN INSERT VALUES (s.k);"
-                       "SELECT k FROM {target}",
+                       merge + "; SELECT k FROM {target}",
                        "BEGIN; INSERT INTO {target} SELECT k FROM {slow}_view; SELECT k FROM {target}; COMMIT"):
             with self.subTest(script):
                 self.assertEqual(self.run_while_cleaned(script), "1 2 3")
