@@ -5,6 +5,7 @@ import os
 import random
 import shutil
 import sqlite3
+import subprocess
 
 from harness import wait_for
 from test_recorded_files import FilesCase
@@ -115,6 +116,22 @@ class WithoutScrubTest(ChecksumCase):
                 for kind in ("minor", "major"):
                     self.compact(self.name(table), kind)
                     self.wait_for_checksums(table)
+
+    def test_a_worker_in_another_process_verifies_and_records(self):
+        worker = self.enterContext(subprocess.Popen(
+            [os.environ["SKEPD"], "worker", "--server", self.env["SKEP_ENDPOINT"], "--name", "w", "--pool", "far"],
+            stderr=subprocess.DEVNULL))
+        self.addCleanup(worker.terminate)
+        self.sql("CREATE TABLE a (k int) STORED AS TEXTFILE; INSERT INTO a VALUES (2); INSERT INTO a VALUES (4)")
+        file = self.one("a", "delta_0000001_*/0*")
+        good = flip(file, 0)
+        compact = ("compact", self.name("a"), "--type", "major", "--pool", "far", "--wait")
+        self.fails(f"{file} has damaged", *compact)
+        self.wait_for_alert(1)
+        overwrite(file, good)
+        self.ctl(*compact)
+        self.wait_for_alert(0)
+        self.wait_for_checksums("a")
 
     def test_a_stream_records_the_checksum_of_what_it_has_flushed(self):
         self.sql("CREATE TABLE a (k int)")
