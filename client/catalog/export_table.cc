@@ -10,6 +10,7 @@
 #include "client/catalog/export_manifest.h"
 #include "client/session/session_impl.h"
 #include "client/table/snapshot_scan.h"
+#include "client/table/warehouse_check.h"
 #include "proto/wire/base_wire.h"
 #include "skep/errors.h"
 #include "storage/base/crc32c.h"
@@ -284,6 +285,7 @@ absl::Status ChooseLocation(Session& session, fs::FileSystem& fs, RegisterSpec& 
   place.mutable_request()->set_location(spec.location);
   SKEP_RETURN_IF_ERROR(session.impl().Call(std::move(place)).status());
   SKEP_ASSIGN_OR_RETURN(spec.location, fs::NormalizeLocation(spec.location));
+  SKEP_RETURN_IF_ERROR(CheckWarehouse(session, fs, {spec.location}));
   return CheckAbsentOrEmpty(fs, spec.location);
 }
 

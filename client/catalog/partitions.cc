@@ -13,6 +13,7 @@
 #include "skep/session.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/fs/root_markers.h"
 #include "storage/model/errors.h"
 #include "storage/model/partition_value.h"
 #include "storage/remote/uri_file_system.h"
@@ -160,9 +161,10 @@ absl::Status CreatePartitions(TransactionCore& core,
                               const TableInfo& table,
                               const std::vector<std::string>& names) {
   SKEP_ASSIGN_OR_RETURN(WriteStatement write, core.BeginWrite(table.name, WriteOp::kInsert));
+  SKEP_RETURN_IF_ERROR(fs::CheckRootMarker(fs, write.table.root_marker));
   SKEP_RETURN_IF_ERROR(core.DeclarePartitions(write, names));
   for (const std::string& partition : names) {
-    SKEP_RETURN_IF_ERROR(fs.CreateDirectories(PartitionDirectory(table.location, partition)));
+    SKEP_RETURN_IF_ERROR(fs.CreateDirectories(PartitionDirectory(write.table.location, partition)));
   }
   write.files.emplace();
   return core.EndWrite(write, TransactionCore::Wrote::kNothing);

@@ -47,6 +47,8 @@ absl::StatusOr<int> RunCommand(Run& run, const HandOver& options);
 absl::StatusOr<int> RunCommand(Run& run, const CreateToken& options);
 absl::StatusOr<int> RunCommand(Run& run, const Doctor& options);
 absl::StatusOr<int> RunCommand(Run& run, const AcceptFiles& options);
+absl::StatusOr<int> RunCommand(Run& run, const AcceptWarehouse& options);
+absl::StatusOr<int> RunCommand(Run& run, const Move& options);
 absl::StatusOr<int> RunCommand(Run& run, const DescribeObject& options);
 absl::StatusOr<int> RunCommand(Run& run, const ExplainTransaction& options);
 absl::StatusOr<int> RunCommand(Run& run, const ConvertConfig& options);

@@ -49,6 +49,16 @@ struct Doctor {};
 struct AcceptFiles {
   std::string target;  // DB.TABLE[/PARTITION]
 };
+struct AcceptWarehouse {
+  std::string root;
+};
+struct Move {
+  enum class Scope { kTable, kDatabase, kWarehouse };
+  Scope scope = Scope::kTable;
+  std::string source;  // DB.TABLE, DB or a directory
+  std::string to;
+  bool replace = false;
+};
 struct CreateToken {
   std::string user;
   std::string role;
@@ -320,6 +330,8 @@ using Command = std::variant<Status,
                              HandOver,
                              Doctor,
                              AcceptFiles,
+                             AcceptWarehouse,
+                             Move,
                              CreateToken,
                              DescribeObject,
                              ExplainTransaction,

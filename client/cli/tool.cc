@@ -22,6 +22,7 @@ std::string Deed(const std::string& words) {
   if (words == "doctor") return "examine the server";
   if (words == "convert-config") return "convert the configuration";
   if (words == "token create") return "create a token";
+  if (words == "accept-warehouse") return "accept the warehouse";
   if (words == "sql") return "run SQL";
   if (words == "compact-dir") return "compact the directory";
   if (words == "read-splits") return "read the splits";

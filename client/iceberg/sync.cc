@@ -9,6 +9,7 @@
 #include "client/iceberg/partition_sync.h"
 #include "client/iceberg/table_metadata.h"
 #include "client/iceberg/verify.h"
+#include "client/table/warehouse_check.h"
 #include "storage/base/crc32c.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
@@ -88,6 +89,7 @@ class Syncer {
       return Refuse(fmt::format("exists and is no Iceberg table{}", kAdvice));
     SKEP_ASSIGN_OR_RETURN(const std::string path, fs::NormalizeLocation(entry.metadata_location));
     target_.emplace(fs_, fs::ParentPath(fs::ParentPath(path)), options_.target.ToString());
+    SKEP_RETURN_IF_ERROR(CheckTargetRoot());
     if (!options_.location.empty() && options_.location != target_->location())
       return Refuse("is at " + target_->location() + "; leave out --location");
     const std::string name = fs::BaseName(path);
@@ -135,8 +137,13 @@ class Syncer {
       }
     }
     target_.emplace(fs_, location, options_.target.ToString());
+    SKEP_RETURN_IF_ERROR(CheckTargetRoot());
     metadata_ = TableMetadata::New(target_->UriOf(""));
     return CheckDirectoryIsOwn();
+  }
+
+  absl::Status CheckTargetRoot() const {
+    return client::CheckWarehouse(session_, fs_, {target_->location()});
   }
 
   absl::Status CheckDirectoryIsOwn() const {
@@ -303,6 +310,7 @@ class Syncer {
     SKEP_RETURN_IF_ERROR(WriteMetadata());
     // Another first sync may have begun here meanwhile.
     if (committed_.empty()) SKEP_RETURN_IF_ERROR(CheckDirectoryIsOwn());
+    SKEP_RETURN_IF_ERROR(CheckTargetRoot());
     SKEP_RETURN_IF_ERROR(options_.poll());
     SKEP_RETURN_IF_ERROR(Commit(target_->UriOf(TargetFiles::MetadataPath(attempt))));
     const absl::Status cleaned = target_->Clean(attempt, metadata_.snapshots(), &after_);

@@ -13,6 +13,7 @@
 #include "storage/base/text.h"
 #include "storage/compact/skipped_files.h"
 #include "storage/format/orc/read/reader.h"
+#include "storage/fs/root_markers.h"
 #include "storage/model/errors.h"
 #include "storage/model/partition_value.h"
 #include "storage/table/source_errors.h"
@@ -66,6 +67,9 @@ absl::Status SnapshotScan::Prepare(const TableName& name, const SnapshotScanOpti
     // The first list of a table pins it: before anything of it is listed.
     SKEP_ASSIGN_OR_RETURN(write_ids_, core_->GetValidWriteIds(name));
     SKEP_ASSIGN_OR_RETURN(visibility_.txns, core_->GetTxnSnapshot());
+  } else {
+    // No record of files would show that these are those of an older copy.
+    SKEP_RETURN_IF_ERROR(fs::CheckRootMarker(fs_, table_.root_marker));
   }
   visibility_.adopted_bound = table_.adopted_txn_bound;
   visibility_.adopted_aborted = table_.adopted_aborted_txns;

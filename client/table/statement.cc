@@ -10,6 +10,8 @@
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/format/vocabulary.h"
+#include "storage/fs/location.h"
+#include "storage/fs/root_markers.h"
 #include "storage/model/errors.h"
 #include "storage/model/partition_value.h"
 #include "storage/table/partition_values.h"
@@ -93,6 +95,7 @@ absl::Status Statement::CheckPartitionsPresent(fs::FileSystem& fs,
 
 absl::Status Statement::Start(fs::FileSystem& fs) {
   const TableInfo& table = write_.table;
+  SKEP_RETURN_IF_ERROR(fs::CheckRootMarker(fs, table.root_marker));
   SKEP_RETURN_IF_ERROR(table::MissingIfNotFound(fs.Stat(table.location).status(), table.location));
   SKEP_RETURN_IF_ERROR(CheckPartitionLinks(*core_, fs, table, {""}));
   const auto declare = [this, &fs](const std::vector<std::string>& partitions) -> absl::Status {
@@ -294,6 +297,9 @@ absl::StatusOr<WriteResult> Statement::Finish() {
   absl::StatusOr<table::WriteSummary> summary =
       options_.batch ? writer_->Flush() : writer_->Close();
   if (!summary.ok()) return Note(summary.status());
+  // A local warehouse may have been unmounted since the statement began.
+  if (!fs::IsUri(write_.table.location))
+    SKEP_RETURN_IF_ERROR(Note(fs::CheckRootMarker(*fenced_, write_.table.root_marker)));
   const auto wrote =
       summary->files > 0 ? TransactionCore::Wrote::kRows : TransactionCore::Wrote::kNothing;
   // The files are whole now; from here on only the transaction's end decides about them.

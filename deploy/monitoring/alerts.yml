@@ -27,6 +27,18 @@ groups:
         annotations:
           summary: "Table files are missing, changed or unexpected"
           action: "skepctl doctor"
+      - alert: SkepWarehouseUnrecognized
+        expr: skep_warehouse_recognized == 0
+        labels: {severity: critical}
+        annotations:
+          summary: "A warehouse root is not mounted, or is another disk or an older copy"
+          action: "skepctl doctor"
+      - alert: SkepTablesOutsideRoots
+        expr: skep_tables_outside_roots > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "Transactional tables are written outside warehouse.roots"
+          action: "skepctl doctor"
       - alert: SkepTransactionOpenTooLong
         expr: skep_txn_oldest_open_age_seconds > 3600
         labels: {severity: warning}

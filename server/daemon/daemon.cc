@@ -83,8 +83,8 @@ Daemon::Daemon(const Settings& settings,
           meta::ArchivingStore::Options{settings.store.path,
                                         std::make_shared<fs::UriFileSystem>(),
                                         std::make_shared<SystemClock>()})),
-      fs_(term_ != nullptr ? leased_fs_.emplace(confined_fs_, term_->lease())
-                           : static_cast<fs::FileSystem&>(confined_fs_)) {
+      unchecked_fs_(term_ != nullptr ? leased_fs_.emplace(confined_fs_, term_->lease())
+                                     : static_cast<fs::FileSystem&>(confined_fs_)) {
   facts_.version = kVersion;
   facts_.start_time = process.start_time;
   facts_.store_path = term_ != nullptr ? WithoutPassword(settings.store.url) : settings.store.path;
@@ -172,6 +172,7 @@ ExitCode Daemon::OpenLoop(absl::Status* status) {
 void Daemon::RecoverAtStart(state::State& state, state::Now now, state::Unit& unit) {
   const meta::Term::Predecessor before =
       term_ != nullptr ? term_->predecessor() : meta::Term::Predecessor();
+  roots_.Load(state);
   duties::FinishMovesAtStart(fs_, state, unit);
   checker_->SuspendTables(state, before.suspended);
   if (before.name.empty()) return;
@@ -222,6 +223,7 @@ ExitCode Daemon::Serve(absl::Status* status) {
   dependencies_->reach_of =
       std::bind_front(&access::Guard::ReachOf, guard_.get(), settings_.warehouse.roots);
   dependencies_->archive = store_.get();
+  dependencies_->roots = &roots_;
   std::vector<loop::Service> services = rpc::MakeServices(*dependencies_);
   queue_ = std::make_unique<duties::LocalQueue>(*port_);
   services.push_back(rpc::MakeWorkerService(*queue_, server_->port()));
@@ -254,6 +256,8 @@ ExitCode Daemon::Serve(absl::Status* status) {
   *status = server_->Start(Wrapped(std::move(services)), std::move(streams));
   if (!status->ok()) return kExitUnavailable;
   serving_ = true;
+  roots_.Start(
+      *port_, [this](const std::string& name) -> Executor& { return ExecutorFor(name); }, clock_);
   server_->port().Post([this, endpoints = server_->endpoints()] { facts_.endpoints = endpoints; });
   if (!settings_.tls.cert_file.empty())
     WatchCertificate(TlsFilesOf(settings_), true, ExecutorFor("tls"));
@@ -291,7 +295,9 @@ ExitCode Daemon::StartMonitor(absl::Status* status) {
                                 .activity = activity_,
                                 .calls = call_meter_.counts(),
                                 .certificate_expiry = facts_.certificate_expiry,
-                                .failover = backend_.Failover()};
+                                .failover = backend_.Failover(),
+                                .warehouse_roots = facts_.warehouse_roots,
+                                .recognized_roots = roots_.Recognized()};
   };
   monitor_ = std::make_unique<monitor::AdminServer>(
       monitor::AdminServer::Options{settings_.monitor.interval, facts}, http_, *port_, fs_, clock_);
@@ -447,6 +453,7 @@ void Daemon::Stop(std::chrono::system_clock::time_point deadline) {
   server_->Drain();
   thrift_.reset();
   if (term_ == nullptr) StopDuties(deadline);
+  if (term_ == nullptr) roots_.Flush(std::chrono::seconds(1));
   // An executor that stops drops its tasks, which would leave a pass unfinished.
   for (const absl::Notification& stopped : duties_stopped_) stopped.WaitForNotification();
   for (const auto& [name, executor] : executors_) executor->Stop();

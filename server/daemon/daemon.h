@@ -25,6 +25,7 @@
 #include "server/duties/directory_desk.h"
 #include "server/duties/duties.h"
 #include "server/duties/table_checker.h"
+#include "server/duties/warehouse_roots.h"
 #include "server/loop/loop_server.h"
 #include "server/monitor/admin_server.h"
 #include "server/monitor/call_meter.h"
@@ -36,6 +37,7 @@
 #include "server/rpc/session_service.h"
 #include "server/thrift/thrift_server.h"
 #include "storage/base/thread_executor.h"
+#include "storage/fs/checked_file_system.h"
 #include "storage/fs/confined_file_system.h"
 #include "storage/meta/archive/archiving_store.h"
 #include "storage/meta/store_backend.h"
@@ -127,7 +129,11 @@ class Daemon {
   fs::ConfinedFileSystem confined_fs_{unconfined_fs_,
                                       [roots = settings_.warehouse.roots] { return roots; }};
   std::optional<LeasedFileSystem> leased_fs_;
-  fs::FileSystem& fs_;
+  fs::FileSystem& unchecked_fs_;
+  SystemRandom random_;
+  duties::WarehouseRoots roots_{settings_.warehouse.roots, unchecked_fs_, random_};
+  fs::CheckedFileSystem fs_{unchecked_fs_,
+                            std::bind_front(&duties::WarehouseRoots::Check, &roots_)};
   Notifier notifier_;
   rpc::ServerFacts facts_;
   monitor::Activity activity_;             // used on the loop's thread

@@ -13,6 +13,7 @@
 #include "server/daemon/notify.h"
 #include "server/daemon/signals.h"
 #include "server/rpc/remote_queue.h"
+#include "server/rpc/remote_roots.h"
 #include "storage/base/log.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/thread_executor.h"
@@ -64,7 +65,9 @@ absl::Status RunWorkerProcess(const Settings& settings,
   SystemClock clock;
   SKEP_ASSIGN_OR_RETURN(const auto queue, rpc::RemoteQueue::Connect(endpoint));
   fs::UriFileSystem remote;
-  fs::ConfinedFileSystem fs(remote, [&queue] { return queue->WarehouseRoots(); });
+  fs::ConfinedFileSystem confined(remote, [&queue] { return queue->WarehouseRoots(); });
+  rpc::RemoteRoots roots(*queue, confined, clock);
+  fs::CheckedFileSystem fs(confined, std::bind_front(&rpc::RemoteRoots::Check, &roots));
   duties::Worker::Options options = WorkerOptionsOf(settings, hooks);
   options.rest = std::chrono::milliseconds(500);
   options.publish_attempts = 600;  // finished work is worth waiting for a server restart

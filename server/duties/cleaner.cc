@@ -181,7 +181,7 @@ void Cleaner::Conclude(const state::CleanTask& task,
       {{"compaction_id", task.row.id.value()},
        {"table", ObjectName(task.row.name, task.row.partition)},
        {"removed", static_cast<int64_t>(report.removed.size())}});
-  Report({.id = task.row.id, .done = true, .error = "", .retry_at = {}});
+  Report(task, {.id = task.row.id, .done = true, .error = "", .retry_at = {}});
 }
 
 void Cleaner::Retry(const state::CleanTask& task,
@@ -196,18 +196,23 @@ void Cleaner::Retry(const state::CleanTask& task,
        {"error", error},
        {"attempt", task.row.clean_attempts + 1},
        {"retry_ms", delay.count()}});
-  Report({.id = task.row.id, .done = false, .error = error, .retry_at = clock_.Now() + delay});
+  Report(task, {.id = task.row.id, .done = false, .error = error, .retry_at = clock_.Now() + delay});
 }
 
-void Cleaner::Report(state::FinishClean command) {
+void Cleaner::Report(const state::CleanTask& task, state::FinishClean command) {
   const bool done = command.done;
   AskStatus(
       port_,
       executor_,
       [command = std::move(command),
+       table = task.table.id,
+       location = task.table.location,
        update = std::exchange(update_, {}),
        check = std::exchange(damaged_output_, {})](
           state::State& state, state::Now now, state::Unit& unit) {
+        const TableRow* const current = state.FindTable(table);
+        if (current != nullptr && current->location != location)
+          return absl::AbortedError("the table has moved, so the next pass cleans its copy");
         state.UpdateRecord(update, unit);
         if (check) state.NoteFileCheck(*check, now, unit);
         return state.FinishCleaning(command, now, unit);

@@ -63,7 +63,7 @@ class Cleaner {
   void Conclude(const state::CleanTask& task,
                 const std::string& dir,
                 const compact::CleanReport& report);
-  void Report(state::FinishClean command);
+  void Report(const state::CleanTask& task, state::FinishClean command);
   void Retry(const state::CleanTask& task, const std::string& dir, const std::string& error);
   void Finish(absl::Status status);
 

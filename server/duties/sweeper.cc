@@ -308,7 +308,11 @@ void Sweeper::Record(TableId table, const absl::Status& suspension, const IdSet&
   AskStatus(
       port_,
       executor_,
-      [table, suspension, part](state::State& state, state::Now, state::Unit& unit) {
+      [table, suspension, part, listed = current_.target.location](
+          state::State& state, state::Now, state::Unit& unit) {
+        // The old directory of a table that has moved says nothing about the new one.
+        if (const TableRow* row = state.FindTable(table); row != nullptr && row->location != listed)
+          return absl::OkStatus();
         // A failure to list it does not undo a check that has passed since.
         if (!state::ProgressOf(suspension) || !state.CheckNotSuspended(table).ok())
           state.SuspendTable(table, suspension);

@@ -51,6 +51,8 @@ absl::StatusOr<Overview> AdminServer::TakeOverview() {
   const auto read = [facts = options_.facts](const state::State& state, state::Now now) {
     Overview overview = ReadOverview(state, now);
     overview.daemon = facts();
+    overview.tables_outside_roots =
+        std::ssize(state.TablesOutside(overview.daemon.warehouse_roots));
     return overview;
   };
   SKEP_ASSIGN_OR_RETURN(Overview overview, BlockingRead(port_, read));

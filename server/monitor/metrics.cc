@@ -179,6 +179,12 @@ void AddCompactions(const Overview& overview, Families& out) {
   out.Family("skep_compaction_workers", "Workers that asked for work recently.")
       .Add(overview.totals.active_workers);
   out.Family("skep_tables", "Registered tables.").Add(overview.totals.tables);
+  out.Family("skep_tables_outside_roots", "Transactional tables outside warehouse.roots.")
+      .Add(overview.tables_outside_roots);
+  out.Family("skep_warehouse_recognized",
+             "0 while a root is unmounted, replaced or an older copy.");
+  for (const auto& [root, recognized] : overview.daemon.recognized_roots)
+    out.Add(recognized, {{"root", Printable(root)}});
   out.Family("skep_damaged_partitions", "Partitions whose files differ from the recorded ones.")
       .Add(overview.totals.damaged_partitions);
   out.Family("skep_partition_deltas", "Delta directories of the partitions with most of them.");

@@ -36,6 +36,8 @@ struct DaemonFacts {
   std::map<std::string, CallCounts> calls;  // by method
   std::optional<Timestamp> certificate_expiry;
   std::optional<meta::FailoverStatus> failover;
+  std::vector<std::string> warehouse_roots = {};
+  std::map<std::string, bool> recognized_roots = {};  // also former ones that hold tables
 };
 
 // The server at one moment.
@@ -55,9 +57,10 @@ struct Overview {
   std::vector<Wait> waits;                   // oldest first
   std::vector<CompactionRow> compactions;    // unfinished ones, then failed ones
   std::vector<PartitionDeltas> partitions;   // most deltas first
+  int64_t tables_outside_roots = 0;
 };
 
-// Fills everything but `daemon` and `partitions`.
+// Fills everything but `daemon`, `partitions` and `tables_outside_roots`.
 Overview ReadOverview(const state::State& state, state::Now now);
 
 }  // namespace skep::monitor

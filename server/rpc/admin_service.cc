@@ -12,6 +12,8 @@
 #include "server/rpc/commands/lock_commands.h"
 #include "server/rpc/commands/txn_commands.h"
 #include "server/rpc/failover_methods.h"
+#include "server/rpc/move_methods.h"
+#include "server/rpc/root_methods.h"
 #include "server/rpc/services.h"
 #include "server/rpc/ticket.h"
 #include "server/rpc/unary.h"
@@ -271,6 +273,7 @@ loop::Service MakeAdminService(const Dependencies& d) {
       {.call_class = loop::CallClass::kOperator},
       [&d](const auto&, Context& context, auto* response) {
         AddFailoverStatus(d, response);
+        AddRootStatus(d, context.state, response);
         if (d.archive != nullptr) AddArchiveStatus(d.archive->status(), response);
         return GetStatus(d.facts, context, response);
       }));
@@ -291,6 +294,8 @@ loop::Service MakeAdminService(const Dependencies& d) {
         return CreateBackup(d, context);
       }));
   AddFailoverMethods(d, service);
+  AddRootMethods(d, service);
+  AddMoveMethods(d, service);
   return service;
 }
 

@@ -7,6 +7,7 @@
 #include "proto/wire/compaction_wire.h"
 #include "proto/wire/enums_wire.h"
 #include "proto/wire/file_wire.h"
+#include "proto/wire/root_wire.h"
 #include "proto/wire/snapshot_wire.h"
 #include "proto/wire/status_wire.h"
 #include "proto/wire/table_wire.h"
@@ -114,6 +115,15 @@ absl::StatusOr<std::vector<std::string>> RemoteQueue::WarehouseRoots() {
       CallServer(*connection_, "AdminService/GetStatus", v1::GetStatusRequest(), &response));
   return std::vector<std::string>(response.warehouse_roots().begin(),
                                   response.warehouse_roots().end());
+}
+
+absl::StatusOr<std::vector<RootMarker>> RemoteQueue::RootMarkers() {
+  v1::GetStatusResponse response;
+  SKEP_RETURN_IF_ERROR(
+      CallServer(*connection_, "AdminService/GetStatus", v1::GetStatusRequest(), &response));
+  std::vector<RootMarker> markers;
+  for (const auto& root : response.roots()) markers.push_back(wire::FromProto(root.marker()));
+  return markers;
 }
 
 }  // namespace skep::rpc

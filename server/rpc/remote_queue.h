@@ -6,6 +6,7 @@
 
 #include "proto/wire/connection.h"
 #include "server/state/compaction/worker_queue.h"
+#include "storage/model/root_marker.h"
 
 namespace skep::rpc {
 
@@ -21,6 +22,7 @@ class RemoteQueue final : public state::WorkerQueue {
   void Fail(const state::FinishCompaction& command, Done done) override;
 
   absl::StatusOr<std::vector<std::string>> WarehouseRoots();
+  absl::StatusOr<std::vector<RootMarker>> RootMarkers();
 
  private:
   explicit RemoteQueue(std::shared_ptr<wire::Connection> connection)

@@ -63,11 +63,21 @@ absl::StatusOr<int64_t> ReadRootGeneration(FileSystem& fs, const RootMarker& mar
 }
 
 absl::Status WriteRootMarker(FileSystem& fs, const RootMarker& marker) {
-  if (!IsUri(marker.root)) SKEP_RETURN_IF_ERROR(fs.Stat(marker.root).status());
-  SKEP_RETURN_IF_ERROR(fs.CreateDirectories(MarkerDir(marker)));
-  SKEP_RETURN_IF_ERROR(WriteSmallFile(fs, MarkerPath(marker, marker.generation), kMarkerText));
+  const std::string path = MarkerPath(marker, marker.generation);
+  if (marker.generation == 1) {
+    if (!IsUri(marker.root)) SKEP_RETURN_IF_ERROR(fs.Stat(marker.root).status());
+    SKEP_RETURN_IF_ERROR(fs.CreateDirectories(MarkerDir(marker)));
+    return WriteSmallFile(fs, path, kMarkerText);
+  }
+  SKEP_RETURN_IF_ERROR(WriteSmallFile(fs, path, kMarkerText));
+  SKEP_ASSIGN_OR_RETURN(const std::vector<int64_t> generations, ListGenerations(fs, marker));
+  // Other storage may have been mounted since the caller looked.
+  if (std::ranges::count(generations, marker.generation - 1) == 0) {
+    SKEP_RETURN_IF_ERROR(fs.RemoveFile(path));
+    return UnrecognizedRoot(marker.root, "has just been replaced");
+  }
   // One that stays does no harm, and goes the next time.
-  for (const int64_t generation : ListGenerations(fs, marker).value_or(std::vector<int64_t>())) {
+  for (const int64_t generation : generations) {
     if (generation < marker.generation) fs.RemoveFile(MarkerPath(marker, generation)).IgnoreError();
   }
   return absl::OkStatus();

@@ -25,7 +25,8 @@ absl::Status CheckRootMarker(FileSystem& fs, const RootMarker& marker);
 // The same, but returns the newest generation and always lists the markers.
 absl::StatusOr<int64_t> ReadRootGeneration(FileSystem& fs, const RootMarker& marker);
 
-// Durable on return. Then removes the older markers of its id. Never creates a local root.
+// Durable on return. Then removes the older markers of its id. Never creates a local root, and
+// leaves a later generation than the first only where the one before it is.
 absl::Status WriteRootMarker(FileSystem& fs, const RootMarker& marker);
 
 // kStorageUnreadable with errno ENOMEDIUM. `finding` completes "the warehouse root ROOT ...".

@@ -49,7 +49,7 @@ can_read() { [[ "$(as_user "$@" ./skepctl read sales.orders 2>&1)" == *PAID* ]];
 
 expect_access() {  # expect_access GROUP DIRECTORY_MODE FILE_MODE
   local found
-  found="$(find "$home/warehouse" -mindepth 1 -printf '%y %G %m\n' | sort -u | xargs)"
+  found="$(find "$home/warehouse" -mindepth 1 -path '*/.skep-warehouse/*' -o -printf '%y %G %m\n' | sort -u | xargs)"
   [[ "$found" == "d $1 $2 f $1 $3" ]] || fail "expected group and modes $*, found $found"
 }
 
@@ -66,7 +66,7 @@ prepare root-daemon "$writer" 750
 start_daemon 0 0
 write_as "$writer" "$group"
 expect_access "$group" 750 640
-[[ -z "$(find "$home/warehouse" ! -uid "$writer")" ]] || fail "root kept ownership"
+[[ -z "$(find "$home/warehouse" -path '*/.skep-warehouse/*' -o ! -uid "$writer" -print)" ]] || fail "root kept ownership"
 
 prepare outside-the-group "$server" 775
 start_daemon "$server" "$server"

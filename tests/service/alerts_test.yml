@@ -43,6 +43,24 @@ tests:
             exp_annotations: {summary: "Table files are missing, changed or unexpected", action: "skepctl doctor"}
   - interval: 1m
     input_series:
+      - {series: 'skep_warehouse_recognized{root="/w"}', values: 1x60 0x60}
+      - {series: 'skep_tables_outside_roots', values: 0x60 2x60}
+    alert_rule_test:
+      - {alertname: SkepWarehouseUnrecognized, eval_time: 59m}
+      - {alertname: SkepTablesOutsideRoots, eval_time: 59m}
+      - alertname: SkepWarehouseUnrecognized
+        eval_time: 100m
+        exp_alerts:
+          - exp_labels: {severity: critical, root: /w}
+            exp_annotations:
+              {summary: "A warehouse root is not mounted, or is another disk or an older copy", action: "skepctl doctor"}
+      - alertname: SkepTablesOutsideRoots
+        eval_time: 100m
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations: {summary: "Transactional tables are written outside warehouse.roots", action: "skepctl doctor"}
+  - interval: 1m
+    input_series:
       - {series: 'skep_txn_oldest_open_age_seconds', values: 0+60x120}
     alert_rule_test:
       - {alertname: SkepTransactionOpenTooLong, eval_time: 59m}

@@ -23,7 +23,7 @@ class WholeCalls(EndpointTest):
 
     def visible_state(self, name):
         return (self.client.get_table_meta("*", "*", []), self.client.get_all_databases(), self.get(name),
-                self.client.get_partition_names(*name.split("."), -1), sorted((self.home / "warehouse").rglob("*")),
+                self.client.get_partition_names(*name.split("."), -1), sorted(self.home.glob("warehouse/*.db/**/*")),
                 self.client.get_valid_write_ids(hive.GetValidWriteIdsRequest([name])),
                 [lock["lockId"] for lock in json.loads(self.ctl("show", "locks", "--json")).get("locks", [])])
 

@@ -6,6 +6,50 @@
 #include "storage/base/text.h"
 
 namespace skep::cli {
+namespace {
+
+void DefineWarehouseCommands(CLI::App& app, const Choose& choose) {
+  Add<AcceptWarehouse>(
+      app,
+      choose,
+      "accept-warehouse",
+      "Accepts a new disk or an older copy as a warehouse root. Deletes nothing.\n\nExample:\n"
+      "  skepctl accept-warehouse /warehouse --dry-run\n",
+      [](CLI::App& command, auto& draft) {
+        command.add_option("root", draft.options.root, "one of warehouse.roots")->required();
+      });
+  CLI::App& move = *app.add_subcommand(
+      "move", "Copies tables elsewhere, verifies them and switches to the copy.");
+  move.require_subcommand(1);
+  const auto add = [&](Move::Scope scope, const char* name, const char* help, const char* source) {
+    Add<Move>(move, choose, name, help, [&](CLI::App& command, auto& draft) {
+      draft.options.scope = scope;
+      command.add_option(name, draft.options.source, source)->required();
+      command.add_option("destination", draft.options.to, "a path, or a URI on S3 or HDFS")
+          ->required();
+      command.add_flag("--replace",
+                       draft.options.replace,
+                       "replace or delete files in a table's destination that its source lacks");
+    });
+  };
+  add(Move::Scope::kTable,
+      "table",
+      "Moves a table to another directory. Run it again to resume.\n\nExample:\n"
+      "  skepctl move table sales.orders s3://lake/warehouse/sales.db/orders\n",
+      "DB.TABLE");
+  add(Move::Scope::kDatabase,
+      "database",
+      "Moves the tables of a database into another directory. Run it again to resume.\n\n"
+      "Example:\n  skepctl move database sales /disk2/warehouse/sales.db\n",
+      "its name");
+  add(Move::Scope::kWarehouse,
+      "warehouse",
+      "Moves all tables below one directory to another. Run it again to resume.\n\nExample:\n"
+      "  skepctl move warehouse hdfs://nn:8020/warehouse s3://lake/warehouse --dry-run\n",
+      "a present or former warehouse root");
+}
+
+}  // namespace
 
 void DefineOperations(CLI::App& app, const Choose& choose) {
   Add<ExplainTransaction>(
@@ -47,6 +91,7 @@ void DefineOperations(CLI::App& app, const Choose& choose) {
       [](CLI::App& command, auto& draft) {
         command.add_option("table", draft.options.target, "DB.TABLE[/PARTITION]")->required();
       });
+  DefineWarehouseCommands(app, choose);
   Add<Backup>(app,
               choose,
               "backup",

@@ -11,9 +11,11 @@
 #include "client/cli/output/print.h"
 #include "client/cli/version.h"
 #include "client/table/check_spelling.h"
+#include "proto/wire/root_wire.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/fs/location.h"
+#include "storage/fs/root_markers.h"
 #include "storage/model/errors.h"
 
 namespace skep::cli {
@@ -41,6 +43,7 @@ class Examination {
     CheckStore();
     if (status_.has_failover()) CheckFailover(status_.failover());
     CheckThisHost();
+    CheckRoots();
     SKEP_RETURN_IF_ERROR(CheckFiles());
     SKEP_RETURN_IF_ERROR(CheckLocks());
     SKEP_RETURN_IF_ERROR(CheckCompactions());
@@ -99,6 +102,7 @@ class Examination {
       const auto& name = table.name();
       const auto& suspended = status_.suspended_tables();
       if (std::find(suspended.begin(), suspended.end(), TableOf(name)) != suspended.end()) continue;
+      if (IsInUnrecognizedRoot(table.location())) continue;
       const auto reply = auditor.Check({name.database(), name.table()});
       if (ReasonOf(reply.status()) == ErrorReason::kNoSuchTable) continue;
       // This may have been the first use of the table since the daemon started.
@@ -228,6 +232,34 @@ class Examination {
           fs::IsUri(path) ? "check the root, and give this host the server's AWS or Hadoop settings"
                           : "mount the warehouse here at the same path as on the server");
     }
+  }
+
+  void CheckRoots() {
+    for (const v1::GetStatusResponse::Root& root : status_.roots()) {
+      const RootMarker marker = wire::FromProto(root.marker());
+      const absl::Status here = fs::CheckRootMarker(run_.io().fs, marker);
+      if (!root.problem().empty()) {
+        Add("warehouse", "on the server, " + root.problem(), "its tables are refused until then");
+      } else if (fs::IsUnrecognizedRoot(here)) {
+        Add("warehouse", MessageOf(here), "this host cannot write its tables until then");
+      } else if (marker.id.empty()) {
+        run_.Say("note: " + Printable(marker.root) +
+                 " has no marker, so an older copy would be taken for it; skepd's log says why");
+      }
+    }
+    for (const std::string& name : status_.outside_tables()) {
+      Add("warehouse",
+          name + " is outside warehouse.roots, and is still read and written there",
+          "run `skepctl move warehouse OLD NEW` or `skepctl move table`, or add its root again");
+    }
+    if (const int64_t more = status_.outside_table_count() - status_.outside_tables_size())
+      Add("warehouse", fmt::format("{} more tables are outside warehouse.roots", more), "as above");
+  }
+
+  bool IsInUnrecognizedRoot(const std::string& location) const {
+    return std::ranges::any_of(status_.roots(), [&](const v1::GetStatusResponse::Root& root) {
+      return !root.problem().empty() && fs::IsInside(root.marker().root(), location);
+    });
   }
 
   absl::Status CheckFieldSpelling() {

@@ -2,6 +2,7 @@
 
 #include "client/sql/statements/external_files.h"
 #include "client/sql/statements/statements.h"
+#include "client/table/warehouse_check.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/model/storage_properties.h"
@@ -33,6 +34,8 @@ absl::Status DropWithFiles(Context& context, const TableName& name, bool purge) 
   std::vector<std::string> directories = {table.location};
   if (OwnsFiles(table)) {
     SKEP_ASSIGN_OR_RETURN(directories, OwnedDirectories(context, table));
+    SKEP_RETURN_IF_ERROR(
+        client::CheckWarehouse(context.session(), context.environment.fs, table, directories));
   }
   SKEP_RETURN_IF_ERROR(context.WithLock([&](const client::LockOptions& lock) {
     return context.session().DropTable(name, {.purge = !external, .lock = lock, .trash = !purge});

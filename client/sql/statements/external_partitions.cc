@@ -6,6 +6,7 @@
 #include "client/session/definitions.h"
 #include "client/sql/statements/external_files.h"
 #include "client/table/table_partitions.h"
+#include "client/table/warehouse_check.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/fs/location.h"
@@ -20,12 +21,22 @@ std::string DirectoryOf(const client::TableInfo& table, const StoredPartition& p
   return PartitionDirectory(table.location, partition.name, partition.storage);
 }
 
+absl::Status CheckWarehouseOf(const Context& context,
+                              const client::TableInfo& table,
+                              const std::vector<StoredPartition>& partitions) {
+  std::vector<std::string> directories;
+  for (const StoredPartition& one : partitions) directories.push_back(DirectoryOf(table, one));
+  return client::CheckWarehouse(
+      context.session(), context.environment.fs, table, std::move(directories));
+}
+
 }  // namespace
 
 // Readers see the same partitions after each step. Until the property is set, the catalog keeps
 // only partitions that differ from their table, so they are given a property meanwhile.
 absl::Status ListPartitionsInCatalog(Context& context, const client::TableInfo& table) {
   if (HasCatalogPartitions(table.properties)) return absl::OkStatus();
+  SKEP_RETURN_IF_ERROR(CheckWarehouseOf(context, table, {}));
   SKEP_ASSIGN_OR_RETURN(const auto core, context.CoreOf(table));
   SKEP_ASSIGN_OR_RETURN(
       const auto partitions,
@@ -52,6 +63,7 @@ absl::Status SetExternalPartitions(Context& context,
                                    const std::vector<StoredPartition>& set,
                                    const std::vector<std::string>& dropped,
                                    const std::vector<std::string>& reformatted) {
+  SKEP_RETURN_IF_ERROR(CheckWarehouseOf(context, table, set));
   const auto hides_in_table = [&](const StoredPartition& one) {
     const std::string directory = DirectoryOf(table, one);
     return directory != PartitionDirectory(table.location, one.name) &&
@@ -70,6 +82,7 @@ absl::Status DropExternalPartitions(Context& context,
                                     const client::TableInfo& table,
                                     const std::vector<StoredPartition>& dropped,
                                     bool purge) {
+  SKEP_RETURN_IF_ERROR(CheckWarehouseOf(context, table, dropped));
   std::vector<std::string> names;
   for (const StoredPartition& one : dropped) names.push_back(one.name);
   std::ranges::sort(names);
@@ -112,6 +125,7 @@ absl::Status RenameExternalPartition(Context& context,
                                      const StoredPartition& from,
                                      const std::string& to) {
   fs::FileSystem& fs = context.environment.fs;
+  SKEP_RETURN_IF_ERROR(CheckWarehouseOf(context, table, {from}));
   const std::string source = DirectoryOf(table, from);
   StoredPartition renamed{to, from.storage};
   renamed.storage.location = source;
@@ -134,6 +148,7 @@ absl::StatusOr<PartitionDifference> ComparePartitions(Context& context,
   fs::FileSystem& fs = context.environment.fs;
   const std::vector<Column>& keys = table.schema.partition_columns;
   SKEP_ASSIGN_OR_RETURN(const auto listed, context.MatchStoredPartitions(table, {}));
+  SKEP_RETURN_IF_ERROR(CheckWarehouseOf(context, table, listed));
   PartitionDifference difference;
   std::set<std::string> known;  // names and directories
   for (const StoredPartition& one : listed) {

@@ -10,6 +10,7 @@
 #include "client/catalog/partitions.h"
 #include "client/session/definitions.h"
 #include "client/table/table_partitions.h"
+#include "client/table/warehouse_check.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/model/known_properties.h"
@@ -67,6 +68,10 @@ absl::StatusOr<std::unique_ptr<TableOutput>> TableOutput::Open(
                               table.name,
                               kind,
                               {.memory = context.settings.memory.writer_bytes()}));
+  if (table.outside_roots) {
+    context.environment.warn(Printable(table.name.ToString() + " is written at " + table.location +
+                                       ", outside warehouse.roots; see `skepctl doctor`"));
+  }
   if (partition && kind == client::WriteKind::kOverwrite)
     SKEP_RETURN_IF_ERROR(output->statement_->Truncate(*partition));
   return output;
@@ -76,6 +81,7 @@ absl::StatusOr<std::shared_ptr<client::TransactionCore>> TableOutput::Stage() {
   fs::FileSystem& fs = context_.environment.fs;
   if (context_.transactions.in_block())
     return MayNotWrite(table_, "its files could not be rolled back; write it after COMMIT");
+  SKEP_RETURN_IF_ERROR(client::CheckWarehouse(context_.session(), fs, table_));
   if (HasOwnLayout(fs, table_))
     return MayNotWrite(table_, "Iceberg, Delta, Hudi or Spark lays out its files; use that engine");
   if (table_.name.table.empty())
@@ -152,6 +158,8 @@ absl::Status TableOutput::Publish() {
                              "; move them, or add the partition with a LOCATION");
     }
   }
+  SKEP_RETURN_IF_ERROR(
+      client::CheckWarehouse(context_.session(), context_.environment.fs, table_, directories));
   const bool replace = kind_ == client::WriteKind::kOverwrite;
   if (replace) {
     SKEP_ASSIGN_OR_RETURN(const auto readers, CheckMayReplace(context_, table_, directories));

@@ -1,0 +1,288 @@
+#include "client/catalog/directory_mirror.h"
+
+#include <optional>
+#include <set>
+#include <vector>
+
+#include <fmt/format.h>
+
+#include "storage/base/status_macros.h"
+#include "storage/base/text.h"
+#include "storage/fs/location.h"
+#include "storage/model/errors.h"
+#include "storage/table/for_each.h"
+
+namespace skep::client {
+namespace {
+
+constexpr std::string_view kClaimFile = ".skep-move";
+constexpr int64_t kMaxClaimBytes = 64 << 10;
+constexpr int kMaxDepth = 64;
+constexpr size_t kMinForThreads = 4;
+
+absl::Status CannotMirror(const std::string& path, std::string_view why) {
+  return MakeError(ErrorReason::kLocationNotAllowed,
+                   fmt::format("{} {}", Printable(path), why),
+                   {{"path", path}});
+}
+
+bool IsFile(const fs::FileInfo& info) { return info.kind == fs::EntryKind::kFile; }
+
+std::string PathIn(const std::string& top, const std::string& name) {
+  return name.empty() ? top : fs::JoinPath(top, name);
+}
+
+}  // namespace
+
+// A level at a time, so that the requests to remote storage overlap. What vanishes is left out.
+absl::StatusOr<DirectoryMirror::Tree> DirectoryMirror::ListTree(const std::string& top) const {
+  Tree tree;
+  std::vector<std::string> level = {""};
+  for (int depth = 0; !level.empty(); ++depth) {
+    if (depth > kMaxDepth)
+      return CannotMirror(PathIn(top, level.front()), "is nested too deeply; is a link in a loop?");
+    std::vector<Tree> found(level.size());
+    const auto list = [&](size_t index) -> absl::Status {
+      SKEP_RETURN_IF_ERROR(poll_());
+      const std::string& dir = level[index];
+      const auto entries = fs_.List(PathIn(top, dir));
+      if (depth > 0 && absl::IsNotFound(entries.status())) return absl::OkStatus();
+      SKEP_RETURN_IF_ERROR(entries.status());
+      for (const fs::DirEntry& entry : *entries) {
+        const std::string name = dir.empty() ? entry.name : dir + "/" + entry.name;
+        if (name == kClaimFile) continue;
+        if (entry.kind == fs::EntryKind::kOther)
+          return CannotMirror(PathIn(top, name), "is neither a file nor a directory; move it out");
+        const absl::StatusOr<fs::FileInfo> info = entry.kind == fs::EntryKind::kFile
+                                                      ? fs_.Stat(PathIn(top, name))
+                                                      : fs::FileInfo{.kind = entry.kind};
+        if (absl::IsNotFound(info.status())) continue;
+        SKEP_ASSIGN_OR_RETURN(found[index][name], info);
+      }
+      return absl::OkStatus();
+    };
+    SKEP_RETURN_IF_ERROR(table::ForEachIndex(level.size(), list, kMinForThreads));
+    level.clear();
+    for (Tree& part : found) {
+      for (const auto& [name, info] : part) {
+        if (!IsFile(info)) level.push_back(name);
+      }
+      tree.merge(part);
+    }
+  }
+  return tree;
+}
+
+// A link may lead to the source, which would then be taken for its own copy.
+absl::Status DirectoryMirror::CheckNoLinks(const Tree& copy) const {
+  if (copy.empty() || fs::IsUri(options_.to)) return absl::OkStatus();
+  SKEP_ASSIGN_OR_RETURN(const std::string top, fs_.Canonical(options_.to));
+  for (const auto& [name, info] : copy) {
+    SKEP_ASSIGN_OR_RETURN(const std::string real, fs_.Canonical(PathIn(options_.to, name)));
+    if (real != PathIn(top, name))
+      return CannotMirror(PathIn(options_.to, name), "is a symbolic link; remove it");
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<DirectoryMirror::File> DirectoryMirror::Read(const std::string& path) const {
+  SKEP_ASSIGN_OR_RETURN(const auto file, fs_.OpenForRead(path));
+  SKEP_ASSIGN_OR_RETURN(const uint32_t checksum, fs::ChecksumOf(*file, file->size(), poll_));
+  return File{file->size(), checksum};
+}
+
+bool DirectoryMirror::HasChanged(const std::string& name, const fs::FileInfo& listed) const {
+  const absl::StatusOr<fs::FileInfo> now = fs_.Stat(PathIn(options_.from, name));
+  if (!now.ok()) return absl::IsNotFound(now.status());
+  return now->size != listed.size || now->modified != listed.modified;
+}
+
+absl::Status DirectoryMirror::Compare(const Tree& source, const Tree& copy) {
+  std::map<std::string, File> known = std::exchange(files_, {});
+  std::vector<std::string> unread;
+  for (const auto& [name, info] : copy) {
+    const auto original = source.find(name);
+    if (!IsFile(info) || original == source.end() || !IsFile(original->second) ||
+        original->second.size != info.size)
+      continue;
+    const auto file = known.find(name);
+    if (file != known.end() && file->second.size == info.size &&
+        file->second.source_time == original->second.modified &&
+        file->second.copy_time == info.modified) {
+      files_.insert(known.extract(file));
+    } else {
+      unread.push_back(name);
+    }
+  }
+  std::vector<std::optional<File>> equal(unread.size());
+  const auto compare = [&](size_t index) -> absl::Status {
+    const std::string& name = unread[index];
+    const absl::StatusOr<File> original = Read(PathIn(options_.from, name));
+    if (!original.ok() && HasChanged(name, source.at(name))) return absl::OkStatus();
+    SKEP_RETURN_IF_ERROR(original.status());
+    SKEP_ASSIGN_OR_RETURN(const File file, Read(PathIn(options_.to, name)));
+    if (file.size == original->size && file.checksum == original->checksum)
+      equal[index] = {file.size, file.checksum, source.at(name).modified, copy.at(name).modified};
+    return absl::OkStatus();
+  };
+  SKEP_RETURN_IF_ERROR(table::ForEachIndex(unread.size(), compare, kMinForThreads));
+  for (size_t i = 0; i < unread.size(); ++i) {
+    if (const std::optional<File>& file = equal[i]) files_.emplace(unread[i], *file);
+  }
+  return absl::OkStatus();
+}
+
+absl::Status DirectoryMirror::CheckPartOfSource(const Tree& source, const Tree& copy) {
+  for (const auto& [name, info] : copy) {
+    if (!IsFile(info) || files_.contains(name)) continue;
+    return CannotMirror(
+        PathIn(options_.to, name),
+        fmt::format(
+            "{} {}; choose another destination, or if this is an outdated copy of the "
+            "table, add --replace",
+            source.contains(name) ? "differs from" : "is not in",
+            Printable(source.contains(name) ? PathIn(options_.from, name) : options_.from)));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status DirectoryMirror::Claim(const Tree& source, const Tree& copy) {
+  const std::string text =
+      fmt::format("skepctl move: a copy of {} from {}\n", options_.owner, options_.from);
+  const auto holds_claim = [&](const std::string& top) {
+    return fs::ReadSmallFile(fs_, fs::JoinPath(top, kClaimFile), kMaxClaimBytes).value_or("") ==
+           text;
+  };
+  if (!holds_claim(options_.to)) {
+    if (!options_.replace) SKEP_RETURN_IF_ERROR(CheckPartOfSource(source, copy));
+    SKEP_RETURN_IF_ERROR(fs_.CreateDirectories(options_.to));
+    SKEP_RETURN_IF_ERROR(ReleaseClaim());
+    SKEP_RETURN_IF_ERROR(fs::WriteSmallFile(fs_, fs::JoinPath(options_.to, kClaimFile), text));
+  }
+  if (holds_claim(options_.from)) {
+    SKEP_RETURN_IF_ERROR(ReleaseClaim());
+    return CannotMirror(options_.to,
+                        "is the same directory as " + Printable(options_.from) +
+                            "; remove the old link or mount, and run the move again");
+  }
+  claimed_ = true;
+  return absl::OkStatus();
+}
+
+absl::Status DirectoryMirror::ReleaseClaim() {
+  claimed_ = false;
+  return fs_.RemoveFile(fs::JoinPath(options_.to, kClaimFile));
+}
+
+absl::StatusOr<bool> DirectoryMirror::RemoveDiffering(const Tree& source, Tree& copy) {
+  std::vector<std::string> doomed;
+  for (auto it = copy.rbegin(); it != copy.rend(); ++it) {
+    const auto& [name, info] = *it;
+    const auto original = source.find(name);
+    const bool stays = IsFile(info) ? files_.contains(name)
+                                    : original != source.end() && !IsFile(original->second);
+    if (!stays) doomed.push_back(name);
+  }
+  std::set<std::string> parents;
+  for (const std::string& name : doomed) {
+    const std::string path = PathIn(options_.to, name);
+    SKEP_RETURN_IF_ERROR(poll_());
+    SKEP_RETURN_IF_ERROR(IsFile(copy.at(name)) ? fs_.RemoveFile(path)
+                                               : fs_.RemoveEmptyDirectory(path));
+    copy.erase(name);
+    parents.erase(path);
+    parents.insert(fs::ParentPath(path));
+  }
+  for (const std::string& parent : parents) SKEP_RETURN_IF_ERROR(fs_.SyncDirectory(parent));
+  return !doomed.empty();
+}
+
+absl::StatusOr<DirectoryMirror::File> DirectoryMirror::Copy(const std::string& name,
+                                                            const fs::FileInfo& info) const {
+  const std::string path = PathIn(options_.to, name);
+  SKEP_RETURN_IF_ERROR(poll_());
+  SKEP_ASSIGN_OR_RETURN(const fs::ExpectedContents written,
+                        fs::CopyAndVerify(fs_, PathIn(options_.from, name), path, {}, poll_));
+  SKEP_ASSIGN_OR_RETURN(const File read, Read(path));
+  if (read.size != written.size || read.checksum != written.checksum) {
+    return MakeError(ErrorReason::kCorruptFile,
+                     Printable(path) +
+                         " does not read as it was written; check that storage, and run the move "
+                         "again",
+                     {{"path", path}});
+  }
+  SKEP_ASSIGN_OR_RETURN(const fs::FileInfo copied, fs_.Stat(path));
+  return File{read.size, read.checksum, info.modified, copied.modified};
+}
+
+absl::StatusOr<bool> DirectoryMirror::CopyMissing(const Tree& source, const Tree& copy) {
+  std::vector<std::string> names;
+  std::set<std::string> parents;
+  bool created = false;
+  for (const auto& [name, info] : source) {
+    if (copy.contains(name)) continue;
+    const std::string path = PathIn(options_.to, name);
+    if (IsFile(info)) {
+      names.push_back(name);
+      parents.insert(fs::ParentPath(path));
+    } else {
+      SKEP_RETURN_IF_ERROR(poll_());
+      SKEP_RETURN_IF_ERROR(fs_.CreateDirectories(path));
+      created = true;
+    }
+  }
+  std::vector<std::optional<File>> copied(names.size());
+  const auto copy_one = [&](size_t index) -> absl::Status {
+    const fs::FileInfo& info = source.at(names[index]);
+    const absl::StatusOr<File> file = Copy(names[index], info);
+    if (file.ok()) copied[index] = *file;
+    return file.ok() || HasChanged(names[index], info) ? absl::OkStatus() : file.status();
+  };
+  SKEP_RETURN_IF_ERROR(table::ForEachIndex(names.size(), copy_one, kMinForThreads));
+  for (size_t i = 0; i < names.size(); ++i) {
+    const std::optional<File>& file = copied[i];
+    incomplete_ |= !file;
+    if (!file) continue;
+    files_[names[i]] = *file;
+    ++totals_.copied_files;
+    totals_.copied_bytes += file->size;
+  }
+  const std::vector<std::string> unsynced(parents.begin(), parents.end());
+  SKEP_RETURN_IF_ERROR(table::ForEachIndex(
+      unsynced.size(), [&](size_t index) { return fs_.SyncDirectory(unsynced[index]); }));
+  return created || !names.empty();
+}
+
+absl::StatusOr<bool> DirectoryMirror::Update() {
+  incomplete_ = false;
+  SKEP_ASSIGN_OR_RETURN(const Tree source, ListTree(options_.from));
+  absl::StatusOr<Tree> copy = ListTree(options_.to);
+  if (absl::IsNotFound(copy.status()) && !claimed_) copy = Tree();
+  SKEP_RETURN_IF_ERROR(copy.status());
+  if (!claimed_) SKEP_RETURN_IF_ERROR(CheckNoLinks(*copy));
+  SKEP_RETURN_IF_ERROR(Compare(source, *copy));
+  for (const auto& [name, info] : *copy) {
+    if (IsFile(info) && !files_.contains(name)) SKEP_RETURN_IF_ERROR(options_.may_discard(name));
+  }
+  if (!claimed_) SKEP_RETURN_IF_ERROR(Claim(source, *copy));
+  SKEP_ASSIGN_OR_RETURN(const bool removed, RemoveDiffering(source, *copy));
+  SKEP_ASSIGN_OR_RETURN(const bool added, CopyMissing(source, *copy));
+  return !removed && !added;
+}
+
+absl::Status DirectoryMirror::ReadCopy() {
+  SKEP_ASSIGN_OR_RETURN(const Tree copy, ListTree(options_.to));
+  std::vector<std::pair<const std::string, File>*> unread;
+  files_.clear();
+  for (const auto& [name, info] : copy) {
+    if (IsFile(info)) unread.push_back(&*files_.emplace(name, File()).first);
+  }
+  const auto read = [&](size_t index) -> absl::Status {
+    auto& [name, file] = *unread[index];
+    SKEP_ASSIGN_OR_RETURN(file, Read(PathIn(options_.to, name)));
+    return absl::OkStatus();
+  };
+  return table::ForEachIndex(unread.size(), read, kMinForThreads);
+}
+
+}  // namespace skep::client

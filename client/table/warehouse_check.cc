@@ -1,0 +1,42 @@
+#include "client/table/warehouse_check.h"
+
+#include <algorithm>
+
+#include "client/session/session_impl.h"
+#include "proto/wire/root_wire.h"
+#include "storage/base/status_macros.h"
+#include "storage/fs/root_markers.h"
+
+namespace skep::client {
+
+absl::Status CheckWarehouse(Session& session,
+                            fs::FileSystem& fs,
+                            const std::vector<std::string>& paths) {
+  if (paths.empty()) return absl::OkStatus();
+  SKEP_ASSIGN_OR_RETURN(const auto status, session.impl().Call(v1::GetStatusRequest()));
+  for (const v1::GetStatusResponse::Root& root : status.roots()) {
+    const RootMarker marker = wire::FromProto(root.marker());
+    const auto is_inside = [&](const std::string& path) { return fs::IsInside(marker.root, path); };
+    if (std::ranges::none_of(paths, is_inside)) continue;
+    if (marker.id.empty() && !root.problem().empty())
+      return fs::UnrecognizedRoot(marker.root, "has none of its tables on the server");
+    SKEP_RETURN_IF_ERROR(fs::CheckRootMarker(fs, marker));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status CheckWarehouse(Session& session,
+                            fs::FileSystem& fs,
+                            const TableInfo& table,
+                            std::vector<std::string> directories) {
+  const RootMarker& marker = table.root_marker;
+  SKEP_RETURN_IF_ERROR(fs::CheckRootMarker(fs, marker));
+  directories.push_back(table.location);
+  if (!marker.id.empty()) {
+    std::erase_if(directories,
+                  [&](const std::string& path) { return fs::IsInside(marker.root, path); });
+  }
+  return CheckWarehouse(session, fs, directories);
+}
+
+}  // namespace skep::client

@@ -1,0 +1,249 @@
+"""`skepctl move`."""
+
+import json
+import shutil
+import subprocess
+import tempfile
+from pathlib import Path
+
+from harness import SKEPCTL, wait_for
+from mock_s3 import MockS3
+from mock_webhdfs import MockWebHdfs
+from remote_harness import FaultTest
+from sql_harness import SqlTest
+from warehouses import warehouse_on_mock_hdfs, warehouse_on_mock_s3
+
+
+def contents(directory):
+    return {str(path.relative_to(directory)): path.read_bytes() for path in directory.rglob("*") if path.is_file()}
+
+
+def flip_byte(path):
+    data = bytearray(path.read_bytes())
+    data[10] ^= 1
+    path.write_bytes(data)
+
+
+class MoveTest(SqlTest):
+    """The roots are `warehouse` and `new`."""
+
+    @classmethod
+    def skepd_command(cls):
+        (cls.home / "new").mkdir(exist_ok=True)
+        command = super().skepd_command()
+        command[command.index("--warehouse.roots") + 1] = f"{cls.home}/warehouse,{cls.home}/new"
+        return command
+
+    def setUp(self):
+        super().setUp()
+        self.old = self.home / f"warehouse/{self.database}.db"
+        self.new = self.home / f"new/{self.database}.db"
+        self.table = f"{self.database}.a"
+
+    def fill(self):
+        self.sql("CREATE TABLE a (k int) PARTITIONED BY (p int); INSERT INTO a VALUES (1, 1), (2, 1), (3, 2);"
+                 "DELETE FROM a WHERE k = 2")
+
+    def move(self, *options):
+        return json.loads(self.ctl("move", "table", self.table, self.new / "a", "--json", *options))["tables"]
+
+    def move_fails(self, message, *options):
+        self.fails(message, "move", "table", self.table, self.new / "a", *options)
+        self.assertEqual(self.place("a"), self.old / "a")
+
+    def place(self, table):
+        return Path(json.loads(self.ctl("show", "table", f"{self.database}.{table}", "--json"))["table"]["location"])
+
+    def precopy(self):
+        subprocess.run(["cp", "-a", self.old, self.new], check=True)
+
+    def test_a_table_keeps_its_rows_ids_and_history(self):
+        self.fill()
+        self.sql("BEGIN; INSERT INTO a VALUES (9, 1); ROLLBACK")
+        wait_for(lambda: not list(self.old.glob("a/*/delta_0000003*")), "the aborted delta to go")
+        rows = self.sql("SELECT ROW__ID, k FROM a ORDER BY k")
+        self.move("--dry-run")
+        self.assertFalse(self.new.exists())
+        (moved,) = self.move()
+        self.assertEqual(moved["copiedFiles"], moved["files"])
+        self.assertEqual(contents(self.new), contents(self.old))
+        self.assertEqual(self.move(), [])
+        shutil.rmtree(self.old)
+        self.stop_daemon()
+        self.start_daemon()
+        self.assertEqual(self.sql("SELECT ROW__ID, k FROM a ORDER BY k"), rows)
+        self.sql("UPDATE a SET k = 5 WHERE k = 1")
+        self.compact(f"{self.table}/p=1", "major")
+        self.assertEqual(self.sql("SELECT * FROM a ORDER BY k"), [[3, 2], [5, 1]])
+        self.assertFalse(self.old.exists())
+
+    def test_it_waits_for_a_writer_and_takes_its_rows(self):
+        self.fill()
+        writer, late = self.start(), self.start()
+        self.send(writer, "BEGIN; INSERT INTO a VALUES (4, 3)")
+        self.send(late, "BEGIN; SELECT 1")
+        mover = self.enterContext(subprocess.Popen([SKEPCTL, "move", "table", self.table, self.new / "a"], env=self.env,
+                                                   stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL))
+        self.wait_for_waiter()
+        self.send(writer, "INSERT INTO a VALUES (5, 4); COMMIT")
+        self.assertEqual(mover.wait(), 0)
+        source = contents(self.old)
+        # Its snapshot is from before the move: it fails, or writes to the new place.
+        late.communicate("INSERT INTO a VALUES (100, 1); COMMIT;")
+        self.assertEqual(contents(self.old), source)
+        shutil.rmtree(self.old)
+        self.assertEqual(self.sql("SELECT sum(k) FROM a"), [[113 if late.returncode == 0 else 13]])
+
+    def test_it_resumes_after_a_kill_of_either_side(self):
+        self.fill()
+        writer = self.start()
+        self.send(writer, "BEGIN; INSERT INTO a VALUES (4, 3)")
+        mover = self.enterContext(subprocess.Popen([SKEPCTL, "move", "table", self.table, self.new / "a"], env=self.env))
+        self.wait_for_waiter()
+        mover.kill()
+        self.send(writer, "COMMIT")
+        self.daemon.kill()
+        self.daemon.wait()
+        self.start_daemon()
+        for txn in self.listed("transactions"):
+            self.ctl("abort", "transactions", txn["txnId"], "--yes")
+        # What a kill during the copy leaves, and what the source loses before the next attempt.
+        next(self.new.glob("a/p=2/*/bucket_*")).write_bytes(b"half")
+        shutil.copytree(next(self.new.glob("a/p=2/*")), self.new / "a/p=2/delta_0000009_0000009_0000")
+        self.move()
+        self.assertEqual(contents(self.new), contents(self.old))
+        self.assertEqual(self.sql("SELECT sum(k) FROM a"), [[8]])
+
+    def test_pending_cleaning_is_done_at_the_destination(self):
+        self.fill()
+        self.sql("CREATE TABLE other (k int)")
+        reader = self.start()
+        self.send(reader, "BEGIN; SELECT * FROM other")
+        self.ctl("compact", f"{self.table}/p=1", "--type", "major", "--wait")
+        self.move()
+        self.assertTrue(list(self.new.glob("a/p=1/delta_*")))
+        self.send(reader, "COMMIT")
+        wait_for(lambda: not list(self.new.glob("a/p=1/del*")), "the cleaner")
+        self.assertTrue(list(self.old.glob("a/p=1/delta_*")))
+        self.assertEqual(self.sql("SELECT sum(k) FROM a"), [[4]])
+
+    def test_an_operators_copy_is_verified_and_completed(self):
+        self.fill()
+        self.precopy()
+        self.sql("INSERT INTO a VALUES (4, 3)")
+        damaged = next(self.new.glob("a/p=2/*/bucket_*"))
+        flip_byte(damaged)
+        before = contents(self.new)
+        self.move_fails(f"{damaged} differs from")
+        self.assertEqual(contents(self.new), before)
+        flip_byte(damaged)
+        (self.new / "a/notes.txt").write_text("mine")
+        self.move_fails("notes.txt is not in")
+        (moved,) = self.move("--replace")
+        self.assertEqual(moved["copiedFiles"], len(contents(self.old / "a/p=3")))
+        self.assertEqual(contents(self.new), contents(self.old))
+
+    def test_a_damaged_source_is_not_moved_and_replaces_no_good_copy(self):
+        self.fill()
+        damaged = next(self.old.glob("a/p=2/*/bucket_*"))
+        self.precopy()
+        good = contents(self.new)
+        flip_byte(damaged)
+        self.move_fails(str(damaged), "--replace")
+        self.assertEqual(contents(self.new), good)
+        self.new.rename(self.home / "good")
+        self.move_fails(str(damaged))
+        shutil.rmtree(self.new)
+        (self.home / "good").rename(self.new)
+        damaged.unlink()
+        self.move_fails(f"{damaged} is missing", "--replace")
+        self.assertEqual(contents(self.new), good)
+
+    def test_without_the_source_the_copy_is_compared_with_the_record(self):
+        self.fill()
+        self.old.rename(self.new)
+        file = next(self.new.glob("a/p=2/*/bucket_*"))
+        flip_byte(file)
+        self.move_fails(str(file))
+        flip_byte(file)
+        file.rename(self.home / "aside")
+        self.move_fails(f"{file} is missing")
+        (self.home / "aside").rename(file)
+        self.move()
+        wait_for(lambda: self.try_sql("SELECT * FROM a").returncode == 0, "the table")
+        self.assertEqual(self.sql("SELECT sum(k) FROM a"), [[4]])
+
+    def test_unsafe_destinations_are_refused(self):
+        self.fill()
+        self.sql("CREATE TABLE b (k int)")
+        for destination, message in ((self.home / "elsewhere", "outside the warehouse roots"),
+                                     (self.old / "a/sub", "overlaps"), (self.old / "b", f"{self.database}.b"),
+                                     (self.home / "new", "overlaps|root itself")):
+            self.assertRegex(self.fails("", "move", "table", self.table, destination, "--replace"), message)
+        (self.new / "a").mkdir(parents=True)
+        (self.new / "a/p=1").symlink_to(self.old / "a/p=1")
+        self.move_fails("is a symbolic link", "--replace")
+        self.sql(f"CREATE EXTERNAL TABLE e (k int) LOCATION '{self.home}/e'; INSERT INTO e VALUES (1)")
+        (self.home / "alias").symlink_to(self.home / "e")
+        self.fails("is the same directory", "move", "table", f"{self.database}.e", self.home / "alias")
+        self.assertEqual(self.sql("SELECT * FROM e"), [[1]])
+
+    def test_a_database_moves_but_for_tables_that_cannot(self):
+        self.fill()
+        self.sql("CREATE VIEW v AS SELECT * FROM a; CREATE EXTERNAL TABLE e (k int) PARTITIONED BY (p int);"
+                 f"ALTER TABLE e ADD PARTITION (p=1) LOCATION '{self.old}/e/own' PARTITION (p=2) LOCATION '{self.home}/far';"
+                 "INSERT INTO e VALUES (1, 1), (2, 2), (3, 3);"
+                 "CREATE EXTERNAL TABLE ice (k int) TBLPROPERTIES ('metadata_location'='/x/1.json');"
+                 f"CREATE EXTERNAL TABLE s1 (k int); CREATE EXTERNAL TABLE s2 (k int) LOCATION '{self.old}/s1'")
+        done = self.try_ctl("move", "database", self.database, self.new)
+        self.assertEqual(done.returncode, 8, done.stderr)
+        self.assertRegex(done.stdout, r"\.ice: failed: .*Iceberg")
+        self.assertRegex(done.stdout, r"\.s1: failed: .*another table uses")
+        self.assertIn("1 partition with a location elsewhere", done.stderr)
+        self.sql("DROP TABLE ice; DROP TABLE s2")
+        self.ctl("move", "database", self.database, self.new)
+        shutil.rmtree(self.old)
+        self.assertEqual(self.sql("SELECT sum(k) FROM e; SELECT sum(k) FROM v; CREATE TABLE n (k int)"), [[6], [4]])
+        self.assertEqual(self.place("n"), self.new / "n")
+
+
+class RemoteMoveTest(FaultTest):
+    """The roots are on HDFS, on S3 and local."""
+
+    @classmethod
+    def open_warehouse(cls):
+        cls.server = cls.enterClassContext(MockS3())
+        cls.s3 = warehouse_on_mock_s3(cls.server)
+        config = cls.enterClassContext(tempfile.TemporaryDirectory())
+        hdfs = warehouse_on_mock_hdfs(cls.enterClassContext(MockWebHdfs()), config)
+        hdfs.env.update(cls.s3.env)
+        return hdfs
+
+    @classmethod
+    def skepd_command(cls):
+        command = super().skepd_command()
+        command[command.index("--warehouse.roots") + 1] += "," + cls.s3.root
+        return command
+
+    def test_a_warehouse_moves_from_hdfs_to_s3_and_to_a_disk(self):
+        hdfs, s3, disk = self.warehouse.root, self.s3.root, self.home / "warehouse"
+        self.ctl("create", "database", "d")
+        self.ctl("move", "database", "d", f"{hdfs}/own")
+        self.ctl("sql", "CREATE TABLE d.a (k int) PARTITIONED BY (p string);"
+                        "INSERT INTO d.a VALUES (1, 'x y'), (2, 'z'); DELETE FROM d.a WHERE k = 2;"
+                        "CREATE EXTERNAL TABLE d.e (k int) PARTITIONED BY (p int);"
+                        f"ALTER TABLE d.e ADD PARTITION (p=1) LOCATION '{hdfs}/far'; INSERT INTO d.e VALUES (7, 1)")
+        arrived, released = self.stall(r"^PUT .*bucket_")
+        mover = self.start_ctl("move", "warehouse", hdfs, s3)
+        self.assertTrue(arrived.wait(60))
+        self.ctl("sql", "INSERT INTO d.a VALUES (3, 'z')")
+        released.set()
+        self.assertEqual(mover.wait(), 0)
+        self.assertEqual(self.s3.names(s3), [".skep-warehouse", "far", "own"])
+        self.ctl("sql", "INSERT INTO d.a VALUES (4, 'z')")
+        self.compact("d.a/p=z", "major")
+        self.ctl("move", "warehouse", s3, disk)
+        self.assertEqual((self.keys("d.a"), self.keys("d.e")), ([1, 3, 4], [7]))
+        self.assertEqual(len(self.data_files(disk / "far")), 1)
+        self.ctl("sql", "CREATE TABLE d.n (k int)")
+        self.assertTrue((disk / "own/n").is_dir())
