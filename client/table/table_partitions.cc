@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "storage/base/status_macros.h"
+#include "storage/fs/root_markers.h"
 #include "storage/model/errors.h"
 #include "storage/model/known_properties.h"
 #include "storage/model/partition_value.h"
@@ -39,6 +40,7 @@ absl::StatusOr<std::vector<StoredPartition>> FindExternalPartitions(TransactionC
                                                                     const TableInfo& table,
                                                                     bool skip_others) {
   const std::vector<Column>& keys = table.schema.partition_columns;
+  SKEP_RETURN_IF_ERROR(fs::CheckRootMarker(fs, table.root_marker));
   const auto directories = table::ListPartitionDirectories(fs, table.location, keys, skip_others);
   SKEP_RETURN_IF_ERROR(table::MissingIfNotFound(directories.status(), table.location));
   SKEP_ASSIGN_OR_RETURN(const auto registered, core.ListPartitionStorage(table.name));

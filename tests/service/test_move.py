@@ -24,7 +24,7 @@ def flip_byte(path):
     path.write_bytes(data)
 
 
-class MoveTest(SqlTest):
+class MoveCase(SqlTest):
     """The roots are `warehouse` and `new`."""
 
     @classmethod
@@ -57,6 +57,8 @@ class MoveTest(SqlTest):
     def precopy(self):
         subprocess.run(["cp", "-a", self.old, self.new], check=True)
 
+
+class MoveTest(MoveCase):
     def test_a_table_keeps_its_rows_ids_and_history(self):
         self.fill()
         self.sql("BEGIN; INSERT INTO a VALUES (9, 1); ROLLBACK")
@@ -93,26 +95,6 @@ class MoveTest(SqlTest):
         self.assertEqual(contents(self.old), source)
         shutil.rmtree(self.old)
         self.assertEqual(self.sql("SELECT sum(k) FROM a"), [[113 if late.returncode == 0 else 13]])
-
-    def test_it_resumes_after_a_kill_of_either_side(self):
-        self.fill()
-        writer = self.start()
-        self.send(writer, "BEGIN; INSERT INTO a VALUES (4, 3)")
-        mover = self.enterContext(subprocess.Popen([SKEPCTL, "move", "table", self.table, self.new / "a"], env=self.env))
-        self.wait_for_waiter()
-        mover.kill()
-        self.send(writer, "COMMIT")
-        self.daemon.kill()
-        self.daemon.wait()
-        self.start_daemon()
-        for txn in self.listed("transactions"):
-            self.ctl("abort", "transactions", txn["txnId"], "--yes")
-        # What a kill during the copy leaves, and what the source loses before the next attempt.
-        next(self.new.glob("a/p=2/*/bucket_*")).write_bytes(b"half")
-        shutil.copytree(next(self.new.glob("a/p=2/*")), self.new / "a/p=2/delta_0000009_0000009_0000")
-        self.move()
-        self.assertEqual(contents(self.new), contents(self.old))
-        self.assertEqual(self.sql("SELECT sum(k) FROM a"), [[8]])
 
     def test_pending_cleaning_is_done_at_the_destination(self):
         self.fill()
@@ -205,6 +187,30 @@ class MoveTest(SqlTest):
         shutil.rmtree(self.old)
         self.assertEqual(self.sql("SELECT sum(k) FROM e; SELECT sum(k) FROM v; CREATE TABLE n (k int)"), [[6], [4]])
         self.assertEqual(self.place("n"), self.new / "n")
+
+
+class ResumedMoveTest(MoveCase):
+    """Has its own daemon, because an aborted transaction holds up the cleaner for a lease."""
+
+    def test_it_resumes_after_a_kill_of_either_side(self):
+        self.fill()
+        writer = self.start()
+        self.send(writer, "BEGIN; INSERT INTO a VALUES (4, 3)")
+        mover = self.enterContext(subprocess.Popen([SKEPCTL, "move", "table", self.table, self.new / "a"], env=self.env))
+        self.wait_for_waiter()
+        mover.kill()
+        self.send(writer, "COMMIT")
+        self.daemon.kill()
+        self.daemon.wait()
+        self.start_daemon()
+        for txn in self.listed("transactions"):
+            self.ctl("abort", "transactions", txn["txnId"], "--yes")
+        # What a kill during the copy leaves, and what the source loses before the next attempt.
+        next(self.new.glob("a/p=2/*/bucket_*")).write_bytes(b"half")
+        shutil.copytree(next(self.new.glob("a/p=2/*")), self.new / "a/p=2/delta_0000009_0000009_0000")
+        self.move()
+        self.assertEqual(contents(self.new), contents(self.old))
+        self.assertEqual(self.sql("SELECT sum(k) FROM a"), [[8]])
 
 
 class RemoteMoveTest(FaultTest):

@@ -85,7 +85,7 @@ class IdentityTest(MonitorTest):
                            "CREATE EXTERNAL TABLE n (k int)", "INSERT INTO a VALUES (2)", "INSERT INTO i VALUES (2, 2)",
                            f"LOAD DATA LOCAL INPATH '{rows}' INTO TABLE e PARTITION (p=1)", "TRUNCATE TABLE e",
                            "ALTER TABLE e ADD PARTITION (p=3)", "ALTER TABLE e DROP PARTITION (p=1)", "DROP TABLE e",
-                           "MSCK REPAIR TABLE e SYNC PARTITIONS", "SELECT * FROM e",
+                           "ALTER TABLE e PARTITION (p=1) RENAME TO PARTITION (p=4)", "SELECT * FROM e",
                            f"INSERT OVERWRITE DIRECTORY '{self.root}/out' SELECT 1"):
                 with self.subTest(script):
                     self.refuses("mount", script)
