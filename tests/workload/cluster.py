@@ -171,13 +171,17 @@ class Cluster:
         self.home = home
         self.journal = Journal(home / "history")
         self.store = home / "store"
-        self.warehouse = home / "warehouse"
-        self.store.mkdir()
-        self.warehouse.mkdir()
+        self.roots = [home / "warehouse", home / "other-warehouse"]
+        for directory in (self.store, *self.roots):
+            directory.mkdir()
         self.endpoint = f"unix:{home}/socket"
         self.backup = ""  # the newest
         self.processes: list[Process] = []
         self.lock = threading.Lock()
+
+    @property
+    def warehouse(self) -> Path:
+        return self.roots[0]
 
     def close(self) -> None:
         for process in self.running():
@@ -198,7 +202,8 @@ class Cluster:
     def settings(self, store: Path) -> dict[str, object]:
         return {
             "server.listen": self.endpoint, "store.path": store / "skep.db", "store.reserve": "1MiB",
-            "warehouse.roots": self.warehouse, "backup.directory": self.home / "backup", "backup.keep": 20,
+            "warehouse.roots": ",".join(map(str, self.roots)),
+            "backup.directory": self.home / "backup", "backup.keep": 20,
             "txn.timeout": f"{LEASE:.0f}s", "txn.reaper-interval": "1s",
             "initiator.interval": "300ms", "compactor.delta-num-threshold": 4, "compactor.delta-pct-threshold": 6,
             "compactor.workers": 1, "compactor.threads": 1, "compactor.worker-lease": f"{WORKER_LEASE:.0f}s",
@@ -244,6 +249,13 @@ class Cluster:
             self.backup = json.loads(done.stdout)["path"]
         return done.returncode == 0
 
+    def await_archive(self) -> None:
+        def status() -> dict:
+            return json.loads(self.try_ctl("status", "--json").stdout)
+
+        seq = int(status()["commitSeq"])
+        wait_for(lambda: int(status().get("archive", {}).get("commitSeq", 0)) >= seq, "the archive")
+
     def end_client_transactions(self) -> None:
         """Afterwards no commit of a dead client can take effect."""
         def none_left() -> bool:
@@ -266,7 +278,7 @@ class Cluster:
             self.store.mkdir()
         command = [*self.skepd(self.store), "restore", backup]
         done = self.run(command)
-        if done.returncode != 0 and "the previous store cannot say" in done.stderr:
+        if done.returncode != 0 and "--committed or --aborted" in done.stderr:
             self.journal.note("operator", done.stderr)
             done = self.run(command + self.answer(done.stderr, crashed))
         self.journal.note("operator", f"restore {backup}\n{done.stdout}{done.stderr}",

@@ -46,7 +46,8 @@ class Failed(Exception):
 class Round:
     """A stretch of the workload that is checked as a whole."""
 
-    may_change_tables: bool = True  # a restore would undo that
+    may_change_tables: bool = True  # a restore would undo what the archive has yet to get
+    read_errors: frozenset[str] = frozenset()  # beside READ_ERRORS
     over: threading.Event = field(default_factory=threading.Event)
     history: list[Operation] = field(default_factory=list)
 
@@ -256,7 +257,7 @@ class Client:
                 return seen
         except Failed as failure:
             is_late = time.monotonic() - operation.start > 2 * LEASE
-            if failure.reason not in READ_ERRORS and not (
+            if failure.reason not in READ_ERRORS | self.round.read_errors and not (
                     failure.was_paused or (failure.reason == "NOT_ENOUGH_HISTORY" and is_late)):
                 raise Violation(f"{operation.text} failed: {failure}") from None
             self.record(operation, f"failed reads ({failure.reason})", failure)

@@ -1,5 +1,6 @@
 """Runs rounds of concurrent clients and faults, and checks each round against the model."""
 
+import contextlib
 import itertools
 import threading
 import time
@@ -11,11 +12,15 @@ from cluster import LEASE, PATIENCE, WORKER_LEASE, Cluster, Server, wait_for
 from model import Row, Table, Violation
 from sql_client import Client, Round
 from statements import TABLES, Generator
+from storage_faults import changed_byte, moving, unmounted
 
 CLIENTS = 5
 KILLS_PER_ROUND = 12
-# What each round has beside the random operations. Even the shortest run has the first three.
-SCHEDULE = ("stalled writer", "restore", "restore without the store", "", "", "", "")
+# What each round has beside the random operations. Even the shortest run has each once.
+FEATURES = ("stalled writer", "restore without the store", "changed byte", "unmount", "move", "restore")
+SCHEDULE = (*FEATURES, "", "changed byte", "")
+READ_ERRORS = {"changed byte": frozenset({"CORRUPT_FILE"}),
+               "unmount": frozenset({"STORAGE_UNREADABLE", "MALFORMED_DIRECTORY"})}
 
 
 class Workload:
@@ -41,8 +46,9 @@ class Workload:
         workers = self.journal.spawn(self.harass_workers)
         try:
             self.audit(Round())
+            wait_for(self.cluster.back_up, "a backup")
             for number in itertools.count():
-                if number >= 3 and self.journal.kills() >= kills:
+                if number >= len(FEATURES) and self.journal.kills() >= kills:
                     break
                 self.journal.note("workload", f"round {number}", "rounds")
                 self.run_round(SCHEDULE[number % len(SCHEDULE)])
@@ -71,29 +77,38 @@ class Workload:
             if thread.is_alive():
                 raise Violation("an operation hangs; see the end of the history")
 
+    def storage_fault(self, feature: str) -> contextlib.AbstractContextManager[None]:
+        if feature == "unmount":
+            time.sleep(self.random.uniform(0.2, 1))
+            return unmounted(self.cluster)
+        if feature == "changed byte":
+            return changed_byte(self.cluster, self.random)
+        return moving(self.cluster, self.random) if feature == "move" else contextlib.nullcontext()
+
     def run_round(self, feature: str) -> None:
-        restore = feature.startswith("restore")
-        current = Round(may_change_tables=not restore)
-        if restore:
-            wait_for(self.cluster.back_up, "a backup")
+        """A restore starts from a backup of an earlier round, so it crosses the DDL and the moves since."""
+        restore, lose_store = feature.startswith("restore"), feature == "restore without the store"
+        current = Round(may_change_tables=not lose_store, read_errors=READ_ERRORS.get(feature, frozenset()))
+        if lose_store:
+            self.cluster.await_archive()
         target = self.journal.kills() + KILLS_PER_ROUND
-        deadline = time.monotonic() + 6
         threads = [self.journal.spawn(partial(client.run, current, n == 0 and feature == "stalled writer"))
                    for n, client in enumerate(self.clients)]
-        if restore:
-            delay = self.random.uniform(0, 2)
-            backup = self.journal.spawn(lambda: current.over.wait(delay) or self.cluster.back_up())
-        while self.journal.kills() < target and time.monotonic() < deadline:
+        with self.storage_fault(feature):
+            deadline = time.monotonic() + (2 if feature == "unmount" else 6)
             self.harass_daemon()
-            self.raise_failures()
-        if restore:
+            while self.journal.kills() < target and time.monotonic() < deadline:
+                self.harass_daemon()
+                self.raise_failures()
+        if restore or feature == "unmount":
             time.sleep(self.random.uniform(0.2, 0.6))
         current.over.set()
         if restore:
-            self.crash_and_restore(lose_store=feature != "restore")
-            threads.append(backup)
+            self.crash_and_restore(lose_store)
         self.join(threads)
         self.audit(current)
+        if restore:
+            wait_for(self.cluster.back_up, "a backup")
 
     def harass_daemon(self) -> None:
         """A restart renews all leases, so the daemon often stays up long enough for them to end."""
