@@ -254,9 +254,12 @@ Effect RandomEffects::NextPut(int kind) {
     case 16:
       return Put<DatabaseRow>{
           DatabaseRow{Name().database, Text(), Text(), Text(), SomeProperties()}};
-    case 17:
-      return Put<FileRow>{
-          {NextId<TableId>(), Partition(), Text(), {Below(99), Below(99) - 1, Time(), Coin()}}};
+    case 17: {
+      FileRow row{NextId<TableId>(), Partition(), Text(), {Below(99)}};
+      const int64_t size = row.file.size;
+      row.file = {size, size * 40'000'000 - 1, Timestamp(std::chrono::hours(size)), size % 2 == 1};
+      return Put<FileRow>{row};
+    }
     case 18:
       return Put<UnrecordedRow>{{NextId<TableId>(), Partition(), NextId<WriteId>(), WriteId(9)}};
     case 19:
