@@ -11,6 +11,7 @@
 #include "server/daemon/store_options.h"
 #include "server/duties/reconcile.h"
 #include "server/state/catalog/roots.h"
+#include "server/state/state.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/fs/location.h"
@@ -93,6 +94,18 @@ absl::Status CheckWarehouse(fs::FileSystem& files,
   return absl::OkStatus();
 }
 
+// The next write batch forgets the dropped tables that only the aborted transactions could read.
+// Until then, their locations could not be used.
+absl::Status ForgetDroppedTables(StoredState& stored, Timestamp now) {
+  if (stored.dropped_tables.empty()) return absl::OkStatus();
+  SKEP_ASSIGN_OR_RETURN(const auto loaded, state::State::Load({}, stored, {.wall = now}));
+  state::Unit unit = loaded->Begin();
+  unit.Add(ForgetResolved{stored.counters.seq});
+  loaded->Seal(unit);
+  ApplyEffects(stored, unit.effects());
+  return meta::RequireSound(stored);
+}
+
 std::string Lines(const std::vector<std::string>& lines) {
   return lines.empty() ? "" : JoinText(lines, "\n") + "\n";
 }
@@ -130,6 +143,7 @@ absl::StatusOr<std::string> Restore(const Settings& settings, const RestoreOptio
   }
   ApplyEffects(state, result->effects);
   SKEP_RETURN_IF_ERROR(meta::RequireSound(state));
+  SKEP_RETURN_IF_ERROR(ForgetDroppedTables(state, reconcile.now));
   std::string report = Lines(known.report) + Lines(result->report);
   if (options.dry_run) return report;
   return restore->Install(known.copy, std::move(report));
