@@ -12,7 +12,6 @@
 #include "storage/fs/location.h"
 #include "storage/fs/root_markers.h"
 #include "storage/model/errors.h"
-#include "storage/model/storage_properties.h"
 
 namespace skep::rpc {
 namespace {
@@ -107,14 +106,13 @@ void AddRootOfTable(const Dependencies& d, const TableRow& table, v1::Table* to)
                         !fs::IsInsideAny(d.facts.warehouse_roots, table.location));
 }
 
-absl::Status RunBeforeRemoval(const Dependencies& d,
-                              const TableName& table,
-                              Context& context,
-                              StateCommand command,
-                              std::function<void(Ticket&)> reply) {
+absl::Status RunInKnownRoot(const Dependencies& d,
+                            const TableName& table,
+                            Context& context,
+                            StateCommand command,
+                            std::function<void(Ticket&)> reply) {
   const TableRow* const row = context.state.FindTable(table);
-  if (d.roots == nullptr || row == nullptr || IsTransactional(row->kind) ||
-      !IsTrue(row->properties, kPurgeProperty))
+  if (d.roots == nullptr || row == nullptr || row->kind != TableKind::kExternal)
     return command(context.state, context.now, context.unit);
   const auto look = [&d, location = row->location] {
     const absl::Status status = d.roots->Check(location, fs::PathUse::kMissing);

@@ -30,13 +30,13 @@ void AddRootStatus(const Dependencies& dependencies,
 // What a client needs to check its own view of the table's root.
 void AddRootOfTable(const Dependencies& dependencies, const TableRow& table, v1::Table* to);
 
-// For a command after which the caller removes files of `table`, if the table owns them. Nobody
-// would retry that removal, so the command runs only once the table's root has been recognized.
+// For a command after which the caller creates or removes directories of `table`. If it is
+// external nobody would retry that, so the command runs only once its root has been recognized.
 // `reply` answers the call if the command has to wait.
-absl::Status RunBeforeRemoval(const Dependencies& dependencies,
-                              const TableName& table,
-                              Context& context,
-                              StateCommand command,
-                              std::function<void(Ticket&)> reply);
+absl::Status RunInKnownRoot(const Dependencies& dependencies,
+                            const TableName& table,
+                            Context& context,
+                            StateCommand command,
+                            std::function<void(Ticket&)> reply);
 
 }  // namespace skep::rpc

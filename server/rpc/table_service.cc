@@ -172,7 +172,7 @@ absl::Status Drop(const Dependencies& d, const v1::DropTableRequest& request, Co
                         state::State& state, state::Now now, state::Unit& unit) {
     return state.Drop(txn, name, now, unit, lock);
   };
-  return RunBeforeRemoval(
+  return RunInKnownRoot(
       d, name, context, drop, [](Ticket& ticket) { ticket.Reply(v1::DropTableResponse()); });
 }
 

@@ -108,11 +108,10 @@ absl::Status SetPartitions(const Dependencies& d,
   SKEP_ASSIGN_OR_RETURN(
       command.attachments,
       wire::FromProto(request.attachments(), wire::AttachedTo::kOwnerOrPartitions));
-  if (command.drop.empty()) return context.state.SetPartitions(std::move(command), context.unit);
   const auto set = [command](state::State& state, state::Now, state::Unit& unit) {
     return state.SetPartitions(command, unit);
   };
-  return RunBeforeRemoval(d, command.table, context, set, [](Ticket& ticket) {
+  return RunInKnownRoot(d, command.table, context, set, [](Ticket& ticket) {
     ticket.Reply(v1::SetPartitionsResponse());
   });
 }

@@ -23,7 +23,7 @@ def tree(directory):
 class IdentityTest(MonitorTest):
     """The roots are `warehouse` and `second`."""
 
-    roots = ("warehouse", "second")
+    roots: tuple = ("warehouse", "second")
 
     @classmethod
     def skepd_command(cls):

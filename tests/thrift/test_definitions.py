@@ -136,6 +136,25 @@ class ExternalFiles(CatalogTest):
         self.client.drop_table(*name.split("."), True)
         self.assertEqual([place.exists() for place in (own, shared, outside)], [False, True, True])
 
+    def test_nothing_is_created_or_deleted_on_an_empty_mount_point(self):
+        name, root = self.new_name(), self.home / "warehouse"
+        table = self.define(text_table(name, keys="p"))
+        self.client.add_partition(partition_of(table, "a", write(self.location(name) / "p=a", "1,a\n")))
+        root.rename(self.home / "disk")
+        root.mkdir()
+        try:
+            for call in (lambda: self.client.drop_table(*name.split("."), True),
+                         lambda: self.client.drop_partition(*name.split("."), ["a"], True),
+                         lambda: self.client.truncate_table(*name.split("."), []),
+                         lambda: self.client.add_partition(partition_of(table, "b")),
+                         lambda: self.client.create_table(text_table(self.new_name()))):
+                self.assertRaisesRegex(hive.MetaException, "is not mounted", call)
+        finally:
+            root.rmdir()
+            (self.home / "disk").rename(root)
+        wait_for(lambda: "is not mounted" not in self.ctl("status", "--json"), "the warehouse")
+        self.assert_rows(name, [{"k": 1, "s": "a", "p": "a"}])
+
     def test_setting_external_keeps_the_files_unless_purging_is_asked_for(self):
         for keys, kept in (("EXTERNAL", True), ("EXTERNAL'external.table.purge", False)):
             name = self.new_name()
