@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Times the start of skepctl, commits, scans of small deltas and compactions against an earlier release.
+"""Times the start of skepctl, commits, ingest, scans and compactions against an earlier release.
 
 Usage: release_bench.py BUILD_DIR EARLIER_BUILD_DIR. Both builds should have the same preset.
 """
@@ -39,9 +39,12 @@ def run_round(skepctl: list[str], home: Path, table: str) -> dict[str, float]:
              f"{DELTAS:,} commits in batches of 100": ingest(f"{table}_batches", 100 * DELTAS, DELTAS, 100),
              f"scan of {DELTAS:,} deltas": run("sql", f"SELECT sum(k), max(s) FROM {table}"),
              f"compaction of {DELTAS:,} deltas": compact(table)}
-    ingest(f"{table}_large", LARGE_ROWS, 20, 1)
-    run("sql", f"DELETE FROM {table}_large WHERE k % 100 = 0")
-    return times | {f"compaction of {LARGE_ROWS:,} rows, 1% deleted": compact(f"{table}_large")}
+    large, rows = f"{table}_large", f"{LARGE_ROWS:,} rows"
+    times |= {f"ingest of {rows}": ingest(large, LARGE_ROWS, 20, 1),
+              f"scan of {rows}": run("sql", f"SELECT sum(k), max(s) FROM {large}"),
+              f"compaction of {rows}": compact(large)}
+    run("sql", f"DELETE FROM {large} WHERE k % 100 = 0")
+    return times | {f"compaction of {rows}, 1% deleted": compact(large)}
 
 
 def main() -> None:
@@ -51,6 +54,8 @@ def main() -> None:
     theirs: defaultdict[str, list[float]] = defaultdict(list)
     with daemon(Path(sys.argv[1])) as current, daemon(Path(sys.argv[2])) as earlier:
         sides = [(current, ours), (earlier, theirs)]
+        for (skepctl, _), _ in sides:
+            subprocess.run([*skepctl, "backup"], check=True, capture_output=True)  # starts the archive of the log
         for number in range(ROUNDS):
             sides.reverse()
             for (skepctl, home), times in sides:
