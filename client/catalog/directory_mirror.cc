@@ -1,11 +1,13 @@
 #include "client/catalog/directory_mirror.h"
 
+#include <algorithm>
 #include <optional>
 #include <set>
 #include <vector>
 
 #include <fmt/format.h>
 
+#include "storage/acid/names.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/fs/location.h"
@@ -30,6 +32,15 @@ bool IsFile(const fs::FileInfo& info) { return info.kind == fs::EntryKind::kFile
 
 std::string PathIn(const std::string& top, const std::string& name) {
   return name.empty() ? top : fs::JoinPath(top, name);
+}
+
+int64_t NewestWriteIn(const std::map<std::string, fs::FileInfo>& tree) {
+  int64_t newest = 0;
+  for (const auto& [name, info] : tree) {
+    if (const auto dir = acid::ParseDirName(fs::BaseName(name)).value_or(std::nullopt))
+      newest = std::max(newest, dir->max_write_id);
+  }
+  return newest;
 }
 
 }  // namespace
@@ -133,15 +144,20 @@ absl::Status DirectoryMirror::Compare(const Tree& source, const Tree& copy) {
 }
 
 absl::Status DirectoryMirror::CheckPartOfSource(const Tree& source, const Tree& copy) {
+  if (NewestWriteIn(copy) > NewestWriteIn(source)) {
+    return CannotMirror(options_.to,
+                        "has later writes than " + Printable(options_.from) +
+                            "; choose another destination, or if the table was moved there before "
+                            "an older store was restored, use `skepctl drop table`, which keeps "
+                            "the files, and register it there");
+  }
   for (const auto& [name, info] : copy) {
     if (!IsFile(info) || files_.contains(name)) continue;
-    return CannotMirror(
-        PathIn(options_.to, name),
-        fmt::format(
-            "{} {}; choose another destination, or if this is an outdated copy of the "
-            "table, add --replace",
-            source.contains(name) ? "differs from" : "is not in",
-            Printable(source.contains(name) ? PathIn(options_.from, name) : options_.from)));
+    return CannotMirror(PathIn(options_.to, name),
+                        fmt::format("{} {}; choose another destination, or move that file away",
+                                    source.contains(name) ? "differs from" : "is not in",
+                                    Printable(source.contains(name) ? PathIn(options_.from, name)
+                                                                    : options_.from)));
   }
   return absl::OkStatus();
 }
@@ -154,7 +170,7 @@ absl::Status DirectoryMirror::Claim(const Tree& source, const Tree& copy) {
            text;
   };
   if (!holds_claim(options_.to)) {
-    if (!options_.replace) SKEP_RETURN_IF_ERROR(CheckPartOfSource(source, copy));
+    SKEP_RETURN_IF_ERROR(CheckPartOfSource(source, copy));
     SKEP_RETURN_IF_ERROR(fs_.CreateDirectories(options_.to));
     SKEP_RETURN_IF_ERROR(ReleaseClaim());
     SKEP_RETURN_IF_ERROR(fs::WriteSmallFile(fs_, fs::JoinPath(options_.to, kClaimFile), text));

@@ -15,14 +15,14 @@ namespace skep::client {
 
 // Makes one directory tree equal to another, and proves it by reading both. It never changes the
 // source. It changes the destination only after claiming it with the file `.skep-move`, which also
-// lets a later process go on. Thread-compatible.
+// lets a later process go on. It claims none that has a file which the source lacks.
+// Thread-compatible.
 class DirectoryMirror {
  public:
   struct Options {
     std::string from;
     std::string to;
-    std::string owner;     // what the claim is for; another one's claim counts as none
-    bool replace = false;  // claim a destination even if it has files that the source lacks
+    std::string owner;  // what the claim is for; another one's claim counts as none
     // Asked before a file of the destination is given up, which may be its last good copy.
     std::function<absl::Status(const std::string& name)> may_discard;
   };

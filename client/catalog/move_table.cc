@@ -96,7 +96,6 @@ class TableMover {
           .from = directory.from(),
           .to = directory.to(),
           .owner = owner,
-          .replace = options_.replace,
           .may_discard = [this](const std::string& name) { return CheckSourceHas(name); }};
       const auto poll = [this] { return txn_->core()->CheckLease(); };
       mirrors_.try_emplace(directory.from(), fs_, std::move(mirror), poll);

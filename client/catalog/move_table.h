@@ -16,7 +16,6 @@ struct MoveOptions {
   // `to`.
   std::string from;
   std::string to;
-  bool replace = false;  // as in DirectoryMirror::Options
   bool dry_run = false;  // only asks the server whether the move is allowed
   LockOptions lock = {};
 };

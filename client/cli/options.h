@@ -57,7 +57,6 @@ struct Move {
   Scope scope = Scope::kTable;
   std::string source;  // DB.TABLE, DB or a directory
   std::string to;
-  bool replace = false;
 };
 struct CreateToken {
   std::string user;

@@ -310,6 +310,19 @@ class Reconciler {
     return directories;
   }
 
+  std::string AdviceFor(const std::string& unknown) const {
+    const auto place = [](const std::string& path) {
+      return fs::JoinPath(std::string(fs::BaseName(fs::ParentPath(path))), fs::BaseName(path));
+    };
+    for (const auto& [id, table] : known_.tables) {
+      if (complete_ || table.location.empty() || place(table.location) != place(unknown)) continue;
+      return "if " + table.name.ToString() + " was moved there, it is now back at " +
+             Printable(table.location) + " without its later rows: drop it with `skepctl drop " +
+             "table`, which keeps the files, and register it again";
+    }
+    return "if it is one, register it";
+  }
+
   // Directories beside the known tables may be tables that were created since. Their writers may
   // still be running.
   void ReconcileUnknownDirectories() {
@@ -323,8 +336,10 @@ class Reconciler {
         if (kind == fs::EntryKind::kFile || name.starts_with('.') || known.contains(path) ||
             parents.contains(path))
           continue;
-        result_.report.push_back(Printable(path) +
-                                 " belongs to no known table; if it is one, register it");
+        // A move leaves its source behind.
+        if (complete_ && known_.retired_locations.contains(path)) continue;
+        result_.report.push_back(Printable(path) + " belongs to no known table; " +
+                                 AdviceFor(path));
         if (complete_) continue;
         Add(Put<RetiredLocationRow>{
             {path, WriteId(AboveAllWriteIds(1, options_.now)), {}, counters_.seq}});

@@ -1,5 +1,6 @@
 #include "server/rpc/move_methods.h"
 
+#include <algorithm>
 #include <memory>
 #include <string>
 #include <utility>
@@ -54,6 +55,14 @@ absl::Status CheckDestinations(const Dependencies& d,
     if (resolved != to) {
       return MakeError(ErrorReason::kLocationNotAllowed,
                        to + " is another name for " + resolved + "; give that one",
+                       {{"path", to}});
+    }
+    const bool is_database =
+        to.ends_with(".db") && std::ranges::count(roots, fs::ParentPath(to)) > 0;
+    if ((is_database && !from.ends_with(".db")) || to.find("/.skep-") != std::string::npos) {
+      return MakeError(ErrorReason::kLocationNotAllowed,
+                       to + " is for a database or for Skep's own files; give the table's own "
+                            "directory, such as ROOT/DATABASE.db/TABLE",
                        {{"path", to}});
     }
     if (!filled || !fs::IsInsideAny(roots, to)) continue;

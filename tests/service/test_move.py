@@ -11,6 +11,7 @@ from mock_s3 import MockS3
 from mock_webhdfs import MockWebHdfs
 from remote_harness import FaultTest
 from sql_harness import SqlTest
+from test_restore import RestoreCase
 from warehouses import warehouse_on_mock_hdfs, warehouse_on_mock_s3
 
 
@@ -121,7 +122,8 @@ class MoveTest(MoveCase):
         flip_byte(damaged)
         (self.new / "a/notes.txt").write_text("mine")
         self.move_fails("notes.txt is not in")
-        (moved,) = self.move("--replace")
+        (self.new / "a/notes.txt").rename(self.home / "notes.txt")
+        (moved,) = self.move()
         self.assertEqual(moved["copiedFiles"], len(contents(self.old / "a/p=3")))
         self.assertEqual(contents(self.new), contents(self.old))
 
@@ -131,14 +133,14 @@ class MoveTest(MoveCase):
         self.precopy()
         good = contents(self.new)
         flip_byte(damaged)
-        self.move_fails(str(damaged), "--replace")
+        self.move_fails(str(damaged))
         self.assertEqual(contents(self.new), good)
         self.new.rename(self.home / "good")
         self.move_fails(str(damaged))
         shutil.rmtree(self.new)
         (self.home / "good").rename(self.new)
         damaged.unlink()
-        self.move_fails(f"{damaged} is missing", "--replace")
+        self.move_fails(f"{damaged} is missing")
         self.assertEqual(contents(self.new), good)
 
     def test_without_the_source_the_copy_is_compared_with_the_record(self):
@@ -160,15 +162,19 @@ class MoveTest(MoveCase):
         self.sql("CREATE TABLE b (k int)")
         for destination, message in ((self.home / "elsewhere", "outside the warehouse roots"),
                                      (self.old / "a/sub", "overlaps"), (self.old / "b", f"{self.database}.b"),
-                                     (self.home / "new", "overlaps|root itself")):
-            self.assertRegex(self.fails("", "move", "table", self.table, destination, "--replace"), message)
+                                     (self.home / "new", "overlaps|root itself"), (self.new, "is for a database"),
+                                     (self.home / "new/.skep-warehouse", "Skep's own files")):
+            self.assertRegex(self.fails("", "move", "table", self.table, destination), message)
         (self.new / "a").mkdir(parents=True)
         (self.new / "a/p=1").symlink_to(self.old / "a/p=1")
-        self.move_fails("is a symbolic link", "--replace")
+        self.move_fails("is a symbolic link")
         self.sql(f"CREATE EXTERNAL TABLE e (k int) LOCATION '{self.home}/e'; INSERT INTO e VALUES (1)")
         (self.home / "alias").symlink_to(self.home / "e")
         self.fails("is the same directory", "move", "table", f"{self.database}.e", self.home / "alias")
         self.assertEqual(self.sql("SELECT * FROM e"), [[1]])
+
+    def test_a_mistyped_warehouse_is_an_error(self):
+        self.fails("does not exist", "move", "warehouse", self.home / "typo", self.home / "new")
 
     def test_a_database_moves_but_for_tables_that_cannot(self):
         self.fill()
@@ -211,6 +217,28 @@ class ResumedMoveTest(MoveCase):
         self.move()
         self.assertEqual(contents(self.new), contents(self.old))
         self.assertEqual(self.sql("SELECT sum(k) FROM a"), [[8]])
+
+
+class RestoredMoveTest(MoveCase, RestoreCase):
+    def test_a_move_that_the_restored_store_does_not_know(self):
+        self.sql("CREATE TABLE a (k int); INSERT INTO a VALUES (1)")
+        backup = self.backup()
+        self.move()
+        self.sql("INSERT INTO a VALUES (2)")
+        self.lose_store()
+        self.assertIn(f"if {self.table} was moved there", self.restore(backup))
+        before = contents(self.new)
+        self.move_fails("has later writes")
+        self.assertEqual(contents(self.new), before)
+        self.ctl("drop", "table", self.table, "--yes")
+        self.ctl("register", "table", self.table, self.new / "a")
+        self.assertEqual(self.sql("SELECT sum(k) FROM a"), [[3]])
+
+    def test_the_source_of_a_known_move_is_not_offered_as_a_table(self):
+        self.fill()
+        backup = self.backup()
+        self.move()
+        self.assertNotIn(str(self.old / "a"), self.restore(backup))
 
 
 class RemoteMoveTest(FaultTest):

@@ -27,9 +27,6 @@ void DefineWarehouseCommands(CLI::App& app, const Choose& choose) {
       command.add_option(name, draft.options.source, source)->required();
       command.add_option("destination", draft.options.to, "a path, or a URI on S3 or HDFS")
           ->required();
-      command.add_flag("--replace",
-                       draft.options.replace,
-                       "replace or delete files in a table's destination that its source lacks");
     });
   };
   add(Move::Scope::kTable,

@@ -26,8 +26,8 @@ using Database = v1::ListDatabasesResponse::Database;
 
 class MoveJob {
  public:
-  MoveJob(Run& run, client::Session& session, std::string to, bool replace)
-      : run_(run), session_(session), to_(std::move(to)), replace_(replace) {}
+  MoveJob(Run& run, client::Session& session, std::string to)
+      : run_(run), session_(session), to_(std::move(to)) {}
 
   absl::Status OfTable(const std::string& text) {
     SKEP_ASSIGN_OR_RETURN(const TableName name, ParseTableName(text));
@@ -78,6 +78,8 @@ class MoveJob {
           (table.kind() == v1::TABLE_KIND_EXTERNAL && table.partition_count() > 0))
         SKEP_RETURN_IF_ERROR(TryToMove(table, from, to_));
     }
+    if (moved_ + failed_ == 0 && absl::IsNotFound(run_.io().fs.Stat(from).status()))
+      return MakeError(ErrorReason::kInvalidRequest, from + " does not exist, and has no tables");
     SKEP_ASSIGN_OR_RETURN(const auto databases, run_.List(v1::ListDatabasesRequest()));
     for (const Database& database : databases.databases()) {
       if (database.location().empty() || !fs::IsInside(from, database.location())) continue;
@@ -108,7 +110,6 @@ class MoveJob {
     const client::MoveOptions options{.table = {table.name().database(), table.name().table()},
                                       .from = from,
                                       .to = to,
-                                      .replace = replace_,
                                       .dry_run = run_.global().dry_run,
                                       .lock = run_.lock_options()};
     SKEP_ASSIGN_OR_RETURN(const client::MovedTable result,
@@ -169,7 +170,6 @@ class MoveJob {
   Run& run_;
   client::Session& session_;
   const std::string to_;
-  const bool replace_;
   int64_t moved_ = 0;
   int64_t failed_ = 0;
   std::string text_;
@@ -182,7 +182,7 @@ absl::StatusOr<int> RunCommand(Run& run, const Move& options) {
   SKEP_RETURN_IF_ERROR(CheckReplyOutput(run));
   SKEP_ASSIGN_OR_RETURN(std::string to, fs::NormalizeLocation(run.AbsolutePath(options.to)));
   SKEP_ASSIGN_OR_RETURN(client::Session* const session, run.streaming_session());
-  MoveJob job(run, *session, std::move(to), options.replace);
+  MoveJob job(run, *session, std::move(to));
   SKEP_RETURN_IF_ERROR(options.scope == Move::Scope::kTable      ? job.OfTable(options.source)
                        : options.scope == Move::Scope::kDatabase ? job.OfDatabase(options.source)
                                                                  : job.OfWarehouse(options.source));
