@@ -12,6 +12,7 @@
 
 #include "proto/wire/base_wire.h"
 #include "server/state/table_check.h"
+#include "storage/fs/root_markers.h"
 #include "storage/model/errors.h"
 
 #include "proto/skep/v1/admin_service.pb.h"
@@ -134,7 +135,11 @@ class HeldCall : public std::enable_shared_from_this<HeldCall> {
       if (verdict.ok()) continue;
       if (Await(state, need, now.mono)) return {loop::Release::kLater, {}};
       // The handler explains a lasting suspension itself, except to a reader that is under way.
-      if (!absl::IsUnavailable(verdict) && (!need.partitions || need.partitions->empty())) continue;
+      // A reader finds out by itself that files are missing, and a move needs their record.
+      const bool is_missing =
+          fs::IsUnrecognizedRoot(verdict) || ReasonOf(verdict) == ErrorReason::kMalformedDirectory;
+      const bool is_reading = need.partitions && !need.partitions->empty();
+      if (is_reading ? is_missing : !absl::IsUnavailable(verdict)) continue;
       call_.Refuse(verdict);
       return {};
     }

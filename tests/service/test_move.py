@@ -157,6 +157,15 @@ class MoveTest(MoveCase):
         wait_for(lambda: self.try_sql("SELECT * FROM a").returncode == 0, "the table")
         self.assertEqual(self.sql("SELECT sum(k) FROM a"), [[4]])
 
+    def test_a_directory_that_was_moved_while_the_daemon_was_down(self):
+        self.fill()
+        self.stop_daemon()
+        self.old.rename(self.new)
+        self.start_daemon()
+        self.move()
+        wait_for(lambda: self.try_sql("SELECT * FROM a").returncode == 0, "the table")
+        self.assertEqual(self.sql("SELECT sum(k) FROM a"), [[4]])
+
     def test_unsafe_destinations_are_refused(self):
         self.fill()
         self.sql("CREATE TABLE b (k int)")
