@@ -169,7 +169,7 @@ class Exporter {
       SKEP_RETURN_IF_ERROR(fs::VerifyChecksum(fs_, file.path, *expected));
       expected.reset();
     }
-    if (!expected && table_.format == FileFormat::kOrc && IsTransactional(table_.kind)) {
+    if (!expected && table_.format == FileFormat::kOrc) {
       SKEP_ASSIGN_OR_RETURN(expected, table::ReadOwnContents(fs_, file.path, copied.bytes));
     }
     const bool intact = !expected || expected->checksum == copied.crc32c;

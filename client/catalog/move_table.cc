@@ -21,6 +21,7 @@
 #include "storage/base/text.h"
 #include "storage/fs/root_markers.h"
 #include "storage/model/errors.h"
+#include "storage/table/file_verifier.h"
 
 namespace skep::client {
 namespace {
@@ -138,6 +139,7 @@ class TableMover {
       SKEP_ASSIGN_OR_RETURN(const bool equal, mirror.Update());
       if (!equal) SKEP_RETURN_IF_ERROR(mirror.Update().status());
     }
+    SKEP_RETURN_IF_ERROR(CompareWithOwnChecksums());
     return txn_->Commit();
   }
 
@@ -156,6 +158,7 @@ class TableMover {
       if (mirror.incomplete() || (!equal && !IsTransactional(table_.kind))) return false;
     }
     SKEP_RETURN_IF_ERROR(CompareWithRecords());
+    SKEP_RETURN_IF_ERROR(CompareWithOwnChecksums());
     SKEP_RETURN_IF_ERROR(CheckDestinations());
     v1::MoveTableRequest request;
     *request.mutable_move() = request_;
@@ -223,6 +226,24 @@ class TableMover {
     return absl::OkStatus();
   }
 
+  // Skep's ORC files hold their own checksum, which is all that an external table has.
+  absl::Status CompareWithOwnChecksums() {
+    if (IsTransactional(table_.kind) || table_.format != FileFormat::kOrc) return absl::OkStatus();
+    for (const auto& [from, mirror] : mirrors_) {
+      for (const auto& [name, file] : mirror.files()) {
+        const std::string path = fs::JoinPath(from, name);
+        if (!compared_.emplace(path, file.checksum).second) continue;
+        // Any other error says that it is no such file.
+        const auto own = table::ReadOwnContents(fs_, fs::JoinPath(mirror.options().to, name));
+        const fs::ExpectedContents unknown{file.size, file.checksum};
+        if (IsChecksumMismatch(own.status()) ||
+            own.value_or(std::nullopt).value_or(unknown).checksum != file.checksum)
+          return ChecksumMismatch(path);
+      }
+    }
+    return absl::OkStatus();
+  }
+
   // OK if the source has this file as recorded, or the table does not need it.
   absl::Status CheckSourceHas(const std::string& name) {
     const auto found = recorded_.find(name);
@@ -232,13 +253,18 @@ class TableMover {
     const absl::StatusOr<fs::FileInfo> info = fs_.Stat(path);
     if (!absl::IsNotFound(info.status())) SKEP_RETURN_IF_ERROR(info.status());
     // A stream's file may be longer than its recorded part.
-    if (info.ok() && info->size >= size)
-      return checksum ? fs::VerifyChecksum(fs_, path, {size, *checksum}) : absl::OkStatus();
-    // The record also lists replaced files, which the cleaner may have removed.
-    if (!whole_partitions_.insert(partition).second) return absl::OkStatus();
     v1::CheckFilesRequest request;
     *request.mutable_table() = request_.table();
     request.set_partition(partition);
+    if (info.ok() && info->size >= size) {
+      absl::Status intact =
+          checksum ? fs::VerifyChecksum(fs_, path, {size, *checksum}) : absl::OkStatus();
+      request.add_suspect_files(name);
+      if (!intact.ok()) session_.impl().Call(std::move(request)).IgnoreError();  // for the alert
+      return intact;
+    }
+    // The record also lists replaced files, which the cleaner may have removed.
+    if (!whole_partitions_.insert(partition).second) return absl::OkStatus();
     SKEP_ASSIGN_OR_RETURN(const auto reply, session_.impl().Call(std::move(request)));
     return reply.problems().empty() ? absl::OkStatus() : Refuse(reply.problems(0).message());
   }
@@ -265,8 +291,9 @@ class TableMover {
   v1::PlanMoveResponse plan_;
   TableInfo table_;
   bool source_missing_ = false;
-  std::map<std::string, Recorded> recorded_;  // by path below the table
-  std::set<std::string> whole_partitions_;    // according to the server
+  std::map<std::string, Recorded> recorded_;             // by path below the table
+  std::set<std::string> whole_partitions_;               // according to the server
+  std::set<std::pair<std::string, uint32_t>> compared_;  // files, with their own checksum
   std::unique_ptr<Transaction> txn_;
   std::map<std::string, DirectoryMirror> mirrors_;  // by source
 };

@@ -123,6 +123,9 @@ class PartitionSyncer {
     for (SourceFile& file : partition_.files) {
       const auto seen = before_.seen.find(file.name);
       file.number = seen != before_.seen.end() ? seen->second.number : ++last_number;
+      if (seen == before_.seen.end() && file.recorded)
+        SKEP_RETURN_IF_ERROR(
+            fs::VerifyChecksum(context_.source.fs(), file.whole.file.path, *file.recorded));
       SKEP_ASSIGN_OR_RETURN(auto parts,
                             table::CutPiece(context_.source.fs(), file.whole, kPieceBytes));
       for (auto& [rows, bytes] : parts) pieces_.push_back({&file, std::move(rows), bytes});

@@ -12,6 +12,7 @@
 #include "storage/base/status_macros.h"
 #include "storage/model/errors.h"
 #include "storage/model/storage_properties.h"
+#include "storage/table/file_verifier.h"
 
 namespace skep::iceberg {
 namespace {
@@ -71,7 +72,7 @@ absl::StatusOr<Source> Source::Open(std::shared_ptr<client::TransactionCore> cor
           partition.table = std::make_shared<client::TableInfo>(AsStoredIn(*source.table_, own));
           partition.reading_rules = ReadingRulesOf(*partition.table);
         }
-        return source.AddPartition(std::move(partition), files.pieces());
+        return source.AddPartition(std::move(partition), files);
       }));
   return source;
 }
@@ -87,13 +88,18 @@ absl::StatusOr<std::string> Source::NameOf(const table::SourceFile& file, int64_
   return fmt::format("{} {}", file.path.substr(common), *bytes);
 }
 
-absl::Status Source::AddPartition(SourcePartition partition,
-                                  const std::vector<table::ScanPiece>& files) {
+absl::Status Source::AddPartition(SourcePartition partition, const table::Scan& scan) {
+  const std::vector<table::ScanPiece>& files = scan.pieces();
   bool depends_on_snapshot = false;
   const std::vector<table::SourceFile>* last_deletes = nullptr;
   for (const table::ScanPiece& piece : files) {
     SourceFile& file = partition.files.emplace_back(SourceFile{.whole = piece});
     SKEP_ASSIGN_OR_RETURN(file.name, NameOf(piece.file, &file.bytes));
+    const std::optional<FileRecord>& record = scan.record();
+    if (record && (piece.file.tail == nullptr || !piece.file.tail->checksum)) {
+      const std::string dir = PartitionDirectory(table_->location, record->partition);
+      file.recorded = table::RecordedContents(*record, table::PathBelow(dir, piece.file.path));
+    }
     if (piece.deletes == nullptr) continue;
     depends_on_snapshot |= table::RowsNeedCheck(piece.file, write_ids_);
     if (std::exchange(last_deletes, piece.deletes.get()) == piece.deletes.get()) continue;

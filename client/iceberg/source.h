@@ -4,6 +4,7 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -13,7 +14,9 @@
 #include "client/iceberg/state.h"
 #include "client/session/transaction_core.h"
 #include "storage/format/data_format.h"
+#include "storage/fs/checksum.h"
 #include "storage/table/delete_set.h"
+#include "storage/table/scan.h"
 #include "storage/table/scan_pieces.h"
 
 namespace skep::iceberg {
@@ -22,7 +25,8 @@ struct SourceFile {
   std::string name;  // within the table, and with its size
   table::ScanPiece whole;
   int64_t bytes = 0;
-  int64_t number = 0;  // see SeenFile
+  int64_t number = 0;                                 // see SeenFile
+  std::optional<fs::ExpectedContents> recorded = {};  // set if reading it would verify nothing
 };
 
 struct SourcePartition {
@@ -67,7 +71,7 @@ class Source {
 
  private:
   absl::StatusOr<std::string> NameOf(const table::SourceFile& file, int64_t* bytes) const;
-  absl::Status AddPartition(SourcePartition partition, const std::vector<table::ScanPiece>& files);
+  absl::Status AddPartition(SourcePartition partition, const table::Scan& scan);
 
   std::shared_ptr<client::TransactionCore> core_;
   fs::FileSystem* fs_ = nullptr;

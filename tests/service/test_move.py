@@ -143,6 +143,20 @@ class MoveTest(MoveCase):
         self.move_fails(f"{damaged} is missing")
         self.assertEqual(contents(self.new), good)
 
+    def test_no_command_copies_a_damaged_file_of_an_external_or_text_table(self):
+        self.sql("CREATE EXTERNAL TABLE e (s string) STORED AS ORC; INSERT INTO e VALUES ('some text');"
+                 "CREATE TABLE a (s string) STORED AS TEXTFILE TBLPROPERTIES ('transactional'='true',"
+                 "'transactional_properties'='insert_only'); INSERT INTO a VALUES ('some more text')")
+        self.assertIn("0 problems", self.ctl("check", self.old / "a"))
+        orc, text = next(self.old.glob("e/0*")), next(self.old.glob("a/delta*/0*"))
+        flip_byte(orc)
+        flip_byte(text)
+        self.fails(str(orc), "export", f"{self.database}.e", self.home / "export")
+        self.fails(str(orc), "move", "table", f"{self.database}.e", self.new / "e")
+        self.fails(str(text), "iceberg", "sync", self.table, "--to", f"{self.database}.copy")
+        self.move_fails(str(text))
+        self.refused(str(text), "SELECT * FROM a")
+
     def test_without_the_source_the_copy_is_compared_with_the_record(self):
         self.fill()
         self.old.rename(self.new)

@@ -13,6 +13,7 @@
 #include "client/cli/files/suspect_files.h"
 #include "client/cli/output/exit_codes.h"
 #include "client/cli/output/print.h"
+#include "client/session/table_wire.h"
 #include "client/table/check_table.h"
 #include "client/table/compact_copy.h"
 #include "proto/wire/compaction_wire.h"
@@ -60,10 +61,22 @@ std::optional<std::pair<v1::Table, std::string>> FindRegistered(Run& run,
   return std::nullopt;
 }
 
-void CheckAgainstServer(Run& run, const std::string& directory, client::CheckReport& report) {
-  const auto registered = FindRegistered(run, directory);
-  if (!registered) return;
-  const auto& [table, partition] = *registered;
+// The files of an insert-only table do not say how to read them.
+absl::Status TakeDefinition(const v1::Table& registered, client::LocalTable& local) {
+  SKEP_ASSIGN_OR_RETURN(const client::TableInfo table, client::TableInfoFromProto(registered));
+  if (local.columns || table.kind != TableKind::kInsertOnly) return absl::OkStatus();
+  local.columns = table.schema.columns;
+  local.properties = table.properties;
+  local.kind = table.kind;
+  local.format = table.format;
+  return absl::OkStatus();
+}
+
+void CheckAgainstServer(Run& run,
+                        const std::string& directory,
+                        const std::pair<v1::Table, std::string>& registered,
+                        client::CheckReport& report) {
+  const auto& [table, partition] = registered;
   const auto suspects = FindSuspectFiles(run, table, partition);
   const TableName name{table.name().database(), table.name().table()};
   const auto reply =
@@ -137,15 +150,19 @@ absl::Status PrintCompactedCopy(Run& run,
 }  // namespace
 
 absl::StatusOr<int> RunCommand(Run& run, const CheckDirectory& options) {
-  const absl::StatusOr<client::LocalTable> local = OpenTableDirectory(run, options);
+  absl::StatusOr<client::LocalTable> local = OpenTableDirectory(run, options);
+  const bool is_malformed = ReasonOf(local.status()) == ErrorReason::kMalformedDirectory;
+  if (!is_malformed) SKEP_RETURN_IF_ERROR(local.status());
+  const std::string directory = run.AbsolutePath(options.directory);
+  const auto registered = FindRegistered(run, directory);
   client::CheckReport report;
-  if (ReasonOf(local.status()) == ErrorReason::kMalformedDirectory) {
+  if (is_malformed) {
     report.problems.push_back({MetadataOf(local.status())["path"], MessageOf(local.status())});
   } else {
-    SKEP_RETURN_IF_ERROR(local.status());
+    if (registered) SKEP_RETURN_IF_ERROR(TakeDefinition(registered->first, *local));
     report = client::CheckTable(run.io().fs, *local);
   }
-  CheckAgainstServer(run, run.AbsolutePath(options.directory), report);
+  if (registered) CheckAgainstServer(run, directory, *registered, report);
   std::string text;
   for (const auto& problem : report.problems)
     text += "problem: " + Printable(problem.message) + "\n";
