@@ -318,6 +318,8 @@ bool IsExport(const std::string& directory) {
 absl::StatusOr<ExportSummary> Session::ExportTable(const TableName& name,
                                                    const std::string& directory) {
   fs::UriFileSystem file_system;
+  SKEP_RETURN_IF_ERROR(
+      CheckWarehouse(*this, file_system, {fs::NormalizeLocation(directory).value_or(directory)}));
   SKEP_RETURN_IF_ERROR(CheckAbsentOrEmpty(file_system, directory));
   SKEP_ASSIGN_OR_RETURN(const auto txn, Begin({.mode = TransactionMode::kReadOnly}));
   SKEP_ASSIGN_OR_RETURN(const auto scan, SnapshotScan::Open(txn->core(), file_system, name, {}));

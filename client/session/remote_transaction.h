@@ -81,6 +81,7 @@ class RemoteTransaction final : public TransactionCore {
   absl::StatusOr<TxnSnapshot> GetTxnSnapshot() override;
   absl::StatusOr<std::vector<FileRecord>> GetFiles(
       TableId table, const std::vector<std::string>& partitions) override;
+  absl::StatusOr<std::vector<RootMarker>> ListRootMarkers() override;
   void ReportDamage(const TableName& table, const std::string& partition) override;
   absl::Status NoteRead(const TableInfo& table,
                         const std::vector<std::string>& partitions) override;

@@ -85,6 +85,10 @@ class TransactionCore {
                                 const std::vector<std::string>& /*partitions*/) {
     return absl::OkStatus();
   }
+  // Those of the warehouse roots, as of now.
+  virtual absl::StatusOr<std::vector<RootMarker>> ListRootMarkers() {
+    return std::vector<RootMarker>();
+  }
   // The name under which the server knows the transaction's owner.
   virtual absl::StatusOr<std::string> GetUser() { return std::string(); }
 

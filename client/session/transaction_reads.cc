@@ -5,6 +5,7 @@
 #include "client/session/partition_storage.h"
 #include "client/session/remote_transaction.h"
 #include "client/session/table_wire.h"
+#include "proto/wire/root_wire.h"
 #include "proto/wire/base_wire.h"
 #include "proto/wire/file_wire.h"
 #include "proto/wire/snapshot_wire.h"
@@ -168,6 +169,13 @@ absl::StatusOr<std::string> RemoteTransaction::GetUser() {
   request.set_txn_id(id().value());
   SKEP_ASSIGN_OR_RETURN(const v1::GetTransactionResponse answer, Call(std::move(request)));
   return answer.transaction().user();
+}
+
+absl::StatusOr<std::vector<RootMarker>> RemoteTransaction::ListRootMarkers() {
+  SKEP_ASSIGN_OR_RETURN(const auto status, Call(v1::GetStatusRequest()));
+  std::vector<RootMarker> markers;
+  for (const auto& root : status.roots()) markers.push_back(wire::FromProto(root.marker()));
+  return markers;
 }
 
 void RemoteTransaction::ReportDamage(const TableName& table, const std::string& partition) {

@@ -9,6 +9,7 @@
 
 #include "client/table/conditions.h"
 #include "client/table/table_partitions.h"
+#include "client/table/warehouse_check.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/compact/skipped_files.h"
@@ -77,6 +78,7 @@ absl::Status SnapshotScan::Prepare(const TableName& name, const SnapshotScanOpti
   scan_options_.check_alive = [core = core_] { return core->CheckLease(); };
   SKEP_RETURN_IF_ERROR(Configure(options));
   SKEP_RETURN_IF_ERROR(ChoosePartitions(options));
+  SKEP_RETURN_IF_ERROR(CheckRootsOfPartitions(*core_, fs_, partitions_));
   if (!on_warning_ || !options.partition.empty()) return absl::OkStatus();
   std::vector<std::string> inside;
   for (const auto& [partition, storage] : partitions_) {
@@ -195,6 +197,8 @@ absl::Status SnapshotScan::StartPartition() {
   SKEP_ASSIGN_OR_RETURN(options.record, TakeRecord());
   auto scan = table::Scan::Open(fs_, dir, write_ids_, visibility_, std::move(options));
   if (!scan.ok()) records_.clear();  // in case the caller tries this partition again
+  // The server may not have noticed yet that the root is gone.
+  if (!scan.ok()) SKEP_RETURN_IF_ERROR(fs::CheckRootMarker(fs_, table_.root_marker));
   const ErrorReason reason = ReasonOf(scan.status());
   if (reason == ErrorReason::kMalformedDirectory || reason == ErrorReason::kCorruptFile) {
     core_->ReportDamage(table_.name, name);

@@ -39,4 +39,22 @@ absl::Status CheckWarehouse(Session& session,
   return CheckWarehouse(session, fs, directories);
 }
 
+absl::Status CheckRootsOfPartitions(TransactionCore& core,
+                                    fs::FileSystem& fs,
+                                    const std::vector<StoredPartition>& partitions) {
+  const auto has_location = [](const StoredPartition& one) {
+    return !one.storage.location.empty();
+  };
+  if (std::ranges::none_of(partitions, has_location)) return absl::OkStatus();
+  SKEP_ASSIGN_OR_RETURN(const std::vector<RootMarker> markers, core.ListRootMarkers());
+  for (const RootMarker& marker : markers) {
+    const auto is_inside = [&](const StoredPartition& one) {
+      return has_location(one) && fs::IsInside(marker.root, one.storage.location);
+    };
+    if (std::ranges::any_of(partitions, is_inside))
+      SKEP_RETURN_IF_ERROR(fs::CheckRootMarker(fs, marker));
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace skep::client

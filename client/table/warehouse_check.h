@@ -6,6 +6,7 @@
 #include <absl/status/status.h>
 
 #include "client/session/table_info.h"
+#include "client/session/transaction_core.h"
 #include "skep/session.h"
 #include "storage/fs/file_system.h"
 
@@ -23,5 +24,10 @@ absl::Status CheckWarehouse(Session& session,
                             fs::FileSystem& fs,
                             const TableInfo& table,
                             std::vector<std::string> directories = {});
+
+// The same for those of a reader's partitions that have a location of their own.
+absl::Status CheckRootsOfPartitions(TransactionCore& core,
+                                    fs::FileSystem& fs,
+                                    const std::vector<StoredPartition>& partitions);
 
 }  // namespace skep::client

@@ -81,6 +81,8 @@ class IdentityTest(MonitorTest):
                  "INSERT INTO e VALUES (1, 1)")
         rows = self.file("1\n")
         with self.mounted():
+            self.refuses(NOT_MOUNTED, "SELECT * FROM a")
+            self.fails(NOT_MOUNTED, "export", f"{self.database}.i", self.root / "export")
             for script in ("INSERT INTO e VALUES (2, 2)", "CREATE TABLE n (k int)", "CREATE TABLE n AS SELECT 1 AS k",
                            "CREATE EXTERNAL TABLE n (k int)", "INSERT INTO a VALUES (2)", "INSERT INTO i VALUES (2, 2)",
                            f"LOAD DATA LOCAL INPATH '{rows}' INTO TABLE e PARTITION (p=1)", "TRUNCATE TABLE e",
@@ -132,7 +134,9 @@ class IdentityTest(MonitorTest):
         self.assertEqual(self.sql("SELECT count(*) FROM a"), [[0]])
 
     def test_an_older_copy_is_refused_until_it_is_accepted(self):
-        self.sql("CREATE TABLE a (k int); CREATE EXTERNAL TABLE e (k int); INSERT INTO e VALUES (1)")
+        self.sql("CREATE TABLE a (k int); CREATE EXTERNAL TABLE e (k int); INSERT INTO e VALUES (1);"
+                 f"CREATE EXTERNAL TABLE far (k int) PARTITIONED BY (p int) LOCATION '{self.home}/second/far';"
+                 f"ALTER TABLE far ADD PARTITION (p=1) LOCATION '{self.root}/near'")
         self.stop_daemon()
         old = self.copy()
         self.start_daemon()
@@ -140,7 +144,7 @@ class IdentityTest(MonitorTest):
         self.restart()
         with self.mounted(old):
             for script in ("INSERT INTO e VALUES (3)", "SELECT * FROM e", "INSERT INTO a VALUES (3)",
-                           "CREATE TABLE n (k int)"):
+                           "CREATE TABLE n (k int)", "SELECT * FROM far"):
                 self.refuses("is an older copy", script)
 
         self.stop_daemon()
