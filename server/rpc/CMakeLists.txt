@@ -1,4 +1,4 @@
 add_subdirectory(commands)
 skep_module(server_rpc PROFILE rpc
   PUBLIC skep::server_loop skep::proto_wire skep::server_rpc_commands skep::storage_fs
-  PRIVATE skep::storage_table fmt::fmt)
+  PRIVATE skep::server_duties skep::storage_table fmt::fmt)
