@@ -34,6 +34,33 @@ std::string PathIn(const std::string& top, const std::string& name) {
   return name.empty() ? top : fs::JoinPath(top, name);
 }
 
+absl::Status AddEntries(fs::FileSystem& fs,
+                        const std::string& top,
+                        const std::string& dir,
+                        std::map<std::string, fs::FileInfo>& tree) {
+  const auto entries = fs.List(PathIn(top, dir));
+  if (!dir.empty() && absl::IsNotFound(entries.status())) return absl::OkStatus();
+  SKEP_RETURN_IF_ERROR(entries.status());
+  for (const fs::DirEntry& entry : *entries) {
+    const std::string name = dir.empty() ? entry.name : dir + "/" + entry.name;
+    if (name == kClaimFile) continue;
+    if (entry.kind == fs::EntryKind::kOther)
+      return CannotMirror(PathIn(top, name), "is neither a file nor a directory; move it out");
+    const absl::StatusOr<fs::FileInfo> info = entry.kind == fs::EntryKind::kFile
+                                                  ? fs.Stat(PathIn(top, name))
+                                                  : fs::FileInfo{.kind = entry.kind};
+    if (absl::IsNotFound(info.status())) continue;
+    SKEP_ASSIGN_OR_RETURN(tree[name], info);
+  }
+  return absl::OkStatus();
+}
+
+absl::Status SyncAll(fs::FileSystem& fs, const std::set<std::string>& directories) {
+  const std::vector<std::string> all(directories.begin(), directories.end());
+  return table::ForEachIndex(all.size(),
+                             [&](size_t index) { return fs.SyncDirectory(all[index]); });
+}
+
 int64_t NewestWriteIn(const std::map<std::string, fs::FileInfo>& tree) {
   int64_t newest = 0;
   for (const auto& [name, info] : tree) {
@@ -55,22 +82,7 @@ absl::StatusOr<DirectoryMirror::Tree> DirectoryMirror::ListTree(const std::strin
     std::vector<Tree> found(level.size());
     const auto list = [&](size_t index) -> absl::Status {
       SKEP_RETURN_IF_ERROR(poll_());
-      const std::string& dir = level[index];
-      const auto entries = fs_.List(PathIn(top, dir));
-      if (depth > 0 && absl::IsNotFound(entries.status())) return absl::OkStatus();
-      SKEP_RETURN_IF_ERROR(entries.status());
-      for (const fs::DirEntry& entry : *entries) {
-        const std::string name = dir.empty() ? entry.name : dir + "/" + entry.name;
-        if (name == kClaimFile) continue;
-        if (entry.kind == fs::EntryKind::kOther)
-          return CannotMirror(PathIn(top, name), "is neither a file nor a directory; move it out");
-        const absl::StatusOr<fs::FileInfo> info = entry.kind == fs::EntryKind::kFile
-                                                      ? fs_.Stat(PathIn(top, name))
-                                                      : fs::FileInfo{.kind = entry.kind};
-        if (absl::IsNotFound(info.status())) continue;
-        SKEP_ASSIGN_OR_RETURN(found[index][name], info);
-      }
-      return absl::OkStatus();
+      return AddEntries(fs_, top, level[index], found[index]);
     };
     SKEP_RETURN_IF_ERROR(table::ForEachIndex(level.size(), list, kMinForThreads));
     level.clear();
@@ -209,7 +221,7 @@ absl::StatusOr<bool> DirectoryMirror::RemoveDiffering(const Tree& source, Tree& 
     parents.erase(path);
     parents.insert(fs::ParentPath(path));
   }
-  for (const std::string& parent : parents) SKEP_RETURN_IF_ERROR(fs_.SyncDirectory(parent));
+  SKEP_RETURN_IF_ERROR(SyncAll(fs_, parents));
   return !doomed.empty();
 }
 
@@ -263,9 +275,7 @@ absl::StatusOr<bool> DirectoryMirror::CopyMissing(const Tree& source, const Tree
     ++totals_.copied_files;
     totals_.copied_bytes += file->size;
   }
-  const std::vector<std::string> unsynced(parents.begin(), parents.end());
-  SKEP_RETURN_IF_ERROR(table::ForEachIndex(
-      unsynced.size(), [&](size_t index) { return fs_.SyncDirectory(unsynced[index]); }));
+  SKEP_RETURN_IF_ERROR(SyncAll(fs_, parents));
   return created || !names.empty();
 }
 

@@ -71,7 +71,9 @@ class TreeCopy {
   std::set<std::string> directories_;
 };
 
-absl::Status CheckAbsentOrEmpty(fs::FileSystem& fs, const std::string& dir) {
+// It must be absent or empty, and not under the mount point of a warehouse root.
+absl::Status CheckDestination(Session& session, fs::FileSystem& fs, const std::string& dir) {
+  SKEP_RETURN_IF_ERROR(CheckWarehouse(session, fs, {fs::NormalizeLocation(dir).value_or(dir)}));
   const absl::Status found = fs.Stat(dir).status();
   if (!found.ok()) return absl::IsNotFound(found) ? absl::OkStatus() : found;
   const auto entries = fs.List(dir);
@@ -285,8 +287,7 @@ absl::Status ChooseLocation(Session& session, fs::FileSystem& fs, RegisterSpec& 
   place.mutable_request()->set_location(spec.location);
   SKEP_RETURN_IF_ERROR(session.impl().Call(std::move(place)).status());
   SKEP_ASSIGN_OR_RETURN(spec.location, fs::NormalizeLocation(spec.location));
-  SKEP_RETURN_IF_ERROR(CheckWarehouse(session, fs, {spec.location}));
-  return CheckAbsentOrEmpty(fs, spec.location);
+  return CheckDestination(session, fs, spec.location);
 }
 
 absl::Status InstallExport(Session& session,
@@ -318,9 +319,7 @@ bool IsExport(const std::string& directory) {
 absl::StatusOr<ExportSummary> Session::ExportTable(const TableName& name,
                                                    const std::string& directory) {
   fs::UriFileSystem file_system;
-  SKEP_RETURN_IF_ERROR(
-      CheckWarehouse(*this, file_system, {fs::NormalizeLocation(directory).value_or(directory)}));
-  SKEP_RETURN_IF_ERROR(CheckAbsentOrEmpty(file_system, directory));
+  SKEP_RETURN_IF_ERROR(CheckDestination(*this, file_system, directory));
   SKEP_ASSIGN_OR_RETURN(const auto txn, Begin({.mode = TransactionMode::kReadOnly}));
   SKEP_ASSIGN_OR_RETURN(const auto scan, SnapshotScan::Open(txn->core(), file_system, name, {}));
   SKEP_RETURN_IF_ERROR(CheckPartitionsAreUniform(*txn->core(), name));

@@ -157,6 +157,10 @@ class TableMover {
       // Other engines write external tables without a lock.
       if (mirror.incomplete() || (!equal && !IsTransactional(table_.kind))) return false;
     }
+    return VerifyAndSwitch();
+  }
+
+  absl::StatusOr<bool> VerifyAndSwitch() {
     SKEP_RETURN_IF_ERROR(CompareWithRecords());
     SKEP_RETURN_IF_ERROR(CompareWithOwnChecksums());
     SKEP_RETURN_IF_ERROR(CheckDestinations());

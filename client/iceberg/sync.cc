@@ -306,6 +306,10 @@ class Syncer {
       unneeded_.push_back(TargetFiles::StatePath(committed_));
       after_.garbage.push_back({0, unneeded_});
     }
+    return WriteAndCommit();
+  }
+
+  absl::Status WriteAndCommit() {
     const std::string& attempt = target_->attempt();
     SKEP_RETURN_IF_ERROR(WriteMetadata());
     // Another first sync may have begun here meanwhile.

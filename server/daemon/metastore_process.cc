@@ -119,6 +119,13 @@ std::unique_ptr<state::WorkerQueue> MakeQueue(const MetastoreOptions& options,
   return queue;
 }
 
+void ServeUntilStopped(const hive::ConnectionOptions& connection) {
+  Notifier notifier;
+  notifier.Ready("compacting for " + connection.uris);
+  WaitForStopSignal();
+  notifier.Stopping();
+}
+
 }  // namespace
 
 ExitCode RunMetastoreProcess(const Settings& settings,
@@ -165,10 +172,7 @@ ExitCode RunMetastoreProcess(const Settings& settings,
     services.emplace_back("initiator", settings.initiator.interval, clock, initiator);
   }
   if (options.cleaner) services.emplace_back("cleaner", settings.cleaner.interval, clock, cleaner);
-  Notifier notifier;
-  notifier.Ready("compacting for " + connection.uris);
-  WaitForStopSignal();
-  notifier.Stopping();
+  ServeUntilStopped(connection);
 
   absl::BlockingCounter running(count + static_cast<int>(services.size()));
   const auto stopped = std::bind_front(&absl::BlockingCounter::DecrementCount, &running);

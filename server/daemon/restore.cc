@@ -110,6 +110,28 @@ std::string Lines(const std::vector<std::string>& lines) {
   return lines.empty() ? "" : JoinText(lines, "\n") + "\n";
 }
 
+// Changes `known` into the state to install, and returns the report.
+absl::StatusOr<std::string> FitToFiles(fs::FileSystem& files,
+                                       const StoredState& backup,
+                                       duties::ReconcileOptions reconcile,
+                                       meta::KnownState& known) {
+  reconcile.complete = known.doubt.empty();
+  reconcile.known_until = known.time;
+  if (!reconcile.complete)
+    fmt::print(
+        stderr, "skepd: the previous store cannot say which writes committed: {}\n", known.doubt);
+  StoredState& state = known.copy.state;
+  const auto result = duties::Reconcile(files, state, backup, reconcile);
+  if (!result.ok()) {
+    fmt::print(stderr, "{}", Lines(known.report));  // a better source may spare the questions
+    return result.status();
+  }
+  ApplyEffects(state, result->effects);
+  SKEP_RETURN_IF_ERROR(meta::RequireSound(state));
+  SKEP_RETURN_IF_ERROR(ForgetDroppedTables(state, reconcile.now));
+  return Lines(known.report) + Lines(result->report);
+}
+
 // Returns the report.
 absl::StatusOr<std::string> Restore(const Settings& settings, const RestoreOptions& options) {
   if (options.backup.empty() && settings.store.url.empty()) {
@@ -129,22 +151,7 @@ absl::StatusOr<std::string> Restore(const Settings& settings, const RestoreOptio
   SKEP_ASSIGN_OR_RETURN(const meta::StateCopy backup, LoadGivenBackup(sources, *restore));
   SKEP_ASSIGN_OR_RETURN(meta::KnownState known, meta::FindKnownState(sources, backup, *restore));
   SKEP_RETURN_IF_ERROR(CheckWarehouse(files, known.copy.state, settings.warehouse.roots));
-  reconcile.complete = known.doubt.empty();
-  reconcile.known_until = known.time;
-  if (!reconcile.complete)
-    fmt::print(
-        stderr, "skepd: the previous store cannot say which writes committed: {}\n", known.doubt);
-
-  StoredState& state = known.copy.state;
-  const auto result = duties::Reconcile(files, state, backup.state, reconcile);
-  if (!result.ok()) {
-    fmt::print(stderr, "{}", Lines(known.report));  // a better source may spare the questions
-    return result.status();
-  }
-  ApplyEffects(state, result->effects);
-  SKEP_RETURN_IF_ERROR(meta::RequireSound(state));
-  SKEP_RETURN_IF_ERROR(ForgetDroppedTables(state, reconcile.now));
-  std::string report = Lines(known.report) + Lines(result->report);
+  SKEP_ASSIGN_OR_RETURN(std::string report, FitToFiles(files, backup.state, reconcile, known));
   if (options.dry_run) return report;
   return restore->Install(known.copy, std::move(report));
 }

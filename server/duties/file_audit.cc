@@ -285,6 +285,30 @@ class FileAudit : public std::enable_shared_from_this<FileAudit> {
   AuditReport report_;
 };
 
+// Only reading such a file again can clear it, which is left to content_audit.h and the scrub.
+void AddKnownDamage(fs::FileSystem& fs,
+                    const TableRow& table,
+                    const FileRecord& record,
+                    const FileSizes& found,
+                    PartitionAudit& audit) {
+  const std::string dir = PartitionDirectory(table.location, record.partition);
+  for (const std::string& path : record.damaged) {
+    if (!found.contains(path)) continue;
+    audit.problems.push_back(table::ChangedFile(fs, dir, path, found.at(path)));
+    audit.update.damage = audit.problems.front().ToStatus(dir, table.name, record.partition);
+  }
+}
+
+// A missing directory has an empty listing.
+absl::StatusOr<bool> ListIfPresent(fs::FileSystem& fs,
+                                   const std::string& dir,
+                                   acid::Listing& listing) {
+  absl::StatusOr<acid::Listing> listed = table::ListDirectory(fs, dir);
+  if (absl::IsNotFound(listed.status())) return false;
+  SKEP_ASSIGN_OR_RETURN(listing, std::move(listed));
+  return true;
+}
+
 }  // namespace
 
 absl::StatusOr<PartitionAudit> AuditPartition(fs::FileSystem& fs,
@@ -298,11 +322,7 @@ absl::StatusOr<PartitionAudit> AuditPartition(fs::FileSystem& fs,
   // A worker that stalled and lost its claim could still rename an output with a Hive 3 name.
   if (mode == AuditMode::kAccept)
     audit.output_may_appear = !RemoveAbandonedWork(fs, dir, view.txns);
-  absl::StatusOr<acid::Listing> listed = table::ListDirectory(fs, dir);
-  const bool is_missing = absl::IsNotFound(listed.status());
-  if (!is_missing) {
-    SKEP_ASSIGN_OR_RETURN(audit.listing, std::move(listed));
-  }
+  SKEP_ASSIGN_OR_RETURN(const bool is_present, ListIfPresent(fs, dir, audit.listing));
   SKEP_ASSIGN_OR_RETURN(const acid::Selection selection,
                         acid::SelectDirectories(audit.listing, view.write_ids, visibility));
   SKEP_ASSIGN_OR_RETURN(FileSizes found,
@@ -318,17 +338,12 @@ absl::StatusOr<PartitionAudit> AuditPartition(fs::FileSystem& fs,
     table::AddFingerprints(fs, dir, update.put);
     update.erase = OutdatedEntries(record, audit.listing, view.write_ids, visibility);
     if (mode != AuditMode::kRecord) update.damage = absl::OkStatus();
-    // Only reading such a file again can clear it, which is left to content_audit.h and the scrub.
-    for (const std::string& path : record.damaged) {
-      if (mode != AuditMode::kVerify || !found.contains(path)) continue;
-      audit.problems.push_back(table::ChangedFile(fs, dir, path, found.at(path)));
-      update.damage = audit.problems.front().ToStatus(dir, table.name, record.partition);
-    }
+    if (mode == AuditMode::kVerify) AddKnownDamage(fs, table, record, found, audit);
   } else if (mode == AuditMode::kAccept) {
     for (const table::FileProblem& problem : audit.problems) {
       if (!problem.CanBeAccepted()) return problem.ToStatus(dir, table.name, record.partition);
     }
-    if (is_missing) SKEP_RETURN_IF_ERROR(CreatePartitionDirectory(fs, table, dir));
+    if (!is_present) SKEP_RETURN_IF_ERROR(CreatePartitionDirectory(fs, table, dir));
     table::AddFingerprints(fs, dir, found);
     MatchDirectory(record.files, selection, found, update);
     update.rows_changed = true;

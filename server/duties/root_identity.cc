@@ -68,7 +68,7 @@ absl::StatusOr<size_t> RootIdentity::CountPresent(const std::vector<std::string>
                                                   size_t enough) {
   size_t present = 0;
   for (size_t i = 0; i < witnesses.size() && present < enough; ++i) {
-    const absl::Status found = fs_.Stat(witnesses[i]).status();
+    absl::Status found = fs_.Stat(witnesses[i]).status();
     if (fs::FaultOf(found) == fs::StorageFault::kUnreachable) return found;
     if (!absl::IsNotFound(found)) ++present;
   }

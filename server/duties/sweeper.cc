@@ -71,7 +71,7 @@ absl::Status CheckLinks(const table::TableLinks& links,
 
 Sweeper::Sweeper(
     Options options, CommandPort& port, Executor& executor, Clock& clock, fs::FileSystem& fs)
-    : options_(options),
+    : options_(std::move(options)),
       port_(port),
       executor_(executor),
       clock_(clock),

@@ -154,6 +154,7 @@ void WarehouseRoots::Flush(std::chrono::milliseconds limit) {
     if (fs::IsUri(watcher->identity().root())) continue;
     const auto flushed = std::make_shared<absl::Notification>();
     watcher->Pass([flushed] { flushed->Notify(); });
+    // NOLINTNEXTLINE(clang-analyzer-cplusplus.NewDeleteLeaks): Pass takes the function over.
     if (!flushed->WaitForNotificationWithTimeout(absl::FromChrono(limit))) return;
   }
 }

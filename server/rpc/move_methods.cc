@@ -5,6 +5,8 @@
 #include <string>
 #include <utility>
 
+#include <fmt/format.h>
+
 #include "proto/wire/base_wire.h"
 #include "proto/wire/table_wire.h"
 #include "server/rpc/root_methods.h"
@@ -54,7 +56,7 @@ absl::Status CheckDestinations(const Dependencies& d,
                               : ResolveExternalLocation(d.fs, roots, to));
     if (resolved != to) {
       return MakeError(ErrorReason::kLocationNotAllowed,
-                       to + " is another name for " + resolved + "; give that one",
+                       fmt::format("{} is another name for {}; give that one", to, resolved),
                        {{"path", to}});
     }
     const bool is_database =

@@ -40,7 +40,7 @@ struct SurveyedFile {
   std::vector<SurveyedStripe> stripes;  // those that have rows
   KeyDigest valid;                      // the valid events, as a compaction would write them
   int64_t invalid = 0;
-  int64_t row_bytes = 1;  // estimated size of a decoded row
+  int64_t row_bytes = 1;                                  // estimated size of a decoded row
   std::optional<fs::ExpectedContents> own_contents = {};  // if the file has Skep's checksums
 };
 

@@ -67,14 +67,18 @@ class LocalRestore final : public StagedRestore {
         Printable(report_path));
     SKEP_RETURN_IF_ERROR(fs_.RemoveFile(report_path));
     SKEP_RETURN_IF_ERROR(fs::WriteSmallFile(fs_, report_path, report));
-    SKEP_RETURN_IF_ERROR(fs_.RenameNoReplace(staged.path, path_));
-    SKEP_RETURN_IF_ERROR(fs_.SyncDirectory(directory_));
-    SKEP_RETURN_IF_ERROR(fs_.RemoveFile(RestoreMarkerPath(path_)));
-    SKEP_RETURN_IF_ERROR(fs_.SyncDirectory(directory_));
+    SKEP_RETURN_IF_ERROR(FinishInstall(staged.path));
     return report;
   }
 
  private:
+  absl::Status FinishInstall(const std::string& staged) {
+    SKEP_RETURN_IF_ERROR(fs_.RenameNoReplace(staged, path_));
+    SKEP_RETURN_IF_ERROR(fs_.SyncDirectory(directory_));
+    SKEP_RETURN_IF_ERROR(fs_.RemoveFile(RestoreMarkerPath(path_)));
+    return fs_.SyncDirectory(directory_);
+  }
+
   absl::Status EmptyWorkDirectory() {
     SKEP_RETURN_IF_ERROR(fs_.RemoveTree(work_));
     return fs_.CreateDirectories(work_);

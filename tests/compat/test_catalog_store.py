@@ -15,7 +15,7 @@ TOTALS = [["2026-01-01", "1.50"], ["2026-01-02", "6.50"]]
 
 
 class CatalogChecks(CatalogCase):
-    backup = "store/backup/skep.db.20261226T174944.186Z.backup"
+    backup_file = "store/backup/skep.db.20261226T174944.186Z.backup"
     batches = ("20261226T174939.902Z-replaced", "20261226T174940.127Z-replaced", "20261226T174940.316Z-replaced")
 
     def check_everything(self):
@@ -136,14 +136,14 @@ class CatalogStoreTest(CatalogChecks):
 
     def test_the_backup_replaces_the_upgraded_store(self):
         self.upgrade()
-        self.restore(self.home / self.backup)
+        self.restore(self.home / self.backup_file)
         self.check_restored()
 
     def test_the_backup_replaces_a_lost_store(self):
         self.upgrade()
         self.lose_store()
         # The ingest left these ids of its batch unused. They are in a directory's name, so the restore asks.
-        self.restore(self.home / self.backup, "--aborted", "shop.clicks=3-11")
+        self.restore(self.home / self.backup_file, "--aborted", "shop.clicks=3-11")
         self.check_restored()
 
 
@@ -161,7 +161,7 @@ class CleanedCatalogStoreTest(CatalogChecks):
 
 class OfRelease3(CatalogChecks):
     release = RELEASE_3
-    backup = "store/backup/skep.db.20261229T192941.129Z.backup"
+    backup_file = "store/backup/skep.db.20261229T192941.129Z.backup"
     batches = ("20261229T192938.646Z-replaced", "20261229T192938.776Z-replaced", "20261229T192938.834Z-replaced")
 
     def check_rows(self):

@@ -37,7 +37,7 @@ def sample(method, other):
             is_union = details[0] in (hive.ColumnStatisticsData, hive.RequestPartsSpec)
             if is_union or (method == "translate_table_dryrun" and len(path) == 1):  # which takes only the table
                 fields = fields[:1]
-            return details[0](**{field[2]: value(*field[1:4], (*path, field[2])) for field in fields})
+            return details[0](**{field[2]: value(field[1], field[2], field[3], (*path, field[2])) for field in fields})
         if kind == TType.LIST:
             return [value(details[0], name, details[1], path)]
         if kind == TType.STRING:
@@ -45,7 +45,7 @@ def sample(method, other):
         return {TType.MAP: {}, TType.SET: set(), TType.BOOL: False}.get(kind, 1)
 
     fields = filter(None, getattr(MetastoreService, f"{method}_args").thrift_spec)
-    return [value(*field[1:4], (field[2],)) for field in fields], places
+    return [value(field[1], field[2], field[3], (field[2],)) for field in fields], places
 
 
 class Catalogs(CatalogTest):

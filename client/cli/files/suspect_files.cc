@@ -24,6 +24,23 @@ absl::StatusOr<std::vector<std::string>> PartitionsOf(Run& run,
   return names;
 }
 
+void AddSuspects(fs::FileSystem& fs,
+                 const v1::Table& table,
+                 TableKind kind,
+                 const FileRecord& record,
+                 std::vector<std::string>& suspects) {
+  const FileFormat format =
+      table.format() == v1::FILE_FORMAT_ORC ? FileFormat::kOrc : FileFormat::kOther;
+  const std::string dir = PartitionDirectory(table.location(), record.partition);
+  for (const auto& [path, size] : record.files) {
+    if (path.ends_with('/')) continue;
+    const auto file = table::FileToVerify::OfRecord(dir, record, path, kind, format);
+    if (!file.checksum && !file.is_orc) continue;
+    if (table::VerifyFile(fs, file).ok()) continue;
+    suspects.push_back(record.partition.empty() ? path : record.partition + "/" + path);
+  }
+}
+
 }  // namespace
 
 absl::StatusOr<std::vector<std::string>> FindSuspectFiles(Run& run,
@@ -33,8 +50,6 @@ absl::StatusOr<std::vector<std::string>> FindSuspectFiles(Run& run,
   std::vector<std::string> suspects;
   SKEP_ASSIGN_OR_RETURN(const TableKind kind, wire::FromProto(table.kind(), "kind"));
   if (!IsTransactional(kind)) return suspects;
-  const FileFormat format =
-      table.format() == v1::FILE_FORMAT_ORC ? FileFormat::kOrc : FileFormat::kOther;
   SKEP_ASSIGN_OR_RETURN(const auto partitions, PartitionsOf(run, table, partition));
   for (size_t next = 0; next < partitions.size();) {
     v1::GetFilesRequest request;
@@ -48,14 +63,7 @@ absl::StatusOr<std::vector<std::string>> FindSuspectFiles(Run& run,
     next += std::max<size_t>(1, reply->records().size());
     for (const v1::FileRecord& message : reply->records()) {
       SKEP_ASSIGN_OR_RETURN(const FileRecord record, wire::FromProto(message));
-      const std::string dir = PartitionDirectory(table.location(), record.partition);
-      for (const auto& [path, size] : record.files) {
-        if (path.ends_with('/')) continue;
-        const auto file = table::FileToVerify::OfRecord(dir, record, path, kind, format);
-        if (!file.checksum && !file.is_orc) continue;
-        if (table::VerifyFile(run.io().fs, file).ok()) continue;
-        suspects.push_back(record.partition.empty() ? path : record.partition + "/" + path);
-      }
+      AddSuspects(run.io().fs, table, kind, record, suspects);
     }
   }
   return suspects;

@@ -21,6 +21,24 @@ std::string DirectoryOf(const client::TableInfo& table, const StoredPartition& p
   return PartitionDirectory(table.location, partition.name, partition.storage);
 }
 
+std::vector<std::string> DirectoriesToRemove(const client::TableInfo& table,
+                                             const std::vector<StoredPartition>& dropped,
+                                             const std::vector<StoredPartition>& staying) {
+  std::vector<std::string> directories;
+  for (const StoredPartition& one : dropped) {
+    const std::string directory = DirectoryOf(table, one);
+    const auto shares_it = [&](const StoredPartition& other) {
+      if (other.storage.location.empty() && one.storage.location.empty()) return false;
+      const std::string used = DirectoryOf(table, other);
+      return fs::IsInside(directory, used) || fs::IsInside(used, directory);
+    };
+    if (OwnsFiles(table) && !fs::IsInside(directory, table.location) &&
+        std::ranges::none_of(staying, shares_it))
+      directories.push_back(directory);
+  }
+  return directories;
+}
+
 absl::Status CheckWarehouseOf(const Context& context,
                               const client::TableInfo& table,
                               const std::vector<StoredPartition>& partitions) {
@@ -90,18 +108,7 @@ absl::Status DropExternalPartitions(Context& context,
   std::erase_if(staying, [&](const StoredPartition& one) {
     return std::ranges::binary_search(names, one.name);
   });
-  std::vector<std::string> directories;
-  for (const StoredPartition& one : dropped) {
-    const std::string directory = DirectoryOf(table, one);
-    const auto shares_it = [&](const StoredPartition& other) {
-      if (other.storage.location.empty() && one.storage.location.empty()) return false;
-      const std::string used = DirectoryOf(table, other);
-      return fs::IsInside(directory, used) || fs::IsInside(used, directory);
-    };
-    if (OwnsFiles(table) && !fs::IsInside(directory, table.location) &&
-        std::ranges::none_of(staying, shares_it))
-      directories.push_back(directory);
-  }
+  const std::vector<std::string> directories = DirectoriesToRemove(table, dropped, staying);
   const bool by_directories =
       !HasCatalogPartitions(table.properties) && directories.size() == dropped.size() &&
       std::ranges::all_of(

@@ -22,11 +22,11 @@ bool IsDue(const std::string& path, const RecordedFile& file, const ScrubCutoff&
 }  // namespace
 
 const FileRecords::Files& FileRecords::FilesOf(TableId table, const std::string& partition) const {
-  static const Files* const kNone = new Files;
+  static const Files* const none = new Files;
   const auto known = tables_.find(table);
-  if (known == tables_.end()) return *kNone;
+  if (known == tables_.end()) return *none;
   const auto files = known->second.files.find(partition);
-  return files == known->second.files.end() ? *kNone : files->second;
+  return files == known->second.files.end() ? *none : files->second;
 }
 
 FileRecord FileRecords::Of(const TableRow& table, const std::string& partition) const {

@@ -21,6 +21,18 @@ std::string Relocated(const std::string& location, const RelocateTable& command)
   return command.to + location.substr(command.from.size());
 }
 
+// Maps the locations that move, and lie in no other, to their new places.
+std::map<std::string, std::string> OutermostMoves(std::vector<std::string> locations,
+                                                  const RelocateTable& command) {
+  std::ranges::sort(locations);
+  std::map<std::string, std::string> moving;
+  for (const std::string& location : locations) {
+    if (IsInside(location, command.from) && FindOverlap(moving, location) == moving.end())
+      moving.emplace(location, Relocated(location, command));
+  }
+  return moving;
+}
+
 // Paths in these would go on pointing to the old directory.
 absl::Status CheckNoStoredPaths(const State::Impl& s, const TableRow& table, std::string from) {
   if (table.properties.contains("metadata_location") ||
@@ -83,12 +95,7 @@ absl::StatusOr<RelocationPlan> State::PlanRelocation(const RelocateTable& comman
     if (!IsInside(storage.location, command.from) && !IsInside(storage.location, command.to))
       ++plan.staying_partitions;
   }
-  std::ranges::sort(locations);
-  std::map<std::string, std::string> moving;
-  for (const std::string& location : locations) {
-    if (IsInside(location, command.from) && FindOverlap(moving, location) == moving.end())
-      moving.emplace(location, Relocated(location, command));
-  }
+  const auto moving = OutermostMoves(std::move(locations), command);
   if (!moving.empty()) SKEP_RETURN_IF_ERROR(CheckNoStoredPaths(s, *table, command.from));
   for (const auto& [from, to] : moving) {
     if (s.registry.UsersOf(from, table->id) > 0) {

@@ -104,7 +104,7 @@ absl::StatusOr<std::string> FindBase(fs::FileSystem& fs, const Generation& gener
   const std::string name = fs::BaseName(content);
   for (const std::string& directory :
        {generation.path, fs::ParentPath(fs::ParentPath(generation.path))}) {
-    const std::string path = fs::JoinPath(directory, name);
+    std::string path = fs::JoinPath(directory, name);
     const absl::StatusOr<fs::FileInfo> found = fs.Stat(path);
     if (found.ok() && found->kind == fs::EntryKind::kFile) return path;
     if (!found.ok() && !absl::IsNotFound(found.status())) return found.status();

@@ -19,7 +19,7 @@ class Handler(BaseHTTPRequestHandler):
         statement = self.rfile.read(int(self.headers["Content-Length"])).decode()
         try:
             reply = json.dumps({"rows": SPARK.sql(statement).collect()}, default=str)
-        except Exception as error:  # the versions of Spark have no class of errors in common
+        except Exception as error:  # noqa: BLE001 - the versions of Spark have no class of errors in common
             reply = json.dumps({"error": str(error)})
         self.send_response(200)
         self.end_headers()

@@ -189,7 +189,7 @@ TEST_F(OrcChecksumTest, TheTailKnowsTheChecksumOfTheFileAtEachFlush) {
   SKEP_ASSERT_OK_AND_ASSIGN(const auto writer,
                             CreateStreamingAcidWriter(fs_, path, NewPath(), columns_, {}));
   for (int i = 0; i < 3; ++i) {
-    ASSERT_THAT(writer->Append(Rows(i * 10, 10)), IsOk());
+    ASSERT_THAT(writer->Append(Rows(int64_t{i} * 10, 10)), IsOk());
     ASSERT_THAT(writer->Flush(), IsOk());
     const std::string bytes = skep::testing::ReadFile(path);
     EXPECT_EQ((*Open(bytes))->tail().checksum, Crc32c(bytes));
