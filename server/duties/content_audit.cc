@@ -7,6 +7,7 @@
 #include "server/duties/ask.h"
 #include "storage/base/log.h"
 #include "storage/base/status_macros.h"
+#include "storage/base/text.h"
 #include "storage/model/errors.h"
 #include "storage/table/sources.h"
 

@@ -275,6 +275,7 @@ class TailTest(ArchiveCase):
 
 class S3Test(RemoteTest, RestoreCase):
     daemon_options = ("--backup.directory", f"s3://{BUCKET}/backups/", "--backup.keep", "2")
+    server: MockS3
 
     @classmethod
     def open_warehouse(cls):

@@ -12,7 +12,7 @@ from mock_webhdfs import MockWebHdfs
 from remote_harness import FaultTest
 from sql_harness import SqlTest
 from test_restore import RestoreCase
-from warehouses import warehouse_on_mock_hdfs, warehouse_on_mock_s3
+from warehouses import S3Warehouse, warehouse_on_mock_hdfs, warehouse_on_mock_s3
 
 
 def contents(directory):
@@ -266,6 +266,8 @@ class RestoredMoveTest(MoveCase, RestoreCase):
 
 class RemoteMoveTest(FaultTest):
     """The roots are on HDFS, on S3 and local."""
+
+    s3: S3Warehouse
 
     @classmethod
     def open_warehouse(cls):

@@ -9,6 +9,7 @@ import subprocess
 
 from harness import SKEPCTL, only_if, wait_for
 from mock_s3 import MockS3, s3_error
+from mock_server import Fault
 from monitor_harness import MonitorTest
 from remote_harness import RemoteTest
 from warehouses import warehouse_on_mock_s3
@@ -121,6 +122,7 @@ class IdentityTest(MonitorTest):
         self.sql("CREATE TABLE a (s string)")
         writer = self.enterContext(subprocess.Popen([SKEPCTL, "ingest", f"{self.database}.a", "--format", "jsonl"],
                                                     env=self.env, stdin=subprocess.PIPE, stderr=subprocess.PIPE))
+        assert writer.stdin
         writer.stdin.write((b'{"s": "%s"}\n' % (b"x" * 4000)) * 1000)
         writer.stdin.flush()
         wait_for(lambda: any((self.root / f"{self.database}.db/a").iterdir()), "the delta")
@@ -267,6 +269,9 @@ class IdentityTest(MonitorTest):
 
 
 class BucketIdentityTest(RemoteTest):
+    server: MockS3
+    denial: Fault
+
     @classmethod
     def open_warehouse(cls):
         cls.server = cls.enterClassContext(MockS3())
