@@ -18,7 +18,7 @@ from metastore_servers import connected, make_certificate, running
 
 DATABASE = os.environ.get("SKEP_TEST_DATABASE", "postgres")
 PASSWORD = "s3cret @:/ word"
-GUIDE = Path(__file__).parents[2] / "docs/hive3-metastore.md"
+GUIDE = Path(__file__).parents[2] / "docs/hive-metastore.md"
 STACK = contextlib.ExitStack()
 atexit.register(STACK.close)
 logging.disable()  # the proxy would log each method that Hive 3 lacks
