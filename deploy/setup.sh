@@ -5,7 +5,7 @@
 #
 #   deploy/setup.sh --tests        also installs what the tests and linters need
 #   deploy/setup.sh --monitoring   installs Chromium and promtool, for tests/run.sh --interop
-#   deploy/setup.sh --clang        installs the second compiler, for tests/run.sh --all
+#   deploy/setup.sh --clang        installs libFuzzer and the static analyzer, for tests/run.sh --all
 #   deploy/setup.sh --hosts        installs what makes and parts test hosts, for tests/run.sh --all
 #   deploy/setup.sh --duckdb       only fetches DuckDB and lzokay, for a build by pip
 #   deploy/setup.sh --packaging    installs what builds the Debian packages, and --package-tests what tests them
@@ -14,6 +14,17 @@ root="$(cd "$(dirname "$0")/.." && pwd)"
 
 say() { printf 'setup: %s\n' "$*" >&2; }
 fail() { printf 'setup: %s\n' "$*" >&2; exit 1; }
+
+# apt-get fails at once if another process has one of its locks, as automatic upgrades do on a new machine.
+apt_get() {
+  local sudo=() output waiting=0
+  ((EUID == 0)) || sudo=(sudo)
+  until output="$("${sudo[@]}" env LC_ALL=C DEBIAN_FRONTEND=noninteractive apt-get -qq "$@" 2>&1)"; do
+    [[ "$output" == *"Could not get lock"* ]] || fail "apt-get $1 failed: $output"
+    ((waiting++)) || say "waiting for another package manager: $(grep -m 1 'Could not get lock' <<<"$output")"
+    sleep 2
+  done
+}
 
 install_packages() {  # install_packages LIST...
   command -v dpkg-query >/dev/null || fail "this is not a Debian system: install the packages of deploy/packages.txt by hand"
@@ -24,13 +35,9 @@ install_packages() {  # install_packages LIST...
   done < <(cat "$@")
   ((${#missing[@]})) || return 0
   say "installing ${#missing[@]} packages: ${missing[*]}"
-  local sudo=()
-  if ((EUID != 0)); then
-    command -v sudo >/dev/null || fail "run as root once, or install: ${missing[*]}"
-    sudo=(sudo)
-  fi
-  "${sudo[@]}" apt-get update -qq
-  "${sudo[@]}" env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "${missing[@]}" >/dev/null
+  ((EUID == 0)) || command -v sudo >/dev/null || fail "run as root once, or install: ${missing[*]}"
+  apt_get update
+  apt_get install -y --no-install-recommends "${missing[@]}"
 }
 
 install_arrow() {
@@ -145,7 +152,7 @@ case "${1:-}" in
     install_packages <(echo chromium)
     install_promtool
     ;;
-  --clang) install_packages <(printf '%s\n' clang-14 clang-tidy-14 libclang-rt-14-dev) ;;
+  --clang) install_packages <(printf '%s\n' clang-tidy-14 libclang-rt-14-dev) ;;
   --hosts) install_packages <(printf '%s\n' iproute2 nftables) ;;
   --duckdb) install_duckdb; install_lzokay; exit ;;
   --packaging) install_packages <(printf '%s\n' build-essential debhelper) ;;
