@@ -20,9 +20,9 @@ endif()
 # Line tables are what a backtrace and a profile need; full debug information costs a third of the compile time.
 set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-O2 -g1 -DNDEBUG" CACHE STRING "Flags of the dev build" FORCE)
 # For the quick start and the normal test run.
-option(SKEP_QUICK_BUILD "Build faster: no line tables or benchmarks, and less optimisation" OFF)
+option(SKEP_QUICK_BUILD "Build faster: optimise only the code that runs for each row, and leave out the benchmarks" OFF)
 if(SKEP_QUICK_BUILD)
-  string(REPLACE " -g1" "" CMAKE_CXX_FLAGS_RELWITHDEBINFO "${CMAKE_CXX_FLAGS_RELWITHDEBINFO}")
+  set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-O0 -DNDEBUG")
 endif()
 
 # ccache helps where it is there; nothing needs it. The sloppiness is what it asks for with precompiled headers.

@@ -20,12 +20,7 @@ step "Set-up: Debian packages and Arrow"
 deploy/setup.sh
 
 step "Build: skepd and skepctl (several minutes the first time on two cores)"
-# A build directory that is already configured keeps its settings.
-if [[ ! -f build/dev/build.ninja ]]; then
-  cmake --preset dev -DSKEP_BUILD_TESTS="${SKEP_BUILD_TESTS:-OFF}" -DCMAKE_COMPILE_WARNING_AS_ERROR=OFF \
-    -DSKEP_QUICK_BUILD=ON >/dev/null
-fi
-NINJA_STATUS='[%f/%t, %es] ' cmake --build build/dev -j "$(nproc)" --target skepd skepctl
+deploy/quick-build.sh
 bin="$root/build/dev"
 skepctl() { "$bin/client/cli/skepctl" "$@"; }
 

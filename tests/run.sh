@@ -7,8 +7,8 @@
 #   tests/run.sh --interop  also the tests with real Hive, Trino, HDFS, MinIO, Spark, Chromium and promtool, and of the wheel
 #   tests/run.sh --release  also the end-to-end tests on the release build, which the packages ship
 #   tests/run.sh --packages also builds the Debian packages and tests them in a clean root; needs root
-#   tests/run.sh --all      full seed loops, slow tests, benchmarks, all sanitizers, the Clang build (thread-safety
-#                           analysis, libFuzzer) and clang-tidy on the whole product; needs root
+#   tests/run.sh --all      full seed loops, slow tests, benchmarks, all sanitizers, libFuzzer and clang-tidy on the whole
+#                           product; needs root
 #
 # SKEP_FIXTURES names the folder of real table files (default ../shared/fixtures).
 set -euo pipefail
@@ -28,10 +28,9 @@ deploy/setup.sh --tests
 if [[ "$mode" == --interop ]]; then deploy/setup-python.sh --spark; else deploy/setup-python.sh; fi
 
 build() {  # build PRESET
-  local quick=OFF python=ON
-  [[ "$1" != dev || "$mode" == --all || "$mode" == --interop ]] || quick=ON
+  local python=ON
   [[ "$1" != *san ]] || python=OFF  # an interpreter that is not instrumented cannot load a module that is
-  cmake --preset "$1" -DSKEP_QUICK_BUILD="$quick" -DSKEP_BUILD_PYTHON="$python" -DSKEP_BUILD_TESTS=ON >/dev/null
+  cmake --preset "$1" -DSKEP_QUICK_BUILD=OFF -DSKEP_BUILD_PYTHON="$python" -DSKEP_BUILD_TESTS=ON >/dev/null
   cmake --build "build/$1" -j "$jobs"
 }
 
@@ -55,7 +54,7 @@ build_and_test() {  # build_and_test PRESET
   run "$1" -LE 'slow|interop'
 }
 
-build dev
+if [[ "$mode" == --all || "$mode" == --interop ]]; then build dev; else deploy/quick-build.sh --tests; fi
 # The linters use the time that the tests spend waiting.
 nice -n 19 tests/lint.sh >build/lint.log 2>&1 &
 lint=$!

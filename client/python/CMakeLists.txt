@@ -16,9 +16,7 @@ target_link_libraries(skep_python PRIVATE skep_options skep::client_sql skep::cl
 target_link_options(skep_python PRIVATE LINKER:--exclude-libs,ALL LINKER:--as-needed
   "LINKER:--push-state,--no-as-needed,${SKEP_DUCKDB_DIR}/libduckdb.so,--pop-state")  # renamed below
 set_target_properties(nanobind-static-ps PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 0)
-if(SKEP_QUICK_BUILD)
-  target_compile_options(nanobind-static-ps PUBLIC -O0)
-endif()
+skep_link_per_row_first(skep_python)
 
 # The loader takes two libraries with one soname for the same, so whichever of Skep and pyarrow was imported first would
 # supply Arrow to both. The package has its own copies under other names, of DuckDB too.
@@ -35,7 +33,7 @@ if(SKEP_ARROW_FROM_WHEEL)
   endforeach()
   # libparquet also exports the C functions of its own OpenSSL. The system's libcrypto, which gRPC loads, would call
   # them in place of its own and crash, so they get other names too.
-  execute_process(COMMAND "${CMAKE_NM}" --dynamic --defined-only --just-symbols "${ArrowWheel_parquet_LIBRARY}"
+  execute_process(COMMAND "${CMAKE_NM}" --dynamic --defined-only --format=just-symbols "${ArrowWheel_parquet_LIBRARY}"
                   COMMAND sed -E "/^_Z/d; s/.*/& skep_&/"
                   OUTPUT_FILE "${CMAKE_CURRENT_BINARY_DIR}/parquet_symbols.txt" COMMAND_ERROR_IS_FATAL ANY)
   set(parquet_options --rename-dynamic-symbols parquet_symbols.txt)

@@ -6,6 +6,7 @@
 # PUBLIC lists what the module's headers include, PRIVATE what only its .cc files include. Both functions also take the
 # arguments of skep_sources.
 include(SkepOptions)
+include(SkepPerRow)
 include(SkepProfiles)
 include(SkepUnity)
 
@@ -16,18 +17,26 @@ include(SkepUnity)
 #   EXCLUDE     files that belong to another target
 #   ALONE       files to keep out of unity batches
 #   APART       files to batch apart from the others, because they share an expensive header
-#   VECTORIZED  files to compile at -O3 in optimised builds
+#   PER_ROW     files that run for each row, which even the quick build optimises
+#   VECTORIZED  the same, and other optimised builds compile them at -O3
 function(skep_sources target)
-  cmake_parse_arguments(ARG "" "PROFILE" "SOURCES;EXCLUDE;ALONE;APART;VECTORIZED" PROFILE core ${ARGN})
+  cmake_parse_arguments(ARG "" "PROFILE" "SOURCES;EXCLUDE;ALONE;APART;PER_ROW;VECTORIZED" PROFILE core ${ARGN})
   if(NOT ARG_SOURCES)
     set(ARG_SOURCES *.cc)
   endif()
-  foreach(kind SOURCES EXCLUDE ALONE APART VECTORIZED)
+  foreach(kind SOURCES EXCLUDE ALONE APART PER_ROW VECTORIZED)
     if(ARG_${kind})
       file(GLOB ARG_${kind} CONFIGURE_DEPENDS ${ARG_${kind}})
     endif()
   endforeach()
   list(REMOVE_ITEM ARG_SOURCES ${ARG_EXCLUDE} ${ARG_ALONE} ${ARG_APART} ${ARG_VECTORIZED})
+  if(SKEP_QUICK_BUILD AND (ARG_PER_ROW OR ARG_VECTORIZED))
+    list(APPEND ARG_PER_ROW ${ARG_VECTORIZED})
+    list(REMOVE_DUPLICATES ARG_PER_ROW)
+    list(REMOVE_ITEM ARG_SOURCES ${ARG_PER_ROW})
+    set(ARG_VECTORIZED)
+    skep_per_row_sources(${target} ${ARG_PER_ROW})
+  endif()
   skep_unity_batches(ordinary ${target} ${ARG_SOURCES})
   skep_unity_batches(apart ${target}_apart ${ARG_APART})
   skep_unity_batches(vectorized ${target}_vectorized ${ARG_VECTORIZED})
@@ -41,18 +50,18 @@ endfunction()
 # Generated code is not ours to check, and instrumented it takes twice as long to compile. ThreadSanitizer
 # needs it instrumented: the linker may take its copies of inline functions, and their atomics, for the whole program.
 function(skep_generated target)
-  target_compile_options(${target} PRIVATE -g0 ${SKEP_QUICK_OPTIONS})
+  target_compile_options(${target} PRIVATE -g0)
   if(SKEP_SANITIZE AND NOT SKEP_SANITIZE MATCHES "thread")
     target_compile_options(${target} PRIVATE -fno-sanitize=all)
   endif()
 endfunction()
 
 function(skep_module name)
-  cmake_parse_arguments(ARG "" "PROFILE" "PUBLIC;PRIVATE;SOURCES;EXCLUDE;ALONE;APART;VECTORIZED" PROFILE core ${ARGN})
+  cmake_parse_arguments(ARG "" "PROFILE" "PUBLIC;PRIVATE;SOURCES;EXCLUDE;ALONE;APART;PER_ROW;VECTORIZED" PROFILE core ${ARGN})
   add_library(skep_${name} STATIC)
   add_library(skep::${name} ALIAS skep_${name})
   skep_sources(skep_${name} PROFILE ${ARG_PROFILE} SOURCES ${ARG_SOURCES} EXCLUDE ${ARG_EXCLUDE} ALONE ${ARG_ALONE}
-               APART ${ARG_APART} VECTORIZED ${ARG_VECTORIZED})
+               APART ${ARG_APART} PER_ROW ${ARG_PER_ROW} VECTORIZED ${ARG_VECTORIZED})
   target_link_libraries(skep_${name} PUBLIC ${ARG_PUBLIC} PRIVATE ${ARG_PRIVATE})
   target_include_directories(skep_${name} PUBLIC "$<BUILD_INTERFACE:${CMAKE_SOURCE_DIR}>")
 endfunction()

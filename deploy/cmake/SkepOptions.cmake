@@ -1,13 +1,15 @@
 # Compiler and linker flags of all targets.
 add_library(skep_options INTERFACE)
 target_include_directories(skep_options INTERFACE "$<BUILD_INTERFACE:${CMAKE_SOURCE_DIR}>")
-# The quick start leaves out the warnings, which take a twentieth of the compile time.
-if(CMAKE_COMPILE_WARNING_AS_ERROR OR NOT SKEP_QUICK_BUILD)
-  # Options structs are filled with designated initialisers: what is not named keeps its default.
-  target_compile_options(skep_options INTERFACE -Wall -Wextra -Wno-missing-field-initializers)
-endif()
+# Options structs are filled with designated initialisers: what is not named keeps its default.
+target_compile_options(skep_options INTERFACE -Wall -Wextra -Wno-missing-field-initializers)
 if(CMAKE_CXX_COMPILER_ID MATCHES "Clang")
   target_compile_options(skep_options INTERFACE -Wthread-safety)
+  add_compile_options("SHELL:-Xclang -fno-pch-timestamp")  # so that ccache can keep precompiled headers
+  # The quick start must not stop at a warning that only another version of the compiler knows.
+  if(SKEP_QUICK_BUILD AND NOT CMAKE_CXX_COMPILER_VERSION MATCHES "^14\\.")
+    set(CMAKE_COMPILE_WARNING_AS_ERROR OFF)
+  endif()
 else()
   # GCC takes the files of a unity batch for headers.
   target_compile_options(skep_options INTERFACE -Wno-subobject-linkage)
@@ -22,10 +24,6 @@ endif()
 # Libraries and programs can share a precompiled header only if they agree on these flags and on fmt's macros.
 add_compile_options(-fPIC -pthread -pipe)
 target_link_libraries(skep_options INTERFACE fmt::fmt)
-
-if(SKEP_QUICK_BUILD)
-  set(SKEP_QUICK_OPTIONS -Og)
-endif()
 
 include(CheckLinkerFlag)
 check_linker_flag(CXX -fuse-ld=mold SKEP_USE_MOLD)

@@ -13,25 +13,34 @@ target_link_options(skep_thrift INTERFACE
 # All generated headers, for the linter.
 add_custom_target(skep_thrift_headers)
 
-# Compiles NAME.thrift of the current directory into the library `target`. SERVICE names its service, if it has one.
-# Its headers are included as "proto/hive/NAME_types.h" and "proto/hive/SERVICE.h".
+# Compiles NAME.thrift of the current directory into the library `target`. If it has a service, SERVER or CLIENT
+# names it and says which side is compiled. Its headers are included as "proto/hive/NAME_types.h" and
+# "proto/hive/SERVICE.h".
 #
-#   skep_thrift_library(skep_proto_hive_service metastore SERVICE Metastore DEPS skep_proto_hive_types)
+#   skep_thrift_library(skep_proto_hive_service metastore SERVER Metastore DEPS skep_proto_hive_types)
 function(skep_thrift_library target name)
-  cmake_parse_arguments(ARG "" "SERVICE" "DEPS" ${ARGN})
+  cmake_parse_arguments(ARG "" "SERVER;CLIENT" "DEPS" ${ARGN})
   set(idl "${PROJECT_SOURCE_DIR}/proto/hive")
   set(out "${CMAKE_BINARY_DIR}/generated/proto/hive")
   set(source "${out}/${name}_types.cpp")
   set(header "${out}/${name}_types.h")
-  if(ARG_SERVICE)  # a service file declares no structures
-    set(source "${out}/${ARG_SERVICE}.cpp")
-    list(APPEND header "${out}/${ARG_SERVICE}.h")
+  set(trim)
+  if(ARG_SERVER OR ARG_CLIENT)  # a service file declares no structures
+    set(source "${out}/${ARG_SERVER}${ARG_CLIENT}.cpp")
+    list(APPEND header "${out}/${ARG_SERVER}${ARG_CLIENT}.h")
+    # Thrift always generates both sides. These are the endings of the other side's classes.
+    set(unused "Client|_pargs|_presult")
+    if(ARG_CLIENT)
+      set(unused "ConcurrentClient|Processor|ProcessorFactory|_args|_result")
+    endif()
+    set(trim COMMAND sed -E -i "/^[^ ].*(${unused})::/,/^}/d" "${source}")
   endif()
   add_custom_command(
     OUTPUT ${source} ${header}
     COMMAND "${CMAKE_COMMAND}" -E make_directory "${out}"
     COMMAND "${SKEP_THRIFT}" --gen cpp:no_skeleton,moveable_types -I "${idl}" -out "${out}"
             "${CMAKE_CURRENT_SOURCE_DIR}/${name}.thrift"
+    ${trim}
     DEPENDS ${name}.thrift "${idl}/hive.thrift"
     VERBATIM)
   add_custom_target(${target}_headers DEPENDS ${header})
@@ -39,8 +48,7 @@ function(skep_thrift_library target name)
   add_library(${target} STATIC ${source})
   add_dependencies(${target} ${target}_headers)
   skep_generated(${target})
-  # Not -O0: the linker may pick this code's copy of a standard template for the hot paths too.
-  target_compile_options(${target} PRIVATE -w $<$<CONFIG:RelWithDebInfo>:-Og>)
+  target_compile_options(${target} PRIVATE -w ${SKEP_COLD_OPTIONS})
   target_include_directories(${target} SYSTEM PUBLIC "$<BUILD_INTERFACE:${CMAKE_BINARY_DIR}/generated>")
   target_link_libraries(${target} PUBLIC skep::thrift ${ARG_DEPS})
 endfunction()

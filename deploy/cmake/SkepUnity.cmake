@@ -11,6 +11,8 @@ set(SKEP_UNITY_BATCH_SIZE 8 CACHE STRING "Maximum number of files in a unity bat
 function(_skep_scan_names path)
   set(name "k?[A-Z][A-Za-z0-9_]*")
   file(READ "${path}" text)
+  string(REPLACE ")sql\"" "`" text "${text}")
+  string(REGEX REPLACE "R\"sql\\([^`]*`" " " text "${text}")
   string(REGEX REPLACE "\"[^\"\n]*\"|[][@`\\]" " " text "${text}")
   string(REPLACE ";" " =" text "${text}")
   string(REPLACE "\n}  // namespace\n" "\n@\n" text "${text}")
@@ -36,8 +38,8 @@ function(_skep_lists_overlap result first second)
 endfunction()
 
 # Sets `result` to the files to compile in place of the given sources (absolute paths). A source joins the first batch
-# of its directory that has room and in which no file mentions another's file-local names. The quick build has four
-# times the room and mixes directories, which is faster from nothing and slower after an edit.
+# of its directory that has room and in which no file mentions another's file-local names. In the quick build a batch
+# has no limit and mixes directories, which is faster from nothing and slower after an edit.
 function(skep_unity_batches result prefix)
   set(${result} ${ARGN})
   if(NOT SKEP_UNITY)
@@ -45,10 +47,10 @@ function(skep_unity_batches result prefix)
   endif()
   set(${result})
   set(batches)
-  if(SKEP_QUICK_BUILD)
-    math(EXPR SKEP_UNITY_BATCH_SIZE "4 * ${SKEP_UNITY_BATCH_SIZE}")
-  endif()
   list(LENGTH ARGN count)
+  if(SKEP_QUICK_BUILD)
+    set(SKEP_UNITY_BATCH_SIZE ${count})
+  endif()
   foreach(path IN LISTS ARGN)
     _skep_scan_names("${path}")
     file(RELATIVE_PATH source "${PROJECT_SOURCE_DIR}" "${path}")

@@ -14,7 +14,9 @@ skep_module(server_daemon PROFILE cold EXCLUDE main.cc ${config_sources}
   PRIVATE skep::server_metastore skep::storage_postgres absl::synchronization fmt::fmt gRPC::gpr)
 target_include_directories(skep_server_daemon PUBLIC "$<BUILD_INTERFACE:${CMAKE_BINARY_DIR}/generated>")
 
-add_executable(skepd main.cc)
+add_executable(skepd)
+skep_sources(skepd PROFILE cold SOURCES main.cc)
+skep_link_per_row_first(skepd)
 target_link_libraries(skepd PRIVATE skep_options skep::server_daemon)
 # glibc's allocator takes a fifth of the time of a durable call, for small objects that live as long as a
 # transaction. Optional; a sanitizer brings an allocator of its own.

@@ -31,7 +31,7 @@ class Batcher {
   template <class... Map>
   void AddValues(const Map&... maps) {
     const auto add = [this](const auto& map) {
-      for (const auto& [key, row] : map) Add(row);
+      for (const auto& [key, row] : map) this->Add(row);
     };
     (add(maps), ...);
   }
