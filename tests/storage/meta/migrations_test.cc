@@ -133,21 +133,21 @@ TEST(MigrationSteps, CountFromOneWithoutGaps) {
   for (const MigrationStep& step : MigrationSteps()) EXPECT_EQ(step.version, expected++);
 }
 
-// Every released schema keeps a dump with sample rows here (tests/storage/meta/schema_v<N>.sql,
-// made with `sqlite3 -readonly skep.db .dump` and the two pragmas); each must migrate to what a new
-// store has.
+// schema_v1.sql is the dump of a store with sample rows, and each later file holds what the dump of
+// its version adds. Each version must migrate to what a new store has.
 class ReleasedSchema : public ::testing::TestWithParam<int> {};
 
 TEST_P(ReleasedSchema, MigratesToTheCurrentOneWithItsRows) {
   const TempDir dir;
-  const std::string dump_path =
-      std::string(SKEP_TEST_DIR) + "/schema_v" + std::to_string(GetParam()) + ".sql";
-  std::ifstream dump(dump_path, std::ios::binary);
-  const std::string sql{std::istreambuf_iterator<char>(dump), std::istreambuf_iterator<char>()};
-  ASSERT_FALSE(sql.empty()) << dump_path;
   {
     const auto db = OpenDatabase(dir / "skep.db");
-    ASSERT_THAT(db->Execute(sql, "load the dump"), IsOk());
+    for (int version = 1; version <= GetParam(); ++version) {
+      const std::string path = SKEP_TEST_DIR "/schema_v" + std::to_string(version) + ".sql";
+      std::ifstream dump(path, std::ios::binary);
+      const std::string sql{std::istreambuf_iterator<char>(dump), std::istreambuf_iterator<char>()};
+      ASSERT_FALSE(sql.empty()) << path;
+      ASSERT_THAT(db->Execute(sql, "load the dump"), IsOk());
+    }
     ASSERT_THAT(db->QueryInt("PRAGMA user_version"), IsOkAndHolds(GetParam()));
   }
   {
