@@ -5,10 +5,10 @@ import json
 import os
 import subprocess
 import tempfile
-import unittest
 from pathlib import Path
 
-from harness import FIXTURES
+from harness import FIXTURES, skip
+from launcher import SKEPD
 from test_restore import RestoreCase
 
 RELEASES = FIXTURES / "../releases"
@@ -18,8 +18,7 @@ RELEASE_2, RELEASE_3 = RELEASES / "98ade6d", RELEASES / "f682200c"
 def released(path):
     """The content of a JSON file of a release. Skips the test without it."""
     if not path.exists():
-        print(f"[  SKIPPED ] {path} is missing: set SKEP_FIXTURES")
-        raise unittest.SkipTest("no released stores")
+        skip("no fixtures")
     return json.loads(path.read_text())
 
 
@@ -43,14 +42,8 @@ class ReleaseCase(RestoreCase):
 
     @classmethod
     def skepd_command(cls):
-        return [os.environ["SKEPD"], "--server.listen", cls.env["SKEP_ENDPOINT"], "--store.path",
+        return [SKEPD, "--server.listen", cls.env["SKEP_ENDPOINT"], "--store.path",
                 cls.home / "store/skep.db", "--warehouse.roots", cls.home / cls.warehouse, *cls.daemon_options]
-
-    @classmethod
-    def try_ctl(cls, *args, stdin=""):
-        # Otherwise every test would wait a minute for a daemon that has refused the store.
-        assert cls.daemon.poll() is None, (cls.home / "log").read_text()[-4000:]
-        return super().try_ctl(*args, stdin=stdin)
 
     def unpack(self, archive, root, locks):
         """Stores hold absolute paths, so `root` becomes a link to the copy. Its users take turns through `locks`."""

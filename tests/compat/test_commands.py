@@ -2,18 +2,16 @@
 
 import functools
 import json
-import os
 import re
-import subprocess
 import unittest
 
-from harness import SKEPCTL
+from launcher import SKEPCTL, SKEPD, run
 from release_harness import RELEASE_2, RELEASE_3, released
 
 
 @functools.cache
 def output(*command):
-    return subprocess.run(command, capture_output=True, encoding="utf-8", timeout=60, check=False).stdout
+    return run(command).stdout
 
 
 def help_of(command):
@@ -53,7 +51,6 @@ class OfferedTest(unittest.TestCase):
         self.assert_all(self.flags, exists)
 
     def test_settings(self):
-        skepd = os.environ["SKEPD"]
-        keys = json.loads(output(skepd, "--print-config=json"))
+        keys = json.loads(output(SKEPD, "--print-config=json"))
         self.assert_all(self.settings, lambda key: key in keys)
-        self.assert_all(self.settings, lambda key: "--" + key.replace("_", "-") in flags(output(skepd, "--help")))
+        self.assert_all(self.settings, lambda key: "--" + key.replace("_", "-") in flags(output(SKEPD, "--help")))

@@ -1,7 +1,6 @@
 """Two daemons on one PostgreSQL, and clients that know both."""
 
 import json
-import os
 import shutil
 import signal
 import subprocess
@@ -11,7 +10,7 @@ import urllib.error
 import urllib.request
 from pathlib import Path
 
-from harness import SKEPCTL, wait_for
+from launcher import SKEPCTL, Skepd, command_with, run, wait_for
 from postgres_server import Postgres, free_port
 
 LEASE = 2  # seconds
@@ -26,19 +25,14 @@ class Daemon:
             "server.name": name, "server.listen": self.endpoint, "monitor.listen": self.monitor,
             "store.path": self.home / "skep.db", "store.lease": f"{LEASE}s", "warehouse.roots": home / "warehouse",
             "initiator.enabled": "false", "cleaner.interval": "100ms"}
-        self.process: subprocess.Popen[bytes] | None = None
-
-    def command(self, *arguments: str) -> list[str]:
-        return [os.environ["SKEPD"], *(f"--{key}={value}" for key, value in self.settings.items() if value != ""), *arguments]
+        self.process: Skepd | None = None
 
     def run(self, *arguments: str) -> subprocess.CompletedProcess[str]:
-        return subprocess.run(self.command(*arguments), capture_output=True, text=True, timeout=120, check=False)
+        return run([*command_with(self.settings), *arguments])
 
     def start(self) -> None:
-        with (self.home / "log").open("a") as log:
-            self.process = subprocess.Popen(self.command(), stderr=log)
-        wait_for(lambda: self.exit_code() is not None or self.get("/livez")[0] == 200, f"the start of {self.name}")
-        assert self.exit_code() is None, self.log()
+        self.process = Skepd(command_with(self.settings), self.home / "log")
+        self.process.await_ready(lambda: self.get("/livez")[0] == 200)
 
     def exit_code(self) -> int | None:
         return self.process.poll() if self.process else 0
@@ -49,8 +43,7 @@ class Daemon:
 
     def stop(self, number: signal.Signals = signal.SIGTERM) -> None:
         if self.process:
-            self.send(number)
-            self.process.wait(60)
+            self.process.stop(number)
 
     def log(self) -> str:
         return (self.home / "log").read_text()
@@ -125,7 +118,7 @@ class GroupTest(unittest.TestCase):
         return [SKEPCTL, "--endpoint", self.endpoints, *self.flags, *arguments]
 
     def try_ctl(self, *arguments: str) -> subprocess.CompletedProcess[str]:
-        return subprocess.run(self.skepctl(*arguments), capture_output=True, text=True, timeout=120, check=False)
+        return run(self.skepctl(*arguments))
 
     def ctl(self, *arguments: str) -> str:
         done = self.try_ctl(*arguments, "--timeout", "60s")

@@ -1,7 +1,6 @@
 """The active daemon is killed, paused, stopped or asked to hand over."""
 
 import json
-import os
 import re
 import signal
 import socket
@@ -9,7 +8,8 @@ from concurrent.futures import ThreadPoolExecutor
 
 from certificates import make_certificate
 from group import Daemon, GroupTest
-from harness import wait_for
+from harness import times_out, wait_for
+from launcher import SKEPD
 from postgres_server import free_port
 from secure_daemon import Client
 
@@ -77,7 +77,7 @@ class TakeoverTest(GroupTest):
         for table, worker in (("t", "a-1"), ("u", "remote-1")):  # the first is a name of the daemon's own workers
             self.ctl("compact", f"default.{table}", "--type", "major")
             self.assertIn("claim", direct.call("ClaimCompaction", worker=worker)[1])
-        self.spawn([os.environ["SKEPD"], "worker", "--server", self.endpoints, "--log.level=critical"])
+        self.spawn([SKEPD, "worker", "--server", self.endpoints, "--log.level=critical"])
         self.a.stop(signal.SIGKILL)
 
         def states():
@@ -157,4 +157,4 @@ class TlsTest(GroupTest):
         self.assertEqual(self.rows(), [1, 2])
         make_certificate(self.home, "other")
         self.flags = ["--tls-ca", str(self.home / "other.crt")]
-        self.assertIn("certificate was not accepted", self.try_ctl("status", "--timeout", "1s").stderr)
+        times_out(self.try_ctl, "certificate was not accepted", "status")

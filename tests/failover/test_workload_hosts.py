@@ -12,9 +12,10 @@ from functools import partial
 from pathlib import Path
 
 import grpc
-from cluster import PATIENCE, Cluster, Server, wait_for
+from cluster import Cluster, Server
 from google.protobuf import message_factory
 from hosts import HUB, Host, make_hub
+from launcher import PATIENCE, wait_for
 from model import Violation
 from postgres_server import Postgres
 from secure_daemon import METHODS

@@ -4,7 +4,7 @@ import json
 import os
 import subprocess
 
-from harness import DaemonTest
+from harness import DaemonTest, skip
 
 
 class FilesTest(DaemonTest):
@@ -18,8 +18,7 @@ class FilesTest(DaemonTest):
     def read_by_hive(self, jobs):
         """For each directory, DDL and write id list, returns the rows, or None if Hive fails."""
         if "SKEP_HIVE_READ" not in os.environ:
-            print("[  SKIPPED ] set SKEP_HIVE_READ; see tests/interop/README.md")
-            self.skipTest("no Hive")
+            skip("set SKEP_HIVE_READ; see tests/interop/README.md")
         outputs = [self.file("") for _ in jobs]
         batch = "".join(f"{directory}\t{self.file(ddl)}\t{write_ids}\t-\t-\t{output}\n"
                         for (directory, ddl, write_ids), output in zip(jobs, outputs, strict=True))

@@ -196,7 +196,7 @@ class Sync(SyncTest):
 
     def test_every_follows_the_table_through_an_outage(self):
         table = self.numbers(1)
-        process = self.start(table, "--every=100ms", "--timeout=200ms")
+        process = self.start(table, "--every=100ms", "--timeout=1s")
         self.assertIn("published 1 row", process.stdout.readline())
         self.stop_daemon()
         self.assertIn("trying again", process.stderr.readline())

@@ -13,7 +13,7 @@ import confluent_kafka
 from brokers import PARTITIONS, REAL, KafkaTest
 from confluent_kafka import Producer, TopicPartition
 from confluent_kafka.admin import NewPartitions
-from harness import only_if, wait_for
+from harness import only_if, times_out, wait_for
 
 
 class Offsets(KafkaTest):
@@ -129,9 +129,9 @@ class Offsets(KafkaTest):
         with socket.socket() as unused:
             unused.bind(("127.0.0.1", 0))
             address = f"127.0.0.1:{unused.getsockname()[1]}"
-            done = self.try_ctl("ingest", self.create("n int"), "--kafka", address, "--topic=t", "--timeout=1s")
+            done = times_out(self.try_ctl, f"topic t at {address}", "ingest", self.create("n int"), "--kafka", address,
+                             "--topic=t")
         self.assertEqual(done.returncode, 6)
-        self.assertIn(f"topic t at {address}", done.stderr)
         self.assertNotIn("skepd", done.stderr)
 
     @only_if(REAL)

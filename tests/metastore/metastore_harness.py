@@ -6,13 +6,13 @@ import functools
 import json
 import os
 import shutil
-import subprocess
 from copy import deepcopy
 from pathlib import Path
 from typing import Any
 
 from harness import DaemonTest, canonical, wait_for
 from hive_types import ttypes as hive
+from launcher import SKEPD, Skepd
 from metastore_servers import Proxy, Serialized, connected, disconnect, running
 from mock_metastore import MockMetastore
 
@@ -91,18 +91,16 @@ class MetastoreTest(DaemonTest):
     def queue_flags(self) -> list[object]:
         return ["--pool", self.db]
 
-    def start_worker(self, *options: object, uri: str | None = None, **popen: Any) -> subprocess.Popen[bytes]:
-        command = [os.environ["SKEPD"], "worker", "--metastore", uri or self.proxy.uri, *self.queue_flags(),
+    def start_worker(self, *options: object, uri: str | None = None, **popen: Any) -> Skepd:
+        command = [SKEPD, "worker", "--metastore", uri or self.proxy.uri, *self.queue_flags(),
                    "--compactor.workers", 1, "--initiator.interval", "100ms", "--cleaner.interval", "50ms", *options]
-        with self.log.open("a") as log:
-            worker = subprocess.Popen(list(map(str, command)), stdout=log, stderr=log, **popen)
+        worker = Skepd(command, self.log, **popen)
         self.addCleanup(self.stop_worker, worker)
         return worker
 
-    def stop_worker(self, worker: subprocess.Popen[bytes]) -> None:
+    def stop_worker(self, worker: Skepd) -> None:
         if worker.returncode is None:
-            worker.terminate()
-            self.assertEqual(worker.wait(60), 0, self.log.read_text())
+            self.assertEqual(worker.stop(), 0, self.log.read_text())
 
     def kill_after(self, method: str, name: str) -> None:
         """Runs a worker until the metastore has executed `method` for it."""
@@ -110,7 +108,7 @@ class MetastoreTest(DaemonTest):
             worker.kill()
             disconnect()
         self.proxy.after[method] = kill
-        worker: subprocess.Popen[bytes] = self.start_worker("--name", name)
+        worker: Skepd = self.start_worker("--name", name)
         self.assertEqual(worker.wait(60), -9)
 
     def configure(self, name: str, value: str) -> None:

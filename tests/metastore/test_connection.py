@@ -1,10 +1,9 @@
 """Flags, TLS, failover and the metastore's configuration, against the mock."""
 
-import os
 import socket
 import ssl
-import subprocess
 
+from launcher import SKEPD, run
 from metastore_harness import INSERT_ONLY, READY, ROWS, MetastoreTest
 from metastore_servers import Proxy, make_certificate
 from thrift.Thrift import TApplicationException
@@ -35,8 +34,7 @@ class Connection(MetastoreTest):
             ("excludes", *hive3, url, "--cleaner"),
         ):
             with self.subTest(flags):
-                done = subprocess.run([os.environ["SKEPD"], "worker", *flags], capture_output=True, text=True,
-                                      timeout=60, check=False)
+                done = run([SKEPD, "worker", *flags])
                 self.assertEqual(done.returncode, 64, done.stderr)
                 self.assertIn(message, done.stderr)
                 self.assertNotIn("secret", done.stderr)

@@ -10,7 +10,7 @@ import time
 from pathlib import Path
 from typing import Any
 
-from harness import canonical
+from harness import canonical, skip
 from hive_types import ttypes as hive
 from metastore_harness import MAJOR, MINOR, READY, ROWS, ROWS_WITHOUT_SECOND, MetastoreTest, names_in, outputs_in
 from metastore_servers import connected, running
@@ -131,8 +131,7 @@ class BesideHive(MetastoreTest):
 
     def test_hive_reads_the_same_rows_as_after_its_own_compaction(self) -> None:
         if not {"SKEP_HIVE_READ", "SKEP_HIVE_COMPACT"} <= os.environ.keys():
-            print("[  SKIPPED ] set SKEP_HIVE_READ and SKEP_HIVE_COMPACT; see tests/interop/README.md")
-            self.skipTest("no Hive")
+            skip("set SKEP_HIVE_READ and SKEP_HIVE_COMPACT; see tests/interop/README.md")
         self.start_worker(uri=self.direct_uri)
         batch: list[str] = []
         expected = {}

@@ -1,11 +1,11 @@
 """Throttling, lost replies, crashes and refusals, on mock servers."""
 
 import os
-import subprocess
 import tempfile
 from unittest import mock
 
-from harness import wait_for
+from harness import times_out, wait_for
+from launcher import SKEPD, run
 from mock_s3 import MockS3, s3_error
 from mock_server import Reply, cut_off, lose_reply
 from mock_webhdfs import TOKEN, MockWebHdfs, hdfs_error
@@ -107,8 +107,7 @@ class S3Faults(FaultTest):
                 self.assertNotIn("hunter2", self.fails(name, "check", "s3://skep/t"))
 
     def test_root_with_credentials_is_refused(self) -> None:
-        command = [os.environ["SKEPD"], "--check-config", "--warehouse.roots", "/tmp,s3a://id:hunter2@skep/w"]
-        done = subprocess.run(command, capture_output=True, encoding="utf-8", check=False)
+        done = run([SKEPD, "--check-config", "--warehouse.roots", "/tmp,s3a://id:hunter2@skep/w"])
         self.assertIn("contains credentials", done.stderr)
         self.assertNotIn("hunter2", done.stderr + done.stdout)
 
@@ -196,7 +195,7 @@ class HdfsFaults(FaultTest):
         fault = self.server.inject(f"/{table[2:]}\\?", lambda _: Reply(503), times=10**6)
         with mock.patch.dict(os.environ, self.env):
             self.start_daemon()
-        self.assertIn("has not been checked", self.try_ctl("read", table, "--timeout", "200ms").stderr)
+        times_out(self.try_ctl, "has not been checked", "read", table)
         fault.times = 0
         wait_for(lambda: self.try_ctl("read", table).returncode == 0, "the sweeper")
         self.stop_daemon()

@@ -4,7 +4,7 @@ import signal
 import subprocess
 import threading
 
-from harness import SKEPCTL, wait_for
+from harness import SKEPCTL, times_out, wait_for
 from mock_s3 import MockS3
 from mock_server import Reply, Serve
 from remote_harness import FaultTest
@@ -43,7 +43,7 @@ class ChecksOnDemand(SlowStorageTest):
         self.assertTrue(arrived.wait(60))
         self.ctl("sql", f"INSERT INTO {wanted} SELECT k + 10 FROM {wanted}")
         self.assertEqual(self.keys(wanted), [2, 3, 12, 13])
-        self.assertIn("has not been checked", self.try_ctl("read", first, "--timeout", "500ms").stderr)
+        times_out(self.try_ctl, "has not been checked", "read", first)
         self.assertNotIn("suspendedTables\":[\"", "".join(self.ctl("status", "--json").split()))
         waiting = [self.start_ctl("compact", last, "--type", "major", "--wait"),
                    self.start_ctl("sql", f"DROP TABLE {dropped}"),
@@ -80,7 +80,7 @@ class LargeTable(SlowStorageTest):
         self.start_daemon()
         self.assertEqual(self.ctl("sql", "-o", "hive", f"SELECT k FROM {table} WHERE p = '0'"), "7\n")
         insert = ("sql", f"INSERT INTO {table} VALUES (8, '0')")
-        self.assertIn("has not been checked", self.try_ctl(*insert, "--timeout", "500ms").stderr)
+        times_out(self.try_ctl, "has not been checked", *insert)
         released.set()
         self.ctl(*insert)
 

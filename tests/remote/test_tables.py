@@ -8,6 +8,7 @@ from typing import cast
 from unittest import mock
 
 from harness import KINDS, json_lines, only_if, wait_for
+from launcher import SKEPD, Skepd, run
 from remote_harness import RemoteTest
 from warehouses import USE_REAL_SERVERS, HdfsWarehouse, S3Warehouse, Warehouse, hdfs_warehouse, path_of, s3_warehouse
 
@@ -157,8 +158,7 @@ class TableCases(RemoteTest):
         self.table_with()
         self.stop_daemon()
         self.addCleanup(self.start_daemon)
-        done = subprocess.run([*self.skepd_command(), "--check-store=deep"], capture_output=True, timeout=60,
-                              check=False)
+        done = run([*self.skepd_command(), "--check-store=deep"])
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
 
     @only_if(os.environ.get("SKEP_PYTHON_PACKAGE"))
@@ -196,14 +196,11 @@ class S3Tables(TableCases):
         self.stop_daemon()
         self.addCleanup(self.start_daemon)
         for root, code in ((self.warehouse.root + "-unused", 0), ("s3://no-such-bucket/w", 8)):
-            command = [os.environ["SKEPD"], "--server.listen", self.env["SKEP_ENDPOINT"], "--warehouse.roots", root,
+            command = [SKEPD, "--server.listen", self.env["SKEP_ENDPOINT"], "--warehouse.roots", root,
                        "--store.path", self.home / "store/other.db", "--store.reserve", "1MiB"]
-            with subprocess.Popen(list(map(str, command)), stderr=subprocess.DEVNULL) as daemon:
-                try:
-                    wait_for(lambda: self.try_ctl("status").returncode == 0, "skepd")
-                    done = self.try_ctl("doctor")
-                finally:
-                    daemon.terminate()
+            with Skepd(command, self.home / "other.log") as daemon:
+                daemon.await_ready(lambda: self.try_ctl("status").returncode == 0)
+                done = self.try_ctl("doctor")
             self.assertEqual(done.returncode, code, done.stdout)
 
     def test_missing_bucket(self) -> None:

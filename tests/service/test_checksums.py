@@ -5,7 +5,6 @@ import os
 import random
 import shutil
 import sqlite3
-import subprocess
 
 from harness import wait_for
 from test_recorded_files import FilesCase
@@ -118,10 +117,7 @@ class WithoutScrubTest(ChecksumCase):
                     self.wait_for_checksums(table)
 
     def test_a_worker_in_another_process_verifies_and_records(self):
-        worker = self.enterContext(subprocess.Popen(
-            [os.environ["SKEPD"], "worker", "--server", self.env["SKEP_ENDPOINT"], "--name", "w", "--pool", "far"],
-            stderr=subprocess.DEVNULL))
-        self.addCleanup(worker.terminate)
+        self.start_remote_worker("--name", "w", "--pool", "far")
         self.sql("CREATE TABLE a (k int) STORED AS TEXTFILE; INSERT INTO a VALUES (2); INSERT INTO a VALUES (4)")
         file = self.one("a", "delta_0000001_*/0*")
         good = flip(file, 0)

@@ -2,9 +2,9 @@
 
 import html
 import re
-import subprocess
 
 from harness import wait_for
+from launcher import SKEPD, run
 from monitor_harness import MARKUP, ROOT, MonitorTest
 
 
@@ -14,9 +14,8 @@ class EndpointTest(MonitorTest):
 
     def test_port_in_use_is_refused(self):
         (self.home / "other").mkdir()
-        command = [self.skepd_command()[0], "--server.listen", f"unix:{self.home}/other/socket", "--store.path",
-                   self.home / "other/skep.db", "--store.reserve", "1MiB", "--monitor.listen", self.url()[7:]]
-        done = subprocess.run(command, capture_output=True, text=True, timeout=60, check=False)
+        done = run([SKEPD, "--server.listen", f"unix:{self.home}/other/socket", "--store.path",
+                    self.home / "other/skep.db", "--store.reserve", "1MiB", "--monitor.listen", self.url()[7:]])
         self.assertEqual(done.returncode, 69)
         self.assertIn("choose another monitor.listen", done.stderr)
 

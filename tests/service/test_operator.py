@@ -1,12 +1,12 @@
 """Reloading, and the commands that only operators use."""
 
 import json
-import os
 import signal
 import subprocess
 import tomllib
 
 from harness import SKEPCTL, wait_for
+from launcher import SKEPD
 from sql_harness import SqlTest
 
 
@@ -145,7 +145,7 @@ class CommandTest(SqlTest):
             "cleaner": {"interval": "5000ms"}, "warehouse": {"roots": [f"{self.home}/warehouse"]}})
         self.assertIn("set initiator.interval yourself", done.stderr)
         self.assertIn("hive.compactor.job.queue has no equivalent", done.stderr)
-        subprocess.run([os.environ["SKEPD"], "--check-config", "--config", self.file(done.stdout), "--store.path",
+        subprocess.run([SKEPD, "--check-config", "--config", self.file(done.stdout), "--store.path",
                         self.home / "other.db", "--server.listen", f"unix:{self.home}/other"], check=True)
 
     def test_conversion_expands_variables(self):

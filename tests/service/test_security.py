@@ -9,12 +9,12 @@ import re
 import select
 import shutil
 import socket
-import subprocess
 import threading
 import urllib.request
 
 from certificates import make_certificate
-from harness import wait_for
+from harness import skip, wait_for
+from launcher import SKEPD, run
 from secure_daemon import SecureDaemonTest
 
 
@@ -55,13 +55,9 @@ class OptionalCertificates(Tls):
                               "UPDATE s.t SET k = 3 WHERE k = 2; ANALYZE TABLE s.t COMPUTE STATISTICS")
         self.ctl(*ann, "ingest", "s.t", stdin='{"k": 5}\n')
         environment = {**self.env, "SKEP_TLS_CA": "ca.crt", "SKEP_TOKEN_FILE": "worker.token"}
-        with subprocess.Popen([os.environ["SKEPD"], "worker", "--server", self.tcp()], env=environment, cwd=self.home,
-                              stderr=subprocess.DEVNULL) as worker:
-            try:
-                wait_for(lambda: "1 active" in self.ctl("status"), "the worker")
-                self.ctl(*ann, "compact", "s.t", "--type", "major", "--wait")
-            finally:
-                worker.terminate()
+        with self.start_remote_worker(server=self.tcp(), env=environment, cwd=self.home):
+            wait_for(lambda: "1 active" in self.ctl("status"), "the worker")
+            self.ctl(*ann, "compact", "s.t", "--type", "major", "--wait")
         self.assertEqual(self.ctl(*reader, "sql", "SELECT sum(k) FROM s.t", "-o", "csv", "--no-headers"), "9\n")
         for command in (("read", "s.t"), ("show", "snapshot", "s.t"), ("show", "deltas", "s.t"), ("describe", "s.t")):
             self.assertTrue(self.ctl(*reader, *command))
@@ -163,7 +159,7 @@ class UnixUsers(SecurityTest):
 
     def test_roles_go_by_user_and_group(self):
         if os.geteuid() != 0:
-            self.skipTest("not root")
+            skip("not root")
         self.home.chmod(0o711)
         group = grp.getgrgid(pwd.getpwnam("nobody").pw_gid).gr_name
         self.write_config(f'writers = ["daemon"]\nreaders = ["@{group}"]')
@@ -181,8 +177,7 @@ class UnixUsers(SecurityTest):
 
 class Configuration(SecurityTest):
     def check(self, *options):
-        command: list = [os.environ["SKEPD"], "--check-config", "--store.path", self.home / "store/other.db", *options]
-        return subprocess.run(command, capture_output=True, text=True, check=False)
+        return run([SKEPD, "--check-config", "--store.path", self.home / "store/other.db", *options])
 
     def test_settings_that_would_protect_nothing_are_errors(self):
         for message, options in (
@@ -240,7 +235,6 @@ class Configuration(SecurityTest):
 
     def test_an_open_endpoint_is_warned_of(self):
         # The socket cannot be created, so the daemon stops before it listens anywhere.
-        command: list = [os.environ["SKEPD"], "--store.path", self.home / "other.db", "--store.reserve", "1MiB",
-                   "--server.listen", f"0.0.0.0:0,unix:{self.home}/missing/socket"]
-        done = subprocess.run(command, capture_output=True, text=True, timeout=60, check=False)
+        done = run([SKEPD, "--store.path", self.home / "other.db", "--store.reserve", "1MiB",
+                    "--server.listen", f"0.0.0.0:0,unix:{self.home}/missing/socket"])
         self.assertRegex(done.stderr, "warn .*endpoint=0.0.0.0:0 .*NO TLS AND NO AUTHENTICATION")

@@ -7,7 +7,8 @@ import shutil
 import sqlite3
 import subprocess
 
-from harness import SKEPCTL, only_if, wait_for
+from harness import SKEPCTL, only_if, skip, wait_for
+from launcher import SKEPD, Skepd, run
 from mock_s3 import MockS3, s3_error
 from mock_server import Fault
 from monitor_harness import MonitorTest
@@ -185,9 +186,8 @@ class IdentityTest(MonitorTest):
         self.stop_daemon()
 
         def restore(roots):
-            return subprocess.run([os.environ["SKEPD"], "restore", backup, "--dry-run", "--warehouse.roots", roots,
-                                   "--store.path", self.home / "store/skep.db"],
-                                  capture_output=True, encoding="utf-8", check=False)
+            return run([SKEPD, "restore", backup, "--dry-run", "--warehouse.roots", roots,
+                        "--store.path", self.home / "store/skep.db"])
 
         with self.mounted():
             try:
@@ -204,15 +204,12 @@ class IdentityTest(MonitorTest):
         (self.home / "other").mkdir()
         command = self.skepd_command()
         command[2], command[4] = endpoint, self.home / "other/skep.db"
-        with subprocess.Popen(command, stderr=subprocess.DEVNULL) as other:
-            try:
-                wait_for(lambda: self.try_ctl("status", "--endpoint", endpoint).returncode == 0, "the other daemon")
-                self.ctl("sql", "--endpoint", endpoint, "CREATE TABLE theirs (k int); INSERT INTO theirs VALUES (1)")
-                self.sql("INSERT INTO a VALUES (1)")
-                self.restart()
-                self.ctl("sql", "--endpoint", endpoint, "INSERT INTO theirs VALUES (2)")
-            finally:
-                other.terminate()
+        with Skepd(command, self.home / "other/log") as other:
+            other.await_ready(lambda: self.try_ctl("status", "--endpoint", endpoint).returncode == 0)
+            self.ctl("sql", "--endpoint", endpoint, "CREATE TABLE theirs (k int); INSERT INTO theirs VALUES (1)")
+            self.sql("INSERT INTO a VALUES (1)")
+            self.restart()
+            self.ctl("sql", "--endpoint", endpoint, "INSERT INTO theirs VALUES (2)")
         self.assertEqual(self.sql("INSERT INTO a VALUES (2); SELECT sum(k) FROM a"), [[3]])
 
     def test_a_store_without_a_marker_adopts_only_a_root_that_has_its_tables(self):
@@ -243,7 +240,7 @@ class IdentityTest(MonitorTest):
                                        seen, self.root, SKEPCTL, "sql", f"INSERT INTO {self.database}.{table} VALUES (2)"],
                                       env=self.env, capture_output=True, encoding="utf-8", check=False)
                 if done.stderr.startswith(("unshare", "mount")):
-                    self.skipTest("mounting is not permitted here")
+                    skip("mounting is not permitted here")
                 self.assertIn(message, done.stderr)
             self.assertEqual(tree(seen), before)
         self.assertEqual(self.problem(), "")

@@ -2,6 +2,7 @@
 
 import random
 
+from harness import times_out
 from sql_harness import SqlTest
 
 SNAPSHOT = "START TRANSACTION"
@@ -114,8 +115,11 @@ class IsolationTest(SqlTest):
                 ("MERGE INTO t USING (SELECT 4 k) s ON a = k AND day = 4 WHEN MATCHED THEN UPDATE SET a = 44", False),
                 ("DELETE FROM t WHERE day < 2", True), ("DELETE FROM t WHERE a = 2", True), ("INSERT INTO t VALUES (5, 5, 0)", True)):
             with self.subTest(statement):
-                done = self.try_sql(statement, "--timeout", "300ms" if waits else "60s")
-                self.assertEqual((done.returncode != 0, "was not granted" in done.stderr), (waits, waits), done.stderr)
+                if waits:
+                    times_out(self.try_sql, "was not granted", statement)
+                else:
+                    done = self.try_sql(statement, "--timeout", "60s")
+                    self.assertEqual(done.returncode, 0, done.stderr)
         waiter = self.start()
         waiter.stdin.write("UPDATE t SET a = a * 2 WHERE day = 1;\n")
         waiter.stdin.flush()

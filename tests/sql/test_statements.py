@@ -123,8 +123,8 @@ class StorageTest(SqlTest):
 
     def test_tables_that_hive_wrote_are_copied_and_updated_without_loss(self):
         for case in ("a-bucketed4", "b-part-types", "g-types", "h-converted-bucketed/1-writes", "l-evolution/1"):
+            fixture = self.fixture("hive-written/4.1.0") / case
             with self.subTest(case):
-                fixture = self.fixture("hive-written/4.1.0") / case
                 name = f"{self.database}.{case.replace('-', '_').replace('/', '_')}"
                 location = shutil.copytree(fixture / "table", self.home / "warehouse" / case)
                 self.ctl("register", "table", name, location, "--ddl", fixture / "ddl.sql", "--txns", "all")

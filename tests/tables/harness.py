@@ -1,17 +1,15 @@
 """A daemon on a temporary directory, and skepctl against it."""
 
-import contextlib
 import itertools
 import json
 import os
 import shutil
-import subprocess
 import tempfile
-import time
 import unittest
 from pathlib import Path
 
-SKEPCTL = os.environ["SKEPCTL"]
+from launcher import SKEPCTL, SKEPD, Skepd, run, wait_for
+
 FIXTURES = Path(os.environ.get("SKEP_FIXTURES", Path(__file__).parents[3] / "shared/fixtures"))
 
 # Table options by name.
@@ -46,6 +44,25 @@ def only_if(applies):
     return lambda test: test if applies else None
 
 
+def skip(reason):
+    """Skips the test, and prints why for tests/skipped.sh."""
+    print(f"[  SKIPPED ] {reason}", flush=True)
+    raise unittest.SkipTest(reason)
+
+
+def times_out(try_ctl, message, *args):
+    """Checks that a command waits until its --timeout and then fails with `message`.
+
+    The timeout also limits the command's earlier calls, so on a slow machine a longer one is tried.
+    """
+    for timeout in ("300ms", "3s", "20s"):
+        done = try_ctl(*args, "--timeout", timeout)
+        assert done.returncode != 0, f"{args} did not wait"
+        if message in done.stderr:
+            return done
+    raise AssertionError(f"{message!r} is not in {done.stderr!r}")
+
+
 def json_lines(rows):
     return "".join(json.dumps(row) + "\n" for row in rows)
 
@@ -54,24 +71,13 @@ def canonical(rows):
     return sorted(json.dumps(row, sort_keys=True) for row in rows)
 
 
-def wait_for(condition, what):
-    deadline = time.monotonic() + 60
-    while True:
-        # A listing fails if the daemon removes a directory meanwhile.
-        with contextlib.suppress(FileNotFoundError):
-            if condition():
-                return
-        assert time.monotonic() < deadline, f"timed out waiting for {what}"
-        time.sleep(0.02)
-
-
 class DaemonTest(unittest.TestCase):
     """One daemon per class; each test makes its own tables."""
 
     maxDiff = None
     home: Path
     env: dict
-    daemon: subprocess.Popen
+    daemon: Skepd
     daemon_options: tuple = ()
     names = itertools.count()
 
@@ -87,25 +93,27 @@ class DaemonTest(unittest.TestCase):
 
     @classmethod
     def skepd_command(cls):
-        return [os.environ["SKEPD"], "--server.listen", cls.env["SKEP_ENDPOINT"], "--store.path",
+        return [SKEPD, "--server.listen", cls.env["SKEP_ENDPOINT"], "--store.path",
                 cls.home / "store/skep.db", "--warehouse.roots", cls.home / "warehouse", "--store.reserve", "1MiB",
                 "--initiator.enabled", "false", "--cleaner.interval", "50ms", *cls.daemon_options]
 
     @classmethod
     def start_daemon(cls):
-        with open(cls.home / "log", "a") as log:
-            cls.daemon = subprocess.Popen(cls.skepd_command(), stdout=log, stderr=log)
-        wait_for(lambda: (cls.home / "socket").exists() and cls.try_ctl("status").returncode == 0, "skepd")
+        cls.daemon = Skepd(cls.skepd_command(), cls.home / "log")
+        cls.daemon.await_ready(lambda: (cls.home / "socket").exists() and cls.try_ctl("status").returncode == 0)
 
     @classmethod
     def stop_daemon(cls):
-        cls.daemon.terminate()
-        assert cls.daemon.wait() == 0, (cls.home / "log").read_text()[-4000:]
+        assert cls.daemon.stop() == 0, cls.daemon.end_of_log()
+
+    def start_remote_worker(self, *options, server=None, **popen):
+        """Starts a compaction worker for the rest of the test."""
+        command = [SKEPD, "worker", "--server", server or self.env["SKEP_ENDPOINT"], *options]
+        return self.enterContext(Skepd(command, self.home / "worker.log", **popen))
 
     @classmethod
     def try_ctl(cls, *args, stdin=""):
-        return subprocess.run([SKEPCTL, *map(str, args)], input=stdin, env=cls.env, cwd=cls.home, timeout=120,
-                              capture_output=True, encoding="utf-8", check=False)
+        return run([SKEPCTL, *args], input=stdin, env=cls.env, cwd=cls.home)
 
     def ctl(self, *args, stdin=""):
         done = self.try_ctl(*args, stdin=stdin)
@@ -154,7 +162,6 @@ class DaemonTest(unittest.TestCase):
         wait_for(lambda: "READY_FOR_CLEANING" not in self.ctl("show", "compactions", table, "--json"), "the cleaner")
 
     def fixture(self, name):
-        if not FIXTURES.is_dir():
-            print("[  SKIPPED ] no fixtures: set SKEP_FIXTURES")
-            self.skipTest("no fixtures")
+        if not (FIXTURES / "hive-written").is_dir():
+            skip("no fixtures")
         return FIXTURES / name

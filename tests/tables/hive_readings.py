@@ -5,14 +5,13 @@ import os
 import shutil
 import subprocess
 
-from harness import canonical
+from harness import canonical, skip
 
 
 class HiveReadings:
     def __init__(self, test):
         if "SKEP_HIVE_READ" not in os.environ:
-            print("[  SKIPPED ] set SKEP_HIVE_READ; see tests/interop/README.md")
-            test.skipTest("no Hive")
+            skip("set SKEP_HIVE_READ; see tests/interop/README.md")
         self.test = test
         self.readings = []
 

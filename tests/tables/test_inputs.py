@@ -190,9 +190,10 @@ class Inputs(DaemonTest):
             ("orc/hive/part.orc", 26, {"p_partkey": 121152}),
         ]
         for name, count, first in cases:
+            path = self.fixture(name)
             with self.subTest(name):
                 table = self.new_name()
-                self.ctl("ingest", table, self.fixture(name), "--create")
+                self.ctl("ingest", table, path, "--create")
                 rows = self.read(table)
                 self.assertEqual(len(rows), count)
                 self.assertEqual({key: rows[0][key] for key in first}, first)

@@ -1,8 +1,6 @@
 """The daemon and its workers follow no symbolic link out of the warehouse roots."""
 
-import os
 import shutil
-import subprocess
 
 from harness import KINDS, DaemonTest, wait_for
 
@@ -142,10 +140,7 @@ class Links(DaemonTest):
         self.assertEqual(contents(target), before)
 
     def test_a_remote_worker_uses_the_roots_of_its_server(self):
-        command = [os.environ["SKEPD"], "worker", "--server", self.env["SKEP_ENDPOINT"], "--pool", "remote"]
-        worker = subprocess.Popen(command, stderr=subprocess.DEVNULL)
-        self.addCleanup(worker.wait)
-        self.addCleanup(worker.terminate)
+        self.start_remote_worker("--pool", "remote")
         table = self.filled("text")
         link = min(self.location(table).glob("delta_*/0*"))
         outside = self.move_and_link(link)

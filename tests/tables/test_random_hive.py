@@ -8,7 +8,7 @@ import subprocess
 from copy import copy
 from decimal import Decimal
 
-from harness import KINDS, DaemonTest
+from harness import KINDS, DaemonTest, skip
 from random_tables import RandomTable, seeds
 from random_values import INSTANT
 from test_hive import STORAGE
@@ -48,8 +48,7 @@ def limits_of_hive(kind):
 class HiveReads(DaemonTest):
     def test_random_tables(self):
         if "SKEP_HIVE_READ" not in os.environ:
-            print("[  SKIPPED ] set SKEP_HIVE_READ; see tests/interop/README.md")
-            self.skipTest("no Hive")
+            skip("set SKEP_HIVE_READ; see tests/interop/README.md")
         jobs: list[str] = []
         readings = []
         for seed in seeds(3, 20):

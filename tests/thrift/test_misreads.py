@@ -2,7 +2,8 @@
 
 import json
 import shutil
-import time
+import sqlite3
+from contextlib import closing
 
 from harness import wait_for
 from hive_types import ttypes as hive
@@ -103,6 +104,11 @@ class Reads(LayoutTest):
             wait_for(lambda table=table: not self.refusal(table), "the compaction")
             self.assert_rows(table, [{"k": k + 1} for k in range(3) if k != aborted])
 
+    def is_recorded(self, table):
+        with closing(sqlite3.connect(f"file:{self.home}/store/skep.db?mode=ro", uri=True)) as store:
+            return store.execute("SELECT 1 FROM files JOIN tables USING (table_id) WHERE table_name = ?",
+                                 [table.split(".")[1]]).fetchall()
+
     def test_a_streams_file_may_be_closed_after_its_commit(self):
         source, client = self.create("k int"), self.connect()
         self.insert(source, [{"k": 1}])
@@ -114,7 +120,7 @@ class Reads(LayoutTest):
             file.parent.mkdir()
             file.write_bytes(whole[:flushed])
             client.commit_txn(hive.CommitTxnRequest(txn))
-            time.sleep(2)  # many passes of the sweeper, which records it
+            wait_for(lambda table=table: self.is_recorded(table), "the sweeper")
             file.write_bytes(whole)
             self.assert_rows(table, [{"k": 1}])
         file.write_bytes(whole[:10])

@@ -3,7 +3,6 @@
 import json
 import os
 import shutil
-import subprocess
 
 from harness import KINDS, wait_for
 from hive_types import ttypes as hive
@@ -88,9 +87,7 @@ class OnS3(RemoteTest, EndpointTest):
         return cls.enterClassContext(s3_warehouse())
 
     def setUp(self):
-        command = [os.environ["SKEPD"], "worker", "--server", self.env["SKEP_ENDPOINT"]]
-        worker = self.enterContext(subprocess.Popen(command, env=self.env, stderr=subprocess.DEVNULL))
-        self.addCleanup(worker.terminate)
+        self.start_remote_worker(env=self.env)
         wait_for(lambda: int(json.loads(self.ctl("status", "--json"))["duties"]["activeWorkers"]), "the worker")
 
     def test_a_minor_compaction_writes_a_base_of_one_file(self):

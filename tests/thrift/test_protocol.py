@@ -1,16 +1,15 @@
 """The metastore endpoint, called as Trino and Hive's client call it."""
 
 import contextlib
-import os
 import shutil
 import socket
 import struct
-import subprocess
 import threading
 from datetime import UTC, datetime, timedelta
 
 from harness import KINDS, json_lines
 from hive_types import ttypes as hive
+from launcher import SKEPD, run
 from thrift.Thrift import TApplicationException
 from thrift_client import EndpointTest, lock_request, table_of, table_request
 
@@ -293,8 +292,7 @@ class Limits(EndpointTest):
     def test_a_port_in_use_and_unsafe_settings_stop_the_start(self):
         for code, options in ((69, ("--thrift.listen", str(self.port()))),
                               (64, ("--thrift.listen", "0", "--auth.enabled", "true"))):
-            command: list = [os.environ["SKEPD"], "--server.listen", "127.0.0.1:0", "--store.path", self.home / "other.db",
-                       "--store.reserve", "1MiB", *options]
-            done = subprocess.run(command, capture_output=True, text=True, timeout=60, check=False)
+            done = run([SKEPD, "--server.listen", "127.0.0.1:0", "--store.path", self.home / "other.db",
+                        "--store.reserve", "1MiB", *options])
             self.assertEqual(done.returncode, code, done.stderr)
             self.assertIn("thrift.listen", done.stderr)

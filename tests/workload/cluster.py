@@ -1,7 +1,6 @@
 """The processes of a workload, their faults, and the operator who restores a backup."""
 
 import json
-import os
 import re
 import shutil
 import signal
@@ -14,19 +13,11 @@ from collections.abc import Callable
 from contextlib import closing
 from pathlib import Path
 
+from launcher import PATIENCE, SKEPCTL, SKEPD, command_with, run, wait_for
 from model import Violation
 
 LEASE = 1.0  # seconds; the shortest txn.timeout
 WORKER_LEASE = 30.0  # the shortest compactor.worker_lease
-PATIENCE = 120.0  # for anything that must end, on a loaded machine
-
-
-def wait_for(condition: Callable[[], object], what: str) -> None:
-    deadline = time.monotonic() + PATIENCE
-    while not condition():
-        if time.monotonic() > deadline:
-            raise Violation(f"timed out waiting for {what}")
-        time.sleep(0.05)
 
 
 class Journal:
@@ -212,7 +203,7 @@ class Cluster:
         }
 
     def skepd(self, store: Path) -> list[str]:
-        return [os.environ["SKEPD"], *(f"--{key}={value}" for key, value in self.settings(store).items())]
+        return command_with(self.settings(store))
 
     def start_daemon(self) -> None:
         self.daemon = Server(self.journal, "daemon", "daemon", self.skepd(self.store), self.home / "daemon.log")
@@ -221,25 +212,22 @@ class Cluster:
             raise Violation(f"the daemon did not start; see {self.home / 'daemon.log'}")
 
     def start_worker(self, name: str) -> Server:
-        command = [os.environ["SKEPD"], "worker", "--server", self.endpoint, "--name", name, "--pool", "remote",
+        command = [SKEPD, "worker", "--server", self.endpoint, "--name", name, "--pool", "remote",
                    "--compactor.workers=1", "--compactor.threads=1"]
         worker = Server(self.journal, "worker", name, command, self.home / "worker.log")
         self.add(worker)
         return worker
 
     def skepctl(self, *arguments: str) -> list[str]:
-        return [os.environ["SKEPCTL"], "--endpoint", self.endpoint, *arguments]
+        return [SKEPCTL, "--endpoint", self.endpoint, *arguments]
 
     def start_client(self, name: str, *arguments: str) -> Process:
         client = Process(self.journal, "client", name, self.skepctl(*arguments, "--timeout", "60s"))
         self.add(client)
         return client
 
-    def run(self, command: list[str]) -> subprocess.CompletedProcess[str]:
-        return subprocess.run(command, capture_output=True, text=True, timeout=PATIENCE, check=False)
-
     def try_ctl(self, *arguments: str) -> subprocess.CompletedProcess[str]:
-        done = self.run(self.skepctl(*arguments))
+        done = run(self.skepctl(*arguments))
         self.journal.note("operator", f"{' '.join(arguments)} -> {done.returncode} {done.stderr.strip()}")
         return done
 
@@ -277,10 +265,10 @@ class Cluster:
             shutil.rmtree(self.store)
             self.store.mkdir()
         command = [*self.skepd(self.store), "restore", backup]
-        done = self.run(command)
+        done = run(command)
         if done.returncode != 0 and "--committed or --aborted" in done.stderr:
             self.journal.note("operator", done.stderr)
-            done = self.run(command + self.answer(done.stderr, crashed))
+            done = run(command + self.answer(done.stderr, crashed))
         self.journal.note("operator", f"restore {backup}\n{done.stdout}{done.stderr}",
                           "restores without the store" if lose_store else "restores")
         if done.returncode != 0:
@@ -292,7 +280,7 @@ class Cluster:
         (self.store / "skep.db-restored").unlink()
 
     def answer(self, questions: str, crashed: Path) -> list[str]:
-        checked = self.run([*self.skepd(crashed), "--check-store=deep"])  # applies the log
+        checked = run([*self.skepd(crashed), "--check-store=deep"])  # applies the log
         if checked.returncode != 0:
             raise Violation(f"the store is damaged after a kill: {checked.stdout}{checked.stderr}")
         answers = []

@@ -9,7 +9,8 @@ from collections.abc import Iterator
 from pathlib import Path
 from random import Random
 
-from cluster import Cluster, wait_for
+from cluster import Cluster
+from launcher import wait_for
 from statements import FULL_ACID
 
 AT_FDCWD, RENAME_EXCHANGE = -100, 2

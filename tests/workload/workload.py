@@ -8,7 +8,8 @@ from functools import partial
 from random import Random
 
 import model
-from cluster import LEASE, PATIENCE, WORKER_LEASE, Cluster, Server, wait_for
+from cluster import LEASE, WORKER_LEASE, Cluster, Server
+from launcher import PATIENCE, wait_for
 from model import Row, Table, Violation
 from sql_client import Client, Round
 from statements import TABLES, Generator
