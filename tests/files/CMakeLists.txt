@@ -2,7 +2,7 @@
 set(Python_FIND_UNVERSIONED_NAMES FIRST)
 find_package(Python REQUIRED COMPONENTS Interpreter)
 set(environment "SKEPD=$<TARGET_FILE:skepd>" "SKEPCTL=$<TARGET_FILE:skepctl>" ${SKEP_TEST_ENVIRONMENT}
-                "PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/tables:${PROJECT_SOURCE_DIR}/build/deps/python")
+                "PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/tables:${PROJECT_SOURCE_DIR}/build/deps/python:${PROJECT_SOURCE_DIR}/build/deps/pyorc")
 
 function(files_test name label)
   add_test(NAME files_${name} COMMAND Python::Interpreter -B -m unittest ${ARGN}
@@ -11,4 +11,5 @@ function(files_test name label)
 endfunction()
 
 files_test(formats e2e test_untidy.Recorded test_formats.Formats)
+files_test(hive_layouts e2e test_hive_layouts)
 files_test(hive interop test_untidy.Live test_formats.ReadByHive)
