@@ -3,7 +3,7 @@
 # Usage: file_access_test.sh SKEPD SKEPCTL SKEP_ORDERS. Exits 77 (skipped) unless it may switch users.
 set -euo pipefail
 owner=61000 server=61001 writer=61002 reader=61003 group=61100
-setpriv --reuid "$server" --regid "$server" --clear-groups true || { echo "switching users needs root"; exit 77; }
+setpriv --reuid "$server" --regid "$server" --clear-groups true || { echo "[  SKIPPED ] switching users needs root"; exit 77; }
 
 work="$(mktemp -d /tmp/skep-access.XXXXXX)"
 daemon=0

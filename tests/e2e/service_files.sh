@@ -11,7 +11,7 @@ if grep -q '^PrivateUsers=yes' "$unit" || ! grep '^SystemCallFilter=' "$unit" | 
   exit 1
 fi
 grep -q '^StartLimitIntervalSec=0' "$unit" || { echo "$unit stops restarting after repeated failures"; exit 1; }
-command -v systemd-analyze >/dev/null || { echo "systemd-analyze is not here: unit not judged"; exit 77; }
+command -v systemd-analyze >/dev/null || { echo "[  SKIPPED ] systemd-analyze is not installed"; exit 77; }
 dir="$(mktemp -d)"
 trap 'rm -rf "$dir"' EXIT
 cp "$unit" "$(dirname "$unit")"/skep-*.{service,timer} "$dir"
