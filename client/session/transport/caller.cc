@@ -85,7 +85,10 @@ void Caller::Answered(std::shared_ptr<Operation> operation, TransportReply reply
   // The last pause is cut short, so that a server that is back before the deadline is found.
   const MonoTime last_attempt = operation->deadline - kTimeForLastAttempt;
   if (now < last_attempt && !reply.retry_after.has_value()) when = std::min(when, last_attempt);
-  const bool exhausted = retry_.max_attempts > 0 && operation->attempts >= retry_.max_attempts;
+  // The first check of a large table outlasts any number of attempts, but it does end.
+  const std::string check = MetadataOf(reply.status)["check"];
+  const bool exhausted = retry_.max_attempts > 0 && operation->attempts >= retry_.max_attempts &&
+                         check != "pending" && check != "partial";
   if (exhausted || when >= operation->deadline) {
     operation->done(std::move(reply.status));
     return;

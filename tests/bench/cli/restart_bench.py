@@ -87,13 +87,6 @@ def fill(server: LargeS3, skepctl: list[str], root: str, partitions: int) -> Non
     run(skepctl, "sql", "CREATE TABLE small (k int); INSERT INTO small VALUES (7)")
 
 
-def write(skepctl: list[str]) -> None:
-    """A statement gives up with STORE_BUSY if the check of its table takes long."""
-    command = [*skepctl, "sql", "INSERT INTO large VALUES (8, '1')"]
-    while (done := subprocess.run(command, capture_output=True, text=True, check=False)).returncode != 0:
-        assert "has not been checked" in done.stderr, done.stderr
-
-
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("build", type=Path)
@@ -125,7 +118,7 @@ def main() -> None:
             use("read one partition of the large table", "SELECT k FROM large WHERE p = '0'", "7")
             busy = use("then read the small table, while the large one is checked", "SELECT k FROM small", "7")
         with start():
-            print(f"{'write one partition of the large table':60} {seconds(partial(write, skepctl)):7.2f} s")
+            use("write one partition of the large table", "INSERT INTO large VALUES (8, '1')", "")
     sys.exit(0 if max(small, busy) <= FLOOR else "below the floor")
 
 

@@ -115,6 +115,20 @@ TEST(Caller, GivesUpAfterTheAttemptsItMayMake) {
   EXPECT_EQ(world.server.seen.size(), 4u);
 }
 
+TEST(Caller, WaitsForTheCheckOfATableUnlessItHasFailed) {
+  for (const std::string progress : {"pending", "partial", "failed"}) {
+    CallerWorld world;
+    world.options.retry.max_attempts = 2;
+    int calls = 0;
+    world.server.On<Enqueue>([&](const auto&, auto&) {
+      TransportReply busy;
+      busy.status = MakeError(ErrorReason::kStoreBusy, "not checked", {{"check", progress}});
+      return ++calls < 5 ? busy : Ok();
+    });
+    EXPECT_EQ(world.Call().ok(), progress != "failed") << progress;
+  }
+}
+
 TEST(Caller, EndsACallThatHangs) {
   CallerWorld world;
   world.server.Next<Enqueue>({Fate::kHangs});
