@@ -184,11 +184,11 @@ absl::Status DirectoryMirror::Claim(const Tree& source, const Tree& copy) {
   if (!holds_claim(options_.to)) {
     SKEP_RETURN_IF_ERROR(CheckPartOfSource(source, copy));
     SKEP_RETURN_IF_ERROR(fs_.CreateDirectories(options_.to));
-    SKEP_RETURN_IF_ERROR(ReleaseClaim());
+    SKEP_RETURN_IF_ERROR(RemoveClaim());
     SKEP_RETURN_IF_ERROR(fs::WriteSmallFile(fs_, fs::JoinPath(options_.to, kClaimFile), text));
   }
   if (holds_claim(options_.from)) {
-    SKEP_RETURN_IF_ERROR(ReleaseClaim());
+    SKEP_RETURN_IF_ERROR(RemoveClaim());
     return CannotMirror(options_.to,
                         "is the same directory as " + Printable(options_.from) +
                             "; remove the old link or mount, and run the move again");
@@ -197,9 +197,9 @@ absl::Status DirectoryMirror::Claim(const Tree& source, const Tree& copy) {
   return absl::OkStatus();
 }
 
-absl::Status DirectoryMirror::ReleaseClaim() {
-  claimed_ = false;
-  return fs_.RemoveFile(fs::JoinPath(options_.to, kClaimFile));
+absl::Status DirectoryMirror::RemoveClaim() {
+  SKEP_RETURN_IF_ERROR(fs_.RemoveFile(fs::JoinPath(options_.to, kClaimFile)));
+  return fs_.SyncDirectory(options_.to);
 }
 
 absl::StatusOr<bool> DirectoryMirror::RemoveDiffering(const Tree& source, Tree& copy) {

@@ -51,7 +51,8 @@ class DirectoryMirror {
   bool incomplete() const { return incomplete_; }
   // Instead of Update, for a source that is gone: only reads the destination.
   absl::Status ReadCopy();
-  absl::Status ReleaseClaim();
+  // From here on, no other process takes the destination for an unfinished copy.
+  absl::Status RemoveClaim();
 
   const Options& options() const { return options_; }
   const std::map<std::string, File>& files() const { return files_; }  // by relative path

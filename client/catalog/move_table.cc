@@ -47,9 +47,7 @@ class TableMover {
     for (int round = 0; round < kMaxRounds; ++round) {
       SKEP_ASSIGN_OR_RETURN(const bool switched, CopyRestAndSwitch());
       if (!switched) continue;
-      // The table has moved whatever becomes of these. A claim that stays is a hidden file.
-      for (auto& [from, mirror] : mirrors_) mirror.ReleaseClaim().IgnoreError();
-      txn_->Commit().IgnoreError();
+      txn_->Commit().IgnoreError();  // the table has moved either way
       return Result();
     }
     return Refuse("its files keep changing; stop the programs that write them");
@@ -164,6 +162,8 @@ class TableMover {
     SKEP_RETURN_IF_ERROR(CompareWithRecords());
     SKEP_RETURN_IF_ERROR(CompareWithOwnChecksums());
     SKEP_RETURN_IF_ERROR(CheckDestinations());
+    // A claim that outlived the switch would let a move on a restored store delete later writes.
+    for (auto& [from, mirror] : mirrors_) SKEP_RETURN_IF_ERROR(mirror.RemoveClaim());
     v1::MoveTableRequest request;
     *request.mutable_move() = request_;
     request.set_txn_id(txn_->id().value());

@@ -7,7 +7,7 @@ import tempfile
 from pathlib import Path
 
 from harness import SKEPCTL, wait_for
-from mock_s3 import MockS3
+from mock_s3 import MockS3, s3_error
 from mock_webhdfs import MockWebHdfs
 from remote_harness import FaultTest
 from sql_harness import SqlTest
@@ -199,6 +199,14 @@ class MoveTest(MoveCase):
     def test_a_mistyped_warehouse_is_an_error(self):
         self.fails("does not exist", "move", "warehouse", self.home / "typo", self.home / "new")
 
+    def test_directories_of_one_name_get_the_names_of_their_tables(self):
+        for name in "xy":
+            self.sql(f"CREATE TABLE {name} (s string) LOCATION '{self.home}/warehouse/{self.database}{name}/data';"
+                     f"INSERT INTO {name} VALUES ('{name}')")
+        self.ctl("move", "database", self.database, self.new)
+        self.assertEqual([self.place("x"), self.place("y")], [self.new / "x", self.new / "y"])
+        self.assertEqual(self.sql("SELECT * FROM x; SELECT * FROM y"), [["x"], ["y"]])
+
     def test_a_database_moves_but_for_tables_that_cannot(self):
         self.fill()
         self.sql("CREATE VIEW v AS SELECT * FROM a; CREATE EXTERNAL TABLE e (k int) PARTITIONED BY (p int);"
@@ -306,3 +314,20 @@ class RemoteMoveTest(FaultTest):
         self.assertEqual(len(self.data_files(disk / "far")), 1)
         self.ctl("sql", "CREATE TABLE d.n (k int)")
         self.assertTrue((disk / "own/n").is_dir())
+
+    def test_no_table_switches_while_its_destination_is_claimed(self):
+        table, destination = "default.claimed", f"{self.s3.root}/claimed"
+        self.ctl("sql", f"CREATE TABLE {table} (k int); INSERT INTO {table} VALUES (1)")
+
+        def deny_once_claimed(serve):
+            return s3_error(403, "AccessDenied") if ".skep-move" in self.s3.names(destination) else serve()
+
+        denial = self.server.inject(r"^DELETE .*\.skep-move", deny_once_claimed, times=100)
+        self.fails(".skep-move", "move", "table", table, destination)
+        self.assertNotIn(destination, self.ctl("show", "table", table))
+        self.server.faults.remove(denial)
+        self.ctl("move", "table", table, destination)
+        self.assertNotIn(".skep-move", self.s3.names(destination))
+        self.assertEqual(self.keys(table), [1])
+        self.ctl("drop", "table", table, "--yes", "--purge")
+        wait_for(lambda: "claimed" not in self.s3.names(self.s3.root), "the purge")

@@ -1,5 +1,6 @@
 // `move table`, `move database` and `move warehouse`.
 
+#include <map>
 #include <string>
 #include <utility>
 #include <vector>
@@ -50,13 +51,18 @@ class MoveJob {
     v1::ListTablesRequest list;
     list.set_database(database.name());
     SKEP_ASSIGN_OR_RETURN(const auto tables, run_.List(list));
+    std::map<std::string, int> directories;
+    for (const v1::Table& table : tables.tables()) ++directories[fs::BaseName(table.location())];
     for (const v1::Table& table : tables.tables()) {
       const std::string& location = table.location();
       const std::string parent = fs::ParentPath(location);
       if (parent == to_) continue;
       if (table.kind() != v1::TABLE_KIND_EXTERNAL || parent == database.location() ||
           fs::BaseName(parent) == database.name() + ".db") {
-        SKEP_RETURN_IF_ERROR(TryToMove(table, location, fs::JoinPath(to_, fs::BaseName(location))));
+        // The directory keeps its name, as in an operator's copy, unless another one has it too.
+        std::string name = fs::BaseName(location);
+        if (directories[name] > 1) name = table.name().table();
+        SKEP_RETURN_IF_ERROR(TryToMove(table, location, fs::JoinPath(to_, name)));
       } else if (!fs::IsInside(to_, location)) {
         run_.Warn(TableOf(table.name()) + " is external and stays at " + location +
                   "; `skepctl move table` moves it");
