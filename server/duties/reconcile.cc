@@ -13,6 +13,7 @@
 #include "server/duties/reconcile_outcomes.h"
 #include "server/duties/table_facts.h"
 #include "server/duties/table_move.h"
+#include "storage/acid/obsolete.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/fs/location.h"
@@ -215,7 +216,10 @@ class Reconciler {
       ReconcileFiles(table, evidence.reopened.write_ids.Intersect(aborted));
       ReportStreamPositions(table, evidence);
     }
-    if (!complete_) ReconcileColumns(table, evidence, aborted);
+    if (!complete_) {
+      ReportLostDirectories(table, evidence, aborted);
+      ReconcileColumns(table, evidence, aborted);
+    }
     if (table.uncommitted()) EndCreation(table, aborted);
     table.next_write_id = WriteId(outcomes.next_write_id);
     Add(Put<TableChangeRow>{{table.id, counters_.seq, counters_.seq}});
@@ -241,6 +245,28 @@ class Reconciler {
         Add(EraseFile{table.id, partition, path});
       }
     });
+  }
+
+  void ReportLostDirectories(const TableRow& table,
+                             const TableEvidence& evidence,
+                             const IdSet& aborted) {
+    std::set<std::string> lost;
+    ForEachRecordedFile(known_, table.id, [&](const auto& partition, const auto& path) {
+      const auto found = evidence.survey.find(partition);
+      const auto dir = acid::ParseDirName(table::DirectoryOfFile(path)).value_or(std::nullopt);
+      if (found == evidence.survey.end() || !dir || !HasCommittedWrite(*dir, aborted)) return;
+      const auto holds_its_rows = [&](const acid::AcidDir& listed) {
+        return acid::Covers(listed.name, *dir);
+      };
+      if (std::ranges::none_of(found->second.listing.dirs, holds_its_rows))
+        lost.insert(fs::JoinPath(PartitionDirectory(table.location, partition), dir->name));
+    });
+    if (lost.empty()) return;
+    Report(table.name,
+           *lost.begin() +
+               (lost.size() > 1 ? fmt::format(" and {} more are", lost.size() - 1) : " is") +
+               " missing, so reads are refused; if the table was dropped and created again, drop "
+               "it with `skepctl drop table`, which keeps the files, and register it");
   }
 
   void ReconcileColumns(TableRow& table, const TableEvidence& evidence, const IdSet& aborted) {

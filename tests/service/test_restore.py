@@ -380,6 +380,24 @@ class RestoreTest(RestoreCase):
         self.accept()
         self.assertEqual(self.sql("SELECT * FROM t"), [["a", 2]])
 
+    def test_a_table_that_was_created_again_is_reported_if_only_the_backup_is_left(self):
+        self.sql("CREATE TABLE t (k int); INSERT INTO t VALUES (1); CREATE TABLE c (k int);"
+                 "INSERT INTO c VALUES (1); INSERT INTO c VALUES (2)")
+        backup, table = self.backup(), f"{self.database}.t"
+        self.compact(f"{self.database}.c", "major")
+        self.sql("DROP TABLE t")
+        wait_for(lambda: self.status()["pendingPurgeCount"] == "0", "the purge")
+        self.sql("CREATE TABLE t (k int); INSERT INTO t VALUES (2)")
+        self.lose_store()
+        report = self.restore(backup, "--committed", "all")
+        self.assertIn(f"{self.directory()}/delta_0000001_0000001_0000 is missing", report)
+        self.assertEqual(report.count("reads are refused"), 1)
+        self.accept()
+        self.fails("delta_0000001_0000001_0000", "read", table)
+        self.ctl("drop", "table", table, "--yes")
+        self.ctl("register", "table", table, self.directory())
+        self.assertEqual(self.ids(), [2])
+
     def test_the_loss_of_a_later_partition_is_noticed(self):
         self.sql("CREATE TABLE t (k int) PARTITIONED BY (p int); INSERT INTO t VALUES (1, 1)")
         backup = self.backup()
