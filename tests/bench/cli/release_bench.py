@@ -14,7 +14,7 @@ from bench_support import daemon, ratio, seconds
 
 ROUNDS = 11
 DELTAS = 1000
-LARGE_ROWS = 2_000_000
+LARGE_ROWS = 10_000_000
 
 
 def run_round(skepctl: list[str], home: Path, table: str) -> dict[str, float]:
