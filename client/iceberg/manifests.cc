@@ -23,7 +23,6 @@ namespace {
 
 using format::AppendAvroLong;
 using format::AppendAvroString;
-using Json = nlohmann::json;
 
 enum EntryStatus { kExisting, kAdded, kDeleted };
 enum Content { kData, kPositionDeletes };
@@ -38,7 +37,7 @@ Json Optional(const std::string& name, int32_t id, Json type) {
   return field;
 }
 
-Json Record(const std::string& name, const std::vector<Json>& fields) {
+Json RecordType(const std::string& name, const std::vector<Json>& fields) {
   return {{"type", "record"}, {"name", name}, {"fields", fields}};
 }
 
@@ -47,8 +46,8 @@ Json MapType(int32_t key_id, const char* value) {
   return {{"type", "array"},
           {"logicalType", "map"},
           {"items",
-           Record(fmt::format("k{}_v{}", key_id, key_id + 1),
-                  {Required("key", key_id, "int"), Required("value", key_id + 1, value)})}};
+           RecordType(fmt::format("k{}_v{}", key_id, key_id + 1),
+                      {Required("key", key_id, "int"), Required("value", key_id + 1, value)})}};
 }
 
 // Avro allows only letters, digits and underscores. Readers go by the id.
@@ -94,12 +93,12 @@ Json EntrySchema(const Schema& schema) {
     partition.push_back(
         Optional(AvroName(column.name), id, PartitionValueType(PublishedType(column.type), id)));
   }
-  const Json file = Record(
+  const Json file = RecordType(
       "r2",
       {Required("content", 134, "int"),
        Required("file_path", 100, "string"),
        Required("file_format", 101, "string"),
-       Required("partition", 102, Record("r102", partition)),
+       Required("partition", 102, RecordType("r102", partition)),
        Required("record_count", 103, "long"),
        Required("file_size_in_bytes", 104, "long"),
        Optional("value_counts", 109, MapType(119, "long")),
@@ -108,29 +107,29 @@ Json EntrySchema(const Schema& schema) {
        Optional("upper_bounds", 128, MapType(129, "bytes")),
        Optional(
            "split_offsets", 132, {{"type", "array"}, {"items", "long"}, {"element-id", 133}})});
-  return Record("manifest_entry",
-                {Required("status", 0, "int"),
-                 Optional("snapshot_id", 1, "long"),
-                 Optional("sequence_number", 3, "long"),
-                 Optional("file_sequence_number", 4, "long"),
-                 Required("data_file", 2, file)});
+  return RecordType("manifest_entry",
+                    {Required("status", 0, "int"),
+                     Optional("snapshot_id", 1, "long"),
+                     Optional("sequence_number", 3, "long"),
+                     Optional("file_sequence_number", 4, "long"),
+                     Required("data_file", 2, file)});
 }
 
 Json ListSchema() {
-  return Record("manifest_file",
-                {Required("manifest_path", 500, "string"),
-                 Required("manifest_length", 501, "long"),
-                 Required("partition_spec_id", 502, "int"),
-                 Required("content", 517, "int"),
-                 Required("sequence_number", 515, "long"),
-                 Required("min_sequence_number", 516, "long"),
-                 Required("added_snapshot_id", 503, "long"),
-                 Required("added_files_count", 504, "int"),
-                 Required("existing_files_count", 505, "int"),
-                 Required("deleted_files_count", 506, "int"),
-                 Required("added_rows_count", 512, "long"),
-                 Required("existing_rows_count", 513, "long"),
-                 Required("deleted_rows_count", 514, "long")});
+  return RecordType("manifest_file",
+                    {Required("manifest_path", 500, "string"),
+                     Required("manifest_length", 501, "long"),
+                     Required("partition_spec_id", 502, "int"),
+                     Required("content", 517, "int"),
+                     Required("sequence_number", 515, "long"),
+                     Required("min_sequence_number", 516, "long"),
+                     Required("added_snapshot_id", 503, "long"),
+                     Required("added_files_count", 504, "int"),
+                     Required("existing_files_count", 505, "int"),
+                     Required("deleted_files_count", 506, "int"),
+                     Required("added_rows_count", 512, "long"),
+                     Required("existing_rows_count", 513, "long"),
+                     Required("deleted_rows_count", 514, "long")});
 }
 
 void AppendPartitionValue(const arrow::Array& value, const HiveType& type, std::string* out) {

@@ -41,7 +41,9 @@ bool IsReadAsTheTable(const orc::Reader& reader, const Schema& schema) {
   return !tail.CalendarMatters(tail.file_statistics);
 }
 
-std::optional<ColumnMetrics> MetricsOf(const orc::Tail& tail, size_t column, const HiveType& type) {
+std::optional<ColumnMetrics> OrcMetrics(const orc::Tail& tail,
+                                        size_t column,
+                                        const HiveType& type) {
   if (!tail.StatisticsTrusted() || column >= tail.file_statistics.size()) return std::nullopt;
   const orc::ColumnStatistics& found = tail.file_statistics[column];
   if (!found.values || *found.values > tail.rows) return std::nullopt;
@@ -159,7 +161,7 @@ DataFile Describe(const orc::Reader& reader, const Schema& schema) {
     file.field_ids.push_back(id);
     if (column.type.kind == TypeKind::kTinyint || column.type.kind == TypeKind::kSmallint)
       file.narrow_ids.insert(id);
-    const auto metrics = MetricsOf(tail, in_file, column.type);
+    const auto metrics = OrcMetrics(tail, in_file, column.type);
     if (metrics && column.type.children.empty()) file.metrics[id] = *metrics;
     in_file += CountFieldIds(column.type);
   }

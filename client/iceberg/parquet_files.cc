@@ -28,7 +28,9 @@ __int128 IntegerOf(const std::string& plain, parquet::Type::type stored) {
 }
 
 // Floating-point bounds would leave out NaN, which Hive's engines take for the greatest value.
-std::optional<ColumnMetrics> MetricsOf(const parquet::FileMetaData& file, int leaf, TypeKind kind) {
+std::optional<ColumnMetrics> ParquetMetrics(const parquet::FileMetaData& file,
+                                            int leaf,
+                                            TypeKind kind) {
   const parquet::Type::type stored = file.schema()->Column(leaf)->physical_type();
   const bool text = kind == TypeKind::kString;
   bool bounded = text || kind == TypeKind::kInt || kind == TypeKind::kBigint ||
@@ -123,7 +125,7 @@ absl::StatusOr<DataFile> ParquetFileWriter::Close() {
     const Field& field = fields_[i];
     if (!field.column.type.children.empty()) continue;
     const int leaf = metadata->schema()->ColumnIndex(*metadata->schema()->group_node()->field(i));
-    if (auto metrics = MetricsOf(*metadata, leaf, PublishedType(field.column.type).kind))
+    if (auto metrics = ParquetMetrics(*metadata, leaf, PublishedType(field.column.type).kind))
       result_.metrics[field.id] = *std::move(metrics);
   }
   result_.content.bytes = file_->size();

@@ -11,8 +11,6 @@
 namespace skep::iceberg {
 namespace {
 
-using Json = nlohmann::json;
-
 bool CanPromote(const HiveType& from_column, const HiveType& to_column) {
   const HiveType from = PublishedType(from_column), to = PublishedType(to_column);
   if (from.kind == TypeKind::kDecimal && to.kind == TypeKind::kDecimal)

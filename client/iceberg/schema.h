@@ -14,6 +14,8 @@
 
 namespace skep::iceberg {
 
+using Json = nlohmann::json;
+
 struct Field {
   Column column;
   int32_t id = 0;  // its parts have the next ids, in preorder
@@ -39,9 +41,9 @@ int32_t CountFieldIds(const HiveType& type);
 // type.
 Schema Evolve(const Schema& old, const std::vector<Column>& columns, size_t partition_columns);
 
-nlohmann::json SchemaJson(const Schema& schema);
+Json SchemaJson(const Schema& schema);
 // The fields of the only partition spec, which takes each partition column as it is.
-nlohmann::json PartitionFieldsJson(const Schema& schema);
+Json PartitionFieldsJson(const Schema& schema);
 inline constexpr int32_t kFirstPartitionFieldId = 1000;
 
 // With the ids as Parquet wants them.

@@ -24,8 +24,6 @@ struct nlohmann::adl_serializer<std::optional<T>> {
 
 namespace skep::iceberg {
 
-using Json = nlohmann::json;
-
 static void to_json(Json& out, const Field& field) {
   out = {field.id, field.column.name, field.column.type.ToString(), field.column.comment};
 }

@@ -6,8 +6,6 @@
 
 namespace skep::iceberg {
 
-using Json = nlohmann::json;
-
 TableMetadata TableMetadata::New(const std::string& location_uri) {
   SystemRandom random;
   TableMetadata metadata;

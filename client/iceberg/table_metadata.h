@@ -38,7 +38,7 @@ class TableMetadata {
   void Expire(int64_t time);
 
  private:
-  nlohmann::json json_;
+  Json json_;
 };
 
 }  // namespace skep::iceberg

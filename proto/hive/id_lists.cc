@@ -11,7 +11,7 @@
 namespace skep::hive {
 namespace {
 
-ValidIds Decode(int64_t high, const std::vector<int64_t>& invalid, const std::string& bits) {
+ValidIds DecodeIdList(int64_t high, const std::vector<int64_t>& invalid, const std::string& bits) {
   ValidIds ids{.high = high};
   for (size_t i = 0; i < invalid.size(); ++i) {
     if (invalid[i] > high) continue;
@@ -26,7 +26,7 @@ ValidIds Decode(int64_t high, const std::vector<int64_t>& invalid, const std::st
   return ids;
 }
 
-absl::Status Encode(const ValidIds& ids, std::vector<int64_t>* invalid, std::string* bits) {
+absl::Status EncodeIdList(const ValidIds& ids, std::vector<int64_t>* invalid, std::string* bits) {
   constexpr int64_t kMaxIds = 1'000'000;
   *invalid = ids.open;
   for (const auto& [first, last] : ids.aborted.intervals()) {
@@ -48,18 +48,19 @@ absl::Status Encode(const ValidIds& ids, std::vector<int64_t>* invalid, std::str
 }  // namespace
 
 ValidIds FromThrift(const GetOpenTxnsResponse& txns) {
-  return Decode(txns.txn_high_water_mark, txns.open_txns, txns.abortedBits);
+  return DecodeIdList(txns.txn_high_water_mark, txns.open_txns, txns.abortedBits);
 }
 
 ValidIds FromThrift(const TableValidWriteIds& write_ids) {
-  return Decode(write_ids.writeIdHighWaterMark, write_ids.invalidWriteIds, write_ids.abortedBits);
+  return DecodeIdList(
+      write_ids.writeIdHighWaterMark, write_ids.invalidWriteIds, write_ids.abortedBits);
 }
 
 absl::StatusOr<GetOpenTxnsResponse> ToThrift(const ValidIds& txns) {
   GetOpenTxnsResponse result;
   result.txn_high_water_mark = txns.high;
   if (!txns.open.empty()) result.__set_min_open_txn(txns.MinOpen());
-  SKEP_RETURN_IF_ERROR(Encode(txns, &result.open_txns, &result.abortedBits));
+  SKEP_RETURN_IF_ERROR(EncodeIdList(txns, &result.open_txns, &result.abortedBits));
   return result;
 }
 
@@ -69,7 +70,7 @@ absl::StatusOr<TableValidWriteIds> ToThrift(const WriteIdSnapshot& write_ids) {
   result.fullTableName = write_ids.table.ToString();
   result.writeIdHighWaterMark = ids.high;
   if (!ids.open.empty()) result.__set_minOpenWriteId(ids.MinOpen());
-  SKEP_RETURN_IF_ERROR(Encode(ids, &result.invalidWriteIds, &result.abortedBits));
+  SKEP_RETURN_IF_ERROR(EncodeIdList(ids, &result.invalidWriteIds, &result.abortedBits));
   return result;
 }
 

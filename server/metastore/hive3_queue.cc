@@ -23,8 +23,6 @@
 namespace skep::metastore {
 namespace {
 
-using Outcome = QueueTable::Outcome;
-
 constexpr int kMaxAttemptsPerClaim = 64;
 
 void LogRequest(LogLevel level,
@@ -96,7 +94,8 @@ void Hive3Queue::Publish(const state::PublishCompaction& command, Done done) {
 void Hive3Queue::Fail(const state::FinishCompaction& command, Done done) {
   executor_.Post([this, command, done = std::move(done)]() mutable {
     if (const absl::Status status = CheckHeld(command.id); !status.ok()) return done(status);
-    const Outcome outcome = command.nothing_to_do ? Outcome::kAttempted : Outcome::kFailed;
+    const auto outcome =
+        command.nothing_to_do ? QueueTable::Outcome::kAttempted : QueueTable::Outcome::kFailed;
     done(EndAttempt(command.state == CompactionState::kInitiated
                         ? table_.PutBack(*held_, /*lost=*/false)
                         : table_.MoveToHistory(*held_, outcome)));
@@ -171,7 +170,7 @@ absl::Status Hive3Queue::Recover() {
 // Only one retry: the compaction itself may be what kills its workers.
 absl::Status Hive3Queue::ReleaseLost(const QueueRow& row) {
   SKEP_RETURN_IF_ERROR(client_.Abort(row.txn));
-  SKEP_RETURN_IF_ERROR(row.is_retry ? table_.MoveToHistory(row, Outcome::kFailed)
+  SKEP_RETURN_IF_ERROR(row.is_retry ? table_.MoveToHistory(row, QueueTable::Outcome::kFailed)
                                     : table_.PutBack(row, /*lost=*/true));
   LogRequest(LogLevel::kWarn,
              "compaction.failed",
@@ -206,7 +205,7 @@ Hive3Queue::ClaimResult Hive3Queue::Attempt(const QueueRow& waiting) {
     SKEP_RETURN_IF_ERROR(EndAttempt(table_.PutBack(*held_, /*lost=*/false)));
   } else {
     LogRequest(LogLevel::kWarn, "compaction.failed", waiting, MessageOf(claimed.status()));
-    SKEP_RETURN_IF_ERROR(EndAttempt(table_.MoveToHistory(*held_, Outcome::kFailed)));
+    SKEP_RETURN_IF_ERROR(EndAttempt(table_.MoveToHistory(*held_, QueueTable::Outcome::kFailed)));
   }
   return std::nullopt;
 }
@@ -255,7 +254,7 @@ absl::Status Hive3Queue::HandOver(WriteId highest) {
     if (std::ranges::none_of(rows, is_held)) return absl::OkStatus();
   }
   return highest.value() > 0 ? table_.HandToCleaner(*held_, highest)
-                             : table_.MoveToHistory(*held_, Outcome::kSucceeded);
+                             : table_.MoveToHistory(*held_, QueueTable::Outcome::kSucceeded);
 }
 
 // Returns `change`, the result of the attempt's last statement. While that is unknown, the request

@@ -50,14 +50,15 @@ v1::FileProblem::Kind ProblemKindToProto(table::FileProblem::Kind kind) {
   return v1::FileProblem::KIND_UNEXPECTED;
 }
 
-template <class Request, class Response>
+template <class AuditRequest, class AuditResponse>
 loop::Method MakeAuditMethod(const Dependencies& d, std::string path, duties::AuditMode mode) {
-  const auto handler = [&d, mode](const Request& request, Context& context, auto*) -> absl::Status {
+  const auto handler = [&d, mode](
+                           const AuditRequest& request, Context& context, auto*) -> absl::Status {
     SKEP_ASSIGN_OR_RETURN(TableName table, wire::FromProto(request.table(), "table"));
     SKEP_ASSIGN_OR_RETURN(std::string partition,
                           wire::PartitionFromProto(request.partition(), "partition"));
     std::vector<std::string> suspects;
-    if constexpr (std::is_same_v<Request, v1::CheckFilesRequest>) {
+    if constexpr (std::is_same_v<AuditRequest, v1::CheckFilesRequest>) {
       constexpr int kMaxSuspects = 1'000;
       SKEP_RETURN_IF_ERROR(
           wire::CheckCount("suspect_files", request.suspect_files_size(), 0, kMaxSuspects));
@@ -71,7 +72,7 @@ loop::Method MakeAuditMethod(const Dependencies& d, std::string path, duties::Au
       if ((accepts || report->problems.empty()) && !report->unreadable.ok()) {
         return ticket.Refuse(report->unreadable);
       }
-      Response response;
+      AuditResponse response;
       response.set_problem_count(report->problem_count);
       for (const duties::AuditReport::Problem& problem : report->problems) {
         v1::FileProblem* to = response.add_problems();
@@ -86,7 +87,7 @@ loop::Method MakeAuditMethod(const Dependencies& d, std::string path, duties::Au
         std::move(table), std::move(partition), mode, std::move(suspects), std::move(reply));
     return absl::OkStatus();
   };
-  return MakeMethod<Request, Response>(std::move(path), {}, handler);
+  return MakeMethod<AuditRequest, AuditResponse>(std::move(path), {}, handler);
 }
 
 }  // namespace

@@ -104,11 +104,11 @@ class WorkerHandlers {
     return Ticket(context.call.call, port_);
   }
 
-  template <class Response>
+  template <class EmptyResponse>
   WorkerQueue::Done Acknowledge(Context& context) {
     return [ticket = Defer(context)](const absl::Status& status) mutable {
       if (!status.ok()) return ticket.Refuse(status);
-      ticket.Reply(Response());
+      ticket.Reply(EmptyResponse());
     };
   }
 

@@ -118,16 +118,16 @@ Installer::Installer(fs::FileSystem& fs, const CompactionRequest& request)
       scratch_dir_(fs::JoinPath(target_dir_, acid::CompactorTempDirName(request.txn))) {}
 
 void Installer::Tidy() {
-  if (uses_scratch_) Remove(scratch_dir_);
+  if (uses_scratch_) RemoveLeftover(scratch_dir_);
 }
 
 void Installer::Discard() {
-  Remove(scratch_dir_);
+  RemoveLeftover(scratch_dir_);
   if (IsLiveAtOnce()) return;
-  for (const std::string& name : in_target_) Remove(fs::JoinPath(target_dir_, name));
+  for (const std::string& name : in_target_) RemoveLeftover(fs::JoinPath(target_dir_, name));
 }
 
-void Installer::Remove(const std::string& path) {
+void Installer::RemoveLeftover(const std::string& path) {
   const absl::Status status = fs_.RemoveTree(path);
   if (status.ok()) return;
   Log(LogLevel::kWarn, "compaction.leftover", {{"path", path}, {"error", MessageOf(status)}});

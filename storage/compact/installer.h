@@ -55,7 +55,7 @@ class Installer {
   std::vector<std::string> in_target_;  // the outputs that exist under their final names
 
  private:
-  void Remove(const std::string& path);
+  void RemoveLeftover(const std::string& path);
 };
 
 }  // namespace skep::compact

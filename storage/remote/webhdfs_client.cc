@@ -18,8 +18,6 @@
 namespace skep::fs::remote {
 namespace {
 
-using Refusal = WebHdfsAttempt::Refusal;
-
 // A token lasts a day by default. One that is replaced early also outlasts a long upload.
 constexpr std::chrono::hours kTokenUseTime(6);
 // Without a nameservice there is no failover, so a lone NameNode is rarely demoted while in use.
@@ -77,7 +75,8 @@ absl::Status WebHdfsClient::RefuseHttpFs(const Operation& operation) {
                                         .query = "op=CREATE&overwrite=false",
                                         .follow_redirect = false});
   // HttpFS always redirects, so any other answer, even an error, is not from it.
-  if (attempt.refusal == Refusal::kNone && !attempt.IsTransient()) return absl::OkStatus();
+  if (attempt.refusal == WebHdfsAttempt::Refusal::kNone && !attempt.IsTransient())
+    return absl::OkStatus();
   return attempt.ToStatus(operation, options_.kerberos);
 }
 
@@ -185,11 +184,11 @@ std::optional<WebHdfsAttempt> WebHdfsClient::CheckActive(size_t node) {
     if (status == 200) status = !state ? 0 : state->empty() || state == "active" ? 200 : 405;
   }
   if (status == 405) {
-    attempt.refusal = Refusal::kNotActive;
+    attempt.refusal = WebHdfsAttempt::Refusal::kNotActive;
     return attempt;
   }
   if (status != 200 && status != 404 && !lone) {
-    attempt.refusal = Refusal::kStateUnknown;
+    attempt.refusal = WebHdfsAttempt::Refusal::kStateUnknown;
     return attempt;
   }
   confirmed_node_ = node;
@@ -213,7 +212,7 @@ WebHdfsAttempt WebHdfsClient::Send(const WebHdfsRequest& request,
   const bool has_data = !request.body.empty() || request.source;
   if (attempt.response.status == 307) {
     if (request.method == "PUT" && IsHttpFsRedirect(attempt.response.location)) {
-      attempt.refusal = Refusal::kHttpFs;
+      attempt.refusal = WebHdfsAttempt::Refusal::kHttpFs;
       return attempt;
     }
     if (request.method == "PUT") has_data_nodes_ = true;

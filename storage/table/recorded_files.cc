@@ -99,7 +99,7 @@ class RecordComparer {
         recorded_(GroupByDirectory(record.files)),
         found_(GroupByDirectory(found)) {}
 
-  FileComparison Run(const acid::Listing& listing, const acid::Selection& selection) {
+  FileComparison Compare(const acid::Listing& listing, const acid::Selection& selection) {
     // What the snapshot would read if nothing were missing.
     const acid::Listing complete = WithRecordedFiles(listing, record_.files, write_ids_);
     std::optional<acid::Selection> reselected;
@@ -393,7 +393,7 @@ FileComparison CompareWithRecord(fs::FileSystem& fs,
                                  const acid::Visibility& visibility) {
   if (found == record.files) return {};
   return RecordComparer(fs, dir, kind, record, found, write_ids, visibility)
-      .Run(listing, selection);
+      .Compare(listing, selection);
 }
 
 absl::StatusOr<std::vector<FileProblem>> FindFileProblems(fs::FileSystem& fs,

@@ -135,7 +135,8 @@ absl::Status RowSorter::SortBatches(std::vector<format::BatchPtr> batches,
 
 // Each round emits, from every run, the rows up to the lowest last key of the current batches. No
 // later batch can have a lower key.
-absl::Status RowSorter::MergeRuns(std::span<const std::string> paths, const BatchSink& sink) const {
+absl::Status RowSorter::MergeSpilledRuns(std::span<const std::string> paths,
+                                         const BatchSink& sink) const {
   std::vector<RunReader> inputs;
   for (const std::string& path : paths) {
     SKEP_ASSIGN_OR_RETURN(auto file, BatchFileReader::Open(fs_, path, schema_));
@@ -184,7 +185,7 @@ absl::Status RowSorter::ReduceRuns() {
     const size_t count =
         std::min({kMaxOpenRuns, runs_.size() - first, runs_.size() - kMaxOpenRuns + 1});
     SKEP_RETURN_IF_ERROR(WriteRun([&](const BatchSink& sink) {
-      return MergeRuns(std::span(runs_).subspan(first, count), sink);
+      return MergeSpilledRuns(std::span(runs_).subspan(first, count), sink);
     }));
     const auto merged = runs_.begin() + static_cast<int64_t>(first);
     const auto merged_end = merged + static_cast<int64_t>(count);
@@ -215,7 +216,7 @@ absl::Status RowSorter::Drain(const Sink& sink) {
   }
   SKEP_RETURN_IF_ERROR(Spill());
   SKEP_RETURN_IF_ERROR(ReduceRuns());
-  SKEP_RETURN_IF_ERROR(MergeRuns(runs_, by_group));
+  SKEP_RETURN_IF_ERROR(MergeSpilledRuns(runs_, by_group));
   for (; !runs_.empty(); runs_.pop_back()) SKEP_RETURN_IF_ERROR(fs_.RemoveFile(runs_.back()));
   return absl::OkStatus();
 }

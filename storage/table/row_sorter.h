@@ -44,7 +44,7 @@ class RowSorter {
  private:
   // The batches of these have the group as a last column.
   absl::Status SortBatches(std::vector<format::BatchPtr> batches, const BatchSink& sink) const;
-  absl::Status MergeRuns(std::span<const std::string> paths, const BatchSink& sink) const;
+  absl::Status MergeSpilledRuns(std::span<const std::string> paths, const BatchSink& sink) const;
   // Writes what `produce` passes on to a new temporary file at the end of `runs_`.
   absl::Status WriteRun(const std::function<absl::Status(const BatchSink&)>& produce);
   absl::Status Spill();

@@ -127,7 +127,8 @@ absl::StatusOr<std::vector<Column>> StoredColumnCheck::ColumnsOf(const SourceFil
   return reader->columns();
 }
 
-absl::Status StoredColumnCheck::Refuse(const std::string& path, const std::string& problem) const {
+absl::Status StoredColumnCheck::RefuseFile(const std::string& path,
+                                           const std::string& problem) const {
   std::string advice = "Create another table and copy the rows";
   if (table_.format == FileFormat::kOrc || table_.format == FileFormat::kParquet) {
     advice =
@@ -147,7 +148,7 @@ absl::Status StoredColumnCheck::CheckFile(const SourceFile& file,
   seen_.push_back(stored);
   const std::vector<Column>& old_columns = table_.columns;
   if (changed_.columns.size() != old_columns.size() && LastColumnTakesRest()) {
-    return Refuse(file.path, "the last column takes the rest of each line");
+    return RefuseFile(file.path, "the last column takes the rest of each line");
   }
   SKEP_ASSIGN_OR_RETURN(
       const auto before,
@@ -155,8 +156,8 @@ absl::Status StoredColumnCheck::CheckFile(const SourceFile& file,
   const auto after =
       ColumnMapping::Make(stored, changed_.columns, changed_.columns, file.path, matching_);
   if (!after.ok()) {
-    return Refuse(file.path,
-                  "column `" + MetadataOf(after.status())["column"] + "` could not be matched");
+    return RefuseFile(file.path,
+                      "column `" + MetadataOf(after.status())["column"] + "` could not be matched");
   }
   for (size_t i = 0; i < changed_.columns.size(); ++i) {
     const std::string& name = changed_.columns[i].name;
@@ -178,10 +179,10 @@ absl::Status StoredColumnCheck::CheckFile(const SourceFile& file,
     const bool uncovers = !origin && source == name && !dropped_before.contains(name) &&
                           std::ranges::count(before.file_names(), name) == 0;
     if (uncovers || source == (origin ? before.SourceOf(*origin) : "")) continue;
-    return Refuse(file.path,
-                  source.empty()
-                      ? fmt::format("`{}` would lose its values", name)
-                      : fmt::format("`{}` would get the values stored as `{}`", name, source));
+    return RefuseFile(file.path,
+                      source.empty()
+                          ? fmt::format("`{}` would lose its values", name)
+                          : fmt::format("`{}` would get the values stored as `{}`", name, source));
   }
   for (const std::string& name : before.file_names()) {
     if (std::ranges::count(after->file_names(), name) == 0) dropped_.insert(name);

@@ -50,7 +50,7 @@ class StoredColumnCheck {
   bool names_in_files() const;
   bool LastColumnTakesRest() const;
   absl::StatusOr<std::vector<Column>> ColumnsOf(const SourceFile& file) const;
-  absl::Status Refuse(const std::string& path, const std::string& problem) const;
+  absl::Status RefuseFile(const std::string& path, const std::string& problem) const;
   absl::Status CheckFile(const SourceFile& file, const std::set<std::string>& dropped_before);
 
   fs::FileSystem& fs_;

@@ -10,9 +10,9 @@
 namespace skep::cli {
 namespace {
 
-absl::StatusOr<std::vector<std::string>> PartitionsOf(Run& run,
-                                                      const v1::Table& table,
-                                                      const std::string& partition) {
+absl::StatusOr<std::vector<std::string>> PartitionNamesUnder(Run& run,
+                                                             const v1::Table& table,
+                                                             const std::string& partition) {
   if (table.partition_columns().empty()) return std::vector<std::string>{""};
   v1::ListPartitionsRequest request;
   *request.mutable_table() = table.name();
@@ -50,7 +50,7 @@ absl::StatusOr<std::vector<std::string>> FindSuspectFiles(Run& run,
   std::vector<std::string> suspects;
   SKEP_ASSIGN_OR_RETURN(const TableKind kind, wire::FromProto(table.kind(), "kind"));
   if (!IsTransactional(kind)) return suspects;
-  SKEP_ASSIGN_OR_RETURN(const auto partitions, PartitionsOf(run, table, partition));
+  SKEP_ASSIGN_OR_RETURN(const auto partitions, PartitionNamesUnder(run, table, partition));
   for (size_t next = 0; next < partitions.size();) {
     v1::GetFilesRequest request;
     request.set_table_id(table.table_id());

@@ -22,7 +22,7 @@ namespace {
 constexpr size_t kRowsLaidOutTogether = 1'000;
 
 // Text without its quotes, everything else as JSON writes it.
-std::string Cell(const std::string& json) {
+std::string Unquoted(const std::string& json) {
   if (json.empty() || json[0] != '"') return json;
   if (json.find('\\') == std::string::npos) return json.substr(1, json.size() - 2);
   Json value = Json::parse(json, nullptr, /*allow_exceptions=*/false);
@@ -46,7 +46,7 @@ RowPrinter::RowPrinter(Run& run, bool row_ids, Output output)
 
 client::RowSink RowPrinter::Sink() {
   return {[this](const std::vector<std::string>& columns) { return Header(columns); },
-          [this](const client::TextRow& row) { return Row(row); }};
+          [this](const client::TextRow& row) { return PrintRow(row); }};
 }
 
 absl::Status RowPrinter::Start(const std::vector<Column>& columns) {
@@ -69,7 +69,7 @@ absl::Status RowPrinter::Print(const arrow::RecordBatch& batch,
         format::AppendJson(*arrays[i], row, type, &text.values[i]);
       }
     }
-    SKEP_RETURN_IF_ERROR(Row(text));
+    SKEP_RETURN_IF_ERROR(PrintRow(text));
   }
   return absl::OkStatus();
 }
@@ -88,7 +88,7 @@ absl::Status RowPrinter::Header(const std::vector<std::string>& columns) {
   return absl::OkStatus();
 }
 
-absl::Status RowPrinter::Row(const client::TextRow& row) {
+absl::Status RowPrinter::PrintRow(const client::TextRow& row) {
   ++rows_;
   if (output_ == Output::kJson || output_ == Output::kJsonl) {
     const std::string line =
@@ -111,7 +111,7 @@ absl::Status RowPrinter::Row(const client::TextRow& row) {
   const std::string null = separated ? marker.value_or("") : "NULL";
   for (size_t i = 0; i < row.values.size(); ++i) {
     const bool is_null = row.values[i] == "null";
-    cells.push_back(is_null ? null : Cell(row.values[i]));
+    cells.push_back(is_null ? null : Unquoted(row.values[i]));
     if (is_null || cells.back() != marker) continue;
     return MakeError(ErrorReason::kValueOutOfRange,
                      fmt::format("row {}, column `{}`: the value \"{}\" would read back as NULL; "

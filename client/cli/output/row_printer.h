@@ -26,7 +26,7 @@ class RowPrinter {
 
  private:
   absl::Status Header(const std::vector<std::string>& columns);
-  absl::Status Row(const client::TextRow& row);
+  absl::Status PrintRow(const client::TextRow& row);
   absl::Status Flush();
   absl::Status CheckWritten() const;
 

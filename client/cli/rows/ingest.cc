@@ -64,7 +64,7 @@ class IngestProgressLine {
 // After a few seconds of that, signals end the process again.
 class InterruptWatcher {
  public:
-  explicit InterruptWatcher(Run& run) : thread_([this, &run] { Watch(run); }) {}
+  explicit InterruptWatcher(Run& run) : thread_([this, &run] { WatchInterrupts(run); }) {}
   ~InterruptWatcher() {
     done_.Notify();
     thread_.join();
@@ -73,7 +73,7 @@ class InterruptWatcher {
   InterruptWatcher& operator=(const InterruptWatcher&) = delete;
 
  private:
-  void Watch(Run& run) {
+  void WatchInterrupts(Run& run) {
     while (!run.io().interrupted) {
       if (done_.WaitForNotificationWithTimeout(absl::Milliseconds(100))) return;
     }

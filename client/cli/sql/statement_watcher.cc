@@ -27,7 +27,7 @@ std::string ProgressText(const sql::Progress& progress) {
 StatementWatcher::StatementWatcher(Run& run, sql::Connection& connection)
     : run_(run), connection_(connection), may_show_(!run.global().quiet) {
   run_.io().catch_interrupts(true);
-  thread_ = std::thread([this] { Watch(); });
+  thread_ = std::thread([this] { WatchStatement(); });
 }
 
 StatementWatcher::~StatementWatcher() {
@@ -43,7 +43,7 @@ void StatementWatcher::HideProgress() {
   if (std::exchange(showing_, false)) run_.io().err << kClearLine << std::flush;
 }
 
-void StatementWatcher::Watch() {
+void StatementWatcher::WatchStatement() {
   const MonoTime start = run_.io().clock.MonoNow();
   while (!done_.WaitForNotificationWithTimeout(absl::Milliseconds(50))) {
     if (run_.io().interrupted) connection_.Interrupt();

@@ -21,7 +21,7 @@ class StatementWatcher {
   void HideProgress();
 
  private:
-  void Watch();
+  void WatchStatement();
 
   Run& run_;
   sql::Connection& connection_;

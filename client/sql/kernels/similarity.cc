@@ -38,13 +38,13 @@ Computed Levenshtein(Arguments arguments, Scalar* result) {
 
 // H and W do not separate equal digits, but vowels do.
 Computed Soundex(Arguments arguments, Scalar* result) {
-  constexpr std::string_view kDigits = "01230120022455012623010202";
+  constexpr std::string_view kSoundexDigits = "01230120022455012623010202";
   std::string code;
   char previous = 0;
   for (const char letter : absl::AsciiStrToUpper(arguments[0].text)) {
     if (code.size() == 4 || (!code.empty() && (letter == 'H' || letter == 'W'))) continue;
     if (!absl::ascii_isalpha(letter)) return Computed::kNull;
-    const char digit = kDigits[letter - 'A'];
+    const char digit = kSoundexDigits[letter - 'A'];
     if (code.empty() || (digit != '0' && digit != previous)) code += code.empty() ? letter : digit;
     previous = digit;
   }

@@ -142,7 +142,7 @@ class Deriver {
     return Expression{Expression::Kind::kCast, 0, "", {sum}, column.type};
   }
 
-  std::optional<Expression> Average(const Expression& call) const {
+  std::optional<Expression> RollUpAverage(const Expression& call) const {
     if (call.text != "avg" || call.distinct) return std::nullopt;
     const std::optional<Expression> sum = RollUp(CallOf("sum", call.arguments));
     const std::optional<Expression> count = RollUp(CallOf("count", call.arguments));
@@ -158,7 +158,7 @@ class Deriver {
     std::optional<Expression> found;
     const bool of_groups = collapses_ && IsAggregate(expression);
     if (of_groups) found = RollUp(expression);
-    if (of_groups && !found) found = Average(expression);
+    if (of_groups && !found) found = RollUpAverage(expression);
     static const std::set<std::string> ignore_repeats = {"min", "max", "collect_set", "grouping"};
     if (!found && !IsColumn(expression) &&
         (!of_groups || expression.distinct || ignore_repeats.contains(expression.text))) {

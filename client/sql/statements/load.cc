@@ -68,7 +68,7 @@ absl::StatusOr<std::vector<std::string>> FilesToLoad(const Environment& environm
   return files;
 }
 
-struct Load {
+struct LoadTarget {
   client::TableInfo table;               // with the format of the partition
   std::optional<std::string> partition;  // unset: each row has its partition values
   std::optional<PartitionStorage> given_format;
@@ -98,7 +98,7 @@ std::optional<PartitionStorage> TakeInputFormat(Parser& parser) {
 // once for each column after the first.
 absl::StatusOr<std::optional<FileFormat>> OtherFormatOf(fs::FileSystem& fs,
                                                         const std::string& file,
-                                                        const Load& load) {
+                                                        const LoadTarget& load) {
   SKEP_ASSIGN_OR_RETURN(const std::string head, format::ReadFileHead(fs, file));
   const FileFormat found = format::DetectFormat(head);
   if (found == load.table.format || found == FileFormat::kOther ||
@@ -111,7 +111,7 @@ absl::StatusOr<std::optional<FileFormat>> OtherFormatOf(fs::FileSystem& fs,
 }
 
 absl::Status LoadFile(Context& context,
-                      const Load& load,
+                      const LoadTarget& load,
                       const std::string& file,
                       client::Statement& writer,
                       bool rewrite) {
@@ -137,7 +137,7 @@ absl::Status LoadFile(Context& context,
 }
 
 absl::Status LoadFiles(Context& context,
-                       const Load& load,
+                       const LoadTarget& load,
                        const std::vector<std::string>& files,
                        TableOutput& output) {
   client::Statement& writer = output.statement();
@@ -175,7 +175,7 @@ absl::Status LoadData(Context& context) {
   parser.Expect("INTO TABLE");
   const Name name = parser.TakeName();
   const std::vector<PartitionTerm> terms = parser.TakePartition();
-  Load load{.given_format = TakeInputFormat(parser)};
+  LoadTarget load{.given_format = TakeInputFormat(parser)};
   SKEP_ASSIGN_OR_RETURN(const client::TableInfo table,
                         LockTable(context, {name, overwrite, terms}));
   load.table = table;

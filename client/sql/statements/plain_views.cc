@@ -103,10 +103,10 @@ absl::StatusOr<client::TableSpec> TakeDefinition(Context& context,
   return spec;
 }
 
-absl::Status Replace(Context& context,
-                     const Name& name,
-                     const client::TableDescription& former,
-                     const client::TableSpec& spec) {
+absl::Status ReplaceDefinition(Context& context,
+                               const Name& name,
+                               const client::TableDescription& former,
+                               const client::TableSpec& spec) {
   SKEP_RETURN_IF_ERROR(CheckPlainView(context, name, former));
   if (const std::string_view engine = ForeignDialectOf(former.properties); !engine.empty())
     return context.parser.ErrorAt(
@@ -130,7 +130,7 @@ absl::Status CreateOrReplace(Context& context, bool replace) {
   spec.properties = std::move(properties);
   SKEP_RETURN_IF_ERROR(context.CheckDatabase(spec.name.database, name.offset));
   SKEP_ASSIGN_OR_RETURN(const auto former, LookUpTable(context, spec.name));
-  if (former && replace) return Replace(context, name, *former, spec);
+  if (former && replace) return ReplaceDefinition(context, name, *former, spec);
   if (former && if_not_exists) return CheckPlainView(context, name, *former);
   context.message = "created " + spec.name.ToString();
   return context.At(name.offset, context.session().CreateTable(spec).status());
@@ -161,7 +161,7 @@ absl::Status AlterPlainView(Context& context) {
   if (parser.At("AS")) {
     SKEP_ASSIGN_OR_RETURN(const client::TableSpec spec, TakeDefinition(context, name, {}));
     SKEP_ASSIGN_OR_RETURN(const auto view, FinishWithPlainView(context, name));
-    return Replace(context, name, view, spec);
+    return ReplaceDefinition(context, name, view, spec);
   }
   if (!parser.At("RENAME TO") && !parser.At("TBLPROPERTIES", 1))
     parser.Expected("AS, RENAME TO, or SET or UNSET TBLPROPERTIES");

@@ -29,7 +29,7 @@ absl::StatusOr<client::TableInfo> FinishWithView(Context& context, const Name& n
                                     ", not a materialized view");
 }
 
-absl::Status Build(Context& context, const client::TableInfo& table) {
+absl::Status RebuildView(Context& context, const client::TableInfo& table) {
   SKEP_ASSIGN_OR_RETURN(const auto view, View::Load(context, table));
   SKEP_ASSIGN_OR_RETURN(context.message, view->Rebuild());
   return absl::OkStatus();
@@ -115,7 +115,7 @@ absl::Status CreateView(Context& context) {
     if (std::ranges::count(definition.columns, column, &Column::name) == 0)
       return parser.ErrorAt(name.offset, "the view has no column `" + column + "` to sort by");
   }
-  const auto build = [&](const client::TableInfo& table) { return Build(context, table); };
+  const auto build = [&](const client::TableInfo& table) { return RebuildView(context, table); };
   return CreateAndFill(
       context, {.name = name, .definition = std::move(definition), .view = std::move(view)}, build);
 }
@@ -131,7 +131,7 @@ absl::Status AlterView(Context& context) {
   }
   SKEP_RETURN_IF_ERROR(LockWholeTable(context, table.name));
   SKEP_ASSIGN_OR_RETURN(table, FinishWithView(context, name));
-  return Build(context, table);
+  return RebuildView(context, table);
 }
 
 absl::StatusOr<std::vector<Plan>> PlanViewChange(Context& context,

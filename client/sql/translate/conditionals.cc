@@ -15,7 +15,7 @@ namespace skep::sql {
 namespace {
 
 // `arguments` are pairs of condition and result, followed by the ELSE value.
-Value Choose(const Site& site, const std::vector<Value>& arguments) {
+Value CaseExpression(const Site& site, const std::vector<Value>& arguments) {
   std::vector<Value> results;
   for (size_t i = 1; i < arguments.size(); i += 2) results.push_back(arguments[i]);
   results.push_back(arguments.back());
@@ -28,7 +28,7 @@ Value Choose(const Site& site, const std::vector<Value>& arguments) {
   return {"(" + sql + " ELSE " + results.back().sql + " END)", results[0].type};
 }
 
-Value Case(const Call& call) { return Choose(call.site, call.arguments); }
+Value Case(const Call& call) { return CaseExpression(call.site, call.arguments); }
 
 Value SimpleCase(const Call& call) {
   // Branches stay in the lambda where they can, so that only the chosen one is computed.
@@ -46,7 +46,7 @@ Value SimpleCase(const Call& call) {
       const bool is_test = i % 2 == 1 && i + 1 < call.size();
       branches.push_back(is_test ? Compare(call.site, "=", variables[0], value) : value);
     }
-    return Choose(call.site, branches);
+    return CaseExpression(call.site, branches);
   });
 }
 

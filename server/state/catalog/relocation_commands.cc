@@ -62,7 +62,7 @@ absl::Status CheckNoStoredPaths(const State::Impl& s, const TableRow& table, std
 }
 
 // Whatever adds a file to the table, or lets the store forget one, changes this.
-int64_t VersionOf(const State::Impl& s, const RelocationPlan& plan) {
+int64_t PlanVersion(const State::Impl& s, const RelocationPlan& plan) {
   const TableRow& table = plan.table;
   Fingerprint print;
   print.Add(table.id.value()).Add(table.next_write_id.value()).Add(table.cleaned_seq.value());
@@ -107,7 +107,7 @@ absl::StatusOr<RelocationPlan> State::PlanRelocation(const RelocateTable& comman
     SKEP_RETURN_IF_ERROR(CheckFree({}, to));
     plan.directories.push_back({from, to});
   }
-  plan.version = VersionOf(s, plan);
+  plan.version = PlanVersion(s, plan);
   return plan;
 }
 

@@ -112,11 +112,11 @@ class AvroEncoder {
         return AppendAvroString(bytes, out_);
       default:
         AppendValueText(array, row, type, &bytes);
-        return Bytes(bytes, avro);
+        return EncodeBytes(bytes, avro);
     }
   }
 
-  void Bytes(const std::string& bytes, const AvroType& avro) {
+  void EncodeBytes(const std::string& bytes, const AvroType& avro) {
     if (avro.kind == AvroKind::kEnum) {
       const auto symbol = std::ranges::find(avro.symbols, bytes);
       if (symbol == avro.symbols.end())

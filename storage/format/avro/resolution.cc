@@ -150,25 +150,25 @@ class AvroResolver {
     for (const AvroType::Field& field : reading.stored->fields) {
       const AvroType::Field* const own =
           declared != nullptr ? DeclaredField(*declared, field.name) : nullptr;
-      AddField(own != nullptr ? own->name : field.name,
-               *field.type,
-               own != nullptr ? own->type : nullptr,
-               wanted,
-               reading);
+      ResolveField(own != nullptr ? own->name : field.name,
+                   *field.type,
+                   own != nullptr ? own->type : nullptr,
+                   wanted,
+                   reading);
     }
     if (declared == nullptr) return;
     for (const AvroType::Field& field : declared->fields) {
       if (!field.default_value || FindFieldName(reading.type.field_names, field.name)) continue;
-      AddField(field.name, *field.type, nullptr, wanted, reading);
+      ResolveField(field.name, *field.type, nullptr, wanted, reading);
       reading.children.back().default_value = &*field.default_value;
     }
   }
 
-  void AddField(const std::string& name,
-                const AvroType& stored,
-                const AvroType* declared,
-                const HiveType* wanted,
-                AvroReading& reading) {
+  void ResolveField(const std::string& name,
+                    const AvroType& stored,
+                    const AvroType* declared,
+                    const HiveType* wanted,
+                    AvroReading& reading) {
     const std::optional<size_t> place =
         wanted != nullptr ? FindFieldName(wanted->field_names, name) : std::nullopt;
     AvroReading& child = reading.children.emplace_back(AvroReading{.stored = &stored});

@@ -276,7 +276,7 @@ class ParquetReader final : public RowReader {
     return absl::OkStatus();
   }
 
-  StoredTime TimeOf(const StoredColumn& column, const arrow::DataType& timestamp) const {
+  StoredTime StoredTimeOf(const StoredColumn& column, const arrow::DataType& timestamp) const {
     const bool is_instant = !static_cast<const arrow::TimestampType&>(timestamp).timezone().empty();
     if (!is_instant) return column.has_int96 ? int96_time_ : StoredTime();
     return column.keeps_instants ? StoredTime{.hybrid = instant_time_.hybrid} : instant_time_;
@@ -298,7 +298,7 @@ class ParquetReader final : public RowReader {
     std::vector<arrow::ArrayData*> times;
     FindArrays(*stored->data(), arrow::Type::TIMESTAMP, &times);
     bool in_range = std::ranges::all_of(times, [&](arrow::ArrayData* one) {
-      return ConvertTimestamps(*one, TimeOf(stored_[field], *one->type));
+      return ConvertTimestamps(*one, StoredTimeOf(stored_[field], *one->type));
     });
     if (date_time_.hybrid && in_range) {
       in_range = ConvertValues<int32_t>(

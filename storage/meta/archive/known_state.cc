@@ -193,14 +193,14 @@ class StateFinder {
       if (file.before > seq()) return MissingBatches(seq(), file.before, file.path);
       SKEP_ASSIGN_OR_RETURN(const LogFile read,
                             ReadArchivedFile(sources_.fs, file, known_.copy.store_id, bytes));
-      SKEP_RETURN_IF_ERROR(Replay(read, file.path, end));
+      SKEP_RETURN_IF_ERROR(ReplayLogFile(read, file.path, end));
       if (seq() == file.last) known_.time = std::max(known_.time, read.time());
     }
     if (seq() >= BaseOf(generation) || seq() >= end) return absl::OkStatus();
     return MissingBatches(seq(), BaseOf(generation), generation.path);
   }
 
-  absl::Status Replay(const LogFile& file, const std::string& path, CommitSeq end) {
+  absl::Status ReplayLogFile(const LogFile& file, const std::string& path, CommitSeq end) {
     Effects effects;
     for (const ScannedRecord& record : file.records) {
       const RecordHeader& header = record.header;
@@ -227,7 +227,7 @@ class StateFinder {
     for (const std::string& path : restore_.PreviousLog()) {
       const auto file = ReadLogFile(sources_.fs, path, known_.copy.store_id, bytes);
       const absl::Status status =
-          file.ok() ? Replay(*file, path, CommitSeq(INT64_MAX)) : file.status();
+          file.ok() ? ReplayLogFile(*file, path, CommitSeq(INT64_MAX)) : file.status();
       if (status.ok()) continue;
       ReportUnused(status);
       if (file.ok()) break;

@@ -108,10 +108,10 @@ absl::Status CheckRoomForBackup(Database& db, const std::string& directory) {
                          fmt::format(" ({} bytes needed, {} free)", needed, space.available));
 }
 
-absl::Status WriteBackup(fs::FileSystem& fs,
-                         const std::string& store_path,
-                         const BackupRequest& options,
-                         const std::string& path) {
+absl::Status WriteBackupFile(fs::FileSystem& fs,
+                             const std::string& store_path,
+                             const BackupRequest& options,
+                             const std::string& path) {
   SKEP_ASSIGN_OR_RETURN(const auto db, Database::Open({.path = store_path, .read_only = true}));
   const std::string temporary =
       fs::JoinPath(options.directory, fs::BaseName(store_path) + ".backup.new");
@@ -158,7 +158,7 @@ absl::StatusOr<Backup> BackUpStore(const std::string& store_path, const BackupRe
                      {{"path", options.directory}});
   }
   const std::string path = fs::JoinPath(options.directory, BackupName(store_path, options.now));
-  SKEP_RETURN_IF_ERROR(WriteBackup(fs, store_path, options, path));
+  SKEP_RETURN_IF_ERROR(WriteBackupFile(fs, store_path, options, path));
   SKEP_ASSIGN_OR_RETURN(const fs::FileInfo info, fs.Stat(path));
   SKEP_ASSIGN_OR_RETURN(const CommitSeq seq, SequenceOfCopy(path));
   Log(LogLevel::kInfo, "store.backup", {{"path", path}, {"bytes", info.size}});

@@ -35,7 +35,7 @@ void HoistRow(proto::Footer& footer) {
   row.set_kind(kBooleanKind);
 }
 
-void Retype(const Tail& tail, const AttributesOf& attributes, proto::Footer& footer) {
+void RetypeFooter(const Tail& tail, const AttributesOf& attributes, proto::Footer& footer) {
   const int32_t hidden = HasAcidSchema(tail) ? static_cast<int32_t>(kAcidFields.size()) : 0;
   if (hidden > 0) HoistRow(footer);
   for (int32_t id = 1; id < footer.types_size(); ++id) {
@@ -94,7 +94,7 @@ absl::Status CopyAsPlainFile(const fs::RandomAccessFile& file,
   proto::Footer footer;
   if (!footer.ParseFromString(bytes) || footer.types_size() != std::ssize(tail.types))
     return CorruptFile(file.path(), "bad footer", end);
-  Retype(tail, attributes, footer);
+  RetypeFooter(tail, attributes, footer);
   footer.clear_skep_body_checksum();
   postscript.clear_skep_tail_checksum();
 
