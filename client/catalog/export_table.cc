@@ -16,6 +16,7 @@
 #include "storage/base/crc32c.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/fs/checksum.h"
 #include "storage/fs/location.h"
 #include "storage/remote/uri_file_system.h"
 #include "storage/table/file_verifier.h"
@@ -40,7 +41,6 @@ class TreeCopy {
   // Copies at most `limit` bytes.
   absl::StatusOr<ExportManifest::File> AddFile(const std::string& relative,
                                                int64_t limit = INT64_MAX) {
-    constexpr int64_t kBlockBytes = 4 << 20;
     SKEP_ASSIGN_OR_RETURN(const auto source, fs_.OpenForRead(fs::JoinPath(from_, relative)));
     SKEP_RETURN_IF_ERROR(AddDirectory(fs::ParentPath(relative)));
     std::unique_ptr<fs::WritableFile> copy;
@@ -48,13 +48,10 @@ class TreeCopy {
       SKEP_ASSIGN_OR_RETURN(copy, fs_.Create(fs::JoinPath(to_, relative)));
     }
     ExportManifest::File file{relative, std::min(limit, source->size())};
-    std::string block;
-    for (int64_t at = 0; at < file.bytes; at += kBlockBytes) {
-      block.resize(std::min(kBlockBytes, file.bytes - at));
-      SKEP_RETURN_IF_ERROR(source->ReadAt(at, std::ssize(block), block.data()));
+    SKEP_RETURN_IF_ERROR(fs::ReadBlocks(*source, 0, file.bytes, [&](std::string_view block) {
       file.crc32c = Crc32c(block, file.crc32c);
-      if (copy != nullptr) SKEP_RETURN_IF_ERROR(copy->Append(block));
-    }
+      return copy != nullptr ? copy->Append(block) : absl::OkStatus();
+    }));
     if (copy != nullptr) SKEP_RETURN_IF_ERROR(copy->Close());
     return file;
   }
