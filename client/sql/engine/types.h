@@ -32,6 +32,12 @@ inline constexpr int64_t kNanosPerDay = 86'400 * kNanosPerSecond;
 inline bool IsInteger(const HiveType& type) {
   return type.kind >= TypeKind::kTinyint && type.kind <= TypeKind::kBigint;
 }
+// Of a type that IsInteger.
+inline int IntegerBits(const HiveType& type) {
+  if (type.kind == TypeKind::kTinyint) return 8;
+  if (type.kind == TypeKind::kSmallint) return 16;
+  return type.kind == TypeKind::kInt ? 32 : 64;
+}
 inline bool IsFloating(const HiveType& type) {
   return type.kind == TypeKind::kFloat || type.kind == TypeKind::kDouble;
 }
@@ -52,9 +58,6 @@ inline HiveType ListType(const HiveType& element) {
   return {.kind = TypeKind::kList, .children = {element}};
 }
 
-inline arrow::Decimal128 ToDecimal128(Int128 value) {
-  return {static_cast<int64_t>(value >> 64), static_cast<uint64_t>(value)};
-}
 inline Int128 FromDecimal128(const arrow::BasicDecimal128& value) {
   return Int128{value.high_bits()} << 64 | value.low_bits();
 }

@@ -8,6 +8,7 @@
 #include <arrow/api.h>
 
 #include "storage/base/vectorized.h"
+#include "storage/format/column_builder.h"
 #include "storage/format/timestamp_type.h"
 
 namespace skep::sql {
@@ -374,7 +375,7 @@ bool VectorReader::AppendTo(idx_t row, format::ColumnBuilder& builder) const {
       builder.AppendDouble(Real(row));
       return true;
     case TypeKind::kDecimal:
-      return builder.AppendDecimal(ToDecimal128(integer));
+      return builder.AppendDecimal(format::ToDecimal128(integer));
     case TypeKind::kTimestamp:
     case TypeKind::kTimestampLocalTz: {
       const std::optional<WallTime> time = ToWallTime(integer);

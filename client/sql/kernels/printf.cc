@@ -145,8 +145,7 @@ std::optional<std::string> NumberText(const Specifier& specifier,
   if (conversion == 'c' && integer >= 0 && integer < 128)
     return std::string(1, static_cast<char>(integer));
   if (conversion != 'x' && specifier.conversion != 'o') return std::nullopt;
-  const int bits = 8 << (static_cast<int>(type.kind) - static_cast<int>(TypeKind::kTinyint));
-  const auto pattern = static_cast<uint64_t>(integer & ((Int128{1} << bits) - 1));
+  const auto pattern = static_cast<uint64_t>(integer & ((Int128{1} << IntegerBits(type)) - 1));
   return WithSign(specifier,
                   false,
                   conversion == 'x' ? fmt::format("{:x}", pattern) : fmt::format("{:o}", pattern));

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <cmath>
-#include <cstdlib>
 #include <limits>
 #include <optional>
 
@@ -14,6 +13,7 @@
 #include "storage/format/column_builder.h"
 #include "storage/format/json_text.h"
 #include "storage/format/value_text.h"
+#include "storage/model/hive_value.h"
 
 namespace skep::sql {
 namespace {
@@ -21,10 +21,6 @@ namespace {
 using format::IsCharacterType;
 
 constexpr std::string_view kDigits = "0123456789";
-
-int IntegerBits(const HiveType& type) {
-  return 8 << (static_cast<int>(type.kind) - static_cast<int>(TypeKind::kTinyint));
-}
 
 Int128 Wrap(Int128 value, const HiveType& type) {
   const int unused = 128 - IntegerBits(type);
@@ -60,27 +56,13 @@ std::optional<Int128> ToInteger(const Scalar& value, const HiveType& from, const
   return whole && Wrap(*whole, to) == *whole ? whole : std::nullopt;
 }
 
-// Java's Double.parseDouble, without hexadecimal numbers.
-std::optional<double> ParseJavaFloating(std::string_view text, TypeKind kind) {
-  text = TrimBlanks(text);
-  const std::string_view magnitude = text.substr(text.starts_with('-') || text.starts_with('+'));
-  if (magnitude != "NaN" && magnitude != "Infinity") {
-    if (!text.empty() && std::string_view("dDfF").find(text.back()) != text.npos)
-      text.remove_suffix(1);
-    if (text.empty() || text.find_first_not_of("0123456789+-.eE") != text.npos) return std::nullopt;
-  }
-  const std::string terminated(text);
-  char* end = nullptr;
-  const double value = kind == TypeKind::kFloat ? std::strtof(terminated.c_str(), &end)
-                                                : std::strtod(terminated.c_str(), &end);
-  return *end == '\0' ? std::optional(value) : std::nullopt;
-}
-
 std::optional<double> ToFloating(const Scalar& value, const HiveType& from, TypeKind kind) {
   if (IsFloating(from))
     return kind == TypeKind::kFloat ? static_cast<float>(value.real) : value.real;
   if (from.kind == TypeKind::kBoolean) return static_cast<double>(value.integer);
-  return ParseJavaFloating(ScalarText(value, from), kind);
+  const std::string text = ScalarText(value, from);
+  if (kind == TypeKind::kFloat) return ParseFloatingValue<float>(text, Strictness::kAsHive);
+  return ParseFloatingValue<double>(text, Strictness::kAsHive);
 }
 
 std::optional<Int128> ToDecimal(const Scalar& value, const HiveType& from, const HiveType& to) {
