@@ -11,6 +11,7 @@
 #include "server/daemon/config_file.h"
 #include "server/daemon/setting_table.h"
 #include "server/daemon/setting_values.h"
+#include "storage/base/edit_distance.h"
 #include "storage/base/text.h"
 #include "storage/fs/location.h"
 

@@ -1,10 +1,8 @@
 #include "server/daemon/setting_values.h"
 
-#include <algorithm>
 #include <array>
 #include <limits>
 #include <utility>
-#include <vector>
 
 #include "storage/base/text.h"
 
@@ -59,20 +57,6 @@ std::string FormatDuration(std::chrono::milliseconds duration) {
 std::optional<int64_t> ParseSize(std::string_view text) { return Parse(text, kSizes); }
 
 std::string FormatSize(int64_t bytes) { return Format(bytes, kSizes); }
-
-int64_t EditDistance(std::string_view a, std::string_view b) {
-  std::vector<int64_t> row(b.size() + 1);
-  for (size_t j = 0; j <= b.size(); ++j) row[j] = static_cast<int64_t>(j);
-  for (size_t i = 1; i <= a.size(); ++i) {
-    int64_t diagonal = std::exchange(row[0], static_cast<int64_t>(i));
-    for (size_t j = 1; j <= b.size(); ++j) {
-      const int64_t change = diagonal + (a[i - 1] == b[j - 1] ? 0 : 1);
-      diagonal = row[j];
-      row[j] = std::min({row[j] + 1, row[j - 1] + 1, change});
-    }
-  }
-  return row[b.size()];
-}
 
 std::string WithoutPassword(std::string url) {
   constexpr std::string_view kKey = "password=";

@@ -8,6 +8,8 @@
 #include <string>
 #include <string_view>
 
+#include "storage/base/edit_distance.h"
+
 namespace skep::daemon {
 
 // "300s", "5m", "12h", "7d", "200ms". No sign, no fraction, no blank.
@@ -20,15 +22,11 @@ std::string FormatSize(int64_t bytes);
 
 // The known name that `text` is nearest to, if it is near at all; else empty.
 template <class Names>
-std::string NearestName(std::string_view text, const Names& names);
-int64_t EditDistance(std::string_view a, std::string_view b);
-
-template <class Names>
 std::string NearestName(std::string_view text, const Names& names) {
   std::string nearest;
   int64_t best = static_cast<int64_t>(text.size()) / 3 + 1;
   for (const auto& name : names) {
-    const int64_t distance = EditDistance(text, name);
+    const int64_t distance = EditDistance<std::string_view>(text, name);
     if (distance <= best) {
       best = distance - 1;
       nearest = std::string(name);

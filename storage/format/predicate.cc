@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <cmath>
 #include <cstring>
-#include <numeric>
 #include <optional>
 #include <set>
 
@@ -11,6 +10,7 @@
 #include <arrow/buffer.h>
 #include <arrow/record_batch.h>
 
+#include "storage/base/edit_distance.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/vectorized.h"
 #include "storage/format/compare_values.h"
@@ -70,22 +70,6 @@ bool CanCompare(TypeKind kind) {
     default:
       return true;
   }
-}
-
-// The number of single-character edits between two names.
-size_t EditDistance(std::string_view a, std::string_view b) {
-  std::vector<size_t> row(b.size() + 1);
-  std::iota(row.begin(), row.end(), size_t{0});
-  for (size_t i = 0; i < a.size(); ++i) {
-    size_t diagonal = row[0];
-    row[0] = i + 1;
-    for (size_t j = 0; j < b.size(); ++j) {
-      const size_t replaced = diagonal + (a[i] == b[j] ? 0 : 1);
-      diagonal = row[j + 1];
-      row[j + 1] = std::min({replaced, row[j] + 1, row[j + 1] + 1});
-    }
-  }
-  return row[b.size()];
 }
 
 absl::StatusOr<const Column*> FindColumn(const std::string& name,

@@ -1,5 +1,7 @@
 #include "storage/model/calendar.h"
 
+#include "storage/model/temporal.h"
+
 namespace skep {
 
 namespace {
@@ -9,8 +11,6 @@ constexpr int64_t kDaysBeforeEpochGregorian = 719468;  // 0000-03-01 → 1970-01
 constexpr int64_t kDaysBeforeEpochJulian = 719470;
 constexpr int64_t kDaysPerEra = 146097;  // 400 Gregorian years
 constexpr int64_t kDaysPerCycle = 1461;  // 4 Julian years
-
-int64_t FloorDiv(int64_t a, int64_t b) { return a / b - (a % b < 0 ? 1 : 0); }
 
 int64_t DayOfYear(const CivilDate& date) {
   return (153 * (date.month + (date.month > 2 ? -3 : 9)) + 2) / 5 + date.day - 1;
@@ -38,7 +38,7 @@ bool IsValidDate(const CivilDate& date) {
 
 int64_t DaysOf(const CivilDate& date) {
   const int64_t year = date.year - (date.month <= 2 ? 1 : 0);
-  const int64_t era = FloorDiv(year, 400);
+  const int64_t era = FloorDivide(year, 400);
   const int64_t of_era = year - era * 400;
   return era * kDaysPerEra + of_era * 365 + of_era / 4 - of_era / 100 + DayOfYear(date) -
          kDaysBeforeEpochGregorian;
@@ -46,7 +46,7 @@ int64_t DaysOf(const CivilDate& date) {
 
 CivilDate DateOf(int64_t days) {
   days += kDaysBeforeEpochGregorian;
-  const int64_t era = FloorDiv(days, kDaysPerEra);
+  const int64_t era = FloorDivide(days, kDaysPerEra);
   const int64_t day = days - era * kDaysPerEra;
   const int64_t year = (day - day / 1460 + day / 36524 - day / 146096) / 365;
   return FromYearDay(year + era * 400, day - (365 * year + year / 4 - year / 100));
@@ -54,14 +54,14 @@ CivilDate DateOf(int64_t days) {
 
 int64_t JulianDaysOf(const CivilDate& date) {
   const int64_t year = date.year - (date.month <= 2 ? 1 : 0);
-  const int64_t cycle = FloorDiv(year, 4);
+  const int64_t cycle = FloorDivide(year, 4);
   return cycle * kDaysPerCycle + (year - cycle * 4) * 365 + DayOfYear(date) -
          kDaysBeforeEpochJulian;
 }
 
 CivilDate JulianDateOf(int64_t days) {
   days += kDaysBeforeEpochJulian;
-  const int64_t cycle = FloorDiv(days, kDaysPerCycle);
+  const int64_t cycle = FloorDivide(days, kDaysPerCycle);
   const int64_t day = days - cycle * kDaysPerCycle;
   const int64_t year = (day - day / 1460) / 365;
   return FromYearDay(year + cycle * 4, day - 365 * year);

@@ -1,12 +1,11 @@
 // How alike two words look or sound.
 
-#include <algorithm>
-#include <numeric>
 #include <vector>
 
 #include <absl/strings/ascii.h>
 
 #include "client/sql/kernels/kernels.h"
+#include "storage/base/edit_distance.h"
 #include "storage/format/json_text.h"
 
 namespace skep::sql::kernels {
@@ -22,18 +21,8 @@ std::vector<std::string_view> CharactersOf(std::string_view text) {
 }  // namespace
 
 Computed Levenshtein(Arguments arguments, Scalar* result) {
-  const std::vector<std::string_view> columns = CharactersOf(arguments[1].text);
-  std::vector<int64_t> distances(columns.size() + 1);
-  std::iota(distances.begin(), distances.end(), 0);
-  for (const std::string_view character : CharactersOf(arguments[0].text)) {
-    int64_t diagonal = distances[0]++;
-    for (size_t i = 0; i < columns.size(); ++i) {
-      const int64_t best = std::min(
-          {diagonal + (character == columns[i] ? 0 : 1), distances[i] + 1, distances[i + 1] + 1});
-      diagonal = std::exchange(distances[i + 1], best);
-    }
-  }
-  return Integer(distances.back(), result);
+  return Integer(EditDistance(CharactersOf(arguments[0].text), CharactersOf(arguments[1].text)),
+                 result);
 }
 
 // H and W do not separate equal digits, but vowels do.

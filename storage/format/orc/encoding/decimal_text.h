@@ -17,7 +17,4 @@ bool FitsDecimal(int128_t unscaled);
 // "-1.5" for -150 at scale 2: no exponent, no trailing zeros (as Java writes them).
 std::string DecimalText(int128_t unscaled, int32_t scale);
 
-// The same from the digits of the unscaled value, with or without a sign.
-std::string PlainDecimal(std::string digits, int32_t scale);
-
 }  // namespace skep::orc

@@ -5,6 +5,7 @@
 
 #include <arrow/util/decimal.h>
 
+#include "storage/format/json_text.h"
 #include "storage/format/orc/encoding/decimal_text.h"
 #include "storage/format/orc/statistics.h"
 
@@ -92,7 +93,7 @@ std::optional<std::string> AddDecimals(const std::string& a, const std::string& 
   const ScaledDecimal left = ParseDecimal(a), right = ParseDecimal(b);
   if (!left.ok || !right.ok) return std::nullopt;
   std::string sum =
-      PlainDecimal(arrow::Decimal256(left.value + right.value).ToIntegerString(), kScale);
+      format::DecimalText(arrow::Decimal256(left.value + right.value).ToIntegerString(), kScale);
   const auto digits =
       std::count_if(sum.begin(), sum.end(), [](char c) { return c >= '0' && c <= '9'; });
   if (digits > kMostDigits) return std::nullopt;

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "storage/base/utf8.h"
+
 namespace skep::orc {
 
 namespace {
@@ -28,27 +30,6 @@ Character Decode(std::string_view text) {
   const bool surrogate = code >= kSurrogates && code < kAfterSurrogates;
   if (code < kLeast[bytes] || code > kMaxCodePoint || surrogate) return {};
   return {code, bytes};
-}
-
-void AppendUtf8(uint32_t code, std::string* out) {
-  const auto tail = [&](uint32_t shift) {
-    out->push_back(static_cast<char>(0x80 | (code >> shift & 0x3F)));
-  };
-  if (code < 0x80) {
-    out->push_back(static_cast<char>(code));
-  } else if (code < 0x800) {
-    out->push_back(static_cast<char>(0xC0 | code >> 6));
-    tail(0);
-  } else if (code < 0x10000) {
-    out->push_back(static_cast<char>(0xE0 | code >> 12));
-    tail(6);
-    tail(0);
-  } else {
-    out->push_back(static_cast<char>(0xF0 | code >> 18));
-    tail(12);
-    tail(6);
-    tail(0);
-  }
 }
 
 }  // namespace
