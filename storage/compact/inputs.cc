@@ -12,6 +12,7 @@
 #include "storage/compact/column_check.h"
 #include "storage/compact/input_check.h"
 #include "storage/compact/plan.h"
+#include "storage/fs/forwarding_file_system.h"
 #include "storage/model/errors.h"
 #include "storage/table/file_verifier.h"
 #include "storage/table/plain_files.h"
@@ -28,38 +29,17 @@ size_t EstimateTailBytes(const orc::Tail& tail) {
 }
 
 // Lists each directory once and repeats that answer. Confined to one thread.
-class FrozenListings final : public fs::FileSystem {
+class FrozenListings final : public fs::ForwardingFileSystem {
  public:
-  explicit FrozenListings(fs::FileSystem& base) : base_(base) {}
+  using ForwardingFileSystem::ForwardingFileSystem;
 
   absl::StatusOr<std::vector<fs::DirEntry>> List(const std::string& dir) override {
     const auto [entry, is_new] = listings_.try_emplace(dir);
-    if (is_new) entry->second = base_.List(dir);
+    if (is_new) entry->second = ForwardingFileSystem::List(dir);
     return entry->second;
-  }
-  absl::StatusOr<fs::FileInfo> Stat(const std::string& path) override { return base_.Stat(path); }
-  absl::StatusOr<std::unique_ptr<fs::RandomAccessFile>> OpenForRead(
-      const std::string& path) override {
-    return base_.OpenForRead(path);
-  }
-  absl::StatusOr<std::unique_ptr<fs::WritableFile>> Create(const std::string& path) override {
-    return base_.Create(path);
-  }
-  absl::Status CreateDirectories(const std::string& dir) override {
-    return base_.CreateDirectories(dir);
-  }
-  absl::Status RenameNoReplace(const std::string& from, const std::string& to) override {
-    return base_.RenameNoReplace(from, to);
-  }
-  absl::Status RemoveFile(const std::string& path) override { return base_.RemoveFile(path); }
-  absl::Status RemoveTree(const std::string& path) override { return base_.RemoveTree(path); }
-  absl::Status SyncDirectory(const std::string& dir) override { return base_.SyncDirectory(dir); }
-  absl::StatusOr<std::string> Canonical(const std::string& path) override {
-    return base_.Canonical(path);
   }
 
  private:
-  fs::FileSystem& base_;
   std::map<std::string, absl::StatusOr<std::vector<fs::DirEntry>>> listings_;
 };
 

@@ -18,11 +18,6 @@
 namespace skep::fs {
 namespace {
 
-struct Route {
-  FileSystem* fs = nullptr;
-  std::string path;
-};
-
 // Never destroyed: other threads may still use a filesystem while the process exits.
 class Mounts {
  public:
@@ -31,8 +26,9 @@ class Mounts {
     return *mounts;
   }
 
-  absl::StatusOr<Route> Find(const std::string& location) {
-    if (!IsUri(location)) return Route{&local_, location};
+  FileSystem& local() { return local_; }
+
+  absl::StatusOr<UriFileSystem::Route> Find(const std::string& location) {
     SKEP_ASSIGN_OR_RETURN(const std::string path, NormalizeLocation(location));
     const Uri uri = SplitUri(path).value_or(Uri());
     const bool s3 = IsObjectStore(path);
@@ -42,7 +38,7 @@ class Mounts {
     if (fs == nullptr) {
       SKEP_ASSIGN_OR_RETURN(fs, s3 ? remote::MakeS3FileSystem() : remote::MakeWebHdfs(uri));
     }
-    return Route{fs.get(), path};
+    return UriFileSystem::Route{fs.get(), path};
   }
 
  private:
@@ -53,62 +49,16 @@ class Mounts {
       ABSL_GUARDED_BY(mutex_);
 };
 
-template <typename Result>
-Result Forward(Result (FileSystem::*method)(const std::string&), const std::string& location) {
-  SKEP_ASSIGN_OR_RETURN(const Route route, Mounts::Get().Find(location));
-  return (route.fs->*method)(route.path);
-}
-
-absl::Status Forward(absl::Status (FileSystem::*method)(const std::string&, const std::string&),
-                     const std::string& from,
-                     const std::string& to) {
-  SKEP_ASSIGN_OR_RETURN(const Route source, Mounts::Get().Find(from));
-  SKEP_ASSIGN_OR_RETURN(const Route target, Mounts::Get().Find(to));
-  if (source.fs == target.fs) return (source.fs->*method)(source.path, target.path);
-  return MakeError(ErrorReason::kStorageUnwritable,
-                   fmt::format("cannot move {} to {}; choose a destination on the same filesystem",
-                               PrintableLocation(from),
-                               PrintableLocation(to)),
-                   {{"path", target.path}, {"errno", "EXDEV"}});
-}
-
 }  // namespace
 
-absl::StatusOr<std::vector<DirEntry>> UriFileSystem::List(const std::string& dir) {
-  return Forward(&FileSystem::List, dir);
-}
+UriFileSystem::UriFileSystem() : ForwardingFileSystem(Mounts::Get().local()) {}
 
-absl::StatusOr<FileInfo> UriFileSystem::Stat(const std::string& path) {
-  return Forward(&FileSystem::Stat, path);
-}
-
-absl::StatusOr<std::unique_ptr<RandomAccessFile>> UriFileSystem::OpenForRead(
-    const std::string& path) {
-  return Forward(&FileSystem::OpenForRead, path);
-}
-
-absl::StatusOr<std::unique_ptr<WritableFile>> UriFileSystem::Create(const std::string& path) {
-  return Forward(&FileSystem::Create, path);
-}
-
-absl::Status UriFileSystem::CreateDirectories(const std::string& dir) {
-  return Forward(&FileSystem::CreateDirectories, dir);
-}
-
-absl::Status UriFileSystem::RenameNoReplace(const std::string& from, const std::string& to) {
-  return Forward(&FileSystem::RenameNoReplace, from, to);
-}
-
-absl::Status UriFileSystem::CopyObject(const std::string& from, const std::string& to) {
-  return Forward(&FileSystem::CopyObject, from, to);
-}
-
-absl::Status UriFileSystem::RemoveFile(const std::string& path) {
-  return Forward(&FileSystem::RemoveFile, path);
+absl::StatusOr<UriFileSystem::Route> UriFileSystem::RouteOf(const std::string& path) {
+  return IsUri(path) ? Mounts::Get().Find(path) : ForwardingFileSystem::RouteOf(path);
 }
 
 absl::Status UriFileSystem::RemoveTree(const std::string& path) {
-  SKEP_ASSIGN_OR_RETURN(const Route route, Mounts::Get().Find(path));
+  SKEP_ASSIGN_OR_RETURN(const Route route, RouteOf(path));
   if (IsUri(path) && ParentPath(route.path) == route.path) {
     return MakeError(ErrorReason::kLocationNotAllowed,
                      route.path + " is a whole bucket or filesystem, which Skep never removes",
@@ -117,20 +67,8 @@ absl::Status UriFileSystem::RemoveTree(const std::string& path) {
   return route.fs->RemoveTree(route.path);
 }
 
-absl::Status UriFileSystem::RemoveEmptyDirectory(const std::string& dir) {
-  return Forward(&FileSystem::RemoveEmptyDirectory, dir);
-}
-
-absl::StatusOr<std::string> UriFileSystem::Owner(const std::string& path) {
-  return Forward(&FileSystem::Owner, path);
-}
-
-absl::Status UriFileSystem::SyncDirectory(const std::string& dir) {
-  return Forward(&FileSystem::SyncDirectory, dir);
-}
-
 absl::StatusOr<std::string> UriFileSystem::Canonical(const std::string& path) {
-  if (!IsUri(path)) return Forward(&FileSystem::Canonical, path);
+  if (!IsUri(path)) return ForwardingFileSystem::Canonical(path);
   SKEP_ASSIGN_OR_RETURN(const std::string normal, NormalizeLocation(path));
   return IsObjectStore(normal) ? "s3" + normal.substr(normal.find(':')) : normal;
 }

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "storage/fs/file_system.h"
+#include "storage/fs/forwarding_file_system.h"
 
 namespace skep::fs {
 
@@ -10,21 +10,15 @@ namespace skep::fs {
 //
 // On S3 and HDFS a file cannot be synced before it is closed, and an open file is not readable
 // after its removal. Canonical only rewrites the text of a URI and contacts no server.
-class UriFileSystem final : public FileSystem {
+class UriFileSystem final : public ForwardingFileSystem {
  public:
-  absl::StatusOr<std::vector<DirEntry>> List(const std::string& dir) override;
-  absl::StatusOr<FileInfo> Stat(const std::string& path) override;
-  absl::StatusOr<std::unique_ptr<RandomAccessFile>> OpenForRead(const std::string& path) override;
-  absl::StatusOr<std::unique_ptr<WritableFile>> Create(const std::string& path) override;
-  absl::Status CreateDirectories(const std::string& dir) override;
-  absl::Status RenameNoReplace(const std::string& from, const std::string& to) override;
-  absl::Status CopyObject(const std::string& from, const std::string& to) override;
-  absl::Status RemoveFile(const std::string& path) override;
+  UriFileSystem();
+
   absl::Status RemoveTree(const std::string& path) override;
-  absl::Status RemoveEmptyDirectory(const std::string& dir) override;
-  absl::StatusOr<std::string> Owner(const std::string& path) override;
-  absl::Status SyncDirectory(const std::string& dir) override;
   absl::StatusOr<std::string> Canonical(const std::string& path) override;
+
+ private:
+  absl::StatusOr<Route> RouteOf(const std::string& path) override;
 };
 
 }  // namespace skep::fs

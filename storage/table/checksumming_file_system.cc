@@ -41,14 +41,14 @@ class ChecksummedFile final : public fs::WritableFile {
 
 absl::StatusOr<std::unique_ptr<fs::WritableFile>> ChecksummingFileSystem::Create(
     const std::string& path) {
-  SKEP_ASSIGN_OR_RETURN(auto file, base_.Create(path));
+  SKEP_ASSIGN_OR_RETURN(auto file, ForwardingFileSystem::Create(path));
   if (fs::BaseName(path) == acid::kAcidVersionFile) return file;
   return std::make_unique<ChecksummedFile>(*this, path, std::move(file));
 }
 
 absl::Status ChecksummingFileSystem::RenameNoReplace(const std::string& from,
                                                      const std::string& to) {
-  SKEP_RETURN_IF_ERROR(base_.RenameNoReplace(from, to));
+  SKEP_RETURN_IF_ERROR(ForwardingFileSystem::RenameNoReplace(from, to));
   const absl::MutexLock lock(&mutex_);
   if (const auto moved = synced_.extract(from)) synced_[to] = moved.mapped();
   return absl::OkStatus();

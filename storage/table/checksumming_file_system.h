@@ -7,17 +7,16 @@
 #include <absl/synchronization/mutex.h>
 
 #include "storage/fs/checksum.h"
+#include "storage/fs/forwarding_file_system.h"
 #include "storage/model/file_record.h"
-#include "storage/table/fenced_file_system.h"
 
 namespace skep::table {
 
 // Takes the checksum of each file while it is written, whatever its format. Thread-safe. `base`
 // must outlive this, and this its files.
-class ChecksummingFileSystem final : public FencedFileSystem {
+class ChecksummingFileSystem final : public fs::ForwardingFileSystem {
  public:
-  explicit ChecksummingFileSystem(fs::FileSystem& base)
-      : FencedFileSystem(base, [] { return absl::OkStatus(); }), base_(base) {}
+  using ForwardingFileSystem::ForwardingFileSystem;
 
   absl::StatusOr<std::unique_ptr<fs::WritableFile>> Create(const std::string& path) override;
   absl::Status RenameNoReplace(const std::string& from, const std::string& to) override;
@@ -28,7 +27,6 @@ class ChecksummingFileSystem final : public FencedFileSystem {
   FileChecksums ChecksumsOf(const std::string& dir, const FileSizes& files) const;
 
  private:
-  fs::FileSystem& base_;
   mutable absl::Mutex mutex_;
   std::map<std::string, fs::ExpectedContents> synced_ ABSL_GUARDED_BY(mutex_);  // by path
 };

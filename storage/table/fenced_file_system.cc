@@ -44,66 +44,10 @@ class FencedFile final : public fs::WritableFile {
 
 }  // namespace
 
-absl::StatusOr<std::vector<fs::DirEntry>> FencedFileSystem::List(const std::string& dir) {
-  return base_.List(dir);
-}
-
-absl::StatusOr<fs::FileInfo> FencedFileSystem::Stat(const std::string& path) {
-  return base_.Stat(path);
-}
-
-absl::StatusOr<std::unique_ptr<fs::RandomAccessFile>> FencedFileSystem::OpenForRead(
-    const std::string& path) {
-  return base_.OpenForRead(path);
-}
-
 absl::StatusOr<std::unique_ptr<fs::WritableFile>> FencedFileSystem::Create(
     const std::string& path) {
-  SKEP_RETURN_IF_ERROR(check_());
-  SKEP_ASSIGN_OR_RETURN(std::unique_ptr<fs::WritableFile> file, base_.Create(path));
+  SKEP_ASSIGN_OR_RETURN(auto file, ForwardingFileSystem::Create(path));
   return std::make_unique<FencedFile>(std::move(file), check_);
-}
-
-absl::Status FencedFileSystem::CreateDirectories(const std::string& dir) {
-  SKEP_RETURN_IF_ERROR(check_());
-  return base_.CreateDirectories(dir);
-}
-
-absl::Status FencedFileSystem::RenameNoReplace(const std::string& from, const std::string& to) {
-  SKEP_RETURN_IF_ERROR(check_());
-  return base_.RenameNoReplace(from, to);
-}
-
-absl::Status FencedFileSystem::RemoveFile(const std::string& path) {
-  SKEP_RETURN_IF_ERROR(check_());
-  return base_.RemoveFile(path);
-}
-
-absl::Status FencedFileSystem::RemoveTree(const std::string& path) {
-  SKEP_RETURN_IF_ERROR(check_());
-  return base_.RemoveTree(path);
-}
-
-absl::Status FencedFileSystem::CopyObject(const std::string& from, const std::string& to) {
-  SKEP_RETURN_IF_ERROR(check_());
-  return base_.CopyObject(from, to);
-}
-
-absl::Status FencedFileSystem::RemoveEmptyDirectory(const std::string& dir) {
-  SKEP_RETURN_IF_ERROR(check_());
-  return base_.RemoveEmptyDirectory(dir);
-}
-
-absl::StatusOr<std::string> FencedFileSystem::Owner(const std::string& path) {
-  return base_.Owner(path);
-}
-
-absl::Status FencedFileSystem::SyncDirectory(const std::string& dir) {
-  return base_.SyncDirectory(dir);
-}
-
-absl::StatusOr<std::string> FencedFileSystem::Canonical(const std::string& path) {
-  return base_.Canonical(path);
 }
 
 }  // namespace skep::table
