@@ -8,7 +8,7 @@
 #include <fmt/format.h>
 
 #include "client/ingest/column_names.h"
-#include "client/ingest/resumable_source.h"
+#include "client/ingest/input_files.h"
 #include "client/ingest/write_queue.h"
 #include "client/session/session_clock.h"
 #include "skep/stream_writer.h"
@@ -45,10 +45,9 @@ class Ingester {
                             : "a merge works on the whole table; name it without a partition");
     }
     SKEP_RETURN_IF_ERROR(FindTable());
-    SKEP_ASSIGN_OR_RETURN(source_, OpenInputs(fs_, options_));
-    SKEP_RETURN_IF_ERROR(source_->Seek(stored_position_));
+    SKEP_RETURN_IF_ERROR(inputs_.Open(stored_position_));
     if (target_.columns.empty()) SKEP_RETURN_IF_ERROR(InferTable());
-    SKEP_RETURN_IF_ERROR(source_->Start(target_));
+    SKEP_RETURN_IF_ERROR(inputs_.Start(target_));
     SKEP_RETURN_IF_ERROR(ReadRows());
     if (options_.overwrite && progress_.rows == 0) {
       return InputError(options_.table.ToString(),
@@ -82,7 +81,7 @@ class Ingester {
 
   // The table is created only when its first rows have been parsed.
   absl::Status InferTable() {
-    SKEP_ASSIGN_OR_RETURN(std::vector<Column> columns, source_->InferColumns());
+    SKEP_ASSIGN_OR_RETURN(std::vector<Column> columns, inputs_.InferColumns());
     client::TableSpec& spec = pending_table_.emplace(*options_.create);
     spec.name = options_.table;
     for (client::ColumnSpec& key : spec.partition_columns) {
@@ -111,7 +110,7 @@ class Ingester {
     while (true) {
       const int64_t room = options_.commit_rows - open_rows_;
       SKEP_ASSIGN_OR_RETURN(const format::BatchPtr batch,
-                            source_->Next(std::min(room, format::kReadBatchRows)));
+                            inputs_.Next(std::min(room, format::kReadBatchRows)));
       if (batch == nullptr) return absl::OkStatus();
       if (batch->num_rows() > 0) {
         SKEP_RETURN_IF_ERROR(Write(batch));
@@ -122,8 +121,8 @@ class Ingester {
           options_.commit_interval && clock_.MonoNow() >= opened_ + *options_.commit_interval;
       if (due || open_rows_ >= options_.commit_rows) SKEP_RETURN_IF_ERROR(Commit());
       CountCommits();
-      progress_.bytes_read = source_->bytes_read();
-      progress_.skipped_rows = source_->skipped_rows();
+      progress_.bytes_read = inputs_.bytes_read();
+      progress_.skipped_rows = inputs_.skipped_rows();
       SKEP_RETURN_IF_ERROR(options_.on_progress(progress_));
     }
   }
@@ -145,12 +144,12 @@ class Ingester {
       SKEP_ASSIGN_OR_RETURN(auto sink, OpenRowSink(session_, options_, target_, stored_position_));
       writes_ = std::make_unique<WriteQueue>(std::move(sink));
     }
-    return writes_->Write({batch, source_->Places(), source_->GivenColumns()});
+    return writes_->Write({batch, inputs_.Places(), inputs_.GivenColumns()});
   }
 
   absl::Status Commit() {
     if (open_rows_ == 0) return absl::OkStatus();
-    return writes_->Commit(std::exchange(open_rows_, 0), source_->Position());
+    return writes_->Commit(std::exchange(open_rows_, 0), inputs_.Position());
   }
 
   client::Session& session_;
@@ -159,7 +158,7 @@ class Ingester {
   const IngestOptions& options_;
   Target target_;
   std::optional<client::TableSpec> pending_table_;
-  std::unique_ptr<ResumableSource> source_;
+  InputFiles inputs_{fs_, options_};
   std::unique_ptr<WriteQueue> writes_;
   MonoTime opened_;
   int64_t open_rows_ = 0;

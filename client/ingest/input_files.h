@@ -1,0 +1,53 @@
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include <absl/status/statusor.h>
+
+#include "client/ingest/row_source.h"
+#include "client/ingest/source_position.h"
+
+namespace skep::ingest {
+
+// The files or standard input of one ingest, one after the other. It goes on where an earlier
+// ingest stopped by reading them again from the start, and Next returns empty batches meanwhile.
+class InputFiles final : public RowSource {
+ public:
+  // `fs` and `options` must outlive this.
+  InputFiles(fs::FileSystem& fs, const IngestOptions& options) : fs_(fs), options_(options) {}
+
+  // Comes first. `position` is empty, or what Position returned in an earlier ingest. Errors, also
+  // of Next: kInvalidRequest if it is not a position in these inputs.
+  absl::Status Open(const std::string& position);
+  // After the last row that Next returned. At most 4000 bytes.
+  std::string Position() const { return position_.ToString(); }
+  // The rows before the position of Open that have been passed.
+  int64_t skipped_rows() const { return std::min(position_.rows, committed_.rows); }
+
+  absl::StatusOr<std::vector<Column>> InferColumns() override { return input_->InferColumns(); }
+  absl::Status Start(const Target& target) override;
+  absl::StatusOr<format::BatchPtr> Next(int64_t max_rows) override;
+  RowPlaces Places() const override { return input_->Places(); }
+  std::vector<int> GivenColumns() const override { return input_->GivenColumns(); }
+  int64_t bytes_read() const override { return earlier_bytes_ + input_->bytes_read(); }
+
+ private:
+  absl::Status OpenNext();
+  absl::StatusOr<format::BatchPtr> Read(int64_t max_rows);
+  absl::Status NotAReplay(const std::string& reason, const std::string& further = "") const;
+
+  fs::FileSystem& fs_;
+  const IngestOptions& options_;
+  Target target_;
+  std::unique_ptr<RowSource> input_;
+  size_t opened_ = 0;
+  int64_t earlier_bytes_ = 0;
+  SourcePosition committed_;  // by an earlier ingest
+  SourcePosition position_;   // of the rows read
+};
+
+}  // namespace skep::ingest
