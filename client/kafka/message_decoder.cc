@@ -100,8 +100,9 @@ absl::StatusOr<BatchPtr> KeysOfRows(const arrow::RecordBatch& rows,
                                     const std::vector<Column>& key) {
   std::vector<int> indices;
   for (const Column& column : key) {
-    if (indices.emplace_back(rows.schema()->GetFieldIndex(column.name)) < 0)
-      return ingest::InputError("value", "it lacks a column of --merge-on");
+    const int index = rows.schema()->GetFieldIndex(column.name);
+    if (index < 0) return ingest::InputError("value", "it lacks a column of --merge-on");
+    indices.push_back(index);
   }
   return format::FromArrow(rows.SelectColumns(indices));
 }

@@ -7,11 +7,11 @@
 #include <arrow/util/byte_size.h>
 #include <fmt/format.h>
 
+#include "client/kafka/keyed_changes.h"
 #include "skep/merge.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/format/vocabulary.h"
-#include "storage/table/row_filter.h"
 #include "storage/table/row_keys.h"
 
 namespace skep::kafka {
@@ -124,17 +124,14 @@ absl::Status TopicTransaction::AwaitInsert() {
 }
 
 absl::Status TopicTransaction::Add(Changes changes) {
-  constexpr int64_t kBytesPerKey = 128;  // in `latest_` and `merged_`, beside the columns
+  constexpr int64_t kBytesPerKey = 128;  // in `merged_` and while keys are compared
   counts_.rows += std::ssize(changes.ids);
   counts_.tombstones += std::ranges::count(changes.row_of_key, -1);
   if (changes.keys == nullptr)
     return changes.rows != nullptr ? Insert(changes.rows, std::move(changes.ids))
                                    : absl::OkStatus();
-  SKEP_ASSIGN_OR_RETURN(const auto keys, table::RowKeys::Make(table_.columns, options_.merge->on));
-  int64_t index = 0;
-  for (std::string& key : keys.Encode(*changes.keys))
-    latest_[std::move(key)] = {merged_.size(), index++};
-  held_bytes_ += index * kBytesPerKey + 2 * arrow::util::TotalBufferSize(*changes.keys);
+  held_bytes_ +=
+      changes.keys->num_rows() * kBytesPerKey + 2 * arrow::util::TotalBufferSize(*changes.keys);
   if (changes.rows != nullptr) held_bytes_ += arrow::util::TotalBufferSize(*changes.rows);
   merged_.push_back(std::move(changes));
   return absl::OkStatus();
@@ -165,30 +162,16 @@ bool TopicTransaction::full() const {
 
 // A message is the whole row, so the old rows of all keys go and the last values come.
 absl::Status TopicTransaction::WriteMerge() {
-  std::vector<std::vector<int64_t>> last_keys(merged_.size());
-  for (const auto& [key, place] : std::exchange(latest_, {}))
-    last_keys[place.first].push_back(place.second);
   std::vector<BatchPtr> keys;
-  for (size_t i = 0; i < merged_.size(); ++i) {
-    std::ranges::sort(last_keys[i]);
-    SKEP_ASSIGN_OR_RETURN(keys.emplace_back(), table::TakeRows(merged_[i].keys, last_keys[i]));
-  }
+  for (const Changes& changes : merged_) keys.push_back(changes.keys);
   client::MergeOptions removal = *options_.merge;
   removal.when_matched = client::MergeOptions::Matched::kDelete;
   removal.insert_unmatched = false;
   removal.memory /= 2;
   SKEP_RETURN_IF_ERROR(client::Merge(*transaction_, options_.table, keys, removal).status());
-  for (size_t i = 0; i < merged_.size(); ++i) {
-    const Changes changes = std::move(merged_[i]);
-    std::vector<int64_t> rows;
-    std::vector<MessageId> ids;
-    for (const int64_t key : last_keys[i]) {
-      if (changes.row_of_key[key] < 0) continue;
-      ids.push_back(changes.ids[rows.emplace_back(changes.row_of_key[key])]);
-    }
-    if (rows.empty()) continue;
-    SKEP_ASSIGN_OR_RETURN(const BatchPtr taken, table::TakeRows(changes.rows, rows));
-    SKEP_RETURN_IF_ERROR(Insert(taken, std::move(ids)));
+  for (Changes& changes : merged_) {
+    if (changes.rows != nullptr)
+      SKEP_RETURN_IF_ERROR(Insert(std::move(changes.rows), std::move(changes.ids)));
   }
   return absl::OkStatus();
 }
@@ -204,6 +187,11 @@ absl::Status TopicTransaction::WriteRejected() {
 absl::Status TopicTransaction::Commit(const TopicPosition& before, const TopicPosition& after) {
   constraints_.reset();
   if (checking_ != nullptr) checking_->Commit().IgnoreError();  // it has done its part
+  if (!merged_.empty()) {
+    SKEP_ASSIGN_OR_RETURN(const auto keys,
+                          table::RowKeys::Make(table_.columns, options_.merge->on));
+    SKEP_RETURN_IF_ERROR(KeepLastOfEachKey(keys, merged_));
+  }
   if (options_.dry_run) return absl::OkStatus();
   SKEP_RETURN_IF_ERROR(Begin());
   if (!merged_.empty()) SKEP_RETURN_IF_ERROR(WriteMerge());

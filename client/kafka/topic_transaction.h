@@ -5,7 +5,6 @@
 #include <memory>
 #include <optional>
 #include <string>
-#include <unordered_map>
 #include <vector>
 
 #include <absl/status/statusor.h>
@@ -63,8 +62,6 @@ class TopicTransaction {
   std::unique_ptr<client::Transaction> transaction_;
   std::unique_ptr<client::TableWriter> writer_;  // removes its files before the transaction aborts
   std::vector<Changes> merged_;
-  // By key: its last message, as indexes of `merged_` and of the keys there.
-  std::unordered_map<std::string, std::pair<size_t, int64_t>> latest_;
   format::BatchBuilder rejected_;
   int64_t held_bytes_ = 0;
   std::optional<MessageId> refused_;
