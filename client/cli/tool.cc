@@ -1,7 +1,6 @@
 #include "client/cli/tool.h"
 
 #include <sstream>
-#include <thread>
 #include <variant>
 
 #include "client/cli/arguments/command_line.h"
@@ -57,7 +56,8 @@ int RunOnce(const Invocation& invocation, Context& context) {
 // output is repeated when it has changed.
 int Watch(const Invocation& invocation, Context& context) {
   const auto interval = std::max(*invocation.global.watch, std::chrono::milliseconds(100));
-  for (std::optional<std::string> shown; true; std::this_thread::sleep_for(interval)) {
+  const auto pause = [&] { context.clock.SleepUntil(context.clock.MonoNow() + interval, {}); };
+  for (std::optional<std::string> shown; true; pause()) {
     std::ostringstream out;
     std::ostringstream err;
     Context captured{context.in,

@@ -4,7 +4,6 @@
 
 #include <chrono>
 #include <functional>
-#include <thread>
 #include <utility>
 
 #include <absl/cleanup/cleanup.h>
@@ -107,8 +106,9 @@ class SkepCatalog final : public Catalog {
 
 class HiveCatalog final : public Catalog {
  public:
-  explicit HiveCatalog(const SyncOptions& options)
-      : client_(options.metastore),
+  HiveCatalog(Clock& clock, const SyncOptions& options)
+      : clock_(clock),
+        client_(options.metastore),
         table_(options.target),
         lock_wait_(options.lock.wait),
         poll_(options.poll) {}
@@ -190,7 +190,7 @@ class HiveCatalog final : public Catalog {
     request.__set_component({component});
     request.__set_user(owner.user);
     request.__set_hostname(owner.hostname);
-    const auto deadline = std::chrono::steady_clock::now() + lock_wait_;
+    const auto deadline = clock_.MonoNow() + lock_wait_;
     do {
       SKEP_ASSIGN_OR_RETURN(const TxnId txn, client_.OpenTxn(owner));
       request.__set_txnid(txn.value());
@@ -199,12 +199,13 @@ class HiveCatalog final : public Catalog {
       client_.Abort(txn).IgnoreError();  // its timeout ends it as well
       SKEP_RETURN_IF_ERROR(lock.status());
       SKEP_RETURN_IF_ERROR(poll_());
-      std::this_thread::sleep_for(std::chrono::seconds(1));
-    } while (std::chrono::steady_clock::now() < deadline);
+      clock_.SleepUntil(clock_.MonoNow() + std::chrono::seconds(1), {});
+    } while (clock_.MonoNow() < deadline);
     return absl::DeadlineExceededError(table_.ToString() +
                                        " stays locked in the metastore; see SHOW LOCKS");
   }
 
+  Clock& clock_;
   hive::MetastoreClient client_;
   const TableName table_;
   const std::chrono::milliseconds lock_wait_;
@@ -217,8 +218,8 @@ std::unique_ptr<Catalog> OpenSkepCatalog(client::Session& session, const SyncOpt
   return std::make_unique<SkepCatalog>(session, options.target, options.lock);
 }
 
-std::unique_ptr<Catalog> OpenHiveCatalog(const SyncOptions& options) {
-  return std::make_unique<HiveCatalog>(options);
+std::unique_ptr<Catalog> OpenHiveCatalog(Clock& clock, const SyncOptions& options) {
+  return std::make_unique<HiveCatalog>(clock, options);
 }
 
 }  // namespace skep::iceberg

@@ -11,6 +11,7 @@
 
 #include "client/iceberg/sync.h"
 #include "skep/session.h"
+#include "storage/base/clock.h"
 #include "storage/model/hive_type.h"
 
 namespace skep::iceberg {
@@ -37,8 +38,8 @@ class Catalog {
   virtual absl::Status Commit(const std::string& expected, const CatalogEntry& entry) = 0;
 };
 
-// For `options.target`. `session` must outlive the result.
+// For `options.target`. `session` and `clock` must outlive the result.
 std::unique_ptr<Catalog> OpenSkepCatalog(client::Session& session, const SyncOptions& options);
-std::unique_ptr<Catalog> OpenHiveCatalog(const SyncOptions& options);
+std::unique_ptr<Catalog> OpenHiveCatalog(Clock& clock, const SyncOptions& options);
 
 }  // namespace skep::iceberg

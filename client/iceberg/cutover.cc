@@ -1,7 +1,7 @@
 #include <chrono>
-#include <thread>
 
 #include "client/iceberg/sync.h"
+#include "client/session/session_clock.h"
 #include "storage/base/status_macros.h"
 #include "storage/model/errors.h"
 #include "storage/model/storage_properties.h"
@@ -22,7 +22,8 @@ absl::Status StopWriters(client::Session& session, const SyncOptions& options) {
                      {{"what", "read-only tables"}});
   }
   if (ReasonOf(probe) != ErrorReason::kOperationNotAllowed) return probe;
-  const auto deadline = std::chrono::steady_clock::now() + options.lock.wait;
+  Clock& clock = client::ClockOf(session);
+  const auto deadline = clock.MonoNow() + options.lock.wait;
   do {
     SKEP_ASSIGN_OR_RETURN(const auto looking,
                           session.Begin({.mode = client::TransactionMode::kReadOnly}));
@@ -30,8 +31,8 @@ absl::Status StopWriters(client::Session& session, const SyncOptions& options) {
     SKEP_RETURN_IF_ERROR(looking->Commit());
     if (ids.open.empty()) return absl::OkStatus();
     SKEP_RETURN_IF_ERROR(options.poll());
-    std::this_thread::sleep_for(std::chrono::milliseconds(200));
-  } while (std::chrono::steady_clock::now() < deadline);
+    clock.SleepUntil(clock.MonoNow() + std::chrono::milliseconds(200), {});
+  } while (clock.MonoNow() < deadline);
   return absl::DeadlineExceededError(
       table.ToString() +
       " still has writers; see `skepctl show transactions`, and abort them or raise --timeout");

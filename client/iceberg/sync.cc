@@ -9,6 +9,7 @@
 #include "client/iceberg/partition_sync.h"
 #include "client/iceberg/table_metadata.h"
 #include "client/iceberg/verify.h"
+#include "client/session/session_clock.h"
 #include "client/table/warehouse_check.h"
 #include "storage/base/crc32c.h"
 #include "storage/base/status_macros.h"
@@ -30,8 +31,9 @@ class Syncer {
       : session_(session),
         fs_(fs),
         options_(options),
-        catalog_(options.metastore.uris.empty() ? OpenSkepCatalog(session, options)
-                                                : OpenHiveCatalog(options)),
+        catalog_(options.metastore.uris.empty()
+                     ? OpenSkepCatalog(session, options)
+                     : OpenHiveCatalog(client::ClockOf(session), options)),
         losses_(options.dry_run ? LossLedger::AcceptingAll() : LossLedger(options.accepted)) {}
 
   absl::StatusOr<SyncResult> Run() {
@@ -296,9 +298,7 @@ class Syncer {
     result_.published = CountFiles();
     // After a compaction only the state changes. It is stored, or the check would be repeated.
     if (options_.dry_run || (!changed && !result_.published)) return absl::OkStatus();
-    const int64_t now = std::chrono::duration_cast<std::chrono::milliseconds>(
-                            std::chrono::system_clock::now().time_since_epoch())
-                            .count();
+    const int64_t now = client::ClockOf(session_).Now().time_since_epoch().count();
     if (result_.published) SKEP_RETURN_IF_ERROR(AddSnapshot(now));
     metadata_.Expire(now - options_.retention.count());
     if (!committed_.empty()) {

@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <chrono>
 #include <utility>
 
 #include <arrow/util/compression.h>
@@ -52,7 +53,7 @@ absl::StatusOr<bool> TextInput::Fill() {
   buffer_.erase(0, std::exchange(consumed_, 0));
   // The caller scans an incomplete row again after each call, so a long one has to double.
   const size_t wanted = buffer_.size() < kInputBlockBytes ? 0 : 2 * buffer_.size();
-  const auto until = std::chrono::steady_clock::now() + kLongRowFillTime;
+  const auto until = clock_.MonoNow() + kLongRowFillTime;
   bool any = false;
   while (!at_end_ && !full()) {
     SKEP_ASSIGN_OR_RETURN(const bool arrived, ReadBlock());
@@ -61,7 +62,7 @@ absl::StatusOr<bool> TextInput::Fill() {
     SKEP_RETURN_IF_ERROR(Decompress());
     SKEP_RETURN_IF_ERROR(Decode());
     if (at_end_ && !buffer_.empty() && !buffer_.ends_with('\n')) buffer_ += '\n';
-    if (buffer_.size() >= wanted || std::chrono::steady_clock::now() >= until) break;
+    if (buffer_.size() >= wanted || clock_.MonoNow() >= until) break;
   }
   return any;
 }
@@ -76,8 +77,7 @@ absl::StatusOr<bool> TextInput::ReadBlock() {
   raw_.resize(before + std::max<ssize_t>(count, 0));
   if (count < 0 && (errno == EINTR || errno == EAGAIN)) return false;
   if (count < 0) return fs::PosixError(errno, "read", name_, fs::Access::kRead);
-  if (stream_ && bytes_read_ == 0)
-    sample_deadline_ = std::chrono::steady_clock::now() + kStreamSampleTime;
+  if (stream_ && bytes_read_ == 0) sample_deadline_ = clock_.MonoNow() + kStreamSampleTime;
   bytes_read_ += count;
   at_end_ = count == 0;
   return true;
@@ -86,7 +86,7 @@ absl::StatusOr<bool> TextInput::ReadBlock() {
 absl::Status TextInput::FillSample(size_t bytes, int64_t lines) {
   while (!at_end_ && text().size() < bytes) {
     SKEP_ASSIGN_OR_RETURN(const bool arrived, Fill());
-    const bool slow = !arrived || std::chrono::steady_clock::now() >= sample_deadline_;
+    const bool slow = !arrived || clock_.MonoNow() >= sample_deadline_;
     if (slow && std::ranges::count(text(), '\n') >= lines) break;
   }
   return absl::OkStatus();

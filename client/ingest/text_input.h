@@ -2,7 +2,6 @@
 
 #include <iconv.h>
 
-#include <chrono>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -12,6 +11,7 @@
 #include <arrow/util/type_fwd.h>
 
 #include "client/ingest/input_errors.h"
+#include "storage/base/clock.h"
 #include "storage/fs/unique_fd.h"
 
 namespace skep::ingest {
@@ -58,12 +58,12 @@ class TextInput {
   absl::Status Decode();
   absl::Status Transcode();
 
+  SystemClock clock_;  // since poll(2) waits in real time
   std::string name_;
   fs::UniqueFd fd_;
   bool regular_ = false;
   bool stream_ = false;
-  std::chrono::steady_clock::time_point sample_deadline_ =
-      std::chrono::steady_clock::time_point::max();
+  MonoTime sample_deadline_ = MonoTime::max();
   bool at_end_ = false;
   int64_t bytes_read_ = 0;
   std::string raw_;      // read, and not yet decompressed

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <map>
-#include <thread>
 #include <utility>
 
 #include <absl/strings/str_replace.h>
@@ -11,6 +10,7 @@
 #include "client/kafka/message_decoder.h"
 #include "client/kafka/topic_reader.h"
 #include "client/kafka/topic_transaction.h"
+#include "client/session/session_clock.h"
 #include "skep/errors.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
@@ -19,7 +19,6 @@ namespace skep::kafka {
 namespace {
 
 using std::chrono::milliseconds;
-using std::chrono::steady_clock;
 
 constexpr milliseconds kRefreshInterval{5000};  // of the list of partitions
 constexpr milliseconds kProgressInterval{100};
@@ -65,7 +64,7 @@ class TopicIngester {
   void Pause() {
     const int ticks = 10 * std::min(failures_ - 1, 10);
     for (int i = 0; i < ticks && !stopping_; ++i) {
-      std::this_thread::sleep_for(kProgressInterval);
+      clock_.SleepUntil(clock_.MonoNow() + kProgressInterval, {});
       stopping_ = !options_.on_progress(progress_);
     }
   }
@@ -107,7 +106,7 @@ class TopicIngester {
 
   absl::Status Resume() {
     SKEP_RETURN_IF_ERROR(ReadTable());
-    SKEP_ASSIGN_OR_RETURN(reader_, TopicReader::Open(options_, committed_));
+    SKEP_ASSIGN_OR_RETURN(reader_, TopicReader::Open(options_, clock_, committed_));
     if (!started_ && options_.reject_table && !options_.dry_run)
       SKEP_RETURN_IF_ERROR(PrepareRejectTable(session_, *options_.reject_table));
     started_ = true;
@@ -117,12 +116,12 @@ class TopicIngester {
 
   absl::Status ReadFromStoredPosition() {
     SKEP_RETURN_IF_ERROR(Resume());
-    auto refreshed = steady_clock::now();
+    auto refreshed = clock_.MonoNow();
     while (!stopping_ && !(options_.until_end && reader_->at_end())) {
       absl::Status read = ReadMessages();
-      if (read.ok() && steady_clock::now() >= refreshed + kRefreshInterval) {
+      if (read.ok() && clock_.MonoNow() >= refreshed + kRefreshInterval) {
         read = reader_error_ = reader_->FindNewPartitions();
-        refreshed = steady_clock::now();
+        refreshed = clock_.MonoNow();
         if (read.ok() && !open_) failures_ = 0;
       }
       // What was read before a bad message or the loss of the brokers is good.
@@ -144,7 +143,7 @@ class TopicIngester {
       if (!open_) {
         SKEP_RETURN_IF_ERROR(ReadTable());
         open_.emplace(session_, options_, description_, table_);
-        opened_ = steady_clock::now();
+        opened_ = clock_.MonoNow();
       }
       SKEP_ASSIGN_OR_RETURN(const size_t count, Apply(rest.first(std::min(window_, rest.size()))));
       if (count > 0) reader_->Advance(rest.first(count));
@@ -205,11 +204,11 @@ class TopicIngester {
 
   bool IsCommitDue() const {
     return open_messages_ >= options_.commit_messages || (open_ && open_->full()) ||
-           steady_clock::now() >= opened_ + options_.commit_interval;
+           clock_.MonoNow() >= opened_ + options_.commit_interval;
   }
 
   absl::Status Commit() {
-    opened_ = steady_clock::now();
+    opened_ = clock_.MonoNow();
     open_messages_ = 0;
     if (reader_->position() != committed_) {
       if (!open_) open_.emplace(session_, options_, description_, table_);
@@ -243,8 +242,8 @@ class TopicIngester {
   }
 
   void ReportProgress() {
-    if (steady_clock::now() < reported_ + kProgressInterval) return;
-    reported_ = steady_clock::now();
+    if (clock_.MonoNow() < reported_ + kProgressInterval) return;
+    reported_ = clock_.MonoNow();
     progress_.lag = reader_->Lag();
     stopping_ = !options_.on_progress(progress_);
   }
@@ -252,6 +251,7 @@ class TopicIngester {
   std::string Name() const { return options_.table.ToString(); }
 
   client::Session& session_;
+  Clock& clock_ = client::ClockOf(session_);
   const TopicOptions& options_;
   SchemaRegistry registry_;
   client::TableDescription description_;
@@ -265,8 +265,8 @@ class TopicIngester {
   std::optional<TopicTransaction> open_;
   int64_t open_messages_ = 0;
   size_t window_ = format::kReadBatchRows;
-  steady_clock::time_point opened_;
-  steady_clock::time_point reported_;
+  MonoTime opened_;
+  MonoTime reported_;
   bool started_ = false;
   bool stopping_ = false;
   int failures_ = 0;  // in a row

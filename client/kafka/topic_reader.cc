@@ -1,7 +1,6 @@
 #include "client/kafka/topic_reader.h"
 
 #include <algorithm>
-#include <chrono>
 #include <utility>
 
 #include <fmt/format.h>
@@ -13,8 +12,9 @@
 namespace skep::kafka {
 
 absl::StatusOr<std::unique_ptr<TopicReader>> TopicReader::Open(const TopicOptions& options,
+                                                               const Clock& clock,
                                                                TopicPosition stored) {
-  std::unique_ptr<TopicReader> reader(new TopicReader(options, std::move(stored)));
+  std::unique_ptr<TopicReader> reader(new TopicReader(options, clock, std::move(stored)));
   SKEP_ASSIGN_OR_RETURN(reader->consumer_, Consumer::Open(options));
   SKEP_RETURN_IF_ERROR(reader->Start());
   return reader;
@@ -108,8 +108,8 @@ absl::Status TopicReader::CheckLastMessage(const std::vector<int64_t>& firsts) {
   SKEP_ASSIGN_OR_RETURN(const auto probe, Consumer::Open(options_));
   SKEP_RETURN_IF_ERROR(probe->CountPartitions().status());
   SKEP_RETURN_IF_ERROR(probe->Assign({&id, 1}));
-  const auto deadline = std::chrono::steady_clock::now() + options_.timeout;
-  while (std::chrono::steady_clock::now() < deadline) {
+  const auto deadline = clock_.MonoNow() + options_.timeout;
+  while (clock_.MonoNow() < deadline) {
     const Consumer::Polled& polled = probe->Poll(1);
     SKEP_RETURN_IF_ERROR(polled.error);
     if (!polled.ends.empty()) return absl::OkStatus();

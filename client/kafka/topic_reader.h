@@ -9,6 +9,7 @@
 
 #include "client/kafka/consumer.h"
 #include "client/kafka/topic_position.h"
+#include "storage/base/clock.h"
 
 namespace skep::kafka {
 
@@ -17,8 +18,9 @@ namespace skep::kafka {
 // Thread-compatible.
 class TopicReader {
  public:
-  // `options` must outlive the reader.
+  // `options` and `clock` must outlive the reader.
   static absl::StatusOr<std::unique_ptr<TopicReader>> Open(const TopicOptions& options,
+                                                           const Clock& clock,
                                                            TopicPosition stored);
 
   // After the messages that were passed to Advance.
@@ -34,8 +36,8 @@ class TopicReader {
   absl::Status FindNewPartitions();
 
  private:
-  TopicReader(const TopicOptions& options, TopicPosition stored)
-      : options_(options), position_(std::move(stored)) {}
+  TopicReader(const TopicOptions& options, const Clock& clock, TopicPosition stored)
+      : options_(options), clock_(clock), position_(std::move(stored)) {}
   absl::Status Start();
   // Applies --skip-to, and describes what that gives up.
   absl::StatusOr<std::string> Skip();
@@ -46,6 +48,7 @@ class TopicReader {
   std::vector<MessageId> Starts(size_t first_partition) const;
 
   const TopicOptions& options_;
+  const Clock& clock_;
   TopicPosition position_;
   std::vector<int64_t> ends_;  // at Open
   std::unique_ptr<Consumer> consumer_;

@@ -18,6 +18,7 @@
 
 #include "proto/wire/tls.h"
 #include "proto/wire/token.h"
+#include "storage/base/clock.h"
 #include "storage/base/endpoint.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
@@ -70,7 +71,7 @@ class TokenSender final : public ClientInterceptorFactoryInterface {
 
   Interceptor* CreateClientInterceptor(grpc::experimental::ClientRpcInfo*) override {
     const absl::MutexLock lock(&mutex_);
-    if (const auto now = std::chrono::steady_clock::now(); now >= next_read_) {
+    if (const auto now = clock_.MonoNow(); now >= next_read_) {
       next_read_ = now + std::chrono::seconds(1);
       // While the file is being replaced, the previous token stays in use.
       if (const auto token = ReadToken(path_); token.ok()) header_ = "Bearer " + *token;
@@ -79,10 +80,11 @@ class TokenSender final : public ClientInterceptorFactoryInterface {
   }
 
  private:
+  SystemClock clock_;
   const std::string path_;
   absl::Mutex mutex_;
   std::string header_ ABSL_GUARDED_BY(mutex_);
-  std::chrono::steady_clock::time_point next_read_ ABSL_GUARDED_BY(mutex_);
+  MonoTime next_read_ ABSL_GUARDED_BY(mutex_);
 };
 
 TlsFiles TlsFilesOf(const Credentials& credentials) {

@@ -10,6 +10,7 @@
 #include <thrift/transport/TVirtualTransport.h>
 
 #include "proto/metastore/kerberos_transport.h"
+#include "storage/base/clock.h"
 #include "storage/base/endpoint.h"
 #include "storage/base/log.h"
 
@@ -129,7 +130,7 @@ class Listener final : public TServerSocket {
 
   std::shared_ptr<TSocket> createSocket(int fd) override {
     if (options_.tls.cert.empty()) return TServerSocket::createSocket(fd);
-    const auto now = std::chrono::steady_clock::now();
+    const auto now = clock_.MonoNow();
     if (now >= next_load_) {
       next_load_ = now + std::chrono::seconds(2);
       LoadCertificates();
@@ -167,7 +168,8 @@ class Listener final : public TServerSocket {
   const ThriftServer::Options& options_;
   // Has no certificate until the files are loaded, so every handshake fails.
   std::shared_ptr<SSLContext> context_ = std::make_shared<SSLContext>();
-  std::chrono::steady_clock::time_point next_load_;
+  SystemClock clock_;
+  MonoTime next_load_;
 };
 
 }  // namespace

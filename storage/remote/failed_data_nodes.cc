@@ -3,6 +3,7 @@
 #include <netdb.h>
 
 #include <array>
+#include <chrono>
 #include <vector>
 
 #include "storage/base/text.h"
@@ -34,7 +35,7 @@ void FailedDataNodes::Add(std::string_view authority) {
   const auto addresses = Ipv4AddressesOf(std::string(authority.substr(0, authority.rfind(':'))));
   const absl::MutexLock lock(&mutex_);
   for (const std::string& address : addresses) {
-    until_[address] = std::chrono::steady_clock::now() + kExclusionTime;
+    until_[address] = clock_.MonoNow() + kExclusionTime;
   }
 }
 
@@ -44,7 +45,7 @@ void FailedDataNodes::Clear() {
 }
 
 std::string FailedDataNodes::Exclusions() {
-  const auto now = std::chrono::steady_clock::now();
+  const auto now = clock_.MonoNow();
   const absl::MutexLock lock(&mutex_);
   std::erase_if(until_, [&](const auto& node) { return node.second <= now; });
   std::vector<std::string> names;

@@ -1,11 +1,12 @@
 #pragma once
 
-#include <chrono>
 #include <map>
 #include <string>
 #include <string_view>
 
 #include <absl/synchronization/mutex.h>
+
+#include "storage/base/clock.h"
 
 namespace skep::fs::remote {
 
@@ -13,8 +14,9 @@ namespace skep::fs::remote {
 // minutes, unless the request excludes it. Thread-safe.
 class FailedDataNodes {
  public:
-  // `data_port` is the DataNodes' port for block transfers.
-  explicit FailedDataNodes(std::string data_port) : data_port_(std::move(data_port)) {}
+  // `data_port` is the DataNodes' port for block transfers. `clock` must outlive this.
+  FailedDataNodes(const Clock& clock, std::string data_port)
+      : clock_(clock), data_port_(std::move(data_port)) {}
 
   // `authority` is the HOST:PORT of a redirect. May block to resolve the host.
   void Add(std::string_view authority);
@@ -24,10 +26,11 @@ class FailedDataNodes {
   std::string Exclusions();
 
  private:
+  const Clock& clock_;
   const std::string data_port_;
   absl::Mutex mutex_;
   // Until when each IP address is excluded.
-  std::map<std::string, std::chrono::steady_clock::time_point> until_ ABSL_GUARDED_BY(mutex_);
+  std::map<std::string, MonoTime> until_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace skep::fs::remote

@@ -4,12 +4,11 @@
 
 #include <algorithm>
 #include <cstdlib>
-#include <thread>
 #include <utility>
 
 #include <absl/strings/ascii.h>
 #include <absl/strings/str_replace.h>
-#include <absl/time/clock.h>
+#include <absl/time/time.h>
 #include <arrow/filesystem/s3fs.h>
 #include <arrow/io/interfaces.h>
 #include <fmt/format.h>
@@ -225,7 +224,12 @@ HttpRequest S3Client::Sign(const S3Request& request, S3Fields headers) const {
   if (!request.query.empty()) target += "?" + EncodeS3Query(request.query);
   headers["host"] = host;
   headers["x-amz-content-sha256"] = "UNSIGNED-PAYLOAD";
-  SignS3Request(request.method, target, CurrentCredentials(), region, absl::Now(), headers);
+  SignS3Request(request.method,
+                target,
+                CurrentCredentials(),
+                region,
+                absl::FromChrono(clock_.Now()),
+                headers);
 
   HttpRequest http{.method = request.method,
                    .url = fmt::format("{}://{}{}", endpoint.scheme, host, target),
@@ -252,7 +256,8 @@ absl::StatusOr<HttpResponse> S3Client::Send(const S3Request& request) {
         (response.ok() && attempt >= kMaxAttemptsWithoutResult)) {
       return failure->ToStatus(request.operation);
     }
-    std::this_thread::sleep_for(NoteRetry(attempt, "S3: " + WithoutKeys(failure->text)));
+    clock_.SleepUntil(clock_.MonoNow() + NoteRetry(attempt, "S3: " + WithoutKeys(failure->text)),
+                      {});
   }
 }
 

@@ -10,6 +10,7 @@
 
 #include <absl/status/statusor.h>
 
+#include "storage/base/clock.h"
 #include "storage/remote/http_client.h"
 #include "storage/remote/ranged_file.h"
 #include "storage/remote/remote_error.h"
@@ -60,6 +61,7 @@ class S3Client {
 
   const S3Settings settings_;
   const std::shared_ptr<arrow::fs::S3FileSystem> arrow_;
+  SystemClock clock_;
   HttpClient http_;
 };
 

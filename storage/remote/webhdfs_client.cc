@@ -3,7 +3,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <thread>
 #include <utility>
 
 #include <fmt/format.h>
@@ -60,7 +59,7 @@ WebHdfsClient::WebHdfsClient(Options options)
     : options_(std::move(options)),
       http_(options_.ca_file),
       state_http_(options_.ca_file),
-      failed_data_nodes_(options_.data_port) {}
+      failed_data_nodes_(clock_, options_.data_port) {}
 
 absl::StatusOr<std::string> WebHdfsClient::Call(const WebHdfsRequest& request) {
   Attempt attempt = TryUntilDone(request);
@@ -114,7 +113,7 @@ WebHdfsAttempt WebHdfsClient::TryUntilDone(const WebHdfsRequest& request) {
     // One round tries every NameNode.
     if (failover && ++failovers % count != 0) continue;
     if (!transient || number == options_.max_attempts) return transient.value_or(attempt);
-    std::this_thread::sleep_for(NoteRetry(number++, transient->Describe()));
+    clock_.SleepUntil(clock_.MonoNow() + NoteRetry(number++, transient->Describe()), {});
     transient.reset();
   }
 }
@@ -122,7 +121,7 @@ WebHdfsAttempt WebHdfsClient::TryUntilDone(const WebHdfsRequest& request) {
 std::optional<WebHdfsAttempt> WebHdfsClient::NextToken(const Operation& operation,
                                                        std::string& token) {
   const absl::MutexLock lock(&token_mutex_);
-  const auto now = std::chrono::steady_clock::now();
+  const auto now = clock_.MonoNow();
   if (now >= token_expiry_ || (!token.empty() && token == token_)) {
     Attempt attempt = TryUntilDone({.operation = operation, .query = "op=GETDELEGATIONTOKEN"});
     if (!attempt.ok() && !attempt.IsUnsupported()) return attempt;
@@ -168,7 +167,7 @@ WebHdfsAttempt WebHdfsClient::TryIfActive(const WebHdfsRequest& request,
 
 std::optional<WebHdfsAttempt> WebHdfsClient::CheckActive(size_t node) {
   const bool lone = options_.name_nodes.size() == 1;
-  const auto now = std::chrono::steady_clock::now();
+  const auto now = clock_.MonoNow();
   if (lone && now < next_check_.load()) return std::nullopt;
   Attempt attempt{.server = options_.name_nodes[node]};
   const auto get = [&](std::string_view target) {

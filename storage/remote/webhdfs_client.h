@@ -10,6 +10,7 @@
 
 #include <absl/status/statusor.h>
 
+#include "storage/base/clock.h"
 #include "storage/fs/location.h"
 #include "storage/remote/failed_data_nodes.h"
 #include "storage/remote/webhdfs_attempt.h"
@@ -56,7 +57,6 @@ class WebHdfsClient {
 
  private:
   using Attempt = WebHdfsAttempt;
-  using SteadyTime = std::chrono::steady_clock::time_point;
 
   Attempt TryUntilDone(const WebHdfsRequest& request);
   Attempt TryDataNodes(const WebHdfsRequest& request, size_t node, const std::string& query);
@@ -70,18 +70,19 @@ class WebHdfsClient {
   std::string UserParameter() const;
 
   const Options options_;
+  SystemClock clock_;
   HttpClient http_;
   HttpClient state_http_;  // separate, because /isActive closes its connection
   FailedDataNodes failed_data_nodes_;
   std::atomic<size_t> first_node_ = 0;  // the NameNode to ask first
   // The NameNode that was active when last asked, or SIZE_MAX.
   std::atomic<size_t> confirmed_node_ = SIZE_MAX;
-  std::atomic<SteadyTime> next_check_{SteadyTime()};  // of a lone NameNode
-  std::atomic<bool> has_data_nodes_ = false;          // so the server is not HttpFS
+  std::atomic<MonoTime> next_check_{MonoTime()};  // of a lone NameNode
+  std::atomic<bool> has_data_nodes_ = false;      // so the server is not HttpFS
 
   absl::Mutex token_mutex_;
   std::string token_ ABSL_GUARDED_BY(token_mutex_);
-  SteadyTime token_expiry_ ABSL_GUARDED_BY(token_mutex_);
+  MonoTime token_expiry_ ABSL_GUARDED_BY(token_mutex_);
 };
 
 }  // namespace skep::fs::remote

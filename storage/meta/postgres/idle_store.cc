@@ -1,9 +1,8 @@
 #include "storage/meta/postgres/idle_store.h"
 
-#include <thread>
-
 #include <fmt/format.h>
 
+#include "storage/base/clock.h"
 #include "storage/base/status_macros.h"
 #include "storage/model/errors.h"
 
@@ -35,7 +34,9 @@ absl::Status DaemonIsActive(const std::string& name) {
 absl::StatusOr<std::unique_ptr<IdleStore>> IdleStore::Open(const Options& options) {
   std::unique_ptr<IdleStore> store(new IdleStore(options));
   SKEP_RETURN_IF_ERROR(Annotate(store->connection_.CheckHasOwnSession(), "store.url"));
-  for (LeaseWatch watch;; std::this_thread::sleep_for(std::chrono::milliseconds(100))) {
+  SystemClock clock;
+  LeaseWatch watch(clock);
+  while (true) {
     const absl::StatusOr<Head> head = ReadHead(store->connection_);
     if (absl::IsNotFound(head.status())) return store;
     SKEP_RETURN_IF_ERROR(Annotate(head.status(), "store.url"));
@@ -43,6 +44,7 @@ absl::StatusOr<std::unique_ptr<IdleStore>> IdleStore::Open(const Options& option
     watch.See(head->lease);
     if (head->lease.released || watch.HasRunOut()) return store;
     if (watch.saw_renewal()) return DaemonIsActive(head->lease.holder);
+    clock.SleepUntil(clock.MonoNow() + std::chrono::milliseconds(100), {});
   }
 }
 

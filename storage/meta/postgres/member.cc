@@ -121,7 +121,7 @@ absl::Status Member::Halt(const Position& seen) {
     return MakeError(ErrorReason::kStoreBusy, "the store is being restored");
   std::string remedy = "`skepd restore --current`";
   if (const absl::StatusOr<StateCopy> copy = replica_.Copy(); copy.ok()) {
-    const BackupRequest request{.directory = options_.backup_directory, .now = SystemClock().Now()};
+    const BackupRequest request{.directory = options_.backup_directory, .now = clock_.Now()};
     const absl::StatusOr<Backup> backup = BackUpState(options_.local.tables, *copy, request);
     if (backup.ok()) {
       remedy = fmt::format("`skepd restore {}` on the host of {}", backup->path, options_.name);
@@ -177,7 +177,7 @@ absl::StatusOr<std::unique_ptr<MetaStore>> Member::Contend() {
     status_.epoch = head.epoch;
     status_.holder = lease.holder;
   }
-  if (const auto now = std::chrono::steady_clock::now(); now >= next_report_) {
+  if (const auto now = clock_.MonoNow(); now >= next_report_) {
     next_report_ = now + kReportInterval;
     SKEP_RETURN_IF_ERROR(Report(connection_));
   }

@@ -10,6 +10,7 @@
 #include <absl/status/statusor.h>
 #include <absl/synchronization/mutex.h>
 
+#include "storage/base/clock.h"
 #include "storage/base/random.h"
 #include "storage/meta/failover.h"
 #include "storage/meta/meta_store.h"
@@ -57,13 +58,14 @@ class Member {
   const Options options_;
   Connection connection_;
   Replica replica_;
-  LeaseWatch watch_;
+  SystemClock clock_;
+  LeaseWatch watch_{clock_};
   const int64_t process_ = static_cast<int64_t>(SystemRandom().NextUint64());
   int64_t reports_ = 0;
   std::atomic<bool> unreviewed_ = false;
   bool joined_ = false;
   std::optional<int64_t> token_;  // of this daemon's last term
-  std::chrono::steady_clock::time_point next_report_;
+  MonoTime next_report_;
   std::optional<Position> saved_;
   bool save_failed_ = false;
   mutable absl::Mutex mutex_;

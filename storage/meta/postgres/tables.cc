@@ -127,12 +127,12 @@ void LeaseWatch::See(const LeaseRow& lease) {
   if (seen_ && seen_->token == lease.token && seen_->changes == lease.changes) return;
   saw_renewal_ |= seen_.has_value();
   seen_ = lease;
-  since_ = std::chrono::steady_clock::now();
+  since_ = clock_.MonoNow();
 }
 
 bool LeaseWatch::HasRunOut() const {
   // The margin allows for clocks that run at different speeds.
-  return seen_ && std::chrono::steady_clock::now() - since_ > seen_->duration * 51 / 50;
+  return seen_ && clock_.MonoNow() - since_ > seen_->duration * 51 / 50;
 }
 
 }  // namespace skep::meta::postgres

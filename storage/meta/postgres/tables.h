@@ -9,6 +9,7 @@
 
 #include <absl/status/statusor.h>
 
+#include "storage/base/clock.h"
 #include "storage/meta/postgres/connection.h"
 
 namespace skep::meta::postgres {
@@ -58,6 +59,8 @@ absl::Status CreateTables(Connection& connection);
 // renewal was sent, and this from after the renewal was seen.
 class LeaseWatch {
  public:
+  explicit LeaseWatch(const Clock& clock) : clock_(clock) {}
+
   void See(const LeaseRow& lease);
   // After an outage the holder gets a whole lease to come back.
   void Restart() { seen_.reset(); }
@@ -65,8 +68,9 @@ class LeaseWatch {
   bool saw_renewal() const { return saw_renewal_; }
 
  private:
+  const Clock& clock_;
   std::optional<LeaseRow> seen_;
-  std::chrono::steady_clock::time_point since_;
+  MonoTime since_;
   bool saw_renewal_ = false;
 };
 

@@ -4,11 +4,11 @@
 #include <filesystem>
 #include <memory>
 #include <mutex>
-#include <thread>
 #include <vector>
 
 #include <fmt/format.h>
 
+#include "storage/base/clock.h"
 #include "storage/base/log.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
@@ -42,10 +42,11 @@ absl::Status CheckCopy(const std::string& path) {
 // short, so that the caller's next attempt finds out if they have stopped following.
 absl::Status AwaitSequence(Database& db, CommitSeq seq) {
   constexpr std::chrono::milliseconds kPollInterval{20};
+  SystemClock clock;  // the tables follow on a real thread
   for (auto left = std::chrono::milliseconds(2'000); left.count() > 0; left -= kPollInterval) {
     SKEP_ASSIGN_OR_RETURN(const int64_t applied, db.QueryInt("SELECT seq FROM counters"));
     if (applied >= seq.value()) return absl::OkStatus();
-    std::this_thread::sleep_for(kPollInterval);
+    clock.SleepUntil(clock.MonoNow() + kPollInterval, {});
   }
   return MakeError(ErrorReason::kStoreBusy,
                    "the store's tables are behind its log; see `skepctl status`");
