@@ -1,0 +1,80 @@
+#include "client/kafka/topic_position.h"
+
+#include <numeric>
+#include <string>
+#include <vector>
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "tests/testing/status_matchers.h"
+
+namespace skep::kafka {
+namespace {
+
+using testing::HasMessage;
+using ::testing::HasSubstr;
+using testing::IsOkAndHolds;
+
+TopicPosition PositionIn(size_t partitions) {
+  TopicPosition position{.cluster = "c1", .topic = "orders"};
+  position.offsets.resize(partitions);
+  std::iota(position.offsets.begin(), position.offsets.end(), int64_t{1} << 62);
+  return position;
+}
+
+TEST(TopicPosition, KeepsItsStoredForm) {
+  const TopicPosition position{"c1", "orders", {5, 0, 12}, {{{2, 11}, 0xbeef}}};
+  const Properties stored = {{"_meta.ingest.s", "kafka c1 orders 2 11 0000beef"},
+                             {"_meta.ingest.s#0", "5 0 12"}};
+  EXPECT_EQ(position.ToProperties("s"), stored);
+  EXPECT_THAT(TopicPosition::FromProperties(stored, "s"), IsOkAndHolds(position));
+  EXPECT_THAT(TopicPosition::FromProperties(stored, "other"), IsOkAndHolds(TopicPosition()));
+}
+
+TEST(TopicPosition, SpreadsManyPartitionsOverPropertiesThatACommitTakes) {
+  for (const size_t partitions : std::vector<size_t>{1, 199, 200, 201, 400, kMaxPartitions}) {
+    SCOPED_TRACE(partitions);
+    const Properties stored = PositionIn(partitions).ToProperties("s");
+    EXPECT_LE(stored.size(), 100);
+    for (const auto& [key, value] : stored) EXPECT_LE(value.size(), 4000) << key;
+    EXPECT_THAT(TopicPosition::FromProperties(stored, "s"), IsOkAndHolds(PositionIn(partitions)));
+  }
+}
+
+TEST(TopicPosition, IgnoresTheOffsetsOfAPositionThatWasUnset) {
+  const Properties stored = {{"_meta.ingest.s", ""}, {"_meta.ingest.s#0", "5"}};
+  EXPECT_THAT(TopicPosition::FromProperties(stored, "s"), IsOkAndHolds(TopicPosition()));
+  EXPECT_TRUE(TopicPosition().ToProperties("s").empty());
+}
+
+TEST(TopicPosition, RefusesDamagedProperties) {
+  const std::string head = "_meta.ingest.s", first = head + "#0";
+  Properties with_gap = PositionIn(401).ToProperties("s");
+  with_gap.erase(head + "#1");
+  const std::vector<Properties> damaged = {{{head, "12 rows of a file"}, {first, "5"}},
+                                           {{head, "kafka c1"}, {first, "5"}},
+                                           {{head, "kafka c1 orders"}},
+                                           {{head, "kafka c1 orders"}, {first, ""}},
+                                           {{head, "kafka c1 orders"}, {first, "5 x"}},
+                                           {{head, "kafka c1 orders"}, {first, "-1"}},
+                                           {{head, "kafka c1 orders 1 4 0000beef"}, {first, "5"}},
+                                           with_gap};
+  for (const Properties& stored : damaged) {
+    EXPECT_THAT(TopicPosition::FromProperties(stored, "s"),
+                HasMessage(HasSubstr("is not a position in a Kafka topic")))
+        << ::testing::PrintToString(stored);
+  }
+}
+
+TEST(TopicPosition, FingerprintCoversTimeKeyAndValue) {
+  const auto of = TopicPosition::Fingerprint::Of;
+  const auto original = of({{0, 7}, 1000, "k", "v"});
+  EXPECT_EQ(of({{0, 7}, 1000, "k", "v"}), original);
+  EXPECT_NE(of({{0, 7}, 1001, "k", "v"}), original);
+  EXPECT_NE(of({{0, 7}, 1000, "j", "v"}), original);
+  EXPECT_NE(of({{0, 7}, 1000, "k", "w"}), original);
+}
+
+}  // namespace
+}  // namespace skep::kafka
