@@ -42,7 +42,7 @@ std::string_view MisreadOf(const TableRow& table, const HiveType& type) {
   return HasTextInMap(type) ? "split a map at escaped separators" : "";
 }
 
-absl::Status Refuse(const TableRow& table, std::string_view cause) {
+absl::Status RefuseDefinition(const TableRow& table, std::string_view cause) {
   return MakeError(ErrorReason::kNotSupported,
                    fmt::format("{} cannot be read through the metastore endpoint: {}; copy its "
                                "rows into a new ORC or Parquet table with skepctl sql",
@@ -57,14 +57,15 @@ absl::Status CheckTrinoReadsDefinition(const TableRow& table) {
   for (const Column& column : table.schema.columns) {
     const std::string_view misread = MisreadOf(table, column.type);
     if (misread.empty()) continue;
-    return Refuse(table, fmt::format("in column `{}`, Trino would {}", column.name, misread));
+    return RefuseDefinition(table,
+                            fmt::format("in column `{}`, Trino would {}", column.name, misread));
   }
   const ColumnMatching matching = ColumnMatchingOf(table.format, table.properties);
   if (table.format == FileFormat::kOrc && matching == ColumnMatching::kName) {
-    return Refuse(table, "its columns are matched by name, which Trino would ignore");
+    return RefuseDefinition(table, "its columns are matched by name, which Trino would ignore");
   }
   if (table.format == FileFormat::kParquet && matching == ColumnMatching::kPosition) {
-    return Refuse(table, "its columns are matched by position, which Trino would ignore");
+    return RefuseDefinition(table, "its columns are matched by position, which Trino would ignore");
   }
   return absl::OkStatus();
 }

@@ -12,13 +12,11 @@
 namespace skep::thrift {
 namespace {
 
-using Selection = TablePartitions::Selection;
-
 // `wanted` has values for the first columns. An empty one matches any.
-Selection ByValues(const TableRow& table, const Strings& wanted, int64_t limit) {
+TablePartitions::Selection ByValues(const TableRow& table, const Strings& wanted, int64_t limit) {
   const std::vector<Column>& columns = table.schema.partition_columns;
   if (wanted.size() > columns.size()) Check(hive::PartitionNameOf(table, wanted).status());
-  Selection selection{.limit = limit};
+  TablePartitions::Selection selection{.limit = limit};
   if (wanted.empty()) return selection;
   PartitionSpec leading;
   for (size_t i = 0; i < wanted.size() && !wanted[i].empty(); ++i)
@@ -33,9 +31,9 @@ Selection ByValues(const TableRow& table, const Strings& wanted, int64_t limit) 
   return selection;
 }
 
-Selection ByFilter(const TableRow& table, Text filter, int64_t limit) {
-  return Selection::Of(Check(PartitionFilter::Parse(filter, table.schema.partition_columns)),
-                       limit);
+TablePartitions::Selection ByFilter(const TableRow& table, Text filter, int64_t limit) {
+  return TablePartitions::Selection::Of(
+      Check(PartitionFilter::Parse(filter, table.schema.partition_columns)), limit);
 }
 
 absl::StatusOr<PartitionFilter> FilterOf(const TableRow& table,
@@ -87,7 +85,8 @@ void PartitionLookups::get_partition_names_req(Strings& result,
   const hive::CatalogTable found = caller_.GetTable(DatabaseOf(given), given.tblName);
   const bool all = given.expr.size() <= 1;
   const PartitionFilter filter = all ? PartitionFilter() : Check(FilterOf(found.row, given));
-  result = TablePartitions(caller_, found).Names(Selection::Of(filter, given.maxParts));
+  result =
+      TablePartitions(caller_, found).Names(TablePartitions::Selection::Of(filter, given.maxParts));
 }
 
 void PartitionLookups::get_partition(hive::Partition& result,
@@ -181,7 +180,7 @@ void PartitionLookups::get_partitions_by_expr(hive::PartitionsByExprResult& resu
   const absl::StatusOr<PartitionFilter> filter = FilterOf(found.row, given);
   if (!filter.ok()) throw LeftToClient{MessageOf(filter.status())};
   TablePartitions all(caller_, found);
-  result.partitions = all.Get(all.Names(Selection::Of(*filter, given.maxParts)));
+  result.partitions = all.Get(all.Names(TablePartitions::Selection::Of(*filter, given.maxParts)));
 }
 
 // Hive 4 calls this. It must not be left to prune by itself: it would remove names from the list
@@ -194,7 +193,8 @@ void PartitionLookups::get_partitions_spec_by_expr(hive::PartitionsSpecByExprRes
   TablePartitions all(caller_, found);
   result.hasUnknownPartitions = !filter.ok();
   result.partitionsSpec = AsSpecifications(
-      all.Get(all.Names(filter.ok() ? Selection::Of(*filter, given.maxParts) : Selection())));
+      all.Get(all.Names(filter.ok() ? TablePartitions::Selection::Of(*filter, given.maxParts)
+                                    : TablePartitions::Selection())));
 }
 
 void PartitionLookups::get_partitions_with_specs(hive::GetPartitionsResponse& result,

@@ -13,8 +13,6 @@
 namespace skep::thrift {
 namespace {
 
-using IfPresent = TablePartitions::IfPresent;
-
 // Hive may send the columns once for all partitions.
 Partitions WithColumns(Partitions partitions, const std::vector<hive::FieldSchema>& columns) {
   for (hive::Partition& partition : partitions) {
@@ -49,7 +47,7 @@ HeldTable PartitionMethods::TableToExtend(Text database, Text table, const Parti
 void PartitionMethods::add_partition(hive::Partition& result, const hive::Partition& given) {
   const HeldTable table = TableToExtend(DatabaseOf(given), given.tableName, {});
   TablePartitions all(caller_, table);
-  const Partitions added = all.Get(all.Add({given}, IfPresent::kFail));
+  const Partitions added = all.Get(all.Add({given}, TablePartitions::IfPresent::kFail));
   result = added.empty() ? given : added.front();
 }
 
@@ -58,7 +56,9 @@ int32_t PartitionMethods::add_partitions(const Partitions& given) {
   const HeldTable table = TableToExtend(DatabaseOf(given[0]), given[0].tableName, given);
   // Two inserts by Trino may both create a partition.
   TablePartitions(caller_, table)
-      .Add(given, IsTransactional(table.row.kind) ? IfPresent::kSkip : IfPresent::kFail);
+      .Add(given,
+           IsTransactional(table.row.kind) ? TablePartitions::IfPresent::kSkip
+                                           : TablePartitions::IfPresent::kFail);
   return static_cast<int32_t>(given.size());
 }
 
@@ -67,8 +67,9 @@ void PartitionMethods::add_partitions_req(hive::AddPartitionsResult& result,
   if (given.parts.empty()) return;
   const HeldTable table = TableToExtend(DatabaseOf(given), given.tblName, given.parts);
   TablePartitions all(caller_, table);
-  Strings added = all.Add(WithColumns(given.parts, given.partitionColSchema),
-                          given.ifNotExists ? IfPresent::kSkip : IfPresent::kFail);
+  Strings added = all.Add(
+      WithColumns(given.parts, given.partitionColSchema),
+      given.ifNotExists ? TablePartitions::IfPresent::kSkip : TablePartitions::IfPresent::kFail);
   if (!given.needResult) return;
   result.partitions = all.Get(std::move(added));
   result.__isset.partitions = true;
