@@ -113,7 +113,7 @@ class CompactionServiceTest : public ::testing::Test {
   }
 
   void ExpectRestartedWorkerFinishes(const std::string& naming) {
-    const BackgroundProgram worker(SkepdPath(), WorkerArgs("w"), *dir_ / "out");
+    const testing::ChildProcess worker(SkepdPath(), WorkerArgs("w"), *dir_ / "out");
     AwaitSuccess();
     EXPECT_EQ(Read(), rows_);
     if (naming == "hive3") {
@@ -136,8 +136,8 @@ class CompactionServiceTest : public ::testing::Test {
 TEST_F(CompactionServiceTest, TwoRemoteWorkersRaceForOneRequest) {
   ASSERT_NO_FATAL_FAILURE(StartWith({"--compactor.workers", "0"}));
   Ctl({"compact", "d.t", "--type", "major"});
-  const BackgroundProgram a(SkepdPath(), WorkerArgs("a"), *dir_ / "a.out");
-  const BackgroundProgram b(SkepdPath(), WorkerArgs("b"), *dir_ / "b.out");
+  const testing::ChildProcess a(SkepdPath(), WorkerArgs("a"), *dir_ / "a.out");
+  const testing::ChildProcess b(SkepdPath(), WorkerArgs("b"), *dir_ / "b.out");
   AwaitSuccess();
   // Transaction 1 read the table; a second claim would have been transaction 3.
   EXPECT_THAT(EntriesOf(table_), ElementsAre(".skep-trash", "base_0000006_v0000002"));

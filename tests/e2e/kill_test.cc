@@ -11,6 +11,7 @@
 #include "storage/base/random.h"
 #include "storage/base/text.h"
 #include "tests/e2e/processes.h"
+#include "tests/testing/child_process.h"
 #include "tests/testing/seeds.h"
 #include "tests/testing/temp_dir.h"
 
@@ -93,7 +94,7 @@ class KillTest : public ::testing::Test {
 // Runs the example until it ends or the daemon is gone; what it printed.
 std::string RunExampleBeside(DaemonProcess& daemon, const std::string& output_file) {
   SystemClock clock;
-  BackgroundProgram example(ExamplePath(), {daemon.endpoint()}, output_file);
+  testing::ChildProcess example(ExamplePath(), {daemon.endpoint()}, output_file);
   while (example.Running() && daemon.Running())
     clock.SleepUntil(clock.MonoNow() + milliseconds(2), {});
   example.Kill();
@@ -176,7 +177,7 @@ TEST_F(KillTest, NothingAcknowledgedIsLostAtRandomMoments) {
     testing::TempDir dir;
     DaemonProcess daemon({.directory = dir.path(), .args = kQuickCleaner});
     ASSERT_TRUE(daemon.Start()) << daemon.Log();
-    BackgroundProgram example(ExamplePath(), {daemon.endpoint()}, dir / "example.out");
+    testing::ChildProcess example(ExamplePath(), {daemon.endpoint()}, dir / "example.out");
     clock.SleepUntil(clock.MonoNow() + milliseconds(random.NextUint64() % 800), {});
     daemon.Kill();
     example.Kill();

@@ -5,7 +5,6 @@
 #include <signal.h>
 #include <sys/socket.h>
 #include <sys/un.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -16,8 +15,7 @@
 #include <sstream>
 
 #include "storage/base/check.h"
-
-extern char** environ;
+#include "storage/fs/unique_fd.h"
 
 namespace skep::e2e {
 
@@ -25,49 +23,6 @@ namespace {
 
 using std::chrono::milliseconds;
 using std::chrono::seconds;
-
-std::vector<std::string> MergedEnvironment(const std::map<std::string, std::string>& extra) {
-  std::vector<std::string> merged;
-  for (char** entry = environ; *entry != nullptr; ++entry) {
-    const std::string text = *entry;
-    if (!extra.contains(text.substr(0, text.find('=')))) merged.push_back(text);
-  }
-  for (const auto& [key, value] : extra) merged.push_back(key + "=" + value);
-  return merged;
-}
-
-std::vector<char*> Pointers(std::vector<std::string>& texts) {
-  std::vector<char*> pointers;
-  for (std::string& text : texts) pointers.push_back(text.data());
-  pointers.push_back(nullptr);
-  return pointers;
-}
-
-// Starts `program`; the three descriptors become its standard ones.
-pid_t Spawn(const std::string& program,
-            const std::vector<std::string>& args,
-            const std::map<std::string, std::string>& env,
-            int in,
-            int out,
-            int err) {
-  std::vector<std::string> argv_text = {program};
-  argv_text.insert(argv_text.end(), args.begin(), args.end());
-  std::vector<std::string> env_text = MergedEnvironment(env);
-  const std::vector<char*> argv = Pointers(argv_text);
-  const std::vector<char*> envp = Pointers(env_text);
-  const pid_t pid = fork();
-  SKEP_CHECK(pid >= 0);
-  if (pid == 0) {
-    dup2(in, STDIN_FILENO);
-    dup2(out, STDOUT_FILENO);
-    dup2(err, STDERR_FILENO);
-    execve(program.c_str(), argv.data(), envp.data());
-    _exit(127);
-  }
-  return pid;
-}
-
-int ExitCodeOf(int status) { return WIFEXITED(status) ? WEXITSTATUS(status) : -WTERMSIG(status); }
 
 struct Pipe {
   Pipe() { SKEP_CHECK(pipe2(fd, O_CLOEXEC) == 0); }
@@ -116,7 +71,8 @@ Finished RunProgram(const std::string& program,
   Pipe in;
   Pipe out;
   Pipe err;
-  const pid_t pid = Spawn(program, args, env, in.fd[0], out.fd[1], err.fd[1]);
+  testing::ChildProcess child(
+      program, args, {.in = in.fd[0], .out = out.fd[1], .err = err.fd[1]}, env);
   in.CloseRead();
   out.CloseWrite();
   err.CloseWrite();
@@ -136,52 +92,15 @@ Finished RunProgram(const std::string& program,
     if (out_open && fds[0].revents != 0) out_open = Drain(out.fd[0], &finished.out);
     if (err_open && fds[1].revents != 0) err_open = Drain(err.fd[0], &finished.err);
   }
-  int status = 0;
-  while (waitpid(pid, &status, 0) < 0 && errno == EINTR) {
-  }
-  finished.exit_code = ExitCodeOf(status);
+  finished.exit_code = child.Wait();
   return finished;
 }
-
-BackgroundProgram::BackgroundProgram(const std::string& program,
-                                     const std::vector<std::string>& args,
-                                     std::string output_file)
-    : output_file_(std::move(output_file)) {
-  const int null = open("/dev/null", O_RDWR | O_CLOEXEC);
-  const int out = open(output_file_.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
-  SKEP_CHECK(null >= 0 && out >= 0);
-  pid_ = Spawn(program, args, {}, null, out, null);
-  close(null);
-  close(out);
-}
-
-BackgroundProgram::~BackgroundProgram() { Kill(); }
-
-bool BackgroundProgram::Running() {
-  if (pid_ < 0) return false;
-  int status = 0;
-  if (waitpid(pid_, &status, WNOHANG) != pid_) return true;
-  pid_ = -1;
-  return false;
-}
-
-void BackgroundProgram::Kill() {
-  if (pid_ < 0) return;
-  kill(pid_, SIGKILL);
-  while (waitpid(pid_, nullptr, 0) < 0 && errno == EINTR) {
-  }
-  pid_ = -1;
-}
-
-std::string BackgroundProgram::Output() const { return ReadWholeFile(output_file_); }
 
 DaemonProcess::DaemonProcess(DaemonOptions options) : options_(std::move(options)) {
   if (options_.program.empty()) options_.program = SkepdPath();
   std::filesystem::create_directories(warehouse());
   std::filesystem::create_directories(options_.directory + "/store");
 }
-
-DaemonProcess::~DaemonProcess() { Kill(); }
 
 bool DaemonProcess::Start() {
   SKEP_CHECK(!Running());
@@ -194,13 +113,12 @@ bool DaemonProcess::Start() {
                                    "--log.level",
                                    "info"};
   args.insert(args.end(), options_.args.begin(), options_.args.end());
-  const int null = open("/dev/null", O_RDWR | O_CLOEXEC);
-  const int log = open(
-      (options_.directory + "/skepd.log").c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644);
-  SKEP_CHECK(null >= 0 && log >= 0);
-  pid_ = Spawn(options_.program, args, options_.env, null, null, log);
-  close(null);
-  close(log);
+  const fs::UniqueFd log(open((options_.directory + "/skepd.log").c_str(),
+                              O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC,
+                              0644));
+  SKEP_CHECK(log.is_open());
+  child_.emplace(
+      options_.program, args, testing::ChildProcess::Streams{.err = log.get()}, options_.env);
   const std::string socket_path = endpoint().substr(std::string("unix:").size());
   const MonoTime deadline = clock_.MonoNow() + seconds(30);
   while (Running() && clock_.MonoNow() < deadline) {
@@ -210,38 +128,18 @@ bool DaemonProcess::Start() {
   return false;
 }
 
-bool DaemonProcess::Running() {
-  if (pid_ < 0) return false;
-  int status = 0;
-  if (waitpid(pid_, &status, WNOHANG) != pid_) return true;
-  exit_code_ = ExitCodeOf(status);
-  pid_ = -1;
-  return false;
-}
-
-void DaemonProcess::Signal(int signal) {
-  if (pid_ > 0) kill(pid_, signal);
-}
-
 void DaemonProcess::Kill() {
-  if (pid_ < 0) return;
-  kill(pid_, SIGKILL);
-  int status = 0;
-  while (waitpid(pid_, &status, 0) < 0 && errno == EINTR) {
-  }
-  exit_code_ = ExitCodeOf(status);
-  pid_ = -1;
+  if (child_) child_->Kill();
 }
 
 int DaemonProcess::Terminate() {
-  if (pid_ < 0) return exit_code_;
-  kill(pid_, SIGTERM);
+  if (child_) child_->Signal(SIGTERM);
   const MonoTime deadline = clock_.MonoNow() + seconds(60);
   while (Running()) {
     if (clock_.MonoNow() > deadline) Kill();
     clock_.SleepUntil(clock_.MonoNow() + milliseconds(5), {});
   }
-  return exit_code_;
+  return exit_code();
 }
 
 std::string DaemonProcess::endpoint() const { return "unix:" + options_.directory + "/skepd.sock"; }

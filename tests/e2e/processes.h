@@ -3,13 +3,13 @@
 // Real programs under test: `skepd` as a child process and `skepctl` as a command. Paths come from
 // the build.
 
-#include <sys/types.h>
-
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "storage/base/clock.h"
+#include "tests/testing/child_process.h"
 
 namespace skep::e2e {
 
@@ -25,26 +25,6 @@ Finished RunProgram(const std::string& program,
                     const std::string& input = "",
                     const std::map<std::string, std::string>& env = {});
 
-// A program that runs beside the test; its standard output goes to a file. Killed by the
-// destructor.
-class BackgroundProgram {
- public:
-  BackgroundProgram(const std::string& program,
-                    const std::vector<std::string>& args,
-                    std::string output_file);
-  ~BackgroundProgram();
-  BackgroundProgram(const BackgroundProgram&) = delete;
-  BackgroundProgram& operator=(const BackgroundProgram&) = delete;
-
-  bool Running();
-  void Kill();
-  std::string Output() const;  // so far
-
- private:
-  std::string output_file_;
-  pid_t pid_ = -1;
-};
-
 struct DaemonOptions {
   std::string program;            // empty: skepd
   std::string directory;          // store, socket, log and warehouse live below it
@@ -52,23 +32,18 @@ struct DaemonOptions {
   std::map<std::string, std::string> env;
 };
 
-// One daemon on a directory. Start and Restart return when it answers, or has ended. Confined to
-// one thread.
+// One daemon on a directory. Start and Restart return when it answers, or has ended. The destructor
+// kills it. Confined to one thread.
 class DaemonProcess {
  public:
   explicit DaemonProcess(DaemonOptions options);
-  ~DaemonProcess();  // kills
-  DaemonProcess(const DaemonProcess&) = delete;
-  DaemonProcess& operator=(const DaemonProcess&) = delete;
 
   // True when it serves; false when it ended before that (see exit_code and log).
   bool Start();
   void Kill();      // SIGKILL, waits
   int Terminate();  // SIGTERM, waits; exit code
-  void Signal(int signal);
-  bool Running();  // reaps
-  int exit_code() const { return exit_code_; }
-  pid_t pid() const { return pid_; }
+  bool Running() { return child_ && child_->Running(); }
+  int exit_code() { return child_ && !Running() ? child_->Wait() : 0; }
 
   std::string endpoint() const;  // "unix:…"
   std::string warehouse() const;
@@ -81,8 +56,7 @@ class DaemonProcess {
  private:
   DaemonOptions options_;
   SystemClock clock_;
-  pid_t pid_ = -1;
-  int exit_code_ = 0;
+  std::optional<testing::ChildProcess> child_;
 };
 
 std::string SkepdPath();

@@ -2,7 +2,10 @@
 
 #include <sys/socket.h>
 
+#include <csignal>
 #include <filesystem>
+#include <fstream>
+#include <iterator>
 #include <memory>
 
 #include <gmock/gmock.h>
@@ -11,8 +14,8 @@
 #include <netinet/in.h>
 
 #include "storage/fs/unique_fd.h"
-#include "tests/server/daemon/child_process.h"
 #include "tests/server/daemon/fake_systemd.h"
+#include "tests/testing/child_process.h"
 #include "tests/testing/temp_dir.h"
 
 #include "proto/skep/v1/admin_service.grpc.pb.h"
@@ -30,12 +33,13 @@ class ProcessTest : public ::testing::Test {
 
   std::unique_ptr<ChildProcess> Start(std::vector<std::string> flags = {},
                                       const std::string& name = "skepd") {
-    std::vector<std::string> arguments{SKEPD_PATH, "--config", Config()};
+    std::vector<std::string> arguments{"--config", Config()};
     arguments.insert(arguments.end(), flags.begin(), flags.end());
     return std::make_unique<ChildProcess>(
+        SKEPD_PATH,
         arguments,
         dir_.path() + "/" + name + ".out",
-        std::vector<std::string>{"NOTIFY_SOCKET=" + systemd_.path(), "WATCHDOG_USEC=400000"});
+        ChildProcess::Environment{{"NOTIFY_SOCKET", systemd_.path()}, {"WATCHDOG_USEC", "400000"}});
   }
   std::unique_ptr<ChildProcess> StartAndAwait(std::vector<std::string> flags = {}) {
     auto child = Start(std::move(flags));
