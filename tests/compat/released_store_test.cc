@@ -58,11 +58,10 @@ void ExpectIncludes(const json& actual, const json& expected, const std::string&
 class ReleasedStore : public ::testing::TestWithParam<std::tuple<std::string, std::string>> {
  protected:
   void SetUp() override {
-    const auto fixtures = testing::FixtureRoot();
-    if (!fixtures) GTEST_SKIP() << "no fixtures: set SKEP_FIXTURES";
-    const std::string release = *fixtures + "/../releases/" + std::get<0>(GetParam()) + "/";
+    SKEP_REQUIRE_FIXTURES();
+    const std::string release = testing::Fixture("../releases/" + std::get<0>(GetParam()) + "/");
     const std::string expected = release + "expected.json";
-    if (!std::filesystem::exists(expected)) GTEST_SKIP() << expected << " is missing";
+    if (!std::filesystem::exists(expected)) GTEST_SKIP() << "no fixtures";
     release_ = json::parse(e2e::ReadWholeFile(expected));
     const std::string archive = "store-" + std::get<1>(GetParam()) + ".tar.gz";
     store_ = release_["stores"][archive];

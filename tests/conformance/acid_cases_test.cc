@@ -75,9 +75,8 @@ std::map<std::string, HiveType> TypesOf(const std::string& directory) {
 class AcidCases : public ::testing::Test {
  protected:
   void SetUp() override {
-    const auto root = FixtureRoot();
-    if (!root) GTEST_SKIP() << "no fixtures: set SKEP_FIXTURES";
-    root_ = *root;
+    SKEP_REQUIRE_FIXTURES();
+    root_ = FixtureRoot();
   }
   Reading Read(const std::string& directory, const std::string& fields) {
     return DumpOf({.directory = root_ + "/acid/" + directory,

@@ -78,9 +78,8 @@ std::string FieldOf(const std::string& text, const std::string& label) {
 class HiveWritten : public ::testing::Test {
  protected:
   void SetUp() override {
-    const auto root = FixtureRoot();
-    if (!root) GTEST_SKIP() << "no fixtures: set SKEP_FIXTURES";
-    root_ = *root + "/hive-written";
+    SKEP_REQUIRE_FIXTURES();
+    root_ = Fixture("hive-written");
   }
   client::DumpOptions OptionsOf(const std::string& name) {
     const std::string folder = root_ + "/" + name;

@@ -27,9 +27,8 @@ using ::testing::SizeIs;
 class Hostile : public ::testing::Test {
  protected:
   void SetUp() override {
-    const auto root = FixtureRoot();
-    if (!root) GTEST_SKIP() << "no fixtures: set SKEP_FIXTURES";
-    root_ = *root;
+    SKEP_REQUIRE_FIXTURES();
+    root_ = FixtureRoot();
   }
   // A writable copy of a fixture.
   void Copy(const std::string& name) {

@@ -14,6 +14,7 @@
 
 #include "storage/base/text.h"
 #include "tests/e2e/processes.h"
+#include "tests/testing/child_process.h"
 #include "tests/testing/fixture_root.h"
 #include "tests/testing/seeds.h"
 #include "tests/testing/temp_dir.h"
@@ -31,9 +32,8 @@ class CompactionServiceTest : public ::testing::Test {
   using Strings = std::vector<std::string>;
 
   void SetUp() override {
-    const auto root = testing::FixtureRoot();
-    if (!root) GTEST_SKIP() << "no fixtures";
-    source_ = root.value_or("") + "/hive-written/4.1.0/a-unbucketed/table";
+    SKEP_REQUIRE_FIXTURES();
+    source_ = testing::Fixture("hive-written/4.1.0/a-unbucketed/table");
   }
 
   // A new daemon with the table registered as d.t.

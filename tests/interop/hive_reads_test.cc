@@ -14,6 +14,7 @@
 #include <nlohmann/json.hpp>
 
 #include "tests/storage/compact/hive_tables.h"
+#include "tests/testing/fixture_root.h"
 #include "tests/testing/status_matchers.h"
 #include "tests/testing/temp_dir.h"
 
@@ -108,9 +109,10 @@ class HiveReads : public ::testing::Test {
 
 // NOLINTBEGIN(concurrency-mt-unsafe): this program has one thread
 TEST_F(HiveReads, EveryCompactedFixtureWithTheSameRowsAndIds) {
+  SKEP_REQUIRE_FIXTURES();
   const std::vector<HiveTable> tables = FullAcidFixtures();
-  if (std::getenv("SKEP_HIVE_READ") == nullptr || tables.empty()) {
-    GTEST_SKIP() << "set SKEP_HIVE_READ and SKEP_FIXTURES; see tests/interop/README.md";
+  if (std::getenv("SKEP_HIVE_READ") == nullptr) {
+    GTEST_SKIP() << "set SKEP_HIVE_READ; see tests/interop/README.md";
   }
   const char* only = std::getenv("SKEP_INTEROP_ONLY");
   for (const HiveTable& table : tables) {

@@ -10,7 +10,7 @@ import sqlite3
 import subprocess
 from pathlib import Path
 
-from harness import KINDS, DaemonTest, wait_for
+from harness import KINDS, DaemonTest, skip, wait_for
 from remote_harness import RemoteTest
 from sql_harness import SqlTest
 from warehouses import s3_warehouse
@@ -616,7 +616,7 @@ class FullDiskTest(DaemonTest):
     def mount(self, directory):
         directory.mkdir(exist_ok=True)
         if subprocess.run(["mount", "-t", "tmpfs", "-o", "size=8m", "skep-test", directory], check=False).returncode:
-            self.skipTest("mounting is not permitted here")
+            skip("mounting is not permitted here")
         self.addCleanup(subprocess.run, ["umount", "--lazy", directory], check=True)
 
     def fill(self, directory):

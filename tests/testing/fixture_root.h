@@ -1,20 +1,28 @@
 #pragma once
 
+// The fixtures are files that Hive, Trino and other programs wrote. They are not in the repository.
+
 #include <cstdlib>
 #include <filesystem>
-#include <optional>
 #include <string>
+
+#include <gtest/gtest.h>
+
+// Skips the test without the fixtures. tests/skipped.sh knows this reason.
+#define SKEP_REQUIRE_FIXTURES() \
+  if (!::skep::testing::HasFixtures()) GTEST_SKIP() << "no fixtures"
 
 namespace skep::testing {
 
-// The directory named by SKEP_FIXTURES, or else ../shared/fixtures; nullopt if it does not exist.
-inline std::optional<std::string> FixtureRoot() {
+// The absolute path of the directory that SKEP_FIXTURES names, or else of ../shared/fixtures.
+inline std::string FixtureRoot() {
   const char* named = std::getenv("SKEP_FIXTURES");  // NOLINT(concurrency-mt-unsafe): never set
-  std::error_code error;
-  const auto root =
-      std::filesystem::canonical(named != nullptr ? named : "../shared/fixtures", error);
-  if (error) return std::nullopt;
-  return root.string();
+  const char* root = named != nullptr && *named != '\0' ? named : "../shared/fixtures";
+  return std::filesystem::weakly_canonical(std::filesystem::absolute(root));
 }
+
+inline std::string Fixture(const std::string& relative) { return FixtureRoot() + "/" + relative; }
+
+inline bool HasFixtures() { return std::filesystem::is_directory(Fixture("hive-written")); }
 
 }  // namespace skep::testing

@@ -52,9 +52,8 @@ void CopyWritable(const stdfs::path& from, const stdfs::path& to) {
 class LocalTables : public ::testing::Test {
  protected:
   void SetUp() override {
-    const auto root = testing::FixtureRoot();
-    if (!root) GTEST_SKIP() << "no fixtures: set SKEP_FIXTURES";
-    hive = *root + "/hive-written";
+    SKEP_REQUIRE_FIXTURES();
+    hive = testing::Fixture("hive-written");
   }
   void Load(const std::string& name) {
     stdfs::remove_all(table);

@@ -1,5 +1,4 @@
 // `orc`: what a file says of itself, and its rows, sound or damaged.
-#include <cstdlib>
 #include <filesystem>
 #include <fstream>
 
@@ -11,6 +10,7 @@
 #include "storage/format/orc/write/writer.h"
 #include "tests/client/cli/world.h"
 #include "tests/storage/format/insert_events.h"
+#include "tests/testing/fixture_root.h"
 #include "tests/testing/status_matchers.h"
 #include "tests/testing/temp_dir.h"
 
@@ -245,11 +245,9 @@ TEST(Orc, PrintsTheRowsBeforeDamage) {
 }
 
 TEST(Orc, TellsWhoWroteAFileOfHive) {
-  const char* given = std::getenv("SKEP_FIXTURES");
-  const std::filesystem::path root = given == nullptr ? "../shared/fixtures" : given;
-  const std::string path = std::filesystem::absolute(
-      root / "hive-written/4.1.0/a-unbucketed/table/delta_0000001_0000001_0000/bucket_00000_0");
-  if (!std::filesystem::exists(path)) GTEST_SKIP() << "no fixture at " << path;
+  SKEP_REQUIRE_FIXTURES();
+  const std::string path = testing::Fixture(
+      "hive-written/4.1.0/a-unbucketed/table/delta_0000001_0000001_0000/bucket_00000_0");
   ToolWorld world;
   ASSERT_EQ(world.Run({"orc", path}), kDone) << world.err;
   EXPECT_THAT(world.out, AllOf(HasSubstr("ORC Java (code 0)"), HasSubstr("hive.acid.version")));

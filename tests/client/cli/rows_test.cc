@@ -1,12 +1,11 @@
 // `dump` and `read` on tables that Hive wrote, compared with what Hive reads from them.
 #include <algorithm>
-#include <cstdlib>
-#include <filesystem>
 #include <fstream>
 
 #include "client/cli/output/exit_codes.h"
 #include "client/ddl/create_table.h"
 #include "tests/client/cli/world.h"
+#include "tests/testing/fixture_root.h"
 #include "tests/testing/status_matchers.h"
 
 namespace skep::cli {
@@ -16,12 +15,6 @@ using client::Ok;
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 using ::testing::UnorderedElementsAreArray;
-
-std::string Case(const std::string& name) {
-  const char* given = std::getenv("SKEP_FIXTURES");
-  std::filesystem::path root = given == nullptr ? "../shared/fixtures" : given;
-  return std::filesystem::absolute(root / "hive-written" / name).string();
-}
 
 std::string ReadText(const std::string& path) {
   std::ifstream in(path, std::ios::binary);
@@ -58,9 +51,7 @@ std::vector<nlohmann::json> Expected(const std::string& fixture) {
 
 // A server that knows the fixture as a table, everything in it committed.
 struct RowsWorld : ToolWorld {
-  explicit RowsWorld(const std::string& name) : fixture(Case(name)) {
-    if (!std::filesystem::is_directory(fixture)) return;
-    there = true;
+  explicit RowsWorld(const std::string& name) : fixture(testing::Fixture("hive-written/" + name)) {
     absl::StatusOr<ddl::CreateTable> ddl = ddl::ParseCreateTable(ReadText(fixture + "/ddl.sql"));
     EXPECT_THAT(ddl, testing::IsOk());
     table.clear_columns();
@@ -90,17 +81,13 @@ struct RowsWorld : ToolWorld {
     to->set_type(from.type.ToString());
   }
   std::string fixture;
-  bool there = false;
 };
 
-#define SKEP_NEEDS_FIXTURE(world) \
-  if (!(world).there) GTEST_SKIP() << "no fixture at " << (world).fixture
-
 TEST(Dump, PrintsWhatHiveReads) {
+  SKEP_REQUIRE_FIXTURES();
   for (const char* name : {"4.1.0/a-unbucketed", "3.1.3/a-unbucketed", "4.1.0/b-part-int-date"}) {
     SCOPED_TRACE(name);
     RowsWorld world(name);
-    SKEP_NEEDS_FIXTURE(world);
     EXPECT_EQ(
         world.Run(
             {"dump", world.fixture + "/table", "--ddl", world.fixture + "/ddl.sql", "-o", "jsonl"}),
@@ -114,8 +101,8 @@ TEST(Dump, PrintsWhatHiveReads) {
 }
 
 TEST(Dump, StopsAtTheLimitAndTellsWhatItChose) {
+  SKEP_REQUIRE_FIXTURES();
   RowsWorld world("4.1.0/a-unbucketed");
-  SKEP_NEEDS_FIXTURE(world);
   EXPECT_EQ(world.Run({"dump", world.fixture + "/table", "--limit", "2"}), kDone);
   EXPECT_EQ(Lines(world.out).size(), 2u);
   EXPECT_EQ(world.Run({"dump", world.fixture + "/table", "--stats"}), kDone);
@@ -131,10 +118,10 @@ TEST(Dump, StopsAtTheLimitAndTellsWhatItChose) {
 }
 
 TEST(Read, PrintsWhatDumpPrints) {
+  SKEP_REQUIRE_FIXTURES();
   for (const char* name : {"4.1.0/a-unbucketed", "4.1.0/b-part-int-date"}) {
     SCOPED_TRACE(name);
     RowsWorld world(name);
-    SKEP_NEEDS_FIXTURE(world);
     EXPECT_EQ(world.Run({"read", "d.t", "--row-ids", "-o", "jsonl"}), kDone) << world.err;
     EXPECT_THAT(Lines(world.out), UnorderedElementsAreArray(Expected(world.fixture)));
     EXPECT_EQ(world.server.RequestsOf<v1::OpenTransactionsRequest>().at(0).type(),
@@ -145,8 +132,8 @@ TEST(Read, PrintsWhatDumpPrints) {
 }
 
 TEST(Read, FiltersChoosesAndStops) {
+  SKEP_REQUIRE_FIXTURES();
   RowsWorld world("4.1.0/b-part-int-date");
-  SKEP_NEEDS_FIXTURE(world);
   EXPECT_EQ(world.Run({"read", "d.t", "--where", "id = 3", "--columns", "name,d,y"}), kDone)
       << world.err;
   EXPECT_EQ(world.out,
@@ -174,8 +161,8 @@ TEST(Read, FiltersChoosesAndStops) {
 }
 
 TEST(Read, RefusesWhatTheTableLacks) {
+  SKEP_REQUIRE_FIXTURES();
   RowsWorld world("4.1.0/a-unbucketed");
-  SKEP_NEEDS_FIXTURE(world);
   EXPECT_EQ(world.Run({"read", "d.t", "--columns", "nmae"}), kFailed);
   EXPECT_THAT(world.err, HasSubstr("cannot read: INVALID_REQUEST"));
   EXPECT_EQ(world.server.CallsOf<v1::AbortTransactionsRequest>().size(), 1u)

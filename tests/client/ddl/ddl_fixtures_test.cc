@@ -1,7 +1,6 @@
 // Every SHOW CREATE TABLE that Hive printed for the fixtures, compared with the rows Hive read from
 // them.
 #include <algorithm>
-#include <cstdlib>
 #include <filesystem>
 #include <fstream>
 #include <iterator>
@@ -11,17 +10,13 @@
 #include <nlohmann/json.hpp>
 
 #include "client/ddl/create_table.h"
+#include "tests/testing/fixture_root.h"
 #include "tests/testing/status_matchers.h"
 
 namespace skep::ddl {
 namespace {
 
 namespace stdfs = std::filesystem;
-
-stdfs::path FixtureRoot() {
-  const char* given = std::getenv("SKEP_FIXTURES");
-  return stdfs::path(given == nullptr ? "../shared/fixtures" : given) / "hive-written";
-}
 
 std::string ReadText(const stdfs::path& path) {
   std::ifstream in(path, std::ios::binary);
@@ -52,10 +47,10 @@ size_t PartitionDepth(const stdfs::path& table_dir) {
 }
 
 TEST(DdlFixtures, AreReadAsHiveMeansThem) {
-  if (!stdfs::is_directory(FixtureRoot())) GTEST_SKIP() << "no fixtures at " << FixtureRoot();
+  SKEP_REQUIRE_FIXTURES();
   size_t seen = 0;
   size_t compared = 0;
-  for (const auto& entry : stdfs::recursive_directory_iterator(FixtureRoot())) {
+  for (const auto& entry : stdfs::recursive_directory_iterator(testing::Fixture("hive-written"))) {
     if (entry.path().filename() != "ddl.sql") continue;
     SCOPED_TRACE(entry.path().string());
     ++seen;

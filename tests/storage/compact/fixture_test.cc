@@ -1,7 +1,5 @@
 // Compaction of directories that Hive wrote. The cases are copied: fixtures stay as they are.
 
-#include <stdlib.h>
-
 #include <filesystem>
 #include <map>
 #include <string>
@@ -14,6 +12,7 @@
 #include "storage/compact/job.h"
 #include "storage/fs/posix_file_system.h"
 #include "tests/storage/compact/acid_files.h"
+#include "tests/testing/fixture_root.h"
 #include "tests/testing/status_matchers.h"
 #include "tests/testing/temp_dir.h"
 
@@ -31,17 +30,11 @@ constexpr auto kMinor = CompactionType::kMinor;
 
 class FixtureTest : public ::testing::Test {
  protected:
-  void SetUp() override {
-    const char* set = ::getenv("SKEP_FIXTURES");
-    fixtures_ = set != nullptr ? set : "../shared/fixtures";
-    if (!std::filesystem::exists(fixtures_ / "README.md")) {
-      GTEST_SKIP() << "no fixtures at " << fixtures_ << ": set SKEP_FIXTURES";
-    }
-  }
+  void SetUp() override { SKEP_REQUIRE_FIXTURES(); }
 
   std::string Copy(const std::string& relative) {
     std::filesystem::copy(
-        fixtures_ / relative, root_ / "t", std::filesystem::copy_options::recursive);
+        testing::Fixture(relative), root_ / "t", std::filesystem::copy_options::recursive);
     return root_ / "t";
   }
 
@@ -55,7 +48,6 @@ class FixtureTest : public ::testing::Test {
     return request;
   }
 
-  std::filesystem::path fixtures_;
   testing::TempDir root_;
   fs::PosixFileSystem posix_;
 };

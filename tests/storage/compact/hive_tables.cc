@@ -87,9 +87,9 @@ void AddBareDirectory(const std::filesystem::path& root,
 }  // namespace
 
 std::vector<HiveTable> FullAcidFixtures() {
-  const std::string root = testing::FixtureRoot().value_or("");
+  const std::string root = testing::FixtureRoot();
   std::vector<HiveTable> tables;
-  if (root.empty()) return tables;
+  if (!testing::HasFixtures()) return tables;
   AddTablesWithDdl(root, &tables);
   AddBareDirectory(root, "acid/alltypes-original", 1, "", &tables);
   AddBareDirectory(root, "acid/delete-deltas-only", 7, "", &tables);

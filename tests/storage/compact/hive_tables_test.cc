@@ -9,6 +9,7 @@
 
 #include "storage/fs/posix_file_system.h"
 #include "tests/storage/compact/acid_files.h"
+#include "tests/testing/fixture_root.h"
 #include "tests/testing/status_matchers.h"
 #include "tests/testing/temp_dir.h"
 
@@ -18,7 +19,8 @@ namespace {
 class EveryFixtureTest : public ::testing::TestWithParam<CompactionType> {
  protected:
   void SetUp() override {
-    if (tables_.empty()) GTEST_SKIP() << "no fixtures: set SKEP_FIXTURES";
+    SKEP_REQUIRE_FIXTURES();
+    ASSERT_FALSE(tables_.empty());
   }
 
   std::vector<std::vector<std::string>> RowsByPartition(const HiveTable& table,

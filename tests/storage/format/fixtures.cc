@@ -1,6 +1,5 @@
 #include "tests/storage/format/fixtures.h"
 
-#include <stdlib.h>
 #include <zlib.h>
 
 #include <algorithm>
@@ -21,17 +20,6 @@
 namespace skep::testing {
 
 using nlohmann::json;
-
-std::string FixtureRoot() {
-  const char* root = ::getenv("SKEP_FIXTURES");
-  return root != nullptr && *root != '\0' ? root : "../shared/fixtures";
-}
-
-bool HasFixtures() { return std::filesystem::exists(FixtureRoot() + "/orc-tails.jsonl"); }
-
-std::string Fixture(const std::string& relative) {
-  return std::filesystem::absolute(FixtureRoot() + "/" + relative).lexically_normal().string();
-}
 
 std::string ReadFile(const std::string& path) {
   std::ifstream in(path, std::ios::binary);

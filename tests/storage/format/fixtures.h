@@ -10,17 +10,9 @@
 #include <nlohmann/json.hpp>
 
 #include "storage/format/orc/read/reader.h"
-
-// Skips visibly where the fixtures are absent.
-#define SKEP_REQUIRE_FIXTURES()        \
-  if (!::skep::testing::HasFixtures()) \
-  GTEST_SKIP() << "no fixtures at " << ::skep::testing::FixtureRoot()
+#include "tests/testing/fixture_root.h"
 
 namespace skep::testing {
-
-std::string FixtureRoot();  // $SKEP_FIXTURES, or ../shared/fixtures
-bool HasFixtures();
-std::string Fixture(const std::string& relative);
 
 // One JSON value per line of a plain or gzipped file.
 std::vector<nlohmann::json> ReadJsonLines(const std::string& path);
