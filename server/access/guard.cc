@@ -102,6 +102,23 @@ absl::StatusOr<std::string_view> Guard::AdmitStream(const loop::Peer& peer,
   return status;
 }
 
+absl::Status Guard::CheckRole(const loop::Peer& peer,
+                              const std::string& path,
+                              const TableName& name) {
+  const MethodRule& rule = RuleOf(path);
+  const Timestamp now = clock_.Now();
+  std::set<std::string> databases;
+  if (!name.database.empty()) databases.insert(name.database);
+  Identity caller = policy_ ? Identity() : Anonymous();
+  absl::Status status = Authorize(
+      peer, rule, path, now, [&] { return databases; }, &caller);
+  if (status.ok() && !rule.audited) return status;
+  AuditEvent event = EventOf(path, caller, peer);
+  if (!name.table.empty()) event.target = "name=" + name.ToString();
+  audit_.Record(event, status, now);
+  return status;
+}
+
 loop::Reach Guard::ReachOf(const std::vector<std::string>& roots,
                            const loop::Peer& peer,
                            const state::State& state) const {

@@ -30,6 +30,9 @@ class Guard {
   void Protect(loop::Method& method);
   // For GrpcTransport::Options::admit_stream.
   absl::StatusOr<std::string_view> AdmitStream(const loop::Peer& peer, const std::string& path);
+  // Whether `peer` has the role that the method needs on `name`, which may be only a database, or
+  // empty. The audit log records this as it would a call of the method.
+  absl::Status CheckRole(const loop::Peer& peer, const std::string& path, const TableName& name);
 
   // A writer on the whole server reaches all of `roots`, and one on a database its directories.
   loop::Reach ReachOf(const std::vector<std::string>& roots,

@@ -252,7 +252,8 @@ ExitCode Daemon::Serve(absl::Status* status) {
   streams.push_back(lock_watch_->MakeStreams());
   if (!settings_.thrift.listen.empty())
     thrift_backend_ = std::make_unique<thrift::Backend>(
-        Wrapped(rpc::MakeServices(*dependencies_)), server_->core(), *checker_);
+        Wrapped(rpc::MakeServices(*dependencies_)), server_->core(), *checker_,
+        std::bind_front(&access::Guard::CheckRole, guard_.get()));
   *status = server_->Start(Wrapped(std::move(services)), std::move(streams));
   if (!status->ok()) return kExitUnavailable;
   serving_ = true;

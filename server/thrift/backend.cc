@@ -80,8 +80,9 @@ class LocalCall final : public loop::Call, public loop::Command {
 
 Backend::Backend(std::vector<loop::Service> services,
                  loop::BatchCore& core,
-                 duties::TableChecker& checker)
-    : core_(core), checker_(checker) {
+                 duties::TableChecker& checker,
+                 CheckRole check_role)
+    : core_(core), checker_(checker), check_role_(std::move(check_role)) {
   for (loop::Service& service : services) {
     for (loop::Method& method : service.methods) {
       std::string request = method.path.substr(method.path.rfind('/') + 1) + "Request";
@@ -98,6 +99,14 @@ absl::Status Backend::Call(const loop::Peer& peer,
   return AfterChecks([&] {
     return LocalCall({core_, method, peer, request, *response, prepare}).Run();
   });
+}
+
+absl::Status Backend::Authorize(const loop::Peer& peer,
+                                const std::string& method,
+                                const TableName& name) {
+  const std::string& path = methods_.at(method + "Request").path;
+  return RunOnce(
+      [&](state::State&, state::Now, state::Unit&) { return check_role_(peer, path, name); });
 }
 
 absl::Status Backend::Run(const Command& command) {

@@ -26,16 +26,25 @@ class Backend {
 
   using Command = std::function<absl::Status(state::State&, state::Now, state::Unit&)>;
 
+  // As access::Guard::CheckRole. Runs on the loop's thread.
+  using CheckRole =
+      std::function<absl::Status(const loop::Peer&, const std::string& path, const TableName&)>;
+
   // `core` and `checker` must outlive the backend, and the loop must run while calls are made.
   Backend(std::vector<loop::Service> services,
           loop::BatchCore& core,
-          duties::TableChecker& checker);
+          duties::TableChecker& checker,
+          CheckRole check_role);
 
   // Calls the method that the type of `request` is named after, and waits for its reply.
   absl::Status Call(const loop::Peer& peer,
                     const google::protobuf::Message& request,
                     google::protobuf::Message* response,
                     const Prepare& prepare);
+
+  // For work that is done without a call: whether `peer` has the role that `method`, such as
+  // "UpdateTable", needs on a table or database. The audit log shows it under that method.
+  absl::Status Authorize(const loop::Peer& peer, const std::string& method, const TableName& name);
 
   // Runs `command` on the loop's thread, with no check of roles, and waits until it is durable.
   absl::Status Run(const Command& command);
@@ -50,6 +59,7 @@ class Backend {
   std::unordered_map<std::string, loop::Method> methods_;  // by the name of the request
   loop::BatchCore& core_;
   duties::TableChecker& checker_;
+  const CheckRole check_role_;
 };
 
 }  // namespace skep::thrift

@@ -18,14 +18,6 @@ namespace {
 // Below the 10 seconds after which Trino gives up on a call.
 constexpr std::chrono::seconds kLockTimeout{6};
 
-// A call that does next to nothing but check the reader's role.
-v1::GetAttachmentsRequest RoleProbe(Text database) {
-  v1::GetAttachmentsRequest request;
-  request.mutable_owner()->set_database(DatabaseName(database));
-  request.set_prefix("none");
-  return request;
-}
-
 }  // namespace
 
 absl::Status Caller::TryCall(const google::protobuf::Message& request,
@@ -44,14 +36,21 @@ loop::Reach Caller::Reach() {
   return Read([&](const state::State& state) { return environment_.reach_of(who, state); });
 }
 
+absl::Status Caller::AuthorizeReading(Text database) {
+  return backend_.Authorize(peer(), "GetAttachments", {DatabaseName(database)});
+}
+
 bool Caller::MayRead(Text database) {
-  v1::GetAttachmentsResponse response;
-  const absl::Status status = TryCall(RoleProbe(database), &response);
+  const absl::Status status = AuthorizeReading(database);
   if (!absl::IsPermissionDenied(status)) Check(status);
   return status.ok();
 }
 
-void Caller::CheckMayRead(Text database) { Call<v1::GetAttachmentsResponse>(RoleProbe(database)); }
+void Caller::CheckMayRead(Text database) { Check(AuthorizeReading(database)); }
+
+void Caller::CheckMayWrite(const TableName& table) {
+  Check(backend_.Authorize(peer(), "UpdateTable", table));
+}
 
 std::optional<hive::CatalogTable> Caller::FindTable(Text database, Text table) {
   // Engines also look for names that no table can have, such as "orders$partitions".
@@ -93,17 +92,15 @@ HeldTable Caller::HoldTable(Text database, Text table) {
 }
 
 std::optional<hive::CatalogDatabase> Caller::FindDatabase(Text name) {
-  v1::ListDatabasesRequest request;
-  request.set_name(DatabaseName(name));
-  if (request.name().empty()) return std::nullopt;
-  std::optional<DatabaseRow> row;
-  std::string fields;
-  Call<v1::ListDatabasesResponse>(request, [&](const state::State& state, state::Now) {
-    row = state.FindDatabase(request.name());
-    fields = state.AttachmentOf(TableId(), request.name(), hive::kFieldsKey);
+  const std::string database = DatabaseName(name);
+  if (database.empty()) return std::nullopt;
+  Check(backend_.Authorize(peer(), "ListDatabases", {}));
+  const auto [row, fields] = Read([&](const state::State& state) {
+    return std::pair(state.FindDatabase(database),
+                     std::string(state.AttachmentOf(TableId(), database, hive::kFieldsKey)));
   });
-  if (!row && request.name() != "default") return std::nullopt;
-  hive::CatalogDatabase found{row.value_or(DatabaseRow{.name = request.name()}),
+  if (!row && database != "default") return std::nullopt;
+  hive::CatalogDatabase found{row.value_or(DatabaseRow{.name = database}),
                               Check(hive::Decode<hive::Database>(fields))};
   if (found.row.location.empty())
     found.row.location = environment_.DefaultLocationOf(found.row.name);

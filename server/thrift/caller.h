@@ -85,7 +85,7 @@ class Caller {
   }
 
   // These run on the loop's thread, and so must be short and not throw. They check no role: an
-  // earlier call must have done that.
+  // earlier call or check must have done that.
   template <class Look>
   auto Read(const Look& look) {
     std::optional<std::invoke_result_t<Look, const state::State&>> result;
@@ -100,6 +100,8 @@ class Caller {
   // Whether the caller has the reader's role on the database.
   bool MayRead(Text database);
   void CheckMayRead(Text database);
+  // Before the daemon changes the table's files. It is audited, also when it succeeds.
+  void CheckMayWrite(const TableName& table);
   // Where the daemon may delete or move files for the caller.
   loop::Reach Reach();
   hive::CatalogTable GetTable(Text database, Text table);
@@ -130,6 +132,7 @@ class Caller {
 
  private:
   const loop::Peer& peer();
+  absl::Status AuthorizeReading(Text database);
 
   Backend& backend_;
   const Environment& environment_;

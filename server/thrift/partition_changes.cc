@@ -279,7 +279,7 @@ void TablePartitions::Truncate(const Strings& names, WriteId write_id) {
   if (!hive::OwnsFiles(table_) || hive::HasOwnMetadata(table_.properties))
     Unsupported("truncate " + table_.name.ToString() + ", which does not own its files",
                 "remove them yourself");
-  caller_.Attach(table_.name, {});  // checks the writer's role
+  caller_.CheckMayWrite(table_.name);
   const std::vector<StoredPartition> emptied =
       names.front().empty() ? std::vector<StoredPartition>(1) : Find(names);
   CheckReach(caller_, table_, emptied);

@@ -1,6 +1,7 @@
 """Who may call the metastore endpoint."""
 
 import json
+import re
 import ssl
 
 from catalog_harness import partition_of, text_table, write
@@ -55,6 +56,18 @@ class Roles(EndpointTest):
                 call(*arguments)
         writer.commit_txn(hive.CommitTxnRequest(txn))
         self.assertIn("audit action=DropTable user=will", (self.home / "log").read_text())
+
+    def test_emptying_a_plain_table_needs_the_writer_and_is_audited(self):
+        name, writer = self.new_name(), self.connect_as("will")
+        writer.create_table(text_table(name))
+        directory = write(self.location(name), "1,a\n")
+        self.assertRaisesRegex(TException, "PERMISSION_DENIED", self.connect_as("rita").truncate_table, *name.split("."), [])
+        self.assertEqual(self.data_files(directory), ["000000_0"])
+        writer.truncate_table(*name.split("."), [])
+        self.assertEqual(self.data_files(directory), [])
+        audited = re.findall(rf'audit action=UpdateTable user=(\w+) .*name={name}"? outcome=(\w+)', (self.home / "log").read_text())
+        # Emptying the directory is one entry, and erasing the statistics another.
+        self.assertEqual(audited, [("rita", "PERMISSION_DENIED"), ("will", "OK"), ("will", "OK")])
 
     def test_a_role_on_one_database_gives_nothing_on_another(self):
         for table in ("own.t", "shared.t", "secret.t"):

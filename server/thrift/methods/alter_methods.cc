@@ -136,7 +136,7 @@ std::string AlterMethods::DirectoryAfterRename(const TableRow& table, const Tabl
   if (caller_.FindTable(name.database, name.table))
     Throw<hive::AlreadyExistsException>("ALREADY_EXISTS: " + name.ToString() +
                                         " exists; choose another name");
-  caller_.Attach(table.name, {});  // checks the writer's role
+  caller_.CheckMayWrite(table.name);
   return DefaultDirectory(caller_, name, table.kind);
 }
 
