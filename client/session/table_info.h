@@ -1,34 +1,16 @@
 #pragma once
 
-#include <cstdint>
-#include <string>
 #include <vector>
 
 #include "skep/table.h"
-#include "storage/model/ids.h"
-#include "storage/model/names.h"
 #include "storage/model/root_marker.h"
-#include "storage/model/table.h"
+#include "storage/model/rows.h"
 
 namespace skep::client {
 
-// A table as the registry knows it. Value type.
-struct TableInfo {
-  TableId id;
-  TableName name;
-  TableKind kind = TableKind::kFullAcid;
-  FileFormat format = FileFormat::kOrc;
-  std::string location;  // absolute path
-  TableSchema schema;
-  Properties properties;
-  // A `_vN` with N ≤ this is judged by adopted_aborted_txns, not by the transaction snapshot
-  //
-  TxnId adopted_txn_bound;
-  std::vector<int64_t> adopted_aborted_txns;  // ascending
-  bool trino_readers = false;                 // the server also serves Trino
-  std::optional<ViewDefinition> view = {};
-  std::optional<TableStatistics> statistics = {};
-  std::vector<TableConstraint> constraints = {};
+// A table's row, as far as the server sends it, and what a client knows beside it. Value type.
+struct TableInfo : TableRow {
+  bool trino_readers = false;  // the server also serves Trino
   std::vector<TableName> materialized_views = {};  // last built from it
   bool temporary = false;                          // known only to one SQL connection
   RootMarker root_marker = {};                     // known only in a transaction

@@ -94,23 +94,11 @@ std::vector<ColumnSpec> ColumnSpecsOf(const std::vector<Column>& columns) {
 }
 
 absl::StatusOr<TableInfo> TableInfoFromProto(const v1::Table& from) {
-  SKEP_ASSIGN_OR_RETURN(wire::TableView view, wire::FromProto(from));
-  TableInfo info;
-  info.id = view.row.id;
-  info.name = std::move(view.row.name);
-  info.kind = view.row.kind;
-  info.format = view.row.format;
-  info.location = std::move(view.row.location);
-  info.schema = std::move(view.row.schema);
-  info.properties = std::move(view.row.properties);
-  info.adopted_txn_bound = view.row.adopted_txn_bound;
-  info.adopted_aborted_txns = std::move(view.row.adopted_aborted_txns);
+  SKEP_ASSIGN_OR_RETURN(TableRow row, wire::FromProto(from));
+  TableInfo info{std::move(row)};
   info.trino_readers = from.trino_readers();
   info.root_marker = wire::FromProto(from.root_marker());
   info.outside_roots = from.outside_roots();
-  info.view = std::move(view.row.view);
-  info.statistics = std::move(view.row.statistics);
-  info.constraints = std::move(view.row.constraints);
   for (const v1::TableName& name : from.materialized_views())
     info.materialized_views.push_back({name.database(), name.table()});
   return info;

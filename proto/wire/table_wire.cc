@@ -179,38 +179,36 @@ void ToProto(const TableRow& from, v1::Table* to) {
   for (const TableConstraint& one : from.constraints) ToProto(one, to->add_constraints());
 }
 
-absl::StatusOr<TableView> FromProto(const v1::Table& from) {
-  TableView view;
-  view.row.id = TableId(from.table_id());
-  SKEP_ASSIGN_OR_RETURN(view.row.name, FromProto(from.name(), "name"));
-  SKEP_ASSIGN_OR_RETURN(view.row.kind, FromProto(from.kind(), "kind"));
-  SKEP_ASSIGN_OR_RETURN(view.row.format, FromProto(from.format(), "format"));
-  view.row.location = from.location();
-  TableSchema& schema = view.row.schema;
+absl::StatusOr<TableRow> FromProto(const v1::Table& from) {
+  TableRow row;
+  row.id = TableId(from.table_id());
+  SKEP_ASSIGN_OR_RETURN(row.name, FromProto(from.name(), "name"));
+  SKEP_ASSIGN_OR_RETURN(row.kind, FromProto(from.kind(), "kind"));
+  SKEP_ASSIGN_OR_RETURN(row.format, FromProto(from.format(), "format"));
+  row.location = from.location();
+  TableSchema& schema = row.schema;
   SKEP_ASSIGN_OR_RETURN(schema.columns, ReadStoredColumns(from.columns()));
   SKEP_ASSIGN_OR_RETURN(schema.partition_columns, ReadStoredColumns(from.partition_columns()));
   const v1::Bucketing& bucketing = from.bucketing();
   schema.bucketing.columns.assign(bucketing.columns().begin(), bucketing.columns().end());
   schema.bucketing.count = bucketing.count();
-  for (const auto& [key, value] : from.properties()) view.row.properties.emplace(key, value);
-  view.row.create_time = FromProto(from.create_time());
-  view.row.created_seq = CommitSeq(from.created_seq());
-  view.row.next_write_id = WriteId(from.next_write_id());
-  view.row.adopted_txn_bound = TxnId(from.adopted_txn_bound());
-  view.row.adopted_aborted_txns.assign(from.adopted_aborted_txns().begin(),
+  for (const auto& [key, value] : from.properties()) row.properties.emplace(key, value);
+  row.create_time = FromProto(from.create_time());
+  row.created_seq = CommitSeq(from.created_seq());
+  row.next_write_id = WriteId(from.next_write_id());
+  row.adopted_txn_bound = TxnId(from.adopted_txn_bound());
+  row.adopted_aborted_txns.assign(from.adopted_aborted_txns().begin(),
                                        from.adopted_aborted_txns().end());
   if (from.has_view()) {
-    SKEP_ASSIGN_OR_RETURN(view.row.view, FromProto(from.view(), "view"));
+    SKEP_ASSIGN_OR_RETURN(row.view, FromProto(from.view(), "view"));
   }
   if (from.has_statistics()) {
-    SKEP_ASSIGN_OR_RETURN(view.row.statistics, FromProto(from.statistics(), "statistics"));
+    SKEP_ASSIGN_OR_RETURN(row.statistics, FromProto(from.statistics(), "statistics"));
   }
   for (const v1::Constraint& one : from.constraints()) {
-    SKEP_ASSIGN_OR_RETURN(view.row.constraints.emplace_back(), FromProto(one, "constraints"));
+    SKEP_ASSIGN_OR_RETURN(row.constraints.emplace_back(), FromProto(one, "constraints"));
   }
-  view.partitions = from.partition_count();
-  view.open_write_ids = from.open_write_id_count();
-  return view;
+  return row;
 }
 
 }  // namespace skep::wire

@@ -36,15 +36,9 @@ absl::StatusOr<TableSchema> SchemaFromProto(const ProtoColumns& columns,
 void ToProto(const Properties& from, ProtoProperties* to);
 absl::StatusOr<Properties> FromProto(const ProtoProperties& from, std::string_view field);
 
-// A table as answers show it: its row and what is counted beside it.
-struct TableView {
-  TableRow row;
-  int64_t partitions = 0;
-  int64_t open_write_ids = 0;
-};
 void ToProto(const TableRow& from, v1::Table* to);
 // Errors: kInvalidRequest for what this version cannot hold (a newer server's kind, format or
 // type).
-absl::StatusOr<TableView> FromProto(const v1::Table& from);
+absl::StatusOr<TableRow> FromProto(const v1::Table& from);
 
 }  // namespace skep::wire

@@ -18,7 +18,7 @@ absl::StatusOr<TableFacts> ReadTableFacts(const state::State& state,
   constexpr int64_t kPage = 1'000;
   SKEP_ASSIGN_OR_RETURN(const state::TableInfo info, state.GetTable(name));
   SKEP_ASSIGN_OR_RETURN(state::TableView view, state.View(info.row.id));
-  TableFacts facts{std::move(view.table), {}, std::move(view.write_ids), std::move(view.txns)};
+  TableFacts facts{std::move(view)};
   const bool partitioned = !facts.table.schema.partition_columns.empty();
   if (!partitioned && facts.table.kind != TableKind::kView) facts.partitions.emplace_back();
   for (std::string after; partitioned && IsTransactional(facts.table.kind);) {

@@ -12,13 +12,9 @@ namespace skep::duties {
 
 // What has to be known of a table to judge its directories: copied out of the state in one command.
 // Value type.
-struct TableFacts {
-  TableRow table;
-  std::vector<std::string>
-      partitions;              // by name; one empty name for a table without partition columns
-  WriteIdSnapshot write_ids;   // newest published, the reader's form
-  TxnSnapshot txns;            // of the same sequence
-  bool one_partition = false;  // asked for by name; the table may have others
+struct TableFacts : state::TableView {
+  std::vector<std::string> partitions;  // by name; one empty name for an unpartitioned table
+  bool one_partition = false;           // asked for by name; the table may have others
 };
 
 // `partition`: that one alone, or all where it is empty. Errors: kNoSuchTable; kInvalidRequest for

@@ -40,8 +40,7 @@ state::WorkerQueue::ClaimResult ParseClaim(const v1::ClaimCompactionResponse& re
   state::ClaimedCompaction claimed;
   SKEP_ASSIGN_OR_RETURN(claimed.row, wire::FromProto(response.compaction()));
   claimed.row.claim = response.claim();
-  SKEP_ASSIGN_OR_RETURN(wire::TableView table, wire::FromProto(response.table()));
-  claimed.table = std::move(table.row);
+  SKEP_ASSIGN_OR_RETURN(claimed.table, wire::FromProto(response.table()));
   SKEP_ASSIGN_OR_RETURN(const WriteIdSnapshot write_ids, wire::FromProto(response.write_ids()));
   claimed.write_ids = write_ids.ForCompactor();
   SKEP_ASSIGN_OR_RETURN(ValidIds txns, wire::FromProto(response.txns()));

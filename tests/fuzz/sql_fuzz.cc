@@ -27,7 +27,7 @@ absl::StatusOr<client::TableInfo> FindTable(const TableName& name) {
       "CREATE TABLE t (i INT, g BIGINT, f DOUBLE, m DECIMAL(9,2), b BOOLEAN, s STRING, c CHAR(3), "
       "x BINARY, d DATE, ts TIMESTAMP, a ARRAY<INT>, k MAP<STRING,INT>, r STRUCT<u:INT,w:STRING>) "
       "PARTITIONED BY (p INT)");
-  client::TableInfo table{.name = name};
+  client::TableInfo table{{.name = name}};
   table.schema.columns = definition.columns;
   table.schema.partition_columns = definition.partition_columns;
   return table;

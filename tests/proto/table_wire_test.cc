@@ -36,12 +36,7 @@ TEST(TableWire, ATableComesBackAsItWas) {
   row.adopted_aborted_txns = {3, 7};
   v1::Table wire;
   ToProto(row, &wire);
-  wire.set_partition_count(2);
-  wire.set_open_write_id_count(1);
-  SKEP_ASSERT_OK_AND_ASSIGN(const TableView view, FromProto(wire));
-  EXPECT_EQ(view.row, row);
-  EXPECT_EQ(view.partitions, 2);
-  EXPECT_EQ(view.open_write_ids, 1);
+  EXPECT_THAT(FromProto(wire), IsOkAndHolds(row));
 }
 
 TEST(TableWire, ALockComesBackAsItWas) {

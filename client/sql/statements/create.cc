@@ -51,15 +51,15 @@ ddl::CreateTable WithDefaults(const Context& context, ddl::CreateTable definitio
 
 absl::StatusOr<client::TableInfo> InfoOf(const ddl::CreateTable& definition) {
   SKEP_ASSIGN_OR_RETURN(std::vector<Column> columns, client::ColumnsOfDdl(definition));
-  client::TableInfo table{.name = {definition.database, definition.table},
-                          .kind = definition.kind(),
-                          .format = definition.format,
-                          .location = definition.location,
-                          .schema = {std::move(columns),
-                                     definition.partition_columns,
-                                     {.columns = definition.bucketing.columns,
-                                      .count = definition.bucketing.bucket_count}},
-                          .properties = definition.RegistryProperties()};
+  client::TableInfo table{{.name = {definition.database, definition.table},
+                           .kind = definition.kind(),
+                           .format = definition.format,
+                           .location = definition.location,
+                           .schema = {std::move(columns),
+                                      definition.partition_columns,
+                                      {.columns = definition.bucketing.columns,
+                                       .count = definition.bucketing.bucket_count}},
+                           .properties = definition.RegistryProperties()}};
   if (table.schema.bucketing.bucketed()) table.properties.emplace(kBucketingVersionProperty, "2");
   return table;
 }

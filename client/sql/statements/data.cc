@@ -45,11 +45,11 @@ absl::StatusOr<client::TableInfo> DirectoryAsTable(const Context& context,
   const auto location = fs::NormalizeLocation(
       fs::AbsoluteLocation(context.environment.working_directory, directory.location));
   SKEP_RETURN_IF_ERROR(context.At(insert.table.offset, location.status()));
-  return client::TableInfo{.kind = TableKind::kExternal,
-                           .format = directory.format,
-                           .location = *location,
-                           .schema = {plan.columns},
-                           .properties = directory.RegistryProperties()};
+  return client::TableInfo{{.kind = TableKind::kExternal,
+                            .format = directory.format,
+                            .location = *location,
+                            .schema = {plan.columns},
+                            .properties = directory.RegistryProperties()}};
 }
 
 absl::StatusOr<std::vector<Plan>> PlanInserts(Context& context,

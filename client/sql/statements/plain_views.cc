@@ -86,9 +86,9 @@ absl::StatusOr<client::TableSpec> TakeDefinition(Context& context,
                                       Counted(std::ssize(named), "name"),
                                       Counted(std::ssize(plan.columns), "column")));
   }
-  client::TableInfo view{.name = spec.name,
-                         .kind = TableKind::kView,
-                         .schema = {named.empty() ? plan.columns : named}};
+  client::TableInfo view{{.name = spec.name,
+                          .kind = TableKind::kView,
+                          .schema = {named.empty() ? plan.columns : named}}};
   std::vector<Column>& columns = view.schema.columns;
   for (size_t i = 0; i < columns.size(); ++i) columns[i].type = plan.columns[i].type;
   // Hive reads a view's text in the database of its session.

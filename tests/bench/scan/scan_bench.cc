@@ -68,7 +68,7 @@ class ScanTable {
     const WriteIdSnapshot write_ids{.ids = {.high = write_id_}};
     const auto scan = table::Scan::Open(fs_, dir_, write_ids, {AllTxnsVisible()}, {}).value();
     client::SplitPacker packer(fs_,
-                               {.table = {.name = {"d", "t"}, .schema = {columns_}},
+                               {.table = {{.name = {"d", "t"}, .schema = {columns_}}},
                                 .write_ids = write_ids,
                                 .where = std::move(where)},
                                bytes);

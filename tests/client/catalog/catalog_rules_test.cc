@@ -17,8 +17,8 @@ namespace {
 TEST(ApplyColumnChanges, GivesTheNewColumnsOrTheReasonOfARefusal) {
   using Kind = ColumnChange::Kind;
   const TableInfo table{
-      .name = {"db", "t"},
-      .schema = {*ParseColumns("k int, v int"), *ParseColumns("p int"), {{"k"}, 2}}};
+      {.name = {"db", "t"},
+       .schema = {*ParseColumns("k int, v int"), *ParseColumns("p int"), {{"k"}, 2}}}};
   const std::vector<std::pair<ColumnChange, std::string>> cases = {
       {{Kind::kAdd, {"W", "string"}}, "k int v int w string "},
       {{Kind::kAdd, {"p", "int"}}, "INVALID_REQUEST"},

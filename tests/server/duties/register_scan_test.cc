@@ -274,9 +274,8 @@ TEST_F(RegisterScanTest, NotesAndShowDeltasNameUnreadFiles) {
   for (const std::string& name : unread) EXPECT_THAT(found.notes, Contains(HasSubstr(name)));
   EXPECT_EQ(found.command.adopted_txn_bound, TxnId(9));
 
-  TableFacts facts{.partitions = found.command.partitions,
-                   .write_ids = EverythingVisible(),
-                   .txns = AllTxnsVisible()};
+  TableFacts facts{{.write_ids = EverythingVisible(), .txns = AllTxnsVisible()},
+                   found.command.partitions};
   facts.table.location = root_.path();
   facts.table.schema = found.command.schema;
   SKEP_ASSERT_OK_AND_ASSIGN(const auto shown, ListTableDirectories(fs_, facts));
