@@ -9,6 +9,7 @@
 
 #include "client/python/capsules.h"
 #include "client/python/handle.h"
+#include "client/sql/constraint_evaluator.h"
 #include "client/table/shared_write.h"
 #include "skep/stream_writer.h"
 
@@ -42,7 +43,7 @@ void MovePosition(const Handle<client::Transaction>& txn,
 }
 
 TaskHandle OpenTask(const std::string& ticket, int64_t task) {
-  return TaskHandle(Check(client::TaskWriter::Open(ticket, task)));
+  return TaskHandle(Check(client::TaskWriter::Open(ticket, task, sql::OpenConstraintEvaluator)));
 }
 
 void InsertInTask(const TaskHandle& task, nanobind::handle batch) {

@@ -70,6 +70,7 @@ class RemoteTransaction final : public TransactionCore {
 
   // ---- TransactionCore ----
   TxnId id() const override { return lease_->txn(); }
+  EvaluatorFactory evaluator_factory() const override { return session_->evaluator_factory(); }
   absl::Status CheckLease() const override;
   absl::Status CheckMayWrite(bool ask) override;
   absl::StatusOr<TableInfo> GetTable(const TableName& name) override;

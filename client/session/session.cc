@@ -98,10 +98,12 @@ absl::StatusOr<CompactionStatus> FromProto(const v1::Compaction& from) {
 
 }  // namespace
 
-absl::StatusOr<std::unique_ptr<Session>> Session::Connect(const SessionOptions& options) {
+absl::StatusOr<std::unique_ptr<Session>> ConnectSession(const SessionOptions& options,
+                                                        EvaluatorFactory evaluator_factory) {
   SKEP_RETURN_IF_ERROR(CheckOptions(options));
   SKEP_ASSIGN_OR_RETURN(SessionPorts ports,
                         MakeProductionPorts(options.endpoint, options.credentials));
+  ports.evaluator_factory = evaluator_factory;
   SessionOptions complete = options;
   if (complete.host.empty()) complete.host = ThisHost();
   // A long pause would go on after another daemon has been found.

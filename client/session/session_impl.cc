@@ -31,6 +31,7 @@ std::unique_ptr<SessionStream> SessionImpl::MakeStream(const SessionPorts& ports
 
 SessionImpl::SessionImpl(SessionOptions options, SessionPorts ports)
     : options_(std::move(options)),
+      evaluator_factory_(ports.evaluator_factory),
       stream_(MakeStream(ports)),
       caller_(
           {Either(stream_, ports.calls), ports.executor, ports.clock, ports.random, ports.blocker},

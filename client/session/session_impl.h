@@ -10,6 +10,7 @@
 #include "client/session/heartbeater.h"
 #include "client/session/list_cache.h"
 #include "client/session/stream/session_stream.h"
+#include "client/session/transaction_core.h"
 #include "client/session/transport/caller.h"
 #include "skep/session.h"
 
@@ -26,6 +27,7 @@ struct SessionPorts {
   Blocker& blocker;
   std::shared_ptr<void> owned;  // destroyed before the session's own parts: ends calls under way
   SessionConnector* connector = nullptr;  // none: unary calls only
+  EvaluatorFactory evaluator_factory = nullptr;
 };
 
 // Behind Session and all its transactions. Thread-safe.
@@ -35,6 +37,7 @@ class SessionImpl {
   ~SessionImpl();
 
   const SessionOptions& options() const { return options_; }
+  EvaluatorFactory evaluator_factory() const { return evaluator_factory_; }
   // None: unary calls only.
   const SessionStream* stream() const { return stream_.get(); }
   Caller& caller() { return caller_; }
@@ -70,12 +73,17 @@ class SessionImpl {
   std::unique_ptr<SessionStream> MakeStream(const SessionPorts& ports);
 
   const SessionOptions options_;
+  const EvaluatorFactory evaluator_factory_;
   const std::unique_ptr<SessionStream> stream_;
   Caller caller_;
   Heartbeater heartbeater_;
   ListCache lists_;
   std::shared_ptr<void> owned_;  // last: goes first
 };
+
+// Session::Connect, which client/sql defines in order to give its evaluator.
+absl::StatusOr<std::unique_ptr<Session>> ConnectSession(const SessionOptions& options,
+                                                        EvaluatorFactory evaluator_factory);
 
 // Threads, channels and the system's clock for one endpoint. Errors: kInvalidRequest for an
 // endpoint that cannot be one.

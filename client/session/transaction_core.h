@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -20,6 +21,14 @@
 #include "storage/model/txn.h"
 
 namespace skep::client {
+
+class ConstraintEvaluator;  // client/table/row_constraints.h
+class TransactionCore;
+
+// The expressions of constraints are SQL, which lies above this module. Whoever opens a session, or
+// stands in for one, passes this down. `core` must outlive the evaluator.
+using EvaluatorFactory = absl::StatusOr<std::unique_ptr<ConstraintEvaluator>> (*)(
+    TransactionCore& core, const TableInfo& table);
 
 // One write of a transaction to one table (an INSERT, an UPDATE, …): its delete and insert events
 // share the statement id.
@@ -89,6 +98,8 @@ class TransactionCore {
   virtual absl::StatusOr<std::vector<RootMarker>> ListRootMarkers() {
     return std::vector<RootMarker>();
   }
+  // Without one, rows that need a DEFAULT or a CHECK are refused.
+  virtual EvaluatorFactory evaluator_factory() const { return nullptr; }
   // The name under which the server knows the transaction's owner.
   virtual absl::StatusOr<std::string> GetUser() { return std::string(); }
 

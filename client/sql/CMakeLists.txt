@@ -12,4 +12,3 @@ skep_module(client_sql PROFILE cold SOURCES *.cc */*.cc EXCLUDE ${per_row}
   PUBLIC skep::client_table skep::arrow
   PRIVATE skep::proto_wire skep::storage_remote skep::client_sql_engine skep::client_catalog skep::client_ddl absl::strings absl::time fmt::fmt
           nlohmann_json::nlohmann_json)
-target_link_options(skep_client_sql INTERFACE "LINKER:--undefined=skep_sql_evaluates_constraints")

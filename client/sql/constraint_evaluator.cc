@@ -1,4 +1,4 @@
-// DEFAULT and CHECK for the writers of client/table.
+#include "client/sql/constraint_evaluator.h"
 
 #include <map>
 #include <memory>
@@ -7,7 +7,6 @@
 #include <arrow/record_batch.h>
 
 #include "client/sql/translate/translator.h"
-#include "client/table/row_constraints.h"
 #include "storage/base/status_macros.h"
 #include "storage/remote/uri_file_system.h"
 
@@ -16,13 +15,12 @@ namespace {
 
 class Evaluator final : public client::ConstraintEvaluator {
  public:
-  static absl::StatusOr<std::unique_ptr<ConstraintEvaluator>> Open(
-      std::shared_ptr<client::TransactionCore> core, const client::TableInfo& table) {
-    auto evaluator = std::make_unique<Evaluator>();
-    evaluator->core_ = std::move(core);
-    evaluator->table_ = table;
-    SKEP_ASSIGN_OR_RETURN(evaluator->engine_, Engine::Open(evaluator->fs_));
-    return evaluator;
+  Evaluator(client::TransactionCore& core, client::TableInfo table)
+      : core_(core), table_(std::move(table)) {}
+
+  absl::Status Start() {
+    SKEP_ASSIGN_OR_RETURN(engine_, Engine::Open(fs_));
+    return absl::OkStatus();
   }
 
   absl::StatusOr<format::BatchPtr> DefaultValue(const TableConstraint& constraint) override {
@@ -60,7 +58,7 @@ class Evaluator final : public client::ConstraintEvaluator {
     const auto no_table = [](const TableName&) {
       return MakeError(ErrorReason::kInvalidRequest, "a constraint cannot have a subquery");
     };
-    const auto user = [this] { return user_ ? *user_ : user_.emplace(core_->GetUser()); };
+    const auto user = [this] { return user_ ? *user_ : user_.emplace(core_.GetUser()); };
     Translator translator(*engine_, "", {table_.name.database, now, no_table, user});
     auto plan = translator.MakePlan(translator.TranslateConstraint(constraint, table_));
     if (!plan.ok()) {
@@ -75,8 +73,8 @@ class Evaluator final : public client::ConstraintEvaluator {
                  *std::move(plan), translator.deterministic() ? std::nullopt : std::optional(now)});
   }
 
-  std::shared_ptr<client::TransactionCore> core_;
-  client::TableInfo table_;
+  client::TransactionCore& core_;
+  const client::TableInfo table_;
   SystemClock clock_;
   fs::UriFileSystem fs_;
   std::unique_ptr<Engine> engine_;
@@ -86,9 +84,11 @@ class Evaluator final : public client::ConstraintEvaluator {
 
 }  // namespace
 
-// CMakeLists.txt has the linker ask for this symbol, so that a program which never names the SQL
-// module has the evaluator too.
-extern "C" const bool skep_sql_evaluates_constraints =  // NOLINT(readability-identifier-naming)
-    (client::ConstraintEvaluator::factory = Evaluator::Open) != nullptr;
+absl::StatusOr<std::unique_ptr<client::ConstraintEvaluator>> OpenConstraintEvaluator(
+    client::TransactionCore& core, const client::TableInfo& table) {
+  auto evaluator = std::make_unique<Evaluator>(core, table);
+  SKEP_RETURN_IF_ERROR(evaluator->Start());
+  return evaluator;
+}
 
 }  // namespace skep::sql

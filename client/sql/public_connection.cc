@@ -1,4 +1,4 @@
-// skep/sql.h, on top of sql::Connection.
+// skep/sql.h, on top of sql::Connection, and the methods of Session that need SQL.
 
 #include <filesystem>
 #include <system_error>
@@ -9,6 +9,7 @@
 
 #include "client/session/session_impl.h"
 #include "client/sql/connection.h"
+#include "client/sql/constraint_evaluator.h"
 #include "client/sql/parameters.h"
 #include "skep/sql.h"
 #include "storage/base/status_macros.h"
@@ -96,6 +97,10 @@ void SqlConnection::set_timestamps(TimestampResolution timestamps) {
 
 bool SqlConnection::in_transaction() const { return impl_->connection->in_transaction(); }
 void SqlConnection::Interrupt() { impl_->connection->Interrupt(); }
+
+absl::StatusOr<std::unique_ptr<Session>> Session::Connect(const SessionOptions& options) {
+  return ConnectSession(options, sql::OpenConstraintEvaluator);
+}
 
 absl::StatusOr<SqlResult> Session::Sql(const std::string& statement,
                                        const SqlParameters& parameters) {

@@ -14,6 +14,9 @@ namespace skep::client {
 // CheckLease and CheckMayWrite.
 class LocalTables : public TransactionCore {
  public:
+  explicit LocalTables(EvaluatorFactory evaluator_factory)
+      : evaluator_factory_(evaluator_factory) {}
+
   void Add(TableInfo table);
   void Remove(const TableName& name) { tables_.erase(name); }
   // Null if there is none.
@@ -24,6 +27,7 @@ class LocalTables : public TransactionCore {
   void Rollback();
 
   TxnId id() const override { return {}; }
+  EvaluatorFactory evaluator_factory() const override { return evaluator_factory_; }
   absl::Status CheckLease() const override { return absl::OkStatus(); }
   absl::Status CheckMayWrite(bool /*ask*/) override { return absl::OkStatus(); }
   absl::StatusOr<TableInfo> GetTable(const TableName& name) override {
@@ -62,6 +66,7 @@ class LocalTables : public TransactionCore {
     std::set<std::string> committed_partitions = {};
   };
 
+  const EvaluatorFactory evaluator_factory_;
   std::map<TableName, Table> tables_;
 };
 

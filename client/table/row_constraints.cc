@@ -46,14 +46,14 @@ RowConstraints::RowConstraints(std::shared_ptr<TransactionCore> core, TableInfo 
 
 absl::StatusOr<ConstraintEvaluator*> RowConstraints::Evaluator() {
   if (evaluator_ != nullptr) return evaluator_.get();
-  if (ConstraintEvaluator::factory == nullptr) {
+  const EvaluatorFactory open = core_->evaluator_factory();
+  if (open == nullptr) {
     return MakeError(ErrorReason::kNotSupported,
                      table_.name.ToString() +
-                         " has a DEFAULT or CHECK constraint; link the program with Skep::client, "
-                         "which has the SQL to compute it",
+                         " has a DEFAULT or CHECK constraint; write it through Session::Connect",
                      {{"what", "constraint"}});
   }
-  SKEP_ASSIGN_OR_RETURN(evaluator_, ConstraintEvaluator::factory(core_, table_));
+  SKEP_ASSIGN_OR_RETURN(evaluator_, open(*core_, table_));
   return evaluator_.get();
 }
 

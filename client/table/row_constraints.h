@@ -23,11 +23,6 @@ class ConstraintEvaluator {
   // The first row for which the CHECK is false. `rows` has all columns, partition columns last.
   virtual absl::StatusOr<std::optional<int64_t>> FindViolation(const TableConstraint& constraint,
                                                                const format::BatchPtr& rows) = 0;
-
-  // The expressions are SQL, which lies above this module. Linking it sets the factory.
-  using Factory = absl::StatusOr<std::unique_ptr<ConstraintEvaluator>> (*)(
-      std::shared_ptr<TransactionCore> core, const TableInfo& table);
-  static inline Factory factory = nullptr;
 };
 
 bool IsEnforced(const TableConstraint& constraint);

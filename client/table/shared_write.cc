@@ -24,8 +24,8 @@ constexpr std::string_view kOpenMarker = "_open";  // an object store has no emp
 // Plays the server for a task's one statement.
 class TaskTransaction final : public LocalTables {
  public:
-  TaskTransaction(WriteStatement write, std::string user)
-      : write_(std::move(write)), user_(std::move(user)) {
+  TaskTransaction(WriteStatement write, std::string user, EvaluatorFactory evaluator_factory)
+      : LocalTables(evaluator_factory), write_(std::move(write)), user_(std::move(user)) {
     Add(write_.table);
   }
 
@@ -144,7 +144,8 @@ absl::Status SharedWrite::Finish(const std::vector<std::string>& results) {
 }
 
 absl::StatusOr<std::unique_ptr<TaskWriter>> TaskWriter::Open(std::string_view ticket,
-                                                             int64_t task) {
+                                                             int64_t task,
+                                                             EvaluatorFactory evaluator_factory) {
   WriteStatement write;
   std::string user;
   SKEP_RETURN_IF_ERROR(DecodeTicket(ticket, &write, &user));
@@ -173,13 +174,10 @@ absl::StatusOr<std::unique_ptr<TaskWriter>> TaskWriter::Open(std::string_view ti
       fs::JoinPath(staging, fmt::format("{}-{:08x}{:08x}", task, random(), random()));
   SKEP_RETURN_IF_ERROR(writer->fs_.CreateDirectories(write.table.location));
   const TableName name = write.table.name;
-  SKEP_ASSIGN_OR_RETURN(
-      writer->statement_,
-      Statement::Open(std::make_shared<TaskTransaction>(std::move(write), std::move(user)),
-                      writer->fs_,
-                      name,
-                      WriteKind::kInsert,
-                      options));
+  const auto core =
+      std::make_shared<TaskTransaction>(std::move(write), std::move(user), evaluator_factory);
+  SKEP_ASSIGN_OR_RETURN(writer->statement_,
+                        Statement::Open(core, writer->fs_, name, WriteKind::kInsert, options));
   return writer;
 }
 

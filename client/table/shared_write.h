@@ -51,7 +51,9 @@ class SharedWrite {
 class TaskWriter {
  public:
   // The tasks of a write have different numbers, from 0.
-  static absl::StatusOr<std::unique_ptr<TaskWriter>> Open(std::string_view ticket, int64_t task);
+  static absl::StatusOr<std::unique_ptr<TaskWriter>> Open(std::string_view ticket,
+                                                          int64_t task,
+                                                          EvaluatorFactory evaluator_factory);
 
   // As TableWriter::Insert.
   absl::Status Insert(const arrow::RecordBatch& rows) { return statement_->Insert(rows); }

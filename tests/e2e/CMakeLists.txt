@@ -21,7 +21,7 @@ skep_test(e2e_test PROFILE test_arrow
   SOURCES *_test.cc ../storage/format/made_file.cc EXCLUDE bad_*.cc kill_test.cc
   DEPS skep_e2e skep::client_ingest skep::client_sql skep::storage_format skep::orc_proto nlohmann_json::nlohmann_json LABELS e2e)
 skep_test(e2e_bad_input_test PROFILE test_arrow SOURCES bad_*.cc
-  DEPS skep_e2e skep::client_table skep::client_session skep::arrow LABELS e2e TIMEOUT 900)
+  DEPS skep_e2e skep::client_sql skep::arrow LABELS e2e TIMEOUT 900)
 skep_test(e2e_kill_test SOURCES kill_test.cc DEPS skep_e2e LABELS e2e TIMEOUT 1800)
 
 add_test(NAME service_files COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/service_files.sh" "${CMAKE_BINARY_DIR}/deploy/skepd.service"

@@ -9,6 +9,7 @@
 
 #include "client/catalog/partitions.h"
 #include "client/session/definitions.h"
+#include "client/sql/constraint_evaluator.h"
 #include "client/table/table_partitions.h"
 #include "client/table/warehouse_check.h"
 #include "storage/base/status_macros.h"
@@ -100,7 +101,7 @@ absl::StatusOr<std::shared_ptr<client::TransactionCore>> TableOutput::Stage() {
   stand_in.kind = TableKind::kInsertOnly;
   stand_in.location = fs::JoinPath(staging_, "new");
   SKEP_RETURN_IF_ERROR(fs.CreateDirectories(stand_in.location));
-  auto local = std::make_shared<client::LocalTables>();
+  auto local = std::make_shared<client::LocalTables>(OpenConstraintEvaluator);
   local->Add(std::move(stand_in));
   return local;
 }

@@ -3,6 +3,7 @@
 #include <memory>
 #include <string>
 
+#include "client/sql/constraint_evaluator.h"
 #include "client/table/local_tables.h"
 #include "storage/fs/file_system.h"
 #include "storage/table/row_spool.h"
@@ -23,7 +24,8 @@ class TemporaryTables {
 
  private:
   fs::FileSystem& fs_;
-  const std::shared_ptr<client::LocalTables> tables_ = std::make_shared<client::LocalTables>();
+  const std::shared_ptr<client::LocalTables> tables_ =
+      std::make_shared<client::LocalTables>(OpenConstraintEvaluator);
   table::ScratchDirectory directory_;
   int64_t created_ = 0;
 };

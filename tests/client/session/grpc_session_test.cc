@@ -15,7 +15,7 @@ using testing::IsOk;
 class GrpcSessionTest : public rpc::RpcFixture {
  protected:
   std::unique_ptr<Session> NewSession() {
-    auto session = Session::Connect({.endpoint = server_->endpoints()[0], .user = "ann"});
+    auto session = ConnectSession({.endpoint = server_->endpoints()[0], .user = "ann"}, nullptr);
     EXPECT_THAT(session, IsOk());
     return *std::move(session);
   }
@@ -63,9 +63,10 @@ TEST_F(GrpcSessionTest, ASessionOutlivesARestartOfTheServer) {
 }
 
 TEST_F(GrpcSessionTest, AnUnreachableServerIsAnErrorInTime) {
-  auto session = Session::Connect({.endpoint = "unix:" + dir_.path() + "/nobody.sock",
-                                   .user = "ann",
-                                   .call_deadline = std::chrono::milliseconds(500)});
+  auto session = ConnectSession({.endpoint = "unix:" + dir_.path() + "/nobody.sock",
+                                 .user = "ann",
+                                 .call_deadline = std::chrono::milliseconds(500)},
+                                nullptr);
   ASSERT_THAT(session, IsOk());
   const auto txn = (*session)->Begin();
   EXPECT_FALSE(txn.ok());

@@ -323,9 +323,9 @@ TEST(Connect, RefusesOptionsThatCannotBeRight) {
   cases[7].options.retry.growth = 0.5;
   for (const Case& c : cases) {
     SCOPED_TRACE(c.name);
-    EXPECT_THAT(Session::Connect(c.options), HasReason(ErrorReason::kInvalidRequest));
+    EXPECT_THAT(ConnectSession(c.options, nullptr), HasReason(ErrorReason::kInvalidRequest));
   }
-  EXPECT_THAT(Session::Connect(good), IsOk());
+  EXPECT_THAT(ConnectSession(good, nullptr), IsOk());
 }
 
 }  // namespace
