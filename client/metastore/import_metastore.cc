@@ -104,7 +104,7 @@ class MetastoreImport {
       return absl::OkStatus();
     }
     SKEP_RETURN_IF_ERROR(table.status());
-    if (source.tableType == "MANAGED_TABLE" && hive::WasTranslated(table->row))
+    if (source.tableType == "MANAGED_TABLE" && WasTranslated(table->row))
       table->row.properties[hive::kImportedManagedProperty] = "true";
     if (!table->row.location.empty()) {
       SKEP_ASSIGN_OR_RETURN(table->row.location,

@@ -15,7 +15,6 @@
 namespace skep::hive {
 namespace {
 
-constexpr char kTranslatedProperty[] = "TRANSLATED_TO_EXTERNAL";
 constexpr char kSparkSchemaProperty[] = "spark.sql.sources.schema";
 constexpr char kSparkSchemaPartsProperty[] = "spark.sql.sources.schema.numParts";
 constexpr char kWithheldScheme[] = "transactional-table-needs-hive-trino-or-skep:";
@@ -169,14 +168,6 @@ std::string TableTypeOf(TableKind kind) {
   return kind == TableKind::kView ? "VIRTUAL_VIEW"
          : IsTransactional(kind)  ? "MANAGED_TABLE"
                                   : "EXTERNAL_TABLE";
-}
-
-bool OwnsFiles(const TableRow& table) {
-  return table.kind == TableKind::kExternal && IsTrue(table.properties, kPurgeProperty);
-}
-
-bool WasTranslated(const TableRow& table) {
-  return OwnsFiles(table) && IsTrue(table.properties, kTranslatedProperty);
 }
 
 bool HasOwnMetadata(const Properties& properties) {

@@ -9,6 +9,7 @@
 #include <absl/status/statusor.h>
 
 #include "proto/hive/hive_types.h"
+#include "storage/model/file_ownership.h"
 #include "storage/model/rows.h"
 
 namespace skep::hive {
@@ -30,10 +31,6 @@ void FillUnsetFields(StorageDescriptor& sd);
 // VIRTUAL_VIEW, EXTERNAL_TABLE or MANAGED_TABLE.
 std::string TableTypeOf(TableKind kind);
 
-// Whether it is an external table whose files go when it is dropped.
-bool OwnsFiles(const TableRow& table);
-// Whether it is such a table because it was created as a managed one.
-bool WasTranslated(const TableRow& table);
 // Whether its files are Iceberg's or a storage handler's, which refer to them by their paths.
 bool HasOwnMetadata(const Properties& properties);
 

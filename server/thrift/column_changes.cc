@@ -98,7 +98,7 @@ Properties CheckNewColumns(Caller& caller,
                            const std::vector<Column>& columns) {
   const TableRow& row = table.row;
   // Other tables only describe files, and changing their columns is how to correct a description.
-  if (!IsTransactional(row.kind) && (!hive::WasTranslated(row) || row.format == FileFormat::kOther))
+  if (!IsTransactional(row.kind) && (!WasTranslated(row) || row.format == FileFormat::kOther))
     return {};
   const table::ChangedColumns change = InferChange(row.schema.columns, columns);
   const bool retypes = IsTransactional(row.kind) && CheckTypes(row, change);

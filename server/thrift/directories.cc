@@ -12,6 +12,7 @@
 #include "storage/compact/tasks.h"
 #include "storage/fs/location.h"
 #include "storage/model/hive_storage.h"
+#include "storage/table/catalog/external_directories.h"
 #include "storage/table/table_links.h"
 
 namespace skep::thrift {
@@ -24,13 +25,6 @@ bool MayChange(const Environment& environment, Text directory) {
   });
 }
 
-absl::Status RenameDurably(fs::FileSystem& fs, Text from, Text to) {
-  SKEP_RETURN_IF_ERROR(fs.CreateDirectories(fs::ParentPath(to)));
-  SKEP_RETURN_IF_ERROR(fs.RenameNoReplace(from, to));
-  SKEP_RETURN_IF_ERROR(fs.SyncDirectory(fs::ParentPath(to)));
-  return fs.SyncDirectory(fs::ParentPath(from));
-}
-
 void LogKept(Text directory, std::string_view why) {
   Log(LogLevel::kWarn,
       "thrift.directory_kept",
@@ -39,7 +33,7 @@ void LogKept(Text directory, std::string_view why) {
 
 // Whether the directory has moved; unset if that cannot be told.
 std::optional<bool> MoveLogged(fs::FileSystem& fs, Text from, Text to) {
-  const absl::Status status = RenameDurably(fs, from, to);
+  const absl::Status status = table::RenameDurably(fs, from, to);
   if (status.ok()) return true;
   LogKept(from, MessageOf(status));
   return duties::WasMoved(fs, from, to);
@@ -49,14 +43,6 @@ absl::Status RemoveLogged(fs::FileSystem& fs, Text directory) {
   Log(LogLevel::kInfo, "purge.delete", {{"path", directory}});
   const absl::Status status = fs.RemoveTree(directory);
   return absl::IsNotFound(status) ? absl::OkStatus() : status;
-}
-
-// MSCK REPAIR fails on a directory that has no partition below it.
-void RemoveEmptyParents(fs::FileSystem& fs, const TableRow& table, Text directory) {
-  std::string parent = fs::ParentPath(directory);
-  while (parent != table.location && fs::IsInside(table.location, parent) &&
-         fs.RemoveEmptyDirectory(parent).ok())
-    parent = fs::ParentPath(parent);
 }
 
 // Why the files of a partition or table may not be removed; empty if they may. `listed` says
@@ -69,23 +55,18 @@ std::string_view ObstacleToRemoving(Caller& caller,
       PartitionDirectory(table.location, partition.name, partition.storage);
   if (!MayChange(caller.environment(), directory))
     return "it is outside the warehouse, or behind a link";
-  if (!partition.name.empty() && fs::IsInside(directory, table.location))
-    return "it holds the whole table";
   const int own = (fs::IsInside(table.location, directory) ? 1 : 0) +
                   (listed && !partition.storage.location.empty() ? 1 : 0);
-  const int users =
-      caller.Read([&](const state::State& state) { return state.UsersOf(directory); });
-  if (users > own) return "another table or partition uses it";
-  // A partition without a location of its own is not among the users.
-  const bool borrowed =
-      !partition.storage.location.empty() && fs::IsInside(table.location, directory) &&
-      caller.Read([&](const state::State& state) {
-        const std::string name = directory.substr(table.location.size() + 1);
-        const auto next = state.Partitions(table.name, name, 1).value_or(Strings());
-        return state.HasPartition(table.name, name) ||
-               (!next.empty() && next[0].starts_with(name + "/"));
-      });
-  return borrowed ? "another partition uses it" : "";
+  return caller.Read([&](const state::State& state) {
+    const auto has_location = [&](Text path) { return state.UsersOf(path) > own; };
+    const auto has_partition = [&](Text name) {
+      if (state.HasPartition(table.name, name))
+        return state.StorageOf(table.id, name).location.empty();
+      const auto next = state.Partitions(table.name, name + "/", 1).value_or(Strings());
+      return !next.empty() && next[0].starts_with(name + "/");
+    };
+    return table::ObstacleToRemoving(table, partition, {has_location, has_partition});
+  });
 }
 
 }  // namespace
@@ -227,7 +208,7 @@ bool MovePartition(Caller& caller, const TableRow& table, const StoredPartition&
   fs::FileSystem& fs = caller.environment().fs;
   const std::string source = PartitionDirectory(table.location, from.name, from.storage);
   const std::optional<bool> moved = MoveLogged(fs, source, PartitionDirectory(table.location, to));
-  RemoveEmptyParents(fs, table, source);
+  table::RemoveEmptyParents(fs, table, source);
   if (!moved)
     Throw<hive::MetaException>(
         fmt::format("cannot tell whether {} has moved to {}; drop the one that has no directory",
@@ -289,7 +270,7 @@ void RemoveDroppedPartition(Caller& caller,
     return LogKept(directory, obstacle);
   if (const absl::Status status = RemoveLogged(fs, directory); !status.ok())
     return LogKept(directory, MessageOf(status));
-  RemoveEmptyParents(fs, table, directory);
+  table::RemoveEmptyParents(fs, table, directory);
 }
 
 void EmptyDirectory(Caller& caller, const TableRow& table, const StoredPartition& partition) {

@@ -150,7 +150,7 @@ void TablePartitions::Rename(Text name, hive::Partition partition) {
   if (!Find({new_name}).empty())
     Check(MakeError(ErrorReason::kAlreadyExists,
                     table_.name.ToString() + " has the partition " + new_name));
-  const bool moves = hive::WasTranslated(table_) && IsAtUsualPlace(table_, old[0]);
+  const bool moves = WasTranslated(table_) && IsAtUsualPlace(table_, old[0]);
   if (moves) {
     CheckMayMovePartition(caller_, table_, old[0], new_name);
     partition.sd.location.clear();
@@ -242,7 +242,7 @@ void TablePartitions::Drop(const Strings& names, bool delete_data) {
                   "export the table first");
     return OverwriteAndCommit(names, /*drops=*/true);
   }
-  const bool purges = delete_data && hive::OwnsFiles(table_);
+  const bool purges = delete_data && OwnsFiles(table_);
   // The rows would return with the next write to the partition.
   if (purges && !IsInWarehouse(caller_.environment(), table_.location))
     Unsupported(
@@ -276,7 +276,7 @@ void TablePartitions::Truncate(const Strings& names, WriteId write_id) {
     LockToOverwrite(names, txn.value());
     return WriteEmptyBases(names, write_id, /*drops=*/false);
   }
-  if (!hive::OwnsFiles(table_) || hive::HasOwnMetadata(table_.properties))
+  if (!OwnsFiles(table_) || hive::HasOwnMetadata(table_.properties))
     Unsupported("truncate " + table_.name.ToString() + ", which does not own its files",
                 "remove them yourself");
   caller_.CheckMayWrite(table_.name);

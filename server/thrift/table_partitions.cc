@@ -12,8 +12,8 @@
 #include "proto/hive/table_conversion.h"
 #include "server/state/errors.h"
 #include "server/thrift/directories.h"
-#include "storage/fs/location.h"
 #include "storage/model/known_properties.h"
+#include "storage/table/catalog/external_directories.h"
 #include "storage/table/partition_walk.h"
 
 namespace skep::thrift {
@@ -129,11 +129,7 @@ std::vector<StoredPartition> TablePartitions::Find(Strings names) {
 
 std::vector<StoredPartition> TablePartitions::Elsewhere() {
   if (!HasCatalogPartitions(table_.properties)) return {};
-  std::vector<StoredPartition> all = Find(Names({}));
-  std::erase_if(all, [&](const StoredPartition& one) {
-    return one.storage.location.empty() || fs::IsInside(table_.location, one.storage.location);
-  });
-  return all;
+  return table::PartitionsElsewhere(table_, Find(Names({})));
 }
 
 hive::PackedPartitions TablePartitions::GetPacked(Strings names) {

@@ -59,6 +59,30 @@ class ExternalTest(SqlTest):
         self.assertIn("its files stay in", self.said("DROP TABLE t PURGE"))
         self.assertEqual(self.rows("other"), [[1]])
 
+    def test_a_directory_that_another_table_uses_is_neither_moved_nor_removed(self):
+        self.sql(f"""CREATE TABLE t PARTITIONED BY (p) {OWNED} AS SELECT * FROM (VALUES (1, 'a'), (2, 'b')) v (a, p);
+                     CREATE EXTERNAL TABLE other (a INT) PARTITIONED BY (q INT);
+                     ALTER TABLE other ADD PARTITION (q = 1) LOCATION '{self.warehouse}/t/p=a'""")
+        for statement, rows in (("ALTER TABLE t PARTITION (p = 'a') RENAME TO PARTITION (p = 'z')", [[1, "z"], [2, "b"]]),
+                                ("ALTER TABLE t DROP PARTITION (p = 'z') PURGE", [[2, "b"]])):
+            self.assertIn("t/p=a stays, because another table or partition uses it", self.said(statement))
+            self.assertEqual((self.rows(), self.rows("other")), (rows, [[1, 1]]))
+        self.assertIn("its files stay in", self.said("DROP TABLE t PURGE"))
+        self.assertEqual(self.rows("other"), [[1, 1]])
+
+    def test_dropping_a_table_spares_a_directory_around_it(self):
+        self.put("notes.txt", "mine")
+        self.sql(f"""CREATE TABLE t (a INT) PARTITIONED BY (p INT) {OWNED};
+                     ALTER TABLE t ADD PARTITION (p = 1) LOCATION '{self.outside}';
+                     ALTER TABLE t SET LOCATION '{self.outside}/t'""")
+        self.assertIn("it holds the whole table", self.said("DROP TABLE t PURGE"))
+        self.assertEqual(self.files(self.outside), ["notes.txt"])
+
+    def test_a_renamed_partition_leaves_no_empty_parent(self):
+        self.sql(f"""CREATE TABLE t PARTITIONED BY (p, q) {OWNED} AS SELECT 1 AS a, 1 AS p, 1 AS q;
+                     ALTER TABLE t PARTITION (p = 1, q = 1) RENAME TO PARTITION (p = 2, q = 1)""")
+        self.assertEqual([path.name for path in (self.warehouse / "t").iterdir()], ["p=2"])
+
     def test_what_reaches_other_files_warns_or_is_refused(self):
         self.sql(f"""CREATE TABLE owner {OWNED} AS SELECT 1 AS a; CREATE EXTERNAL TABLE guest (a INT) LOCATION '{self.warehouse}/owner';
                      CREATE EXTERNAL TABLE t (a INT) PARTITIONED BY (p INT); INSERT INTO t VALUES (1, 1); ALTER TABLE t DROP PARTITION (p = 1)""")

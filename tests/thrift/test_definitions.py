@@ -201,6 +201,13 @@ class ExternalFiles(CatalogTest):
             self.client.drop_partition(*name.split("."), [dropped], True)
             self.assert_rows(name, [{"k": 1, "s": "a", "p": kept}])
 
+    def test_dropping_a_partition_spares_the_directory_of_one_around_it(self):
+        name = self.new_name()
+        table, inner = self.define(text_table(name, keys="p")), write(self.location(name) / "p=a/part", "1,a\n")
+        self.client.add_partitions([partition_of(table, "a"), partition_of(table, "inner", inner)])
+        self.client.drop_partition(*name.split("."), ["inner"], True)
+        self.assertEqual(self.data_files(self.location(name)), ["p=a/part/000000_0"])
+
     def test_a_renamed_partition_of_a_plain_table_frees_its_directory(self):
         name = self.new_name()
         table = self.define(text_table(name, keys="p"))

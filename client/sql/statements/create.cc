@@ -17,6 +17,7 @@
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/fs/location.h"
+#include "storage/model/file_ownership.h"
 #include "storage/model/known_properties.h"
 #include "storage/model/storage_properties.h"
 #include "storage/table/bucket_hash.h"
@@ -36,7 +37,7 @@ ddl::CreateTable WithDefaults(const Context& context, ddl::CreateTable definitio
     definition.format = FileFormat::kOrc;
   if (!definition.transactional() && !definition.external) {
     definition.external = true;
-    properties.insert({{kPurgeProperty, "TRUE"}, {"TRANSLATED_TO_EXTERNAL", "TRUE"}});
+    properties.insert({{kPurgeProperty, "TRUE"}, {kTranslatedProperty, "TRUE"}});
   }
   if (temporary && definition.external && definition.location.empty()) {
     definition.external = false;

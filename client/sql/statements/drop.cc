@@ -1,55 +1,45 @@
 // DROP TABLE.
 
+#include <utility>
+
+#include "client/session/partition_storage.h"
 #include "client/sql/statements/external_files.h"
+#include "client/sql/statements/external_partitions.h"
 #include "client/sql/statements/statements.h"
-#include "client/table/warehouse_check.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
-#include "storage/model/storage_properties.h"
+#include "storage/model/file_ownership.h"
+#include "storage/table/catalog/external_directories.h"
 
 namespace skep::sql {
-namespace {
-
-// Those of partitions elsewhere come first.
-absl::StatusOr<std::vector<std::string>> OwnedDirectories(const Context& context,
-                                                          const client::TableInfo& table) {
-  std::vector<std::string> directories;
-  if (table.partitioned()) {
-    SKEP_ASSIGN_OR_RETURN(const auto partitions, context.session().DescribePartitions(table.name));
-    for (const client::PartitionDescription& partition : partitions) {
-      if (!partition.location.empty() && !fs::IsInside(table.location, partition.location))
-        directories.push_back(partition.location);
-    }
-  }
-  directories.push_back(table.location);
-  return directories;
-}
-
-}  // namespace
 
 absl::Status DropWithFiles(Context& context, const TableName& name, bool purge) {
   SKEP_ASSIGN_OR_RETURN(const client::TableInfo table, context.DefaultOptions().find_table(name));
   purge |= IsTrue(table.properties, "auto.purge") || IsTrue(table.properties, "skip.trash");
   const bool external = table.kind == TableKind::kExternal;
-  std::vector<std::string> directories = {table.location};
+  std::vector<StoredPartition> leaving;
   if (OwnsFiles(table)) {
-    SKEP_ASSIGN_OR_RETURN(directories, OwnedDirectories(context, table));
-    SKEP_RETURN_IF_ERROR(
-        client::CheckWarehouse(context.session(), context.environment.fs, table, directories));
+    if (table.partitioned()) {
+      SKEP_ASSIGN_OR_RETURN(leaving, client::FetchPartitionStorage(context.session().impl(), name));
+    }
+    leaving = table::PartitionsElsewhere(table, std::move(leaving));
+    leaving.emplace_back();  // the table's own directory
+    SKEP_RETURN_IF_ERROR(CheckWarehouseOf(context, table, leaving));
   }
   SKEP_RETURN_IF_ERROR(context.WithLock([&](const client::LockOptions& lock) {
     return context.session().DropTable(name, {.purge = !external, .lock = lock, .trash = !purge});
   }));
   context.message = "dropped " + name.ToString();
+  std::vector<std::string> kept = {table.location};
   if (OwnsFiles(table)) {
-    const auto kept = RemoveDirectories(context, table, directories, purge);
-    SKEP_RETURN_IF_ERROR(Annotate(kept.status(), context.message + ", but not its files"));
-    directories = *kept;
-    if (!kept->empty())
-      context.environment.warn("another table uses the files of " + name.ToString());
+    const auto directories = FindLeavingDirectories(context, table, leaving, {});
+    const absl::Status removed =
+        directories.ok() ? RemoveDirectories(context, table, directories->removable, purge)
+                         : directories.status();
+    SKEP_RETURN_IF_ERROR(Annotate(removed, context.message + ", but not its files"));
+    kept = directories->kept;
   }
-  if (external && !directories.empty())
-    context.message += "; its files stay in " + JoinText(directories, ", ");
+  if (external && !kept.empty()) context.message += "; its files stay in " + JoinText(kept, ", ");
   return absl::OkStatus();
 }
 

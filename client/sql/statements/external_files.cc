@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include "client/session/partition_storage.h"
 #include "storage/acid/names.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
@@ -13,6 +14,7 @@
 #include "storage/fs/copy_file.h"
 #include "storage/fs/location.h"
 #include "storage/model/storage_properties.h"
+#include "storage/table/catalog/external_directories.h"
 #include "storage/table/plain_files.h"
 
 namespace skep::sql {
@@ -25,24 +27,39 @@ std::string Resolved(fs::FileSystem& fs, const std::string& path) {
   return real.ok() ? *real : fs::JoinPath(Resolved(fs, fs::ParentPath(path)), fs::BaseName(path));
 }
 
-struct OtherTable {
-  std::string name;
-  std::string location;
-  bool owns_files = false;
-};
+// With their locations resolved.
+absl::StatusOr<std::vector<client::TableDescription>> OtherTables(const Context& context,
+                                                                  const TableName& except) {
+  SKEP_ASSIGN_OR_RETURN(auto tables, context.session().ListTables());
+  std::erase_if(tables,
+                [&](const auto& one) { return one.name == except || one.location.empty(); });
+  for (auto& table : tables) table.location = Resolved(context.environment.fs, table.location);
+  return tables;
+}
 
-absl::StatusOr<std::vector<OtherTable>> OtherTables(const Context& context,
-                                                    const TableName& except) {
-  SKEP_ASSIGN_OR_RETURN(const auto tables, context.session().ListTables());
-  std::vector<OtherTable> others;
-  for (const client::TableDescription& table : tables) {
-    if (table.name == except || table.location.empty()) continue;
-    others.push_back({table.name.ToString(),
-                      Resolved(context.environment.fs, table.location),
-                      table.kind != TableKindName(TableKind::kExternal) ||
-                          IsTrue(table.properties, kPurgeProperty)});
+bool IsExternal(const client::TableDescription& table) {
+  return table.kind == TableKindName(TableKind::kExternal);
+}
+
+// Those of the other tables, and those that their partitions or `partitions` have of their own.
+absl::StatusOr<std::vector<std::string>> OtherLocations(const Context& context,
+                                                        const TableName& except,
+                                                        std::vector<StoredPartition> partitions) {
+  SKEP_ASSIGN_OR_RETURN(const auto others, OtherTables(context, except));
+  std::vector<std::string> locations;
+  for (const client::TableDescription& other : others) {
+    locations.push_back(other.location);
+    if (!IsExternal(other) || other.partition_columns.empty()) continue;
+    const auto own = client::FetchPartitionStorage(context.session().impl(), other.name);
+    if (ReasonOf(own.status()) == ErrorReason::kNoSuchTable) continue;
+    SKEP_RETURN_IF_ERROR(own.status());
+    partitions.insert(partitions.end(), own->begin(), own->end());
   }
-  return others;
+  for (const StoredPartition& one : partitions) {
+    if (!one.storage.location.empty())
+      locations.push_back(Resolved(context.environment.fs, one.storage.location));
+  }
+  return locations;
 }
 
 absl::Status MayNotReplace(const std::string& directory, const std::string& why) {
@@ -124,38 +141,52 @@ absl::StatusOr<std::vector<fs::DirEntry>> VisibleEntries(fs::FileSystem& fs,
   return entries;
 }
 
-bool OwnsFiles(const client::TableInfo& table) {
-  return table.kind == TableKind::kExternal && IsTrue(table.properties, kPurgeProperty);
-}
-
-absl::StatusOr<std::vector<std::string>> RemoveDirectories(
+absl::StatusOr<LeavingDirectories> FindLeavingDirectories(
     const Context& context,
     const client::TableInfo& table,
-    const std::vector<std::string>& directories,
-    bool purge) {
+    const std::vector<StoredPartition>& leaving,
+    const std::vector<StoredPartition>& staying) {
   fs::FileSystem& fs = context.environment.fs;
-  SKEP_ASSIGN_OR_RETURN(const std::vector<OtherTable> others, OtherTables(context, table.name));
-  std::vector<std::string> kept;
-  for (const std::string& directory : directories) {
-    if (absl::IsNotFound(fs.Stat(directory).status())) continue;
+  SKEP_ASSIGN_OR_RETURN(const auto locations, OtherLocations(context, table.name, staying));
+  const auto has_location = [&](const std::string& directory) {
     const std::string real = Resolved(fs, directory);
-    const auto overlaps = [&](const OtherTable& other) {
-      return fs::IsInside(real, other.location) || fs::IsInside(other.location, real);
-    };
-    if (std::ranges::any_of(others, overlaps)) {
-      kept.push_back(directory);
-      continue;
-    }
+    return std::ranges::any_of(locations, [&](const std::string& other) {
+      return fs::IsInside(real, other) || fs::IsInside(other, real);
+    });
+  };
+  const auto has_partition = [&](const std::string& name) {
+    return std::ranges::any_of(staying, [&](const StoredPartition& other) {
+      return other.storage.location.empty() && fs::IsInside(name, other.name);
+    });
+  };
+  LeavingDirectories directories;
+  for (const StoredPartition& one : leaving) {
+    const std::string directory = PartitionDirectory(table.location, one.name, one.storage);
+    if (absl::IsNotFound(fs.Stat(directory).status())) continue;
+    const auto obstacle = table::ObstacleToRemoving(table, one, {has_location, has_partition});
+    (obstacle.empty() ? directories.removable : directories.kept).push_back(directory);
+    if (!obstacle.empty())
+      context.environment.warn(fmt::format("{} stays, because {}", Printable(directory), obstacle));
+  }
+  return directories;
+}
+
+absl::Status RemoveDirectories(const Context& context,
+                               const client::TableInfo& table,
+                               const std::vector<std::string>& directories,
+                               bool purge) {
+  fs::FileSystem& fs = context.environment.fs;
+  for (const std::string& directory : directories) {
+    // It may have gone with an earlier one.
+    if (absl::IsNotFound(fs.Stat(directory).status())) continue;
     const bool inside = fs::IsInside(table.location, directory);
     const std::string parent = fs::ParentPath(inside ? table.location : directory);
     const std::string name = directory.substr(parent.size() + (parent.ends_with('/') ? 0 : 1));
     SKEP_RETURN_IF_ERROR(purge ? fs.RemoveTree(directory)
                                : compact::TrashDirectory(fs, parent, name, context.now));
-    std::string above = fs::ParentPath(directory);
-    while (inside && above.size() > table.location.size() && fs.RemoveEmptyDirectory(above).ok())
-      above = fs::ParentPath(above);
+    table::RemoveEmptyParents(fs, table, directory);
   }
-  return kept;
+  return absl::OkStatus();
 }
 
 absl::StatusOr<std::set<std::string>> CheckMayReplace(const Context& context,
@@ -167,11 +198,12 @@ absl::StatusOr<std::set<std::string>> CheckMayReplace(const Context& context,
   std::set<std::string> readers;
   for (const std::string& directory : directories) {
     const std::string real = Resolved(fs, directory);
-    for (const OtherTable& other : others) {
+    for (const client::TableDescription& other : others) {
       const bool in_other = fs::IsInside(other.location, real);
-      if (in_other ? other.owns_files : fs::IsInside(real, other.location))
-        return MayNotReplace(directory, "it overlaps the location of " + other.name);
-      if (in_other) readers.insert(other.name);
+      const bool owns_files = !IsExternal(other) || IsTrue(other.properties, kPurgeProperty);
+      if (in_other ? owns_files : fs::IsInside(real, other.location))
+        return MayNotReplace(directory, "it overlaps the location of " + other.name.ToString());
+      if (in_other) readers.insert(other.name.ToString());
     }
     SKEP_ASSIGN_OR_RETURN(const auto entries, VisibleEntries(fs, directory));
     const auto inner = std::ranges::find(entries, fs::EntryKind::kDirectory, &fs::DirEntry::kind);

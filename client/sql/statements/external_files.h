@@ -15,16 +15,23 @@ namespace skep::sql {
 absl::StatusOr<std::vector<fs::DirEntry>> VisibleEntries(fs::FileSystem& fs,
                                                          const std::string& directory);
 
-// Whether dropping the table or a partition removes its files.
-bool OwnsFiles(const client::TableInfo& table);
-
-// Removes the directories of a dropped table, or of dropped partitions, that no other table uses.
-// Unless `purge` is set, they go to the trash of the directory above the table. Returns the others.
-absl::StatusOr<std::vector<std::string>> RemoveDirectories(
+// The directories of a table, or of some of its partitions, as far as they exist.
+struct LeavingDirectories {
+  std::vector<std::string> removable;
+  std::vector<std::string> kept;  // because something else uses them; each got a warning
+};
+// The empty name stands for the table. `staying` are its other partitions.
+absl::StatusOr<LeavingDirectories> FindLeavingDirectories(
     const Context& context,
     const client::TableInfo& table,
-    const std::vector<std::string>& directories,
-    bool purge);
+    const std::vector<StoredPartition>& leaving,
+    const std::vector<StoredPartition>& staying);
+
+// Unless `purge` is set, they go to the trash of the directory above the table.
+absl::Status RemoveDirectories(const Context& context,
+                               const client::TableInfo& table,
+                               const std::vector<std::string>& directories,
+                               bool purge);
 
 // Files that a statement has written, and the directory that they are for.
 struct Delivery {

@@ -10,8 +10,10 @@
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/fs/location.h"
+#include "storage/model/file_ownership.h"
 #include "storage/model/known_properties.h"
 #include "storage/model/partition_value.h"
+#include "storage/table/catalog/external_directories.h"
 #include "storage/table/partition_walk.h"
 
 namespace skep::sql {
@@ -21,23 +23,20 @@ std::string DirectoryOf(const client::TableInfo& table, const StoredPartition& p
   return PartitionDirectory(table.location, partition.name, partition.storage);
 }
 
-std::vector<std::string> DirectoriesToRemove(const client::TableInfo& table,
-                                             const std::vector<StoredPartition>& dropped,
-                                             const std::vector<StoredPartition>& staying) {
-  std::vector<std::string> directories;
-  for (const StoredPartition& one : dropped) {
-    const std::string directory = DirectoryOf(table, one);
-    const auto shares_it = [&](const StoredPartition& other) {
-      if (other.storage.location.empty() && one.storage.location.empty()) return false;
-      const std::string used = DirectoryOf(table, other);
-      return fs::IsInside(directory, used) || fs::IsInside(used, directory);
-    };
-    if (OwnsFiles(table) && !fs::IsInside(directory, table.location) &&
-        std::ranges::none_of(staying, shares_it))
-      directories.push_back(directory);
-  }
-  return directories;
+// `names` are those of `leaving`, sorted. A table that does not own its files removes none.
+absl::StatusOr<LeavingDirectories> OwnedDirectories(const Context& context,
+                                                    const client::TableInfo& table,
+                                                    const std::vector<StoredPartition>& leaving,
+                                                    const std::vector<std::string>& names) {
+  if (!OwnsFiles(table)) return LeavingDirectories();
+  SKEP_ASSIGN_OR_RETURN(auto staying, context.MatchStoredPartitions(table, {}));
+  std::erase_if(staying, [&](const StoredPartition& one) {
+    return std::ranges::binary_search(names, one.name);
+  });
+  return FindLeavingDirectories(context, table, leaving, staying);
 }
+
+}  // namespace
 
 absl::Status CheckWarehouseOf(const Context& context,
                               const client::TableInfo& table,
@@ -47,8 +46,6 @@ absl::Status CheckWarehouseOf(const Context& context,
   return client::CheckWarehouse(
       context.session(), context.environment.fs, table, std::move(directories));
 }
-
-}  // namespace
 
 // Readers see the same partitions after each step. Until the property is set, the catalog keeps
 // only partitions that differ from their table, so they are given a property meanwhile.
@@ -104,27 +101,16 @@ absl::Status DropExternalPartitions(Context& context,
   std::vector<std::string> names;
   for (const StoredPartition& one : dropped) names.push_back(one.name);
   std::ranges::sort(names);
-  SKEP_ASSIGN_OR_RETURN(auto staying, context.MatchStoredPartitions(table, {}));
-  std::erase_if(staying, [&](const StoredPartition& one) {
-    return std::ranges::binary_search(names, one.name);
-  });
-  const std::vector<std::string> directories = DirectoriesToRemove(table, dropped, staying);
+  SKEP_ASSIGN_OR_RETURN(const auto directories, OwnedDirectories(context, table, dropped, names));
   const bool by_directories =
-      !HasCatalogPartitions(table.properties) && directories.size() == dropped.size() &&
+      !HasCatalogPartitions(table.properties) && directories.removable.size() == dropped.size() &&
       std::ranges::all_of(
           dropped, [](const StoredPartition& one) { return one.storage == PartitionStorage(); });
   if (!by_directories) SKEP_RETURN_IF_ERROR(SetExternalPartitions(context, table, {}, names));
-  SKEP_ASSIGN_OR_RETURN(const auto kept, RemoveDirectories(context, table, directories, purge));
-  if (!purge && kept.size() < directories.size())
+  if (!purge && !directories.removable.empty())
     context.message +=
         "; the files are in .skep-trash beside the table, or beside their own location";
-  if (kept.empty()) return absl::OkStatus();
-  context.environment.warn("another table uses " + JoinText(kept, ", ") + ", so the files stay");
-  if (!by_directories) return absl::OkStatus();
-  std::erase_if(names, [&](const std::string& name) {
-    return std::ranges::count(kept, PartitionDirectory(table.location, name)) == 0;
-  });
-  return SetExternalPartitions(context, table, {}, names);
+  return RemoveDirectories(context, table, directories.removable, purge);
 }
 
 absl::Status RenameExternalPartition(Context& context,
@@ -136,16 +122,17 @@ absl::Status RenameExternalPartition(Context& context,
   const std::string source = DirectoryOf(table, from);
   StoredPartition renamed{to, from.storage};
   renamed.storage.location = source;
-  const bool moves =
-      OwnsFiles(table) && from.storage.location.empty() && !fs::IsObjectStore(source);
+  bool moves = from.storage.location.empty() && !fs::IsObjectStore(source);
+  if (moves) {
+    SKEP_ASSIGN_OR_RETURN(const auto owned, OwnedDirectories(context, table, {from}, {from.name}));
+    moves = !owned.removable.empty();
+  }
   const bool listed = HasCatalogPartitions(table.properties) || from.storage != PartitionStorage();
   if (!moves || listed)
     SKEP_RETURN_IF_ERROR(SetExternalPartitions(context, table, {renamed}, {from.name}));
   if (!moves) return absl::OkStatus();
-  const std::string target = PartitionDirectory(table.location, to);
-  SKEP_RETURN_IF_ERROR(fs.CreateDirectories(fs::ParentPath(target)));
-  SKEP_RETURN_IF_ERROR(fs.RenameNoReplace(source, target));
-  SKEP_RETURN_IF_ERROR(fs.SyncDirectory(fs::ParentPath(target)));
+  SKEP_RETURN_IF_ERROR(table::RenameDurably(fs, source, PartitionDirectory(table.location, to)));
+  table::RemoveEmptyParents(fs, table, source);
   return listed ? client::ChangePartitions(context.session(), table.name, {{to, from.storage}})
                 : absl::OkStatus();
 }

@@ -10,6 +10,11 @@
 
 namespace skep::sql {
 
+// client::CheckWarehouse, for the table and these partitions.
+absl::Status CheckWarehouseOf(const Context& context,
+                              const client::TableInfo& table,
+                              const std::vector<StoredPartition>& partitions);
+
 // Sets that property, with a warning, and adds the partitions that there are.
 absl::Status ListPartitionsInCatalog(Context& context, const client::TableInfo& table);
 

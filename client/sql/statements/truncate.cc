@@ -5,6 +5,7 @@
 #include "client/sql/statements/write_locks.h"
 #include "storage/base/counted.h"
 #include "storage/base/status_macros.h"
+#include "storage/model/file_ownership.h"
 
 namespace skep::sql {
 

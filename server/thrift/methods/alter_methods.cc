@@ -104,7 +104,7 @@ void AlterMethods::Alter(Text database, Text table, hive::Table given, const Pro
     given.dbName = DatabaseName(DatabaseOf(given));
     given.__set_createTime(current.fields.table.createTime);
     given.parameters.emplace("transient_lastDdlTime", std::to_string(caller_.WallSeconds()));
-    if (hive::WasTranslated(current.row) && WasSet(context, "EXTERNAL") &&
+    if (WasTranslated(current.row) && WasSet(context, "EXTERNAL") &&
         !WasSet(context, kPurgeProperty) && IsTrue(given.parameters, "EXTERNAL"))
       hive::DisownFiles(given.parameters);
     hive::CatalogTable wanted = Check(hive::ToCatalog(std::move(given)));
@@ -123,9 +123,8 @@ void AlterMethods::Alter(Text database, Text table, hive::Table given, const Pro
 // As in Hive, only a table at its default location moves. Trino creates none whose directory
 // exists.
 std::string AlterMethods::DirectoryAfterRename(const TableRow& table, const TableName& name) {
-  if (name == table.name ||
-      (!IsTransactional(table.kind) &&
-       (!hive::WasTranslated(table) || hive::HasOwnMetadata(table.properties))))
+  if (name == table.name || (!IsTransactional(table.kind) &&
+                             (!WasTranslated(table) || hive::HasOwnMetadata(table.properties))))
     return "";
   const auto is_at = [&](TableKind kind) {
     const std::string usual = DefaultDirectory(caller_, table.name, kind);

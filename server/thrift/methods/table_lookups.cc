@@ -113,7 +113,7 @@ void TableLookups::get_table_req(hive::GetTableResult& result, const hive::GetTa
   if (given.__isset.catName && found.row.properties.contains(hive::kImportedManagedProperty))
     result.table.parameters["EXTERNAL"] = "tRUE";
   // Trino, which declares capabilities but no catalog, writes only to managed tables.
-  if (hive::WasTranslated(found.row) && given.__isset.capabilities && !given.__isset.catName)
+  if (WasTranslated(found.row) && given.__isset.capabilities && !given.__isset.catName)
     result.table.tableType = "MANAGED_TABLE";
   if (!given.getColumnStats) return;
   const auto columns = ReadStatistics(caller_, found.row, given.engine, {""}, nullptr);

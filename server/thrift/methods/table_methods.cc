@@ -51,7 +51,7 @@ hive::CatalogTable TableMethods::Prepare(hive::Table table, Vacancy vacancy) {
   }
   row.location = DefaultDirectory(caller_, row.name, row.kind);
   // A table that does not own its files may be meant to find some there.
-  if (IsTransactional(row.kind) || hive::OwnsFiles(row))
+  if (IsTransactional(row.kind) || OwnsFiles(row))
     row.location = VacantDirectory(caller_, row.location, vacancy);
   return result;
 }
@@ -130,7 +130,7 @@ void TableMethods::drop_table(Text database, Text table, bool delete_data) {
     request.set_lock_id(caller_.LockExclusively(commit.txn_id(), row.name));
     held = caller_.HoldTable(database, table);
     if (held->row.id != row.id) Check(state::NoSuchTable(row.name, "it has just been replaced"));
-    if (delete_data && hive::OwnsFiles(held->row)) {
+    if (delete_data && OwnsFiles(held->row)) {
       elsewhere = TablePartitions(caller_, *held).Elsewhere();
       CheckReach(caller_, held->row, std::vector<StoredPartition>(1));
       CheckReach(caller_, held->row, elsewhere);
@@ -147,7 +147,7 @@ void TableMethods::drop_table(Text database, Text table, bool delete_data) {
     move.emplace(caller_, held->row, held->row.location + ".dropped", max_copy);
   });
   if (!held) return;
-  if (delete_data && hive::OwnsFiles(held->row)) RemoveDroppedTable(caller_, held->row);
+  if (delete_data && OwnsFiles(held->row)) RemoveDroppedTable(caller_, held->row);
   for (const StoredPartition& partition : elsewhere)
     RemoveDroppedPartition(caller_, held->row, partition);
   if (!move) return;
