@@ -9,8 +9,6 @@
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/model/errors.h"
-#include "storage/model/field_names.h"
-#include "storage/table/row_keys.h"
 
 namespace skep::client {
 namespace {
@@ -22,13 +20,8 @@ struct TrackedColumn {
 
 class ColumnEditor {
  public:
-  explicit ColumnEditor(const TableInfo& table)
-      : table_(table), fixed_(table.schema.bucketing.columns) {
+  explicit ColumnEditor(const TableInfo& table) : table_(table) {
     for (const Column& column : table.schema.columns) columns_.push_back({column, columns_.size()});
-    if (const auto sort = table::RowKeys::SortOrderOf(table.schema.columns, table.properties);
-        sort.ok()) {
-      for (const std::string& name : sort->names()) fixed_.push_back(name);
-    }
   }
 
   absl::Status Apply(const ColumnChange& change) {
@@ -43,7 +36,6 @@ class ColumnEditor {
     if (change.kind == ColumnChange::Kind::kChange) return Change(found->column, change.column);
     const std::string other = AsciiLower(change.other);
     if (change.kind == ColumnChange::Kind::kMove) return Move(found, other);
-    SKEP_RETURN_IF_ERROR(CheckNotFixed(name));
     if (change.kind == ColumnChange::Kind::kRename) {
       SKEP_RETURN_IF_ERROR(CheckNameFree(other));
       found->column.name = other;
@@ -60,6 +52,7 @@ class ColumnEditor {
       result.columns.push_back(column);
       result.origins.push_back(origin);
     }
+    SKEP_RETURN_IF_ERROR(table::CheckColumnTypes(table_, result));
     return result;
   }
 
@@ -91,18 +84,8 @@ class ColumnEditor {
     return taken ? BadName(name, "already has a column") : absl::OkStatus();
   }
 
-  absl::Status CheckNotFixed(const std::string& name) const {
-    if (std::ranges::count(fixed_, name) == 0) return absl::OkStatus();
-    return table::CannotAlter(table_.name,
-                              "its rows are bucketed or sorted by `" + name +
-                                  "`, so the name and type of that column are fixed");
-  }
-
-  absl::Status Change(Column& column, const ColumnSpec& spec) const {
-    SKEP_ASSIGN_OR_RETURN(HiveType type, ParseHiveType(spec.type));
-    if (!SameTypeIgnoreCase(type, column.type)) SKEP_RETURN_IF_ERROR(CheckNotFixed(column.name));
-    SKEP_RETURN_IF_ERROR(table::CheckWidens(table_.name, column, type));
-    column.type = std::move(type);
+  static absl::Status Change(Column& column, const ColumnSpec& spec) {
+    SKEP_ASSIGN_OR_RETURN(column.type, ParseHiveType(spec.type));
     if (!spec.comment.empty()) column.comment = spec.comment;
     return absl::OkStatus();
   }
@@ -121,7 +104,6 @@ class ColumnEditor {
   }
 
   const TableInfo& table_;
-  std::vector<std::string> fixed_;  // bucket and sort columns
   std::vector<TrackedColumn> columns_;
 };
 

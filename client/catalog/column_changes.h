@@ -6,14 +6,14 @@
 
 #include "client/session/table_info.h"
 #include "skep/table.h"
-#include "storage/table/stored_columns.h"
+#include "storage/table/catalog/column_rules.h"
 
 namespace skep::client {
 
 using table::ChangedColumns;
 
-// Errors: kInvalidRequest for an unknown or repeated name or type; kOperationNotAllowed for a type
-// that cannot hold all values of the former one, and for changes to bucket and sort columns.
+// Errors: kInvalidRequest for an unknown or repeated name or type; those of
+// table::CheckColumnTypes.
 absl::StatusOr<ChangedColumns> ApplyColumnChanges(const TableInfo& table,
                                                   const std::vector<ColumnChange>& changes);
 

@@ -10,7 +10,6 @@
 #include "storage/model/errors.h"
 #include "storage/model/known_properties.h"
 #include "storage/model/partition_value.h"
-#include "storage/model/storage_properties.h"
 #include "storage/table/partition_walk.h"
 #include "storage/table/source_errors.h"
 
@@ -78,17 +77,6 @@ absl::StatusOr<std::vector<StoredPartition>> PartitionsToRead(
   if (IsTransactional(table.kind) || HasCatalogPartitions(table.properties))
     return CatalogPartitions(core, table);
   return FindExternalPartitions(core, fs, table, /*skip_others=*/false);
-}
-
-TableInfo AsStoredIn(TableInfo table, const PartitionStorage& storage) {
-  if (storage.format) {
-    table.format = *storage.format;
-    std::erase_if(table.properties, [](const auto& one) {
-      return !one.first.starts_with("_meta") && one.first != kTimeZoneProperty;
-    });
-  }
-  for (const auto& [key, value] : storage.properties) table.properties[key] = value;
-  return table;
 }
 
 }  // namespace skep::client

@@ -6,6 +6,7 @@
 
 #include "client/session/transaction_core.h"
 #include "storage/fs/file_system.h"
+#include "storage/table/catalog/partition_format.h"
 
 namespace skep::client {
 
@@ -20,8 +21,7 @@ absl::StatusOr<std::vector<StoredPartition>> PartitionsToRead(
     const TableInfo& table,
     const std::vector<std::string>& named = {});
 
-// `table` with the format and properties that apply to the partition's files.
-TableInfo AsStoredIn(TableInfo table, const PartitionStorage& storage);
+using table::AsStoredIn;
 
 // The partitions of an external table whose catalog does not list them: its directories, and those
 // with a location of their own. See table::ListPartitionDirectories for `skip_others`.

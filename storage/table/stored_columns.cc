@@ -7,10 +7,10 @@
 
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
-#include "storage/format/cast.h"
 #include "storage/model/errors.h"
 #include "storage/model/field_names.h"
 #include "storage/model/storage_properties.h"
+#include "storage/table/catalog/partition_format.h"
 #include "storage/table/column_mapping.h"
 
 namespace skep::table {
@@ -54,53 +54,40 @@ bool TrinoMisreads(FileFormat format, const HiveType& stored, const HiveType& de
 
 }  // namespace
 
-absl::Status CannotAlter(const TableName& table, const std::string& why) {
-  return MakeError(ErrorReason::kOperationNotAllowed,
-                   table.ToString() + " was not changed: " + why,
-                   {{"table", table.ToString()}, {"operation", "alter"}});
-}
-
-absl::Status CheckWidens(const TableName& table, const Column& column, const HiveType& type) {
-  if (format::HoldsAllValues(column.type, type)) return absl::OkStatus();
-  return CannotAlter(
-      table,
-      fmt::format("`{}` is {}, and {} may not hold all its values; choose {}",
-                  column.name,
-                  column.type.ToString(),
-                  type.ToString(),
-                  type.length > 0 && column.type.length == 0 ? "string" : "a wider type"));
-}
-
-StoredColumnCheck::StoredColumnCheck(fs::FileSystem& fs, Table table, const ChangedColumns& changed)
+StoredColumnCheck::StoredColumnCheck(fs::FileSystem& fs,
+                                     const TableRow& table,
+                                     const ChangedColumns& changed,
+                                     bool trino_readers)
     : fs_(fs),
-      table_(std::move(table)),
+      defined_(table),
       changed_(changed),
-      matching_(ColumnMatchingOf(table_.format, table_.properties)),
-      dropped_(DroppedColumnsOf(table_.properties)) {
+      trino_readers_(trino_readers),
+      dropped_before_(DroppedColumnsOf(table.properties)) {}
+
+absl::Status StoredColumnCheck::UseStorage(const PartitionStorage& storage) {
+  TableRow table = AsStoredIn(defined_, storage);
+  if (format_ != nullptr && table == table_) return absl::OkStatus();
+  table_ = std::move(table);
+  seen_.clear();
+  matching_ = ColumnMatchingOf(table_.format, table_.properties);
   if (!names_in_files()) {
     const bool json = IsJsonSerde(PropertyIgnoreCase(table_.properties, kSerdeProperty));
     matching_ = json ? ColumnMatching::kName : ColumnMatching::kPosition;
   }
-}
-
-absl::Status StoredColumnCheck::CheckFiles(const Scan& files) {
-  if (format_ == nullptr) {
-    SKEP_ASSIGN_OR_RETURN(format_, format::MakeDataFormat(fs_, table_.format, table_.properties));
-  }
-  const std::set<std::string> dropped_before = DroppedColumnsOf(table_.properties);
-  for (const ScanPiece& piece : files.pieces())
-    SKEP_RETURN_IF_ERROR(CheckFile(piece.file, dropped_before));
+  SKEP_ASSIGN_OR_RETURN(format_, format::MakeDataFormat(fs_, table_.format, table_.properties));
   return absl::OkStatus();
 }
 
-std::set<std::string> StoredColumnCheck::dropped() const {
-  std::set<std::string> names;
-  for (const std::vector<Column>& stored : seen_) {
-    for (const Column& column : stored) {
-      if (dropped_.contains(column.name)) names.insert(column.name);
-    }
-  }
-  return names;
+absl::Status StoredColumnCheck::CheckFiles(const Scan& files, const PartitionStorage& storage) {
+  SKEP_RETURN_IF_ERROR(UseStorage(storage));
+  for (const ScanPiece& piece : files.pieces()) SKEP_RETURN_IF_ERROR(CheckFile(piece.file));
+  return absl::OkStatus();
+}
+
+Properties StoredColumnCheck::PropertiesToSet() const {
+  if (dropped_ == dropped_before_) return {};
+  const std::vector<std::string> names(dropped_.begin(), dropped_.end());
+  return {{std::string(kDroppedColumnsProperty), JoinText(names, ",")}};
 }
 
 bool StoredColumnCheck::names_in_files() const {
@@ -117,13 +104,13 @@ absl::StatusOr<std::vector<Column>> StoredColumnCheck::ColumnsOf(const SourceFil
   if (file.tail != nullptr) return ColumnsOfTail(*file.tail);
   if (!names_in_files()) {
     // Any file may still have the fields of the dropped columns.
-    std::vector<Column> columns = table_.columns;
-    for (const std::string& name : DroppedColumnsOf(table_.properties)) {
+    std::vector<Column> columns = table_.schema.columns;
+    for (const std::string& name : dropped_before_) {
       columns.push_back({name, ParseHiveType("string").value()});
     }
     return columns;
   }
-  SKEP_ASSIGN_OR_RETURN(const auto reader, format_->OpenReader(file.path, table_.columns));
+  SKEP_ASSIGN_OR_RETURN(const auto reader, format_->OpenReader(file.path, table_.schema.columns));
   return reader->columns();
 }
 
@@ -141,12 +128,11 @@ absl::Status StoredColumnCheck::RefuseFile(const std::string& path,
   return CannotAlter(table_.name, fmt::format("in {}, {}. {}", Printable(path), problem, advice));
 }
 
-absl::Status StoredColumnCheck::CheckFile(const SourceFile& file,
-                                          const std::set<std::string>& dropped_before) {
+absl::Status StoredColumnCheck::CheckFile(const SourceFile& file) {
   SKEP_ASSIGN_OR_RETURN(const std::vector<Column> stored, ColumnsOf(file));
   if (std::ranges::count(seen_, stored) > 0) return absl::OkStatus();
   seen_.push_back(stored);
-  const std::vector<Column>& old_columns = table_.columns;
+  const std::vector<Column>& old_columns = table_.schema.columns;
   if (changed_.columns.size() != old_columns.size() && LastColumnTakesRest()) {
     return RefuseFile(file.path, "the last column takes the rest of each line");
   }
@@ -164,7 +150,7 @@ absl::Status StoredColumnCheck::CheckFile(const SourceFile& file,
     const std::string source = after->SourceOf(i);
     const std::optional<size_t>& origin = changed_.origins[i];
     const HiveType& type = changed_.columns[i].type;
-    if (table_.trino_readers && origin && !source.empty() && type != old_columns[*origin].type) {
+    if (trino_readers_ && origin && !source.empty() && type != old_columns[*origin].type) {
       const HiveType& old_type = std::ranges::find(stored, source, &Column::name)->type;
       if (TrinoMisreads(table_.format, old_type, type)) {
         return CannotAlter(table_.name,
@@ -176,7 +162,7 @@ absl::Status StoredColumnCheck::CheckFile(const SourceFile& file,
       }
     }
     // A new column may show a stored one of its name that the table never listed.
-    const bool uncovers = !origin && source == name && !dropped_before.contains(name) &&
+    const bool uncovers = !origin && source == name && !dropped_before_.contains(name) &&
                           std::ranges::count(before.file_names(), name) == 0;
     if (uncovers || source == (origin ? before.SourceOf(*origin) : "")) continue;
     return RefuseFile(file.path,
@@ -184,8 +170,11 @@ absl::Status StoredColumnCheck::CheckFile(const SourceFile& file,
                           ? fmt::format("`{}` would lose its values", name)
                           : fmt::format("`{}` would get the values stored as `{}`", name, source));
   }
-  for (const std::string& name : before.file_names()) {
-    if (std::ranges::count(after->file_names(), name) == 0) dropped_.insert(name);
+  for (const Column& column : stored) {
+    const std::string& name = column.name;
+    const bool loses = std::ranges::count(before.file_names(), name) > 0 &&
+                       std::ranges::count(after->file_names(), name) == 0;
+    if (loses || dropped_before_.contains(name)) dropped_.insert(name);
   }
   return absl::OkStatus();
 }

@@ -3,7 +3,6 @@
 // ALTER TABLE changes no file, so it must not change what any file's values mean.
 
 #include <memory>
-#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -12,52 +11,42 @@
 
 #include "storage/format/data_format.h"
 #include "storage/model/column_matching.h"
+#include "storage/table/catalog/column_rules.h"
 #include "storage/table/scan.h"
 
 namespace skep::table {
 
-struct ChangedColumns {
-  std::vector<Column> columns;
-  std::vector<std::optional<size_t>> origins;  // each one's former position; unset if it is new
-};
-
-// The kOperationNotAllowed error of an ALTER TABLE.
-absl::Status CannotAlter(const TableName& table, const std::string& why);
-
-// Errors: CannotAlter, unless `type` holds all values of the column's own.
-absl::Status CheckWidens(const TableName& table, const Column& column, const HiveType& type);
-
-// Checks files of one format and with the same properties. `fs` and `changed` must outlive it.
+// Its arguments must outlive it.
 class StoredColumnCheck {
  public:
-  struct Table {
-    TableName name;
-    TableKind kind = TableKind::kFullAcid;
-    FileFormat format = FileFormat::kOrc;
-    std::vector<Column> columns;  // before the change
-    Properties properties;
-    bool trino_readers = false;
-  };
+  // `table` is as it was before the change.
+  StoredColumnCheck(fs::FileSystem& fs,
+                    const TableRow& table,
+                    const ChangedColumns& changed,
+                    bool trino_readers);
 
-  StoredColumnCheck(fs::FileSystem& fs, Table table, const ChangedColumns& changed);
-
-  // Errors: CannotAlter, and those of opening a file.
-  absl::Status CheckFiles(const Scan& files);
-  // Names in these files whose values were given up on purpose.
-  std::set<std::string> dropped() const;
+  // Checks the files of a partition. Errors: CannotAlter, and those of opening a file.
+  absl::Status CheckFiles(const Scan& files, const PartitionStorage& storage);
+  // If they change: the names in these files whose values were given up on purpose.
+  Properties PropertiesToSet() const;
 
  private:
+  absl::Status UseStorage(const PartitionStorage& storage);
   bool names_in_files() const;
   bool LastColumnTakesRest() const;
   absl::StatusOr<std::vector<Column>> ColumnsOf(const SourceFile& file) const;
   absl::Status RefuseFile(const std::string& path, const std::string& problem) const;
-  absl::Status CheckFile(const SourceFile& file, const std::set<std::string>& dropped_before);
+  absl::Status CheckFile(const SourceFile& file);
 
   fs::FileSystem& fs_;
-  const Table table_;
+  const TableRow& defined_;
   const ChangedColumns& changed_;
-  ColumnMatching matching_;
+  const bool trino_readers_;
+  const std::set<std::string> dropped_before_;
   std::set<std::string> dropped_;
+  // These are for the files of the latest partition.
+  TableRow table_;
+  ColumnMatching matching_ = ColumnMatching::kName;
   std::unique_ptr<format::DataFormat> format_;
   std::vector<std::vector<Column>> seen_;
 };

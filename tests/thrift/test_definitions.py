@@ -375,6 +375,30 @@ class Renames(CatalogTest):
                     self.assertRaisesRegex(hive.MetaException, "was not changed", self.client.alter_table, *name.split("."), table)
                 self.assert_rows(name, [rows or {"k": 1, "s": 2, "n": 3}])
 
+    def test_a_column_keeps_its_name_while_a_check_uses_it(self):
+        plain = self.define(text_table(self.new_name(), EXTERNAL="TRUE"))
+        for name in (self.create("k int, s string"), f"d.{plain.tableName}"):
+            with self.subTest(name):
+                self.ctl("sql", f"ALTER TABLE {name} ADD CONSTRAINT small CHECK (`k` < 9 AND 's' <> '')")
+                table = self.get(name)
+                table.sd.cols[1].name = "t"
+                self.client.alter_table(*name.split("."), table)
+                table.sd.cols[0].name = "n"
+                self.assertRaisesRegex(TException, "the constraint small names `k`", self.client.alter_table, *name.split("."), table)
+                self.ctl("sql", f"INSERT INTO {name} VALUES (1, 'a')")
+                self.assert_rows(name, [{"k": 1, "t": "a"}])
+
+    def test_columns_do_not_move_in_a_partition_that_is_read_by_position(self):
+        name = self.new_name()
+        self.ctl("sql", f"""CREATE TABLE {name} (k int, n int) PARTITIONED BY (p string) TBLPROPERTIES ('transactional' = 'false');
+                            INSERT INTO {name} VALUES (1, 2, 'a'); ALTER TABLE {name} SET FILEFORMAT PARQUET""")
+        table = self.get(name)
+        table.sd.cols.reverse()
+        self.assertRaisesRegex(TException, "would get the values stored as", self.client.alter_table, *name.split("."), table)
+        table.sd.cols = [*reversed(table.sd.cols), hive.FieldSchema("m", "int")]
+        self.client.alter_table(*name.split("."), table)
+        self.assert_rows(name, [{"k": 1, "n": 2, "m": None, "p": "a"}])
+
 
 class Restores(CatalogTest):
     def test_a_restore_follows_the_tables_that_have_moved_since_the_backup(self):

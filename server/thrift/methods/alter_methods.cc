@@ -176,8 +176,7 @@ void AlterMethods::AlterTransactional(const hive::CatalogTable& current,
     alteration.mutable_attachments()->Swap(update.mutable_attachments());
     if (new_columns) {
       wire::ToProto(next.columns, alteration.mutable_columns());
-      wire::ToProto(CheckNewColumns(caller_, locked, next.columns),
-                    alteration.mutable_properties());
+      wire::ToProto(CheckNewColumns(caller_, locked, wanted.row), alteration.mutable_properties());
     }
     if (renamed) *alteration.mutable_new_name() = NameOf(wanted.row.name);
     if (const std::string directory = DirectoryAfterRename(locked.row, wanted.row.name);
@@ -211,10 +210,8 @@ void AlterMethods::AlterExternal(const hive::CatalogTable& current,
       !HasCatalogPartitions(row.properties))
     next.properties.erase(std::string(kPartitionsProperty));
   v1::UpdateTableRequest request = RequestToUpdate(row, wanted);
-  if (next.schema.columns != row.schema.columns && next.location == row.location &&
-      next.format == row.format)
-    wire::ToProto(CheckNewColumns(caller_, current, next.schema.columns),
-                  request.mutable_set_properties());
+  if (next.schema.columns != row.schema.columns)
+    wire::ToProto(CheckNewColumns(caller_, current, next), request.mutable_set_properties());
   const hive::StorageDescriptor descriptor = hive::FromCatalog(wanted).sd;
   if (cascade && next.schema.columns != row.schema.columns)
     wire::ToProto(DescriptorsWith(row, descriptor.cols), request.mutable_attachments());

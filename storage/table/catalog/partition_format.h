@@ -1,0 +1,24 @@
+#pragma once
+
+#include <map>
+
+#include "storage/model/storage_properties.h"
+#include "storage/model/table.h"
+
+namespace skep::table {
+
+// `table`, a TableRow or what extends one, with the format and properties that apply to the
+// partition's files.
+template <class Table>
+Table AsStoredIn(Table table, const PartitionStorage& storage) {
+  if (storage.format) {
+    table.format = *storage.format;
+    std::erase_if(table.properties, [](const auto& one) {
+      return !one.first.starts_with("_meta") && one.first != kTimeZoneProperty;
+    });
+  }
+  for (const auto& [key, value] : storage.properties) table.properties[key] = value;
+  return table;
+}
+
+}  // namespace skep::table
