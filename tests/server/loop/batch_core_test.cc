@@ -197,7 +197,6 @@ TEST_F(BatchCoreTest, AFailedSyncAnswersOutcomeUnknownAndEndsTheProcess) {
   EXPECT_THAT(open->status, StatusIs(absl::StatusCode::kUnknown));
   EXPECT_THAT(core_->fatal(), HasReason(ErrorReason::kOutcomeUnknown));
   // What comes now is refused: memory is not to be trusted.
-  TxnId late;
   const auto refused = Run([](state::State&, state::Now, state::Unit&) {
     ADD_FAILURE() << "decided after a failed sync";
     return Verdict{};
