@@ -38,15 +38,7 @@ run() {  # run PRESET CTEST-ARGS...
   local preset="$1"; shift
   # One more job than cores, because many tests wait for a daemon.
   ctest --test-dir "build/$preset" --output-on-failure -j "$((jobs + 1))" "$@" || return
-  [[ -z "${CI:-}" ]] || no_skips "build/$preset"
-}
-
-no_skips() {  # a test that skipped for want of fixtures proves nothing
-  local log="$1/Testing/Temporary/LastTest.log"
-  if grep -E '\[  SKIPPED \]|^OK \(.*skipped=' "$log"; then
-    echo "tests were skipped: with CI set that is a failure (is SKEP_FIXTURES=$SKEP_FIXTURES there?)"
-    return 1
-  fi
+  tests/skipped.sh "build/$preset"
 }
 
 build_and_test() {  # build_and_test PRESET
