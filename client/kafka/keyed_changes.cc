@@ -8,6 +8,7 @@
 
 #include "storage/base/status_macros.h"
 #include "storage/table/row_filter.h"
+#include "storage/table/row_keys.h"
 
 namespace skep::kafka {
 namespace {
@@ -30,7 +31,10 @@ absl::StatusOr<Changes> TakeMessages(const Changes& from, const std::vector<int6
 
 }  // namespace
 
-absl::Status KeepLastOfEachKey(const table::RowKeys& encoding, std::span<Changes> batches) {
+absl::Status KeepLastOfEachKey(const std::vector<Column>& columns,
+                               const std::vector<std::string>& key,
+                               std::span<Changes> batches) {
+  SKEP_ASSIGN_OR_RETURN(const auto encoding, table::RowKeys::Make(columns, key));
   std::unordered_set<std::string> later_keys;
   for (auto batch = batches.rbegin(); batch != batches.rend(); ++batch) {
     std::vector<std::string> keys = encoding.Encode(*batch->keys);

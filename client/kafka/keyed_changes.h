@@ -1,16 +1,20 @@
 #pragma once
 
 #include <span>
+#include <string>
+#include <vector>
 
 #include <absl/status/status.h>
 
 #include "client/kafka/message_decoder.h"
-#include "storage/table/row_keys.h"
 
 namespace skep::kafka {
 
 // Keeps only the last message of each key, in the order that they had. `batches` are those of a
-// merge, oldest first. One that is left without rows gets null for them.
-absl::Status KeepLastOfEachKey(const table::RowKeys& encoding, std::span<Changes> batches);
+// merge, oldest first. One that is left without rows gets null for them. Errors: as of
+// RowKeys::Make.
+absl::Status KeepLastOfEachKey(const std::vector<Column>& columns,
+                               const std::vector<std::string>& key,
+                               std::span<Changes> batches);
 
 }  // namespace skep::kafka

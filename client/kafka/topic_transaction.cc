@@ -12,7 +12,6 @@
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/format/vocabulary.h"
-#include "storage/table/row_keys.h"
 
 namespace skep::kafka {
 namespace {
@@ -187,11 +186,8 @@ absl::Status TopicTransaction::WriteRejected() {
 absl::Status TopicTransaction::Commit(const TopicPosition& before, const TopicPosition& after) {
   constraints_.reset();
   if (checking_ != nullptr) checking_->Commit().IgnoreError();  // it has done its part
-  if (!merged_.empty()) {
-    SKEP_ASSIGN_OR_RETURN(const auto keys,
-                          table::RowKeys::Make(table_.columns, options_.merge->on));
-    SKEP_RETURN_IF_ERROR(KeepLastOfEachKey(keys, merged_));
-  }
+  if (!merged_.empty())
+    SKEP_RETURN_IF_ERROR(KeepLastOfEachKey(table_.columns, options_.merge->on, merged_));
   if (options_.dry_run) return absl::OkStatus();
   SKEP_RETURN_IF_ERROR(Begin());
   if (!merged_.empty()) SKEP_RETURN_IF_ERROR(WriteMerge());

@@ -67,7 +67,7 @@ TEST_F(IcebergValues, OnlyTheBadBytesOfAStringAreReplaced) {
 
 TEST_F(IcebergValues, ElementsOutsideASliceLoseNothing) {
   auto values = BuilderOf("array<timestamp>");
-  for (const int16_t nanos : {5, 0}) {
+  for (const int16_t nanos : {int16_t{5}, int16_t{0}}) {
     values.child(0).AppendTime({.us = 7, .sub = nanos});
     values.EndNested();
   }

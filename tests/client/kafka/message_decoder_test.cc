@@ -82,8 +82,7 @@ class KafkaMessages : public ::testing::Test {
     for (const KeysAndValues& poll : polls) {
       SKEP_ASSIGN_OR_RETURN(batches.emplace_back(), Decode(poll));
     }
-    SKEP_ASSIGN_OR_RETURN(const auto keys, table::RowKeys::Make(table_.columns, {"id"}));
-    SKEP_RETURN_IF_ERROR(KeepLastOfEachKey(keys, batches));
+    SKEP_RETURN_IF_ERROR(KeepLastOfEachKey(table_.columns, {"id"}, batches));
     return batches;
   }
 
