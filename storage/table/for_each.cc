@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <atomic>
+#include <system_error>
 #include <thread>
 #include <vector>
 
@@ -20,7 +21,11 @@ absl::Status ForEachIndex(size_t count,
     }
   };
   std::vector<std::thread> threads;
-  for (size_t i = 1; i < results.size(); ++i) threads.emplace_back(run, &results[i]);
+  try {
+    for (size_t i = 1; i < results.size(); ++i) threads.emplace_back(run, &results[i]);
+  } catch (const std::system_error&) {  // NOLINT(bugprone-empty-catch)
+    // At the process's thread limit, those that did start do the work.
+  }
   run(results.data());
   for (std::thread& thread : threads) thread.join();
   absl::Status first;
