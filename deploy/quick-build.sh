@@ -31,12 +31,21 @@ show_progress() {
   done
 }
 
+build() {
+  # The compiler is faster on huge pages.
+  GLIBC_TUNABLES=glibc.malloc.hugetlb=1 NINJA_STATUS='[%f/%t] ' cmake --build build/dev -j "$(nproc)" "${targets[@]}" |
+    tee build/dev/build.log | show_progress
+}
+
 # If the compiler changes, CMake forgets the options of the same call. Otherwise a directory keeps its settings.
 if [[ ! -f build/dev/build.ninja ]] || ! grep -q '^CMAKE_CXX_COMPILER:.*clang++' build/dev/CMakeCache.txt; then
   cmake --fresh -DSKEP_BUILD_TESTS="${SKEP_BUILD_TESTS:-OFF}" "${options[@]}" >/dev/null
 elif [[ "${1:-}" == --tests ]]; then
   cmake "${options[@]}" >/dev/null
 fi
-# The compiler is faster on huge pages.
-GLIBC_TUNABLES=glibc.malloc.hugetlb=1 NINJA_STATUS='[%f/%t] ' cmake --build build/dev -j "$(nproc)" "${targets[@]}" |
-  show_progress
+build && exit
+# An upgraded package keeps the old times of its headers, so Ninja does not notice it. Clang does.
+grep -q 'has been modified since the precompiled header' build/dev/build.log
+echo "The system's headers have changed: building again."
+rm -f build/dev/CMakeFiles/*/*.pch
+build
