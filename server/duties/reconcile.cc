@@ -11,6 +11,7 @@
 #include "server/duties/reconcile_definitions.h"
 #include "server/duties/reconcile_evidence.h"
 #include "server/duties/reconcile_outcomes.h"
+#include "server/duties/reconcile_strays.h"
 #include "server/duties/table_facts.h"
 #include "server/duties/table_move.h"
 #include "storage/acid/obsolete.h"
@@ -318,58 +319,14 @@ class Reconciler {
     }
   }
 
-  // Where new tables are created.
-  std::set<std::string> DatabaseDirectories() const {
-    std::set<std::string> directories;
-    for (const auto& [id, table] : known_.tables) {
-      // An external table may be outside the warehouse.
-      if (IsTransactional(table.kind)) directories.insert(fs::ParentPath(table.location));
-    }
-    for (const auto& [name, database] : known_.databases) {
-      if (!database.location.empty()) directories.insert(database.location);
-    }
-    for (const std::string& root : options_.warehouse_roots) {
-      for (const auto& [name, kind] : fs_.List(root).value_or(std::vector<fs::DirEntry>())) {
-        if (name.ends_with(".db")) directories.insert(fs::JoinPath(root, name));
-      }
-    }
-    return directories;
-  }
-
-  std::string AdviceFor(const std::string& unknown) const {
-    const auto place = [](const std::string& path) {
-      return fs::JoinPath(std::string(fs::BaseName(fs::ParentPath(path))), fs::BaseName(path));
-    };
-    for (const auto& [id, table] : known_.tables) {
-      if (complete_ || table.location.empty() || place(table.location) != place(unknown)) continue;
-      return "if " + table.name.ToString() + " was moved there, it is now back at " +
-             Printable(table.location) + " without its later rows: drop it with `skepctl drop " +
-             "table`, which keeps the files, and register it again";
-    }
-    return "if it is one, register it";
-  }
-
-  // Directories beside the known tables may be tables that were created since. Their writers may
-  // still be running.
+  // The writers of a table that was created since may still be running.
   void ReconcileUnknownDirectories() {
-    std::set<std::string> known;
-    const std::set<std::string> parents = DatabaseDirectories();
-    for (const auto& [id, table] : known_.tables) known.insert({table.location, table.moving_to});
-    for (const auto& [id, dropped] : known_.dropped_tables) known.insert(dropped.location);
-    for (const std::string& parent : parents) {
-      for (const auto& [name, kind] : fs_.List(parent).value_or(std::vector<fs::DirEntry>())) {
-        const std::string path = fs::JoinPath(parent, name);
-        if (kind == fs::EntryKind::kFile || name.starts_with('.') || known.contains(path) ||
-            parents.contains(path))
-          continue;
-        // A move leaves its source behind.
-        if (complete_ && known_.retired_locations.contains(path)) continue;
-        result_.report.push_back(Printable(path) + " belongs to no known table; " +
-                                 AdviceFor(path));
-        if (complete_) continue;
-        Add(Put<RetiredLocationRow>{
-            {path, WriteId(AboveAllWriteIds(1, options_.now)), {}, counters_.seq}});
-      }
+    for (const auto& [path, advice] :
+         FindStrayDirectories(fs_, known_, options_.warehouse_roots, complete_)) {
+      result_.report.push_back(Printable(path) + " belongs to no known table; " + advice);
+      if (complete_) continue;
+      Add(Put<RetiredLocationRow>{
+          {path, WriteId(AboveAllWriteIds(1, options_.now)), {}, counters_.seq}});
     }
   }
 
