@@ -17,6 +17,7 @@
 #include "client/session/transaction_core.h"
 #include "client/table/warehouse_check.h"
 #include "proto/wire/base_wire.h"
+#include "storage/acid/names.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/fs/root_markers.h"
@@ -117,7 +118,11 @@ class TableMover {
     if (source_missing_ && !IsTransactional(table_.kind)) {
       return Refuse(MessageOf(found) +
                     ". No files are recorded for an external table, so a copy cannot be verified "
-                    "without it; ALTER TABLE ... SET LOCATION switches without a check");
+                    "without it; " +
+                    (table_.partitioned()
+                         ? "drop the table with `skepctl drop table`, which keeps the files, and "
+                           "create it again at the new location"
+                         : "ALTER TABLE ... SET LOCATION switches without a check"));
     }
     if (source_missing_ && absl::IsNotFound(fs_.Stat(plan_.directories(0).to()).status()))
       return Annotate(found, "there is neither the table nor a copy");
@@ -160,6 +165,7 @@ class TableMover {
 
   absl::StatusOr<bool> VerifyAndSwitch() {
     SKEP_RETURN_IF_ERROR(CompareWithRecords());
+    if (source_missing_) SKEP_RETURN_IF_ERROR(CheckCopyHasNoOtherFiles());
     SKEP_RETURN_IF_ERROR(CompareWithOwnChecksums());
     SKEP_RETURN_IF_ERROR(CheckDestinations());
     // A claim that outlived the switch would let a move on a restored store delete later writes.
@@ -226,6 +232,19 @@ class TableMover {
         return Refuse(Printable(copy) + " is missing or too short, and " +
                       Printable(table_.location) + " is not there to copy it from");
       }
+    }
+    return absl::OkStatus();
+  }
+
+  absl::Status CheckCopyHasNoOtherFiles() const {
+    const DirectoryMirror& mirror = mirrors_.begin()->second;
+    for (const auto& [name, file] : mirror.files()) {
+      if (recorded_.contains(name) || name.ends_with("_flush_length") ||
+          std::ranges::any_of(SplitText(name, '/'), acid::IsHiddenName))
+        continue;
+      return Refuse(Printable(fs::JoinPath(mirror.options().to, name)) +
+                    " is not a committed file of the table; move it away, with its base or delta "
+                    "if that has no other files");
     }
     return absl::OkStatus();
   }

@@ -9,6 +9,7 @@
 #include "storage/base/text.h"
 #include "storage/fs/root_markers.h"
 #include "storage/fs/storage_fault.h"
+#include "storage/model/errors.h"
 
 namespace skep::duties {
 namespace {
@@ -160,6 +161,8 @@ absl::Status RootIdentity::Accept() {
   if (IsDenied(written)) {
     const absl::MutexLock lock(&mutex_);
     marker_ = {.root = root_};
+  } else if (absl::IsNotFound(written)) {
+    return Annotate(written, "the root must exist; if it is gone for good, create it empty");
   } else if (!written.ok()) {
     return written;
   }

@@ -167,9 +167,22 @@ class MoveTest(MoveCase):
         file.rename(self.home / "aside")
         self.move_fails(f"{file} is missing")
         (self.home / "aside").rename(file)
+        foreign = shutil.copytree(file.parent, self.new / "a/p=2/delta_0000003_0000003_0000")
+        self.move_fails(f"{foreign}/{file.name} is not a committed file")
+        shutil.rmtree(foreign)
         self.move()
         wait_for(lambda: self.try_sql("SELECT * FROM a").returncode == 0, "the table")
         self.assertEqual(self.sql("SELECT sum(k) FROM a"), [[4]])
+
+    def test_the_advice_for_an_external_table_without_its_source(self):
+        partitioned = "CREATE EXTERNAL TABLE p (k int) PARTITIONED BY (p int)"
+        self.sql(f"CREATE EXTERNAL TABLE e (k int); INSERT INTO e VALUES (1); {partitioned}; INSERT INTO p VALUES (2, 3)")
+        self.old.rename(self.new)
+        self.fails("SET LOCATION", "move", "table", f"{self.database}.e", self.new / "e")
+        self.fails("create it again", "move", "table", f"{self.database}.p", self.new / "p")
+        self.ctl("drop", "table", f"{self.database}.p", "--yes")
+        self.sql(f"ALTER TABLE e SET LOCATION '{self.new}/e'; {partitioned} LOCATION '{self.new}/p'")
+        self.assertEqual(self.sql("SELECT * FROM e; SELECT * FROM p"), [[1], [2, 3]])
 
     def test_a_directory_that_was_moved_while_the_daemon_was_down(self):
         self.fill()
@@ -199,10 +212,13 @@ class MoveTest(MoveCase):
     def test_a_mistyped_warehouse_is_an_error(self):
         self.fails("does not exist", "move", "warehouse", self.home / "typo", self.home / "new")
 
-    def test_directories_of_one_name_get_the_names_of_their_tables(self):
+    def test_tables_from_outside_the_database_directory_get_directories_of_their_own(self):
         for name in "xy":
             self.sql(f"CREATE TABLE {name} (s string) LOCATION '{self.home}/warehouse/{self.database}{name}/data';"
                      f"INSERT INTO {name} VALUES ('{name}')")
+        self.sql(f"CREATE TABLE z (k int) LOCATION '{self.old}/x'")
+        self.fails(f"another table goes to {self.new}/x", "move", "database", self.database, self.new, "--dry-run")
+        self.ctl("move", "table", f"{self.database}.z", self.new / "z")
         self.ctl("move", "database", self.database, self.new)
         self.assertEqual([self.place("x"), self.place("y")], [self.new / "x", self.new / "y"])
         self.assertEqual(self.sql("SELECT * FROM x; SELECT * FROM y"), [["x"], ["y"]])
@@ -270,6 +286,26 @@ class RestoredMoveTest(MoveCase, RestoreCase):
         backup = self.backup()
         self.move()
         self.assertNotIn(str(self.old / "a"), self.restore(backup))
+
+    def test_the_source_of_an_archived_move_is_not_taken_for_its_destination(self):
+        self.fill()
+        backup = self.backup()
+        self.move()
+        self.await_archive()
+        self.lose_store(keep_archive=True)
+        self.assertIn(f"{self.old}/a belongs to no known table; a move or a drop left it behind", self.restore(backup))
+
+    def test_an_unknown_move_is_reported_wherever_it_went(self):
+        self.sql("CREATE TABLE a (k int); CREATE TABLE b (k int)")
+        backup = self.backup()
+        nested, renamed = self.home / "new/sales/a", self.home / "new/other"
+        self.ctl("move", "table", self.table, nested)
+        self.ctl("move", "table", f"{self.database}.b", renamed)
+        self.sql("INSERT INTO a VALUES (1); INSERT INTO b VALUES (2)")
+        self.lose_store()
+        report = self.restore(backup)
+        self.assertIn(f"if {self.table} was moved to {nested}", report)
+        self.assertRegex(report, f"{renamed} belongs to no known table.*moved there")
 
 
 class RemoteMoveTest(FaultTest):

@@ -1,6 +1,6 @@
 // `move table`, `move database` and `move warehouse`.
 
-#include <map>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -51,21 +51,26 @@ class MoveJob {
     v1::ListTablesRequest list;
     list.set_database(database.name());
     SKEP_ASSIGN_OR_RETURN(const auto tables, run_.List(list));
-    std::map<std::string, int> directories;
-    for (const v1::Table& table : tables.tables()) ++directories[fs::BaseName(table.location())];
+    std::set<std::string> destinations;
     for (const v1::Table& table : tables.tables()) {
       const std::string& location = table.location();
       const std::string parent = fs::ParentPath(location);
       if (parent == to_) continue;
-      if (table.kind() != v1::TABLE_KIND_EXTERNAL || parent == database.location() ||
-          fs::BaseName(parent) == database.name() + ".db") {
-        // The directory keeps its name, as in an operator's copy, unless another one has it too.
-        std::string name = fs::BaseName(location);
-        if (directories[name] > 1) name = table.name().table();
-        SKEP_RETURN_IF_ERROR(TryToMove(table, location, fs::JoinPath(to_, name)));
-      } else if (!fs::IsInside(to_, location)) {
+      const bool in_database =
+          parent == database.location() || fs::BaseName(parent) == database.name() + ".db";
+      if (!in_database && table.kind() == v1::TABLE_KIND_EXTERNAL) {
+        if (fs::IsInside(to_, location)) continue;
         run_.Warn(TableOf(table.name()) + " is external and stays at " + location +
                   "; `skepctl move table` moves it");
+        continue;
+      }
+      // As in an operator's copy of the database's directory, the directories keep their names.
+      const std::string to =
+          fs::JoinPath(to_, in_database ? fs::BaseName(location) : table.name().table());
+      if (destinations.insert(to).second) {
+        SKEP_RETURN_IF_ERROR(TryToMove(table, location, to));
+      } else {
+        NoteFailure(table, "another table goes to " + to + "; use `skepctl move table`");
       }
     }
     return SetLocation(database, to_);
@@ -151,13 +156,16 @@ class MoveJob {
   absl::Status TryToMove(const v1::Table& table, const std::string& from, const std::string& to) {
     absl::Status status = MoveOne(table, from, to);
     if (status.ok() || absl::IsUnavailable(status)) return status;
-    if (ReasonOf(status) == ErrorReason::kNoSuchTable) return absl::OkStatus();
+    if (ReasonOf(status) != ErrorReason::kNoSuchTable) NoteFailure(table, MessageOf(status));
+    return absl::OkStatus();
+  }
+
+  void NoteFailure(const v1::Table& table, const std::string& why) {
     ++failed_;
-    const std::string error = Printable(MessageOf(status));
+    const std::string error = Printable(why);
     text_ += fmt::format("{}: failed: {}\n", TableOf(table.name()), error);
     tables_.push_back(
         {{"table", TableOf(table.name())}, {"from", table.location()}, {"error", error}});
-    return absl::OkStatus();
   }
 
   // New tables go there. It is set last, because the old one says which tables are to move.
