@@ -7,7 +7,7 @@
 #include "skep/session.h"
 #include "storage/base/status_macros.h"
 #include "storage/remote/uri_file_system.h"
-#include "storage/table/stored_columns.h"
+#include "storage/table/inspect/stored_columns.h"
 
 namespace skep::client {
 namespace {

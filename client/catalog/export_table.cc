@@ -19,7 +19,7 @@
 #include "storage/fs/checksum.h"
 #include "storage/fs/location.h"
 #include "storage/remote/uri_file_system.h"
-#include "storage/table/file_verifier.h"
+#include "storage/table/record/file_verifier.h"
 #include "storage/table/source_errors.h"
 
 namespace skep::client {

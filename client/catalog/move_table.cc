@@ -22,7 +22,7 @@
 #include "storage/base/text.h"
 #include "storage/fs/root_markers.h"
 #include "storage/model/errors.h"
-#include "storage/table/file_verifier.h"
+#include "storage/table/record/file_verifier.h"
 
 namespace skep::client {
 namespace {

@@ -17,9 +17,9 @@
 #include "storage/model/errors.h"
 #include "storage/model/partition_value.h"
 #include "storage/remote/uri_file_system.h"
+#include "storage/table/inspect/unread_files.h"
 #include "storage/table/partition_values.h"
 #include "storage/table/source_errors.h"
-#include "storage/table/unread_files.h"
 
 namespace skep::client {
 namespace {

@@ -14,7 +14,7 @@
 #include "storage/model/errors.h"
 #include "storage/remote/uri_file_system.h"
 #include "storage/table/file_facts.h"
-#include "storage/table/partition_scan.h"
+#include "storage/table/inspect/partition_scan.h"
 #include "storage/table/partition_walk.h"
 
 namespace skep::client {

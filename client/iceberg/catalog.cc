@@ -17,7 +17,7 @@
 #include "storage/base/status_macros.h"
 #include "storage/base/user_name.h"
 #include "storage/model/errors.h"
-#include "storage/model/storage_properties.h"
+#include "storage/model/hive/storage_properties.h"
 
 namespace skep::iceberg {
 namespace {

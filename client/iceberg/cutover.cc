@@ -4,7 +4,7 @@
 #include "client/session/session_clock.h"
 #include "storage/base/status_macros.h"
 #include "storage/model/errors.h"
-#include "storage/model/storage_properties.h"
+#include "storage/model/hive/storage_properties.h"
 
 namespace skep::iceberg {
 namespace {

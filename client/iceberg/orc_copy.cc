@@ -10,7 +10,7 @@
 #include "storage/format/orc/read/reader.h"
 #include "storage/format/orc/write/plain_copy.h"
 #include "storage/format/orc/write/writer.h"
-#include "storage/model/hive_value.h"
+#include "storage/model/hive/hive_value.h"
 
 namespace skep::iceberg {
 namespace {

@@ -11,8 +11,8 @@
 #include "storage/base/crc32c.h"
 #include "storage/base/status_macros.h"
 #include "storage/model/errors.h"
-#include "storage/model/storage_properties.h"
-#include "storage/table/file_verifier.h"
+#include "storage/model/hive/storage_properties.h"
+#include "storage/table/record/file_verifier.h"
 
 namespace skep::iceberg {
 namespace {

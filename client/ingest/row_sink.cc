@@ -13,7 +13,7 @@
 #include "skep/table_writer.h"
 #include "storage/base/status_macros.h"
 #include "storage/format/arrow_status.h"
-#include "storage/table/row_spool.h"
+#include "storage/table/rows/row_spool.h"
 
 namespace skep::ingest {
 namespace {

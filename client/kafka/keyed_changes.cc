@@ -8,7 +8,7 @@
 
 #include "storage/base/status_macros.h"
 #include "storage/table/row_filter.h"
-#include "storage/table/row_keys.h"
+#include "storage/table/rows/row_keys.h"
 
 namespace skep::kafka {
 namespace {

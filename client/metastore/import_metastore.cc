@@ -15,7 +15,7 @@
 #include "storage/base/text.h"
 #include "storage/fs/location.h"
 #include "storage/model/errors.h"
-#include "storage/model/hive_storage.h"
+#include "storage/model/hive/hive_storage.h"
 
 namespace skep::client {
 namespace {

@@ -10,7 +10,7 @@
 #include "proto/wire/root_wire.h"
 #include "proto/wire/table_wire.h"
 #include "storage/base/status_macros.h"
-#include "storage/model/storage_properties.h"
+#include "storage/model/hive/storage_properties.h"
 
 namespace skep::client {
 namespace {

@@ -7,7 +7,7 @@ skep_module(client_sql_engine PROFILE arrow SOURCES ${per_row}
           nlohmann_json::nlohmann_json)
 target_include_directories(skep_client_sql_engine SYSTEM PUBLIC "$<BUILD_INTERFACE:${SKEP_DUCKDB_DIR}>")
 
-skep_module(client_sql PROFILE cold SOURCES *.cc */*.cc EXCLUDE ${per_row}
+skep_module(client_sql PROFILE cold SOURCES *.cc */*.cc */*/*.cc EXCLUDE ${per_row}
   APART public_connection.cc parameters.cc statements/activity.cc statements/table_version.cc
   PUBLIC skep::client_table skep::arrow
   PRIVATE skep::proto_wire skep::storage_remote skep::client_sql_engine skep::client_catalog skep::client_ddl absl::strings absl::time fmt::fmt

@@ -9,7 +9,7 @@
 #include "storage/base/counted.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
-#include "storage/compact/trash.h"
+#include "storage/compact/trash/trash.h"
 
 namespace skep::client {
 

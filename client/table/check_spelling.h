@@ -9,7 +9,7 @@
 #include <absl/status/statusor.h>
 
 #include "skep/session.h"
-#include "storage/table/field_spelling.h"
+#include "storage/table/inspect/field_spelling.h"
 
 namespace skep::client {
 

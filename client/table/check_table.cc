@@ -9,11 +9,11 @@
 #include "client/table/check_spelling.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
-#include "storage/compact/skipped_files.h"
+#include "storage/compact/checks/skipped_files.h"
 #include "storage/model/errors.h"
-#include "storage/table/file_verifier.h"
-#include "storage/table/manifest.h"
-#include "storage/table/schema_inference.h"
+#include "storage/table/inspect/schema_inference.h"
+#include "storage/table/record/file_verifier.h"
+#include "storage/table/record/manifest.h"
 #include "storage/table/source_errors.h"
 
 namespace skep::client {

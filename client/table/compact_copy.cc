@@ -12,12 +12,12 @@
 
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/compact/checks/skipped_files.h"
 #include "storage/compact/job.h"
-#include "storage/compact/skipped_files.h"
 #include "storage/fs/location.h"
 #include "storage/fs/posix_error.h"
 #include "storage/model/errors.h"
-#include "storage/table/schema_inference.h"
+#include "storage/table/inspect/schema_inference.h"
 
 namespace skep::client {
 namespace {

@@ -13,13 +13,13 @@
 #include "storage/base/counted.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
-#include "storage/compact/skipped_files.h"
+#include "storage/compact/checks/skipped_files.h"
 #include "storage/format/orc/read/reader.h"
 #include "storage/model/errors.h"
 #include "storage/model/snapshot.h"
-#include "storage/table/schema_inference.h"
+#include "storage/table/inspect/schema_inference.h"
+#include "storage/table/inspect/unread_files.h"
 #include "storage/table/sources.h"
-#include "storage/table/unread_files.h"
 
 namespace skep::client {
 namespace {

@@ -6,7 +6,7 @@
 #include "client/table/ddl_columns.h"
 #include "storage/base/status_macros.h"
 #include "storage/model/errors.h"
-#include "storage/table/partition_scan.h"
+#include "storage/table/inspect/partition_scan.h"
 #include "storage/table/partition_walk.h"
 
 namespace skep::client {

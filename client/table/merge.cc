@@ -22,7 +22,7 @@
 #include "storage/format/vocabulary.h"
 #include "storage/remote/uri_file_system.h"
 #include "storage/table/row_filter.h"
-#include "storage/table/row_spool.h"
+#include "storage/table/rows/row_spool.h"
 
 namespace skep::client {
 namespace {

@@ -4,7 +4,7 @@
 #include <functional>
 
 #include "skep/merge.h"
-#include "storage/table/batch_file.h"
+#include "storage/table/rows/batch_file.h"
 
 namespace skep::client {
 

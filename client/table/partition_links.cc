@@ -4,7 +4,7 @@
 
 #include "storage/base/status_macros.h"
 #include "storage/fs/location.h"
-#include "storage/table/table_links.h"
+#include "storage/table/inspect/table_links.h"
 
 namespace skep::client {
 

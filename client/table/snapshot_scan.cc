@@ -12,13 +12,13 @@
 #include "client/table/warehouse_check.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
-#include "storage/compact/skipped_files.h"
+#include "storage/compact/checks/skipped_files.h"
 #include "storage/format/orc/read/reader.h"
 #include "storage/fs/root_markers.h"
 #include "storage/model/errors.h"
 #include "storage/model/partition_value.h"
+#include "storage/table/inspect/unread_files.h"
 #include "storage/table/source_errors.h"
-#include "storage/table/unread_files.h"
 
 namespace skep::client {
 namespace {

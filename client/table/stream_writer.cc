@@ -19,7 +19,7 @@
 #include "storage/base/text.h"
 #include "storage/fs/location.h"
 #include "storage/model/errors.h"
-#include "storage/model/storage_properties.h"
+#include "storage/model/hive/storage_properties.h"
 #include "storage/remote/uri_file_system.h"
 
 namespace skep::client {

@@ -9,7 +9,7 @@
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/model/errors.h"
-#include "storage/model/hive_storage.h"
+#include "storage/model/hive/hive_storage.h"
 
 namespace skep::hive {
 namespace {

@@ -10,8 +10,8 @@
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/model/errors.h"
-#include "storage/model/hive_storage.h"
-#include "storage/model/storage_properties.h"
+#include "storage/model/hive/hive_storage.h"
+#include "storage/model/hive/storage_properties.h"
 
 namespace skep::hive {
 namespace {

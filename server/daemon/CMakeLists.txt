@@ -8,7 +8,7 @@ skep_module(server_daemon_config PROFILE cold SOURCES ${config_sources}
           nlohmann_json::nlohmann_json)
 target_compile_definitions(skep_server_daemon_config PRIVATE TOML_HEADER_ONLY=0)
 
-skep_module(server_daemon PROFILE cold EXCLUDE main.cc ${config_sources}
+skep_module(server_daemon PROFILE cold SOURCES *.cc */*.cc EXCLUDE main.cc ${config_sources}
   PUBLIC skep::server_access skep::server_daemon_config skep::server_duties skep::server_loop skep::server_monitor
          skep::server_rpc skep::server_thrift skep::storage_meta skep::storage_fs skep::storage_remote
   PRIVATE skep::server_metastore skep::storage_postgres absl::synchronization fmt::fmt gRPC::gpr)

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "server/daemon/metastore_options.h"
+#include "server/daemon/process/metastore_options.h"
 #include "server/daemon/restore.h"
 
 namespace skep::daemon {

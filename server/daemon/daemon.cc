@@ -7,6 +7,7 @@
 
 #include <absl/time/time.h>
 
+#include "server/daemon/process/worker_process.h"
 #include "server/daemon/security.h"
 #include "server/daemon/setting_table.h"
 #include "server/daemon/setting_values.h"
@@ -14,7 +15,6 @@
 #include "server/daemon/store_options.h"
 #include "server/daemon/unix_socket.h"
 #include "server/daemon/version.h"
-#include "server/daemon/worker_process.h"
 #include "server/duties/table_move.h"
 #include "server/rpc/check_gate.h"
 #include "storage/base/log.h"

@@ -9,7 +9,7 @@
 
 #include "server/daemon/exit_codes.h"
 #include "server/daemon/store_options.h"
-#include "server/duties/reconcile.h"
+#include "server/duties/restore/reconcile.h"
 #include "server/state/catalog/roots.h"
 #include "server/state/state.h"
 #include "storage/base/status_macros.h"

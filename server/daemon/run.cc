@@ -9,14 +9,14 @@
 #include "server/daemon/config_check.h"
 #include "server/daemon/exit_codes.h"
 #include "server/daemon/logging.h"
-#include "server/daemon/metastore_process.h"
+#include "server/daemon/process/metastore_process.h"
+#include "server/daemon/process/server_process.h"
+#include "server/daemon/process/worker_process.h"
 #include "server/daemon/restore.h"
 #include "server/daemon/security.h"
-#include "server/daemon/server_process.h"
 #include "server/daemon/signals.h"
 #include "server/daemon/store_options.h"
 #include "server/daemon/version.h"
-#include "server/daemon/worker_process.h"
 #include "storage/base/text.h"
 
 namespace skep::daemon {

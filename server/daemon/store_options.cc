@@ -5,8 +5,8 @@
 #include <fmt/format.h>
 
 #include "server/daemon/exit_codes.h"
+#include "server/daemon/process/worker_process.h"
 #include "server/daemon/version.h"
-#include "server/daemon/worker_process.h"
 #include "storage/base/text.h"
 #include "storage/fs/location.h"
 #include "storage/meta/local_backend.h"

@@ -6,8 +6,8 @@
 #include <fmt/format.h>
 
 #include "server/duties/ask.h"
-#include "server/duties/content_audit.h"
-#include "server/duties/file_audit.h"
+#include "server/duties/checks/content_audit.h"
+#include "server/duties/checks/file_audit.h"
 #include "server/duties/table_facts.h"
 #include "storage/base/backoff.h"
 #include "storage/base/log.h"

@@ -1,7 +1,7 @@
 #include "server/duties/directory_desk.h"
 
 #include "server/duties/ask.h"
-#include "server/duties/content_audit.h"
+#include "server/duties/checks/content_audit.h"
 #include "server/duties/worker.h"
 #include "storage/base/status_macros.h"
 

@@ -9,9 +9,9 @@
 #include <absl/functional/any_invocable.h>
 #include <absl/status/statusor.h>
 
+#include "server/duties/checks/file_audit.h"
 #include "server/duties/directory_roles.h"
 #include "server/duties/explain.h"
-#include "server/duties/file_audit.h"
 #include "server/duties/register_scan.h"
 #include "server/state/commands.h"
 

@@ -11,11 +11,11 @@
 #include "storage/acid/names.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
-#include "storage/compact/skipped_files.h"
+#include "storage/compact/checks/skipped_files.h"
 #include "storage/model/errors.h"
+#include "storage/table/inspect/unread_files.h"
 #include "storage/table/source_errors.h"
 #include "storage/table/sources.h"
-#include "storage/table/unread_files.h"
 
 namespace skep::duties {
 namespace {

@@ -6,13 +6,13 @@
 #include <string>
 #include <vector>
 
+#include "server/duties/checks/scrubber.h"
+#include "server/duties/checks/sweeper.h"
 #include "server/duties/cleaner.h"
 #include "server/duties/command_port.h"
 #include "server/duties/initiator.h"
 #include "server/duties/local_queue.h"
 #include "server/duties/purger.h"
-#include "server/duties/scrubber.h"
-#include "server/duties/sweeper.h"
 #include "server/duties/worker.h"
 
 namespace skep::duties {

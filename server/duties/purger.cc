@@ -7,9 +7,9 @@
 #include "storage/base/log.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
-#include "storage/compact/trash.h"
+#include "storage/compact/trash/trash.h"
 #include "storage/fs/location.h"
-#include "storage/table/unread_files.h"
+#include "storage/table/inspect/unread_files.h"
 
 namespace skep::duties {
 namespace {

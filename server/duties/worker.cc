@@ -5,14 +5,14 @@
 
 #include "server/duties/abandoned_work.h"
 #include "server/duties/ask.h"
-#include "server/duties/content_audit.h"
+#include "server/duties/checks/content_audit.h"
 #include "server/duties/table_facts.h"
 #include "storage/base/log.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/fs/location.h"
 #include "storage/model/errors.h"
-#include "storage/table/recorded_files.h"
+#include "storage/table/record/recorded_files.h"
 
 namespace skep::duties {
 namespace {

@@ -16,9 +16,9 @@
 #include "storage/base/text.h"
 #include "storage/base/user_name.h"
 #include "storage/fs/location.h"
-#include "storage/model/column_matching.h"
 #include "storage/model/errors.h"
-#include "storage/model/storage_properties.h"
+#include "storage/model/hive/column_matching.h"
+#include "storage/model/hive/storage_properties.h"
 
 namespace skep::metastore {
 namespace {

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "server/duties/table_checker.h"
+#include "server/duties/checks/table_checker.h"
 #include "server/loop/call.h"
 
 namespace skep::rpc {

@@ -6,7 +6,7 @@
 #include "storage/base/text.h"
 #include "storage/fs/location.h"
 #include "storage/model/errors.h"
-#include "storage/table/table_links.h"
+#include "storage/table/inspect/table_links.h"
 
 namespace skep::rpc {
 namespace {

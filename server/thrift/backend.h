@@ -10,7 +10,7 @@
 #include <absl/status/status.h>
 #include <google/protobuf/message.h>
 
-#include "server/duties/table_checker.h"
+#include "server/duties/checks/table_checker.h"
 #include "server/loop/call.h"
 
 namespace skep::thrift {

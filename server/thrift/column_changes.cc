@@ -10,7 +10,7 @@
 #include "storage/model/file_ownership.h"
 #include "storage/table/catalog/column_rules.h"
 #include "storage/table/catalog/partition_format.h"
-#include "storage/table/stored_columns.h"
+#include "storage/table/inspect/stored_columns.h"
 
 namespace skep::thrift {
 namespace {

@@ -7,8 +7,8 @@
 #include <fmt/format.h>
 
 #include "storage/base/text.h"
-#include "storage/model/column_matching.h"
 #include "storage/model/errors.h"
+#include "storage/model/hive/column_matching.h"
 #include "storage/model/table.h"
 
 namespace skep::thrift {

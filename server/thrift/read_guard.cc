@@ -7,7 +7,7 @@
 
 #include <fmt/format.h>
 
-#include "server/duties/file_audit.h"
+#include "server/duties/checks/file_audit.h"
 #include "server/duties/initiator_rules.h"
 #include "server/duties/table_facts.h"
 #include "server/thrift/misread_definitions.h"

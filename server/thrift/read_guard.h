@@ -12,7 +12,7 @@
 
 #include "server/thrift/backend.h"
 #include "storage/acid/selection.h"
-#include "storage/compact/trino_misreads.h"
+#include "storage/compact/checks/trino_misreads.h"
 #include "storage/fs/file_system.h"
 #include "storage/model/snapshot.h"
 

@@ -5,10 +5,10 @@
 
 #include "storage/acid/names.h"
 #include "storage/base/status_macros.h"
-#include "storage/compact/content_check.h"
+#include "storage/compact/checks/content_check.h"
 #include "storage/compact/input_check.h"
 #include "storage/compact/replacement.h"
-#include "storage/compact/trash.h"
+#include "storage/compact/trash/trash.h"
 #include "storage/fs/location.h"
 #include "storage/model/errors.h"
 #include "storage/table/source_errors.h"

@@ -13,7 +13,7 @@
 #include "storage/compact/tasks.h"
 #include "storage/format/data_format.h"
 #include "storage/fs/checksum.h"
-#include "storage/table/manifest.h"
+#include "storage/table/record/manifest.h"
 
 namespace skep::compact {
 

@@ -7,7 +7,7 @@
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/model/errors.h"
-#include "storage/table/unread_files.h"
+#include "storage/table/inspect/unread_files.h"
 
 namespace skep::compact {
 

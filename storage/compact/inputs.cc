@@ -9,13 +9,13 @@
 
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
-#include "storage/compact/column_check.h"
+#include "storage/compact/checks/column_check.h"
 #include "storage/compact/input_check.h"
 #include "storage/compact/plan.h"
 #include "storage/fs/forwarding_file_system.h"
 #include "storage/model/errors.h"
-#include "storage/table/file_verifier.h"
 #include "storage/table/plain_files.h"
+#include "storage/table/record/file_verifier.h"
 #include "storage/table/source_errors.h"
 
 namespace skep::compact {

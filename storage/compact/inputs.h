@@ -13,7 +13,7 @@
 #include "storage/compact/output_format.h"
 #include "storage/compact/survey.h"
 #include "storage/compact/tasks.h"
-#include "storage/table/manifest.h"
+#include "storage/table/record/manifest.h"
 
 namespace skep::compact {
 

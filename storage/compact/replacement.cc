@@ -8,7 +8,7 @@
 #include <fmt/format.h>
 
 #include "storage/base/status_macros.h"
-#include "storage/table/manifest.h"
+#include "storage/table/record/manifest.h"
 #include "storage/table/source_errors.h"
 #include "storage/table/sources.h"
 

@@ -11,7 +11,7 @@
 #include "storage/format/value_text.h"
 #include "storage/format/vocabulary.h"
 #include "storage/model/errors.h"
-#include "storage/model/field_names.h"
+#include "storage/model/hive/field_names.h"
 
 namespace skep::format {
 namespace {

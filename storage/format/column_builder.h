@@ -10,8 +10,8 @@
 
 #include <arrow/type_fwd.h>
 
+#include "storage/model/hive/hive_value.h"
 #include "storage/model/hive_type.h"
-#include "storage/model/hive_value.h"
 
 namespace skep::format {
 

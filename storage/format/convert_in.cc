@@ -18,7 +18,7 @@
 #include "storage/format/timestamp_type.h"
 #include "storage/format/vocabulary.h"
 #include "storage/model/errors.h"
-#include "storage/model/field_names.h"
+#include "storage/model/hive/field_names.h"
 
 namespace skep::format {
 

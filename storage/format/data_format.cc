@@ -7,7 +7,7 @@
 #include "storage/format/orc/orc_format.h"
 #include "storage/format/parquet/parquet_format.h"
 #include "storage/format/text/line_format.h"
-#include "storage/model/storage_properties.h"
+#include "storage/model/hive/storage_properties.h"
 
 namespace skep::format {
 namespace {

@@ -11,8 +11,8 @@
 
 #include <arrow/util/decimal.h>
 
+#include "storage/model/hive/hive_value.h"
 #include "storage/model/hive_type.h"
-#include "storage/model/hive_value.h"
 
 namespace skep::format {
 

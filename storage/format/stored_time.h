@@ -6,8 +6,8 @@
 
 #include "storage/format/orc/zone.h"
 #include "storage/model/calendar.h"
+#include "storage/model/hive/storage_properties.h"
 #include "storage/model/known_properties.h"
-#include "storage/model/storage_properties.h"
 #include "storage/model/temporal.h"
 
 namespace skep::format {

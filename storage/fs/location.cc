@@ -8,7 +8,7 @@
 
 #include "storage/base/text.h"
 #include "storage/model/errors.h"
-#include "storage/model/hive_storage.h"
+#include "storage/model/hive/hive_storage.h"
 
 namespace skep::fs {
 namespace {

@@ -1,3 +1,3 @@
-skep_module(storage_model
+skep_module(storage_model SOURCES *.cc */*.cc
   PUBLIC skep::storage_base absl::btree absl::status absl::statusor
   PRIVATE fmt::fmt nlohmann_json::nlohmann_json)

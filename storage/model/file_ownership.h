@@ -2,8 +2,8 @@
 
 // What an external table's properties say about whose files it has.
 
+#include "storage/model/hive/storage_properties.h"
 #include "storage/model/rows.h"
-#include "storage/model/storage_properties.h"
 
 namespace skep {
 

@@ -10,7 +10,7 @@
 
 #include "storage/base/text.h"
 #include "storage/model/errors.h"
-#include "storage/model/hive_value.h"
+#include "storage/model/hive/hive_value.h"
 
 namespace skep {
 namespace {

@@ -11,11 +11,11 @@
 #include "storage/base/text.h"
 #include "storage/format/orc/acid/acid_schema.h"
 #include "storage/model/errors.h"
-#include "storage/table/duplicate_files.h"
 #include "storage/table/file_facts.h"
+#include "storage/table/inspect/duplicate_files.h"
+#include "storage/table/inspect/unread_files.h"
 #include "storage/table/source_errors.h"
 #include "storage/table/sources.h"
-#include "storage/table/unread_files.h"
 
 namespace skep::table {
 namespace {

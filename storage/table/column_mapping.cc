@@ -10,8 +10,8 @@
 #include "storage/base/text.h"
 #include "storage/format/vocabulary.h"
 #include "storage/model/errors.h"
-#include "storage/model/field_names.h"
-#include "storage/model/storage_properties.h"
+#include "storage/model/hive/field_names.h"
+#include "storage/model/hive/storage_properties.h"
 
 namespace skep::table {
 namespace {

@@ -11,7 +11,7 @@
 #include <absl/status/statusor.h>
 
 #include "storage/format/cast.h"
-#include "storage/model/column_matching.h"
+#include "storage/model/hive/column_matching.h"
 #include "storage/model/hive_type.h"
 #include "storage/model/table.h"
 

@@ -21,7 +21,7 @@
 #include "storage/fs/file_system.h"
 #include "storage/model/hive_type.h"
 #include "storage/model/ids.h"
-#include "storage/table/row_id_set.h"
+#include "storage/table/rows/row_id_set.h"
 #include "storage/table/writer.h"
 
 namespace arrow {

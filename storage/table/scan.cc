@@ -12,8 +12,8 @@
 #include "storage/model/errors.h"
 #include "storage/table/column_mapping.h"
 #include "storage/table/file_facts.h"
-#include "storage/table/file_verifier.h"
-#include "storage/table/recorded_files.h"
+#include "storage/table/record/file_verifier.h"
+#include "storage/table/record/recorded_files.h"
 #include "storage/table/row_filter.h"
 #include "storage/table/source_errors.h"
 

@@ -16,16 +16,16 @@
 #include "storage/format/parquet/parquet_format.h"
 #include "storage/format/vocabulary.h"
 #include "storage/model/errors.h"
+#include "storage/model/hive/storage_properties.h"
 #include "storage/model/partition_value.h"
-#include "storage/model/storage_properties.h"
-#include "storage/table/bucket_hash.h"
 #include "storage/table/for_each.h"
 #include "storage/table/partition_values.h"
 #include "storage/table/partition_writer.h"
 #include "storage/table/plain_files.h"
 #include "storage/table/row_filter.h"
+#include "storage/table/rows/bucket_hash.h"
+#include "storage/table/rows/trino_values.h"
 #include "storage/table/trial_write.h"
-#include "storage/table/trino_values.h"
 
 namespace skep::table {
 namespace {

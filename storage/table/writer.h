@@ -23,8 +23,8 @@
 #include "storage/model/ids.h"
 #include "storage/model/names.h"
 #include "storage/model/table.h"
-#include "storage/table/checksumming_file_system.h"
-#include "storage/table/row_sorter.h"
+#include "storage/table/record/checksumming_file_system.h"
+#include "storage/table/rows/row_sorter.h"
 #include "storage/table/staged_files.h"
 
 namespace arrow {

@@ -6,7 +6,7 @@
 
 #include "client/cli/arguments/usage.h"
 #include "storage/base/text.h"
-#include "storage/model/storage_properties.h"
+#include "storage/model/hive/storage_properties.h"
 #include "storage/model/table.h"
 
 namespace skep::cli {

@@ -4,7 +4,7 @@
 #include <string>
 
 #include "client/cli/output/reply.h"
-#include "storage/model/storage_properties.h"
+#include "storage/model/hive/storage_properties.h"
 
 namespace skep::cli {
 

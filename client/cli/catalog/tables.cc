@@ -16,7 +16,7 @@
 #include "storage/base/text.h"
 #include "storage/model/errors.h"
 #include "storage/model/hive_type.h"
-#include "storage/table/row_keys.h"
+#include "storage/table/rows/row_keys.h"
 
 namespace skep::cli {
 namespace {

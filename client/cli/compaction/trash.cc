@@ -1,4 +1,4 @@
-#include "storage/compact/trash.h"
+#include "storage/compact/trash/trash.h"
 
 #include <filesystem>
 #include <system_error>
@@ -14,8 +14,8 @@
 #include "storage/fs/location.h"
 #include "storage/model/errors.h"
 #include "storage/model/table.h"
-#include "storage/table/manifest.h"
 #include "storage/table/partition_walk.h"
+#include "storage/table/record/manifest.h"
 
 namespace skep::cli {
 namespace {

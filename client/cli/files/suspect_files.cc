@@ -5,7 +5,7 @@
 #include "proto/wire/enums_wire.h"
 #include "proto/wire/file_wire.h"
 #include "storage/base/status_macros.h"
-#include "storage/table/file_verifier.h"
+#include "storage/table/record/file_verifier.h"
 
 namespace skep::cli {
 namespace {

@@ -13,7 +13,7 @@
 #include "client/table/row_constraints.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
-#include "storage/model/column_matching.h"
+#include "storage/model/hive/column_matching.h"
 
 namespace skep::sql {
 namespace {

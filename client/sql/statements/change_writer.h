@@ -8,7 +8,7 @@
 #include "client/sql/engine/engine.h"
 #include "client/sql/syntax/ast.h"
 #include "client/table/statement.h"
-#include "storage/table/row_id_set.h"
+#include "storage/table/rows/row_id_set.h"
 
 namespace skep::sql {
 

@@ -18,9 +18,9 @@
 #include "storage/base/text.h"
 #include "storage/fs/location.h"
 #include "storage/model/file_ownership.h"
+#include "storage/model/hive/storage_properties.h"
 #include "storage/model/known_properties.h"
-#include "storage/model/storage_properties.h"
-#include "storage/table/bucket_hash.h"
+#include "storage/table/rows/bucket_hash.h"
 
 namespace skep::sql {
 namespace {

@@ -11,7 +11,7 @@
 
 #include "client/sql/statements/execution.h"
 #include "client/sql/statements/statements.h"
-#include "client/sql/statements/view_choice.h"
+#include "client/sql/statements/views/view_choice.h"
 #include "client/sql/statements/write_locks.h"
 #include "client/sql/translate/intervals.h"
 #include "storage/base/counted.h"

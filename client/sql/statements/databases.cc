@@ -9,7 +9,7 @@
 #include "client/sql/statements/statements.h"
 #include "storage/base/counted.h"
 #include "storage/base/status_macros.h"
-#include "storage/model/storage_properties.h"
+#include "storage/model/hive/storage_properties.h"
 
 namespace skep::sql {
 

@@ -12,7 +12,7 @@
 #include "client/table/table_partitions.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
-#include "storage/model/storage_properties.h"
+#include "storage/model/hive/storage_properties.h"
 
 namespace skep::sql {
 namespace {

@@ -10,10 +10,10 @@
 #include "storage/acid/names.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
-#include "storage/compact/trash.h"
+#include "storage/compact/trash/trash.h"
 #include "storage/fs/copy_file.h"
 #include "storage/fs/location.h"
-#include "storage/model/storage_properties.h"
+#include "storage/model/hive/storage_properties.h"
 #include "storage/table/catalog/external_directories.h"
 #include "storage/table/plain_files.h"
 

@@ -16,8 +16,8 @@
 #include "storage/format/arrow_files.h"
 #include "storage/fs/glob.h"
 #include "storage/fs/location.h"
-#include "storage/model/hive_storage.h"
-#include "storage/model/storage_properties.h"
+#include "storage/model/hive/hive_storage.h"
+#include "storage/model/hive/storage_properties.h"
 #include "storage/table/plain_files.h"
 
 namespace skep::sql {

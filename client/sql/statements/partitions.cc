@@ -13,7 +13,7 @@
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/model/known_properties.h"
-#include "storage/table/unread_files.h"
+#include "storage/table/inspect/unread_files.h"
 
 namespace skep::sql {
 namespace {

@@ -11,9 +11,9 @@
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/fs/location.h"
-#include "storage/model/hive_storage.h"
+#include "storage/model/hive/hive_storage.h"
+#include "storage/model/hive/storage_properties.h"
 #include "storage/model/known_properties.h"
-#include "storage/model/storage_properties.h"
 #include "storage/table/sources.h"
 
 namespace skep::sql {

@@ -6,7 +6,7 @@
 #include "client/sql/constraint_evaluator.h"
 #include "client/table/local_tables.h"
 #include "storage/fs/file_system.h"
-#include "storage/table/row_spool.h"
+#include "storage/table/rows/row_spool.h"
 
 namespace skep::sql {
 

@@ -13,7 +13,7 @@
 #include "client/sql/translate/single_evaluation.h"
 #include "storage/base/text.h"
 #include "storage/format/value_text.h"
-#include "storage/model/field_names.h"
+#include "storage/model/hive/field_names.h"
 
 namespace skep::sql {
 namespace {

@@ -8,7 +8,7 @@
 #include "client/sql/translate/casts.h"
 #include "client/sql/translate/functions.h"
 #include "storage/base/text.h"
-#include "storage/model/field_names.h"
+#include "storage/model/hive/field_names.h"
 
 namespace skep::sql {
 namespace {

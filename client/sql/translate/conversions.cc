@@ -13,7 +13,7 @@
 #include "storage/format/column_builder.h"
 #include "storage/format/json_text.h"
 #include "storage/format/value_text.h"
-#include "storage/model/hive_value.h"
+#include "storage/model/hive/hive_value.h"
 
 namespace skep::sql {
 namespace {

@@ -7,7 +7,7 @@
 #include "client/sql/translate/intervals.h"
 #include "client/sql/translate/single_evaluation.h"
 #include "storage/format/value_text.h"
-#include "storage/table/bucket_hash.h"
+#include "storage/table/rows/bucket_hash.h"
 
 namespace skep::sql {
 namespace {

@@ -12,7 +12,7 @@
 #include "client/sql/translate/tuples.h"
 #include "storage/base/counted.h"
 #include "storage/base/text.h"
-#include "storage/model/storage_properties.h"
+#include "storage/model/hive/storage_properties.h"
 
 namespace skep::sql {
 

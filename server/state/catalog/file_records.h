@@ -12,8 +12,8 @@
 namespace skep::state {
 
 // The data files of every transactional table, and the write ids whose files are not known yet.
-// Paths are opaque here; storage/table/recorded_files.h interprets them. Confined to the loop
-// thread.
+// Paths are opaque here; storage/table/record/recorded_files.h interprets them. Confined to the
+// loop thread.
 class FileRecords {
  public:
   FileRecord Of(const TableRow& table, const std::string& partition) const;

@@ -4,7 +4,7 @@
 #include <utility>
 #include <vector>
 
-#include "storage/model/storage_properties.h"
+#include "storage/model/hive/storage_properties.h"
 
 namespace skep::state {
 namespace {

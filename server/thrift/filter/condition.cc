@@ -11,7 +11,7 @@
 #include <utility>
 
 #include "storage/base/text.h"
-#include "storage/model/hive_value.h"
+#include "storage/model/hive/hive_value.h"
 #include "storage/model/names.h"
 #include "storage/model/temporal.h"
 

@@ -14,8 +14,8 @@
 #include "server/thrift/table_partitions.h"
 #include "storage/base/text.h"
 #include "storage/fs/location.h"
+#include "storage/model/hive/storage_properties.h"
 #include "storage/model/known_properties.h"
-#include "storage/model/storage_properties.h"
 
 namespace skep::thrift {
 namespace {

@@ -12,7 +12,7 @@
 #include "server/thrift/table_partitions.h"
 #include "storage/base/text.h"
 #include "storage/model/errors.h"
-#include "storage/model/storage_properties.h"
+#include "storage/model/hive/storage_properties.h"
 
 namespace skep::thrift {
 namespace {

@@ -14,7 +14,7 @@
 #include "storage/format/avro/table_schema.h"
 #include "storage/format/file_errors.h"
 #include "storage/format/value_text.h"
-#include "storage/model/field_names.h"
+#include "storage/model/hive/field_names.h"
 
 namespace skep::format {
 namespace {

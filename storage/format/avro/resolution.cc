@@ -5,7 +5,7 @@
 
 #include "storage/base/text.h"
 #include "storage/format/value_text.h"
-#include "storage/model/field_names.h"
+#include "storage/model/hive/field_names.h"
 
 namespace skep::format {
 namespace {

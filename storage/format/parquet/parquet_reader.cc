@@ -14,8 +14,8 @@
 #include "storage/format/retype.h"
 #include "storage/format/stored_time.h"
 #include "storage/format/vocabulary.h"
-#include "storage/model/column_matching.h"
-#include "storage/model/field_names.h"
+#include "storage/model/hive/column_matching.h"
+#include "storage/model/hive/field_names.h"
 
 namespace skep::format {
 namespace {

@@ -15,7 +15,7 @@
 #include "storage/format/json_text.h"
 #include "storage/format/text/line_codec.h"
 #include "storage/format/value_text.h"
-#include "storage/model/storage_properties.h"
+#include "storage/model/hive/storage_properties.h"
 
 namespace skep::format {
 namespace {

@@ -13,7 +13,7 @@
 #include "storage/format/json_text.h"
 #include "storage/format/text/line_codec.h"
 #include "storage/format/value_text.h"
-#include "storage/model/field_names.h"
+#include "storage/model/hive/field_names.h"
 
 namespace skep::format {
 namespace {

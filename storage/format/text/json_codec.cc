@@ -14,7 +14,7 @@
 #include "storage/format/value_text.h"
 #include "storage/format/vocabulary.h"
 #include "storage/model/errors.h"
-#include "storage/model/storage_properties.h"
+#include "storage/model/hive/storage_properties.h"
 
 namespace skep::format {
 namespace {

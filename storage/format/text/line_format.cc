@@ -12,7 +12,7 @@
 #include "storage/format/file_errors.h"
 #include "storage/format/text/line_codec.h"
 #include "storage/format/text/text_blocks.h"
-#include "storage/model/storage_properties.h"
+#include "storage/model/hive/storage_properties.h"
 
 namespace skep::format {
 namespace {

@@ -10,8 +10,8 @@
 #include "storage/base/text.h"
 #include "storage/format/cast.h"
 #include "storage/model/errors.h"
-#include "storage/model/field_names.h"
-#include "storage/table/row_keys.h"
+#include "storage/model/hive/field_names.h"
+#include "storage/table/rows/row_keys.h"
 
 namespace skep::table {
 namespace {

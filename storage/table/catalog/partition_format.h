@@ -2,7 +2,7 @@
 
 #include <map>
 
-#include "storage/model/storage_properties.h"
+#include "storage/model/hive/storage_properties.h"
 #include "storage/model/table.h"
 
 namespace skep::table {

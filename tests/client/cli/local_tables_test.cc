@@ -5,7 +5,7 @@
 
 #include "client/cli/output/exit_codes.h"
 #include "client/table/compact_copy.h"
-#include "storage/compact/trash.h"
+#include "storage/compact/trash/trash.h"
 #include "tests/client/cli/world.h"
 #include "tests/testing/fault_fs.h"
 #include "tests/testing/fixture_root.h"

@@ -14,7 +14,7 @@
 #include "storage/base/status_macros.h"
 #include "storage/compact/clean.h"
 #include "storage/compact/job.h"
-#include "storage/compact/trash.h"
+#include "storage/compact/trash/trash.h"
 #include "storage/fs/posix_error.h"
 #include "tests/client/table/orders.h"
 #include "tests/testing/fault_fs.h"

@@ -1,4 +1,4 @@
-#include "server/duties/scrubber.h"
+#include "server/duties/checks/scrubber.h"
 
 #include <fstream>
 

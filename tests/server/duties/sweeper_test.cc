@@ -1,4 +1,4 @@
-#include "server/duties/sweeper.h"
+#include "server/duties/checks/sweeper.h"
 
 #include <chrono>
 #include <filesystem>
@@ -6,7 +6,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "server/duties/table_checker.h"
+#include "server/duties/checks/table_checker.h"
 #include "tests/server/duties/duty_world.h"
 #include "tests/testing/status_matchers.h"
 

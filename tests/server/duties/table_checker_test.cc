@@ -1,4 +1,4 @@
-#include "server/duties/table_checker.h"
+#include "server/duties/checks/table_checker.h"
 
 #include <filesystem>
 #include <memory>

@@ -9,9 +9,9 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "storage/table/manifest.h"
-#include "storage/compact/trash.h"
+#include "storage/compact/trash/trash.h"
 #include "storage/fs/posix_file_system.h"
+#include "storage/table/record/manifest.h"
 #include "tests/testing/fault_fs.h"
 #include "tests/testing/listings.h"
 #include "tests/testing/status_matchers.h"

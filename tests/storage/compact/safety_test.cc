@@ -8,7 +8,7 @@
 #include <arrow/scalar.h>
 
 #include "storage/format/vocabulary.h"
-#include "storage/table/manifest.h"
+#include "storage/table/record/manifest.h"
 #include "tests/storage/compact/generated_table.h"
 
 namespace skep::compact {

@@ -15,7 +15,7 @@
 #include "storage/base/text.h"
 #include "storage/format/vocabulary.h"
 #include "storage/fs/posix_file_system.h"
-#include "storage/model/field_names.h"
+#include "storage/model/hive/field_names.h"
 
 namespace skep::testing {
 

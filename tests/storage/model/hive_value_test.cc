@@ -1,4 +1,4 @@
-#include "storage/model/hive_value.h"
+#include "storage/model/hive/hive_value.h"
 
 #include <array>
 #include <functional>

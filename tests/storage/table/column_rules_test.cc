@@ -9,7 +9,7 @@
 #include <gtest/gtest.h>
 
 #include "storage/model/errors.h"
-#include "storage/model/storage_properties.h"
+#include "storage/model/hive/storage_properties.h"
 
 namespace skep::table {
 namespace {

@@ -1,4 +1,4 @@
-#include "storage/table/recorded_files.h"
+#include "storage/table/record/recorded_files.h"
 
 #include <string>
 #include <vector>

@@ -1,4 +1,4 @@
-#include "storage/table/row_id_set.h"
+#include "storage/table/rows/row_id_set.h"
 
 #include <random>
 #include <set>

@@ -1,4 +1,4 @@
-#include "storage/table/row_sorter.h"
+#include "storage/table/rows/row_sorter.h"
 
 #include <algorithm>
 #include <random>

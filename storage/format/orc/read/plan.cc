@@ -11,7 +11,7 @@
 #include "storage/format/orc/acid/acid_schema.h"
 #include "storage/format/orc/errors.h"
 #include "storage/model/errors.h"
-#include "storage/model/field_names.h"
+#include "storage/model/hive/field_names.h"
 
 namespace skep::orc {
 

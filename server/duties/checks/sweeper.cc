@@ -1,0 +1,354 @@
+#include "server/duties/checks/sweeper.h"
+
+#include <algorithm>
+#include <vector>
+
+#include "server/duties/abandoned_work.h"
+#include "server/duties/ask.h"
+#include "server/state/table_check.h"
+#include "storage/base/log.h"
+#include "storage/base/status_macros.h"
+#include "storage/base/text.h"
+#include "storage/compact/replacement.h"
+#include "storage/compact/trash/trash.h"
+#include "storage/fs/location.h"
+#include "storage/fs/storage_fault.h"
+#include "storage/model/errors.h"
+#include "storage/model/known_properties.h"
+
+namespace skep::duties {
+namespace {
+
+bool HasAbortedOutput(const acid::Listing& listing,
+                      const TableRow& table,
+                      const TxnSnapshot& txns) {
+  return std::ranges::any_of(listing.dirs, [&](const acid::AcidDir& dir) {
+    const TxnId txn = dir.name.visibility;
+    return txn > table.adopted_txn_bound && txns.ids.IsAborted(txn.value());
+  });
+}
+
+// The table's directory or those of its partitions, where they are missing or empty. An unmounted
+// filesystem looks like that, so they say nothing about which files exist.
+std::vector<std::string> EmptyDirectories(const TableSurvey& survey, const TableFacts& facts) {
+  if (survey.empty()) return {facts.table.location};
+  std::vector<std::string> dirs;
+  for (const std::string& partition : facts.partitions) {
+    const auto found = survey.find(partition);
+    if (found == survey.end() || found->second.is_empty)
+      dirs.push_back(PartitionDirectory(facts.table.location, partition));
+  }
+  return dirs;
+}
+
+// The trash stays while it may be needed to undo a compaction that missed an input.
+absl::Status ExpireUnneededTrash(fs::FileSystem& fs,
+                                 const std::string& dir,
+                                 const compact::AbortedScope& scope,
+                                 Timestamp cutoff) {
+  SKEP_ASSIGN_OR_RETURN(const auto unmerged,
+                        compact::FindUnmerged(fs, dir, scope.write_ids, scope.visibility));
+  return unmerged.empty() ? compact::ExpireTrash(fs, dir, cutoff) : unmerged.front().problem;
+}
+
+std::map<TableName, std::string> LocationsOf(const std::vector<state::SweepTarget>& tables) {
+  std::map<TableName, std::string> locations;
+  for (const state::SweepTarget& table : tables) locations.emplace(table.name, table.location);
+  return locations;
+}
+
+absl::Status CheckLinks(const table::TableLinks& links,
+                        const state::SweepTarget& table,
+                        const TableSurvey& survey) {
+  if (fs::IsUri(table.location)) return absl::OkStatus();
+  SKEP_RETURN_IF_ERROR(links.Check(table.name, table.location, ""));
+  for (const auto& [partition, found] : survey)
+    SKEP_RETURN_IF_ERROR(links.Check(table.name, table.location, partition));
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+Sweeper::Sweeper(
+    Options options, CommandPort& port, Executor& executor, Clock& clock, fs::FileSystem& fs)
+    : options_(std::move(options)),
+      port_(port),
+      executor_(executor),
+      clock_(clock),
+      fs_(fs),
+      pacer_({.name = "sweeper", .rest = options_.interval},
+             executor,
+             clock,
+             [this](Pacer::Finished finished) { Pass(std::move(finished)); }) {}
+
+void Sweeper::Pass(Pacer::Finished finished) {
+  finished_ = std::move(finished);
+  Ask<std::vector<state::SweepTarget>>(
+      port_,
+      executor_,
+      [](state::State& state, state::Now, state::Unit&) { return state.SweepTargets(); },
+      [this](const absl::StatusOr<std::vector<state::SweepTarget>>& targets) {
+        if (!targets.ok()) return Finish(targets.status());
+        std::map<TableId, Visit> before = std::exchange(visits_, {});  // without dropped tables
+        for (const state::SweepTarget& target : *targets) {
+          const Visit& last = visits_[target.id] = std::move(before[target.id]);
+          if (IsDue(target, last))
+            due_.insert(target.suspended_at ? due_.begin() : due_.end(), target);
+        }
+        if (!due_.empty()) links_.emplace(fs_, LocationsOf(*targets));
+        VisitNext();
+      });
+}
+
+bool Sweeper::IsDue(const state::SweepTarget& target, const Visit& last) const {
+  const MonoTime now = clock_.MonoNow();
+  if (now < last.not_before) return false;
+  std::chrono::milliseconds period = std::chrono::hours(1);
+  if (options_.trash_retention.count() > 0) period = std::min(period, options_.trash_retention);
+  if (!last.aging.empty()) period = std::min(period, options_.aborted_retention);
+  const auto has_filled = [this](const std::string& dir) {
+    const auto entries = fs_.List(dir);
+    return entries.ok() && !entries->empty();
+  };
+  return target.suspended_at || target.damaged || target.has_unrecorded || !last.problem.empty() ||
+         target.aborted_write_ids != last.aborted_count || now >= last.began + period ||
+         std::ranges::any_of(last.empty_dirs, has_filled);
+}
+
+void Sweeper::VisitNext() {
+  if (pacer_.stopping()) return Finish(absl::OkStatus());
+  if (due_.empty()) return UnlistAbortedTxns();
+  current_ = {.target = std::move(due_.front())};
+  due_.pop_front();
+  const state::SweepTarget& target = current_.target;
+  Visit& visit = visits_[target.id];
+  visit.began = clock_.MonoNow();
+  current_.survey = SurveyTable(fs_, target, [this] { return pacer_.stopping(); });
+  // Waiting for a server that is down is no load to make up for.
+  const int pause =
+      fs::FaultOf(current_.survey.status()) == fs::StorageFault::kUnreachable ? 2 : 20;
+  visit.not_before = visit.began + pause * (clock_.MonoNow() - visit.began);
+  if (pacer_.stopping()) return Finish(absl::OkStatus());
+  // The table may have been checked on demand, and used, since the pass began.
+  using Facts = std::pair<TableFacts, bool>;  // and whether it is in service
+  Ask<Facts>(
+      port_,
+      executor_,
+      [name = target.name](state::State& state, state::Now, state::Unit&) -> absl::StatusOr<Facts> {
+        SKEP_ASSIGN_OR_RETURN(TableFacts facts, ReadTableFacts(state, name, ""));
+        const bool in_service = state.CheckNotSuspended(facts.table.id).ok();
+        return Facts(std::move(facts), in_service);
+      },
+      [this](absl::StatusOr<Facts> facts) {
+        if (WasNotTaken(facts.status())) return Finish(facts.status());
+        if (!facts.ok() || facts->first.table.id != current_.target.id) return VisitNext();
+        current_.facts = std::move(facts->first);
+        Judge(facts->second);
+      });
+}
+
+void Sweeper::Judge(bool in_service) {
+  auto& [target, survey, facts, suspension, damaged] = current_;
+  const bool was_suspended = target.suspended_at.has_value();
+  if (in_service) target.suspended_at.reset();
+  suspension = JudgeSurvey(fs_, target, survey, facts.table, facts.txns);
+  if (survey.ok() && links_) {
+    // Such a link also makes the table seem ahead of the store.
+    absl::Status linked = CheckLinks(*links_, target, *survey);
+    if (!linked.ok()) suspension = std::move(linked);
+  }
+  resumed_ |= was_suspended && suspension.ok();
+  if (!survey.ok() || !suspension.ok()) return Conclude();
+  Audit();
+}
+
+// All files are verified hourly. In between, only a partition with trash is, because its trash may
+// hold the last copy of missing rows.
+void Sweeper::Audit() {
+  const TableId table = current_.target.id;
+  const Visit& visit = visits_[table];
+  const bool all = !visit.verified || visit.began >= *visit.verified + std::chrono::hours(1);
+  AuditRequest request{.table = table,
+                       .mode = all ? AuditMode::kVerify : AuditMode::kRecord,
+                       .stop = [this] { return pacer_.stopping(); }};
+  for (const auto& [partition, found] : *current_.survey) {
+    if (found.has_trash && options_.clean) request.verify.insert(partition);
+  }
+  Ask<std::vector<std::string>>(
+      port_,
+      executor_,
+      [table](state::State& state, state::Now, state::Unit& unit) {
+        state.SuspendTable(table, absl::OkStatus());
+        state.BeginRecording(table, unit);
+        return state.StoredPartitions(table);
+      },
+      [this,
+       request = std::move(request)](absl::StatusOr<std::vector<std::string>> partitions) mutable {
+        const AuditMode mode = request.mode;
+        if (!partitions.ok()) return FinishAudit(mode, partitions.status());
+        request.partitions = *std::move(partitions);
+        AuditFiles(port_, executor_, fs_, std::move(request), [this, mode](auto report) {
+          FinishAudit(mode, std::move(report));
+        });
+      });
+}
+
+void Sweeper::FinishAudit(AuditMode mode, absl::StatusOr<AuditReport> report) {
+  if (pacer_.stopping()) return Finish(absl::OkStatus());
+  if (ReasonOf(report.status()) == ErrorReason::kNoSuchTable) return VisitNext();
+  const TableId table = current_.target.id;
+  Visit& visit = visits_[table];
+  visit.aborted_count = -1;  // keeps the table due unless the visit gets to Conclude
+  if (!report.ok()) return Finish(report.status());
+  if (mode == AuditMode::kVerify) visit.verified = visit.began;
+  Ask<std::set<std::string>>(
+      port_,
+      executor_,
+      [table, unseen = std::move(report->unseen)](
+          state::State& state, state::Now, state::Unit& unit) {
+        state.FinishRecording(table, unseen, unit);
+        return state.DamagedPartitions(table);
+      },
+      [this](absl::StatusOr<std::set<std::string>> damaged) {
+        if (!damaged.ok()) return Finish(damaged.status());
+        current_.damaged = *std::move(damaged);
+        Conclude();
+      });
+}
+
+void Sweeper::Conclude() {
+  const auto& [target, survey, facts, suspension, damaged] = current_;
+  Visit& visit = visits_[target.id];
+  visit.aborted_count = target.aborted_write_ids;
+  if (survey.ok()) visit.empty_dirs = EmptyDirectories(*survey, facts);
+  if (!suspension.ok()) visit.free_of_aborted_outputs = false;
+  absl::Status problem = suspension.ok() ? survey.status() : suspension;
+  IdSet expired;
+  if (problem.ok() && options_.clean) {
+    problem = CleanTable(*survey, facts, visit);
+    expired = TakeExpiredAborts(*survey, facts, visit);
+  }
+  if (!problem.ok() && MessageOf(problem) != visit.problem) {
+    Log(suspension.ok() ? LogLevel::kWarn : LogLevel::kError,
+        suspension.ok() ? "sweep.failed" : "table.suspended",
+        {{"table", target.name.ToString()}, {"error", MessageOf(problem)}});
+  }
+  visit.problem = MessageOf(problem);
+  Record(target.id, suspension, expired);
+}
+
+absl::Status Sweeper::CleanTable(const TableSurvey& survey, const TableFacts& facts, Visit& visit) {
+  const TableRow& table = facts.table;
+  const bool may_clean = !ForbidsCleanup(table.properties);
+  const compact::AbortedScope scope{facts.write_ids, VisibilityOf(table, facts.txns)};
+  absl::Status first_error;
+  bool aborted_output_left = false;
+  // The tasks of a shared write keep their files here for all partitions.
+  if (may_clean && !survey.contains("")) RemoveAbandonedWork(fs_, table.location, facts.txns);
+  for (const auto& [partition, found] : survey) {
+    const std::string dir = PartitionDirectory(table.location, partition);
+    const bool may_remove = may_clean && !current_.damaged.contains(partition);
+    absl::Status removed;
+    if (may_remove) {
+      if (!acid::SelectAborted(found.listing, scope.write_ids, scope.visibility).removals.empty()) {
+        removed = RemoveAborted(dir, table.kind, scope);
+        first_error.Update(removed);
+      }
+      if (found.has_temporary) RemoveAbandonedWork(fs_, dir, facts.txns);
+      if (found.has_trash) {
+        first_error.Update(
+            ExpireUnneededTrash(fs_, dir, scope, clock_.Now() - options_.trash_retention));
+      }
+    }
+    if (!may_remove || !removed.ok())
+      aborted_output_left |= HasAbortedOutput(found.listing, table, facts.txns);
+  }
+  visit.free_of_aborted_outputs |= !aborted_output_left;
+  return first_error;
+}
+
+absl::Status Sweeper::RemoveAborted(const std::string& dir,
+                                    TableKind kind,
+                                    const compact::AbortedScope& scope) {
+  compact::CleanRequest request{.directory = dir, .kind = kind, .aborted = scope};
+  if (options_.trash_retention.count() > 0) request.trash_time = clock_.Now();
+  request.before_removal = [&](const acid::Removal& removal) {
+    if (pacer_.stopping()) return absl::CancelledError("the server is shutting down");
+    Log(LogLevel::kInfo,
+        "clean.delete",
+        {{"path", fs::JoinPath(dir, removal.name)}, {"because", removal.because}});
+    return absl::OkStatus();
+  };
+  SKEP_ASSIGN_OR_RETURN(const compact::CleanReport report, compact::Clean(fs_, request));
+  return report.failed.empty() ? absl::OkStatus() : report.failed.front().status;
+}
+
+// an id goes only if a listing of the whole table, begun after the retention time, finds
+// nothing of it.
+IdSet Sweeper::TakeExpiredAborts(const TableSurvey& survey,
+                                 const TableFacts& facts,
+                                 Visit& visit) const {
+  IdSet expired;
+  if (!visit.aging.empty()) {
+    if (visit.began < visit.aging_since + options_.aborted_retention) return {};
+    if (!visit.empty_dirs.empty()) return {};
+    expired = visit.aging.Without(acid::WriteIdsOnDisk(AllDirectories(survey), visit.aging));
+  }
+  visit.aging = facts.write_ids.ids.aborted.Without(expired);
+  visit.aging_since = clock_.MonoNow();
+  return expired;
+}
+
+void Sweeper::Record(TableId table, const absl::Status& suspension, const IdSet& expired) {
+  constexpr size_t kIntervalsPerBatch = 5'000;
+  IdSet part = expired;
+  if (part.intervals().size() > kIntervalsPerBatch) {
+    part.RemoveAbove(part.intervals()[kIntervalsPerBatch - 1].last);
+  }
+  AskStatus(
+      port_,
+      executor_,
+      [table, suspension, part, listed = current_.target.location](
+          state::State& state, state::Now, state::Unit& unit) {
+        // The old directory of a table that has moved says nothing about the new one.
+        if (const TableRow* row = state.FindTable(table); row != nullptr && row->location != listed)
+          return absl::OkStatus();
+        // A failure to list it does not undo a check that has passed since.
+        if (!state::ProgressOf(suspension) || !state.CheckNotSuspended(table).ok())
+          state.SuspendTable(table, suspension);
+        state.ForgetAbortedWriteIds(table, part, unit);
+        return absl::OkStatus();
+      },
+      [this, table, suspension, rest = expired.Without(part)](const absl::Status& status) {
+        if (!status.ok()) return Finish(status);
+        if (rest.empty()) return VisitNext();
+        Record(table, suspension, rest);
+      });
+}
+
+// Readers judge rows by write id and need transaction ids only for `_vN` names. Aborted compactions
+// stay listed by their cause, but a migrated store may hold one with an operator's cause, so every
+// table must have been seen without aborted outputs once.
+void Sweeper::UnlistAbortedTxns() {
+  const auto is_clean = [](const auto& entry) { return entry.second.free_of_aborted_outputs; };
+  if (!options_.clean || !std::ranges::all_of(visits_, is_clean)) return Finish(absl::OkStatus());
+  AskStatus(
+      port_,
+      executor_,
+      [](state::State& state, state::Now, state::Unit& unit) {
+        state.UnlistAbortedTxns(unit);
+        return absl::OkStatus();
+      },
+      [this](const absl::Status& status) { Finish(status); });
+}
+
+void Sweeper::Finish(absl::Status status) {
+  due_.clear();
+  current_ = {};
+  if (std::exchange(resumed_, false) && options_.resumed) options_.resumed();
+  // The next pass may begin inside the call.
+  Pacer::Finished finished = std::move(finished_);
+  finished({std::move(status)});
+}
+
+}  // namespace skep::duties

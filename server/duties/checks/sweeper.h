@@ -1,0 +1,100 @@
+#pragma once
+
+#include <chrono>
+#include <deque>
+#include <functional>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "server/duties/checks/file_audit.h"
+#include "server/duties/checks/table_survey.h"
+#include "server/duties/command_port.h"
+#include "server/duties/pacer.h"
+#include "storage/compact/clean.h"
+#include "storage/table/inspect/table_links.h"
+
+namespace skep::duties {
+
+// Table upkeep that needs no compaction. Each visit lists a whole table, suspends or resumes it
+// (table_survey.h), audits its files (file_audit.h), removes aborted directories, expires the trash
+// and forgets aborted write ids. A table is visited at the start, after new aborts and commits that
+// listed no files, while it is suspended or damaged, when an empty directory fills, and at least
+// hourly.
+//
+// Must share a single-threaded executor with the cleaner. Start and Stop are thread-safe.
+class Sweeper {
+ public:
+  struct Options {
+    std::chrono::milliseconds interval{5'000};
+    bool clean = true;                             // false: only check tables
+    std::chrono::milliseconds trash_retention{0};  // zero: no trash
+    // How long the writer of an aborted transaction may go on creating files.
+    std::chrono::milliseconds aborted_retention = std::chrono::hours(24);
+    // Called after a pass that found tables suspended and left them in service.
+    std::function<void()> resumed = nullptr;
+  };
+
+  // The references must outlive the sweeper.
+  Sweeper(Options options, CommandPort& port, Executor& executor, Clock& clock, fs::FileSystem& fs);
+
+  void Start() { pacer_.Start(); }
+  void Stop(Executor::Task stopped) { pacer_.Stop(std::move(stopped)); }
+
+ private:
+  // What the last visit to a table found.
+  struct Visit {
+    MonoTime began{};
+    MonoTime not_before{};  // keeps a large table from being listed back to back
+    int64_t aborted_count = -1;
+    std::optional<MonoTime> verified;  // when all its files were last verified
+    bool free_of_aborted_outputs = false;
+    std::vector<std::string> empty_dirs;  // each may be a mount point that is not mounted yet
+    IdSet aging;                          // write ids that were already aborted at `aging_since`
+    MonoTime aging_since{};
+    std::string problem;  // last one logged
+  };
+
+  // The visit under way.
+  struct Current {
+    state::SweepTarget target;
+    absl::StatusOr<TableSurvey> survey = TableSurvey();
+    TableFacts facts;
+    absl::Status suspension;
+    std::set<std::string> damaged;
+  };
+
+  void Pass(Pacer::Finished finished);
+  bool IsDue(const state::SweepTarget& target, const Visit& last) const;
+  void VisitNext();
+  void Judge(bool in_service);
+  void Audit();
+  void FinishAudit(AuditMode mode, absl::StatusOr<AuditReport> report);
+  void Conclude();
+  absl::Status CleanTable(const TableSurvey& survey, const TableFacts& facts, Visit& visit);
+  absl::Status RemoveAborted(const std::string& dir,
+                             TableKind kind,
+                             const compact::AbortedScope& scope);
+  IdSet TakeExpiredAborts(const TableSurvey& survey, const TableFacts& facts, Visit& visit) const;
+  void Record(TableId table, const absl::Status& suspension, const IdSet& expired);
+  void UnlistAbortedTxns();
+  void Finish(absl::Status status);
+
+  const Options options_;
+  CommandPort& port_;
+  Executor& executor_;
+  Clock& clock_;
+  fs::FileSystem& fs_;
+
+  std::map<TableId, Visit> visits_;
+  std::optional<table::TableLinks> links_;  // of all tables when the pass began
+  std::deque<state::SweepTarget> due_;      // in the running pass
+  Current current_;
+  bool resumed_ = false;  // a table, in the running pass
+  Pacer::Finished finished_;
+  Pacer pacer_;  // last, because it calls the other members
+};
+
+}  // namespace skep::duties

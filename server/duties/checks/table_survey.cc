@@ -1,0 +1,151 @@
+#include "server/duties/checks/table_survey.h"
+
+#include <algorithm>
+#include <optional>
+
+#include <fmt/format.h>
+
+#include "server/state/table_check.h"
+#include "storage/acid/obsolete.h"
+#include "storage/base/status_macros.h"
+#include "storage/base/text.h"
+#include "storage/fs/location.h"
+#include "storage/fs/storage_fault.h"
+#include "storage/model/errors.h"
+#include "storage/table/partition_walk.h"
+#include "storage/table/record/manifest.h"
+#include "storage/table/source_errors.h"
+
+namespace skep::duties {
+namespace {
+
+absl::Status AheadOfStore(const TableRow& table, const std::string& path, std::string_view why) {
+  return MakeError(
+      ErrorReason::kTableAheadOfStore,
+      fmt::format("{0} is ahead of the store, so it is not read, written or cleaned: {1} {2}. "
+                  "Start skepd on its newest store. If that is lost, run `skepctl drop table {0}` "
+                  "(the files stay) and `skepctl register table {0} {3}`. If the directory does "
+                  "not belong to the table, move it out",
+                  table.name.ToString(),
+                  Printable(path),
+                  why,
+                  Printable(table.location)),
+      {{"table", table.name.ToString()}, {"path", path}});
+}
+
+// An input of the uncommitted `output` that is gone although nothing committed replaces it. Only
+// a commit that the store has forgotten explains that.
+std::optional<std::string> FindCleanedInput(fs::FileSystem& fs,
+                                            const std::string& dir,
+                                            const acid::AcidDirName& output,
+                                            const acid::Listing& listing,
+                                            const TxnSnapshot& txns,
+                                            TxnId adopted_bound) {
+  const auto manifest = table::ReadManifest(fs, fs::JoinPath(dir, output.name));
+  if (!manifest.ok() || !manifest->has_value()) return std::nullopt;
+  for (const auto& [file, size] : **manifest) {
+    if (!absl::IsNotFound(fs.Stat(fs::JoinPath(dir, file)).status())) continue;
+    const auto parsed = acid::ParseDirName(file.substr(0, file.find('/')));
+    const acid::AcidDirName original{.kind = acid::DirKind::kBase};
+    const acid::AcidDirName input = parsed.ok() ? parsed->value_or(original) : original;
+    const auto replaces = [&](const acid::AcidDir& other) {
+      return !other.name.statement && acid::Covers(other.name, input) &&
+             (other.name.visibility <= adopted_bound || txns.IsVisible(other.name.visibility));
+    };
+    if (std::ranges::none_of(listing.dirs, replaces)) return file;
+  }
+  return std::nullopt;
+}
+
+absl::Status CheckNotAhead(fs::FileSystem& fs,
+                           const TableSurvey& survey,
+                           const TableRow& table,
+                           const TxnSnapshot& txns,
+                           TxnId highest_txn) {
+  for (const auto& [partition, found] : survey) {
+    const std::string dir = PartitionDirectory(table.location, partition);
+    for (const acid::AcidDir& listed : found.listing.dirs) {
+      const acid::AcidDirName& name = listed.name;
+      std::string why;
+      if (name.max_write_id >= table.next_write_id.value()) {
+        why = fmt::format("has write id {}, but the last one issued is {}",
+                          name.max_write_id,
+                          table.next_write_id.value() - 1);
+      } else if (name.visibility > highest_txn) {
+        why = fmt::format("was written by transaction {}, but the last one issued was {}",
+                          name.visibility.value(),
+                          highest_txn.value());
+      } else if (name.visibility > table.adopted_txn_bound && !txns.IsVisible(name.visibility)) {
+        if (const auto input =
+                FindCleanedInput(fs, dir, name, found.listing, txns, table.adopted_txn_bound)) {
+          why = "is not committed in the store, yet its input " + Printable(*input) + " is gone";
+        }
+      }
+      if (!why.empty()) return AheadOfStore(table, fs::JoinPath(dir, name.name), why);
+    }
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+SurveyedDirectory SurveyDirectory(const std::vector<fs::DirEntry>& entries) {
+  SurveyedDirectory found{.is_empty = entries.empty()};
+  for (const fs::DirEntry& entry : entries) {
+    if (entry.kind != fs::EntryKind::kDirectory) continue;
+    found.has_trash |= entry.name == acid::kTrashDir;
+    found.has_temporary |= acid::ParseCompactorTempDirName(entry.name).has_value();
+    const auto name = acid::ParseDirName(entry.name);
+    if (name.ok() && name->has_value()) found.listing.dirs.push_back({.name = **name});
+  }
+  return found;
+}
+
+absl::StatusOr<TableSurvey> SurveyTable(fs::FileSystem& fs,
+                                        const state::SweepTarget& target,
+                                        const std::function<bool()>& stop) {
+  TableSurvey survey;
+  absl::Status interrupted = absl::CancelledError("the survey was interrupted");
+  const auto visit = [&](const table::WalkedDirectory& dir) -> absl::Status {
+    if (stop()) return interrupted;
+    if (dir.level > 0 && absl::IsNotFound(dir.entries.status())) return absl::OkStatus();
+    if (dir.entries.ok() && dir.level == target.partition_levels)
+      survey[dir.partition] = SurveyDirectory(*dir.entries);
+    return dir.entries.status();
+  };
+  if (stop()) return interrupted;
+  SKEP_RETURN_IF_ERROR(table::WalkPartitions(fs, target.location, target.partition_levels, visit));
+  return survey;
+}
+
+acid::Listing AllDirectories(const TableSurvey& survey) {
+  acid::Listing all;
+  for (const auto& [partition, found] : survey)
+    all.dirs.insert(all.dirs.end(), found.listing.dirs.begin(), found.listing.dirs.end());
+  return all;
+}
+
+absl::Status JudgeSurvey(fs::FileSystem& fs,
+                         const state::SweepTarget& target,
+                         const absl::StatusOr<TableSurvey>& survey,
+                         const TableRow& table,
+                         const TxnSnapshot& txns) {
+  if (survey.ok()) {
+    return CheckNotAhead(
+        fs, *survey, table, txns, target.suspended_at.value_or(TxnId(txns.ids.high)));
+  }
+  // A table that has passed once stays in service. So does one that only its clients may list.
+  const bool refused = ReasonOf(survey.status()) == ErrorReason::kStorageUnreadable &&
+                       fs::FaultOf(survey.status()) != fs::StorageFault::kUnreachable;
+  if (!target.suspended_at || refused) return absl::OkStatus();
+  constexpr auto kFailed = state::CheckProgress::kFailed;
+  if (!absl::IsNotFound(survey.status()))
+    return NotChecked(target.id, target.name, kFailed, survey.status());
+  const absl::Status missing = table::MalformedError(
+      target.location,
+      "is missing, so the table cannot be checked against the store; "
+      "mount the warehouse, put the directory back or run `skepctl drop table`");
+  return MarkUnchecked(missing, target.id, kFailed);
+}
+
+}  // namespace skep::duties

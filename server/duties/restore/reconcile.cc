@@ -1,0 +1,355 @@
+#include "server/duties/restore/reconcile.h"
+
+#include <algorithm>
+#include <chrono>
+#include <optional>
+#include <set>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "server/duties/restore/reconcile_definitions.h"
+#include "server/duties/restore/reconcile_evidence.h"
+#include "server/duties/restore/reconcile_outcomes.h"
+#include "server/duties/restore/reconcile_strays.h"
+#include "server/duties/table_facts.h"
+#include "server/duties/table_move.h"
+#include "storage/acid/obsolete.h"
+#include "storage/base/status_macros.h"
+#include "storage/base/text.h"
+#include "storage/fs/location.h"
+#include "storage/model/errors.h"
+#include "storage/table/record/recorded_files.h"
+
+namespace skep::duties {
+namespace {
+
+// More than a server issues between two backups.
+constexpr int64_t kTransactionGap = 1'000'000'000;  // also of locks and write batches
+constexpr int64_t kCatalogGap = 1'000'000;          // of tables and compactions
+constexpr std::string_view kStreamPositionPrefix = "_meta.ingest.";
+
+TxnId HighestCompaction(const TableEvidence& evidence) {
+  return evidence.compactions.empty() ? TxnId() : evidence.compactions.rbegin()->first;
+}
+
+class Reconciler {
+ public:
+  Reconciler(fs::FileSystem& fs,
+             const StoredState& known,
+             const StoredState& backup,
+             const ReconcileOptions& options)
+      : fs_(fs), known_(known), backup_(backup), options_(options) {}
+
+  absl::StatusOr<Reconciliation> Run() {
+    SKEP_RETURN_IF_ERROR(ExamineTables());
+    SKEP_RETURN_IF_ERROR(CheckDeclarations(known_, options_, evidence_));
+    ReportWhatIsKnown();
+    AdvanceCounters();
+    EndWhatWasRunning();
+    for (const auto& [id, evidence] : evidence_)
+      SKEP_RETURN_IF_ERROR(ReconcileTable(known_.tables.at(id), evidence));
+    if (!questions_.empty()) {
+      return MakeError(
+          ErrorReason::kInvalidRequest,
+          "nothing shows whether these writes committed:\n" + questions_ +
+              "Nothing was changed. Run the command again with an answer for each. DB.TABLE or "
+              "`all` answers for many at once, but --committed must name the ids that have a "
+              "warning");
+    }
+    if (!complete_) ExamineExternalTables();
+    ReconcileUnknownDirectories();
+    AbortTransactions();
+    Add(Put<CounterRow>{counters_});
+    return std::move(result_);
+  }
+
+ private:
+  void Add(Effect effect) { result_.effects.push_back(std::move(effect)); }
+  void Report(const TableName& table, const std::string& text) {
+    result_.report.push_back(table.ToString() + ": " + Printable(text));
+  }
+
+  bool newer_than_backup() const { return known_.counters.seq > backup_.counters.seq; }
+
+  absl::Status ExamineTables() {
+    for (auto [id, table] : known_.tables) {
+      if (known_.dropped_tables.contains(id) || !IsTransactional(table.kind)) continue;
+      // The next start finishes the move.
+      if (!table.moving_to.empty() && WasMoved(fs_, table.location, table.moving_to) == true)
+        table.location = table.moving_to;
+      auto evidence = GatherEvidence(fs_, known_, table, DeclaredAnew(table));
+      SKEP_RETURN_IF_ERROR(Annotate(evidence.status(), table.name.ToString()));
+      // In an old copy of the store, a committed write may be open.
+      if (complete_ && (evidence->highest_write_id >= table.next_write_id.value() ||
+                        HighestCompaction(*evidence) >= known_.counters.next_txn)) {
+        complete_ = false;
+        Report(table.name, "is ahead of the previous store, so that is an old copy");
+      }
+      evidence_[id] = *std::move(evidence);
+    }
+    return absl::OkStatus();
+  }
+
+  // What is known may be a wrong answer to an earlier restore.
+  Reopened DeclaredAnew(const TableRow& table) const {
+    Reopened reopened;
+    for (const Declaration* declaration : {&options_.aborted, &options_.committed}) {
+      reopened.write_ids = reopened.write_ids.With(DeclaredIds(*declaration, table.name));
+      for (const auto& [name, txn] : declaration->rebalances) {
+        if (name == table.name && HasEnded(known_, txn) && !HasEnded(backup_, txn))
+          reopened.rebalances.insert(txn);
+      }
+    }
+    reopened.write_ids = reopened.write_ids.Intersect(UndecidedWriteIdsOf(backup_, table.id))
+                             .Without(UndecidedWriteIdsOf(known_, table.id));
+    return reopened;
+  }
+
+  void ReportWhatIsKnown() {
+    const int64_t seq = known_.counters.seq.value();
+    const bool has_time = options_.known_until != Timestamp();
+    result_.report.push_back(
+        complete_ ? fmt::format("Nothing goes back: write batch {} was the last.", seq)
+                  : fmt::format("Everything is known up to write batch {}{}. Any later change that "
+                                "left no trace in the files, such as a rename, goes back.",
+                                seq,
+                                has_time ? ", " + FormatRfc3339(options_.known_until) : ""));
+    const auto answers_many = [](const Declaration& d) { return d.all || !d.tables.empty(); };
+    if (newer_than_backup() && (answers_many(options_.aborted) || answers_many(options_.committed)))
+      result_.report.push_back("Known outcomes stand; to override one, name its write id.");
+  }
+
+  void AdvanceCounters() {
+    for (const auto& [id, evidence] : evidence_)
+      counters_.next_txn = std::max(counters_.next_txn, HighestCompaction(evidence).Next());
+    const auto advance = []<class Id>(Id& counter, int64_t gap) {
+      counter = Id(counter.value() + gap);
+    };
+    const auto advance_safely = [this]<class Id>(Id& counter) {
+      const int64_t next = counter.value();
+      const int64_t safe =
+          AboveAllIssued<std::chrono::microseconds>(next, kTransactionGap, options_.now);
+      counter = Id(complete_ ? std::min(next + kTransactionGap, safe) : safe);
+    };
+    advance_safely(counters_.next_txn);
+    advance_safely(counters_.next_lock);
+    advance(counters_.seq, kTransactionGap);
+    advance(counters_.next_table, kCatalogGap);
+    advance(counters_.next_compaction, kCatalogGap);
+  }
+
+  void EndWhatWasRunning() {
+    for (const auto& [key, lock] : known_.locks) Add(EraseLock{lock.lock});
+    for (const auto& [key, row] : known_.write_ids) Add(EraseWriteId{row.table, row.write_id});
+    for (const auto& [key, replica] : known_.replicas)
+      Add(EraseReplica{replica.policy, replica.source});
+    for (const auto& [view, lock] : known_.view_locks) Add(EraseViewLock{view});
+    for (const auto& [id, txn] : known_.txns) {
+      Add(EraseComponents{id});
+      Add(EraseTxn{id});
+    }
+    Add(ForgetResolved{counters_.seq});
+    for (const auto& [id, compaction] : known_.compactions) {
+      if (compaction.state == CompactionState::kWorking) Add(EraseCompaction{id});
+    }
+    for (auto [id, dropped] : known_.dropped_tables) {
+      if (!std::exchange(dropped.purge, false)) continue;
+      Report(dropped.name,
+             "was dropped; " + dropped.location +
+                 " is not purged, because another table may be there now");
+      Add(Put<DroppedTableRow>{dropped});
+    }
+  }
+
+  // A client or worker that is still alive must not be told a wrong outcome of its transaction.
+  void AbortTransactions() {
+    IdSet compactions = abandoned_compactions_;
+    IdSet others;
+    for (const auto& [id, txn] : known_.txns) {
+      const bool compacts =
+          txn.type == TxnType::kCompaction || txn.type == TxnType::kRebalanceCompaction;
+      (compacts ? compactions : others).Add(id.value());
+    }
+    if (!complete_)
+      others.AddRange(known_.counters.next_txn.value(), counters_.next_txn.value() - 1);
+    const IdSet decided = kept_compactions_.With(abandoned_compactions_);
+    for (const auto& [first, row] : known_.aborted_txns) {
+      if (decided.CountWithin(first.value(), row.last.value()) == 0) continue;
+      IdSet ids;
+      ids.AddRange(first.value(), row.last.value());
+      Add(EraseAbortedTxns{first});
+      Abort(ids.Without(decided), row.cause);
+    }
+    Abort(compactions.Without(kept_compactions_), AbortCause::kCompaction);
+    Abort(others.Without(decided), complete_ ? AbortCause::kRestore : AbortCause::kNone);
+    for (const auto& [id, compaction] : known_.compactions) {
+      if (abandoned_compactions_.Contains(compaction.txn.value())) Add(EraseCompaction{id});
+    }
+  }
+
+  void Abort(const IdSet& txns, AbortCause cause) {
+    for (const auto& [first, last] : txns.intervals())
+      Add(Put<AbortedTxnsRow>{{TxnId(first), TxnId(last), cause}});
+  }
+
+  absl::Status ReconcileTable(TableRow table, const TableEvidence& evidence) {
+    SKEP_ASSIGN_OR_RETURN(
+        const Outcomes outcomes,
+        DecideOutcomes(fs_, options_, {known_, table, evidence, complete_, newer_than_backup()}));
+    const IdSet& aborted = outcomes.aborted;
+    questions_ += outcomes.questions;
+    for (const std::string& line : outcomes.report) Report(table.name, line);
+    for (auto it = known_.aborted_write_ids.lower_bound({table.id, WriteId()});
+         it != known_.aborted_write_ids.end() && it->second.table == table.id;
+         ++it) {
+      Add(EraseAbortedWriteIds{table.id, it->second.first});
+    }
+    for (const auto& [first, last] : aborted.intervals())
+      Add(Put<AbortedWriteIdsRow>{{table.id, WriteId(first), WriteId(last)}});
+    for (const auto& [txn, committed] : outcomes.compactions)
+      (committed ? kept_compactions_ : abandoned_compactions_).Add(txn.value());
+    ReconcilePartitions(table, evidence, aborted);
+    const bool has_declarations = options_.committed.ids.contains(table.name) ||
+                                  options_.aborted.ids.contains(table.name) ||
+                                  !evidence.unclear_rebalances.empty();
+    if (!complete_ || has_declarations) {
+      ReconcileFiles(table, evidence.reopened.write_ids.Intersect(aborted));
+      ReportStreamPositions(table, evidence);
+    }
+    if (!complete_) {
+      ReportLostDirectories(table, evidence, aborted);
+      ReconcileColumns(table, evidence, aborted);
+    }
+    if (table.uncommitted()) EndCreation(table, aborted);
+    table.next_write_id = WriteId(outcomes.next_write_id);
+    Add(Put<TableChangeRow>{{table.id, counters_.seq, counters_.seq}});
+    Add(Put<TableRow>{std::move(table)});
+    return absl::OkStatus();
+  }
+
+  void EndCreation(TableRow& table, const IdSet& aborted) {
+    table.created_seq = counters_.seq;
+    if (!complete_ || !aborted.Contains(table.first_write_id.value())) return;
+    Report(table.name, "was being created and is dropped; " + table.location + " is not purged");
+    Add(Put<DroppedTableRow>{{table.id, table.name, table.location, counters_.seq}});
+  }
+
+  // Keeps the record, so that lost files are still noticed. The sweeper adds the directories that
+  // were written since.
+  void ReconcileFiles(TableRow& table, const IdSet& overridden) {
+    table.files_recorded = false;
+    ForEachRecordedFile(known_, table.id, [&](const auto& partition, const auto& path) {
+      const auto dir = acid::ParseDirName(table::DirectoryOfFile(path)).value_or(std::nullopt);
+      if (dir && (overridden.CountWithin(dir->min_write_id, dir->max_write_id) > 0 ||
+                  abandoned_compactions_.Contains(dir->visibility.value()))) {
+        Add(EraseFile{table.id, partition, path});
+      }
+    });
+  }
+
+  void ReportLostDirectories(const TableRow& table,
+                             const TableEvidence& evidence,
+                             const IdSet& aborted) {
+    std::set<std::string> lost;
+    ForEachRecordedFile(known_, table.id, [&](const auto& partition, const auto& path) {
+      const auto found = evidence.survey.find(partition);
+      const auto dir = acid::ParseDirName(table::DirectoryOfFile(path)).value_or(std::nullopt);
+      if (found == evidence.survey.end() || !dir || !HasCommittedWrite(*dir, aborted)) return;
+      const auto holds_its_rows = [&](const acid::AcidDir& listed) {
+        return acid::Covers(listed.name, *dir);
+      };
+      if (std::ranges::none_of(found->second.listing.dirs, holds_its_rows))
+        lost.insert(fs::JoinPath(PartitionDirectory(table.location, partition), dir->name));
+    });
+    if (lost.empty()) return;
+    Report(table.name,
+           *lost.begin() +
+               (lost.size() > 1 ? fmt::format(" and {} more are", lost.size() - 1) : " is") +
+               " missing, so reads are refused; if the table was dropped and created again, drop "
+               "it with `skepctl drop table`, which keeps the files, and register it");
+  }
+
+  void ReconcileColumns(TableRow& table, const TableEvidence& evidence, const IdSet& aborted) {
+    const std::vector<Column> before = table.schema.columns;
+    for (const std::string& line : AdoptLaterColumns(fs_, evidence, aborted, table))
+      Report(table.name, line);
+    if (table.schema.columns == before) return;
+    table.altered_seq = counters_.seq;
+    table.statistics.reset();
+  }
+
+  void ReportStreamPositions(const TableRow& table, const TableEvidence& evidence) {
+    if (evidence.writes.empty() && evidence.outputs.empty()) return;
+    for (const auto& [key, value] : table.properties) {
+      if (!key.starts_with(kStreamPositionPrefix)) continue;
+      Report(table.name,
+             "the position " + key + " leaves out the undecided writes; resuming may repeat rows");
+    }
+  }
+
+  void ReconcilePartitions(const TableRow& table,
+                           const TableEvidence& evidence,
+                           const IdSet& aborted) {
+    if (table.schema.partition_columns.empty()) return;
+    std::set<std::string> written;
+    if (!complete_) {
+      for (const FoundDirectory& output : evidence.outputs) written.insert(output.partition);
+    }
+    for (const FoundDirectory& write : evidence.writes) {
+      if (HasCommittedWrite(write.name, aborted)) written.insert(write.partition);
+    }
+    for (const std::string& name : written) {
+      const auto known = known_.partitions.find({table.id, name});
+      if (known == known_.partitions.end() || !known->second.dropped_seq.is_none())
+        Add(Put<PartitionRow>{{table.id, name, counters_.seq, {}}});
+    }
+    for (const std::string& name : evidence.missing_partitions) {
+      Report(table.name,
+             PartitionDirectory(table.location, name) +
+                 " is missing; if the partition was dropped, create the empty directory and drop "
+                 "it again");
+    }
+  }
+
+  void ExamineExternalTables() {
+    for (const auto& [id, table] : known_.tables) {
+      if (table.kind != TableKind::kExternal || known_.dropped_tables.contains(id)) continue;
+      for (const std::string& line : ExamineExternalTable(fs_, table)) Report(table.name, line);
+    }
+  }
+
+  // The writers of a table that was created since may still be running.
+  void ReconcileUnknownDirectories() {
+    for (const auto& [path, advice] :
+         FindStrayDirectories(fs_, known_, options_.warehouse_roots, complete_)) {
+      result_.report.push_back(Printable(path) + " belongs to no known table; " + advice);
+      if (complete_) continue;
+      Add(Put<RetiredLocationRow>{
+          {path, WriteId(AboveAllWriteIds(1, options_.now)), {}, counters_.seq}});
+    }
+  }
+
+  fs::FileSystem& fs_;
+  const StoredState& known_;
+  const StoredState& backup_;
+  const ReconcileOptions& options_;
+  bool complete_ = options_.complete;
+  std::map<TableId, TableEvidence> evidence_;
+  CounterRow counters_ = known_.counters;
+  std::string questions_;   // lines for the operator
+  IdSet kept_compactions_;  // transaction ids
+  IdSet abandoned_compactions_;
+  Reconciliation result_;
+};
+
+}  // namespace
+
+absl::StatusOr<Reconciliation> Reconcile(fs::FileSystem& fs,
+                                         const StoredState& known,
+                                         const StoredState& backup,
+                                         const ReconcileOptions& options) {
+  return Reconciler(fs, known, backup, options).Run();
+}
+
+}  // namespace skep::duties

@@ -1,0 +1,105 @@
+#include "server/rpc/methods/file_methods.h"
+
+#include <string>
+#include <type_traits>
+#include <utility>
+#include <vector>
+
+#include "proto/wire/base_wire.h"
+#include "proto/wire/file_wire.h"
+#include "proto/wire/table_wire.h"
+#include "server/rpc/ticket.h"
+#include "server/rpc/unary.h"
+#include "storage/base/status_macros.h"
+
+#include "proto/skep/v1/table_service.pb.h"
+
+namespace skep::rpc {
+namespace {
+
+absl::Status GetFiles(const v1::GetFilesRequest& request,
+                      Context& context,
+                      v1::GetFilesResponse* response) {
+  constexpr int kMaxPartitions = 1'000;
+  constexpr size_t kEnoughFiles = 10'000;
+  SKEP_RETURN_IF_ERROR(wire::CheckId("table_id", request.table_id()));
+  SKEP_RETURN_IF_ERROR(
+      wire::CheckCount("partitions", request.partitions_size(), 1, kMaxPartitions));
+  size_t files = 0;
+  for (const std::string& partition : request.partitions()) {
+    if (files >= kEnoughFiles) break;
+    SKEP_ASSIGN_OR_RETURN(const FileRecord record,
+                          context.state.RecordOf(TableId(request.table_id()), partition));
+    wire::ToProto(record, response->add_records());
+    files += record.files.size();
+  }
+  return absl::OkStatus();
+}
+
+v1::FileProblem::Kind ProblemKindToProto(table::FileProblem::Kind kind) {
+  switch (kind) {
+    case table::FileProblem::Kind::kMissing:
+      return v1::FileProblem::KIND_MISSING;
+    case table::FileProblem::Kind::kResized:
+      return v1::FileProblem::KIND_RESIZED;
+    case table::FileProblem::Kind::kChanged:
+      return v1::FileProblem::KIND_CHANGED;
+    case table::FileProblem::Kind::kUnexpected:
+      break;
+  }
+  return v1::FileProblem::KIND_UNEXPECTED;
+}
+
+template <class AuditRequest, class AuditResponse>
+loop::Method MakeAuditMethod(const Dependencies& d, std::string path, duties::AuditMode mode) {
+  const auto handler = [&d, mode](
+                           const AuditRequest& request, Context& context, auto*) -> absl::Status {
+    SKEP_ASSIGN_OR_RETURN(TableName table, wire::FromProto(request.table(), "table"));
+    SKEP_ASSIGN_OR_RETURN(std::string partition,
+                          wire::PartitionFromProto(request.partition(), "partition"));
+    std::vector<std::string> suspects;
+    if constexpr (std::is_same_v<AuditRequest, v1::CheckFilesRequest>) {
+      constexpr int kMaxSuspects = 1'000;
+      SKEP_RETURN_IF_ERROR(
+          wire::CheckCount("suspect_files", request.suspect_files_size(), 0, kMaxSuspects));
+      suspects.assign(request.suspect_files().begin(), request.suspect_files().end());
+    }
+    context.release = loop::Release::kLater;
+    auto reply = [ticket = Ticket(context.call.call, d.port),
+                  mode](const absl::StatusOr<duties::AuditReport>& report) mutable {
+      if (!report.ok()) return ticket.Refuse(report.status());
+      const bool accepts = mode == duties::AuditMode::kAccept;
+      if ((accepts || report->problems.empty()) && !report->unreadable.ok()) {
+        return ticket.Refuse(report->unreadable);
+      }
+      AuditResponse response;
+      response.set_problem_count(report->problem_count);
+      for (const duties::AuditReport::Problem& problem : report->problems) {
+        v1::FileProblem* to = response.add_problems();
+        to->set_kind(ProblemKindToProto(problem.kind));
+        to->set_partition(wire::WireText(problem.partition));
+        to->set_path(wire::WireText(problem.path));
+        to->set_message(wire::WireText(problem.message));
+      }
+      ticket.Reply(std::move(response));
+    };
+    d.directories.AuditTable(
+        std::move(table), std::move(partition), mode, std::move(suspects), std::move(reply));
+    return absl::OkStatus();
+  };
+  return MakeMethod<AuditRequest, AuditResponse>(std::move(path), {}, handler);
+}
+
+}  // namespace
+
+void AddFileMethods(const Dependencies& dependencies, loop::Service* service) {
+  const std::string prefix = "/" + service->name + "/";
+  service->methods.push_back(
+      MakeMethod<v1::GetFilesRequest, v1::GetFilesResponse>(prefix + "GetFiles", {}, GetFiles));
+  service->methods.push_back(MakeAuditMethod<v1::CheckFilesRequest, v1::CheckFilesResponse>(
+      dependencies, prefix + "CheckFiles", duties::AuditMode::kVerify));
+  service->methods.push_back(MakeAuditMethod<v1::AcceptFilesRequest, v1::AcceptFilesResponse>(
+      dependencies, prefix + "AcceptFiles", duties::AuditMode::kAccept));
+}
+
+}  // namespace skep::rpc

@@ -1,0 +1,393 @@
+#include "storage/compact/trash/trash.h"
+
+#include <algorithm>
+#include <optional>
+
+#include <absl/time/time.h>
+#include <fmt/format.h>
+
+#include "storage/acid/names.h"
+#include "storage/base/log.h"
+#include "storage/base/status_macros.h"
+#include "storage/base/text.h"
+#include "storage/compact/trash/trash_markers.h"
+#include "storage/fs/location.h"
+#include "storage/model/errors.h"
+#include "storage/table/record/manifest.h"
+
+namespace skep::compact {
+namespace {
+
+constexpr std::string_view kWriteIdsSuffix = ".write-ids";
+constexpr int64_t kMaxSmallFileBytes = 64 << 20;
+
+absl::Status NameIsTaken(const std::string& target) {
+  return MakeError(ErrorReason::kAlreadyExists,
+                   Printable(target) +
+                       " already exists, so nothing was restored; move it away or restore to "
+                       "another directory with --to",
+                   {{"path", target}});
+}
+
+// Copies the objects at or below `from` that `to` lacks. An object appears whole or not at all.
+absl::Status CopyMissing(fs::FileSystem& fs, const std::string& from, const std::string& to) {
+  SKEP_ASSIGN_OR_RETURN(const fs::FileInfo source, fs.Stat(from));
+  if (source.kind == fs::EntryKind::kDirectory) {
+    SKEP_ASSIGN_OR_RETURN(const std::vector<fs::DirEntry> entries, fs.List(from));
+    SKEP_RETURN_IF_ERROR(fs.CreateDirectories(to));
+    for (const fs::DirEntry& entry : entries) {
+      SKEP_RETURN_IF_ERROR(
+          CopyMissing(fs, fs::JoinPath(from, entry.name), fs::JoinPath(to, entry.name)));
+    }
+    return absl::OkStatus();
+  }
+  const absl::StatusOr<fs::FileInfo> copy = fs.Stat(to);
+  if (absl::IsNotFound(copy.status())) return fs.CopyObject(from, to);
+  SKEP_RETURN_IF_ERROR(copy.status());
+  if (copy->kind == source.kind && copy->size == source.size) return absl::OkStatus();
+  return MakeError(
+      ErrorReason::kAlreadyExists,
+      fmt::format("{} is not a copy of {}; move it away", Printable(to), Printable(from)),
+      {{"path", to}});
+}
+
+// Finishes a rename on an object store, whether it was interrupted while copying or deleting.
+absl::Status FinishRename(fs::FileSystem& fs, const std::string& from, const std::string& to) {
+  SKEP_RETURN_IF_ERROR(CopyMissing(fs, from, to));
+  return fs.RemoveTree(from);
+}
+
+absl::StatusOr<std::optional<TrashBatch>> FindInterruptedMove(fs::FileSystem& fs,
+                                                              const std::string& dir,
+                                                              const std::string& name,
+                                                              TrashReason reason) {
+  if (!fs::IsObjectStore(dir)) return std::nullopt;
+  SKEP_ASSIGN_OR_RETURN(const std::vector<MarkedBatch> batches, ListMarkedBatches(fs, dir));
+  for (const MarkedBatch& marked : batches) {
+    if (marked.batch.reason == reason && !marked.expired &&
+        std::ranges::count(marked.moving, name) > 0) {
+      return marked.batch;
+    }
+  }
+  return std::nullopt;
+}
+
+absl::Status BeginMove(fs::FileSystem& fs,
+                       const std::string& dir,
+                       const std::string& name,
+                       const std::string& batch_path) {
+  const std::string target = fs::JoinPath(batch_path, name);
+  SKEP_RETURN_IF_ERROR(fs.CreateDirectories(fs::ParentPath(target)));
+  if (!fs::IsObjectStore(dir)) return fs.RenameNoReplace(fs::JoinPath(dir, name), target);
+  const std::string marker = MovingMarker(batch_path, name);
+  SKEP_RETURN_IF_ERROR(fs::WriteSmallFile(fs, marker, ""));
+  absl::Status moved = fs.RenameNoReplace(fs::JoinPath(dir, name), target);
+  const bool nothing_to_move =
+      absl::IsNotFound(moved) && absl::IsNotFound(fs.Stat(target).status());
+  if (moved.ok() || nothing_to_move) SKEP_RETURN_IF_ERROR(fs.RemoveFile(marker));
+  return moved;
+}
+
+absl::Status FinishMove(fs::FileSystem& fs,
+                        const std::string& dir,
+                        const std::string& name,
+                        const std::string& batch_path) {
+  SKEP_RETURN_IF_ERROR(FinishRename(fs, fs::JoinPath(dir, name), fs::JoinPath(batch_path, name)));
+  return fs.RemoveFile(MovingMarker(batch_path, name));
+}
+
+absl::StatusOr<MarkedBatch> MarkersOf(const std::vector<MarkedBatch>& batches,
+                                      const std::string& dir,
+                                      const TrashBatch& batch) {
+  for (const MarkedBatch& marked : batches) {
+    if (marked.batch.Name() == batch.Name()) return marked;
+  }
+  return absl::NotFoundError(Printable(batch.PathIn(dir)) + " does not exist");
+}
+
+// Where an interrupted restore was moving the batch. Empty if there was none, or it moved nothing.
+absl::StatusOr<std::string> InterruptedDestination(fs::FileSystem& fs, const std::string& path) {
+  absl::StatusOr<std::string> to = fs::ReadSmallFile(fs, RestoringMarker(path), kMaxSmallFileBytes);
+  return absl::IsNotFound(to.status()) ? std::string() : to;
+}
+
+absl::StatusOr<int64_t> CountBytes(fs::FileSystem& fs,
+                                   const std::string& dir,
+                                   const std::string& name) {
+  SKEP_ASSIGN_OR_RETURN(const table::Manifest files, table::ListInputFiles(fs, dir, {name}));
+  int64_t bytes = 0;
+  for (const auto& [file, size] : files) bytes += size;
+  return bytes;
+}
+
+// Earlier releases set no markers, and moved a table again into a new batch. Both batches then have
+// the same write ids, which no later table at that location has, and the smaller one is a part.
+absl::StatusOr<std::string> FindLargerTwin(fs::FileSystem& fs,
+                                           const std::string& dir,
+                                           const TrashBatch& batch,
+                                           const std::string& table,
+                                           const std::vector<MarkedBatch>& batches) {
+  const auto write_ids = [&](const TrashBatch& of) {
+    const std::string file = fs::JoinPath(of.PathIn(dir), table) + std::string(kWriteIdsSuffix);
+    return fs::ReadSmallFile(fs, file, kMaxSmallFileBytes);
+  };
+  SKEP_ASSIGN_OR_RETURN(const std::string own, write_ids(batch));
+  for (const MarkedBatch& other : batches) {
+    if (other.batch.Name() == batch.Name() || write_ids(other.batch).value_or("") != own) continue;
+    SKEP_ASSIGN_OR_RETURN(const int64_t bytes, CountBytes(fs, batch.PathIn(dir), table));
+    if (CountBytes(fs, other.batch.PathIn(dir), table).value_or(0) > bytes)
+      return other.batch.Name();
+  }
+  return "";
+}
+
+absl::StatusOr<std::string> WhyTableIsIncomplete(fs::FileSystem& fs,
+                                                 const std::string& dir,
+                                                 const TrashBatch& batch,
+                                                 const std::vector<MarkedBatch>& batches) {
+  SKEP_ASSIGN_OR_RETURN(const std::vector<fs::DirEntry> entries, fs.List(batch.PathIn(dir)));
+  // A batch with write ids holds one table and nothing else.
+  if (entries.empty() || entries.size() > 2 || !entries.back().name.ends_with(kWriteIdsSuffix))
+    return "";
+  std::string table = entries.back().name;
+  table.resize(table.size() - kWriteIdsSuffix.size());
+  if (entries.size() == 1) return Printable(table) + " did not arrive in it; see the later batches";
+  if (!fs::IsObjectStore(dir) || entries.front().name != table) return "";
+  SKEP_ASSIGN_OR_RETURN(const std::string twin, FindLargerTwin(fs, dir, batch, table, batches));
+  return twin.empty() ? "" : "it holds only a part of " + Printable(table) + "; restore " + twin;
+}
+
+// The rest of a source that is half deleted would later pass for a whole one.
+bool MayBeFinished(fs::FileSystem& fs, const std::string& dir, const MarkedBatch& marked) {
+  const auto exists = [&](const std::string& path) {
+    return !absl::IsNotFound(fs.Stat(path).status());
+  };
+  if (marked.expired) return false;
+  if (marked.restoring) return exists(marked.batch.PathIn(dir));
+  return std::ranges::any_of(
+      marked.moving, [&](const std::string& name) { return exists(fs::JoinPath(dir, name)); });
+}
+
+absl::Status DeleteBatch(fs::FileSystem& fs, const std::string& dir, const MarkedBatch& marked) {
+  const std::string path = marked.batch.PathIn(dir);
+  const std::string expired = ExpiredMarker(path);
+  if (!marked.expired && fs::IsObjectStore(dir)) {
+    SKEP_RETURN_IF_ERROR(fs::WriteSmallFile(fs, expired, ""));
+  } else if (!marked.expired) {
+    // Unlike a new file, this works on a full disk.
+    const absl::Status renamed = fs.RenameNoReplace(path, expired);
+    if (!absl::IsNotFound(renamed)) SKEP_RETURN_IF_ERROR(renamed);
+    SKEP_RETURN_IF_ERROR(fs.SyncDirectory(fs::ParentPath(path)));
+  }
+  SKEP_RETURN_IF_ERROR(fs.RemoveTree(path));
+  for (const std::string& name : marked.moving)
+    SKEP_RETURN_IF_ERROR(fs.RemoveFile(MovingMarker(path, name)));
+  if (marked.restoring) SKEP_RETURN_IF_ERROR(fs.RemoveFile(RestoringMarker(path)));
+  return fs.RemoveTree(expired);
+}
+
+// Collects the topmost paths below `from` that are free below `to`. Ordinary directories that exist
+// on both sides are merged if `merge` is set, since original files are removed from them one by
+// one.
+absl::Status PlanRestore(fs::FileSystem& fs,
+                         const std::string& from,
+                         const std::string& to,
+                         const std::string& prefix,
+                         bool merge,
+                         std::vector<std::string>* moves) {
+  SKEP_ASSIGN_OR_RETURN(const std::vector<fs::DirEntry> entries, fs.List(from));
+  for (const fs::DirEntry& entry : entries) {
+    const std::string target = fs::JoinPath(to, entry.name);
+    const absl::Status found = fs.Stat(target).status();
+    if (absl::IsNotFound(found)) {
+      moves->push_back(prefix + entry.name);
+      continue;
+    }
+    SKEP_RETURN_IF_ERROR(found);
+    const auto acid_name = acid::ParseDirName(entry.name);
+    if (!merge || entry.kind != fs::EntryKind::kDirectory || !acid_name.ok() ||
+        acid_name->has_value()) {
+      return NameIsTaken(target);
+    }
+    SKEP_RETURN_IF_ERROR(PlanRestore(
+        fs, fs::JoinPath(from, entry.name), target, prefix + entry.name + "/", merge, moves));
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<std::vector<std::string>> MoveOut(fs::FileSystem& fs,
+                                                 const std::string& source,
+                                                 const std::string& destination,
+                                                 TrashReason reason,
+                                                 bool marked) {
+  std::vector<std::string> moves;
+  SKEP_RETURN_IF_ERROR(
+      PlanRestore(fs, source, destination, "", reason != TrashReason::kDropped, &moves));
+  const std::string marker = RestoringMarker(source);
+  if (!marked) {
+    SKEP_ASSIGN_OR_RETURN(const std::string real_destination, fs.Canonical(destination));
+    SKEP_RETURN_IF_ERROR(fs.RemoveFile(marker));  // a crash can leave it empty
+    SKEP_RETURN_IF_ERROR(fs::WriteSmallFile(fs, marker, real_destination));
+  }
+  for (const std::string& name : moves) {
+    const std::string target = fs::JoinPath(destination, name);
+    const absl::Status moved = fs.RenameNoReplace(fs::JoinPath(source, name), target);
+    if (!moved.ok() && !marked && name == moves.front() &&
+        absl::IsNotFound(fs.Stat(target).status())) {
+      fs.RemoveFile(marker).IgnoreError();  // the batch is still whole
+    }
+    SKEP_RETURN_IF_ERROR(moved);
+    SKEP_RETURN_IF_ERROR(fs.SyncDirectory(fs::ParentPath(target)));
+  }
+  return moves;
+}
+
+absl::StatusOr<std::vector<std::string>> FinishRestore(fs::FileSystem& fs,
+                                                       const std::string& source,
+                                                       const std::string& destination) {
+  SKEP_ASSIGN_OR_RETURN(const std::vector<fs::DirEntry> entries, fs.List(source));
+  std::vector<std::string> moves;
+  for (const fs::DirEntry& entry : entries) {
+    SKEP_RETURN_IF_ERROR(
+        FinishRename(fs, fs::JoinPath(source, entry.name), fs::JoinPath(destination, entry.name)));
+    moves.push_back(entry.name);
+  }
+  return moves;
+}
+
+}  // namespace
+
+std::string_view TrashReasonName(TrashReason reason) {
+  constexpr std::string_view kNames[] = {"replaced", "aborted", "dropped"};
+  return kNames[static_cast<int>(reason)];
+}
+
+std::string TrashBatch::Name() const {
+  const absl::Time at = absl::FromUnixMillis(time.time_since_epoch().count());
+  return absl::FormatTime(kTimeFormat, at, absl::UTCTimeZone()) + "-" +
+         std::string(TrashReasonName(reason));
+}
+
+std::string TrashBatch::PathIn(const std::string& dir) const {
+  return fs::JoinPath(fs::JoinPath(dir, acid::kTrashDir), Name());
+}
+
+absl::Status MoveToTrash(fs::FileSystem& fs,
+                         const std::string& dir,
+                         const std::string& name,
+                         const TrashBatch& batch) {
+  if (batch.reason != TrashReason::kDropped) {
+    SKEP_ASSIGN_OR_RETURN(const auto begun, FindInterruptedMove(fs, dir, name, batch.reason));
+    if (begun) return FinishMove(fs, dir, name, begun->PathIn(dir));
+  }
+  return BeginMove(fs, dir, name, batch.PathIn(dir));
+}
+
+absl::Status TrashDirectory(fs::FileSystem& fs,
+                            const std::string& parent,
+                            const std::string& name,
+                            Timestamp now,
+                            std::string_view write_ids) {
+  TrashBatch batch{now, TrashReason::kDropped};
+  // Nobody repeats the move of an external table, whose directory may have a new use by now.
+  if (!write_ids.empty()) {
+    SKEP_ASSIGN_OR_RETURN(const auto begun, FindInterruptedMove(fs, parent, name, batch.reason));
+    if (begun) return FinishMove(fs, parent, name, begun->PathIn(parent));
+  }
+  while (fs.Stat(batch.PathIn(parent)).ok()) batch.time += std::chrono::milliseconds(1);
+  const std::string path = batch.PathIn(parent);
+  if (!write_ids.empty()) {
+    SKEP_RETURN_IF_ERROR(fs.CreateDirectories(path));
+    SKEP_RETURN_IF_ERROR(
+        fs::WriteSmallFile(fs, fs::JoinPath(path, name) + std::string(kWriteIdsSuffix), write_ids));
+  }
+  SKEP_RETURN_IF_ERROR(MoveToTrash(fs, parent, name, batch));
+  return fs.SyncDirectory(fs::ParentPath(fs::JoinPath(path, name)));
+}
+
+absl::StatusOr<std::vector<TrashBatch>> ListTrash(fs::FileSystem& fs, const std::string& dir) {
+  SKEP_ASSIGN_OR_RETURN(const std::vector<MarkedBatch> all, ListMarkedBatches(fs, dir));
+  std::vector<TrashBatch> batches;
+  batches.reserve(all.size());
+  for (const MarkedBatch& marked : all) batches.push_back(marked.batch);
+  return batches;
+}
+
+absl::StatusOr<std::string> WhyIncomplete(fs::FileSystem& fs,
+                                          const std::string& dir,
+                                          const TrashBatch& batch) {
+  SKEP_ASSIGN_OR_RETURN(const std::vector<MarkedBatch> batches, ListMarkedBatches(fs, dir));
+  SKEP_ASSIGN_OR_RETURN(const MarkedBatch marked, MarkersOf(batches, dir, batch));
+  const std::string path = batch.PathIn(dir);
+  if (marked.expired) return "it has expired and is being deleted";
+  if (!marked.moving.empty()) {
+    return fmt::format(
+        "the move of {} into it has not finished; wait for the cleaner, or delete {} to restore "
+        "what has arrived",
+        Printable(marked.moving.front()),
+        Printable(MovingMarker(path, marked.moving.front())));
+  }
+  if (marked.restoring) {
+    SKEP_ASSIGN_OR_RETURN(const std::string to, InterruptedDestination(fs, path));
+    if (!to.empty()) return "its restore to " + Printable(to) + " has not finished; repeat that";
+  }
+  if (batch.reason != TrashReason::kDropped) return "";
+  return WhyTableIsIncomplete(fs, dir, batch, batches);
+}
+
+absl::Status CheckRestorable(fs::FileSystem& fs,
+                             const std::string& dir,
+                             const TrashBatch& batch,
+                             const std::string& destination) {
+  const std::string path = batch.PathIn(dir);
+  SKEP_ASSIGN_OR_RETURN(const std::string begun, InterruptedDestination(fs, path));
+  if (!begun.empty() && begun == fs.Canonical(destination).value_or("")) return absl::OkStatus();
+  SKEP_ASSIGN_OR_RETURN(const std::string why, WhyIncomplete(fs, dir, batch));
+  if (why.empty()) return absl::OkStatus();
+  return MakeError(ErrorReason::kOperationNotAllowed,
+                   Printable(path) + " is incomplete: " + why,
+                   {{"path", path}, {"operation", "restore"}});
+}
+
+absl::StatusOr<std::vector<std::string>> RestoreFromTrash(fs::FileSystem& fs,
+                                                          const std::string& dir,
+                                                          const TrashBatch& batch,
+                                                          const std::string& destination) {
+  const std::string source = batch.PathIn(dir);
+  SKEP_RETURN_IF_ERROR(CheckRestorable(fs, dir, batch, destination));
+  SKEP_RETURN_IF_ERROR(fs.CreateDirectories(destination));
+  SKEP_ASSIGN_OR_RETURN(const std::string real_dir, fs.Canonical(dir));
+  SKEP_ASSIGN_OR_RETURN(const std::string real_destination, fs.Canonical(destination));
+  if (batch.reason != TrashReason::kDropped && fs::IsInside(real_dir, real_destination) &&
+      (batch.reason == TrashReason::kAborted || real_dir != real_destination)) {
+    return MakeError(ErrorReason::kOperationNotAllowed,
+                     fmt::format("cannot restore {} into {}: its rows could be read as committed "
+                                 "data there; use --to with a directory outside the table",
+                                 batch.Name(),
+                                 Printable(destination)),
+                     {{"path", source}, {"operation", "restore"}});
+  }
+  SKEP_ASSIGN_OR_RETURN(const std::string begun, InterruptedDestination(fs, source));
+  SKEP_ASSIGN_OR_RETURN(std::vector<std::string> moves,
+                        !begun.empty() && fs::IsObjectStore(dir)
+                            ? FinishRestore(fs, source, destination)
+                            : MoveOut(fs, source, destination, batch.reason, !begun.empty()));
+  SKEP_RETURN_IF_ERROR(fs.RemoveTree(source));
+  SKEP_RETURN_IF_ERROR(fs.RemoveFile(RestoringMarker(source)));
+  return moves;
+}
+
+absl::Status ExpireTrash(fs::FileSystem& fs, const std::string& dir, Timestamp cutoff) {
+  SKEP_ASSIGN_OR_RETURN(const std::vector<MarkedBatch> batches, ListMarkedBatches(fs, dir));
+  for (const MarkedBatch& marked : batches) {
+    if (marked.batch.time > cutoff) return absl::OkStatus();
+    if (MayBeFinished(fs, dir, marked)) continue;
+    Log(LogLevel::kInfo, "trash.expire", {{"path", marked.batch.PathIn(dir)}});
+    SKEP_RETURN_IF_ERROR(DeleteBatch(fs, dir, marked));
+  }
+  const std::string trash = fs::JoinPath(dir, acid::kTrashDir);
+  const auto left = fs.List(trash);
+  return left.ok() && left->empty() ? fs.RemoveTree(trash) : absl::OkStatus();
+}
+
+}  // namespace skep::compact

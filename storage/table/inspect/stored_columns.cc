@@ -1,0 +1,182 @@
+#include "storage/table/inspect/stored_columns.h"
+
+#include <algorithm>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "storage/base/status_macros.h"
+#include "storage/base/text.h"
+#include "storage/model/errors.h"
+#include "storage/model/hive/field_names.h"
+#include "storage/model/hive/storage_properties.h"
+#include "storage/table/catalog/partition_format.h"
+#include "storage/table/column_mapping.h"
+
+namespace skep::table {
+namespace {
+
+// Trino fails on most type changes that it does not support. For these it returns wrong values.
+bool TrinoMisreads(FileFormat format, const HiveType& stored, const HiveType& declared) {
+  for (size_t i = 0; i < stored.children.size(); ++i) {
+    const size_t target =
+        stored.kind == TypeKind::kStruct
+            ? FindFieldName(declared.field_names, stored.field_names[i]).value_or(SIZE_MAX)
+            : i;
+    if (target < declared.children.size() &&
+        TrinoMisreads(format, stored.children[i], declared.children[target])) {
+      return true;
+    }
+  }
+  const bool to_string = declared.kind == TypeKind::kString;
+  switch (stored.kind) {
+    case TypeKind::kDate:
+      return declared.kind == TypeKind::kTimestamp &&
+             (format == FileFormat::kAvro || format == FileFormat::kText);
+    case TypeKind::kDecimal:
+      if (to_string) return format != FileFormat::kText;  // trailing zeros, or Avro's raw bytes
+      if (declared.kind != TypeKind::kDecimal) break;
+      return format == FileFormat::kAvro && stored.scale != declared.scale;
+    case TypeKind::kFloat:
+    case TypeKind::kDouble:
+      return to_string && format == FileFormat::kOrc;  // NaN becomes NULL
+    case TypeKind::kChar:
+      if (format == FileFormat::kOrc) return declared.kind != TypeKind::kChar;  // keeps the padding
+      [[fallthrough]];
+    case TypeKind::kVarchar:
+    case TypeKind::kString:
+      return declared.kind == TypeKind::kBinary && format == FileFormat::kText;
+    default:
+      break;
+  }
+  return format == FileFormat::kParquet && declared.kind == TypeKind::kFloat;
+}
+
+}  // namespace
+
+StoredColumnCheck::StoredColumnCheck(fs::FileSystem& fs,
+                                     const TableRow& table,
+                                     const ChangedColumns& changed,
+                                     bool trino_readers)
+    : fs_(fs),
+      defined_(table),
+      changed_(changed),
+      trino_readers_(trino_readers),
+      dropped_before_(DroppedColumnsOf(table.properties)) {}
+
+absl::Status StoredColumnCheck::UseStorage(const PartitionStorage& storage) {
+  TableRow table = AsStoredIn(defined_, storage);
+  if (format_ != nullptr && table == table_) return absl::OkStatus();
+  table_ = std::move(table);
+  seen_.clear();
+  matching_ = ColumnMatchingOf(table_.format, table_.properties);
+  if (!names_in_files()) {
+    const bool json = IsJsonSerde(PropertyIgnoreCase(table_.properties, kSerdeProperty));
+    matching_ = json ? ColumnMatching::kName : ColumnMatching::kPosition;
+  }
+  SKEP_ASSIGN_OR_RETURN(format_, format::MakeDataFormat(fs_, table_.format, table_.properties));
+  return absl::OkStatus();
+}
+
+absl::Status StoredColumnCheck::CheckFiles(const Scan& files, const PartitionStorage& storage) {
+  SKEP_RETURN_IF_ERROR(UseStorage(storage));
+  for (const ScanPiece& piece : files.pieces()) SKEP_RETURN_IF_ERROR(CheckFile(piece.file));
+  return absl::OkStatus();
+}
+
+Properties StoredColumnCheck::PropertiesToSet() const {
+  if (dropped_ == dropped_before_) return {};
+  const std::vector<std::string> names(dropped_.begin(), dropped_.end());
+  return {{std::string(kDroppedColumnsProperty), JoinText(names, ",")}};
+}
+
+bool StoredColumnCheck::names_in_files() const {
+  return table_.format != FileFormat::kText && table_.format != FileFormat::kOther;
+}
+
+bool StoredColumnCheck::LastColumnTakesRest() const {
+  return !names_in_files() &&
+         AsciiEqualsIgnoreCase(
+             PropertyIgnoreCase(table_.properties, "serialization.last.column.takes.rest"), "true");
+}
+
+absl::StatusOr<std::vector<Column>> StoredColumnCheck::ColumnsOf(const SourceFile& file) const {
+  if (file.tail != nullptr) return ColumnsOfTail(*file.tail);
+  if (!names_in_files()) {
+    // Any file may still have the fields of the dropped columns.
+    std::vector<Column> columns = table_.schema.columns;
+    for (const std::string& name : dropped_before_) {
+      columns.push_back({name, ParseHiveType("string").value()});
+    }
+    return columns;
+  }
+  SKEP_ASSIGN_OR_RETURN(const auto reader, format_->OpenReader(file.path, table_.schema.columns));
+  return reader->columns();
+}
+
+absl::Status StoredColumnCheck::RefuseFile(const std::string& path,
+                                           const std::string& problem) const {
+  std::string advice = "Create another table and copy the rows";
+  if (table_.format == FileFormat::kOrc || table_.format == FileFormat::kParquet) {
+    advice =
+        "Columns can be renamed where files are matched by position, and moved where they are "
+        "matched by name; see the property skep.column.matching";
+  }
+  if (table_.kind == TableKind::kFullAcid) {
+    advice += ". A major compaction removes dropped columns from the files";
+  }
+  return CannotAlter(table_.name, fmt::format("in {}, {}. {}", Printable(path), problem, advice));
+}
+
+absl::Status StoredColumnCheck::CheckFile(const SourceFile& file) {
+  SKEP_ASSIGN_OR_RETURN(const std::vector<Column> stored, ColumnsOf(file));
+  if (std::ranges::count(seen_, stored) > 0) return absl::OkStatus();
+  seen_.push_back(stored);
+  const std::vector<Column>& old_columns = table_.schema.columns;
+  if (changed_.columns.size() != old_columns.size() && LastColumnTakesRest()) {
+    return RefuseFile(file.path, "the last column takes the rest of each line");
+  }
+  SKEP_ASSIGN_OR_RETURN(
+      const auto before,
+      ColumnMapping::Make(stored, old_columns, old_columns, file.path, matching_));
+  const auto after =
+      ColumnMapping::Make(stored, changed_.columns, changed_.columns, file.path, matching_);
+  if (!after.ok()) {
+    return RefuseFile(file.path,
+                      "column `" + MetadataOf(after.status())["column"] + "` could not be matched");
+  }
+  for (size_t i = 0; i < changed_.columns.size(); ++i) {
+    const std::string& name = changed_.columns[i].name;
+    const std::string source = after->SourceOf(i);
+    const std::optional<size_t>& origin = changed_.origins[i];
+    const HiveType& type = changed_.columns[i].type;
+    if (trino_readers_ && origin && !source.empty() && type != old_columns[*origin].type) {
+      const HiveType& old_type = std::ranges::find(stored, source, &Column::name)->type;
+      if (TrinoMisreads(table_.format, old_type, type)) {
+        return CannotAlter(table_.name,
+                           fmt::format("Trino would read wrong values for `{}` from {}, where it "
+                                       "is {}. Create another table and copy the rows",
+                                       name,
+                                       Printable(file.path),
+                                       old_type.ToString()));
+      }
+    }
+    // A new column may show a stored one of its name that the table never listed.
+    const bool uncovers = !origin && source == name && !dropped_before_.contains(name) &&
+                          std::ranges::count(before.file_names(), name) == 0;
+    if (uncovers || source == (origin ? before.SourceOf(*origin) : "")) continue;
+    return RefuseFile(file.path,
+                      source.empty()
+                          ? fmt::format("`{}` would lose its values", name)
+                          : fmt::format("`{}` would get the values stored as `{}`", name, source));
+  }
+  for (const Column& column : stored) {
+    const std::string& name = column.name;
+    const bool loses = std::ranges::count(before.file_names(), name) > 0 &&
+                       std::ranges::count(after->file_names(), name) == 0;
+    if (loses || dropped_before_.contains(name)) dropped_.insert(name);
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace skep::table

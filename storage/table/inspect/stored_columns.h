@@ -1,0 +1,54 @@
+#pragma once
+
+// ALTER TABLE changes no file, so it must not change what any file's values mean.
+
+#include <memory>
+#include <set>
+#include <string>
+#include <vector>
+
+#include <absl/status/statusor.h>
+
+#include "storage/format/data_format.h"
+#include "storage/model/hive/column_matching.h"
+#include "storage/table/catalog/column_rules.h"
+#include "storage/table/scan.h"
+
+namespace skep::table {
+
+// Its arguments must outlive it.
+class StoredColumnCheck {
+ public:
+  // `table` is as it was before the change.
+  StoredColumnCheck(fs::FileSystem& fs,
+                    const TableRow& table,
+                    const ChangedColumns& changed,
+                    bool trino_readers);
+
+  // Checks the files of a partition. Errors: CannotAlter, and those of opening a file.
+  absl::Status CheckFiles(const Scan& files, const PartitionStorage& storage);
+  // If they change: the names in these files whose values were given up on purpose.
+  Properties PropertiesToSet() const;
+
+ private:
+  absl::Status UseStorage(const PartitionStorage& storage);
+  bool names_in_files() const;
+  bool LastColumnTakesRest() const;
+  absl::StatusOr<std::vector<Column>> ColumnsOf(const SourceFile& file) const;
+  absl::Status RefuseFile(const std::string& path, const std::string& problem) const;
+  absl::Status CheckFile(const SourceFile& file);
+
+  fs::FileSystem& fs_;
+  const TableRow& defined_;
+  const ChangedColumns& changed_;
+  const bool trino_readers_;
+  const std::set<std::string> dropped_before_;
+  std::set<std::string> dropped_;
+  // These are for the files of the latest partition.
+  TableRow table_;
+  ColumnMatching matching_ = ColumnMatching::kName;
+  std::unique_ptr<format::DataFormat> format_;
+  std::vector<std::vector<Column>> seen_;
+};
+
+}  // namespace skep::table

@@ -1,0 +1,82 @@
+#include "storage/table/inspect/table_links.h"
+
+#include <algorithm>
+#include <vector>
+
+#include <fmt/format.h>
+
+#include "storage/base/text.h"
+#include "storage/fs/location.h"
+#include "storage/model/errors.h"
+#include "storage/model/table.h"
+
+namespace skep::table {
+namespace {
+
+std::string CommonAncestor(std::string path, const std::string& other) {
+  while (!fs::IsInside(path, other) && path != fs::ParentPath(path)) path = fs::ParentPath(path);
+  return path;
+}
+
+absl::Status LinksTo(const TableName& table, const std::string& dir, const std::string& owner) {
+  return MakeError(ErrorReason::kLocationNotAllowed,
+                   fmt::format("{} links to the files of {}, so {} cannot be used; remove the link",
+                               Printable(dir),
+                               owner,
+                               table.ToString()),
+                   {{"path", dir}});
+}
+
+}  // namespace
+
+absl::StatusOr<std::string> ResolveLinks(fs::FileSystem& fs, const std::string& path) {
+  absl::StatusOr<std::string> resolved = fs.Canonical(path);
+  if (!absl::IsNotFound(resolved.status()) || path == fs::ParentPath(path)) return resolved;
+  resolved = ResolveLinks(fs, fs::ParentPath(path));
+  return resolved.ok() ? fs::JoinPath(*resolved, fs::BaseName(path)) : resolved;
+}
+
+bool HasLinkBelow(fs::FileSystem& fs, const std::string& top, const std::string& path) {
+  if (path == top) return false;
+  const std::string rest = path.substr(top.ends_with('/') ? top.size() : top.size() + 1);
+  return ResolveLinks(fs, path).value_or(path) !=
+         fs::JoinPath(ResolveLinks(fs, top).value_or(top), rest);
+}
+
+TableLinks::TableLinks(fs::FileSystem& fs, const std::map<TableName, std::string>& locations)
+    : fs_(fs) {
+  for (const auto& [name, location] : locations) {
+    if (!fs::IsUri(location))
+      tables_.emplace(ResolveLinks(fs, location).value_or(location), Table{name, location});
+  }
+}
+
+absl::Status TableLinks::Check(const TableName& table,
+                               const std::string& location,
+                               const std::string& partition) const {
+  const std::string dir = PartitionDirectory(location, partition);
+  const std::string target = ResolveLinks(fs_, dir).value_or(dir);
+  std::vector<decltype(tables_)::const_iterator> overlapping;
+  for (std::string up = target; up != fs::ParentPath(up); up = fs::ParentPath(up)) {
+    for (auto [it, end] = tables_.equal_range(up); it != end; ++it) overlapping.push_back(it);
+  }
+  for (auto it = tables_.lower_bound(target + "/");
+       it != tables_.end() && fs::IsInside(target, it->first);
+       ++it)
+    overlapping.push_back(it);
+  for (const auto& found : overlapping) {
+    const auto& [home, other] = *found;
+    if (other.name != table) {
+      // Without a link of its own, this is the table that the other one links to.
+      if (HasLinkBelow(fs_, CommonAncestor(other.location, dir), dir))
+        return LinksTo(table, dir, other.name.ToString());
+    } else if (target != PartitionDirectory(home, partition) && fs::IsInside(home, target)) {
+      const std::string inside = target.substr(std::min(target.size(), home.size() + 1));
+      if (inside.empty() || inside.find('=') < inside.find('/'))
+        return LinksTo(table, dir, Printable(ObjectName(table, inside)));
+    }
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace skep::table
