@@ -26,7 +26,8 @@ set(CMAKE_REQUIRED_FLAGS "-fsanitize=fuzzer")
 check_cxx_source_compiles(
   "extern \"C\" int LLVMFuzzerTestOneInput(const unsigned char*, unsigned long) { return 0; }" SKEP_HAS_LIBFUZZER)
 unset(CMAKE_REQUIRED_FLAGS)
-if(SKEP_HAS_LIBFUZZER AND NOT SKEP_SANITIZE)
+# The fuzzers replace single files of a library with instrumented ones, which a unity batch does not allow.
+if(SKEP_HAS_LIBFUZZER AND NOT SKEP_SANITIZE AND NOT SKEP_UNITY)
   # Of the code that is fuzzed, once more: with its edges counted, and watched.
   set(instrumented -fsanitize=fuzzer-no-link,address,undefined -fno-sanitize-recover=all)
   set(log_sources
