@@ -95,6 +95,14 @@ class ExternalTest(SqlTest):
         self.assertIn("not converted", self.said("ALTER TABLE guest SET FILEFORMAT ORC"))
         self.assertIn("also has the rows", self.said("INSERT INTO t VALUES (2, 1)"))
 
+    def test_an_overwrite_respects_the_partitions_of_other_tables(self):
+        self.sql(f"""CREATE TABLE owner PARTITIONED BY (p) {OWNED} AS SELECT 1 AS a, 1 AS p;
+                     ALTER TABLE owner ADD PARTITION (p = 2) LOCATION '{self.outside}/far'; INSERT INTO owner VALUES (2, 2);
+                     CREATE EXTERNAL TABLE guest (a INT) LOCATION '{self.outside}/far'""")
+        for statement in ("INSERT OVERWRITE TABLE guest VALUES (3)", "TRUNCATE TABLE guest FORCE"):
+            self.refused("overlaps the location of", statement)
+        self.assertEqual(self.sql("SELECT sum(a) FROM owner"), [[3]])
+
     def test_partitions_have_locations_and_formats(self):
         for name, text in (("t/p=1/f", "1\n"), ("t/2024/01/f", "2\n"), ("elsewhere/f", "3\n")):
             self.put(name, text)

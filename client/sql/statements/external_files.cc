@@ -27,39 +27,34 @@ std::string Resolved(fs::FileSystem& fs, const std::string& path) {
   return real.ok() ? *real : fs::JoinPath(Resolved(fs, fs::ParentPath(path)), fs::BaseName(path));
 }
 
-// With their locations resolved.
-absl::StatusOr<std::vector<client::TableDescription>> OtherTables(const Context& context,
-                                                                  const TableName& except) {
-  SKEP_ASSIGN_OR_RETURN(auto tables, context.session().ListTables());
-  std::erase_if(tables,
-                [&](const auto& one) { return one.name == except || one.location.empty(); });
-  for (auto& table : tables) table.location = Resolved(context.environment.fs, table.location);
-  return tables;
-}
+// Where another table has files: its location, or one that a partition has of its own.
+struct OtherLocation {
+  std::string table;
+  std::string path;  // resolved
+  bool owns_files = false;
+};
 
-bool IsExternal(const client::TableDescription& table) {
-  return table.kind == TableKindName(TableKind::kExternal);
-}
-
-// Those of the other tables, and those that their partitions or `partitions` have of their own.
-absl::StatusOr<std::vector<std::string>> OtherLocations(const Context& context,
-                                                        const TableName& except,
-                                                        std::vector<StoredPartition> partitions) {
-  SKEP_ASSIGN_OR_RETURN(const auto others, OtherTables(context, except));
-  std::vector<std::string> locations;
-  for (const client::TableDescription& other : others) {
-    locations.push_back(other.location);
-    if (!IsExternal(other) || other.partition_columns.empty()) continue;
-    const auto own = client::FetchPartitionStorage(context.session().impl(), other.name);
-    if (ReasonOf(own.status()) == ErrorReason::kNoSuchTable) continue;
-    SKEP_RETURN_IF_ERROR(own.status());
-    partitions.insert(partitions.end(), own->begin(), own->end());
+absl::StatusOr<std::vector<OtherLocation>> OtherLocations(const Context& context,
+                                                          const TableName& except) {
+  SKEP_ASSIGN_OR_RETURN(const auto tables, context.session().ListTables());
+  std::vector<OtherLocation> others;
+  for (const client::TableDescription& table : tables) {
+    if (table.name == except) continue;
+    const bool external = table.kind == TableKindName(TableKind::kExternal);
+    const auto add = [&](const std::string& location) {
+      if (location.empty()) return;
+      others.push_back({table.name.ToString(),
+                        Resolved(context.environment.fs, location),
+                        !external || IsTrue(table.properties, kPurgeProperty)});
+    };
+    add(table.location);
+    if (!external || table.partition_columns.empty()) continue;
+    const auto partitions = client::FetchPartitionStorage(context.session().impl(), table.name);
+    if (ReasonOf(partitions.status()) == ErrorReason::kNoSuchTable) continue;
+    SKEP_RETURN_IF_ERROR(partitions.status());
+    for (const StoredPartition& one : *partitions) add(one.storage.location);
   }
-  for (const StoredPartition& one : partitions) {
-    if (!one.storage.location.empty())
-      locations.push_back(Resolved(context.environment.fs, one.storage.location));
-  }
-  return locations;
+  return others;
 }
 
 absl::Status MayNotReplace(const std::string& directory, const std::string& why) {
@@ -147,11 +142,15 @@ absl::StatusOr<LeavingDirectories> FindLeavingDirectories(
     const std::vector<StoredPartition>& leaving,
     const std::vector<StoredPartition>& staying) {
   fs::FileSystem& fs = context.environment.fs;
-  SKEP_ASSIGN_OR_RETURN(const auto locations, OtherLocations(context, table.name, staying));
+  SKEP_ASSIGN_OR_RETURN(auto others, OtherLocations(context, table.name));
+  for (const StoredPartition& one : staying) {
+    if (!one.storage.location.empty())
+      others.push_back({table.name.ToString(), Resolved(fs, one.storage.location)});
+  }
   const auto has_location = [&](const std::string& directory) {
     const std::string real = Resolved(fs, directory);
-    return std::ranges::any_of(locations, [&](const std::string& other) {
-      return fs::IsInside(real, other) || fs::IsInside(other, real);
+    return std::ranges::any_of(others, [&](const OtherLocation& other) {
+      return fs::IsInside(real, other.path) || fs::IsInside(other.path, real);
     });
   };
   const auto has_partition = [&](const std::string& name) {
@@ -194,16 +193,15 @@ absl::StatusOr<std::set<std::string>> CheckMayReplace(const Context& context,
                                                       const std::vector<std::string>& directories) {
   fs::FileSystem& fs = context.environment.fs;
   SKEP_ASSIGN_OR_RETURN(const auto others,
-                        OtherTables(context, table.temporary ? TableName() : table.name));
+                        OtherLocations(context, table.temporary ? TableName() : table.name));
   std::set<std::string> readers;
   for (const std::string& directory : directories) {
     const std::string real = Resolved(fs, directory);
-    for (const client::TableDescription& other : others) {
-      const bool in_other = fs::IsInside(other.location, real);
-      const bool owns_files = !IsExternal(other) || IsTrue(other.properties, kPurgeProperty);
-      if (in_other ? owns_files : fs::IsInside(real, other.location))
-        return MayNotReplace(directory, "it overlaps the location of " + other.name.ToString());
-      if (in_other) readers.insert(other.name.ToString());
+    for (const OtherLocation& other : others) {
+      const bool in_other = fs::IsInside(other.path, real);
+      if (in_other ? other.owns_files : fs::IsInside(real, other.path))
+        return MayNotReplace(directory, "it overlaps the location of " + other.table);
+      if (in_other) readers.insert(other.table);
     }
     SKEP_ASSIGN_OR_RETURN(const auto entries, VisibleEntries(fs, directory));
     const auto inner = std::ranges::find(entries, fs::EntryKind::kDirectory, &fs::DirEntry::kind);
