@@ -165,7 +165,7 @@ class TableMover {
 
   absl::StatusOr<bool> VerifyAndSwitch() {
     SKEP_RETURN_IF_ERROR(CompareWithRecords());
-    if (source_missing_) SKEP_RETURN_IF_ERROR(CheckCopyHasNoOtherFiles());
+    if (source_missing_) SKEP_RETURN_IF_ERROR(CheckRestOfCopy());
     SKEP_RETURN_IF_ERROR(CompareWithOwnChecksums());
     SKEP_RETURN_IF_ERROR(CheckDestinations());
     // A claim that outlived the switch would let a move on a restored store delete later writes.
@@ -181,6 +181,7 @@ class TableMover {
   absl::Status LoadRecords() {
     constexpr size_t kPartitionsPerCall = 1000;
     recorded_.clear();
+    recorded_directories_.clear();
     whole_partitions_.clear();
     if (!IsTransactional(table_.kind)) return absl::OkStatus();
     std::vector<std::string> partitions = {""};
@@ -206,8 +207,11 @@ class TableMover {
     }
     const std::string prefix = record.partition.empty() ? "" : record.partition + "/";
     for (const auto& [path, size] : record.files) {
-      if (!path.ends_with('/'))
+      if (path.ends_with('/')) {
+        recorded_directories_.insert(prefix + path.substr(0, path.size() - 1));
+      } else {
         recorded_[prefix + path] = {record.partition, size, FindChecksum(record.checksums, path)};
+      }
     }
     return absl::OkStatus();
   }
@@ -236,10 +240,17 @@ class TableMover {
     return absl::OkStatus();
   }
 
-  absl::Status CheckCopyHasNoOtherFiles() const {
+  // What CompareWithRecords leaves to the comparison with the source.
+  absl::Status CheckRestOfCopy() const {
     const DirectoryMirror& mirror = mirrors_.begin()->second;
+    for (const std::string& name : recorded_directories_) {
+      const std::string path = fs::JoinPath(mirror.options().to, name);
+      const absl::Status found = fs_.Stat(path).status();
+      if (absl::IsNotFound(found)) return Refuse(Printable(path) + " is missing; put it back");
+      SKEP_RETURN_IF_ERROR(found);
+    }
     for (const auto& [name, file] : mirror.files()) {
-      if (recorded_.contains(name) || name.ends_with("_flush_length") ||
+      if (recorded_.contains(name) || file.size == 0 || name.ends_with("_flush_length") ||
           std::ranges::any_of(SplitText(name, '/'), acid::IsHiddenName))
         continue;
       return Refuse(Printable(fs::JoinPath(mirror.options().to, name)) +
@@ -315,6 +326,7 @@ class TableMover {
   TableInfo table_;
   bool source_missing_ = false;
   std::map<std::string, Recorded> recorded_;             // by path below the table
+  std::set<std::string> recorded_directories_;           // bases and deltas that may have no rows
   std::set<std::string> whole_partitions_;               // according to the server
   std::set<std::pair<std::string, uint32_t>> compared_;  // files, with their own checksum
   std::unique_ptr<Transaction> txn_;
