@@ -160,8 +160,7 @@ absl::Status DirectoryMirror::CheckPartOfSource(const Tree& source, const Tree& 
     return CannotMirror(options_.to,
                         "has later writes than " + Printable(options_.from) +
                             "; choose another destination, or if the table was moved there before "
-                            "an older store was restored, use `skepctl drop table`, which keeps "
-                            "the files, and register it there");
+                            "an older store was restored, repeat that restore with --moved");
   }
   for (const auto& [name, info] : copy) {
     if (!IsFile(info) || files_.contains(name)) continue;

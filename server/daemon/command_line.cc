@@ -83,6 +83,9 @@ CommandLine ParseCommandLine(int argc, const char* const* argv) {
       ->add_option("--committed", restore.committed, "Writes that committed; also DB.TABLE or all")
       ->type_name("DB.TABLE=5,7-9")
       ->allow_extra_args(false);
+  restoring->add_option("--moved", restore.moved, "Where a table was moved after the known state")
+      ->type_name("DB.TABLE=DIRECTORY")
+      ->allow_extra_args(false);
   restoring->add_flag("--dry-run", restore.dry_run, "Print the report and change nothing");
   app.add_subcommand("move-store",
                      "Move the store between store.path and store.url while no skepd runs")

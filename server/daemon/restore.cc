@@ -9,6 +9,7 @@
 
 #include "server/daemon/exit_codes.h"
 #include "server/daemon/store_options.h"
+#include "server/duties/restore/lost_moves.h"
 #include "server/duties/restore/reconcile.h"
 #include "server/state/catalog/roots.h"
 #include "server/state/state.h"
@@ -94,6 +95,24 @@ absl::Status CheckWarehouse(fs::FileSystem& files,
   return absl::OkStatus();
 }
 
+absl::Status RepeatMoves(fs::FileSystem& files,
+                         const std::vector<std::string>& moves,
+                         const std::vector<std::string>& roots,
+                         meta::KnownState& known) {
+  for (const std::string& move : moves) {
+    const size_t equals = move.find('=');
+    const absl::StatusOr<TableName> table = ParseTableName(move.substr(0, equals));
+    const absl::StatusOr<std::string> path = fs::NormalizeLocation(move.substr(equals + 1));
+    if (!table.ok() || !path.ok()) {
+      return MakeError(ErrorReason::kInvalidRequest,
+                       Printable(move) + ": expected DB.TABLE=DIRECTORY, with an absolute path");
+    }
+    SKEP_RETURN_IF_ERROR(duties::RepeatMove(files, roots, *table, *path, known.copy.state));
+    known.report.push_back(table->ToString() + ": is at " + Printable(*path) + ", as --moved says");
+  }
+  return absl::OkStatus();
+}
+
 // The next write batch forgets the dropped tables that only the aborted transactions could read.
 // Until then, their locations could not be used.
 absl::Status ForgetDroppedTables(StoredState& stored, Timestamp now) {
@@ -151,6 +170,7 @@ absl::StatusOr<std::string> Restore(const Settings& settings, const RestoreOptio
   SKEP_ASSIGN_OR_RETURN(const meta::StateCopy backup, LoadGivenBackup(sources, *restore));
   SKEP_ASSIGN_OR_RETURN(meta::KnownState known, meta::FindKnownState(sources, backup, *restore));
   SKEP_RETURN_IF_ERROR(CheckWarehouse(files, known.copy.state, settings.warehouse.roots));
+  SKEP_RETURN_IF_ERROR(RepeatMoves(files, options.moved, settings.warehouse.roots, known));
   SKEP_ASSIGN_OR_RETURN(std::string report, FitToFiles(files, backup.state, reconcile, known));
   if (options.dry_run) return report;
   return restore->Install(known.copy, std::move(report));

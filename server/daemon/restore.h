@@ -11,6 +11,7 @@ struct RestoreOptions {
   std::string backup;                  // empty: what the store holds now
   std::vector<std::string> aborted;    // each "DB.TABLE=5,7-9"
   std::vector<std::string> committed;  // likewise
+  std::vector<std::string> moved;      // each "DB.TABLE=DIRECTORY"
   bool dry_run = false;
 };
 

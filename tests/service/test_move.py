@@ -1,6 +1,7 @@
 """`skepctl move`."""
 
 import json
+import re
 import shutil
 import subprocess
 import tempfile
@@ -174,6 +175,17 @@ class MoveTest(MoveCase):
         wait_for(lambda: self.try_sql("SELECT * FROM a").returncode == 0, "the table")
         self.assertEqual(self.sql("SELECT sum(k) FROM a"), [[4]])
 
+    def test_without_the_source_a_truncated_table_needs_its_empty_base(self):
+        self.sql("CREATE TABLE a (k int); INSERT INTO a VALUES (1); TRUNCATE TABLE a; INSERT INTO a VALUES (4)")
+        self.old.rename(self.new)
+        base = next(self.new.glob("a/base_*"))
+        aside = base.rename(self.home / "base")
+        self.move_fails(f"{base} is missing")
+        aside.rename(base)
+        self.move()
+        wait_for(lambda: self.try_sql("SELECT * FROM a").returncode == 0, "the table")
+        self.assertEqual(self.sql("SELECT * FROM a"), [[4]])
+
     def test_the_advice_for_an_external_table_without_its_source(self):
         partitioned = "CREATE EXTERNAL TABLE p (k int) PARTITIONED BY (p int)"
         self.sql(f"CREATE EXTERNAL TABLE e (k int); INSERT INTO e VALUES (1); {partitioned}; INSERT INTO p VALUES (2, 3)")
@@ -273,13 +285,41 @@ class RestoredMoveTest(MoveCase, RestoreCase):
         self.move()
         self.sql("INSERT INTO a VALUES (2)")
         self.lose_store()
-        self.assertIn(f"if {self.table} was moved there", self.restore(backup))
+        moved = ("--moved", f"{self.table}={self.new}/a")
+        self.assertIn(" ".join(moved), self.restore(backup))
         before = contents(self.new)
         self.move_fails("has later writes")
         self.assertEqual(contents(self.new), before)
-        self.ctl("drop", "table", self.table, "--yes")
-        self.ctl("register", "table", self.table, self.new / "a")
-        self.assertEqual(self.sql("SELECT sum(k) FROM a"), [[3]])
+        self.crash()
+        self.assertIn("an earlier restore", self.refusal(backup, *moved))
+        self.start_daemon()
+        self.lose_store()
+        self.assertIn("nothing shows whether", self.refusal(backup, *moved))
+        self.restore(backup, *moved, "--committed", "all")
+        self.accept()
+        self.sql("INSERT INTO a VALUES (4)")
+        self.compact(self.table, "major")
+        self.assertEqual((self.place("a"), self.ids("a")), (self.new / "a", [1, 2, 4]))
+
+    def test_only_the_newest_copy_is_offered_and_keeps_the_definition(self):
+        self.sql("CREATE TABLE a (k int) PARTITIONED BY (p int) CLUSTERED BY (k) INTO 2 BUCKETS;"
+                 "INSERT INTO a VALUES (1, 1); CREATE EXTERNAL TABLE e (k int)")
+        backup, last = self.backup(), self.new.with_name(f"{self.database}_last") / "a"
+        self.move()
+        self.sql("INSERT INTO a VALUES (2, 2)")
+        self.ctl("move", "table", self.table, last)
+        self.sql("INSERT INTO a VALUES (3, 2)")
+        self.lose_store()
+        report = self.try_restore(backup, "--dry-run").stdout
+        self.assertEqual(re.findall(rf"--moved {self.table}=(\S+)", report), [str(last)])
+        (self.new / "empty").mkdir()
+        for move, message in (("a", "expected DB.TABLE=DIRECTORY"), (f"{self.table}x={last}", "no such table"),
+                              (f"{self.database}.e={last}", "SET LOCATION"), (f"{self.table}={self.old}/e", "overlaps"),
+                              (f"{self.table}={self.home}", "outside"), (f"{self.table}={self.new}/empty", "older copy"),
+                              (f"{self.table}={self.new}/typo", "typo")):
+            self.assertIn(message, self.refusal(backup, "--moved", move))
+        self.restore(backup, "--moved", f"{self.table}={last}", "--committed", "all")
+        self.assertEqual(self.sql("SELECT * FROM a ORDER BY k"), [[1, 1], [2, 2], [3, 2]])
 
     def test_the_source_of_a_known_move_is_not_offered_as_a_table(self):
         self.fill()
@@ -293,7 +333,8 @@ class RestoredMoveTest(MoveCase, RestoreCase):
         self.move()
         self.await_archive()
         self.lose_store(keep_archive=True)
-        self.assertIn(f"{self.old}/a belongs to no known table; a move or a drop left it behind", self.restore(backup))
+        self.assertNotIn(f"--moved {self.table}", self.restore(backup))
+        self.assertEqual(self.place("a"), self.new / "a")
 
     def test_an_unknown_move_is_reported_wherever_it_went(self):
         self.sql("CREATE TABLE a (k int); CREATE TABLE b (k int)")
@@ -304,8 +345,8 @@ class RestoredMoveTest(MoveCase, RestoreCase):
         self.sql("INSERT INTO a VALUES (1); INSERT INTO b VALUES (2)")
         self.lose_store()
         report = self.restore(backup)
-        self.assertIn(f"if {self.table} was moved to {nested}", report)
-        self.assertRegex(report, f"{renamed} belongs to no known table.*moved there")
+        self.assertIn(f"--moved {self.table}={nested}", report)
+        self.assertIn(f"{renamed} belongs to no known table", report)
 
 
 class RemoteMoveTest(FaultTest):

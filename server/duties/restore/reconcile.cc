@@ -112,7 +112,8 @@ class Reconciler {
     result_.report.push_back(
         complete_ ? fmt::format("Nothing goes back: write batch {} was the last.", seq)
                   : fmt::format("Everything is known up to write batch {}{}. Any later change that "
-                                "left no trace in the files, such as a rename, goes back.",
+                                "left no trace in the files, such as a rename, goes back. So does "
+                                "a move, unless --moved names it.",
                                 seq,
                                 has_time ? ", " + FormatRfc3339(options_.known_until) : ""));
     const auto answers_many = [](const Declaration& d) { return d.all || !d.tables.empty(); };

@@ -1,22 +1,17 @@
 #include "server/duties/restore/reconcile_strays.h"
 
-#include <algorithm>
+#include <map>
 #include <set>
-#include <string_view>
+#include <utility>
 
 #include <fmt/format.h>
 
-#include "server/duties/checks/table_survey.h"
+#include "server/duties/restore/lost_moves.h"
 #include "storage/base/text.h"
 #include "storage/fs/location.h"
 
 namespace skep::duties {
 namespace {
-
-constexpr std::string_view kRedoMove =
-    "without its later rows: drop it with `skepctl drop table`, which keeps the files, and "
-    "register "
-    "it again";
 
 std::vector<std::string> Subdirectories(fs::FileSystem& fs, const std::string& parent) {
   std::vector<std::string> paths;
@@ -73,39 +68,32 @@ std::set<std::string> DirectoriesAbove(const std::set<std::string>& locations,
   return directories;
 }
 
-// An external table shows nothing, so its name is enough.
-bool MayHaveMovedTo(fs::FileSystem& fs, const TableRow& table, const std::string& path) {
-  const std::string name = fs::BaseName(path);
-  if (table.location.empty() || (name != fs::BaseName(table.location) && name != table.name.table))
-    return false;
-  if (!IsTransactional(table.kind)) return true;
-  const state::SweepTarget copy{table.id, table.name, path, table.schema.partition_columns.size()};
-  const TableSurvey survey = SurveyTable(fs, copy, [] { return false; }).value_or(TableSurvey());
-  return std::ranges::any_of(AllDirectories(survey).dirs, [&](const acid::AcidDir& dir) {
-    return dir.name.max_write_id >= table.next_write_id.value();
-  });
-}
-
-std::string AdviceForStray(fs::FileSystem& fs, const StoredState& known, const std::string& stray) {
-  if (known.retired_locations.contains(stray))
-    return "a move or a drop left it behind, so register it only if a table was created there "
-           "since";
-  std::vector<std::string> places = Subdirectories(fs, stray);
-  places.insert(places.begin(), stray);
-  for (const std::string& place : places) {
-    for (const auto& [id, table] : known.tables) {
-      if (known.retired_locations.contains(place) || !MayHaveMovedTo(fs, table, place)) continue;
-      return fmt::format("if {} was moved {}, it is now back at {} {}",
-                         table.name.ToString(),
-                         place == stray ? "there" : "to " + Printable(place),
-                         Printable(table.location),
-                         kRedoMove);
-    }
+// Of the directories in `strays`, or directly below, that have a table's name, the one with the
+// latest writes may be where it was moved.
+void AdviseOfMoves(fs::FileSystem& fs,
+                   const StoredState& known,
+                   std::vector<StrayDirectory>& strays) {
+  std::multimap<std::string, std::pair<std::string, StrayDirectory*>> places;  // by name
+  for (StrayDirectory& stray : strays) {
+    places.insert({fs::BaseName(stray.path), {stray.path, &stray}});
+    for (const std::string& path : Subdirectories(fs, stray.path))
+      places.insert({fs::BaseName(path), {path, &stray}});
   }
-  return fmt::format(
-      "if a table was created there, register it; one that was moved there is back where it was, "
-      "{}",
-      kRedoMove);
+  for (const auto& [id, table] : known.tables) {
+    if (!IsTransactional(table.kind) || known.dropped_tables.contains(id)) continue;
+    std::map<int64_t, std::pair<std::string, StrayDirectory*>> copies;  // by highest write id
+    for (const std::string& name : std::set{fs::BaseName(table.location), table.name.table}) {
+      for (auto [it, end] = places.equal_range(name); it != end; ++it)
+        copies.emplace(HighestWriteIdAt(fs, table, it->second.first).value_or(0), it->second);
+    }
+    if (copies.empty()) continue;
+    const auto& [highest, copy] = *copies.rbegin();
+    if (highest <= HighestWriteIdAt(fs, table, table.location).value_or(0)) continue;
+    copy.second->advice += fmt::format(
+        "; if {0} was moved, its later rows are missing unless you restore with --moved {0}={1}",
+        table.name.ToString(),
+        Printable(copy.first));
+  }
 }
 
 }  // namespace
@@ -123,13 +111,12 @@ std::vector<StrayDirectory> FindStrayDirectories(fs::FileSystem& fs,
   for (const std::string& parent : parents) {
     for (const std::string& path : Subdirectories(fs, parent)) {
       if (locations.contains(path) || parents.contains(path)) continue;
-      if (!complete) {
-        strays.push_back({path, AdviceForStray(fs, known, path)});
-      } else if (!known.retired_locations.contains(path)) {
-        strays.push_back({path, "if it is one, register it"});
-      }
+      // A move leaves its source behind.
+      if (complete && known.retired_locations.contains(path)) continue;
+      strays.push_back({path, "if a table was created there since the backup, register it"});
     }
   }
+  if (!complete) AdviseOfMoves(fs, known, strays);
   return strays;
 }
 
