@@ -69,15 +69,18 @@ std::set<std::string> DirectoriesAbove(const std::set<std::string>& locations,
 }
 
 // Of the directories in `strays`, or directly below, that have a table's name, the one with the
-// latest writes may be where it was moved.
+// latest writes may be where it was moved. What a known drop or move left behind is not.
 void AdviseOfMoves(fs::FileSystem& fs,
                    const StoredState& known,
                    std::vector<StrayDirectory>& strays) {
   std::multimap<std::string, std::pair<std::string, StrayDirectory*>> places;  // by name
   for (StrayDirectory& stray : strays) {
+    if (known.retired_locations.contains(stray.path)) continue;
     places.insert({fs::BaseName(stray.path), {stray.path, &stray}});
-    for (const std::string& path : Subdirectories(fs, stray.path))
-      places.insert({fs::BaseName(path), {path, &stray}});
+    for (const std::string& path : Subdirectories(fs, stray.path)) {
+      if (!known.retired_locations.contains(path))
+        places.insert({fs::BaseName(path), {path, &stray}});
+    }
   }
   for (const auto& [id, table] : known.tables) {
     if (!IsTransactional(table.kind) || known.dropped_tables.contains(id)) continue;
