@@ -140,8 +140,8 @@ int Run(const Options& options) {
     workloads.AllocateForAll();
     measure(workloads.Commit(), &commit);
   }
-  bool good = Within(start.start_ms < 100, "start", options) &
-              Within(start.idle_mib < 40, "memory", options);
+  bool good = Within(start.start_ms < 100, "start", options);
+  good &= Within(start.idle_mib < 40, "memory", options);
   nlohmann::ordered_json json = {
       {"start_ms", start.start_ms}, {"idle_mib", start.idle_mib}, {"sync_us", sync_us}};
   for (const Line* line : {&open, &commit, &valid}) {
