@@ -2,6 +2,8 @@
 #
 # Under the sanitizer's macro protobuf's map fields grow by two members that the compiled library does not know.
 add_compile_options(-U__SANITIZE_THREAD__)
+# Without that macro, shared_ptr would read both its counts in one load, which the sanitizer reports as a race.
+add_compile_definitions(_GLIBCXX_TSAN=1)
 # Shows the sanitizer what Abseil's mutex synchronises: see tests/testing/tsan_sync.cc. Linked into every target that
 # is defined after this.
 add_library(skep_tsan_sync STATIC "${CMAKE_SOURCE_DIR}/tests/testing/tsan_sync.cc")
