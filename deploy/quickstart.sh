@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# From a clean Debian 12 machine to a compacted Hive ACID table: installs what is missing, builds, starts skepd on a
+# From a clean Debian machine to a compacted Hive ACID table: installs what is missing, builds, starts skepd on a
 # temporary directory, runs the worked example against it (client/examples/orders.sql), shows it from the operator's
 # side, stops the daemon. Leaves nothing behind but the build; --keep keeps the temporary directory.
 set -euo pipefail

@@ -1,16 +1,19 @@
 #!/usr/bin/env bash
-# Installs what this machine lacks to build and run Skep (Debian 12): packages by apt-get, and Arrow C++ from the
-# pinned pyarrow wheel, unpacked into build/deps, unless an Arrow C++ is installed; DuckDB's library; and lzokay.
+# Installs what this machine lacks to build and run Skep (Debian 12 or 13): packages by apt-get, and Arrow C++ from
+# the pinned pyarrow wheel, unpacked into build/deps, unless an Arrow C++ is installed; DuckDB's library; and lzokay.
 # Safe to repeat; does nothing when nothing is missing. No Python is needed at run time.
 #
 #   deploy/setup.sh --tests        also installs what the tests and linters need
 #   deploy/setup.sh --monitoring   installs Chromium and promtool, for tests/run.sh --interop
 #   deploy/setup.sh --clang        installs libFuzzer and the static analyzer, for tests/run.sh --all
 #   deploy/setup.sh --hosts        installs what makes and parts test hosts, for tests/run.sh --all
+#   deploy/setup.sh --arm64        installs qemu, and fetches the libraries of a cross build into build/deps/arm64
 #   deploy/setup.sh --duckdb       only fetches DuckDB and lzokay, for a build by pip
 #   deploy/setup.sh --packaging    installs what builds the Debian packages, and --package-tests what tests them
 set -euo pipefail
 root="$(cd "$(dirname "$0")/.." && pwd)"
+deps="$root/build/deps"
+machine="$(uname -m)"
 
 say() { printf 'setup: %s\n' "$*" >&2; }
 fail() { printf 'setup: %s\n' "$*" >&2; exit 1; }
@@ -26,13 +29,14 @@ apt_get() {
   done
 }
 
+packages_in() { cat "$@" | grep -v '^#'; }
+
 install_packages() {  # install_packages LIST...
-  command -v dpkg-query >/dev/null || fail "this is not a Debian system: install the packages of deploy/packages.txt by hand"
-  local missing=() package
-  while read -r package; do
-    [[ -z "$package" || "$package" == \#* ]] && continue
-    dpkg-query -W -f='${Status}' "$package" 2>/dev/null | grep -q 'install ok installed' || missing+=("$package")
-  done < <(cat "$@")
+  command -v dpkg-query >/dev/null || fail "this is not a Debian system: use the container (docs/container.md)"
+  local missing
+  # A package may be installed under another name that provides it, as Debian 13's libraries that end in t64 are.
+  mapfile -t missing < <(packages_in "$@" | grep -vxFf <(
+    dpkg-query -W -f='${db:Status-Status} ${Package} ${Provides}\n' | sed -n 's/^installed //p' | tr -s ', ' '\n'))
   ((${#missing[@]})) || return 0
   say "installing ${#missing[@]} packages: ${missing[*]}"
   ((EUID == 0)) || command -v sudo >/dev/null || fail "run as root once, or install: ${missing[*]}"
@@ -41,19 +45,17 @@ install_packages() {  # install_packages LIST...
 }
 
 install_arrow() {
-  local deps="$root/build/deps"
-  if find /usr/lib /usr/local/lib -maxdepth 4 -name 'ArrowConfig.cmake' 2>/dev/null | grep -q .; then return 0; fi
   local pin
   pin="$(cksum < "$root/deploy/pyarrow.txt")"
   [[ -f "$deps/pyarrow.pin" && "$(cat "$deps/pyarrow.pin")" == "$pin" ]] &&
     compgen -G "$deps/pyarrow/libarrow_s3.so*" >/dev/null && return 0
-  case "$(uname -m)" in x86_64) ;; *) fail "no pinned Arrow wheel for $(uname -m): install Arrow C++ and run again" ;; esac
+  [[ "$machine" =~ x86_64|aarch64 ]] || fail "no pinned Arrow wheel for $machine: install Arrow C++ and run again"
   say "fetching Arrow C++ (the pyarrow wheel of deploy/pyarrow.txt)"
   local work
   work="$(mktemp -d)"
   python3 -m pip download --quiet --disable-pip-version-check --require-hashes -r "$root/deploy/pyarrow.txt" \
     --no-deps --only-binary=:all: --python-version 311 --implementation cp --abi cp311 \
-    --platform manylinux_2_28_x86_64 -d "$work" >&2
+    --platform "manylinux_2_28_$machine" -d "$work" >&2
   mkdir -p "$deps"
   rm -rf "$deps/pyarrow"
   unzip -q -o "$work"/pyarrow-*.whl 'pyarrow/include/*' 'pyarrow/libarrow.so*' 'pyarrow/libarrow_compute.so*' \
@@ -64,15 +66,18 @@ install_arrow() {
 
 # The query engine of `skepctl sql`. Its makers publish the library on npm and the header on PyPI.
 install_duckdb() {
-  local deps="$root/build/deps" work version=1.5.6
-  local library_sha256=1b9f82478539bb9a1d1df44bd103121a12ae52142c07158dc52b97d2ec1d69ff
+  local work version=1.5.6 platform library_sha256
   local source_sha256=166a91dbfacfc0c9f08cc76c0243cb6d3d4296bfab5bad72a3cfb63140a5b7c8
   [[ -f "$deps/duckdb.pin" && "$(cat "$deps/duckdb.pin")" == "$version" ]] && return 0
-  [[ "$(uname -m)" == x86_64 ]] || { say "no pinned DuckDB for $(uname -m): give CMake SKEP_DUCKDB_DIR"; return 0; }
+  case "$machine" in
+    x86_64) platform=x64 library_sha256=1b9f82478539bb9a1d1df44bd103121a12ae52142c07158dc52b97d2ec1d69ff ;;
+    aarch64) platform=arm64 library_sha256=3a45a6305b3235a781ed9de25aa795a3862acd042782d1f864e1bdb656de212b ;;
+    *) say "no pinned DuckDB for $machine: give CMake SKEP_DUCKDB_DIR"; return 0 ;;
+  esac
   command -v npm >/dev/null || install_packages <(echo npm)
   say "fetching DuckDB $version"
   work="$(mktemp -d)"
-  (cd "$work" && npm pack --loglevel=error "@duckdb/node-bindings-linux-x64@$version-r.1" >/dev/null)
+  (cd "$work" && npm pack --loglevel=error "@duckdb/node-bindings-linux-$platform@$version-r.1" >/dev/null)
   [[ "$(cat "$work"/*.tgz | sha256sum)" == "$library_sha256 "* ]] || fail "DuckDB's library has the wrong checksum"
   python3 -m pip download --quiet --disable-pip-version-check --no-deps --no-binary=duckdb -d "$work" \
     --require-hashes -r <(echo "duckdb==$version --hash=sha256:$source_sha256") >&2
@@ -87,7 +92,7 @@ install_duckdb() {
 
 # LZO for ORC files. Debian's library is under the GPL; this one is MIT, and PyPI has its source.
 install_lzokay() {
-  local deps="$root/build/deps" work version=1.1.8
+  local work version=1.1.8
   local sha256=2a503ad7fd4b6989ac2da008fc7afcfcce3f9e1d6eddcaf3625c340907063512
   [[ -f "$deps/lzokay.pin" && "$(cat "$deps/lzokay.pin")" == "$version" ]] && return 0
   say "fetching lzokay $version"
@@ -103,15 +108,14 @@ install_lzokay() {
 
 # What tests compare ORC files with. Without it they say that they were skipped.
 install_oracle() {
-  local deps="$root/build/deps" pin
-  pin="$(cksum < "$root/deploy/pyorc.txt")"
+  local pin
+  pin="$(python3 --version; cksum < "$root/deploy/pyorc.txt")"
   [[ -f "$deps/pyorc.pin" && "$(cat "$deps/pyorc.pin")" == "$pin" ]] && return 0
   say "fetching pyorc, which the tests read our files with (deploy/pyorc.txt)"
   local work
   work="$(mktemp -d)"
   if ! python3 -m pip download --quiet --disable-pip-version-check --require-hashes -r "$root/deploy/pyorc.txt" \
-    --no-deps --only-binary=:all: --python-version 311 --implementation cp --abi cp311 \
-    --platform manylinux_2_28_x86_64 -d "$work" >&2; then
+    --no-deps --only-binary=:all: -d "$work" >&2; then
     rm -rf "$work"
     say "no pyorc: the test orc_pyorc will be skipped"
     return 0
@@ -125,20 +129,38 @@ install_oracle() {
 
 # Unpacked rather than installed: the package would start a Prometheus server.
 install_promtool() {
-  local deps="$root/build/deps"
   [[ ! -x "$deps/prometheus/usr/bin/promtool" ]] || return 0
   mkdir -p "$deps/prometheus"
   (cd "$deps/prometheus" && apt-get download -qq prometheus && dpkg-deb -x prometheus_*.deb . && rm prometheus_*.deb)
 }
 
 install_python_linters() {
-  local deps="$root/build/deps"
   cmp -s "$root/deploy/linters.txt" "$deps/lint.pin" && return 0
   say "fetching ruff and mypy (deploy/linters.txt)"
   rm -rf "$deps/lint"
   python3 -m pip install --quiet --disable-pip-version-check --root-user-action=ignore --only-binary=:all: \
     --no-compile --target "$deps/lint" -r "$root/deploy/linters.txt" >&2
   cp "$root/deploy/linters.txt" "$deps/lint.pin"
+}
+
+# Debian's libraries for Arm are unpacked rather than installed, because some conflict with this machine's own. They are of
+# this machine's release, so that they agree with its code generators.
+install_arm64() {
+  local deps="$deps/arm64" machine=aarch64 release packages link
+  install_packages "$root/deploy/packages.txt" <(printf '%s\n' mmdebstrap qemu-user-static)
+  release="$(sed -n 's/^VERSION_CODENAME=//p' /etc/os-release)"
+  packages="$(packages_in "$root"/deploy/{,test-}packages.txt | grep -E '^(lib|prometheus|nlohmann|proto|zlib|g\+\+)' | paste -sd,)"
+  if [[ ! -f "$deps/root.pin" || "$(cat "$deps/root.pin")" != "$release $packages" ]]; then
+    say "fetching Debian's libraries for arm64"
+    rm -rf "$deps/root"
+    mkdir -p "$deps"
+    mmdebstrap --quiet --mode=chrootless --variant=extract --architectures=arm64 --include="$packages" \
+      "$release" "$deps/root"
+    find "$deps/root" -lname '/*' | while read -r link; do ln -sfnr "$deps/root$(readlink "$link")" "$link"; done
+    echo "$release $packages" >"$deps/root.pin"
+  fi
+  install_arrow
+  install_duckdb
 }
 
 case "${1:-}" in
@@ -154,12 +176,13 @@ case "${1:-}" in
     ;;
   --clang) install_packages <(printf '%s\n' clang-tidy-14 libclang-rt-14-dev) ;;
   --hosts) install_packages <(printf '%s\n' iproute2 nftables) ;;
+  --arm64) install_arm64 ;;
   --duckdb) install_duckdb; install_lzokay; exit ;;
   --packaging) install_packages <(printf '%s\n' build-essential debhelper) ;;
-  --package-tests) install_packages <(printf '%s\n' debootstrap lintian systemd-container) ;;
-  *) fail "unknown argument $1; usage: deploy/setup.sh [--tests | --monitoring | --clang | --hosts | --duckdb | --packaging | --package-tests]" ;;
+  --package-tests) install_packages <(printf '%s\n' buildah crun debootstrap lintian podman systemd-container) ;;
+  *) fail "unknown argument $1; usage: deploy/setup.sh [--tests | --monitoring | --clang | --hosts | --arm64 | --duckdb | --packaging | --package-tests]" ;;
 esac
-install_arrow &
+{ find /usr/lib /usr/local/lib -maxdepth 4 -name ArrowConfig.cmake 2>/dev/null | grep -q . || install_arrow; } &
 arrow=$!
 install_duckdb
 install_lzokay

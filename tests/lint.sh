@@ -74,7 +74,7 @@ if ((${#python[@]})); then
     --ignore-missing-imports --follow-imports=silent --no-site-packages "${python[@]}" || failed=1
 fi
 if ((${#cpp[@]})); then
-  clang-format-14 --dry-run --Werror "${cpp[@]}" || failed=1
+  clang-format-22 --dry-run --Werror "${cpp[@]}" || failed=1
   write_compile_flags
   export work
   export -f tidy_batch

@@ -7,6 +7,8 @@
 #   tests/run.sh --interop  also the tests with real Hive, Trino, HDFS, MinIO, Spark, Chromium and promtool, and of the wheel
 #   tests/run.sh --release  also the end-to-end tests on the release build, which the packages ship
 #   tests/run.sh --packages also builds the Debian packages and tests them in a clean root; needs root
+#   tests/run.sh --container, --debian13, --arm64
+#                           also the container image, a clean root of Debian 13, or a cross build under qemu; need root
 #   tests/run.sh --all      full seed loops, slow tests, benchmarks, all sanitizers, libFuzzer and clang-tidy on the whole
 #                           product; needs root
 #
@@ -16,8 +18,8 @@ root="$(cd "$(dirname "$0")/.." && pwd)"
 cd "$root"
 mode="${1:-}"
 case "$mode" in
-  "" | --asan | --tsan | --interop | --release | --packages | --all) ;;
-  *) sed -n '2,13p' "$0"; exit 2 ;;
+  "" | --asan | --tsan | --interop | --release | --packages | --container | --debian13 | --arm64 | --all) ;;
+  *) sed -n '2,15p' "$0"; exit 2 ;;
 esac
 export SKEP_FIXTURES="${SKEP_FIXTURES:-$root/../shared/fixtures}"
 jobs="$(nproc)"
@@ -67,6 +69,7 @@ case "$mode" in
     run release -L e2e --no-tests=error
     ;;
   --packages) tests/packaging/clean_root.sh build/dev ;;
+  --container | --debian13 | --arm64) "tests/packaging/${mode#--}.sh" ;;
   --all)
     SKEP_TEST_ALL_SEEDS=1 run dev -L slow -LE interop
     build_and_test asan

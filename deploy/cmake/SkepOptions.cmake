@@ -25,6 +25,9 @@ endif()
 add_compile_options(-fPIC -pthread -pipe)
 target_link_libraries(skep_options INTERFACE fmt::fmt)
 
+# Arm gives the results of x86-64 and of Java: a char has a sign, and a product is rounded before it is added.
+add_compile_options(-fsigned-char -ffp-contract=off)
+
 include(CheckLinkerFlag)
 check_linker_flag(CXX -fuse-ld=mold SKEP_USE_MOLD)
 if(SKEP_USE_MOLD AND NOT SKEP_SANITIZE)

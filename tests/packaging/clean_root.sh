@@ -6,7 +6,6 @@
 set -euo pipefail
 root="$(cd "$(dirname "$0")/../.." && pwd)"
 (($# == 1 && EUID == 0)) || { sed -n '2,5p' "$0"; exit 2; }
-"$root/deploy/setup.sh" --package-tests
 
 work="$(mktemp -d)"
 container=0
@@ -17,21 +16,15 @@ finish() {
 trap finish EXIT
 system="$work/root"
 
-base="$root/build/deps/debian-root.tar"
-if [[ ! -f "$base" ]]; then
-  debootstrap --variant=minbase --include=systemd,systemd-sysv,dbus bookworm "$work/base" >&2
-  tar -C "$work/base" -cf "$base.new" . && mv "$base.new" "$base"
-fi
-mkdir "$system" && tar -C "$system" -xf "$base"
+"$root/tests/packaging/debian_root.sh" bookworm "$system"
 
 "$root/deploy/package.sh" --build "$1" --output "$system/old"
 lintian --allow-root --fail-on error,warning "$system"/old/*.deb
 "$root/deploy/package.sh" --build "$1" --output "$system/new" --revision 2
 
-# Dependencies are downloaded first, with this machine's proxy settings, and installed after the boot.
-cp /etc/resolv.conf /etc/hosts "$system/etc"
-apt-config dump | { grep '^Acquire::.*::Proxy' || true; } >"$system/etc/apt/apt.conf.d/proxy"
-chroot "$system" sh -c 'apt-get update -qq && apt-get install -qq --download-only --no-install-recommends /old/skep-*.deb kcat'
+# Dependencies are downloaded first, and installed after the boot.
+chroot "$system" sh -c 'apt-get update -qq && apt-get install -qq --no-install-recommends systemd-sysv dbus >/dev/null &&
+  apt-get install -qq --download-only --no-install-recommends /old/skep-*.deb kcat'
 
 cp "$root/tests/packaging/lifecycle.sh" "$system"
 systemd-nspawn --quiet --boot --register=no --keep-unit --private-network --console=passive --directory "$system" \

@@ -1,0 +1,32 @@
+# The image with skepd and skepctl; see docs/container.md.
+ARG BASE=debian:12-slim
+
+FROM $BASE AS build
+# "quick" takes a third of the time, and optimises only the code that runs for each row.
+ARG BUILD=release
+WORKDIR /src
+COPY . .
+RUN case "$BUILD" in \
+      release) deploy/package.sh ;; \
+      quick) deploy/setup.sh && deploy/quick-build.sh && deploy/package.sh --build build/dev ;; \
+      *) echo "BUILD is '$BUILD': give release or quick" >&2; exit 2 ;; \
+    esac
+
+FROM $BASE
+# The standalone tools keep systemd out. The user has a fixed number, because volumes outlive the image.
+RUN --mount=type=bind,from=build,source=/src/build/packages,target=/packages \
+    useradd --uid 7083 --user-group --home-dir /var/lib/skep skep && \
+    apt-get -qq update && \
+    DEBIAN_FRONTEND=noninteractive apt-get -qq install --no-install-recommends ca-certificates librdkafka1 tini \
+      systemd-standalone-sysusers systemd-standalone-tmpfiles /packages/skep-*.deb && \
+    rm -r /var/lib/apt/lists/* /etc/skep/conf.d/warehouse.toml /var/lib/skep-warehouse && \
+    install -d -o skep -g skep /var/lib/skep/warehouse && \
+    install -d -m 1777 /run/skep && \
+    install -D -m 644 -t /usr/share/skep /usr/share/doc/skep/examples/orders.sql
+
+ENV SKEP_WAREHOUSE_ROOTS=/var/lib/skep/warehouse
+USER 7083:7083
+VOLUME /var/lib/skep
+HEALTHCHECK --interval=30s --timeout=10s --start-period=1m CMD ["skepctl", "status"]
+ENTRYPOINT ["tini", "--"]
+CMD ["skepd"]
