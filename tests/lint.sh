@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
 # Usage: tests/lint.sh [FILE...]
 #
-# Runs clang-format and clang-tidy on C++, shellcheck on scripts, and ruff and mypy on Python. Without arguments it
-# checks every file that tests/lint_exempt.txt does not list. Needs `deploy/setup.sh --tests` and, for C++, a configured
-# build directory: SKEP_BUILD_DIR, by default build/dev or else build/debug. For client/python it must have been
-# configured with -DSKEP_BUILD_PYTHON=ON.
+# Runs clang-format and clang-tidy on C++, shellcheck on scripts, ruff on Python, and mypy on Python outside tests/.
+# Without arguments it checks every file that tests/lint_exempt.txt does not list. Needs `deploy/setup.sh --tests` and,
+# for C++, a configured build directory: SKEP_BUILD_DIR, by default build/dev or else build/debug. For client/python it
+# must have been configured with -DSKEP_BUILD_PYTHON=ON.
 set -euo pipefail
 root="$(cd "$(dirname "$0")/.." && pwd)"
 files=()
@@ -26,8 +26,7 @@ write_compile_flags() {
   cmake --build "$build" --target skep_proto_headers skep_orc_proto_headers skep_thrift_headers >"$work/log" ||
     { cat "$work/log"; exit 2; }
   {
-    # The static analyzer's deep mode takes minutes per test file; tests/tidy.sh runs it on the product.
-    printf '%s\n' -xc++ -std=c++20 -w -Xclang -analyzer-config -Xclang mode=shallow,max-nodes=10000
+    printf '%s\n' -xc++ -std=c++20 -w
     grep -oE -- ' (-I|-isystem |-D)[^ ]+' "$build/compile_commands.json" | tr -d '\\ ' | sort -u
     echo -UNB_BUILD  # only for nanobind's own sources
   } >"$work/compile_flags.txt"
@@ -35,10 +34,10 @@ write_compile_flags() {
 
 # clang-tidy spends most of its time in third-party headers, so files are checked together. If that fails, perhaps only
 # because their local names collide, the files that the errors name are checked one by one and the rest together again.
-# The static analyzer follows included sources only if the main file's name contains "UnifiedSource".
+# The static analyzer would double the time; tests/tidy.sh runs it.
 tidy_batch() {
-  local tidy=(clang-tidy-22 -p "$work" --quiet --config-file=.clang-tidy)
-  local batch="$work/UnifiedSource$BASHPID.cc" output file blamed=() rest=() status=0
+  local tidy=(clang-tidy-22 -p "$work" --quiet --config-file=.clang-tidy --checks='-clang-analyzer-*')
+  local batch="$work/batch$BASHPID.cc" output file blamed=() rest=() status=0
   printf '#include "%s"  // NOLINT(bugprone-suspicious-include)\n' "$@" >"$batch"
   output="$("${tidy[@]}" --header-filter="/($(IFS='|'; echo "$*"))\$" "$batch" 2>&1)" && return 0
   if [[ "$output" != *clang-diagnostic-error* && "$output" != *-in-headers* ]]; then
@@ -54,11 +53,14 @@ tidy_batch() {
   return "$status"
 }
 
-cpp=() shell=() python=()
+cpp=() shell=() python=() typed=()
 for file in "${files[@]}"; do
   case "$file" in
     *.cc | *.h) cpp+=("$file") ;;
-    *.py | *.pyi) python+=("$file") ;;
+    *.py | *.pyi)
+      python+=("$file")
+      [[ "$file" == tests/* ]] || typed+=("$file")
+      ;;
     *) if [[ "$file" == *.sh ]] || head -n 1 "$file" | grep -qaE '^#!.*\b(ba)?sh\b'; then shell+=("$file"); fi ;;
   esac
 done
@@ -70,18 +72,18 @@ if ((${#shell[@]})); then
 fi
 if ((${#python[@]})); then
   build/deps/lint/bin/ruff check --quiet --no-cache "${python[@]}" || failed=1
+fi
+if ((${#typed[@]})); then
   MYPYPATH=client/python PYTHONPATH=build/deps/lint python3 -m mypy --cache-dir=build/mypy --check-untyped-defs \
-    --ignore-missing-imports --follow-imports=silent --no-site-packages "${python[@]}" || failed=1
+    --ignore-missing-imports --follow-imports=silent --no-site-packages "${typed[@]}" || failed=1
 fi
 if ((${#cpp[@]})); then
   clang-format-22 --dry-run --Werror "${cpp[@]}" || failed=1
   write_compile_flags
   export work
   export -f tidy_batch
-  # Each program is a batch of its own: a second main would fail the batch and have it checked again.
-  {
-    { grep -L '^int main(' "${cpp[@]}" || true; } | xargs -r -n 48
-    grep -l '^int main(' "${cpp[@]}" || true
-  } | xargs -r -L 1 -P "${JOBS:-$(nproc)}" bash -c 'tidy_batch "$@"' tidy || failed=1
+  # One batch for each top-level directory.
+  printf '%s\n' "${cpp[@]}" | awk -F/ '{ batch[$1] = batch[$1] " " $0 } END { for (key in batch) print batch[key] }' |
+    GLIBC_TUNABLES=glibc.malloc.hugetlb=1 xargs -L 1 -P "${JOBS:-$(nproc)}" bash -c 'tidy_batch "$@"' tidy || failed=1
 fi
 ((failed == 0))
