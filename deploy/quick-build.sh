@@ -8,33 +8,48 @@ cd "$(dirname "$0")/.."
 options=(--preset dev -DSKEP_QUICK_BUILD=ON)
 targets=()
 case "${1:-}" in
-  "") targets=(--target skepd skepctl) ;;
+  "") targets=(skepd skepctl) ;;
   --tests) options+=(-DSKEP_BUILD_TESTS=ON -DSKEP_BUILD_PYTHON=ON) ;;
   *) sed -n '2,5p' "$0"; exit 2 ;;
 esac
 
-# Replaces Ninja's status lines. The steps before the first compilation are quick, so they are left out of the estimate.
+# The cost of a step that Ninja describes in $1, in the time that one file of a batch takes.
+cost_of() {
+  local pattern='^Building CXX object (.*)CMakeFiles/[^/]*/(.*\.unity/.*)\.o$' files=0
+  if [[ "$1" =~ $pattern ]]; then
+    files="$(wc -l <"build/dev/${BASH_REMATCH[1]}${BASH_REMATCH[2]//__\//../}")"
+    [[ "$1" != *_hot.* ]] || files=$((2 * files))
+  fi
+  if [[ "$1" == Building* && "$1" != *empty.cc.o ]]; then echo $((files + 12)); else echo 0; fi
+}
+
+# Replaces Ninja's status lines, which count a large batch like any other step.
 show_progress() {
-  local line pattern='^\[([0-9]+)/([0-9]+)\] (.*)' finished total skipped=-1 start=$SECONDS shown=$SECONDS left
+  local line total=0 finished=0 start=$SECONDS shown=$SECONDS left
   while IFS= read -r line; do
-    if [[ ! "$line" =~ $pattern ]]; then
+    if [[ "$line" == "planned: "* ]]; then
+      total=$((total + $(cost_of "${line#*: }")))
+    elif [[ "$line" == "finished: "* ]]; then
+      finished=$((finished + $(cost_of "${line#*: }")))
+      ((finished > 0 && finished < total && SECONDS - shown >= 20)) || continue
+      shown=$SECONDS left=$(((SECONDS - start) * (total - finished) / finished))
+      printf '%3d%% built in %d s, about %d min left\n' $((100 * finished / total)) $((SECONDS - start)) $(((left + 59) / 60))
+    else
       printf '%s\n' "$line"
-      continue
     fi
-    finished="${BASH_REMATCH[1]}" total="${BASH_REMATCH[2]}"
-    if ((skipped < 0)) && [[ "${BASH_REMATCH[3]}" == Building* ]]; then skipped=$((finished - 1)); fi
-    ((skipped >= 0 && SECONDS - shown >= 20)) || continue
-    shown=$SECONDS
-    left=$(((SECONDS - start) * (total - finished) / (finished - skipped)))
-    printf '%3d%% built in %d s, about %d min left\n' \
-      $((100 * (finished - skipped) / (total - skipped))) $((SECONDS - start)) $(((left + 59) / 60))
   done
 }
 
 build() {
-  # The compiler is faster on huge pages.
-  GLIBC_TUNABLES=glibc.malloc.hugetlb=1 NINJA_STATUS='[%f/%t] ' cmake --build build/dev -j "$(nproc)" "${targets[@]}" |
-    tee build/dev/build.log | show_progress
+  {
+    # A dry run would stop at the check for new source files, which it skips if the manifest has another name.
+    ninja -C build/dev --quiet build.ninja >/dev/null
+    ln -sf build.ninja build/dev/plan.ninja
+    NINJA_STATUS='planned: ' ninja -C build/dev -f plan.ninja -n "${targets[@]}" | grep '^planned: ' || true
+    # The compiler is faster on huge pages.
+    cd build/dev && GLIBC_TUNABLES=glibc.malloc.hugetlb=1 NINJA_STATUS='finished: ' ninja -j "$(nproc)" "${targets[@]}" |
+      tee build.log
+  } | show_progress
 }
 
 # If the compiler changes, CMake forgets the options of the same call. Otherwise a directory keeps its settings.

@@ -1,5 +1,3 @@
 foreach(room state loop access duties metastore monitor rpc thrift daemon)
-  if(EXISTS "${CMAKE_CURRENT_SOURCE_DIR}/${room}/CMakeLists.txt")
-    add_subdirectory(${room})
-  endif()
+  add_subdirectory(${room})
 endforeach()

@@ -16,7 +16,7 @@ target_link_libraries(skep_python PRIVATE skep_options skep::client_sql skep::cl
 target_link_options(skep_python PRIVATE LINKER:--exclude-libs,ALL LINKER:--as-needed
   "LINKER:--push-state,--no-as-needed,${SKEP_DUCKDB_DIR}/libduckdb.so,--pop-state")  # renamed below
 set_target_properties(nanobind-static-ps PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 0)
-skep_link_per_row_first(skep_python)
+skep_link_hot_first(skep_python)
 
 # The loader takes two libraries with one soname for the same, so whichever of Skep and pyarrow was imported first would
 # supply Arrow to both. The package has its own copies under other names, of DuckDB too.

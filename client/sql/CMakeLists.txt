@@ -1,7 +1,7 @@
 # The code that runs for each row.
 set(per_row engine/*.cc kernels/*.cc translate/conversions.cc translate/decimals.cc statements/change_writer.cc)
 skep_module(client_sql_engine PROFILE arrow SOURCES ${per_row}
-  PER_ROW engine/key_filter.cc engine/vectors.cc statements/change_writer.cc
+  HOT engine/key_filter.cc engine/vectors.cc statements/change_writer.cc
   PUBLIC skep::client_table ${SKEP_DUCKDB} skep::arrow absl::synchronization
   PRIVATE absl::strings absl::time fmt::fmt OpenSSL::Crypto PkgConfig::pcre2 pugixml::pugixml ZLIB::ZLIB
           nlohmann_json::nlohmann_json)

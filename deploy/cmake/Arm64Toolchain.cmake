@@ -17,3 +17,4 @@ set(ENV{PKG_CONFIG_SYSROOT_DIR} "${CMAKE_SYSROOT}")
 set(ENV{PKG_CONFIG_LIBDIR} "${CMAKE_SYSROOT}/usr/lib/aarch64-linux-gnu/pkgconfig:${CMAKE_SYSROOT}/usr/share/pkgconfig")
 set(SKEP_ARROW_WHEEL "${arm64}/pyarrow" CACHE PATH "")
 set(SKEP_DUCKDB_DIR "${arm64}/duckdb" CACHE PATH "")
+set(CMAKE_DISABLE_FIND_PACKAGE_Snappy ON)  # its package names absolute paths

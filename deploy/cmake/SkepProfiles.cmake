@@ -5,7 +5,7 @@
 #   cold                         command line and configuration code; lightly optimised except in a release build
 #   test, test_arrow, test_rpc   not optimised; as the first three, plus GoogleTest
 #
-# SKEP_QUICK_BUILD optimises none of them: see SkepPerRow.cmake.
+# SKEP_QUICK_BUILD has only core and test, which are not optimised and hold both Arrow and gRPC.
 
 # Not -O0: the linker may pick this code's copy of a template for the hot paths too.
 if(CMAKE_BUILD_TYPE STREQUAL "RelWithDebInfo" AND NOT SKEP_QUICK_BUILD)
@@ -26,7 +26,9 @@ function(_skep_define_profile name)
 endfunction()
 
 function(skep_use_profile target name)
-  if(name STREQUAL "cold" AND NOT SKEP_COLD_OPTIONS)
+  if(SKEP_QUICK_BUILD AND name MATCHES "^test")
+    set(name test)
+  elseif(SKEP_QUICK_BUILD OR (name STREQUAL "cold" AND NOT SKEP_COLD_OPTIONS))
     set(name core)
   endif()
   get_property(options TARGET skep_pch_${name} PROPERTY COMPILE_OPTIONS)
@@ -40,7 +42,11 @@ block()
   set(arrow <arrow/api.h> <arrow/util/decimal.h> <google/protobuf/message.h>)
   set(rpc ${hash} <google/protobuf/generated_message_reflection.h> <google/protobuf/map_entry.h>
           <google/protobuf/map_field_inl.h> <google/protobuf/message.h> <grpcpp/grpcpp.h>)
-  _skep_define_profile(core HEADERS ${hash})
+  set(core HEADERS ${hash})
+  if(SKEP_QUICK_BUILD)
+    set(core HEADERS ${arrow} ${rpc} DEPS skep::arrow gRPC::grpc++)
+  endif()
+  _skep_define_profile(core ${core})
   _skep_define_profile(arrow HEADERS ${arrow} DEPS skep::arrow protobuf::libprotobuf)
   _skep_define_profile(rpc HEADERS ${rpc} DEPS gRPC::grpc++)
   _skep_define_profile(cold OPTIONS ${SKEP_COLD_OPTIONS})
@@ -49,7 +55,7 @@ block()
     if(NOT SKEP_SANITIZE)
       list(APPEND test $<$<CONFIG:RelWithDebInfo>:-g0>)
     endif()
-    _skep_define_profile(test ${test} HEADERS ${hash})
+    _skep_define_profile(test ${test} ${core})
     _skep_define_profile(test_arrow ${test} HEADERS ${arrow} DEPS skep::arrow protobuf::libprotobuf)
     _skep_define_profile(test_rpc ${test} HEADERS ${rpc} DEPS gRPC::grpc++)
   endif()

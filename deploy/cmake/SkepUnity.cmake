@@ -7,7 +7,8 @@ option(SKEP_UNITY "Compile sources in batches" ON)
 set(SKEP_UNITY_BATCH_SIZE 8 CACHE STRING "Maximum number of files in a unity batch")
 
 # Sets `defined` to the names that the file declares in anonymous namespaces, and `used` to every name that it mentions
-# unqualified. Relies on the project's style: declarations start in column 0 and names are CamelCase or kCamelCase.
+# unqualified, each after the file's first namespace. Relies on the project's style: declarations start in column 0 and
+# names are CamelCase or kCamelCase.
 function(_skep_scan_names path)
   set(name "k?[A-Z][A-Za-z0-9_]*")
   file(READ "${path}" text)
@@ -27,6 +28,10 @@ function(_skep_scan_names path)
   string(REGEX REPLACE "( final)? : | final " " {" anonymous "${anonymous}")
   string(REGEX MATCHALL "\n[A-Za-z][^\n({=]* ${name} *[({=]" defined "${anonymous}")
   list(TRANSFORM defined REPLACE ".* (${name}) *[({=]" "\\1")
+
+  string(REGEX MATCH "\nnamespace skep(::[a-z_]+)?" scope "${text}")
+  list(TRANSFORM defined PREPEND "${scope}")
+  list(TRANSFORM used PREPEND "${scope}")
   return(PROPAGATE defined used)
 endfunction()
 
@@ -71,6 +76,7 @@ function(skep_unity_batches result prefix)
     list(APPEND ${batch}_lines "#include \"${source}\"\n")
     list(APPEND ${batch}_defined ${defined})
     list(APPEND ${batch}_used ${used})
+    list(REMOVE_DUPLICATES ${batch}_used)
   endforeach()
   list(REMOVE_DUPLICATES batches)
   foreach(batch IN LISTS batches)

@@ -16,7 +16,7 @@ target_include_directories(skep_server_daemon PUBLIC "$<BUILD_INTERFACE:${CMAKE_
 
 add_executable(skepd)
 skep_sources(skepd PROFILE cold SOURCES main.cc)
-skep_link_per_row_first(skepd)
+skep_link_hot_first(skepd)
 target_link_libraries(skepd PRIVATE skep_options skep::server_daemon)
 # glibc's allocator takes a fifth of the time of a durable call, for small objects that live as long as a
 # transaction. Optional; a sanitizer brings an allocator of its own.

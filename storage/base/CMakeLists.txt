@@ -1,4 +1,4 @@
-skep_module(storage_base
+skep_module(storage_base HOT crc32c.cc text.cc
   PUBLIC absl::status absl::statusor absl::synchronization absl::any_invocable Threads::Threads
   PRIVATE absl::strings spdlog::spdlog fmt::fmt nlohmann_json::nlohmann_json)
 

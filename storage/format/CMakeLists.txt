@@ -13,14 +13,12 @@ add_custom_target(skep_orc_proto_headers DEPENDS "${out}/orc.pb.h")
 add_dependencies(skep_orc_proto skep_orc_proto_headers)
 add_library(skep::orc_proto ALIAS skep_orc_proto)
 skep_generated(skep_orc_proto)
+target_compile_options(skep_orc_proto PRIVATE $<$<BOOL:${SKEP_QUICK_BUILD}>:-O2>)
 target_include_directories(skep_orc_proto SYSTEM PUBLIC "$<BUILD_INTERFACE:${CMAKE_BINARY_DIR}/generated>")
 target_link_libraries(skep_orc_proto PUBLIC protobuf::libprotobuf)
 
 skep_module(storage_format PROFILE arrow SOURCES *.cc */*.cc orc/*/*.cc
-  PER_ROW column_builder.cc convert_out.cc json_text.cc value_text.cc text/*_codec.cc orc/bloom_filter.cc
-          orc/acid/acid_columns.cc orc/acid/acid_events.cc orc/encoding/*.cc orc/read/column_reader.cc
-          orc/read/read_nested.cc orc/write/*_writers.cc orc/write/column_writer.cc orc/write/decimal_writer.cc
-          orc/write/int_column_writer.cc orc/write/text_*.cc orc/write/timestamp_writer.cc
+  HOT arrow_types.cc column_builder.cc convert_out.cc json_text.cc value_text.cc text/*_codec.cc orc/*.cc orc/*/*.cc
   # The loops of the decoders gain a third from being vectorised.
   VECTORIZED orc/encoding/bit_unpack.cc orc/encoding/rle.cc orc/read/read_decimals.cc orc/read/read_numbers.cc
              orc/read/read_text.cc orc/read/read_timestamps.cc orc/read/spread.cc compare_values.cc
