@@ -1,19 +1,9 @@
 #include "server/thrift/filter/kryo_input.h"
 
 #include "storage/base/text.h"
+#include "storage/base/utf8.h"
 
 namespace skep::thrift::filter {
-namespace {
-
-void AppendCodePointAsUtf8(uint32_t code, std::string& out) {
-  const int following = (code >= 0x80 ? 1 : 0) + (code >= 0x800 ? 1 : 0) + (code > 0xFFFF ? 1 : 0);
-  const uint32_t lead = following == 0 ? 0 : 0xFF80U >> following;
-  out += static_cast<char>(lead | code >> (6 * following));
-  for (int i = following - 1; i >= 0; --i)
-    out += static_cast<char>(0x80 | (code >> (6 * i) & 0x3F));
-}
-
-}  // namespace
 
 uint8_t KryoInput::Byte() {
   if (rest_.empty()) {
@@ -96,7 +86,7 @@ std::string KryoInput::String() {
       code = 0x10000 + ((code & 0x3FF) << 10 | (low & 0x3FF));
       --left;
     }
-    AppendCodePointAsUtf8(code, text);
+    AppendUtf8(code, &text);
   }
   if (!IsValidUtf8(text)) Fail("a string is not Unicode");
   return ok() ? text : "";
