@@ -56,7 +56,7 @@ int RunOnce(const Invocation& invocation, Context& context) {
 // output is repeated when it has changed.
 int Watch(const Invocation& invocation, Context& context) {
   const auto interval = std::max(*invocation.global.watch, std::chrono::milliseconds(100));
-  const auto pause = [&] { context.clock.SleepUntil(context.clock.MonoNow() + interval, {}); };
+  const auto pause = [&] { context.clock.SleepFor(interval); };
   for (std::optional<std::string> shown; true; pause()) {
     std::ostringstream out;
     std::ostringstream err;

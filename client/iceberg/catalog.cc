@@ -199,7 +199,7 @@ class HiveCatalog final : public Catalog {
       client_.Abort(txn).IgnoreError();  // its timeout ends it as well
       SKEP_RETURN_IF_ERROR(lock.status());
       SKEP_RETURN_IF_ERROR(poll_());
-      clock_.SleepUntil(clock_.MonoNow() + std::chrono::seconds(1), {});
+      clock_.SleepFor(std::chrono::seconds(1));
     } while (clock_.MonoNow() < deadline);
     return absl::DeadlineExceededError(table_.ToString() +
                                        " stays locked in the metastore; see SHOW LOCKS");

@@ -31,7 +31,7 @@ absl::Status StopWriters(client::Session& session, const SyncOptions& options) {
     SKEP_RETURN_IF_ERROR(looking->Commit());
     if (ids.open.empty()) return absl::OkStatus();
     SKEP_RETURN_IF_ERROR(options.poll());
-    clock.SleepUntil(clock.MonoNow() + std::chrono::milliseconds(200), {});
+    clock.SleepFor(std::chrono::milliseconds(200));
   } while (clock.MonoNow() < deadline);
   return absl::DeadlineExceededError(
       table.ToString() +

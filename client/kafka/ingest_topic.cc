@@ -64,7 +64,7 @@ class TopicIngester {
   void Pause() {
     const int ticks = 10 * std::min(failures_ - 1, 10);
     for (int i = 0; i < ticks && !stopping_; ++i) {
-      clock_.SleepUntil(clock_.MonoNow() + kProgressInterval, {});
+      clock_.SleepFor(kProgressInterval);
       stopping_ = !options_.on_progress(progress_);
     }
   }

@@ -195,9 +195,7 @@ void Caller::WaitForLocks(const v1::AcquireLocksRequest& request) {
       "{}.{} is in use ({}); try again later", resource.database(), resource.table(), reason)));
 }
 
-void Caller::Pause() const {
-  environment_.clock.SleepUntil(Now() + std::chrono::milliseconds(50), {});
-}
+void Caller::Pause() const { environment_.clock.SleepFor(std::chrono::milliseconds(50)); }
 
 int32_t Caller::WallSeconds() const { return hive::SecondsOf(environment_.clock.Now()); }
 

@@ -22,6 +22,9 @@ class Clock {
 
   // Sleeps until `deadline` or until `stop` is requested, whichever comes first.
   virtual void SleepUntil(MonoTime deadline, std::stop_token stop) = 0;
+  void SleepFor(std::chrono::nanoseconds span, const std::stop_token& stop = {}) {
+    SleepUntil(MonoNow() + span, stop);
+  }
 };
 
 class SystemClock final : public Clock {

@@ -256,8 +256,7 @@ absl::StatusOr<HttpResponse> S3Client::Send(const S3Request& request) {
         (response.ok() && attempt >= kMaxAttemptsWithoutResult)) {
       return failure->ToStatus(request.operation);
     }
-    clock_.SleepUntil(clock_.MonoNow() + NoteRetry(attempt, "S3: " + WithoutKeys(failure->text)),
-                      {});
+    clock_.SleepFor(NoteRetry(attempt, "S3: " + WithoutKeys(failure->text)));
   }
 }
 

@@ -113,7 +113,7 @@ WebHdfsAttempt WebHdfsClient::TryUntilDone(const WebHdfsRequest& request) {
     // One round tries every NameNode.
     if (failover && ++failovers % count != 0) continue;
     if (!transient || number == options_.max_attempts) return transient.value_or(attempt);
-    clock_.SleepUntil(clock_.MonoNow() + NoteRetry(number++, transient->Describe()), {});
+    clock_.SleepFor(NoteRetry(number++, transient->Describe()));
     transient.reset();
   }
 }

@@ -145,7 +145,7 @@ absl::Status ActiveStore::Insert(std::string_view record, int64_t seq) {
       return MakeError(ErrorReason::kStoreFull, MessageOf(rows.status()));
     if (first) Log(LogLevel::kWarn, "store.append_retry", {{"error", MessageOf(rows.status())}});
     if (!first && clock_.MonoNow() >= deadline) return rows.status();
-    if (!first) clock_.SleepUntil(clock_.MonoNow() + kRetryPause, {});
+    if (!first) clock_.SleepFor(kRetryPause);
   }
 }
 
@@ -193,7 +193,7 @@ void ActiveStore::KeepLease(const std::stop_token& stop) {
     }
     failing = !renewed.ok();
     const auto pause = failing ? kRetryPause : options_.lease / kRenewalsPerLease;
-    clock_.SleepUntil(clock_.MonoNow() + pause, stop);
+    clock_.SleepFor(pause, stop);
   }
 }
 
@@ -208,7 +208,7 @@ void ActiveStore::Resign(const std::string& successor) {
 void ActiveStore::Maintain(const std::stop_token& stop) {
   SetThreadName("skep-checkpoint");
   Connection reports(options_.url, options_.lease / 2);
-  for (; !stop.stop_requested(); clock_.SleepUntil(clock_.MonoNow() + kMaintenanceInterval, stop)) {
+  for (; !stop.stop_requested(); clock_.SleepFor(kMaintenanceInterval, stop)) {
     member_.Report(reports).IgnoreError();  // the renewals report an outage
     const auto checkpoint = member_.replica().CheckpointIfDue(options_.checkpoint_log_bytes);
     absl::Status status = checkpoint.status();

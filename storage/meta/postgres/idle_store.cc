@@ -44,7 +44,7 @@ absl::StatusOr<std::unique_ptr<IdleStore>> IdleStore::Open(const Options& option
     watch.See(head->lease);
     if (head->lease.released || watch.HasRunOut()) return store;
     if (watch.saw_renewal()) return DaemonIsActive(head->lease.holder);
-    clock.SleepUntil(clock.MonoNow() + std::chrono::milliseconds(100), {});
+    clock.SleepFor(std::chrono::milliseconds(100));
   }
 }
 

@@ -46,7 +46,7 @@ absl::Status AwaitSequence(Database& db, CommitSeq seq) {
   for (auto left = std::chrono::milliseconds(2'000); left.count() > 0; left -= kPollInterval) {
     SKEP_ASSIGN_OR_RETURN(const int64_t applied, db.QueryInt("SELECT seq FROM counters"));
     if (applied >= seq.value()) return absl::OkStatus();
-    clock.SleepUntil(clock.MonoNow() + kPollInterval, {});
+    clock.SleepFor(kPollInterval);
   }
   return MakeError(ErrorReason::kStoreBusy,
                    "the store's tables are behind its log; see `skepctl status`");
