@@ -5,7 +5,6 @@
 
 #include <fmt/format.h>
 
-#include "server/duties/ask.h"
 #include "server/duties/checks/content_audit.h"
 #include "server/duties/checks/file_audit.h"
 #include "server/duties/table_facts.h"
@@ -51,22 +50,12 @@ std::vector<std::string> ReplacedFiles(const state::CleanTask& task,
 
 Cleaner::Cleaner(
     Options options, CommandPort& port, Executor& executor, Clock& clock, fs::FileSystem& fs)
-    : options_(std::move(options)),
-      port_(port),
-      executor_(executor),
-      clock_(clock),
-      fs_(fs),
-      pacer_({.name = "cleaner", .rest = options_.interval},
-             executor,
-             clock,
-             [this](Pacer::Finished finished) { Pass(std::move(finished)); }) {}
+    : Duty({.name = "cleaner", .rest = options.interval}, port, executor, clock, fs),
+      options_(std::move(options)) {}
 
-void Cleaner::Pass(Pacer::Finished finished) {
-  finished_ = std::move(finished);
+void Cleaner::Pass() {
   cleaned_any_ = false;
   Ask<std::vector<CompactionId>>(
-      port_,
-      executor_,
       [](state::State& state, state::Now now, state::Unit&)
           -> absl::StatusOr<std::vector<CompactionId>> { return state.ReadyToClean(now); },
       [this](absl::StatusOr<std::vector<CompactionId>> ready) {
@@ -77,12 +66,10 @@ void Cleaner::Pass(Pacer::Finished finished) {
 }
 
 void Cleaner::NextEntry() {
-  if (todo_.empty() || pacer_.stopping()) return Finish(absl::OkStatus());
+  if (todo_.empty() || stopping()) return Finish(absl::OkStatus());
   const CompactionId id = todo_.front();
   todo_.pop_front();
   Ask<Task>(
-      port_,
-      executor_,
       [id](state::State& state, state::Now now, state::Unit& unit) -> absl::StatusOr<Task> {
         Task task;
         SKEP_ASSIGN_OR_RETURN(task.clean, state.BeginClean(id, now, unit));
@@ -147,7 +134,7 @@ compact::CleanRequest Cleaner::RequestOf(const Task& task, const std::string& di
 }
 
 absl::Status Cleaner::CheckNotStopping() const {
-  if (!pacer_.stopping()) return absl::OkStatus();
+  if (!stopping()) return absl::OkStatus();
   return MakeError(ErrorReason::kShuttingDown, "the cleaner was told to stop");
 }
 
@@ -202,8 +189,6 @@ void Cleaner::Retry(const state::CleanTask& task,
 void Cleaner::Report(const state::CleanTask& task, state::FinishClean command) {
   const bool done = command.done;
   AskStatus(
-      port_,
-      executor_,
       [command = std::move(command),
        table = task.table.id,
        location = task.table.location,
@@ -228,9 +213,7 @@ void Cleaner::Report(const state::CleanTask& task, state::FinishClean command) {
 void Cleaner::Finish(absl::Status status) {
   // Of each object only the oldest entry is ready: the next one may be now.
   const auto next = cleaned_any_ ? PassResult::Next::kGoOn : PassResult::Next::kRest;
-  // The last touch of this pass: the next may begin inside.
-  Pacer::Finished finished = std::move(finished_);
-  finished({std::move(status), next});
+  EndPass({std::move(status), next});
 }
 
 }  // namespace skep::duties

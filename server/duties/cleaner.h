@@ -7,10 +7,8 @@
 #include <string>
 #include <utility>
 
-#include "server/duties/command_port.h"
-#include "server/duties/pacer.h"
+#include "server/duties/duty.h"
 #include "storage/compact/clean.h"
-#include "storage/fs/file_system.h"
 
 namespace skep::duties {
 
@@ -24,7 +22,7 @@ namespace skep::duties {
 // newest one. A pass that leaves something comes again after a growing delay (RB-1, RB-2).
 //
 // Confined to the tasks of its executor; Start, Wake, Stop and status are thread-safe.
-class Cleaner {
+class Cleaner final : public Duty {
  public:
   struct Options {
     std::chrono::milliseconds interval{5'000};
@@ -39,11 +37,6 @@ class Cleaner {
   // All must outlive the cleaner.
   Cleaner(Options options, CommandPort& port, Executor& executor, Clock& clock, fs::FileSystem& fs);
 
-  void Start() { pacer_.Start(); }
-  void Wake() { pacer_.Wake(); }
-  void Stop(Executor::Task stopped) { pacer_.Stop(std::move(stopped)); }
-  Pacer::Status status() const { return pacer_.status(); }
-
  private:
   // What one entry is cleaned by.
   struct Task {
@@ -52,7 +45,7 @@ class Cleaner {
     FileRecord record;
   };
 
-  void Pass(Pacer::Finished finished);
+  void Pass() override;
   void NextEntry();
   void CleanEntry(const Task& task);
   compact::CleanRequest RequestOf(const Task& task, const std::string& dir);
@@ -68,19 +61,12 @@ class Cleaner {
   void Finish(absl::Status status);
 
   const Options options_;
-  CommandPort& port_;
-  Executor& executor_;
-  Clock& clock_;
-  fs::FileSystem& fs_;
 
   // Of the running pass.
-  Pacer::Finished finished_;
   std::deque<CompactionId> todo_;
   bool cleaned_any_ = false;
   state::RecordUpdate update_;  // stored with the outcome of the current entry
   std::optional<state::FileCheck> damaged_output_;  // likewise
-
-  Pacer pacer_;  // last: it calls the others
 };
 
 }  // namespace skep::duties

@@ -11,12 +11,14 @@ Duties::Duties(const Options& options,
                fs::FileSystem& fs)
     : queue_(port) {
   if (options.initiator) {
-    initiator_ =
-        std::make_unique<Initiator>(*options.initiator, port, executor_for("initiator"), clock, fs);
+    duties_.push_back(std::make_unique<Initiator>(
+        *options.initiator, port, executor_for("initiator"), clock, fs));
+    initiator_ = duties_.back().get();
   }
   if (options.cleaner) {
-    cleaner_ =
-        std::make_unique<Cleaner>(*options.cleaner, port, executor_for("cleaner"), clock, fs);
+    duties_.push_back(
+        std::make_unique<Cleaner>(*options.cleaner, port, executor_for("cleaner"), clock, fs));
+    cleaner_ = duties_.back().get();
   }
   if (options.sweeper) {
     Sweeper::Options sweeper = *options.sweeper;
@@ -24,16 +26,16 @@ Duties::Duties(const Options& options,
       if (initiator_ != nullptr) initiator_->Wake();
       WakeCompactors();
     };
-    sweeper_ = std::make_unique<Sweeper>(sweeper, port, executor_for("cleaner"), clock, fs);
+    duties_.push_back(std::make_unique<Sweeper>(sweeper, port, executor_for("cleaner"), clock, fs));
   }
   if (options.sweeper && options.sweeper->clean) {
     const Purger::Options purger{
         options.sweeper->interval, options.sweeper->trash_retention, options.warehouse_roots};
-    purger_ = std::make_unique<Purger>(purger, port, executor_for("cleaner"), clock, fs);
+    duties_.push_back(std::make_unique<Purger>(purger, port, executor_for("cleaner"), clock, fs));
   }
   if (options.scrubber) {
-    scrubber_ =
-        std::make_unique<Scrubber>(*options.scrubber, port, executor_for("scrub"), clock, fs);
+    duties_.push_back(
+        std::make_unique<Scrubber>(*options.scrubber, port, executor_for("scrub"), clock, fs));
   }
   for (int i = 1; i <= options.workers; ++i) {
     Worker::Options worker = options.worker;
@@ -51,29 +53,19 @@ void Duties::WakeCompactors() {
 }
 
 void Duties::Start() {
-  if (initiator_ != nullptr) initiator_->Start();
-  if (cleaner_ != nullptr) cleaner_->Start();
-  if (sweeper_ != nullptr) sweeper_->Start();
-  if (purger_ != nullptr) purger_->Start();
-  if (scrubber_ != nullptr) scrubber_->Start();
+  for (const auto& duty : duties_) duty->Start();
   for (const auto& worker : workers_) worker->Start();
 }
 
 void Duties::Stop(std::function<void()> stopped) {
-  const int duties = static_cast<int>(workers_.size()) + (initiator_ != nullptr) +
-                     (cleaner_ != nullptr) + (sweeper_ != nullptr) + (purger_ != nullptr) +
-                     (scrubber_ != nullptr);
+  const int duties = static_cast<int>(duties_.size() + workers_.size());
   if (duties == 0) return stopped();
   // Shared by the duties that still run; the last one reports.
   auto left = std::make_shared<std::atomic<int>>(duties);
   const auto one_less = [left, stopped = std::move(stopped)] {
     if (left->fetch_sub(1) == 1) stopped();
   };
-  if (initiator_ != nullptr) initiator_->Stop(one_less);
-  if (cleaner_ != nullptr) cleaner_->Stop(one_less);
-  if (sweeper_ != nullptr) sweeper_->Stop(one_less);
-  if (purger_ != nullptr) purger_->Stop(one_less);
-  if (scrubber_ != nullptr) scrubber_->Stop(one_less);
+  for (const auto& duty : duties_) duty->Stop(one_less);
   for (const auto& worker : workers_) worker->Stop(one_less);
 }
 

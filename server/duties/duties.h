@@ -10,6 +10,7 @@
 #include "server/duties/checks/sweeper.h"
 #include "server/duties/cleaner.h"
 #include "server/duties/command_port.h"
+#include "server/duties/duty.h"
 #include "server/duties/initiator.h"
 #include "server/duties/local_queue.h"
 #include "server/duties/purger.h"
@@ -46,20 +47,13 @@ class Duties {
   // executors, or at once where there is no duty. To be called once.
   void Stop(std::function<void()> stopped);
 
-  // nullptr: off.
-  const Initiator* initiator() const { return initiator_.get(); }
-  const Cleaner* cleaner() const { return cleaner_.get(); }
-  const std::vector<std::unique_ptr<Worker>>& workers() const { return workers_; }
-
  private:
   void WakeCompactors();
 
   LocalQueue queue_;
-  std::unique_ptr<Sweeper> sweeper_;
-  std::unique_ptr<Purger> purger_;
-  std::unique_ptr<Initiator> initiator_;
-  std::unique_ptr<Cleaner> cleaner_;
-  std::unique_ptr<Scrubber> scrubber_;
+  std::vector<std::unique_ptr<Duty>> duties_;  // all but the workers
+  Duty* initiator_ = nullptr;                  // null: off
+  Duty* cleaner_ = nullptr;                    // null: off
   std::vector<std::unique_ptr<Worker>> workers_;
 };
 

@@ -4,7 +4,6 @@
 
 #include <absl/status/statusor.h>
 
-#include "server/duties/ask.h"
 #include "server/state/table_check.h"
 #include "storage/base/log.h"
 #include "storage/base/status_macros.h"
@@ -19,18 +18,10 @@ constexpr int64_t kHistoryLimit = 1'000;
 
 Initiator::Initiator(
     Options options, CommandPort& port, Executor& executor, Clock& clock, fs::FileSystem& fs)
-    : options_(std::move(options)),
-      port_(port),
-      executor_(executor),
-      clock_(clock),
-      fs_(fs),
-      pacer_({.name = "initiator", .rest = options_.interval},
-             executor,
-             clock,
-             [this](Pacer::Finished finished) { Pass(std::move(finished)); }) {}
+    : Duty({.name = "initiator", .rest = options.interval}, port, executor, clock, fs),
+      options_(std::move(options)) {}
 
-void Initiator::Pass(Pacer::Finished finished) {
-  finished_ = std::move(finished);
+void Initiator::Pass() {
   left_in_pass_ = options_.per_pass;
   if (!todo_.empty()) return NextCandidate();
   CollectDue();
@@ -43,8 +34,6 @@ void Initiator::CollectChanged() {
     CommitSeq seen;
   };
   Ask<Answer>(
-      port_,
-      executor_,
       [since = seen_](
           state::State& state, state::Now, state::Unit& unit) -> absl::StatusOr<Answer> {
         // What this very unit changes may come after this command: it is taken by the next pass.
@@ -77,14 +66,12 @@ void Initiator::Enqueue(Candidate candidate) {
 }
 
 void Initiator::NextCandidate() {
-  if (todo_.empty() || left_in_pass_ == 0 || pacer_.stopping()) return Finish(absl::OkStatus());
+  if (todo_.empty() || left_in_pass_ == 0 || stopping()) return Finish(absl::OkStatus());
   --left_in_pass_;
   const Candidate candidate = std::move(todo_.front());
   todo_.pop_front();
   in_todo_.erase(candidate);
   Ask<Facts>(
-      port_,
-      executor_,
       [candidate](state::State& state, state::Now, state::Unit&) -> absl::StatusOr<Facts> {
         Facts facts;
         absl::StatusOr<state::TableView> view = state.View(candidate.first);
@@ -154,8 +141,6 @@ void Initiator::Consider(const Candidate& candidate, const Facts& facts) {
 
 void Initiator::Request(const Candidate& candidate, const state::EnqueueCompaction& command) {
   Ask<state::EnqueuedCompaction>(
-      port_,
-      executor_,
       [command](state::State& state, state::Now now, state::Unit& unit) {
         return state.Enqueue(command, now, unit);
       },
@@ -188,8 +173,6 @@ void Initiator::NoteNotInitiated(const Candidate& candidate,
   command.initiator = options_.name;
   command.reason = why;
   Ask<CompactionId>(
-      port_,
-      executor_,
       [command](state::State& state, state::Now now, state::Unit& unit) {
         return state.NoteNotInitiated(command, now, unit);
       },
@@ -219,9 +202,7 @@ void Initiator::Fail(const Candidate& candidate,
 
 void Initiator::Finish(absl::Status status) {
   const auto next = todo_.empty() ? PassResult::Next::kRest : PassResult::Next::kGoOn;
-  // The last touch of this pass: the next may begin inside.
-  Pacer::Finished finished = std::move(finished_);
-  finished({std::move(status), next});
+  EndPass({std::move(status), next});
 }
 
 }  // namespace skep::duties

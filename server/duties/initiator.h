@@ -9,11 +9,9 @@
 #include <utility>
 #include <vector>
 
-#include "server/duties/command_port.h"
+#include "server/duties/duty.h"
 #include "server/duties/initiator_rules.h"
-#include "server/duties/pacer.h"
 #include "server/duties/table_facts.h"
-#include "storage/fs/file_system.h"
 
 namespace skep::duties {
 
@@ -25,7 +23,7 @@ namespace skep::duties {
 //
 // Confined to the tasks of its executor, of which one runs at a time; Start, Wake, Stop and status
 // are thread-safe.
-class Initiator {
+class Initiator final : public Duty {
  public:
   struct Options {
     std::string name = "initiator";  // in compactions: "host-initiator"
@@ -39,11 +37,6 @@ class Initiator {
   Initiator(
       Options options, CommandPort& port, Executor& executor, Clock& clock, fs::FileSystem& fs);
 
-  void Start() { pacer_.Start(); }
-  void Wake() { pacer_.Wake(); }
-  void Stop(Executor::Task stopped) { pacer_.Stop(std::move(stopped)); }
-  Pacer::Status status() const { return pacer_.status(); }
-
  private:
   using Candidate = std::pair<TableId, std::string>;  // partition "" = the table
 
@@ -55,7 +48,7 @@ class Initiator {
     std::vector<CompactionRow> of_object;
   };
 
-  void Pass(Pacer::Finished finished);
+  void Pass() override;
   void CollectChanged();
   void CollectDue();
   void Enqueue(Candidate candidate);
@@ -68,21 +61,14 @@ class Initiator {
   void Finish(absl::Status status);
 
   const Options options_;
-  CommandPort& port_;
-  Executor& executor_;
-  Clock& clock_;
-  fs::FileSystem& fs_;
 
   // Of the running pass.
-  Pacer::Finished finished_;
   int64_t left_in_pass_ = 0;
 
   CommitSeq seen_;  // everything up to here was taken
   std::deque<Candidate> todo_;
   std::set<Candidate> in_todo_;
   std::map<Candidate, Timestamp> due_;
-
-  Pacer pacer_;  // last: it calls the others
 };
 
 }  // namespace skep::duties

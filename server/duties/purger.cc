@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "server/duties/ask.h"
 #include "storage/acid/names.h"
 #include "storage/base/log.h"
 #include "storage/base/status_macros.h"
@@ -64,17 +63,10 @@ void RecordPurge(state::State& state,
 
 Purger::Purger(
     Options options, CommandPort& port, Executor& executor, Clock& clock, fs::FileSystem& fs)
-    : options_(std::move(options)),
-      port_(port),
-      executor_(executor),
-      clock_(clock),
-      fs_(fs),
-      pacer_({.name = "purger", .rest = options_.interval},
-             executor,
-             clock,
-             [this](Pacer::Finished finished) { Pass(std::move(finished)); }) {}
+    : Duty({.name = "purger", .rest = options.interval}, port, executor, clock, fs),
+      options_(std::move(options)) {}
 
-void Purger::Pass(Pacer::Finished finished) {
+void Purger::Pass() {
   const auto ask = [due = clock_.MonoNow() >= next_expiry_](
                        state::State& state, state::Now, state::Unit&) {
     Work work{state.PurgeTargets(), {}};
@@ -84,10 +76,10 @@ void Purger::Pass(Pacer::Finished finished) {
       work.parents->insert(fs::ParentPath(table.location));
     return work;
   };
-  Ask<Work>(port_, executor_, ask, [this, done = std::move(finished)](const auto& work) mutable {
+  Ask<Work>(ask, [this](const absl::StatusOr<Work>& work) {
     if (work.ok() && work->parents) ExpireDroppedTables(*work->parents);
-    if (!work.ok() || work->targets.empty()) return done({work.status()});
-    Purge(work->targets, std::move(done));
+    if (!work.ok() || work->targets.empty()) return EndPass({work.status()});
+    Purge(work->targets);
   });
 }
 
@@ -104,7 +96,7 @@ void Purger::ExpireDroppedTables(std::set<std::string> parents) {
     }
   }
   for (const std::string& dir : parents) {
-    if (pacer_.stopping() || !fs::IsInsideAny(options_.roots, dir)) continue;
+    if (stopping() || !fs::IsInsideAny(options_.roots, dir)) continue;
     const auto batches = compact::ListTrash(fs_, dir);
     // Other batches are those of a table that is not registered.
     const auto of_a_table = [](const compact::TrashBatch& batch) {
@@ -134,14 +126,14 @@ absl::Status Purger::RemoveTable(const state::PurgeTarget& target) {
   return fs_.SyncDirectory(fs::ParentPath(dir));
 }
 
-void Purger::Purge(const std::vector<state::PurgeTarget>& targets, Pacer::Finished finished) {
+void Purger::Purge(const std::vector<state::PurgeTarget>& targets) {
   constexpr MonoTime::duration kLongestPause = std::chrono::hours(1);
   const MonoTime began = clock_.MonoNow();
   std::erase_if(attempts_,
                 [&](const auto& entry) { return entry.second.next + kLongestPause < began; });
   std::vector<std::pair<state::PurgeTarget, PurgeOutcome>> outcomes;
   for (const state::PurgeTarget& target : targets) {
-    if (pacer_.stopping()) break;
+    if (stopping()) break;
     const bool whole = target.partition.empty();
     const std::string dir = PartitionDirectory(target.location, target.partition);
     Attempts& attempts = attempts_.try_emplace(dir, Attempts{began, began}).first->second;
@@ -159,14 +151,12 @@ void Purger::Purge(const std::vector<state::PurgeTarget>& targets, Pacer::Finish
     }
   }
   AskStatus(
-      port_,
-      executor_,
       [outcomes = std::move(outcomes)](state::State& state, state::Now now, state::Unit& unit) {
         for (const auto& [target, outcome] : outcomes)
           RecordPurge(state, target, outcome, now, unit);
         return absl::OkStatus();
       },
-      [finished = std::move(finished)](const absl::Status& status) mutable { finished({status}); });
+      [this](const absl::Status& status) { EndPass({status}); });
 }
 
 }  // namespace skep::duties

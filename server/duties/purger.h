@@ -8,9 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "server/duties/command_port.h"
-#include "server/duties/pacer.h"
-#include "storage/fs/file_system.h"
+#include "server/duties/duty.h"
 
 namespace skep::duties {
 
@@ -20,7 +18,7 @@ namespace skep::duties {
 // and the empty directory that remain.
 //
 // Must share a single-threaded executor with the cleaner. Start and Stop are thread-safe.
-class Purger {
+class Purger final : public Duty {
  public:
   struct Options {
     std::chrono::milliseconds interval;
@@ -30,9 +28,6 @@ class Purger {
 
   // The references must outlive the purger.
   Purger(Options options, CommandPort& port, Executor& executor, Clock& clock, fs::FileSystem& fs);
-
-  void Start() { pacer_.Start(); }
-  void Stop(Executor::Task stopped) { pacer_.Stop(std::move(stopped)); }
 
  private:
   // A target that stays, for example until its trash expires, is retried less and less often.
@@ -46,20 +41,15 @@ class Purger {
     std::optional<std::set<std::string>> parents;  // of all tables, when the trash is due
   };
 
-  void Pass(Pacer::Finished finished);
-  void Purge(const std::vector<state::PurgeTarget>& targets, Pacer::Finished finished);
+  void Pass() override;
+  void Purge(const std::vector<state::PurgeTarget>& targets);
   absl::Status RemoveTable(const state::PurgeTarget& target);
   void ExpireDroppedTables(std::set<std::string> parents);
 
   const Options options_;
-  CommandPort& port_;
-  Executor& executor_;
-  Clock& clock_;
-  fs::FileSystem& fs_;
   std::map<std::string, Attempts> attempts_;  // by directory
   std::set<std::string> trashed_in_;          // the directories above the tables it has trashed
   MonoTime next_expiry_{};
-  Pacer pacer_;  // last, because it calls the other members
 };
 
 }  // namespace skep::duties

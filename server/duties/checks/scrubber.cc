@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <functional>
 
-#include "server/duties/ask.h"
 #include "server/duties/checks/content_audit.h"
 #include "storage/base/log.h"
 #include "storage/base/status_macros.h"
@@ -32,25 +31,19 @@ struct DueFiles {
 
 Scrubber::Scrubber(
     Options options, CommandPort& port, Executor& executor, Clock& clock, fs::FileSystem& fs)
-    : options_(options),
-      port_(port),
-      executor_(executor),
-      clock_(clock),
-      fs_(fs),
-      pacer_({.name = "scrub", .rest = std::min(options.interval, kLongestRest)},
-             executor,
-             clock,
-             [this](Pacer::Finished finished) { Pass(std::move(finished)); }) {}
+    : Duty({.name = "scrub", .rest = std::min(options.interval, kLongestRest)},
+           port,
+           executor,
+           clock,
+           fs),
+      options_(options) {}
 
-void Scrubber::Pass(Pacer::Finished finished) {
-  finished_ = std::move(finished);
+void Scrubber::Pass() {
   began_ = clock_.MonoNow();
   cutoff_ = {.intact = clock_.Now() - options_.interval, .damaged = Timestamp::max()};
   due_.clear();
   std::erase_if(retry_at_, [&](const auto& entry) { return entry.second <= began_; });
   Ask<std::vector<TableId>>(
-      port_,
-      executor_,
       [](state::State& state, state::Now, state::Unit&) {
         std::vector<TableId> tables;
         for (const state::SweepTarget& table : state.SweepTargets()) tables.push_back(table.id);
@@ -65,7 +58,7 @@ void Scrubber::Pass(Pacer::Finished finished) {
 
 void Scrubber::ListNextTable() {
   constexpr size_t kTablesPerCall = 16;
-  if (pacer_.stopping()) return Finish(absl::OkStatus());
+  if (stopping()) return Finish(absl::OkStatus());
   if (tables_.empty()) {
     std::ranges::sort(due_, std::greater());
     return NextPartition();
@@ -74,8 +67,6 @@ void Scrubber::ListNextTable() {
   std::vector<TableId> some(tables_.begin() + static_cast<ptrdiff_t>(left), tables_.end());
   tables_.resize(left);
   Ask<std::vector<state::DuePartition>>(
-      port_,
-      executor_,
       [some = std::move(some), cutoff = cutoff_](state::State& state, state::Now, state::Unit&) {
         std::vector<state::DuePartition> due;
         for (const TableId table : some) {
@@ -93,14 +84,12 @@ void Scrubber::ListNextTable() {
 }
 
 void Scrubber::NextPartition() {
-  if (due_.empty() || pacer_.stopping() || clock_.MonoNow() - began_ > kLongestPass) {
+  if (due_.empty() || stopping() || clock_.MonoNow() - began_ > kLongestPass) {
     return Finish(absl::OkStatus());
   }
   const state::DuePartition next = std::move(due_.back());
   due_.pop_back();
   Ask<DueFiles>(
-      port_,
-      executor_,
       [next, cutoff = cutoff_](
           state::State& state, state::Now, state::Unit&) -> absl::StatusOr<DueFiles> {
         // The store may be the wrong one, or the directory may be moving.
@@ -124,7 +113,7 @@ void Scrubber::NextPartition() {
 
 void Scrubber::Continue() {
   const MonoTime now = clock_.MonoNow();
-  if (pacer_.stopping()) {
+  if (stopping()) {
     files_.clear();
     verifier_.reset();
   }
@@ -206,8 +195,6 @@ void Scrubber::EndFile(const absl::StatusOr<uint32_t>& checksum) {
 
 void Scrubber::StoreChecks() {
   AskStatus(
-      port_,
-      executor_,
       [checks = std::exchange(checks_, {})](
           state::State& state, state::Now now, state::Unit& unit) {
         for (const state::FileCheck& check : checks) state.NoteFileCheck(check, now, unit);
@@ -224,9 +211,7 @@ void Scrubber::Finish(absl::Status status) {
   files_.clear();
   verifier_.reset();
   const auto next = due_.empty() ? PassResult::Next::kRest : PassResult::Next::kGoOn;
-  // The last touch of this pass: the next may begin inside.
-  Pacer::Finished finished = std::move(finished_);
-  finished({std::move(status), next});
+  EndPass({std::move(status), next});
 }
 
 }  // namespace skep::duties

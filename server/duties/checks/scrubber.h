@@ -9,8 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "server/duties/command_port.h"
-#include "server/duties/pacer.h"
+#include "server/duties/duty.h"
 #include "storage/table/record/file_verifier.h"
 
 namespace skep::duties {
@@ -23,7 +22,7 @@ namespace skep::duties {
 // changes. Missing and resized files are left to the sweeper.
 //
 // Confined to the tasks of its executor; Start and Stop are thread-safe.
-class Scrubber {
+class Scrubber final : public Duty {
  public:
   struct Options {
     std::chrono::milliseconds interval{std::chrono::hours(30 * 24)};
@@ -34,14 +33,11 @@ class Scrubber {
   Scrubber(
       Options options, CommandPort& port, Executor& executor, Clock& clock, fs::FileSystem& fs);
 
-  void Start() { pacer_.Start(); }
-  void Stop(Executor::Task stopped) { pacer_.Stop(std::move(stopped)); }
-
  private:
   using Partition = std::pair<TableId, std::string>;
   using FileVersion = std::pair<Timestamp, Timestamp>;  // modified, changed
 
-  void Pass(Pacer::Finished finished);
+  void Pass() override;
   void ListNextTable();
   void NextPartition();
   // Each call does a little and posts the next.
@@ -54,17 +50,12 @@ class Scrubber {
   void Finish(absl::Status status);
 
   const Options options_;
-  CommandPort& port_;
-  Executor& executor_;
-  Clock& clock_;
-  fs::FileSystem& fs_;
 
   MonoTime paid_until_{};                   // the rate allows the next read then
   std::map<Partition, MonoTime> retry_at_;  // of partitions with a file that could not be read
   std::map<std::string, FileVersion> damaged_versions_;  // by path, as last read
 
   // Of the running pass.
-  Pacer::Finished finished_;
   MonoTime began_{};
   state::ScrubCutoff cutoff_;
   std::vector<TableId> tables_;           // yet to be listed
@@ -75,8 +66,6 @@ class Scrubber {
   std::optional<table::FileVerifier> verifier_;
   std::vector<state::FileCheck> checks_;  // not stored yet
   MonoTime stored_at_{};
-
-  Pacer pacer_;  // last: it calls the others
 };
 
 }  // namespace skep::duties

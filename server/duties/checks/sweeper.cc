@@ -4,7 +4,6 @@
 #include <vector>
 
 #include "server/duties/abandoned_work.h"
-#include "server/duties/ask.h"
 #include "server/state/table_check.h"
 #include "storage/base/log.h"
 #include "storage/base/status_macros.h"
@@ -71,21 +70,11 @@ absl::Status CheckLinks(const table::TableLinks& links,
 
 Sweeper::Sweeper(
     Options options, CommandPort& port, Executor& executor, Clock& clock, fs::FileSystem& fs)
-    : options_(std::move(options)),
-      port_(port),
-      executor_(executor),
-      clock_(clock),
-      fs_(fs),
-      pacer_({.name = "sweeper", .rest = options_.interval},
-             executor,
-             clock,
-             [this](Pacer::Finished finished) { Pass(std::move(finished)); }) {}
+    : Duty({.name = "sweeper", .rest = options.interval}, port, executor, clock, fs),
+      options_(std::move(options)) {}
 
-void Sweeper::Pass(Pacer::Finished finished) {
-  finished_ = std::move(finished);
+void Sweeper::Pass() {
   Ask<std::vector<state::SweepTarget>>(
-      port_,
-      executor_,
       [](state::State& state, state::Now, state::Unit&) { return state.SweepTargets(); },
       [this](const absl::StatusOr<std::vector<state::SweepTarget>>& targets) {
         if (!targets.ok()) return Finish(targets.status());
@@ -116,24 +105,22 @@ bool Sweeper::IsDue(const state::SweepTarget& target, const Visit& last) const {
 }
 
 void Sweeper::VisitNext() {
-  if (pacer_.stopping()) return Finish(absl::OkStatus());
+  if (stopping()) return Finish(absl::OkStatus());
   if (due_.empty()) return UnlistAbortedTxns();
   current_ = {.target = std::move(due_.front())};
   due_.pop_front();
   const state::SweepTarget& target = current_.target;
   Visit& visit = visits_[target.id];
   visit.began = clock_.MonoNow();
-  current_.survey = SurveyTable(fs_, target, [this] { return pacer_.stopping(); });
+  current_.survey = SurveyTable(fs_, target, [this] { return stopping(); });
   // Waiting for a server that is down is no load to make up for.
   const int pause =
       fs::FaultOf(current_.survey.status()) == fs::StorageFault::kUnreachable ? 2 : 20;
   visit.not_before = visit.began + pause * (clock_.MonoNow() - visit.began);
-  if (pacer_.stopping()) return Finish(absl::OkStatus());
+  if (stopping()) return Finish(absl::OkStatus());
   // The table may have been checked on demand, and used, since the pass began.
   using Facts = std::pair<TableFacts, bool>;  // and whether it is in service
   Ask<Facts>(
-      port_,
-      executor_,
       [name = target.name](state::State& state, state::Now, state::Unit&) -> absl::StatusOr<Facts> {
         SKEP_ASSIGN_OR_RETURN(TableFacts facts, ReadTableFacts(state, name, ""));
         const bool in_service = state.CheckNotSuspended(facts.table.id).ok();
@@ -170,13 +157,11 @@ void Sweeper::Audit() {
   const bool all = !visit.verified || visit.began >= *visit.verified + std::chrono::hours(1);
   AuditRequest request{.table = table,
                        .mode = all ? AuditMode::kVerify : AuditMode::kRecord,
-                       .stop = [this] { return pacer_.stopping(); }};
+                       .stop = [this] { return stopping(); }};
   for (const auto& [partition, found] : *current_.survey) {
     if (found.has_trash && options_.clean) request.verify.insert(partition);
   }
   Ask<std::vector<std::string>>(
-      port_,
-      executor_,
       [table](state::State& state, state::Now, state::Unit& unit) {
         state.SuspendTable(table, absl::OkStatus());
         state.BeginRecording(table, unit);
@@ -194,7 +179,7 @@ void Sweeper::Audit() {
 }
 
 void Sweeper::FinishAudit(AuditMode mode, absl::StatusOr<AuditReport> report) {
-  if (pacer_.stopping()) return Finish(absl::OkStatus());
+  if (stopping()) return Finish(absl::OkStatus());
   if (ReasonOf(report.status()) == ErrorReason::kNoSuchTable) return VisitNext();
   const TableId table = current_.target.id;
   Visit& visit = visits_[table];
@@ -202,8 +187,6 @@ void Sweeper::FinishAudit(AuditMode mode, absl::StatusOr<AuditReport> report) {
   if (!report.ok()) return Finish(report.status());
   if (mode == AuditMode::kVerify) visit.verified = visit.began;
   Ask<std::set<std::string>>(
-      port_,
-      executor_,
       [table, unseen = std::move(report->unseen)](
           state::State& state, state::Now, state::Unit& unit) {
         state.FinishRecording(table, unseen, unit);
@@ -273,7 +256,7 @@ absl::Status Sweeper::RemoveAborted(const std::string& dir,
   compact::CleanRequest request{.directory = dir, .kind = kind, .aborted = scope};
   if (options_.trash_retention.count() > 0) request.trash_time = clock_.Now();
   request.before_removal = [&](const acid::Removal& removal) {
-    if (pacer_.stopping()) return absl::CancelledError("the server is shutting down");
+    if (stopping()) return absl::CancelledError("the server is shutting down");
     Log(LogLevel::kInfo,
         "clean.delete",
         {{"path", fs::JoinPath(dir, removal.name)}, {"because", removal.because}});
@@ -306,8 +289,6 @@ void Sweeper::Record(TableId table, const absl::Status& suspension, const IdSet&
     part.RemoveAbove(part.intervals()[kIntervalsPerBatch - 1].last);
   }
   AskStatus(
-      port_,
-      executor_,
       [table, suspension, part, listed = current_.target.location](
           state::State& state, state::Now, state::Unit& unit) {
         // The old directory of a table that has moved says nothing about the new one.
@@ -333,8 +314,6 @@ void Sweeper::UnlistAbortedTxns() {
   const auto is_clean = [](const auto& entry) { return entry.second.free_of_aborted_outputs; };
   if (!options_.clean || !std::ranges::all_of(visits_, is_clean)) return Finish(absl::OkStatus());
   AskStatus(
-      port_,
-      executor_,
       [](state::State& state, state::Now, state::Unit& unit) {
         state.UnlistAbortedTxns(unit);
         return absl::OkStatus();
@@ -346,9 +325,7 @@ void Sweeper::Finish(absl::Status status) {
   due_.clear();
   current_ = {};
   if (std::exchange(resumed_, false) && options_.resumed) options_.resumed();
-  // The next pass may begin inside the call.
-  Pacer::Finished finished = std::move(finished_);
-  finished({std::move(status)});
+  EndPass({std::move(status)});
 }
 
 }  // namespace skep::duties

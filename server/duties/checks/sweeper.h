@@ -11,8 +11,7 @@
 
 #include "server/duties/checks/file_audit.h"
 #include "server/duties/checks/table_survey.h"
-#include "server/duties/command_port.h"
-#include "server/duties/pacer.h"
+#include "server/duties/duty.h"
 #include "storage/compact/clean.h"
 #include "storage/table/inspect/table_links.h"
 
@@ -25,7 +24,7 @@ namespace skep::duties {
 // hourly.
 //
 // Must share a single-threaded executor with the cleaner. Start and Stop are thread-safe.
-class Sweeper {
+class Sweeper final : public Duty {
  public:
   struct Options {
     std::chrono::milliseconds interval{5'000};
@@ -39,9 +38,6 @@ class Sweeper {
 
   // The references must outlive the sweeper.
   Sweeper(Options options, CommandPort& port, Executor& executor, Clock& clock, fs::FileSystem& fs);
-
-  void Start() { pacer_.Start(); }
-  void Stop(Executor::Task stopped) { pacer_.Stop(std::move(stopped)); }
 
  private:
   // What the last visit to a table found.
@@ -66,7 +62,7 @@ class Sweeper {
     std::set<std::string> damaged;
   };
 
-  void Pass(Pacer::Finished finished);
+  void Pass() override;
   bool IsDue(const state::SweepTarget& target, const Visit& last) const;
   void VisitNext();
   void Judge(bool in_service);
@@ -83,18 +79,12 @@ class Sweeper {
   void Finish(absl::Status status);
 
   const Options options_;
-  CommandPort& port_;
-  Executor& executor_;
-  Clock& clock_;
-  fs::FileSystem& fs_;
 
   std::map<TableId, Visit> visits_;
   std::optional<table::TableLinks> links_;  // of all tables when the pass began
   std::deque<state::SweepTarget> due_;      // in the running pass
   Current current_;
   bool resumed_ = false;  // a table, in the running pass
-  Pacer::Finished finished_;
-  Pacer pacer_;  // last, because it calls the other members
 };
 
 }  // namespace skep::duties
