@@ -45,10 +45,8 @@ absl::Status TargetFiles::Write(const std::string& path, std::string_view bytes)
 
 absl::StatusOr<std::string> TargetFiles::FindOtherFile() const {
   constexpr size_t kFirstAttemptLength = sizeof("00001-") - 1 + 36;
-  const auto directories = fs_.List(location_);
-  if (absl::IsNotFound(directories.status())) return "";
-  SKEP_RETURN_IF_ERROR(directories.status());
-  for (const fs::DirEntry& directory : *directories) {
+  SKEP_ASSIGN_OR_RETURN(const auto directories, fs::ListOrEmpty(fs_, location_));
+  for (const fs::DirEntry& directory : directories) {
     if (directory.kind != fs::EntryKind::kDirectory ||
         std::ranges::count(kDirectories, directory.name) == 0)
       return directory.name;
@@ -99,10 +97,8 @@ absl::Status TargetFiles::RemoveAttempt() {
 
 absl::Status TargetFiles::RemoveFilesOf(const std::string& attempt) const {
   for (const std::string_view name : kDirectories) {
-    const auto entries = fs_.List(PathOf(name));
-    if (absl::IsNotFound(entries.status())) continue;
-    SKEP_RETURN_IF_ERROR(entries.status());
-    for (const fs::DirEntry& entry : *entries) {
+    SKEP_ASSIGN_OR_RETURN(const auto entries, fs::ListOrEmpty(fs_, PathOf(name)));
+    for (const fs::DirEntry& entry : entries) {
       if (entry.name.starts_with(attempt) && !entry.name.ends_with(kMarkerSuffix))
         SKEP_RETURN_IF_ERROR(fs_.RemoveFile(fs::JoinPath(PathOf(name), entry.name)));
     }

@@ -37,10 +37,8 @@ absl::Status AddTree(fs::FileSystem& fs, const std::string& path, int depth, Tre
     ++size.files;
     return absl::OkStatus();
   }
-  absl::StatusOr<std::vector<fs::DirEntry>> entries = fs.List(path);
-  if (absl::IsNotFound(entries.status())) return absl::OkStatus();
-  SKEP_RETURN_IF_ERROR(entries.status());
-  for (const fs::DirEntry& entry : *entries) {
+  SKEP_ASSIGN_OR_RETURN(const auto entries, fs::ListOrEmpty(fs, path));
+  for (const fs::DirEntry& entry : entries) {
     if (entry.kind == fs::EntryKind::kOther) continue;
     SKEP_RETURN_IF_ERROR(AddTree(fs, fs::JoinPath(path, entry.name), depth + 1, size));
   }

@@ -112,6 +112,9 @@ class FileSystem {
   virtual absl::StatusOr<std::string> Canonical(const std::string& path) = 0;
 };
 
+// Lists `dir`, taking one that does not exist as empty.
+absl::StatusOr<std::vector<DirEntry>> ListOrEmpty(FileSystem& fs, const std::string& dir);
+
 // Small whole files: markers such as _orc_acid_version and _metadata_acid. Longer than `limit`
 // bytes is kCorruptFile.
 absl::StatusOr<std::string> ReadSmallFile(FileSystem& fs, const std::string& path, int64_t limit);

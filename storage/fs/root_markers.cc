@@ -25,11 +25,9 @@ std::string MarkerPath(const RootMarker& marker, int64_t generation) {
 
 absl::StatusOr<std::vector<int64_t>> ListGenerations(FileSystem& fs, const RootMarker& marker) {
   std::vector<int64_t> generations;
-  const absl::StatusOr<std::vector<DirEntry>> entries = fs.List(MarkerDir(marker));
-  if (absl::IsNotFound(entries.status())) return generations;
-  SKEP_RETURN_IF_ERROR(entries.status());
+  SKEP_ASSIGN_OR_RETURN(const auto entries, ListOrEmpty(fs, MarkerDir(marker)));
   const std::string prefix = marker.id + ".";
-  for (const DirEntry& entry : *entries) {
+  for (const DirEntry& entry : entries) {
     if (!entry.name.starts_with(prefix)) continue;
     if (const auto generation = ParseInt64(entry.name.substr(prefix.size())))
       generations.push_back(*generation);

@@ -7,6 +7,12 @@
 
 namespace skep::fs {
 
+absl::StatusOr<std::vector<DirEntry>> ListOrEmpty(FileSystem& fs, const std::string& dir) {
+  absl::StatusOr<std::vector<DirEntry>> entries = fs.List(dir);
+  if (absl::IsNotFound(entries.status())) return std::vector<DirEntry>();
+  return entries;
+}
+
 absl::StatusOr<std::string> ReadSmallFile(FileSystem& fs, const std::string& path, int64_t limit) {
   SKEP_ASSIGN_OR_RETURN(const std::unique_ptr<RandomAccessFile> file, fs.OpenForRead(path));
   if (file->size() > limit) {

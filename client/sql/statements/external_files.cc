@@ -128,11 +128,8 @@ absl::Status MoveOut(const Context& context,
 
 absl::StatusOr<std::vector<fs::DirEntry>> VisibleEntries(fs::FileSystem& fs,
                                                          const std::string& directory) {
-  absl::StatusOr<std::vector<fs::DirEntry>> entries = fs.List(directory);
-  if (absl::IsNotFound(entries.status())) return std::vector<fs::DirEntry>();
-  if (entries.ok())
-    std::erase_if(*entries,
-                  [](const fs::DirEntry& entry) { return acid::IsHiddenName(entry.name); });
+  SKEP_ASSIGN_OR_RETURN(auto entries, fs::ListOrEmpty(fs, directory));
+  std::erase_if(entries, [](const fs::DirEntry& entry) { return acid::IsHiddenName(entry.name); });
   return entries;
 }
 

@@ -59,10 +59,8 @@ class MisreadFinder {
   // The cleaner may remove an aborted directory at any time.
   absl::StatusOr<Contents> List(const acid::AcidDirName& name) const {
     Contents contents;
-    const auto entries = fs_.List(fs::JoinPath(dir_, name.name));
-    if (absl::IsNotFound(entries.status())) return contents;
-    SKEP_RETURN_IF_ERROR(entries.status());
-    for (const fs::DirEntry& entry : *entries) {
+    SKEP_ASSIGN_OR_RETURN(const auto entries, fs::ListOrEmpty(fs_, fs::JoinPath(dir_, name.name)));
+    for (const fs::DirEntry& entry : entries) {
       if (!acid::IsHiddenName(entry.name)) contents.visible.push_back(entry.name);
       contents.has_manifest |= entry.name == acid::kManifestFile;
     }

@@ -34,10 +34,9 @@ std::optional<TrashBatch> ParseBatchPrefix(const std::string& name) {
 absl::StatusOr<std::vector<MarkedBatch>> ListMarkedBatches(fs::FileSystem& fs,
                                                            const std::string& dir) {
   std::vector<MarkedBatch> batches;
-  const auto entries = fs.List(fs::JoinPath(dir, acid::kTrashDir));
-  if (absl::IsNotFound(entries.status())) return batches;
-  SKEP_RETURN_IF_ERROR(entries.status());
-  for (const fs::DirEntry& entry : *entries) {
+  SKEP_ASSIGN_OR_RETURN(const auto entries,
+                        fs::ListOrEmpty(fs, fs::JoinPath(dir, acid::kTrashDir)));
+  for (const fs::DirEntry& entry : entries) {
     const std::optional<TrashBatch> batch = ParseBatchPrefix(entry.name);
     if (!batch) continue;
     const std::string suffix = entry.name.substr(batch->Name().size());

@@ -17,13 +17,6 @@ namespace {
 constexpr std::string_view kBaseMarkPrefix = "base-";
 constexpr std::string_view kArchivedSuffix = ".log";
 
-absl::StatusOr<std::vector<fs::DirEntry>> ListIfPresent(fs::FileSystem& fs,
-                                                        const std::string& directory) {
-  absl::StatusOr<std::vector<fs::DirEntry>> entries = fs.List(directory);
-  if (absl::IsNotFound(entries.status())) return std::vector<fs::DirEntry>();
-  return entries;
-}
-
 std::optional<ArchivedFile> ParseArchivedName(const std::string& directory, std::string_view name) {
   if (!name.ends_with(kArchivedSuffix)) return std::nullopt;
   const std::vector<std::string_view> parts =
@@ -64,7 +57,7 @@ std::string ArchivePath(const std::string& backup_directory, uint64_t store_id) 
 
 absl::StatusOr<std::vector<Generation>> ListGenerations(fs::FileSystem& fs,
                                                         const std::string& archive) {
-  SKEP_ASSIGN_OR_RETURN(const std::vector<fs::DirEntry> entries, ListIfPresent(fs, archive));
+  SKEP_ASSIGN_OR_RETURN(const std::vector<fs::DirEntry> entries, fs::ListOrEmpty(fs, archive));
   std::vector<Generation> generations;
   for (const auto& [name, kind] : entries) {
     const std::optional<int64_t> number = ParseInt64(name);
@@ -72,7 +65,7 @@ absl::StatusOr<std::vector<Generation>> ListGenerations(fs::FileSystem& fs,
     Generation& generation = generations.emplace_back();
     generation.number = *number;
     generation.path = fs::JoinPath(archive, name);
-    SKEP_ASSIGN_OR_RETURN(const auto inside, ListIfPresent(fs, generation.path));
+    SKEP_ASSIGN_OR_RETURN(const auto inside, fs::ListOrEmpty(fs, generation.path));
     for (const fs::DirEntry& entry : inside) {
       if (!entry.name.starts_with(kBaseMarkPrefix)) continue;
       if (const auto seq = ParseInt64(entry.name.substr(kBaseMarkPrefix.size())))
@@ -84,11 +77,11 @@ absl::StatusOr<std::vector<Generation>> ListGenerations(fs::FileSystem& fs,
 }
 
 absl::Status ListFiles(fs::FileSystem& fs, Generation& generation) {
-  SKEP_ASSIGN_OR_RETURN(const auto directories, ListIfPresent(fs, generation.path));
+  SKEP_ASSIGN_OR_RETURN(const auto directories, fs::ListOrEmpty(fs, generation.path));
   for (const auto& [name, kind] : directories) {
     if (kind != fs::EntryKind::kDirectory || !ParseInt64(name)) continue;
     const std::string directory = fs::JoinPath(generation.path, name);
-    SKEP_ASSIGN_OR_RETURN(const auto entries, ListIfPresent(fs, directory));
+    SKEP_ASSIGN_OR_RETURN(const auto entries, fs::ListOrEmpty(fs, directory));
     for (const fs::DirEntry& entry : entries) {
       if (const auto file = ParseArchivedName(directory, entry.name))
         generation.files.push_back(*file);

@@ -14,14 +14,6 @@ namespace {
 
 constexpr int kMaxSearchDepth = 16;
 
-// The cleaner and writers remove directories at any time; one that is gone is empty.
-absl::StatusOr<std::vector<fs::DirEntry>> ListIfPresent(fs::FileSystem& fs,
-                                                        const std::string& dir) {
-  absl::StatusOr<std::vector<fs::DirEntry>> entries = fs.List(dir);
-  if (absl::IsNotFound(entries.status())) return std::vector<fs::DirEntry>();
-  return entries;
-}
-
 absl::StatusOr<bool> HasContent(fs::FileSystem& fs,
                                 const std::string& dir,
                                 const fs::DirEntry& entry,
@@ -38,7 +30,8 @@ absl::StatusOr<bool> HasContent(fs::FileSystem& fs,
     SKEP_RETURN_IF_ERROR(info.status());
     return info->size > 0;
   }
-  SKEP_ASSIGN_OR_RETURN(const auto children, ListIfPresent(fs, path));
+  // The cleaner and writers remove directories at any time.
+  SKEP_ASSIGN_OR_RETURN(const auto children, fs::ListOrEmpty(fs, path));
   // What a dropped partition still holds is waiting for the cleaner.
   const auto is_marker = [&](const fs::DirEntry& child) { return IsDropMarker(fs, path, child); };
   if (std::ranges::any_of(children, is_marker)) return false;
@@ -59,7 +52,7 @@ absl::Status SearchUnread(fs::FileSystem& fs,
                           int depth,
                           std::vector<UnreadFile>* found) {
   if (depth > kMaxSearchDepth) return absl::OkStatus();  // a scan refuses such a tree
-  SKEP_ASSIGN_OR_RETURN(const auto entries, ListIfPresent(fs, dir));
+  SKEP_ASSIGN_OR_RETURN(const auto entries, fs::ListOrEmpty(fs, dir));
   const bool in_acid = area != SearchArea::kOriginals;
   for (const fs::DirEntry& entry : entries) {
     if (IsSkippedEntry(entry)) {
@@ -154,7 +147,7 @@ absl::StatusOr<std::vector<UnreadFile>> FindFilesOutsidePartitions(
     }
   }
   for (const std::string& dir : levels) {
-    SKEP_ASSIGN_OR_RETURN(const auto entries, ListIfPresent(fs, dir));
+    SKEP_ASSIGN_OR_RETURN(const auto entries, fs::ListOrEmpty(fs, dir));
     for (const fs::DirEntry& entry : entries) {
       const std::string path = fs::JoinPath(dir, entry.name);
       if (leaves.contains(path) || levels.contains(path)) continue;
