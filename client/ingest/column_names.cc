@@ -9,6 +9,7 @@
 #include "storage/base/text.h"
 #include "storage/format/value_text.h"
 #include "storage/model/quote.h"
+#include "storage/model/table.h"
 
 namespace skep::ingest {
 namespace {
@@ -59,9 +60,7 @@ absl::StatusOr<format::Cast> CastForInput(const std::string& place,
 absl::Status UnknownColumnError(const std::string& place,
                                 std::string_view name,
                                 const std::vector<Column>& columns) {
-  std::vector<std::string> names;
-  names.reserve(columns.size());
-  for (const Column& column : columns) names.push_back(column.name);
+  const std::vector<std::string> names = NamesOfColumns(columns);
   return MakeError(ErrorReason::kInvalidRequest,
                    fmt::format("{}: the table has no column {} (it has {}); rename it, give "
                                "--ignore-extra-columns, or start again if it was just added",

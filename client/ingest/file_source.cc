@@ -13,6 +13,7 @@
 #include "storage/format/cast.h"
 #include "storage/format/vocabulary.h"
 #include "storage/model/errors.h"
+#include "storage/model/table.h"
 
 namespace skep::ingest {
 namespace {
@@ -45,8 +46,7 @@ class FileSource final : public RowSource {
 
   absl::Status Start(const Target& target) override {
     schema_ = format::ArrowSchemaOf(target.columns);
-    std::vector<std::string> names;
-    for (const Column& column : reader_->columns()) names.push_back(column.name);
+    const std::vector<std::string> names = NamesOfColumns(reader_->columns());
     SKEP_ASSIGN_OR_RETURN(const auto indices, MatchColumns(name_, names, target, options_));
     origins_.resize(target.columns.size());
     std::vector<std::string> wanted;

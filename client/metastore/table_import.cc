@@ -19,6 +19,7 @@
 #include "storage/base/text.h"
 #include "storage/model/errors.h"
 #include "storage/model/partition_value.h"
+#include "storage/model/table.h"
 #include "storage/remote/uri_file_system.h"
 #include "storage/table/partition_walk.h"
 
@@ -114,8 +115,7 @@ absl::StatusOr<RegisteredTable> TableImport::Define() {
 }
 
 absl::Status TableImport::CopyStatistics(const std::vector<std::string>& partitions) {
-  std::vector<std::string> columns;
-  for (const Column& column : row().schema.columns) columns.push_back(column.name);
+  const std::vector<std::string> columns = NamesOfColumns(row().schema.columns);
   SKEP_ASSIGN_OR_RETURN(auto all, metastore_.GetStatistics(row().name, partitions, columns));
   Attachments attachments;
   for (auto& [partition, statistics] : all) {

@@ -15,12 +15,6 @@
 namespace skep::client {
 namespace {
 
-std::vector<std::string> NamesOfColumns(const std::vector<Column>& columns) {
-  std::vector<std::string> names;
-  for (const Column& column : columns) names.push_back(column.name);
-  return names;
-}
-
 // Stops when `*left` reaches zero.
 absl::Status PassRows(SnapshotScan& scan, const RowSink& sink, int64_t* left) {
   const std::vector<Column>& columns = scan.columns();

@@ -50,13 +50,22 @@ absl::StatusOr<FileFormat> ParseFileFormat(std::string_view text) {
       {{"field", "format"}, {"format", std::string(text)}});
 }
 
-const Column* FindColumn(const TableSchema& schema, std::string_view name) {
-  for (const auto* columns : {&schema.columns, &schema.partition_columns}) {
-    for (const Column& column : *columns) {
-      if (column.name == name) return &column;
-    }
+std::vector<std::string> NamesOfColumns(const std::vector<Column>& columns) {
+  std::vector<std::string> names;
+  for (const Column& column : columns) names.push_back(column.name);
+  return names;
+}
+
+const Column* FindColumn(const std::vector<Column>& columns, std::string_view name) {
+  for (const Column& column : columns) {
+    if (column.name == name) return &column;
   }
   return nullptr;
+}
+
+const Column* FindColumn(const TableSchema& schema, std::string_view name) {
+  const Column* column = FindColumn(schema.columns, name);
+  return column != nullptr ? column : FindColumn(schema.partition_columns, name);
 }
 
 std::string PartitionDirectory(std::string_view table_location,

@@ -46,7 +46,10 @@ struct TableSchema {
   friend bool operator==(const TableSchema&, const TableSchema&) = default;
 };
 
-// Among the data and partition columns; nullptr if there is none.
+std::vector<std::string> NamesOfColumns(const std::vector<Column>& columns);
+
+// Null if there is none. A schema is searched for data and partition columns.
+const Column* FindColumn(const std::vector<Column>& columns, std::string_view name);
 const Column* FindColumn(const TableSchema& schema, std::string_view name);
 
 using Properties = std::map<std::string, std::string>;

@@ -24,13 +24,6 @@ bool HasPlaceholderNames(const std::vector<Column>& columns) {
   return true;
 }
 
-const Column* FindColumn(const std::vector<Column>& columns, const std::string& name) {
-  for (const Column& column : columns) {
-    if (column.name == name) return &column;
-  }
-  return nullptr;
-}
-
 constexpr std::string_view kChooseMatching =
     "set the table property skep.column.matching to name or position";
 

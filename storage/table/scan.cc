@@ -20,12 +20,6 @@
 namespace skep::table {
 namespace {
 
-const Column* FindColumn(const std::vector<Column>& columns, const std::string& name) {
-  const auto found = std::find_if(
-      columns.begin(), columns.end(), [&](const Column& column) { return column.name == name; });
-  return found == columns.end() ? nullptr : &*found;
-}
-
 void AppendPredicateKey(const format::Predicate& predicate, std::string* key) {
   *key += fmt::format("({} {}", static_cast<int>(predicate.op), predicate.column);
   for (const std::string& literal : predicate.literals) {

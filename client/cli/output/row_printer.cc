@@ -14,6 +14,7 @@
 #include "storage/base/text.h"
 #include "storage/format/vocabulary.h"
 #include "storage/model/errors.h"
+#include "storage/model/table.h"
 
 namespace skep::cli {
 namespace {
@@ -50,9 +51,7 @@ client::RowSink RowPrinter::Sink() {
 }
 
 absl::Status RowPrinter::Start(const std::vector<Column>& columns) {
-  std::vector<std::string> names;
-  for (const Column& column : columns) names.push_back(column.name);
-  return Header(names);
+  return Header(NamesOfColumns(columns));
 }
 
 absl::Status RowPrinter::Print(const arrow::RecordBatch& batch,
