@@ -196,10 +196,9 @@ absl::Status ExplainCleaner(const Dependencies& d,
   if (request.has_table()) {
     SKEP_ASSIGN_OR_RETURN(table, wire::FromProto(request.table(), "table"));
   }
-  context.release = loop::Release::kLater;
   d.directories.ExplainCleaner(
       std::move(table),
-      [ticket = Ticket(context.call.call, d.port)](
+      [ticket = context.Defer(d.port)](
           absl::StatusOr<std::vector<duties::CleanerEntry>> entries) mutable {
         if (!entries.ok()) return ticket.Refuse(entries.status());
         ticket.Reply(ToProto(*entries));
@@ -232,11 +231,10 @@ absl::Status ExplainCompaction(const Dependencies& d,
   SKEP_ASSIGN_OR_RETURN(TableName table, wire::FromProto(request.table(), "table"));
   SKEP_ASSIGN_OR_RETURN(std::string partition,
                         wire::PartitionFromProto(request.partition(), "partition"));
-  context.release = loop::Release::kLater;
   d.directories.ExplainCompactions(
       std::move(table),
       std::move(partition),
-      [ticket = Ticket(context.call.call, d.port)](
+      [ticket = context.Defer(d.port)](
           absl::StatusOr<std::vector<duties::CompactionEntry>> decisions) mutable {
         if (!decisions.ok()) return ticket.Refuse(decisions.status());
         ticket.Reply(ToProto(*decisions));
@@ -249,8 +247,7 @@ absl::Status CreateBackup(const Dependencies& d, Context& context) {
   // A backup copies the tables, and would lack what is only in the log.
   SKEP_RETURN_IF_ERROR(Annotate(context.call.core.StoreLag().cause,
                                 "no backup is possible while the store's tables are behind"));
-  context.release = loop::Release::kLater;
-  d.pool.Post([&d, ticket = Ticket(context.call.call, d.port)]() mutable {
+  d.pool.Post([&d, ticket = context.Defer(d.port)]() mutable {
     const absl::StatusOr<meta::Backup> backup = d.archive->BackUp();
     if (!backup.ok()) return ticket.Refuse(backup.status());
     v1::CreateBackupResponse response;

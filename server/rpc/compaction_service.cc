@@ -86,9 +86,8 @@ absl::Status PlanCompaction(const Dependencies& d,
                             const v1::PlanCompactionRequest& request,
                             Context& context) {
   SKEP_ASSIGN_OR_RETURN(state::EnqueueCompaction command, wire::FromProto(request.request()));
-  context.release = loop::Release::kLater;
-  auto reply = [ticket = Ticket(context.call.call, d.port)](
-                   absl::StatusOr<state::PlannedCompaction> plan) mutable {
+  auto reply = [ticket =
+                    context.Defer(d.port)](absl::StatusOr<state::PlannedCompaction> plan) mutable {
     if (!plan.ok()) return ticket.Refuse(plan.status());
     ticket.Reply(PlanResponse(*plan));
   };

@@ -29,12 +29,11 @@ absl::Status Create(const Dependencies& d,
                     Context& context) {
   SKEP_ASSIGN_OR_RETURN(state::CreateTable command, wire::FromProto(request));
   const auto database = context.state.FindDatabase(command.name.database);
-  context.release = loop::Release::kLater;
   CreateTable(d,
               std::move(command),
               database ? database->location : "",
               d.reach_of(context.call.call.peer(), context.state),
-              Ticket(context.call.call, d.port));
+              context.Defer(d.port));
   return absl::OkStatus();
 }
 
@@ -58,12 +57,11 @@ absl::Status Register(const Dependencies& d,
     SKEP_ASSIGN_OR_RETURN(definition.properties,
                           wire::FromProto(request.properties(), "properties"));
   }
-  context.release = loop::Release::kLater;
   start(d,
         std::move(reserve),
         std::move(scan),
         d.reach_of(context.call.call.peer(), context.state),
-        Ticket(context.call.call, d.port));
+        context.Defer(d.port));
   return absl::OkStatus();
 }
 
@@ -223,11 +221,10 @@ absl::Status ListDirectories(const Dependencies& d,
   SKEP_ASSIGN_OR_RETURN(TableName table, wire::FromProto(request.table(), "table"));
   SKEP_ASSIGN_OR_RETURN(std::string partition,
                         wire::PartitionFromProto(request.partition(), "partition"));
-  context.release = loop::Release::kLater;
   d.directories.ListDirectories(
       std::move(table),
       std::move(partition),
-      [ticket = Ticket(context.call.call, d.port)](
+      [ticket = context.Defer(d.port)](
           absl::StatusOr<std::vector<duties::DirectoryInfo>> entries) mutable {
         if (!entries.ok()) return ticket.Refuse(entries.status());
         ticket.Reply(ToProto(*entries));

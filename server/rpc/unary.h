@@ -9,6 +9,7 @@
 
 #include "proto/wire/base_wire.h"
 #include "server/loop/call.h"
+#include "server/rpc/ticket.h"
 
 namespace skep::rpc {
 
@@ -28,6 +29,11 @@ struct Context {
   void AtOnce(TxnId txn) {
     release = loop::Release::kAtOnce;
     if (!txn.is_none()) about.push_back(txn);
+  }
+  // Takes the call over: whoever holds the ticket answers it, after the handler has returned.
+  Ticket Defer(loop::LoopPort& port) {
+    release = loop::Release::kLater;
+    return Ticket(call.call, port);
   }
 };
 

@@ -64,8 +64,7 @@ loop::Method MakeAuditMethod(const Dependencies& d, std::string path, duties::Au
           wire::CheckCount("suspect_files", request.suspect_files_size(), 0, kMaxSuspects));
       suspects.assign(request.suspect_files().begin(), request.suspect_files().end());
     }
-    context.release = loop::Release::kLater;
-    auto reply = [ticket = Ticket(context.call.call, d.port),
+    auto reply = [ticket = context.Defer(d.port),
                   mode](const absl::StatusOr<duties::AuditReport>& report) mutable {
       if (!report.ok()) return ticket.Refuse(report.status());
       const bool accepts = mode == duties::AuditMode::kAccept;

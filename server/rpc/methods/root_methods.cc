@@ -55,9 +55,8 @@ void LookThenRun(const Dependencies& d,
     absl::Status outcome = {};
   };
   context.call.call.HoldLaterCalls();
-  context.release = loop::Release::kLater;
-  const auto call = std::make_shared<Call>(
-      Call{Ticket(context.call.call, d.port), std::move(command), std::move(reply)});
+  const auto call =
+      std::make_shared<Call>(Call{context.Defer(d.port), std::move(command), std::move(reply)});
   d.pool.Post([&d, call, look = std::move(look)] {
     if (const absl::Status seen = look(); !seen.ok()) return call->ticket.Refuse(seen);
     d.port.Run(

@@ -51,7 +51,7 @@ class WorkerHandlers {
     SKEP_RETURN_IF_ERROR(wire::CheckText("worker", request.worker(), wire::kMaxHostBytes));
     SKEP_RETURN_IF_ERROR(wire::CheckText("pool", request.pool(), wire::kMaxHostBytes));
     queue_.Claim({request.worker(), request.pool()},
-                 [ticket = Defer(context)](const WorkerQueue::ClaimResult& claimed) mutable {
+                 [ticket = context.Defer(port_)](const WorkerQueue::ClaimResult& claimed) mutable {
                    if (!claimed.ok()) return ticket.Refuse(claimed.status());
                    ticket.Reply(ClaimResponse(*claimed));
                  });
@@ -99,14 +99,9 @@ class WorkerHandlers {
   }
 
  private:
-  Ticket Defer(Context& context) {
-    context.release = loop::Release::kLater;
-    return Ticket(context.call.call, port_);
-  }
-
   template <class EmptyResponse>
   WorkerQueue::Done Acknowledge(Context& context) {
-    return [ticket = Defer(context)](const absl::Status& status) mutable {
+    return [ticket = context.Defer(port_)](const absl::Status& status) mutable {
       if (!status.ok()) return ticket.Refuse(status);
       ticket.Reply(EmptyResponse());
     };
