@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "proto/wire/base_wire.h"
 #include "storage/base/random.h"
 #include "storage/model/errors.h"
 
@@ -19,18 +20,12 @@ std::string Text(std::string_view id) {
   return FormatUuid(uuid);
 }
 
-absl::Status BadField(std::string_view field, std::string_view what) {
-  return MakeError(ErrorReason::kInvalidRequest,
-                   fmt::format("{}: {}", field, what),
-                   {{"field", std::string(field)}});
-}
-
 absl::Status CheckShape(std::string_view id, int64_t epoch) {
   const bool empty = std::all_of(id.begin(), id.end(), [](char c) { return c == '\0'; });
   if (id.size() != kIdBytes || empty) {
-    return BadField("session_id", "must be 16 bytes that are not all zero");
+    return wire::BadField("session_id", "must be 16 bytes that are not all zero");
   }
-  if (epoch < 1) return BadField("epoch", "must be 1 or more");
+  if (epoch < 1) return wire::BadField("epoch", "must be 1 or more");
   return absl::OkStatus();
 }
 
@@ -56,7 +51,8 @@ absl::Status DecideHello(const std::optional<KnownSession>& known, const Session
     return Fenced(claim.id, claim.epoch, known->epoch, "the newest stream has epoch");
   }
   if (known && !claim.resume) {
-    return BadField("session_id", "a session with this id exists; resume it, or choose another id");
+    return wire::BadField("session_id",
+                          "a session with this id exists; resume it, or choose another id");
   }
   if (!known && claim.resume) {
     return MakeError(
