@@ -332,7 +332,6 @@ class Job {
       }
       totals_ += {.bytes_written = bytes, .files_written = 1};
       (group.is_copy() ? progress_.bytes.copied : progress_.bytes.rewritten) += group.bytes;
-      ++progress_.buckets_merged;
       Step(kStepBucketMerged);
     }
     return Report();
@@ -354,10 +353,7 @@ class Job {
       progress_.bytes.rewritten += bytes.rewritten;
       progress_.events_read += rows;
     };
-    rows_.on_bucket_done = [this] {
-      ++progress_.buckets_merged;
-      Step(kStepBucketMerged);
-    };
+    rows_.on_bucket_done = [this] { Step(kStepBucketMerged); };
     SKEP_ASSIGN_OR_RETURN(const MergeTotals written, WriteRows(fs_, schedule_, merge_, rows_));
     totals_ += written;
     return Report();

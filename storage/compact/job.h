@@ -40,7 +40,6 @@ namespace skep::compact {
 
 struct CompactionProgress {
   size_t buckets = 0;
-  size_t buckets_merged = 0;
   int64_t events_read = 0;  // insert events, of all buckets so far
   CompactionBytes bytes;
 };

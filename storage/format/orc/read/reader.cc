@@ -159,7 +159,6 @@ class Stream final : public BatchStream {
     }
     const int64_t rows_of_batch = stripe_ == nullptr ? INT64_MAX : stripe_->batch_rows();
     stripe_.reset();
-    ++counters_.stripes_read;
     if (plan_.columns.empty() && !plan_.is_acid && options_.predicate == nullptr) {
       ranges_.push_back(wanted);
       return absl::OkStatus();

@@ -87,7 +87,6 @@ struct ReadOptions {
 };
 
 struct ReadCounters {
-  int64_t stripes_read = 0;
   int64_t stripes_skipped = 0;  // by the predicate
   int64_t groups_skipped = 0;   // row groups of stripes that were read
   int64_t rows_read = 0;        // decoded
