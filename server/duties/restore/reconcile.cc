@@ -253,7 +253,9 @@ class Reconciler {
                              const TableEvidence& evidence,
                              const IdSet& aborted) {
     std::set<std::string> lost;
+    std::set<std::pair<std::string, std::string>> searched;  // partition, directory
     ForEachRecordedFile(known_, table.id, [&](const auto& partition, const auto& path) {
+      if (!searched.emplace(partition, table::DirectoryOfFile(path)).second) return;
       const auto found = evidence.survey.find(partition);
       const auto dir = acid::ParseDirName(table::DirectoryOfFile(path)).value_or(std::nullopt);
       if (found == evidence.survey.end() || !dir || !HasCommittedWrite(*dir, aborted)) return;
