@@ -65,9 +65,10 @@ StoredColumnCheck::StoredColumnCheck(fs::FileSystem& fs,
       dropped_before_(DroppedColumnsOf(table.properties)) {}
 
 absl::Status StoredColumnCheck::UseStorage(const PartitionStorage& storage) {
-  TableRow table = AsStoredIn(defined_, storage);
-  if (format_ != nullptr && table == table_) return absl::OkStatus();
-  table_ = std::move(table);
+  const bool same = storage.format == storage_.format && storage.properties == storage_.properties;
+  if (format_ != nullptr && same) return absl::OkStatus();
+  storage_ = storage;
+  table_ = AsStoredIn(defined_, storage);
   seen_.clear();
   matching_ = ColumnMatchingOf(table_.format, table_.properties);
   if (!names_in_files()) {

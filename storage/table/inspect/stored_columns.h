@@ -45,6 +45,7 @@ class StoredColumnCheck {
   const std::set<std::string> dropped_before_;
   std::set<std::string> dropped_;
   // These are for the files of the latest partition.
+  PartitionStorage storage_;
   TableRow table_;
   ColumnMatching matching_ = ColumnMatching::kName;
   std::unique_ptr<format::DataFormat> format_;
