@@ -13,6 +13,7 @@
 #include <absl/status/status.h>
 #include <arrow/array/data.h>
 
+#include "storage/base/status_macros.h"
 #include "storage/format/orc/bloom_filter.h"
 #include "storage/format/orc/encoding/byte_encoder.h"
 #include "storage/format/orc/encoding/int_encoder.h"
@@ -150,6 +151,36 @@ class OneStreamWriter : public ColumnWriter {
   uint64_t StreamBytes() const override { return data_.size(); }
 
   Encoder data_;
+};
+
+// A column that has a stream of integers after DATA.
+template <class Encoder, StreamKind Kind, Signedness Sign>
+class TwoStreamWriter : public OneStreamWriter<Encoder> {
+ protected:
+  template <class... Options>
+  TwoStreamWriter(const ColumnContext& context, uint32_t column, Options... options)
+      : OneStreamWriter<Encoder>(context, column, options...),
+        secondary_(context.compressor, context.block_size, Sign, context.packing) {}
+
+  void AddPositions(Positions* out) const override {
+    this->data_.AddPosition(out);
+    secondary_.AddPosition(out);
+  }
+  absl::Status FinishStreams() override {
+    SKEP_RETURN_IF_ERROR(this->data_.Finish());
+    return secondary_.Finish();
+  }
+  void AddStreams(std::vector<FinishedStream>* out) const override {
+    OneStreamWriter<Encoder>::AddStreams(out);
+    out->push_back({Kind, &secondary_.stream()});
+  }
+  void ClearStreams() override {
+    this->data_.Clear();
+    secondary_.Clear();
+  }
+  uint64_t StreamBytes() const override { return this->data_.size() + secondary_.size(); }
+
+  IntEncoder secondary_;
 };
 
 // The writer of `type` as column `column` (preorder), with its children. `bloom` names the columns

@@ -4,7 +4,6 @@
 #include <cstring>
 #include <optional>
 
-#include "storage/base/status_macros.h"
 #include "storage/base/vectorized.h"
 #include "storage/format/orc/encoding/decimal_text.h"
 #include "storage/format/orc/write/int_column_writer.h"
@@ -60,14 +59,14 @@ SKEP_VECTORIZED bool SpreadShort(const uint8_t* values,
   return beyond == 0;
 }
 
-class DecimalWriter final : public ColumnWriter {
+// The unscaled values, and their scales.
+class DecimalWriter final
+    : public TwoStreamWriter<OutStream, StreamKind::kSecondary, Signedness::kSigned> {
  public:
   DecimalWriter(const ColumnContext& context, const HiveType& type, uint32_t column)
-      : ColumnWriter(context, column),
+      : TwoStreamWriter(context, column),
         scale_(type.scale),
-        most_(LargestDecimal(type.precision)),
-        data_(context.compressor, context.block_size),
-        scales_(context.compressor, context.block_size, Signedness::kSigned, context.packing) {
+        most_(LargestDecimal(type.precision)) {
     EnableBloom();
   }
   proto::ColumnEncoding Encoding() const override { return Direct(EncodingKind::kDirectV2); }
@@ -76,7 +75,7 @@ class DecimalWriter final : public ColumnWriter {
   absl::Status AppendValid(const arrow::ArrayData& data, int64_t from, int64_t count) override {
     const uint8_t* values =
         data.buffers[1]->data() + (data.offset + from) * static_cast<int64_t>(kDecimalBytes);
-    scales_.AddArithmetic(scale_, 0, static_cast<size_t>(count));
+    secondary_.AddArithmetic(scale_, 0, static_cast<size_t>(count));
     std::array<uint8_t, kPart * kMostBytes> bytes;
     for (int64_t at = 0; at < count;) {
       const int64_t part = std::min(count - at, kPart);
@@ -94,10 +93,6 @@ class DecimalWriter final : public ColumnWriter {
     }
     return absl::OkStatus();
   }
-  void AddPositions(Positions* out) const override {
-    data_.AddPosition(out);
-    scales_.AddPosition(out);
-  }
   void TakeStatistics(proto::ColumnStatistics* out) override {
     proto::DecimalStatistics* decimals = out->mutable_decimal_statistics();
     decimals->set_minimum(DecimalText(minimum_, scale_));
@@ -106,19 +101,6 @@ class DecimalWriter final : public ColumnWriter {
     sum_ = 0;
     any_ = false;
   }
-  absl::Status FinishStreams() override {
-    SKEP_RETURN_IF_ERROR(data_.Finish());
-    return scales_.Finish();
-  }
-  void AddStreams(std::vector<FinishedStream>* out) const override {
-    out->push_back({StreamKind::kData, &data_});
-    out->push_back({StreamKind::kSecondary, &scales_.stream()});
-  }
-  void ClearStreams() override {
-    data_.Clear();
-    scales_.Clear();
-  }
-  uint64_t StreamBytes() const override { return data_.size() + scales_.size(); }
 
  private:
   static constexpr int64_t kPart = 256;
@@ -159,8 +141,6 @@ class DecimalWriter final : public ColumnWriter {
 
   const int32_t scale_;
   const int128_t most_;
-  OutStream data_;
-  IntEncoder scales_;
   int128_t minimum_ = 0, maximum_ = 0;
   std::optional<int128_t> sum_ = 0;  // nullopt after an overflow
   bool any_ = false;

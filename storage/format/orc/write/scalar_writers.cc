@@ -7,7 +7,6 @@
 
 #include <arrow/util/bitmap_ops.h>
 
-#include "storage/base/status_macros.h"
 #include "storage/format/orc/write/int_column_writer.h"
 
 namespace skep::orc {
@@ -106,12 +105,11 @@ class FloatingWriter final : public OneStreamWriter<OutStream> {
   double sum_ = 0;
 };
 
-class BinaryWriter final : public ColumnWriter {
+// The bytes of the values, and their lengths.
+class BinaryWriter final
+    : public TwoStreamWriter<OutStream, StreamKind::kLength, Signedness::kUnsigned> {
  public:
-  BinaryWriter(const ColumnContext& context, uint32_t column)
-      : ColumnWriter(context, column),
-        data_(context.compressor, context.block_size),
-        lengths_(context.compressor, context.block_size, Signedness::kUnsigned, context.packing) {
+  BinaryWriter(const ColumnContext& context, uint32_t column) : TwoStreamWriter(context, column) {
     EnableBloom();
   }
   proto::ColumnEncoding Encoding() const override { return Direct(EncodingKind::kDirectV2); }
@@ -125,7 +123,7 @@ class BinaryWriter final : public ColumnWriter {
     if (bytes > 0) data_.Append(first + offsets[0], bytes);
     for (int64_t i = 0; i < count; ++i) {
       const int32_t length = offsets[i + 1] - offsets[i];
-      lengths_.Add(&length, 1);
+      secondary_.Add(&length, 1);
       if (bloom_ != nullptr) {
         bloom_->AddBytes(length == 0
                              ? std::string_view()
@@ -135,31 +133,12 @@ class BinaryWriter final : public ColumnWriter {
     total_ += static_cast<int64_t>(bytes);
     return absl::OkStatus();
   }
-  void AddPositions(Positions* out) const override {
-    data_.AddPosition(out);
-    lengths_.AddPosition(out);
-  }
   void TakeStatistics(proto::ColumnStatistics* out) override {
     out->mutable_binary_statistics()->set_sum(total_);
     total_ = 0;
   }
-  absl::Status FinishStreams() override {
-    SKEP_RETURN_IF_ERROR(data_.Finish());
-    return lengths_.Finish();
-  }
-  void AddStreams(std::vector<FinishedStream>* out) const override {
-    out->push_back({StreamKind::kData, &data_});
-    out->push_back({StreamKind::kLength, &lengths_.stream()});
-  }
-  void ClearStreams() override {
-    data_.Clear();
-    lengths_.Clear();
-  }
-  uint64_t StreamBytes() const override { return data_.size() + lengths_.size(); }
 
  private:
-  OutStream data_;
-  IntEncoder lengths_;
   int64_t total_ = 0;
 };
 

@@ -25,12 +25,12 @@ int32_t NanosInMilli(const WallTime& time) {
 }
 
 // TIMESTAMP and TIMESTAMP WITH LOCAL TIME ZONE: both are stored as UTC's wall clock (TY-20).
-class TimestampWriter final : public ColumnWriter {
+// The streams hold the seconds and the nanoseconds.
+class TimestampWriter final
+    : public TwoStreamWriter<IntEncoder, StreamKind::kSecondary, Signedness::kUnsigned> {
  public:
   TimestampWriter(const ColumnContext& context, uint32_t column)
-      : ColumnWriter(context, column),
-        seconds_(context.compressor, context.block_size, Signedness::kSigned, context.packing),
-        nanos_(context.compressor, context.block_size, Signedness::kUnsigned, context.packing) {
+      : TwoStreamWriter(context, column, Signedness::kSigned, context.packing) {
     EnableBloom();
   }
   proto::ColumnEncoding Encoding() const override {
@@ -52,16 +52,11 @@ class TimestampWriter final : public ColumnWriter {
         SKEP_RETURN_IF_ERROR(
             Convert({us[slot], sub == nullptr ? int16_t{0} : sub[first + slot]}, i));
       }
-      seconds_.Add(stored_seconds_.data(), part);
-      nanos_.Add(stored_nanos_.data(), part);
+      data_.Add(stored_seconds_.data(), part);
+      secondary_.Add(stored_nanos_.data(), part);
       at += static_cast<int64_t>(part);
     }
     return absl::OkStatus();
-  }
-
-  void AddPositions(Positions* out) const override {
-    seconds_.AddPosition(out);
-    nanos_.AddPosition(out);
   }
 
   // The fields of whole milliseconds, and what the bounds have beyond them: one more than that, so
@@ -75,19 +70,6 @@ class TimestampWriter final : public ColumnWriter {
     minimum_ = kHighest;
     maximum_ = kLowest;
   }
-  absl::Status FinishStreams() override {
-    SKEP_RETURN_IF_ERROR(seconds_.Finish());
-    return nanos_.Finish();
-  }
-  void AddStreams(std::vector<FinishedStream>* out) const override {
-    out->push_back({StreamKind::kData, &seconds_.stream()});
-    out->push_back({StreamKind::kSecondary, &nanos_.stream()});
-  }
-  void ClearStreams() override {
-    seconds_.Clear();
-    nanos_.Clear();
-  }
-  uint64_t StreamBytes() const override { return seconds_.size() + nanos_.size(); }
 
  private:
   static constexpr int64_t kPart = 512;
@@ -145,8 +127,6 @@ class TimestampWriter final : public ColumnWriter {
     return absl::OkStatus();
   }
 
-  IntEncoder seconds_;
-  IntEncoder nanos_;
   std::array<int64_t, kPart> stored_seconds_, stored_nanos_;
   WallTime minimum_ = kHighest, maximum_ = kLowest;
 };
