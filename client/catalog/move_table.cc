@@ -9,8 +9,6 @@
 #include <utility>
 #include <vector>
 
-#include <fmt/format.h>
-
 #include "client/catalog/directory_mirror.h"
 #include "client/session/session_impl.h"
 #include "client/session/table_wire.h"

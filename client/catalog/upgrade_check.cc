@@ -1,6 +1,5 @@
 // Finds what Hive 2 has to compact before an upgrade.
 
-#include <algorithm>
 #include <string>
 #include <vector>
 

@@ -5,8 +5,6 @@
 #include <cstdint>
 #include <map>
 
-#include <absl/status/statusor.h>
-
 #include "client/iceberg/row_runs.h"
 #include "client/iceberg/state.h"
 #include "client/iceberg/target_files.h"

@@ -10,7 +10,6 @@
 #include "client/iceberg/orc_copy.h"
 #include "client/iceberg/parquet_files.h"
 #include "storage/base/status_macros.h"
-#include "storage/base/text.h"
 #include "storage/format/file_errors.h"
 #include "storage/model/errors.h"
 #include "storage/table/row_filter.h"

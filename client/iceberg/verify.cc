@@ -4,7 +4,6 @@
 #include <iterator>
 
 #include <arrow/api.h>
-#include <fmt/format.h>
 
 #include "client/iceberg/digest.h"
 #include "client/iceberg/manifests.h"

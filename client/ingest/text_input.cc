@@ -16,7 +16,6 @@
 #include "storage/base/text.h"
 #include "storage/format/arrow_status.h"
 #include "storage/fs/posix_error.h"
-#include "storage/model/errors.h"
 
 namespace skep::ingest {
 namespace {

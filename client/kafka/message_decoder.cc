@@ -1,7 +1,6 @@
 #include "client/kafka/message_decoder.h"
 
 #include <algorithm>
-#include <utility>
 
 #include <arrow/api.h>
 #include <fmt/format.h>

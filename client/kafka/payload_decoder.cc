@@ -1,6 +1,5 @@
 #include "client/kafka/payload_decoder.h"
 
-#include <algorithm>
 #include <utility>
 
 #include <arrow/api.h>

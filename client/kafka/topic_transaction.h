@@ -4,10 +4,7 @@
 #include <future>
 #include <memory>
 #include <optional>
-#include <string>
 #include <vector>
-
-#include <absl/status/statusor.h>
 
 #include "client/kafka/message_decoder.h"
 #include "client/kafka/topic_position.h"

@@ -1,6 +1,5 @@
 #include "client/metastore/all_write_ids.h"
 
-#include <utility>
 #include <vector>
 
 #include "storage/base/status_macros.h"

@@ -1,6 +1,5 @@
 #include "client/metastore/table_import.h"
 
-#include <algorithm>
 #include <set>
 
 #include <fmt/format.h>

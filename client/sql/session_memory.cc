@@ -1,7 +1,6 @@
 #include "client/sql/session_memory.h"
 
 #include <algorithm>
-#include <string>
 
 #include <fmt/format.h>
 

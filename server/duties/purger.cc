@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "storage/acid/names.h"
 #include "storage/base/log.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <set>
-#include <vector>
 
 #include "server/duties/abandoned_work.h"
 #include "storage/base/log.h"

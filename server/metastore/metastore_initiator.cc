@@ -1,7 +1,6 @@
 #include "server/metastore/metastore_initiator.h"
 
 #include <chrono>
-#include <optional>
 #include <utility>
 
 #include "server/duties/table_facts.h"

@@ -1,8 +1,6 @@
 #include "server/metastore/recovery.h"
 
-#include <optional>
 #include <string_view>
-#include <vector>
 
 #include <fmt/format.h>
 

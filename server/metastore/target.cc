@@ -1,7 +1,5 @@
 #include "server/metastore/target.h"
 
-#include <optional>
-
 #include <fmt/format.h>
 
 #include "proto/hive/table_conversion.h"

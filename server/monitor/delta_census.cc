@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <optional>
 
-#include "server/duties/table_facts.h"
 #include "server/monitor/blocking_read.h"
 #include "storage/acid/names.h"
 

@@ -1,12 +1,9 @@
 #include "server/monitor/status_page.h"
 
-#include <algorithm>
-
 #include <absl/strings/str_replace.h>
 #include <absl/time/time.h>
 #include <fmt/format.h>
 
-#include "server/duties/table_facts.h"
 #include "storage/base/text.h"
 
 namespace skep::monitor {

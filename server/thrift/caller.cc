@@ -8,7 +8,6 @@
 #include "proto/hive/attachments.h"
 #include "proto/hive/table_conversion.h"
 #include "proto/wire/catalog_wire.h"
-#include "server/state/errors.h"
 #include "storage/base/text.h"
 #include "storage/model/errors.h"
 

@@ -2,12 +2,10 @@
 
 #include <algorithm>
 #include <cmath>
-#include <set>
 #include <utility>
 
 #include "proto/hive/attachments.h"
 #include "proto/hive/table_conversion.h"
-#include "storage/base/text.h"
 
 namespace skep::thrift {
 namespace {

@@ -11,7 +11,6 @@
 #include "storage/base/text.h"
 #include "storage/compact/tasks.h"
 #include "storage/fs/location.h"
-#include "storage/model/hive/hive_storage.h"
 #include "storage/table/catalog/external_directories.h"
 #include "storage/table/inspect/table_links.h"
 

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "proto/hive/attachments.h"
-#include "proto/hive/table_conversion.h"
 #include "proto/wire/base_wire.h"
 #include "proto/wire/catalog_wire.h"
 #include "server/state/errors.h"

@@ -1,6 +1,5 @@
 #include "storage/compact/file_groups.h"
 
-#include <algorithm>
 #include <map>
 #include <utility>
 

@@ -5,13 +5,11 @@
 #include <cstdint>
 #include <map>
 #include <string>
-#include <vector>
 
 #include <absl/status/statusor.h>
 
 #include "storage/compact/bucket_merge.h"
 #include "storage/compact/output_format.h"
-#include "storage/compact/survey.h"
 #include "storage/compact/tasks.h"
 #include "storage/table/record/manifest.h"
 

@@ -6,7 +6,6 @@
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/compact/calendar_choice.h"
-#include "storage/model/known_properties.h"
 
 namespace skep::compact {
 

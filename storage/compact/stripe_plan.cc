@@ -1,8 +1,6 @@
 #include "storage/compact/stripe_plan.h"
 
 #include <algorithm>
-#include <optional>
-#include <string>
 #include <utility>
 
 #include "storage/base/status_macros.h"

@@ -4,7 +4,6 @@
 
 #include <memory>
 #include <string>
-#include <string_view>
 
 #include <absl/status/statusor.h>
 #include <arrow/io/type_fwd.h>

@@ -1,7 +1,6 @@
 #include "storage/format/column_builder.h"
 
 #include <algorithm>
-#include <optional>
 #include <utility>
 
 #include <arrow/api.h>

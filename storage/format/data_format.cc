@@ -1,7 +1,5 @@
 #include "storage/format/data_format.h"
 
-#include <utility>
-
 #include "storage/format/avro/avro_format.h"
 #include "storage/format/file_errors.h"
 #include "storage/format/orc/orc_format.h"

@@ -1,6 +1,5 @@
 #include "storage/remote/retry.h"
 
-#include <algorithm>
 #include <random>
 
 #include <fmt/format.h>

@@ -4,7 +4,6 @@
 #include <iterator>
 #include <set>
 #include <sstream>
-#include <utility>
 
 #include <fmt/format.h>
 #include <pugixml.hpp>

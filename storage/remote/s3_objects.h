@@ -2,7 +2,6 @@
 
 // S3's operations on objects. `operation` names the object and describes any error.
 
-#include <optional>
 #include <span>
 #include <string>
 

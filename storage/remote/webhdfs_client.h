@@ -3,7 +3,6 @@
 // WebHDFS requests: authentication, redirects to DataNodes, retries and NameNode failover.
 
 #include <atomic>
-#include <chrono>
 #include <optional>
 #include <string>
 #include <vector>

@@ -7,7 +7,6 @@
 #include <fmt/format.h>
 
 #include "storage/base/log.h"
-#include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/model/errors.h"
 

@@ -1,7 +1,6 @@
 #include "storage/table/scan_pieces.h"
 
 #include <algorithm>
-#include <utility>
 
 #include "storage/base/status_macros.h"
 #include "storage/table/source_errors.h"

@@ -7,7 +7,6 @@
 #include "client/cli/arguments/resource.h"
 #include "storage/base/text.h"
 #include "storage/model/errors.h"
-#include "storage/model/quote.h"
 
 namespace skep::cli {
 namespace {

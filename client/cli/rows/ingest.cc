@@ -1,6 +1,5 @@
 #include "skep/ingest.h"
 
-#include <algorithm>
 #include <string>
 #include <thread>
 

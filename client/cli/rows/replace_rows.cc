@@ -1,7 +1,6 @@
 // `load` and `truncate table`: statements that write no rows of their own.
 
 #include <string>
-#include <vector>
 
 #include "client/cli/arguments/resource.h"
 #include "client/cli/arguments/usage.h"
@@ -14,7 +13,6 @@
 #include "storage/base/counted.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
-#include "storage/model/errors.h"
 
 namespace skep::cli {
 namespace {

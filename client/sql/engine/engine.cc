@@ -1,6 +1,5 @@
 #include "client/sql/engine/engine.h"
 
-#include <algorithm>
 #include <filesystem>
 #include <numeric>
 #include <random>

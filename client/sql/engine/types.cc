@@ -3,7 +3,6 @@
 #include <vector>
 
 #include <absl/strings/str_replace.h>
-#include <fmt/format.h>
 
 #include "storage/base/text.h"
 

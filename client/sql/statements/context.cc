@@ -10,7 +10,6 @@
 #include "storage/base/text.h"
 #include "storage/format/column_builder.h"
 #include "storage/model/partition_value.h"
-#include "storage/table/inspect/unread_files.h"
 #include "storage/table/partition_values.h"
 
 namespace skep::sql {

@@ -15,7 +15,6 @@
 #include "client/table/snapshot_scan.h"
 #include "storage/base/status_macros.h"
 #include "storage/format/arrow_status.h"
-#include "storage/format/orc/tail.h"
 #include "storage/format/timestamp_type.h"
 
 namespace skep::sql {

@@ -8,7 +8,6 @@
 #include "client/table/table_partitions.h"
 #include "client/table/warehouse_check.h"
 #include "storage/base/status_macros.h"
-#include "storage/base/text.h"
 #include "storage/fs/location.h"
 #include "storage/model/file_ownership.h"
 #include "storage/model/known_properties.h"

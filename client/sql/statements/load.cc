@@ -1,7 +1,6 @@
 // LOAD DATA.
 
 #include <algorithm>
-#include <utility>
 
 #include <arrow/record_batch.h>
 

@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <set>
-#include <utility>
 
 #include "client/sql/statements/statements.h"
 #include "client/sql/translate/functions.h"

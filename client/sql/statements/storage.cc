@@ -1,7 +1,6 @@
 // ALTER TABLE ... SET LOCATION, FILEFORMAT, SERDE and SERDEPROPERTIES. No file is touched.
 
 #include <algorithm>
-#include <utility>
 
 #include "client/ddl/create_table.h"
 #include "client/session/definitions.h"

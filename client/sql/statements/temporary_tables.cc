@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "storage/base/status_macros.h"
-#include "storage/model/errors.h"
 
 namespace skep::sql {
 

@@ -1,7 +1,6 @@
 #pragma once
 
 #include <memory>
-#include <string>
 
 #include "client/sql/constraint_evaluator.h"
 #include "client/table/local_tables.h"

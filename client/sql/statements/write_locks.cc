@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <optional>
 #include <string>
-#include <utility>
 
 #include "client/table/conditions.h"
 #include "storage/base/status_macros.h"

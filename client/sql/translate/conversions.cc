@@ -2,15 +2,12 @@
 
 #include <algorithm>
 #include <cmath>
-#include <limits>
 #include <optional>
 
 #include <absl/strings/ascii.h>
-#include <fmt/format.h>
 
 #include "client/sql/translate/decimals.h"
 #include "storage/base/text.h"
-#include "storage/format/column_builder.h"
 #include "storage/format/json_text.h"
 #include "storage/format/value_text.h"
 #include "storage/model/hive/hive_value.h"

@@ -6,7 +6,6 @@
 #include <fmt/format.h>
 
 #include "client/sql/kernels/kernels.h"
-#include "client/sql/translate/casts.h"
 #include "client/sql/translate/decimals.h"
 #include "client/sql/translate/functions.h"
 #include "client/sql/translate/single_evaluation.h"

@@ -1,6 +1,5 @@
 // The FROM clauses of Translator: tables, subqueries, joins and lateral views.
 
-#include <algorithm>
 #include <utility>
 
 #include <fmt/format.h>

@@ -9,7 +9,6 @@
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/model/errors.h"
-#include "storage/table/sources.h"
 
 namespace skep::duties {
 namespace {

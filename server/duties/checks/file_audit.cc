@@ -1,6 +1,5 @@
 #include "server/duties/checks/file_audit.h"
 
-#include <algorithm>
 #include <memory>
 #include <utility>
 

@@ -6,7 +6,6 @@
 
 #include <absl/base/thread_annotations.h>
 #include <absl/functional/any_invocable.h>
-#include <absl/status/statusor.h>
 #include <absl/synchronization/mutex.h>
 
 #include "storage/base/executor.h"

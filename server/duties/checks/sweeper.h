@@ -7,7 +7,6 @@
 #include <optional>
 #include <set>
 #include <string>
-#include <utility>
 
 #include "server/duties/checks/file_audit.h"
 #include "server/duties/checks/table_survey.h"

@@ -10,7 +10,6 @@
 #include "server/duties/restore/reconcile_evidence.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
-#include "storage/fs/location.h"
 #include "storage/model/effect.h"
 #include "storage/model/errors.h"
 

@@ -12,12 +12,10 @@
 #include "server/duties/restore/reconcile_evidence.h"
 #include "server/duties/restore/reconcile_outcomes.h"
 #include "server/duties/restore/reconcile_strays.h"
-#include "server/duties/table_facts.h"
 #include "server/duties/table_move.h"
 #include "storage/acid/obsolete.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
-#include "storage/fs/location.h"
 #include "storage/model/errors.h"
 #include "storage/table/record/recorded_files.h"
 

@@ -7,7 +7,6 @@
 #include <utility>
 
 #include "server/duties/restore/write_inspection.h"
-#include "server/duties/table_facts.h"
 #include "storage/acid/markers.h"
 #include "storage/acid/obsolete.h"
 #include "storage/base/status_macros.h"

@@ -8,7 +8,6 @@
 
 #include "server/duties/restore/lost_moves.h"
 #include "storage/base/text.h"
-#include "storage/fs/location.h"
 
 namespace skep::duties {
 namespace {

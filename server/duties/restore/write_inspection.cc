@@ -1,7 +1,6 @@
 #include "server/duties/restore/write_inspection.h"
 
 #include <algorithm>
-#include <vector>
 
 #include "storage/format/data_format.h"
 #include "storage/model/errors.h"

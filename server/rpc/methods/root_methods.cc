@@ -11,7 +11,6 @@
 #include "storage/base/text.h"
 #include "storage/fs/location.h"
 #include "storage/fs/root_markers.h"
-#include "storage/model/errors.h"
 
 namespace skep::rpc {
 namespace {

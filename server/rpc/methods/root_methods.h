@@ -1,8 +1,6 @@
 #pragma once
 
 #include <functional>
-#include <string>
-#include <utility>
 
 #include "server/rpc/services.h"
 #include "server/rpc/ticket.h"

@@ -2,7 +2,6 @@
 
 // The rules for a table's constraints.
 
-#include <string>
 #include <vector>
 
 #include <absl/status/status.h>

@@ -2,11 +2,9 @@
 
 #include <algorithm>
 #include <set>
-#include <vector>
 
 #include "server/state/errors.h"
 #include "server/state/impl.h"
-#include "storage/base/status_macros.h"
 
 namespace skep::state {
 

@@ -5,7 +5,6 @@
 
 #include "proto/wire/base_wire.h"
 #include "storage/base/text.h"
-#include "storage/model/errors.h"
 
 #include "proto/skep/v1/compaction_service.pb.h"
 

@@ -8,7 +8,6 @@
 #include "proto/hive/attachments.h"
 #include "proto/wire/catalog_wire.h"
 #include "proto/wire/table_wire.h"
-#include "server/state/errors.h"
 #include "server/thrift/column_changes.h"
 #include "server/thrift/directories.h"
 #include "server/thrift/table_partitions.h"

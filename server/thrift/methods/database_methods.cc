@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "proto/hive/attachments.h"
 #include "proto/wire/catalog_wire.h"
 #include "server/thrift/directories.h"
 #include "storage/fs/location.h"

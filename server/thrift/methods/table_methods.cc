@@ -10,7 +10,6 @@
 #include "server/state/errors.h"
 #include "server/thrift/methods/constraint_methods.h"
 #include "server/thrift/table_partitions.h"
-#include "storage/base/text.h"
 #include "storage/model/errors.h"
 #include "storage/model/hive/storage_properties.h"
 

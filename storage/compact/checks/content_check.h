@@ -4,7 +4,6 @@
 // removing the inputs of an output that is not.
 
 #include <string>
-#include <vector>
 
 #include <absl/status/status.h>
 

@@ -1,7 +1,6 @@
 #include "storage/format/avro/resolution.h"
 
 #include <algorithm>
-#include <utility>
 
 #include "storage/base/text.h"
 #include "storage/format/value_text.h"

@@ -2,7 +2,6 @@
 #include <map>
 #include <stdexcept>
 #include <tuple>
-#include <utility>
 
 #include <nlohmann/json.hpp>
 

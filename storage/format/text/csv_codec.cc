@@ -1,7 +1,6 @@
 // Hive's OpenCSVSerde. It is not RFC 4180, so no CSV library gives its fields: a record is always
 // one line, a backslash escapes or is dropped, and a quote in the middle of a field may be kept.
 
-#include <algorithm>
 #include <optional>
 #include <utility>
 

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include <arrow/api.h>
-#include <fmt/format.h>
 
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"

@@ -1,6 +1,5 @@
 #include "storage/format/text/json_value.h"
 
-#include <algorithm>
 #include <map>
 #include <utility>
 

@@ -1,7 +1,5 @@
 #pragma once
 
-#include <map>
-
 #include "storage/model/hive/storage_properties.h"
 #include "storage/model/table.h"
 

@@ -2,10 +2,7 @@
 
 // Detects copies of data files, whose rows a scan would otherwise return twice.
 
-#include <string>
 #include <vector>
-
-#include <absl/status/statusor.h>
 
 #include "storage/table/sources.h"
 

@@ -10,7 +10,6 @@
 #include "storage/acid/names.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
-#include "storage/model/errors.h"
 #include "storage/model/names.h"
 #include "storage/model/partition_value.h"
 #include "storage/model/table.h"

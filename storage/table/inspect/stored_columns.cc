@@ -1,7 +1,6 @@
 #include "storage/table/inspect/stored_columns.h"
 
 #include <algorithm>
-#include <utility>
 
 #include <fmt/format.h>
 

@@ -13,7 +13,6 @@
 #include "storage/table/record/input_fingerprint.h"
 #include "storage/table/record/manifest.h"
 #include "storage/table/record/rebalance_check.h"
-#include "storage/table/source_errors.h"
 #include "storage/table/sources.h"
 
 namespace skep::table {
