@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "storage/base/transformed.h"
+
 namespace skep::client {
 
 void LocalTables::Add(TableInfo table) {
@@ -15,10 +17,7 @@ const TableInfo* LocalTables::Find(const TableName& name) const {
 }
 
 std::vector<TableName> LocalTables::Names() const {
-  std::vector<TableName> names;
-  names.reserve(tables_.size());
-  for (const auto& [name, table] : tables_) names.push_back(name);
-  return names;
+  return Transformed(tables_, [](const auto& entry) { return entry.first; });
 }
 
 void LocalTables::Commit() {

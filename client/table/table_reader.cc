@@ -6,6 +6,7 @@
 
 #include "client/table/snapshot_scan.h"
 #include "storage/base/status_macros.h"
+#include "storage/base/transformed.h"
 #include "storage/format/column_builder.h"
 #include "storage/format/vocabulary.h"
 #include "storage/model/errors.h"
@@ -96,9 +97,7 @@ absl::StatusOr<std::vector<std::string>> TableReader::PlanSplits(Transaction& tr
       const auto scan,
       SnapshotScan::Open(transaction.core(), file_system, table, ScanOptionsOf(options)));
   SKEP_ASSIGN_OR_RETURN(const std::vector<Split> splits, scan->PlanSplits(split_bytes));
-  std::vector<std::string> texts;
-  for (const Split& split : splits) texts.push_back(EncodeSplit(split));
-  return texts;
+  return Transformed(splits, EncodeSplit);
 }
 
 absl::StatusOr<std::unique_ptr<TableReader>> TableReader::OpenSplit(const std::string& split,

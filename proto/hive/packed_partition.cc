@@ -1,5 +1,7 @@
 #include "proto/hive/packed_partition.h"
 
+#include "storage/base/transformed.h"
+
 namespace skep::hive {
 
 PackedPartition::PackedPartition(const Partition& whole)
@@ -19,10 +21,7 @@ const Partition& PackedPartition::Unpack() const {
 }
 
 std::vector<Partition> Unpack(const PackedPartitions& partitions) {
-  std::vector<Partition> result;
-  result.reserve(partitions.size());
-  for (const PackedPartition& partition : partitions) result.push_back(partition.Unpack());
-  return result;
+  return Transformed(partitions, &PackedPartition::Unpack);
 }
 
 }  // namespace skep::hive

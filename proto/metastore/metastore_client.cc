@@ -15,6 +15,7 @@
 #include "proto/metastore/connection.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/base/transformed.h"
 #include "storage/base/user_name.h"
 #include "storage/model/errors.h"
 
@@ -187,10 +188,7 @@ absl::StatusOr<Database> MetastoreClient::GetDatabase(const std::string& name) {
 
 absl::StatusOr<std::vector<TableName>> MetastoreClient::ListTables(const std::string& database) {
   SKEP_ASSIGN_OR_RETURN(const auto names, Get("get_all_tables", &Stub::get_all_tables, database));
-  std::vector<TableName> tables;
-  tables.reserve(names.size());
-  for (const std::string& name : names) tables.push_back({database, name});
-  return tables;
+  return Transformed(names, [&](const std::string& name) { return TableName{database, name}; });
 }
 
 absl::StatusOr<Table> MetastoreClient::GetTable(const TableName& name) {

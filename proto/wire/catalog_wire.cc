@@ -9,6 +9,7 @@
 #include "proto/wire/table_wire.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/base/transformed.h"
 
 namespace skep::wire {
 namespace {
@@ -24,9 +25,7 @@ std::string Member(std::string_view field, std::string_view member) {
 
 std::vector<std::string> LowerCaseNames(
     const google::protobuf::RepeatedPtrField<std::string>& names) {
-  std::vector<std::string> lower;
-  for (const std::string& name : names) lower.push_back(AsciiLower(name));
-  return lower;
+  return Transformed(names, AsciiLower);
 }
 
 }  // namespace

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "storage/base/transformed.h"
+
 namespace skep::loop {
 
 void LockWaiters::Add(LockId lock, const Entry& entry) {
@@ -33,9 +35,7 @@ bool LockWaiters::Remove(LockWaiter* waiter, LockId* lock, Entry* entry) {
 }
 
 std::vector<LockId> LockWaiters::Locks() const {
-  std::vector<LockId> locks;
-  locks.reserve(entries_.size());
-  for (const auto& [lock, entries] : entries_) locks.push_back(lock);
+  std::vector<LockId> locks = Transformed(entries_, [](const auto& entry) { return entry.first; });
   std::sort(locks.begin(), locks.end());
   return locks;
 }

@@ -12,6 +12,7 @@
 
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/base/transformed.h"
 #include "storage/fs/copy_file.h"
 #include "storage/fs/posix_file_system.h"
 #include "storage/meta/lock_file.h"
@@ -47,10 +48,7 @@ class LocalRestore final : public StagedRestore {
       for (const auto& [number, path] : segments.value_or(std::vector<SegmentFile>()))
         by_number[number] = path;
     }
-    std::vector<std::string> paths;
-    paths.reserve(by_number.size());
-    for (const auto& [number, path] : by_number) paths.push_back(path);
-    return paths;
+    return Transformed(by_number, [](const auto& entry) { return entry.second; });
   }
 
   absl::StatusOr<std::string> Install(const StateCopy& copy, std::string report) override {

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "storage/base/text.h"
+#include "storage/base/transformed.h"
 #include "storage/model/errors.h"
 
 namespace skep {
@@ -51,9 +52,7 @@ absl::StatusOr<FileFormat> ParseFileFormat(std::string_view text) {
 }
 
 std::vector<std::string> NamesOfColumns(const std::vector<Column>& columns) {
-  std::vector<std::string> names;
-  for (const Column& column : columns) names.push_back(column.name);
-  return names;
+  return Transformed(columns, &Column::name);
 }
 
 const Column* FindColumn(const std::vector<Column>& columns, std::string_view name) {

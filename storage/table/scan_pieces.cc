@@ -3,19 +3,16 @@
 #include <algorithm>
 
 #include "storage/base/status_macros.h"
+#include "storage/base/transformed.h"
 #include "storage/table/source_errors.h"
 
 namespace skep::table {
 
 std::vector<ScanPiece> PiecesOfPlainFiles(const std::vector<std::string>& paths,
                                           const std::string& base) {
-  std::vector<ScanPiece> pieces;
-  pieces.reserve(paths.size());
-  for (const std::string& path : paths) {
-    pieces.push_back(
-        {.file = {.path = path}, .in_base = !base.empty() && fs::IsInside(base, path)});
-  }
-  return pieces;
+  return Transformed(paths, [&](const std::string& path) {
+    return ScanPiece{.file = {.path = path}, .in_base = !base.empty() && fs::IsInside(base, path)};
+  });
 }
 
 absl::StatusOr<std::vector<SizedPiece>> CutPiece(fs::FileSystem& fs,

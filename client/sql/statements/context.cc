@@ -8,6 +8,7 @@
 #include "client/table/table_partitions.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/base/transformed.h"
 #include "storage/format/column_builder.h"
 #include "storage/model/partition_value.h"
 #include "storage/table/partition_values.h"
@@ -117,11 +118,8 @@ absl::StatusOr<std::vector<StoredPartition>> Context::MatchStoredPartitions(
 
 absl::StatusOr<std::vector<std::string>> Context::MatchPartitions(
     const client::TableInfo& table, const std::vector<PartitionTerm>& terms) const {
-  SKEP_ASSIGN_OR_RETURN(auto matching, MatchStoredPartitions(table, terms));
-  std::vector<std::string> names;
-  names.reserve(matching.size());
-  for (StoredPartition& partition : matching) names.push_back(std::move(partition.name));
-  return names;
+  SKEP_ASSIGN_OR_RETURN(const auto matching, MatchStoredPartitions(table, terms));
+  return Transformed(matching, &StoredPartition::name);
 }
 
 absl::StatusOr<std::optional<std::string>> Context::NamePartition(

@@ -9,6 +9,7 @@
 #include "client/sql/translate/functions.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/base/transformed.h"
 
 namespace skep::sql {
 namespace {
@@ -76,10 +77,8 @@ absl::Status ShowDatabases(Context& context) {
 
 absl::Status ShowTables(Context& context) {
   SKEP_ASSIGN_OR_RETURN(const auto tables, TakeTableFilter(context));
-  std::vector<std::string> names;
-  names.reserve(tables.size());
-  for (const client::TableDescription& table : tables) names.push_back(table.name.table);
-  return context.EmitLines("tab_name", names);
+  const auto name_of = [](const client::TableDescription& table) { return table.name.table; };
+  return context.EmitLines("tab_name", Transformed(tables, name_of));
 }
 
 absl::Status ShowPartitions(Context& context) {

@@ -8,6 +8,7 @@
 
 #include "client/sql/syntax/limits.h"
 #include "storage/base/text.h"
+#include "storage/base/transformed.h"
 
 namespace skep::sql {
 namespace {
@@ -160,9 +161,7 @@ Name Parser::TakeName() {
 }
 
 std::vector<std::string> Parser::TakeIdentifiers() {
-  std::vector<std::string> names;
-  for (Expression& column : TakeColumnNames()) names.push_back(std::move(column.text));
-  return names;
+  return Transformed(TakeColumnNames(), &Expression::text);
 }
 
 std::vector<Expression> Parser::TakeColumnNames() {

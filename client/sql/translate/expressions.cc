@@ -14,6 +14,7 @@
 #include "client/sql/translate/tuples.h"
 #include "storage/base/counted.h"
 #include "storage/base/text.h"
+#include "storage/base/transformed.h"
 #include "storage/format/literal.h"
 #include "storage/format/value_text.h"
 
@@ -117,10 +118,7 @@ Value Translator::Translate(const Expression& expression, Scope& scope) {
 
 std::vector<Value> Translator::TranslateAll(const std::vector<Expression>& expressions,
                                             Scope& scope) {
-  std::vector<Value> values;
-  values.reserve(expressions.size());
-  for (const Expression& expression : expressions) values.push_back(Translate(expression, scope));
-  return values;
+  return Transformed(expressions, [&](const Expression& one) { return Translate(one, scope); });
 }
 
 Value Translator::TranslateNode(const Expression& expression, Scope& scope) {

@@ -12,6 +12,7 @@
 #include "storage/base/counted.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/base/transformed.h"
 
 namespace skep::sql {
 namespace {
@@ -56,10 +57,7 @@ std::string DirectionSql(const OrderKey& key) {
 }
 
 std::vector<Column> Relation::ResultColumns() const {
-  std::vector<Column> result;
-  result.reserve(columns.size());
-  for (const auto& [name, value] : columns) result.push_back({name, value.type});
-  return result;
+  return Transformed(columns, [](const auto& one) { return Column{one.name, one.value.type}; });
 }
 
 absl::StatusOr<Plan> Translator::MakePlan(const Relation& relation) const {
@@ -340,9 +338,8 @@ Relation Translator::TranslateSetOperation(const Query& query, Scope* outer) {
   Relation relation;
   std::vector<std::vector<Value>> lists(inputs.size());
   for (size_t column = 0; column < inputs[0].columns.size(); ++column) {
-    std::vector<Value> values;
-    values.reserve(inputs.size());
-    for (const From& input : inputs) values.push_back(input.columns[column].value);
+    std::vector<Value> values =
+        Transformed(inputs, [&](const From& input) { return input.columns[column].value; });
     values = Unify(At(query.offset), std::move(values));
     for (size_t i = 0; i < inputs.size(); ++i) lists[i].push_back(values[i]);
     relation.columns.push_back(

@@ -6,6 +6,7 @@
 #include "server/duties/checks/content_audit.h"
 #include "storage/base/log.h"
 #include "storage/base/status_macros.h"
+#include "storage/base/transformed.h"
 #include "storage/model/errors.h"
 
 namespace skep::duties {
@@ -45,9 +46,7 @@ void Scrubber::Pass() {
   std::erase_if(retry_at_, [&](const auto& entry) { return entry.second <= began_; });
   Ask<std::vector<TableId>>(
       [](state::State& state, state::Now, state::Unit&) {
-        std::vector<TableId> tables;
-        for (const state::SweepTarget& table : state.SweepTargets()) tables.push_back(table.id);
-        return tables;
+        return Transformed(state.SweepTargets(), &state::SweepTarget::id);
       },
       [this](absl::StatusOr<std::vector<TableId>> tables) {
         if (!tables.ok()) return Finish(tables.status());

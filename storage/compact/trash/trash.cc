@@ -10,6 +10,7 @@
 #include "storage/base/log.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/base/transformed.h"
 #include "storage/compact/trash/trash_markers.h"
 #include "storage/fs/location.h"
 #include "storage/model/errors.h"
@@ -307,10 +308,7 @@ absl::Status TrashDirectory(fs::FileSystem& fs,
 
 absl::StatusOr<std::vector<TrashBatch>> ListTrash(fs::FileSystem& fs, const std::string& dir) {
   SKEP_ASSIGN_OR_RETURN(const std::vector<MarkedBatch> all, ListMarkedBatches(fs, dir));
-  std::vector<TrashBatch> batches;
-  batches.reserve(all.size());
-  for (const MarkedBatch& marked : all) batches.push_back(marked.batch);
-  return batches;
+  return Transformed(all, &MarkedBatch::batch);
 }
 
 absl::StatusOr<std::string> WhyIncomplete(fs::FileSystem& fs,

@@ -10,6 +10,7 @@
 #include "storage/acid/names.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/base/transformed.h"
 #include "storage/model/names.h"
 #include "storage/model/partition_value.h"
 #include "storage/model/table.h"
@@ -122,10 +123,7 @@ absl::Status CheckIsLeafPartition(fs::FileSystem& fs,
 absl::StatusOr<std::vector<Column>> DetectPartitionColumns(fs::FileSystem& fs,
                                                            const std::string& table_dir) {
   SKEP_ASSIGN_OR_RETURN(const std::vector<std::string> names, DeepestChain(fs, table_dir, 0));
-  std::vector<Column> columns;
-  columns.reserve(names.size());
-  for (const std::string& name : names) columns.push_back({.name = name});
-  return columns;
+  return Transformed(names, [](const std::string& name) { return Column{.name = name}; });
 }
 
 absl::Status CheckDeclaredPartitions(fs::FileSystem& fs,

@@ -8,6 +8,7 @@
 #include <arrow/api.h>
 
 #include "storage/base/text.h"
+#include "storage/base/transformed.h"
 #include "storage/format/timestamp_type.h"
 #include "storage/format/value_text.h"
 #include "storage/model/errors.h"
@@ -116,10 +117,7 @@ absl::StatusOr<RowKeys> RowKeys::SortOrderOf(const std::vector<Column>& columns,
 }
 
 std::vector<std::string> RowKeys::names() const {
-  std::vector<std::string> names;
-  names.reserve(parts_.size());
-  for (const Part& part : parts_) names.push_back(part.column.name);
-  return names;
+  return Transformed(parts_, [](const Part& part) { return part.column.name; });
 }
 
 std::vector<std::string> RowKeys::Encode(const arrow::RecordBatch& rows) const {

@@ -12,6 +12,7 @@
 #include "client/sql/statements/views/views.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/base/transformed.h"
 
 namespace skep::sql {
 namespace {
@@ -129,10 +130,7 @@ class ViewChooser {
     };
     const auto names = [&] {
       Translator translator = context_.NewTranslator();
-      std::vector<std::string> all;
-      for (const NamedValue& column : translator.TranslateQuery(query).columns)
-        all.push_back(column.name);
-      return all;
+      return Transformed(translator.TranslateQuery(query).columns, &NamedValue::name);
     };
     return SelectBlock::Of(query, names, find_table);
   }

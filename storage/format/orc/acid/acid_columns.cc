@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "storage/base/status_macros.h"
+#include "storage/base/transformed.h"
 #include "storage/format/orc/read/spread.h"
 #include "storage/model/errors.h"
 
@@ -137,9 +138,7 @@ absl::Status AcidColumns::Skip(uint64_t count) {
 }
 
 std::vector<PlanNode> AcidColumns::nodes() const {
-  std::vector<PlanNode> nodes;
-  for (const ColumnState& column : columns_) nodes.push_back(column.node);
-  return nodes;
+  return Transformed(columns_, &ColumnState::node);
 }
 
 bool AcidColumns::Fits(const StripeIndexes& indexes) const {
