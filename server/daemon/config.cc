@@ -89,9 +89,7 @@ void AddFile(const std::string& path, Layers* layers, Config* config) {
 
 std::string ShowRaw(const std::string& key, const RawValue& value) {
   if (key == "store.url") return Printable(WithoutPassword(JoinText(value.items, ",")));
-  std::vector<std::string> shown;
-  for (const std::string& item : value.items) shown.push_back(fs::PrintableLocation(item));
-  return JoinText(shown, ",");
+  return JoinText(value.items, ",", fs::PrintableLocation);
 }
 
 void Apply(const Layers& layers, Config* config) {

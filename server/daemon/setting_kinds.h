@@ -139,10 +139,7 @@ Setting TextKey(
 }
 
 inline std::string ShowList(const std::vector<std::string>& items) {
-  std::vector<std::string> quoted;
-  quoted.reserve(items.size());
-  for (const std::string& item : items) quoted.push_back(Quote(item));
-  return "[" + JoinText(quoted, ", ") + "]";
+  return "[" + JoinText(items, ", ", Quote) + "]";
 }
 
 // A list of texts. `read` turns an item into what is stored, or answers the broken rule.

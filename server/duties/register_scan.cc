@@ -48,12 +48,6 @@ absl::StatusOr<TableKind> KindOf(const TableName& name, const GivenDefinition& d
   return ManagedKind(definition.format, definition.properties);
 }
 
-std::vector<std::string> NamesOf(const std::vector<Column>& columns) {
-  std::vector<std::string> names;
-  for (const Column& column : columns) names.push_back(AsciiLower(column.name));
-  return names;
-}
-
 class Scan {
  public:
   Scan(fs::FileSystem& fs, const RegisterScanRequest& request) : fs_(fs), request_(request) {}
@@ -138,7 +132,7 @@ class Scan {
     result_.command.partitions = directories_;
     if (request_.definition) return absl::OkStatus();
     Note(fmt::format("The partition columns ({}) were taken from directory names, as strings.",
-                     JoinText(NamesOf(columns), ", ")));
+                     AsciiLower(JoinText(columns, ", ", &Column::name))));
     return absl::OkStatus();
   }
 

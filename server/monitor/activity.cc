@@ -14,16 +14,14 @@ void LogAbort(const state::AbortedEvent& event) {
   const bool victim = event.cause == AbortCause::kDeadlock;
   const LogLevel level = expired || victim ? LogLevel::kWarn : LogLevel::kDebug;
   if (!LogEnabled(level)) return;
-  std::vector<std::string> tables;
-  tables.reserve(event.tables.size());
-  for (const state::EventTable& table : event.tables) tables.push_back(table.name->ToString());
+  const auto name_of = [](const state::EventTable& table) { return table.name->ToString(); };
   Log(level,
       expired  ? "txn.lease_expired"
       : victim ? "txn.deadlock_victim"
                : "txn.abort",
       {{"txn_id", event.txn.value()},
        {"cause", AbortCauseName(event.cause)},
-       {"tables", JoinText(tables, ",")}});
+       {"tables", JoinText(event.tables, ",", name_of)}});
 }
 
 }  // namespace

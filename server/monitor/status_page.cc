@@ -111,15 +111,12 @@ std::string Transactions(const Overview& overview) {
   Rows rows;
   for (const state::TxnInfo& txn : overview.transactions) {
     if (!txn.open) continue;
-    std::vector<std::string> tables;
-    tables.reserve(txn.tables.size());
-    for (const TableName& table : txn.tables) tables.push_back(table.ToString());
     rows.push_back({txn.id.ToString(),
                     Age(overview, txn.open->open_time),
                     txn.open->user,
                     txn.open->host,
                     txn.open->agent,
-                    JoinText(tables, ", ")});
+                    JoinText(txn.tables, ", ", &TableName::ToString)});
   }
   return Section(
       "Oldest open transactions", {"Id", "Age", "User", "Host", "Agent", "Writes to"}, rows);

@@ -10,6 +10,8 @@
 
 #include <absl/status/status.h>
 
+#include "storage/base/transformed.h"
+
 namespace skep {
 
 // The whole of `text` as a decimal number: no sign unless negative, no blanks, no overflow.
@@ -28,6 +30,10 @@ std::vector<std::string_view> SplitText(std::string_view text, char separator);
 void SplitText(std::same_as<std::string> auto&& text, char separator) = delete;
 
 std::string JoinText(std::span<const std::string> parts, std::string_view separator);
+template <class Items, class TextOf>
+std::string JoinText(const Items& items, std::string_view separator, TextOf text_of) {
+  return JoinText(Transformed(items, text_of), separator);
+}
 std::string_view TrimBlanks(std::string_view text);
 std::string_view WithoutByteOrderMark(std::string_view utf8);
 

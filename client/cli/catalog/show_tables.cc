@@ -46,9 +46,7 @@ Listing MakeTables(const v1::ListTablesResponse& reply, const TimeCells& times) 
 }
 
 std::string ColumnsText(const google::protobuf::RepeatedPtrField<v1::Column>& columns) {
-  std::vector<std::string> shown;
-  for (const auto& column : columns) shown.push_back(column.name() + " " + column.type());
-  return JoinText(shown, ", ");
+  return JoinText(columns, ", ", [](const auto& one) { return one.name() + " " + one.type(); });
 }
 
 std::string Describe(const v1::Constraint& constraint) {

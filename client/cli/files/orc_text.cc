@@ -210,11 +210,9 @@ std::string ColumnsText(const Json& facts) {
 }
 
 std::string StreamsText(const Json& streams) {
-  std::vector<std::string> parts;
-  for (const Json& stream : streams)
-    parts.push_back(Text(stream, "kind") + " " + Cell(stream, "length") + "@" +
-                    Cell(stream, "offset"));
-  return JoinText(parts, " ");
+  return JoinText(streams, " ", [](const Json& stream) {
+    return Text(stream, "kind") + " " + Cell(stream, "length") + "@" + Cell(stream, "offset");
+  });
 }
 
 std::string StripeText(const Json& facts, const Json& stripe) {

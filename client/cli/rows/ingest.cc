@@ -19,10 +19,8 @@ namespace skep::cli {
 namespace {
 
 std::string ColumnList(const std::vector<client::ColumnSpec>& columns) {
-  std::vector<std::string> parts;
-  parts.reserve(columns.size());
-  for (const client::ColumnSpec& column : columns) parts.push_back(column.name + " " + column.type);
-  return Printable("(" + JoinText(parts, ", ") + ")");
+  const auto text_of = [](const client::ColumnSpec& one) { return one.name + " " + one.type; };
+  return Printable("(" + JoinText(columns, ", ", text_of) + ")");
 }
 
 // One line on a terminal, rewritten in place.

@@ -233,10 +233,7 @@ std::string Translator::TranslateGroupBy(const Query& query, const From& from, S
     std::set<size_t> distinct;
     for (const size_t key : set) distinct.insert(first_equal[key]);
     if (!seen.insert(distinct).second) continue;
-    std::vector<std::string> members;
-    members.reserve(distinct.size());
-    for (const size_t key : distinct) members.push_back(keys[key]);
-    sets.push_back("(" + JoinText(members, ", ") + ")");
+    sets.push_back("(" + JoinText(distinct, ", ", [&](size_t key) { return keys[key]; }) + ")");
     budget_.AddText(At(query.offset), sets.back().size());
     if (!status_.ok()) return "";
   }

@@ -33,17 +33,10 @@ Value MakeLiteral(const HiveType& type, Scalar scalar) {
   return {.sql = std::move(sql), .type = type, .constant = true, .literal = std::move(scalar)};
 }
 
-std::string ListSql(std::span<const Value> values) {
-  std::string sql;
-  for (const Value& value : values) sql += (sql.empty() ? "" : ", ") + value.sql;
-  return sql;
-}
+std::string ListSql(std::span<const Value> values) { return JoinText(values, ", ", &Value::sql); }
 
 std::string NoneNullSql(const std::vector<Value>& values) {
-  std::string sql;
-  for (const Value& value : values)
-    sql += (sql.empty() ? "" : " AND ") + value.sql + " IS NOT NULL";
-  return sql;
+  return JoinText(values, " AND ", [](const Value& value) { return value.sql + " IS NOT NULL"; });
 }
 
 size_t Occurrences(const Value& value, std::string_view text) {

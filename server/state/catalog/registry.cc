@@ -9,6 +9,7 @@
 #include "server/state/catalog/legacy_properties.h"
 #include "server/state/errors.h"
 #include "storage/base/status_macros.h"
+#include "storage/base/text.h"
 #include "storage/model/partition_value.h"
 
 namespace skep::state {
@@ -16,11 +17,8 @@ namespace skep::state {
 namespace {
 
 std::string PartitionForm(const TableRow& table) {
-  std::string form;
-  for (const Column& column : table.schema.partition_columns) {
-    form += (form.empty() ? "" : "/") + column.name + "=…";
-  }
-  return form;
+  const auto form_of = [](const Column& column) { return column.name + "=…"; };
+  return JoinText(table.schema.partition_columns, "/", form_of);
 }
 
 absl::Status NameTaken(const TableName& name, std::string_view how) {

@@ -59,9 +59,7 @@ absl::Status WriteList(fs::FileSystem& fs,
                        const Manifest& manifest) {
   std::string text(header);
   for (const auto& [path, size] : manifest) {
-    std::vector<std::string> parts;
-    for (std::string_view part : SplitText(path, '/')) parts.push_back(EscapePathComponent(part));
-    text += fmt::format("{} {}\n", size, JoinText(parts, "/"));
+    text += fmt::format("{} {}\n", size, JoinText(SplitText(path, '/'), "/", EscapePathComponent));
   }
   return fs::WriteSmallFile(fs, file, text);
 }
