@@ -88,10 +88,7 @@ absl::StatusOr<bool> PartitionMayMatch(const std::vector<table::PartitionValue>&
   std::vector<Condition> on_partition;
   std::copy_if(
       where.begin(), where.end(), std::back_inserter(on_partition), [&](const Condition& c) {
-        const std::string name = AsciiLower(c.column);
-        return std::any_of(columns.begin(), columns.end(), [&](const Column& column) {
-          return column.name == name;
-        });
+        return FindColumn(columns, AsciiLower(c.column)) != nullptr;
       });
   SKEP_ASSIGN_OR_RETURN(const auto predicate, PredicateOf(on_partition));
   if (!predicate) return true;

@@ -96,14 +96,10 @@ absl::Status SnapshotScan::Prepare(const TableName& name, const SnapshotScanOpti
 }
 
 absl::Status SnapshotScan::Configure(const SnapshotScanOptions& options) {
-  std::vector<Column> known = table_.schema.columns;
-  const std::vector<Column>& keys = table_.schema.partition_columns;
-  known.insert(known.end(), keys.begin(), keys.end());
+  const std::vector<Column> known = AllColumns(table_.schema);
   for (const std::string& wanted : options.columns) {
-    const std::string lower = AsciiLower(wanted);
-    const auto column =
-        std::find_if(known.begin(), known.end(), [&](const Column& c) { return c.name == lower; });
-    if (column == known.end()) return UnknownColumn(table_, wanted);
+    const Column* column = FindColumn(known, AsciiLower(wanted));
+    if (column == nullptr) return UnknownColumn(table_, wanted);
     columns_.push_back(*column);
   }
   if (options.columns.empty() && !options.no_columns) columns_ = known;
@@ -111,8 +107,7 @@ absl::Status SnapshotScan::Configure(const SnapshotScanOptions& options) {
   scan_options_.kind = table_.kind;
   scan_options_.table_columns = table_.schema.columns;
   SKEP_RETURN_IF_ERROR(SetFileOptions(table_, scan_options_));
-  scan_options_.columns.emplace();
-  for (const Column& column : columns_) scan_options_.columns->push_back(column.name);
+  scan_options_.columns = NamesOfColumns(columns_);
   SKEP_ASSIGN_OR_RETURN(scan_options_.predicate, PredicateOf(options.where));
   if (scan_options_.predicate) {
     SKEP_RETURN_IF_ERROR(format::BoundPredicate::Bind(*scan_options_.predicate, known).status());

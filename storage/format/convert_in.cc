@@ -19,6 +19,7 @@
 #include "storage/format/vocabulary.h"
 #include "storage/model/errors.h"
 #include "storage/model/hive/field_names.h"
+#include "storage/model/table.h"
 
 namespace skep::format {
 
@@ -204,8 +205,7 @@ absl::Status CheckNames(const arrow::Schema& schema, const std::vector<Column>& 
   std::vector<std::string> seen;
   for (const auto& field : schema.fields()) {
     const std::string name = AsciiLower(field->name());
-    const bool known = std::any_of(
-        columns.begin(), columns.end(), [&](const Column& column) { return column.name == name; });
+    const bool known = FindColumn(columns, name) != nullptr;
     if (!known || std::find(seen.begin(), seen.end(), name) != seen.end()) {
       return MakeError(
           ErrorReason::kInvalidRequest,

@@ -51,8 +51,19 @@ absl::StatusOr<FileFormat> ParseFileFormat(std::string_view text) {
       {{"field", "format"}, {"format", std::string(text)}});
 }
 
+std::vector<Column> AllColumns(const TableSchema& schema) {
+  std::vector<Column> columns = schema.columns;
+  columns.insert(columns.end(), schema.partition_columns.begin(), schema.partition_columns.end());
+  return columns;
+}
+
 std::vector<std::string> NamesOfColumns(const std::vector<Column>& columns) {
   return Transformed(columns, &Column::name);
+}
+
+std::string ColumnsText(const std::vector<Column>& columns) {
+  const auto text_of = [](const Column& one) { return one.name + " " + one.type.ToString(); };
+  return JoinText(columns, ", ", text_of);
 }
 
 const Column* FindColumn(const std::vector<Column>& columns, std::string_view name) {

@@ -46,7 +46,11 @@ struct TableSchema {
   friend bool operator==(const TableSchema&, const TableSchema&) = default;
 };
 
+// The data columns, then the partition columns.
+std::vector<Column> AllColumns(const TableSchema& schema);
 std::vector<std::string> NamesOfColumns(const std::vector<Column>& columns);
+// "id int, name string"
+std::string ColumnsText(const std::vector<Column>& columns);
 
 // Null if there is none. A schema is searched for data and partition columns.
 const Column* FindColumn(const std::vector<Column>& columns, std::string_view name);

@@ -206,8 +206,7 @@ absl::Status Scan::ResolveColumns() {
   }
   result_schema_ = format::ArrowSchemaOf(result_columns_);
 
-  std::vector<std::string> needed;
-  for (const Column& column : result_columns_) needed.push_back(column.name);
+  std::vector<std::string> needed = NamesOfColumns(result_columns_);
   // Without any file there are no columns to bind to and no rows to judge.
   if (options_.predicate && !(sources_.empty() && spec_.table_columns.empty())) {
     SKEP_ASSIGN_OR_RETURN(spec_.predicate,

@@ -329,10 +329,7 @@ absl::Status StatementWriter::WriteDeferred(WriteSummary* summary) {
 }
 
 absl::Status StatementWriter::Insert(const std::shared_ptr<arrow::RecordBatch>& rows) {
-  std::vector<Column> columns = target_.schema.columns;
-  const std::vector<Column>& keys = target_.schema.partition_columns;
-  columns.insert(columns.end(), keys.begin(), keys.end());
-  SKEP_RETURN_IF_ERROR(CheckRows(*rows, columns, target_));
+  SKEP_RETURN_IF_ERROR(CheckRows(*rows, AllColumns(target_.schema), target_));
   if (rows->num_rows() == 0) return absl::OkStatus();
   SKEP_ASSIGN_OR_RETURN(const Routes routes, Route(*rows));
 

@@ -27,12 +27,6 @@ inline constexpr std::string_view kScanFunction = "hive_table";
 inline constexpr std::string_view kPartitionColumn = "#partition";  // index into `partitions`
 inline constexpr std::string_view kRowIdColumns[] = {"#writeid", "#bucketid", "#rowid"};
 
-inline std::vector<Column> AllColumns(const TableSchema& schema) {
-  std::vector<Column> columns = schema.columns;
-  columns.insert(columns.end(), schema.partition_columns.begin(), schema.partition_columns.end());
-  return columns;
-}
-
 class KeyFilter;
 
 // Only rows are needed whose `column` has a value that `other_column` has in the scan `other`.

@@ -266,9 +266,7 @@ absl::Status ShowColumns(Context& context) {
   if (!context.parser.Try("FROM")) context.parser.Expect("IN");
   SKEP_ASSIGN_OR_RETURN(const client::TableInfo table,
                         context.FinishWithTable(context.parser.TakeName()));
-  std::vector<std::string> names;
-  for (const Column& column : AllColumns(table.schema)) names.push_back(column.name);
-  return context.EmitLines("field", names);
+  return context.EmitLines("field", NamesOfColumns(AllColumns(table.schema)));
 }
 
 absl::Status ShowProperties(Context& context) {

@@ -15,15 +15,8 @@
 namespace skep::sql {
 namespace {
 
-const Column* ColumnNamed(const std::vector<Column>& columns, const std::string& name) {
-  const auto found = std::ranges::find(columns, name, &Column::name);
-  return found == columns.end() ? nullptr : &*found;
-}
-
 std::string NamesOf(const std::vector<Column>& columns) {
-  std::string names;
-  for (const Column& column : columns) names += (names.empty() ? "" : ", ") + column.name;
-  return names;
+  return JoinText(columns, ", ", &Column::name);
 }
 
 std::string CountMismatch(const std::vector<Column>& targets, size_t given) {
@@ -53,8 +46,8 @@ std::vector<Column> Translator::ChooseColumns(const std::vector<Expression>& nam
                                               const client::TableInfo& table) {
   std::vector<Column> chosen;
   for (const Expression& name : names) {
-    const Column* column = ColumnNamed(columns, name.text);
-    if (ColumnNamed(chosen, name.text) != nullptr)
+    const Column* column = skep::FindColumn(columns, name.text);
+    if (skep::FindColumn(chosen, name.text) != nullptr)
       At(name.offset).Fail("column `" + name.text + "` occurs twice");
     if (column != nullptr) {
       chosen.push_back(*column);
@@ -119,7 +112,7 @@ std::map<std::string, Value> Translator::StaticPartition(const std::vector<Parti
   }
   std::map<std::string, Value> values;
   for (const client::Condition& condition : TranslatePartition(terms, table)) {
-    const HiveType& type = ColumnNamed(table.schema.partition_columns, condition.column)->type;
+    const HiveType& type = skep::FindColumn(table.schema.partition_columns, condition.column)->type;
     values[condition.column] =
         condition.values.empty()
             ? TypedNull(type)
@@ -140,7 +133,7 @@ Relation Translator::TranslateInsert(const Insert& insert, const client::TableIn
   std::erase_if(open, [&](const Column& column) { return values.contains(column.name); });
   const std::vector<Column> targets = ChooseColumns(insert.columns, open, table);
   for (const Column& key : table.schema.partition_columns) {
-    if (values.contains(key.name) || ColumnNamed(targets, key.name) != nullptr) continue;
+    if (values.contains(key.name) || skep::FindColumn(targets, key.name) != nullptr) continue;
     At(insert.table.offset).Fail("the column list lacks the partition column `" + key.name + "`");
   }
   if (!status_.ok()) return {};
@@ -219,7 +212,7 @@ std::map<std::string, Value> Translator::TranslateAssignments(const Action& acti
   std::map<std::string, Value> values;
   for (size_t i = 0; i < targets.size() && status_.ok(); ++i) {
     const std::string& name = targets[i].name;
-    const bool partitions = ColumnNamed(table.schema.partition_columns, name) != nullptr;
+    const bool partitions = skep::FindColumn(table.schema.partition_columns, name) != nullptr;
     if (action.kind == Action::Kind::kUpdate &&
         (partitions || std::ranges::count(table.schema.bucketing.columns, name) > 0)) {
       At(action.columns[i].offset)

@@ -43,13 +43,6 @@ std::vector<Column> ColumnsIn(fs::FileSystem& fs,
   return {};
 }
 
-std::string ColumnsText(const std::vector<Column>& columns) {
-  std::vector<std::string> parts;
-  parts.reserve(columns.size());
-  for (const Column& column : columns) parts.push_back(column.name + " " + column.type.ToString());
-  return JoinText(parts, ", ");
-}
-
 class ColumnAdopter {
  public:
   ColumnAdopter(fs::FileSystem& fs, TableRow& table) : fs_(fs), table_(table) {}

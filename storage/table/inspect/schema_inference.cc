@@ -17,10 +17,7 @@ namespace skep::table {
 namespace {
 
 std::string DescribeColumns(const std::vector<Column>& columns) {
-  std::vector<std::string> parts;
-  parts.reserve(columns.size());
-  for (const Column& column : columns) parts.push_back(column.name + " " + column.type.ToString());
-  return Printable(JoinText(parts, ", "));
+  return Printable(ColumnsText(columns));
 }
 
 absl::StatusOr<ColumnMapping> MapWholeFile(const FileSchema& file,

@@ -34,14 +34,6 @@ using ::testing::IsEmpty;
 
 constexpr const char* kNothingOpen = ":9223372036854775807::";
 
-std::string ColumnsText(const std::vector<Column>& columns) {
-  std::string text;
-  for (const Column& column : columns) {
-    text += (text.empty() ? "" : ", ") + column.name + " " + column.type.ToString();
-  }
-  return text;
-}
-
 class RegisterScanTest : public ::testing::Test {
  protected:
   RegisterScanRequest Request(const std::string& location) {
