@@ -176,7 +176,7 @@ absl::Status SeedTransactionIds(const v1::SeedTransactionIdsRequest& request,
   return context.state.SeedTxnIds(TxnId(request.first_txn_id()), context.now, context.unit);
 }
 
-v1::ExplainCleanerResponse ToProto(const std::vector<duties::CleanerEntry>& entries) {
+v1::ExplainCleanerResponse CleanerResponse(const std::vector<duties::CleanerEntry>& entries) {
   v1::ExplainCleanerResponse response;
   for (const duties::CleanerEntry& entry : entries) {
     auto* out = response.add_entries();
@@ -196,17 +196,12 @@ absl::Status ExplainCleaner(const Dependencies& d,
   if (request.has_table()) {
     SKEP_ASSIGN_OR_RETURN(table, wire::FromProto(request.table(), "table"));
   }
-  d.directories.ExplainCleaner(
-      std::move(table),
-      [ticket = context.Defer(d.port)](
-          absl::StatusOr<std::vector<duties::CleanerEntry>> entries) mutable {
-        if (!entries.ok()) return ticket.Refuse(entries.status());
-        ticket.Reply(ToProto(*entries));
-      });
+  d.directories.ExplainCleaner(std::move(table), context.DeferResult(d.port, CleanerResponse));
   return absl::OkStatus();
 }
 
-v1::ExplainCompactionResponse ToProto(const std::vector<duties::CompactionEntry>& decisions) {
+v1::ExplainCompactionResponse DecisionsResponse(
+    const std::vector<duties::CompactionEntry>& decisions) {
   v1::ExplainCompactionResponse response;
   for (const duties::CompactionEntry& decision : decisions) {
     auto* out = response.add_entries();
@@ -232,13 +227,7 @@ absl::Status ExplainCompaction(const Dependencies& d,
   SKEP_ASSIGN_OR_RETURN(std::string partition,
                         wire::PartitionFromProto(request.partition(), "partition"));
   d.directories.ExplainCompactions(
-      std::move(table),
-      std::move(partition),
-      [ticket = context.Defer(d.port)](
-          absl::StatusOr<std::vector<duties::CompactionEntry>> decisions) mutable {
-        if (!decisions.ok()) return ticket.Refuse(decisions.status());
-        ticket.Reply(ToProto(*decisions));
-      });
+      std::move(table), std::move(partition), context.DeferResult(d.port, DecisionsResponse));
   return absl::OkStatus();
 }
 

@@ -86,12 +86,7 @@ absl::Status PlanCompaction(const Dependencies& d,
                             const v1::PlanCompactionRequest& request,
                             Context& context) {
   SKEP_ASSIGN_OR_RETURN(state::EnqueueCompaction command, wire::FromProto(request.request()));
-  auto reply = [ticket =
-                    context.Defer(d.port)](absl::StatusOr<state::PlannedCompaction> plan) mutable {
-    if (!plan.ok()) return ticket.Refuse(plan.status());
-    ticket.Reply(PlanResponse(*plan));
-  };
-  d.directories.PlanCompaction(std::move(command), std::move(reply));
+  d.directories.PlanCompaction(std::move(command), context.DeferResult(d.port, PlanResponse));
   return absl::OkStatus();
 }
 

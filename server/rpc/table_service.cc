@@ -201,7 +201,7 @@ v1::ListDirectoriesResponse::Role RoleOf(duties::DirectoryRole role) {
   return v1::ListDirectoriesResponse::ROLE_FOREIGN;
 }
 
-v1::ListDirectoriesResponse ToProto(const std::vector<duties::DirectoryInfo>& entries) {
+v1::ListDirectoriesResponse DirectoriesResponse(const std::vector<duties::DirectoryInfo>& entries) {
   v1::ListDirectoriesResponse response;
   for (const duties::DirectoryInfo& entry : entries) {
     auto* directory = response.add_directories();
@@ -222,13 +222,7 @@ absl::Status ListDirectories(const Dependencies& d,
   SKEP_ASSIGN_OR_RETURN(std::string partition,
                         wire::PartitionFromProto(request.partition(), "partition"));
   d.directories.ListDirectories(
-      std::move(table),
-      std::move(partition),
-      [ticket = context.Defer(d.port)](
-          absl::StatusOr<std::vector<duties::DirectoryInfo>> entries) mutable {
-        if (!entries.ok()) return ticket.Refuse(entries.status());
-        ticket.Reply(ToProto(*entries));
-      });
+      std::move(table), std::move(partition), context.DeferResult(d.port, DirectoriesResponse));
   return absl::OkStatus();
 }
 

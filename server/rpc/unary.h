@@ -35,6 +35,14 @@ struct Context {
     release = loop::Release::kLater;
     return Ticket(call.call, port);
   }
+  // Defers the call to a callback that takes a StatusOr and answers with `to_response(value)`.
+  template <class ToResponse>
+  auto DeferResult(loop::LoopPort& port, ToResponse to_response) {
+    return [ticket = Defer(port), to_response](const auto& result) mutable {
+      if (!result.ok()) return ticket.Refuse(result.status());
+      ticket.Reply(to_response(*result));
+    };
+  }
 };
 
 // What is said to those who would make something while the disk is full.
