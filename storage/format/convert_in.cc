@@ -25,11 +25,6 @@ namespace skep::format {
 
 namespace {
 
-absl::Status Unfit(const arrow::DataType& from, const HiveType& to) {
-  return MakeError(ErrorReason::kInvalidRequest,
-                   from.ToString() + " does not fit " + to.ToString());
-}
-
 absl::StatusOr<ArrayPtr> Nulls(const HiveType& type, int64_t length) {
   return FromArrow(arrow::MakeArrayOfNull(WithoutExtensions(ArrowTypeOf(type)), length));
 }

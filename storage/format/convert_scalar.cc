@@ -23,11 +23,6 @@ namespace skep::format {
 
 namespace {
 
-absl::Status Unfit(const arrow::DataType& from, const HiveType& to) {
-  return MakeError(ErrorReason::kInvalidRequest,
-                   from.ToString() + " does not fit " + to.ToString());
-}
-
 absl::Status OutOfRange(FailurePlace* place,
                         int64_t index,
                         const std::string& value,
@@ -279,6 +274,11 @@ absl::StatusOr<ArrayPtr> Characters(const ArrayPtr& array,
 }
 
 }  // namespace
+
+absl::Status Unfit(const arrow::DataType& from, const HiveType& to) {
+  return MakeError(ErrorReason::kInvalidRequest,
+                   from.ToString() + " does not fit " + to.ToString());
+}
 
 absl::StatusOr<ArrayPtr> ConvertScalars(const ArrayPtr& array,
                                         const HiveType& to,
