@@ -22,6 +22,11 @@ absl::Status WrongPropertyValue(std::string_view name,
                                 std::string_view value,
                                 std::string_view allowed);
 
+// Commits maintain these, so a client's copy may be stale. SQL does not list, copy or set them.
+inline bool IsInternalProperty(std::string_view key) {
+  return key.starts_with("_meta") || key.starts_with("skep.view.");
+}
+
 // NO_CLEANUP=true, in any case: nothing is removed from the directory.
 bool ForbidsCleanup(const Properties& properties);
 

@@ -18,11 +18,6 @@ namespace skep::sql {
 
 using TextTable = std::vector<std::vector<std::string>>;
 
-// Properties that Skep maintains. They are not listed, copied or set through SQL.
-inline bool IsInternalProperty(std::string_view key) {
-  return key.starts_with("_meta") || key.starts_with("skep.view.");
-}
-
 // One statement under way. Its function parses the rest of it, checks Parser::Finish, and then
 // acts.
 struct Context {

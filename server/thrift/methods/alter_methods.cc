@@ -19,11 +19,6 @@
 namespace skep::thrift {
 namespace {
 
-// Commits maintain these, and a client's copy may be out of date.
-bool IsMaintainedByCommits(Text key) {
-  return key.starts_with("_meta") || key.starts_with("skep.view.");
-}
-
 template <class Set, class Unset>
 void AddPropertyChanges(const Properties& current,
                         const Properties& wanted,
@@ -31,11 +26,11 @@ void AddPropertyChanges(const Properties& current,
                         Unset& unset) {
   for (const auto& [key, value] : wanted) {
     const auto found = current.find(key);
-    if (!IsMaintainedByCommits(key) && (found == current.end() || found->second != value))
+    if (!IsInternalProperty(key) && (found == current.end() || found->second != value))
       set[key] = value;
   }
   for (const auto& [key, value] : current) {
-    if (!IsMaintainedByCommits(key) && !wanted.contains(key)) *unset.Add() = key;
+    if (!IsInternalProperty(key) && !wanted.contains(key)) *unset.Add() = key;
   }
 }
 
