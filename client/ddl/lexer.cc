@@ -1,6 +1,7 @@
 #include "client/ddl/lexer.h"
 
 #include <algorithm>
+#include <charconv>
 #include <optional>
 #include <utility>
 
@@ -23,14 +24,8 @@ bool IsContinuation(char c) { return (static_cast<unsigned char>(c) & 0xC0) == 0
 std::optional<uint32_t> DigitsOf(std::string_view text, size_t digits, int base) {
   if (text.size() < digits) return std::nullopt;
   uint32_t value = 0;
-  for (char c : text.substr(0, digits)) {
-    int digit = IsDigit(c)               ? c - '0'
-                : (c >= 'a' && c <= 'f') ? c - 'a' + 10
-                : (c >= 'A' && c <= 'F') ? c - 'A' + 10
-                                         : 99;
-    if (digit >= base) return std::nullopt;
-    value = value * static_cast<uint32_t>(base) + static_cast<uint32_t>(digit);
-  }
+  const char* const end = text.data() + digits;
+  if (std::from_chars(text.data(), end, value, base).ptr != end) return std::nullopt;
   return value;
 }
 

@@ -1,6 +1,7 @@
 #include "storage/model/names.h"
 
 #include <cctype>
+#include <charconv>
 
 #include <fmt/format.h>
 
@@ -44,13 +45,6 @@ bool NeedsEscape(char c) {
   if (byte < 0x20 || byte == 0x7F) return true;
   constexpr std::string_view kSpecial = "\"#%'*/:=?\\{[]^";
   return kSpecial.find(c) != std::string_view::npos;
-}
-
-int HexValue(char c) {
-  if (c >= '0' && c <= '9') return c - '0';
-  if (c >= 'a' && c <= 'f') return c - 'a' + 10;
-  if (c >= 'A' && c <= 'F') return c - 'A' + 10;
-  return -1;
 }
 
 absl::Status RefusePartition(std::string_view text, std::string_view why) {
@@ -110,10 +104,10 @@ std::string UnescapePathComponent(std::string_view text) {
   plain.reserve(text.size());
   for (size_t i = 0; i < text.size(); ++i) {
     if (text[i] == '%' && i + 2 < text.size()) {
-      const int high = HexValue(text[i + 1]);
-      const int low = HexValue(text[i + 2]);
-      if (high >= 0 && low >= 0) {
-        plain += static_cast<char>(high << 4 | low);
+      const char* const digits = text.data() + i + 1;
+      unsigned char byte = 0;
+      if (std::from_chars(digits, digits + 2, byte, 16).ptr == digits + 2) {
+        plain += static_cast<char>(byte);
         i += 2;
         continue;
       }

@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include <absl/strings/ascii.h>
 #include <fmt/format.h>
 
 #include "storage/base/status_macros.h"
@@ -32,16 +33,12 @@ constexpr std::array<std::pair<std::string_view, Comparison>, 8> kComparisonSymb
     {">", Comparison::kGreater},
 }};
 
-bool IsFilterDigit(char c) { return c >= '0' && c <= '9'; }
-
-bool IsFilterLetter(char c) {
-  return IsFilterDigit(c) || c == '_' || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
-}
+bool IsFilterLetter(char c) { return absl::ascii_isalnum(c) || c == '_'; }
 
 // In `shape`, 0 stands for any digit.
 bool StartsWithShape(std::string_view text, std::string_view shape) {
   return std::ranges::equal(text.substr(0, shape.size()), shape, [](char c, char wanted) {
-    return wanted == '0' ? IsFilterDigit(c) : c == wanted;
+    return wanted == '0' ? absl::ascii_isdigit(c) : c == wanted;
   });
 }
 
@@ -56,7 +53,7 @@ Token UnquotedToken(std::string_view rest, size_t offset) {
   // Names of table properties have dots.
   while (end < rest.size() && (IsFilterLetter(rest[end]) || (end > 0 && rest[end] == '.'))) ++end;
   if (end > 0) {
-    const bool digits = std::ranges::all_of(rest.substr(sign, end - sign), IsFilterDigit);
+    const bool digits = std::ranges::all_of(rest.substr(sign, end - sign), absl::ascii_isdigit);
     return {digits ? Token::Kind::kInteger : Token::Kind::kWord, rest.substr(0, end), offset};
   }
   for (const auto& [symbol, unused] : kComparisonSymbols) {
