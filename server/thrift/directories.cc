@@ -279,9 +279,8 @@ void EmptyDirectory(Caller& caller, const TableRow& table, const StoredPartition
   if (const auto obstacle = ObstacleToRemoving(caller, table, partition, true); !obstacle.empty())
     Unsupported(fmt::format("empty {}, because {}", fs::PrintableLocation(directory), obstacle),
                 "remove the files yourself");
-  const auto entries = fs.List(directory);
-  if (absl::IsNotFound(entries.status())) return;
-  for (const fs::DirEntry& entry : Check(entries)) {
+  const std::vector<fs::DirEntry> entries = Check(fs::ListOrEmpty(fs, directory));
+  for (const fs::DirEntry& entry : entries) {
     const std::string path = fs::JoinPath(directory, entry.name);
     Check(entry.kind == fs::EntryKind::kDirectory ? RemoveLogged(fs, path) : fs.RemoveFile(path));
   }
