@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "storage/base/status_macros.h"
+#include "storage/base/text.h"
 #include "storage/meta/columns.h"
 #include "storage/meta/sqlite/column_io.h"
 #include "storage/meta/sqlite/table_names.h"
@@ -20,8 +21,7 @@ absl::Status ReadTable(Database& db, StoredState& state) {
   ColumnNames columns;
   Row row;
   Columns(columns, row);
-  std::string names;
-  for (const std::string& name : columns.names()) names += names.empty() ? name : ", " + name;
+  const std::string names = JoinText(columns.names(), ", ");
   SKEP_ASSIGN_OR_RETURN(const Statement select,
                         db.Prepare(fmt::format("SELECT {} FROM {}", names, kTableOf<Row>)));
   Effects rows;
