@@ -52,7 +52,7 @@ void AppendAll(const IdRuns& runs, IdRuns* all) {
 // Each deleted row splits a run, so a list can be large. None has spare capacity or outlives its
 // use.
 template <typename Item>
-IdRuns Concatenate(const std::vector<Item>& items, IdRuns Item::*runs) {
+IdRuns Concatenate(const std::vector<Item>& items, IdRuns Item::* runs) {
   size_t size = 0;
   for (const Item& item : items) size += (item.*runs).size();
   IdRuns all;

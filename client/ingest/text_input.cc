@@ -34,7 +34,7 @@ absl::StatusOr<std::unique_ptr<TextInput>> TextInput::Open(const std::string& pa
   input->name_ = standard ? "standard input" : Printable(path);
   input->encoding_ = encoding;
   input->fd_ = fs::UniqueFd(standard ? ::dup(STDIN_FILENO) : ::open(path.c_str(), O_RDONLY));
-  struct stat status {};
+  struct stat status{};
   if (input->fd_.get() < 0 || ::fstat(input->fd_.get(), &status) != 0) {
     return fs::PosixError(errno, "open", path, fs::Access::kRead);
   }

@@ -123,8 +123,7 @@ absl::Status Consumer::Start() {
         self.refused_ = code == RD_KAFKA_RESP_ERR__AUTHENTICATION || code == RD_KAFKA_RESP_ERR__SSL;
       });
   if (!options_.config.contains("debug"))
-    rd_kafka_conf_set_log_cb(
-        conf, +[](const rd_kafka_t*, int, const char*, const char*) {});
+    rd_kafka_conf_set_log_cb(conf, +[](const rd_kafka_t*, int, const char*, const char*) {});
   const absl::Status configured = Configure(options_.config, conf);
   std::array<char, 512> error{};
   if (configured.ok()) client_ = rd_kafka_new(RD_KAFKA_CONSUMER, conf, error.data(), error.size());

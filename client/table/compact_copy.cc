@@ -56,7 +56,7 @@ absl::Status MakeDirectoryLikeTable(fs::FileSystem& fs,
     if (::mkdir(path.c_str(), S_IRWXU) == 0) return absl::OkStatus();
     return fs::PosixError(errno, "create", path, fs::Access::kWrite);
   }
-  struct stat table {};
+  struct stat table{};
   if (::stat(table_dir.c_str(), &table) != 0)
     return fs::PosixError(errno, "examine", table_dir, fs::Access::kRead);
   if (::mkdir(path.c_str(), S_IRWXU) != 0)

@@ -13,7 +13,7 @@ using Kind = TableConstraint::Kind;
 
 // Hive lists a key's columns in any order. A key without a name begins with its first column.
 template <class Entry>
-std::vector<Entry> InKeyOrder(std::vector<Entry> entries, std::string Entry::*name) {
+std::vector<Entry> InKeyOrder(std::vector<Entry> entries, std::string Entry::* name) {
   if constexpr (requires(Entry entry) { entry.key_seq; }) {
     std::ranges::stable_sort(entries, {}, [&](const Entry& entry) {
       return std::pair(entry.*name, (entry.*name).empty() ? 0 : entry.key_seq);
@@ -26,7 +26,7 @@ std::vector<Entry> InKeyOrder(std::vector<Entry> entries, std::string Entry::*na
 template <class Entry>
 void AddConstraints(const std::vector<Entry>& entries,
                     Kind kind,
-                    std::string Entry::*name,
+                    std::string Entry::* name,
                     std::vector<TableConstraint>& all) {
   const size_t first = all.size();
   for (const Entry& entry : InKeyOrder(entries, name)) {

@@ -13,9 +13,8 @@ void InitializeThrift() {
   std::call_once(initialized, [] {
     // Otherwise the last factory would shut OpenSSL down for the whole process.
     apache::thrift::transport::TSSLSocketFactory::setManualOpenSSLInitialization(true);
-    apache::thrift::GlobalOutput.setOutputFunction([](const char* text) {
-      Log(LogLevel::kDebug, "thrift.message", {{"text", text}});
-    });
+    apache::thrift::GlobalOutput.setOutputFunction(
+        [](const char* text) { Log(LogLevel::kDebug, "thrift.message", {{"text", text}}); });
   });
 }
 

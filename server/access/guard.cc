@@ -95,8 +95,8 @@ absl::StatusOr<std::string_view> Guard::AdmitStream(const loop::Peer& peer,
                                                     const std::string& path) {
   const Timestamp now = clock_.Now();
   Identity caller;
-  absl::Status status = Authorize(
-      peer, RuleOf(path), path, now, [] { return std::set<std::string>(); }, &caller);
+  absl::Status status =
+      Authorize(peer, RuleOf(path), path, now, [] { return std::set<std::string>(); }, &caller);
   if (status.ok()) return caller.user;
   audit_.Record(EventOf(path, caller, peer), status, now);
   return status;
@@ -110,8 +110,7 @@ absl::Status Guard::CheckRole(const loop::Peer& peer,
   std::set<std::string> databases;
   if (!name.database.empty()) databases.insert(name.database);
   Identity caller = policy_ ? Identity() : Anonymous();
-  absl::Status status = Authorize(
-      peer, rule, path, now, [&] { return databases; }, &caller);
+  absl::Status status = Authorize(peer, rule, path, now, [&] { return databases; }, &caller);
   if (status.ok() && !rule.audited) return status;
   AuditEvent event = EventOf(path, caller, peer);
   if (!name.table.empty()) event.target = "name=" + name.ToString();

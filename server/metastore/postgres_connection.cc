@@ -40,8 +40,7 @@ class PostgresConnection final : public SqlConnection {
     link_.reset(PQconnectdbParams(keys.data(), values.data(), /*expand_dbname=*/0));
     if (PQstatus(link_.get()) != CONNECTION_OK) return LastError();
     // The default prints them between the lines of the log.
-    PQsetNoticeProcessor(
-        link_.get(), [](void*, const char*) {}, nullptr);
+    PQsetNoticeProcessor(link_.get(), [](void*, const char*) {}, nullptr);
     return Run(fmt::format("SET statement_timeout = '{}s'", kSqlTimeoutSeconds)).status();
   }
 

@@ -96,9 +96,8 @@ absl::Status Backend::Call(const loop::Peer& peer,
                            Message* response,
                            const Prepare& prepare) {
   loop::Method& method = methods_.at(request.GetDescriptor()->name());
-  return AfterChecks([&] {
-    return LocalCall({core_, method, peer, request, *response, prepare}).Run();
-  });
+  return AfterChecks(
+      [&] { return LocalCall({core_, method, peer, request, *response, prepare}).Run(); });
 }
 
 absl::Status Backend::Authorize(const loop::Peer& peer,

@@ -122,7 +122,7 @@ class InputCollector {
     return absl::OkStatus();
   }
 
-  void Keep(std::vector<SurveyedFile> files, std::vector<SurveyedFile> BucketInputs::*kind) {
+  void Keep(std::vector<SurveyedFile> files, std::vector<SurveyedFile> BucketInputs::* kind) {
     for (SurveyedFile& file : files) {
       BucketInputs& bucket = inputs_.buckets[file.source.bucket];
       if (file.stripes.empty()) continue;

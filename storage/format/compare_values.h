@@ -19,7 +19,7 @@ using Order = std::optional<int>;
 struct Orders {
   bool less = false, equal = false, greater = false, unordered = false;
 
-  bool AnyBut(bool Orders::*one) const {
+  bool AnyBut(bool Orders::* one) const {
     Orders others = *this;
     others.*one = false;
     return others.less || others.equal || others.greater || others.unordered;

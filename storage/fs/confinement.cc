@@ -32,7 +32,7 @@ UniqueFd FailWith(int error) {
 UniqueFd OpenComponent(const UniqueFd& dir, const std::string& name, int flags) {
   UniqueFd fd(RetryOnEintr(
       [&] { return ::openat(dir.get(), name.c_str(), flags | O_NOFOLLOW | O_CLOEXEC); }));
-  struct stat info {};
+  struct stat info{};
   if (fd.is_open()) {
     if ((flags & (O_PATH | O_DIRECTORY)) != O_PATH) return fd;
     // O_PATH opens the link itself.

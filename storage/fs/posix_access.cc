@@ -86,7 +86,7 @@ int MakeDirectoryIgnoringUmask(const PathAt& path, mode_t mode) {
 
 int MakeDirectoryLikeParent(const PathAt& path) {
   const UniqueFd dir = OpenParent(path);
-  struct stat parent {};
+  struct stat parent{};
   if (!dir.is_open() || ::fstat(dir.get(), &parent) != 0) return errno;
   // Get the mode right at once. A later chmod cannot keep the inherited setgid bit if the process
   // is not in the group or runs under systemd's RestrictSUIDSGID, which also forbids naming it
@@ -105,8 +105,8 @@ void InheritParentAccess(const PathAt& path) {
   const UniqueFd fd(RetryOnEintr([&] {
     return ::openat(dir_fd.get(), name.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
   }));
-  struct stat parent {};
-  struct stat entry {};
+  struct stat parent{};
+  struct stat entry{};
   if (!fd.is_open() || ::fstat(dir_fd.get(), &parent) != 0 || ::fstat(fd.get(), &entry) != 0) {
     return WarnNotInherited(path, errno, "check its group and mode");
   }

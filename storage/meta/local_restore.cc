@@ -161,7 +161,7 @@ class LocalRestore final : public StagedRestore {
 
 absl::Status CheckDataDirectoryOwner(const std::string& store) {
   const std::string directory = fs::ParentPath(store);
-  struct stat info {};
+  struct stat info{};
   if (::geteuid() != 0 || ::stat(directory.c_str(), &info) != 0 || info.st_uid == 0)
     return absl::OkStatus();
   return MakeError(

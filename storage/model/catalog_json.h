@@ -14,9 +14,9 @@ namespace skep {
 
 template <class Value>
 concept CatalogValue = std::same_as<Value, std::optional<ViewDefinition>> ||
-    std::same_as<Value, std::optional<TableStatistics>> ||
-    std::same_as<Value, std::optional<TableVersion>> ||
-    std::same_as<Value, std::vector<TableConstraint>>;
+                       std::same_as<Value, std::optional<TableStatistics>> ||
+                       std::same_as<Value, std::optional<TableVersion>> ||
+                       std::same_as<Value, std::vector<TableConstraint>>;
 
 template <CatalogValue Value>
 std::string EncodeCatalogValue(const Value& value);

@@ -8,7 +8,7 @@ namespace {
 
 using SharedCount = std::_Sp_counted_base<>;
 
-[[gnu::used]] constexpr void (SharedCount::*kReleaseFunctions[])() = {
+[[gnu::used]] constexpr void (SharedCount::* kReleaseFunctions[])() = {
     &SharedCount::_M_release,
     &SharedCount::_M_release_last_use,
     &SharedCount::_M_release_last_use_cold,

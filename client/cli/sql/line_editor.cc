@@ -64,8 +64,7 @@ LineEditor::LineEditor(std::string history_file, std::function<std::vector<std::
   el_set(editor_, EL_EDITOR, "emacs");
   el_set(editor_, EL_SIGNAL, 1);
   el_set(editor_, EL_HIST, run_history.get(), history_);
-  el_set(
-      editor_, EL_PROMPT, +[](EditLine* editor) { return Of(editor).prompt_.data(); });
+  el_set(editor_, EL_PROMPT, +[](EditLine* editor) { return Of(editor).prompt_.data(); });
   el_set(editor_, EL_ADDFN, "complete", "Complete a word", Complete);
   el_set(editor_, EL_BIND, "^I", "complete", nullptr);
   el_set(editor_, EL_BIND, "^R", "em-inc-search-prev", nullptr);

@@ -66,7 +66,7 @@ class ConstraintMethods : public virtual hive::MetastoreServiceIf {
 
   void Add(Text database, Text table, const Constraints& added);
   template <class Entry>
-  void Add(std::vector<Entry> Constraints::*kind, const std::vector<Entry>& entries) {
+  void Add(std::vector<Entry> Constraints::* kind, const std::vector<Entry>& entries) {
     if (entries.empty()) return;
     Constraints added;
     added.*kind = entries;

@@ -255,9 +255,7 @@ TEST_P(FailingCallTest, Insert) {
 
 TEST_P(FailingCallTest, Overwrite) {
   FailEachCall(
-      [&](fs::FileSystem& fs) {
-        return Write(fs, WriteKind::kOverwrite, Inserting({4, 5}));
-      },
+      [&](fs::FileSystem& fs) { return Write(fs, WriteKind::kOverwrite, Inserting({4, 5})); },
       {1, 2, 3},
       {4, 5});
 }

@@ -33,9 +33,8 @@ class CatalogObjects : public ::testing::Test {
         [&](State& s, Now now, Unit& u) { return s.SetProperties(T(table), set, unset, now, u); });
   }
   absl::Status Store(const std::string& table, const StoredPartition& partition) {
-    return server_.Do([&](State& s, Now, Unit& u) {
-      return s.SetPartitions({T(table), {partition}}, u);
-    });
+    return server_.Do(
+        [&](State& s, Now, Unit& u) { return s.SetPartitions({T(table), {partition}}, u); });
   }
   absl::Status Commit(const CommitTxn& command) {
     return server_.Do([&](State& s, Now now, Unit& u) { return s.Commit(command, now, u); })

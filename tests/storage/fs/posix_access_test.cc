@@ -22,7 +22,7 @@ struct ModeCase {
 };
 
 mode_t PermissionBits(const std::string& path) {
-  struct stat info {};
+  struct stat info{};
   EXPECT_EQ(::stat(path.c_str(), &info), 0) << path;
   return info.st_mode & 07777;
 }
