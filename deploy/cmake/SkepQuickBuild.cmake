@@ -6,12 +6,18 @@
 if(SKEP_QUICK_BUILD)
   add_library(skep_hot STATIC EXCLUDE_FROM_ALL)
   set_target_properties(skep_hot PROPERTIES LINKER_LANGUAGE CXX)
+
+  # In C++20 every batch has its own copy of std::string, whose loops go character by character unless optimised.
+  file(CONFIGURE OUTPUT generated/string.cc CONTENT "#include <string>\ntemplate class std::basic_string<char>;\n")
+  add_library(skep_hot_string OBJECT EXCLUDE_FROM_ALL "${PROJECT_BINARY_DIR}/generated/string.cc")
+  target_compile_options(skep_hot_string PRIVATE -O2)
 endif()
 
 function(skep_link_hot_first target)
   if(SKEP_QUICK_BUILD)
-    target_link_options(${target} BEFORE PRIVATE "$<TARGET_FILE:skep_hot>")
-    set_property(TARGET ${target} APPEND PROPERTY LINK_DEPENDS "$<TARGET_FILE:skep_hot>")
+    set(hot "$<TARGET_OBJECTS:skep_hot_string>" "$<TARGET_FILE:skep_hot>")
+    target_link_options(${target} BEFORE PRIVATE ${hot})
+    set_property(TARGET ${target} APPEND PROPERTY LINK_DEPENDS ${hot})
   endif()
 endfunction()
 

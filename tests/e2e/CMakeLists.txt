@@ -6,6 +6,7 @@ endif()
 # The daemon with points at which it kills itself: never installed.
 add_executable(skepd_crash)
 skep_sources(skepd_crash PROFILE cold SOURCES crash_points.cc skepd_crash.cc)
+skep_link_hot_first(skepd_crash)
 target_link_libraries(skepd_crash PRIVATE skep_options skep::server_daemon skep::storage_meta)
 
 add_library(skep_e2e STATIC)

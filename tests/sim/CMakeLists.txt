@@ -8,12 +8,13 @@ target_link_libraries(skep_sim_world
 
 add_executable(skep_sim)
 skep_sources(skep_sim PROFILE test_rpc SOURCES main.cc)
+skep_link_hot_first(skep_sim)
 target_link_libraries(skep_sim PRIVATE skep_sim_world)
 # The run of every build, in two halves for two cores.
 foreach(shard 0 1)
-  add_test(NAME sim_${shard} COMMAND skep_sim --seeds 1-10 --minutes 20 --shard ${shard}/2)
+  add_test(NAME sim_${shard} COMMAND skep_sim --seeds 1-4 --minutes 20 --shard ${shard}/2)
   set_tests_properties(sim_${shard} PROPERTIES LABELS sim TIMEOUT 900)
-  add_test(NAME sim_long_${shard} COMMAND skep_sim --seeds 11-300 --minutes 20 --shard ${shard}/2)
+  add_test(NAME sim_long_${shard} COMMAND skep_sim --seeds 5-300 --minutes 20 --shard ${shard}/2)
   set_tests_properties(sim_long_${shard} PROPERTIES LABELS "sim;slow" TIMEOUT 3600)
 endforeach()
 

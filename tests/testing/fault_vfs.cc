@@ -5,6 +5,7 @@
 #include <atomic>
 #include <filesystem>
 #include <fstream>
+#include <sstream>
 
 #include <gtest/gtest.h>
 
@@ -173,7 +174,9 @@ void FaultVfs::TakeAsSynced(const std::string& path) {
   for (const std::string& name : {path, path + "-wal"}) {
     std::ifstream file(name, std::ios::binary);
     if (!file) continue;
-    synced_[name] = {std::istreambuf_iterator<char>(file), std::istreambuf_iterator<char>()};
+    std::ostringstream content;
+    content << file.rdbuf();
+    synced_[name] = std::move(content).str();
   }
 }
 

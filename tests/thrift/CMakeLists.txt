@@ -1,7 +1,7 @@
 set(idl "${PROJECT_SOURCE_DIR}/server/thrift/endpoint.thrift")
 add_custom_command(
   OUTPUT hive_endpoint/MetastoreService.py
-  COMMAND "${SKEP_THRIFT}" -r --gen py -I "${PROJECT_SOURCE_DIR}/proto/hive" -out . "${idl}"
+  COMMAND "${SKEP_THRIFT}" -nowarn -r --gen py -I "${PROJECT_SOURCE_DIR}/proto/hive" -out . "${idl}"
   DEPENDS "${idl}" "${PROJECT_SOURCE_DIR}/proto/hive/hive.thrift"
   VERBATIM)
 add_custom_target(endpoint_python ALL DEPENDS hive_endpoint/MetastoreService.py)

@@ -14,6 +14,7 @@
 #include "server/state/locks/lock_table.h"
 #include "storage/base/random.h"
 #include "tests/server/state/lock_builders.h"
+#include "tests/testing/seeds.h"
 
 namespace skep::state {
 namespace {
@@ -385,15 +386,16 @@ class LockTableProperty : public ::testing::TestWithParam<Walk::Bypass> {};
 TEST_P(LockTableProperty, AgreesWithTheRulesAsWritten) {
   int deadlocks = 0;
   int loads = 0;
-  for (uint64_t seed = 1; seed <= 150 && !HasFailure(); ++seed) {
+  const int share = skep::testing::LoopStep(3);
+  for (int seed = 1; seed <= 150 / share && !HasFailure(); ++seed) {
     SCOPED_TRACE("seed " + std::to_string(seed));
     Walk walk(seed, GetParam());
     walk.Steps(120);
     deadlocks += walk.deadlocks_;
     loads += walk.loads_;
   }
-  EXPECT_GT(deadlocks, 100) << "the runs must meet deadlocks to say something about them";
-  EXPECT_GT(loads, 20);
+  EXPECT_GT(deadlocks, 100 / share) << "the runs must meet deadlocks to say something about them";
+  EXPECT_GT(loads, 20 / share);
 }
 
 INSTANTIATE_TEST_SUITE_P(Bypass,

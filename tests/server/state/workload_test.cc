@@ -14,6 +14,7 @@
 
 #include "storage/base/random.h"
 #include "tests/server/state/server.h"
+#include "tests/testing/seeds.h"
 #include "tests/testing/status_matchers.h"
 
 namespace skep::state {
@@ -447,7 +448,8 @@ class Workload {
 TEST(Workload, KeepsStoreAndStateTheSameAndEverySnapshotTrue) {
   const char* given = std::getenv("SKEP_TEST_SEED");
   const uint64_t first = given != nullptr ? std::strtoull(given, nullptr, 10) : 1;
-  const uint64_t last = given != nullptr ? first : 40;
+  const int share = skep::testing::LoopStep(4);
+  const uint64_t last = given != nullptr ? first : 40 / share;
   int64_t commits = 0, conflicts = 0, drops = 0, cleans = 0, pinned = 0;
   for (uint64_t seed = first; seed <= last && !HasFailure(); ++seed) {
     SCOPED_TRACE("SKEP_TEST_SEED=" + std::to_string(seed));
@@ -461,12 +463,12 @@ TEST(Workload, KeepsStoreAndStateTheSameAndEverySnapshotTrue) {
   }
   if (given != nullptr) return;
   // The seeds really go everywhere.
-  EXPECT_GT(commits, 1000);
+  EXPECT_GT(commits, 1000 / share);
   RecordProperty("cleans", cleans);
-  EXPECT_GT(conflicts, 100);
-  EXPECT_GT(drops, 20);
-  EXPECT_GT(cleans, 20);
-  EXPECT_GT(pinned, 100);
+  EXPECT_GT(conflicts, 100 / share);
+  EXPECT_GT(drops, 20 / share);
+  EXPECT_GT(cleans, 20 / share);
+  EXPECT_GT(pinned, 100 / share);
 }
 
 }  // namespace

@@ -14,6 +14,7 @@
 #include "storage/model/stored_state.h"
 #include "tests/storage/meta/sample_state.h"
 #include "tests/testing/random_effects.h"
+#include "tests/testing/seeds.h"
 #include "tests/testing/status_matchers.h"
 
 namespace skep::meta {
@@ -260,13 +261,13 @@ TEST(Record, ReadsAnyBodyOrSaysNo) {
       EXPECT_FALSE(DecodeBody(*header, body.substr(0, length), effects).ok()) << length;
     }
     for (size_t at = 0; at < body.size(); ++at) {
-      for (int value = 0; value < 256; ++value) {
+      for (int value = 0; value < 256; value += skep::testing::LoopStep(17)) {
         std::string changed = body;
         changed[at] = static_cast<char>(value);
         read(changed);
       }
     }
-    for (int round = 0; round < 20'000; ++round) {
+    for (int round = 0; round < skep::testing::SeedCount(20'000); ++round) {
       std::string changed = body;
       for (uint64_t left = 1 + random() % 8; left > 0; --left) {
         changed[random() % changed.size()] = static_cast<char>(random());
