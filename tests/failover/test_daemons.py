@@ -99,6 +99,7 @@ class TakeoverTest(GroupTest):
         self.assertEqual(self.try_ctl("handover", "--to", "b").stdout, "b is active\n")
         self.assertRegex(self.a.log(), r"audit action=HandOver .*successor=\W+b\W+ outcome=OK")
         wait_for(lambda: "skep_failover_epoch 2" in self.a.get("/metrics")[1], "the old daemon to stand by")
+        wait_for(lambda: "thrift.ready" in self.b.log(), "the new daemon's Thrift endpoint")
         socket.create_connection(("127.0.0.1", thrift)).close()
         self.assertRegex(self.ctl("status"), r"active: +b, epoch 2, lease 1m00s\nstandby: +a, ")
         for active, daemon in enumerate(self.daemons):
