@@ -9,6 +9,7 @@ if(CMAKE_CXX_COMPILER_ID MATCHES "Clang")
   # The quick start must not stop at a warning that only another version of the compiler knows.
   if(SKEP_QUICK_BUILD AND NOT CMAKE_CXX_COMPILER_VERSION MATCHES "^14\\.")
     set(CMAKE_COMPILE_WARNING_AS_ERROR OFF)
+    add_compile_options(-Wno-deprecated-declarations)  # the replacements are not in Debian 12's libraries
   endif()
 else()
   # GCC takes the files of a unity batch for headers.

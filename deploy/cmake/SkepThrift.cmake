@@ -38,7 +38,7 @@ function(skep_thrift_library target name)
   add_custom_command(
     OUTPUT ${source} ${header}
     COMMAND "${CMAKE_COMMAND}" -E make_directory "${out}"
-    COMMAND "${SKEP_THRIFT}" --gen cpp:no_skeleton,moveable_types -I "${idl}" -out "${out}"
+    COMMAND "${SKEP_THRIFT}" -nowarn --gen cpp:no_skeleton,moveable_types -I "${idl}" -out "${out}"
             "${CMAKE_CURRENT_SOURCE_DIR}/${name}.thrift"
     ${trim}
     DEPENDS ${name}.thrift "${idl}/hive.thrift"
