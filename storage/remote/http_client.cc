@@ -185,6 +185,11 @@ HttpResponse HttpClient::Send(const HttpRequest& request) {
   if (curl == nullptr) return {.error = "libcurl cannot be initialized"};
   if (!ca_file_.empty()) curl_easy_setopt(curl, CURLOPT_CAINFO, ca_file_.c_str());
   HttpResponse response = Transfer(curl, request).Run();
+  if (!response.error.empty()) {
+    // A reset is not enough: in libcurl 8.14, a failed upload would fail every later request.
+    curl_easy_cleanup(curl);
+    return response;
+  }
   curl_easy_reset(curl);
   const absl::MutexLock lock(&mutex_);
   idle_.push_back(curl);
