@@ -179,7 +179,7 @@ case "${1:-}" in
   --arm64) install_arm64 ;;
   --duckdb) install_duckdb; install_lzokay; exit ;;
   --packaging) install_packages <(printf '%s\n' build-essential debhelper) ;;
-  --package-tests) install_packages <(printf '%s\n' buildah crun debootstrap lintian podman systemd-container) ;;
+  --package-tests) install_packages <(printf '%s\n' buildah debootstrap lintian podman runc systemd-container) ;;
   *) fail "unknown argument $1; usage: deploy/setup.sh [--tests | --monitoring | --clang | --hosts | --arm64 | --duckdb | --packaging | --package-tests]" ;;
 esac
 { find /usr/lib /usr/local/lib -maxdepth 4 -name ArrowConfig.cmake 2>/dev/null | grep -q . || install_arrow; } &

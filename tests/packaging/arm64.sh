@@ -19,7 +19,7 @@ finish() {
 trap finish EXIT
 mkdir "$work/bin" "$work/warehouse"
 for program in server/daemon/skepd client/cli/skepctl tests/storage/format/exchange_orc_files; do
-  printf '#!/bin/bash\nexec qemu-aarch64-static -L %q %q "$@"\n' "$PWD/build/deps/arm64/root" "$PWD/build/arm64/$program" |
+  printf '#!/bin/bash\nexec %q %q "$@"\n' "$PWD/deploy/run-arm64.sh" "$PWD/build/arm64/$program" |
     install /dev/stdin "$work/bin/${program##*/}"
 done
 export PATH="$work/bin:$PATH" SKEP_ENDPOINT="unix:$work/skepd.sock"

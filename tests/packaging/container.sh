@@ -8,8 +8,11 @@ root="$(cd "$(dirname "$0")/../.." && pwd)"
 (($# <= 1 && EUID == 0)) || { sed -n '2,5p' "$0"; exit 2; }
 work="$(mktemp -d)"
 storage=(--root "$work/storage" --runroot "$work/run")
+export BUILDAH_RUNTIME=runc  # crun does not run where both versions of cgroups are mounted
 buildah() { command buildah "${storage[@]}" "$@"; }
-podman() { command podman "${storage[@]}" --tmpdir "$work/podman" --cgroup-manager cgroupfs --events-backend none "$@"; }
+podman() {
+  command podman "${storage[@]}" --tmpdir "$work/podman" --runtime runc --cgroup-manager cgroupfs --events-backend none "$@"
+}
 finish() {
   podman rm --all --force --time 0 >/dev/null || true
   umount "$work/storage/overlay" 2>/dev/null || true
