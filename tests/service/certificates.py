@@ -9,4 +9,6 @@ def make_certificate(directory, name, issuer=None, subject=None, alt_name="IP:12
     if issuer:
         command += ["-CA", f"{issuer}.crt", "-CAkey", f"{issuer}.key", "-addext", f"subjectAltName={alt_name}",
                     "-addext", "basicConstraints=CA:FALSE"]
+    else:
+        command += ["-addext", "keyUsage=critical,digitalSignature,keyCertSign"]  # Python 3.13 requires it of an authority
     subprocess.run(command, cwd=directory, check=True, capture_output=True)
