@@ -21,8 +21,9 @@ RUN --mount=type=bind,from=build,source=/src/build/packages,target=/packages \
       systemd-standalone-sysusers systemd-standalone-tmpfiles /packages/skep-*.deb && \
     rm -r /var/lib/apt/lists/* /etc/skep/conf.d/warehouse.toml /var/lib/skep-warehouse && \
     install -d -o skep -g skep /var/lib/skep/warehouse && \
-    install -d -m 1777 /run/skep && \
-    install -D -m 644 -t /usr/share/skep /usr/share/doc/skep/examples/orders.sql
+    install -d -o skep -g skep -m 1777 /run/skep
+# The slim base leaves out /usr/share/doc.
+COPY client/examples/orders.sql /usr/share/skep/
 
 ENV SKEP_WAREHOUSE_ROOTS=/var/lib/skep/warehouse
 USER 7083:7083

@@ -22,10 +22,12 @@ trap finish EXIT
 trap 'echo "FAILED at line $LINENO: $BASH_COMMAND"; podman logs skep' ERR
 
 start() {
+  # Podman's default limits may be above this machine's.
   podman run --detach --name skep --network none --read-only --cap-drop all --security-opt no-new-privileges \
-    --volume skep-data:/var/lib/skep "$@" skep >/dev/null
+    --ulimit nofile=4096 --ulimit nproc=4096 --volume skep-data:/var/lib/skep "$@" skep >/dev/null
   for _ in $(seq 100); do
     ! podman healthcheck run skep >/dev/null || return 0
+    [[ "$(podman inspect --format '{{.State.Running}}' skep)" == true ]] || break
     sleep 0.3
   done
   return 1
