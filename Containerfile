@@ -19,13 +19,13 @@ RUN --mount=type=bind,from=build,source=/src/build/packages,target=/packages \
     apt-get -qq update && \
     DEBIAN_FRONTEND=noninteractive apt-get -qq install --no-install-recommends ca-certificates librdkafka1 tini \
       systemd-standalone-sysusers systemd-standalone-tmpfiles /packages/skep-*.deb && \
-    rm -r /var/lib/apt/lists/* /etc/skep/conf.d/warehouse.toml /var/lib/skep-warehouse && \
+    apt-get clean && rm -r /var/lib/apt/lists/* /etc/skep/conf.d/warehouse.toml /var/lib/skep-warehouse && \
+    sed -i 's|^#roots = .*|roots = ["/var/lib/skep/warehouse"]|' /etc/skep/skepd.toml && \
     install -d -o skep -g skep /var/lib/skep/warehouse && \
     install -d -o skep -g skep -m 1777 /run/skep
 # The slim base leaves out /usr/share/doc.
 COPY client/examples/orders.sql /usr/share/skep/
 
-ENV SKEP_WAREHOUSE_ROOTS=/var/lib/skep/warehouse
 USER 7083:7083
 VOLUME /var/lib/skep
 HEALTHCHECK --interval=30s --timeout=10s --start-period=1m CMD ["skepctl", "status"]

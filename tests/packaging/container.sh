@@ -55,11 +55,13 @@ inside skepctl sql -f /usr/share/skep/orders.sql
 printf 'id,status\n3,new\n' | inside skepctl ingest sales.orders
 [[ "$(orders)" == "id,status 1,paid 3,new" ]]
 
-echo "== a clean stop, and a new container on the same volume"
+echo "== a clean stop, and a new container on the same volume, with settings from a file"
 podman stop skep
 [[ "$(podman inspect --format '{{.State.ExitCode}}' skep)" == 0 ]]
 podman rm skep
-start --env SKEP_AUTH_ENABLED=true
+printf '[warehouse]\nroots = ["/var/lib/skep/warehouse", "/tmp"]\n' >"$work/own.toml"
+start --env SKEP_AUTH_ENABLED=true --volume "$work/own.toml:/etc/skep/conf.d/own.toml:ro"
+inside skepctl status | grep 'warehouse:.*/tmp'
 [[ "$(orders)" == "id,status 1,paid 3,new" ]]
 
 echo "== the health check notices a daemon that hangs"
