@@ -2,7 +2,7 @@
 ARG BASE=debian:12-slim
 
 FROM $BASE AS build
-# "quick" takes a third of the time, and optimises only the code that reads and writes tables.
+# "quick" compiles several times faster, and optimises only the code that reads and writes tables.
 ARG BUILD=release
 WORKDIR /src
 COPY . .

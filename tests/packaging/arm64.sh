@@ -28,7 +28,8 @@ echo "== the worked example"
 skepd --server.listen "$SKEP_ENDPOINT" --store.path "$work/skep.db" --warehouse.roots "$work/warehouse" 2>"$work/log" &
 daemon=$!
 for _ in $(seq 100); do
-  [[ -S "$work/skepd.sock" ]] || sleep 0.5
+  [[ ! -S "$work/skepd.sock" ]] || break
+  sleep 0.5
 done
 skepctl sql -f client/examples/orders.sql || { cat "$work/log"; exit 1; }
 [[ "$(skepctl sql 'SELECT * FROM sales.orders' -o csv | xargs)" == "id,status 1,paid" ]]

@@ -48,7 +48,7 @@ echo "== an unprivileged daemon under an init process, with a setting from the e
 start --env SKEP_TXN_TIMEOUT=77s
 [[ "$(inside id -un)" == skep && "$(inside cat /proc/1/comm)" == tini ]]
 inside skepctl status | grep 'lease 1m17s'
-inside sh -c '! command -v c++ python3 systemctl'
+for program in c++ python3 systemctl; do inside sh -c "! command -v $program"; done
 
 echo "== the worked example, and a file from outside"
 inside skepctl sql -f /usr/share/skep/orders.sql
