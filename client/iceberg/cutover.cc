@@ -7,6 +7,7 @@
 #include "client/iceberg/catalog.h"
 #include "client/iceberg/sync.h"
 #include "client/session/session_clock.h"
+#include "client/table/iceberg_table.h"
 #include "storage/base/crc32c.h"
 #include "storage/base/status_macros.h"
 #include "storage/fs/location.h"
@@ -117,9 +118,9 @@ absl::StatusOr<SyncResult> CutOver(client::Session& session,
   return last;
 }
 
-absl::StatusOr<std::string> FindFinishedCopy(client::Session& session,
-                                             const client::TableDescription& source,
-                                             const SyncOptions& options) {
+absl::StatusOr<std::string> FinishedCopies::Find(client::Session& session,
+                                                 const client::TableDescription& source,
+                                                 const SyncOptions& options) {
   const std::string record = PropertyIgnoreCase(source.properties, kCutoverProperty);
   if (record.empty() || !IsTrue(source.properties, kReadOnlyProperty)) return "";
   SKEP_ASSIGN_OR_RETURN(const std::string contents, DescribeContents(session, source));
@@ -134,12 +135,16 @@ absl::StatusOr<std::string> FindFinishedCopy(client::Session& session,
     const bool renamed = !record.starts_with(contents + source.name.ToString() + " ");
     return renamed ? location : std::string();
   }
-  SKEP_ASSIGN_OR_RETURN(const auto tables, session.ListTables());
-  for (const client::TableDescription& table : tables) {
-    if (fs::NormalizeLocation(table.location).value_or("") == location)
-      return table.name.ToString();
+  if (!names_) {
+    SKEP_ASSIGN_OR_RETURN(const auto tables, session.ListTables());
+    names_.emplace();
+    for (const client::TableDescription& table : tables) {
+      if (client::IsIcebergTable(table))
+        names_->emplace(fs::NormalizeLocation(table.location).value_or(""), table.name.ToString());
+    }
   }
-  return "";
+  const auto found = names_->find(location);
+  return found == names_->end() ? std::string() : found->second;
 }
 
 }  // namespace skep::iceberg

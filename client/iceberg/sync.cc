@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <map>
 #include <string>
-#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -11,7 +10,6 @@
 
 #include "client/iceberg/catalog.h"
 #include "client/iceberg/partition_sync.h"
-#include "client/iceberg/renamed_partitions.h"
 #include "client/iceberg/snapshots.h"
 #include "client/iceberg/table_metadata.h"
 #include "client/iceberg/verify.h"
@@ -233,55 +231,15 @@ class Syncer {
     return absl::OkStatus();
   }
 
-  // Takes their rows out of the append. `changes` are those of the partitions `changed`.
-  absl::Status HandleRenamedPartitions(const std::vector<SourcePartition*>& changed,
-                                       const std::vector<PartitionChange>& changes,
-                                       const std::map<std::string, PublishedPartition>& gone) {
-    std::vector<const PublishedPartition*> emptied, filled;
-    std::vector<std::string> names;  // of `filled`
-    for (const auto& [name, partition] : gone) {
-      if (partition.LiveRows() > 0) emptied.push_back(&partition);
-    }
-    const size_t dropped = emptied.size();
-    for (size_t i = 0; i < changed.size(); ++i) {
-      const PublishedPartition& now = after_.partitions.at(changed[i]->name);
-      if (changes[i].appended_rows < now.LiveRows()) continue;
-      if (changes[i].loses_rows) emptied.push_back(&before_.partitions.at(changed[i]->name));
-      if (now.LiveRows() == 0) continue;
-      filled.push_back(&now);
-      names.push_back(changed[i]->name);
-    }
-    if (dropped == 0 && changed.size() < 2) return absl::OkStatus();
-    const compact::TaskRunner runner{std::min(compact::AvailableCores(), kMostThreads),
-                                     options_.poll};
-    SKEP_ASSIGN_OR_RETURN(const std::vector<bool> renamed,
-                          FindRenamedPartitions(after_.schema, *target_, emptied, filled, runner));
-    const bool unexplained =
-        std::cmp_less(std::count(renamed.begin(), renamed.end(), true), dropped);
-    for (size_t i = 0; i < names.size(); ++i) {
-      if (!renamed[i]) {
-        if (unexplained) perhaps_renamed_.push_back(names[i]);
-        continue;
-      }
-      renamed_.push_back(names[i]);
-      result_.appended_rows -= filled[i]->LiveRows();
-      for (DataFile& file : after_.partitions.at(names[i]).files)
-        file.content.snapshot = planned_.change;
-    }
-    return absl::OkStatus();
-  }
-
   void WarnIncrementalReaders() const {
-    const auto warn = [this](const std::vector<std::string>& partitions, std::string_view what) {
-      if (partitions.empty()) return;
-      std::string place = Printable(ObjectName(options_.source, partitions[0]));
-      if (partitions.size() > 1) place += fmt::format(" and {} more", partitions.size() - 1);
-      options_.on_warning(fmt::format(
-          "at snapshot {}, incremental readers {} {}", metadata_.current_snapshot(), what, place));
-    };
-    warn(renamed_, "skip what seems to be a renamed partition:");
-    warn(perhaps_renamed_, "get rows again if a partition that is now gone was renamed to");
-    warn(repeating_, "may get old rows again, which could not be told from the new ones in");
+    if (repeating_.empty()) return;
+    std::string place = Printable(ObjectName(options_.source, repeating_[0]));
+    if (repeating_.size() > 1) place += fmt::format(" and {} more", repeating_.size() - 1);
+    options_.on_warning(
+        fmt::format("at snapshot {}, incremental readers may get old rows again, which could not "
+                    "be told from the new ones in {}",
+                    metadata_.current_snapshot(),
+                    place));
   }
 
   // Returns whether the state has changed.
@@ -317,8 +275,6 @@ class Syncer {
       loses_rows_ |= partition.LiveRows() > 0;
       unneeded_.push_back(partition.ids_path);
     }
-    if (before_.source_id == after_.source_id && !options_.dry_run)
-      SKEP_RETURN_IF_ERROR(HandleRenamedPartitions(changed, changes, gone));
     std::erase(unneeded_, "");
     return !changed.empty() || !gone.empty() || after_.source != before_.source;
   }
@@ -443,8 +399,7 @@ class Syncer {
   PlannedSnapshots planned_;
   std::vector<std::string> unneeded_;  // files of `before_` that no snapshot refers to
   bool loses_rows_ = false;
-  // The partitions of which incremental readers are warned.
-  std::vector<std::string> renamed_, perhaps_renamed_, repeating_;
+  std::vector<std::string> repeating_;  // the partitions of which incremental readers are warned
   bool may_have_committed_ = false;
   SyncResult result_;
 };

@@ -3,6 +3,8 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <map>
+#include <optional>
 #include <set>
 #include <string>
 
@@ -61,11 +63,19 @@ absl::StatusOr<SyncResult> CutOver(client::Session& session,
                                    fs::FileSystem& fs,
                                    const SyncOptions& options);
 
-// If a cutover has finished and `source` has not changed since, returns the name or the location
-// of its copy, and else an empty string. Either may have been renamed. The copy's files are not
-// read, since they now belong to its engines.
-absl::StatusOr<std::string> FindFinishedCopy(client::Session& session,
-                                             const client::TableDescription& source,
-                                             const SyncOptions& options);
+// Finds the copies that cutovers have left. Lists the catalog's tables at most once, so use a new
+// one for each pass over a database.
+class FinishedCopies {
+ public:
+  // If a cutover has finished and `source` has not changed since, returns the name or the location
+  // of its copy, and else an empty string. Either may have been renamed. The copy's files are not
+  // read, since they now belong to its engines.
+  absl::StatusOr<std::string> Find(client::Session& session,
+                                   const client::TableDescription& source,
+                                   const SyncOptions& options);
+
+ private:
+  std::optional<std::map<std::string, std::string>> names_;  // of Iceberg tables, by location
+};
 
 }  // namespace skep::iceberg

@@ -6,17 +6,24 @@
 #include <absl/status/status.h>
 
 #include "client/session/table_info.h"
+#include "skep/table.h"
 #include "storage/base/text.h"
 #include "storage/model/errors.h"
 #include "storage/model/hive/storage_properties.h"
 
 namespace skep::client {
 
+inline bool HasIcebergProperties(const Properties& properties) {
+  return AsciiEqualsIgnoreCase(PropertyIgnoreCase(properties, "table_type"), "ICEBERG") ||
+         PropertyIgnoreCase(properties, "storage_handler").ends_with(".HiveIcebergStorageHandler");
+}
+
 inline bool IsIcebergTable(const TableInfo& table) {
-  return table.kind == TableKind::kExternal &&
-         (AsciiEqualsIgnoreCase(PropertyIgnoreCase(table.properties, "table_type"), "ICEBERG") ||
-          PropertyIgnoreCase(table.properties, "storage_handler")
-              .ends_with(".HiveIcebergStorageHandler"));
+  return table.kind == TableKind::kExternal && HasIcebergProperties(table.properties);
+}
+
+inline bool IsIcebergTable(const TableDescription& table) {
+  return table.kind == "EXTERNAL" && HasIcebergProperties(table.properties);
 }
 
 // Errors: kNotSupported.

@@ -68,6 +68,15 @@ class Database(SyncTest):
         self.assertIn(f"{self.source}.a: skipped: it is an Iceberg table", printed)
         self.assertIn(f"{self.source}.a_hive: already cut over: its rows are in {self.source}.a\n", printed)
 
+    def test_another_table_in_the_place_of_a_copy_is_no_copy(self):
+        reports = self.run_all(0, ["cut over"] * 3, "--cutover", "--accept-loss=nanoseconds")
+        location = local(reports["a"]["metadataLocation"]).parents[1]
+        self.sql(f"DROP TABLE {self.target}.a")
+        shutil.rmtree(location)
+        self.sql(f"CREATE EXTERNAL TABLE {self.target}.a (k INT) LOCATION '{location}'")
+        reports = self.run_all(8, ["failed", "already cut over", "already cut over"], "--cutover")
+        self.assertIn("is no Iceberg table", reports["a"]["message"])
+
     def test_the_advice_for_a_taken_target_can_be_followed(self):
         self.run_all(8, ["synced", "failed", "synced"])
         self.sql("ALTER TABLE a RENAME TO old; CREATE TABLE a (k INT)")
@@ -90,6 +99,10 @@ class Database(SyncTest):
         self.assertIn(f"published 3 rows as {self.target}.a", process.stdout.readline())
         process.send_signal(signal.SIGINT)
         self.assertEqual(process.wait(), 0)
+
+    def test_an_iceberg_table_is_known_by_its_storage_handler(self):
+        self.sql("ALTER TABLE e SET TBLPROPERTIES ('storage_handler'='org.apache.iceberg.mr.hive.HiveIcebergStorageHandler')")
+        self.assertEqual(self.run_all(8, ["checked"] * 3, "--dry-run")["e"]["message"], "it is an Iceberg table")
 
     def test_wrong_names_are_refused(self):
         for message, source, target in (("as both", f"{self.source}.*", "lake.a"), ("as both", f"{self.source}.a", "lake.*"),

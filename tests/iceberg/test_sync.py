@@ -185,15 +185,17 @@ class Sync(SyncTest):
                 self.compact(table, "major")
                 self.assert_warns("may get old rows again", table, "ALTER TABLE {} CHANGE k k STRING", (3, 3, 3))
 
-    def test_a_renamed_partition_is_not_appended_again(self):
+    def test_a_new_partition_is_appended_even_with_the_rows_of_a_dropped_one(self):
         table = self.create("k int", "--partitioned-by", "p int")
-        self.insert(table, [{"k": k, "p": k // 2} for k in range(4)])
+        self.insert(table, [{"k": k, "p": 1} for k in (1, 2)])
         self.sync(table)
-        rename = "ALTER TABLE {{0}} PARTITION (p={}) RENAME TO PARTITION (p={});".format
-        published = IcebergTable(self.assert_warns("a renamed partition", table, rename(1, 2) + rename(0, 1) +
-                                                   "INSERT INTO {0} VALUES (7, 7), (8, 7)", (6, 4, 2)))
-        self.assertEqual((published.operations(), sorted(published.appended_rows())), (["overwrite", "append"], [(7, 7), (8, 7)]))
-        self.assert_warns("get rows again if", table, rename(2, 3) + "INSERT INTO {0} VALUES (9, 3)", (3, 2, 3))
+        for statements, rows in (
+                ("ALTER TABLE {0} DROP PARTITION (p=1); INSERT INTO {0} VALUES (1, 2), (2, 2)", [(1, 2), (2, 2)]),
+                ("ALTER TABLE {0} PARTITION (p=2) RENAME TO PARTITION (p=3)", [(1, 3), (2, 3)]),
+                ("ALTER TABLE {0} DROP PARTITION (p=3); INSERT INTO {0} VALUES (3, 4), (4, 4)", [(3, 4), (4, 4)])):
+            with self.subTest(statements):
+                published = IcebergTable(self.assert_warns("", table, statements, (2, 2, 2)))
+                self.assertEqual((published.operations(), sorted(published.appended_rows())), (["delete", "append"], rows))
 
     def test_an_overwrite_does_not_scatter_the_ids(self):
         table = self.create("k bigint, v bigint", *KINDS["orc"])

@@ -16,13 +16,13 @@
 #include "client/cli/output/human.h"
 #include "client/cli/output/print.h"
 #include "client/iceberg/sync.h"
+#include "client/table/iceberg_table.h"
 #include "skep/errors.h"
 #include "storage/base/counted.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/fs/location.h"
 #include "storage/model/errors.h"
-#include "storage/model/hive/storage_properties.h"
 
 namespace skep::cli {
 namespace {
@@ -227,6 +227,7 @@ class DatabaseSync {
     Json reports = Json::array();
     std::map<std::string, int64_t> tables;  // by outcome
     int exit_code = kDone;
+    iceberg::FinishedCopies copies;
   };
 
   // Whether the next table would fail too, after the same wait.
@@ -251,13 +252,11 @@ class DatabaseSync {
   absl::Status Visit(const client::TableDescription& table) {
     SKEP_RETURN_IF_ERROR(options_.poll());
     if (table.view) return Explain(table.name, "skipped", "it is a view");
-    if (table.kind == "EXTERNAL" &&
-        AsciiEqualsIgnoreCase(PropertyIgnoreCase(table.properties, "table_type"), "ICEBERG"))
+    if (client::IsIcebergTable(table))
       return Explain(table.name, "skipped", "it is an Iceberg table");
     if (table.kind == "EXTERNAL") return Explain(table.name, "skipped", "it is not transactional");
     const iceberg::SyncOptions options = OptionsFor(table.name);
-    const absl::StatusOr<std::string> finished =
-        iceberg::FindFinishedCopy(session_, table, options);
+    const absl::StatusOr<std::string> finished = round_.copies.Find(session_, table, options);
     if (finished.ok() && !finished->empty())
       return Explain(table.name, "already cut over", "its rows are in " + Printable(*finished));
     const auto sync = cutover_ ? iceberg::CutOver : iceberg::Sync;
