@@ -1,25 +1,21 @@
 #include "client/kafka/row_check.h"
 
 #include <algorithm>
-#include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include <absl/strings/str_replace.h>
 #include <arrow/api.h>
-#include <fmt/format.h>
 
-#include "client/ingest/input_errors.h"
+#include "client/table/merge_rows.h"
 #include "storage/base/status_macros.h"
 #include "storage/format/avro/table_schema.h"
 #include "storage/format/vocabulary.h"
 #include "storage/model/names.h"
 #include "storage/remote/uri_file_system.h"
 #include "storage/table/fenced_file_system.h"
-#include "storage/table/partition_values.h"
 #include "storage/table/row_filter.h"
-#include "storage/table/rows/row_keys.h"
 #include "storage/table/writer.h"
 
 namespace skep::kafka {
@@ -37,24 +33,6 @@ absl::Status OfRowOrSetup(const absl::Status& status) {
   if (!IsBadData(status)) return status;
   return MetadataOf(status).contains("row") ? WithoutRowNumber(status)
                                             : SetupError(MessageOf(status));
-}
-
-// Whether a reader of the partition that `values[row]` chooses gets that value again.
-absl::StatusOr<bool> SurvivesAsPartition(const Column& column,
-                                         const std::shared_ptr<arrow::Array>& values,
-                                         int64_t row,
-                                         const std::string& text) {
-  PartitionSpec spec;
-  spec.values.emplace_back(column.name, text);
-  const auto stored = table::PartitionValuesOf(FormatPartition(spec), {column});
-  if (!stored.ok()) return false;
-  const auto read = table::RepeatPartitionValue(stored->front(), 1);
-  if (!read.ok()) return false;
-  SKEP_ASSIGN_OR_RETURN(const auto keys, table::RowKeys::Make({column}, {column.name}));
-  const auto encode = [&](const std::shared_ptr<arrow::Array>& value) {
-    return keys.Encode(*arrow::RecordBatch::Make(format::ArrowSchemaOf({column}), 1, {value}));
-  };
-  return encode(*read) == encode(values->Slice(row, 1));
 }
 
 // The others are checked at the commit, when they have all their values.
@@ -109,27 +87,6 @@ void RowCheck::Finish() {
   transaction_.reset();
 }
 
-// A row whose key is stored as another value would never be replaced or deleted.
-absl::Status RowCheck::CheckPartitionKeys(const arrow::RecordBatch& keys) const {
-  for (size_t i = table_.data_columns; i < table_.columns.size(); ++i) {
-    const Column& column = table_.columns[i];
-    const std::shared_ptr<arrow::Array> values = keys.GetColumnByName(column.name);
-    std::set<std::string> seen;
-    for (int64_t row = 0; values != nullptr && row < values->length(); ++row) {
-      SKEP_ASSIGN_OR_RETURN(const auto text, table::PartitionText(*values, row, column.type));
-      if (!text || !seen.insert(*text).second) continue;
-      SKEP_ASSIGN_OR_RETURN(const bool survives, SurvivesAsPartition(column, values, row, *text));
-      if (survives) continue;
-      return ingest::InputError(
-          fmt::format("column `{}`", column.name),
-          fmt::format("a partition cannot keep the value \"{}\", so --merge-on would not find the "
-                      "row again",
-                      Printable(*text)));
-    }
-  }
-  return absl::OkStatus();
-}
-
 // A writer that may open no file tries each row in the table's format and keeps it in memory.
 absl::Status RowCheck::TryWriting(const format::BatchPtr& rows) const {
   fs::UriFileSystem files;
@@ -156,7 +113,8 @@ absl::Status RowCheck::TryWriting(const format::BatchPtr& rows) const {
 }
 
 absl::Status RowCheck::Check(const Changes& changes) {
-  if (changes.keys != nullptr) SKEP_RETURN_IF_ERROR(CheckPartitionKeys(*changes.keys));
+  for (size_t i = table_.data_columns; i < table_.columns.size() && changes.keys != nullptr; ++i)
+    SKEP_RETURN_IF_ERROR(OfRowOrSetup(client::CheckPartitionKey(table_.columns[i], *changes.keys)));
   if (changes.rows == nullptr || (!has_constraints_ && !thorough_)) return absl::OkStatus();
   SKEP_RETURN_IF_ERROR(Begin());
   std::vector<Column> columns = table_.columns;

@@ -30,7 +30,6 @@ class RowCheck {
 
  private:
   absl::Status Begin();
-  absl::Status CheckPartitionKeys(const arrow::RecordBatch& keys) const;
   absl::Status TryWriting(const format::BatchPtr& rows) const;
 
   client::Session& session_;

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <map>
 #include <numeric>
+#include <set>
 #include <utility>
 
 #include <arrow/api.h>
@@ -21,6 +22,7 @@
 #include "storage/format/orc/bloom_filter.h"
 #include "storage/format/vocabulary.h"
 #include "storage/remote/uri_file_system.h"
+#include "storage/table/partition_values.h"
 #include "storage/table/row_filter.h"
 #include "storage/table/rows/row_spool.h"
 
@@ -41,6 +43,24 @@ const arrow::Int64Array& ExtraOf(const arrow::RecordBatch& rows, Extra extra) {
 std::shared_ptr<arrow::Array> NumberArray(std::vector<int64_t> values) {
   const int64_t length = std::ssize(values);
   return std::make_shared<arrow::Int64Array>(length, arrow::Buffer::FromVector(std::move(values)));
+}
+
+// Whether a reader of the partition that `values[row]` chooses gets that value again.
+absl::StatusOr<bool> SurvivesAsPartition(const Column& column,
+                                         const std::shared_ptr<arrow::Array>& values,
+                                         int64_t row,
+                                         const std::string& text) {
+  PartitionSpec spec;
+  spec.values.emplace_back(column.name, text);
+  const auto stored = table::PartitionValuesOf(FormatPartition(spec), {column});
+  if (!stored.ok()) return false;
+  const auto read = table::RepeatPartitionValue(stored->front(), 1);
+  if (!read.ok()) return false;
+  SKEP_ASSIGN_OR_RETURN(const auto keys, table::RowKeys::Make({column}, {column.name}));
+  const auto encode = [&](const std::shared_ptr<arrow::Array>& value) {
+    return keys.Encode(*arrow::RecordBatch::Make(format::ArrowSchemaOf({column}), 1, {value}));
+  };
+  return encode(*read) == encode(values->Slice(row, 1));
 }
 
 class Merger {
@@ -122,8 +142,17 @@ class Merger {
     return absl::OkStatus();
   }
 
+  absl::StatusOr<BatchPtr> Convert(const arrow::RecordBatch& given) const {
+    SKEP_ASSIGN_OR_RETURN(BatchPtr rows, format::ToVocabulary(given, columns_));
+    for (const Column& column : table_.schema.partition_columns) {
+      if (options_.insert_unmatched && std::ranges::count(keys_.names(), column.name) > 0)
+        SKEP_RETURN_IF_ERROR(CheckPartitionKey(column, *rows));
+    }
+    return rows;
+  }
+
   absl::Status AddSource(const BatchPtr& given) {
-    const absl::StatusOr<BatchPtr> converted = format::ToVocabulary(*given, columns_);
+    const absl::StatusOr<BatchPtr> converted = Convert(*given);
     SKEP_RETURN_IF_ERROR(
         format::RenumberRow(converted.status(), [&](int64_t row) { return source_rows_ + row; }));
     SKEP_RETURN_IF_ERROR(CheckColumns(*given->schema()));
@@ -347,6 +376,25 @@ class Merger {
 };
 
 }  // namespace
+
+absl::Status CheckPartitionKey(const Column& column, const arrow::RecordBatch& keys) {
+  const std::shared_ptr<arrow::Array> values = keys.GetColumnByName(column.name);
+  std::set<std::string> seen;
+  for (int64_t row = 0; values != nullptr && row < values->length(); ++row) {
+    SKEP_ASSIGN_OR_RETURN(const auto text, table::PartitionText(*values, row, column.type));
+    if (!text || !seen.insert(*text).second) continue;
+    SKEP_ASSIGN_OR_RETURN(const bool survives, SurvivesAsPartition(column, values, row, *text));
+    if (survives) continue;
+    return MakeError(
+        ErrorReason::kInvalidRequest,
+        fmt::format("column `{}`: a partition cannot keep the value \"{}\", so no merge would find "
+                    "the row again; give it another value",
+                    column.name,
+                    Printable(*text)),
+        {{"field", "rows"}, {"column", column.name}, {"row", std::to_string(row)}});
+  }
+  return absl::OkStatus();
+}
 
 absl::StatusOr<MergeResult> Merge(Transaction& transaction,
                                   const TableName& table,

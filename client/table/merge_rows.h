@@ -13,6 +13,10 @@ struct MergeSource {
   std::function<absl::Status(const table::BatchSink&)> read;  // passes them on in order
 };
 
+// A row whose key a partition stores as another value, such as '' as NULL, would never be replaced
+// or deleted. `keys` may lack the partition column. Errors: kInvalidRequest, with the row.
+absl::Status CheckPartitionKey(const Column& column, const arrow::RecordBatch& keys);
+
 // Merge for a source that need not be in memory.
 absl::StatusOr<MergeResult> MergeRows(Transaction& transaction,
                                       const TableName& table,

@@ -51,6 +51,13 @@ class Merge(DaemonTest):
         self.ctl("ingest", table, "--merge-on", "k", "--when-not-matched", "ignore", stdin="k,b\n1,x\n9,x\n")
         self.assertEqual(self.rows(table), [",a,b,1", "1,a,x,1", "4,,,1"])
 
+    def test_a_key_that_a_partition_would_store_as_null_is_refused(self):
+        table = self.create("k int", "--partitioned-by", "p string")
+        for key in ('""', "__HIVE_DEFAULT_PARTITION__"):
+            self.fails("line 3: column `p`: a partition cannot keep", "ingest", table, "--merge-on", "k,p", stdin=f"k,p\n1,a\n1,{key}\n")
+        self.ctl("ingest", table, "--merge-on", "k", stdin='k,p\n1,""\n')
+        self.assertEqual(self.read(table), [{"k": 1, "p": None}])
+
     def test_refusals_change_nothing(self):
         table = self.table()
         before = self.rows(table)
