@@ -107,6 +107,14 @@ std::optional<HeaderScore> ScoreHeader(const std::vector<SampleRow>& rows,
   return HeaderScore{named, true, percent, index == 0, header.cells.size()};
 }
 
+// Whether all rows have a field for each column, or without columns the same number of fields.
+bool SplitsEvenly(const std::vector<SampleRow>& rows, size_t columns) {
+  if (rows.empty()) return false;
+  const size_t width = columns > 0 ? columns : rows[0].cells.size();
+  return width > 1 &&
+         std::ranges::all_of(rows, [&](const SampleRow& row) { return row.cells.size() == width; });
+}
+
 }  // namespace
 
 std::optional<CsvLayout> DetectCsvLayout(std::string_view sample,
@@ -117,11 +125,18 @@ std::optional<CsvLayout> DetectCsvLayout(std::string_view sample,
   const std::vector<Column> no_names;
   std::optional<CsvLayout> best;
   HeaderScore best_score;
+  std::string fitting;  // the delimiters that split rows without a header evenly
+  bool proven = false;  // one of them, not the tab, stands next to quoted fields
   for (const char candidate : delimiter == 0 ? std::string(",;\t|") : std::string(1, delimiter)) {
     const CsvLayout layout{.parse = {.delimiter = candidate, .quoting = options.quoting},
                            .escapes = escapes,
                            .bare_line_feeds = !options.header && HasBareLineFeeds(sample)};
     const std::vector<SampleRow> rows = SplitSample(sample, layout, options.header);
+    if (!options.header && SplitsEvenly(rows, columns.size())) {
+      fitting += candidate;
+      proven |= candidate != '\t' &&
+                std::ranges::any_of(rows, [](const SampleRow& row) { return row.quoted > 0; });
+    }
     for (size_t i = 0; i < std::min(rows.size(), options.header ? kMaxTitleRows : 1); ++i) {
       std::optional<HeaderScore> score = ScoreHeader(rows, i, options.header ? columns : no_names);
       if (!score) continue;
@@ -136,6 +151,11 @@ std::optional<CsvLayout> DetectCsvLayout(std::string_view sample,
       if (std::get<1>(*score) && columns.empty()) break;
     }
   }
+  if (fitting.size() < 2 || proven) return best;
+  // Values have tabs less often than the others.
+  if (fitting.find('\t') != std::string::npos)
+    best = DetectCsvLayout(sample, '\t', columns, options, escapes);
+  if (best) best->rival_delimiter = fitting[fitting[0] == best->parse.delimiter ? 1 : 0];
   return best;
 }
 

@@ -28,6 +28,7 @@ struct CsvLayout {
   bool has_quotes = false;       // a quoted field has been taken as such
   bool quotes_all = false;       // quotes say nothing about a field, so "" can be null
   bool marks_nulls = false;      // null is written \N, so an empty field is a string
+  char rival_delimiter = 0;      // without a header, another that fits the rows as well
 };
 
 // Finds the delimiter, unless it is given, and the header among the first 20 rows of `sample`. The

@@ -65,6 +65,7 @@ class CsvSource final : public RowSource {
   absl::StatusOr<std::vector<Column>> InferColumns() override {
     SKEP_RETURN_IF_ERROR(input_->FillSample(kInferenceSampleBytes, 2));
     SKEP_RETURN_IF_ERROR(ReadHeader({}));
+    empty_ = input_->at_end() && input_->text().empty();
     if (!layout_) return InputError(input_->name(), "is empty, so there are no columns to infer");
     const std::vector<CsvBlock> sample = ParseSample();
     std::vector<Column> columns;
@@ -83,6 +84,8 @@ class CsvSource final : public RowSource {
     return columns;
   }
 
+  bool IsEmptyText() const override { return empty_; }
+
   absl::Status Start(const Target& target) override {
     target_ = target;
     rows_.emplace(target.columns);
@@ -93,8 +96,7 @@ class CsvSource final : public RowSource {
       SKEP_ASSIGN_OR_RETURN(targets_,
                             MatchColumns(Line(header_line_), layout_->first_row, target, options_));
     } else {
-      for (const size_t column : Positions(layout_->first_row.size()))
-        targets_.emplace_back(column);
+      MatchByPosition();
     }
     for (size_t i = 0; i < targets_.size(); ++i) {
       if (!options_.header || !IsBlankField(layout_->first_row[i])) required_fields_ = i + 1;
@@ -171,6 +173,23 @@ class CsvSource final : public RowSource {
       if (width >= count || !target_.IsSupplied(i)) positions.push_back(i);
     }
     return positions;
+  }
+
+  void MatchByPosition() {
+    size_t width = layout_->first_row.size();
+    // A delimiter that ends the rows begins no field for the directory's column.
+    if (target_.supplied.size() == 1 && target_.IsSupplied(width - 1) &&
+        width == target_.columns.size() && IsBlankField(layout_->first_row.back())) {
+      --width;
+    }
+    for (const size_t column : Positions(width)) {
+      targets_.emplace_back(column);
+      if (!target_.IsSupplied(column)) continue;
+      WarnOnce(line_,
+               fmt::format("`{}` is taken from field {}, not from the directory",
+                           target_.columns[column].name,
+                           column + 1));
+    }
   }
 
   std::vector<Column> ExpectedColumns() const {
@@ -310,6 +329,13 @@ class CsvSource final : public RowSource {
     if (!layout_)
       return input_->at_end() && TrimBlanks(text).empty() ? absl::OkStatus() : NoHeader();
     if (layout_->first_row.size() == 1) SetUpOneColumn();
+    if (layout_->rival_delimiter != 0) {
+      WarnOnce(line_,
+               fmt::format(
+                   "two delimiters fit; assuming {}; the other is --delimiter '{}'",
+                   has_tabs() ? std::string("tabs") : fmt::format("'{}'", layout_->parse.delimiter),
+                   layout_->rival_delimiter));
+    }
     newline_ = text[layout_->first_row_end - 1];
     if (layout_->parse.delimiter == ';') values_.DoubtDecimalPoint();
     if (!options_.header) return absl::OkStatus();
@@ -463,6 +489,7 @@ class CsvSource final : public RowSource {
   std::optional<CsvLayout> layout_;
   std::vector<std::optional<size_t>> targets_;  // by field
   size_t required_fields_ = 0;
+  bool empty_ = false;
   bool unseen_escapes_ = false;  // kAll was chosen for the quotes alone
   char newline_ = '\n';
   int64_t line_ = 1;  // of the next byte

@@ -1,5 +1,7 @@
 #include "client/ingest/input_files.h"
 
+#include <utility>
+
 #include <arrow/api.h>
 #include <fmt/format.h>
 
@@ -15,6 +17,18 @@ absl::Status InputFiles::Open(const std::string& position) {
   SKEP_ASSIGN_OR_RETURN(paths_, ListInputPaths(fs_, options_.inputs));
   SKEP_ASSIGN_OR_RETURN(committed_, SourcePosition::Parse(position, options_.source));
   return OpenNext();
+}
+
+absl::StatusOr<std::vector<Column>> InputFiles::InferColumns() {
+  absl::StatusOr<std::vector<Column>> columns = input_->InferColumns();
+  while (input_->IsEmptyText() && paths_.size() > 1) {
+    paths_.erase(paths_.begin());
+    opened_ = 0;
+    SKEP_RETURN_IF_ERROR(OpenNext());
+    absl::StatusOr<std::vector<Column>> next = input_->InferColumns();
+    if (!columns.ok() || !input_->IsEmptyText()) columns = std::move(next);
+  }
+  return columns;
 }
 
 absl::Status InputFiles::Start(const Target& target) {

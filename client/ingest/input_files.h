@@ -31,8 +31,8 @@ class InputFiles final : public RowSource {
   // The rows before the position of Open that have been passed.
   int64_t skipped_rows() const { return std::min(position_.rows, committed_.rows); }
 
-  // Of the first file itself.
-  absl::StatusOr<std::vector<Column>> InferColumns() override { return input_->InferColumns(); }
+  // Of the first file itself, after text files without rows have been dropped from `paths`.
+  absl::StatusOr<std::vector<Column>> InferColumns() override;
   absl::Status Start(const Target& target) override;
   absl::StatusOr<format::BatchPtr> Next(int64_t max_rows) override;
   RowPlaces Places() const override { return input_->Places(); }

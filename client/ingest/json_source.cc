@@ -42,6 +42,16 @@ std::string QuoteNonFinite(std::string_view json) {
   return quoted;
 }
 
+// By default pandas writes one object, with an object of values by row number for each column.
+bool IsPandasFrame(const std::vector<JsonValue>& objects) {
+  const auto is_column = [](const JsonValue& member) {
+    return member.kind == JsonValue::Kind::kObject && !member.children.empty() &&
+           member.children[0].key == "0";
+  };
+  return objects.size() == 1 && !objects[0].children.empty() &&
+         std::ranges::all_of(objects[0].children, is_column);
+}
+
 class JsonSource final : public RowSource {
  public:
   JsonSource(std::unique_ptr<TextInput> input, const InputOptions& options)
@@ -65,7 +75,13 @@ class JsonSource final : public RowSource {
         filled = true;
       }
     }
+    empty_ = input_->at_end() && input_->text().empty();
     const std::vector<JsonValue> sample = ParseSample();
+    if (IsPandasFrame(sample)) {
+      return InputError(input_->name(),
+                        "holds columns, as pandas writes them, and not rows; write it with "
+                        "orient=\"records\", lines=True");
+    }
     JsonValues objects;
     for (const JsonValue& object : sample) objects.push_back(&object);
     std::vector<Column> columns;
@@ -76,6 +92,8 @@ class JsonSource final : public RowSource {
     if (!columns.empty()) return columns;
     return InputError(input_->name(), "is empty, so there are no columns to infer");
   }
+
+  bool IsEmptyText() const override { return empty_; }
 
   absl::Status Start(const Target& target) override {
     columns_ = target.columns;
@@ -279,6 +297,7 @@ class JsonSource final : public RowSource {
   std::optional<JsonColumns> members_;
   std::set<int> sampled_;  // the columns of the first objects
   bool merging_ = false;
+  bool empty_ = false;
   std::vector<int> defaulted_;
   // In a merge, the columns of the first object. Otherwise those of `defaulted_` in this batch.
   std::vector<int> given_;

@@ -53,6 +53,8 @@ class RowSource {
 
   // May be called before Start.
   virtual absl::StatusOr<std::vector<Column>> InferColumns() = 0;
+  // After InferColumns, even if it failed: true for text that is empty or has only a header.
+  virtual bool IsEmptyText() const { return false; }
   virtual absl::Status Start(const Target& target) = 0;
 
   // At most `max_rows` rows with all of the target's columns; nullptr at the end. A batch is empty

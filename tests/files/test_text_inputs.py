@@ -38,6 +38,9 @@ class Dialects(DaemonTest):
             ('1\t"big"\n', ["--no-header"], ["big"], "--escapes all"),
             ('1\t"big"\n', ["--no-header", "--escapes", "all"], ['"big"'], ""),
             ("k\ts\n1\tx\r\n2\ta\rb\\tc\r\n", ["--escapes", "all"], ["x", "a\rb\tc"], ""),
+            ("1\tSmith, John\n2\tDoe, Jane\n", ["--no-header"], ["Smith, John", "Doe, Jane"], "--delimiter ','"),
+            ("1,a;b\n", ["--no-header"], ["a;b"], "--delimiter ';'"),
+            ('1,"a\tb"\n', ["--no-header"], ["a\tb"], ""),
             (",\n1,a\n", ["--no-header"], ["a"], "--keep-blank-rows"),
             (",\n1,a\n", ["--no-header", "--keep-blank-rows"], [None, "a"], ""),
         ]:
@@ -63,6 +66,9 @@ class Dialects(DaemonTest):
                 if options:
                     self.ctl(*arguments, *options)
                     self.assertEqual(self.read(table)[-1]["s"], last)
+
+    def test_the_columns_that_pandas_writes_are_not_taken_for_a_row(self):
+        self.fails('orient="records"', "ingest", self.new_name(), "--create", stdin='{"k":{"0":1,"1":2},"s":{"0":"a","1":"b"}}')
 
     def test_quotes_as_text_do_not_prove_escapes(self):
         padding = f"0\t{'x' * 20_000}\n" * 100
@@ -147,6 +153,13 @@ class Directories(DaemonTest):
         self.ctl("ingest", f"{table}/p=9", root / "short", "--no-header")
         self.assert_rows(table, [{"id": 1, "p": 1}, {"id": 2, "p": 7}, {"id": 1, "p": 9}])
 
+    def test_files_without_rows_do_not_decide_the_types(self):
+        root = self.tree({"_SUCCESS": "", "p=1/part-0": "id\n", "p=1/part-1": "id\n1\n"})
+        for inputs in ([root], [root / "_SUCCESS", root / "p=1"]):
+            done = self.try_ctl("ingest", table := self.new_name(), *inputs, "--create")
+            self.assertIn("(id bigint) partitioned by (p bigint)", done.stderr)
+            self.assert_rows(table, [{"id": 1, "p": 1}])
+
     def test_a_source_tells_directories_apart(self):
         table = self.create("id int", "--partitioned-by", "p int")
         root = self.tree({"p=1/a": "id\n1\n", "p=2/a": "id\n1\n"})
@@ -154,6 +167,13 @@ class Directories(DaemonTest):
         self.fails("first row differs", "ingest", table, root / "p=2", "--source", "s")
         self.ctl("ingest", table, root, "--source", "s")
         self.assert_rows(table, [{"id": 1, "p": 1}, {"id": 1, "p": 2}])
+
+    def test_a_further_field_does_not_silently_replace_the_directory(self):
+        table = self.create("id int", "--partitioned-by", "p int")
+        root = self.tree({"p=1/ended": "1|\n", "p=1/wide": "2|7\n"})
+        done = self.try_ctl("ingest", table, root, "--no-header", "--delimiter", "|")
+        self.assertIn("wide, line 1: `p` is taken from field 2", done.stderr)
+        self.assert_rows(table, [{"id": 1, "p": 1}, {"id": 2, "p": 7}])
 
     def test_a_directory_whose_files_are_not_just_rows_is_refused(self):
         table = self.create("id int")
