@@ -1,7 +1,9 @@
 #include "client/kafka/connect_values.h"
 
 #include <algorithm>
+#include <cmath>
 #include <cstdlib>
+#include <limits>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -209,6 +211,22 @@ absl::Status PairsToObject(const ConnectSchema& key_schema,
   return absl::OkStatus();
 }
 
+// Whether ValueParser would accept the value and store another, as after the source has changed the
+// type of a column.
+bool WouldChange(const ConnectSchema& schema, const HiveType& type, const JsonValue& value) {
+  if (schema.logical != Logical::kNone) return false;
+  if (schema.kind == TypeKind::kDouble && type.kind == TypeKind::kFloat) {
+    const std::optional<double> wide = ParseDouble(value.text);
+    if (!wide || std::isnan(*wide) || std::abs(*wide) > std::numeric_limits<float>::max())
+      return false;
+    const auto narrow = static_cast<float>(*wide);
+    return static_cast<double>(narrow) != *wide && ParseDouble(fmt::format("{}", narrow)) != wide;
+  }
+  if (schema.kind != TypeKind::kString || !HoldsNumbers(type)) return false;
+  const std::optional<int64_t> number = ParseInt64(value.text);
+  return number && std::to_string(*number) != value.text;
+}
+
 absl::Status DecodeAsType(const ConnectSchema* schema,
                           const std::string& name,
                           const HiveType& type,
@@ -249,6 +267,12 @@ absl::Status DecodeAsType(const ConnectSchema* schema,
                                 schema->logical == Logical::kVariableDecimal;
     return may_be_decimal && IsVariableDecimal(value) ? DecodeVariableDecimal(value)
                                                       : absl::OkStatus();
+  }
+  if (schema != nullptr && WouldChange(*schema, type, value)) {
+    return Undecodable(value,
+                       fmt::format("does not fit {} exactly; change the column to {}",
+                                   type.ToString(),
+                                   schema->ColumnType().ToString()));
   }
   if (schema != nullptr) return DecodePrimitive(*schema, type, value);
   SKEP_ASSIGN_OR_RETURN(const ConnectSchema only, OnlyEncoding(name, type, value));

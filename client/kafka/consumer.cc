@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <array>
 #include <future>
-#include <set>
 #include <thread>
 #include <utility>
 
@@ -275,10 +274,10 @@ absl::StatusOr<int32_t> Consumer::CountPartitions() {
   const int32_t count = metadata->topic_cnt == 1 ? metadata->topics[0].partition_cnt : 0;
   std::set<int32_t> leaders;
   one_per_leader_.clear();
-  leaderless_.reset();
+  leaderless_.clear();
   for (int32_t i = 0; i < count; ++i) {
     const auto& partition = metadata->topics[0].partitions[i];
-    if (partition.leader < 0) leaderless_ = partition.id;
+    if (partition.leader < 0) leaderless_.insert(partition.id);
     if (partition.leader >= 0 && leaders.insert(partition.leader).second)
       one_per_leader_.push_back({partition.id, RD_KAFKA_OFFSET_END});
   }
@@ -295,21 +294,27 @@ std::string Consumer::ClusterId() const {
   return copy;
 }
 
+std::vector<MessageId> Consumer::NotAside(std::span<const MessageId> places) const {
+  std::vector<MessageId> kept(places.begin(), places.end());
+  std::erase_if(kept, [this](const MessageId& id) { return aside_.contains(id.partition); });
+  return kept;
+}
+
 absl::StatusOr<std::vector<MessageId>> Consumer::OffsetsAtTimes(std::span<const MessageId> queries,
                                                                 std::chrono::milliseconds timeout) {
   std::vector<MessageId> found;
-  if (queries.empty()) return found;
-  const PartitionList list = ListOf(options_.topic, queries);
+  const PartitionList list = ListOf(options_.topic, NotAside(queries));
+  if (list->cnt == 0) return found;
   const rd_kafka_resp_err_t code =
       rd_kafka_offsets_for_times(client_, list.get(), static_cast<int>(timeout.count()));
   // A leader may not know a new partition yet, which is no reason to give up.
   const auto unavailable = [this](rd_kafka_resp_err_t why) {
     const bool denied = why == RD_KAFKA_RESP_ERR_TOPIC_AUTHORIZATION_FAILED;
-    if (leaderless_ && !denied) {
+    if (!leaderless_.empty() && aside_.empty() && !denied) {
       return absl::DeadlineExceededError(fmt::format(
           "topic {}: partition {} has no leader, and no partition is read until it has one",
           options_.topic,
-          *leaderless_));
+          *leaderless_.begin()));
     }
     return Failure(denied ? why : RD_KAFKA_RESP_ERR__PARTIAL,
                    fmt::format("cannot list the offsets: {}", rd_kafka_err2str(why)));
@@ -327,9 +332,9 @@ absl::StatusOr<std::vector<int64_t>> Consumer::Offsets(int64_t bound, int32_t pa
   std::vector<MessageId> queries(partitions);
   for (int32_t i = 0; i < partitions; ++i) queries[i] = {i, bound};
   SKEP_ASSIGN_OR_RETURN(const auto found, OffsetsAtTimes(queries, options_.timeout));
-  if (found.size() != queries.size())
+  if (found.size() + aside_.size() != queries.size())
     return Failure(RD_KAFKA_RESP_ERR__PARTIAL, "cannot list the offsets of all partitions");
-  std::vector<int64_t> offsets(partitions);
+  std::vector<int64_t> offsets(partitions, -1);
   for (const auto& [partition, offset] : found) offsets[partition] = offset;
   return offsets;
 }
@@ -380,8 +385,9 @@ absl::Status Consumer::Assign(std::span<const MessageId> starts) {
     rd_kafka_queue_forward(queue, nullptr);
     partition_queues_.push_back({.handle = queue});
   }
-  rd_kafka_error_t* const error =
-      rd_kafka_incremental_assign(client_, ListOf(options_.topic, starts).get());
+  const PartitionList list = ListOf(options_.topic, NotAside(starts));
+  if (list->cnt == 0) return absl::OkStatus();
+  rd_kafka_error_t* const error = rd_kafka_incremental_assign(client_, list.get());
   if (error == nullptr) return absl::OkStatus();
   absl::Status status = Failure(RD_KAFKA_RESP_ERR__FAIL, rd_kafka_error_string(error));
   rd_kafka_error_destroy(error);

@@ -6,6 +6,7 @@
 #include <deque>
 #include <memory>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <vector>
@@ -24,7 +25,7 @@ struct rd_kafka_message_s;
 
 namespace skep::kafka {
 
-// The offsets that each partition has.
+// The offsets that each partition has. Both are negative for one that is set aside.
 struct LogBounds {
   std::vector<int64_t> firsts;
   std::vector<int64_t> ends;  // of the messages whose transactions have ended
@@ -66,6 +67,11 @@ class Consumer {
   absl::StatusOr<int32_t> CountPartitions();
   // After CountPartitions.
   std::string ClusterId() const;
+  // As of CountPartitions.
+  const std::set<int32_t>& leaderless() const { return leaderless_; }
+  // From now on, those partitions are neither asked for offsets nor assigned.
+  void SetLeaderlessAside() { aside_ = leaderless_; }
+  const std::set<int32_t>& aside() const { return aside_; }
   absl::StatusOr<LogBounds> Bounds(int32_t partitions);
   absl::StatusOr<std::vector<int64_t>> Ends(int32_t partitions);
   // For each query, whose `offset` is a time: the first offset with that time or a later one, if
@@ -104,6 +110,7 @@ class Consumer {
       : options_(options), mode_(mode) {}
   absl::Status Start();
   absl::Status Failure(int code, const std::string& detail = "");
+  std::vector<MessageId> NotAside(std::span<const MessageId> places) const;
   absl::StatusOr<std::vector<int64_t>> Offsets(int64_t bound, int32_t partitions);
   void WakeFetchers();
   const Polled& PollQueue(Queue& queue, size_t most, bool wait);
@@ -118,7 +125,8 @@ class Consumer {
   std::vector<rd_kafka_message_s*> received_;  // room for one call
   std::vector<int32_t> brokers_;  // by partition, the one that has answered for it; or -1
   std::vector<MessageId> one_per_leader_;
-  std::optional<int32_t> leaderless_;  // such a partition, as of CountPartitions
+  std::set<int32_t> leaderless_;
+  std::set<int32_t> aside_;
   size_t bytes_since_wake_ = 0;
   const std::shared_ptr<Connections> connections_ = std::make_shared<Connections>();
 };

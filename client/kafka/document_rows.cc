@@ -63,6 +63,7 @@ absl::StatusOr<DecodedRows> DocumentRows::Decode(std::span<const Payload> payloa
 
 absl::StatusOr<bool> DocumentRows::Append(std::string_view payload, Parse parse, Batch& batch) {
   SKEP_ASSIGN_OR_RETURN(ConnectDocument document, parse(payload));
+  batch.decoded.lacks_schema |= document.schema == nullptr;
   const bool is_decimal = document.schema != nullptr &&
                           document.schema->logical == ConnectSchema::Logical::kVariableDecimal;
   if (document.value.kind != format::JsonValue::Kind::kObject || is_decimal) {

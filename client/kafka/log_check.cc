@@ -94,14 +94,39 @@ absl::StatusOr<std::map<int32_t, Mark>> LogCheck::FindUnread(const TopicPosition
   return found;
 }
 
+absl::Status LogCheck::CheckNoneReopened(const TopicPosition& position, const LogBounds& bounds) {
+  std::vector<MessageId> ends;
+  for (int32_t i = 0; i < std::ssize(position.offsets); ++i) {
+    if (position.marks[i].offset >= bounds.ends[i] && !consumer_.aside().contains(i))
+      ends.push_back({i, bounds.ends[i]});
+  }
+  if (ends.empty()) return absl::OkStatus();
+  TopicOptions uncommitted = options_;
+  uncommitted.config["isolation.level"] = "read_uncommitted";
+  LogCheck check(uncommitted, clock_, consumer_);
+  SKEP_ASSIGN_OR_RETURN(const auto hidden, check.Probe(ends, AnyMessage));
+  for (const auto& [partition, message] : hidden) {
+    if (message.newest > position.marks[partition].newest) continue;
+    return absl::DeadlineExceededError(fmt::format(
+        "topic {}: partition {} was cut back within a transaction of Kafka, which is open from "
+        "offset {}. Wait for its end, or abort it with kafka-transactions.sh",
+        options_.topic,
+        partition,
+        message.offset));
+  }
+  return absl::OkStatus();
+}
+
 absl::StatusOr<std::map<int32_t, LogCut>> LogCheck::FindCuts(const TopicPosition& position,
                                                              const LogBounds& bounds) {
   const auto count = static_cast<int32_t>(position.offsets.size());
+  SKEP_RETURN_IF_ERROR(CheckNoneReopened(position, bounds));
   SKEP_ASSIGN_OR_RETURN(const auto present, Probe(MarksWithin(position, bounds), AnyMessage));
   std::map<int32_t, LogCut> cuts;
   std::vector<int32_t> doubtful;
   std::set<int32_t> matched;
   for (int32_t i = 0; i < count; ++i) {
+    if (consumer_.aside().contains(i)) continue;
     const Mark& mark = position.marks[i];
     const int64_t next = position.offsets[i];
     // A later offset means that Kafka's compaction has removed the message.
@@ -172,7 +197,7 @@ absl::Status LogCheck::CompleteMarks(const LogBounds& bounds, TopicPosition* pos
   std::vector<MessageId> lasts;
   std::vector<int32_t> unsure;
   for (int32_t i = 0; i < std::ssize(position->offsets); ++i) {
-    if (position->marks[i].newest != Mark::kUnknownTime) continue;
+    if (position->marks[i].newest != Mark::kUnknownTime || consumer_.aside().contains(i)) continue;
     position->marks[i].newest = -1;
     if (position->offsets[i] <= bounds.firsts[i]) continue;
     lasts.push_back({i, position->offsets[i] - 1});

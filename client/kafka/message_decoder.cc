@@ -311,6 +311,17 @@ absl::Status MessageDecoder::MatchKeys(const arrow::RecordBatch& keys, BatchPtr*
   return absl::OkStatus();
 }
 
+// For the keys of change events that have no schema. A delete has no row to compare its key with.
+absl::Status MessageDecoder::CheckKeysAreDecoded() const {
+  for (const Column& column : merge_columns_) {
+    if (column.type.kind != TypeKind::kBinary || encodings_.contains(column.name)) continue;
+    return ingest::InputError(
+        fmt::format("key, column `{}`", column.name),
+        fmt::format("it has no schema; give --encoded-as {}=base64 or hex", column.name));
+  }
+  return absl::OkStatus();
+}
+
 absl::Status MessageDecoder::AddMergeKeys(std::span<const Message> messages,
                                           bool needs_keys,
                                           Changes* changes) {
@@ -328,6 +339,7 @@ absl::Status MessageDecoder::AddMergeKeys(std::span<const Message> messages,
   const auto keyless = static_cast<size_t>(std::ranges::count(keys, Payload()));
   if (keyless == 0) {
     SKEP_ASSIGN_OR_RETURN(const DecodedRows decoded, merge_keys_->Decode(keys));
+    if (needs_keys && decoded.lacks_schema) SKEP_RETURN_IF_ERROR(CheckKeysAreDecoded());
     changes->keys = decoded.rows;
     SKEP_ASSIGN_OR_RETURN(const BatchPtr of_rows, table::TakeRows(changes->keys, with_row));
     if (changes->rows != nullptr) SKEP_RETURN_IF_ERROR(MatchKeys(*of_rows, &changes->rows));

@@ -44,6 +44,7 @@ struct DecodedRows {
   std::vector<size_t> deletes = {};            // indices of payloads, ascending
   std::vector<UnchangedValue> unchanged = {};  // by ascending row
   bool needs_keys = false;                     // some update or delete the row of their key
+  bool lacks_schema = false;                   // some are JSON without one
 };
 
 // Confluent's serializers put a zero byte and a schema's id before the data.

@@ -60,11 +60,25 @@ absl::Status TopicReader::CheckTopic(int32_t partitions, const std::string& clus
   return absl::OkStatus();
 }
 
+// The other partitions need not wait, unless their order or all ends are needed.
+void TopicReader::SetLeaderlessAside() {
+  const bool rewinds =
+      !options_.rewind.empty() && position_.spent_rewind != RewindChecksum(options_);
+  if (position_.topic.empty() || options_.merge || options_.until_end || rewinds) return;
+  consumer_->SetLeaderlessAside();
+  if (consumer_->aside().empty()) return;
+  options_.input.on_warning(
+      fmt::format("topic {}: partition {} has no leader; reading the others meanwhile",
+                  options_.topic,
+                  fmt::join(consumer_->aside(), ", ")));
+}
+
 absl::Status TopicReader::Start() {
   const Timestamp started = clock_.Now();
   SKEP_ASSIGN_OR_RETURN(const int32_t count, CountPartitions());
   std::string cluster = consumer_->ClusterId();
   if (cluster.empty() || cluster.find(' ') != std::string::npos) cluster = "-";
+  SetLeaderlessAside();
   SKEP_ASSIGN_OR_RETURN(bounds_, consumer_->Bounds(count));
   const bool is_new = position_.topic.empty();
   if (is_new)
@@ -76,6 +90,17 @@ absl::Status TopicReader::Start() {
   if (options_.merge && (is_new || (!position_.last && position_.offsets == bounds_.firsts)))
     position_.caught_up = started;
   SKEP_RETURN_IF_ERROR(CheckPosition());
+  const auto lost = std::ranges::find_if(bounds_.firsts, [](int64_t first) { return first > 0; });
+  if (options_.merge && is_new && !options_.start_at_end && lost != bounds_.firsts.end()) {
+    options_.input.on_warning(fmt::format(
+        "topic {}: the messages before offset {} of partition {} have expired, so {} does not get "
+        "the rows that have not changed since. To get them, have all rows sent again, as by a "
+        "snapshot of Debezium",
+        options_.topic,
+        *lost,
+        lost - bounds_.firsts.begin(),
+        options_.table.ToString()));
+  }
   if (options_.merge) SKEP_RETURN_IF_ERROR(StartMerge(started));
   return Assign(0);
 }
@@ -118,7 +143,8 @@ absl::Status TopicReader::CutError(const std::map<int32_t, LogCut>& cuts) const 
     if (cut.offset || !explanation.empty()) continue;
     explanation = fmt::format(
         " OFFSET is that of a partition's first new message: 0 in a new topic, or else the one "
-        "that the broker logged when it truncated the partition. In partition {} it is at most {}.",
+        "that its leader logged after the failure, in \"Leader ... starts at leader epoch ... from "
+        "offset\". In partition {} it is at most {}.",
         partition,
         cut.at_most);
   }
@@ -172,6 +198,7 @@ absl::Status TopicReader::RewindCuts(const std::map<int32_t, LogCut>& cuts) {
 absl::StatusOr<std::string> TopicReader::Skip() {
   std::vector<std::string> skipped;
   for (const auto& [partition, offset] : options_.skip_to) {
+    if (consumer_->aside().contains(partition)) continue;
     if (partition >= std::ssize(bounds_.ends) || offset > bounds_.ends[partition]) {
       return SetupError(fmt::format(
           "--skip-to {}:{} is beyond the end of topic {}", partition, offset, options_.topic));
@@ -219,6 +246,11 @@ absl::Status TopicReader::Assign(size_t first_partition) {
 
 absl::Status TopicReader::FindNewPartitions() {
   SKEP_ASSIGN_OR_RETURN(const int32_t count, CountPartitions());
+  for (const int32_t partition : consumer_->aside()) {
+    if (consumer_->leaderless().contains(partition)) continue;
+    return absl::DeadlineExceededError(
+        fmt::format("topic {}: partition {} has got a leader", options_.topic, partition));
+  }
   const size_t known = position_.offsets.size();
   if (std::cmp_less_equal(count, known)) return absl::OkStatus();
   for (TopicPosition* position : {&position_, &checked_}) {

@@ -38,7 +38,8 @@ class TopicReader {
   // At most `most`, and perhaps none. All must be passed to Advance before the next call.
   absl::StatusOr<std::span<const Message>> Next(size_t most);
   void Advance(std::span<const Message> messages);
-  // Starts to read those that the topic has gained.
+  // Starts to read those that the topic has gained. Fails if one that had no leader at Open has
+  // one, so that the next Open checks its log.
   absl::Status FindNewPartitions();
   // After an error of this the position must not be committed: some of its messages may be from
   // another log than those before `committed`.
@@ -48,6 +49,7 @@ class TopicReader {
   TopicReader(const TopicOptions& options, const Clock& clock, TopicPosition stored)
       : options_(options), clock_(clock), position_(std::move(stored)) {}
   absl::Status Start();
+  void SetLeaderlessAside();
   absl::Status CheckTopic(int32_t partitions, const std::string& cluster) const;
   absl::Status OtherTopic(const std::string& evidence) const;
   absl::Status CheckPosition();

@@ -4,6 +4,8 @@
 #   tests/interop/servers.sh start NAME   starts an empty server and prints the variables that a client needs,
 #                                         as in: eval "$(tests/interop/servers.sh start minio)"
 #   tests/interop/servers.sh env NAME     prints those variables again
+#   tests/interop/servers.sh crash NAME   kills the server and keeps its data
+#   tests/interop/servers.sh resume NAME  starts it again on that data, if its recipe defines `resume`
 #   tests/interop/servers.sh stop NAME    stops the server and removes its data
 #   tests/interop/servers.sh fetch NAME   only downloads it
 #
@@ -87,7 +89,7 @@ stop_processes() {
   done
 }
 
-if (($# != 2)); then sed -n '2,11p' "$0" >&2; exit 2; fi
+if (($# != 2)); then sed -n '2,13p' "$0" >&2; exit 2; fi
 name="$2"
 recipe="$here/servers/$name.sh"
 [[ "$name" != */* && -f "$recipe" ]] ||
@@ -124,9 +126,11 @@ case "$1" in
     [[ -f "$state/env" ]] || fail "$name is not running; run: $0 start $name"
     cat "$state/env"
     ;;
+  crash) stop_processes ;;
+  resume) resume >&2 ;;
   stop)
     stop_processes
     rm -rf "$state"
     ;;
-  *) fail "unknown command '$1'; use start, env, stop or fetch" ;;
+  *) fail "unknown command '$1'; use start, env, crash, resume, stop or fetch" ;;
 esac

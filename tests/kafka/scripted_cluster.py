@@ -81,6 +81,7 @@ class Request(io.BytesIO):
 class Log:
     def __init__(self):
         self.records, self.end = [], 0
+        self.open_from = None  # the first offset of an open transaction; only ListOffsets heeds it
 
     def cut(self, end):
         self.records, self.end = [record for record in self.records if record.offset < end], end
@@ -167,8 +168,8 @@ class ScriptedCluster:
             settings = array(string(name) + string(value) + b"\0\0\0" for name, value in self.settings.items())
             return pack("i", 0) + array([pack("hhb", 0 if self.settings else NOT_AUTHORIZED, -1, 2) + string(self.topic) + settings])
         if api == LIST_OFFSETS:
-            request.take("ib")
-            answers = [self.list_offset(node, *query) for query in request.partitions("iq")]
+            _, committed = request.take("ib")
+            answers = [self.list_offset(node, committed, *query) for query in request.partitions("iq")]
         else:
             request.take("iiiib")
             queries = request.partitions("iqi")
@@ -187,11 +188,12 @@ class ScriptedCluster:
     def error_of(self, node, partition):
         return UNKNOWN_TOPIC if partition >= len(self.logs) else NOT_LEADER if node != self.leader or partition in self.offline else 0
 
-    def list_offset(self, node, partition, millis):
+    def list_offset(self, node, committed, partition, millis):
         if error := self.error_of(node, partition):
             return pack("ihqq", partition, error, -1, -1)
         log = self.logs[partition]
-        offset = {-1: log.end, -2: 0}.get(millis, next((r.offset for r in log.records if r.time >= millis), -1))
+        end = log.open_from if committed and log.open_from is not None else log.end
+        offset = {-1: end, -2: 0}.get(millis, next((r.offset for r in log.records if r.time >= millis), -1))
         return pack("ihqq", partition, 0, -1, offset)
 
     def fetch(self, node, partition, offset):

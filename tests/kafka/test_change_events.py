@@ -299,6 +299,16 @@ class MadeMessages(DebeziumTest):
         self.ingest(table, "--merge-on=id", "--encoded-as=id=base64,d=days")
         self.assert_rows(table, [{"id": "base64:AP8=", "d": "1970-01-03"}])
 
+    def test_a_value_of_a_wider_type_is_not_stored_as_another(self):
+        table = self.create("f float, zip int")
+        for f, text in [(0.1, "7"), (0.10000000149011612, "7"), (0.123456789012, "007")]:
+            self.send(with_schema({"f": f, "zip": text}, f={"type": "double"}, zip={"type": "string"}))
+        for column, kind in [("f", "double"), ("zip", "string")]:
+            self.assertIn("offset 2", self.refuses(f"change the column to {kind}", table))
+            self.ctl("sql", f"ALTER TABLE {table} CHANGE {column} {column} {kind}")
+        self.ingest(table)
+        self.assertIn({"f": 0.123456789012, "zip": "007"}, self.read(table))
+
     def test_a_created_column_holds_a_decimal_of_more_than_38_digits(self):
         table = self.new_name()
         wide = {"type": "bytes", "name": "org.apache.kafka.connect.data.Decimal", "parameters": {"scale": "30", "connect.decimal.precision": "65"}}

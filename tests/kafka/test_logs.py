@@ -151,6 +151,18 @@ class Cuts(ScriptedTest):
         self.ingest(table, *self.advice(self.refuses("give --rewind 0:15:14", table)))
         self.assert_each_once(table)
 
+    def test_no_rewind_goes_back_into_a_transaction_that_a_cut_has_opened_again(self):
+        table, log = self.create("n int"), self.cluster.logs[0]
+        self.add(0, 10)
+        self.ingest(table)
+        log.cut(8)
+        log.open_from = 5
+        self.assertIn("open from offset 5", self.try_ctl(*self.command(table, "--until-end", "--rewind=0:10:5")).stderr)
+        log.open_from = None
+        self.add(0, 3)
+        self.ingest(table, *self.rewind(self.refuses("was cut back", table), 8))
+        self.assert_each_once(table)
+
     def test_times_out_of_order_are_no_cut(self):
         table = self.create("n int")
         for millis in (4_000_000_000_000, 3000, 2000):
@@ -310,19 +322,25 @@ class Waits(ScriptedTest):
         self.assert_each_once(table)
         self.assertEqual(self.read(rejects), [])
 
-    def test_an_ingest_names_the_offline_partition_that_it_waits_for(self):
-        table = self.create("n int")
+
+    def test_an_offline_partition_holds_back_only_a_merge(self):
+        table, merged = self.create("n int"), self.create("n int")
         self.add(2, 1)
-        process = self.follow(table, "--timeout=3s")
+        self.follow(table, "--timeout=3s")
+        merge = self.follow(merged, "--timeout=3s", "--merge-on=n", "--key-format=none")
         self.await_rows(table, 1)
+        self.await_rows(merged, 1)
         with self.cluster.changing:
             self.cluster.offline = {2}
             self.cluster.disconnect()
         self.add(0, 1)
-        wait_for(lambda: "partition 2 has no leader" in process.stderr.readline(), "the warning")
-        self.cluster.offline = set()
+        self.add(2, 1)
         self.await_rows(table, 2)
-        self.assert_each_once(table)
+        wait_for(lambda: "partition 2 has no leader, and no partition is read" in merge.stderr.readline(), "the warning")
+        self.cluster.offline = set()
+        for one in (table, merged):
+            self.await_rows(one, 3)
+            self.assert_each_once(one)
 
 
 class Endings(ScriptedTest):

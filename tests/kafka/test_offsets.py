@@ -5,6 +5,7 @@ import os
 import random
 import signal
 import socket
+import subprocess
 import time
 from pathlib import Path
 from unittest import mock
@@ -14,6 +15,7 @@ from brokers import PARTITIONS, REAL, KafkaTest
 from confluent_kafka import Producer, TopicPartition
 from confluent_kafka.admin import NewPartitions
 from harness import only_if, times_out, wait_for
+from warehouses import SERVERS
 
 
 class Offsets(KafkaTest):
@@ -125,6 +127,16 @@ class Offsets(KafkaTest):
         self.ingest(table, "--skip-to=2:2")
         self.assert_numbers(table, range(2, 12))
 
+    def test_a_new_merge_warns_once_if_the_first_messages_have_expired(self):
+        table = self.create("n int, s string")
+        for n in range(12):  # the mock keeps 5 MiB
+            self.send({"n": n, "s": "x" * 500_000}, partition=2)
+        if REAL:
+            self.expire(2, 2)
+        for warnings in (1, 0):
+            done = self.try_ctl(*self.command(table, "--until-end", "--merge-on=n"))
+            self.assertEqual((done.returncode, done.stderr.count("before offset 2 of partition 2")), (0, warnings))
+
     def test_brokers_that_do_not_answer_are_named(self):
         with socket.socket() as unused:
             unused.bind(("127.0.0.1", 0))
@@ -186,6 +198,23 @@ class Offsets(KafkaTest):
         self.assertIn("give --rewind 0:2:0.", self.refuses("another message at offset 1", table))
         self.ingest(table, "--rewind=0:2:0")
         self.assert_numbers(table, range(1, 6))
+
+    @only_if(REAL)
+    def test_a_cut_by_a_power_failure_is_found_and_rewound(self):
+        table, data = self.create("n int"), Path(self.broker["SKEP_TEST_KAFKA_DATA"])
+        segment, env = data / f"{self.topic}-1/{0:020}.log", {**os.environ, "SKEP_SERVER_STATE": str(data.parents[1])}
+        self.producer = Producer({"bootstrap.servers": self.address, "log_level": 0})  # an idempotent one would fail
+        self.send(*({"n": n} for n in range(5)), partition=1)
+        flushed = segment.stat().st_size
+        self.send(*({"n": n} for n in range(5, 10)), partition=1)
+        self.ingest(table)
+        subprocess.run([SERVERS, "crash", "kafka"], env=env, check=True)
+        os.truncate(segment, flushed)
+        subprocess.run([SERVERS, "resume", "kafka"], env=env, check=True)
+        self.send(*({"n": n} for n in range(10, 18)), partition=1)
+        self.assertIn("it is at most 5.", self.refuses("give --rewind 1:10:OFFSET", table))
+        self.ingest(table, "--rewind=1:10:5")
+        self.assert_numbers(table, range(18))
 
     @only_if(REAL)
     def test_tls_and_sasl(self):

@@ -169,6 +169,17 @@ TEST_F(KafkaMessages, AMergeKeyMustIdentifyTheRow) {
   ExpectBadData({{kUnset, R"({"v": "a"})"}}, "cannot be null");
 }
 
+TEST_F(KafkaMessages, TheBinaryKeyOfADeleteEventNeedsASchemaOrAnEncoding) {
+  AddColumn("raw", TypeKind::kBinary);
+  options_.merge.emplace().on = {"raw"};
+  const KeysAndValues event = {{R"({"raw": "AP8="})", R"({"op": "d", "before": {"raw": "AP8="}})"}};
+  ExpectBadData(event, "give --encoded-as raw=base64");
+  options_.encoded_as = {"raw=base64"};
+  const absl::StatusOr<Changes> changes = Decode(event);
+  ASSERT_THAT(changes, IsOk());
+  EXPECT_EQ(Show(changes->keys), R"(raw="base64:AP8=")");
+}
+
 TEST_F(KafkaMessages, OnlyTheLastMessageOfAKeyIsKept) {
   const auto batches = LastOfEachKey(
       {{{"1", R"({"v": "a"})"}, {"2", R"({"v": "b"})"}, {"3", kUnset}, {"2", R"({"v": "c"})"}},

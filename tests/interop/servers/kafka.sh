@@ -37,10 +37,18 @@ listener.name.sasl_ssl.plain.sasl.jaas.config=org.apache.kafka.common.security.p
 PROPERTIES
   java -XX:TieredStopAtLevel=1 -cp "$cache/lib/*" kafka.tools.StorageTool format -t MkU3OEVBNTcwNTJENDM2Qg -c server.properties \
     --add-scram "SCRAM-SHA-512=[name=skep,password=$password]"
-  spawn kafka java -Xmx600m -XX:+UseSerialGC -cp "$cache/lib/*" kafka.Kafka server.properties
-  wait_for 180 bash -c "exec 3<>/dev/tcp/127.0.0.1/$plain"
   publish SKEP_TEST_KAFKA "127.0.0.1:$plain"
   publish SKEP_TEST_KAFKA_SECURE "127.0.0.1:$secure"
   publish SKEP_TEST_KAFKA_CA "$state/certificate.pem"
   publish SKEP_TEST_KAFKA_PASSWORD $password
+  publish SKEP_TEST_KAFKA_DATA "$state/data"
+  resume
+}
+
+resume() {
+  # shellcheck source=/dev/null
+  source "$state/env"
+  cd "$state" || return
+  spawn kafka java -Xmx600m -XX:+UseSerialGC -cp "$cache/lib/*" kafka.Kafka server.properties
+  wait_for 180 bash -c "exec 3<>/dev/tcp/${SKEP_TEST_KAFKA/://}"
 }
