@@ -31,6 +31,7 @@ class MacroTest(SqlTest):
             CREATE TABLE t (k INT); INSERT INTO t VALUES (1), (1), (2); CREATE TEMPORARY MACRO z(x INT) 7;
             SELECT z(sum(k)) FROM t; SELECT z(sum(k)) FROM t WHERE k > 2; SELECT z(sum(k)) FROM t HAVING z(max(k)) = 7;
             SELECT z(sum(k)) FROM t HAVING false; SELECT z(sum(k)) + k FROM t GROUP BY k ORDER BY 1"""), [[7], [7], [7], [8], [9]])
+        self.assertEqual(self.sql("SELECT typeof(max(k)) FROM t; SELECT likeany(max('a'), NULL) FROM t"), [["int"], [None]])
 
     def test_a_macro_is_listed(self):
         self.assertEqual(self.sql("CREATE TEMPORARY MACRO sqr(x INT) x * x; SHOW FUNCTIONS LIKE 'sq*'"), [["sqr"], ["sqrt"]])

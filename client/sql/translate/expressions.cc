@@ -383,6 +383,7 @@ Value Translator::TranslateCall(const Expression& call, Scope& scope) {
   }
   NameDefaultPartitions(translated);
   Value result = function.translate(translated);
+  if (aggregate) scope.last_aggregate = result.sql;
   if (DependsOnRowOrder(call, function, result)) ++unstable_;
   return result;
 }

@@ -147,19 +147,18 @@ Relation Translator::TranslateSelect(const Query& query, Scope* outer) {
   Scope scope{from.columns, outer, &query};
   scope.in_branch = rows.in_branch;
   clauses += TranslateGroupBy(query, from, scope);
-  const size_t macro_calls = macro_calls_;
   Relation relation{.columns = TranslateItems(query, scope)};
   scope.aliases = relation.columns;
   std::string having = query.having ? TranslateCondition(*query.having, scope) : "";
   const std::string qualify = query.qualify ? TranslateCondition(*query.qualify, scope) : "";
   TranslateOrder(query, scope, &relation);
-  // A macro that ignores its argument may have taken the only aggregate out of the text.
-  if (scope.has_aggregate && macro_calls_ != macro_calls)
+  // A call that ignores its argument, such as typeof, may have taken the only aggregate away.
+  const std::string items = SelectList(relation.columns);
+  if (query.group_by.empty() && (items + having).find(scope.last_aggregate) == std::string::npos)
     having = "count(*) >= 0" + (query.having ? " AND (" + having + ")" : "");
   if (!having.empty()) clauses += " HAVING " + having;
   if (query.qualify) clauses += " QUALIFY " + qualify;
-  relation.sql =
-      (query.distinct ? "SELECT DISTINCT " : "SELECT ") + SelectList(relation.columns) + clauses;
+  relation.sql = (query.distinct ? "SELECT DISTINCT " : "SELECT ") + items + clauses;
 
   relation.grouped = scope.has_aggregate || query.having || !query.group_by.empty() ||
                      !query.grouping_sets.empty();

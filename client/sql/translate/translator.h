@@ -162,6 +162,7 @@ class Translator {
     bool in_branch = false;
     bool in_aggregate = false;
     bool has_aggregate = false;
+    std::string last_aggregate = {};  // its SQL
     bool has_window = false;
   };
 
