@@ -30,6 +30,18 @@ absl::Status UnknownColumn(const TableInfo& table, const std::string& name) {
                    {{"field", "columns"}, {"column", name}, {"table", table.name.ToString()}});
 }
 
+// As in Hive, the definition asks for all files.
+void WarnOfForeignLog(fs::FileSystem& fs,
+                      const TableInfo& table,
+                      const std::function<void(const std::string&)>& warn) {
+  for (const char* name : kForeignLogs) {
+    const std::string log = fs::JoinPath(table.location, name);
+    if (!fs.Stat(log).ok()) continue;
+    warn(Printable(log) + " is not followed, so replaced and uncommitted rows are read too; use "
+                          "the engine that writes this directory");
+  }
+}
+
 absl::Status SetFileOptions(const TableInfo& table, table::ScanOptions& options) {
   options.format = table.format;
   options.properties = table.properties;
@@ -81,6 +93,7 @@ absl::Status SnapshotScan::Prepare(const TableName& name, const SnapshotScanOpti
   SKEP_RETURN_IF_ERROR(Configure(options));
   SKEP_RETURN_IF_ERROR(ChoosePartitions(options));
   SKEP_RETURN_IF_ERROR(CheckRootsOfPartitions(*core_, fs_, partitions_));
+  if (on_warning_ && table_.kind == TableKind::kExternal) WarnOfForeignLog(fs_, table_, on_warning_);
   if (!on_warning_ || !options.partition.empty()) return absl::OkStatus();
   std::vector<std::string> inside;
   for (const auto& [partition, storage] : partitions_) {

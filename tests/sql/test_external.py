@@ -45,6 +45,7 @@ class ExternalTest(SqlTest):
         self.refused("overlaps the location of", "INSERT OVERWRITE TABLE t VALUES (2)")
         (self.outside / "_delta_log").mkdir()
         self.refused("Delta", "INSERT INTO t VALUES (2)")
+        self.assertIn("_delta_log is not followed", self.said("SELECT * FROM t"))
         self.assertEqual(self.files(self.outside), ["data.txt"])
 
     def test_a_table_that_is_not_transactional_owns_its_files(self):
