@@ -77,10 +77,21 @@ absl::StatusOr<std::string> ResolveLocation(fs::FileSystem& fs,
                                       JoinText(roots, ", ")));
 }
 
+std::string WithSchemeOfRoot(std::span<const std::string> roots, const std::string& location) {
+  if (!fs::IsObjectStore(location) || fs::IsInsideAny(roots, location)) return location;
+  for (const std::string& root : roots) {
+    if (!fs::IsObjectStore(root)) continue;
+    std::string spelled = root.substr(0, root.find(':')) + location.substr(location.find(':'));
+    if (spelled != root && fs::IsInside(root, spelled)) return spelled;
+  }
+  return location;
+}
+
 absl::StatusOr<std::string> ResolveExternalLocation(fs::FileSystem& fs,
                                                     std::span<const std::string> roots,
                                                     const std::string& location) {
   SKEP_ASSIGN_OR_RETURN(std::string normal, fs::NormalizeExternalLocation(location));
+  normal = WithSchemeOfRoot(roots, normal);
   const bool inside = fs::IsInsideAny(roots, normal);
   if (!inside && fs::IsUri(normal)) return normal;
   // A link may lead into the warehouse.

@@ -60,6 +60,17 @@ class TableCases(RemoteTest):
         self.ctl("drop", "table", table, "--purge", "--yes")
         wait_for(lambda: table[2:] not in self.warehouse.names(self.warehouse.root + "/d.db"), "the purge")
 
+    def test_an_external_table_is_converted_exported_and_imported(self) -> None:
+        for form, kind in (("ORC", "default"), ("PARQUET", "insert_only")):
+            table, copy = self.new_name(), self.new_name()
+            out = f"{self.warehouse.root}-exports/{table}"
+            self.ctl("sql", f"""CREATE DATABASE IF NOT EXISTS d;
+                CREATE EXTERNAL TABLE {table} PARTITIONED BY (p) STORED AS {form} AS SELECT 1 AS k, 'a b' AS p;
+                ALTER TABLE {table} CONVERT TO ACID TBLPROPERTIES ('transactional_properties' = '{kind}');
+                INSERT INTO {table} VALUES (2, 'c'); EXPORT TABLE {table} TO '{out}'; IMPORT TABLE {copy} FROM '{out}'""")
+            self.assertEqual(self.keys(copy), [1, 2])
+            self.assertIn(self.uri(copy) + "/p=c/", self.ctl("sql", f"SELECT INPUT__FILE__NAME FROM {copy}", "-o", "csv"))
+
     def test_iceberg_sync(self) -> None:
         for form in ("parquet", "orc"):
             table = self.table_with(1)
@@ -177,6 +188,18 @@ class S3Tables(TableCases):
 
     def tearDown(self) -> None:
         self.assertEqual(cast(S3Warehouse, self.warehouse).uploads(), [])
+
+    def test_an_external_location_with_another_scheme_is_the_same_place(self) -> None:
+        table, other = self.new_name(), self.new_name()
+        place = self.uri(table).replace("s3a:", "s3:")
+        self.ctl("sql", "CREATE DATABASE IF NOT EXISTS d")
+        self.ctl("sql", f"CREATE EXTERNAL TABLE {table} (k int) STORED AS ORC LOCATION '{place}'; "
+                        f"INSERT INTO {table} VALUES (1); ALTER TABLE {table} CONVERT TO ACID")
+        self.fails("the location of", "sql", f"CREATE EXTERNAL TABLE {other} (k int) LOCATION '{place}'")
+        self.ctl("sql", f"CREATE EXTERNAL TABLE {other} (k int) PARTITIONED BY (p int)")
+        for change in ("SET", "ADD PARTITION (p = 1)"):
+            self.fails("the location of", "sql", f"ALTER TABLE {other} {change} LOCATION '{place}'")
+        self.assertEqual(self.keys(table), [1])
 
     def test_hive3_names_are_refused(self) -> None:
         table = self.table_with(1, 2)

@@ -8,6 +8,7 @@
 #include "proto/wire/table_wire.h"
 #include "server/rpc/commands/table_commands.h"
 #include "server/rpc/methods/root_methods.h"
+#include "server/rpc/table_location.h"
 #include "server/rpc/unary.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
@@ -72,11 +73,18 @@ absl::StatusOr<state::ChangeTable> ReadUpdate(const v1::UpdateTableRequest& requ
   return command;
 }
 
-absl::Status UpdateTable(const v1::UpdateTableRequest& request,
+absl::Status UpdateTable(const Dependencies& d,
+                         const v1::UpdateTableRequest& request,
                          Context& context,
                          v1::UpdateTableResponse* response) {
   SKEP_ASSIGN_OR_RETURN(const TableName name, wire::FromProto(request.name(), "name"));
-  SKEP_ASSIGN_OR_RETURN(const state::ChangeTable command, ReadUpdate(request));
+  SKEP_ASSIGN_OR_RETURN(state::ChangeTable command, ReadUpdate(request));
+  if (command.definition) {
+    SKEP_ASSIGN_OR_RETURN(const state::TableInfo before, context.state.GetTable(name));
+    std::string& location = command.definition->location;
+    if (location != before.row.location)
+      location = WithSchemeOfRoot(d.facts.warehouse_roots, location);
+  }
   SKEP_RETURN_IF_ERROR(context.state.UpdateTable(name, command, context.unit));
   SKEP_ASSIGN_OR_RETURN(
       const state::TableInfo info,
@@ -100,7 +108,9 @@ absl::Status SetPartitions(const Dependencies& d,
     const std::string field = wire::FieldOf("partitions", i);
     SKEP_ASSIGN_OR_RETURN(command.partitions.emplace_back(),
                           wire::FromProto(request.partitions(i), field));
-    SKEP_RETURN_IF_ERROR(NormalizeIfGiven(command.partitions.back().storage.location, field));
+    std::string& location = command.partitions.back().storage.location;
+    SKEP_RETURN_IF_ERROR(NormalizeIfGiven(location, field));
+    location = WithSchemeOfRoot(d.facts.warehouse_roots, location);
   }
   for (const std::string& name : request.drop()) {
     SKEP_ASSIGN_OR_RETURN(command.drop.emplace_back(), wire::PartitionFromProto(name, "drop"));
@@ -137,7 +147,11 @@ absl::Status GetAttachments(const v1::GetAttachmentsRequest& request,
 void AddUpdateMethods(const Dependencies& d, loop::Service* service) {
   const std::string prefix = "/" + service->name + "/";
   service->methods.push_back(MakeMethod<v1::UpdateTableRequest, v1::UpdateTableResponse>(
-      prefix + "UpdateTable", {.makes = true}, UpdateTable));
+      prefix + "UpdateTable",
+      {.makes = true},
+      [&d](const auto& request, Context& context, auto* response) {
+        return UpdateTable(d, request, context, response);
+      }));
   service->methods.push_back(MakeMethod<v1::SetPartitionsRequest, v1::SetPartitionsResponse>(
       prefix + "SetPartitions",
       {.makes = true},
