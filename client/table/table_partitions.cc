@@ -41,7 +41,8 @@ absl::Status CheckFinished(const TableInfo& table) {
                    {{"table", table.name.ToString()}, {"operation", "read"}});
 }
 
-// False for a directory such as year=2024.bak, if the year is a number.
+}  // namespace
+
 bool HasValuesOfTypes(const std::string& partition, const std::vector<Column>& keys) {
   const auto values = table::PartitionValuesOf(partition, keys);
   return values.ok() && std::ranges::all_of(*values, [](const table::PartitionValue& value) {
@@ -50,8 +51,6 @@ bool HasValuesOfTypes(const std::string& partition, const std::vector<Column>& k
                       ErrorReason::kInvalidRequest;
          });
 }
-
-}  // namespace
 
 std::string DescribeUnfinished(const Properties& properties) {
   const auto mark = properties.find(kUnfinishedProperty);

@@ -34,6 +34,9 @@ absl::StatusOr<std::vector<StoredPartition>> PartitionsToRead(
 
 using table::AsStoredIn;
 
+// False for a directory of other columns, or one such as year=2024.bak if the year is a number.
+bool HasValuesOfTypes(const std::string& partition, const std::vector<Column>& keys);
+
 // The partitions of an external table whose catalog does not list them: its directories, and those
 // with a location of their own. Directories that name no values of the partition columns are left
 // out.

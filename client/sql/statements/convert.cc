@@ -117,6 +117,10 @@ class Conversion {
     }
     if (!table_.partitioned()) return absl::OkStatus();
     SKEP_ASSIGN_OR_RETURN(const auto difference, ComparePartitions(context_, table_));
+    if (!difference.strays.empty()) {
+      return CannotConvert("the directory " + Printable(difference.strays[0]) +
+                           " would become a partition; move it away");
+    }
     if (!difference.unlisted.empty()) {
       return CannotConvert("the directory " + Printable(difference.unlisted[0].name) +
                            " would become a partition; move it away, or add it first");

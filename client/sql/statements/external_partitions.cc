@@ -11,6 +11,7 @@
 #include "storage/fs/location.h"
 #include "storage/model/file_ownership.h"
 #include "storage/model/known_properties.h"
+#include "storage/model/names.h"
 #include "storage/model/partition_value.h"
 #include "storage/table/catalog/external_directories.h"
 #include "storage/table/partition_walk.h"
@@ -20,6 +21,15 @@ namespace {
 
 std::string DirectoryOf(const client::TableInfo& table, const StoredPartition& partition) {
   return PartitionDirectory(table.location, partition.name, partition.storage);
+}
+
+// The catalog spells names as Hive does, so a directory such as Year=2026 has to be a location.
+StoredPartition AsListed(const client::TableInfo& table, StoredPartition found) {
+  const absl::StatusOr<PartitionSpec> spec = ParsePartition(found.name);
+  if (!spec.ok() || FormatPartition(*spec) == found.name) return found;
+  found.storage.location = DirectoryOf(table, found);
+  found.name = FormatPartition(*spec);
+  return found;
 }
 
 // `names` are those of `leaving`, sorted. A table that does not own its files removes none.
@@ -47,12 +57,13 @@ absl::Status CheckWarehouseOf(const Context& context,
 }
 
 // Readers see the same partitions after each step. Until the property is set, the catalog keeps
-// only partitions that differ from their table, so they are given a property meanwhile.
+// only partitions that differ from their table, so they are given a property meanwhile, and it
+// takes no location below the table, so a read fails until the last step if one is needed.
 absl::Status ListPartitionsInCatalog(Context& context, const client::TableInfo& table) {
   if (HasCatalogPartitions(table.properties)) return absl::OkStatus();
   SKEP_RETURN_IF_ERROR(CheckWarehouseOf(context, table, {}));
   SKEP_ASSIGN_OR_RETURN(const auto core, context.CoreOf(table));
-  SKEP_ASSIGN_OR_RETURN(const auto partitions,
+  SKEP_ASSIGN_OR_RETURN(auto partitions,
                         client::FindExternalPartitions(*core, context.environment.fs, table));
   const Properties marker = {{std::string(kPartitionsProperty), "catalog"}};
   std::vector<StoredPartition> marked = partitions;
@@ -62,6 +73,7 @@ absl::Status ListPartitionsInCatalog(Context& context, const client::TableInfo& 
   context.environment.warn(table.name.ToString() +
                            " now has only the partitions that were added to it, as in Hive; MSCK "
                            "REPAIR TABLE adds new directories");
+  for (StoredPartition& one : partitions) one = AsListed(table, one);
   return client::ChangePartitions(context.session(), table.name, partitions);
 }
 
@@ -150,9 +162,14 @@ absl::StatusOr<PartitionDifference> ComparePartitions(Context& context,
     if (!found.ok()) difference.missing.push_back(one.name);
   }
   const auto visit = [&](table::WalkedDirectory& dir) {
-    if (dir.level == keys.size() && !known.contains(dir.path) &&
-        !known.contains(NormalizePartitionName(dir.partition, keys)))
-      difference.unlisted.push_back({dir.partition});
+    if (dir.level != keys.size() || known.contains(dir.path) ||
+        known.contains(NormalizePartitionName(dir.partition, keys)))
+      return dir.entries.status();
+    if (client::HasValuesOfTypes(dir.partition, keys)) {
+      difference.unlisted.push_back(AsListed(table, {dir.partition}));
+    } else {
+      difference.strays.push_back(dir.partition);
+    }
     return dir.entries.status();
   };
   SKEP_RETURN_IF_ERROR(table::WalkPartitions(fs, table.location, keys.size(), visit));

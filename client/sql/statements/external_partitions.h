@@ -43,6 +43,7 @@ absl::Status RenameExternalPartition(Context& context,
 struct PartitionDifference {
   std::vector<StoredPartition> unlisted;
   std::vector<std::string> missing;
+  std::vector<std::string> strays;  // named like partitions, but without values of the columns
 };
 absl::StatusOr<PartitionDifference> ComparePartitions(Context& context,
                                                       const client::TableInfo& table);

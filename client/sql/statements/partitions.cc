@@ -110,6 +110,8 @@ absl::Status Repair(Context& context, const Name& name, Repairs repairs) {
   context.message = "nothing to repair: the table's partitions are found when it is read";
   if (!table.partitioned() || !HasCatalogPartitions(table.properties)) return absl::OkStatus();
   SKEP_ASSIGN_OR_RETURN(PartitionDifference difference, ComparePartitions(context, table));
+  for (const std::string& one : difference.strays)
+    context.environment.warn(Printable(one) + " is left out: it names no partition of the table");
   if (!repairs.add) {
     for (const StoredPartition& one : std::exchange(difference.unlisted, {}))
       context.environment.warn(Printable(one.name) + " is not in the catalog");
