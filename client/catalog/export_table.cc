@@ -17,9 +17,9 @@
 #include "storage/base/crc32c.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
-#include "storage/format/arrow_files.h"
 #include "storage/fs/checksum.h"
 #include "storage/fs/location.h"
+#include "storage/model/names.h"
 #include "storage/remote/uri_file_system.h"
 #include "storage/table/record/file_verifier.h"
 #include "storage/table/source_errors.h"
@@ -40,10 +40,11 @@ class TreeCopy {
     return fs_.CreateDirectories(fs::JoinPath(to_, relative));
   }
 
-  // Copies at most `limit` bytes.
-  absl::StatusOr<ExportManifest::File> AddFile(const std::string& relative,
+  // Copies at most `limit` bytes of `original` to `relative`.
+  absl::StatusOr<ExportManifest::File> AddFile(const std::string& original,
+                                               const std::string& relative,
                                                int64_t limit = INT64_MAX) {
-    SKEP_ASSIGN_OR_RETURN(const auto source, fs_.OpenForRead(fs::JoinPath(from_, relative)));
+    SKEP_ASSIGN_OR_RETURN(const auto source, fs_.OpenForRead(fs::JoinPath(from_, original)));
     SKEP_RETURN_IF_ERROR(AddDirectory(fs::ParentPath(relative)));
     std::unique_ptr<fs::WritableFile> copy;
     if (!to_.empty()) {
@@ -95,7 +96,11 @@ class Exporter {
   }
 
   absl::Status AddPartition(const std::string& partition, const table::Scan& scan) {
-    if (!partition.empty()) manifest_.directories.push_back(partition);
+    // An external table may have a directory such as Year=2026, which an import would refuse.
+    SKEP_ASSIGN_OR_RETURN(const PartitionSpec spec, ParsePartition(partition));
+    partition_ = partition;
+    exported_partition_ = FormatPartition(spec);
+    if (!partition.empty()) manifest_.directories.push_back(exported_partition_);
     const acid::Selection& selection = scan.selection();
     if (selection.base) SKEP_RETURN_IF_ERROR(AddAcidDirectory(partition, selection.base->name));
     for (const acid::AcidDir& delta : selection.deltas) {
@@ -143,7 +148,9 @@ class Exporter {
 
   // A streaming file is whole at its flushed length, so its side file is left behind.
   absl::Status AddFile(const table::SourceFile& file) {
-    auto copied = copy_.AddFile(file.path.substr(table_.location.size() + 1),
+    const std::string original = file.path.substr(table_.location.size() + 1);
+    auto copied = copy_.AddFile(original,
+                                exported_partition_ + original.substr(partition_.size()),
                                 file.logical_length.value_or(INT64_MAX));
     SKEP_RETURN_IF_ERROR(table::GoneIfNotFound(copied.status(), file.path));
     manifest_.files.push_back(*std::move(copied));
@@ -174,6 +181,8 @@ class Exporter {
   const TableInfo& table_;
   const IdSet shown_;
   TreeCopy copy_;
+  std::string partition_;  // the one being added, as its directory is spelled
+  std::string exported_partition_;
   IdSet in_deltas_;
   WriteIdSnapshot write_ids_;
   ExportManifest manifest_;
@@ -181,6 +190,15 @@ class Exporter {
 
 absl::StatusOr<std::string> DefaultLocationOf(Session& session, const TableName& name) {
   SKEP_ASSIGN_OR_RETURN(const auto status, session.impl().Call(v1::GetStatusRequest()));
+  v1::ListDatabasesRequest find;
+  SKEP_ASSIGN_OR_RETURN(*find.mutable_name(), MakeDatabaseName(name.database));
+  SKEP_ASSIGN_OR_RETURN(const auto found, session.impl().Call(std::move(find)));
+  const std::vector<std::string> roots(status.warehouse_roots().begin(),
+                                       status.warehouse_roots().end());
+  for (const auto& database : found.databases()) {
+    if (fs::IsInsideAny(roots, database.location()))
+      return fs::JoinPath(database.location(), name.table);
+  }
   const std::string root = status.warehouse_roots().empty() ? "/" : status.warehouse_roots(0);
   return fs::JoinPath(fs::JoinPath(root, name.database + ".db"), name.table);
 }
@@ -194,7 +212,7 @@ absl::Status CopyExport(fs::FileSystem& fs,
   SKEP_RETURN_IF_ERROR(copy.AddDirectory(""));
   for (const std::string& dir : manifest.directories) SKEP_RETURN_IF_ERROR(copy.AddDirectory(dir));
   for (const ExportManifest::File& file : manifest.files) {
-    const auto copied = copy.AddFile(file.path);
+    const auto copied = copy.AddFile(file.path, file.path);
     if (copied.ok() ? *copied == file : !absl::IsNotFound(copied.status())) {
       SKEP_RETURN_IF_ERROR(copied.status());
       continue;
@@ -313,19 +331,6 @@ bool IsExport(const std::string& directory) {
          file_system.Stat(fs::JoinPath(directory, kExportData)).ok();
 }
 
-// Hive writes JSON that begins with its version. Parquet's summary file has the same name.
-absl::Status CheckNotExportOfHive(fs::FileSystem& fs, const std::string& directory) {
-  const auto head = format::ReadFileHead(fs, fs::JoinPath(directory, "_metadata"));
-  if (!head.ok() || !head->starts_with(R"({"version":)")) return absl::OkStatus();
-  return MakeError(
-      ErrorReason::kNotSupported,
-      Printable(directory) +
-          " was written by Hive's EXPORT, whose definitions Skep does not read; create "
-          "the table, and LOAD DATA from the directory `data` in it, or from that of "
-          "each partition",
-      {{"what", "an export of Hive"}});
-}
-
 absl::StatusOr<ExportManifest> ReadExportManifest(fs::FileSystem& fs, const std::string& dir) {
   constexpr int64_t kLargestManifest = int64_t{1} << 30;
   const std::string path = fs::JoinPath(dir, kExportManifest);
@@ -367,10 +372,16 @@ absl::StatusOr<ExportSummary> ExportPartitions(Session& session,
   return Summarize(manifest);
 }
 
-absl::StatusOr<ImportedTable> ImportExport(Session& session, const ImportOptions& options) {
+absl::Status VerifyExport(fs::FileSystem& fs,
+                          const ExportManifest& manifest,
+                          const std::string& directory) {
+  return CopyExport(fs, manifest, fs::JoinPath(directory, kExportData), "");
+}
+
+absl::StatusOr<ImportedTable> ImportExport(Session& session,
+                                           const ExportManifest& manifest,
+                                           const ImportOptions& options) {
   fs::UriFileSystem file_system;
-  SKEP_ASSIGN_OR_RETURN(const ExportManifest manifest,
-                        ReadExportManifest(file_system, options.directory));
   RegisterSpec spec{.name = options.name.value_or(manifest.table.name),
                     .location = options.location,
                     .definition = manifest.table,
@@ -378,12 +389,12 @@ absl::StatusOr<ImportedTable> ImportExport(Session& session, const ImportOptions
                     .txns = "all"};
   SKEP_RETURN_IF_ERROR(ChooseLocation(session, file_system, spec));
   ImportedTable entry{spec.name.ToString(), spec.location, ImportedTable::Outcome::kImported};
-  const std::string data_dir = fs::JoinPath(options.directory, kExportData);
   if (options.dry_run) {
-    SKEP_RETURN_IF_ERROR(CopyExport(file_system, manifest, data_dir, ""));
+    SKEP_RETURN_IF_ERROR(VerifyExport(file_system, manifest, options.directory));
     return entry;
   }
 
+  const std::string data_dir = fs::JoinPath(options.directory, kExportData);
   SKEP_RETURN_IF_ERROR(InstallExport(session, file_system, manifest, data_dir, spec.location));
   absl::StatusOr<RegisteredTable> registered = session.RegisterTable(spec);
   if (!registered.ok()) {

@@ -21,12 +21,16 @@ absl::StatusOr<ExportSummary> ExportPartitions(Session& session,
 // Also true of an export that was not finished.
 bool IsExport(const std::string& directory);
 
-// Errors: kNotSupported if Hive's EXPORT has written the directory.
-absl::Status CheckNotExportOfHive(fs::FileSystem& fs, const std::string& directory);
-
 absl::StatusOr<ExportManifest> ReadExportManifest(fs::FileSystem& fs, const std::string& dir);
 
+// Errors: kInvalidRequest if a file of the manifest is missing or was changed.
+absl::Status VerifyExport(fs::FileSystem& fs,
+                          const ExportManifest& manifest,
+                          const std::string& directory);
+
 // Copies an export into the warehouse, checking each file, and registers the copy.
-absl::StatusOr<ImportedTable> ImportExport(Session& session, const ImportOptions& options);
+absl::StatusOr<ImportedTable> ImportExport(Session& session,
+                                           const ExportManifest& manifest,
+                                           const ImportOptions& options);
 
 }  // namespace skep::client

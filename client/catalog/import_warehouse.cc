@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "client/catalog/export_table.h"
+#include "client/catalog/hive_export.h"
 #include "client/catalog/table_spec.h"
 #include "client/catalog/warehouse_layout.h"
 #include "client/ddl/transcript.h"
@@ -180,7 +181,12 @@ class WarehouseImport {
 
 absl::StatusOr<std::vector<ImportedTable>> Session::Import(const ImportOptions& options) {
   fs::UriFileSystem file_system;
-  SKEP_RETURN_IF_ERROR(CheckNotExportOfHive(file_system, options.directory));
+  if (IsHiveExport(file_system, options.directory)) {
+    return MakeError(ErrorReason::kNotSupported,
+                     Printable(options.directory) +
+                         " was written by Hive's EXPORT; use the statement IMPORT in `skepctl sql`",
+                     {{"what", "an export of Hive"}});
+  }
   const bool exported = IsExport(options.directory);
   const bool for_warehouse = !options.ddl.empty() || !options.write_ids.empty() ||
                              !options.txns.empty() || !options.only.empty();
@@ -193,7 +199,8 @@ absl::StatusOr<std::vector<ImportedTable>> Session::Import(const ImportOptions& 
         {{"field", "directory"}});
   }
   if (!exported) return WarehouseImport(*this, options).Run();
-  SKEP_ASSIGN_OR_RETURN(ImportedTable table, ImportExport(*this, options));
+  SKEP_ASSIGN_OR_RETURN(const auto manifest, ReadExportManifest(file_system, options.directory));
+  SKEP_ASSIGN_OR_RETURN(ImportedTable table, ImportExport(*this, manifest, options));
   return std::vector<ImportedTable>{std::move(table)};
 }
 

@@ -10,6 +10,7 @@
 #include "storage/base/text.h"
 #include "storage/model/errors.h"
 #include "storage/model/hive/hive_storage.h"
+#include "storage/model/hive/metastore_text.h"
 #include "storage/model/known_properties.h"
 
 namespace skep::hive {

@@ -11,6 +11,7 @@
 #include "storage/base/text.h"
 #include "storage/model/errors.h"
 #include "storage/model/hive/hive_storage.h"
+#include "storage/model/hive/metastore_text.h"
 #include "storage/model/hive/storage_properties.h"
 
 namespace skep::hive {
@@ -88,21 +89,6 @@ absl::StatusOr<TableKind> KindOf(const Table& table, FileFormat format) {
   return MakeError(ErrorReason::kTableNotTransactional,
                    "the table is neither transactional ('transactional'='true') nor external",
                    {{"table", table.tableName}});
-}
-
-// A metastore does not quote the names of struct fields, although they may hold '$' or spaces.
-absl::StatusOr<HiveType> ParseMetastoreType(const std::string& text) {
-  absl::StatusOr<HiveType> type = ParseHiveType(text);
-  if (type.ok()) return type;
-  std::string quoted;
-  std::string_view rest = text;
-  for (size_t colon = rest.find(':'); colon != std::string_view::npos; colon = rest.find(':')) {
-    const size_t name = rest.find_last_of("<,", colon) + 1;
-    quoted += fmt::format("{}`{}`:", rest.substr(0, name), rest.substr(name, colon - name));
-    rest.remove_prefix(colon + 1);
-  }
-  absl::StatusOr<HiveType> retried = ParseHiveType(quoted.append(rest));
-  return retried.ok() ? retried : type;
 }
 
 // The type parsers of Hive and Trino know no quotes, so they stay only where Skep needs them.
@@ -203,20 +189,6 @@ bool IsSerdeParameter(std::string_view key) {
 int32_t SecondsOf(Timestamp time) {
   return static_cast<int32_t>(
       std::chrono::duration_cast<std::chrono::seconds>(time.time_since_epoch()).count());
-}
-
-void EraseStatistics(Properties* properties) {
-  for (const char* key : {"COLUMN_STATS_ACCURATE",
-                          "STATS_GENERATED_VIA_STATS_TASK",
-                          "numFiles",
-                          "numFilesErasureCoded",
-                          "numPartitions",
-                          "numRows",
-                          "rawDataSize",
-                          "totalSize",
-                          "transient_lastDdlTime"}) {
-    properties->erase(key);
-  }
 }
 
 std::string LocationUri(const std::string& location) {

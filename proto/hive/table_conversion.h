@@ -19,9 +19,6 @@ namespace skep::hive {
 // for a bad name or type.
 absl::StatusOr<TableRow> FromThrift(const Table& table);
 
-// Removes Hive's statistics and DDL time, which Skep's writes would not keep up to date.
-void EraseStatistics(Properties* properties);
-
 // Errors: kInvalidRequest for a type.
 absl::StatusOr<std::vector<Column>> ColumnsOf(const std::vector<FieldSchema>& fields);
 std::vector<FieldSchema> FieldsOf(const std::vector<Column>& columns);

@@ -217,6 +217,26 @@ class AuditFlood(SecureDaemonTest):
         self.assertLessEqual(max(map(seconds.count, seconds)), 100)
 
 
+class DatabaseMaintenance(SecureDaemonTest):
+    config = 'grants = ["own:writer:gus", "own:operator:olga"]\n'
+
+    def test_converting_and_importing_need_the_operator_of_the_database(self):
+        self.ctl("sql", "CREATE DATABASE own; CREATE DATABASE other; CREATE EXTERNAL TABLE own.t STORED AS ORC AS SELECT 1 AS k")
+        as_gus, as_olga = (("--endpoint", self.tcp(), "--token-file", self.new_token(user, "none")) for user in ("gus", "olga"))
+        self.reload()
+        out = self.home / "export"
+        self.ctl("sql", f"EXPORT TABLE own.t TO '{out}'", *as_gus)
+        for statement in (f"IMPORT TABLE own.copy FROM '{out}'", "ALTER TABLE own.t CONVERT TO ACID",
+                          "ALTER TABLE own.copy CONVERT TO ACID TBLPROPERTIES ('transactional_properties' = 'insert_only')"):
+            self.assertIn("needs the operator role", self.try_ctl("sql", statement, *as_gus).stderr)
+            self.ctl("sql", statement, *as_olga)
+        for table in ("own.t", "own.copy"):
+            self.assert_rows(table, [{"k": 1}], *as_gus)
+        for target, place in (("other.t", ""), ("own.u", f"LOCATION '{self.home}/warehouse/other.db/u'")):
+            self.assertIn("may not", self.try_ctl("sql", f"IMPORT TABLE {target} FROM '{out}' {place}", *as_olga).stderr)
+        self.assertEqual(list((self.home / "warehouse").glob("other.db/*")), [])
+
+
 class DatabaseRoles(SecureDaemonTest):
     config = 'grants = ["own:writer:gus", "shared:reader:gus"]\n'
 
@@ -236,3 +256,20 @@ class DatabaseRoles(SecureDaemonTest):
                 self.assertIn("may not", self.try_ctl(*command, *as_gus).stderr)
         secret = self.client("reader").call("GetTable", name=name_of("secret.t"))[1]["table"]["table_id"]
         self.assertEqual(self.client("gus").call("GetFiles", table_id=secret, partitions=[""])[0], DENIED)
+
+
+class ExternalTableOfAWriter(SecureDaemonTest):
+    def test_a_writer_creates_an_external_table_from_a_query(self):
+        self.ctl("create", "database", "d")
+        as_writer = ("--endpoint", self.tcp(), "--token-file", self.home / "writer.token")
+        done = self.try_ctl("sql", "CREATE EXTERNAL TABLE d.copy AS SELECT 1 AS k", *as_writer)
+        self.assertIn("created d.copy with 1 row", done.stderr)
+        self.assert_rows("d.copy", [{"k": 1}], *as_writer)
+
+
+class DatabaseLocation(SecureDaemonTest):
+    def test_an_import_goes_to_the_location_of_its_database(self):
+        place, out = self.home / "warehouse/lake", self.home / "export"
+        self.assertEqual(self.client("operator").call("CreateDatabase", name="d", location=str(place))[0], "OK")
+        self.ctl("sql", f"CREATE TABLE d.t AS SELECT 1 AS k; EXPORT TABLE d.t TO '{out}'; IMPORT TABLE d.u FROM '{out}'")
+        self.assertTrue((place / "u").is_dir())

@@ -1,5 +1,8 @@
 """Statements that list partitions, and that change a table's buckets, kind or server."""
 
+import shutil
+from pathlib import Path
+
 from harness import wait_for
 from sql_harness import SqlTest
 
@@ -14,12 +17,28 @@ class MaintenanceTest(SqlTest):
 
 
 class Partitions(MaintenanceTest):
+    def test_recover_partitions_leaves_out_stray_directories(self):
+        self.sql("CREATE EXTERNAL TABLE t (a INT) PARTITIONED BY (p INT) TBLPROPERTIES ('skep.partitions' = 'catalog')")
+        for directory in ("p=1", "p=1.bak", "other=1"):
+            (self.warehouse / "t" / directory).mkdir()
+        self.assertEqual(self.said("ALTER TABLE t RECOVER PARTITIONS").count("is left out"), 2)
+        self.assertEqual(self.sql("SHOW PARTITIONS t"), [["p=1"]])
+
     def test_recover_partitions_adds_and_does_not_drop(self):
         self.sql("""CREATE EXTERNAL TABLE t (a INT) PARTITIONED BY (p INT) TBLPROPERTIES ('skep.partitions' = 'catalog');
                     INSERT INTO t VALUES (1, 1)""")
         (self.warehouse / "t/p=1").rename(self.warehouse / "t/p=2")
         self.assertIn("p=1 has no directory", self.said("ALTER TABLE t RECOVER PARTITIONS"))
         self.assertEqual(self.sql("SHOW PARTITIONS t; SELECT * FROM t WHERE p = 2"), [["p=1"], ["p=2"], [1, 2]])
+
+    def test_directories_that_spark_has_spelled_stay_partitions_in_the_catalog(self):
+        for year in (2025, 2026):
+            (self.warehouse / f"t/Year={year}").mkdir(parents=True)
+            (self.warehouse / f"t/Year={year}/part-0").write_text("1\n")
+        self.sql("CREATE EXTERNAL TABLE t (a INT) PARTITIONED BY (year INT); ALTER TABLE t DROP PARTITION (year = 2025)")
+        self.assertEqual(self.rows(), [[1, 2026]])
+        self.assertIn("added 1 partition", self.said("ALTER TABLE t RECOVER PARTITIONS"))
+        self.assertEqual(self.sql("SELECT year FROM t ORDER BY 1"), [[2025], [2026]])
 
     def test_partitions_are_filtered_sorted_and_limited(self):
         self.sql("""CREATE TABLE t (a INT) PARTITIONED BY (h INT, s STRING);
@@ -212,6 +231,14 @@ class Exports(MaintenanceTest):
                                    "no partition matches": f"EXPORT TABLE t PARTITION (p = 9) TO '{out}/none'"}.items():
             self.refused(message, statement)
 
+    def test_a_directory_that_spark_has_spelled_is_exported_and_imported(self):
+        out = self.home / self.database
+        (self.warehouse / "t/Year=2026").mkdir(parents=True)
+        (self.warehouse / "t/Year=2026/part-0").write_text("1\n")
+        self.sql(f"""CREATE EXTERNAL TABLE t (a INT) PARTITIONED BY (year INT);
+                     EXPORT TABLE t TO '{out}'; IMPORT TABLE u FROM '{out}'""")
+        self.assertEqual(self.rows("u"), [[1, 2026]])
+
     def test_a_dropped_table_is_imported_again_at_once(self):
         out = self.home / self.database
         self.sql(f"CREATE TABLE t AS SELECT 1 AS a; EXPORT TABLE t TO '{out}'")
@@ -220,12 +247,51 @@ class Exports(MaintenanceTest):
         self.assertEqual(self.rows(), [[1]])
         self.assertTrue((self.warehouse / "t.v2").is_dir())
 
-    def test_an_export_of_hive_is_named(self):
+    def test_partitions_are_imported_into_a_table_that_lacks_their_rows(self):
+        for number, (kind, storage) in enumerate([("", ""), ("", "STORED AS PARQUET"), ("EXTERNAL", "STORED AS TEXTFILE")]):
+            out = self.home / f"{self.database}_{number}"
+            self.sql(f"""CREATE {kind} TABLE s{number} (a INT) PARTITIONED BY (p INT) {storage}; INSERT INTO s{number} VALUES (9, 1);
+                         INSERT OVERWRITE TABLE s{number} VALUES (1, 1), (2, 2), (3, 10); ALTER TABLE s{number} ADD PARTITION (p = 4);
+                         EXPORT TABLE s{number} TO '{out}'; IMPORT TABLE t{number} PARTITION (p = 1) FROM '{out}'""")
+            self.assertEqual(self.rows(f"t{number}"), [[1, 1]])
+            self.sql(f"IMPORT TABLE t{number} PARTITION (p = 2) FROM '{out}'")
+            self.refused("p=1 has rows", f"IMPORT TABLE t{number} FROM '{out}'")
+            self.assertEqual(self.rows(f"t{number}"), [[1, 1], [2, 2]])
+            self.sql(f"IMPORT TABLE t{number} PARTITION (p = 4) FROM '{out}'; IMPORT TABLE t{number} PARTITION (p = 10) FROM '{out}'")
+            self.assertEqual((self.rows(f"t{number}"), self.sql(f"SHOW PARTITIONS t{number}")),
+                             (self.rows(f"s{number}"), self.sql(f"SHOW PARTITIONS s{number}")))
+            self.refused("no partition matches", f"IMPORT TABLE t{number} PARTITION (p = 5) FROM '{out}'")
+
+    def test_an_existing_table_gets_only_the_live_rows_of_a_whole_export(self):
         out = self.home / self.database
-        (out / "data").mkdir(parents=True)
-        (out / "data/000000_0").write_text("7\n")
-        (out / "_metadata").write_text('{"version":"0.2","table":"{}","partitions":[]}')
-        self.refused("written by Hive's EXPORT", f"IMPORT FROM '{out}'")
-        self.fails("written by Hive's EXPORT", "import", out)
-        self.sql(f"CREATE TABLE t (a INT) STORED AS TEXTFILE; LOAD DATA INPATH '{out}/data' INTO TABLE t")
-        self.assertEqual(self.rows(), [[7]])
+        self.sql(f"""CREATE TABLE t (a INT); INSERT INTO t VALUES (1), (2); DELETE FROM t WHERE a = 1; EXPORT TABLE t TO '{out}';
+                     CREATE TABLE other (b INT)""")
+        self.refused("has rows; IMPORT under another name, or TRUNCATE", f"IMPORT FROM '{out}'")
+        self.refused("has the columns (b int), and the export (a int)", f"IMPORT TABLE other FROM '{out}'")
+        self.assertEqual(self.sql(f"TRUNCATE TABLE t; IMPORT FROM '{out}'; SELECT * FROM t; TRUNCATE TABLE t"), [[2]])
+        next(out.glob("_data/delete_delta*/bucket*")).unlink()
+        self.refused("is missing or was changed", f"IMPORT FROM '{out}'")
+        self.assertEqual(self.rows(), [])
+
+    def test_the_exports_of_hive_are_imported(self):
+        out = shutil.copytree(Path(__file__).parent / "hive_exports", self.home / self.database)
+        self.fails("use the statement IMPORT", "import", out / "acid")
+        for empty in ("ext/d=empty", "nothing/data"):
+            self.refused("if it had no rows, create the directory", f"IMPORT FROM '{(out / empty).parent}'")
+            (out / empty).mkdir()
+        tables = {"acid": ("FULL_ACID", [[1, "z", {"aB": 1}], [3, "c", {"aB": 3}]]),
+                  "pacid": ("FULL_ACID", [[1, "a/b", 1], [2, "a/b", 1], [3, None, 2]]),
+                  "mm": ("INSERT_ONLY", [[2, "x"], [3, "x"]]), "ext": ("EXTERNAL", [[1, "a", "x"]]), "nothing": ("FULL_ACID", [])}
+        for name, (kind, rows) in tables.items():
+            self.sql(f"IMPORT FROM '{out / name}'")
+            shown = self.ctl("show", "table", f"{self.database}.{name}", "--json")
+            self.assertEqual((kind in shown, "numRows" in shown, self.rows(name)), (True, False, rows), shown)
+        self.assertEqual(self.sql("SHOW PARTITIONS ext"), [["d=empty"], ["d=x"]])
+        self.assertIn("INTO 2 BUCKETS", str(self.sql("SHOW CREATE TABLE pacid")))
+        self.sql(f"CREATE TABLE t LIKE pacid; IMPORT TABLE t PARTITION (d = 'a/b', n = 1) FROM '{out}/pacid'")
+        self.assertEqual(self.rows(), tables["pacid"][1][:2])
+        metadata = out / "acid/_metadata"
+        for message, text in {"without FOR REPLICATION": metadata.read_text().replace('"table"', '"repl.scope":"all","table"'),
+                              "it is damaged": metadata.read_text()[:-9]}.items():
+            metadata.write_text(text)
+            self.refused(message, f"IMPORT TABLE u FROM '{out}/acid'")

@@ -130,8 +130,7 @@ void AddImportOptions(CLI::App& command, Draft<Import>& draft) {
       ->type_name("FILE");
   command.add_option("--txns", options.txns, "as for register table")->type_name("LIST");
   command.add_option("--as", options.name, "for an export: its new name")->type_name("DB.TABLE");
-  command
-      .add_option("--location", options.location, "for an export; default: FIRST_ROOT/DB.db/TABLE")
+  command.add_option("--location", options.location, "for an export; default: as for a new table")
       ->type_name("DIR");
   CLI::Option* metastore = hive::AddConnectionFlags(
       command, options.metastore, "Take the tables from this Hive metastore, not a directory");

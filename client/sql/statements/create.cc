@@ -147,14 +147,7 @@ absl::Status CopyDefinition(Context& context, const Name& original, ddl::CreateT
   return absl::OkStatus();
 }
 
-// Whether a new external table could have the name, and would have no rows.
-absl::Status CheckUnused(Context& context, const Name& name, const std::string& location) {
-  const TableName full = context.Qualify(name);
-  SKEP_ASSIGN_OR_RETURN(const auto existing, LookUpTable(context, full));
-  if (existing)
-    return context.parser.ErrorAt(name.offset,
-                                  full.ToString() + " was created meanwhile; choose another name",
-                                  ErrorReason::kAlreadyExists);
+absl::Status CheckEmpty(Context& context, const Name& name, const std::string& location) {
   SKEP_ASSIGN_OR_RETURN(const auto entries, VisibleEntries(context.environment.fs, location));
   if (entries.empty()) return absl::OkStatus();
   return context.parser.ErrorAt(
@@ -163,20 +156,37 @@ absl::Status CheckUnused(Context& context, const Name& name, const std::string& 
       ErrorReason::kLocationNotAllowed);
 }
 
+// Whether a new external table could have the name, and would have no rows.
+absl::Status CheckUnused(Context& context, const Name& name, const std::string& location) {
+  const TableName full = context.Qualify(name);
+  SKEP_ASSIGN_OR_RETURN(const auto existing, LookUpTable(context, full));
+  if (existing)
+    return context.parser.ErrorAt(name.offset,
+                                  full.ToString() + " was created meanwhile; choose another name",
+                                  ErrorReason::kAlreadyExists);
+  return CheckEmpty(context, name, location);
+}
+
+struct EmptyLocation {
+  std::string path;
+  bool has_table = false;  // the user may not drop it, so it has its name before it has rows
+};
+
 // Only by creating a table does the server check its definition and choose its location.
-absl::StatusOr<std::string> FindEmptyLocation(Context& context, const NewTable& wanted) {
+absl::StatusOr<EmptyLocation> FindEmptyLocation(Context& context, const NewTable& wanted) {
   const TableName full = context.Qualify(wanted.name);
   SKEP_RETURN_IF_ERROR(Create(context, wanted));
   const auto created = context.session().GetTable(full);
-  SKEP_RETURN_IF_ERROR(context.session().DropTable(full));
+  const absl::Status dropped = context.session().DropTable(full);
+  const bool kept = ReasonOf(dropped) == ErrorReason::kPermissionDenied;
+  if (!kept) SKEP_RETURN_IF_ERROR(dropped);
   SKEP_RETURN_IF_ERROR(created.status());
-  SKEP_RETURN_IF_ERROR(CheckUnused(context, wanted.name, created->location));
-  return created->location;
+  const absl::Status usable = kept ? CheckEmpty(context, wanted.name, created->location)
+                                   : CheckUnused(context, wanted.name, created->location);
+  if (usable.ok()) return EmptyLocation{created->location, kept};
+  if (!kept) return usable;
+  return Annotate(usable, "an operator has to drop " + full.ToString() + ", but keep its files");
 }
-
-// Writes the rows of a new table. Its second argument is for TableOutput::Finish.
-using Fill =
-    std::function<absl::Status(const client::TableInfo&, const std::function<absl::Status()>&)>;
 
 // Adds the partitions of a table whose files are in place, and lets it be read.
 absl::Status FinishCreation(Context& context, const TableName& name) {
@@ -195,13 +205,16 @@ absl::Status FillAndCreate(Context& context, NewTable wanted, const Fill& fill) 
   const TableName full = context.Qualify(wanted.name);
   NewTable stand_in = wanted;
   wanted.definition.properties[client::kUnfinishedProperty] = client::kUnfinishedCreation;
-  SKEP_ASSIGN_OR_RETURN(wanted.definition.location, FindEmptyLocation(context, wanted));
+  SKEP_ASSIGN_OR_RETURN(const EmptyLocation place, FindEmptyLocation(context, wanted));
+  wanted.definition.location = place.path;
   stand_in.temporary = true;
   stand_in.name.table = "skep_new_table";
   stand_in.definition.location = wanted.definition.location;
   stand_in.definition.properties.erase(std::string(kPartitionsProperty));
-  bool created = false;
-  const auto take_name = [&] {
+  bool created = place.has_table;
+  const auto take_name = [&]() -> absl::Status {
+    context.message = "created " + full.ToString();
+    if (place.has_table) return CheckEmpty(context, wanted.name, place.path);
     absl::Status status = CheckUnused(context, wanted.name, wanted.definition.location);
     if (status.ok()) status = Create(context, wanted);
     created = status.ok();
@@ -219,11 +232,9 @@ absl::Status CreateAsSelect(Context& context, NewTable wanted, const Query& quer
   Translator probe = context.NewTranslator();
   SKEP_ASSIGN_OR_RETURN(const Plan shape, probe.MakePlan(probe.TranslateQuery(query)));
   SKEP_RETURN_IF_ERROR(SetColumns(context, query.offset, shape.columns, &wanted.definition));
-  const bool external =
-      !wanted.temporary && WithDefaults(context, wanted.definition, false).external;
   int64_t rows = 0;
   const auto fill = [&](const client::TableInfo& table,
-                        const std::function<absl::Status()>& before_move = {}) -> absl::Status {
+                        const std::function<absl::Status()>& before_move) -> absl::Status {
     // The query does not see the new table, which may have the name of one that it reads.
     TranslateOptions options = context.DefaultOptions();
     options.find_temporary = [&](const TableName& name) {
@@ -237,8 +248,7 @@ absl::Status CreateAsSelect(Context& context, NewTable wanted, const Query& quer
     SKEP_ASSIGN_OR_RETURN(rows, WriteRows(context, plan, *output, before_move));
     return absl::OkStatus();
   };
-  SKEP_RETURN_IF_ERROR(external ? FillAndCreate(context, wanted, fill)
-                                : CreateAndFill(context, wanted, fill));
+  SKEP_RETURN_IF_ERROR(CreateWithRows(context, wanted, fill));
   context.message += " with " + Counted(rows, "row");
   return absl::OkStatus();
 }
@@ -307,6 +317,13 @@ absl::Status CreateAndFill(Context& context,
   context.transactions.Fail();
   if (wanted.temporary) context.transactions.temporary().Drop(full).IgnoreError();
   return status;
+}
+
+absl::Status CreateWithRows(Context& context, const NewTable& wanted, const Fill& fill) {
+  if (!wanted.temporary && WithDefaults(context, wanted.definition, false).external)
+    return FillAndCreate(context, wanted, fill);
+  return CreateAndFill(
+      context, wanted, [&](const client::TableInfo& table) { return fill(table, {}); });
 }
 
 absl::Status CreateTable(Context& context) {

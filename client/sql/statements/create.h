@@ -1,6 +1,6 @@
 #pragma once
 
-// What CREATE TABLE shares with CREATE MATERIALIZED VIEW.
+// What CREATE TABLE shares with CREATE MATERIALIZED VIEW and IMPORT.
 
 #include <functional>
 
@@ -31,5 +31,12 @@ struct NewTable {
 absl::Status CreateAndFill(Context& context,
                            const NewTable& wanted,
                            const std::function<absl::Status(const client::TableInfo&)>& fill);
+
+// Writes the rows of a new table. Its second argument is for TableOutput::Finish.
+using Fill =
+    std::function<absl::Status(const client::TableInfo&, const std::function<absl::Status()>&)>;
+
+// The same for a table of any kind. An external one cannot be read before it has all its rows.
+absl::Status CreateWithRows(Context& context, const NewTable& wanted, const Fill& fill);
 
 }  // namespace skep::sql

@@ -20,6 +20,8 @@ absl::Status Truncate(Context& context);
 // export.cc
 absl::Status Export(Context& context);
 absl::Status Import(Context& context);
+// For those two: takes a path in quotes, and makes it absolute.
+std::string TakeDirectory(Context& context);
 
 // session.cc
 absl::Status Begin(Context& context);

@@ -11,6 +11,7 @@
 #include "server/thrift/methods/constraint_methods.h"
 #include "server/thrift/table_partitions.h"
 #include "storage/model/errors.h"
+#include "storage/model/hive/metastore_text.h"
 #include "storage/model/hive/storage_properties.h"
 
 namespace skep::thrift {
@@ -192,7 +193,7 @@ void TableMethods::Truncate(Text database,
   if (held.row.schema.partition_columns.empty()) {
     all.Truncate({""}, write_id);
     if (!held.fields.__isset.table) return;
-    hive::EraseStatistics(&held.fields.table.parameters);
+    EraseStatistics(&held.fields.table.parameters);
     return caller_.Attach(held.row.name, {held.attachment()});
   }
   Strings names = partitions.empty() ? all.Names({}) : Strings();
@@ -201,7 +202,7 @@ void TableMethods::Truncate(Text database,
   names.clear();
   for (hive::Partition& partition : emptied) {
     names.push_back(all.NameFor(partition.values));
-    hive::EraseStatistics(&partition.parameters);
+    EraseStatistics(&partition.parameters);
   }
   all.Truncate(names, write_id);
   all.Alter(std::move(emptied));
