@@ -8,12 +8,13 @@ target_compile_definitions(fuzz_test PRIVATE SKEP_FUZZ_CORPUS="${CMAKE_CURRENT_S
 
 # The parsers of what users and other servers send, in groups with the libraries that they need.
 set(sql_libraries skep_client_sql skep_client_sql_engine skep_client_ddl)
-set(row_files_libraries skep_client_ingest skep_storage_format skep_client_ddl)
+set(row_files_libraries skep_client_ingest skep_client_catalog skep_storage_format skep_client_ddl)
+set(message_libraries skep_client_kafka skep_client_ddl nlohmann_json::nlohmann_json)
 set(thrift_libraries skep_server_thrift skep_server_thrift_service skep_proto_hive)
 set(remote_libraries skep_storage_remote)
 skep_test(parser_fuzz_test PROFILE test_arrow
-  SOURCES corpus.cc parsers_test.cc sql_fuzz.cc row_files_fuzz.cc thrift_fuzz.cc remote_fuzz.cc
-  DEPS ${sql_libraries} ${row_files_libraries} ${thrift_libraries} ${remote_libraries})
+  SOURCES corpus.cc parsers_test.cc sql_fuzz.cc row_files_fuzz.cc message_fuzz.cc thrift_fuzz.cc remote_fuzz.cc
+  DEPS ${sql_libraries} ${row_files_libraries} ${message_libraries} ${thrift_libraries} ${remote_libraries})
 target_compile_definitions(parser_fuzz_test PRIVATE SKEP_FUZZ_CORPUS="${CMAKE_CURRENT_SOURCE_DIR}/corpus")
 
 add_executable(make_fuzz_corpus EXCLUDE_FROM_ALL make_corpus.cc orc_corpus.cc ../storage/format/random_rows.cc)
@@ -93,9 +94,12 @@ if(SKEP_HAS_LIBFUZZER AND NOT SKEP_SANITIZE AND NOT SKEP_UNITY)
     endforeach()
   endfunction()
   skep_parser_fuzzers(sql ENTRIES Sql Ddl SOURCES client/ddl/*.cc client/sql/syntax/*.cc client/sql/translate/*.cc)
-  skep_parser_fuzzers(row_files ENTRIES Csv Json Avro
-    SOURCES client/ingest/csv_*.cc client/ingest/json_source.cc client/ingest/spellings.cc client/ingest/text_input.cc
+  skep_parser_fuzzers(row_files ENTRIES Csv Json Avro HiveExport
+    SOURCES client/catalog/hive_export.cc client/ingest/csv_*.cc client/ingest/json_source.cc client/ingest/spellings.cc client/ingest/text_input.cc
             client/ingest/value_parser.cc storage/format/avro/*.cc storage/format/text/*.cc)
+  skep_parser_fuzzers(message ENTRIES Message
+    SOURCES client/kafka/connect_*.cc client/kafka/change_event.cc client/kafka/document_rows.cc
+            client/kafka/message_decoder.cc client/kafka/payload_decoder.cc)
   skep_parser_fuzzers(thrift ENTRIES Thrift SOURCES server/thrift/bounded_protocol.cc proto/hive/table_conversion.cc)
   # Thrift stores whatever number arrives in an enum, and checks it afterwards.
   target_compile_options(fuzzed_thrift PRIVATE -fno-sanitize=enum)

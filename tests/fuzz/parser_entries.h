@@ -21,6 +21,13 @@ int FuzzJson(const uint8_t* data, size_t size);
 // A container file, which is refused or gives valid arrays.
 int FuzzAvro(const uint8_t* data, size_t size);
 
+// The `_metadata` of Hive's EXPORT.
+int FuzzHiveExport(const uint8_t* data, size_t size);
+
+// The first byte holds options. Then come a line with a key and a value in JSON, or a line with an
+// Avro schema and a value of it. It is a bad message or gives valid arrays.
+int FuzzMessage(const uint8_t* data, size_t size);
+
 // What a client writes to the metastore endpoint. Calls are answered until the connection is
 // closed, and their tables and partitions are converted.
 int FuzzThrift(const uint8_t* data, size_t size);

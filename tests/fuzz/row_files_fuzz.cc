@@ -1,4 +1,4 @@
-// Entries for files of rows: CSV, JSON lines and Avro.
+// Entries for files of rows: CSV, JSON lines, Avro and Hive's exports.
 
 #include <fstream>
 #include <memory>
@@ -8,6 +8,7 @@
 #include <arrow/array.h>
 #include <arrow/record_batch.h>
 
+#include "client/catalog/hive_export.h"
 #include "client/ddl/create_table.h"
 #include "client/ingest/row_source.h"
 #include "storage/base/check.h"
@@ -22,9 +23,9 @@ namespace skep::fuzz {
 namespace {
 
 // Returns the path, which stays the same.
-std::string SaveInput(std::string_view bytes) {
+std::string SaveInput(std::string_view bytes, const char* name = "input") {
   static const testing::TempDir dir = testing::TempDir::InMemory();
-  std::string path = dir / "input";
+  std::string path = dir / name;
   SKEP_CHECK(std::ofstream(path, std::ios::binary) << bytes);
   return path;
 }
@@ -132,6 +133,13 @@ int FuzzJson(const uint8_t* data, size_t size) {
 
 int FuzzAvro(const uint8_t* data, size_t size) {
   CheckFileError(ReadTableFile(SaveInput(AsText(data, size)), FileFormat::kAvro, {}));
+  return 0;
+}
+
+int FuzzHiveExport(const uint8_t* data, size_t size) {
+  fs::PosixFileSystem fs;
+  const std::string path = SaveInput(AsText(data, size), "_metadata");
+  CheckFileError(client::ReadHiveExport(fs, fs::ParentPath(path)).status());
   return 0;
 }
 
