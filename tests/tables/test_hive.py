@@ -69,3 +69,27 @@ class Hive(DaemonTest):
         keep(table, ddl, "more-files-than-stay-open", rows * 2)
 
         hive.check()
+
+    def test_hive_reads_converted_imported_and_tuned_tables(self):
+        hive = HiveReadings(self)
+        self.ctl("sql", "CREATE DATABASE IF NOT EXISTS d")
+        rows = [{"k": 1, "p": 1}, {"k": 2, "p": 1}, {"k": 3, "p": 2}]
+        for kind, properties in (("acid", "default"), ("parquet", "insert_only")):
+            table, copy, out = self.new_name(), self.new_name(), self.home / f"export-{kind}"
+            definition = f"(k int) PARTITIONED BY (p int) {STORAGE[kind]}"
+            ddl = f"CREATE TABLE t {definition} TBLPROPERTIES ('transactional'='true', 'transactional_properties'='{properties}')"
+            self.ctl("sql", f"""CREATE EXTERNAL TABLE {table} {definition}; INSERT INTO {table} VALUES (1, 1), (3, 2);
+                                INSERT INTO {table} VALUES (2, 1);
+                                ALTER TABLE {table} CONVERT TO ACID TBLPROPERTIES ('transactional_properties'='{properties}')""")
+            hive.keep(table, ddl, f"{kind}-converted", rows)
+            self.ctl("sql", f"INSERT INTO {table} VALUES (4, 1)" + (f"; DELETE FROM {table} WHERE k = 2" if kind == "acid" else ""))
+            changed = [row for row in rows if kind != "acid" or row["k"] != 2] + [{"k": 4, "p": 1}]
+            self.ctl("sql", f"""EXPORT TABLE {table} TO '{out}'; IMPORT TABLE {copy} PARTITION (p = 1) FROM '{out}';
+                                IMPORT TABLE {copy} PARTITION (p = 2) FROM '{out}'""")
+            hive.keep(table, ddl, f"{kind}-converted-and-changed", changed)
+            hive.keep(copy, ddl, f"{kind}-imported", changed)
+            if kind == "acid":
+                self.ctl("sql", f"""ALTER TABLE {table} PARTITION (p = 1) COMPACT 'major' AND WAIT WITH OVERWRITE TBLPROPERTIES (
+                                    'tblprops.orc.compress' = 'ZSTD', 'tblprops.orc.bloom.filter.columns' = 'k')""")
+                hive.keep(table, ddl, "compacted-with-properties", changed)
+        hive.check()
