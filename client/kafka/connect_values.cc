@@ -1,9 +1,7 @@
 #include "client/kafka/connect_values.h"
 
 #include <algorithm>
-#include <cmath>
 #include <cstdlib>
-#include <limits>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -15,6 +13,7 @@
 #include <arrow/util/decimal.h>
 #include <fmt/format.h>
 
+#include "client/kafka/exact_values.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/format/value_text.h"
@@ -29,11 +28,6 @@ using format::JsonValue;
 using Logical = ConnectSchema::Logical;
 
 constexpr int64_t kNanosInSecond = 1'000'000'000;
-
-bool HoldsNumbers(const HiveType& type) {
-  return (type.kind >= TypeKind::kTinyint && type.kind <= TypeKind::kDouble) ||
-         type.kind == TypeKind::kDecimal;
-}
 
 bool CanBeBase64(std::string_view text) {
   return text.size() % 4 == 0 && std::ranges::all_of(text, [](char c) {
@@ -211,22 +205,6 @@ absl::Status PairsToObject(const ConnectSchema& key_schema,
   return absl::OkStatus();
 }
 
-// Whether ValueParser would accept the value and store another, as after the source has changed the
-// type of a column.
-bool WouldChange(const ConnectSchema& schema, const HiveType& type, const JsonValue& value) {
-  if (schema.logical != Logical::kNone) return false;
-  if (schema.kind == TypeKind::kDouble && type.kind == TypeKind::kFloat) {
-    const std::optional<double> wide = ParseDouble(value.text);
-    if (!wide || std::isnan(*wide) || std::abs(*wide) > std::numeric_limits<float>::max())
-      return false;
-    const auto narrow = static_cast<float>(*wide);
-    return static_cast<double>(narrow) != *wide && ParseDouble(fmt::format("{}", narrow)) != wide;
-  }
-  if (schema.kind != TypeKind::kString || !HoldsNumbers(type)) return false;
-  const std::optional<int64_t> number = ParseInt64(value.text);
-  return number && std::to_string(*number) != value.text;
-}
-
 absl::Status DecodeAsType(const ConnectSchema* schema,
                           const std::string& name,
                           const HiveType& type,
@@ -265,16 +243,14 @@ absl::Status DecodeAsType(const ConnectSchema* schema,
   if (value.is_nested()) {
     const bool may_be_decimal = schema == nullptr || schema->children.empty() ||
                                 schema->logical == Logical::kVariableDecimal;
-    return may_be_decimal && IsVariableDecimal(value) ? DecodeVariableDecimal(value)
-                                                      : absl::OkStatus();
+    if (!may_be_decimal || !IsVariableDecimal(value)) return absl::OkStatus();
+    SKEP_RETURN_IF_ERROR(DecodeVariableDecimal(value));
+    return schema != nullptr ? CheckValueIsKept(*schema, type, value) : absl::OkStatus();
   }
-  if (schema != nullptr && WouldChange(*schema, type, value)) {
-    return Undecodable(value,
-                       fmt::format("does not fit {} exactly; change the column to {}",
-                                   type.ToString(),
-                                   schema->ColumnType().ToString()));
+  if (schema != nullptr) {
+    SKEP_RETURN_IF_ERROR(DecodePrimitive(*schema, type, value));
+    return CheckValueIsKept(*schema, type, value);
   }
-  if (schema != nullptr) return DecodePrimitive(*schema, type, value);
   SKEP_ASSIGN_OR_RETURN(const ConnectSchema only, OnlyEncoding(name, type, value));
   return DecodePrimitive(only, type, value);
 }

@@ -12,6 +12,11 @@ inline bool HoldsTimes(const HiveType& type) {
   return type.kind >= TypeKind::kDate && type.kind <= TypeKind::kTimestampLocalTz;
 }
 
+inline bool HoldsNumbers(const HiveType& type) {
+  return (type.kind >= TypeKind::kTinyint && type.kind <= TypeKind::kDouble) ||
+         type.kind == TypeKind::kDecimal;
+}
+
 // Rewrites a value that Kafka Connect has encoded into the JSON that ValueParser takes for
 // `column`: 19782 becomes "2024-02-29", and "AJY=" 1.50. A column of numbers gets a date or time as
 // the count that it is. A `schema` that is not nested also applies to the elements of an array.

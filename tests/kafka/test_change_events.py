@@ -309,6 +309,18 @@ class MadeMessages(DebeziumTest):
         self.ingest(table)
         self.assertIn({"f": 0.123456789012, "zip": "007"}, self.read(table))
 
+    def test_a_floating_point_column_drops_no_digits_of_an_exact_number(self):
+        table = self.create("price float, n double")
+        decimal = {"type": "bytes", "name": "org.apache.kafka.connect.data.Decimal", "parameters": {"scale": "2"}}
+        for cents, n in [(1990, 0), (123456789012, 2**53 + 1)]:
+            price = base64.b64encode(cents.to_bytes(8)).decode()
+            self.send(with_schema({"price": price, "n": n}, price=decimal, n={"type": "int64"}))
+        for column, kind in [("price", "double"), ("n", "string")]:
+            self.assertIn("offset 1", self.refuses(f"change the column to {kind}", table))
+            self.ctl("sql", f"ALTER TABLE {table} CHANGE {column} {column} {kind}")
+        self.ingest(table)
+        self.assertIn({"price": 1234567890.12, "n": str(2**53 + 1)}, self.read(table))
+
     def test_a_created_column_holds_a_decimal_of_more_than_38_digits(self):
         table = self.new_name()
         wide = {"type": "bytes", "name": "org.apache.kafka.connect.data.Decimal", "parameters": {"scale": "30", "connect.decimal.precision": "65"}}
