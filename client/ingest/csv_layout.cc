@@ -108,11 +108,18 @@ std::optional<HeaderScore> ScoreHeader(const std::vector<SampleRow>& rows,
 }
 
 // Whether all rows have a field for each column, or without columns the same number of fields.
-bool SplitsEvenly(const std::vector<SampleRow>& rows, size_t columns) {
+// With columns, further fields may follow if they are blank or are to be ignored.
+bool SplitsEvenly(const std::vector<SampleRow>& rows, size_t columns, bool ignores_extra) {
   if (rows.empty()) return false;
   const size_t width = columns > 0 ? columns : rows[0].cells.size();
-  return width > 1 &&
-         std::ranges::all_of(rows, [&](const SampleRow& row) { return row.cells.size() == width; });
+  const auto is_spare = [&](const std::string& cell) {
+    return columns > 0 && (ignores_extra || TrimBlanks(cell).empty());
+  };
+  const auto fits = [&](const SampleRow& row) {
+    return row.cells.size() >= width &&
+           std::all_of(row.cells.begin() + static_cast<int64_t>(width), row.cells.end(), is_spare);
+  };
+  return width > 1 && std::ranges::all_of(rows, fits);
 }
 
 }  // namespace
@@ -132,7 +139,7 @@ std::optional<CsvLayout> DetectCsvLayout(std::string_view sample,
                            .escapes = escapes,
                            .bare_line_feeds = !options.header && HasBareLineFeeds(sample)};
     const std::vector<SampleRow> rows = SplitSample(sample, layout, options.header);
-    if (!options.header && SplitsEvenly(rows, columns.size())) {
+    if (!options.header && SplitsEvenly(rows, columns.size(), options.ignore_extra_columns)) {
       fitting += candidate;
       proven |= candidate != '\t' &&
                 std::ranges::any_of(rows, [](const SampleRow& row) { return row.quoted > 0; });

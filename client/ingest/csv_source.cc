@@ -65,7 +65,10 @@ class CsvSource final : public RowSource {
   absl::StatusOr<std::vector<Column>> InferColumns() override {
     SKEP_RETURN_IF_ERROR(input_->FillSample(kInferenceSampleBytes, 2));
     SKEP_RETURN_IF_ERROR(ReadHeader({}));
-    empty_ = input_->at_end() && input_->text().empty();
+    // With one column, an empty line may be a row.
+    const char* const no_rows = layout_ && layout_->parse.ignore_empty_lines ? "\r\n" : "";
+    empty_ =
+        input_->at_end() && input_->text().find_first_not_of(no_rows) == std::string_view::npos;
     if (!layout_) return InputError(input_->name(), "is empty, so there are no columns to infer");
     const std::vector<CsvBlock> sample = ParseSample();
     std::vector<Column> columns;

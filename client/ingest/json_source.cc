@@ -43,13 +43,18 @@ std::string QuoteNonFinite(std::string_view json) {
 }
 
 // By default pandas writes one object, with an object of values by row number for each column.
+// The numbers need not begin at 0, as after a filter or a sort, or with an index of times.
 bool IsPandasFrame(const std::vector<JsonValue>& objects) {
-  const auto is_column = [](const JsonValue& member) {
-    return member.kind == JsonValue::Kind::kObject && !member.children.empty() &&
-           member.children[0].key == "0";
+  if (objects.size() != 1 || objects[0].children.empty()) return false;
+  const auto& columns = objects[0].children;
+  const auto& rows = columns[0].children;
+  const auto is_column = [&](const JsonValue& member) {
+    return member.kind == JsonValue::Kind::kObject &&
+           std::ranges::equal(member.children, rows, {}, &JsonValue::key, &JsonValue::key);
   };
-  return objects.size() == 1 && !objects[0].children.empty() &&
-         std::ranges::all_of(objects[0].children, is_column);
+  const auto is_numbered = [](const JsonValue& row) { return ParseInt64(row.key).has_value(); };
+  return !rows.empty() && (columns.size() > 1 || rows[0].key == "0") &&
+         std::ranges::all_of(columns, is_column) && std::ranges::all_of(rows, is_numbered);
 }
 
 class JsonSource final : public RowSource {

@@ -39,6 +39,8 @@ class Dialects(DaemonTest):
             ('1\t"big"\n', ["--no-header", "--escapes", "all"], ['"big"'], ""),
             ("k\ts\n1\tx\r\n2\ta\rb\\tc\r\n", ["--escapes", "all"], ["x", "a\rb\tc"], ""),
             ("1\tSmith, John\n2\tDoe, Jane\n", ["--no-header"], ["Smith, John", "Doe, Jane"], "--delimiter ','"),
+            ("1\tSmith, John\t\n", ["--no-header"], ["Smith, John"], "--delimiter ','"),
+            ("1\tSmith, John\tx\n", ["--no-header", "--ignore-extra-columns"], ["Smith, John"], "--delimiter ','"),
             ("1,a;b\n", ["--no-header"], ["a;b"], "--delimiter ';'"),
             ('1,"a\tb"\n', ["--no-header"], ["a\tb"], ""),
             (",\n1,a\n", ["--no-header"], ["a"], "--keep-blank-rows"),
@@ -69,6 +71,7 @@ class Dialects(DaemonTest):
 
     def test_the_columns_that_pandas_writes_are_not_taken_for_a_row(self):
         self.fails('orient="records"', "ingest", self.new_name(), "--create", stdin='{"k":{"0":1,"1":2},"s":{"0":"a","1":"b"}}')
+        self.fails('orient="records"', "ingest", self.new_name(), "--create", stdin='{"k":{"3":1,"1":2},"s":{"3":"a","1":"b"}}')
 
     def test_quotes_as_text_do_not_prove_escapes(self):
         padding = f"0\t{'x' * 20_000}\n" * 100
@@ -159,6 +162,10 @@ class Directories(DaemonTest):
             done = self.try_ctl("ingest", table := self.new_name(), *inputs, "--create")
             self.assertIn("(id bigint) partitioned by (p bigint)", done.stderr)
             self.assert_rows(table, [{"id": 1, "p": 1}])
+
+    def test_empty_lines_below_a_header_do_not_decide_the_types(self):
+        root = self.tree({"part-0": "id,n\n\n", "part-1": "id,n\n1,2\n"})
+        self.assertIn("(id bigint, n bigint)", self.try_ctl("ingest", self.new_name(), root, "--create").stderr)
 
     def test_a_source_tells_directories_apart(self):
         table = self.create("id int", "--partitioned-by", "p int")
