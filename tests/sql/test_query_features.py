@@ -32,6 +32,7 @@ class MacroTest(SqlTest):
             SELECT z(sum(k)) FROM t; SELECT z(sum(k)) FROM t WHERE k > 2; SELECT z(sum(k)) FROM t HAVING z(max(k)) = 7;
             SELECT z(sum(k)) FROM t HAVING false; SELECT z(sum(k)) + k FROM t GROUP BY k ORDER BY 1"""), [[7], [7], [7], [8], [9]])
         self.assertEqual(self.sql("SELECT typeof(max(k)) FROM t; SELECT likeany(max('a'), NULL) FROM t"), [["int"], [None]])
+        self.assertEqual(self.sql("SELECT typeof(count(*)), (SELECT count(*) FROM t) FROM t"), [["bigint", 3]])
 
     def test_a_macro_is_listed(self):
         self.assertEqual(self.sql("CREATE TEMPORARY MACRO sqr(x INT) x * x; SHOW FUNCTIONS LIKE 'sq*'"), [["sqr"], ["sqrt"]])

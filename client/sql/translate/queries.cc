@@ -153,8 +153,12 @@ Relation Translator::TranslateSelect(const Query& query, Scope* outer) {
   const std::string qualify = query.qualify ? TranslateCondition(*query.qualify, scope) : "";
   TranslateOrder(query, scope, &relation);
   // A call that ignores its argument, such as typeof, may have taken the only aggregate away.
+  // The same text in a subquery proves nothing.
   const std::string items = SelectList(relation.columns);
-  if (query.group_by.empty() && (items + having).find(scope.last_aggregate) == std::string::npos)
+  const std::string text = items + having;
+  const bool may_be_gone = text.find(scope.last_aggregate) == std::string::npos ||
+                           text.find("SELECT ") != std::string::npos;
+  if (scope.has_aggregate && query.group_by.empty() && may_be_gone)
     having = "count(*) >= 0" + (query.having ? " AND (" + having + ")" : "");
   if (!having.empty()) clauses += " HAVING " + having;
   if (query.qualify) clauses += " QUALIFY " + qualify;
