@@ -201,6 +201,14 @@ class S3Tables(TableCases):
             self.fails("the location of", "sql", f"ALTER TABLE {other} {change} LOCATION '{place}'")
         self.assertEqual(self.keys(table), [1])
 
+    def test_a_partition_below_its_table_may_have_another_scheme(self) -> None:
+        table = self.new_name()
+        place = self.uri(table).replace("s3a:", "s3:")
+        self.ctl("sql", f"""CREATE DATABASE IF NOT EXISTS d;
+            CREATE EXTERNAL TABLE {table} (k int) PARTITIONED BY (p int) LOCATION '{place}';
+            ALTER TABLE {table} ADD PARTITION (p = 3) LOCATION '{place}/2026/03'; INSERT INTO {table} VALUES (1, 3)""")
+        self.assertEqual((self.keys(table), len(self.entries(table, "/2026/03"))), ([1], 1))
+
     def test_hive3_names_are_refused(self) -> None:
         table = self.table_with(1, 2)
         self.ctl("set", "properties", table, "skep.compaction.naming=hive3")

@@ -40,6 +40,14 @@ class Partitions(MaintenanceTest):
         self.assertIn("added 1 partition", self.said("ALTER TABLE t RECOVER PARTITIONS"))
         self.assertEqual(self.sql("SELECT year FROM t ORDER BY 1"), [[2025], [2026]])
 
+    def test_two_directories_of_one_partition_are_named(self):
+        for directory in ("P=1", "p=1", "p=2"):
+            (self.warehouse / "t" / directory).mkdir(parents=True)
+        self.sql("CREATE EXTERNAL TABLE t (a INT) PARTITIONED BY (p INT)")
+        self.refused("are one partition", "ALTER TABLE t DROP PARTITION (p = 2)")
+        self.sql("DROP TABLE t; CREATE EXTERNAL TABLE t (a INT) PARTITIONED BY (p INT) TBLPROPERTIES ('skep.partitions' = 'catalog')")
+        self.refused("are one partition", "MSCK REPAIR TABLE t")
+
     def test_partitions_are_filtered_sorted_and_limited(self):
         self.sql("""CREATE TABLE t (a INT) PARTITIONED BY (h INT, s STRING);
                     INSERT INTO t VALUES (1, 9, '9'), (1, 10, '10'), (1, NULL, 'a/b'); ALTER TABLE t ADD PARTITION (h = 2, s = '9')""")
@@ -98,6 +106,15 @@ class Buckets(MaintenanceTest):
                                 "no hash": "CLUSTERED BY (m) INTO 2 BUCKETS", "no such column": "CLUSTERED BY (a) SORTED BY (z) INTO 2 BUCKETS",
                                 "leave PARTITION out": "PARTITION (p = 1) INTO 2 BUCKETS"}.items():
             self.refused(message, f"ALTER TABLE t {change}")
+
+    def test_a_change_of_buckets_sees_the_rows_that_it_has_waited_for(self):
+        self.sql("CREATE TABLE t (a INT)")
+        holder = self.start()
+        self.send(holder, "BEGIN; INSERT INTO t VALUES (1)")
+        waiter = self.start("ALTER TABLE t CLUSTERED BY (a) INTO 2 BUCKETS")
+        self.wait_for_waiter()
+        self.send(holder, "COMMIT")
+        self.assertIn("would be misread", waiter.stderr.read())
 
     def test_an_insert_that_has_waited_uses_the_new_buckets(self):
         self.sql("CREATE TABLE t (a INT)")
@@ -239,6 +256,14 @@ class Exports(MaintenanceTest):
                      EXPORT TABLE t TO '{out}'; IMPORT TABLE u FROM '{out}'""")
         self.assertEqual(self.rows("u"), [[1, 2026]])
 
+    def test_an_import_does_not_add_to_the_files_of_a_dropped_partition(self):
+        out = self.home / self.database
+        self.sql(f"""CREATE EXTERNAL TABLE t PARTITIONED BY (p) AS SELECT 1 AS a, 2 AS p; EXPORT TABLE t TO '{out}';
+                     ALTER TABLE t DROP PARTITION (p = 2)""")
+        self.refused("p=2 is not empty", f"IMPORT FROM '{out}'")
+        shutil.rmtree(self.warehouse / "t/p=2")
+        self.assertEqual(self.sql(f"IMPORT FROM '{out}'; SELECT * FROM t"), [[1, 2]])
+
     def test_a_dropped_table_is_imported_again_at_once(self):
         out = self.home / self.database
         self.sql(f"CREATE TABLE t AS SELECT 1 AS a; EXPORT TABLE t TO '{out}'")
@@ -272,6 +297,17 @@ class Exports(MaintenanceTest):
         next(out.glob("_data/delete_delta*/bucket*")).unlink()
         self.refused("is missing or was changed", f"IMPORT FROM '{out}'")
         self.assertEqual(self.rows(), [])
+
+    def test_an_import_sees_the_rows_that_it_has_waited_for(self):
+        out = self.home / self.database
+        self.sql(f"CREATE TABLE s PARTITIONED BY (p) AS SELECT 1 AS a, 2 AS p; EXPORT TABLE s TO '{out}'; CREATE TABLE t LIKE s")
+        holder = self.start()
+        self.send(holder, "BEGIN; INSERT INTO t VALUES (1, 2)")
+        waiter = self.start(f"IMPORT TABLE t FROM '{out}'")
+        self.wait_for_waiter()
+        self.send(holder, "COMMIT")
+        self.assertIn("p=2 has rows", waiter.stderr.read())
+        self.assertEqual(self.rows(), [[1, 2]])
 
     def test_the_exports_of_hive_are_imported(self):
         out = shutil.copytree(Path(__file__).parent / "hive_exports", self.home / self.database)

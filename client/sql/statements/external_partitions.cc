@@ -1,6 +1,7 @@
 #include "client/sql/statements/external_partitions.h"
 
 #include <algorithm>
+#include <map>
 #include <set>
 
 #include "client/session/definitions.h"
@@ -8,7 +9,9 @@
 #include "client/table/table_partitions.h"
 #include "client/table/warehouse_check.h"
 #include "storage/base/status_macros.h"
+#include "storage/base/text.h"
 #include "storage/fs/location.h"
+#include "storage/model/errors.h"
 #include "storage/model/file_ownership.h"
 #include "storage/model/known_properties.h"
 #include "storage/model/names.h"
@@ -56,6 +59,23 @@ absl::Status CheckWarehouseOf(const Context& context,
       context.session(), context.environment.fs, table, std::move(directories));
 }
 
+absl::Status CheckOneDirectoryEach(const client::TableInfo& table,
+                                   const std::vector<StoredPartition>& partitions) {
+  const bool exact = HasCatalogPartitions(table.properties);
+  std::map<std::string, std::string> directories;
+  for (const StoredPartition& one : partitions) {
+    const std::string directory = DirectoryOf(table, one);
+    const auto [first, added] = directories.emplace(
+        exact ? one.name : NormalizePartitionName(one.name, table.schema.partition_columns),
+        directory);
+    if (added) continue;
+    return MakeError(ErrorReason::kInvalidRequest,
+                     Printable(first->second + " and " + directory) +
+                         " are one partition; move all their files into one, and remove the other");
+  }
+  return absl::OkStatus();
+}
+
 // Readers see the same partitions after each step. Until the property is set, the catalog keeps
 // only partitions that differ from their table, so they are given a property meanwhile, and it
 // takes no location below the table, so a read fails until the last step if one is needed.
@@ -65,6 +85,7 @@ absl::Status ListPartitionsInCatalog(Context& context, const client::TableInfo& 
   SKEP_ASSIGN_OR_RETURN(const auto core, context.CoreOf(table));
   SKEP_ASSIGN_OR_RETURN(auto partitions,
                         client::FindExternalPartitions(*core, context.environment.fs, table));
+  SKEP_RETURN_IF_ERROR(CheckOneDirectoryEach(table, partitions));
   const Properties marker = {{std::string(kPartitionsProperty), "catalog"}};
   std::vector<StoredPartition> marked = partitions;
   for (StoredPartition& one : marked) one.storage.properties.insert(marker.begin(), marker.end());
@@ -80,7 +101,14 @@ absl::Status ListPartitionsInCatalog(Context& context, const client::TableInfo& 
 absl::StatusOr<std::string> PartitionLocation(const client::TableInfo& table,
                                               const std::string& given) {
   const bool relative = !given.starts_with('/') && !given.starts_with("file:") && !fs::IsUri(given);
-  return fs::NormalizeLocation(relative ? fs::JoinPath(table.location, given) : given);
+  SKEP_ASSIGN_OR_RETURN(
+      std::string location,
+      fs::NormalizeLocation(relative ? fs::JoinPath(table.location, given) : given));
+  if (!fs::IsObjectStore(location) || !fs::IsObjectStore(table.location)) return location;
+  // The server may have given the table another of S3's schemes than its statement had.
+  std::string spelled =
+      table.location.substr(0, table.location.find(':')) + location.substr(location.find(':'));
+  return fs::IsInside(table.location, spelled) ? spelled : location;
 }
 
 absl::Status SetExternalPartitions(Context& context,

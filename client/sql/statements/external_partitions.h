@@ -15,6 +15,10 @@ absl::Status CheckWarehouseOf(const Context& context,
                               const client::TableInfo& table,
                               const std::vector<StoredPartition>& partitions);
 
+// Refuses directories such as Year=2026 and year=2026, of which the catalog could list only one.
+absl::Status CheckOneDirectoryEach(const client::TableInfo& table,
+                                   const std::vector<StoredPartition>& partitions);
+
 // Sets that property, with a warning, and adds the partitions that there are.
 absl::Status ListPartitionsInCatalog(Context& context, const client::TableInfo& table);
 

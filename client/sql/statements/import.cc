@@ -15,6 +15,7 @@
 #include "client/catalog/hive_export.h"
 #include "client/catalog/partitions.h"
 #include "client/sql/statements/create.h"
+#include "client/sql/statements/external_files.h"
 #include "client/sql/statements/external_partitions.h"
 #include "client/sql/statements/statements.h"
 #include "client/sql/statements/table_output.h"
@@ -158,13 +159,28 @@ class Importer {
                            ErrorReason::kAlreadyExists);
   }
 
+  // A dropped partition of an external table may have left its files, which would be read again.
+  absl::Status CheckNoFilesLeft(const client::TableInfo& table, const std::string& name) const {
+    if (table.kind != TableKind::kExternal) return absl::OkStatus();
+    const std::string directory = PartitionDirectory(table.location, name);
+    SKEP_ASSIGN_OR_RETURN(const auto entries, VisibleEntries(fs_, directory));
+    if (entries.empty()) return absl::OkStatus();
+    return parser_.ErrorAt(
+        name_.offset,
+        Printable(directory) + " is not empty; move its files away, or IMPORT under another name",
+        ErrorReason::kLocationNotAllowed);
+  }
+
   // So an IMPORT that is repeated doubles no row.
   absl::Status CheckHasNoRows(const client::TableInfo& table,
                               const std::set<std::string>& partitions) const {
     SKEP_ASSIGN_OR_RETURN(const auto core, context_.CoreOf(table));
     for (const client::ExportedPartition& exported : rows_.partitions) {
       const std::string name = NormalizePartitionName(exported.name, rows_.partition_columns);
-      if (!partitions.contains(name)) continue;
+      if (!partitions.contains(name)) {
+        SKEP_RETURN_IF_ERROR(CheckNoFilesLeft(table, name));
+        continue;
+      }
       SKEP_ASSIGN_OR_RETURN(
           const auto scan,
           client::SnapshotScan::Open(core, fs_, table.name, {.partition = name, .row_ids = false}));
@@ -179,8 +195,17 @@ class Importer {
     return absl::OkStatus();
   }
 
+  // The grant of a lock alone does not show the inserts that it waited for.
+  absl::StatusOr<client::TableInfo> LockAndRefresh() {
+    SKEP_ASSIGN_OR_RETURN(client::TableInfo table, LockTable(context_, {name_, true}));
+    if (table.temporary) return table;
+    SKEP_ASSIGN_OR_RETURN(client::Transaction * transaction, context_.transactions.ForReading());
+    SKEP_RETURN_IF_ERROR(transaction->RefreshSnapshot());
+    return context_.FinishWithTable(name_);
+  }
+
   absl::Status AddToTable() {
-    SKEP_ASSIGN_OR_RETURN(const client::TableInfo table, LockTable(context_, {name_, true}));
+    SKEP_ASSIGN_OR_RETURN(const client::TableInfo table, LockAndRefresh());
     SKEP_RETURN_IF_ERROR(CheckFits(table));
     SKEP_ASSIGN_OR_RETURN(const auto listed, context_.MatchPartitions(table, {}));
     std::set<std::string> partitions;

@@ -120,6 +120,7 @@ absl::Status Repair(Context& context, const Name& name, Repairs repairs) {
     for (const std::string& one : std::exchange(difference.missing, {}))
       context.environment.warn(Printable(one) + " has no directory");
   }
+  SKEP_RETURN_IF_ERROR(CheckOneDirectoryEach(table, difference.unlisted));
   context.message = "added " + Counted(std::ssize(difference.unlisted), "partition") +
                     ", dropped " + std::to_string(difference.missing.size());
   return SetExternalPartitions(context, table, difference.unlisted, difference.missing);
