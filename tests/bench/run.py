@@ -40,7 +40,7 @@ def commands(options: argparse.Namespace) -> dict[str, list[object]]:
         "restart": script("cli/restart"),
         "spark": script("cli/spark"),
         "storage": script("cli/storage"),
-        **({"release": script("cli/release", options.earlier)} if options.earlier else {}),
+        **({name: script(f"cli/{name}", options.earlier) for name in ("release", "inputs")} if options.earlier else {}),
         "metastore": on_system_python("metastore/metastore", "postgres"),
         "endpoint": on_system_python("metastore/endpoint"),
         "failover": on_system_python("metastore/failover"),
