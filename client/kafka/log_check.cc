@@ -119,8 +119,15 @@ absl::Status LogCheck::CheckNoneReopened(const TopicPosition& position, const Lo
 
 absl::StatusOr<std::map<int32_t, LogCut>> LogCheck::FindCuts(const TopicPosition& position,
                                                              const LogBounds& bounds) {
-  const auto count = static_cast<int32_t>(position.offsets.size());
   SKEP_RETURN_IF_ERROR(CheckNoneReopened(position, bounds));
+  SKEP_ASSIGN_OR_RETURN(auto cuts, CompareMarks(position, bounds));
+  SKEP_RETURN_IF_ERROR(LocateWholeCuts(bounds, &cuts));
+  return cuts;
+}
+
+absl::StatusOr<std::map<int32_t, LogCut>> LogCheck::CompareMarks(const TopicPosition& position,
+                                                                 const LogBounds& bounds) {
+  const auto count = static_cast<int32_t>(position.offsets.size());
   SKEP_ASSIGN_OR_RETURN(const auto present, Probe(MarksWithin(position, bounds), AnyMessage));
   std::map<int32_t, LogCut> cuts;
   std::vector<int32_t> doubtful;
@@ -154,7 +161,6 @@ absl::StatusOr<std::map<int32_t, LogCut>> LogCheck::FindCuts(const TopicPosition
   for (auto& [partition, cut] : cuts) {
     if (matched.contains(partition)) cut.offset = position.marks[partition].offset + 1;
   }
-  SKEP_RETURN_IF_ERROR(LocateWholeCuts(bounds, &cuts));
   return cuts;
 }
 

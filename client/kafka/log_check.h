@@ -60,6 +60,8 @@ class LogCheck {
   // A cut can take a transaction's marker and leave some of its messages. The partition then seems
   // to end before these, which would be read again if the transaction commits.
   absl::Status CheckNoneReopened(const TopicPosition& position, const LogBounds& bounds);
+  absl::StatusOr<std::map<int32_t, LogCut>> CompareMarks(const TopicPosition& position,
+                                                         const LogBounds& bounds);
   // Gives an offset to the cuts of partitions in which no old message is left.
   absl::Status LocateWholeCuts(const LogBounds& bounds, std::map<int32_t, LogCut>* cuts);
 

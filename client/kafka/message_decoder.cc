@@ -311,15 +311,18 @@ absl::Status MessageDecoder::MatchKeys(const arrow::RecordBatch& keys, BatchPtr*
   return absl::OkStatus();
 }
 
-// For the keys of change events that have no schema. A delete has no row to compare its key with.
-absl::Status MessageDecoder::CheckKeysAreDecoded() const {
+absl::StatusOr<BatchPtr> MessageDecoder::DecodeMergeKeys(std::span<const Payload> keys,
+                                                         bool of_events) {
+  SKEP_ASSIGN_OR_RETURN(const DecodedRows decoded, merge_keys_->Decode(keys));
+  if (!of_events || !decoded.lacks_schema) return decoded.rows;
+  // Debezium encodes bytes, and a delete has no row that would show a key to be read wrongly.
   for (const Column& column : merge_columns_) {
     if (column.type.kind != TypeKind::kBinary || encodings_.contains(column.name)) continue;
     return ingest::InputError(
         fmt::format("key, column `{}`", column.name),
         fmt::format("it has no schema; give --encoded-as {}=base64 or hex", column.name));
   }
-  return absl::OkStatus();
+  return decoded.rows;
 }
 
 absl::Status MessageDecoder::AddMergeKeys(std::span<const Message> messages,
@@ -338,9 +341,7 @@ absl::Status MessageDecoder::AddMergeKeys(std::span<const Message> messages,
   if (keys.empty()) return absl::OkStatus();
   const auto keyless = static_cast<size_t>(std::ranges::count(keys, Payload()));
   if (keyless == 0) {
-    SKEP_ASSIGN_OR_RETURN(const DecodedRows decoded, merge_keys_->Decode(keys));
-    if (needs_keys && decoded.lacks_schema) SKEP_RETURN_IF_ERROR(CheckKeysAreDecoded());
-    changes->keys = decoded.rows;
+    SKEP_ASSIGN_OR_RETURN(changes->keys, DecodeMergeKeys(keys, needs_keys));
     SKEP_ASSIGN_OR_RETURN(const BatchPtr of_rows, table::TakeRows(changes->keys, with_row));
     if (changes->rows != nullptr) SKEP_RETURN_IF_ERROR(MatchKeys(*of_rows, &changes->rows));
   } else if (keyless < keys.size()) {

@@ -49,7 +49,7 @@ class MessageDecoder {
   // Adds the columns that are filled from outside the value. `messages` are those of the rows.
   absl::Status AddMetadata(const std::vector<const Message*>& messages, format::BatchPtr& rows);
   absl::Status AddMergeKeys(std::span<const Message> messages, bool needs_keys, Changes* changes);
-  absl::Status CheckKeysAreDecoded() const;
+  absl::StatusOr<format::BatchPtr> DecodeMergeKeys(std::span<const Payload> keys, bool of_events);
   absl::Status MatchKeys(const arrow::RecordBatch& keys, format::BatchPtr* rows) const;
 
   const TopicOptions& options_;

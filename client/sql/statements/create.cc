@@ -181,8 +181,8 @@ absl::StatusOr<EmptyLocation> FindEmptyLocation(Context& context, const NewTable
   const bool kept = ReasonOf(dropped) == ErrorReason::kPermissionDenied;
   if (!kept) SKEP_RETURN_IF_ERROR(dropped);
   SKEP_RETURN_IF_ERROR(created.status());
-  const absl::Status usable = kept ? CheckEmpty(context, wanted.name, created->location)
-                                   : CheckUnused(context, wanted.name, created->location);
+  absl::Status usable = kept ? CheckEmpty(context, wanted.name, created->location)
+                             : CheckUnused(context, wanted.name, created->location);
   if (usable.ok()) return EmptyLocation{created->location, kept};
   if (!kept) return usable;
   return Annotate(usable, "an operator has to drop " + full.ToString() + ", but keep its files");

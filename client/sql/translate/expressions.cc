@@ -347,7 +347,11 @@ Value Translator::TranslateCall(const Expression& call, Scope& scope) {
                          : "the function " + call.text + " is not supported; see SHOW FUNCTIONS",
                      ErrorReason::kNotSupported);
   }
-  const Function& function = entry->second;
+  return TranslateBuiltIn(call, entry->second, scope);
+}
+
+Value Translator::TranslateBuiltIn(const Expression& call, const Function& function, Scope& scope) {
+  const Site site = At(call.offset);
   if (const std::string problem = CheckCall(call, function, call.arguments.size());
       !problem.empty()) {
     return site.Fail(problem);

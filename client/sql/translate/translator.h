@@ -51,6 +51,7 @@ enum ChangeColumn : size_t {
 };
 
 struct Call;
+struct Function;
 class Translator;
 
 struct TranslateOptions {
@@ -188,6 +189,7 @@ class Translator {
   Value TranslateName(const Expression& name, Scope& scope);
   Value TranslateField(const Expression& field, Scope& scope);
   Value TranslateCall(const Expression& call, Scope& scope);
+  Value TranslateBuiltIn(const Expression& call, const Function& function, Scope& scope);
   std::optional<Value> TranslateSessionCall(const Expression& call);
   std::vector<Value> TranslateArguments(const Expression& call, Scope& scope);
   Value TranslateBareInterval(const Expression& call, Scope& scope);
