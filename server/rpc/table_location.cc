@@ -5,6 +5,7 @@
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/fs/location.h"
+#include "storage/fs/s3_schemes.h"
 #include "storage/model/errors.h"
 #include "storage/table/inspect/table_links.h"
 
@@ -78,11 +79,10 @@ absl::StatusOr<std::string> ResolveLocation(fs::FileSystem& fs,
 }
 
 std::string WithSchemeOfRoot(std::span<const std::string> roots, const std::string& location) {
-  if (!fs::IsObjectStore(location) || fs::IsInsideAny(roots, location)) return location;
+  if (fs::IsInsideAny(roots, location)) return location;
   for (const std::string& root : roots) {
-    if (!fs::IsObjectStore(root)) continue;
-    std::string spelled = root.substr(0, root.find(':')) + location.substr(location.find(':'));
-    if (spelled != root && fs::IsInside(root, spelled)) return spelled;
+    const std::optional<std::string> spelled = fs::SpelledAsInside(root, location);
+    if (spelled && *spelled != root) return *spelled;
   }
   return location;
 }

@@ -11,6 +11,7 @@
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/fs/location.h"
+#include "storage/fs/s3_schemes.h"
 #include "storage/model/errors.h"
 #include "storage/model/file_ownership.h"
 #include "storage/model/known_properties.h"
@@ -102,13 +103,10 @@ absl::StatusOr<std::string> PartitionLocation(const client::TableInfo& table,
                                               const std::string& given) {
   const bool relative = !given.starts_with('/') && !given.starts_with("file:") && !fs::IsUri(given);
   SKEP_ASSIGN_OR_RETURN(
-      std::string location,
+      const std::string location,
       fs::NormalizeLocation(relative ? fs::JoinPath(table.location, given) : given));
-  if (!fs::IsObjectStore(location) || !fs::IsObjectStore(table.location)) return location;
   // The server may have given the table another of S3's schemes than its statement had.
-  std::string spelled =
-      table.location.substr(0, table.location.find(':')) + location.substr(location.find(':'));
-  return fs::IsInside(table.location, spelled) ? spelled : location;
+  return fs::SpelledAsInside(table.location, location).value_or(location);
 }
 
 absl::Status SetExternalPartitions(Context& context,
