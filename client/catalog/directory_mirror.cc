@@ -8,16 +8,17 @@
 #include <fmt/format.h>
 
 #include "storage/acid/names.h"
+#include "storage/base/crc32c.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/fs/location.h"
+#include "storage/fs/move_markers.h"
 #include "storage/model/errors.h"
 #include "storage/table/for_each.h"
 
 namespace skep::client {
 namespace {
 
-constexpr std::string_view kClaimFile = ".skep-move";
 constexpr int64_t kMaxClaimBytes = 64 << 10;
 constexpr int kMaxDepth = 64;
 constexpr size_t kMinForThreads = 4;
@@ -43,7 +44,7 @@ absl::Status AddEntries(fs::FileSystem& fs,
   SKEP_RETURN_IF_ERROR(entries.status());
   for (const fs::DirEntry& entry : *entries) {
     const std::string name = dir.empty() ? entry.name : dir + "/" + entry.name;
-    if (name == kClaimFile) continue;
+    if (name == fs::kMoveClaimFile || name == fs::kMoveSealFile) continue;
     if (entry.kind == fs::EntryKind::kOther)
       return CannotMirror(PathIn(top, name), "is neither a file nor a directory; move it out");
     const absl::StatusOr<fs::FileInfo> info = entry.kind == fs::EntryKind::kFile
@@ -59,6 +60,13 @@ absl::Status SyncAll(fs::FileSystem& fs, const std::set<std::string>& directorie
   const std::vector<std::string> all(directories.begin(), directories.end());
   return table::ForEachIndex(all.size(),
                              [&](size_t index) { return fs.SyncDirectory(all[index]); });
+}
+
+bool HoldsMarker(fs::FileSystem& fs,
+                 const std::string& top,
+                 std::string_view name,
+                 const std::string& text) {
+  return fs::ReadSmallFile(fs, fs::JoinPath(top, name), kMaxClaimBytes).value_or("") == text;
 }
 
 int64_t NewestWriteIn(const std::map<std::string, fs::FileInfo>& tree) {
@@ -173,21 +181,37 @@ absl::Status DirectoryMirror::CheckPartOfSource(const Tree& source, const Tree& 
   return absl::OkStatus();
 }
 
-absl::Status DirectoryMirror::Claim(const Tree& source, const Tree& copy) {
-  const std::string text =
-      fmt::format("skepctl move: a copy of {} from {}\n", options_.owner, options_.from);
-  const auto holds_claim = [&](const std::string& top) {
-    return fs::ReadSmallFile(fs_, fs::JoinPath(top, kClaimFile), kMaxClaimBytes).value_or("") ==
-           text;
-  };
-  if (!holds_claim(options_.to)) {
-    SKEP_RETURN_IF_ERROR(CheckPartOfSource(source, copy));
-    SKEP_RETURN_IF_ERROR(fs_.CreateDirectories(options_.to));
-    SKEP_RETURN_IF_ERROR(RemoveClaim());
-    SKEP_RETURN_IF_ERROR(fs::WriteSmallFile(fs_, fs::JoinPath(options_.to, kClaimFile), text));
+std::string DirectoryMirror::ClaimText() const {
+  return fmt::format("skepctl move: a copy of {} from {}\n", options_.owner, options_.from);
+}
+
+std::string DirectoryMirror::SealText(const Tree& copy) const {
+  std::string listing;
+  for (const auto& [name, info] : copy) {
+    listing += fmt::format("{} {} {}\n", name, info.size, info.modified.time_since_epoch().count());
   }
-  if (holds_claim(options_.from)) {
-    SKEP_RETURN_IF_ERROR(RemoveClaim());
+  return fmt::format("{}{} entries, {:08x}\n", ClaimText(), copy.size(), Crc32c(listing));
+}
+
+absl::Status DirectoryMirror::WriteMarker(std::string_view name, const std::string& text) {
+  SKEP_RETURN_IF_ERROR(RemoveMarker(name));
+  return fs::WriteSmallFile(fs_, fs::JoinPath(options_.to, name), text);
+}
+
+absl::Status DirectoryMirror::RemoveMarker(std::string_view name) {
+  SKEP_RETURN_IF_ERROR(fs_.RemoveFile(fs::JoinPath(options_.to, name)));
+  return fs_.SyncDirectory(options_.to);
+}
+
+absl::Status DirectoryMirror::Claim(const Tree& source, const Tree& copy) {
+  if (!HoldsMarker(fs_, options_.to, fs::kMoveClaimFile, ClaimText())) {
+    if (!HoldsMarker(fs_, options_.to, fs::kMoveSealFile, SealText(copy)))
+      SKEP_RETURN_IF_ERROR(CheckPartOfSource(source, copy));
+    SKEP_RETURN_IF_ERROR(fs_.CreateDirectories(options_.to));
+    SKEP_RETURN_IF_ERROR(WriteMarker(fs::kMoveClaimFile, ClaimText()));
+  }
+  if (HoldsMarker(fs_, options_.from, fs::kMoveClaimFile, ClaimText())) {
+    SKEP_RETURN_IF_ERROR(RemoveMarker(fs::kMoveClaimFile));
     return CannotMirror(options_.to,
                         "is the same directory as " + Printable(options_.from) +
                             "; remove the old link or mount, and run the move again");
@@ -196,10 +220,15 @@ absl::Status DirectoryMirror::Claim(const Tree& source, const Tree& copy) {
   return absl::OkStatus();
 }
 
-absl::Status DirectoryMirror::RemoveClaim() {
-  SKEP_RETURN_IF_ERROR(fs_.RemoveFile(fs::JoinPath(options_.to, kClaimFile)));
-  return fs_.SyncDirectory(options_.to);
+absl::Status DirectoryMirror::Seal() {
+  if (std::exchange(claimed_, false)) {
+    SKEP_ASSIGN_OR_RETURN(const Tree copy, ListTree(options_.to));
+    SKEP_RETURN_IF_ERROR(WriteMarker(fs::kMoveSealFile, SealText(copy)));
+  }
+  return RemoveMarker(fs::kMoveClaimFile);
 }
+
+absl::Status DirectoryMirror::RemoveSeal() { return RemoveMarker(fs::kMoveSealFile); }
 
 absl::StatusOr<bool> DirectoryMirror::RemoveDiffering(const Tree& source, Tree& copy) {
   std::vector<std::string> doomed;

@@ -51,8 +51,9 @@ class DirectoryMirror {
   bool incomplete() const { return incomplete_; }
   // Instead of Update, for a source that is gone: only reads the destination.
   absl::Status ReadCopy();
-  // From here on, no other process takes the destination for an unfinished copy.
-  absl::Status RemoveClaim();
+  // Gives up the claim. It can be taken again only as long as no file of the destination changes.
+  absl::Status Seal();
+  absl::Status RemoveSeal();
 
   const Options& options() const { return options_; }
   const std::map<std::string, File>& files() const { return files_; }  // by relative path
@@ -63,6 +64,10 @@ class DirectoryMirror {
 
   absl::StatusOr<Tree> ListTree(const std::string& top) const;
   absl::Status CheckNoLinks(const Tree& copy) const;
+  std::string ClaimText() const;
+  std::string SealText(const Tree& copy) const;
+  absl::Status WriteMarker(std::string_view name, const std::string& text);
+  absl::Status RemoveMarker(std::string_view name);
   absl::Status Claim(const Tree& source, const Tree& copy);
   absl::Status CheckPartOfSource(const Tree& source, const Tree& copy);
   // Brings `files_` up to date: it gets the files that are equal in both trees.

@@ -46,7 +46,9 @@ class TableMover {
     for (int round = 0; round < kMaxRounds; ++round) {
       SKEP_ASSIGN_OR_RETURN(const bool switched, CopyRestAndSwitch());
       if (!switched) continue;
-      txn_->Commit().IgnoreError();  // the table has moved either way
+      // The table has moved either way.
+      for (auto& [from, mirror] : mirrors_) mirror.RemoveSeal().IgnoreError();
+      txn_->Commit().IgnoreError();
       return Result();
     }
     return Refuse("its files keep changing; stop the programs that write them");
@@ -167,7 +169,7 @@ class TableMover {
     SKEP_RETURN_IF_ERROR(CompareWithOwnChecksums());
     SKEP_RETURN_IF_ERROR(CheckDestinations());
     // A claim that outlived the switch would let a move on a restored store delete later writes.
-    for (auto& [from, mirror] : mirrors_) SKEP_RETURN_IF_ERROR(mirror.RemoveClaim());
+    for (auto& [from, mirror] : mirrors_) SKEP_RETURN_IF_ERROR(mirror.Seal());
     v1::MoveTableRequest request;
     *request.mutable_move() = request_;
     request.set_txn_id(txn_->id().value());

@@ -1,6 +1,7 @@
 #include "server/rpc/table_changes.h"
 
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -14,6 +15,7 @@
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/fs/location.h"
+#include "storage/fs/move_markers.h"
 #include "storage/model/errors.h"
 #include "storage/table/partition_walk.h"
 
@@ -31,7 +33,8 @@ struct Change {
   const Dependencies& dependencies;
   Command command;
   Ticket ticket;
-  bool default_location = false;
+  std::string default_location;    // empty if the command names one
+  std::set<std::string> occupied;  // default locations that hold the copy of a move
   bool made_directory = false;
   duties::RegisterScanRequest scan;
   std::vector<std::string> notes;
@@ -126,6 +129,8 @@ absl::Status CreateLocation(fs::FileSystem& fs, const std::string& location) {
       {{"path", location}});
 }
 
+void ReserveForCreation(const Creation& change);
+
 void MakeDirectory(const Creation& change) {
   change->dependencies.pool.Post([change] {
     fs::FileSystem& fs = change->dependencies.fs;
@@ -133,7 +138,15 @@ void MakeDirectory(const Creation& change) {
     if (!fs::IsInsideAny(change->dependencies.facts.warehouse_roots, location))
       return Create(change);
     change->made_directory = absl::IsNotFound(fs.Stat(location).status());
-    absl::Status made = CreateLocation(fs, location);
+    absl::Status made;
+    if (!change->made_directory && fs::IsCopyOfMove(fs, location)) {
+      if (!change->default_location.empty() && change->command.write_id.is_none()) {
+        change->occupied.insert(location);
+        return ReserveForCreation(change);
+      }
+      made = fs::CheckNoPartialMove(fs, location);
+    }
+    if (made.ok()) made = CreateLocation(fs, location);
     if (made.ok() && !change->command.external) made = CheckEmpty(fs, change->command);
     if (!made.ok()) return GiveUp(change, made);
     Create(change);
@@ -144,8 +157,10 @@ void ReserveForCreation(const Creation& change) {
   change->dependencies.port.Run(
       [change](state::State& state, state::Now now, state::Unit& unit) {
         state::CreateTable& command = change->command;
-        if (change->default_location) {
-          command.location = state.FreeDefaultLocation(command.name, command.location);
+        if (!change->occupied.empty()) state.DropReservation(command.name);
+        if (!change->default_location.empty()) {
+          command.location =
+              state.FreeDefaultLocation(command.name, change->default_location, change->occupied);
         }
         change->reserved = state.Reserve(
             {command.name, command.location, command.request, "", command.external}, now, unit);
@@ -257,6 +272,8 @@ void ResolveThen(Registration change,
     if (!place.ok()) return change->ticket.Refuse(place.status());
     if (const absl::Status reached = reach.CheckFiles(*place, "register"); !reached.ok())
       return change->ticket.Refuse(reached);
+    if (const absl::Status whole = fs::CheckNoPartialMove(d.fs, *place); !whole.ok())
+      return change->ticket.Refuse(whole);
     change->command.location = *place;
     change->scan.location = *std::move(place);
     next(change);
@@ -278,8 +295,8 @@ void CreateTable(const Dependencies& dependencies,
         const Dependencies& d = change->dependencies;
         const std::vector<std::string>& roots = d.facts.warehouse_roots;
         state::CreateTable& create = change->command;
-        change->default_location = create.location.empty();
-        if (change->default_location) {
+        const bool by_default = create.location.empty();
+        if (by_default) {
           const bool usable = create.external || fs::IsInsideAny(roots, database_location);
           absl::StatusOr<std::string> place =
               DefaultLocation(roots, create.name, usable ? database_location : "");
@@ -291,6 +308,7 @@ void CreateTable(const Dependencies& dependencies,
                             : ResolveLocation(d.fs, roots, create.location);
         if (!place.ok()) return change->ticket.Refuse(place.status());
         create.location = *std::move(place);
+        if (by_default) change->default_location = create.location;
         if (!create.external) {
           const absl::Status reached = reach.CheckVacant(create.location, "create a table at");
           if (!reached.ok()) return change->ticket.Refuse(reached);

@@ -196,8 +196,11 @@ class State {
   absl::StatusOr<TableInfo> Create(const CreateTable& command, Now now, Unit& unit);
   absl::Status Reserve(const ReserveTable& command, Now now, Unit& unit);
   void DropReservation(const TableName& name);
-  // `location`, or `location.vN` if a renamed table or one that awaits its purge is there.
-  std::string FreeDefaultLocation(const TableName& name, const std::string& location) const;
+  // `location`, or `location.vN` if a renamed table or one that awaits its purge is there, or it
+  // is `occupied`.
+  std::string FreeDefaultLocation(const TableName& name,
+                                  const std::string& location,
+                                  const std::set<std::string>& occupied = {}) const;
   // The errors of Reserve, without holding anything.
   absl::Status CheckFree(const TableName& name, const std::string& location) const;
   absl::StatusOr<TableInfo> Register(const RegisterTable& command, Now now, Unit& unit);

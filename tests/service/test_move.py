@@ -111,6 +111,21 @@ class MoveTest(MoveCase):
         self.assertTrue(list(self.old.glob("a/p=1/delta_*")))
         self.assertEqual(self.sql("SELECT sum(k) FROM a"), [[4]])
 
+    def test_a_new_table_avoids_the_unfinished_copy_of_a_dropped_one(self):
+        self.fill()
+        writer = self.start()
+        self.send(writer, "BEGIN; INSERT INTO a VALUES (4, 3)")
+        stopped = self.try_ctl("move", "table", self.table, self.new / "a", "--timeout=2s")
+        self.send(writer, "ROLLBACK")
+        self.assertIn("lock was not granted", stopped.stderr)
+        copy = contents(self.new / "a")
+        self.sql("DROP TABLE a")
+        self.ctl("move", "database", self.database, self.new)
+        self.fails("unfinished copy", "register", "table", self.table, self.new / "a")
+        self.refused("unfinished copy", f"CREATE EXTERNAL TABLE a (k int) LOCATION '{self.new}/a'")
+        self.assertEqual(self.sql("CREATE TABLE a (k int); INSERT INTO a VALUES (7); SELECT * FROM a"), [[7]])
+        self.assertEqual((self.place("a"), contents(self.new / "a")), (self.new / "a.v1", copy))
+
     def test_an_operators_copy_is_verified_and_completed(self):
         self.fill()
         self.precopy()
@@ -391,6 +406,25 @@ class RemoteMoveTest(FaultTest):
         self.assertEqual(len(self.data_files(disk / "far")), 1)
         self.ctl("sql", "CREATE TABLE d.n (k int)")
         self.assertTrue((disk / "own/n").is_dir())
+
+    def test_a_move_that_stopped_just_before_its_switch_goes_on_after_cleaning(self):
+        table, destination = "default.sealed", f"{self.s3.root}/sealed"
+        self.ctl("sql", f"CREATE TABLE {table} (k int); INSERT INTO {table} VALUES (1); INSERT INTO {table} VALUES (2)")
+
+        def fail_once_sealed(serve):
+            reply = serve()
+            return s3_error(403, "AccessDenied") if ".skep-copy" in self.s3.names(destination) else reply
+
+        failure = self.server.inject(r"^DELETE .*\.skep-move", fail_once_sealed, times=100)
+        self.fails(".skep-move", "move", "table", table, destination)
+        self.server.faults.remove(failure)
+        self.assertNotIn(".skep-move", self.s3.names(destination))
+        self.compact(table, "major")
+        self.ctl("move", "table", table, destination)
+        self.assertEqual([name for name in self.s3.names(destination) if name.startswith(("delta", ".skep-copy"))], [])
+        self.assertEqual(self.keys(table), [1, 2])
+        self.ctl("drop", "table", table, "--yes", "--purge")
+        wait_for(lambda: "sealed" not in self.s3.names(self.s3.root), "the purge")
 
     def test_no_table_switches_while_its_destination_is_claimed(self):
         table, destination = "default.claimed", f"{self.s3.root}/claimed"

@@ -8,6 +8,7 @@
 
 #include "server/duties/restore/lost_moves.h"
 #include "storage/base/text.h"
+#include "storage/fs/move_markers.h"
 
 namespace skep::duties {
 namespace {
@@ -115,6 +116,7 @@ std::vector<StrayDirectory> FindStrayDirectories(fs::FileSystem& fs,
       if (locations.contains(path) || parents.contains(path)) continue;
       // A move leaves its source behind.
       if (complete && known.retired_locations.contains(path)) continue;
+      if (!fs::CheckNoPartialMove(fs, path).ok()) continue;
       strays.push_back({path, "if a table was created there since the backup, register it"});
     }
   }

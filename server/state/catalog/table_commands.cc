@@ -272,23 +272,26 @@ absl::Status State::Reserve(const ReserveTable& command, Now /*now*/, Unit& /*un
   const bool registers = !command.asked.empty();
   const TableRow* former = registers ? FindConvertible(s, command.name, command.location) : nullptr;
   SKEP_RETURN_IF_ERROR(
-      former != nullptr
-          ? CheckConvertible(s, *former)
-          : s.registry.CheckFree(
-                command.name, command.location, command.request, command.external));
+      former != nullptr ? CheckConvertible(s, *former)
+                        : s.registry.CheckFree(
+                              command.name, command.location, command.request, command.external));
   s.registry.Reserve(command.name, command.location, command.request);
   return absl::OkStatus();
 }
 
 void State::DropReservation(const TableName& name) { impl_->registry.DropReservation(name); }
 
-std::string State::FreeDefaultLocation(const TableName& name, const std::string& location) const {
+std::string State::FreeDefaultLocation(const TableName& name,
+                                       const std::string& location,
+                                       const std::set<std::string>& occupied) const {
   const Registry& registry = impl_->registry;
   // A repeated request must arrive at the location that its first attempt was given.
   const TableRow* table = registry.Find(name);
   if (table != nullptr && table->location.starts_with(location + ".v")) return table->location;
   std::string free = location;
-  for (int version = 1; table == nullptr && registry.IsLeftBehind(free); ++version) {
+  for (int version = 1;
+       table == nullptr && (registry.IsLeftBehind(free) || occupied.contains(free));
+       ++version) {
     free = fmt::format("{}.v{}", location, version);
   }
   return free;
