@@ -250,6 +250,23 @@ class TailTest(ArchiveCase):
                                   "ALTER TABLE r CHANGE old new int; SELECT new FROM r"),
                          [[5000000001, "a@b"], [1, "c@d"], [2]])
 
+    def test_a_table_loses_the_buckets_and_order_that_later_files_contradict(self):
+        changes = {"more": "INTO 3 BUCKETS", "flat": "NOT CLUSTERED", "mixed": "NOT SORTED", "same": "INTO 2 BUCKETS"}
+        for name in changes:
+            order, storage = ("SORTED BY (k)", "STORED AS PARQUET") if name in ("mixed", "same") else ("", "")
+            self.sql(f"CREATE TABLE {name} (k int) CLUSTERED BY (k) {order} INTO 2 BUCKETS {storage}")
+        backup = self.backup()
+        for name, change in changes.items():
+            self.sql(f"ALTER TABLE {name} {change}; INSERT INTO {name} SELECT explode(array(8, 7, 6, 5, 4, 3, 2, 1))")
+        self.lose_store()
+        report = self.restore(backup, "--committed", "all")
+        for line in (".more: is no longer clustered", ".flat: is no longer clustered", ".mixed: is no longer sorted"):
+            self.assertIn(line, report)
+        for name in changes:
+            ddl = str(self.sql(f"SHOW CREATE TABLE {name}"))
+            self.assertEqual(("CLUSTERED" in ddl, "SORTED" in ddl), (name in ("mixed", "same"), name == "same"))
+            self.assertEqual(self.ids(name), list(range(1, 9)))
+
     def test_iceberg_commits_are_kept_or_named(self):
         def pointer():
             return dict(self.sql("SHOW TBLPROPERTIES lake.a"))["metadata_location"]

@@ -8,6 +8,7 @@
 
 #include <fmt/format.h>
 
+#include "server/duties/restore/reconcile_buckets.h"
 #include "server/duties/restore/reconcile_definitions.h"
 #include "server/duties/restore/reconcile_evidence.h"
 #include "server/duties/restore/reconcile_outcomes.h"
@@ -218,7 +219,7 @@ class Reconciler {
     }
     if (!complete_) {
       ReportLostDirectories(table, evidence, aborted);
-      ReconcileColumns(table, evidence, aborted);
+      ReconcileSchema(table, evidence, aborted);
     }
     if (table.uncommitted()) EndCreation(table, aborted);
     table.next_write_id = WriteId(outcomes.next_write_id);
@@ -272,11 +273,13 @@ class Reconciler {
                "it with `skepctl drop table`, which keeps the files, and register it");
   }
 
-  void ReconcileColumns(TableRow& table, const TableEvidence& evidence, const IdSet& aborted) {
-    const std::vector<Column> before = table.schema.columns;
+  void ReconcileSchema(TableRow& table, const TableEvidence& evidence, const IdSet& aborted) {
+    const TableSchema before = table.schema;
     for (const std::string& line : AdoptLaterColumns(fs_, evidence, aborted, table))
       Report(table.name, line);
-    if (table.schema.columns == before) return;
+    if (const auto line = GiveUpContradictedBuckets(fs_, evidence, aborted, table))
+      Report(table.name, *line);
+    if (table.schema == before) return;
     table.altered_seq = counters_.seq;
     table.statistics.reset();
   }
