@@ -265,6 +265,7 @@ struct KafkaInput {
   std::string offset_column;
   std::string time_column;
   std::vector<std::string> encoded_as;
+  std::string unavailable_value;
   bool add_columns = false;
   std::string reject_table;
   bool ignore_tombstones = false;

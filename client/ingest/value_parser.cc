@@ -57,6 +57,10 @@ bool FitsDouble(const std::string& number) {
 
 }  // namespace
 
+bool IsWordForNull(std::string_view text) {
+  return IsOneOf(TrimBlanks(text), {"", "null", "na", "n/a", "#n/a", "none"});
+}
+
 ValueParser::ValueParser(const InputOptions& options)
     : null_text_(options.null_text),
       json_rules_{
@@ -79,8 +83,7 @@ bool ValueParser::IsNull(std::string_view text, const HiveType& type) const {
   if (null_text_ ? text == *null_text_ : text.empty() || text == "\\N") return true;
   if (format::IsCharacterType(type) || type.kind == TypeKind::kBinary) return false;
   if (!text.empty() && text[0] >= '0' && text[0] <= '9') return false;
-  text = TrimBlanks(text);
-  return text.empty() || (!null_text_ && IsOneOf(text, {"null", "na", "n/a", "#n/a", "none"}));
+  return null_text_ ? TrimBlanks(text).empty() : IsWordForNull(text);
 }
 
 absl::StatusOr<std::string> ValueParser::ParseNumber(std::string_view text, const HiveType& type) {

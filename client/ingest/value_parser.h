@@ -17,6 +17,9 @@ namespace skep::ingest {
 // In a JSON line, or in a CSV field that holds JSON.
 inline constexpr size_t kMaxJsonValues = 4'000'000;
 
+// Whether text such as "NA" is read as NULL in a column that does not hold text.
+bool IsWordForNull(std::string_view text);
+
 // Turns the text of one input into values. It learns the input's decimal mark and date order from
 // the first value that allows only one, and holds later values to them. Thread-compatible.
 class ValueParser {

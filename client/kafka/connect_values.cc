@@ -13,6 +13,7 @@
 #include <arrow/util/decimal.h>
 #include <fmt/format.h>
 
+#include "client/ingest/value_parser.h"
 #include "client/kafka/exact_values.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
@@ -238,6 +239,11 @@ absl::Status DecodeAsType(const ConnectSchema* schema,
                           const std::string& name,
                           const HiveType& type,
                           JsonValue& value) {
+  // Connect has a null of its own, so this is a value of a source column that holds text.
+  if (value.kind == JsonValue::Kind::kString && type.kind != TypeKind::kBinary &&
+      !format::IsCharacterType(type) && (schema == nullptr || schema->logical == Logical::kNone) &&
+      (value.text == "\\N" || ingest::IsWordForNull(value.text)))
+    return Undecodable(value, "does not fit " + type.ToString() + "; change the column to string");
   if (type.kind == TypeKind::kUnion) return absl::OkStatus();
   if (!format::IsPrimitive(type)) return DecodeChildren(schema, name, type, value);
   if (value.is_nested()) {
@@ -261,24 +267,6 @@ absl::Status DecodeConnectValue(const ConnectSchema* schema,
                                 const Column& column,
                                 JsonValue& value) {
   return DecodeAsType(schema, column.name, column.type, value);
-}
-
-// Each type has its own form of it, as in Debezium's UnchangedToastedPlaceholder.
-bool IsUnchangedPlaceholder(const JsonValue& value) {
-  constexpr std::string_view kText = "__debezium_unavailable_value";
-  constexpr std::string_view kBytes = "X19kZWJleml1bV91bmF2YWlsYWJsZV92YWx1ZQ==";
-  constexpr std::string_view kUuid = "b68a35a7-17ad-35b3-af2a-ae46edb4545a";
-  constexpr std::string_view kHstore =
-      R"({"__debezium_unavailable_value":"__debezium_unavailable_value"})";
-  if (value.children.empty())
-    return value.text == kText || value.text == kBytes || value.text == kHstore;
-  const std::string& first = value.children[0].text;
-  if (value.kind == JsonValue::Kind::kObject)
-    return value.children.size() == 1 && value.children[0].key == kText;
-  if (value.children.size() == 1) return first == kText || first == kBytes || first == kUuid;
-  return std::ranges::equal(value.children, kText, [](const JsonValue& element, char byte) {
-    return ParseInt64(element.text) == byte;
-  });
 }
 
 }  // namespace skep::kafka

@@ -27,7 +27,4 @@ absl::Status DecodeConnectValue(const ConnectSchema* schema,
                                 const Column& column,
                                 format::JsonValue& value);
 
-// Whether Debezium wrote it for a large value that an update did not change.
-bool IsUnchangedPlaceholder(const format::JsonValue& value);
-
 }  // namespace skep::kafka

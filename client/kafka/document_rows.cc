@@ -32,6 +32,7 @@ bool SaysEncoding(const ConnectSchema& schema, const ConnectSchema& encoding) {
 DocumentRows::DocumentRows(const PayloadTarget& target, const ingest::InputOptions& options)
     : target_(target), values_(options), columns_(target.columns, options.ignore_extra_columns) {
   values_.LearnNothing();
+  values_.SetBinaryEncoding(options.binary, target.place);
   for (size_t i = 0; i < target.columns.size(); ++i) {
     if (CanTakeEventField(target.columns[i])) event_columns_.push_back(i);
   }
@@ -117,7 +118,7 @@ absl::Status DocumentRows::AppendObject(const ChangeEvent& event, Batch& batch) 
   const bool encoded = event.kind != ChangeEvent::Kind::kNone || event.schema != nullptr ||
                        !target_.encodings.empty();
   for (size_t i = 0; i < members.size(); ++i) {
-    if (encoded || IsUnchangedPlaceholder(members[i]))
+    if (encoded || target_.placeholder.Matches(members[i]))
       SKEP_RETURN_IF_ERROR(DecodeMember(event, i, batch));
   }
   absl::Status status = columns_.Append(
@@ -161,7 +162,7 @@ absl::Status DocumentRows::DecodeMember(const ChangeEvent& event, size_t index, 
   const std::optional<size_t> found = columns_.Find(member.key);
   if (!found || member.kind == format::JsonValue::Kind::kNull) return absl::OkStatus();
   const Column& column = target_.columns[*found];
-  if (IsUnchangedPlaceholder(member)) {
+  if (target_.placeholder.Matches(member)) {
     if (!target_.merging) {
       return InColumn(ingest::InputError("Debezium left out the value",
                                          "give --merge-on to keep the one that the row has"),

@@ -11,6 +11,7 @@
 #include "client/ingest/column_names.h"
 #include "client/kafka/change_event.h"
 #include "client/kafka/message_decoder.h"
+#include "client/kafka/moved_keys.h"
 #include "client/kafka/topic_reader.h"
 #include "client/kafka/topic_table.h"
 #include "client/kafka/topic_transaction.h"
@@ -174,6 +175,8 @@ class TopicIngester {
                  format::kReadBatchRows);
     absl::StatusOr<std::span<const Message>> polled = reader_->Next(room);
     if (!polled.ok()) return reader_error_ = polled.status();
+    if (const auto warning = options_.merge ? moved_keys_.Watch(*polled) : std::nullopt)
+      options_.input.on_warning(*warning);
     for (std::span<const Message> rest = *polled; !rest.empty();) {
       if (!open_) {
         SKEP_RETURN_IF_ERROR(ReadTable());
@@ -376,6 +379,7 @@ class TopicIngester {
   client::TableDescription description_;
   ingest::Target table_;
   std::unique_ptr<MessageDecoder> decoder_;
+  MovedKeys moved_keys_;
   TopicPosition committed_;
   std::vector<Attempt> unanswered_;  // since the last known commit; one may have succeeded
   bool thorough_;                    // as for RowCheck

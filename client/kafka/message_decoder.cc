@@ -205,7 +205,8 @@ absl::Status MessageDecoder::Bind(const ingest::Target& table, SchemaRegistry& r
   PayloadTarget value{.place = "value",
                       .merging = options_.merge.has_value(),
                       .may_be_empty = options_.merge || key_column_ != nullptr,
-                      .encodings = encodings_};
+                      .encodings = encodings_,
+                      .placeholder = options_.placeholder};
   for (size_t i = 0; i < columns.size(); ++i) {
     if (filled_.contains(columns[i].name)) continue;
     if (std::ranges::binary_search(table.defaulted, static_cast<int>(i)))
@@ -314,7 +315,9 @@ absl::Status MessageDecoder::MatchKeys(const arrow::RecordBatch& keys, BatchPtr*
 absl::StatusOr<BatchPtr> MessageDecoder::DecodeMergeKeys(std::span<const Payload> keys,
                                                          bool of_events) {
   SKEP_ASSIGN_OR_RETURN(const DecodedRows decoded, merge_keys_->Decode(keys));
-  if (!of_events || !decoded.lacks_schema) return decoded.rows;
+  if (!of_events || !decoded.lacks_schema ||
+      options_.input.binary != ingest::BinaryEncoding::kDetect)
+    return decoded.rows;
   // Debezium encodes bytes, and a delete has no row that would show a key to be read wrongly.
   for (const Column& column : merge_columns_) {
     if (column.type.kind != TypeKind::kBinary || encodings_.contains(column.name)) continue;

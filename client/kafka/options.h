@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 
+#include "client/kafka/placeholder.h"
 #include "skep/ingest.h"
 
 namespace skep::kafka {
@@ -59,6 +60,7 @@ struct TopicOptions {
   MetadataColumns columns;
   std::vector<std::string> encoded_as;        // "COLUMN=HOW", where no schema says it
   std::optional<client::MergeOptions> merge;  // of which `on`, `lock` and `memory` count
+  Placeholder placeholder;
   bool ignore_tombstones = false;
   bool ignore_expired_tombstones = false;
 

@@ -44,6 +44,7 @@ class TextualDecoder : public PayloadDecoder {
   TextualDecoder(PayloadTarget target, const ingest::InputOptions& options)
       : target_(std::move(target)), options_(options), values_(options) {
     values_.LearnNothing();
+    values_.SetBinaryEncoding(options.binary, target_.place);
   }
 
  protected:

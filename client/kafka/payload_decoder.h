@@ -14,6 +14,7 @@
 
 #include "client/kafka/connect_schema.h"
 #include "client/kafka/message.h"
+#include "client/kafka/placeholder.h"
 #include "client/kafka/schema_registry.h"
 #include "skep/ingest.h"
 #include "storage/format/data_format.h"
@@ -29,6 +30,7 @@ struct PayloadTarget {
   bool may_be_empty = false;        // a payload without fields is a row
   // By column: how its values are written, where no schema says so.
   std::map<std::string, ConnectSchema> encodings = {};
+  Placeholder placeholder = {};
 };
 
 // A value that a change event left out, because the row keeps it. It is null in the batch.

@@ -117,7 +117,13 @@ absl::Status TopicReader::CheckPosition() {
   SKEP_ASSIGN_OR_RETURN(const std::string skipped, Skip());
   SKEP_RETURN_IF_ERROR(CheckNoneExpired());
   SKEP_RETURN_IF_ERROR(check.CompleteMarks(bounds_, &position_));
-  if (!skipped.empty()) options_.input.on_warning("--skip-to gives up " + skipped);
+  if (!skipped.empty()) {
+    options_.input.on_warning(
+        "--skip-to gives up " + skipped +
+        (options_.merge ? ". Their rows stay outdated until they are sent whole, which an update "
+                          "of other columns may not do for PostgreSQL's large values"
+                        : ""));
+  }
   checked_ = position_;
   checked_at_ = clock_.MonoNow();
   return absl::OkStatus();

@@ -1,8 +1,10 @@
 """What Debezium's and Kafka Connect's messages do to a table. Most are real ones, of the statements in debezium.py."""
 
 import base64
+import hashlib
 import json
 import random
+import uuid
 import zlib
 from decimal import Decimal
 
@@ -197,6 +199,34 @@ class MadeMessages(DebeziumTest):
         self.refuses("offset 2", table, "--merge-on=id")
         self.assert_rows(table, [{"id": 1, "n": 1, "body": "a"}])
 
+    def test_each_form_of_a_chosen_placeholder_keeps_the_value(self):
+        table = self.create("id int, s string, raw binary, ids array<string>, reals array<double>, prices array<decimal(6,2)>")
+        word, row = b"<toast>", {"id": 1, "s": "a", "ids": ["b"], "reals": [0.5]}
+        name = str(uuid.UUID(bytes=hashlib.md5(word).digest(), version=3))
+        prices = [base64.b64encode((100 * byte).to_bytes(2)).decode() for byte in word]
+        self.send(event("c", **row, raw="00ff", prices=["AJY="]),
+                  event("u", id=1, s=word.decode(), raw=word.hex(), ids=[name], reals=[*map(float, word)], prices=prices), key="1")
+        self.refuses("hexadecimal digits", table, "--unavailable-value=hex:3")
+        self.ingest(table, "--merge-on=id", "--encoded-as=raw=hex,prices=scale2", f"--unavailable-value=hex:{word.hex()}")
+        self.assert_rows(table, [{**row, "raw": "base64:AP8=", "prices": ["1.5"]}])
+
+    def test_a_sources_text_does_not_become_null(self):
+        for message in (event("c", n="NA"), with_schema({"n": "NA"}, n={"type": "string"})):
+            self.topic, table = self.new_topic(), self.create("n int")
+            self.send(message)
+            self.refuses("change the column to string", table)
+            self.ctl("sql", f"ALTER TABLE {table} CHANGE n n STRING")
+            self.ingest(table)
+            self.assert_rows(table, [{"n": "NA"}])
+
+    def test_base64_without_a_schema_is_not_taken_for_the_bytes(self):
+        table = self.create("id binary")
+        for value, rows in (({"id": "AP8="}, [{"id": "base64:AP8="}]), (None, [])):
+            self.send(value, key={"id": "AP8="})
+            self.refuses("give --binary", table, "--merge-on=id")
+            self.ingest(table, "--merge-on=id", "--binary=base64")
+            self.assert_rows(table, rows)
+
     def test_random_times_and_decimals_keep_their_values(self):
         dice, table, rows = random.Random(1), self.create("n int, t timestamp, d string, m map<int,date>"), []
         for n in range(100):
@@ -294,7 +324,7 @@ class MadeMessages(DebeziumTest):
     def test_errors_advise_encoded_as_for_a_key_and_a_flat_row(self):
         table = self.create("id binary, d date")
         self.send(event("c", id="AP8=", d=1), {"id": "AP8=", "d": 2}, key={"id": "AP8="})
-        self.refuses("--encoded-as id=base64", table, "--merge-on=id")
+        self.refuses("--encoded-as", table, "--merge-on=id")
         self.refuses("--encoded-as d=days", table, "--merge-on=id", "--encoded-as=id=base64")
         self.ingest(table, "--merge-on=id", "--encoded-as=id=base64,d=days")
         self.assert_rows(table, [{"id": "base64:AP8=", "d": "1970-01-03"}])

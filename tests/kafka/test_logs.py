@@ -284,7 +284,8 @@ class Merges(ScriptedTest):
                 for where, key, value, when in messages:
                     self.put(where, key, value, millis=when)
                 table = self.create("id int, v int")
-                self.ingest(table, "--merge-on=id")
+                done = self.try_ctl(*self.command(table, "--until-end", "--merge-on=id"))
+                self.assertEqual((done.returncode, done.stderr.count("is in partitions 0 and 2")), (0, 1))
                 self.assert_rows(table, [{"id": 1, "v": 2}, {"id": 9, "v": 1}])
 
     def test_the_newest_value_wins_when_keys_move_between_partitions(self):

@@ -82,7 +82,7 @@ void AddKafkaOptions(CLI::App& command, KafkaInput& options) {
           ->check(not_empty)
           ->group("Kafka")
           ->excludes("files", "--overwrite", "--batch-size", "--encoding")
-          ->excludes("--escapes", "--binary", "--keep-blank-rows")
+          ->excludes("--escapes", "--keep-blank-rows")
           ->excludes("--when-matched", "--when-not-matched");
   const auto add = [&](const char* name, auto& value, const char* type, const char* help) {
     return command.add_option(name, value, help)->type_name(type)->needs(kafka)->group("Kafka");
@@ -108,6 +108,11 @@ void AddKafkaOptions(CLI::App& command, KafkaInput& options) {
       ->needs(kafka)
       ->excludes("--ignore-extra-columns")
       ->group("Kafka");
+  add("--unavailable-value",
+      options.unavailable_value,
+      "TEXT",
+      "Debezium's unavailable.value.placeholder, if it is set")
+      ->check(not_empty);
   add("--reject-table",
       options.reject_table,
       "DB.TABLE",

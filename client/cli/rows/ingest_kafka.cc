@@ -126,6 +126,10 @@ absl::StatusOr<kafka::TopicOptions> TopicOptionsOf(Run& run, const Ingest& given
   if (options.merge && !options.partition.empty())
     return UsageError("a merge works on the whole table; name it without a partition");
   SKEP_ASSIGN_OR_RETURN(options.config, ClientConfigOf(run, kafka));
+  if (!kafka.unavailable_value.empty()) {
+    SKEP_ASSIGN_OR_RETURN(options.placeholder,
+                          kafka::Placeholder::FromSetting(kafka.unavailable_value));
+  }
   SKEP_RETURN_IF_ERROR(ChooseFormats(kafka, &options));
   SKEP_ASSIGN_OR_RETURN(options.skip_to, ParseSkips(kafka.skip_to));
   SKEP_ASSIGN_OR_RETURN(options.rewind, ParseRewinds(kafka.rewind));

@@ -172,12 +172,12 @@ TEST_F(KafkaMessages, AMergeKeyMustIdentifyTheRow) {
 TEST_F(KafkaMessages, TheBinaryKeyOfADeleteEventNeedsASchemaOrAnEncoding) {
   AddColumn("raw", TypeKind::kBinary);
   options_.merge.emplace().on = {"raw"};
-  const KeysAndValues event = {{R"({"raw": "AP8="})", R"({"op": "d", "before": {"raw": "AP8="}})"}};
+  const KeysAndValues event = {{R"({"raw": "AP8A"})", R"({"op": "d", "before": {"raw": "AP8A"}})"}};
   ExpectBadData(event, "give --encoded-as raw=base64");
   options_.encoded_as = {"raw=base64"};
   const absl::StatusOr<Changes> changes = Decode(event);
   ASSERT_THAT(changes, IsOk());
-  EXPECT_EQ(Show(changes->keys), R"(raw="base64:AP8=")");
+  EXPECT_EQ(Show(changes->keys), R"(raw="base64:AP8A")");
 }
 
 TEST_F(KafkaMessages, OnlyTheLastMessageOfAKeyIsKept) {
