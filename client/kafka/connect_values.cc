@@ -258,6 +258,8 @@ absl::Status DecodeAsType(const ConnectSchema* schema,
     return CheckValueIsKept(*schema, type, value);
   }
   SKEP_ASSIGN_OR_RETURN(const ConnectSchema only, OnlyEncoding(name, type, value));
+  const bool is_integer = value.kind == JsonValue::Kind::kNumber && ParseInt64(value.text);
+  if (is_integer) SKEP_RETURN_IF_ERROR(CheckValueIsKept({TypeKind::kBigint}, type, value));
   return DecodePrimitive(only, type, value);
 }
 

@@ -17,6 +17,11 @@ inline bool HoldsNumbers(const HiveType& type) {
          type.kind == TypeKind::kDecimal;
 }
 
+inline bool HoldsBytes(const HiveType& type) {
+  return type.kind == TypeKind::kBinary ||
+         (type.kind == TypeKind::kList && HoldsBytes(type.children[0]));
+}
+
 // Rewrites a value that Kafka Connect has encoded into the JSON that ValueParser takes for
 // `column`: 19782 becomes "2024-02-29", and "AJY=" 1.50. A column of numbers gets a date or time as
 // the count that it is. A `schema` that is not nested also applies to the elements of an array.

@@ -118,8 +118,7 @@ absl::Status DocumentRows::AppendObject(const ChangeEvent& event, Batch& batch) 
   const bool encoded = event.kind != ChangeEvent::Kind::kNone || event.schema != nullptr ||
                        !target_.encodings.empty();
   for (size_t i = 0; i < members.size(); ++i) {
-    if (encoded || target_.placeholder.Matches(members[i]))
-      SKEP_RETURN_IF_ERROR(DecodeMember(event, i, batch));
+    if (encoded || IsPlaceholder(members[i])) SKEP_RETURN_IF_ERROR(DecodeMember(event, i, batch));
   }
   absl::Status status = columns_.Append(
       *event.row, batch.count, values_, batch.rows, [this] { return target_.place; });
@@ -162,7 +161,7 @@ absl::Status DocumentRows::DecodeMember(const ChangeEvent& event, size_t index, 
   const std::optional<size_t> found = columns_.Find(member.key);
   if (!found || member.kind == format::JsonValue::Kind::kNull) return absl::OkStatus();
   const Column& column = target_.columns[*found];
-  if (target_.placeholder.Matches(member)) {
+  if (IsPlaceholder(member)) {
     if (!target_.merging) {
       return InColumn(ingest::InputError("Debezium left out the value",
                                          "give --merge-on to keep the one that the row has"),
@@ -175,6 +174,10 @@ absl::Status DocumentRows::DecodeMember(const ChangeEvent& event, size_t index, 
   const ConnectSchema* const schema = EncodingOf(
       column, event.schema != nullptr ? event.schema->FindField(member.key, index) : nullptr);
   if (schema == nullptr && event.kind == ChangeEvent::Kind::kNone) return absl::OkStatus();
+  // Text may be encoded bytes, which ValueParser looks for.
+  if (schema != nullptr && HoldsBytes(column.type) && !target_.encodings.contains(column.name) &&
+      !SaysEncoding(*schema, {}))
+    return absl::OkStatus();
   return InColumn(DecodeConnectValue(schema, column, member), column);
 }
 

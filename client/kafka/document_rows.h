@@ -44,9 +44,14 @@ class DocumentRows {
   absl::Status CheckNoCounts(const format::JsonValue& row);
   // The message's `schema` for the column, or what --encoded-as says. Either may be null.
   const ConnectSchema* EncodingOf(const Column& column, const ConnectSchema* schema) const;
+  bool IsPlaceholder(const format::JsonValue& value) const {
+    return usual_placeholder_.Matches(value) ||
+           (target_.placeholder && target_.placeholder->Matches(value));
+  }
   absl::Status InColumn(const absl::Status& status, const Column& column) const;
 
   const PayloadTarget& target_;
+  const Placeholder usual_placeholder_;
   ingest::ValueParser values_;
   ingest::JsonColumns columns_;
   std::vector<size_t> event_columns_;  // those for which CanTakeEventField holds

@@ -67,8 +67,7 @@ absl::Status CheckValueIsKept(const ConnectSchema& schema,
                                  wider));
   };
   if (WouldChange(schema, type, value)) return change_to(schema.ColumnType().ToString());
-  const bool is_exact = schema.kind != TypeKind::kFloat && schema.kind != TypeKind::kDouble &&
-                        value.kind == JsonValue::Kind::kNumber;
+  const bool is_exact = schema.kind != TypeKind::kFloat && schema.kind != TypeKind::kDouble;
   if (!is_exact || !LosesDigits(value.text, type.kind)) return absl::OkStatus();
   return change_to(LosesDigits(value.text, TypeKind::kDouble) ? "string" : "double");
 }

@@ -18,10 +18,9 @@ std::optional<std::string> MovedKeys::Watch(std::span<const Message> messages) {
     if (slot.hash != hash || slot.partition < 0) slot = {hash, message.id.partition};
     if (slot.partition == message.id.partition) continue;
     std::string warning = fmt::format(
-        "the key {} is in partitions {} and {}, between which Kafka keeps no order. Of such keys "
-        "the "
-        "message with the later time wins; if the producers' times are wrong, have these rows sent "
-        "again",
+        "the key {} is in partitions {} and {}, between which Kafka keeps no order. Messages that "
+        "wait together are taken in the order of their times; if those are wrong, have such rows "
+        "sent again",
         format::QuotedValue(*message.key),
         slot.partition,
         message.id.partition);

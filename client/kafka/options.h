@@ -58,9 +58,9 @@ struct TopicOptions {
   ingest::InputOptions input;  // its format is that of the values
   KeyFormat key_format = KeyFormat::kDetect;
   MetadataColumns columns;
-  std::vector<std::string> encoded_as;        // "COLUMN=HOW", where no schema says it
-  std::optional<client::MergeOptions> merge;  // of which `on`, `lock` and `memory` count
-  Placeholder placeholder;
+  std::vector<std::string> encoded_as;          // "COLUMN=HOW", where no schema says it
+  std::optional<client::MergeOptions> merge;    // of which `on`, `lock` and `memory` count
+  std::optional<Placeholder> placeholder = {};  // beside Debezium's default
   bool ignore_tombstones = false;
   bool ignore_expired_tombstones = false;
 

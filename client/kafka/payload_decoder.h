@@ -30,7 +30,7 @@ struct PayloadTarget {
   bool may_be_empty = false;        // a payload without fields is a row
   // By column: how its values are written, where no schema says so.
   std::map<std::string, ConnectSchema> encodings = {};
-  Placeholder placeholder = {};
+  std::optional<Placeholder> placeholder = {};  // beside Debezium's default
 };
 
 // A value that a change event left out, because the row keeps it. It is null in the batch.

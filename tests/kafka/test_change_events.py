@@ -205,7 +205,8 @@ class MadeMessages(DebeziumTest):
         name = str(uuid.UUID(bytes=hashlib.md5(word).digest(), version=3))
         prices = [base64.b64encode((100 * byte).to_bytes(2)).decode() for byte in word]
         self.send(event("c", **row, raw="00ff", prices=["AJY="]),
-                  event("u", id=1, s=word.decode(), raw=word.hex(), ids=[name], reals=[*map(float, word)], prices=prices), key="1")
+                  event("u", id=1, s=word.decode(), raw=word.hex(), ids=[name], reals=[*map(float, word)], prices=prices),
+                  event("u", **{**row, "s": "__debezium_unavailable_value"}, raw=word.hex(), prices=prices), key="1")
         self.refuses("hexadecimal digits", table, "--unavailable-value=hex:3")
         self.ingest(table, "--merge-on=id", "--encoded-as=raw=hex,prices=scale2", f"--unavailable-value=hex:{word.hex()}")
         self.assert_rows(table, [{**row, "raw": "base64:AP8=", "prices": ["1.5"]}])
@@ -226,6 +227,13 @@ class MadeMessages(DebeziumTest):
             self.refuses("give --binary", table, "--merge-on=id")
             self.ingest(table, "--merge-on=id", "--binary=base64")
             self.assert_rows(table, rows)
+
+    def test_text_with_a_schema_is_neither_taken_for_bytes_nor_rounded(self):
+        table, text = self.create("raw binary, x double"), {"type": "string"}
+        self.send(with_schema({"raw": "AP8="}, raw=text), with_schema({"x": "12345678901234567.89"}, x=text))
+        self.refuses("give --binary", table)
+        self.refuses("does not fit double exactly", table, "--binary=base64")
+        self.assert_rows(table, [{"raw": "base64:AP8=", "x": None}])
 
     def test_random_times_and_decimals_keep_their_values(self):
         dice, table, rows = random.Random(1), self.create("n int, t timestamp, d string, m map<int,date>"), []
