@@ -317,8 +317,13 @@ absl::Status InstallExport(Session& session,
   const std::string copy = fs::JoinPath(parent, ".skep-import-" + txn->id().ToString());
   absl::Cleanup undo = [&] { fs.RemoveTree(copy).IgnoreError(); };
   SKEP_RETURN_IF_ERROR(CopyExport(fs, manifest, data_dir, copy));
-  SKEP_RETURN_IF_ERROR(fs.RemoveEmptyDirectory(location));
-  SKEP_RETURN_IF_ERROR(fs.RenameNoReplace(copy, location));
+  absl::Status moved = fs.RemoveEmptyDirectory(location);
+  if (moved.ok()) moved = fs.RenameNoReplace(copy, location);
+  if ((absl::IsFailedPrecondition(moved) || absl::IsAlreadyExists(moved)) && fs.Stat(location).ok())
+    return Annotate(moved,
+                    "another statement has taken the directory meanwhile, so nothing was imported; "
+                    "look at its table before you try again");
+  SKEP_RETURN_IF_ERROR(moved);
   std::move(undo).Cancel();
   return fs.SyncDirectory(parent);
 }

@@ -76,6 +76,18 @@ CsvLayout WithFirstRow(CsvLayout layout, const SampleRow& row, bool header) {
   return layout;
 }
 
+// pandas gives no name to its index, which comes first.
+bool HasUnnamedIndex(const SampleRow& row) {
+  return row.cells.front().empty() && !TrimBlanks(row.cells.back()).empty();
+}
+
+bool HasOnlyBlanksAfter(const SampleRow& row, size_t width) {
+  return row.cells.size() >= width &&
+         std::all_of(row.cells.begin() + static_cast<int64_t>(width),
+                     row.cells.end(),
+                     [](const std::string& cell) { return TrimBlanks(cell).empty(); });
+}
+
 // Higher is better: named columns, then the share of later rows with the same width, then having no
 // title, then width.
 using HeaderScore = std::tuple<int64_t, bool, int64_t, bool, size_t>;
@@ -98,11 +110,12 @@ std::optional<HeaderScore> ScoreHeader(const std::vector<SampleRow>& rows,
   if (!columns.empty() && named == 0) return std::nullopt;
   const int64_t alike = std::count_if(
       rows.begin() + static_cast<int64_t>(index), rows.end(), [&](const SampleRow& row) {
-        return row.cells.size() == header.cells.size();
+        return HasOnlyBlanksAfter(row, header.cells.size());
       });
   const int64_t percent = 100 * alike / static_cast<int64_t>(rows.size() - index);
   // One stray delimiter in a list of single values does not make a table.
-  const bool tabular = header.filled > 1 && percent >= 50 && (index == 0 || alike > 1);
+  const bool tabular = (header.filled > 1 || (index == 0 && HasUnnamedIndex(header))) &&
+                       percent >= 50 && (index == 0 || alike > 1);
   if (!tabular) return HeaderScore{named, false, 0, false, 0};
   return HeaderScore{named, true, percent, index == 0, header.cells.size()};
 }
@@ -112,12 +125,9 @@ std::optional<HeaderScore> ScoreHeader(const std::vector<SampleRow>& rows,
 bool SplitsEvenly(const std::vector<SampleRow>& rows, size_t columns, bool ignores_extra) {
   if (rows.empty()) return false;
   const size_t width = columns > 0 ? columns : rows[0].cells.size();
-  const auto is_spare = [&](const std::string& cell) {
-    return columns > 0 && (ignores_extra || TrimBlanks(cell).empty());
-  };
   const auto fits = [&](const SampleRow& row) {
-    return row.cells.size() >= width &&
-           std::all_of(row.cells.begin() + static_cast<int64_t>(width), row.cells.end(), is_spare);
+    if (columns == 0) return row.cells.size() == width;
+    return ignores_extra ? row.cells.size() >= width : HasOnlyBlanksAfter(row, width);
   };
   return width > 1 && std::ranges::all_of(rows, fits);
 }

@@ -42,9 +42,8 @@ std::string QuoteNonFinite(std::string_view json) {
   return quoted;
 }
 
-// By default pandas writes one object, with an object of values by row number for each column.
-// The numbers need not begin at 0, as after a filter or a sort, or with an index of times.
-bool IsPandasFrame(const std::vector<JsonValue>& objects) {
+// By default pandas writes one object, with an object of values by index for each column.
+bool MayBePandasFrame(const std::vector<JsonValue>& objects) {
   if (objects.size() != 1 || objects[0].children.empty()) return false;
   const auto& columns = objects[0].children;
   const auto& rows = columns[0].children;
@@ -52,9 +51,8 @@ bool IsPandasFrame(const std::vector<JsonValue>& objects) {
     return member.kind == JsonValue::Kind::kObject &&
            std::ranges::equal(member.children, rows, {}, &JsonValue::key, &JsonValue::key);
   };
-  const auto is_numbered = [](const JsonValue& row) { return ParseInt64(row.key).has_value(); };
-  return !rows.empty() && (columns.size() > 1 || rows[0].key == "0") &&
-         std::ranges::all_of(columns, is_column) && std::ranges::all_of(rows, is_numbered);
+  return !rows.empty() && (columns.size() > 1 || rows.size() > 1 || rows[0].key == "0") &&
+         std::ranges::all_of(columns, is_column);
 }
 
 class JsonSource final : public RowSource {
@@ -82,10 +80,15 @@ class JsonSource final : public RowSource {
     }
     empty_ = input_->at_end() && input_->text().empty();
     const std::vector<JsonValue> sample = ParseSample();
-    if (IsPandasFrame(sample)) {
-      return InputError(input_->name(),
-                        "holds columns, as pandas writes them, and not rows; write it with "
-                        "orient=\"records\", lines=True");
+    if (MayBePandasFrame(sample)) {
+      const std::string advice =
+          " columns, as pandas writes them, and not rows; write it with orient=\"records\", "
+          "lines=True";
+      // With an index of names, it is also one row of structs.
+      const auto is_numbered = [](const JsonValue& row) { return ParseInt64(row.key).has_value(); };
+      if (std::ranges::all_of(sample[0].children[0].children, is_numbered))
+        return InputError(input_->name(), "holds" + advice);
+      options_.on_warning(input_->name() + " is read as one row, but may hold" + advice);
     }
     JsonValues objects;
     for (const JsonValue& object : sample) objects.push_back(&object);
