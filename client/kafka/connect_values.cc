@@ -207,13 +207,15 @@ absl::Status PairsToObject(const ConnectSchema& key_schema,
 }
 
 absl::Status DecodeAsType(const ConnectSchema* schema,
-                          const std::string& name,
+                          const Column& column,
+                          BinaryText binary_text,
                           const HiveType& type,
                           JsonValue& value);
 
 // A value of another shape than `type` is left for ValueParser to refuse.
 absl::Status DecodeChildren(const ConnectSchema* schema,
-                            const std::string& name,
+                            const Column& column,
+                            BinaryText binary_text,
                             const HiveType& type,
                             JsonValue& value) {
   const bool nested = schema != nullptr && !schema->children.empty();
@@ -230,22 +232,27 @@ absl::Status DecodeChildren(const ConnectSchema* schema,
                                        : schema->kind == TypeKind::kStruct
                                            ? schema->FindField(child.key, i)
                                            : &schema->children.back();
-    SKEP_RETURN_IF_ERROR(DecodeAsType(inner, name, type.children[*index], child));
+    SKEP_RETURN_IF_ERROR(DecodeAsType(inner, column, binary_text, type.children[*index], child));
   }
   return absl::OkStatus();
 }
 
 absl::Status DecodeAsType(const ConnectSchema* schema,
-                          const std::string& name,
+                          const Column& column,
+                          BinaryText binary_text,
                           const HiveType& type,
                           JsonValue& value) {
   // Connect has a null of its own, so this is a value of a source column that holds text.
   if (value.kind == JsonValue::Kind::kString && type.kind != TypeKind::kBinary &&
       !format::IsCharacterType(type) && (schema == nullptr || schema->logical == Logical::kNone) &&
       (value.text == "\\N" || ingest::IsWordForNull(value.text)))
-    return Undecodable(value, "does not fit " + type.ToString() + "; change the column to string");
+    return Undecodable(
+        value,
+        fmt::format("does not fit {}; change {} to string",
+                    type.ToString(),
+                    type == column.type ? "the column" : "that part of the column's type"));
   if (type.kind == TypeKind::kUnion) return absl::OkStatus();
-  if (!format::IsPrimitive(type)) return DecodeChildren(schema, name, type, value);
+  if (!format::IsPrimitive(type)) return DecodeChildren(schema, column, binary_text, type, value);
   if (value.is_nested()) {
     const bool may_be_decimal = schema == nullptr || schema->children.empty() ||
                                 schema->logical == Logical::kVariableDecimal;
@@ -253,13 +260,18 @@ absl::Status DecodeAsType(const ConnectSchema* schema,
     SKEP_RETURN_IF_ERROR(DecodeVariableDecimal(value));
     return schema != nullptr ? CheckValueIsKept(*schema, type, value) : absl::OkStatus();
   }
+  if (type.kind == TypeKind::kBinary && binary_text == BinaryText::kLeaveToParser &&
+      (schema == nullptr ||
+       (schema->kind != TypeKind::kBinary && schema->logical == Logical::kNone)))
+    return absl::OkStatus();
   if (schema != nullptr) {
     SKEP_RETURN_IF_ERROR(DecodePrimitive(*schema, type, value));
     return CheckValueIsKept(*schema, type, value);
   }
-  SKEP_ASSIGN_OR_RETURN(const ConnectSchema only, OnlyEncoding(name, type, value));
-  const bool is_integer = value.kind == JsonValue::Kind::kNumber && ParseInt64(value.text);
-  if (is_integer) SKEP_RETURN_IF_ERROR(CheckValueIsKept({TypeKind::kBigint}, type, value));
+  SKEP_ASSIGN_OR_RETURN(const ConnectSchema only, OnlyEncoding(column.name, type, value));
+  const bool may_be_double = value.kind == JsonValue::Kind::kNumber &&
+                             value.text.find_first_of(".eE") != std::string::npos;
+  if (!may_be_double) SKEP_RETURN_IF_ERROR(CheckValueIsKept({TypeKind::kBigint}, type, value));
   return DecodePrimitive(only, type, value);
 }
 
@@ -267,8 +279,9 @@ absl::Status DecodeAsType(const ConnectSchema* schema,
 
 absl::Status DecodeConnectValue(const ConnectSchema* schema,
                                 const Column& column,
+                                BinaryText binary_text,
                                 JsonValue& value) {
-  return DecodeAsType(schema, column.name, column.type, value);
+  return DecodeAsType(schema, column, binary_text, column.type, value);
 }
 
 }  // namespace skep::kafka

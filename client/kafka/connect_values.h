@@ -17,10 +17,8 @@ inline bool HoldsNumbers(const HiveType& type) {
          type.kind == TypeKind::kDecimal;
 }
 
-inline bool HoldsBytes(const HiveType& type) {
-  return type.kind == TypeKind::kBinary ||
-         (type.kind == TypeKind::kList && HoldsBytes(type.children[0]));
-}
+// Who decodes text for a BINARY, unless its schema says how.
+enum class BinaryText { kDecode, kLeaveToParser };
 
 // Rewrites a value that Kafka Connect has encoded into the JSON that ValueParser takes for
 // `column`: 19782 becomes "2024-02-29", and "AJY=" 1.50. A column of numbers gets a date or time as
@@ -30,6 +28,7 @@ inline bool HoldsBytes(const HiveType& type) {
 // message that does not name the place.
 absl::Status DecodeConnectValue(const ConnectSchema* schema,
                                 const Column& column,
+                                BinaryText binary_text,
                                 format::JsonValue& value);
 
 }  // namespace skep::kafka

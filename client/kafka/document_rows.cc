@@ -30,7 +30,10 @@ bool SaysEncoding(const ConnectSchema& schema, const ConnectSchema& encoding) {
 }  // namespace
 
 DocumentRows::DocumentRows(const PayloadTarget& target, const ingest::InputOptions& options)
-    : target_(target), values_(options), columns_(target.columns, options.ignore_extra_columns) {
+    : target_(target),
+      binary_given_(options.binary != ingest::BinaryEncoding::kDetect),
+      values_(options),
+      columns_(target.columns, options.ignore_extra_columns) {
   values_.LearnNothing();
   values_.SetBinaryEncoding(options.binary, target.place);
   for (size_t i = 0; i < target.columns.size(); ++i) {
@@ -104,8 +107,7 @@ absl::Status DocumentRows::AppendEventFields(const ChangeEvent& event, Batch& ba
 absl::Status DocumentRows::AppendScalar(ConnectDocument& document, Batch& batch) {
   const Column& column = target_.columns[0];
   const ConnectSchema* const schema = EncodingOf(column, document.schema.get());
-  if (schema != nullptr)
-    SKEP_RETURN_IF_ERROR(InColumn(DecodeConnectValue(schema, column, document.value), column));
+  if (schema != nullptr) SKEP_RETURN_IF_ERROR(DecodeValue(schema, column, document.value));
   format::ColumnBuilder& out = batch.rows.column(0);
   while (out.length() < batch.count) out.AppendNull();
   return InColumn(values_.AppendJson(document.value, out), column);
@@ -174,11 +176,18 @@ absl::Status DocumentRows::DecodeMember(const ChangeEvent& event, size_t index, 
   const ConnectSchema* const schema = EncodingOf(
       column, event.schema != nullptr ? event.schema->FindField(member.key, index) : nullptr);
   if (schema == nullptr && event.kind == ChangeEvent::Kind::kNone) return absl::OkStatus();
-  // Text may be encoded bytes, which ValueParser looks for.
-  if (schema != nullptr && HoldsBytes(column.type) && !target_.encodings.contains(column.name) &&
-      !SaysEncoding(*schema, {}))
-    return absl::OkStatus();
-  return InColumn(DecodeConnectValue(schema, column, member), column);
+  return DecodeValue(schema, column, member);
+}
+
+absl::Status DocumentRows::DecodeValue(const ConnectSchema* schema,
+                                       const Column& column,
+                                       format::JsonValue& value) const {
+  const bool leaves =
+      (binary_given_ || schema != nullptr) && !target_.encodings.contains(column.name);
+  return InColumn(
+      DecodeConnectValue(
+          schema, column, leaves ? BinaryText::kLeaveToParser : BinaryText::kDecode, value),
+      column);
 }
 
 absl::Status DocumentRows::InColumn(const absl::Status& status, const Column& column) const {

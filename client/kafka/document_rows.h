@@ -44,6 +44,9 @@ class DocumentRows {
   absl::Status CheckNoCounts(const format::JsonValue& row);
   // The message's `schema` for the column, or what --encoded-as says. Either may be null.
   const ConnectSchema* EncodingOf(const Column& column, const ConnectSchema* schema) const;
+  absl::Status DecodeValue(const ConnectSchema* schema,
+                           const Column& column,
+                           format::JsonValue& value) const;
   bool IsPlaceholder(const format::JsonValue& value) const {
     return usual_placeholder_.Matches(value) ||
            (target_.placeholder && target_.placeholder->Matches(value));
@@ -51,6 +54,7 @@ class DocumentRows {
   absl::Status InColumn(const absl::Status& status, const Column& column) const;
 
   const PayloadTarget& target_;
+  const bool binary_given_;
   const Placeholder usual_placeholder_;
   ingest::ValueParser values_;
   ingest::JsonColumns columns_;

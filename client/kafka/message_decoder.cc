@@ -8,7 +8,6 @@
 
 #include "client/ingest/column_names.h"
 #include "client/ingest/input_errors.h"
-#include "client/kafka/connect_values.h"
 #include "storage/base/status_macros.h"
 #include "storage/format/arrow_status.h"
 #include "storage/format/column_builder.h"
@@ -164,14 +163,6 @@ absl::Status MessageDecoder::BindEncodings(const ingest::Target& table) {
       return SetupError("--encoded-as needs messages in JSON or Avro");
     encodings_[column.name] = *std::move(encoding);
   }
-  const ingest::BinaryEncoding binary = options_.input.binary;
-  const auto of_bytes = ParseEncoding(binary == ingest::BinaryEncoding::kBase64 ? "base64"
-                                      : binary == ingest::BinaryEncoding::kHex  ? "hex"
-                                      : binary == ingest::BinaryEncoding::kText ? "text"
-                                                                                : "");
-  for (const Column& column : table.columns) {
-    if (of_bytes && HoldsBytes(column.type)) encodings_.try_emplace(column.name, *of_bytes);
-  }
   return absl::OkStatus();
 }
 
@@ -323,7 +314,9 @@ absl::Status MessageDecoder::MatchKeys(const arrow::RecordBatch& keys, BatchPtr*
 absl::StatusOr<BatchPtr> MessageDecoder::DecodeMergeKeys(std::span<const Payload> keys,
                                                          bool of_events) {
   SKEP_ASSIGN_OR_RETURN(const DecodedRows decoded, merge_keys_->Decode(keys));
-  if (!of_events || !decoded.lacks_schema) return decoded.rows;
+  if (!of_events || !decoded.lacks_schema ||
+      options_.input.binary != ingest::BinaryEncoding::kDetect)
+    return decoded.rows;
   // Debezium encodes bytes, and a delete has no row that would show a key to be read wrongly.
   for (const Column& column : merge_columns_) {
     if (column.type.kind != TypeKind::kBinary || encodings_.contains(column.name)) continue;

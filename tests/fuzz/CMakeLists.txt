@@ -99,7 +99,8 @@ if(SKEP_HAS_LIBFUZZER AND NOT SKEP_SANITIZE AND NOT SKEP_UNITY)
             client/ingest/value_parser.cc storage/format/avro/*.cc storage/format/text/*.cc)
   skep_parser_fuzzers(message ENTRIES Message
     SOURCES client/kafka/connect_*.cc client/kafka/change_event.cc client/kafka/document_rows.cc
-            client/kafka/exact_values.cc client/kafka/message_decoder.cc client/kafka/payload_decoder.cc)
+            client/kafka/exact_values.cc client/kafka/message_decoder.cc client/kafka/payload_decoder.cc
+            client/kafka/placeholder.cc)
   skep_parser_fuzzers(thrift ENTRIES Thrift SOURCES server/thrift/bounded_protocol.cc proto/hive/table_conversion.cc)
   # Thrift stores whatever number arrives in an enum, and checks it afterwards.
   target_compile_options(fuzzed_thrift PRIVATE -fno-sanitize=enum)

@@ -235,6 +235,21 @@ class MadeMessages(DebeziumTest):
         self.refuses("does not fit double exactly", table, "--binary=base64")
         self.assert_rows(table, [{"raw": "base64:AP8=", "x": None}])
 
+    def test_binary_applies_at_any_depth_in_every_kind_of_message(self):
+        text = {"type": "string"}
+        for option, value in (("hex", "\\x74657374"), ("escaped", "\\x74est"), ("text", "test"), ("base64", "dGVzdA==")):
+            self.topic, table = self.new_topic(), self.create("b binary, m map<string,binary>")
+            row = {"b": value, "m": {"x": value}}
+            self.send(row, event("c", **row), with_schema(row, b=text, m={"type": "map", "keys": text, "values": text}))
+            self.ingest(table, f"--binary={option}")
+            self.assertEqual(self.ctl("sql", f"SELECT hex(b), hex(m['x']) FROM {table}", "-o", "hive").split(), ["74657374"] * 6)
+
+    def test_an_exact_number_without_a_schema_is_not_rounded(self):
+        for value in ("12345678901234567.89", 2**64 - 1):
+            self.topic = self.new_topic()
+            self.send(event("c", x=value))
+            self.refuses("does not fit double exactly", self.create("x double"))
+
     def test_random_times_and_decimals_keep_their_values(self):
         dice, table, rows = random.Random(1), self.create("n int, t timestamp, d string, m map<int,date>"), []
         for n in range(100):
