@@ -76,9 +76,14 @@ CsvLayout WithFirstRow(CsvLayout layout, const SampleRow& row, bool header) {
   return layout;
 }
 
-// pandas gives no name to its index, which comes first.
-bool HasUnnamedIndex(const SampleRow& row) {
-  return row.cells.front().empty() && !TrimBlanks(row.cells.back()).empty();
+// pandas gives no name to its index, which comes first. Further right, a lone name may be an
+// indented title, unless a number shows the next row to be no header.
+bool HasUnnamedIndex(const std::vector<SampleRow>& rows) {
+  const std::vector<std::string>& names = rows[0].cells;
+  if (!names.front().empty()) return false;
+  const auto is_number = [](const std::string& cell) { return ParseDouble(cell).has_value(); };
+  return names.size() == 2 || (rows.size() > 1 && !TrimBlanks(names.back()).empty() &&
+                               std::ranges::any_of(rows[1].cells, is_number));
 }
 
 bool HasOnlyBlanksAfter(const SampleRow& row, size_t width) {
@@ -110,11 +115,12 @@ std::optional<HeaderScore> ScoreHeader(const std::vector<SampleRow>& rows,
   if (!columns.empty() && named == 0) return std::nullopt;
   const int64_t alike = std::count_if(
       rows.begin() + static_cast<int64_t>(index), rows.end(), [&](const SampleRow& row) {
-        return HasOnlyBlanksAfter(row, header.cells.size());
+        return HasOnlyBlanksAfter(row, header.cells.size()) ||
+               HasOnlyBlanksAfter(header, row.cells.size());
       });
   const int64_t percent = 100 * alike / static_cast<int64_t>(rows.size() - index);
   // One stray delimiter in a list of single values does not make a table.
-  const bool tabular = (header.filled > 1 || (index == 0 && HasUnnamedIndex(header))) &&
+  const bool tabular = (header.filled > 1 || (index == 0 && HasUnnamedIndex(rows))) &&
                        percent >= 50 && (index == 0 || alike > 1);
   if (!tabular) return HeaderScore{named, false, 0, false, 0};
   return HeaderScore{named, true, percent, index == 0, header.cells.size()};

@@ -55,6 +55,14 @@ bool MayBePandasFrame(const std::vector<JsonValue>& objects) {
          std::ranges::all_of(columns, is_column);
 }
 
+// With another index, a frame may also be one row of structs, or one with a map.
+bool HasRowNumbers(const JsonValue& frame) {
+  const auto is_numbered = [](const JsonValue& row) { return ParseInt64(row.key).has_value(); };
+  const std::vector<JsonValue>& rows = frame.children[0].children;
+  return std::ranges::all_of(rows, is_numbered) &&
+         (frame.children.size() > 1 || rows[0].key == "0");
+}
+
 class JsonSource final : public RowSource {
  public:
   JsonSource(std::unique_ptr<TextInput> input, const InputOptions& options)
@@ -84,10 +92,7 @@ class JsonSource final : public RowSource {
       const std::string advice =
           " columns, as pandas writes them, and not rows; write it with orient=\"records\", "
           "lines=True";
-      // With an index of names, it is also one row of structs.
-      const auto is_numbered = [](const JsonValue& row) { return ParseInt64(row.key).has_value(); };
-      if (std::ranges::all_of(sample[0].children[0].children, is_numbered))
-        return InputError(input_->name(), "holds" + advice);
+      if (HasRowNumbers(sample[0])) return InputError(input_->name(), "holds" + advice);
       options_.on_warning(input_->name() + " is read as one row, but may hold" + advice);
     }
     JsonValues objects;

@@ -73,6 +73,16 @@ class Dialects(DaemonTest):
         self.fails('orient="records"', "ingest", self.new_name(), "--create", stdin='{"k":{"0":1,"1":2},"s":{"0":"a","1":"b"}}')
         self.fails('orient="records"', "ingest", self.new_name(), "--create", stdin='{"k":{"3":1,"1":2},"s":{"3":"a","1":"b"}}')
 
+    def test_no_header_is_taken_for_a_title(self):
+        for text, rows in [("n\tcity\nA, J\tOslo\t\nB, K\tRome\t\n", [{"n": "A, J", "city": "Oslo"}, {"n": "B, K", "city": "Rome"}]),
+                           ("n\tcity\t\nA\tOslo\nB\tRome\n", [{"n": "A", "city": "Oslo"}, {"n": "B", "city": "Rome"}]),
+                           (",,Report\nk,n,city\n1,A,Oslo\n", [{"k": 1, "n": "A", "city": "Oslo"}]),
+                           (",city\nann,Oslo\nbob,Rome\n", [{"city": "Oslo"}, {"city": "Rome"}]),
+                           (",,city\n0,a,Oslo\n1,b,Rome\n", [{"city": "Oslo"}, {"city": "Rome"}])]:
+            table = self.new_name()
+            self.ctl("ingest", table, self.file(text), "--create", "--ignore-extra-columns")
+            self.assert_rows(table, rows)
+
     def test_quotes_as_text_do_not_prove_escapes(self):
         padding = f"0\t{'x' * 20_000}\n" * 100
         path = self.file(f'k\ts\n1\t"big" one\n{padding}2\tC:\\new\n')
