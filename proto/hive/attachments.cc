@@ -7,6 +7,7 @@
 #include <thrift/transport/TBufferTransports.h>
 
 #include "storage/base/text.h"
+#include "storage/model/catalog.h"
 #include "storage/model/errors.h"
 
 namespace skep::hive {
@@ -18,7 +19,8 @@ using CompactProtocol = apache::thrift::protocol::TCompactProtocolT<TMemoryBuffe
 }  // namespace
 
 std::string StatisticsKey(const std::string& engine, const std::string& column) {
-  return "hive.statistics." + (engine.empty() ? "hive" : engine) + "/" + AsciiLower(column);
+  return kColumnStatisticsAttachment + (engine.empty() ? "hive" : engine) + "/" +
+         AsciiLower(column);
 }
 
 std::string Encode(const apache::thrift::TBase& value) {

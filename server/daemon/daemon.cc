@@ -144,6 +144,7 @@ ExitCode Daemon::OpenLoop(absl::Status* status) {
     store = wrapped_store_.get();
   }
   loop::LoopServer::Options options = LoopOptions(settings_);
+  options.core.state.trash_retention = [this] { return trash_retention_.load(); };
   options.transport.admit_stream = std::bind_front(&access::Guard::AdmitStream, guard_.get());
   absl::StatusOr<std::unique_ptr<loop::LoopServer>> server =
       loop::LoopServer::Open(options, *store, clock_);
@@ -425,6 +426,7 @@ absl::Status Daemon::Reconfigure(const Settings& settings) {
                        settings.cleaner != settings_.cleaner || settings.scrub != settings_.scrub;
   if (restart) StopDuties(std::chrono::system_clock::now());
   settings_ = settings;
+  trash_retention_ = settings.cleaner.trash_retention;
   restore_report_ = report;
   server_->port().Post(DescribeSettings());
   if (restart) StartDuties();

@@ -115,6 +115,8 @@ class Daemon {
   duties::InitiatorRules Rules() const;
 
   Settings settings_;
+  // That of `settings_`, for the loop thread.
+  std::atomic<std::chrono::milliseconds> trash_retention_ = settings_.cleaner.trash_retention;
   std::string restore_report_;  // set while it is unreviewed
   const DaemonHooks& hooks_;
   const meta::StoreBackend& backend_;

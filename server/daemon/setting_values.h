@@ -1,24 +1,15 @@
 #pragma once
 
-// The words that values are written in: durations with a unit, sizes with a unit.
+// Helpers for reading and showing the values of settings.
 
-#include <chrono>
 #include <cstdint>
-#include <optional>
 #include <string>
 #include <string_view>
 
 #include "storage/base/edit_distance.h"
+#include "storage/base/quantities.h"
 
 namespace skep::daemon {
-
-// "300s", "5m", "12h", "7d", "200ms". No sign, no fraction, no blank.
-std::optional<std::chrono::milliseconds> ParseDuration(std::string_view text);
-std::string FormatDuration(std::chrono::milliseconds duration);
-
-// "64MiB", "4KiB", "512B", "1GiB".
-std::optional<int64_t> ParseSize(std::string_view text);
-std::string FormatSize(int64_t bytes);
 
 // The known name that `text` is nearest to, if it is near at all; else empty.
 template <class Names>

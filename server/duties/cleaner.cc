@@ -96,11 +96,29 @@ void Cleaner::CleanEntry(const Task& task) {
   if (update_.damage && !update_.damage->ok()) {
     return Retry(task.clean, dir, MessageOf(*update_.damage));
   }
+  if (update_.put.empty()) return Remove(task, dir, std::move(audit->listing));
+  // History must know of every file that goes to the trash.
+  Task recorded = task;
+  recorded.record.files.insert(update_.put.begin(), update_.put.end());
+  const state::RecordUpdate found{update_.table, update_.partition, std::exchange(update_.put, {})};
+  AskStatus(
+      [found](state::State& state, state::Now now, state::Unit& unit) {
+        state.UpdateRecord(found, now, unit);
+        return absl::OkStatus();
+      },
+      [this, recorded, dir, listing = std::move(audit->listing)](const absl::Status& status) {
+        if (status.ok()) return Remove(recorded, dir, listing);
+        update_ = {};
+        Finish(status);
+      });
+}
+
+void Cleaner::Remove(const Task& task, const std::string& dir, acid::Listing listing) {
   const absl::StatusOr<compact::CleanReport> report = compact::Clean(fs_, RequestOf(task, dir));
   if (report.ok() && report->IsDone()) {
     FileSizes recorded = task.record.files;
     for (const std::string& path : update_.erase) recorded.erase(path);
-    for (std::string& path : ReplacedFiles(task.clean, std::move(audit->listing), recorded)) {
+    for (std::string& path : ReplacedFiles(task.clean, std::move(listing), recorded)) {
       update_.erase.push_back(std::move(path));
     }
   }
@@ -118,7 +136,8 @@ compact::CleanRequest Cleaner::RequestOf(const Task& task, const std::string& di
   compact::CleanRequest request;
   request.directory = dir;
   request.kind = clean.table.kind;
-  if (options_.use_trash) request.trash_time = clock_.Now();
+  if (options_.use_trash || Retention::Of(clean.table.properties, {}).trash.count() > 0)
+    request.trash_time = clock_.Now();
   request.expect_output = !clean.row.nothing_to_do;
   request.obsolete = compact::ObsoleteScope{
       clean.write_ids, VisibilityOf(clean.table, clean.txns), clean.row.highest_write_id};
@@ -198,7 +217,7 @@ void Cleaner::Report(const state::CleanTask& task, state::FinishClean command) {
         const TableRow* const current = state.FindTable(table);
         if (current != nullptr && current->location != location)
           return absl::AbortedError("the table has moved, so the next pass cleans its copy");
-        state.UpdateRecord(update, unit);
+        state.UpdateRecord(update, now, unit);
         if (check) state.NoteFileCheck(*check, now, unit);
         return state.FinishCleaning(command, now, unit);
       },

@@ -48,6 +48,7 @@ class Cleaner final : public Duty {
   void Pass() override;
   void NextEntry();
   void CleanEntry(const Task& task);
+  void Remove(const Task& task, const std::string& dir, acid::Listing listing);
   compact::CleanRequest RequestOf(const Task& task, const std::string& dir);
   absl::Status CheckNotStopping() const;
   absl::Status BeforeRemoval(const state::CleanTask& task,

@@ -7,12 +7,26 @@
 #include "storage/base/text.h"
 #include "storage/compact/trash/trash.h"
 #include "storage/fs/location.h"
+#include "storage/model/errors.h"
 #include "storage/table/inspect/unread_files.h"
 
 namespace skep::duties {
 namespace {
 
-enum class PurgeOutcome { kGone, kNeedsCleaning, kWaiting };
+using PurgeOutcome = Purger::Outcome::Kind;
+
+compact::TrashBatch BatchOf(const state::PurgeTarget& target) {
+  return {target.trash_time, compact::TrashReason::kDropped};
+}
+
+absl::StatusOr<std::optional<compact::TrashBatch>> FindInTrash(fs::FileSystem& fs,
+                                                               const state::PurgeTarget& target) {
+  if (!target.trashed) return std::nullopt;
+  return compact::FindTrashedTable(fs,
+                                   fs::ParentPath(target.location),
+                                   fs::BaseName(target.location),
+                                   FormatWriteIdList(*target.trashed));
+}
 
 absl::Status RemoveWithEmptyParents(fs::FileSystem& fs,
                                     const std::string& location,
@@ -47,10 +61,12 @@ absl::StatusOr<PurgeOutcome> PurgePartition(fs::FileSystem& fs,
 
 void RecordPurge(state::State& state,
                  const state::PurgeTarget& target,
-                 PurgeOutcome outcome,
+                 const Purger::Outcome& outcome,
                  state::Now now,
                  state::Unit& unit) {
-  if (outcome == PurgeOutcome::kGone) return state.FinishPurge(target, unit);
+  if (outcome.kind == PurgeOutcome::kUndropEnded)
+    return state.FinishUndrop(target.table, outcome.refusal, unit);
+  if (outcome.kind == PurgeOutcome::kGone) return state.FinishPurge(target, unit);
   const state::EnqueueCompaction command{.table = target.name,
                                          .partition = target.partition,
                                          .initiator = "purger",
@@ -67,8 +83,8 @@ Purger::Purger(
 
 void Purger::Pass() {
   const auto ask = [due = clock_.MonoNow() >= next_expiry_](
-                       state::State& state, state::Now, state::Unit&) {
-    Work work{state.PurgeTargets(), {}};
+                       state::State& state, state::Now now, state::Unit&) {
+    Work work{state.PurgeTargets(now.wall), {}};
     if (!due) return work;
     work.parents.emplace();
     for (const state::SweepTarget& table : state.SweepTargets())
@@ -87,7 +103,6 @@ void Purger::ExpireDroppedTables(std::set<std::string> parents) {
   const milliseconds retention = options_.trash_retention;
   const milliseconds hour = std::chrono::hours(1);
   next_expiry_ = clock_.MonoNow() + (retention.count() > 0 ? std::min(retention, hour) : hour);
-  parents.insert(trashed_in_.begin(), trashed_in_.end());
   for (const std::string& root : options_.roots) {
     parents.insert(root);
     for (const fs::DirEntry& entry : fs_.List(root).value_or(std::vector<fs::DirEntry>())) {
@@ -108,21 +123,47 @@ void Purger::ExpireDroppedTables(std::set<std::string> parents) {
   }
 }
 
-absl::Status Purger::RemoveTable(const state::PurgeTarget& target) {
+absl::Status Purger::RemoveTable(state::PurgeTarget& target) {
   const std::string& dir = target.location;
-  if (absl::IsNotFound(fs_.Stat(dir).status())) return absl::OkStatus();
-  if (target.trashed && options_.trash_retention.count() > 0) {
+  const std::string parent = fs::ParentPath(dir);
+  if (!absl::IsNotFound(fs_.Stat(dir).status())) {
+    if (!target.trashed || (options_.trash_retention.count() == 0 && !target.undrop)) {
+      Log(LogLevel::kInfo, "purge.delete", {{"path", dir}});
+      SKEP_RETURN_IF_ERROR(fs_.RemoveTree(dir));
+      return fs_.SyncDirectory(parent);
+    }
     Log(LogLevel::kInfo, "purge.trash", {{"path", dir}});
-    trashed_in_.insert(fs::ParentPath(dir));
-    return compact::TrashDirectory(fs_,
-                                   fs::ParentPath(dir),
-                                   fs::BaseName(dir),
-                                   clock_.Now(),
-                                   FormatWriteIdList(*target.trashed));
+    SKEP_RETURN_IF_ERROR(compact::TrashDirectory(
+        fs_, parent, fs::BaseName(dir), clock_.Now(), FormatWriteIdList(*target.trashed)));
   }
-  Log(LogLevel::kInfo, "purge.delete", {{"path", dir}});
-  SKEP_RETURN_IF_ERROR(fs_.RemoveTree(dir));
-  return fs_.SyncDirectory(fs::ParentPath(dir));
+  SKEP_ASSIGN_OR_RETURN(const auto batch, FindInTrash(fs_, target));
+  if (!batch) return absl::OkStatus();
+  target.trash_path = fs::JoinPath(batch->PathIn(parent), fs::BaseName(dir));
+  target.trash_time = batch->time;
+  return absl::OkStatus();
+}
+
+absl::StatusOr<Purger::Outcome> Purger::Handle(state::PurgeTarget& target) {
+  const std::string dir = PartitionDirectory(target.location, target.partition);
+  if (!target.partition.empty()) {
+    SKEP_ASSIGN_OR_RETURN(const PurgeOutcome kind, PurgePartition(fs_, target.location, dir));
+    return Outcome{kind};
+  }
+  const bool in_trash = !target.trash_path.empty();
+  if (target.undrop && in_trash) {
+    absl::Status moved = compact::RestoreTrashedTable(
+        fs_, fs::ParentPath(dir), fs::BaseName(target.trash_path), BatchOf(target), dir);
+    if (ReasonOf(moved) != ErrorReason::kOperationNotAllowed) SKEP_RETURN_IF_ERROR(moved);
+    return Outcome{PurgeOutcome::kUndropEnded, std::move(moved)};
+  }
+  if (target.undrop) {
+    // A move to the trash that has begun is finished first.
+    SKEP_ASSIGN_OR_RETURN(const auto batch, FindInTrash(fs_, target));
+    if (!batch) return Outcome{PurgeOutcome::kUndropEnded, fs_.Stat(dir).status()};
+  }
+  SKEP_RETURN_IF_ERROR(in_trash ? compact::ExpireBatch(fs_, fs::ParentPath(dir), BatchOf(target))
+                                : RemoveTable(target));
+  return Outcome{PurgeOutcome::kGone};
 }
 
 void Purger::Purge(const std::vector<state::PurgeTarget>& targets) {
@@ -130,32 +171,40 @@ void Purger::Purge(const std::vector<state::PurgeTarget>& targets) {
   const MonoTime began = clock_.MonoNow();
   std::erase_if(attempts_,
                 [&](const auto& entry) { return entry.second.next + kLongestPause < began; });
-  std::vector<std::pair<state::PurgeTarget, PurgeOutcome>> outcomes;
-  for (const state::PurgeTarget& target : targets) {
+  std::vector<std::pair<state::PurgeTarget, Outcome>> outcomes;
+  for (state::PurgeTarget target : targets) {
     if (stopping()) break;
-    const bool whole = target.partition.empty();
-    const std::string dir = PartitionDirectory(target.location, target.partition);
+    const std::string dir = target.trash_path.empty()
+                                ? PartitionDirectory(target.location, target.partition)
+                                : target.trash_path;
     Attempts& attempts = attempts_.try_emplace(dir, Attempts{began, began}).first->second;
     if (began < attempts.next) continue;
     attempts.next = began + std::min(began - attempts.first, kLongestPause);
-    absl::StatusOr<PurgeOutcome> outcome =
-        whole ? PurgeOutcome::kGone : PurgePartition(fs_, target.location, dir);
-    if (const absl::Status removed = whole ? RemoveTable(target) : absl::OkStatus(); !removed.ok())
-      outcome = removed;
+    const absl::StatusOr<Outcome> outcome = Handle(target);
     if (!outcome.ok()) {
       Log(LogLevel::kWarn, "purge.failed", {{"path", dir}, {"error", MessageOf(outcome.status())}});
-    } else if (*outcome != PurgeOutcome::kWaiting) {
+    } else if (outcome->kind != PurgeOutcome::kWaiting) {
       outcomes.emplace_back(target, *outcome);
-      if (*outcome == PurgeOutcome::kGone) attempts_.erase(dir);
+      if (outcome->kind != PurgeOutcome::kNeedsCleaning) attempts_.erase(dir);
     }
   }
   AskStatus(
-      [outcomes = std::move(outcomes)](state::State& state, state::Now now, state::Unit& unit) {
+      [outcomes](state::State& state, state::Now now, state::Unit& unit) {
         for (const auto& [target, outcome] : outcomes)
           RecordPurge(state, target, outcome, now, unit);
         return absl::OkStatus();
       },
-      [this](const absl::Status& status) { EndPass({status}); });
+      [this, outcomes](const absl::Status& status) {
+        for (const auto& [target, outcome] : outcomes) {
+          const bool is_back =
+              status.ok() && outcome.kind == PurgeOutcome::kUndropEnded && outcome.refusal.ok();
+          // Only a marker is left, which would else expire in its time.
+          if (is_back && !target.trash_path.empty())
+            compact::ExpireBatch(fs_, fs::ParentPath(target.location), BatchOf(target))
+                .IgnoreError();
+        }
+        EndPass({status});
+      });
 }
 
 }  // namespace skep::duties

@@ -11,10 +11,10 @@
 
 namespace skep::duties {
 
-// Deletes the directories of purged tables and of dropped partitions, and expires the trash of
-// dropped tables. A partition can be written again at any time, so its files go through a
-// compaction and the cleaner like any that a base replaces; the purger removes only the empty base
-// and the empty directory that remain.
+// Deletes the directories of purged tables and of dropped partitions, expires the trash of
+// dropped tables, and brings them back from it. A partition can be written again at any time, so
+// its files go through a compaction and the cleaner like any that a base replaces; the purger
+// removes only the empty base and the empty directory that remain.
 //
 // Must share a single-threaded executor with the cleaner. Start and Stop are thread-safe.
 class Purger final : public Duty {
@@ -23,6 +23,12 @@ class Purger final : public Duty {
     std::chrono::milliseconds interval;
     std::chrono::milliseconds trash_retention;  // zero: no trash
     std::vector<std::string> roots;             // of the warehouse
+  };
+
+  struct Outcome {
+    enum class Kind { kGone, kNeedsCleaning, kWaiting, kUndropEnded };
+    Kind kind;
+    absl::Status refusal = {};  // of an undrop
   };
 
   // The references must outlive the purger.
@@ -42,12 +48,13 @@ class Purger final : public Duty {
 
   void Pass() override;
   void Purge(const std::vector<state::PurgeTarget>& targets);
-  absl::Status RemoveTable(const state::PurgeTarget& target);
+  // Each sets `trash_path` and `trash_time` if it leaves the table in the trash.
+  absl::Status RemoveTable(state::PurgeTarget& target);
+  absl::StatusOr<Outcome> Handle(state::PurgeTarget& target);
   void ExpireDroppedTables(std::set<std::string> parents);
 
   const Options options_;
   std::map<std::string, Attempts> attempts_;  // by directory
-  std::set<std::string> trashed_in_;          // the directories above the tables it has trashed
   MonoTime next_expiry_{};
 };
 

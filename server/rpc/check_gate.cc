@@ -90,7 +90,10 @@ std::optional<GatedRequest> GatedRequestOf(const std::string& path) {
                                                         Gated<v1::EnqueueCompactionRequest>(),
                                                         Gated<v1::ExplainCompactionRequest>(),
                                                         Gated<v1::GetFilesRequest>(),
-                                                        Gated<v1::GetValidWriteIdsRequest>()};
+                                                        Gated<v1::GetValidWriteIdsRequest>(),
+                                                        Gated<v1::GetVersionFilesRequest>(),
+                                                        Gated<v1::GetVersionRequest>(),
+                                                        Gated<v1::ListVersionsRequest>()};
   const auto found = requests.find(path.substr(path.rfind('/') + 1) + "Request");
   return found == requests.end() ? std::nullopt : std::optional(found->second);
 }

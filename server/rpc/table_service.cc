@@ -8,6 +8,7 @@
 #include "server/rpc/commands/table_commands.h"
 #include "server/rpc/methods/database_methods.h"
 #include "server/rpc/methods/file_methods.h"
+#include "server/rpc/methods/history_methods.h"
 #include "server/rpc/methods/root_methods.h"
 #include "server/rpc/methods/update_methods.h"
 #include "server/rpc/services.h"
@@ -267,6 +268,7 @@ loop::Service MakeTableService(const Dependencies& d) {
   AddDatabaseMethods(d, &service);
   AddUpdateMethods(d, &service);
   AddFileMethods(d, &service);
+  AddHistoryMethods(d, service);
   return service;
 }
 

@@ -10,6 +10,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -18,6 +19,8 @@
 #include <absl/status/status.h>
 
 #include "storage/model/file_record.h"
+#include "storage/model/history/retention.h"
+#include "storage/model/history/version.h"
 #include "storage/model/rows.h"
 #include "storage/model/snapshot.h"
 #include "storage/model/snapshot_change.h"
@@ -73,6 +76,8 @@ struct TableWrites {
   std::vector<PartitionWrite> writes;  // empty: wrote nothing
   bool files_listed = false;           // `writes` name every file
   bool partitions_only = false;        // they are only added, which conflicts with nothing
+  RowCounts rows = {};
+  bool rolls_back = false;
 };
 // Catalog changes that take effect with a commit.
 struct TableAlteration {
@@ -436,6 +441,10 @@ struct PurgeTarget {
   CommitSeq dropped_seq;
   // Set for a table that goes to the trash: the write ids that were valid in it.
   std::optional<WriteIdSnapshot> trashed = {};
+  // As in DroppedTableRow. A table in the trash is a target once it expires or is to come back.
+  std::string trash_path = {};
+  Timestamp trash_time{};
+  bool undrop = false;
 };
 
 // A table as the newest published unit has it, outside any transaction.
@@ -453,6 +462,7 @@ struct RecordUpdate {
   std::vector<std::string> erase;
   std::optional<absl::Status> damage;  // OK: there is none; unset: not verified
   bool rows_changed = false;           // an operator accepted missing or unknown files
+  std::set<std::string> undone = {};   // those of `erase` that are in no trash
 };
 
 // What reading a recorded file whole has shown.
@@ -587,6 +597,8 @@ struct SweepTarget {
   std::optional<TxnId> suspended_at;
   bool has_unrecorded = false;  // committed files await recording
   bool damaged = false;
+  Retention retention = {};
+  Timestamp erased_at{};
 };
 
 }  // namespace skep::state

@@ -64,6 +64,8 @@ struct State::Impl {
   state::ViewLocks view_locks;
   Registry registry;
   FileRecords files;
+  TableHistory history;
+  std::map<TableId, absl::Status> undrop_errors;  // of tables in the trash
   AttachmentMap attachments;
   RetiredLocations retired;
   std::map<std::string, DatabaseRow> databases;
@@ -190,6 +192,8 @@ struct State::Impl {
   void DropTable(TableId id, TxnId by, Now now, Unit& unit);
   // For a dropped table (purge_commands.cc).
   void SchedulePurge(TableId id, bool trash, Unit& unit);
+  bool GoesToTrash(TableId id) const;
+  bool HasExpired(const DroppedTableRow& row, Timestamp now) const;
   // Ends the lock requests that wait for the table.
   void EndWaiters(const TableRow& table, const std::string& reason, Now now, Unit& unit);
   TableInfo InfoOf(const TableRow& row) const;
@@ -210,6 +214,21 @@ struct State::Impl {
   void SetDamagedFile(FileRow row, Now now, Unit& unit);
   // The error of the first damaged partition.
   absl::Status CheckNotDamaged(TableId table) const;
+
+  // -- history (history_commands.cc)
+
+  Retention RetentionOf(const TableRow& table) const;
+  // For each table whose rows the commit changes. `declared` corresponds to `command.write_set`.
+  void AddVersions(const OpenTxn& txn,
+                   const CommitTxn& command,
+                   const std::vector<DeclaredTable>& declared,
+                   const std::set<Write>& writes,
+                   Now now,
+                   Unit& unit);
+  // Before the table gets the columns and properties of `changed`.
+  void KeepFormerDefinition(const TableRow& changed, Now now, Unit& unit);
+  // The table has other rows without a commit, so its earlier states cannot be produced.
+  void RestartHistory(TableId table, Now now, Unit& unit);
 
   // -- locks (lock_commands.cc, lock_queries.cc)
 

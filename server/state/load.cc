@@ -106,6 +106,7 @@ absl::StatusOr<std::unique_ptr<State>> State::Load(const Options& options,
     if (file.damaged) s.RefreshDamage(std::get<0>(key), std::get<1>(key));
   }
   s.attachments.Load(stored);
+  s.history = TableHistory(stored.history);
   s.recent_commits.StartAfter(TxnId(stored.counters.next_txn.value() - 1));
   s.retired.Load(stored);
   s.databases = stored.databases;

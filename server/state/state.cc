@@ -27,6 +27,8 @@ void State::Seal(Unit& unit) {
     const TableId id = table.id;
     s.retired.Retire(table, s.write_ids.AbortedOf(id), unit);
     s.files.ForgetTable(id);
+    s.history.ForgetTable(id);
+    s.undrop_errors.erase(id);
     s.attachments.ForgetTable(id);
     s.write_ids.ForgetTable(id);
     s.marks.DropTable(id);
@@ -64,6 +66,7 @@ StoredState State::ToStored() const {
   s.view_locks.Store(stored);
   s.registry.Store(stored);
   s.files.Store(stored);
+  stored.history = s.history.rows();
   s.attachments.Store(stored);
   s.retired.Store(stored);
   stored.databases = s.databases;

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <set>
 #include <string>
@@ -12,6 +13,7 @@
 #include "server/state/catalog/roots.h"
 #include "server/state/commands.h"
 #include "server/state/events.h"
+#include "server/state/history/history_commands.h"
 #include "storage/model/stored_state.h"
 
 namespace skep::state {
@@ -40,6 +42,10 @@ struct Options {
   bool serves_trino = false;                   // kTrino replaces kHive4
   // After this wait, workers of the default pool take requests of any pool.
   std::chrono::milliseconds pool_timeout = std::chrono::hours(12);
+  // The setting cleaner.trash_retention, which a reload may change.
+  std::function<std::chrono::milliseconds()> trash_retention = [] {
+    return std::chrono::milliseconds(0);
+  };
 };
 
 // When a command is decided.
@@ -238,7 +244,7 @@ class State {
                              const std::vector<std::string>& unset,
                              Now now,
                              Unit& unit);
-  absl::Status UpdateTable(const TableName& name, const ChangeTable& command, Unit& unit);
+  absl::Status UpdateTable(const TableName& name, const ChangeTable& command, Now now, Unit& unit);
   absl::Status SetPartitions(SetPartitionStorage command, Unit& unit);
   PartitionStorage StorageOf(TableId table, const std::string& partition) const;
   // `scope` is as in AttachmentRow. Empty if there is none; valid until the next command.
@@ -255,10 +261,11 @@ class State {
     std::string partition;
   };
   std::vector<Changed> ChangedSince(CommitSeq since) const;
-  std::vector<PurgeTarget> PurgeTargets() const;
+  std::vector<PurgeTarget> PurgeTargets(Timestamp now = {}) const;
   // Also those that must wait.
   int64_t PendingPurges() const;
-  // The target's directory is gone. No-op for a partition that has been written again since.
+  // The target's directory is gone, or at its `trash_path`. No-op for a partition that has been
+  // written again since.
   void FinishPurge(const PurgeTarget& target, Unit& unit);
 
   // -- directories (directory_commands.cc)
@@ -299,7 +306,7 @@ class State {
   // Including dropped ones that await their purge; one empty name for an unpartitioned table.
   std::vector<std::string> StoredPartitions(TableId table) const;
   // No-op if the table or the partition is gone.
-  void UpdateRecord(const RecordUpdate& update, Unit& unit);
+  void UpdateRecord(const RecordUpdate& update, Now now, Unit& unit);
   // Of the newest update, delete or overwrite.
   CommitSeq LastRowChange(TableId table) const;
   // Bracket a pass that records the unrecorded files of all partitions but the `unseen` ones.
@@ -313,6 +320,29 @@ class State {
                                 const ScrubCutoff& cutoff) const;
   // Returns false, and does nothing, if the entry is gone or has another size or checksum by now.
   bool NoteFileCheck(const FileCheck& check, Now now, Unit& unit);
+
+  // -- history (history_commands.cc). `txn` pins the table, and may read the states that had not
+  // expired when it began. Errors: those of ValidWriteIdsOf and TableHistory::Find.
+  absl::StatusOr<VersionList> Versions(
+      TxnId txn, const TableName& name, int64_t first, size_t limit, Now now, Unit& unit);
+  absl::StatusOr<PastState> FindPast(
+      TxnId txn, const TableName& name, const HistoryPoint& point, Now now, Unit& unit);
+  // In order, those behind `after`. Includes ones that were dropped, and so empty, in that state.
+  std::vector<std::string> PastPartitions(const PastState& past,
+                                          const std::string& after,
+                                          size_t limit) const;
+  PastFiles FilesSince(const TableRow& table, const std::string& partition, Timestamp time) const;
+  // Gives up the expired states of a live table.
+  TrashLimits ExpireHistory(TableId table, Now now, Unit& unit);
+  // Gives up its past states and its statistics, and has the sweeper empty its trash.
+  absl::StatusOr<LeftCopies> EraseHistoryOf(const TableName& name, Now now, Unit& unit);
+
+  // -- dropped tables in the trash (undrop_commands.cc)
+  // Has the purger bring back the last table that was dropped under this name. With the `begun`
+  // table, only reports. Errors: kNoSuchTable, kAlreadyExists; that of FinishUndrop.
+  absl::StatusOr<UndropProgress> Undrop(const TableName& name, TableId begun, Now now, Unit& unit);
+  // Its directory is at its location, or else nothing has moved.
+  void FinishUndrop(TableId table, const absl::Status& outcome, Unit& unit);
 
   // -- databases
   // Returns false if it exists.

@@ -190,10 +190,10 @@ absl::StatusOr<acid::Listing> ReadGuard::ListAndVerify(const state::TableView& n
   if (!audit->problems.empty()) {
     // After a cleaning, `record` may be out of date. The call then fails without raising an alert,
     // and Trino repeats it.
-    SKEP_RETURN_IF_ERROR(backend_.Run([&](state::State& state, state::Now, state::Unit& unit) {
+    SKEP_RETURN_IF_ERROR(backend_.Run([&](state::State& state, state::Now time, state::Unit& unit) {
       const absl::StatusOr<state::TableView> later = state.View(now.table.id);
       if (later.ok() && later->table.cleaned_seq <= now.write_ids.seq)
-        state.UpdateRecord(audit->update, unit);
+        state.UpdateRecord(audit->update, time, unit);
       return later.status();
     }));
     SKEP_RETURN_IF_ERROR(audit->update.damage.value_or(absl::OkStatus()));

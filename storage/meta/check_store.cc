@@ -11,6 +11,7 @@
 #include "storage/base/text.h"
 #include "storage/fs/file_system.h"
 #include "storage/model/errors.h"
+#include "storage/model/history/table_history.h"
 
 namespace skep::meta {
 namespace {
@@ -103,6 +104,11 @@ class Checker {
     for (const auto& [key, size] : s_.files) {
       const auto& [table, partition, path] = key;
       if (!s_.tables.contains(table)) HasTable("file " + path, table);
+    }
+    for (const auto& [key, value] : s_.history) {
+      if (!s_.tables.contains(key.table)) HasTable("a history", key.table);
+      if (!TableHistory::IsValid(key, value))
+        Found("the history of table {} cannot be decoded", key.table.value());
     }
     for (const auto& [key, row] : s_.unrecorded) HasTable("an unrecorded write", row.table);
     for (const auto& [id, change] : s_.table_changes) {

@@ -133,6 +133,11 @@ void Columns(Io& io, Row& row) {
   io("location", row.location);
   io("dropped_seq", row.dropped_seq);
   if (Since(io, 8)) io("purge", row.purge);
+  if (Since(io, 14)) {
+    io("trash_path", row.trash_path);
+    io("trash_time_ms", row.trash_time);
+    io("undrop", row.undrop);
+  }
 }
 
 template <class Io, RowOf<PartitionRow> Row>
@@ -167,6 +172,22 @@ void Columns(Io& io, Row& row) {
     io("checked_time_ms", row.file.checked_at);
     io("damaged", row.file.damaged);
   }
+  if (Since(io, 14)) io("output_seq", row.file.output_seq);
+}
+
+template <class Io, RowOf<HistoryKey> Key>
+void Columns(Io& io, Key& key) {
+  io("table_id", key.table);
+  io("kind", key.kind);
+  io("partition_name", key.partition);
+  io("number", key.number);
+}
+
+template <class Io, RowOf<HistoryRow> Row>
+void Columns(Io& io, Row& row) {
+  Columns(io, row.key);
+  io("time_ms", row.value.time);
+  io("data", row.value.data);
 }
 
 template <class Io, RowOf<UnrecordedRow> Row>
@@ -321,6 +342,10 @@ void Columns(Io& io, Erase& erase) {
 template <class Io, RowOf<EraseDatabase> Erase>
 void Columns(Io& io, Erase& erase) {
   io("database_name", erase.name);
+}
+template <class Io, RowOf<EraseHistory> Erase>
+void Columns(Io& io, Erase& erase) {
+  Columns(io, erase.key);
 }
 template <class Io, RowOf<EraseAttachment> Erase>
 void Columns(Io& io, Erase& erase) {

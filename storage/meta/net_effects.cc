@@ -33,6 +33,7 @@ enum class Kind : uint8_t {
   kUnrecorded,
   kRetiredLocation,
   kAttachment,
+  kHistory,
   kAllOfLock,
   kAllOfTxnComponents,
   kAllOfTable,
@@ -47,6 +48,10 @@ struct Key {
   std::string_view more = {};  // as `text`
   friend bool operator==(const Key&, const Key&) = default;
 };
+
+Key KeyOfHistory(const HistoryKey& key) {
+  return {Kind::kHistory, key.table.value(), key.kind, key.number, key.partition};
+}
 
 struct KeyHash {
   size_t operator()(const Key& key) const {
@@ -83,7 +88,7 @@ class BackwardWalk {
     return !Dropped(e.row->id) && First({Kind::kTable, e.row->id.value()});
   }
   bool operator()(const Put<DroppedTableRow>& e) {
-    return First({Kind::kDroppedTable, e.row.id.value()});
+    return First({Kind::kDroppedTable, e.row->id.value()});
   }
   bool operator()(const Put<PartitionRow>& e) {
     return !Dropped(e.row.table) &&
@@ -134,6 +139,9 @@ class BackwardWalk {
     return !Dropped(e.row.table) &&
            First({Kind::kAttachment, e.row.table.value(), 0, 0, e.row.scope, e.row.key});
   }
+  bool operator()(const Put<HistoryRow>& e) {
+    return !Dropped(e.row.key.table) && First(KeyOfHistory(e.row.key));
+  }
   bool operator()(const Put<FileRow>& e) {
     return !Dropped(e.row.table) &&
            First({Kind::kFile, e.row.table.value(), 0, 0, e.row.partition, e.row.path});
@@ -168,6 +176,7 @@ class BackwardWalk {
   bool operator()(const EraseAttachment& e) {
     return First({Kind::kAttachment, e.table.value(), 0, 0, e.scope, e.key});
   }
+  bool operator()(const EraseHistory& e) { return First(KeyOfHistory(e.key)); }
   bool operator()(const EraseFile& e) {
     return First({Kind::kFile, e.table.value(), 0, 0, e.partition, e.path});
   }

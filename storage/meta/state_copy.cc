@@ -87,6 +87,7 @@ absl::Status ForEachBatchOf(const StoredState& state,
     batcher.Add(AttachmentRow{std::get<0>(key), std::get<1>(key), std::get<2>(key), {value}});
   for (const auto& [key, file] : state.files)
     batcher.Add(FileRow{std::get<0>(key), std::get<1>(key), std::get<2>(key), file});
+  for (const auto& [key, value] : state.history) batcher.Add(HistoryRow{key, value});
   return batcher.Flush();
 }
 

@@ -87,6 +87,8 @@ struct Attachment {
   friend bool operator==(const Attachment&, const Attachment&) = default;
 };
 using Attachments = std::vector<Attachment>;
+// Begins the keys of the engines' statistics of columns, which hold values of rows.
+inline constexpr char kColumnStatisticsAttachment[] = "hive.statistics.";
 
 // Changes that take effect together and need no lock.
 struct TableUpdate {

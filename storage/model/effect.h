@@ -85,6 +85,9 @@ struct EraseAttachment {
   std::string scope;
   std::string key;
 };
+struct EraseHistory {
+  HistoryKey key;
+};
 struct EraseLock {
   LockId lock;
 };  // all its components
@@ -139,7 +142,9 @@ using Effect = std::variant<Put<CounterRow>,
                             Put<RetiredLocationRow>,
                             EraseRetiredLocation,
                             Put<AttachmentRow>,
-                            EraseAttachment>;
+                            EraseAttachment,
+                            Put<HistoryRow>,
+                            EraseHistory>;
 
 using Effects = std::vector<Effect>;
 

@@ -15,6 +15,13 @@ std::optional<uint32_t> FindChecksum(const FileChecksums& checksums, const std::
   return found == checksums.end() ? std::nullopt : std::optional(found->second);
 }
 
+void FileRecord::Add(const std::string& path, const RecordedFile& file) {
+  files.emplace_hint(files.end(), path, file.size);
+  if (const auto checksum = file.known_checksum())
+    checksums.emplace_hint(checksums.end(), path, *checksum);
+  if (file.damaged) damaged.insert(path);
+}
+
 absl::Status ChecksumMismatch(const std::string& path, std::string_view part) {
   return MakeError(ErrorReason::kCorruptFile,
                    Printable(path) + ": " + std::string(part) +

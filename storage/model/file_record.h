@@ -11,6 +11,7 @@
 
 #include "storage/base/clock.h"
 #include "storage/model/id_set.h"
+#include "storage/model/ids.h"
 
 namespace skep {
 
@@ -31,8 +32,9 @@ struct RecordedFile {
 
   int64_t size = 0;
   int64_t checksum = kNoChecksum;
-  Timestamp checked_at{};  // when it was written with a checksum, or last read whole
-  bool damaged = false;    // as of then
+  Timestamp checked_at{};     // when it was written with a checksum, or last read whole
+  bool damaged = false;       // as of then
+  CommitSeq output_seq = {};  // for the entry of a compaction's output: when it was recorded
 
   std::optional<uint32_t> known_checksum() const {
     return checksum < 0 ? std::nullopt : std::optional(static_cast<uint32_t>(checksum));
@@ -49,6 +51,9 @@ struct FileRecord {
   IdSet unrecorded;
   FileChecksums checksums = {};
   std::set<std::string> damaged = {};  // files whose contents were wrong when last read
+
+  // Fastest in the order of the paths.
+  void Add(const std::string& path, const RecordedFile& file);
 };
 
 // kCorruptFile, with the way out.

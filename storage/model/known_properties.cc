@@ -9,8 +9,10 @@
 
 #include <fmt/format.h>
 
+#include "storage/base/quantities.h"
 #include "storage/base/text.h"
 #include "storage/model/errors.h"
+#include "storage/model/history/retention.h"
 
 namespace skep {
 namespace {
@@ -22,12 +24,14 @@ constexpr std::string_view kMatchings[] = {"name", "position"};
 constexpr std::string_view kParquetTimestamps[] = {"int96", "int64"};
 constexpr std::string_view kCompressions[] = {"none", "zlib", "snappy", "lzo", "lz4", "zstd"};
 
-// Words, or whole numbers of a range, or any number from 0 on, or one between 0 and 1.
+// Words, or whole numbers of a range, or any number from 0 on, or one between 0 and 1, or a
+// duration.
 struct Known {
   std::string_view name;
   std::span<const std::string_view> words = {};
   std::optional<std::pair<int64_t, int64_t>> range = {};
   bool fraction = false;
+  std::optional<std::chrono::seconds> least_duration = {};
 };
 
 constexpr int64_t kMebi = 1 << 20;
@@ -41,6 +45,8 @@ const Known kKnown[] = {
     {.name = "compactorthreshold.hive.compactor.delta.num.threshold", .range = {{0, kNoEnd}}},
     {.name = "compactorthreshold.hive.compactor.delta.pct.threshold"},
     {.name = "skep.read.only", .words = kBooleans},
+    {.name = kHistoryRetentionProperty, .least_duration = std::chrono::seconds(0)},
+    {.name = kEraseWithinProperty, .least_duration = std::chrono::seconds(1)},
     {.name = "skep.compaction.naming", .words = kNamings},
     {.name = "skep.column.matching", .words = kMatchings},
     {.name = "skep.parquet.timestamp", .words = kParquetTimestamps},
@@ -60,6 +66,7 @@ bool IsAllowed(const Known& known, std::string_view value) {
     }
     return false;
   }
+  if (known.least_duration) return ParseDuration(value) >= *known.least_duration;
   if (known.range) {
     const std::optional<int64_t> number = ParseInt64(value);
     return number && *number >= known.range->first && *number <= known.range->second;
@@ -78,6 +85,9 @@ std::string AllowedOf(const Known& known) {
     }
     return text;
   }
+  if (known.least_duration)
+    return fmt::format("a duration of at least {}s, such as 12h or 7d",
+                       known.least_duration->count());
   if (known.fraction) return "a number between 0 and 1";
   if (!known.range) return "a number of at least 0";
   if (known.range->second == kNoEnd)

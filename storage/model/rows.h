@@ -147,6 +147,12 @@ struct DroppedTableRow {
   std::string location;
   CommitSeq dropped_seq;
   bool purge = false;  // its directory has yet to be deleted
+  // Its directory in the trash. Its other rows stay as long as that does, but its location is free.
+  std::string trash_path = {};
+  Timestamp trash_time{};
+  bool undrop = false;  // it comes back at `location` once its directory is there
+
+  bool rests_in_trash() const { return !trash_path.empty() && !undrop; }
   friend bool operator==(const DroppedTableRow&, const DroppedTableRow&) = default;
 };
 
@@ -177,6 +183,25 @@ struct UnrecordedRow {
   WriteId first;
   WriteId last;
   friend bool operator==(const UnrecordedRow&, const UnrecordedRow&) = default;
+};
+
+// A part of a table's history, which history/table_history.h interprets.
+struct HistoryKey {
+  TableId table;
+  int32_t kind = 0;
+  std::string partition = {};
+  int64_t number = 0;
+  friend auto operator<=>(const HistoryKey&, const HistoryKey&) = default;
+};
+struct HistoryValue {
+  Timestamp time{};
+  Blob data = {};
+  friend bool operator==(const HistoryValue&, const HistoryValue&) = default;
+};
+struct HistoryRow {
+  HistoryKey key;
+  HistoryValue value;
+  friend bool operator==(const HistoryRow&, const HistoryRow&) = default;
 };
 
 // Key: table, name.

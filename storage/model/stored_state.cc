@@ -23,7 +23,7 @@ class Applier {
   void operator()(const Put<AbortedTxnsRow>& e) { s_.aborted_txns[e.row.first] = e.row; }
   void operator()(const Put<DatabaseRow>& e) { s_.databases[e.row->name] = *e.row; }
   void operator()(const Put<TableRow>& e) { s_.tables[e.row->id] = *e.row; }
-  void operator()(const Put<DroppedTableRow>& e) { s_.dropped_tables[e.row.id] = e.row; }
+  void operator()(const Put<DroppedTableRow>& e) { s_.dropped_tables[e.row->id] = *e.row; }
   void operator()(const Put<PartitionRow>& e) { s_.partitions[{e.row.table, e.row.name}] = e.row; }
   void operator()(const Put<RetiredLocationRow>& e) {
     s_.retired_locations[e.row.location] = e.row;
@@ -31,6 +31,7 @@ class Applier {
   void operator()(const Put<AttachmentRow>& e) {
     s_.attachments[{e.row.table, e.row.scope, e.row.key}] = e.row.value.bytes;
   }
+  void operator()(const Put<HistoryRow>& e) { s_.history[e.row.key] = e.row.value; }
   void operator()(const Put<FileRow>& e) {
     s_.files[{e.row.table, e.row.partition, e.row.path}] = e.row.file;
   }
@@ -70,6 +71,7 @@ class Applier {
                    s_.files.lower_bound({e.id.Next(), "", ""}));
     s_.attachments.erase(s_.attachments.lower_bound({e.id, "", ""}),
                          s_.attachments.lower_bound({e.id.Next(), "", ""}));
+    s_.history.erase(s_.history.lower_bound({e.id}), s_.history.lower_bound({e.id.Next()}));
     s_.table_changes.erase(e.id);
   }
   void operator()(const EraseDroppedTable& e) { s_.dropped_tables.erase(e.id); }
@@ -77,6 +79,7 @@ class Applier {
   void operator()(const EraseRetiredLocation& e) { s_.retired_locations.erase(e.location); }
   void operator()(const EraseFile& e) { s_.files.erase({e.table, e.partition, e.path}); }
   void operator()(const EraseAttachment& e) { s_.attachments.erase({e.table, e.scope, e.key}); }
+  void operator()(const EraseHistory& e) { s_.history.erase(e.key); }
   void operator()(const EraseUnrecorded& e) { s_.unrecorded.erase({e.table, e.partition}); }
   void operator()(const EraseWriteId& e) { s_.write_ids.erase({e.table, e.write_id}); }
   void operator()(const EraseAbortedWriteIds& e) { s_.aborted_write_ids.erase({e.table, e.first}); }

@@ -26,6 +26,7 @@ struct StoredState {
   std::map<std::string, RetiredLocationRow> retired_locations;
   absl::btree_map<std::tuple<TableId, std::string, std::string>, std::string> attachments;
   absl::btree_map<std::tuple<TableId, std::string, std::string>, RecordedFile> files;
+  absl::btree_map<HistoryKey, HistoryValue> history;
   std::map<std::pair<TableId, std::string>, UnrecordedRow> unrecorded;
   std::map<std::pair<TableId, WriteId>, WriteIdRow> write_ids;
   std::map<std::tuple<CommitSeq, TableId, WriteId>, ResolvedWriteIdRow> resolved_write_ids;

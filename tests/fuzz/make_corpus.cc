@@ -43,7 +43,7 @@ void MakeRecords(const std::filesystem::path& dir) {
   Save(dir / "sample", BodyInput(meta::SampleUnit()));
   Save(dir / "nothing", std::string());
   testing::RandomEffects random(1);
-  for (int size : {0, 3, 20, 60, 120}) {
+  for (int size : {0, 3, 20, 60, 120, 400}) {
     Save(dir / ("unit_of_" + std::to_string(size)), BodyInput(random.NextUnit(size)));
   }
 }

@@ -100,7 +100,7 @@ void Truth::TellOfTables(const Effects& effects) {
       model_->TableMade(table->row->id, table->row->name, unit);
       if (on_table_) on_table_(*table->row);
     } else if (const auto* dropped = std::get_if<Put<DroppedTableRow>>(&effect)) {
-      model_->TableDropped(dropped->row.id, unit);
+      model_->TableDropped(dropped->row->id, unit);
     } else if (const auto* gone = std::get_if<EraseTable>(&effect)) {
       model_->TableDropped(gone->id, unit);
     } else if (const auto* partition = std::get_if<Put<PartitionRow>>(&effect)) {
@@ -202,6 +202,7 @@ std::string Differences(const StoredState& a, const StoredState& b) {
   compare(a.write_marks == b.write_marks, "write_marks");
   compare(a.files == b.files, "files");
   compare(a.attachments == b.attachments, "attachments");
+  compare(a.history == b.history, "history");
   compare(a.unrecorded == b.unrecorded, "unrecorded");
   compare(a.retired_locations == b.retired_locations, "retired_locations");
   compare(a.locks == b.locks, "locks");

@@ -223,7 +223,8 @@ Effect RandomEffects::NextPut(int kind) {
     case 3:
       return Put<TableRow>{Table()};
     case 4:
-      return Put<DroppedTableRow>{{NextId<TableId>(), Name(), "/w/" + Text(), seq(), Coin()}};
+      return Put<DroppedTableRow>{
+          DroppedTableRow{NextId<TableId>(), Name(), "/w/" + Text(), seq(), Coin(), Text(), Time(), Coin()}};
     case 5:
       return Put<PartitionRow>{
           {NextId<TableId>(),
@@ -259,6 +260,7 @@ Effect RandomEffects::NextPut(int kind) {
       FileRow row{NextId<TableId>(), Partition(), Text(), {Below(99)}};
       const int64_t size = row.file.size;
       row.file = {size, size * 40'000'000 - 1, Timestamp(std::chrono::hours(size)), size % 2 == 1};
+      row.file.output_seq = CommitSeq(size / 2);
       return Put<FileRow>{row};
     }
     case 18:
@@ -267,6 +269,9 @@ Effect RandomEffects::NextPut(int kind) {
       return Put<RetiredLocationRow>{{"/w/" + Text(), NextId<WriteId>(), {1, 2 + Below(9)}, seq()}};
     case 20:
       return Put<AttachmentRow>{{NextId<TableId>(), Partition(), Text(), {"\xff" + Text() + '\0'}}};
+    case 21:
+      return Put<HistoryRow>{{{NextId<TableId>(), 2, Partition(), Below(3)},
+                              {Timestamp(std::chrono::milliseconds(Below(99))), {Text() + '\0'}}}};
     default:
       return Put<RequestRow>{Request()};
   }
@@ -312,6 +317,8 @@ Effect RandomEffects::NextErase(int kind) {
       return EraseRetiredLocation{"/w/" + Text()};
     case 18:
       return EraseAttachment{NextId<TableId>(), Partition(), Text()};
+    case 19:
+      return EraseHistory{{NextId<TableId>(), 2, Partition(), Below(3)}};
     default:
       return ForgetResolved{CommitSeq(Below(12))};
   }
@@ -321,8 +328,8 @@ Effects RandomEffects::NextUnit(int size) {
   Effects unit;
   for (int i = 0; i < size; ++i) {
     // Puts twice as often as erases, so that there is something to erase.
-    unit.push_back(Below(3) < 2 ? NextPut(static_cast<int>(Below(22)))
-                                : NextErase(static_cast<int>(Below(20))));
+    unit.push_back(Below(3) < 2 ? NextPut(static_cast<int>(Below(23)))
+                                : NextErase(static_cast<int>(Below(21))));
   }
   ++seq_;
   unit.push_back(Put<CounterRow>{{CommitSeq(seq_),

@@ -65,7 +65,7 @@ class ContentAudit {
 
   AuditReport Store(state::State& state, state::Now now, state::Unit& unit) {
     for (const state::FileCheck& check : checks_) state.NoteFileCheck(check, now, unit);
-    for (const state::RecordUpdate& update : updates_) state.UpdateRecord(update, unit);
+    for (const state::RecordUpdate& update : updates_) state.UpdateRecord(update, now, unit);
     return std::move(report_);
   }
 

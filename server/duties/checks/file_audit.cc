@@ -60,10 +60,11 @@ void MatchDirectory(const FileSizes& recorded,
 
 // The entries that an intact partition no longer needs: those of a compaction that was undone, and
 // those that were cleaned while the record could not follow, as before a restore.
-std::vector<std::string> OutdatedEntries(const FileRecord& record,
-                                         const acid::Listing& listing,
-                                         const WriteIdSnapshot& write_ids,
-                                         const acid::Visibility& visibility) {
+void EraseOutdatedEntries(const FileRecord& record,
+                          const acid::Listing& listing,
+                          const WriteIdSnapshot& write_ids,
+                          const acid::Visibility& visibility,
+                          state::RecordUpdate& update) {
   const FileSizes& recorded = record.files;
   const acid::Listing complete = table::WithRecordedFiles(listing, recorded, write_ids);
   std::set<std::string_view> gone;
@@ -73,10 +74,9 @@ std::vector<std::string> OutdatedEntries(const FileRecord& record,
   for (size_t i = listing.originals.size(); i < complete.originals.size(); ++i) {
     gone.insert(complete.originals[i].relative_path);
   }
-  std::vector<std::string> paths;
-  if (gone.empty()) return paths;
+  if (gone.empty()) return;
   const auto selection = acid::SelectDirectories(complete, write_ids, visibility);
-  if (!selection.ok()) return paths;
+  if (!selection.ok()) return;
   for (const auto& [name, verdict, because] : selection->judged) {
     if (!gone.contains(name)) continue;
     const auto own = recorded.find(name + "/");
@@ -84,9 +84,39 @@ std::vector<std::string> OutdatedEntries(const FileRecord& record,
         verdict == acid::Verdict::kChosen && own != recorded.end() && own->second > 0;
     const bool cleaned = verdict == acid::Verdict::kObsolete && !record.unrecorded.empty();
     if (!undone && !cleaned) continue;
-    for (const auto& [path, size] : table::FilesUnder(recorded, name)) paths.push_back(path);
+    for (const auto& [path, size] : table::FilesUnder(recorded, name)) {
+      update.erase.push_back(path);
+      if (undone) update.undone.insert(path);
+    }
   }
-  return paths;
+}
+
+// What was replaced before the server first saw it. Earlier versions of the table need it.
+absl::StatusOr<FileSizes> ListUnrecordedObsolete(fs::FileSystem& fs,
+                                                 const std::string& dir,
+                                                 TableKind kind,
+                                                 const FileRecord& record,
+                                                 const acid::Listing& listing,
+                                                 const acid::Selection& selection) {
+  const auto is_new = [&](const std::string& name, int64_t first, int64_t last) {
+    return record.unrecorded.CountWithin(first, last) > 0 &&
+           std::ranges::binary_search(selection.obsolete, name) &&
+           (table::FilesUnder(record.files, name).empty() || table::MayGrow(kind, name + "/"));
+  };
+  acid::Selection unseen;
+  for (const acid::AcidDir& one : listing.dirs) {
+    if (is_new(one.name.name, one.name.min_write_id, one.name.max_write_id))
+      unseen.deltas.push_back(one);
+  }
+  for (const acid::OriginalFile& file : listing.originals) {
+    if (file.size > 0 && is_new(file.relative_path, 0, 0)) unseen.originals.push_back(file);
+  }
+  absl::StatusOr<FileSizes> files = table::ListDataFiles(fs, dir, unseen, kind);
+  // The cleaner records them before it removes any.
+  if (absl::IsNotFound(files.status()) ||
+      ReasonOf(files.status()) == ErrorReason::kNotEnoughHistory)
+    return FileSizes();
+  return files;
 }
 
 // Creating the table's own directory would make an unmounted warehouse look empty.
@@ -209,13 +239,13 @@ class FileAudit : public std::enable_shared_from_this<FileAudit> {
         port_,
         executor_,
         [table = request_.table, accepts = request_.mode == AuditMode::kAccept, seq, audits](
-            state::State& state, state::Now, state::Unit& unit) -> absl::StatusOr<bool> {
+            state::State& state, state::Now time, state::Unit& unit) -> absl::StatusOr<bool> {
           SKEP_ASSIGN_OR_RETURN(const state::TableView now, state.View(table));
           SKEP_ASSIGN_OR_RETURN(const bool changed,
                                 accepts ? ChangedSince(state, now.table, *audits, seq) : false);
           const bool stale = changed || now.table.cleaned_seq > seq;
           for (const PartitionAudit& audit : *audits) {
-            if (!stale || audit.problems.empty()) state.UpdateRecord(audit.update, unit);
+            if (!stale || audit.problems.empty()) state.UpdateRecord(audit.update, time, unit);
           }
           return stale;
         },
@@ -308,6 +338,17 @@ absl::StatusOr<bool> ListIfPresent(fs::FileSystem& fs,
   return true;
 }
 
+absl::Status PrepareAcceptance(fs::FileSystem& fs,
+                               const TableRow& table,
+                               const PartitionAudit& audit,
+                               bool is_present) {
+  const std::string dir = PartitionDirectory(table.location, audit.update.partition);
+  for (const table::FileProblem& problem : audit.problems) {
+    if (!problem.CanBeAccepted()) return problem.ToStatus(dir, table.name, audit.update.partition);
+  }
+  return is_present ? absl::OkStatus() : CreatePartitionDirectory(fs, table, dir);
+}
+
 }  // namespace
 
 absl::StatusOr<PartitionAudit> AuditPartition(fs::FileSystem& fs,
@@ -334,15 +375,16 @@ absl::StatusOr<PartitionAudit> AuditPartition(fs::FileSystem& fs,
   state::RecordUpdate& update = audit.update;
   if (audit.problems.empty()) {
     update.put = std::move(comparison.unrecorded);
+    SKEP_ASSIGN_OR_RETURN(
+        FileSizes obsolete,
+        ListUnrecordedObsolete(fs, dir, table.kind, record, audit.listing, selection));
+    update.put.merge(obsolete);
     table::AddFingerprints(fs, dir, update.put);
-    update.erase = OutdatedEntries(record, audit.listing, view.write_ids, visibility);
+    EraseOutdatedEntries(record, audit.listing, view.write_ids, visibility, update);
     if (mode != AuditMode::kRecord) update.damage = absl::OkStatus();
     if (mode == AuditMode::kVerify) AddKnownDamage(fs, table, record, found, audit);
   } else if (mode == AuditMode::kAccept) {
-    for (const table::FileProblem& problem : audit.problems) {
-      if (!problem.CanBeAccepted()) return problem.ToStatus(dir, table.name, record.partition);
-    }
-    if (!is_present) SKEP_RETURN_IF_ERROR(CreatePartitionDirectory(fs, table, dir));
+    SKEP_RETURN_IF_ERROR(PrepareAcceptance(fs, table, audit, is_present));
     table::AddFingerprints(fs, dir, found);
     MatchDirectory(record.files, selection, found, update);
     update.rows_changed = true;

@@ -1,6 +1,7 @@
 #include "server/duties/checks/sweeper.h"
 
 #include <algorithm>
+#include <tuple>
 #include <vector>
 
 #include "server/duties/abandoned_work.h"
@@ -14,6 +15,7 @@
 #include "storage/fs/storage_fault.h"
 #include "storage/model/errors.h"
 #include "storage/model/known_properties.h"
+#include "storage/table/record/recorded_files.h"
 
 namespace skep::duties {
 namespace {
@@ -48,6 +50,30 @@ absl::Status ExpireUnneededTrash(fs::FileSystem& fs,
   SKEP_ASSIGN_OR_RETURN(const auto unmerged,
                         compact::FindUnmerged(fs, dir, scope.write_ids, scope.visibility));
   return unmerged.empty() ? compact::ExpireTrash(fs, dir, cutoff) : unmerged.front().problem;
+}
+
+bool HoldsDeletedRows(const acid::Listing& listing) {
+  return std::ranges::any_of(listing.dirs, [&](const acid::AcidDir& dir) {
+    if (dir.name.kind != acid::DirKind::kBase) return dir.name.kind == acid::DirKind::kDeleteDelta;
+    return std::ranges::any_of(listing.dirs, [&](const acid::AcidDir& other) {
+      return &other != &dir && acid::Covers(dir.name, other.name);
+    });
+  });
+}
+
+// Those of `aborted` that a stream's batch in the trash may hold beside the rows of a version.
+IdSet AbortsInHistory(const state::State& state, const TableRow& table, const IdSet& aborted) {
+  if (aborted.empty()) return {};
+  acid::Listing batches;
+  for (const std::string& partition : state.StoredPartitions(table.id)) {
+    DecodeRecordedFiles(
+        state.FilesSince(table, partition, {}).encoded,
+        [&](const std::string& path, const RecordedFile&) {
+          const auto dir = acid::ParseDirName(table::DirectoryOfFile(path)).value_or(std::nullopt);
+          if (dir && acid::IsStreamingDelta(*dir)) batches.dirs.push_back({*dir});
+        });
+  }
+  return acid::WriteIdsOnDisk(batches, aborted);
 }
 
 std::map<TableName, std::string> LocationsOf(const std::vector<state::SweepTarget>& tables) {
@@ -94,6 +120,9 @@ bool Sweeper::IsDue(const state::SweepTarget& target, const Visit& last) const {
   if (now < last.not_before) return false;
   std::chrono::milliseconds period = std::chrono::hours(1);
   if (options_.trash_retention.count() > 0) period = std::min(period, options_.trash_retention);
+  if (target.retention.trash.count() > 0) period = std::min(period, target.retention.trash);
+  if (target.retention.erasure_step) period = std::min(period, *target.retention.erasure_step / 2);
+  if (options_.clean && target.erased_at != last.erased_until) return true;
   if (!last.aging.empty()) period = std::min(period, options_.aborted_retention);
   const auto has_filled = [this](const std::string& dir) {
     const auto entries = fs_.List(dir);
@@ -135,7 +164,7 @@ void Sweeper::VisitNext() {
 }
 
 void Sweeper::Judge(bool in_service) {
-  auto& [target, survey, facts, suspension, damaged] = current_;
+  auto& [target, survey, facts, suspension, damaged, trash] = current_;
   const bool was_suspended = target.suspended_at.has_value();
   if (in_service) target.suspended_at.reset();
   suspension = JudgeSurvey(fs_, target, survey, facts.table, facts.txns);
@@ -186,21 +215,45 @@ void Sweeper::FinishAudit(AuditMode mode, absl::StatusOr<AuditReport> report) {
   visit.aborted_count = -1;  // keeps the table due unless the visit gets to Conclude
   if (!report.ok()) return Finish(report.status());
   if (mode == AuditMode::kVerify) visit.verified = visit.began;
-  Ask<std::set<std::string>>(
-      [table, unseen = std::move(report->unseen)](
-          state::State& state, state::Now, state::Unit& unit) {
+  using Findings = std::pair<std::set<std::string>, state::TrashLimits>;
+  Ask<Findings>(
+      [table,
+       name = current_.target.name,
+       unseen = std::move(report->unseen),
+       to_erase = TakePartitionsToErase(visit)](
+          state::State& state, state::Now now, state::Unit& unit) {
         state.FinishRecording(table, unseen, unit);
-        return state.DamagedPartitions(table);
+        for (const std::string& partition : to_erase) {
+          const state::EnqueueCompaction command{.table = name,
+                                                 .partition = partition,
+                                                 .initiator = "sweeper",
+                                                 .reason = std::string(kEraseWithinProperty)};
+          state.Enqueue(command, now, unit).IgnoreError();  // a later visit tries again
+        }
+        return Findings(state.DamagedPartitions(table), state.ExpireHistory(table, now, unit));
       },
-      [this](absl::StatusOr<std::set<std::string>> damaged) {
-        if (!damaged.ok()) return Finish(damaged.status());
-        current_.damaged = *std::move(damaged);
+      [this](absl::StatusOr<Findings> findings) {
+        if (!findings.ok()) return Finish(findings.status());
+        std::tie(current_.damaged, current_.trash) = *std::move(findings);
         Conclude();
       });
 }
 
+std::vector<std::string> Sweeper::TakePartitionsToErase(Visit& visit) const {
+  const auto& step = current_.target.retention.erasure_step;
+  if (!step || !options_.clean || ForbidsCleanup(current_.facts.table.properties) ||
+      (visit.compacted && visit.began < *visit.compacted + *step))
+    return {};
+  visit.compacted = visit.began;
+  std::vector<std::string> partitions;
+  for (const auto& [partition, found] : *current_.survey) {
+    if (HoldsDeletedRows(found.listing)) partitions.push_back(partition);
+  }
+  return partitions;
+}
+
 void Sweeper::Conclude() {
-  const auto& [target, survey, facts, suspension, damaged] = current_;
+  const auto& [target, survey, facts, suspension, damaged, trash] = current_;
   Visit& visit = visits_[target.id];
   visit.aborted_count = target.aborted_write_ids;
   if (survey.ok()) visit.empty_dirs = EmptyDirectories(*survey, facts);
@@ -224,6 +277,11 @@ absl::Status Sweeper::CleanTable(const TableSurvey& survey, const TableFacts& fa
   const TableRow& table = facts.table;
   const bool may_clean = !ForbidsCleanup(table.properties);
   const compact::AbortedScope scope{facts.write_ids, VisibilityOf(table, facts.txns)};
+  const Timestamp by_age =
+      clock_.Now() - Retention::Of(table.properties, options_.trash_retention).trash;
+  const Timestamp cutoff =
+      std::max(std::min(by_age, current_.trash.needed_after), current_.trash.erased_until);
+  visit.erased_until = current_.trash.erased_until;
   absl::Status first_error;
   bool aborted_output_left = false;
   // The tasks of a shared write keep their files here for all partitions.
@@ -239,8 +297,7 @@ absl::Status Sweeper::CleanTable(const TableSurvey& survey, const TableFacts& fa
       }
       if (found.has_temporary) RemoveAbandonedWork(fs_, dir, facts.txns);
       if (found.has_trash) {
-        first_error.Update(
-            ExpireUnneededTrash(fs_, dir, scope, clock_.Now() - options_.trash_retention));
+        first_error.Update(ExpireUnneededTrash(fs_, dir, scope, cutoff));
       }
     }
     if (!may_remove || !removed.ok())
@@ -292,12 +349,14 @@ void Sweeper::Record(TableId table, const absl::Status& suspension, const IdSet&
       [table, suspension, part, listed = current_.target.location](
           state::State& state, state::Now, state::Unit& unit) {
         // The old directory of a table that has moved says nothing about the new one.
-        if (const TableRow* row = state.FindTable(table); row != nullptr && row->location != listed)
-          return absl::OkStatus();
+        const TableRow* const row = state.FindTable(table);
+        if (row != nullptr && row->location != listed) return absl::OkStatus();
         // A failure to list it does not undo a check that has passed since.
         if (!state::ProgressOf(suspension) || !state.CheckNotSuspended(table).ok())
           state.SuspendTable(table, suspension);
-        state.ForgetAbortedWriteIds(table, part, unit);
+        if (row != nullptr)
+          state.ForgetAbortedWriteIds(
+              table, part.Without(AbortsInHistory(state, *row, part)), unit);
         return absl::OkStatus();
       },
       [this, table, suspension, rest = expired.Without(part)](const absl::Status& status) {

@@ -17,10 +17,10 @@
 namespace skep::duties {
 
 // Table upkeep that needs no compaction. Each visit lists a whole table, suspends or resumes it
-// (table_survey.h), audits its files (file_audit.h), removes aborted directories, expires the trash
-// and forgets aborted write ids. A table is visited at the start, after new aborts and commits that
-// listed no files, while it is suspended or damaged, when an empty directory fills, and at least
-// hourly.
+// (table_survey.h), audits its files (file_audit.h), removes aborted directories, expires history
+// and trash, and forgets aborted write ids. A table is visited at the start, after new aborts and
+// commits that listed no files, while it is suspended or damaged, when an empty directory fills,
+// and at least hourly.
 //
 // Must share a single-threaded executor with the cleaner. Start and Stop are thread-safe.
 class Sweeper final : public Duty {
@@ -49,7 +49,9 @@ class Sweeper final : public Duty {
     std::vector<std::string> empty_dirs;  // each may be a mount point that is not mounted yet
     IdSet aging;                          // write ids that were already aborted at `aging_since`
     MonoTime aging_since{};
-    std::string problem;  // last one logged
+    std::string problem;                // last one logged
+    Timestamp erased_until{};           // the last erasure for which the trash was emptied
+    std::optional<MonoTime> compacted;  // for skep.erase.within
   };
 
   // The visit under way.
@@ -59,6 +61,7 @@ class Sweeper final : public Duty {
     TableFacts facts;
     absl::Status suspension;
     std::set<std::string> damaged;
+    state::TrashLimits trash;
   };
 
   void Pass() override;
@@ -68,6 +71,7 @@ class Sweeper final : public Duty {
   void Audit();
   void FinishAudit(AuditMode mode, absl::StatusOr<AuditReport> report);
   void Conclude();
+  std::vector<std::string> TakePartitionsToErase(Visit& visit) const;
   absl::Status CleanTable(const TableSurvey& survey, const TableFacts& facts, Visit& visit);
   absl::Status RemoveAborted(const std::string& dir,
                              TableKind kind,

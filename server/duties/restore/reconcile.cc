@@ -18,6 +18,7 @@
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/model/errors.h"
+#include "storage/model/history/table_history.h"
 #include "storage/table/record/recorded_files.h"
 
 namespace skep::duties {
@@ -221,6 +222,7 @@ class Reconciler {
       ReportLostDirectories(table, evidence, aborted);
       ReconcileSchema(table, evidence, aborted);
     }
+    ReconcileHistory(table, evidence, aborted);
     if (table.uncommitted()) EndCreation(table, aborted);
     table.next_write_id = WriteId(outcomes.next_write_id);
     Add(Put<TableChangeRow>{{table.id, counters_.seq, counters_.seq}});
@@ -228,11 +230,38 @@ class Reconciler {
     return absl::OkStatus();
   }
 
+  // The order of the later commits is lost, so they make one version.
+  void ReconcileHistory(const TableRow& table,
+                        const TableEvidence& evidence,
+                        const IdSet& aborted) {
+    const TableRow& before = known_.tables.at(table.id);
+    if (table.schema.columns != before.schema.columns)
+      history_.AddFormerColumns(before, counters_.seq, options_.now, result_.effects);
+    const IdSet later = evidence.undecided.Intersect(evidence.covered).Without(aborted);
+    const bool overridden =
+        !evidence.reopened.write_ids.empty() || !evidence.reopened.rebalances.empty();
+    if (!later.empty() || overridden) {
+      history_.AddVersion(table.id,
+                          {.time = options_.now,
+                           .seq = counters_.seq,
+                           .write_ids = later,
+                           .high = table.next_write_id.value() - 1,
+                           .op = VersionOp::kRestore},
+                          result_.effects);
+    }
+    // Files that were never recorded may have been cleaned since.
+    const auto unrecorded = known_.unrecorded.lower_bound({table.id, ""});
+    const bool has_gaps = !before.files_recorded || (unrecorded != known_.unrecorded.end() &&
+                                                     unrecorded->second.table == table.id);
+    if (overridden || (has_gaps && !complete_))
+      history_.Restart(table.id, options_.now, result_.effects);
+  }
+
   void EndCreation(TableRow& table, const IdSet& aborted) {
     table.created_seq = counters_.seq;
     if (!complete_ || !aborted.Contains(table.first_write_id.value())) return;
     Report(table.name, "was being created and is dropped; " + table.location + " is not purged");
-    Add(Put<DroppedTableRow>{{table.id, table.name, table.location, counters_.seq}});
+    Add(Put<DroppedTableRow>{DroppedTableRow{table.id, table.name, table.location, counters_.seq}});
   }
 
   // Keeps the record, so that lost files are still noticed. The sweeper adds the directories that
@@ -307,7 +336,11 @@ class Reconciler {
     for (const std::string& name : written) {
       const auto known = known_.partitions.find({table.id, name});
       if (known == known_.partitions.end() || !known->second.dropped_seq.is_none())
-        Add(Put<PartitionRow>{{table.id, name, counters_.seq, {}}});
+        Add(Put<PartitionRow>{
+            {table.id,
+             name,
+             known == known_.partitions.end() ? counters_.seq : known->second.created_seq,
+             {}}});
     }
     for (const std::string& name : evidence.missing_partitions) {
       Report(table.name,
@@ -345,6 +378,7 @@ class Reconciler {
   std::string questions_;   // lines for the operator
   IdSet kept_compactions_;  // transaction ids
   IdSet abandoned_compactions_;
+  TableHistory history_{known_.history};
   Reconciliation result_;
 };
 

@@ -24,8 +24,12 @@ std::vector<std::string> Subdirectories(fs::FileSystem& fs, const std::string& p
 
 std::set<std::string> KnownLocations(const StoredState& known) {
   std::set<std::string> locations;
-  for (const auto& [id, table] : known.tables) locations.insert({table.location, table.moving_to});
-  for (const auto& [id, dropped] : known.dropped_tables) locations.insert(dropped.location);
+  for (const auto& [id, table] : known.tables) {
+    if (!known.dropped_tables.contains(id)) locations.insert({table.location, table.moving_to});
+  }
+  for (const auto& [id, dropped] : known.dropped_tables) {
+    if (!dropped.rests_in_trash()) locations.insert(dropped.location);
+  }
   for (const auto& [key, partition] : known.partitions)
     locations.insert(partition.storage.location);
   locations.erase("");

@@ -10,6 +10,7 @@
 #include "proto/wire/catalog_wire.h"
 #include "proto/wire/enums_wire.h"
 #include "proto/wire/file_wire.h"
+#include "proto/wire/history_wire.h"
 #include "proto/wire/page_token.h"
 #include "proto/wire/snapshot_wire.h"
 #include "proto/wire/table_wire.h"
@@ -33,6 +34,8 @@ absl::StatusOr<state::TableWrites> ReadWrites(const v1::TableWrites& from,
   writes.writes.reserve(from.writes_size());
   writes.files_listed = from.files_listed();
   writes.partitions_only = from.partitions_only();
+  writes.rows = wire::RowCountsOf(from);
+  writes.rolls_back = from.rolls_back();
   for (int i = 0; i < from.writes_size(); ++i) {
     const v1::PartitionWrite& write = from.writes(i);
     state::PartitionWrite& to = writes.writes.emplace_back();

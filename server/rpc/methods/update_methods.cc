@@ -85,7 +85,7 @@ absl::Status UpdateTable(const Dependencies& d,
     if (location != before.row.location)
       location = WithSchemeOfRoot(d.facts.warehouse_roots, location);
   }
-  SKEP_RETURN_IF_ERROR(context.state.UpdateTable(name, command, context.unit));
+  SKEP_RETURN_IF_ERROR(context.state.UpdateTable(name, command, context.now, context.unit));
   SKEP_ASSIGN_OR_RETURN(
       const state::TableInfo info,
       context.state.GetTable(command.definition ? command.definition->name : name));

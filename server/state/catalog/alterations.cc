@@ -188,8 +188,12 @@ void Alterations::Apply(State::Impl& s, TxnId txn, Now now, Unit& unit) const {
     }
     if (!one.changes_definition()) continue;
     const TableRow& table = *s.registry.Find(one.id);
-    s.ReplaceTable(WithProperties(table, one.properties, one.unset_properties).value_or(table),
-                   unit);
+    TableRow with_properties =
+        WithProperties(table, one.properties, one.unset_properties).value_or(table);
+    TableRow altered = with_properties;
+    if (!one.columns.empty()) altered.schema.columns = one.columns;
+    s.KeepFormerDefinition(altered, now, unit);
+    s.ReplaceTable(std::move(with_properties), unit);
     s.attachments.Apply(one.id, one.attachments, unit);
     if (one.new_name) {
       s.EndWaiters(

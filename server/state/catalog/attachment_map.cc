@@ -48,6 +48,16 @@ void AttachmentMap::EraseAll(TableId table, const std::string& scope, Unit& unit
     Set(table, scope, {.key = one.key}, unit);
 }
 
+void AttachmentMap::EraseWithPrefix(TableId table, std::string_view prefix, Unit& unit) {
+  Attachments removals;
+  const auto end = values_.lower_bound({table.Next(), "", ""});
+  for (auto it = values_.lower_bound({table, "", ""}); it != end; ++it) {
+    const auto& [its_table, scope, key] = it->first;
+    if (key.starts_with(prefix)) removals.push_back({scope, key, ""});
+  }
+  Apply(table, removals, unit);
+}
+
 void AttachmentMap::ForgetTable(TableId table) {
   values_.erase(values_.lower_bound({table, "", ""}), values_.lower_bound({table.Next(), "", ""}));
 }

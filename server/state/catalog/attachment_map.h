@@ -17,6 +17,8 @@ class AttachmentMap {
   void Apply(TableId table, const Attachments& changes, Unit& unit);
   void Apply(const std::string& database, const Attachments& changes, Unit& unit);
   void EraseAll(TableId table, const std::string& scope, Unit& unit);
+  // From the table and all its partitions.
+  void EraseWithPrefix(TableId table, std::string_view prefix, Unit& unit);
   // Has no effects, because EraseTable covers these rows.
   void ForgetTable(TableId table);
 

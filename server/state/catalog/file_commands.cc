@@ -29,17 +29,22 @@ std::vector<std::string> State::StoredPartitions(TableId table) const {
   return names;
 }
 
-void State::UpdateRecord(const RecordUpdate& update, Unit& unit) {
+void State::UpdateRecord(const RecordUpdate& update, Now now, Unit& unit) {
   Impl& s = *impl_;
   if (s.registry.Find(update.table) == nullptr) return;
   if (!update.partition.empty() && !s.registry.HasPartition(update.table, update.partition)) return;
+  RecordedFiles replaced;
   for (const std::string& path : update.erase) {
+    const RecordedFile* const file = s.files.Find({update.table, update.partition, path, {}});
+    if (file != nullptr && !update.undone.contains(path)) replaced.emplace(path, *file);
     s.files.Erase(update.table, update.partition, path, unit);
   }
+  s.history.AddReplaced(update.table, update.partition, replaced, unit.seq(), unit.effects());
   s.files.Put(update.table, update.partition, update.put, unit);
   // Views and statistics are judged by write ids, so the change takes one.
   if (update.rows_changed) {
     s.SkipWriteIds(update.table, s.registry.Find(update.table)->next_write_id, unit);
+    s.RestartHistory(update.table, now, unit);
     // Rows may be numbered differently now, so deletes that are under way must not commit.
     s.marks.Record(update.table, update.partition, WriteOp::kUpdate, unit.seq(), TxnId());
   }
@@ -76,6 +81,7 @@ bool State::NoteFileCheck(const FileCheck& check, Now now, Unit& unit) {
   s.files.Put(row, unit);
   if (was_damaged) {
     UpdateRecord({.table = row.table, .partition = row.partition, .rows_changed = check.accepted},
+                 now,
                  unit);
   }
   return true;

@@ -21,8 +21,8 @@ bool IsDue(const std::string& path, const RecordedFile& file, const ScrubCutoff&
 
 }  // namespace
 
-const FileRecords::Files& FileRecords::FilesOf(TableId table, const std::string& partition) const {
-  static const Files* const none = new Files;
+const RecordedFiles& FileRecords::FilesOf(TableId table, const std::string& partition) const {
+  static const RecordedFiles* const none = new RecordedFiles;
   const auto known = tables_.find(table);
   if (known == tables_.end()) return *none;
   const auto files = known->second.files.find(partition);
@@ -35,13 +35,7 @@ FileRecord FileRecords::Of(const TableRow& table, const std::string& partition) 
   const auto found = tables_.find(table.id);
   if (found == tables_.end()) return record;
   const Table& known = found->second;
-  for (const auto& [path, file] : FilesOf(table.id, partition)) {
-    record.files.emplace_hint(record.files.end(), path, file.size);
-    if (const auto checksum = file.known_checksum()) {
-      record.checksums.emplace_hint(record.checksums.end(), path, *checksum);
-    }
-    if (file.damaged) record.damaged.insert(path);
-  }
+  for (const auto& [path, file] : FilesOf(table.id, partition)) record.Add(path, file);
   for (const std::string& scope : {std::string(), partition}) {
     const auto range = known.unrecorded.find(scope);
     if (range == known.unrecorded.end()) continue;
@@ -51,7 +45,7 @@ FileRecord FileRecords::Of(const TableRow& table, const std::string& partition) 
 }
 
 const RecordedFile* FileRecords::Find(const FileRow& key) const {
-  const Files& files = FilesOf(key.table, key.partition);
+  const RecordedFiles& files = FilesOf(key.table, key.partition);
   const auto file = files.find(key.path);
   return file == files.end() ? nullptr : &file->second;
 }
@@ -95,11 +89,12 @@ void FileRecords::Put(TableId table,
                       const FileChecksums& checksums,
                       Timestamp written_at) {
   if (files.empty()) return;
-  Files& known = tables_[table].files[partition];
+  RecordedFiles& known = tables_[table].files[partition];
   for (const auto& [path, size] : files) {
     RecordedFile file{.size = size};
     const std::optional<uint32_t> checksum = FindChecksum(checksums, path);
     if (checksum) file = {size, *checksum, written_at};
+    if (size > 0 && path.ends_with('/')) file.output_seq = unit.seq();
     RecordedFile& entry = known.try_emplace(known.end(), path, file)->second;
     if (checksum || entry.size != size) entry = file;
     unit.Add(skep::Put<FileRow>{{table, partition, path, entry}});
@@ -172,7 +167,7 @@ void FileRecords::FinishRecording(TableId table, const std::set<std::string>& un
 void FileRecords::Load(const StoredState& stored) {
   for (const auto& [key, file] : stored.files) {
     const auto& [table, partition, path] = key;
-    Files& files = tables_[table].files[partition];
+    RecordedFiles& files = tables_[table].files[partition];
     files.emplace_hint(files.end(), path, file);
   }
   for (const auto& [key, row] : stored.unrecorded) {

@@ -8,6 +8,7 @@
 
 #include "server/state/state.h"
 #include "storage/model/file_record.h"
+#include "storage/model/history/encoding.h"
 
 namespace skep::state {
 
@@ -18,6 +19,7 @@ class FileRecords {
  public:
   FileRecord Of(const TableRow& table, const std::string& partition) const;
 
+  const RecordedFiles& FilesOf(TableId table, const std::string& partition) const;
   const RecordedFile* Find(const FileRow& key) const;
   // The path of a file that is marked as damaged, or null.
   const std::string* FindDamaged(TableId table, const std::string& partition) const;
@@ -53,14 +55,11 @@ class FileRecords {
 
  private:
   using Ranges = std::map<std::string, UnrecordedRow>;  // by partition
-  using Files = std::map<std::string, RecordedFile>;    // by path
   struct Table {
-    std::map<std::string, Files> files;  // by partition
+    std::map<std::string, RecordedFiles> files;  // by partition
     Ranges unrecorded;
     std::optional<Ranges> added;  // since BeginRecording; not stored
   };
-
-  const Files& FilesOf(TableId table, const std::string& partition) const;
 
   std::map<TableId, Table> tables_;
 };

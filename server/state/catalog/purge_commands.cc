@@ -30,23 +30,61 @@ bool IsBeingCompacted(const State::Impl& s, TableId table, const std::string& pa
                               [](const CompactionRow& row) { return IsTerminal(row.state); });
 }
 
+PurgeTarget TargetOfDropped(const DroppedTableRow& row) {
+  return {.table = row.id,
+          .name = row.name,
+          .location = row.location,
+          .dropped_seq = row.dropped_seq,
+          .trash_path = row.trash_path,
+          .trash_time = row.trash_time,
+          .undrop = row.undrop};
+}
+
+void FinishTablePurge(State::Impl& s, const PurgeTarget& target, Unit& unit) {
+  Registry& registry = s.registry;
+  if (registry.trashed().contains(target.table)) return registry.ExpireTrashed(target.table, unit);
+  if (registry.Dropped(target.table) == nullptr) return;
+  DroppedTableRow row = *registry.Dropped(target.table);
+  if (target.trash_path.empty()) return registry.FinishPurge(target.table, unit);
+  s.retired.Retire(*registry.RowOfDropped(row.id), s.write_ids.AbortedOf(row.id), unit);
+  row.purge = false;
+  row.trash_path = target.trash_path;
+  row.trash_time = target.trash_time;
+  registry.UpdateDropped(std::move(row), unit);
+}
+
 }  // namespace
 
 void State::Impl::SchedulePurge(TableId id, bool trash, Unit& unit) {
-  if (trash) attachments.Apply(id, {{"", kTrashAttachment, "true"}}, unit);
+  attachments.Apply(id, {{"", kTrashAttachment, trash ? "true" : ""}}, unit);
   registry.SchedulePurge(id, unit);
 }
 
-std::vector<PurgeTarget> State::PurgeTargets() const {
+bool State::Impl::GoesToTrash(TableId id) const {
+  return !attachments.Find(id, "", kTrashAttachment).empty();
+}
+
+bool State::Impl::HasExpired(const DroppedTableRow& row, Timestamp now) const {
+  const auto retention =
+      std::min(options.trash_retention(), RetentionOf(*registry.RowOfDropped(row.id)).trash);
+  return row.rests_in_trash() && row.trash_time <= now - retention;
+}
+
+std::vector<PurgeTarget> State::PurgeTargets(Timestamp now) const {
   const Impl& s = *impl_;
   const CommitSeq oldest = s.live.OldestOr(s.published);
   std::vector<PurgeTarget> targets;
   for (const auto& [id, row] : s.registry.dropped()) {
-    if (!row.purge || row.dropped_seq > oldest || !s.CheckRootOf(row.location).ok()) continue;
-    targets.push_back({id, row.name, row.location, "", row.dropped_seq});
-    if (s.attachments.Find(id, "", kTrashAttachment).empty()) continue;
+    const bool is_due = row.undrop || (row.purge && row.dropped_seq <= oldest);
+    if (!is_due || !s.CheckRootOf(row.location).ok()) continue;
+    targets.push_back(TargetOfDropped(row));
+    if (!s.GoesToTrash(id)) continue;
     const int64_t high = s.registry.RowOfDropped(id)->next_write_id.value() - 1;
     targets.back().trashed = {.table = row.name, .ids = {high, {}, s.write_ids.AbortedOf(id)}};
+  }
+  for (const auto& [id, row] : s.registry.trashed()) {
+    if (s.HasExpired(row, now) && s.CheckRootOf(row.location).ok())
+      targets.push_back(TargetOfDropped(row));
   }
   for (const auto& [name, id] : s.registry.names()) {
     const Registry::PartitionMap& dropped = s.registry.DroppedPartitions(id);
@@ -74,16 +112,14 @@ int64_t State::PendingPurges() const {
 
 void State::FinishPurge(const PurgeTarget& target, Unit& unit) {
   Registry& registry = impl_->registry;
-  if (target.partition.empty()) {
-    if (registry.Dropped(target.table) != nullptr) registry.FinishPurge(target.table, unit);
-    return;
-  }
+  if (target.partition.empty()) return FinishTablePurge(*impl_, target, unit);
   if (registry.Find(target.table) == nullptr) return;
   const Registry::PartitionMap& dropped = registry.DroppedPartitions(target.table);
   const auto found = dropped.find(target.partition);
   if (found != dropped.end() && found->second == target.dropped_seq) {
     registry.ForgetPartition(target.table, target.partition, unit);
     impl_->files.ErasePartition(target.table, target.partition, unit);
+    impl_->history.ForgetPartition(target.table, target.partition, unit.effects());
     impl_->SetDamage(target.table, target.partition, absl::OkStatus());
   }
 }

@@ -97,7 +97,7 @@ absl::Status Registry::CheckFree(const TableName& name,
                                  const std::string& location,
                                  const RequestKey& by,
                                  bool external) const {
-  if (names_.contains(name)) return CheckNameFree(name);
+  if (names_.contains(name) || IsBeingUndropped(name)) return CheckNameFree(name);
   for (const auto& [other, reservation] : reserved_) {
     if (by.given() && reservation.by.id == by.id) continue;
     if (other == name) return NameTaken(name, "is being registered right now");
@@ -117,6 +117,7 @@ absl::Status Registry::CheckNameFree(const TableName& name) const {
                      "lists and `skepctl abort` ends");
   }
   if (names_.contains(name)) return NameTaken(name, "exists");
+  if (IsBeingUndropped(name)) return NameTaken(name, "is being brought back by UNDROP TABLE");
   if (reserved_.contains(name)) return NameTaken(name, "is being registered right now");
   return absl::OkStatus();
 }
@@ -128,7 +129,7 @@ bool Registry::IsLeftBehind(const std::string& location) const {
   if (shared != shared_locations_.end())
     return !tables_.at(shared->second).row.altered_seq.is_none();
   return std::ranges::any_of(dropped_, [&](const auto& entry) {
-    return entry.second.purge && entry.second.location == location;
+    return (entry.second.purge || entry.second.undrop) && entry.second.location == location;
   });
 }
 
@@ -285,40 +286,6 @@ void Registry::Alter(TableId id, const TableName& name, std::vector<Column> colu
   Save(id, unit);
 }
 
-void Registry::SchedulePurge(TableId id, Unit& unit) {
-  DroppedTableRow& row = dropped_.at(id);
-  row.purge = true;
-  dropped_by_age_.erase({row.dropped_seq, id});
-  unit.Add(Put<DroppedTableRow>{row});
-}
-
-void Registry::FinishPurge(TableId id, Unit& unit) {
-  DroppedTableRow stored = dropped_.at(id);
-  stored.purge = false;
-  dropped_by_age_.insert({stored.dropped_seq, id});
-  unit.Add(Put<DroppedTableRow>{std::move(stored)});
-}
-
-const DroppedTableRow* Registry::DroppedAfter(const TableName& name, CommitSeq seq) const {
-  const auto it = dropped_names_.find(name);
-  if (it == dropped_names_.end()) return nullptr;
-  for (TableId id : it->second) {
-    const DroppedTableRow& row = dropped_.at(id);
-    if (row.dropped_seq > seq) return &row;
-  }
-  return nullptr;
-}
-
-const DroppedTableRow* Registry::Dropped(TableId id) const {
-  const auto it = dropped_.find(id);
-  return it == dropped_.end() ? nullptr : &it->second;
-}
-
-const TableRow* Registry::RowOfDropped(TableId id) const {
-  const auto it = kept_.find(id);
-  return it == kept_.end() ? nullptr : &it->second.row;
-}
-
 void Registry::AddPartition(TableId table, const std::string& name, Unit& unit) {
   const auto it = tables_.find(table);
   if (it == tables_.end()) return;
@@ -454,25 +421,15 @@ std::vector<TableRow> Registry::Seal(CommitSeq oldest, Unit& unit) {
     forgotten.push_back(std::move(kept_[id].row));
     forgotten.back().id = id;
     kept_.erase(id);
-    const auto name = dropped_names_.find(dropped_.at(id).name);
-    name->second.erase(id);
-    if (name->second.empty()) dropped_names_.erase(name);
-    dropped_.erase(id);
+    UnlinkDropped(id);
   }
   return forgotten;
-}
-
-void Registry::LinkDropped(DroppedTableRow row) {
-  dropped_names_[row.name].insert(row.id);
-  if (!row.purge) dropped_by_age_.insert({row.dropped_seq, row.id});
-  const TableId id = row.id;
-  dropped_[id] = std::move(row);
 }
 
 void Registry::Load(const StoredState& stored) {
   for (const auto& [id, row] : stored.dropped_tables) LinkDropped(row);
   const auto table_of = [&](TableId id) -> Table& {
-    return dropped_.contains(id) ? kept_[id] : tables_[id];
+    return stored.dropped_tables.contains(id) ? kept_[id] : tables_[id];
   };
   for (const auto& [id, row] : stored.tables) {
     Table& table = table_of(id);
@@ -480,7 +437,7 @@ void Registry::Load(const StoredState& stored) {
     last_altered_ = std::max(last_altered_, row.altered_seq);
     table.name = std::make_shared<const TableName>(row.name);
     const bool migrated = AbsorbLegacyProperties(table.row);
-    if (dropped_.contains(id)) continue;
+    if (kept_.contains(id)) continue;
     if (migrated) changed_.insert(id);
     Link(table.row);
     LinkLocation(table.row);
@@ -490,7 +447,7 @@ void Registry::Load(const StoredState& stored) {
     if (!row.dropped_seq.is_none())
       table_of(row.table).dropped_partitions[row.name] = row.dropped_seq;
     if (row.storage != PartitionStorage()) table_of(row.table).storage[row.name] = row.storage;
-    if (!row.storage.location.empty() && !dropped_.contains(row.table))
+    if (!row.storage.location.empty() && !kept_.contains(row.table))
       shared_locations_.emplace(row.storage.location, row.table);
     IndexSpelling(table_of(row.table), row.name);
   }
@@ -509,6 +466,7 @@ void Registry::Store(StoredState& out) const {
     }
   }
   out.dropped_tables = dropped_;
+  out.dropped_tables.insert(trashed_.begin(), trashed_.end());
 }
 
 }  // namespace skep::state

@@ -96,6 +96,14 @@ class Registry {
   // The purge counts as pending until Seal forgets the table and frees its location.
   void FinishPurge(TableId id, Unit& unit);
   const std::map<TableId, DroppedTableRow>& dropped() const { return dropped_; }
+  // Those that rest in the trash. They are not among `dropped`, but RowOfDropped knows them.
+  const std::map<TableId, DroppedTableRow>& trashed() const { return trashed_; }
+  // Replaces the row of a table in either of those.
+  void UpdateDropped(DroppedTableRow row, Unit& unit);
+  // The next Seal forgets it.
+  void ExpireTrashed(TableId id, Unit& unit);
+  // `row` has the id of a dropped table, and a name and a location that are free.
+  void Undrop(TableRow row, Unit& unit);
   // A table of this name was dropped after `seq`.
   const DroppedTableRow* DroppedAfter(const TableName& name, CommitSeq seq) const;
   const DroppedTableRow* Dropped(TableId id) const;
@@ -160,12 +168,15 @@ class Registry {
   void UnlinkLocation(const TableRow& row);
   void UnlinkShared(const std::string& location, TableId table);
   void LinkDropped(DroppedTableRow row);
+  void UnlinkDropped(TableId id);
+  bool IsBeingUndropped(const TableName& name) const;
 
   std::unordered_map<TableId, Table> tables_;
   std::map<TableName, TableId> names_;
   std::map<std::string, TableId> locations_;  // of transactional tables, and the targets of moves
   std::multimap<std::string, TableId> shared_locations_;  // of external tables and partitions
   std::map<TableId, DroppedTableRow> dropped_;
+  std::map<TableId, DroppedTableRow> trashed_;
   std::unordered_map<TableId, Table> kept_;  // of the dropped ones
   std::map<TableName, std::set<TableId>> dropped_names_;
   std::set<std::pair<CommitSeq, TableId>> dropped_by_age_;

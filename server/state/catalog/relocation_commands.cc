@@ -139,6 +139,7 @@ absl::StatusOr<bool> State::Relocate(const RelocateTable& command, Now now, Unit
     s.registry.SetStorage(id, name, std::move(storage), unit);
   }
   if (IsInside(row.location, command.from)) s.retired.Retire(row, s.write_ids.AbortedOf(id), unit);
+  if (IsTransactional(row.kind)) s.history.AddFormerLocation(row, now.wall, unit.effects());
   row.location = Relocated(row.location, command);
   // A stalled writer of a table that was dropped there must not meet its write id again.
   if (IsTransactional(row.kind))

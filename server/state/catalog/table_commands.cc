@@ -241,6 +241,7 @@ TableId State::Impl::AddTable(TableRow row, Added how, const IdSet& aborted, Now
   const bool registered = how == Added::kRegistered;
   const IdSet inherited = !IsTransactional(row.kind) ? IdSet() : retired.Inherit(row, unit);
   registry.Add(std::move(row), unit);
+  if (IsTransactional(registry.Find(id)->kind)) history.Restart(id, now.wall, unit.effects());
   if (visible) unit.events().Add(TableAddedEvent{EventTableOf(id), registered});
   write_ids.AddTable(id, aborted.With(inherited), unit);
   return id;

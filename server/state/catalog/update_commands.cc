@@ -147,16 +147,20 @@ void State::Impl::ReplaceTable(TableRow row, Unit& unit) {
 absl::Status State::SetProperties(const TableName& name,
                                   const Properties& set,
                                   const std::vector<std::string>& unset,
-                                  Now /*now*/,
+                                  Now now,
                                   Unit& unit) {
   const TableRow* found = impl_->registry.Find(name);
   if (found == nullptr) return NoSuchTable(name);
   SKEP_ASSIGN_OR_RETURN(TableRow changed, WithProperties(*found, set, unset));
+  impl_->KeepFormerDefinition(changed, now, unit);
   impl_->ReplaceTable(std::move(changed), unit);
   return absl::OkStatus();
 }
 
-absl::Status State::UpdateTable(const TableName& name, const ChangeTable& command, Unit& unit) {
+absl::Status State::UpdateTable(const TableName& name,
+                                const ChangeTable& command,
+                                Now now,
+                                Unit& unit) {
   const Registry& registry = impl_->registry;
   const TableRow* found = registry.Find(name);
   if (found == nullptr) return NoSuchTable(name);
@@ -166,6 +170,7 @@ absl::Status State::UpdateTable(const TableName& name, const ChangeTable& comman
   if (command.definition) SKEP_RETURN_IF_ERROR(Redefine(*impl_, *command.definition, table));
   for (const Attachment& attachment : command.attachments)
     SKEP_RETURN_IF_ERROR(CheckAttachable(registry, table, attachment.partition));
+  impl_->KeepFormerDefinition(table, now, unit);
   const std::vector<Column> former_columns = found->schema.columns;
   if (command.definition) {
     ApplyDefinition(*impl_, table.id, *command.definition, unit);

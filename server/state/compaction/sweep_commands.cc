@@ -20,7 +20,9 @@ std::vector<SweepTarget> State::SweepTargets() const {
                        .partition_levels = table.schema.partition_columns.size(),
                        .aborted_write_ids = s.write_ids.aborted_count(id),
                        .has_unrecorded = !table.files_recorded || s.files.HasNewUnrecorded(id),
-                       .damaged = !s.CheckNotDamaged(id).ok()});
+                       .damaged = !s.CheckNotDamaged(id).ok(),
+                       .retention = s.RetentionOf(table),
+                       .erased_at = s.history.ErasedAt(id)});
     if (const auto it = s.suspended.find(id); it != s.suspended.end()) {
       targets.back().suspended_at = it->second.highest_txn;
     }

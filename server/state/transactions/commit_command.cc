@@ -474,6 +474,7 @@ absl::StatusOr<CommittedTxn> State::Commit(const CommitTxn& command, Now now, Un
     s.registry.AddPartition(write.table, directories.Of(write), unit);
   }
   RecordFiles(s, *txn, command, declared, directories, new_partitions, now, unit);
+  s.AddVersions(*txn, command, declared, writes, now, unit);
   writes = directories.Of(std::move(writes));
   s.ApplyWrites(id, writes, now, unit);
   alterations.Apply(s, id, now, unit);

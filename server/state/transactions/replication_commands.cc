@@ -150,6 +150,7 @@ absl::StatusOr<AdoptedWriteIds> State::Adopt(const AdoptWriteIds& command, Now n
   ReleaseInheritedIds(s, table, unit);
   s.SkipWriteIds(table, command.highest, unit);
   s.write_ids.AbortSkipped(table, command.aborted, unit);
+  s.RestartHistory(table, now, unit);
   s.changes.Record(table, "", unit.seq());
   s.registry.Save(table, unit);
   AdoptedWriteIds adopted{true, s.registry.Find(table)->next_write_id, {}};

@@ -1,6 +1,7 @@
 #include "storage/compact/trash/trash.h"
 
 #include <algorithm>
+#include <functional>
 #include <optional>
 
 #include <absl/time/time.h>
@@ -187,6 +188,21 @@ absl::Status DeleteBatch(fs::FileSystem& fs, const std::string& dir, const Marke
   return fs.RemoveTree(expired);
 }
 
+absl::Status ExpireBatchesIf(fs::FileSystem& fs,
+                             const std::string& dir,
+                             const std::function<bool(const TrashBatch&)>& is_due) {
+  SKEP_ASSIGN_OR_RETURN(const std::vector<MarkedBatch> batches, ListMarkedBatches(fs, dir));
+  for (const MarkedBatch& marked : batches) {
+    if (!is_due(marked.batch) || MayBeFinished(fs, dir, marked)) continue;
+    Log(LogLevel::kInfo, "trash.expire", {{"path", marked.batch.PathIn(dir)}});
+    SKEP_RETURN_IF_ERROR(DeleteBatch(fs, dir, marked));
+  }
+  if (!std::ranges::all_of(batches, is_due, &MarkedBatch::batch)) return absl::OkStatus();
+  const std::string trash = fs::JoinPath(dir, acid::kTrashDir);
+  const auto left = fs.List(trash);
+  return left.ok() && left->empty() ? fs.RemoveTree(trash) : absl::OkStatus();
+}
+
 // Collects the topmost paths below `from` that are free below `to`. Ordinary directories that exist
 // on both sides are merged if `merge` is set, since original files are removed from them one by
 // one.
@@ -256,6 +272,18 @@ absl::StatusOr<std::vector<std::string>> FinishRestore(fs::FileSystem& fs,
   return moves;
 }
 
+absl::Status CannotUndrop(const std::string& dir, const std::string& problem) {
+  return MakeError(ErrorReason::kOperationNotAllowed,
+                   Printable(dir) + problem,
+                   {{"path", dir}, {"operation", "undrop"}});
+}
+
+absl::Status VacateForUndrop(fs::FileSystem& fs, const std::string& destination) {
+  SKEP_ASSIGN_OR_RETURN(const auto occupants, fs::ListOrEmpty(fs, destination));
+  return occupants.empty() ? fs.RemoveEmptyDirectory(destination)
+                           : CannotUndrop(destination, " is not empty; move it away");
+}
+
 }  // namespace
 
 std::string_view TrashReasonName(TrashReason reason) {
@@ -304,6 +332,51 @@ absl::Status TrashDirectory(fs::FileSystem& fs,
   }
   SKEP_RETURN_IF_ERROR(MoveToTrash(fs, parent, name, batch));
   return fs.SyncDirectory(fs::ParentPath(fs::JoinPath(path, name)));
+}
+
+absl::StatusOr<std::optional<TrashBatch>> FindTrashedTable(fs::FileSystem& fs,
+                                                           const std::string& parent,
+                                                           const std::string& name,
+                                                           std::string_view write_ids) {
+  const absl::Status present = fs.Stat(fs::JoinPath(parent, name)).status();
+  if (present.ok()) return FindInterruptedMove(fs, parent, name, TrashReason::kDropped);
+  if (!absl::IsNotFound(present)) SKEP_RETURN_IF_ERROR(present);
+  SKEP_ASSIGN_OR_RETURN(const std::vector<TrashBatch> batches, ListTrash(fs, parent));
+  for (auto batch = batches.rbegin(); batch != batches.rend(); ++batch) {
+    const auto found =
+        fs::ReadSmallFile(fs,
+                          fs::JoinPath(batch->PathIn(parent), name) + std::string(kWriteIdsSuffix),
+                          kMaxSmallFileBytes);
+    if (!absl::IsNotFound(found.status())) SKEP_RETURN_IF_ERROR(found.status());
+    if (found.ok() && *found == write_ids) return *batch;
+  }
+  return std::nullopt;
+}
+
+absl::Status RestoreTrashedTable(fs::FileSystem& fs,
+                                 const std::string& parent,
+                                 const std::string& name,
+                                 const TrashBatch& batch,
+                                 const std::string& destination) {
+  const std::string path = batch.PathIn(parent);
+  const std::string source = fs::JoinPath(path, name);
+  SKEP_ASSIGN_OR_RETURN(const std::string begun, InterruptedDestination(fs, path));
+  const bool is_gone = absl::IsNotFound(fs.Stat(source).status());
+  if (begun != destination) {
+    if (is_gone)
+      return CannotUndrop(source,
+                          " is no longer in the trash; put it back, or register it where it is");
+    SKEP_RETURN_IF_ERROR(CheckRestorable(fs, parent, batch, destination));
+    SKEP_RETURN_IF_ERROR(VacateForUndrop(fs, destination));
+    SKEP_RETURN_IF_ERROR(fs.RemoveFile(RestoringMarker(path)));  // a crash can leave it empty
+    SKEP_RETURN_IF_ERROR(fs::WriteSmallFile(fs, RestoringMarker(path), destination));
+  }
+  if (!is_gone) {
+    SKEP_RETURN_IF_ERROR(fs::IsObjectStore(parent) ? FinishRename(fs, source, destination)
+                                                   : fs.RenameNoReplace(source, destination));
+  }
+  SKEP_RETURN_IF_ERROR(fs.SyncDirectory(parent));
+  return fs.RemoveTree(path);
 }
 
 absl::StatusOr<std::vector<TrashBatch>> ListTrash(fs::FileSystem& fs, const std::string& dir) {
@@ -376,16 +449,12 @@ absl::StatusOr<std::vector<std::string>> RestoreFromTrash(fs::FileSystem& fs,
 }
 
 absl::Status ExpireTrash(fs::FileSystem& fs, const std::string& dir, Timestamp cutoff) {
-  SKEP_ASSIGN_OR_RETURN(const std::vector<MarkedBatch> batches, ListMarkedBatches(fs, dir));
-  for (const MarkedBatch& marked : batches) {
-    if (marked.batch.time > cutoff) return absl::OkStatus();
-    if (MayBeFinished(fs, dir, marked)) continue;
-    Log(LogLevel::kInfo, "trash.expire", {{"path", marked.batch.PathIn(dir)}});
-    SKEP_RETURN_IF_ERROR(DeleteBatch(fs, dir, marked));
-  }
-  const std::string trash = fs::JoinPath(dir, acid::kTrashDir);
-  const auto left = fs.List(trash);
-  return left.ok() && left->empty() ? fs.RemoveTree(trash) : absl::OkStatus();
+  return ExpireBatchesIf(fs, dir, [&](const TrashBatch& batch) { return batch.time <= cutoff; });
+}
+
+absl::Status ExpireBatch(fs::FileSystem& fs, const std::string& dir, const TrashBatch& batch) {
+  return ExpireBatchesIf(
+      fs, dir, [&](const TrashBatch& one) { return one.Name() == batch.Name(); });
 }
 
 }  // namespace skep::compact

@@ -6,6 +6,7 @@
 // A dropped table goes to the trash of the directory above it. A batch that an interrupted move,
 // restore or expiry has left incomplete is known as such (trash_markers.h).
 
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -46,6 +47,21 @@ absl::Status TrashDirectory(fs::FileSystem& fs,
                             Timestamp now,
                             std::string_view write_ids = "");
 
+// The newest batch into which TrashDirectory has put, or begun to put, that table. Unset if its
+// directory is untouched, or gone without a trace.
+absl::StatusOr<std::optional<TrashBatch>> FindTrashedTable(fs::FileSystem& fs,
+                                                           const std::string& parent,
+                                                           const std::string& name,
+                                                           std::string_view write_ids);
+// Moves that table to `destination`, and leaves only the batch's marker, by which a repeat knows
+// the directory there. Errors: kOperationNotAllowed if nothing has moved and a
+// repeat will not help.
+absl::Status RestoreTrashedTable(fs::FileSystem& fs,
+                                 const std::string& parent,
+                                 const std::string& name,
+                                 const TrashBatch& batch,
+                                 const std::string& destination);
+
 // Oldest first. Anything in the trash that is not named like a batch is ignored.
 absl::StatusOr<std::vector<TrashBatch>> ListTrash(fs::FileSystem& fs, const std::string& dir);
 
@@ -71,5 +87,7 @@ absl::StatusOr<std::vector<std::string>> RestoreFromTrash(fs::FileSystem& fs,
 // Deletes the batches made at or before `cutoff`, and the trash itself if that empties it. Keeps
 // one whose move or restore can still be finished. Must not run concurrently with MoveToTrash.
 absl::Status ExpireTrash(fs::FileSystem& fs, const std::string& dir, Timestamp cutoff);
+// The same for one batch, which need not exist.
+absl::Status ExpireBatch(fs::FileSystem& fs, const std::string& dir, const TrashBatch& batch);
 
 }  // namespace skep::compact

@@ -70,6 +70,8 @@ inline constexpr uint8_t kTagOf<Put<RetiredLocationRow>> = 22;
 template <>
 inline constexpr uint8_t kTagOf<Put<AttachmentRow>> = 23;
 template <>
+inline constexpr uint8_t kTagOf<Put<HistoryRow>> = 24;
+template <>
 inline constexpr uint8_t kTagOf<EraseTxn> = 33;
 template <>
 inline constexpr uint8_t kTagOf<EraseAbortedTxns> = 34;
@@ -109,6 +111,8 @@ template <>
 inline constexpr uint8_t kTagOf<EraseRetiredLocation> = 51;
 template <>
 inline constexpr uint8_t kTagOf<EraseAttachment> = 52;
+template <>
+inline constexpr uint8_t kTagOf<EraseHistory> = 53;
 
 using ReadEffect = void (*)(FieldReader&, Effects&);
 

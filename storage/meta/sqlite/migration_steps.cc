@@ -316,6 +316,23 @@ constexpr std::string_view kCompactionProperties = R"sql(
 ALTER TABLE compactions ADD COLUMN properties TEXT NOT NULL DEFAULT '{}';
 )sql";
 
+constexpr std::string_view kTableHistory = R"sql(
+ALTER TABLE files ADD COLUMN output_seq INTEGER NOT NULL DEFAULT 0;
+ALTER TABLE dropped_tables ADD COLUMN trash_path TEXT NOT NULL DEFAULT '';
+ALTER TABLE dropped_tables ADD COLUMN trash_time_ms INTEGER NOT NULL DEFAULT 0;
+ALTER TABLE dropped_tables ADD COLUMN undrop INTEGER NOT NULL DEFAULT 0;
+
+CREATE TABLE history (
+  table_id INTEGER NOT NULL,
+  kind INTEGER NOT NULL,
+  partition_name TEXT NOT NULL,
+  number INTEGER NOT NULL,
+  time_ms INTEGER NOT NULL,
+  data BLOB NOT NULL,
+  PRIMARY KEY (table_id, kind, partition_name, number)
+) STRICT, WITHOUT ROWID;
+)sql";
+
 constexpr MigrationStep kSteps[] = {
     {1, "first schema", kFirstSchema},
     {2, "store identity", kStoreIdentity},
@@ -330,6 +347,7 @@ constexpr MigrationStep kSteps[] = {
     {11, "attachments, database definitions and moving tables", kAttachments},
     {12, "checksums of files", kChecksums},
     {13, "properties of compactions", kCompactionProperties},
+    {14, "the history of tables", kTableHistory},
 };
 
 }  // namespace

@@ -67,6 +67,7 @@ absl::StatusOr<StoredState> ReadState(Database& db) {
                                          PartitionRow,
                                          RetiredLocationRow,
                                          AttachmentRow,
+                                         HistoryRow,
                                          FileRow,
                                          UnrecordedRow,
                                          WriteIdRow,

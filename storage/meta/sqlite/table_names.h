@@ -26,6 +26,8 @@ inline constexpr std::string_view kTableOf<DatabaseRow> = "databases";
 template <>
 inline constexpr std::string_view kTableOf<AttachmentRow> = "attachments";
 template <>
+inline constexpr std::string_view kTableOf<HistoryRow> = "history";
+template <>
 inline constexpr std::string_view kTableOf<TableRow> = "tables";
 template <>
 inline constexpr std::string_view kTableOf<DroppedTableRow> = "dropped_tables";

@@ -63,6 +63,7 @@ std::vector<std::string> SqlOf(const EraseTable&) {
   return DeleteFrom({kTableOf<TableRow>,
                      kTableOf<PartitionRow>,
                      kTableOf<AttachmentRow>,
+                     kTableOf<HistoryRow>,
                      kTableOf<FileRow>,
                      kTableOf<UnrecordedRow>,
                      kTableOf<WriteIdRow>,
@@ -83,6 +84,10 @@ std::vector<std::string> SqlOf(const EraseRetiredLocation&) {
 }
 std::vector<std::string> SqlOf(const EraseAttachment&) {
   return DeleteFrom({kTableOf<AttachmentRow>}, "table_id = ?1 AND scope = ?2 AND key = ?3");
+}
+std::vector<std::string> SqlOf(const EraseHistory&) {
+  return DeleteFrom({kTableOf<HistoryRow>},
+                    "table_id = ?1 AND kind = ?2 AND partition_name = ?3 AND number = ?4");
 }
 std::vector<std::string> SqlOf(const EraseFile&) {
   return DeleteFrom({kTableOf<FileRow>}, "table_id = ?1 AND partition_name = ?2 AND path = ?3");

@@ -26,7 +26,7 @@ class ScrubberTest : public ::testing::Test {
     ASSERT_THAT(world_.fs.CreateDirectories(fs::ParentPath(PathOf(name))), IsOk());
     std::ofstream(PathOf(name)) << std::string(size, 'x');
     world_.port.Do([&](state::State& state, state::Now, state::Unit& unit) {
-      state.UpdateRecord({.table = id, .put = {{kPath, size}}}, unit);
+      state.UpdateRecord({.table = id, .put = {{kPath, size}}}, {}, unit);
       return true;
     });
   }

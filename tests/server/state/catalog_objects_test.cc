@@ -24,7 +24,8 @@ class CatalogObjects : public ::testing::Test {
   using Kind = TableConstraint::Kind;
 
   absl::Status Update(const std::string& table, const TableUpdate& update) {
-    return server_.Do([&](State& s, Now, Unit& u) { return s.UpdateTable(T(table), {update}, u); });
+    return server_.Do(
+        [&](State& s, Now now, Unit& u) { return s.UpdateTable(T(table), {update}, now, u); });
   }
   absl::Status Set(const std::string& table,
                    const Properties& set,

@@ -85,7 +85,7 @@ TEST_F(FileRecordTest, DamageStopsOnlyReadersThatDoNotCheckFiles) {
   CommitFiles("p=a", {});
   const absl::Status damage = MakeError(ErrorReason::kMalformedDirectory, "a delta is missing");
   Run([&](State& state, Unit& unit) {
-    state.UpdateRecord({.table = table_, .partition = "p=a", .damage = damage}, unit);
+    state.UpdateRecord({.table = table_, .partition = "p=a", .damage = damage}, {}, unit);
   });
   const TxnId txn = server_.Open();
   EXPECT_EQ(server_.List(txn, T("t")).status(), damage);

@@ -54,6 +54,7 @@ class Server {
     EXPECT_EQ(memory.dropped_tables == stored_.dropped_tables, true) << "dropped_tables differ";
     EXPECT_EQ(memory.partitions == stored_.partitions, true) << "partitions differ";
     EXPECT_EQ(memory.files == stored_.files, true) << "files differ";
+    EXPECT_EQ(memory.history == stored_.history, true) << "history differs";
     EXPECT_EQ(memory.unrecorded == stored_.unrecorded, true) << "unrecorded differ";
     EXPECT_EQ(memory.retired_locations == stored_.retired_locations, true)
         << "retired_locations differ";

@@ -52,7 +52,8 @@ StoredState Sound() {
   const auto add = [&](Effect effect) { effects.push_back(std::move(effect)); };
   add(Put<AbortedTxnsRow>{{TxnId(3), TxnId(4), AbortCause::kUser}});
   add(Put<ResolvedTxnRow>{{CommitSeq(16), TxnId(6), CommitSeq(10), true, 0}});
-  add(Put<DroppedTableRow>{{TableId(3), {"db", "old"}, "/w/db.db/old", CommitSeq(9)}});
+  add(Put<DroppedTableRow>{
+      DroppedTableRow{TableId(3), {"db", "old"}, "/w/db.db/old", CommitSeq(9)}});
   add(Put<PartitionRow>{{TableId(1), "d=1", CommitSeq(4)}});
   add(Put<WriteIdRow>{{TableId(1), WriteId(5), TxnId(7), CommitSeq(16)}});
   add(Put<ResolvedWriteIdRow>{{CommitSeq(16), TableId(1), WriteId(4), CommitSeq(11), true}});

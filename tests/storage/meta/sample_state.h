@@ -94,7 +94,8 @@ inline Effects SampleUnit() {
       Put<ResolvedTxnRow>{{CommitSeq(29), TxnId(15), CommitSeq(28), true, 0}},
       Put<AbortedTxnsRow>{{TxnId(8), TxnId(10), AbortCause::kTimeout}},
       Put<TableRow>{table},
-      Put<DroppedTableRow>{{TableId(2), {"sales", "old"}, "/warehouse/sales.db/old", CommitSeq(4)}},
+      Put<DroppedTableRow>{
+          DroppedTableRow{TableId(2), {"sales", "old"}, "/warehouse/sales.db/old", CommitSeq(4)}},
       Put<PartitionRow>{{TableId(3), "order_date=2026-10-01", CommitSeq(7)}},
       Put<WriteIdRow>{{TableId(3), WriteId(8), TxnId(17), CommitSeq(33)}},
       Put<ResolvedWriteIdRow>{{CommitSeq(29), TableId(3), WriteId(6), CommitSeq(28), true}},

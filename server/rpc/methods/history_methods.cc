@@ -1,0 +1,190 @@
+#include "server/rpc/methods/history_methods.h"
+
+#include <algorithm>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "proto/wire/base_wire.h"
+#include "proto/wire/file_wire.h"
+#include "proto/wire/history_wire.h"
+#include "proto/wire/snapshot_wire.h"
+#include "proto/wire/table_wire.h"
+#include "server/rpc/methods/root_methods.h"
+#include "storage/acid/names.h"
+#include "storage/base/status_macros.h"
+#include "storage/format/cast.h"
+#include "storage/model/history/read_properties.h"
+
+namespace skep::rpc {
+namespace {
+
+constexpr size_t kHistoryPage = 1'000;
+
+template <class Request>
+absl::StatusOr<PastState> FindPastOf(const Request& request,
+                                     const absl::StatusOr<HistoryPoint>& point,
+                                     Context& context) {
+  SKEP_RETURN_IF_ERROR(wire::CheckId("txn_id", request.txn_id()));
+  SKEP_ASSIGN_OR_RETURN(const TableName name, wire::FromProto(request.table(), "table"));
+  SKEP_RETURN_IF_ERROR(point.status());
+  return context.state.FindPast(TxnId(request.txn_id()), name, *point, context.now, context.unit);
+}
+
+absl::Status ListVersions(const v1::ListVersionsRequest& request,
+                          Context& context,
+                          v1::ListVersionsResponse* response) {
+  SKEP_RETURN_IF_ERROR(wire::CheckId("txn_id", request.txn_id()));
+  SKEP_ASSIGN_OR_RETURN(const TableName name, wire::FromProto(request.table(), "table"));
+  SKEP_ASSIGN_OR_RETURN(const VersionList list,
+                        context.state.Versions(TxnId(request.txn_id()),
+                                               name,
+                                               request.first_version(),
+                                               kHistoryPage,
+                                               context.now,
+                                               context.unit));
+  for (const CommittedVersion& version : list.versions)
+    wire::ToProto(version, response->add_versions());
+  response->set_more(list.versions.size() == kHistoryPage);
+  response->set_oldest_version(list.oldest);
+  wire::ToProto(list.oldest_time, response->mutable_oldest_time());
+  return absl::OkStatus();
+}
+
+bool OnlyGainedColumns(const FormerColumns& past, const FormerColumns& later) {
+  const auto is_kept = [](const Column& before, const Column& after) {
+    return before.name == after.name &&
+           (before.type == after.type || format::HoldsAllValues(before.type, after.type));
+  };
+  return std::ranges::mismatch(past.columns, later.columns, is_kept).in1 == past.columns.end() &&
+         ReadFilesAlike(past.properties, later.properties);
+}
+
+int32_t CountBreakingChanges(const std::vector<FormerColumns>& definitions) {
+  int32_t count = 0;
+  for (size_t i = 1; i < definitions.size(); ++i)
+    count += OnlyGainedColumns(definitions[i - 1], definitions[i]) ? 0 : 1;
+  return count;
+}
+
+absl::Status GetVersion(const Dependencies& d,
+                        const v1::GetVersionRequest& request,
+                        Context& context,
+                        v1::GetVersionResponse* response) {
+  SKEP_ASSIGN_OR_RETURN(const PastState past,
+                        FindPastOf(request, wire::FromProto(request.as_of()), context));
+  response->set_version(past.version);
+  wire::ToProto(past.table, response->mutable_table());
+  AddRootOfTable(d, past.table, response->mutable_table());
+  response->set_columns_changed(!past.altered_seq.is_none());
+  response->set_breaking_changes(CountBreakingChanges(past.definitions));
+  wire::ToProto(WriteIdSnapshot{past.table.name, past.table.id, past.seq, past.write_ids},
+                response->mutable_write_ids());
+  const auto names = context.state.PastPartitions(past, request.after_partition(), kHistoryPage);
+  response->mutable_partitions()->Add(names.begin(), names.end());
+  response->set_more(names.size() == kHistoryPage);
+  return absl::OkStatus();
+}
+
+void DescribePastFiles(const PastState& past,
+                       state::PastFiles files,
+                       v1::GetVersionFilesResponse::Partition* to) {
+  RecordedFiles wanted;
+  DecodeRecordedFiles(files.encoded, [&](const std::string& path, const RecordedFile& file) {
+    const auto dir = acid::ParseDirName(path.substr(0, path.find('/'))).value_or(std::nullopt);
+    if (!dir || dir->min_write_id <= past.write_ids.high) wanted[path] = file;
+  });
+  for (const auto& [path, file] : wanted) {
+    files.record.Add(path, file);
+    if (!past.altered_seq.is_none() && file.output_seq > past.altered_seq)
+      to->add_later_outputs(path.substr(0, path.find('/')));
+  }
+  wire::ToProto(files.record, to->mutable_record());
+}
+
+absl::Status GetVersionFiles(const Dependencies& d,
+                             const v1::GetVersionFilesRequest& request,
+                             Context& context) {
+  constexpr size_t kEnoughBytes = 200'000;  // about 10,000 files
+  SKEP_RETURN_IF_ERROR(wire::CheckCount("partitions", request.partitions_size(), 1, kHistoryPage));
+  SKEP_ASSIGN_OR_RETURN(PastState past,
+                        FindPastOf(request, wire::FromProto(request.as_of()), context));
+  SKEP_ASSIGN_OR_RETURN(const PastState since,
+                        request.has_since_version()
+                            ? FindPastOf(request, HistoryPoint(request.since_version()), context)
+                            : past);
+  std::vector<state::PastFiles> all;
+  size_t bytes = 0;
+  for (const std::string& partition : request.partitions()) {
+    if (bytes >= kEnoughBytes) break;
+    bytes += all.emplace_back(context.state.FilesSince(past.table, partition, since.time))
+                 .encoded.size();
+  }
+  // A stream's history may have a million files, which must not hold up the loop.
+  const auto response = std::make_shared<v1::GetVersionFilesResponse>();
+  LookThenRun(
+      d,
+      context,
+      [response, past = std::move(past), all = std::move(all)]() mutable {
+        for (state::PastFiles& files : all)
+          DescribePastFiles(past, std::move(files), response->add_partitions());
+        return absl::OkStatus();
+      },
+      [](state::State&, state::Now, state::Unit&) { return absl::OkStatus(); },
+      [response](Ticket& ticket) { ticket.Reply(std::move(*response)); });
+  return absl::OkStatus();
+}
+
+absl::Status UndropTable(const v1::UndropTableRequest& request,
+                         Context& context,
+                         v1::UndropTableResponse* response) {
+  SKEP_ASSIGN_OR_RETURN(const TableName name, wire::FromProto(request.table(), "table"));
+  SKEP_RETURN_IF_ERROR(wire::CheckOptionalId("begun", request.begun()));
+  SKEP_ASSIGN_OR_RETURN(
+      const state::UndropProgress progress,
+      context.state.Undrop(name, TableId(request.begun()), context.now, context.unit));
+  response->set_begun(progress.table.value());
+  response->set_done(progress.done);
+  return absl::OkStatus();
+}
+
+absl::Status EraseTableHistory(const v1::EraseHistoryRequest& request,
+                               Context& context,
+                               v1::EraseHistoryResponse* response) {
+  SKEP_ASSIGN_OR_RETURN(const TableName name, wire::FromProto(request.table(), "table"));
+  if (request.validate_only()) return absl::OkStatus();
+  SKEP_ASSIGN_OR_RETURN(const state::LeftCopies copies,
+                        context.state.EraseHistoryOf(name, context.now, context.unit));
+  wire::ToProto(context.now.wall, response->mutable_erase_time());
+  for (const state::Pin& pin : context.state.PinsOf(context.state.FindTable(name)->id, context.now))
+    response->add_reader_txn_ids(pin.txn.value());
+  for (const std::string& directory : copies.dropped)
+    response->add_dropped_directories(wire::WireText(directory));
+  for (const std::string& directory : copies.moved)
+    response->add_former_locations(wire::WireText(directory));
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+void AddHistoryMethods(const Dependencies& d, loop::Service& service) {
+  const std::string prefix = "/" + service.name + "/";
+  std::vector<loop::Method>& methods = service.methods;
+  methods.push_back(MakeMethod<v1::ListVersionsRequest, v1::ListVersionsResponse>(
+      prefix + "ListVersions", {}, ListVersions));
+  methods.push_back(MakeMethod<v1::GetVersionRequest, v1::GetVersionResponse>(
+      prefix + "GetVersion", {}, [&d](const auto& request, Context& context, auto* response) {
+        return GetVersion(d, request, context, response);
+      }));
+  methods.push_back(MakeMethod<v1::GetVersionFilesRequest, v1::GetVersionFilesResponse>(
+      prefix + "GetVersionFiles", {}, [&d](const auto& request, Context& context, auto*) {
+        return GetVersionFiles(d, request, context);
+      }));
+  methods.push_back(MakeMethod<v1::UndropTableRequest, v1::UndropTableResponse>(
+      prefix + "UndropTable", {.makes = true}, UndropTable));
+  methods.push_back(MakeMethod<v1::EraseHistoryRequest, v1::EraseHistoryResponse>(
+      prefix + "EraseHistory", {.makes = true}, EraseTableHistory));
+}
+
+}  // namespace skep::rpc

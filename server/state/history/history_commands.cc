@@ -1,0 +1,188 @@
+// The versions of tables, and who may read which of them.
+
+#include "server/state/history/history_commands.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "server/state/errors.h"
+#include "server/state/impl.h"
+#include "storage/base/status_macros.h"
+#include "storage/model/history/read_properties.h"
+
+namespace skep::state {
+namespace {
+
+// Unset if `writes` has none to the table.
+std::optional<VersionOp> OperationOn(TableId table, const std::set<Write>& writes) {
+  std::optional<VersionOp> all;
+  for (auto it = writes.lower_bound({table, "", WriteOp{}});
+       it != writes.end() && it->table == table;
+       ++it) {
+    if (it->op == WriteOp::kOverwrite) return VersionOp::kOverwrite;
+    if (it->op == WriteOp::kDrop) continue;
+    const VersionOp one = it->op == WriteOp::kInsert   ? VersionOp::kInsert
+                          : it->op == WriteOp::kDelete ? VersionOp::kDelete
+                                                       : VersionOp::kUpdate;
+    all = all.value_or(one) == one ? one : VersionOp::kUpdate;
+  }
+  return all;
+}
+
+bool ListsNoFile(const TableWrites& table) {
+  return table.files_listed && std::ranges::all_of(table.writes, [](const PartitionWrite& write) {
+           return write.files.empty();
+         });
+}
+
+struct PinnedTable {
+  const TableRow& row;
+  Timestamp cutoff;
+};
+
+absl::StatusOr<PinnedTable> PinHistory(
+    State::Impl& s, TxnId id, const TableName& name, Now now, Unit& unit) {
+  SKEP_ASSIGN_OR_RETURN(const OpenTxn* txn, s.Use(id, now, unit));
+  SKEP_ASSIGN_OR_RETURN(const TableRow* table, s.ResolveAsOf(txn->row, name));
+  if (!IsTransactional(table->kind)) return NotTransactional(name, "read the history of");
+  SKEP_RETURN_IF_ERROR(s.CheckNotSuspended(table->id));
+  s.pins.Name(id, txn->row.snapshot_seq, table->id);
+  return PinnedTable{*table, txn->row.open_time - s.RetentionOf(*table).history};
+}
+
+}  // namespace
+
+Retention State::Impl::RetentionOf(const TableRow& table) const {
+  return Retention::Of(table.properties, options.trash_retention());
+}
+
+void State::Impl::AddVersions(const OpenTxn& txn,
+                              const CommitTxn& command,
+                              const std::vector<DeclaredTable>& declared,
+                              const std::set<Write>& writes,
+                              Now now,
+                              Unit& unit) {
+  for (const auto& [id, write_id] : txn.write_ids.all()) {
+    const TableRow* const table = registry.Find(id);
+    if (table == nullptr) continue;
+    CommittedVersion version{.time = now.wall,
+                             .seq = unit.seq(),
+                             .write_ids = {write_id.value()},
+                             .high = table->next_write_id.value() - 1,
+                             .low = write_ids.CompactorHigh(id, table->next_write_id).value(),
+                             .user = txn.row.client->user,
+                             .op = OperationOn(id, writes).value_or(VersionOp::kWrite)};
+    for (const TableAlteration& alteration : command.alterations) {
+      if (alteration.table == table->name && !alteration.dropped_partitions.empty())
+        version.op = VersionOp::kDropPartition;
+    }
+    if (const auto found = std::ranges::find(declared, id, &DeclaredTable::table);
+        found != declared.end()) {
+      const TableWrites& said = command.write_set[found - declared.begin()];
+      if (ListsNoFile(said)) continue;
+      version.rows = said.rows;
+      if (said.rolls_back) version.op = VersionOp::kRollback;
+    }
+    history.AddVersion(id, std::move(version), unit.effects());
+  }
+}
+
+void State::Impl::KeepFormerDefinition(const TableRow& changed, Now now, Unit& unit) {
+  const TableRow& table = *registry.Find(changed.id);
+  if (IsTransactional(table.kind) && (changed.schema.columns != table.schema.columns ||
+                                      !ReadFilesAlike(changed.properties, table.properties)))
+    history.AddFormerColumns(table, unit.seq(), now.wall, unit.effects());
+}
+
+void State::Impl::RestartHistory(TableId table, Now now, Unit& unit) {
+  history.AddVersion(
+      table, {.time = now.wall, .seq = unit.seq(), .op = VersionOp::kAcceptFiles}, unit.effects());
+  history.Restart(table, now.wall, unit.effects());
+}
+
+absl::StatusOr<VersionList> State::Versions(
+    TxnId txn, const TableName& name, int64_t first, size_t limit, Now now, Unit& unit) {
+  SKEP_ASSIGN_OR_RETURN(const PinnedTable table, PinHistory(*impl_, txn, name, now, unit));
+  const TableHistory& history = impl_->history;
+  VersionList list{.oldest_time = history.OldestTime(table.row.id, table.cutoff, now.wall)};
+  list.oldest = history.VersionAt(table.row.id, list.oldest_time);
+  list.versions = history.VersionsFrom(table.row.id, std::max(first, list.oldest), limit);
+  return list;
+}
+
+absl::StatusOr<PastState> State::FindPast(
+    TxnId txn, const TableName& name, const HistoryPoint& point, Now now, Unit& unit) {
+  Impl& s = *impl_;
+  SKEP_ASSIGN_OR_RETURN(const PinnedTable table, PinHistory(s, txn, name, now, unit));
+  // Not a published list, which would lack the versions of the open write batch.
+  PastState current{table.row};
+  current.write_ids = {
+      table.row.next_write_id.value() - 1, {}, s.write_ids.AbortedOf(table.row.id)};
+  for (const WriteIdRow& open : s.write_ids.OpenOf(table.row.id))
+    current.write_ids.open.push_back(open.write_id.value());
+  return s.history.Find(std::move(current), point, table.cutoff, now.wall);
+}
+
+std::vector<std::string> State::PastPartitions(const PastState& past,
+                                               const std::string& after,
+                                               size_t limit) const {
+  const Registry::PartitionMap& all = impl_->registry.Partitions(past.table.id);
+  std::vector<std::string> names;
+  for (auto it = all.upper_bound(after); it != all.end() && names.size() < limit; ++it) {
+    const CommitSeq created = it->second;
+    // Two versions can share a write batch.
+    if (past.ended_seq.is_none() || created < past.ended_seq || created <= past.seq)
+      names.push_back(it->first);
+  }
+  return names;
+}
+
+PastFiles State::FilesSince(const TableRow& table,
+                            const std::string& partition,
+                            Timestamp time) const {
+  const Impl& s = *impl_;
+  return {{.partition = partition, .unrecorded = s.files.Of(table, partition).unrecorded},
+          s.history.ReplacedSince(table.id, partition, time) +
+              EncodeRecordedFiles(s.files.FilesOf(table.id, partition))};
+}
+
+TrashLimits State::ExpireHistory(TableId table, Now now, Unit& unit) {
+  Impl& s = *impl_;
+  const TableRow* const row = s.registry.Find(table);
+  if (row == nullptr) return {};
+  Timestamp oldest_reader = now.wall;
+  for (const Pin& pin : PinsOf(table, now)) oldest_reader = std::min(oldest_reader, pin.open_time);
+  const std::chrono::milliseconds retention = s.RetentionOf(*row).history;
+  s.history.Expire(table, oldest_reader - retention, now.wall, unit.effects());
+  const Timestamp erased = s.history.ErasedAt(table);
+  return {retention.count() > 0 ? oldest_reader - retention : now.wall,
+          erased < oldest_reader ? erased : Timestamp()};
+}
+
+absl::StatusOr<LeftCopies> State::EraseHistoryOf(const TableName& name, Now now, Unit& unit) {
+  Impl& s = *impl_;
+  const TableRow* const table = s.registry.Find(name);
+  if (table == nullptr) return NoSuchTable(name);
+  if (!IsTransactional(table->kind)) return NotTransactional(name, "erase the history of");
+  s.history.Erase(table->id, now.wall, unit.effects());
+  if (table->statistics) {
+    TableRow row = *table;
+    row.statistics.reset();
+    s.ReplaceTable(std::move(row), unit);
+  }
+  s.attachments.EraseWithPrefix(table->id, kColumnStatisticsAttachment, unit);
+  LeftCopies copies{.moved = s.history.FormerLocations(table->id)};
+  std::erase_if(copies.moved, [&](const std::string& location) {
+    return !s.registry.CheckLocation(name, location, /*external=*/false).ok();  // a table's by now
+  });
+  for (const auto* tables : {&s.registry.trashed(), &s.registry.dropped()}) {
+    for (const auto& [id, row] : *tables) {
+      if (row.name == name || row.location == table->location)
+        copies.dropped.push_back(row.trash_path.empty() ? row.location : row.trash_path);
+    }
+  }
+  return copies;
+}
+
+}  // namespace skep::state

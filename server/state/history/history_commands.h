@@ -1,0 +1,36 @@
+#pragma once
+
+// What State's methods for the history of tables take and return.
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "storage/model/history/table_history.h"
+
+namespace skep::state {
+
+// Every file that a partition has had since some state.
+struct PastFiles {
+  FileRecord record;    // without files
+  std::string encoded;  // for DecodeRecordedFiles; of two entries for a path, the last counts
+};
+
+// Which batches of a table's trash may go, apart from their age.
+struct TrashLimits {
+  Timestamp needed_after{};  // history, or a reader of it, needs the newer ones
+  Timestamp erased_until{};  // these go now
+};
+
+// Directories that may hold a table's rows beside its own. They need not exist any more.
+struct LeftCopies {
+  std::vector<std::string> dropped = {};  // of tables that had its name or its location
+  std::vector<std::string> moved = {};    // from which it was moved
+};
+
+struct UndropProgress {
+  TableId table;
+  bool done = false;
+};
+
+}  // namespace skep::state
