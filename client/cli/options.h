@@ -228,6 +228,11 @@ struct Read {
   bool row_ids = false;
   std::string where;
   int64_t split_bytes = 0;  // print splits of this size instead of rows
+  std::optional<std::string> as_of;
+};
+struct Erase {
+  std::string table;
+  std::string where;
 };
 struct ReadSplits {
   bool row_ids = false;
@@ -340,6 +345,7 @@ using Command = std::variant<Status,
                              AcceptFiles,
                              AcceptWarehouse,
                              Move,
+                             Erase,
                              CreateToken,
                              DescribeObject,
                              ExplainTransaction,

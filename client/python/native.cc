@@ -319,7 +319,13 @@ void DefineEnums(nb::module_& module) {
 }
 
 void DefineReading(nb::module_& module) {
-  const nb::class_<client::ReadOptions> options(module, "ReadOptions");
+  nb::class_<client::ReadOptions>(module, "ReadOptions")
+      .def("set_version",
+           [](client::ReadOptions& options, int64_t version) { options.as_of = version; })
+      .def("set_time", [](client::ReadOptions& options, int64_t millis) {
+        options.as_of =
+            std::chrono::sys_time<std::chrono::milliseconds>(std::chrono::milliseconds(millis));
+      });
   nb::class_<Batch>(module, "Batch")
       .def(
           "__arrow_c_array__",

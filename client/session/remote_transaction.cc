@@ -6,6 +6,7 @@
 #include "proto/wire/base_wire.h"
 #include "proto/wire/enums_wire.h"
 #include "proto/wire/file_wire.h"
+#include "proto/wire/history_wire.h"
 #include "storage/base/log.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
@@ -181,6 +182,8 @@ absl::Status RemoteTransaction::CommitOnce(MonoTime deadline) {
       v1::TableWrites* writes = request.add_write_set();
       wire::ToProto(table.table, writes->mutable_table());
       writes->set_files_listed(table.files.has_value());
+      wire::SetRowCounts(table.rows, writes);
+      writes->set_rolls_back(table.rolls_back);
       for (const auto& [partition, op] : table.writes) {
         v1::PartitionWrite* write = writes->add_writes();
         write->set_partition(partition);

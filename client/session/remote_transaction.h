@@ -82,6 +82,15 @@ class RemoteTransaction final : public TransactionCore {
   absl::StatusOr<TxnSnapshot> GetTxnSnapshot() override;
   absl::StatusOr<std::vector<FileRecord>> GetFiles(
       TableId table, const std::vector<std::string>& partitions) override;
+  absl::StatusOr<VersionList> ListVersions(const TableName& name,
+                                           int64_t first,
+                                           int64_t last) override;
+  absl::StatusOr<PastVersion> GetVersion(const TableName& name, const HistoryPoint& point) override;
+  absl::StatusOr<std::vector<PastRecord>> GetVersionFiles(
+      const TableName& name,
+      const HistoryPoint& point,
+      std::optional<int64_t> since,
+      const std::vector<std::string>& partitions) override;
   absl::StatusOr<std::vector<RootMarker>> ListRootMarkers() override;
   void ReportDamage(const TableName& table, const std::string& partition) override;
   absl::Status NoteRead(const TableInfo& table,
@@ -139,6 +148,10 @@ class RemoteTransaction final : public TransactionCore {
   absl::Status Learn(absl::Status status);
   template <class Request>
   absl::StatusOr<typename Rpc<Request>::Response> Call(Request request);
+
+  template <class Request>
+  absl::StatusOr<typename Rpc<Request>::Response> AskHistory(const TableName& name,
+                                                             Request request);
 
   absl::Status CommitOnce(MonoTime deadline);
   absl::Status SettleCommit(absl::Status lost);

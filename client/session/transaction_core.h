@@ -14,7 +14,9 @@
 #include <absl/status/statusor.h>
 
 #include "client/session/table_info.h"
+#include "storage/model/errors.h"
 #include "storage/model/file_record.h"
+#include "storage/model/history/version.h"
 #include "storage/model/ids.h"
 #include "storage/model/names.h"
 #include "storage/model/snapshot.h"
@@ -40,6 +42,25 @@ struct WriteStatement {
   // By partition; set before EndWrite. If unset, the server has to find them.
   std::optional<std::map<std::string, FileSizes>> files = {};
   std::map<std::string, FileChecksums> checksums = {};
+  // For the table's history.
+  RowCounts rows = {};
+  bool rolls_back = false;
+};
+
+// A state in a table's history.
+struct PastVersion {
+  int64_t number = 0;
+  TableInfo table = {};          // with the columns of that time
+  bool columns_changed = false;  // since then
+  int32_t breaking_changes = 0;  // as in GetVersionResponse
+  WriteIdSnapshot write_ids = {};
+  std::vector<std::string> partitions = {};  // ascending; {""} for a table without partitions
+};
+
+// As GetVersionFilesResponse describes it.
+struct PastRecord {
+  FileRecord record;
+  std::vector<std::string> later_outputs;
 };
 
 // A transaction as its readers and writers see it. Shared by the Transaction handle and by
@@ -88,6 +109,26 @@ class TransactionCore {
   // Has the server verify a partition that could not be read, so that it raises its alert.
   virtual void ReportDamage(const TableName& table, const std::string& partition) = 0;
 
+  // The table's history as of now, whatever the snapshot. Errors: NOT_ENOUGH_HISTORY. The list has
+  // the retained versions from `first` to `last`.
+  virtual absl::StatusOr<VersionList> ListVersions(const TableName& name,
+                                                   int64_t /*first*/,
+                                                   int64_t /*last*/) {
+    return NoHistory(name);
+  }
+  virtual absl::StatusOr<PastVersion> GetVersion(const TableName& name,
+                                                 const HistoryPoint& /*point*/) {
+    return NoHistory(name);
+  }
+  // As GetFiles, for all states from the version `since` to `point`.
+  virtual absl::StatusOr<std::vector<PastRecord>> GetVersionFiles(
+      const TableName& name,
+      const HistoryPoint& /*point*/,
+      std::optional<int64_t> /*since*/,
+      const std::vector<std::string>& /*partitions*/) {
+    return NoHistory(name);
+  }
+
   // For a serializable transaction, before the partitions are listed or read. They need not exist;
   // none means the whole table. Errors: TABLE_NOT_TRANSACTIONAL.
   virtual absl::Status NoteRead(const TableInfo& /*table*/,
@@ -121,6 +162,12 @@ class TransactionCore {
   virtual absl::Status EndWrite(const WriteStatement& statement, Wrote wrote) = 0;
   // The statement cannot be finished: from now on the transaction can only abort. Never blocks.
   virtual void FailWrite(const WriteStatement& statement, const absl::Status& why) = 0;
+
+ private:
+  static absl::Status NoHistory(const TableName& name) {
+    return MakeError(ErrorReason::kOperationNotAllowed,
+                     name.ToString() + " is temporary, and so has no history");
+  }
 };
 
 }  // namespace skep::client

@@ -75,6 +75,8 @@ absl::Status WriteSet::End(const WriteStatement& statement, TransactionCore::Wro
   } else {
     table.files.reset();
   }
+  table.rows += statement.rows;
+  table.rolls_back |= statement.rolls_back;
   table.open.erase(open);
   return absl::OkStatus();
 }
@@ -103,7 +105,8 @@ absl::Status WriteSet::CheckComplete() const {
 std::vector<WriteSet::TableWrites> WriteSet::Tables() const {
   std::vector<TableWrites> result;
   for (const auto& [name, table] : tables_) {
-    result.push_back({name, table.writes, table.files, table.checksums});
+    result.push_back(
+        {name, table.writes, table.files, table.checksums, table.rows, table.rolls_back});
   }
   return result;
 }

@@ -29,6 +29,8 @@ class WriteSet {
         writes;  // partition ("" = the table) and what was done to it
     Files files;
     std::map<std::string, FileChecksums> checksums = {};  // by partition
+    RowCounts rows = {};
+    bool rolls_back = false;
   };
 
   // The next statement id of the table, from 0. Errors: VALUE_OUT_OF_RANGE above 4095, the most
@@ -58,6 +60,8 @@ class WriteSet {
     std::set<std::pair<std::string, WriteOp>> writes;
     Files files{std::in_place};
     std::map<std::string, FileChecksums> checksums;
+    RowCounts rows{0, 0};
+    bool rolls_back = false;
   };
   std::map<TableName, Table> tables_;
   std::string failure_;  // of the first failed statement

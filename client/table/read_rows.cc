@@ -57,7 +57,8 @@ absl::Status ReadRows(std::shared_ptr<TransactionCore> core,
                                            {.partition = options.partition,
                                             .columns = options.columns,
                                             .where = options.where,
-                                            .on_warning = options.on_warning}));
+                                            .on_warning = options.on_warning,
+                                            .as_of = options.as_of}));
   SKEP_RETURN_IF_ERROR(sink.header(NamesOfColumns(scan->columns())));
   int64_t left = options.limit.value_or(INT64_MAX);
   return PassRows(*scan, sink, &left);

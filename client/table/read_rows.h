@@ -29,6 +29,7 @@ struct ReadRowsOptions {
   // Called for each file that is not read although it may hold rows.
   std::function<void(const std::string&)> on_warning = nullptr;
   bool needs_row_ids = false;  // refuses the splits of a table that is not full ACID
+  std::optional<HistoryPoint> as_of = {};
 };
 
 // One row: its identity and, per column, its value as JSON text (null, 10, "NEW", {"a":1}). Valid

@@ -9,6 +9,7 @@
 
 #include "client/table/conditions.h"
 #include "client/table/iceberg_table.h"
+#include "client/table/scan_options.h"
 #include "client/table/table_partitions.h"
 #include "client/table/warehouse_check.h"
 #include "storage/base/status_macros.h"
@@ -42,13 +43,6 @@ void WarnOfForeignLog(fs::FileSystem& fs,
   }
 }
 
-absl::Status SetFileOptions(const TableInfo& table, table::ScanOptions& options) {
-  options.format = table.format;
-  options.properties = table.properties;
-  SKEP_ASSIGN_OR_RETURN(options.time_defaults, orc::TimeDefaultsOf(table.properties));
-  return absl::OkStatus();
-}
-
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<SnapshotScan>> SnapshotScan::Open(
@@ -65,6 +59,10 @@ absl::StatusOr<std::unique_ptr<SnapshotScan>> SnapshotScan::OpenSplit(fs::FileSy
                                                                       Split split,
                                                                       SnapshotScanOptions options) {
   std::unique_ptr<SnapshotScan> scan(new SnapshotScan(nullptr, fs));
+  scan->past_files_ = std::move(split.past_files);
+  if (split.is_past && scan->past_files_ == nullptr)
+    scan->past_files_ = std::make_shared<compact::TrashFileSystem>(
+        fs, split.table.location, split.table.schema.partition_columns.size());
   scan->table_ = std::move(split.table);
   scan->write_ids_ = std::move(split.write_ids);
   scan->planned_ = std::move(split.partitions);
@@ -76,6 +74,10 @@ absl::StatusOr<std::unique_ptr<SnapshotScan>> SnapshotScan::OpenSplit(fs::FileSy
 }
 
 absl::Status SnapshotScan::Prepare(const TableName& name, const SnapshotScanOptions& options) {
+  if (options.as_of) {
+    SKEP_ASSIGN_OR_RETURN(PastTable past, PastTable::Open(core_, fs_, name, *options.as_of));
+    return PreparePast(std::move(past), options);
+  }
   SKEP_ASSIGN_OR_RETURN(table_, core_->GetTable(name));
   SKEP_RETURN_IF_ERROR(RefuseToReadIceberg(table_));
   if (IsTransactional(table_.kind)) {
@@ -110,6 +112,16 @@ absl::Status SnapshotScan::Prepare(const TableName& name, const SnapshotScanOpti
   return absl::OkStatus();
 }
 
+absl::Status SnapshotScan::PreparePast(PastTable past, const SnapshotScanOptions& options) {
+  table_ = past.version().table;
+  write_ids_ = past.version().write_ids;
+  past_files_ = past.files();
+  for (const std::string& name : past.version().partitions) partitions_.push_back({name});
+  past_.emplace(std::move(past));
+  SKEP_RETURN_IF_ERROR(Configure(options));
+  return ChoosePartitions(options);
+}
+
 absl::Status SnapshotScan::Configure(const SnapshotScanOptions& options) {
   const std::vector<Column> known = AllColumns(table_.schema);
   for (const std::string& wanted : options.columns) {
@@ -119,9 +131,7 @@ absl::Status SnapshotScan::Configure(const SnapshotScanOptions& options) {
   }
   if (options.columns.empty() && !options.no_columns) columns_ = known;
 
-  scan_options_.kind = table_.kind;
-  scan_options_.table_columns = table_.schema.columns;
-  SKEP_RETURN_IF_ERROR(SetFileOptions(table_, scan_options_));
+  SKEP_ASSIGN_OR_RETURN(scan_options_, ScanOptionsFor(table_, std::move(scan_options_)));
   scan_options_.columns = NamesOfColumns(columns_);
   SKEP_ASSIGN_OR_RETURN(scan_options_.predicate, PredicateOf(options.where));
   if (scan_options_.predicate) {
@@ -146,7 +156,9 @@ absl::Status SnapshotScan::ChoosePartitions(const SnapshotScanOptions& options) 
   const std::string wanted = NormalizePartitionName(options.partition, keys);
   const bool names_one = !wanted.empty() && table::PartitionValuesOf(wanted, keys).ok();
   const auto named = names_one ? std::vector{wanted} : PartitionsNamedBy(keys, where_);
-  SKEP_ASSIGN_OR_RETURN(partitions_, PartitionsToRead(*core_, fs_, table_, named));
+  if (!past_) {
+    SKEP_ASSIGN_OR_RETURN(partitions_, PartitionsToRead(*core_, fs_, table_, named));
+  }
   if (options.partition.empty()) return absl::OkStatus();
   std::erase_if(partitions_, [&](const StoredPartition& partition) {
     return NormalizePartitionName(partition.name, keys) != wanted;
@@ -196,14 +208,21 @@ absl::Status SnapshotScan::StartPartition() {
     SKEP_ASSIGN_OR_RETURN(
         scan_,
         table::Scan::OpenPieces(
-            fs_, std::move(planned_[next_partition_].pieces), write_ids_, scan_options_));
+            files(), std::move(planned_[next_partition_].pieces), write_ids_, scan_options_));
     return absl::OkStatus();
   }
   SKEP_ASSIGN_OR_RETURN(const bool may_match, PartitionMayMatch(scan_options_.partition, where_));
   if (!may_match) return absl::OkStatus();
+  if (past_) {
+    SKEP_ASSIGN_OR_RETURN(const auto directories, past_->DirectoriesOf(name));
+    SKEP_ASSIGN_OR_RETURN(scan_, past_->OpenScan(directories, write_ids_, scan_options_));
+    return absl::OkStatus();
+  }
   table::ScanOptions options = scan_options_;
-  if (current().storage != PartitionStorage())
-    SKEP_RETURN_IF_ERROR(SetFileOptions(AsStoredIn(table_, current().storage), options));
+  if (current().storage != PartitionStorage()) {
+    SKEP_ASSIGN_OR_RETURN(options,
+                          ScanOptionsFor(AsStoredIn(table_, current().storage), scan_options_));
+  }
   SKEP_ASSIGN_OR_RETURN(options.record, TakeRecord());
   auto scan = table::Scan::Open(fs_, dir, write_ids_, visibility_, std::move(options));
   if (!scan.ok()) records_.clear();  // in case the caller tries this partition again
@@ -257,7 +276,11 @@ absl::Status SnapshotScan::ForEachPartition(
 }
 
 absl::StatusOr<std::vector<Split>> SnapshotScan::PlanSplits(int64_t split_bytes) {
-  Split empty{.table = table_, .write_ids = write_ids_, .where = where_};
+  Split empty{.table = table_,
+              .write_ids = write_ids_,
+              .where = where_,
+              .is_past = past_.has_value(),
+              .past_files = past_files_};
   for (const Column& column : columns_) empty.columns.push_back(column.name);
   // A split reads all of its files alike.
   std::map<std::pair<std::optional<FileFormat>, Properties>, SplitPacker> packers;
@@ -267,7 +290,8 @@ absl::StatusOr<std::vector<Split>> SnapshotScan::PlanSplits(int64_t split_bytes)
     if (packer == packers.end()) {
       empty.table = AsStoredIn(table_, storage);
       packer =
-          packers.try_emplace({storage.format, storage.properties}, fs_, empty, split_bytes).first;
+          packers.try_emplace({storage.format, storage.properties}, files(), empty, split_bytes)
+              .first;
     }
     return packer->second.Add(name, scan.pieces());
   }));

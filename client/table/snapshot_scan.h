@@ -14,6 +14,7 @@
 #include <absl/status/statusor.h>
 
 #include "client/session/transaction_core.h"
+#include "client/table/history/past_table.h"
 #include "client/table/split.h"
 #include "skep/rows.h"
 #include "storage/format/predicate.h"
@@ -39,6 +40,7 @@ struct SnapshotScanOptions {
   bool gather_rows = true;
   decltype(table::ScanOptions::narrow) narrow = nullptr;
   bool no_columns = false;  // an empty `columns` means none; only for a full-ACID table
+  std::optional<HistoryPoint> as_of = {};
 };
 
 struct SnapshotBatch {
@@ -79,6 +81,8 @@ class SnapshotScan {
   SnapshotScan(std::shared_ptr<TransactionCore> core, fs::FileSystem& fs)
       : core_(std::move(core)), fs_(fs) {}
   absl::Status Prepare(const TableName& name, const SnapshotScanOptions& options);
+  absl::Status PreparePast(PastTable past, const SnapshotScanOptions& options);
+  fs::FileSystem& files() const { return past_files_ != nullptr ? *past_files_ : fs_; }
   absl::Status Configure(const SnapshotScanOptions& options);
   absl::Status ChoosePartitions(const SnapshotScanOptions& options);
   absl::Status StartPartition();
@@ -87,6 +91,8 @@ class SnapshotScan {
 
   const std::shared_ptr<TransactionCore> core_;  // null for a split
   fs::FileSystem& fs_;
+  std::optional<PastTable> past_;
+  std::shared_ptr<fs::FileSystem> past_files_;  // also for a split of the past
   TableInfo table_;
   WriteIdSnapshot write_ids_;
   acid::Visibility visibility_;

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -27,6 +28,8 @@ struct Split {
   std::vector<std::string> columns;
   std::vector<Condition> where;
   std::vector<Partition> partitions;
+  bool is_past = false;                                  // so its files may be in the trash
+  std::shared_ptr<fs::FileSystem> past_files = nullptr;  // knows where; is not encoded
 };
 
 // Cuts and packs files into splits of about equal size.

@@ -90,6 +90,8 @@ absl::StatusOr<Split> DecodeBody(const SplitJson& json) {
   for (const SplitJson& range : json.at("aborted")) {
     split.write_ids.ids.aborted.AddRange(range.at(0), range.at(1));
   }
+  split.is_past = json.contains("pastOf");
+  if (split.is_past) split.table.location = json.at("pastOf");
   json.at("columns").get_to(split.columns);
   for (const SplitJson& one : json.at("where")) {
     split.where.push_back({one.at(0), one.at(1), one.at(2)});
@@ -108,6 +110,7 @@ std::string EncodeSplit(const Split& split) {
   json["high"] = split.write_ids.ids.high;
   json["open"] = split.write_ids.ids.open;
   json["own"] = split.write_ids.own;
+  if (split.is_past) json["pastOf"] = split.table.location;
   json["columns"] = split.columns;
   json["aborted"] = json["where"] = json["partitions"] = SplitJson::array();
   for (const auto& [first, last] : split.write_ids.ids.aborted.intervals()) {

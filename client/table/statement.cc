@@ -266,6 +266,7 @@ absl::Status Statement::MarkDropped(const std::string& partition) {
 
 absl::Status Statement::Load(const std::string& partition, const std::string& path) {
   SKEP_RETURN_IF_ERROR(Check(Part::kInsert));
+  counts_rows_ &= write_.table.format != FileFormat::kOther;
   if (constraints_->empty()) return Note(writer_->Load(partition, path));
   return Note(writer_->Load(partition, path, [&](const format::BatchPtr& rows) {
     return Annotate(constraints_->Check(rows, partition), Printable(path));
@@ -274,6 +275,7 @@ absl::Status Statement::Load(const std::string& partition, const std::string& pa
 
 absl::Status Statement::Adopt(const std::string& partition, table::StagedFile file) {
   SKEP_RETURN_IF_ERROR(Check(Part::kInsert));
+  counts_rows_ = false;
   return Note(writer_->Adopt(partition, std::move(file)));
 }
 
@@ -302,6 +304,10 @@ absl::StatusOr<WriteResult> Statement::Finish() {
     SKEP_RETURN_IF_ERROR(Note(fs::CheckRootMarker(*fenced_, write_.table.root_marker)));
   const auto wrote =
       summary->files > 0 ? TransactionCore::Wrote::kRows : TransactionCore::Wrote::kNothing;
+  // The transactions of one flush have a common count.
+  if (counts_rows_ && unfinished_.empty()) write_.rows.added = summary->inserted;
+  if (kind_ != WriteKind::kOverwrite) write_.rows.removed = summary->deleted;
+  write_.rolls_back = options_.rolls_back;
   // The files are whole now; from here on only the transaction's end decides about them.
   if (options_.batch) {
     ended_ = EndShares(*summary);

@@ -31,6 +31,7 @@ struct StatementOptions {
   std::optional<table::WriteIdBatch> batch = {};
   int64_t memory = kDefaultMemory;  // for the open files and the rows that wait for theirs
   int32_t own_bucket = 0;           // as in table::WriteTarget
+  bool rolls_back = false;          // for the table's history
 };
 
 // Thread-compatible. The contract of each call is TableWriter's.
@@ -98,6 +99,7 @@ class Statement {
   std::shared_ptr<TransactionCore> core_;  // shared with the Transaction handle
   WriteStatement write_;
   StatementOptions options_;
+  bool counts_rows_ = true;        // no file was taken unread
   std::vector<Share> unfinished_;  // of earlier transactions
   const WriteKind kind_;
   std::optional<RowConstraints> constraints_;  // of `write_`

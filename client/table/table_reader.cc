@@ -23,7 +23,8 @@ SnapshotScanOptions ScanOptionsOf(const ReadOptions& options) {
           .on_warning = options.on_warning,
           .row_ids = options.row_ids,
           .delete_memory = options.delete_memory,
-          .cache = options.cache != nullptr ? options.cache->impl() : nullptr};
+          .cache = options.cache != nullptr ? options.cache->impl() : nullptr,
+          .as_of = options.as_of};
 }
 
 }  // namespace

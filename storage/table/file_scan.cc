@@ -14,8 +14,10 @@ namespace skep::table {
 
 absl::StatusOr<std::unique_ptr<FileScan>> FileScan::Open(const Spec& spec,
                                                          const ScanPiece& piece,
-                                                         DeleteSet* deletes) {
+                                                         DeleteSet* deletes,
+                                                         DeleteSet* victims) {
   std::unique_ptr<FileScan> scan(new FileScan(spec, deletes));
+  scan->victims_ = victims;
   scan->check_write_ids_ = RowsNeedCheck(piece.file, spec.write_ids);
   if (spec.cache != nullptr && (piece.in_base || spec.cache->takes_deltas()))
     SKEP_RETURN_IF_ERROR(scan->LookUp(piece));
@@ -81,7 +83,8 @@ absl::Status FileScan::OpenAcidFile(const ScanPiece& piece) {
   if (may_select && read.predicate != nullptr && static_cast<int64_t>(tail->rows) > read.batch_rows)
     probe_ = FilterProbe::Make(spec_.fs, file, spec_.time_defaults, read, spec_.partition);
   read.dictionaries = spec_.dictionaries && !mapping_.evolved();
-  selects_ = may_select && (check_write_ids_ || !deletes_->empty() || probe_ != nullptr);
+  selects_ = may_select &&
+             (check_write_ids_ || !deletes_->empty() || victims_ != nullptr || probe_ != nullptr);
   if (selects_) {
     read.select = [this](const orc::Batch& keys, std::vector<orc::RowRange>* wanted) {
       return Select(keys, wanted);
@@ -92,22 +95,41 @@ absl::Status FileScan::OpenAcidFile(const ScanPiece& piece) {
   return absl::OkStatus();
 }
 
-absl::Status FileScan::Judge(const std::vector<orc::AcidRun>& ids, std::vector<RowRun>* live) {
+absl::Status FileScan::FindSurvivors(DeleteSet& deletes,
+                                     const std::vector<orc::AcidRun>& ids,
+                                     std::vector<RowRun>* live) const {
   int64_t position = 0;
   for (const orc::AcidRun& run : ids) {
     const int64_t first = std::exchange(position, position + run.length);
     if (check_write_ids_ && !spec_.write_ids.IsValid(WriteId(run.current_write_id))) continue;
-    if (deletes_->empty()) {
+    if (deletes.empty()) {
       AppendRun(first, run.length, live);
       continue;
     }
     const int64_t count = run.row_id_step == 1 ? run.length : 1;
     for (int64_t i = 0; i < run.length; i += count) {
       const orc::AcidKey key{run.original_write_id, run.bucket, run.row_id + i * run.row_id_step};
-      SKEP_RETURN_IF_ERROR(deletes_->AppendSurvivors(key, count, first + i, live));
+      SKEP_RETURN_IF_ERROR(deletes.AppendSurvivors(key, count, first + i, live));
     }
   }
-  rows_judged_ += position;
+  return absl::OkStatus();
+}
+
+absl::Status FileScan::Judge(const std::vector<orc::AcidRun>& ids, std::vector<RowRun>* live) {
+  int64_t rows = 0;
+  for (const orc::AcidRun& run : ids) rows += run.length;
+  rows_judged_ += rows;
+  SKEP_RETURN_IF_ERROR(FindSurvivors(*deletes_, ids, live));
+  if (victims_ == nullptr) return absl::OkStatus();
+  std::vector<RowRun> spared, named;
+  SKEP_RETURN_IF_ERROR(FindSurvivors(*victims_, ids, &spared));
+  spared.push_back({rows, 0});
+  int64_t next = 0;
+  for (const RowRun& run : spared) {
+    if (run.first > next) named.push_back({next, run.first - next});
+    next = run.first + run.length;
+  }
+  *live = Intersect(*live, named);
   return absl::OkStatus();
 }
 

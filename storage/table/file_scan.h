@@ -41,10 +41,11 @@ class FileScan {
     FileFormat format = FileFormat::kOrc;
   };
 
-  // `spec` and `deletes` must outlive the result. `deletes` is null unless the table is full ACID.
+  // `spec` and the sets, which are those of the piece and may be null, must outlive the result.
   static absl::StatusOr<std::unique_ptr<FileScan>> Open(const Spec& spec,
                                                         const ScanPiece& piece,
-                                                        DeleteSet* deletes);
+                                                        DeleteSet* deletes,
+                                                        DeleteSet* victims);
 
   // Returns the next batch, valid until the next call, and appends its live rows to `live`.
   // Returns nullptr at the end.
@@ -63,12 +64,16 @@ class FileScan {
   absl::StatusOr<bool> Decode();
   void Remember();
   void TellCache();
+  absl::Status FindSurvivors(DeleteSet& deletes,
+                             const std::vector<orc::AcidRun>& ids,
+                             std::vector<RowRun>* live) const;
   absl::Status Judge(const std::vector<orc::AcidRun>& ids, std::vector<RowRun>* live);
   absl::Status Select(const orc::Batch& keys, std::vector<orc::RowRange>* wanted);
   void TakeSelected(std::vector<RowRun>* live);
 
   const Spec& spec_;
   DeleteSet* const deletes_;
+  DeleteSet* victims_ = nullptr;
   bool check_write_ids_ = false;
   int64_t rows_judged_ = 0;
   DecodedRows decoded_;

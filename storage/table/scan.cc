@@ -101,18 +101,30 @@ absl::Status Scan::CheckAlive() const {
   return options_.check_alive ? options_.check_alive() : absl::OkStatus();
 }
 
+absl::StatusOr<acid::Listing> Scan::ListAndSelect(const std::string& dir,
+                                                  const acid::Visibility& visibility) {
+  if (options_.selection) {
+    selection_ = *options_.selection;
+    acid::Listing chosen{selection_.deltas, selection_.originals};
+    if (selection_.base) chosen.dirs.push_back(*selection_.base);
+    return chosen;
+  }
+  SKEP_ASSIGN_OR_RETURN(acid::Listing listing, ListDirectory(fs_, dir));
+  SKEP_RETURN_IF_ERROR(CheckAlive());
+  absl::StatusOr<acid::Selection> selection =
+      acid::SelectDirectories(listing, write_ids_, visibility);
+  if (!selection.ok()) return Annotate(selection.status(), Printable(dir));
+  selection_ = *std::move(selection);
+  return listing;
+}
+
 absl::Status Scan::FindPieces(const std::string& dir, const acid::Visibility& visibility) {
   if (options_.kind == TableKind::kExternal) {
     SKEP_ASSIGN_OR_RETURN(const auto paths, ListExternalFiles(fs_, dir));
     pieces_ = PiecesOfPlainFiles(paths, "");
     return absl::OkStatus();
   }
-  SKEP_ASSIGN_OR_RETURN(const acid::Listing listing, ListDirectory(fs_, dir));
-  SKEP_RETURN_IF_ERROR(CheckAlive());
-  absl::StatusOr<acid::Selection> selection =
-      acid::SelectDirectories(listing, write_ids_, visibility);
-  if (!selection.ok()) return Annotate(selection.status(), Printable(dir));
-  selection_ = *std::move(selection);
+  SKEP_ASSIGN_OR_RETURN(const acid::Listing listing, ListAndSelect(dir, visibility));
   if (!options_.record) return CollectPieces(dir, nullptr);
   FileSizes found;
   absl::Status collected = CollectPieces(dir, &found);
@@ -230,13 +242,15 @@ absl::Status Scan::ResolveColumns() {
   return absl::OkStatus();
 }
 
-absl::Status Scan::LoadDeletes(const ScanPiece& piece) {
+absl::Status Scan::LoadDeletes(const ScanPiece& piece,
+                               const std::shared_ptr<const std::vector<SourceFile>>& files,
+                               LoadedDeletes& loaded) {
   constexpr uint64_t kFewEvents = 1 << 18;  // all are read faster than a range for each piece
-  if (piece.deletes == nullptr || piece.deletes == deletes_->whole) return absl::OkStatus();
+  if (files == nullptr || files == loaded.whole) return absl::OkStatus();
   uint64_t events = 0;
-  for (const SourceFile& file : *piece.deletes) events += file.tail ? file.tail->rows : kFewEvents;
-  const bool whole = !piece.rows || piece.deletes->empty() ||
-                     (options_.last_deletes != nullptr && events < kFewEvents);
+  for (const SourceFile& file : *files) events += file.tail ? file.tail->rows : kFewEvents;
+  const bool whole = !piece.rows || files->empty() ||
+                     (options_.last_deletes.get() == &loaded && events < kFewEvents);
   DeleteSet::Options options{.memory = options_.delete_memory, .check_alive = options_.check_alive};
   if (!whole) {
     SKEP_ASSIGN_OR_RETURN(const auto first, ReadRowId(fs_, piece.file, piece.rows->begin));
@@ -244,17 +258,21 @@ absl::Status Scan::LoadDeletes(const ScanPiece& piece) {
     options.first = first.value_or(options.first);
     options.last = last.value_or(options.last);
   }
-  *deletes_ = {};
-  SKEP_ASSIGN_OR_RETURN(deletes_->set, DeleteSet::Load(fs_, *piece.deletes, write_ids_, options));
-  if (whole) deletes_->whole = piece.deletes;
-  stats_.delete_files_read += std::ssize(*piece.deletes);
+  loaded = {};
+  SKEP_ASSIGN_OR_RETURN(loaded.set, DeleteSet::Load(fs_, *files, write_ids_, options));
+  if (whole) loaded.whole = files;
+  stats_.delete_files_read += std::ssize(*files);
   return absl::OkStatus();
 }
 
 absl::Status Scan::StartPiece(const ScanPiece& piece) {
   SKEP_RETURN_IF_ERROR(CheckUnchanged(fs_, piece));
-  SKEP_RETURN_IF_ERROR(LoadDeletes(piece));
-  SKEP_ASSIGN_OR_RETURN(file_, FileScan::Open(spec_, piece, deletes_->set.get()));
+  SKEP_RETURN_IF_ERROR(LoadDeletes(piece, piece.deletes, *deletes_));
+  SKEP_RETURN_IF_ERROR(LoadDeletes(piece, piece.victims, victims_));
+  SKEP_ASSIGN_OR_RETURN(
+      file_,
+      FileScan::Open(
+          spec_, piece, deletes_->set.get(), piece.victims ? victims_.set.get() : nullptr));
   ++stats_.files_read;
   return CheckAlive();
 }

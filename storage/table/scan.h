@@ -67,6 +67,8 @@ struct ScanOptions {
   std::function<absl::Status()> check_alive;
   // If set, Open fails unless the directory has exactly these files for the snapshot.
   std::optional<FileRecord> record;
+  // If set, Open reads these instead of listing the directory.
+  std::optional<acid::Selection> selection;
   std::function<void(const std::string&)> on_warning;  // about a file that was read; may be null
 };
 
@@ -126,10 +128,14 @@ class Scan {
  private:
   Scan(fs::FileSystem& fs, WriteIdSnapshot write_ids, ScanOptions options);
   absl::Status FindPieces(const std::string& dir, const acid::Visibility& visibility);
+  absl::StatusOr<acid::Listing> ListAndSelect(const std::string& dir,
+                                              const acid::Visibility& visibility);
   absl::Status CollectPieces(const std::string& dir, FileSizes* found);
   absl::Status CheckContents(const std::string& dir, const FileSizes& found);
   absl::Status ResolveColumns();
-  absl::Status LoadDeletes(const ScanPiece& piece);
+  absl::Status LoadDeletes(const ScanPiece& piece,
+                           const std::shared_ptr<const std::vector<SourceFile>>& files,
+                           LoadedDeletes& loaded);
   absl::Status StartPiece(const ScanPiece& piece);
   absl::Status CheckAlive() const;
   absl::Status Filter(const arrow::RecordBatch& rows, std::vector<RowRun>* live);
@@ -150,6 +156,7 @@ class Scan {
   size_t warned_piece_ = 0;  // `next_piece_` at the last warning
   const std::shared_ptr<LoadedDeletes> deletes_ =
       options_.last_deletes ? options_.last_deletes : std::make_shared<LoadedDeletes>();
+  LoadedDeletes victims_;
   std::unique_ptr<FileScan> file_;
   int unfiltered_batches_ = 0;  // until the predicate is tried again
   ScanStats stats_;

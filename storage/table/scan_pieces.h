@@ -22,6 +22,8 @@ struct ScanPiece {
   std::optional<int64_t> file_size;   // if set, a file of another size is refused
   // The delete files that can hit its rows. Null unless the table is full ACID.
   std::shared_ptr<const std::vector<SourceFile>> deletes;
+  // If set, only the rows that these further delete files name are read.
+  std::shared_ptr<const std::vector<SourceFile>> victims = nullptr;
 };
 
 // `base` is the path of the chosen base, or empty.

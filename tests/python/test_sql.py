@@ -25,6 +25,17 @@ class Sql(PackageTest):
     def rows(self, statement, *parameters):
         return [list(row.values()) for row in self.session.sql(statement, parameters).to_arrow().to_pylist()]
 
+    def test_a_read_of_the_past(self):
+        for statement in ("CREATE TABLE default.past AS SELECT 1 AS k", "UPDATE default.past SET k = 2"):
+            self.session.sql(statement)
+        time = self.session.sql("SHOW HISTORY default.past").to_arrow()["committed_at"][0].as_py()
+        with self.session.transaction(read_only=True) as txn:
+            self.assertRaises(skep.InvalidArgumentError, txn.read, "default.past", as_of=time)
+            for as_of in (1, time.replace(tzinfo=datetime.UTC)):
+                (split,) = txn.splits("default.past", as_of=as_of)
+                for rows in (txn.read("default.past", where=[("k", "<", 5)], as_of=as_of), skep.read_split(split)):
+                    self.assertEqual(rows.to_arrow().to_pylist(), [{"k": 1}])
+
     def test_a_parameter_is_stored_and_found_unchanged(self):
         for kind, value in VALUES:
             with self.subTest(kind=kind, value=value):

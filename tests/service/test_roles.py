@@ -248,12 +248,16 @@ class DatabaseRoles(SecureDaemonTest):
         self.ctl("sql", "CREATE TABLE own.copy AS SELECT * FROM shared.t; UPDATE own.copy SET k = 2; "
                         "INSERT INTO own.t SELECT * FROM own.copy", *as_gus)
         self.assert_rows("own.t", [{"k": 1}, {"k": 2}], *as_gus)
+        self.assert_rows("own.t", [{"k": 1}], "--as-of=1", *as_gus)
         self.ctl("compact", "own.t", "--type", "major", "--wait", *as_gus)
         for command in (("read", "secret.t"), ("show", "table", "secret.t"), ("show", "tables"), ("show", "transactions"),
                         ("sql", "DELETE FROM shared.t"), ("sql", "INSERT INTO own.t SELECT * FROM secret.t"),
+                        ("read", "secret.t", "--as-of=1"), ("sql", "ALTER TABLE shared.t EXECUTE ROLLBACK(0)"),
+                        ("sql", "UNDROP TABLE own.gone"), ("erase", "own.t", "--where=true", "--yes"),
                         ("rename", "table", "own.t", "shared.moved"), ("drop", "table", "own.t", "--yes")):
             with self.subTest(command):
                 self.assertIn("may not", self.try_ctl(*command, *as_gus).stderr)
+        self.assertEqual(len(self.read("own.t")), 2)
         secret = self.client("reader").call("GetTable", name=name_of("secret.t"))[1]["table"]["table_id"]
         self.assertEqual(self.client("gus").call("GetFiles", table_id=secret, partitions=[""])[0], DENIED)
 

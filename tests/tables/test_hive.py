@@ -35,6 +35,8 @@ class Hive(DaemonTest):
             self.insert(table, first[:1], "--overwrite")
             self.ctl("truncate", "table", f"{table}/p=2", "--yes")
             keep(table, ddl, f"{kind}-replaced", first[:1])
+            self.ctl("sql", f"ALTER TABLE {table} EXECUTE ROLLBACK(1)")
+            keep(table, ddl, f"{kind}-rolled-back", first + second)
 
         for kind, options in KINDS.items():
             table = self.create("k int, s string", "--sorted-by", "k desc", *options)

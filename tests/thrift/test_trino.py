@@ -82,6 +82,23 @@ class TrinoCases(EndpointTest):
             self.assert_both_read(table, [[1, 7, "a"], [3, 9, "b/c"]])
             self.assertEqual(self.sql(f"SELECT k FROM {table} WHERE p = 'b/c'"), [[3]])
 
+    def test_its_writes_are_versions_and_it_reads_a_rollback(self):
+        for options in (", partitioned_by = ARRAY['p']", ""):
+            table, states = self.new_table(options), [[]]
+            for statement in ("INSERT INTO {} VALUES (1, 0, 'a'), (2, 0, 'b')", "UPDATE {} SET v = 1",
+                              "DELETE FROM {} WHERE k = 2", "INSERT INTO {} VALUES (3, 0, 'c')"):
+                self.sql(statement.format(table))
+                states.append(self.sql(f"SELECT * FROM {table} ORDER BY k"))
+            self.compact(table, "major")
+            changes = f"SELECT _version, _change_type, k, v FROM table_changes('{table}', 1, 4) ORDER BY 1, 2, 3"
+            self.assertEqual(self.ctl("sql", changes, "-o", "csv").split()[1:],
+                             ["2,delete,1,0", "2,delete,2,0", "2,insert,1,1", "2,insert,2,1", "3,delete,2,1", "4,insert,3,0"])
+            for version in (1, 4, 0, 3, 2):
+                self.ctl("sql", f"ALTER TABLE {table} EXECUTE ROLLBACK({version})")
+                self.assert_both_read(table, states[version])
+            self.sql(f"DELETE FROM {table} WHERE k = 1")
+            self.assert_both_read(table, [[2, 1, "b"]])
+
     def test_create_table_as_select(self):
         for options in (", partitioned_by = ARRAY['p']", ""):
             table = self.new_name()

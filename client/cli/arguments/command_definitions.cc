@@ -430,6 +430,11 @@ void DefineRows(CLI::App& app, const Choose& choose) {
                               "comparisons, IN, BETWEEN, IS [NOT] NULL, joined by AND")
                   ->type_name("CONDITIONS");
               command
+                  .add_option("--as-of",
+                              draft.options.as_of,
+                              "a past version, or a time, which is UTC unless it says otherwise")
+                  ->type_name("VERSION|TIME");
+              command
                   .add_option("--splits",
                               draft.options.split_bytes,
                               "print splits of this size, such as 128M, for read-splits")

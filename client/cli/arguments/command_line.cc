@@ -104,7 +104,7 @@ std::string CheckOutput(const std::string& text) {
 void GroupCommands(CLI::App& app) {
   constexpr std::pair<const char*, std::string_view> kGroups[] = {
       {"Looking at the server", "status show explain describe watch doctor"},
-      {"Reading and writing rows", "sql read read-splits ingest load truncate"},
+      {"Reading and writing rows", "sql read read-splits ingest load truncate erase"},
       {"Files", "dump orc check compact-dir accept-files accept-warehouse trash"},
       {"Compactions, transactions and locks", "compact cancel abort release"},
       {"Databases, tables and partitions", "create alter rename move set add drop"},

@@ -88,6 +88,21 @@ void DefineOperations(CLI::App& app, const Choose& choose) {
       [](CLI::App& command, auto& draft) {
         command.add_option("table", draft.options.target, "DB.TABLE[/PARTITION]")->required();
       });
+  Add<Erase>(app,
+             choose,
+             "erase",
+             "Deletes rows and removes them from the warehouse for good, with all rows that were "
+             "deleted earlier. The table's history ends there.\n\nExample:\n"
+             "  skepctl erase sales.orders --where 'customer_id = 42'\n",
+             [](CLI::App& command, auto& draft) {
+               command.add_option("table", draft.options.table, "DB.TABLE")->required();
+               command
+                   .add_option("--where",
+                               draft.options.where,
+                               "in SQL; `false` erases only what was deleted earlier")
+                   ->type_name("CONDITION")
+                   ->required();
+             });
   DefineWarehouseCommands(app, choose);
   Add<Backup>(app,
               choose,

@@ -8,11 +8,13 @@
 #include "client/cli/commands.h"
 #include "client/cli/output/exit_codes.h"
 #include "client/cli/output/row_printer.h"
+#include "client/table/history/zoned_time.h"
 #include "client/table/read_rows.h"
 #include "skep/table_reader.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/model/errors.h"
+#include "storage/model/temporal.h"
 
 namespace skep::cli {
 namespace {
@@ -25,6 +27,16 @@ absl::StatusOr<Output> RowOutputOf(const Run& run) {
                            {{"field", "output"}}));
 }
 
+absl::StatusOr<HistoryPoint> ParseAsOf(const std::string& text) {
+  if (const std::optional<int64_t> version = ParseInt64(text)) return HistoryPoint(*version);
+  if (const std::optional<Timestamp> zoned = client::ParseZonedTime(text))
+    return HistoryPoint(*zoned);
+  if (const std::optional<WallTime> utc = ParseTimestamp(text))
+    return HistoryPoint(Timestamp(std::chrono::milliseconds(utc->us / 1000)));
+  return UsageError("--as-of takes a version, or a time such as '2026-10-01 12:30:00', not '" +
+                    Printable(text) + "'");
+}
+
 absl::Status PrintSplits(Run& run,
                          client::Transaction& txn,
                          const TableName& table,
@@ -34,7 +46,8 @@ absl::Status PrintSplits(Run& run,
   const client::ReadOptions options{.partition = rows.partition,
                                     .columns = rows.columns,
                                     .where = rows.where,
-                                    .on_warning = rows.on_warning};
+                                    .on_warning = rows.on_warning,
+                                    .as_of = rows.as_of};
   SKEP_ASSIGN_OR_RETURN(const auto splits,
                         client::TableReader::PlanSplits(txn, table, options, split_bytes));
   for (const std::string& split : splits) run.io().out << split << "\n";
@@ -62,6 +75,9 @@ absl::StatusOr<int> RunCommand(Run& run, const Read& options) {
   rows.on_warning = [&run](const std::string& message) { run.Warn(message); };
   rows.columns = run.global().columns;
   SKEP_ASSIGN_OR_RETURN(rows.where, ParseWhere(options.where));
+  if (options.as_of) {
+    SKEP_ASSIGN_OR_RETURN(rows.as_of, ParseAsOf(*options.as_of));
+  }
   if (run.global().limit > 0) rows.limit = run.global().limit;
   SKEP_ASSIGN_OR_RETURN(const Output output, RowOutputOf(run));
   SKEP_ASSIGN_OR_RETURN(client::Session * session, run.session());

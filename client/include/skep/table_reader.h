@@ -2,11 +2,13 @@
 
 // Rows of a table as a transaction sees them, in Arrow record batches.
 
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <memory>
 #include <optional>
 #include <string>
+#include <variant>
 #include <vector>
 
 #include <absl/status/statusor.h>
@@ -52,6 +54,9 @@ class ReadCache {
   std::shared_ptr<table::ScanCache> impl_;
 };
 
+// A version of a table, as SHOW HISTORY lists them, or its state at a time.
+using AsOf = std::variant<int64_t, std::chrono::sys_time<std::chrono::milliseconds>>;
+
 struct ReadOptions {
   std::string partition;             // canonical name; empty: the whole table
   std::vector<std::string> columns;  // in this order; empty: all, partition columns last
@@ -64,6 +69,9 @@ struct ReadOptions {
   // If a bucket's deletes need more bytes, they are read in several passes.
   int64_t delete_memory = 128 << 20;
   const ReadCache* cache = nullptr;
+  // Reads that state, with the columns of that time, instead of the transaction's snapshot. Its row
+  // ids must not be used for changes. Errors: NOT_ENOUGH_HISTORY, naming the oldest state.
+  std::optional<AsOf> as_of = std::nullopt;
 };
 
 // A read of one table within a transaction: what its snapshot sees, its own writes

@@ -15,6 +15,7 @@ from typing import Any, Literal, NamedTuple, Self
 import pyarrow as pa
 
 from skep import _hive_types, _listings, _native
+from skep._as_of import AsOf, to_message
 from skep._convert import Converter
 from skep._errors import CompactionError, TemporaryError, choose, invalid
 from skep._listings import CompactionInfo, DatabaseInfo, Json, LockInfo, TableInfo, TransactionInfo
@@ -238,7 +239,10 @@ class Session:
     def _list(self, method: str, **request: object) -> Any:
         return json.loads(self._native.list(method, json.dumps(request)))
 
-    def _describe(self, table: str, txn_id: int) -> TableInfo:
+    def _describe(self, table: str, txn_id: int, as_of: AsOf | None = None) -> TableInfo:
+        if as_of is not None:
+            past = self._call("TableService.GetVersion", table=_name(table), txnId=txn_id, asOf=to_message(as_of))
+            return _listings.table(past["table"])
         reply = self._call("TableService.GetTable", name=_name(table), txnId=txn_id, knowsPartitionStorage=True)
         return _listings.table(reply["table"])
 

@@ -9,7 +9,8 @@ from typing import Literal, NamedTuple, Self, TypeVar, cast
 
 import pyarrow as pa
 
-from skep import _conditions, _native, _row_ids
+from skep import _as_of, _conditions, _native, _row_ids
+from skep._as_of import AsOf
 from skep._conditions import Condition
 from skep._convert import Converter, Data, open_data, to_array
 from skep._errors import Error, InvalidArgumentError, choose, invalid
@@ -40,7 +41,7 @@ class Transaction:
     def __init__(
         self,
         native: _native.Transaction,
-        describe: Callable[[str, int], TableInfo],
+        describe: Callable[[str, int, AsOf | None], TableInfo],
         read_only: bool,
         lock_wait_ms: int,
         blocks: dict["Transaction", int],
@@ -104,6 +105,7 @@ class Transaction:
         where: Sequence[Condition] = (),
         row_ids: bool = False,
         timestamps: TimeUnit = "us",
+        as_of: AsOf | None = None,
     ) -> Rows:
         """Reads the snapshot, with this transaction's own writes.
 
@@ -113,10 +115,13 @@ class Transaction:
             row_ids: Adds the column `row__id` for `update_rows` and `delete_rows`. Like SELECT FOR UPDATE, this locks
                 the table unless the transaction is read-only.
             timestamps: "us" refuses values with nanoseconds, and "ns" those outside the years 1677 to 2262.
+            as_of: Reads a past version instead, or the state at a time that has a time zone.
         """
+        if row_ids and as_of is not None:
+            raise invalid("past rows cannot be changed; leave out row_ids", field="row_ids")
         if row_ids and not self._read_only:
             self.lock(table)
-        options = self._read_options(table, columns, where, row_ids, timestamps)
+        options = self._read_options(table, columns, where, row_ids, timestamps, as_of=as_of)
         return Rows(lambda: self._native.read(table, options, self._cache))
 
     def splits(
@@ -126,12 +131,13 @@ class Transaction:
         columns: Sequence[str] | None = None,
         where: Sequence[Condition] = (),
         split_bytes: int = 128 << 20,
+        as_of: AsOf | None = None,
     ) -> list[str]:
         """Divides a read into parts of about `split_bytes` of files, for `skep.read_split` in any process.
 
         Keep the transaction open until they are read, or a compaction may remove their files.
         """
-        splits, unread = self._native.splits(table, self._read_options(table, columns, where), split_bytes)
+        splits, unread = self._native.splits(table, self._read_options(table, columns, where, as_of=as_of), split_bytes)
         warn_unread(unread)
         return splits
 
@@ -214,7 +220,7 @@ class Transaction:
         return interruptible(call, cancel=self._abort_if_open)
 
     def _columns(self, table: str) -> dict[str, str]:
-        return self._describe(table, self.id).columns
+        return self._describe(table, self.id, None).columns
 
     def _other_columns(self, table: str, names: Iterable[str]) -> list[str]:
         given = {name.lower() for name in names}
@@ -232,11 +238,18 @@ class Transaction:
         where: Sequence[Condition],
         row_ids: bool = False,
         timestamps: TimeUnit = "us",
+        *,
+        as_of: AsOf | None = None,
     ) -> _native.ReadOptions:
         if columns is not None and len(columns) == 0:
             raise invalid("columns is empty; pass None to read all columns", field="columns")
-        conditions = _conditions.translate(where, self._columns(table)) if where else []
-        return _native.read_options(as_list(columns or []), conditions, row_ids, is_nanoseconds(timestamps))
+        if as_of is not None:
+            _as_of.check(as_of)
+        conditions = _conditions.translate(where, self._describe(table, self.id, as_of).columns) if where else []
+        options = _native.read_options(as_list(columns or []), conditions, row_ids, is_nanoseconds(timestamps))
+        if as_of is not None:
+            _as_of.apply(as_of, options)
+        return options
 
     def _at_least_one(self, table: str, columns: list[str]) -> list[str]:
         """A reader needs a column, so without any this takes one whose values always fit."""

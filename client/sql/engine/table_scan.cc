@@ -90,7 +90,13 @@ std::optional<client::Split> ScanFunction::Cursor::TakeSplit(Shared& shared) {
         pieces.push_back({partition.name, {piece}});
     }
   }
-  client::Split one{whole->table, whole->write_ids, {}, whole->where, {std::move(pieces.front())}};
+  client::Split one{whole->table,
+                    whole->write_ids,
+                    {},
+                    whole->where,
+                    {std::move(pieces.front())},
+                    whole->is_past,
+                    whole->past_files};
   pieces.pop_front();
   const std::string& path = one.partitions[0].pieces[0].file.path;
   file.text = path.starts_with('/') ? "file:" + path : path;

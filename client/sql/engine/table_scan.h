@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <deque>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -15,6 +16,7 @@
 #include <absl/synchronization/mutex.h>
 
 #include "client/sql/engine/duckdb_api.h"
+#include "client/table/history/table_changes.h"
 #include "client/table/split.h"
 #include "storage/format/data_format.h"
 #include "storage/fs/file_system.h"
@@ -47,6 +49,10 @@ struct TableScan {
   int64_t min_write_id = 0;    // older rows are not needed
   std::vector<JoinKey> join_keys = {};
   std::shared_ptr<const KeyFilter> key_filter = {};  // for one of those; may be null
+
+  // With either, `table` is as of then.
+  std::optional<HistoryPoint> as_of = {};
+  std::optional<client::VersionRange> changes = {};
 
   // Read in place of the table if set. Each row's `rowid` is its index.
   format::BatchPtr rows = {};

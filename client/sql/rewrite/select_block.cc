@@ -78,8 +78,9 @@ class BlockBuilder {
       return;
     }
     const absl::StatusOr<client::TableInfo> table =
-        source.kind == Source::Kind::kTable && !source.sample ? find_table_(source.name)
-                                                              : absl::NotFoundError("");
+        source.kind == Source::Kind::kTable && !source.sample && !source.past
+            ? find_table_(source.name)
+            : absl::NotFoundError("");
     if (!table.ok() || table->kind == TableKind::kView)
       return Refuse("has more in FROM than tables and inner joins with ON");
     block_.tables.push_back({fmt::format("#{}.{}", table->id.value(), uses_[table->id]++),

@@ -170,6 +170,28 @@ absl::Status Touch(Context& context, const Name& name) {
   return partitions.empty() && !terms.empty() ? context.NoSuchPartition(terms) : absl::OkStatus();
 }
 
+absl::Status AlterWholeTable(Context& context, const Name& name) {
+  Parser& parser = context.parser;
+  if (parser.At("CONSTRAINT", 1) && parser.Try("ADD")) return AddConstraint(context, name);
+  if (parser.Try("DROP CONSTRAINT")) return DropConstraint(context, name);
+  if (parser.Try("REPLACE COLUMNS")) return ReplaceColumns(context, name);
+  if (parser.Try("RENAME TO")) return Rename(context, name);
+  if (parser.Try("SET TBLPROPERTIES")) return AlterProperties(context, name, /*setting=*/true);
+  if (parser.Try("UNSET TBLPROPERTIES")) return AlterProperties(context, name, /*setting=*/false);
+  if (parser.At("EXCHANGE"))
+    return parser.ErrorAt(parser.offset(),
+                          "partitions cannot change tables; use INSERT and DROP PARTITION",
+                          ErrorReason::kNotSupported);
+  if (parser.Try("RECOVER PARTITIONS")) return RecoverPartitions(context, name);
+  if (parser.Try("CONVERT TO")) return ConvertTo(context, name);
+  if (parser.Try("EXECUTE")) return RollBackTable(context, name);
+  if (parser.Try("TOUCH")) return Touch(context, name);
+  const bool about_partitions = parser.At("PARTITION", 1) || parser.At("IF", 1);
+  if (about_partitions && parser.Try("ADD")) return AddPartitions(context, name);
+  if (about_partitions && parser.Try("DROP")) return DropPartitions(context, name);
+  return AlterColumns(context, name);
+}
+
 }  // namespace
 
 absl::StatusOr<client::TableInfo> FinishAlter(Context& context, const Name& name) {
@@ -212,23 +234,7 @@ absl::Status AlterNamed(Context& context, const Name& name) {
   if (parser.Try("UPDATE STATISTICS")) return UpdateStatistics(context, name, terms);
   if (parser.At("SET") && !parser.At("TBLPROPERTIES", 1)) return SetStorage(context, name, terms);
   if (!terms.empty()) return RenamePartition(context, name, terms);
-  if (parser.At("CONSTRAINT", 1) && parser.Try("ADD")) return AddConstraint(context, name);
-  if (parser.Try("DROP CONSTRAINT")) return DropConstraint(context, name);
-  if (parser.Try("REPLACE COLUMNS")) return ReplaceColumns(context, name);
-  if (parser.Try("RENAME TO")) return Rename(context, name);
-  if (parser.Try("SET TBLPROPERTIES")) return AlterProperties(context, name, /*setting=*/true);
-  if (parser.Try("UNSET TBLPROPERTIES")) return AlterProperties(context, name, /*setting=*/false);
-  if (parser.At("EXCHANGE"))
-    return parser.ErrorAt(parser.offset(),
-                          "partitions cannot change tables; use INSERT and DROP PARTITION",
-                          ErrorReason::kNotSupported);
-  if (parser.Try("RECOVER PARTITIONS")) return RecoverPartitions(context, name);
-  if (parser.Try("CONVERT TO")) return ConvertTo(context, name);
-  if (parser.Try("TOUCH")) return Touch(context, name);
-  const bool about_partitions = parser.At("PARTITION", 1) || parser.At("IF", 1);
-  if (about_partitions && parser.Try("ADD")) return AddPartitions(context, name);
-  if (about_partitions && parser.Try("DROP")) return DropPartitions(context, name);
-  return AlterColumns(context, name);
+  return AlterWholeTable(context, name);
 }
 
 }  // namespace skep::sql

@@ -12,6 +12,7 @@
 #include "storage/base/transformed.h"
 #include "storage/format/column_builder.h"
 #include "storage/model/partition_value.h"
+#include "storage/model/temporal.h"
 #include "storage/table/partition_values.h"
 
 namespace skep::sql {
@@ -95,7 +96,8 @@ TranslateOptions Context::DefaultOptions() const {
           settings.zone,
           HiveSettingIs(settings.variables, kNullsLastSetting, "true"),
           HiveSettingIs(settings.variables, kQuotedNamesSetting, "none"),
-          &settings.macros};
+          &settings.macros,
+          std::bind_front(&Context::CoreOf, this)};
 }
 
 absl::StatusOr<std::vector<StoredPartition>> Context::MatchStoredPartitions(
@@ -164,6 +166,13 @@ absl::Status Context::WithLock(
     const std::function<absl::Status(const client::LockOptions&)>& change) const {
   SKEP_RETURN_IF_ERROR(transactions.EndStatement());
   return transactions.WaitForLocks(change);
+}
+
+std::string Context::LocalTimeText(Timestamp time) const {
+  const Int128 nanos = settings.zone.ToLocal(Int128{time.time_since_epoch().count()} * 1'000'000);
+  std::string text;
+  AppendTimestamp({.us = static_cast<int64_t>(nanos / 1000)}, &text);
+  return text;
 }
 
 absl::Status Context::EmitTyped(const ResultHeader& header, const TextTable& rows) const {

@@ -72,6 +72,8 @@ struct Context {
   absl::Status WithLock(
       const std::function<absl::Status(const client::LockOptions&)>& change) const;
 
+  // As a TIMESTAMP in the session's time zone.
+  std::string LocalTimeText(Timestamp time) const;
   // Returns rows whose cells are the text of their values. An empty cell is NULL.
   absl::Status EmitTyped(const ResultHeader& header, const TextTable& rows) const;
   // Returns rows of strings.

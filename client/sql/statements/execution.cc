@@ -31,16 +31,28 @@ int64_t EstimateRows(const table::ScanPiece& piece) {
   return piece.file_size.value_or(0) / kBytesPerRow + 1;
 }
 
-absl::Status PlanScan(Context& context, TableScan& scan) {
+absl::StatusOr<std::vector<client::Split>> SplitsOf(Context& context, const TableScan& scan) {
   SKEP_ASSIGN_OR_RETURN(const auto core, context.CoreOf(scan.table));
+  if (scan.changes)
+    return client::PlanChanges(
+        core,
+        context.environment.fs,
+        scan.table,
+        *scan.changes,
+        {scan.where, kSplitBytes, std::bind_front(&Context::LocalTimeText, &context)});
   SKEP_ASSIGN_OR_RETURN(
       const auto planner,
-      client::SnapshotScan::Open(core,
-                                 context.environment.fs,
-                                 scan.table.name,
-                                 {.where = scan.where, .on_warning = context.environment.warn}));
-  SKEP_ASSIGN_OR_RETURN(scan.splits, planner->PlanSplits(kSplitBytes));
-  if (IsTransactional(scan.table.kind) && !scan.table.temporary)
+      client::SnapshotScan::Open(
+          core,
+          context.environment.fs,
+          scan.table.name,
+          {.where = scan.where, .on_warning = context.environment.warn, .as_of = scan.as_of}));
+  return planner->PlanSplits(kSplitBytes);
+}
+
+absl::Status PlanScan(Context& context, TableScan& scan) {
+  SKEP_ASSIGN_OR_RETURN(scan.splits, SplitsOf(context, scan));
+  if (IsTransactional(scan.table.kind) && !scan.table.temporary && !scan.changes)
     scan.cache = context.settings.memory.cache();
   std::set<std::string> partitions;
   for (client::Split& split : scan.splits) {
@@ -53,6 +65,7 @@ absl::Status PlanScan(Context& context, TableScan& scan) {
     }
   }
   scan.partitions.assign(partitions.begin(), partitions.end());
+  if (scan.as_of || scan.changes) return absl::OkStatus();
   SKEP_ASSIGN_OR_RETURN(const std::optional<Statistics> statistics,
                         LoadStatistics(context, scan.table));
   scan.has_statistics = statistics && statistics->valid && scan.min_write_id == 0;

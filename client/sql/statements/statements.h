@@ -80,6 +80,11 @@ absl::Status SetStorage(Context& context, const Name& name, const PartitionTerms
 // statistics.cc
 absl::Status UpdateStatistics(Context& context, const Name& name, const PartitionTerms& terms);
 
+// history.cc
+absl::Status ShowHistory(Context& context);
+absl::Status RollBackTable(Context& context, const Name& name);  // after ALTER TABLE name EXECUTE
+absl::Status UndropTable(Context& context);
+
 // view_statements.cc
 absl::Status CreateView(Context& context);
 absl::Status AlterView(Context& context);

@@ -103,6 +103,14 @@ struct Sample {
   std::vector<Expression> keys = {};  // empty: the table's bucket columns
 };
 
+// FOR SYSTEM_VERSION AS OF, FOR SYSTEM_TIME AS OF, or table_changes().
+struct Past {
+  enum class Kind { kVersion, kTime, kChanges };
+
+  Kind kind = Kind::kVersion;
+  std::vector<Expression> points = {};  // two for kChanges
+};
+
 // One element of a FROM clause.
 struct Source {
   enum class Kind { kTable, kSubquery, kJoin, kLateralView };
@@ -120,6 +128,7 @@ struct Source {
   std::shared_ptr<int> uses = {};
   std::shared_ptr<const Sample> sample = {};  // of a table
   bool with_file_name = false;                // the statement may use this table's kFileNameColumn
+  std::shared_ptr<const Past> past = {};      // of a table
 };
 
 struct SelectItem {

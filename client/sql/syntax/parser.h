@@ -139,6 +139,8 @@ class Parser {
   Source TakeFrom();
   std::optional<JoinKind> TakeJoinKind();
   Source TakeSource();
+  std::shared_ptr<const Past> TakeAsOf();  // null if there is none
+  void TakeTableChanges(Source* source);
   Sample TakeSample();
   Source TakeLateralView(Source input);
 

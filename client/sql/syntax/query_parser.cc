@@ -289,7 +289,9 @@ std::optional<JoinKind> Parser::TakeJoinKind() {
 
 Source Parser::TakeSource() {
   Source source{.name = {.offset = offset()}, .with_file_name = names_files_};
-  if (!Try("(")) {
+  if (At("TABLE_CHANGES") && At("(", 1)) {
+    TakeTableChanges(&source);
+  } else if (!Try("(")) {
     source.name = TakeName();
     const auto definition = std::ranges::find(
         common_tables_.rbegin(), common_tables_.rend(), source.name.table, &Source::alias);
@@ -300,6 +302,7 @@ Source Parser::TakeSource() {
         unqualified_tables_.push_back(source.name.offset);
       }
     }
+    source.past = TakeAsOf();
     if (At("TABLESAMPLE")) source.sample = std::make_shared<Sample>(TakeSample());
   } else if (AtQuery()) {
     source.kind = Source::Kind::kSubquery;
@@ -315,6 +318,39 @@ Source Parser::TakeSource() {
     Fail(offset(), "TABLESAMPLE follows the name of a table, before its alias");
   if (source.query != nullptr && At("(")) source.columns = TakeIdentifiers();
   return source;
+}
+
+std::shared_ptr<const Past> Parser::TakeAsOf() {
+  // Hive's words, Trino's and Spark's.
+  const std::string_view words = TryOneOf({"FOR SYSTEM_VERSION AS OF",
+                                           "FOR SYSTEM_TIME AS OF",
+                                           "FOR VERSION AS OF",
+                                           "FOR TIMESTAMP AS OF",
+                                           "VERSION AS OF",
+                                           "TIMESTAMP AS OF"});
+  if (words.empty()) return nullptr;
+  return std::make_shared<Past>(
+      Past{words.ends_with("VERSION AS OF") ? Past::Kind::kVersion : Past::Kind::kTime,
+           {TakeExpression()}});
+}
+
+void Parser::TakeTableChanges(Source* source) {
+  Expect("TABLE_CHANGES");
+  Expect("(");
+  const size_t start = offset();
+  const std::string text = TakeString("the name of a table in quotes");
+  Parser inner(text);
+  source->name = inner.TakeName();
+  source->name.offset = start;
+  if (!inner.Finish().ok()) Fail(start, "expected 'TABLE' or 'DATABASE.TABLE'");
+  if (source->name.database.empty()) unqualified_tables_.push_back(start + 1);
+  Past changes{Past::Kind::kChanges};
+  if (Try(",")) changes.points = TakeExpressions();
+  if (changes.points.size() != 2)
+    Fail(start,
+         "table_changes takes a table, the version before the changes, and their last version");
+  Expect(")");
+  source->past = std::make_shared<Past>(std::move(changes));
 }
 
 Sample Parser::TakeSample() {

@@ -37,6 +37,9 @@ Translator::From Translator::TranslateUnshared(const Source& source, Scope* oute
     if (common_tables_[i]->alias != source.name.table) continue;
     if (source.sample)
       At(source.sample->offset).Fail("TABLESAMPLE takes a table; filter with rand()");
+    if (source.past)
+      At(source.name.offset)
+          .Fail("a WITH query has no history; put AS OF after each of its tables");
     Source definition = *common_tables_[i];
     if (!source.alias.empty()) definition.alias = source.alias;
     // A definition sees only those before it.
@@ -47,8 +50,9 @@ Translator::From Translator::TranslateUnshared(const Source& source, Scope* oute
     return from;
   }
   const client::TableInfo table = FindTable(source.name);
-  From from =
-      table.kind == TableKind::kView ? TranslateView(source, table) : TranslateScan(source, table);
+  From from = source.past                      ? TranslatePast(source, table)
+              : table.kind == TableKind::kView ? TranslateView(source, table)
+                                               : TranslateScan(source, table);
   return source.sample && status_.ok() ? TranslateSample(*source.sample, std::move(from), table)
                                        : from;
 }

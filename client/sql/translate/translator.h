@@ -66,6 +66,9 @@ struct TranslateOptions {
   // Stored queries and constraints see neither of these two.
   bool column_patterns = false;  // a quoted name in a SELECT list may be a regular expression
   const Macros* macros = nullptr;
+  // For reading the history of the table.
+  std::function<absl::StatusOr<std::shared_ptr<client::TransactionCore>>(const client::TableInfo&)>
+      core_of = {};
   bool expands_views = true;  // otherwise reading one is an error
   // If not empty, a SELECT returns only the rows that stem from at least one of these write ids.
   std::map<TableName, IdSet> new_write_ids = {};
@@ -95,6 +98,8 @@ class Translator {
   // The conditions of a PARTITION clause, without its dynamic columns.
   std::vector<client::Condition> TranslatePartition(const std::vector<PartitionTerm>& terms,
                                                     const client::TableInfo& table);
+  // A constant that names a version or a time. Without `kind`, its type says which.
+  HistoryPoint TranslatePoint(const Expression& point, std::optional<Past::Kind> kind = {});
   // All rows and columns of a table.
   Relation TranslateTable(const TableName& name);
 
@@ -245,6 +250,9 @@ class Translator {
   static Relation SelectAll(const From& from);
   // Gives `columns` the values of the columns of `relation`, as a subquery.
   From SelectFrom(const Relation& relation, std::vector<ScopeColumn> columns);
+
+  // past_sources.cc
+  From TranslatePast(const Source& source, const client::TableInfo& table);
 
   // shared_sources.cc
   From TranslateShared(const Source& source);

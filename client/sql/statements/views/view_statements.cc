@@ -54,7 +54,7 @@ absl::StatusOr<std::vector<Column>> CheckViewQuery(Context& context, const Query
     return context.parser.ErrorAt(
         query.offset,
         "a materialized view cannot depend on the current time, database or chance, nor on the "
-        "names of files");
+        "names of files or a table's history");
   }
   if (!translator.session_feature().empty()) {
     return context.parser.ErrorAt(

@@ -1,0 +1,317 @@
+// `erase`: deletes rows, and removes them from the files, the history and the views of their table.
+
+#include <algorithm>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <arrow/array/array_binary.h>
+#include <arrow/record_batch.h>
+#include <fmt/format.h>
+
+#include "client/catalog/erase_files.h"
+#include "client/cli/commands.h"
+#include "client/cli/output/confirm.h"
+#include "client/cli/output/exit_codes.h"
+#include "client/cli/output/print.h"
+#include "client/iceberg/copies.h"
+#include "client/session/table_wire.h"
+#include "client/sql/connection.h"
+#include "client/sql/statements/quoting.h"
+#include "client/sql/syntax/parser.h"
+#include "storage/base/counted.h"
+#include "storage/base/status_macros.h"
+#include "storage/base/text.h"
+#include "storage/fs/location.h"
+#include "storage/model/known_properties.h"
+
+namespace skep::cli {
+namespace {
+
+std::string SqlNameOf(const TableName& name) {
+  return sql::HiveName(name.database) + "." + sql::HiveName(name.table);
+}
+
+class EraseJob {
+ public:
+  EraseJob(Run& run,
+           client::Session& session,
+           sql::Connection& connection,
+           const std::string& where)
+      : run_(run), session_(session), connection_(connection), condition_("(" + where + "\n)") {}
+
+  // Finds the table and the views that hold its rows, and returns the number of rows that match.
+  absl::StatusOr<int64_t> Prepare(const TableName& name) {
+    SKEP_ASSIGN_OR_RETURN(status_, run_.Call(v1::GetStatusRequest()));
+    if (!status_.duties().cleaner())
+      return Refuse(name,
+                    "the cleaner is off; set cleaner.enabled, or finish the review of a restore");
+    SKEP_RETURN_IF_ERROR(AddTable(name));
+    if (tables_[0].view) return Refuse(name, "it is a view; erase the rows from its sources");
+    for (size_t i = 0; i < tables_.size(); ++i) {
+      for (const TableName& view : std::vector(tables_[i].materialized_views))
+        SKEP_RETURN_IF_ERROR(AddTable(view));
+    }
+    return CountMatches();
+  }
+
+  absl::Status Execute(int64_t matches) {
+    if (matches > 0) SKEP_RETURN_IF_ERROR(DeleteRows());
+    for (const client::TableInfo& table : tables_) {
+      if (!table.view) continue;
+      const absl::Status rebuilt =
+          Query("ALTER MATERIALIZED VIEW " + SqlNameOf(table.name) + " REBUILD").status();
+      if (rebuilt.ok()) continue;
+      const std::string problem = MessageOf(rebuilt);
+      remaining_.push_back(fmt::format(
+          "{}: {}; drop the view", table.name.ToString(), problem.substr(0, problem.find('\n'))));
+    }
+    for (const client::TableInfo& table : tables_) {
+      SKEP_ASSIGN_OR_RETURN(
+          const client::ErasedFiles files,
+          client::EraseDeletedRows(
+              session_, run_.io().fs, table.name, std::bind_front(&EraseJob::Wait, this)));
+      AddToReport(table, files);
+    }
+    SKEP_ASSIGN_OR_RETURN(const int64_t left, CountMatches());
+    if (left > 0)
+      remaining_.push_back(Counted(left, "matching row") + " in the table; stop what writes them");
+    return absl::OkStatus();
+  }
+
+  absl::StatusOr<int> Report(int64_t matches) {
+    const bool dry_run = run_.global().dry_run;
+    const std::string name = tables_[0].name.ToString();
+    SKEP_ASSIGN_OR_RETURN(const std::vector<std::string> copies, FindCopies());
+    std::vector<std::string> views;
+    for (size_t i = 1; i < tables_.size(); ++i) views.push_back(tables_[i].name.ToString());
+    std::string text;
+    const auto list = [&](const char* label, const std::vector<std::string>& items) {
+      for (const std::string& item : items)
+        text += fmt::format("{:<12}{}\n", label, Printable(item));
+    };
+    list("view", views);
+    list("removed", removed_);
+    list("remains", remaining_);
+    list("not reached", copies);
+    const Json json = {{"table", name},
+                       {"rows", matches},
+                       {"views", views},
+                       {"removed", removed_},
+                       {"remaining", remaining_},
+                       {"notReached", copies},
+                       {"dryRun", dry_run}};
+    SKEP_RETURN_IF_ERROR(PrintReply(run_, json, text));
+    if (!remaining_.empty()) {
+      run_.Warn(
+          "the rows are deleted, but may remain on disk; see to what remains, and run this again");
+      return kProblemsFound;
+    }
+    run_.Say(
+        fmt::format("{} {} of {}, all that were deleted earlier, and its history and statistics",
+                    dry_run ? "would erase" : "erased",
+                    Counted(matches, "row"),
+                    name));
+    return kDone;
+  }
+
+ private:
+  using TextRows = std::vector<std::vector<std::string>>;
+
+  static absl::Status Refuse(const TableName& name, const std::string& why) {
+    return MakeError(ErrorReason::kOperationNotAllowed,
+                     name.ToString() + ": " + why,
+                     {{"table", name.ToString()}, {"operation", "erase"}});
+  }
+
+  absl::Status AddTable(const TableName& name) {
+    if (std::ranges::count(tables_, name, &client::TableInfo::name) > 0) return absl::OkStatus();
+    SKEP_ASSIGN_OR_RETURN(const auto reply, run_.Call(client::RequestForTable(name)));
+    SKEP_ASSIGN_OR_RETURN(const client::TableInfo table, client::TableInfoFromProto(reply.table()));
+    if (table.kind == TableKind::kExternal)
+      return Refuse(
+          name, "it is external, so Skep does not know all its files; make it transactional first");
+    if (ForbidsCleanup(table.properties))
+      return Refuse(name, "it has NO_CLEANUP=true; unset that first");
+    tables_.push_back(table);
+    if (table.kind == TableKind::kView) return absl::OkStatus();
+    // Nothing is deleted for someone who may not finish the work.
+    v1::EraseHistoryRequest check;
+    *check.mutable_table() = reply.table().name();
+    check.set_validate_only(true);
+    return run_.Call(std::move(check)).status();
+  }
+
+  void AddToReport(const client::TableInfo& table, const client::ErasedFiles& files) {
+    removed_.insert(removed_.end(), files.removed.begin(), files.removed.end());
+    remaining_.insert(remaining_.end(), files.remaining.begin(), files.remaining.end());
+    for (const std::string& dir : files.dropped_directories)
+      remaining_.push_back(
+          dir + ": a dropped table of this name or location; remove it, or wait until it expires");
+    const std::vector<std::string> roots(status_.warehouse_roots().begin(),
+                                         status_.warehouse_roots().end());
+    for (const std::string& dir : files.former_locations) {
+      (fs::IsInsideAny(roots, dir) ? remaining_ : not_reached_)
+          .push_back(dir + ": the table was moved from there; remove that copy");
+    }
+    if (files.empty_partitions.empty()) return;
+    not_reached_.push_back(
+        fmt::format("the names of {} of {}, such as {}; {}",
+                    Counted(std::ssize(files.empty_partitions), "empty partition"),
+                    table.name.ToString(),
+                    files.empty_partitions[0],
+                    table.view ? "drop the view and create it again" : "drop them"));
+  }
+
+  // All columns must be strings.
+  absl::StatusOr<TextRows> Query(const std::string& statement) {
+    TextRows rows;
+    const auto take = [&](const arrow::RecordBatch& batch) {
+      for (int64_t row = 0; row < batch.num_rows(); ++row) {
+        rows.emplace_back();
+        for (const auto& column : batch.columns()) {
+          rows.back().emplace_back(
+              column->IsNull(row) ? kDefaultPartitionValue
+                                  : static_cast<const arrow::StringArray&>(*column).GetView(row));
+        }
+      }
+      return absl::OkStatus();
+    };
+    SKEP_RETURN_IF_ERROR(
+        connection_.Execute({statement}, {[](const auto&) { return absl::OkStatus(); }, take})
+            .status());
+    return rows;
+  }
+
+  std::string Matching() const {
+    return " FROM " + SqlNameOf(tables_[0].name) + " WHERE " + condition_;
+  }
+
+  absl::StatusOr<int64_t> CountMatches() {
+    SKEP_ASSIGN_OR_RETURN(const TextRows rows,
+                          Query("SELECT CAST(count(*) AS STRING)" + Matching()));
+    return ParseInt64(rows.at(0).at(0)).value();
+  }
+
+  // An insert-only table's partitions are written again without the rows. That is one statement,
+  // because a subquery in the condition may read the table.
+  absl::Status DeleteRows() {
+    const client::TableInfo& table = tables_[0];
+    if (HasRowIds(table.kind)) return Query("DELETE" + Matching()).status();
+    const std::vector<Column>& keys = table.schema.partition_columns;
+    const auto quoted = [](const Column& column) { return sql::HiveName(column.name); };
+    TextRows partitions(1);
+    if (table.partitioned()) {
+      const auto as_text = [&](const Column& key) { return "CAST(" + quoted(key) + " AS STRING)"; };
+      SKEP_ASSIGN_OR_RETURN(partitions,
+                            Query("SELECT DISTINCT " + JoinText(keys, ", ", as_text) + Matching()));
+    }
+    std::string inserts;
+    for (const std::vector<std::string>& values : partitions) {
+      std::vector<std::string> terms;
+      std::string kept = "NOT coalesce(" + condition_ + ", false)";
+      for (size_t i = 0; i < keys.size(); ++i) {
+        terms.push_back(quoted(keys[i]) + " = " + sql::HiveString(values[i]));
+        kept += fmt::format(
+            " AND {} {}",
+            quoted(keys[i]),
+            values[i] == kDefaultPartitionValue
+                ? "IS NULL"
+                : fmt::format(
+                      "= CAST({} AS {})", sql::HiveString(values[i]), keys[i].type.ToString()));
+      }
+      inserts += fmt::format(" INSERT OVERWRITE TABLE {}{} SELECT {} WHERE {}",
+                             SqlNameOf(table.name),
+                             terms.empty() ? "" : " PARTITION (" + JoinText(terms, ", ") + ")",
+                             JoinText(table.schema.columns, ", ", quoted),
+                             kept);
+    }
+    return inserts.empty() ? absl::OkStatus()
+                           : Query("FROM " + SqlNameOf(table.name) + inserts).status();
+  }
+
+  absl::Status Wait(const std::string& what) {
+    using std::chrono::milliseconds;
+    Clock& clock = run_.io().clock;
+    const auto waited = std::chrono::duration_cast<milliseconds>(clock.MonoNow() - began_);
+    if (waited > run_.global().timeout.value_or(milliseconds::max()))
+      return absl::DeadlineExceededError(
+          "the rows are deleted, but not yet erased; run this again. It was waiting for " + what);
+    if (waited > milliseconds(1000) && std::exchange(awaited_, what) != what)
+      run_.Say("waiting for " + what);
+    clock.SleepFor(std::clamp(waited / 10, milliseconds(100), milliseconds(10'000)));
+    return absl::OkStatus();
+  }
+
+  absl::StatusOr<std::vector<std::string>> FindCopies() {
+    std::vector<std::string> copies = not_reached_;
+    for (const client::TableInfo& table : tables_) {
+      SKEP_ASSIGN_OR_RETURN(const auto source, session_.GetTable(table.name));
+      SKEP_ASSIGN_OR_RETURN(const auto synced,
+                            iceberg::FindCopiesOf(session_, run_.io().fs, source));
+      for (const TableName& copy : synced)
+        copies.push_back("the Iceberg table " + copy.ToString() +
+                         "; drop it with its files, and sync again");
+      if (fs::IsObjectStore(table.location))
+        copies.push_back("earlier versions of the objects below " + table.location +
+                         ", if the bucket keeps them");
+    }
+    copies.push_back(
+        fmt::format("the least and greatest values of former statistics, in the store's log{}",
+                    status_.has_last_backup_time() ? ", backups and archive" : ""));
+    copies.emplace_back(
+        "backups and snapshots of the warehouse, exports, and the sources of ingests");
+    return copies;
+  }
+
+  Run& run_;
+  client::Session& session_;
+  sql::Connection& connection_;
+  const std::string condition_;
+  const MonoTime began_ = run_.io().clock.MonoNow();
+  v1::GetStatusResponse status_;
+  std::vector<client::TableInfo> tables_;  // the table, and then its materialized views
+  std::vector<std::string> removed_;
+  std::vector<std::string> remaining_;
+  std::vector<std::string> not_reached_;
+  std::string awaited_;
+};
+
+}  // namespace
+
+absl::StatusOr<int> RunCommand(Run& run, const Erase& options) {
+  SKEP_RETURN_IF_ERROR(CheckReplyOutput(run));
+  SKEP_ASSIGN_OR_RETURN(const TableName name, ParseTableName(options.table));
+  sql::Parser condition(options.where);
+  condition.TakeExpression();
+  SKEP_RETURN_IF_ERROR(Annotate(condition.Finish(), "--where"));
+  SKEP_ASSIGN_OR_RETURN(client::Session* const session, run.streaming_session());
+  const Context& io = run.io();
+  // Files that are not read come up in the report.
+  SKEP_ASSIGN_OR_RETURN(const auto connection,
+                        sql::Connection::Open({*session,
+                                               io.fs,
+                                               io.clock,
+                                               io.working_directory,
+                                               run.lock_options(),
+                                               [](const std::string&) {}}));
+  connection->settings().database = name.database;
+  EraseJob job(run, *session, *connection, options.where);
+  SKEP_ASSIGN_OR_RETURN(const int64_t matches, job.Prepare(name));
+  if (run.global().dry_run) return job.Report(matches);
+  SKEP_ASSIGN_OR_RETURN(
+      const Answer answer,
+      Confirm(run,
+              fmt::format("Erase {} of {}, and all of its history? This cannot be undone.",
+                          Counted(matches, "row"),
+                          name.ToString())));
+  if (answer == Answer::kNo) {
+    run.Say("nothing was erased");
+    return kFailed;
+  }
+  SKEP_RETURN_IF_ERROR(job.Execute(matches));
+  return job.Report(matches);
+}
+
+}  // namespace skep::cli

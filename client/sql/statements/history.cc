@@ -1,0 +1,109 @@
+// SHOW HISTORY, ALTER TABLE ... EXECUTE ROLLBACK and UNDROP TABLE.
+
+#include <algorithm>
+#include <optional>
+#include <string>
+
+#include <fmt/format.h>
+
+#include "client/session/session_impl.h"
+#include "client/sql/statements/statements.h"
+#include "client/sql/statements/write_locks.h"
+#include "client/table/history/rollback.h"
+#include "proto/wire/base_wire.h"
+#include "skep/stream_writer.h"
+#include "storage/base/counted.h"
+#include "storage/base/status_macros.h"
+
+namespace skep::sql {
+
+absl::Status ShowHistory(Context& context) {
+  const Name name = context.parser.TakeName();
+  SKEP_ASSIGN_OR_RETURN(const client::TableInfo table, context.FinishWithTable(name));
+  SKEP_ASSIGN_OR_RETURN(const auto core, context.CoreOf(table));
+  SKEP_ASSIGN_OR_RETURN(const VersionList list, core->ListVersions(table.name, 1, INT64_MAX));
+  const auto count = [](std::optional<int64_t> rows) { return rows ? std::to_string(*rows) : ""; };
+  TextTable rows;
+  for (const CommittedVersion& version : list.versions) {
+    rows.push_back({std::to_string(version.number),
+                    context.LocalTimeText(version.time),
+                    version.user,
+                    std::string(VersionOpName(version.op)),
+                    count(version.rows.added),
+                    count(version.rows.removed)});
+  }
+  const HiveType number{TypeKind::kBigint}, text{TypeKind::kString};
+  return context.EmitTyped({{{"version", number},
+                             {"committed_at", {TypeKind::kTimestamp}},
+                             {"user", text},
+                             {"operation", text},
+                             {"rows_added", number},
+                             {"rows_removed", number}}},
+                           rows);
+}
+
+absl::Status RollBackTable(Context& context, const Name& name) {
+  Parser& parser = context.parser;
+  parser.Expect("ROLLBACK");
+  parser.Expect("(");
+  const Expression target = parser.TakeExpression();
+  parser.Expect(")");
+  SKEP_RETURN_IF_ERROR(FinishAlter(context, name).status());
+  Translator translator = context.NewTranslator();
+  const HistoryPoint point = translator.TranslatePoint(target);
+  SKEP_RETURN_IF_ERROR(translator.status());
+  SKEP_ASSIGN_OR_RETURN(const client::TableInfo table, LockTable(context, {name, true}));
+  SKEP_ASSIGN_OR_RETURN(client::Transaction* const transaction, context.transactions.ForReading());
+  const auto poll = [&] {
+    return context.interrupted ? absl::CancelledError("interrupted") : absl::OkStatus();
+  };
+  SKEP_ASSIGN_OR_RETURN(
+      const client::RolledBack done,
+      client::RollBackTable(*transaction, context.environment.fs, table.name, point, poll));
+  if (done.partitions == 0) {
+    context.message =
+        fmt::format("{} has the rows of version {} already", table.name.ToString(), done.version);
+    return absl::OkStatus();
+  }
+  context.message = fmt::format("rolled {} back to version {}: wrote {}",
+                                table.name.ToString(),
+                                done.version,
+                                Counted(done.rows, "row"));
+  if (table.partitioned()) context.message += " to " + Counted(done.partitions, "partition");
+  if (std::ranges::any_of(table.properties, [](const auto& one) {
+        return one.first.starts_with(client::SourcePositionKey(""));
+      }))
+    context.environment.warn(
+        "the positions of ingests do not go back, so they will not add the undone rows again");
+  return absl::OkStatus();
+}
+
+absl::Status UndropTable(Context& context) {
+  using std::chrono::milliseconds;
+  const Name name = context.parser.TakeName();
+  const TableName full = context.Qualify(name);
+  SKEP_RETURN_IF_ERROR(context.parser.Finish());
+  client::SessionImpl& session = context.session().impl();
+  SKEP_ASSIGN_OR_RETURN(const auto status, session.Call(v1::GetStatusRequest()));
+  if (!status.duties().cleaner()) {
+    return MakeError(ErrorReason::kOperationNotAllowed,
+                     "the cleaner, which moves dropped tables, is off; set cleaner.enabled, or "
+                     "finish the review of a restore");
+  }
+  v1::UndropTableRequest request;
+  wire::ToProto(full, request.mutable_table());
+  const std::string goes_on = "the daemon goes on bringing " + full.ToString() +
+                              " back, and logs any trouble as purge.failed";
+  for (int polls = 1; !context.interrupted; ++polls) {
+    const auto reply = session.Call(request);
+    SKEP_RETURN_IF_ERROR(context.At(name.offset, reply.status()));
+    context.message = "brought back " + full.ToString();
+    if (reply->done()) return absl::OkStatus();
+    request.set_begun(reply->begun());
+    if (polls == 25) context.environment.warn("this takes long; " + goes_on);
+    context.environment.clock.SleepFor(std::min(polls * milliseconds(50), milliseconds(1000)));
+  }
+  return absl::CancelledError("interrupted; " + goes_on);
+}
+
+}  // namespace skep::sql

@@ -1,0 +1,131 @@
+"""UNDROP TABLE, `skepctl erase` and skep.erase.within."""
+
+import contextlib
+import json
+import shutil
+
+from harness import times_out, wait_for
+from history_case import HistoryCase
+
+PLAIN = "TBLPROPERTIES ('orc.compress' = 'NONE')"
+
+
+class Undrop(HistoryCase):
+    def test_a_table_comes_back_with_its_definition_and_history(self):
+        self.sql("""CREATE TABLE t (k int NOT NULL COMMENT 'c') PARTITIONED BY (p int); INSERT INTO t VALUES (1, 1), (2, 2);
+                    DELETE FROM t WHERE k = 1""")
+        self.clean()
+        definition = self.sql("SHOW CREATE TABLE t")
+        self.sql("DROP TABLE t")
+        self.await_trash()
+        self.daemon.kill()
+        self.daemon.wait()
+        self.start_daemon()
+        self.assertEqual(self.sql("UNDROP TABLE t; INSERT INTO t VALUES (3, 2); SHOW CREATE TABLE t"), definition)
+        self.assert_history([[], [[1, 1], [2, 2]], [[2, 2]], [[2, 2], [3, 2]]])
+        self.sql("DROP TABLE t PURGE")
+        self.refused("has no transactional table", "UNDROP TABLE t")
+
+    def test_a_table_that_an_old_snapshot_holds_comes_back_in_place(self):
+        self.sql("CREATE TABLE t AS SELECT 1 AS k")
+        holder = self.start()
+        self.send(holder, "BEGIN")
+        self.sql("DROP TABLE t; UNDROP TABLE t")
+        self.send(holder, "COMMIT")
+        self.assertEqual(self.sql("UPDATE t SET k = 2; SELECT * FROM t"), [[2]])
+
+    def test_its_successor_keeps_the_directory(self):
+        self.sql("CREATE TABLE t AS SELECT 1 AS k; DROP TABLE t")
+        self.await_trash()
+        self.sql("CREATE TABLE t AS SELECT 2 AS k")
+        self.refused("rename it", "UNDROP TABLE t")
+        self.assertEqual(self.sql("ALTER TABLE t RENAME TO u; UNDROP TABLE t; SELECT * FROM t, u"), [[1, 2]])
+
+    def test_nothing_in_its_place_is_adopted(self):
+        self.sql("CREATE TABLE t AS SELECT 1 AS k; DROP TABLE t")
+        self.await_trash()
+        (self.place / "mine").mkdir(parents=True)
+        self.refused("move it away", "UNDROP TABLE t")
+        shutil.rmtree(self.place)
+        trashed = next(self.place.parent.glob(".skep-trash/*/t"))
+        aside = trashed.rename(self.home / "aside")
+        self.refused("put it back", "UNDROP TABLE t")
+        aside.rename(trashed)
+        self.assertEqual(self.sql("UNDROP TABLE t; SELECT * FROM t"), [[1]])
+
+
+class Erase(HistoryCase):
+    def traces(self):
+        """The tables are not compressed."""
+        while True:
+            with contextlib.suppress(FileNotFoundError):  # the daemon has moved something
+                return [path for path in self.place.parent.rglob("*") if path.is_file() and b"MARKER" in path.read_bytes()]
+
+    def erase(self, *options):
+        return ("erase", self.table, "--where", "s LIKE 'MARKER%'", "--yes", *options)
+
+    def test_no_file_or_statistic_keeps_a_value(self):
+        self.sql(f"""CREATE TABLE t (s string) PARTITIONED BY (p int) {PLAIN};
+                     INSERT INTO t VALUES ('MARKER now', 1), ('a', 1), ('MARKER updated', 2), ('MARKER overwritten', 3), ('MARKER dropped', 4), ('d', 5);
+                     CREATE MATERIALIZED VIEW m {PLAIN} AS SELECT s FROM t;
+                     UPDATE t SET s = 'b' WHERE p = 2; ALTER TABLE t PARTITION (p = 2) COMPACT 'major' AND WAIT;
+                     INSERT OVERWRITE TABLE t VALUES ('c', 3); ALTER TABLE t DROP PARTITION (p = 4);
+                     BEGIN; INSERT INTO t VALUES ('MARKER aborted', 6); ROLLBACK; ANALYZE TABLE t COMPUTE STATISTICS FOR COLUMNS""")
+        self.ctl("iceberg", "sync", self.table, "--to", "default.copy")
+        untouched = self.data_files(self.place / "p=5")
+        self.assertEqual(json.loads(self.ctl(*self.erase("--dry-run", "--json")))["rows"], 1)
+        self.assertIn(["MARKER now"], self.sql("SELECT s FROM t"))
+        report = json.loads(self.ctl(*self.erase("--json")))
+        self.assertEqual((self.traces(), report["remaining"], report["views"]), ([], [], [f"{self.database}.m"]))
+        self.assertIn("default.copy", report["notReached"][0])
+        self.assertNotIn("statistics", json.loads(self.ctl("show", "table", self.table, "--json"))["table"])
+        self.assertEqual(self.sql("SELECT s FROM t ORDER BY s; SELECT s FROM m ORDER BY s"), [["a"], ["b"], ["c"], ["d"]] * 2)
+        self.assertEqual(self.data_files(self.place / "p=5"), untouched)
+        self.refused("no longer has version 4", "SELECT * FROM t FOR SYSTEM_VERSION AS OF 4")
+
+    def test_an_insert_only_table_is_written_again(self):
+        self.sql("""CREATE TABLE t (s string) PARTITIONED BY (p string) STORED AS TEXTFILE;
+                    INSERT INTO t VALUES ('MARKER', 'it\\'s'), (NULL, 'it\\'s'), ('MARKER', NULL), ('a', 'x')""")
+        self.ctl(*self.erase())
+        self.assertEqual((self.traces(), self.sql("SELECT * FROM t ORDER BY p")), ([], [[None, "it's"], ["a", "x"]]))
+
+    def test_it_names_a_reader_and_goes_on_later(self):
+        self.sql(f"CREATE TABLE t {PLAIN} AS SELECT 'MARKER' AS s")
+        reader = self.start()
+        self.send(reader, "BEGIN; SELECT * FROM t")
+        times_out(self.try_ctl, f"the readers of {self.table}: transaction", *self.erase())
+        self.assertEqual(self.send(reader, "SELECT * FROM t; COMMIT"), [["MARKER"]])
+        self.ctl(*self.erase())
+        self.assertEqual(self.traces(), [])
+
+    def test_it_fails_while_a_copy_may_remain(self):
+        self.sql(f"CREATE TABLE t {PLAIN} AS SELECT 'MARKER' AS s; DROP TABLE t")
+        self.await_trash()
+        self.sql(f"CREATE TABLE t {PLAIN} AS SELECT 'MARKER' AS s; ALTER TABLE t SET TBLPROPERTIES ('NO_CLEANUP' = 'true')")
+        self.fails("NO_CLEANUP", *self.erase())
+        self.fails("--where", "erase", self.table, "--where", "false) OR (true", "--yes")
+        self.assertEqual(self.sql("ALTER TABLE t UNSET TBLPROPERTIES ('NO_CLEANUP'); SELECT count(*) FROM t"), [[1]])
+        stray = next(self.place.parent.glob("t*")) / "_saved"
+        stray.write_text("MARKER")
+        self.fails(str(stray), *self.erase())
+        stray.unlink()
+        self.fails("a dropped table", *self.erase())
+        shutil.rmtree(next(self.place.parent.glob(".skep-trash/*/t")))
+        self.ctl(*self.erase())
+        self.assertEqual(self.traces(), [])
+
+    def test_it_names_what_a_move_and_a_view_have_left(self):
+        self.sql(f"CREATE TABLE t {PLAIN} AS SELECT 1 AS k, 'MARKER' AS s; CREATE MATERIALIZED VIEW m PARTITIONED ON (s) AS SELECT * FROM t")
+        self.ctl("move", "table", self.table, self.place.with_name("moved"))
+        self.fails(f"{self.place}: the table was moved", *self.erase())
+        shutil.rmtree(self.place)
+        self.assertIn("such as s=MARKER; drop the view", self.ctl(*self.erase()))
+        self.assertEqual(self.traces(), [])
+
+    def test_a_property_bounds_how_long_deleted_rows_stay(self):
+        self.sql("CREATE TABLE t (s string) TBLPROPERTIES ('orc.compress' = 'NONE', 'skep.erase.within' = '1s')")
+        for removal in ("DELETE FROM t", "TRUNCATE TABLE t", "DROP TABLE t"):
+            self.sql("INSERT INTO t VALUES ('MARKER')")
+            wait_for(self.traces, "the row")
+            self.sql(removal)
+            wait_for(lambda: not self.traces(), removal)
