@@ -114,6 +114,8 @@ class Generator:
             properties["transactional_properties"] = "insert_only"
         if self.random.random() < 0.2:
             properties["skep.compaction.naming"] = "hive3"
+        if self.random.random() < 0.8:
+            properties["skep.history.retention"] = "1d"
         pairs = ", ".join(f"'{key}' = '{value}'" for key, value in properties.items())
         return Statement(f"CREATE TABLE IF NOT EXISTS {table} {layout} TBLPROPERTIES ({pairs})",
                          Change(table, "create"))

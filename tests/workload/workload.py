@@ -14,6 +14,7 @@ from model import Row, Table, Violation
 from sql_client import Client, Round
 from statements import TABLES, Generator
 from storage_faults import changed_byte, moving, unmounted
+from versions import VersionAuditor
 
 CLIENTS = 5
 KILLS_PER_ROUND = 12
@@ -38,6 +39,7 @@ class Workload:
         self.clients = [Client(f"client{n}", self.cluster, Generator(self.random_for(f"client{n}"), keys, known),
                                self.random_for(f"faults{n}")) for n in range(CLIENTS)]
         self.auditor = Client("auditor", self.cluster, Generator(self.random_for("auditor"), keys, known), None)
+        self.versions = VersionAuditor(self.auditor)
         self.state: model.State = frozenset()
 
     def random_for(self, name: str) -> Random:
@@ -176,6 +178,7 @@ class Workload:
             wait_for(partial(auditor.write, [auditor.generate.create(table)]), f"the creation of {table}")
         seen: dict[str, list[Row]] = {}
         wait_for(lambda: seen.update(auditor.read(TABLES) or {}) or seen, "a read of all tables")
+        wait_for(self.versions.audit, "a read of all versions")
         model.check(self.state, current.history)
         self.state = frozenset((table, Table(frozenset(rows))) for table, rows in seen.items())
 
