@@ -32,6 +32,7 @@ def commands(options: argparse.Namespace) -> dict[str, list[object]]:
         "compact": script("cli/compact", *hive(options.hive_compact)),
         "sql": script("cli/sql", *hive(options.hive_run)),
         "tpch": script("cli/tpch"),
+        "past": script("cli/past"),
         "ingest": script("cli/ingest"),
         "kafka": script("cli/kafka"),
         "iceberg": script("cli/iceberg"),

@@ -27,7 +27,7 @@ std::vector<Figure> SessionFigures(const Places& places, const Effort& effort);
 std::vector<Figure> OpenFigures(const Places& places, const Effort& effort);
 // How long a lock takes from hand to hand in a long queue.
 std::vector<Figure> LockFigures(const Places& places, const Effort& effort);
-// What ten million ended transactions cost: CPU per call, start, bytes.
+// What ten million ended transactions cost: CPU per call, start, bytes. And a million versions.
 std::vector<Figure> HistoryFigures(const Places& places, const Effort& effort);
 // Calls with tokens and metrics against calls without.
 std::vector<Figure> SecurityFigures(const Places& places, const Effort& effort);

@@ -110,6 +110,21 @@ double StartOf(const Places& places, const std::string& name) {
       .count();
 }
 
+Figure MemoryOfVersions(const Places& places, const Effort& effort) {
+  constexpr int64_t kCallsPerCommit = 3;
+  const int64_t versions = effort.history / 10;
+  const auto bed = Bed::Daemon(places, "versions");
+  bed->MakeTables();
+  Cycles commits(true);
+  CpuOf(*bed, commits, effort.calls);  // until its buffers have their size
+  const int64_t before = bed->server().ResidentKilobytes();
+  CpuOf(*bed, commits, kCallsPerCommit * versions);
+  Figure memory{"MiB per million retained versions", Bound::kAtMost, 100, 100};
+  memory.values.push_back(static_cast<double>(bed->server().ResidentKilobytes() - before) / 1024 *
+                          1e6 / static_cast<double>(versions));
+  return memory;
+}
+
 }  // namespace
 
 std::vector<Figure> HistoryFigures(const Places& places, const Effort& effort) {
@@ -139,7 +154,7 @@ std::vector<Figure> HistoryFigures(const Places& places, const Effort& effort) {
     flat.values.push_back(much / little);
     flat.note = fmt::format("{:.1f} of {:.1f} µs", much, little);
   }
-  return {std::move(flat), std::move(start), std::move(bytes)};
+  return {std::move(flat), std::move(start), std::move(bytes), MemoryOfVersions(places, effort)};
 }
 
 }  // namespace skep::bench
