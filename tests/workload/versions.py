@@ -11,6 +11,11 @@ from statements import TABLES
 TOLERANCE = 0.02  # seconds, between a commit's time and this process's clock
 
 
+def clock_offset() -> float:
+    """The monotonic clock minus the wall clock. A preemption between the two readings can only make it smaller."""
+    return max(time.monotonic() - time.time() for _ in range(5))
+
+
 class VersionAuditor:
     def __init__(self, client: Client) -> None:
         self.client = client
@@ -33,12 +38,12 @@ class VersionAuditor:
 
     def reads_of(self, table: str) -> list[Operation]:
         versions = self.client.execute(f"SHOW HISTORY {table}")
-        reads, before = [], None
+        reads, before, offset = [], None, clock_offset()
         for version in versions:
             committed = datetime.fromisoformat(version["committed_at"]).replace(tzinfo=UTC).timestamp()
             if committed < self.since:
                 continue
-            number, moment = version["version"], committed - time.time() + time.monotonic()
+            number, moment = version["version"], committed + offset
             rows = [Row(**row) for row in self.client.execute(f"SELECT k, v, p FROM {table} VERSION AS OF {number}")]
             reads.append(Operation(f"version {number} of {table}", moment - TOLERANCE, moment + TOLERANCE, seen={table: rows}))
             if before is not None and version["operation"] != "RESTORE":
