@@ -13,6 +13,7 @@ struct EscapesGuess {
   Escapes escapes = Escapes::kDetect;  // kDetect: no complete row depends on them
   Escapes rival = Escapes::kDetect;    // if set, it fits too, and gives other values
   size_t offset = 0;                   // of the first row that depends on them
+  bool likely = false;                 // the values speak against the rival
 };
 
 // `text` begins with a row. If no dialect fits, returns the one that reads the most.

@@ -77,13 +77,23 @@ CsvLayout WithFirstRow(CsvLayout layout, const SampleRow& row, bool header) {
 }
 
 // pandas gives no name to its index, which comes first. Further right, a lone name may be an
-// indented title, unless a number shows the next row to be no header.
+// indented title, unless the next row is no header: it has a number, or a value that the rows below
+// it repeat, as they do the outer level of an index.
 bool HasUnnamedIndex(const std::vector<SampleRow>& rows) {
   const std::vector<std::string>& names = rows[0].cells;
   if (!names.front().empty()) return false;
   const auto is_number = [](const std::string& cell) { return ParseDouble(cell).has_value(); };
-  return names.size() == 2 || (rows.size() > 1 && !TrimBlanks(names.back()).empty() &&
-                               std::ranges::any_of(rows[1].cells, is_number));
+  if (names.size() == 2) return true;
+  if (rows.size() == 1 || TrimBlanks(names.back()).empty()) return false;
+  const std::vector<std::string>& next = rows[1].cells;
+  const auto repeats_a_value = [&](const SampleRow& row) {
+    for (size_t i = 0; i < std::min(next.size(), row.cells.size()); ++i) {
+      if (!next[i].empty() && next[i] == row.cells[i]) return row.cells != next;
+    }
+    return false;
+  };
+  return std::ranges::any_of(next, is_number) ||
+         std::any_of(rows.begin() + 2, rows.end(), repeats_a_value);
 }
 
 bool HasOnlyBlanksAfter(const SampleRow& row, size_t width) {

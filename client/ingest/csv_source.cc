@@ -64,6 +64,7 @@ class CsvSource final : public RowSource {
 
   absl::StatusOr<std::vector<Column>> InferColumns() override {
     SKEP_RETURN_IF_ERROR(input_->FillSample(kInferenceSampleBytes, 2));
+    SKEP_RETURN_IF_ERROR(CheckHeaderIsNoJson());
     SKEP_RETURN_IF_ERROR(ReadHeader({}));
     // With one column, an empty line may be a row.
     const char* const no_rows = layout_ && layout_->parse.ignore_empty_lines ? "\r\n" : "";
@@ -208,7 +209,7 @@ class CsvSource final : public RowSource {
     if (guess.rival != Escapes::kDetect) {
       const int64_t line = line_ + std::ranges::count(text.substr(0, guess.offset), newline_);
       // The writers that escape leave out the header by default.
-      if (!options_.header && guess.escapes != Escapes::kAll) {
+      if (!options_.header && guess.escapes != Escapes::kAll && !guess.likely) {
         return InputError(
             Line(line),
             fmt::format("its backslashes and quotes can be read in two ways; give {}, or {}",
@@ -302,6 +303,17 @@ class CsvSource final : public RowSource {
       if (input_->full()) return LongRow("row", kMaxRowBytes);
       SKEP_RETURN_IF_ERROR(input_->Fill().status());
     }
+  }
+
+  // All rows of pandas' orient `values` would become the names of columns.
+  absl::Status CheckHeaderIsNoJson() const {
+    const std::string_view text = TrimBlanks(input_->text());
+    if (!options_.header || !text.starts_with('[') ||
+        !format::ParseJson(text.substr(0, text.find('\n')), kMaxJsonValues).ok())
+      return absl::OkStatus();
+    return InputError(input_->name(),
+                      "begins with a JSON array, which names no columns; each line must hold one "
+                      R"(object, as pandas writes with orient="records", lines=True)");
   }
 
   absl::Status NoHeader() const {

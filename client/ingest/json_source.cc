@@ -1,5 +1,6 @@
 #include <algorithm>
 #include <map>
+#include <optional>
 #include <set>
 #include <utility>
 
@@ -42,25 +43,52 @@ std::string QuoteNonFinite(std::string_view json) {
   return quoted;
 }
 
-// By default pandas writes one object, with an object of values by index for each column.
-bool MayBePandasFrame(const std::vector<JsonValue>& objects) {
-  if (objects.size() != 1 || objects[0].children.empty()) return false;
-  const auto& columns = objects[0].children;
-  const auto& rows = columns[0].children;
-  const auto is_column = [&](const JsonValue& member) {
-    return member.kind == JsonValue::Kind::kObject &&
-           std::ranges::equal(member.children, rows, {}, &JsonValue::key, &JsonValue::key);
-  };
-  return !rows.empty() && (columns.size() > 1 || rows.size() > 1 || rows[0].key == "0") &&
-         std::ranges::all_of(columns, is_column);
+const JsonValue* MemberOfKind(const JsonValue& object, std::string_view key, JsonValue::Kind kind) {
+  const auto found = std::ranges::find(object.children, key, &JsonValue::key);
+  return found != object.children.end() && found->kind == kind ? &*found : nullptr;
 }
 
-// With another index, a frame may also be one row of structs, or one with a map.
-bool HasRowNumbers(const JsonValue& frame) {
-  const auto is_numbered = [](const JsonValue& row) { return ParseInt64(row.key).has_value(); };
-  const std::vector<JsonValue>& rows = frame.children[0].children;
-  return std::ranges::all_of(rows, is_numbered) &&
-         (frame.children.size() > 1 || rows[0].key == "0");
+bool HasRowNumbers(const JsonValue& object) {
+  return std::ranges::all_of(object.children,
+                             [](const JsonValue& row) { return ParseInt64(row.key).has_value(); });
+}
+
+// pandas' orients `columns`, which is its default, and `index` give an object of like objects.
+// Unless the rows are numbered, that may also be one row of structs, or one with a map.
+bool MayBePandasFrame(const JsonValue& object) {
+  const auto& outer = object.children;
+  const auto& inner = outer[0].children;
+  const auto is_alike = [&](const JsonValue& member) {
+    return member.kind == JsonValue::Kind::kObject &&
+           std::ranges::equal(member.children, inner, {}, &JsonValue::key, &JsonValue::key);
+  };
+  return !inner.empty() && (outer.size() > 1 || inner.size() > 1 || inner[0].key == "0") &&
+         std::ranges::all_of(outer, is_alike);
+}
+
+// The orient with which pandas has written a whole frame or series as this object, if one has.
+std::optional<std::string_view> PandasOrientOf(const JsonValue& object) {
+  using Kind = JsonValue::Kind;
+  const auto& members = object.children;
+  if (const JsonValue* const data = MemberOfKind(object, "data", Kind::kArray)) {
+    const JsonValue* const schema = MemberOfKind(object, "schema", Kind::kObject);
+    if (members.size() == 2 && schema != nullptr && MemberOfKind(*schema, "fields", Kind::kArray))
+      return "table";
+    const JsonValue* const columns = MemberOfKind(object, "columns", Kind::kArray);
+    const JsonValue* const index = MemberOfKind(object, "index", Kind::kArray);
+    const auto is_row = [&](const JsonValue& row) {
+      return row.kind == Kind::kArray && row.children.size() == columns->children.size();
+    };
+    const bool indexed = index != nullptr && index->children.size() == data->children.size();
+    const bool is_split = columns != nullptr ? std::ranges::all_of(data->children, is_row)
+                                             : indexed && members[0].key == "name";
+    if (is_split && members.size() == (indexed ? 3 : 2)) return "split";
+  }
+  if (MayBePandasFrame(object) && HasRowNumbers(members[0]) &&
+      (members.size() > 1 || members[0].children[0].key == "0"))
+    return "columns";
+  if (HasRowNumbers(object) && (members[0].key == "0" || MayBePandasFrame(object))) return "index";
+  return std::nullopt;
 }
 
 class JsonSource final : public RowSource {
@@ -88,13 +116,8 @@ class JsonSource final : public RowSource {
     }
     empty_ = input_->at_end() && input_->text().empty();
     const std::vector<JsonValue> sample = ParseSample();
-    if (MayBePandasFrame(sample)) {
-      const std::string advice =
-          " columns, as pandas writes them, and not rows; write it with orient=\"records\", "
-          "lines=True";
-      if (HasRowNumbers(sample[0])) return InputError(input_->name(), "holds" + advice);
-      options_.on_warning(input_->name() + " is read as one row, but may hold" + advice);
-    }
+    if (sample.size() == 1 && !sample[0].children.empty())
+      SKEP_RETURN_IF_ERROR(CheckIsRow(sample[0]));
     JsonValues objects;
     for (const JsonValue& object : sample) objects.push_back(&object);
     std::vector<Column> columns;
@@ -164,6 +187,25 @@ class JsonSource final : public RowSource {
 
  private:
   std::string Line(int64_t line) const { return fmt::format("{}, line {}", input_->name(), line); }
+
+  absl::Status CheckIsRow(const JsonValue& object) const {
+    constexpr std::string_view kAdvice = R"(write it with orient="records", lines=True)";
+    if (const auto orient = PandasOrientOf(object)) {
+      return InputError(
+          input_->name(),
+          fmt::format(R"(holds a whole table, as pandas' orient="{}" does; {}. If it )"
+                      "is meant as one row, create the table first",
+                      *orient,
+                      kAdvice));
+    }
+    if (MayBePandasFrame(object)) {
+      options_.on_warning(
+          fmt::format("{} is read as one row, but may hold a whole table of pandas; {}",
+                      input_->name(),
+                      kAdvice));
+    }
+    return absl::OkStatus();
+  }
 
   // Reads more of a line that is not complete.
   absl::StatusOr<bool> FillLine() {

@@ -24,9 +24,12 @@ class Dialects(DaemonTest):
             ('k, s\n1, "a,b" \n', [], ["a,b"], ""),
             ('k,s\n1,""\n2,\n3,"\\N"\n', [], ["", None, "\\N"], ""),
             ("k,s\n1,\\N\n2,\n", [], [None, None], "--null"),
-            ("k\ts\n1\t\\\\host\\new\n", [], ["\\host\new"], "--escapes none"),
+            ("k\ts\n1\t\\\\host\\new\n", [], ["\\\\host\\new"], "--escapes all"),
+            ("1\tC:\\new\\table\n", ["--no-header"], ["C:\\new\\table"], "--escapes all"),
+            ("k\ts\n1\tQ:\\nwhy\n2\ta\\tb\n", [], ["Q:\nwhy", "a\tb"], "--escapes none"),
+            ("k\ts\n1\tC:\\\\new\n2\t\\\\\\\\host\\\\new\n", [], ["C:\\new", "\\\\host\\new"], "--escapes none"),
             ("k\ts\n1\tC:\\dir\\new\n", [], ["C:\\dir\\new"], ""),
-            ("k\ts\r\n1\tC:\\new\r\n", [], ["C:\new"], "--escapes none"),
+            ("k\ts\r\n1\tC:\\new\r\n", [], ["C:\\new"], "--escapes all"),
             ("k\ts\n1\tC:\\new\n", ["--escapes", "none"], ["C:\\new"], ""),
             ("k\ts\n1\tC:\\\n2\tD:\\\n", [], ["C:\\", "D:\\"], ""),
             ('k\ts\n1\t"a\\n""b"""\n', [], ['a\\n"b"'], ""),
@@ -69,15 +72,12 @@ class Dialects(DaemonTest):
                     self.ctl(*arguments, *options)
                     self.assertEqual(self.read(table)[-1]["s"], last)
 
-    def test_the_columns_that_pandas_writes_are_not_taken_for_a_row(self):
-        self.fails('orient="records"', "ingest", self.new_name(), "--create", stdin='{"k":{"0":1,"1":2},"s":{"0":"a","1":"b"}}')
-        self.fails('orient="records"', "ingest", self.new_name(), "--create", stdin='{"k":{"3":1,"1":2},"s":{"3":"a","1":"b"}}')
-
     def test_no_header_is_taken_for_a_title(self):
         for text, rows in [("n\tcity\nA, J\tOslo\t\nB, K\tRome\t\n", [{"n": "A, J", "city": "Oslo"}, {"n": "B, K", "city": "Rome"}]),
                            ("n\tcity\t\nA\tOslo\nB\tRome\n", [{"n": "A", "city": "Oslo"}, {"n": "B", "city": "Rome"}]),
                            (",,Report\nk,n,city\n1,A,Oslo\n", [{"k": 1, "n": "A", "city": "Oslo"}]),
                            (",city\nann,Oslo\nbob,Rome\n", [{"city": "Oslo"}, {"city": "Rome"}]),
+                           (",,city\nno,ann,Oslo\nno,bob,Moss\n", [{"city": "Oslo"}, {"city": "Moss"}]),
                            (",,city\n0,a,Oslo\n1,b,Rome\n", [{"city": "Oslo"}, {"city": "Rome"}])]:
             table = self.new_name()
             self.ctl("ingest", table, self.file(text), "--create", "--ignore-extra-columns")

@@ -78,6 +78,22 @@ class Libraries(WriterTest):
         pd.DataFrame({"x": [b"\0\xff'\\A\n"]}).to_csv(path, index=False)
         self.needs("--binary escaped", path, rows=[{"x": "base64:AP8nXEEK"}], columns="x binary")
 
+    def test_no_orient_of_pandas_is_taken_for_one_row(self):
+        frame = pd.DataFrame({"k": [1, 2], "s": ["a", "b"]})
+        whole = [data.to_json(orient=orient) for data in (frame, frame[::-1]) for orient in ("columns", "index", "split", "table")]
+        whole += [frame.to_json(orient=orient, index=False) for orient in ("split", "table")]
+        whole += [frame["s"].to_json(orient=orient) for orient in ("index", "split", "table")]
+        for text in whole:
+            self.fails('orient="records", lines=True', "ingest", self.new_name(), "--create", stdin=text)
+        for text in (frame.to_json(orient="records"), frame[["s"]].to_json(orient="values"), frame["s"].to_json(orient="values")):
+            self.fails("each line must hold one object", "ingest", self.new_name(), "--create", stdin=text)
+        self.ctl("ingest", table := self.new_name(), "--create", stdin=frame.to_json(orient="records", lines=True))
+        self.assert_rows(table, [{"k": 1, "s": "a"}, {"k": 2, "s": "b"}])
+        self.loads(self.file(frame.astype(str).to_json(orient="split", index=False)),
+                   columns="columns array<string>, data array<array<string>>", rows=[{"columns": ["k", "s"], "data": [["1", "a"], ["2", "b"]]}])
+        self.ctl("ingest", table := self.new_name(), "--create", stdin='{"columns": ["a"], "data": [1, 2]}')
+        self.assert_rows(table, [{"columns": ["a"], "data": [1, 2]}])
+
     def test_polars(self):
         frame = pl.DataFrame(arrow_rows())
         for write in (frame.write_csv, frame.write_ndjson, frame.write_parquet):
