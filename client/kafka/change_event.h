@@ -50,7 +50,7 @@ struct ChangeEvent {
 // Errors: kInvalidRequest, with kMustStopKey for a truncate.
 absl::StatusOr<ChangeEvent> ReadChangeEvent(ConnectDocument& document,
                                             const std::vector<Column>& columns);
-// In an error's metadata: setting the message aside would leave the table wrong.
+// In an error's metadata: setting the message aside may leave the table wrong.
 inline constexpr char kMustStopKey[] = "mustStop";
 
 // Whether the column gets the event's field of its name, such as `op`, when the row has none.

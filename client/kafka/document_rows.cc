@@ -31,7 +31,7 @@ bool SaysEncoding(const ConnectSchema& schema, const ConnectSchema& encoding) {
 
 DocumentRows::DocumentRows(const PayloadTarget& target, const ingest::InputOptions& options)
     : target_(target),
-      binary_given_(options.binary != ingest::BinaryEncoding::kDetect),
+      binary_(options.binary),
       values_(options),
       columns_(target.columns, options.ignore_extra_columns) {
   values_.LearnNothing();
@@ -120,7 +120,8 @@ absl::Status DocumentRows::AppendObject(const ChangeEvent& event, Batch& batch) 
   const bool encoded = event.kind != ChangeEvent::Kind::kNone || event.schema != nullptr ||
                        !target_.encodings.empty();
   for (size_t i = 0; i < members.size(); ++i) {
-    if (encoded || IsPlaceholder(members[i])) SKEP_RETURN_IF_ERROR(DecodeMember(event, i, batch));
+    if (encoded || PlaceholderFormOf(members[i]) != Placeholder::Form::kNone)
+      SKEP_RETURN_IF_ERROR(DecodeMember(event, i, batch));
   }
   absl::Status status = columns_.Append(
       *event.row, batch.count, values_, batch.rows, [this] { return target_.place; });
@@ -158,12 +159,45 @@ const ConnectSchema* DocumentRows::EncodingOf(const Column& column,
   return schema != nullptr && SaysEncoding(*schema, given->second) ? schema : &given->second;
 }
 
+absl::StatusOr<bool> DocumentRows::IsPlaceholder(const format::JsonValue& value,
+                                                 const Column& column,
+                                                 const ConnectSchema* schema) const {
+  using Form = Placeholder::Form;
+  using Logical = ConnectSchema::Logical;
+  const Form form = PlaceholderFormOf(value);
+  if (form == Form::kNone || form == Form::kPlain) return form == Form::kPlain;
+  const bool is_list = column.type.kind == TypeKind::kList;
+  const HiveType& type = is_list ? column.type.children[0] : column.type;
+  const format::JsonValue& element = value.children.empty() ? value : value.children[0];
+  if (schema != nullptr && schema->kind == TypeKind::kList) schema = schema->children.data();
+  const Logical logical = schema != nullptr ? schema->logical : Logical::kNone;
+  if (logical == Logical::kHex) return form == Form::kBytes;
+  const bool holds_text = type.kind == TypeKind::kBinary || format::IsCharacterType(type);
+  if (!holds_text || logical != Logical::kNone || element.kind != format::JsonValue::Kind::kString)
+    return form == Form::kNumbers;
+  if (schema != nullptr && schema->kind == TypeKind::kBinary) return form == Form::kBytes;
+  if (target_.encodings.contains(column.name)) return false;
+  if (type.kind == TypeKind::kBinary)
+    return form == Form::kBytes && binary_ != ingest::BinaryEncoding::kText;
+  return InColumn(
+      ingest::InputError(
+          format::QuotedValue(element.text),
+          fmt::format("it may be text, or the encoded --unavailable-value; if the source's column "
+                      "holds text, give --encoded-as {}=text, and otherwise choose a placeholder "
+                      "of 8 bytes or more",
+                      column.name)),
+      column);
+}
+
 absl::Status DocumentRows::DecodeMember(const ChangeEvent& event, size_t index, Batch& batch) {
   format::JsonValue& member = event.row->children[index];
   const std::optional<size_t> found = columns_.Find(member.key);
   if (!found || member.kind == format::JsonValue::Kind::kNull) return absl::OkStatus();
   const Column& column = target_.columns[*found];
-  if (IsPlaceholder(member)) {
+  const ConnectSchema* const schema = EncodingOf(
+      column, event.schema != nullptr ? event.schema->FindField(member.key, index) : nullptr);
+  SKEP_ASSIGN_OR_RETURN(const bool left_out, IsPlaceholder(member, column, schema));
+  if (left_out) {
     if (!target_.merging) {
       return InColumn(ingest::InputError("Debezium left out the value",
                                          "give --merge-on to keep the one that the row has"),
@@ -173,8 +207,6 @@ absl::Status DocumentRows::DecodeMember(const ChangeEvent& event, size_t index, 
     member = {.key = member.key};
     return absl::OkStatus();
   }
-  const ConnectSchema* const schema = EncodingOf(
-      column, event.schema != nullptr ? event.schema->FindField(member.key, index) : nullptr);
   if (schema == nullptr && event.kind == ChangeEvent::Kind::kNone) return absl::OkStatus();
   return DecodeValue(schema, column, member);
 }
@@ -182,8 +214,8 @@ absl::Status DocumentRows::DecodeMember(const ChangeEvent& event, size_t index, 
 absl::Status DocumentRows::DecodeValue(const ConnectSchema* schema,
                                        const Column& column,
                                        format::JsonValue& value) const {
-  const bool leaves =
-      (binary_given_ || schema != nullptr) && !target_.encodings.contains(column.name);
+  const bool leaves = (binary_ != ingest::BinaryEncoding::kDetect || schema != nullptr) &&
+                      !target_.encodings.contains(column.name);
   return InColumn(
       DecodeConnectValue(
           schema, column, leaves ? BinaryText::kLeaveToParser : BinaryText::kDecode, value),

@@ -47,14 +47,20 @@ class DocumentRows {
   absl::Status DecodeValue(const ConnectSchema* schema,
                            const Column& column,
                            format::JsonValue& value) const;
-  bool IsPlaceholder(const format::JsonValue& value) const {
-    return usual_placeholder_.Matches(value) ||
-           (target_.placeholder && target_.placeholder->Matches(value));
+  Placeholder::Form PlaceholderFormOf(const format::JsonValue& value) const {
+    const Placeholder::Form usual = usual_placeholder_.FormOf(value);
+    return usual == Placeholder::Form::kNone && target_.placeholder
+               ? target_.placeholder->FormOf(value)
+               : usual;
   }
+  // `schema` is a result of EncodingOf. Fails if the value may as well be a real one.
+  absl::StatusOr<bool> IsPlaceholder(const format::JsonValue& value,
+                                     const Column& column,
+                                     const ConnectSchema* schema) const;
   absl::Status InColumn(const absl::Status& status, const Column& column) const;
 
   const PayloadTarget& target_;
-  const bool binary_given_;
+  const ingest::BinaryEncoding binary_;
   const Placeholder usual_placeholder_;
   ingest::ValueParser values_;
   ingest::JsonColumns columns_;

@@ -94,6 +94,7 @@ class TopicIngester {
     if (decoder_ == nullptr || table != table_) {
       table_ = std::move(table);
       SKEP_ASSIGN_OR_RETURN(decoder_, MessageDecoder::Make(options_, table_, registry_));
+      moved_keys_.Forget();
     }
     if (started_ && options_.dry_run) return absl::OkStatus();
     SKEP_ASSIGN_OR_RETURN(TopicPosition stored,
@@ -137,6 +138,7 @@ class TopicIngester {
   absl::Status Resume() {
     SKEP_RETURN_IF_ERROR(ReadTable());
     SKEP_ASSIGN_OR_RETURN(reader_, TopicReader::Open(options_, clock_, committed_));
+    moved_keys_.Forget();
     if (!started_ && options_.reject_table)
       SKEP_RETURN_IF_ERROR(PrepareRejectTable(session_, *options_.reject_table, options_.dry_run));
     started_ = true;
@@ -175,8 +177,6 @@ class TopicIngester {
                  format::kReadBatchRows);
     absl::StatusOr<std::span<const Message>> polled = reader_->Next(room);
     if (!polled.ok()) return reader_error_ = polled.status();
-    if (const auto warning = options_.merge ? moved_keys_.Watch(*polled) : std::nullopt)
-      options_.input.on_warning(*warning);
     for (std::span<const Message> rest = *polled; !rest.empty();) {
       if (!open_) {
         SKEP_RETURN_IF_ERROR(ReadTable());
@@ -209,21 +209,31 @@ class TopicIngester {
       if (planned.ok()) return ReadAgain();
       if (!IsBadData(planned)) return planned;
     }
-    if (facts.contains(kMustStopKey))
+    const auto stop = facts.find(kMustStopKey);
+    if (stop != facts.end() && stop->second == "truncate")
       return reader_error_ = Truncated(messages[0].id, changes.status());
-    if (!options_.reject_table) return reader_error_ = BadMessage(messages[0].id, changes.status());
+    if (stop != facts.end() || !options_.reject_table)
+      return reader_error_ = BadMessage(messages[0].id, changes.status());
     if (first_rejected_.empty()) first_rejected_ = Describe(messages[0].id, changes.status());
     open_->Reject(messages[0], changes.status());
     return 1;
   }
 
-  absl::StatusOr<Changes> Decode(std::span<const Message> messages) {
+  absl::Status CheckNoneFoundBad(std::span<const Message> messages) const {
     for (size_t i = 0; i < messages.size() && !found_bad_.empty(); ++i) {
       if (const auto found = found_bad_.find(messages[i].id); found != found_bad_.end())
         return found->second;
     }
+    return absl::OkStatus();
+  }
+
+  absl::StatusOr<Changes> Decode(std::span<const Message> messages) {
+    SKEP_RETURN_IF_ERROR(CheckNoneFoundBad(messages));
     SKEP_ASSIGN_OR_RETURN(Changes changes, decoder_->Decode(messages));
     SKEP_RETURN_IF_ERROR(open_->Check(changes));
+    if (!options_.merge) return changes;
+    SKEP_RETURN_IF_ERROR(moved_keys_.Watch(messages, changes, *decoder_, *reader_, &found_bad_));
+    SKEP_RETURN_IF_ERROR(CheckNoneFoundBad(messages));
     return changes;
   }
 
@@ -236,15 +246,13 @@ class TopicIngester {
   }
 
   absl::Status BadMessage(MessageId id, const absl::Status& why) const {
+    std::string way_out =
+        options_.dry_run ? "Nothing was written" : "The messages before it are committed";
+    const bool may_reject = !MetadataOf(why).contains(kMustStopKey);
+    if (may_reject) way_out += ". To set bad messages aside, give --reject-table DB.TABLE";
     // After a dry run, --skip-to would give up the good messages before this one too.
-    const std::string way_out =
-        options_.dry_run
-            ? "Nothing was written. To set bad messages aside, give --reject-table DB.TABLE"
-            : fmt::format(
-                  "The messages before it are committed. To set bad messages aside, give "
-                  "--reject-table DB.TABLE; to drop this one, --skip-to {}:{}",
-                  id.partition,
-                  id.offset + 1);
+    if (!options_.dry_run)
+      way_out += fmt::format("; to drop this one, --skip-to {}:{}", id.partition, id.offset + 1);
     return MakeError(ReasonOf(why),
                      Describe(id, why) + ". " + way_out,
                      {{"field", "input"},
@@ -379,11 +387,11 @@ class TopicIngester {
   client::TableDescription description_;
   ingest::Target table_;
   std::unique_ptr<MessageDecoder> decoder_;
-  MovedKeys moved_keys_;
+  MovedKeys moved_keys_{options_, clock_};
   TopicPosition committed_;
   std::vector<Attempt> unanswered_;  // since the last known commit; one may have succeeded
   bool thorough_;                    // as for RowCheck
-  std::map<MessageId, absl::Status> found_bad_;  // by a transaction that is being repeated
+  std::map<MessageId, absl::Status> found_bad_;  // by MovedKeys, or by a repeated transaction
   bool read_again_ = false;
   std::string first_rejected_;
   std::unique_ptr<TopicReader> reader_;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 #include <set>
+#include <utility>
 
 #include <fmt/format.h>
 
@@ -38,11 +39,9 @@ std::vector<MessageId> TimesAfter(const TopicPosition& position,
 
 }  // namespace
 
-absl::StatusOr<std::map<int32_t, Mark>> LogCheck::Probe(std::vector<MessageId> starts,
-                                                        const Wanted& wanted) {
+absl::Status LogCheck::Scan(std::vector<MessageId> starts, const Take& take) {
   constexpr size_t kMessagesPerPoll = 4096;
-  std::map<int32_t, Mark> found;
-  if (starts.empty()) return found;
+  if (starts.empty()) return absl::OkStatus();
   std::ranges::sort(starts);
   std::set<int32_t> open;
   for (const MessageId& start : starts) open.insert(start.partition);
@@ -56,18 +55,54 @@ absl::StatusOr<std::map<int32_t, Mark>> LogCheck::Probe(std::vector<MessageId> s
     }
     const Consumer::Polled& polled = probe->Poll(kMessagesPerPoll);
     SKEP_RETURN_IF_ERROR(polled.error);
-    for (const Message& message : polled.messages) {
-      if (!open.contains(message.id.partition)) continue;
+    for (auto next = polled.messages.begin(); next != polled.messages.end();) {
+      const auto first = next;
+      const int32_t partition = first->id.partition;
+      while (next != polled.messages.end() && next->id.partition == partition) ++next;
+      if (!open.contains(partition)) continue;
+      SKEP_ASSIGN_OR_RETURN(const bool wants_more, take({first, next}));
+      if (!wants_more) open.erase(partition);
       answered = clock_.MonoNow();
-      if (!wanted(message)) continue;
-      open.erase(message.id.partition);
-      found[message.id.partition] = {message.id.offset,
-                                     TopicPosition::Fingerprint::Of(message).checksum,
-                                     message.time.value_or(-1)};
     }
     for (const MessageId& end : polled.ends) open.erase(end.partition);
   }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<std::map<int32_t, Mark>> LogCheck::Probe(std::vector<MessageId> starts,
+                                                        const Wanted& wanted) {
+  std::map<int32_t, Mark> found;
+  SKEP_RETURN_IF_ERROR(Scan(std::move(starts), [&](std::span<const Message> messages) {
+    const auto message = std::ranges::find_if(messages, wanted);
+    if (message == messages.end()) return true;
+    found[message->id.partition] = {message->id.offset,
+                                    TopicPosition::Fingerprint::Of(*message).checksum,
+                                    message->time.value_or(-1)};
+    return false;
+  }));
   return found;
+}
+
+absl::Status LogCheck::ReadBefore(const std::vector<int64_t>& ends,
+                                  int64_t most,
+                                  const Visit& visit) {
+  const auto count = static_cast<int32_t>(ends.size());
+  SKEP_ASSIGN_OR_RETURN(const LogBounds bounds, consumer_.Bounds(count));
+  std::vector<MessageId> starts;
+  for (int32_t i = 0; i < count; ++i) {
+    if (bounds.firsts[i] < ends[i])
+      starts.push_back({i, std::max(bounds.firsts[i], ends[i] - most)});
+  }
+  return Scan(starts, [&](std::span<const Message> messages) -> absl::StatusOr<bool> {
+    const int32_t partition = messages[0].id.partition;
+    const int64_t end = ends[partition];
+    const auto beyond = std::ranges::partition_point(
+        messages, [&](const Message& message) { return message.id.offset < end; });
+    if (beyond != messages.begin())
+      SKEP_RETURN_IF_ERROR(
+          visit({messages.begin(), beyond}, end - most > bounds.firsts[partition]));
+    return messages.back().id.offset + 1 < end;
+  });
 }
 
 absl::StatusOr<std::map<int32_t, Mark>> LogCheck::FindUnread(const TopicPosition& position,

@@ -9,6 +9,7 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -45,9 +46,17 @@ class LogCheck {
   // Takes the marks that `position` lacks from the logs as they are now.
   absl::Status CompleteMarks(const LogBounds& bounds, TopicPosition* position);
 
+  // Gets consecutive messages of one partition, and whether earlier ones were left out.
+  using Visit = std::function<absl::Status(std::span<const Message>, bool cut)>;
+  // Reads the last `most` offsets before each partition's end, as far as they have not expired.
+  absl::Status ReadBefore(const std::vector<int64_t>& ends, int64_t most, const Visit& visit);
+
  private:
   using Wanted = std::function<bool(const Message&)>;
+  // Gets consecutive messages of one partition, and returns whether it wants more of those.
+  using Take = std::function<absl::StatusOr<bool>(std::span<const Message>)>;
 
+  absl::Status Scan(std::vector<MessageId> starts, const Take& take);
   // The first wanted message from each start on, if there is one, with its time as `newest`.
   absl::StatusOr<std::map<int32_t, TopicPosition::Mark>> Probe(std::vector<MessageId> starts,
                                                                const Wanted& wanted);

@@ -33,11 +33,15 @@ class KeyDecoder final : public PayloadDecoder {
         has_registry_(registry.configured()),
         binary_(columns[0].type.kind == TypeKind::kBinary) {
     input_.ignore_extra_columns = false;  // or different keys would count as one
-    const PayloadTarget target{.place = "key",
-                               .columns = columns,
-                               .scalar = columns.size() == 1,
-                               .may_be_empty = true,
-                               .encodings = encodings};
+    PayloadTarget target{.place = "key",
+                         .columns = columns,
+                         .scalar = columns.size() == 1,
+                         .may_be_empty = true,
+                         .encodings = encodings};
+    if (options.key_format == KeyFormat::kBytes) {
+      input_.binary = ingest::BinaryEncoding::kText;
+      target.encodings.clear();
+    }
     text_ = target.scalar ? MakeTextDecoder(target, input_) : MakeCsvDecoder(target, input_);
     if (options.key_format == KeyFormat::kInteger) text_ = MakeIntegerDecoder(target, input_);
     json_ = MakeJsonDecoder(target, input_);
@@ -61,9 +65,9 @@ class KeyDecoder final : public PayloadDecoder {
                        MessageOf(keys.status()) + "; see --encoded-as and --key-format");
     }
     if (field.empty())
-      return MakeError(
-          ErrorReason::kInvalidRequest,
-          MessageOf(keys.status()) + "; --key-format can be text, json, avro, integer or none");
+      return MakeError(ErrorReason::kInvalidRequest,
+                       MessageOf(keys.status()) +
+                           "; --key-format can be text, bytes, json, avro, integer or none");
     return ingest::InputError(
         "key",
         fmt::format("it has the field `{}`; add that to --merge-on, or see --key-format",
@@ -297,7 +301,7 @@ absl::Status MessageDecoder::MatchKeys(const arrow::RecordBatch& keys, BatchPtr*
       return ingest::InputError(
           fmt::format("column `{}`", column.name),
           fmt::format(
-              "the key has {} and the value {}; {}give --key-format, which is `none` if the "
+              "the key has {} and the value {}; {}give --key-format, which is {}`none` if the "
               "topic is not keyed by this column",
               Printable(in_key),
               Printable(in_value),
@@ -305,7 +309,9 @@ absl::Status MessageDecoder::MatchKeys(const arrow::RecordBatch& keys, BatchPtr*
                   ? fmt::format(
                         "for JSON without schemas give --encoded-as {}=base64 or hex; otherwise ",
                         column.name)
-                  : ""));
+                  : "",
+              column.type.kind == TypeKind::kBinary ? "`bytes` if only the value is encoded, and "
+                                                    : ""));
     }
   }
   return absl::OkStatus();
@@ -337,6 +343,7 @@ absl::Status MessageDecoder::AddMergeKeys(std::span<const Message> messages,
     const size_t row = with_row.size();
     const bool has_row = row < changes->ids.size() && changes->ids[row] == message.id;
     changes->row_of_key.push_back(has_row ? std::ssize(with_row) : -1);
+    changes->message_of_key.push_back(&message - messages.data());
     if (has_row) with_row.push_back(std::ssize(keys));
     keys.push_back(merge_keys_ != nullptr ? message.key : std::nullopt);
   }

@@ -22,6 +22,7 @@ struct Changes {
   // Only in a merge. For each message: its key columns, and its row, or -1 if it deletes.
   format::BatchPtr keys;
   std::vector<int64_t> row_of_key;
+  std::vector<size_t> message_of_key;  // an index into the messages that were decoded
   std::vector<UnchangedValue> unchanged;
 };
 
@@ -36,6 +37,7 @@ class MessageDecoder {
 
   // Errors: as of PayloadDecoder.
   absl::StatusOr<Changes> Decode(std::span<const Message> messages);
+  const std::vector<Column>& merge_columns() const { return merge_columns_; }
 
  private:
   enum class Fact { kPartition, kOffset, kTime };

@@ -15,7 +15,7 @@ namespace skep::kafka {
 // Settings of librdkafka and of the schema registry, by their usual names.
 using ClientConfig = std::map<std::string, std::string>;
 
-enum class KeyFormat { kDetect, kText, kJson, kAvro, kInteger, kNone };
+enum class KeyFormat { kDetect, kText, kBytes, kJson, kAvro, kInteger, kNone };
 
 // Columns that are filled from outside the message's value. An empty name means none.
 struct MetadataColumns {

@@ -6,6 +6,7 @@
 #include <arrow/util/utf8.h>
 #include <fmt/format.h>
 
+#include "client/ingest/binary_text.h"
 #include "client/ingest/csv_block.h"
 #include "client/ingest/input_errors.h"
 #include "client/ingest/value_parser.h"
@@ -52,6 +53,24 @@ class TextualDecoder : public PayloadDecoder {
     if (status.ok()) return status;
     return Annotate(status,
                     fmt::format("{}, column `{}`", target_.place, target_.columns[column].name));
+  }
+
+  // The encoding that --encoded-as or --binary gives to a BINARY column, or else kDetect.
+  ingest::BinaryEncoding EncodingOf(size_t column) const {
+    using ingest::BinaryEncoding;
+    const auto given = target_.encodings.find(target_.columns[column].name);
+    if (given == target_.encodings.end()) return options_.binary;
+    return given->second.logical == ConnectSchema::Logical::kHex ? BinaryEncoding::kHex
+           : given->second.kind == TypeKind::kBinary             ? BinaryEncoding::kBase64
+                                                                 : BinaryEncoding::kText;
+  }
+
+  absl::Status AppendDecoded(std::string_view text, size_t column, format::ColumnBuilder& out) {
+    const std::optional<std::string> bytes = ingest::DecodeBinary(text, EncodingOf(column));
+    if (bytes && out.AppendText(*bytes)) return absl::OkStatus();
+    return InColumn(InputError(format::QuotedValue(text),
+                               "not in the encoding that --binary or --encoded-as names"),
+                    column);
   }
 
   const PayloadTarget target_;
@@ -118,12 +137,19 @@ class CsvDecoder final : public TextualDecoder {
     for (size_t row = 0; row < block.rows; ++row) {
       const auto fields = block.Row(row);
       for (int32_t i = 0; i < wanted; ++i)
-        SKEP_RETURN_IF_ERROR(InColumn(values_.AppendField(fields[i], rows.column(i)), i));
+        SKEP_RETURN_IF_ERROR(Append(fields[i], i, rows.column(i)));
     }
     return DecodedRows{rows.Finish(std::ssize(payloads))};
   }
 
  private:
+  absl::Status Append(std::string_view field, size_t column, format::ColumnBuilder& out) {
+    const bool has_own_encoding = out.type().kind == TypeKind::kBinary && !field.empty() &&
+                                  target_.encodings.contains(target_.columns[column].name);
+    return has_own_encoding ? AppendDecoded(field, column, out)
+                            : InColumn(values_.AppendField(field, out), column);
+  }
+
   ingest::CsvLayout layout_;
 };
 
@@ -143,12 +169,11 @@ class TextDecoder final : public TextualDecoder {
       column.AppendNull();
       return absl::OkStatus();
     }
-    const bool binary = column.type().kind == TypeKind::kBinary;
-    if (!binary && (IsFramed(*payload) || !IsValidUtf8(*payload)))
-      return NotText(target_.place, *payload);
+    if (column.type().kind == TypeKind::kBinary) return AppendDecoded(*payload, 0, column);
+    if (IsFramed(*payload) || !IsValidUtf8(*payload)) return NotText(target_.place, *payload);
     // No spelling of NULL applies to a string that is kept as it is.
-    const bool verbatim = binary || format::IsCharacterType(column.type());
-    if (verbatim && column.AppendText(*payload)) return absl::OkStatus();
+    if (format::IsCharacterType(column.type()) && column.AppendText(*payload))
+      return absl::OkStatus();
     return InColumn(values_.AppendField(*payload, column), 0);
   }
 };

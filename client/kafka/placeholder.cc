@@ -59,7 +59,6 @@ bool StandsForByte(const JsonValue& element, char byte) {
 Placeholder::Placeholder(std::string bytes)
     : bytes_(std::move(bytes)),
       base64_(Base64Encode(bytes_)),
-      hex_(absl::BytesToHexString(bytes_)),
       hstore_(fmt::format(R"({{"{0}":"{0}"}})", bytes_)),
       uuid_(NameUuidOf(bytes_)) {}
 
@@ -75,19 +74,25 @@ absl::StatusOr<Placeholder> Placeholder::FromSetting(const std::string& setting)
                     "unavailable.value.placeholder to text");
 }
 
-bool Placeholder::MatchesText(std::string_view text) const {
-  return text == bytes_ || text == base64_ || text == hex_;
+Placeholder::Form Placeholder::FormOfText(const JsonValue& value) const {
+  const std::string& text = value.text;
+  if (value.kind != JsonValue::Kind::kString) return Form::kNone;
+  if (text == bytes_ || text == hstore_) return Form::kPlain;
+  const bool may_be_hex = text.size() >= 2 * bytes_.size() && text.size() <= 3 * bytes_.size() + 1;
+  const bool is_hex =
+      may_be_hex && ingest::DecodeBinary(text, ingest::BinaryEncoding::kHex) == bytes_;
+  return is_hex || text == base64_ ? Form::kBytes : Form::kNone;
 }
 
-bool Placeholder::MatchesForm(const JsonValue& value) const {
-  if (value.children.empty())
-    return value.kind == JsonValue::Kind::kString &&
-           (MatchesText(value.text) || value.text == hstore_);
+Placeholder::Form Placeholder::FindForm(const JsonValue& value) const {
+  if (value.children.empty()) return FormOfText(value);
   const JsonValue& first = value.children[0];
   const bool single = value.children.size() == 1;
-  if (value.kind == JsonValue::Kind::kObject) return single && first.key == bytes_;
-  return (single && (MatchesText(first.text) || first.text == uuid_)) ||
-         std::ranges::equal(value.children, bytes_, StandsForByte);
+  if (value.kind == JsonValue::Kind::kObject)
+    return single && first.key == bytes_ ? Form::kPlain : Form::kNone;
+  if (single && first.text == uuid_) return Form::kPlain;
+  if (std::ranges::equal(value.children, bytes_, StandsForByte)) return Form::kNumbers;
+  return single ? FormOfText(first) : Form::kNone;
 }
 
 }  // namespace skep::kafka

@@ -38,8 +38,14 @@ class TopicReader {
   // At most `most`, and perhaps none. All must be passed to Advance before the next call.
   absl::StatusOr<std::span<const Message>> Next(size_t most);
   void Advance(std::span<const Message> messages);
-  // Starts to read those that the topic has gained. Fails if one that had no leader at Open has
-  // one, so that the next Open checks its log.
+  // As LogCheck::ReadBefore. It does not disturb the messages that Next has returned.
+  absl::Status ReadAgain(const std::vector<int64_t>& ends,
+                         int64_t most,
+                         const LogCheck::Visit& visit) {
+    return LogCheck(options_, clock_, *consumer_).ReadBefore(ends, most, visit);
+  }
+  // Starts to read the partitions that the topic has gained. Fails if one that had no leader at
+  // Open has one, so that the next Open checks its log.
   absl::Status FindNewPartitions();
   // After an error of this the position must not be committed: some of its messages may be from
   // another log than those before `committed`.

@@ -211,6 +211,46 @@ class MadeMessages(DebeziumTest):
         self.ingest(table, "--merge-on=id", "--encoded-as=raw=hex,prices=scale2", f"--unavailable-value=hex:{word.hex()}")
         self.assert_rows(table, [{**row, "raw": "base64:AP8=", "prices": ["1.5"]}])
 
+    def test_a_short_placeholder_takes_no_real_value(self):
+        table = self.create("id int, s string, words array<string>, price decimal(6,2), raw binary, numbers array<int>")
+        options = ["--merge-on=id", "--unavailable-value=?", "--encoded-as=price=scale2", "--binary=hex"]
+        self.send(event("c", id=1, s="a", words=["a"], price="AJY=", raw="00ff", numbers=[1]),
+                  event("u", id=1, s="3f", words=["63"], price="Pw==", raw="3F", numbers=[63]),
+                  event("u", id=1, s="?", words=["?"], price="Pw==", raw="\\x3f", numbers=[63]), key="1")
+        for column in ("s", "words"):
+            self.refuses(f"give --encoded-as {column}=text", table, *options)
+            options.append(f"--encoded-as={column}=text")
+        self.ingest(table, *options)
+        self.assert_rows(table, [{"id": 1, "s": "3f", "words": ["63"], "price": "0.63", "raw": "base64:AP8=", "numbers": [1]}])
+
+    def test_a_placeholder_in_upper_case_hexadecimal_keeps_the_value(self):
+        table, unchanged = self.create("raw binary, s string, id int"), b"__debezium_unavailable_value".hex().upper()
+        self.send(event("c", raw="00FF", s="00FF"), event("u", raw=unchanged, s=unchanged), key="1")
+        self.ingest(table, "--merge-on=id", "--encoded-as=raw=hex")
+        self.assert_rows(table, [{"raw": "base64:AP8=", "s": "00FF", "id": 1}])
+
+    def test_a_key_in_plain_text_is_decoded_as_the_options_say(self):
+        for option, suffix, merge_on in [("--binary=hex", "", "id"), ("--encoded-as=id=hex", "", "id"),
+                                         ("--binary=hex", ",7", "id,n"), ("--encoded-as=id=hex", ",7", "id,n")]:
+            with self.subTest(option=option, merge_on=merge_on):
+                self.topic, table = self.new_topic(), self.create("id binary, n int")
+                self.send({"n": 7}, key="00ff" + suffix)
+                self.send({"id": "01", "n": 7}, None, key="01" + suffix)
+                self.ingest(table, "--merge-on", merge_on, option)
+                self.assert_rows(table, [{"id": "base64:AP8=", "n": 7}])
+        self.topic, table = self.new_topic(), self.create("id binary, n int")
+        self.send({"n": 7}, key="00ff")
+        self.ingest(table, "--key-column=id", "--binary=hex")
+        self.assert_rows(table, [{"id": "base64:AP8=", "n": 7}])
+
+    def test_a_key_may_be_the_bytes_that_the_value_encodes(self):
+        for key in (b"\0\xff", b"12"):
+            self.topic, table, options = self.new_topic(), self.create("id binary"), ["--merge-on=id", "--binary=hex"]
+            self.send({"id": key.hex()}, key=key)
+            self.assertRegex(self.refuses("--key-format", table, *options), r"--key-format.*\bbytes")
+            self.ingest(table, *options, "--key-format=bytes")
+            self.assert_rows(table, [{"id": "base64:" + base64.b64encode(key).decode()}])
+
     def test_a_sources_text_does_not_become_null(self):
         for message in (event("c", n="NA"), with_schema({"n": "NA"}, n={"type": "string"})):
             self.topic, table = self.new_topic(), self.create("n int")

@@ -288,6 +288,56 @@ class Merges(ScriptedTest):
                 self.assertEqual((done.returncode, done.stderr.count("is in partitions 0 and 2")), (0, 1))
                 self.assert_rows(table, [{"id": 1, "v": 2}, {"id": 9, "v": 1}])
 
+    def test_a_late_message_of_a_moved_key_does_not_replace_a_newer_value(self):
+        for keyed, late in [(True, 1), (True, None), (False, 1)]:
+            with self.subTest(keyed=keyed, late=late):
+                self.cluster.logs = [Log(), Log(), Log()]
+
+                def put(partition, key, value, millis, keyed=keyed):
+                    self.cluster.append(partition, encode(key) if keyed else None, encode(value and {"id": key, "v": value}), millis)
+
+                table, options = self.create("id int, v int"), ["--merge-on=id", "--reject-table", rejects := self.new_name()]
+                self.cluster.append(2, None, b"bad", 2000)
+                put(2, 1, 2, 3000)
+                put(2, 2, 2, 3000)
+                self.ingest(table, *options)
+                put(0, 3, 1, 1000)
+                put(0, 1, late, 1000)
+                put(0, 2, late, 1000)
+                put(0, 4, 1, 1000)
+                error = self.refuses("offset 1: key: it was read already from partition 2, offset 1", table, "--merge-on=id")
+                self.ingest(table, *options, *re.search(r"--skip-to \d+:\d+", error).group().split())
+                self.assert_rows(table, [{"id": 1, "v": 2}, {"id": 2, "v": 2}, {"id": 3, "v": 1}, {"id": 4, "v": 1}])
+                self.assertEqual([row["kafka_offset"] for row in self.read(rejects) if row["kafka_partition"] == 0], [2])
+                put(0, 1, 3, 4000)
+                put(0, 1, 4, 1)  # within a partition, the times do not count
+                self.ingest(table, "--merge-on=id")
+                self.assertIn({"id": 1, "v": 4}, self.read(table))
+
+    def test_a_running_merge_finds_a_late_message_also_after_a_lost_connection(self):
+        for fault in (lambda: None, self.cluster.disconnect):
+            self.cluster.logs, table = [Log(), Log(), Log()], self.create("id int, v int")
+            self.put(0, 1, 1, millis=1000)
+            self.put(2, 1, 3, millis=3000)
+            process = self.follow(table, "--merge-on=id")
+            self.await_rows(table, 1)
+            fault()
+            self.put(0, 1, 2, millis=2000)
+            self.assertIn("offset 1: key: it was read already from partition 2", self.error_of(process))
+            self.assert_rows(table, [{"id": 1, "v": 3}])
+
+    def test_a_late_message_beyond_the_memory_needs_more(self):
+        table, options = self.create("id int, v int"), ["--merge-on=id", "--reject-table", self.new_name()]
+        for key in range(500):
+            self.put(2, key, 2, millis=2000 + key)
+        self.ingest(table, *options)
+        self.put(0, 499, 3, millis=3000)
+        self.put(0, 0, 1, millis=1000)
+        self.put(0, 500, 1, millis=1000)
+        error = self.refuses("offset 1: keys move between the partitions", table, *options, "--memory-limit=1MB")
+        self.assertEqual(self.ingest(table, *options, *re.search(r"--memory-limit \w+", error).group().split())["rejected"], 1)
+        self.assert_rows(table, [{"id": key, "v": {499: 3, 500: 1}.get(key, 2)} for key in range(501)])
+
     def test_the_newest_value_wins_when_keys_move_between_partitions(self):
         dice, model, table = random.Random(1), {}, self.create("id int, v int")
         self.cluster.logs, self.cluster.records_per_fetch = [], 7

@@ -91,8 +91,9 @@ void AddKafkaOptions(CLI::App& command, KafkaInput& options) {
                    ->check(not_empty));
   add("--kafka-config", options.config_file, "FILE", "settings of librdkafka, as for TLS and SASL");
   add("--schema-registry", options.registry, "URL", "for Avro, which it makes the default format");
-  add("--key-format", options.key_format, "FORMAT", "text, json, avro, integer or none")
-      ->transform(CLI::IsMember({"text", "json", "avro", "integer", "none"}, CLI::ignore_case));
+  add("--key-format", options.key_format, "FORMAT", "text, bytes, json, avro, integer or none")
+      ->transform(
+          CLI::IsMember({"text", "bytes", "json", "avro", "integer", "none"}, CLI::ignore_case));
   add("--key-column", options.key_column, "COLUMN", "gets the message's key");
   add("--partition-column", options.partition_column, "COLUMN", "gets its partition in the topic");
   add("--offset-column", options.offset_column, "COLUMN", "gets its offset");

@@ -58,6 +58,7 @@ absl::Status ChooseFormats(const KafkaInput& given, kafka::TopicOptions* options
   if (format == InputFormat::kOrc || format == InputFormat::kParquet)
     return UsageError("with --kafka, --format is json, csv, tsv or avro");
   options->key_format = given.key_format == "text"      ? KeyFormat::kText
+                        : given.key_format == "bytes"   ? KeyFormat::kBytes
                         : given.key_format == "json"    ? KeyFormat::kJson
                         : given.key_format == "avro"    ? KeyFormat::kAvro
                         : given.key_format == "integer" ? KeyFormat::kInteger
