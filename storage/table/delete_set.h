@@ -91,9 +91,13 @@ class DeleteSet {
 
 // The deletes that a scan read last.
 struct LoadedDeletes {
-  std::unique_ptr<DeleteSet> set;
-  std::shared_ptr<const std::vector<SourceFile>>
-      whole;  // its files, if it serves any of their rows
+  struct Slot {
+    std::unique_ptr<DeleteSet> set;
+    // Its files, if it serves any of their rows.
+    std::shared_ptr<const std::vector<SourceFile>> whole;
+  };
+  Slot deletes;
+  Slot victims;  // as in ScanPiece
 };
 
 }  // namespace skep::table

@@ -244,13 +244,13 @@ absl::Status Scan::ResolveColumns() {
 
 absl::Status Scan::LoadDeletes(const ScanPiece& piece,
                                const std::shared_ptr<const std::vector<SourceFile>>& files,
-                               LoadedDeletes& loaded) {
+                               LoadedDeletes::Slot& loaded) {
   constexpr uint64_t kFewEvents = 1 << 18;  // all are read faster than a range for each piece
   if (files == nullptr || files == loaded.whole) return absl::OkStatus();
   uint64_t events = 0;
   for (const SourceFile& file : *files) events += file.tail ? file.tail->rows : kFewEvents;
-  const bool whole = !piece.rows || files->empty() ||
-                     (options_.last_deletes.get() == &loaded && events < kFewEvents);
+  const bool whole =
+      !piece.rows || files->empty() || (options_.last_deletes != nullptr && events < kFewEvents);
   DeleteSet::Options options{.memory = options_.delete_memory, .check_alive = options_.check_alive};
   if (!whole) {
     SKEP_ASSIGN_OR_RETURN(const auto first, ReadRowId(fs_, piece.file, piece.rows->begin));
@@ -267,12 +267,13 @@ absl::Status Scan::LoadDeletes(const ScanPiece& piece,
 
 absl::Status Scan::StartPiece(const ScanPiece& piece) {
   SKEP_RETURN_IF_ERROR(CheckUnchanged(fs_, piece));
-  SKEP_RETURN_IF_ERROR(LoadDeletes(piece, piece.deletes, *deletes_));
-  SKEP_RETURN_IF_ERROR(LoadDeletes(piece, piece.victims, victims_));
-  SKEP_ASSIGN_OR_RETURN(
-      file_,
-      FileScan::Open(
-          spec_, piece, deletes_->set.get(), piece.victims ? victims_.set.get() : nullptr));
+  SKEP_RETURN_IF_ERROR(LoadDeletes(piece, piece.deletes, loaded_->deletes));
+  SKEP_RETURN_IF_ERROR(LoadDeletes(piece, piece.victims, loaded_->victims));
+  SKEP_ASSIGN_OR_RETURN(file_,
+                        FileScan::Open(spec_,
+                                       piece,
+                                       loaded_->deletes.set.get(),
+                                       piece.victims ? loaded_->victims.set.get() : nullptr));
   ++stats_.files_read;
   return CheckAlive();
 }

@@ -135,7 +135,7 @@ class Scan {
   absl::Status ResolveColumns();
   absl::Status LoadDeletes(const ScanPiece& piece,
                            const std::shared_ptr<const std::vector<SourceFile>>& files,
-                           LoadedDeletes& loaded);
+                           LoadedDeletes::Slot& loaded);
   absl::Status StartPiece(const ScanPiece& piece);
   absl::Status CheckAlive() const;
   absl::Status Filter(const arrow::RecordBatch& rows, std::vector<RowRun>* live);
@@ -154,9 +154,8 @@ class Scan {
   std::vector<ScanPiece> pieces_;
   size_t next_piece_ = 0;
   size_t warned_piece_ = 0;  // `next_piece_` at the last warning
-  const std::shared_ptr<LoadedDeletes> deletes_ =
+  const std::shared_ptr<LoadedDeletes> loaded_ =
       options_.last_deletes ? options_.last_deletes : std::make_shared<LoadedDeletes>();
-  LoadedDeletes victims_;
   std::unique_ptr<FileScan> file_;
   int unfiltered_batches_ = 0;  // until the predicate is tried again
   ScanStats stats_;

@@ -39,6 +39,7 @@ bool ParseEntry(std::string_view entry, RowGroup* group) {
     if (field.number == proto::RowIndexEntry::kStatisticsFieldNumber && field.has_bytes)
       group->encoded_statistics += field.bytes;
     if (field.number != proto::RowIndexEntry::kPositionsFieldNumber) continue;
+    if (group->positions.empty()) group->positions.reserve(field.bytes.size());
     while (!field.bytes.empty()) {
       const std::optional<uint64_t> position = TakeVarint(&field.bytes);
       if (!position) return false;
