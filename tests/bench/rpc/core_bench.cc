@@ -24,13 +24,15 @@ constexpr Part kParts[] = {{"calls", CallFigures},
                            {"open", OpenFigures},
                            {"locks", LockFigures},
                            {"history", HistoryFigures},
+                           {"versions", VersionFigures},
                            {"security", SecurityFigures},
                            {"overload", OverloadFigures},
                            {"postgres", PostgresFigures}};
 
 int Usage() {
   std::fputs(
-      "usage: core_bench [--only calls|sessions|open|locks|history|security|overload|postgres]\n"
+      "usage: core_bench [--only calls|sessions|open|locks|history|versions|security|overload|\n"
+      "                          postgres]\n"
       "                  [--rounds N] [--calls N] [--open N]\n"
       "                  [--waiters N] [--history N] [--tables N] [--dir DIR] [--skepd PATH]\n"
       "                  [--no-floors]\n",

@@ -27,8 +27,10 @@ std::vector<Figure> SessionFigures(const Places& places, const Effort& effort);
 std::vector<Figure> OpenFigures(const Places& places, const Effort& effort);
 // How long a lock takes from hand to hand in a long queue.
 std::vector<Figure> LockFigures(const Places& places, const Effort& effort);
-// What ten million ended transactions cost: CPU per call, start, bytes. And a million versions.
+// What ten million ended transactions cost: CPU per call, start, bytes.
 std::vector<Figure> HistoryFigures(const Places& places, const Effort& effort);
+// The memory of a million retained versions.
+std::vector<Figure> VersionFigures(const Places& places, const Effort& effort);
 // Calls with tokens and metrics against calls without.
 std::vector<Figure> SecurityFigures(const Places& places, const Effort& effort);
 // Goodput and leases with ten times as many callers as the daemon admits.

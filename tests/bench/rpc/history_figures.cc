@@ -71,6 +71,7 @@ void MakePast(const Places& places, const std::string& name, const Past& past) {
     table.id = TableId(i);
     table.name = {"past", fmt::format("t{}", i)};
     table.location = places.dir + "/" + name + fmt::format("/w/t{}", i);
+    std::filesystem::create_directories(table.location);
     table.format = FileFormat::kOrc;
     table.next_write_id = WriteId(1);
     table.created_seq = CommitSeq(1);
@@ -110,7 +111,9 @@ double StartOf(const Places& places, const std::string& name) {
       .count();
 }
 
-Figure MemoryOfVersions(const Places& places, const Effort& effort) {
+}  // namespace
+
+std::vector<Figure> VersionFigures(const Places& places, const Effort& effort) {
   constexpr int64_t kCallsPerCommit = 3;
   const int64_t versions = effort.history / 10;
   const auto bed = Bed::Daemon(places, "versions");
@@ -122,10 +125,8 @@ Figure MemoryOfVersions(const Places& places, const Effort& effort) {
   Figure memory{"MiB per million retained versions", Bound::kAtMost, 100, 100};
   memory.values.push_back(static_cast<double>(bed->server().ResidentKilobytes() - before) / 1024 *
                           1e6 / static_cast<double>(versions));
-  return memory;
+  return {std::move(memory)};
 }
-
-}  // namespace
 
 std::vector<Figure> HistoryFigures(const Places& places, const Effort& effort) {
   Figure flat{"CPU per durable call, long life ÷ empty", Bound::kAtMost, 1.25, 1.05};
@@ -154,7 +155,7 @@ std::vector<Figure> HistoryFigures(const Places& places, const Effort& effort) {
     flat.values.push_back(much / little);
     flat.note = fmt::format("{:.1f} of {:.1f} µs", much, little);
   }
-  return {std::move(flat), std::move(start), std::move(bytes), MemoryOfVersions(places, effort)};
+  return {std::move(flat), std::move(start), std::move(bytes)};
 }
 
 }  // namespace skep::bench
