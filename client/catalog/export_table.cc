@@ -20,6 +20,7 @@
 #include "storage/fs/checksum.h"
 #include "storage/fs/location.h"
 #include "storage/model/names.h"
+#include "storage/model/numbered_location.h"
 #include "storage/remote/uri_file_system.h"
 #include "storage/table/record/file_verifier.h"
 #include "storage/table/source_errors.h"
@@ -286,7 +287,7 @@ absl::StatusOr<std::string> FindDefaultPlace(Session& session, const TableName& 
   SKEP_ASSIGN_OR_RETURN(const std::string usual, DefaultLocationOf(session, name));
   absl::Status refusal;
   for (int version = 0; version <= kMostVersions; ++version) {
-    std::string location = version == 0 ? usual : usual + ".v" + std::to_string(version);
+    std::string location = NumberedLocation(usual, version);
     absl::Status status = CheckPlace(session, name, location);
     if (status.ok()) return location;
     if (ReasonOf(status) != ErrorReason::kLocationNotAllowed) return status;

@@ -7,6 +7,7 @@
 #include "storage/acid/names.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/model/numbered_location.h"
 
 namespace skep::client {
 namespace {
@@ -37,11 +38,7 @@ void AddTablesOfDatabase(fs::FileSystem& fs,
 
 TableName NameFromPath(const std::string& table_dir) {
   const std::string parent = AsciiLower(fs::BaseName(fs::ParentPath(table_dir)));
-  std::string table = AsciiLower(fs::BaseName(table_dir));
-  // The server adds ".v1" where a renamed or dropped table still has the plain directory.
-  if (const size_t dot = table.rfind(".v");
-      dot != table.npos && ParseInt64(table.substr(dot + 2)) > 0)
-    table.erase(dot);
+  const std::string table = UsualLocation(AsciiLower(fs::BaseName(table_dir)));
   return {parent.ends_with(kDatabaseSuffix)
               ? parent.substr(0, parent.size() - kDatabaseSuffix.size())
               : "default",

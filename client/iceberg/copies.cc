@@ -26,10 +26,9 @@ absl::StatusOr<bool> WasSyncedFrom(const TargetFiles& target,
 
 }  // namespace
 
-absl::StatusOr<std::vector<TableName>> FindCopiesOf(client::Session& session,
-                                                    fs::FileSystem& fs,
-                                                    const client::TableDescription& source) {
-  SKEP_ASSIGN_OR_RETURN(const auto tables, session.ListTables());
+std::vector<TableName> FindCopiesOf(fs::FileSystem& fs,
+                                    const std::vector<client::TableDescription>& tables,
+                                    const client::TableDescription& source) {
   std::vector<TableName> copies;
   for (const client::TableDescription& table : tables) {
     if (client::IsIcebergTable(table) &&

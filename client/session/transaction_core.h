@@ -50,9 +50,9 @@ struct WriteStatement {
 // A state in a table's history.
 struct PastVersion {
   int64_t number = 0;
-  TableInfo table = {};          // with the columns of that time
-  bool columns_changed = false;  // since then
-  int32_t breaking_changes = 0;  // as in GetVersionResponse
+  TableInfo table = {};                            // with the columns of that time
+  bool columns_changed = false;                    // since then
+  std::vector<std::string> breaking_changes = {};  // as in GetVersionResponse
   WriteIdSnapshot write_ids = {};
   std::vector<std::string> partitions = {};  // ascending; {""} for a table without partitions
 };

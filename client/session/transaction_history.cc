@@ -49,9 +49,10 @@ absl::StatusOr<PastVersion> RemoteTransaction::GetVersion(const TableName& name,
   SKEP_ASSIGN_OR_RETURN(v1::GetVersionResponse page, AskHistory(name, request));
   // So that it is among the tables that later calls name, and stays pinned after a restart.
   SKEP_RETURN_IF_ERROR(GetValidWriteIds(name).status());
-  PastVersion past{.number = page.version(),
-                   .columns_changed = page.columns_changed(),
-                   .breaking_changes = page.breaking_changes()};
+  PastVersion past{
+      .number = page.version(),
+      .columns_changed = page.columns_changed(),
+      .breaking_changes = {page.breaking_changes().begin(), page.breaking_changes().end()}};
   SKEP_ASSIGN_OR_RETURN(past.table, TableInfoFromProto(page.table()));
   SKEP_ASSIGN_OR_RETURN(past.write_ids, wire::FromProto(page.write_ids()));
   if (!past.table.partitioned()) past.partitions = {""};

@@ -5,10 +5,13 @@
 #include "storage/base/log.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/compact/replacement.h"
 #include "storage/compact/trash/trash.h"
 #include "storage/fs/location.h"
 #include "storage/model/errors.h"
+#include "storage/table/inspect/table_links.h"
 #include "storage/table/inspect/unread_files.h"
+#include "storage/table/partition_walk.h"
 
 namespace skep::duties {
 namespace {
@@ -59,6 +62,23 @@ absl::StatusOr<PurgeOutcome> PurgePartition(fs::FileSystem& fs,
   return PurgeOutcome::kGone;
 }
 
+// Anyone may give an external table a location, which must not lead the daemon to other servers.
+bool IsOnOwnStorage(const std::vector<std::string>& roots, const std::string& location) {
+  const std::optional<fs::Uri> uri = fs::SplitUri(location);
+  return !uri || std::ranges::any_of(roots, [&](const std::string& root) {
+    const std::optional<fs::Uri> own = fs::SplitUri(root);
+    return own && own->scheme == uri->scheme && own->authority == uri->authority;
+  });
+}
+
+void LogTrashKept(const std::string& dir, const std::string& why) {
+  Log(LogLevel::kWarn,
+      "trash.kept",
+      {{"path", fs::PrintableLocation(dir)},
+       {"because", why},
+       {"remedy", "remove the batches that `skepctl trash list` shows there"}});
+}
+
 void RecordPurge(state::State& state,
                  const state::PurgeTarget& target,
                  const Purger::Outcome& outcome,
@@ -84,18 +104,120 @@ Purger::Purger(
 void Purger::Pass() {
   const auto ask = [due = clock_.MonoNow() >= next_expiry_](
                        state::State& state, state::Now now, state::Unit&) {
-    Work work{state.PurgeTargets(now.wall), {}};
+    Work work{state.PurgeTargets(now.wall)};
     if (!due) return work;
+    work.places = state.TrashPlaces();
     work.parents.emplace();
     for (const state::SweepTarget& table : state.SweepTargets())
       work.parents->insert(fs::ParentPath(table.location));
     return work;
   };
   Ask<Work>(ask, [this](const absl::StatusOr<Work>& work) {
-    if (work.ok() && work->parents) ExpireDroppedTables(*work->parents);
-    if (!work.ok() || work->targets.empty()) return EndPass({work.status()});
-    Purge(work->targets);
+    if (!work.ok()) return EndPass({work.status()});
+    if (work->parents) ExpireDroppedTables(*work->parents);
+    const auto go_on = [this, targets = work->targets](const absl::Status& status) {
+      if (!status.ok() || targets.empty()) return EndPass({status});
+      Purge(targets);
+    };
+    const std::vector<state::TrashPlace> finished = ExpirePlaces(work->places);
+    if (finished.empty()) return go_on(absl::OkStatus());
+    AskStatus(
+        [finished](state::State& state, state::Now, state::Unit& unit) {
+          for (const state::TrashPlace& place : finished) state.ForgetTrashPlace(place, unit);
+          return absl::OkStatus();
+        },
+        go_on);
   });
+}
+
+std::vector<state::TrashPlace> Purger::ExpirePlaces(const std::vector<state::TrashPlace>& places) {
+  // A client makes its batch after the commit that drops the table or partition.
+  constexpr std::chrono::hours kTimeForClients{1};
+  const auto is_finished = [](const std::string& dir, const absl::StatusOr<bool>& left) {
+    if (!left.ok())
+      Log(LogLevel::kWarn, "purge.failed", {{"path", dir}, {"error", MessageOf(left.status())}});
+    return !left.value_or(true);
+  };
+  std::vector<state::TrashPlace> finished;
+  std::map<std::string, std::vector<state::TrashPlace>> beside;  // by parent
+  for (const state::TrashPlace& place : places) {
+    if (place.kind == state::TrashPlace::Kind::kBeside) {
+      beside[fs::ParentPath(place.directory)].push_back(place);
+    } else if (!stopping() && is_finished(place.directory, ExpireInside(place))) {
+      finished.push_back(place);
+    }
+  }
+  if (places.empty()) return finished;
+  const MonoTime now = clock_.MonoNow();
+  std::map<CommitSeq, MonoTime> earlier = std::exchange(first_seen_, {});
+  for (const auto& [parent, its_places] : beside) {
+    std::set<std::string> names;
+    for (const state::TrashPlace& place : its_places) names.insert(fs::BaseName(place.directory));
+    const bool is_clear = !stopping() && is_finished(parent, ExpireBeside(parent, names));
+    for (const state::TrashPlace& place : its_places) {
+      if (place.seq.is_none()) continue;
+      const MonoTime seen = first_seen_[place.seq] =
+          earlier.try_emplace(place.seq, now).first->second;
+      if (!is_clear || now < seen + kTimeForClients) continue;
+      finished.push_back(place);
+      if (!IsOnOwnStorage(options_.roots, parent)) LogTrashKept(parent, "it is on another server");
+    }
+  }
+  return finished;
+}
+
+absl::StatusOr<bool> Purger::ExpireInside(const state::TrashPlace& place) {
+  const bool is_held = place.kind == state::TrashPlace::Kind::kHeld;
+  if (is_held || !fs::IsInsideAny(options_.roots, place.directory)) {
+    LogTrashKept(place.directory,
+                 is_held ? "its table was damaged or suspended, or had NO_CLEANUP"
+                         : "it is outside warehouse.roots");
+    return false;
+  }
+  // Later batches are those of whoever has the directory now.
+  const Timestamp cutoff = std::min(place.left_at, clock_.Now() - options_.trash_retention);
+  bool is_left = false;
+  absl::Status first_error;
+  const auto visit = [&](table::WalkedDirectory& dir) -> absl::Status {
+    if (absl::IsNotFound(dir.entries.status())) return absl::OkStatus();
+    SKEP_RETURN_IF_ERROR(dir.entries.status());
+    if (stopping()) is_left = dir.stop = true;
+    if (std::ranges::count(*dir.entries, acid::kTrashDir, &fs::DirEntry::name) == 0)
+      return absl::OkStatus();
+    if (!fs::IsUri(dir.path) &&
+        table::HasLinkBelow(fs_, fs::ParentPath(place.directory), dir.path)) {
+      LogTrashKept(dir.path, "it is behind a link");
+      return absl::OkStatus();
+    }
+    first_error.Update(compact::ExpireUnneededTrash(
+        fs_, dir.path, EverythingVisible(), {AllTxnsVisible()}, cutoff));
+    SKEP_ASSIGN_OR_RETURN(const auto batches, compact::ListTrash(fs_, dir.path));
+    is_left |= !batches.empty() && batches.front().time <= place.left_at;
+    return absl::OkStatus();
+  };
+  SKEP_RETURN_IF_ERROR(
+      table::WalkPartitions(fs_, place.directory, table::kAnyPartitionLevel, visit));
+  SKEP_RETURN_IF_ERROR(first_error);
+  return is_left;
+}
+
+// The directory may be anyone's, so a batch goes only if it holds one of `names` and nothing else.
+absl::StatusOr<bool> Purger::ExpireBeside(const std::string& parent,
+                                          const std::set<std::string>& names) {
+  if (!IsOnOwnStorage(options_.roots, parent)) return false;
+  SKEP_ASSIGN_OR_RETURN(const auto batches, compact::ListTrash(fs_, parent));
+  bool is_left = false;
+  for (const compact::TrashBatch& batch : batches) {
+    if (batch.reason != compact::TrashReason::kDropped) continue;
+    SKEP_ASSIGN_OR_RETURN(const auto entries, fs::ListOrEmpty(fs_, batch.PathIn(parent)));
+    if (entries.size() > 1 || (!entries.empty() && !names.contains(entries[0].name))) continue;
+    if (batch.time > clock_.Now() - options_.trash_retention) {
+      is_left = true;
+    } else {
+      SKEP_RETURN_IF_ERROR(compact::ExpireBatch(fs_, parent, batch));
+    }
+  }
+  return is_left;
 }
 
 void Purger::ExpireDroppedTables(std::set<std::string> parents) {

@@ -11,10 +11,10 @@
 
 namespace skep::duties {
 
-// Deletes the directories of purged tables and of dropped partitions, expires the trash of
-// dropped tables, and brings them back from it. A partition can be written again at any time, so
-// its files go through a compaction and the cleaner like any that a base replaces; the purger
-// removes only the empty base and the empty directory that remain.
+// Deletes the directories of purged tables and of dropped partitions, expires the trash that
+// no sweep visits, and brings dropped tables back from it. A partition can be written again at any
+// time, so its files go through a compaction and the cleaner like any that a base replaces; the
+// purger removes only the empty base and the empty directory that remain.
 //
 // Must share a single-threaded executor with the cleaner. Start and Stop are thread-safe.
 class Purger final : public Duty {
@@ -43,7 +43,9 @@ class Purger final : public Duty {
 
   struct Work {
     std::vector<state::PurgeTarget> targets;
-    std::optional<std::set<std::string>> parents;  // of all tables, when the trash is due
+    // When the trash is due.
+    std::optional<std::set<std::string>> parents = {};  // of all transactional tables
+    std::vector<state::TrashPlace> places = {};
   };
 
   void Pass() override;
@@ -52,10 +54,16 @@ class Purger final : public Duty {
   absl::Status RemoveTable(state::PurgeTarget& target);
   absl::StatusOr<Outcome> Handle(state::PurgeTarget& target);
   void ExpireDroppedTables(std::set<std::string> parents);
+  // Returns the places that need no further look.
+  std::vector<state::TrashPlace> ExpirePlaces(const std::vector<state::TrashPlace>& places);
+  // Each returns whether batches are left for later.
+  absl::StatusOr<bool> ExpireInside(const state::TrashPlace& place);
+  absl::StatusOr<bool> ExpireBeside(const std::string& parent, const std::set<std::string>& names);
 
   const Options options_;
   std::map<std::string, Attempts> attempts_;  // by directory
   MonoTime next_expiry_{};
+  std::map<CommitSeq, MonoTime> first_seen_;  // of the places beside which a batch may yet appear
 };
 
 }  // namespace skep::duties

@@ -198,7 +198,7 @@ struct State::Impl {
   void EndWaiters(const TableRow& table, const std::string& reason, Now now, Unit& unit);
   TableInfo InfoOf(const TableRow& row) const;
   // For a change that leaves the name, columns and location alone.
-  void ReplaceTable(TableRow row, Unit& unit);
+  void ReplaceTable(TableRow row, Now now, Unit& unit);
   // Whether `txn`, or else the owner of `lock` if that is given, holds `kind` on the table.
   bool HoldsTable(TxnId txn, LockId lock, const TableName& table, LockKind kind) const;
   // Lets the database outlive its last table (database_commands.cc).
@@ -229,6 +229,17 @@ struct State::Impl {
   void KeepFormerDefinition(const TableRow& changed, Now now, Unit& unit);
   // The table has other rows without a commit, so its earlier states cannot be produced.
   void RestartHistory(TableId table, Now now, Unit& unit);
+  // Before the table gives up its name, so that an erasure finds those that were dropped under it.
+  void LinkPredecessors(const TableRow& table, Unit& unit);
+
+  // -- trash outside of transactional tables (trash_places.cc)
+
+  // Before a transactional or external table is dropped.
+  void LeaveTrashOf(const TableRow& table, Now now, Unit& unit);
+  // Before an external table or one of its partitions leaves `directory`, which may be empty.
+  void LeaveTrashBeside(const TableRow& table, const std::string& directory, Unit& unit);
+  // For a directory that goes with all that is in it.
+  void ForgetTrashIn(const std::string& directory, Unit& unit);
 
   // -- locks (lock_commands.cc, lock_queries.cc)
 

@@ -335,7 +335,14 @@ class State {
   // Gives up the expired states of a live table.
   TrashLimits ExpireHistory(TableId table, Now now, Unit& unit);
   // Gives up its past states and its statistics, and has the sweeper empty its trash.
-  absl::StatusOr<LeftCopies> EraseHistoryOf(const TableName& name, Now now, Unit& unit);
+  absl::Status EraseHistoryOf(const TableName& name, Now now, Unit& unit);
+  LeftCopies CopiesOf(const TableRow& table) const;
+
+  // -- trash outside of transactional tables (trash_places.cc)
+  // Without those that an older snapshot may read, or whose root is not recognized.
+  std::vector<TrashPlace> TrashPlaces() const;
+  // No-op if it has been noted again since.
+  void ForgetTrashPlace(const TrashPlace& place, Unit& unit);
 
   // -- dropped tables in the trash (undrop_commands.cc)
   // Has the purger bring back the last table that was dropped under this name. With the `begun`

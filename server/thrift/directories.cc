@@ -11,6 +11,7 @@
 #include "storage/base/text.h"
 #include "storage/compact/tasks.h"
 #include "storage/fs/location.h"
+#include "storage/model/numbered_location.h"
 #include "storage/table/catalog/external_directories.h"
 #include "storage/table/inspect/table_links.h"
 
@@ -89,9 +90,7 @@ std::string DefaultDirectory(Caller& caller, const TableName& name, TableKind ki
 
 std::string VacantDirectory(Caller& caller, Text wanted, Vacancy vacancy) {
   if (wanted.empty()) return wanted;
-  const auto candidate = [&](int version) {
-    return version == 0 ? wanted : fmt::format("{}.v{}", wanted, version);
-  };
+  const auto candidate = [&](int version) { return NumberedLocation(wanted, version); };
   // There, a dropped table has left its files, and the daemon cannot look.
   const bool outside = !IsInWarehouse(caller.environment(), wanted);
   // Once it has forgotten some of those, only a number that was never given out is safe.

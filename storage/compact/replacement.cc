@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include "storage/base/status_macros.h"
+#include "storage/compact/trash/trash.h"
 #include "storage/table/record/manifest.h"
 #include "storage/table/source_errors.h"
 #include "storage/table/sources.h"
@@ -161,6 +162,15 @@ absl::StatusOr<std::vector<Unmerged>> FindUnmerged(fs::FileSystem& fs,
       Replacement replacement,
       ProveReplacement(fs, dir, listing, write_ids, visibility, WriteId(write_ids.ids.high)));
   return std::move(replacement.unmerged);
+}
+
+absl::Status ExpireUnneededTrash(fs::FileSystem& fs,
+                                 const std::string& dir,
+                                 const WriteIdSnapshot& write_ids,
+                                 const acid::Visibility& visibility,
+                                 Timestamp cutoff) {
+  SKEP_ASSIGN_OR_RETURN(const auto unmerged, FindUnmerged(fs, dir, write_ids, visibility));
+  return unmerged.empty() ? ExpireTrash(fs, dir, cutoff) : unmerged.front().problem;
 }
 
 }  // namespace skep::compact

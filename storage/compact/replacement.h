@@ -47,4 +47,12 @@ absl::StatusOr<std::vector<Unmerged>> FindUnmerged(fs::FileSystem& fs,
                                                    const WriteIdSnapshot& write_ids,
                                                    const acid::Visibility& visibility);
 
+// ExpireTrash, unless the trash may be needed to undo a compaction that missed an input. Errors:
+// the problem of an unmerged directory.
+absl::Status ExpireUnneededTrash(fs::FileSystem& fs,
+                                 const std::string& dir,
+                                 const WriteIdSnapshot& write_ids,
+                                 const acid::Visibility& visibility,
+                                 Timestamp cutoff);
+
 }  // namespace skep::compact

@@ -34,6 +34,11 @@ class OnHdfs(FaultTest, HistoryCase):
         wait_for(lambda: len(self.names_in("/t/p=1")) == 1, "the removal of the empty trash")
         self.assertEqual(self.sql("SELECT k FROM t"), [[2]])
 
+    def test_a_repeated_rollback_writes_nothing(self):
+        self.sql("CREATE TABLE t AS SELECT 1 AS k; DELETE FROM t; ALTER TABLE t EXECUTE ROLLBACK(1)")
+        self.clean()
+        self.assertIn("already", self.said("ALTER TABLE t EXECUTE ROLLBACK(1)"))
+
 
 class OnS3(OnHdfs):
     @classmethod
@@ -60,3 +65,23 @@ class OnS3(OnHdfs):
         self.drop()
         self.server.inject(rf"^PUT [^?]*{self.database}\.db/t/delta_0000002[^?]*bucket", lambda serve: s3_error(403, "AccessDenied"))
         self.assertEqual(self.sql("UNDROP TABLE t; SELECT sum(k) FROM t"), [[3]])
+
+
+class ExpiryOnS3(FaultTest, HistoryCase):
+    daemon_options = (*FaultTest.daemon_options, "--cleaner.trash-retention", "1s")
+
+    @classmethod
+    def open_warehouse(cls):
+        cls.server = cls.enterClassContext(MockS3())
+        return warehouse_on_mock_s3(cls.server)
+
+    def test_the_trash_of_a_table_that_is_dropped_with_its_files_expires(self):
+        def names():
+            return self.warehouse.names(f"{self.warehouse.root}/{self.database}.db/t")
+
+        self.sql("CREATE TABLE t (k int) TBLPROPERTIES ('skep.history.retention' = '1h'); INSERT INTO t VALUES (1); INSERT INTO t VALUES (2)")
+        self.clean()
+        trash, base = sorted(names())
+        self.assertEqual(trash, ".skep-trash")
+        self.ctl("drop", "table", self.table, "--yes")
+        wait_for(lambda: list(names()) == [base], "the expiry")

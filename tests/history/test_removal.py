@@ -1,4 +1,4 @@
-"""UNDROP TABLE, `skepctl erase` and skep.erase.within."""
+"""UNDROP TABLE, `skepctl erase`, skep.erase.within and the expiry of the trash."""
 
 import contextlib
 import json
@@ -8,6 +8,7 @@ from harness import times_out, wait_for
 from history_case import HistoryCase
 
 PLAIN = "TBLPROPERTIES ('orc.compress' = 'NONE')"
+OWNING = "TBLPROPERTIES ('external.table.purge' = 'true')"
 
 
 class Undrop(HistoryCase):
@@ -52,6 +53,13 @@ class Undrop(HistoryCase):
         self.refused("put it back", "UNDROP TABLE t")
         aside.rename(trashed)
         self.assertEqual(self.sql("UNDROP TABLE t; SELECT * FROM t"), [[1]])
+
+    def test_an_external_table_is_refused_with_the_way_out(self):
+        create = f"CREATE EXTERNAL TABLE t (k int) LOCATION '{self.place}' {OWNING}"
+        self.sql(f"{create}; INSERT INTO t VALUES (1); DROP TABLE t")
+        self.refused("skepctl trash restore", "UNDROP TABLE t")
+        self.ctl("trash", "restore", self.place.parent, next(self.place.parent.glob(".skep-trash/*")).name)
+        self.assertEqual(self.sql(f"{create}; SELECT * FROM t"), [[1]])
 
 
 class Erase(HistoryCase):
@@ -114,6 +122,27 @@ class Erase(HistoryCase):
         self.ctl(*self.erase())
         self.assertEqual(self.traces(), [])
 
+    def test_it_names_the_predecessor_of_a_renamed_table(self):
+        holder = self.start()
+        self.sql(f"CREATE TABLE t {PLAIN} AS SELECT 'MARKER' AS s")
+        self.send(holder, "BEGIN")
+        self.sql(f"""DROP TABLE t; CREATE TABLE t (s string); ALTER TABLE t RENAME TO numbered;
+                     CREATE TABLE t (s string) LOCATION '{self.place.with_name("other")}'; ALTER TABLE t RENAME TO elsewhere""")
+        self.send(holder, "COMMIT")
+        self.assertTrue(self.place.with_name("t.v1").is_dir())
+        self.await_trash()
+        trashed = next(self.place.parent.glob(".skep-trash/*/t"))
+        for name in ("numbered", "elsewhere"):
+            self.fails(f"{trashed}: a dropped table", "erase", f"{self.database}.{name}", "--where", "true", "--yes")
+
+    def test_it_names_a_predecessor_whose_files_were_kept(self):
+        self.sql(f"CREATE TABLE t {PLAIN} AS SELECT 'MARKER' AS s")
+        self.ctl("drop", "table", self.table, "--yes")
+        self.sql(f"CREATE TABLE t (s string) LOCATION '{self.place}.v1'")
+        self.fails(f"{self.place}: a dropped table", *self.erase())
+        shutil.rmtree(self.place)
+        self.ctl(*self.erase())
+
     def test_it_names_what_a_move_and_a_view_have_left(self):
         self.sql(f"CREATE TABLE t {PLAIN} AS SELECT 1 AS k, 'MARKER' AS s; CREATE MATERIALIZED VIEW m PARTITIONED ON (s) AS SELECT * FROM t")
         self.ctl("move", "table", self.table, self.place.with_name("moved"))
@@ -129,3 +158,76 @@ class Erase(HistoryCase):
             wait_for(self.traces, "the row")
             self.sql(removal)
             wait_for(lambda: not self.traces(), removal)
+
+    def test_the_property_has_original_files_compacted_before_an_overwrite_hides_them(self):
+        self.sql(f"""CREATE EXTERNAL TABLE t STORED AS ORC {PLAIN} AS SELECT 'MARKER' AS s; ALTER TABLE t CONVERT TO ACID;
+                     ALTER TABLE t SET TBLPROPERTIES ('skep.erase.within' = '1s')""")
+        wait_for(lambda: list(self.place.glob("base_*")), "the compaction")
+        self.sql("TRUNCATE TABLE t")
+        wait_for(lambda: not self.traces(), "the erasure")
+
+    def test_what_the_property_cannot_remove_is_reported(self):
+        self.sql(f"CREATE EXTERNAL TABLE t STORED AS ORC {PLAIN} AS SELECT 'MARKER' AS s; ALTER TABLE t CONVERT TO ACID; TRUNCATE TABLE t")
+        moved = self.place.with_name("moved")
+        self.ctl("move", "table", self.table, moved)
+        original = next(path for path in self.traces() if path.parent == moved)
+        self.sql("ALTER TABLE t SET TBLPROPERTIES ('skep.erase.within' = '1s')")
+
+        def findings():
+            found = json.loads(self.try_ctl("doctor", "--json").stdout)["findings"]
+            return [one["problem"] for one in found if one["check"] == "erasure" and self.table in one["problem"]]
+
+        def logged():
+            return "".join(line for line in (self.home / "log").read_text().splitlines() if "erase.incomplete" in line)
+
+        hidden, copy = findings()
+        self.assertIn(f"{original} is not read", hidden)
+        self.assertIn(f"a copy in {self.place}", copy)
+        wait_for(lambda: str(original) in logged() and "moved from there" in logged(), "the log")
+        original.unlink()
+        shutil.rmtree(self.place)
+        self.assertEqual(findings(), [])
+
+
+class Expiry(HistoryCase):
+    daemon_options = ("--cleaner.trash-retention", "1s")
+
+    def batches(self, directory):
+        return sorted(directory.glob(".skep-trash/*"))
+
+    def fill_trash(self, name, place):
+        self.sql(f"""CREATE TABLE {name} (k int) PARTITIONED BY (p int) TBLPROPERTIES ('skep.history.retention' = '1h');
+                     INSERT INTO {name} VALUES (1, 1); INSERT INTO {name} VALUES (2, 1); ALTER TABLE {name} COMPACT 'major' AND WAIT""")
+        wait_for(lambda: not list(place.glob("p=1/delta_*")), "the cleaner")
+        self.assertTrue(self.batches(place / "p=1"))
+
+    def test_a_table_that_is_dropped_with_its_files_loses_only_its_own_trash(self):
+        held = self.place.with_name("held")
+        self.fill_trash("t", self.place)
+        self.fill_trash("held", held)
+        self.sql("ALTER TABLE held SET TBLPROPERTIES ('NO_CLEANUP' = 'true')")
+        foreign = self.place / "p=1/.skep-trash/29990101T000000.000Z-replaced"
+        foreign.mkdir()
+        holder = self.start()
+        self.send(holder, "BEGIN")
+        for name in ("held", "t"):
+            self.ctl("drop", "table", f"{self.database}.{name}", "--yes")
+        self.daemon.kill()
+        self.daemon.wait()
+        self.start_daemon()
+        self.assertEqual(self.send(holder, "SELECT k FROM t FOR SYSTEM_VERSION AS OF 1; COMMIT"), [[1]])
+        wait_for(lambda: self.batches(self.place / "p=1") == [foreign], "the expiry")
+        wait_for(lambda: "trash.kept" in (self.home / "log").read_text(), "the warning")
+        self.assertTrue(self.batches(held / "p=1"))
+        self.assertTrue(list(self.place.glob("p=1/base_*/bucket_*")))
+
+    def test_the_batches_of_external_tables_go_wherever_they_are(self):
+        inside, outside, own = self.home / "warehouse/deep/er", self.home / "outside", self.home / "partitions"
+        foreign = outside / ".skep-trash/20200101T000000.000Z-dropped"
+        (foreign / "another").mkdir(parents=True)
+        self.sql(f"""CREATE EXTERNAL TABLE t (k int) PARTITIONED BY (p int) LOCATION '{inside}/t' {OWNING};
+                     ALTER TABLE t ADD PARTITION (p = 2) LOCATION '{own}/two'; INSERT INTO t VALUES (1, 1), (2, 2), (3, 3);
+                     CREATE EXTERNAL TABLE u (k int) LOCATION '{outside}/u' {OWNING}; INSERT INTO u VALUES (1)""")
+        self.assertIn(".skep-trash", self.said("ALTER TABLE t DROP PARTITION (p < 3); DROP TABLE u"))
+        wait_for(lambda: [self.batches(place) for place in (inside, own, outside)] == [[], [], [foreign]], "the expiry")
+        self.assertEqual(self.sql("SELECT * FROM t"), [[3, 3]])

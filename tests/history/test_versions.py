@@ -87,7 +87,7 @@ class Versions(HistoryCase):
         self.assertEqual(self.at(2), [[1, "a"], [2, "b"]])
         self.sql("DELETE FROM t WHERE k = 1; ALTER TABLE t ADD COLUMNS (n int); UPDATE t SET n = 5")
         self.assertEqual((self.at(3), self.at(4)), ([[2]], [[2, 5]]))
-        self.refused("separately", "SELECT * FROM table_changes('t', 1, 4)")
+        self.refused("because the column `s` was dropped after version 2;", "SELECT * FROM table_changes('t', 1, 4)")
         self.assertEqual(self.sql("SELECT k, n FROM table_changes('t', 2, 4) ORDER BY _version, _change_type"), [[1, None], [2, None], [2, 5]])
         self.assertEqual(self.sql("ALTER TABLE t EXECUTE ROLLBACK(3); SELECT * FROM t"), [[2, None]])
         self.refused("INSERT OVERWRITE", "ALTER TABLE t EXECUTE ROLLBACK(1)")
@@ -103,7 +103,13 @@ class Versions(HistoryCase):
             self.assertEqual(self.at(version), [["x", None]])
             self.assertEqual(self.sql(f"SELECT a, b FROM table_changes('t', {version - 1}, {version + 1})"), [["x", None]] * 2)
             self.refused("INSERT OVERWRITE", f"ALTER TABLE t EXECUTE ROLLBACK({version})")
-        self.refused("separately", "SELECT * FROM table_changes('t', 0, 3)")
+        self.refused("the property field.delim was changed after version 2", "SELECT * FROM table_changes('t', 0, 3)")
+
+    def test_a_refusal_names_each_breaking_change(self):
+        self.sql("""CREATE TABLE t (k int, s string, n int) STORED AS TEXTFILE; INSERT INTO t VALUES (1, 'a', 1); ALTER TABLE t CHANGE k k bigint;
+                    ALTER TABLE t CHANGE s name string; INSERT INTO t VALUES (2, 'b', 2); ALTER TABLE t DROP COLUMN n""")
+        self.refused("because the column `s` became `name` after version 1, and the column `n` was dropped after version 2;",
+                     "ALTER TABLE t EXECUTE ROLLBACK(1)")
 
     def test_a_column_that_is_added_again_is_another_one(self):
         self.sql("CREATE TABLE t (k int, s string); INSERT INTO t VALUES (1, 'a'); ALTER TABLE t DROP COLUMN s; INSERT INTO t VALUES (2)")
@@ -120,6 +126,27 @@ class Versions(HistoryCase):
         untouched = self.data_files(self.place / "p=2")
         self.assertIn("wrote 1 row to 1 partition", self.said("ALTER TABLE t EXECUTE ROLLBACK(1)"))
         self.assertEqual((self.data_files(self.place / "p=2"), self.operations()[-1]), (untouched, "ROLLBACK"))
+
+    def test_a_rollback_leaves_the_partitions_alone_that_have_the_same_rows_again(self):
+        self.sql("""CREATE TABLE t (k int, d double, a array<struct<s: string, t: timestamp>>) PARTITIONED BY (p int);
+                    INSERT INTO t SELECT k, 0.0D, array(named_struct('s', 'a', 't', TIMESTAMP '2026-01-01 00:00:00')), p
+                      FROM (SELECT explode(array(1, 1, 2)) AS k) x, (SELECT explode(array(1, 2, 3, 4, 5, 6)) AS p) y;
+                    INSERT INTO t (k, p) VALUES (9, 1); DELETE FROM t WHERE k = 9;
+                    UPDATE t SET k = k WHERE p = 2 AND k = 1;
+                    UPDATE t SET k = 3 - k WHERE p = 3;
+                    UPDATE t SET d = CAST('-0.0' AS double) WHERE p = 4 AND k = 2;
+                    UPDATE t SET a = array(named_struct('s', 'a', 't', TIMESTAMP '2026-01-01 00:00:00.000000001')) WHERE p = 5 AND k = 2;
+                    INSERT INTO t (k, p) VALUES (1, 7); ALTER TABLE t DROP PARTITION (p = 7)""")
+        self.assertIn("wrote 9 rows to 3 partitions", self.said("ALTER TABLE t EXECUTE ROLLBACK(1)"))
+        self.assertEqual([p for p in range(1, 7) if list(self.place.glob(f"p={p}/base_*"))], [3, 4, 5])
+        self.assertIn("has the rows of version 1 already", self.said("ALTER TABLE t EXECUTE ROLLBACK(1)"))
+        self.assertEqual(self.operations().count("ROLLBACK"), 1)
+
+    def test_a_rollback_compares_rows_across_batches(self):
+        self.sql("CREATE TABLE t (k int); INSERT INTO t SELECT pos FROM (SELECT posexplode(split(space(49999), ' ')) AS (pos, s)) x;"
+                 "UPDATE t SET k = k WHERE k % 7 = 0")
+        self.assertIn("already", self.said("ALTER TABLE t EXECUTE ROLLBACK(1)"))
+        self.assertIn("wrote 50000 rows", self.said("DELETE FROM t WHERE k = 49998; ALTER TABLE t EXECUTE ROLLBACK(1)"))
 
     def test_a_lost_file_is_an_error_that_names_the_oldest_version(self):
         self.sql("CREATE TABLE t (k int);" + "".join(f"INSERT INTO t VALUES ({k});" for k in range(4)))

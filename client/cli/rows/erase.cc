@@ -246,11 +246,10 @@ class EraseJob {
 
   absl::StatusOr<std::vector<std::string>> FindCopies() {
     std::vector<std::string> copies = not_reached_;
+    SKEP_ASSIGN_OR_RETURN(const auto catalog, session_.ListTables());
     for (const client::TableInfo& table : tables_) {
       SKEP_ASSIGN_OR_RETURN(const auto source, session_.GetTable(table.name));
-      SKEP_ASSIGN_OR_RETURN(const auto synced,
-                            iceberg::FindCopiesOf(session_, run_.io().fs, source));
-      for (const TableName& copy : synced)
+      for (const TableName& copy : iceberg::FindCopiesOf(run_.io().fs, catalog, source))
         copies.push_back("the Iceberg table " + copy.ToString() +
                          "; drop it with its files, and sync again");
       if (fs::IsObjectStore(table.location))

@@ -17,6 +17,8 @@
 #include "storage/fs/location.h"
 #include "storage/fs/root_markers.h"
 #include "storage/model/errors.h"
+#include "storage/model/history/retention.h"
+#include "storage/model/known_properties.h"
 
 namespace skep::cli {
 namespace {
@@ -117,12 +119,54 @@ class Examination {
             "skepctl check " + table.location());
         continue;
       }
+      SKEP_RETURN_IF_ERROR(CheckErasure(table));
       const auto& problems = reply->problems();
       for (int i = 0; i < std::min(problems.size(), kProblemsPerTable); ++i) {
         Add("files",
             problems[i].message(),
             "`skepctl accept-files " + TableOf(name) + " --dry-run` lists all differences");
       }
+    }
+    return absl::OkStatus();
+  }
+
+  // What keeps deleted rows for longer than skep.erase.within, until the operator acts.
+  absl::Status CheckErasure(const v1::Table& table) {
+    const Properties properties(table.properties().begin(), table.properties().end());
+    if (!Retention::Of(properties, {}).erasure_step) return absl::OkStatus();
+    const auto add = [&](const std::string& problem, const std::string& remedy) {
+      Add("erasure",
+          TableOf(table.name()) + " cannot keep its skep.erase.within: " + problem,
+          remedy);
+    };
+    if (table.kind() == v1::TABLE_KIND_EXTERNAL) {
+      add("it is external", "make it transactional, or unset the property");
+      return absl::OkStatus();
+    }
+    if (ForbidsCleanup(properties)) add("it has NO_CLEANUP=true", "unset that");
+    v1::ListDirectoriesRequest list;
+    *list.mutable_table() = table.name();
+    SKEP_ASSIGN_OR_RETURN(const auto listed, run_.Call(std::move(list)));
+    for (const auto& entry : listed.directories()) {
+      if (entry.role() != v1::ListDirectoriesResponse::ROLE_FOREIGN || entry.bytes() == 0 ||
+          !entry.reason().starts_with("not read"))
+        continue;
+      add(fs::JoinPath(PartitionDirectory(table.location(), entry.partition()), entry.name()) +
+              " is " + entry.reason(),
+          "move it out of the warehouse");
+    }
+    v1::EraseHistoryRequest question;
+    *question.mutable_table() = table.name();
+    question.set_validate_only(true);
+    const auto copies = run_.Call(std::move(question));
+    if (!copies.ok()) {
+      run_.Warn("the former locations of " + TableOf(table.name()) +
+                " were not checked: " + MessageOf(copies.status()));
+      return absl::OkStatus();
+    }
+    for (const std::string& location : copies->former_locations()) {
+      if (!absl::IsNotFound(run_.io().fs.Stat(location).status()))
+        add("its move has left a copy in " + location, "remove that copy");
     }
     return absl::OkStatus();
   }

@@ -14,15 +14,75 @@
 #include "client/table/scan_options.h"
 #include "client/table/statement.h"
 #include "storage/base/status_macros.h"
+#include "storage/base/text.h"
 #include "storage/table/inspect/unread_files.h"
+#include "storage/table/rows/row_balance.h"
 
 namespace skep::client {
 namespace {
 
-absl::StatusOr<std::vector<std::string>> PartitionsWrittenAfter(
-    const std::shared_ptr<TransactionCore>& core, fs::FileSystem& fs, const PastVersion& past) {
+absl::StatusOr<std::unique_ptr<table::Scan>> OpenUnlessDropped(
+    PastTable& past, const TableInfo& table, const table::PastDirectories& directories) {
+  SKEP_ASSIGN_OR_RETURN(table::ScanOptions options, ScanOptionsFor(table, {.row_ids = false}));
+  SKEP_ASSIGN_OR_RETURN(auto scan,
+                        past.OpenScan(directories, past.version().write_ids, std::move(options)));
+  const auto& base = scan->selection().base;
+  if (base && scan->selection().deltas.empty() &&
+      table::IsDropMarker(*past.files(),
+                          PartitionDirectory(table.location, directories.partition()),
+                          {base->name.name, fs::EntryKind::kDirectory}))
+    return nullptr;
+  return scan;
+}
+
+// Null if the table did not have the partition.
+absl::StatusOr<std::unique_ptr<table::Scan>> OpenPastPartition(PastTable& past,
+                                                               const TableInfo& table,
+                                                               const std::string& partition) {
+  if (!std::ranges::binary_search(past.version().partitions, partition)) return nullptr;
+  SKEP_ASSIGN_OR_RETURN(const auto directories, past.DirectoriesOf(partition));
+  return OpenUnlessDropped(past, table, directories);
+}
+
+// False also if that cannot be told in little memory, because too many rows have changed places.
+absl::StatusOr<bool> HaveSameRows(table::Scan& left, table::Scan& right, const fs::Poll& poll) {
+  constexpr int64_t kMostBytes = 256 << 20;
+  table::RowBalance balance;
+  int64_t lead = 0;  // of `left`, in rows
+  while (balance.bytes() <= kMostBytes) {
+    SKEP_RETURN_IF_ERROR(poll());
+    SKEP_ASSIGN_OR_RETURN(const auto of_left, lead <= 0 ? left.Next() : nullptr);
+    SKEP_ASSIGN_OR_RETURN(const auto of_right, lead >= 0 ? right.Next() : nullptr);
+    if (of_left == nullptr && of_right == nullptr) return balance.is_even();
+    balance.Add(of_left ? of_left->rows.get() : nullptr, of_right ? of_right->rows.get() : nullptr);
+    lead += (of_left ? of_left->rows->num_rows() : 0) - (of_right ? of_right->rows->num_rows() : 0);
+  }
+  return false;
+}
+
+absl::StatusOr<bool> IsUnchanged(PastTable& past,
+                                 PastTable& now,
+                                 const table::PastDirectories& of_now,
+                                 bool exists,
+                                 const TableInfo& table,
+                                 const fs::Poll& poll) {
+  SKEP_ASSIGN_OR_RETURN(const auto old_rows, OpenPastPartition(past, table, of_now.partition()));
+  if (old_rows == nullptr || !exists) return old_rows == nullptr && !exists;
+  SKEP_ASSIGN_OR_RETURN(const auto new_rows, OpenUnlessDropped(now, table, of_now));
+  if (new_rows == nullptr) return false;
+  return HaveSameRows(*old_rows, *new_rows, poll);
+}
+
+// Only those that have been written since are read.
+absl::StatusOr<std::vector<std::string>> PartitionsThatDiffer(
+    const std::shared_ptr<TransactionCore>& core,
+    fs::FileSystem& fs,
+    PastTable& past,
+    const TableInfo& table,
+    const fs::Poll& poll) {
+  const int64_t number = past.version().number;
   SKEP_ASSIGN_OR_RETURN(const VersionList later,
-                        core->ListVersions(past.table.name, past.number + 1, INT64_MAX));
+                        core->ListVersions(table.name, number + 1, INT64_MAX));
   std::vector<std::string> partitions;
   if (later.versions.empty()) return partitions;
   IdSet written, restored;  // the directories of the latter may be known only as compacted
@@ -33,8 +93,8 @@ absl::StatusOr<std::vector<std::string>> PartitionsWrittenAfter(
     }
   }
   SKEP_ASSIGN_OR_RETURN(
-      PastTable now,
-      PastTable::Open(core, fs, past.table.name, later.versions.back().number, past.number));
+      PastTable now, PastTable::Open(core, fs, table.name, later.versions.back().number, number));
+  SKEP_ASSIGN_OR_RETURN(const auto existing, core->ListPartitions(table.name));
   for (const std::string& partition : now.version().partitions) {
     SKEP_ASSIGN_OR_RETURN(const auto directories, now.DirectoriesOf(partition));
     const auto is_later = [&](const acid::AcidDir& dir) {
@@ -42,29 +102,16 @@ absl::StatusOr<std::vector<std::string>> PartitionsWrittenAfter(
                  ? restored.CountWithin(1, dir.name.max_write_id) > 0
                  : written.CountWithin(dir.name.min_write_id, dir.name.max_write_id) > 0;
     };
-    if (!std::ranges::binary_search(past.partitions, partition) ||
-        std::ranges::any_of(directories.dirs(), is_later))
+    if (std::ranges::binary_search(past.version().partitions, partition) &&
+        std::ranges::none_of(directories.dirs(), is_later))
+      continue;
+    SKEP_RETURN_IF_ERROR(poll());
+    const bool exists = partition.empty() || std::ranges::binary_search(existing, partition);
+    // Today's files may be what is wrong. A fault of the old ones comes up again in the overwrite.
+    if (!IsUnchanged(past, now, directories, exists, table, poll).value_or(false))
       partitions.push_back(partition);
   }
   return partitions;
-}
-
-// Null if the table did not have the partition.
-absl::StatusOr<std::unique_ptr<table::Scan>> OpenPastPartition(PastTable& past,
-                                                               const TableInfo& table,
-                                                               const std::string& partition) {
-  if (!std::ranges::binary_search(past.version().partitions, partition)) return nullptr;
-  SKEP_ASSIGN_OR_RETURN(const auto directories, past.DirectoriesOf(partition));
-  SKEP_ASSIGN_OR_RETURN(table::ScanOptions options, ScanOptionsFor(table, {.row_ids = false}));
-  SKEP_ASSIGN_OR_RETURN(auto scan,
-                        past.OpenScan(directories, past.version().write_ids, std::move(options)));
-  const auto& base = scan->selection().base;
-  if (base && scan->selection().deltas.empty() &&
-      table::IsDropMarker(*past.files(),
-                          PartitionDirectory(table.location, partition),
-                          {base->name.name, fs::EntryKind::kDirectory}))
-    return nullptr;
-  return scan;
 }
 
 absl::Status OverwriteFrom(table::Scan& scan,
@@ -83,24 +130,24 @@ absl::Status OverwriteFrom(table::Scan& scan,
 absl::Status ColumnsForbidRollback(const PastVersion& past) {
   return MakeError(
       ErrorReason::kOperationNotAllowed,
-      fmt::format(
-          "the columns or the file format of {1} have changed since version {0}, which has ({2}); "
-          "choose the values with INSERT OVERWRITE TABLE "
-          "{1} SELECT … FROM {1} FOR SYSTEM_VERSION AS OF {0}{3}",
-          past.number,
-          past.table.name.ToString(),
-          ColumnsText(past.table.schema.columns),
-          past.table.partitioned() ? ", and drop the partitions that had no rows then" : ""));
+      fmt::format("{1} cannot go back to version {0}, which has ({2}), because {4}; "
+                  "choose the values with INSERT OVERWRITE TABLE "
+                  "{1} SELECT … FROM {1} FOR SYSTEM_VERSION AS OF {0}{3}",
+                  past.number,
+                  past.table.name.ToString(),
+                  ColumnsText(past.table.schema.columns),
+                  past.table.partitioned() ? ", and drop the partitions that had no rows then" : "",
+                  JoinText(past.breaking_changes, ", and ")));
 }
 
 // Returns the ones that are to be dropped.
 absl::StatusOr<std::vector<std::string>> OverwritePartitions(
     TransactionCore& core,
     PastTable& past,
+    const TableInfo& table,
     const std::vector<std::string>& partitions,
     Statement& statement,
     const fs::Poll& poll) {
-  SKEP_ASSIGN_OR_RETURN(const TableInfo table, core.GetTable(past.version().table.name));
   SKEP_ASSIGN_OR_RETURN(const auto existing, core.ListPartitions(table.name));
   std::vector<std::string> dropped;
   for (const std::string& partition : partitions) {
@@ -123,14 +170,15 @@ absl::StatusOr<RolledBack> RollBackTable(Transaction& transaction,
                                          const fs::Poll& poll) {
   const std::shared_ptr<TransactionCore> core = transaction.core();
   SKEP_ASSIGN_OR_RETURN(PastTable past, PastTable::Open(core, fs, name, point));
-  if (past.version().breaking_changes > 0) return ColumnsForbidRollback(past.version());
-  SKEP_ASSIGN_OR_RETURN(const auto partitions, PartitionsWrittenAfter(core, fs, past.version()));
+  if (!past.version().breaking_changes.empty()) return ColumnsForbidRollback(past.version());
+  SKEP_ASSIGN_OR_RETURN(const TableInfo table, core->GetTable(name));
+  SKEP_ASSIGN_OR_RETURN(const auto partitions, PartitionsThatDiffer(core, fs, past, table, poll));
   if (partitions.empty()) return RolledBack{past.version().number};
   SKEP_ASSIGN_OR_RETURN(
       const auto statement,
       Statement::Open(core, fs, name, WriteKind::kOverwrite, {.rolls_back = true}));
   SKEP_ASSIGN_OR_RETURN(const auto dropped,
-                        OverwritePartitions(*core, past, partitions, *statement, poll));
+                        OverwritePartitions(*core, past, table, partitions, *statement, poll));
   SKEP_ASSIGN_OR_RETURN(const WriteResult result, statement->Finish());
   if (!dropped.empty()) transaction.AlterAtCommit({.table = name, .dropped_partitions = dropped});
   return RolledBack{past.version().number,

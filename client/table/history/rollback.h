@@ -17,10 +17,10 @@ struct RolledBack {
   int64_t rows = 0;
 };
 
-// Overwrites the partitions that were written after `point` with the rows that they had then, and
-// drops those that did not exist. `transaction` must hold EXCL_WRITE on the table. An error of
-// `poll` ends the work. Errors: those of PastTable and TableWriter; kOperationNotAllowed if columns
-// have been dropped, renamed or narrowed since.
+// Overwrites the partitions whose rows differ from those at `point` with the rows that they had
+// then, and drops those that did not exist. `transaction` must hold EXCL_WRITE on the table. An
+// error of `poll` ends the work. Errors: those of PastTable and TableWriter; kOperationNotAllowed
+// if columns have been dropped, renamed or narrowed since.
 absl::StatusOr<RolledBack> RollBackTable(Transaction& transaction,
                                          fs::FileSystem& fs,
                                          const TableName& name,

@@ -168,17 +168,19 @@ absl::StatusOr<TableInfo> DescribeChanges(TransactionCore& core,
   SKEP_ASSIGN_OR_RETURN(const PastVersion first, core.GetVersion(name, range.after));
   SKEP_ASSIGN_OR_RETURN(PastVersion last, core.GetVersion(name, range.last));
   // The first write of the range has read the rows before it with its own columns.
+  const bool has_break = first.breaking_changes.size() > last.breaking_changes.size();
   SKEP_ASSIGN_OR_RETURN(
       const PastVersion next,
-      first.columns_changed ? core.GetVersion(name, std::min(range.after + 1, range.last)) : first);
-  if (next.breaking_changes != last.breaking_changes) {
+      has_break ? core.GetVersion(name, std::min(range.after + 1, range.last)) : first);
+  if (next.breaking_changes.size() > last.breaking_changes.size()) {
     return MakeError(
         ErrorReason::kOperationNotAllowed,
-        fmt::format("the columns or the file format of {} have changed between versions {} and {}; "
-                    "ask for the changes before and after the ALTER TABLE separately",
+        fmt::format("the changes of {} cannot be followed from version {} to {}, because {}; ask "
+                    "for those up to that version and those after it separately",
                     name.ToString(),
-                    next.number,
-                    last.number));
+                    range.after,
+                    range.last,
+                    next.breaking_changes.front()));
   }
   for (const Column& column : {Column{kChangeTypeColumn, {TypeKind::kString}},
                                Column{kVersionColumn, {TypeKind::kBigint}},

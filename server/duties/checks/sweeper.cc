@@ -1,7 +1,6 @@
 #include "server/duties/checks/sweeper.h"
 
 #include <algorithm>
-#include <tuple>
 #include <vector>
 
 #include "server/duties/abandoned_work.h"
@@ -10,12 +9,12 @@
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/compact/replacement.h"
-#include "storage/compact/trash/trash.h"
 #include "storage/fs/location.h"
 #include "storage/fs/storage_fault.h"
 #include "storage/model/errors.h"
 #include "storage/model/known_properties.h"
 #include "storage/table/record/recorded_files.h"
+#include "storage/table/sources.h"
 
 namespace skep::duties {
 namespace {
@@ -42,16 +41,6 @@ std::vector<std::string> EmptyDirectories(const TableSurvey& survey, const Table
   return dirs;
 }
 
-// The trash stays while it may be needed to undo a compaction that missed an input.
-absl::Status ExpireUnneededTrash(fs::FileSystem& fs,
-                                 const std::string& dir,
-                                 const compact::AbortedScope& scope,
-                                 Timestamp cutoff) {
-  SKEP_ASSIGN_OR_RETURN(const auto unmerged,
-                        compact::FindUnmerged(fs, dir, scope.write_ids, scope.visibility));
-  return unmerged.empty() ? compact::ExpireTrash(fs, dir, cutoff) : unmerged.front().problem;
-}
-
 bool HoldsDeletedRows(const acid::Listing& listing) {
   return std::ranges::any_of(listing.dirs, [&](const acid::AcidDir& dir) {
     if (dir.name.kind != acid::DirKind::kBase) return dir.name.kind == acid::DirKind::kDeleteDelta;
@@ -62,17 +51,12 @@ bool HoldsDeletedRows(const acid::Listing& listing) {
 }
 
 // Those of `aborted` that a stream's batch in the trash may hold beside the rows of a version.
-IdSet AbortsInHistory(const state::State& state, const TableRow& table, const IdSet& aborted) {
-  if (aborted.empty()) return {};
+IdSet AbortsInHistory(const std::string& encoded_files, const IdSet& aborted) {
   acid::Listing batches;
-  for (const std::string& partition : state.StoredPartitions(table.id)) {
-    DecodeRecordedFiles(
-        state.FilesSince(table, partition, {}).encoded,
-        [&](const std::string& path, const RecordedFile&) {
-          const auto dir = acid::ParseDirName(table::DirectoryOfFile(path)).value_or(std::nullopt);
-          if (dir && acid::IsStreamingDelta(*dir)) batches.dirs.push_back({*dir});
-        });
-  }
+  DecodeRecordedFiles(encoded_files, [&](const std::string& path, const RecordedFile&) {
+    const auto dir = acid::ParseDirName(table::DirectoryOfFile(path)).value_or(std::nullopt);
+    if (dir && acid::IsStreamingDelta(*dir)) batches.dirs.push_back({*dir});
+  });
   return acid::WriteIdsOnDisk(batches, aborted);
 }
 
@@ -215,12 +199,18 @@ void Sweeper::FinishAudit(AuditMode mode, absl::StatusOr<AuditReport> report) {
   visit.aborted_count = -1;  // keeps the table due unless the visit gets to Conclude
   if (!report.ok()) return Finish(report.status());
   if (mode == AuditMode::kVerify) visit.verified = visit.began;
-  using Findings = std::pair<std::set<std::string>, state::TrashLimits>;
+  struct Findings {
+    std::set<std::string> damaged;
+    state::TrashLimits trash;
+    std::vector<std::string> former_locations = {};
+  };
+  const bool erases = TakeErasureStep(visit);
   Ask<Findings>(
       [table,
        name = current_.target.name,
        unseen = std::move(report->unseen),
-       to_erase = TakePartitionsToErase(visit)](
+       erases,
+       to_erase = erases ? PartitionsToErase() : std::vector<std::string>()](
           state::State& state, state::Now now, state::Unit& unit) {
         state.FinishRecording(table, unseen, unit);
         for (const std::string& partition : to_erase) {
@@ -230,26 +220,71 @@ void Sweeper::FinishAudit(AuditMode mode, absl::StatusOr<AuditReport> report) {
                                                  .reason = std::string(kEraseWithinProperty)};
           state.Enqueue(command, now, unit).IgnoreError();  // a later visit tries again
         }
-        return Findings(state.DamagedPartitions(table), state.ExpireHistory(table, now, unit));
+        Findings findings{state.DamagedPartitions(table), state.ExpireHistory(table, now, unit)};
+        if (const TableRow* const row = state.FindTable(table); erases && row != nullptr)
+          findings.former_locations = state.CopiesOf(*row).moved;
+        return findings;
       },
-      [this](absl::StatusOr<Findings> findings) {
+      [this, erases](absl::StatusOr<Findings> findings) {
         if (!findings.ok()) return Finish(findings.status());
-        std::tie(current_.damaged, current_.trash) = *std::move(findings);
+        current_.damaged = std::move(findings->damaged);
+        current_.trash = findings->trash;
+        if (erases) WarnOfUnerasedCopies(findings->former_locations);
         Conclude();
       });
 }
 
-std::vector<std::string> Sweeper::TakePartitionsToErase(Visit& visit) const {
+bool Sweeper::TakeErasureStep(Visit& visit) const {
   const auto& step = current_.target.retention.erasure_step;
   if (!step || !options_.clean || ForbidsCleanup(current_.facts.table.properties) ||
       (visit.compacted && visit.began < *visit.compacted + *step))
-    return {};
+    return false;
   visit.compacted = visit.began;
+  return true;
+}
+
+// Only a compaction that has read original files lets the cleaner remove them, so they are
+// compacted before an overwrite can hide them.
+std::vector<std::string> Sweeper::PartitionsToErase() const {
+  const auto is_base = [](const acid::AcidDir& dir) {
+    return dir.name.kind == acid::DirKind::kBase;
+  };
   std::vector<std::string> partitions;
   for (const auto& [partition, found] : *current_.survey) {
-    if (HoldsDeletedRows(found.listing)) partitions.push_back(partition);
+    const bool has_live_originals = found.has_others && HasRowIds(current_.facts.table.kind) &&
+                                    std::ranges::none_of(found.listing.dirs, is_base);
+    if (has_live_originals || HoldsDeletedRows(found.listing)) partitions.push_back(partition);
   }
   return partitions;
+}
+
+void Sweeper::WarnOfUnerasedCopies(const std::vector<std::string>& former_locations) const {
+  const TableFacts& facts = current_.facts;
+  const auto warn = [&](const std::string& path, const std::string& why) {
+    Log(LogLevel::kError,
+        "erase.incomplete",
+        {{"table", facts.table.name.ToString()}, {"path", path}, {"because", why}});
+  };
+  for (const std::string& location : former_locations) {
+    if (!absl::IsNotFound(fs_.Stat(location).status()))
+      warn(location, "the table was moved from there; remove that copy");
+  }
+  for (const auto& [partition, found] : *current_.survey) {
+    if (!found.has_others) continue;
+    const std::string dir = PartitionDirectory(facts.table.location, partition);
+    // What cannot be read here fails the cleaning too, which says so.
+    const auto listing = table::ListDirectory(fs_, dir);
+    if (!listing.ok()) continue;
+    const auto replacement = compact::ProveReplacement(fs_,
+                                                       dir,
+                                                       *listing,
+                                                       facts.write_ids,
+                                                       VisibilityOf(facts.table, facts.txns),
+                                                       WriteId(facts.write_ids.ids.high));
+    if (!replacement.ok()) continue;
+    for (const std::string& name : replacement->unread_originals)
+      warn(fs::JoinPath(dir, name), "no compaction has read it; move it out of the warehouse");
+  }
 }
 
 void Sweeper::Conclude() {
@@ -270,7 +305,24 @@ void Sweeper::Conclude() {
         {{"table", target.name.ToString()}, {"error", MessageOf(problem)}});
   }
   visit.problem = MessageOf(problem);
-  Record(target.id, suspension, expired);
+  if (!expired.empty()) return RecordUnlessInHistory(target.id, expired);
+  Record(target.id, suspension, {});
+}
+
+void Sweeper::RecordUnlessInHistory(TableId table, const IdSet& expired) {
+  Ask<std::string>(
+      [table](state::State& state, state::Now, state::Unit&) {
+        std::string encoded;
+        const TableRow* const row = state.FindTable(table);
+        if (row == nullptr) return encoded;
+        for (const std::string& partition : state.StoredPartitions(table))
+          encoded += state.FilesSince(*row, partition, {}).encoded;
+        return encoded;
+      },
+      [this, table, expired](const absl::StatusOr<std::string>& files) {
+        if (!files.ok()) return Finish(files.status());
+        Record(table, absl::OkStatus(), expired.Without(AbortsInHistory(*files, expired)));
+      });
 }
 
 absl::Status Sweeper::CleanTable(const TableSurvey& survey, const TableFacts& facts, Visit& visit) {
@@ -297,7 +349,8 @@ absl::Status Sweeper::CleanTable(const TableSurvey& survey, const TableFacts& fa
       }
       if (found.has_temporary) RemoveAbandonedWork(fs_, dir, facts.txns);
       if (found.has_trash) {
-        first_error.Update(ExpireUnneededTrash(fs_, dir, scope, cutoff));
+        first_error.Update(
+            compact::ExpireUnneededTrash(fs_, dir, scope.write_ids, scope.visibility, cutoff));
       }
     }
     if (!may_remove || !removed.ok())
@@ -354,9 +407,7 @@ void Sweeper::Record(TableId table, const absl::Status& suspension, const IdSet&
         // A failure to list it does not undo a check that has passed since.
         if (!state::ProgressOf(suspension) || !state.CheckNotSuspended(table).ok())
           state.SuspendTable(table, suspension);
-        if (row != nullptr)
-          state.ForgetAbortedWriteIds(
-              table, part.Without(AbortsInHistory(state, *row, part)), unit);
+        state.ForgetAbortedWriteIds(table, part, unit);
         return absl::OkStatus();
       },
       [this, table, suspension, rest = expired.Without(part)](const absl::Status& status) {

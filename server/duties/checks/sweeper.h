@@ -71,12 +71,16 @@ class Sweeper final : public Duty {
   void Audit();
   void FinishAudit(AuditMode mode, absl::StatusOr<AuditReport> report);
   void Conclude();
-  std::vector<std::string> TakePartitionsToErase(Visit& visit) const;
+  // For skep.erase.within. The first is true once in each step.
+  bool TakeErasureStep(Visit& visit) const;
+  std::vector<std::string> PartitionsToErase() const;
+  void WarnOfUnerasedCopies(const std::vector<std::string>& former_locations) const;
   absl::Status CleanTable(const TableSurvey& survey, const TableFacts& facts, Visit& visit);
   absl::Status RemoveAborted(const std::string& dir,
                              TableKind kind,
                              const compact::AbortedScope& scope);
   IdSet TakeExpiredAborts(const TableSurvey& survey, const TableFacts& facts, Visit& visit) const;
+  void RecordUnlessInHistory(TableId table, const IdSet& expired);
   void Record(TableId table, const absl::Status& suspension, const IdSet& expired);
   void UnlistAbortedTxns();
   void Finish(absl::Status status);

@@ -92,6 +92,7 @@ absl::Status CheckNotAhead(fs::FileSystem& fs,
 SurveyedDirectory SurveyDirectory(const std::vector<fs::DirEntry>& entries) {
   SurveyedDirectory found{.is_empty = entries.empty()};
   for (const fs::DirEntry& entry : entries) {
+    found.has_others |= !acid::IsHiddenName(entry.name) && !acid::DirKindOf(entry.name);
     if (entry.kind != fs::EntryKind::kDirectory) continue;
     found.has_trash |= entry.name == acid::kTrashDir;
     found.has_temporary |= acid::ParseCompactorTempDirName(entry.name).has_value();

@@ -20,6 +20,7 @@ struct SurveyedDirectory {
   bool is_empty = false;
   bool has_trash = false;
   bool has_temporary = false;
+  bool has_others = false;  // visible entries beside the bases and deltas, such as original files
 };
 
 SurveyedDirectory SurveyDirectory(const std::vector<fs::DirEntry>& entries);

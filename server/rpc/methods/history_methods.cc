@@ -6,6 +6,8 @@
 #include <utility>
 #include <vector>
 
+#include <fmt/format.h>
+
 #include "proto/wire/base_wire.h"
 #include "proto/wire/file_wire.h"
 #include "proto/wire/history_wire.h"
@@ -52,20 +54,31 @@ absl::Status ListVersions(const v1::ListVersionsRequest& request,
   return absl::OkStatus();
 }
 
-bool OnlyGainedColumns(const FormerColumns& past, const FormerColumns& later) {
+// Empty if columns were only appended or widened.
+std::string DescribeBreakingChange(const FormerColumns& past, const FormerColumns& later) {
   const auto is_kept = [](const Column& before, const Column& after) {
     return before.name == after.name &&
            (before.type == after.type || format::HoldsAllValues(before.type, after.type));
   };
-  return std::ranges::mismatch(past.columns, later.columns, is_kept).in1 == past.columns.end() &&
-         ReadFilesAlike(past.properties, later.properties);
-}
-
-int32_t CountBreakingChanges(const std::vector<FormerColumns>& definitions) {
-  int32_t count = 0;
-  for (size_t i = 1; i < definitions.size(); ++i)
-    count += OnlyGainedColumns(definitions[i - 1], definitions[i]) ? 0 : 1;
-  return count;
+  const auto [before, after] = std::ranges::mismatch(past.columns, later.columns, is_kept);
+  if (before == past.columns.end()) {
+    const std::string property = ChangedReadProperty(past.properties, later.properties);
+    return property.empty() ? "" : fmt::format("the property {} was changed", property);
+  }
+  const auto has = [](const FormerColumns& definition, const Column& column) {
+    return std::ranges::count(definition.columns, column.name, &Column::name) > 0;
+  };
+  const bool is_replaced = after != later.columns.end() && !has(past, *after);
+  if (!has(later, *before)) {
+    return is_replaced ? fmt::format("the column `{}` became `{}`", before->name, after->name)
+                       : fmt::format("the column `{}` was dropped", before->name);
+  }
+  if (after == later.columns.end() || after->name != before->name)
+    return fmt::format("the column `{}` changed its position", before->name);
+  return fmt::format("the column `{}` went from {} to {}",
+                     before->name,
+                     before->type.ToString(),
+                     after->type.ToString());
 }
 
 absl::Status GetVersion(const Dependencies& d,
@@ -78,7 +91,13 @@ absl::Status GetVersion(const Dependencies& d,
   wire::ToProto(past.table, response->mutable_table());
   AddRootOfTable(d, past.table, response->mutable_table());
   response->set_columns_changed(!past.altered_seq.is_none());
-  response->set_breaking_changes(CountBreakingChanges(past.definitions));
+  for (size_t i = 1; i < past.definitions.size(); ++i) {
+    const FormerColumns& former = past.definitions[i - 1];
+    if (const auto change = DescribeBreakingChange(former, past.definitions[i]); !change.empty()) {
+      response->add_breaking_changes(
+          wire::WireText(fmt::format("{} after version {}", change, former.last_version)));
+    }
+  }
   wire::ToProto(WriteIdSnapshot{past.table.name, past.table.id, past.seq, past.write_ids},
                 response->mutable_write_ids());
   const auto names = context.state.PastPartitions(past, request.after_partition(), kHistoryPage);
@@ -153,12 +172,15 @@ absl::Status EraseTableHistory(const v1::EraseHistoryRequest& request,
                                Context& context,
                                v1::EraseHistoryResponse* response) {
   SKEP_ASSIGN_OR_RETURN(const TableName name, wire::FromProto(request.table(), "table"));
-  if (request.validate_only()) return absl::OkStatus();
-  SKEP_ASSIGN_OR_RETURN(const state::LeftCopies copies,
-                        context.state.EraseHistoryOf(name, context.now, context.unit));
-  wire::ToProto(context.now.wall, response->mutable_erase_time());
-  for (const state::Pin& pin : context.state.PinsOf(context.state.FindTable(name)->id, context.now))
-    response->add_reader_txn_ids(pin.txn.value());
+  const TableRow* const table = context.state.FindTable(name);
+  if (!request.validate_only()) {
+    SKEP_RETURN_IF_ERROR(context.state.EraseHistoryOf(name, context.now, context.unit));
+    wire::ToProto(context.now.wall, response->mutable_erase_time());
+    for (const state::Pin& pin : context.state.PinsOf(table->id, context.now))
+      response->add_reader_txn_ids(pin.txn.value());
+  }
+  if (table == nullptr) return absl::OkStatus();
+  const state::LeftCopies copies = context.state.CopiesOf(*table);
   for (const std::string& directory : copies.dropped)
     response->add_dropped_directories(wire::WireText(directory));
   for (const std::string& directory : copies.moved)

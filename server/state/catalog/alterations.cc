@@ -175,7 +175,7 @@ void Alterations::Apply(State::Impl& s, TxnId txn, Now now, Unit& unit) const {
       for (TableVersion& version : row.view->built_from) {
         if (version.id == one.id) version.snapshot = std::max(version.snapshot, row.created_seq);
       }
-      s.ReplaceTable(std::move(row), unit);
+      s.ReplaceTable(std::move(row), now, unit);
       if (!one.changes_definition() && one.dropped_partitions.empty()) continue;
     }
     using Changes = TableAlteredEvent::Changes;
@@ -190,15 +190,18 @@ void Alterations::Apply(State::Impl& s, TxnId txn, Now now, Unit& unit) const {
     const TableRow& table = *s.registry.Find(one.id);
     TableRow with_properties =
         WithProperties(table, one.properties, one.unset_properties).value_or(table);
-    TableRow altered = with_properties;
-    if (!one.columns.empty()) altered.schema.columns = one.columns;
-    s.KeepFormerDefinition(altered, now, unit);
-    s.ReplaceTable(std::move(with_properties), unit);
+    if (!one.columns.empty()) {
+      TableRow altered = table;
+      altered.schema.columns = one.columns;
+      s.KeepFormerDefinition(altered, now, unit);
+    }
+    s.ReplaceTable(std::move(with_properties), now, unit);
     s.attachments.Apply(one.id, one.attachments, unit);
     if (one.new_name) {
       s.EndWaiters(
           table, one.table.ToString() + " was renamed to " + one.new_name->ToString(), now, unit);
       s.KeepDatabase(one.table.database, unit);
+      s.LinkPredecessors(table, unit);
     }
     s.marks.Record(one.id, "", WriteOp::kOverwrite, unit.seq(), txn);
     if (!one.columns.empty()) {

@@ -79,12 +79,12 @@ TableId ConvertTable(State::Impl& s,
   row.files_recorded = found.files_recorded;
   s.write_ids.AddTable(id, aborted.With(s.retired.Inherit(row, unit)), unit);
   s.registry.Relocate(row, unit);
-  s.history.Restart(id, now.wall, unit.effects());
   // They would write plain files.
   s.EndWaiters(row, row.name.ToString() + " was made transactional; try again", now, unit);
   row.properties = std::move(found.properties);
   row.properties.erase("EXTERNAL");
-  s.ReplaceTable(std::move(row), unit);
+  s.ReplaceTable(std::move(row), now, unit);
+  s.history.Restart(id, now.wall, unit.effects());
   OutdateSnapshotsOf(s, id, unit);
   return id;
 }

@@ -141,6 +141,7 @@ absl::Status State::SetPartitions(SetPartitionStorage command, Unit& unit) {
   if (table == nullptr) return NoSuchTable(command.table);
   SKEP_RETURN_IF_ERROR(CheckPartitionChanges(registry, *table, command));
   for (const std::string& name : command.drop) {
+    impl_->LeaveTrashBeside(*table, registry.StorageOf(table->id, name).location, unit);
     registry.ForgetPartition(table->id, name, unit);
     impl_->attachments.EraseAll(table->id, name, unit);
   }

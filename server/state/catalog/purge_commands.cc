@@ -57,7 +57,10 @@ void FinishTablePurge(State::Impl& s, const PurgeTarget& target, Unit& unit) {
 
 void State::Impl::SchedulePurge(TableId id, bool trash, Unit& unit) {
   attachments.Apply(id, {{"", kTrashAttachment, trash ? "true" : ""}}, unit);
-  registry.SchedulePurge(id, unit);
+  DroppedTableRow row = *registry.Dropped(id);
+  ForgetTrashIn(row.location, unit);
+  row.purge = true;
+  registry.UpdateDropped(std::move(row), unit);
 }
 
 bool State::Impl::GoesToTrash(TableId id) const {

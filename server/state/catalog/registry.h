@@ -91,14 +91,12 @@ class Registry {
   void Alter(TableId id, const TableName& name, std::vector<Column> columns, Unit& unit);
   // When any table that a live snapshot may know was last altered.
   CommitSeq last_altered() const { return last_altered_; }
-  // A dropped table is kept, with its location, while it is to be purged.
-  void SchedulePurge(TableId id, Unit& unit);
   // The purge counts as pending until Seal forgets the table and frees its location.
   void FinishPurge(TableId id, Unit& unit);
   const std::map<TableId, DroppedTableRow>& dropped() const { return dropped_; }
   // Those that rest in the trash. They are not among `dropped`, but RowOfDropped knows them.
   const std::map<TableId, DroppedTableRow>& trashed() const { return trashed_; }
-  // Replaces the row of a table in either of those.
+  // Replaces the row of a table in either of those. One that is to be purged keeps its location.
   void UpdateDropped(DroppedTableRow row, Unit& unit);
   // The next Seal forgets it.
   void ExpireTrashed(TableId id, Unit& unit);

@@ -58,13 +58,6 @@ void Registry::Undrop(TableRow row, Unit& unit) {
   Add(std::move(row), unit);
 }
 
-void Registry::SchedulePurge(TableId id, Unit& unit) {
-  DroppedTableRow& row = dropped_.at(id);
-  row.purge = true;
-  dropped_by_age_.erase({row.dropped_seq, id});
-  unit.Add(Put<DroppedTableRow>{row});
-}
-
 void Registry::FinishPurge(TableId id, Unit& unit) {
   DroppedTableRow stored = dropped_.at(id);
   stored.purge = false;

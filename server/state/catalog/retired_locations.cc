@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "storage/model/hive/storage_properties.h"
+#include "storage/model/numbered_location.h"
 
 namespace skep::state {
 namespace {
@@ -57,6 +58,16 @@ WriteId RetiredLocations::FirstWriteIdAt(const std::string& location) const {
   for (const RetiredLocationRow* row : Overlapping(location))
     first = std::max(first, row->next_write_id);
   return first;
+}
+
+std::vector<std::string> RetiredLocations::Namesakes(const std::string& location) const {
+  const std::string usual = UsualLocation(location);
+  std::vector<std::string> found;
+  for (auto it = rows_.lower_bound(usual); it != rows_.end() && it->first.starts_with(usual);
+       ++it) {
+    if (UsualLocation(it->first) == usual) found.push_back(it->first);
+  }
+  return found;
 }
 
 IdSet RetiredLocations::Inherit(TableRow& table, Unit& unit) {

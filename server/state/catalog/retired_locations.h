@@ -25,6 +25,8 @@ class RetiredLocations {
   IdSet Inherit(TableRow& table, Unit& unit);
   WriteId FirstWriteIdAt(const std::string& location) const;
   bool Contains(const std::string& location) const { return rows_.contains(location); }
+  // Those that differ from `location` at most in their number.
+  std::vector<std::string> Namesakes(const std::string& location) const;
 
   void Load(const StoredState& stored) { rows_ = stored.retired_locations; }
   void Store(StoredState& out) const { out.retired_locations = rows_; }

@@ -16,6 +16,7 @@
 #include "storage/base/text.h"
 #include "storage/model/catalog_json.h"
 #include "storage/model/known_properties.h"
+#include "storage/model/numbered_location.h"
 #include "storage/model/partition_value.h"
 
 namespace skep::state {
@@ -288,12 +289,12 @@ std::string State::FreeDefaultLocation(const TableName& name,
   const Registry& registry = impl_->registry;
   // A repeated request must arrive at the location that its first attempt was given.
   const TableRow* table = registry.Find(name);
-  if (table != nullptr && table->location.starts_with(location + ".v")) return table->location;
+  if (table != nullptr && UsualLocation(table->location) == location) return table->location;
   std::string free = location;
   for (int version = 1;
        table == nullptr && (registry.IsLeftBehind(free) || occupied.contains(free));
        ++version) {
-    free = fmt::format("{}.v{}", location, version);
+    free = NumberedLocation(location, version);
   }
   return free;
 }
@@ -425,6 +426,7 @@ void State::Impl::DropTable(TableId id, TxnId by, Now now, Unit& unit) {
       unit);
   unit.events().Add(TableDroppedEvent{EventTableOf(id), by});
   changes.DropTable(id);
+  LeaveTrashOf(*registry.Find(id), now, unit);
   damaged.erase(damaged.lower_bound({id, ""}), damaged.lower_bound({id.Next(), ""}));
   KeepDatabase(name.database, unit);
   registry.Drop(id, unit);

@@ -91,6 +91,7 @@ void KeepPartitionsInPlace(Registry& registry,
 
 void ApplyDefinition(State::Impl& s, TableId id, const TableDefinition& wanted, Unit& unit) {
   TableRow row = *s.registry.Find(id);
+  if (wanted.location != row.location) s.LeaveTrashBeside(row, row.location, unit);
   KeepPartitionsInPlace(s.registry, row, wanted, unit);
   const bool renamed = wanted.name != row.name;
   const TableAlteredEvent::Changes changes{renamed ? std::optional(wanted.name) : std::nullopt,
@@ -126,9 +127,10 @@ absl::Status ApplyUpdate(const Registry& registry, const TableUpdate& update, Ta
 
 }  // namespace
 
-void State::Impl::ReplaceTable(TableRow row, Unit& unit) {
+void State::Impl::ReplaceTable(TableRow row, Now now, Unit& unit) {
   const TableRow& old = *registry.Find(row.id);
   if (row == old) return;
+  KeepFormerDefinition(row, now, unit);
   const Properties before = WithLegacyProperties(old);
   const Properties after = WithLegacyProperties(row);
   PropertiesEvent changed{EventTableOf(row.id), {}};
@@ -152,8 +154,7 @@ absl::Status State::SetProperties(const TableName& name,
   const TableRow* found = impl_->registry.Find(name);
   if (found == nullptr) return NoSuchTable(name);
   SKEP_ASSIGN_OR_RETURN(TableRow changed, WithProperties(*found, set, unset));
-  impl_->KeepFormerDefinition(changed, now, unit);
-  impl_->ReplaceTable(std::move(changed), unit);
+  impl_->ReplaceTable(std::move(changed), now, unit);
   return absl::OkStatus();
 }
 
@@ -170,7 +171,6 @@ absl::Status State::UpdateTable(const TableName& name,
   if (command.definition) SKEP_RETURN_IF_ERROR(Redefine(*impl_, *command.definition, table));
   for (const Attachment& attachment : command.attachments)
     SKEP_RETURN_IF_ERROR(CheckAttachable(registry, table, attachment.partition));
-  impl_->KeepFormerDefinition(table, now, unit);
   const std::vector<Column> former_columns = found->schema.columns;
   if (command.definition) {
     ApplyDefinition(*impl_, table.id, *command.definition, unit);
@@ -178,7 +178,7 @@ absl::Status State::UpdateTable(const TableName& name,
     table.altered_seq = found->altered_seq;
   }
   impl_->attachments.Apply(table.id, command.attachments, unit);
-  impl_->ReplaceTable(std::move(table), unit);
+  impl_->ReplaceTable(std::move(table), now, unit);
   CarryConstraints(impl_->registry, found->id, former_columns, found->schema.columns, unit);
   if (command.definition && IsTransactional(found->kind))
     OutdateSnapshotsOf(*impl_, found->id, unit);

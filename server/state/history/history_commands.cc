@@ -10,6 +10,7 @@
 #include "server/state/impl.h"
 #include "storage/base/status_macros.h"
 #include "storage/model/history/read_properties.h"
+#include "storage/model/numbered_location.h"
 
 namespace skep::state {
 namespace {
@@ -35,6 +36,9 @@ bool ListsNoFile(const TableWrites& table) {
            return write.files.empty();
          });
 }
+
+// The key of an attachment of the dropped tables whose name `successor` has had.
+std::string SuccessorKey(TableId successor) { return "skep.successor." + successor.ToString(); }
 
 struct PinnedTable {
   const TableRow& row;
@@ -90,8 +94,9 @@ void State::Impl::AddVersions(const OpenTxn& txn,
 
 void State::Impl::KeepFormerDefinition(const TableRow& changed, Now now, Unit& unit) {
   const TableRow& table = *registry.Find(changed.id);
-  if (IsTransactional(table.kind) && (changed.schema.columns != table.schema.columns ||
-                                      !ReadFilesAlike(changed.properties, table.properties)))
+  if (IsTransactional(table.kind) &&
+      (changed.schema.columns != table.schema.columns ||
+       !ChangedReadProperty(changed.properties, table.properties).empty()))
     history.AddFormerColumns(table, unit.seq(), now.wall, unit.effects());
 }
 
@@ -99,6 +104,15 @@ void State::Impl::RestartHistory(TableId table, Now now, Unit& unit) {
   history.AddVersion(
       table, {.time = now.wall, .seq = unit.seq(), .op = VersionOp::kAcceptFiles}, unit.effects());
   history.Restart(table, now.wall, unit.effects());
+}
+
+void State::Impl::LinkPredecessors(const TableRow& table, Unit& unit) {
+  for (const auto* tables : {&registry.trashed(), &registry.dropped()}) {
+    for (const auto& [id, row] : *tables) {
+      if (row.name == table.name)
+        attachments.Apply(id, {{"", SuccessorKey(table.id), "true"}}, unit);
+    }
+  }
 }
 
 absl::StatusOr<VersionList> State::Versions(
@@ -160,7 +174,7 @@ TrashLimits State::ExpireHistory(TableId table, Now now, Unit& unit) {
           erased < oldest_reader ? erased : Timestamp()};
 }
 
-absl::StatusOr<LeftCopies> State::EraseHistoryOf(const TableName& name, Now now, Unit& unit) {
+absl::Status State::EraseHistoryOf(const TableName& name, Now now, Unit& unit) {
   Impl& s = *impl_;
   const TableRow* const table = s.registry.Find(name);
   if (table == nullptr) return NoSuchTable(name);
@@ -169,19 +183,35 @@ absl::StatusOr<LeftCopies> State::EraseHistoryOf(const TableName& name, Now now,
   if (table->statistics) {
     TableRow row = *table;
     row.statistics.reset();
-    s.ReplaceTable(std::move(row), unit);
+    s.ReplaceTable(std::move(row), now, unit);
   }
   s.attachments.EraseWithPrefix(table->id, kColumnStatisticsAttachment, unit);
-  LeftCopies copies{.moved = s.history.FormerLocations(table->id)};
-  std::erase_if(copies.moved, [&](const std::string& location) {
-    return !s.registry.CheckLocation(name, location, /*external=*/false).ok();  // a table's by now
-  });
+  return absl::OkStatus();
+}
+
+LeftCopies State::CopiesOf(const TableRow& table) const {
+  const Impl& s = *impl_;
+  const auto is_in_use = [&](const std::string& location) {
+    return !s.registry.CheckLocation(table.name, location, /*external=*/false).ok();
+  };
+  LeftCopies copies{.moved = s.history.FormerLocations(table.id)};
+  std::set<std::string> places = {UsualLocation(table.location)};
+  for (const std::string& location : copies.moved) places.insert(UsualLocation(location));
   for (const auto* tables : {&s.registry.trashed(), &s.registry.dropped()}) {
     for (const auto& [id, row] : *tables) {
-      if (row.name == name || row.location == table->location)
+      if (row.name == table.name || places.contains(UsualLocation(row.location)) ||
+          !s.attachments.Find(id, "", SuccessorKey(table.id)).empty())
         copies.dropped.push_back(row.trash_path.empty() ? row.location : row.trash_path);
     }
   }
+  // A table that was dropped with its files kept is known by its location alone.
+  for (const std::string& place : places) {
+    for (std::string& location : s.retired.Namesakes(place)) {
+      if (!is_in_use(location) && std::ranges::count(copies.moved, location) == 0)
+        copies.dropped.push_back(std::move(location));
+    }
+  }
+  std::erase_if(copies.moved, is_in_use);
   return copies;
 }
 

@@ -28,6 +28,19 @@ struct LeftCopies {
   std::vector<std::string> moved = {};    // from which it was moved
 };
 
+// A directory that no sweep visits, and that may have batches of the trash.
+struct TrashPlace {
+  enum class Kind {
+    kInside,  // a transactional table has left its directory, and its batches in there
+    kHeld,    // the same, but they may be needed for a repair, or the table had NO_CLEANUP
+    kBeside,  // of an external table or partition, which a client moves to the trash above it
+  };
+  Kind kind = Kind::kBeside;
+  std::string directory;
+  Timestamp left_at{};  // unless kBeside
+  CommitSeq seq = {};   // that noted it; none for the location of a table that still exists
+};
+
 struct UndropProgress {
   TableId table;
   bool done = false;

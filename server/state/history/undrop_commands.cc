@@ -5,11 +5,10 @@
 #include <string>
 #include <utility>
 
-#include <fmt/format.h>
-
 #include "server/state/errors.h"
 #include "server/state/impl.h"
 #include "storage/base/status_macros.h"
+#include "storage/model/numbered_location.h"
 
 namespace skep::state {
 namespace {
@@ -33,7 +32,7 @@ absl::StatusOr<std::string> LocationForUndrop(const Registry& registry, const Ta
   const absl::Status taken = registry.CheckFree(table.name, table.location, {});
   if (taken.ok()) return table.location;
   for (int version = 1; version <= kMostVersions; ++version) {
-    std::string location = fmt::format("{}.v{}", table.location, version);
+    std::string location = NumberedLocation(UsualLocation(table.location), version);
     if (registry.CheckFree(table.name, location, {}).ok()) return location;
   }
   return absl::Status(taken);
@@ -44,7 +43,10 @@ absl::Status NothingToUndrop(const TableName& name) {
                    "the trash has no transactional table that was dropped as " + name.ToString() +
                        "; it keeps one for cleaner.trash_retention, or a quarter of its "
                        "skep.erase.within, unless it was dropped with "
-                       "PURGE or with its files kept",
+                       "PURGE or with its files kept. To bring back an external table, find its "
+                       "files with `skepctl trash list` in the directory above its location, move "
+                       "them back with "
+                       "`skepctl trash restore`, and create the table again",
                    {{"table", name.ToString()}});
 }
 

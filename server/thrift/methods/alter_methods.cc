@@ -15,6 +15,7 @@
 #include "storage/fs/location.h"
 #include "storage/model/hive/storage_properties.h"
 #include "storage/model/known_properties.h"
+#include "storage/model/numbered_location.h"
 
 namespace skep::thrift {
 namespace {
@@ -121,8 +122,7 @@ std::string AlterMethods::DirectoryAfterRename(const TableRow& table, const Tabl
                              (!WasTranslated(table) || hive::HasOwnMetadata(table.properties))))
     return "";
   const auto is_at = [&](TableKind kind) {
-    const std::string usual = DefaultDirectory(caller_, table.name, kind);
-    return table.location == usual || table.location.starts_with(usual + ".v");
+    return UsualLocation(table.location) == DefaultDirectory(caller_, table.name, kind);
   };
   // Trino puts transactional tables where external ones go.
   if (!is_at(table.kind) && !is_at(TableKind::kExternal)) return "";

@@ -37,8 +37,11 @@ Properties ReadPropertiesOf(const Properties& properties) {
 
 }  // namespace
 
-bool ReadFilesAlike(const Properties& a, const Properties& b) {
-  return ReadPropertiesOf(a) == ReadPropertiesOf(b);
+std::string ChangedReadProperty(const Properties& a, const Properties& b) {
+  const Properties of_a = ReadPropertiesOf(a), of_b = ReadPropertiesOf(b);
+  const auto [in_a, in_b] = std::ranges::mismatch(of_a, of_b);
+  if (in_a == of_a.end()) return in_b == of_b.end() ? "" : in_b->first;
+  return in_b == of_b.end() ? in_a->first : std::min(in_a->first, in_b->first);
 }
 
 }  // namespace skep

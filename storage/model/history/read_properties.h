@@ -1,10 +1,13 @@
 #pragma once
 
+#include <string>
+
 #include "storage/model/table.h"
 
 namespace skep {
 
-// Whether the two agree in all that decides which values a file gives.
-bool ReadFilesAlike(const Properties& a, const Properties& b);
+// One of the properties that decide which values a file gives, and in which the two differ. Empty
+// if there is none.
+std::string ChangedReadProperty(const Properties& a, const Properties& b);
 
 }  // namespace skep
