@@ -5,7 +5,7 @@
 
 namespace skep::wire {
 
-static_assert(static_cast<int>(VersionOp::kAcceptFiles) == v1::Version::Operation_MAX);
+static_assert(static_cast<int>(VersionOp::kReplicate) == v1::Version::Operation_MAX);
 
 void ToProto(const CommittedVersion& from, v1::Version* to) {
   to->set_number(from.number);

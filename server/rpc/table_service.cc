@@ -9,6 +9,7 @@
 #include "server/rpc/methods/database_methods.h"
 #include "server/rpc/methods/file_methods.h"
 #include "server/rpc/methods/history_methods.h"
+#include "server/rpc/methods/replica_methods.h"
 #include "server/rpc/methods/root_methods.h"
 #include "server/rpc/methods/update_methods.h"
 #include "server/rpc/services.h"
@@ -269,6 +270,7 @@ loop::Service MakeTableService(const Dependencies& d) {
   AddUpdateMethods(d, &service);
   AddFileMethods(d, &service);
   AddHistoryMethods(d, service);
+  AddReplicaMethods(d, service);
   return service;
 }
 

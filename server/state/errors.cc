@@ -1,4 +1,5 @@
 #include "server/state/errors.h"
+#include "storage/model/replica_source.h"
 
 #include <fmt/format.h>
 
@@ -80,6 +81,14 @@ absl::Status NotTransactional(const TableName& table, std::string_view operation
                                operation,
                                table.ToString()),
                    {{"table", table.ToString()}, {"operation", std::string(operation)}});
+}
+
+absl::Status CheckNotReplica(const TableRow& table, std::string_view operation) {
+  if (!IsReplica(table)) return absl::OkStatus();
+  return TableMayNot(
+      table.name,
+      operation,
+      "it is a replica; do that at its source, or end the replication with `skepctl promote`");
 }
 
 absl::Status NoSuchPartition(const TableName& table, const std::string& partition) {

@@ -170,6 +170,8 @@ struct State::Impl {
   // The ids from the table's next up to `last` are nobody's here: they count as committed, and
   // older snapshots do not see them.
   void SkipWriteIds(TableId table, WriteId last, Unit& unit);
+  // A copy must use its source's write ids, even those that an earlier table had at its location.
+  void ReleaseInheritedIds(TableId id, Unit& unit);
   // The table's list for a transaction whose snapshot is published, and how it differs from
   // version `known`.
   std::pair<WriteIdSnapshot, ListVersion> ListOf(const TableRow& table,

@@ -26,8 +26,9 @@ void LoadTxns(State::Impl& s, const StoredState& stored, Now now) {
                row.snapshot_seq,
                row.keep_all_pinned ? Pins::Reach::kAll : Pins::Reach::kAllUntilAllNamed);
   }
-  for (const auto& [key, row] : stored.write_ids)
-    s.txns.Find(row.txn)->write_ids.Set(row.table, row.write_id);
+  for (const auto& [key, row] : stored.write_ids) {
+    if (!row.txn.is_none()) s.txns.Find(row.txn)->write_ids.Set(row.table, row.write_id);
+  }
   for (const auto& [key, row] : stored.components) {
     s.txns.Find(row.txn)->components.Add(row);
   }

@@ -14,6 +14,7 @@
 #include "server/state/commands.h"
 #include "server/state/events.h"
 #include "server/state/history/history_commands.h"
+#include "server/state/replicas/replica_change.h"
 #include "storage/model/stored_state.h"
 
 namespace skep::state {
@@ -350,6 +351,13 @@ class State {
   absl::StatusOr<UndropProgress> Undrop(const TableName& name, TableId begun, Now now, Unit& unit);
   // Its directory is at its location, or else nothing has moved.
   void FinishUndrop(TableId table, const absl::Status& outcome, Unit& unit);
+
+  // -- replicas of another server's tables (replica_commands.cc)
+  // Commits `txn` with all changes, or does nothing. Errors: as CommitReplicas of TableService.
+  absl::Status CommitReplicas(TxnId txn,
+                              const std::vector<ReplicaChange>& changes,
+                              Now now,
+                              Unit& unit);
 
   // -- databases
   // Returns false if it exists.

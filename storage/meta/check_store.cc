@@ -12,6 +12,7 @@
 #include "storage/fs/file_system.h"
 #include "storage/model/errors.h"
 #include "storage/model/history/table_history.h"
+#include "storage/model/replica_source.h"
 
 namespace skep::meta {
 namespace {
@@ -203,6 +204,9 @@ class Checker {
           fmt::format("open write id {} of table {}", row.write_id.value(), row.table.value());
       GivenOut(what, row.table, row.write_id);
       Happened(what, row.allocated_seq);
+      if (IsAborted(row.table, row.write_id)) Found("{} is also aborted", what);
+      const auto table = s_.tables.find(row.table);
+      if (row.txn.is_none() && table != s_.tables.end() && IsReplica(table->second)) continue;
       if (!s_.txns.contains(row.txn)) {
         Found("{} belongs to transaction {}, which is not open", what, row.txn.value());
       }
@@ -213,7 +217,6 @@ class Checker {
               row.txn.value(),
               other->second.value());
       }
-      if (IsAborted(row.table, row.write_id)) Found("{} is also aborted", what);
     }
     for (const auto& [key, row] : s_.resolved_write_ids) {
       const std::string what =

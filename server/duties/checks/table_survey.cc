@@ -12,6 +12,7 @@
 #include "storage/fs/location.h"
 #include "storage/fs/storage_fault.h"
 #include "storage/model/errors.h"
+#include "storage/model/replica_source.h"
 #include "storage/table/partition_walk.h"
 #include "storage/table/record/manifest.h"
 #include "storage/table/source_errors.h"
@@ -62,6 +63,8 @@ absl::Status CheckNotAhead(fs::FileSystem& fs,
                            const TableRow& table,
                            const TxnSnapshot& txns,
                            TxnId highest_txn) {
+  // Its files arrive before their write ids, and its record shows whether any are missing.
+  if (IsReplica(table)) return absl::OkStatus();
   for (const auto& [partition, found] : survey) {
     const std::string dir = PartitionDirectory(table.location, partition);
     for (const acid::AcidDir& listed : found.listing.dirs) {

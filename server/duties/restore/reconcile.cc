@@ -19,6 +19,7 @@
 #include "storage/base/text.h"
 #include "storage/model/errors.h"
 #include "storage/model/history/table_history.h"
+#include "storage/model/replica_source.h"
 #include "storage/table/record/recorded_files.h"
 
 namespace skep::duties {
@@ -58,6 +59,9 @@ class Reconciler {
               "warning");
     }
     if (!complete_) ExamineExternalTables();
+    if (!complete_ && has_replicas_)
+      result_.report.emplace_back(
+          "Replicas go back, and may lack files until `skepctl replicate` has run again.");
     ReconcileUnknownDirectories();
     AbortTransactions();
     Add(Put<CounterRow>{counters_});
@@ -75,6 +79,11 @@ class Reconciler {
   absl::Status ExamineTables() {
     for (auto [id, table] : known_.tables) {
       if (known_.dropped_tables.contains(id) || !IsTransactional(table.kind)) continue;
+      // Its later directories may be half a copy, and only its source knows.
+      if (IsReplica(table)) {
+        has_replicas_ = true;
+        continue;
+      }
       // The next start finishes the move.
       if (!table.moving_to.empty() && WasMoved(fs_, table.location, table.moving_to) == true)
         table.location = table.moving_to;
@@ -142,7 +151,9 @@ class Reconciler {
 
   void EndWhatWasRunning() {
     for (const auto& [key, lock] : known_.locks) Add(EraseLock{lock.lock});
-    for (const auto& [key, row] : known_.write_ids) Add(EraseWriteId{row.table, row.write_id});
+    for (const auto& [key, row] : known_.write_ids) {
+      if (!row.txn.is_none()) Add(EraseWriteId{row.table, row.write_id});
+    }
     for (const auto& [key, replica] : known_.replicas)
       Add(EraseReplica{replica.policy, replica.source});
     for (const auto& [view, lock] : known_.view_locks) Add(EraseViewLock{view});
@@ -374,6 +385,7 @@ class Reconciler {
   const ReconcileOptions& options_;
   bool complete_ = options_.complete;
   std::map<TableId, TableEvidence> evidence_;
+  bool has_replicas_ = false;
   CounterRow counters_ = known_.counters;
   std::string questions_;   // lines for the operator
   IdSet kept_compactions_;  // transaction ids

@@ -10,6 +10,7 @@
 #include "proto/wire/table_wire.h"
 #include "server/rpc/ticket.h"
 #include "server/rpc/unary.h"
+#include "server/state/errors.h"
 #include "storage/base/status_macros.h"
 
 #include "proto/skep/v1/table_service.pb.h"
@@ -57,6 +58,9 @@ loop::Method MakeAuditMethod(const Dependencies& d, std::string path, duties::Au
     SKEP_ASSIGN_OR_RETURN(TableName table, wire::FromProto(request.table(), "table"));
     SKEP_ASSIGN_OR_RETURN(std::string partition,
                           wire::PartitionFromProto(request.partition(), "partition"));
+    const TableRow* const row = context.state.FindTable(table);
+    if (row != nullptr && mode == duties::AuditMode::kAccept)
+      SKEP_RETURN_IF_ERROR(state::CheckNotReplica(*row, "accept other files for"));
     std::vector<std::string> suspects;
     if constexpr (std::is_same_v<AuditRequest, v1::CheckFilesRequest>) {
       constexpr int kMaxSuspects = 1'000;

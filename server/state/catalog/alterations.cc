@@ -126,6 +126,7 @@ absl::Status CheckAlteration(const State::Impl& s,
                         "properties need a new name or new columns; use SetTableProperties");
   }
   if (drops) return CheckPurge(s, table);
+  SKEP_RETURN_IF_ERROR(CheckNotReplica(table, "alter"));
   if (rebuilds) SKEP_RETURN_IF_ERROR(CheckRebuild(table, alteration));
   for (std::string& partition : alteration.dropped_partitions) {
     SKEP_RETURN_IF_ERROR(CheckDroppedPartition(s, table, writes, partition));

@@ -9,6 +9,7 @@
 #include "storage/model/errors.h"
 #include "storage/model/hive/storage_properties.h"
 #include "storage/model/known_properties.h"
+#include "storage/model/replica_source.h"
 
 namespace skep::state {
 namespace {
@@ -86,6 +87,9 @@ absl::StatusOr<TableRow> WithProperties(const TableRow& table,
   for (const std::string& key : unset) changed.properties.erase(key);
   for (const auto& [key, value] : set) changed.properties[key] = value;
   if (changed.properties == before) return table;
+  SKEP_RETURN_IF_ERROR(CheckNotReplica(table, "set properties of"));
+  if (IsReplica(changed))
+    return TableMayNot(table.name, "make a replica of", "use `skepctl replicate`");
   if (!set.empty()) SKEP_RETURN_IF_ERROR(CheckPropertiesSize(changed.properties));
   SKEP_RETURN_IF_ERROR(CheckExternalStays(table, set));
   if (!IsTransactional(table.kind)) return changed;

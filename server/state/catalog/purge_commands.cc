@@ -17,6 +17,7 @@ constexpr char kTrashAttachment[] = "skep.trash";  // on a dropped table
 std::set<std::string> PartitionsBeingWritten(const State::Impl& s, TableId table) {
   std::set<std::string> partitions;
   for (const WriteIdRow& open : s.write_ids.OpenOf(table)) {
+    if (open.txn.is_none()) continue;  // at a replica's source
     for (const ComponentRow& component : s.txns.Find(open.txn)->components.Rows(open.txn)) {
       if (component.table != table) continue;
       partitions.insert(s.registry.DirectoryOf(table, component.partition));

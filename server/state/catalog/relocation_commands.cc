@@ -12,6 +12,7 @@
 #include "server/state/impl.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/model/replica_source.h"
 
 namespace skep::state {
 namespace {
@@ -123,7 +124,7 @@ absl::StatusOr<bool> State::Relocate(const RelocateTable& command, Now now, Unit
   if (plan.directories.empty()) return true;  // a repeated call
   TableRow& row = plan.table;
   const TableId id = row.id;
-  if (const auto open = s.write_ids.OpenOf(id); !open.empty()) {
+  if (const auto open = s.write_ids.OpenOf(id); !open.empty() && !IsReplica(row)) {
     return TableMayNot(row.name,
                        "move",
                        fmt::format("transaction {} is writing it without a lock; run the move "

@@ -18,6 +18,7 @@
 #include "storage/model/known_properties.h"
 #include "storage/model/numbered_location.h"
 #include "storage/model/partition_value.h"
+#include "storage/model/replica_source.h"
 
 namespace skep::state {
 
@@ -238,6 +239,7 @@ TableId State::Impl::AddTable(TableRow row, Added how, const IdSet& aborted, Now
   const bool visible = !row.uncommitted();
   if (visible) row.created_seq = unit.seq();
   AbsorbLegacyProperties(row);
+  row.properties.erase(kReplicaProperty);  // as from the export of a replica
   const TableId id = row.id;
   const bool registered = how == Added::kRegistered;
   const IdSet inherited = !IsTransactional(row.kind) ? IdSet() : retired.Inherit(row, unit);
@@ -407,6 +409,10 @@ void State::Impl::DropTable(TableId id, TxnId by, Now now, Unit& unit) {
     queue.Erase(compaction, unit);
   }
   for (const WriteIdRow& row : write_ids.OpenOf(id)) {
+    if (row.txn.is_none()) {  // at a replica's source
+      write_ids.Resolve(id, row.write_id, WriteIds::Outcome::kAborted, unit);
+      continue;
+    }
     OpenTxn& txn = *txns.Find(row.txn);
     txn.row.list_given = true;  // what it did under its snapshot stays done
     // That it has a write id must refuse the commit, also one that declares no write.

@@ -167,7 +167,11 @@ absl::Status State::UpdateTable(const TableName& name,
   if (found == nullptr) return NoSuchTable(name);
   SKEP_ASSIGN_OR_RETURN(TableRow table,
                         WithProperties(*found, command.set_properties, command.unset_properties));
-  SKEP_RETURN_IF_ERROR(ApplyUpdate(registry, command.update, table));
+  const TableUpdate& update = command.update;
+  if (command.definition || update.rewrite || !update.add_constraints.empty() ||
+      !update.drop_constraints.empty())
+    SKEP_RETURN_IF_ERROR(CheckNotReplica(*found, "alter"));
+  SKEP_RETURN_IF_ERROR(ApplyUpdate(registry, update, table));
   if (command.definition) SKEP_RETURN_IF_ERROR(Redefine(*impl_, *command.definition, table));
   for (const Attachment& attachment : command.attachments)
     SKEP_RETURN_IF_ERROR(CheckAttachable(registry, table, attachment.partition));

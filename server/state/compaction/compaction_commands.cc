@@ -84,6 +84,7 @@ absl::Status CheckTarget(const State::Impl& s,
                          const std::string& partition,
                          const EnqueueCompaction& command) {
   if (!IsTransactional(table.kind)) return NotTransactional(table.name, "compact");
+  SKEP_RETURN_IF_ERROR(CheckNotReplica(table, "compact"));
   SKEP_RETURN_IF_ERROR(CheckOverrides(table, command.properties));
   if (command.type == CompactionType::kRebalance) {
     SKEP_RETURN_IF_ERROR(CheckRebalance(table, command.buckets, s.options));

@@ -19,6 +19,7 @@
 #include "storage/model/field_place.h"
 #include "storage/model/known_properties.h"
 #include "storage/model/partition_value.h"
+#include "storage/model/replica_source.h"
 
 namespace skep::state {
 
@@ -103,6 +104,9 @@ absl::StatusOr<std::vector<TableId>> ResolveProperties(
               "is '{}', keys that a commit sets begin with {}", property.key, kCommitKeyPrefix));
     }
     SKEP_ASSIGN_OR_RETURN(const TableRow* row, s.ResolveFor(txn.row, property.table));
+    if (property.key == kReplicaProperty)
+      return InvalidField(fmt::format("properties[{}].key", i), "is reserved for replicas");
+    SKEP_RETURN_IF_ERROR(CheckNotReplica(*row, "set properties of"));
     tables.push_back(row->id);
     then.try_emplace(row->id, row->properties).first->second[property.key] = property.value;
   }
@@ -350,6 +354,7 @@ absl::StatusOr<Write> State::Impl::CheckWrite(const TxnFacts& txn,
         "write to",
         "it is an external table, whose files Skep never touches; use a managed table");
   }
+  SKEP_RETURN_IF_ERROR(CheckNotReplica(table, "write to"));
   const bool changes_rows = op == WriteOp::kUpdate || op == WriteOp::kDelete;
   if (!HasRowIds(table.kind) && changes_rows) {
     return TableMayNot(table.name,

@@ -32,7 +32,8 @@ absl::StatusOr<WriteIdSnapshot> State::WriteIdsUnder(TableId table, const ValidI
   // A list that leaves out an open transaction is that one's own, unless no server made it.
   const bool is_real = txns.high < s.txns.next().value();
   for (const WriteIdRow& open : s.write_ids.OpenOf(table)) {
-    if (!is_real || !txns.IsValid(open.txn.value())) ids.open.push_back(open.write_id.value());
+    if (!is_real || open.txn.is_none() || !txns.IsValid(open.txn.value()))
+      ids.open.push_back(open.write_id.value());
   }
   std::ranges::sort(ids.open);
   return list;

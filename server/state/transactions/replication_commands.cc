@@ -36,16 +36,6 @@ absl::Status CheckConsecutive(const std::vector<std::pair<TxnId, WriteId>>& sour
   return absl::OkStatus();
 }
 
-// A replica must use its source's write ids, even those that an earlier table had at its location.
-void ReleaseInheritedIds(State::Impl& s, TableId id, Unit& unit) {
-  const TableRow& table = *s.registry.Find(id);
-  if (table.first_write_id == WriteId(1) || table.next_write_id != table.first_write_id) return;
-  s.write_ids.ForgetAborted(id, s.write_ids.AbortedOf(id), unit);
-  TableRow& changed = *s.registry.Change(id);
-  changed.first_write_id = changed.next_write_id = WriteId(1);
-  s.registry.Save(id, unit);
-}
-
 }  // namespace
 
 absl::StatusOr<OpenedTxns> State::Impl::OpenReplicas(const SourceTxns& sources,
@@ -79,6 +69,15 @@ absl::StatusOr<OpenedTxns> State::Impl::OpenReplicas(const SourceTxns& sources,
   return opened;
 }
 
+void State::Impl::ReleaseInheritedIds(TableId id, Unit& unit) {
+  const TableRow& table = *registry.Find(id);
+  if (table.first_write_id == WriteId(1) || table.next_write_id != table.first_write_id) return;
+  write_ids.ForgetAborted(id, write_ids.AbortedOf(id), unit);
+  TableRow& changed = *registry.Change(id);
+  changed.first_write_id = changed.next_write_id = WriteId(1);
+  registry.Save(id, unit);
+}
+
 void State::Impl::SkipWriteIds(TableId table, WriteId last, Unit& unit) {
   WriteId& next = registry.Change(table)->next_write_id;
   if (last < next) return;
@@ -106,6 +105,7 @@ absl::StatusOr<AllocatedWriteIds> State::Replicate(const ReplicateWriteIds& comm
     SKEP_ASSIGN_OR_RETURN(const OpenTxn* open, s.Use(*txn, now, unit));
     SKEP_ASSIGN_OR_RETURN(const TableRow* row, s.ResolveFor(open->row, command.table));
     if (!IsTransactional(row->kind)) return NotTransactional(row->name, "get a write id of");
+    SKEP_RETURN_IF_ERROR(CheckNotReplica(*row, "write to"));
     answer.table = row->id;
     const WriteId own = open->write_ids.Of(row->id);
     if (!own.is_none() && own != write_id) {
@@ -118,7 +118,7 @@ absl::StatusOr<AllocatedWriteIds> State::Replicate(const ReplicateWriteIds& comm
   }
   std::sort(answer.ids.begin(), answer.ids.end());
   if (wanted.empty()) return answer;
-  ReleaseInheritedIds(s, answer.table, unit);
+  s.ReleaseInheritedIds(answer.table, unit);
   const TableRow& table = *s.registry.Find(answer.table);
   if (wanted.front().second < table.next_write_id || wanted.size() != sources.size()) {
     return TableMayNot(
@@ -140,6 +140,7 @@ absl::StatusOr<AdoptedWriteIds> State::Adopt(const AdoptWriteIds& command, Now n
   if (!IsTransactional(found->kind)) {
     return NotTransactional(found->name, "take over the write ids of");
   }
+  SKEP_RETURN_IF_ERROR(CheckNotReplica(*found, "write to"));
   if (command.highest.value() < 0 || command.highest.value() > kMaxForeignId) {
     return InvalidField("valid_write_ids", fmt::format("{} is too large", command.highest.value()));
   }
@@ -147,7 +148,7 @@ absl::StatusOr<AdoptedWriteIds> State::Adopt(const AdoptWriteIds& command, Now n
   if (found->next_write_id != found->first_write_id || command.highest.is_none()) {
     return AdoptedWriteIds{false, found->next_write_id, {}};
   }
-  ReleaseInheritedIds(s, table, unit);
+  s.ReleaseInheritedIds(table, unit);
   s.SkipWriteIds(table, command.highest, unit);
   s.write_ids.AbortSkipped(table, command.aborted, unit);
   s.RestartHistory(table, now, unit);

@@ -40,6 +40,7 @@ absl::StatusOr<AllocatedWriteIds> State::Allocate(const AllocateWriteIds& comman
     SKEP_RETURN_IF_ERROR(CheckWriter(*txn));
     SKEP_ASSIGN_OR_RETURN(const TableRow* row, s.ResolveFor(txn->row, command.table));
     if (!IsTransactional(row->kind)) return NotTransactional(row->name, "get a write id of");
+    SKEP_RETURN_IF_ERROR(CheckNotReplica(*row, "write to"));
     SKEP_RETURN_IF_ERROR(s.CheckNotSuspended(row->id));
     if (txn->write_ids.Of(row->id).is_none() && IsTrue(row->properties, kReadOnlyProperty)) {
       return TableMayNot(

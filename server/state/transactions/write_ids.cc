@@ -78,6 +78,27 @@ void WriteIds::Resolve(TableId table, WriteId id, Outcome outcome, Unit& unit) {
   if (!committed) AddAborted(table, t, id.value(), unit);
 }
 
+IdSet WriteIds::Follow(TableId table, WriteId next, const ValidIds& source, Unit& unit) {
+  IdSet ended;
+  ended.AddRange(next.value(), source.high);
+  // Older snapshots find their high mark by the first new id, so that one needs a row in any case.
+  if (!ended.empty()) Allocate(table, next, TxnId(), unit);
+  for (const int64_t id : source.open) {
+    if (id > next.value()) Allocate(table, WriteId(id), TxnId(), unit);
+  }
+  for (const WriteIdRow& row : OpenOf(table)) {
+    const int64_t id = row.write_id.value();
+    if (source.IsOpen(id)) continue;
+    ended.Add(id);
+    Resolve(
+        table, row.write_id, source.IsAborted(id) ? Outcome::kAborted : Outcome::kCommitted, unit);
+  }
+  // This includes forgotten ones, whose rows may arrive only now, in a stream's batch.
+  AbortSkipped(table, source.aborted.Without(AbortedOf(table)), unit);
+  tables_.at(table).changed = unit.seq();
+  return ended.Without(source.aborted).Without(IdSet::Of(source.open));
+}
+
 void WriteIds::ForgetAborted(TableId table, const IdSet& ids, Unit& unit) {
   Table& t = tables_.at(table);
   const auto keep = [&](int64_t first, int64_t last) {

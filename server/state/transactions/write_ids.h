@@ -44,6 +44,10 @@ class WriteIds {
   enum class Outcome { kCommitted, kAborted };
   void Resolve(TableId table, WriteId id, Outcome outcome, Unit& unit);
 
+  // For a replica: takes over its source's list, which must not be older than its own. Ids that are
+  // open there are open here without a transaction. Returns those that this commits.
+  IdSet Follow(TableId table, WriteId next, const ValidIds& source, Unit& unit);
+
   void ForgetAborted(TableId table, const IdSet& ids, Unit& unit);
   IdSet AbortedOf(TableId table) const;  // empty for an unknown table
   int64_t aborted_count(TableId table) const { return tables_.at(table).aborted.count(); }

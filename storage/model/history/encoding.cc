@@ -121,7 +121,7 @@ std::optional<std::vector<CommittedVersion>> DecodeVersions(int64_t first_number
       version.write_ids.AddRange(first, last);
     }
     version.user = in.Text(std::move(version.user));
-    version.op = static_cast<VersionOp>(in.AtMost(static_cast<size_t>(VersionOp::kAcceptFiles)));
+    version.op = static_cast<VersionOp>(in.AtMost(static_cast<size_t>(VersionOp::kReplicate)));
     version.rows = {in.Optional(), in.Optional()};
     versions.push_back(version);
   }

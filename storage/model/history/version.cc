@@ -13,7 +13,8 @@ std::string_view VersionOpName(VersionOp op) {
                                          "DROP PARTITION",
                                          "ROLLBACK",
                                          "RESTORE",
-                                         "ACCEPT FILES"};
+                                         "ACCEPT FILES",
+                                         "REPLICATE"};
   return kNames[static_cast<size_t>(op)];
 }
 

@@ -25,6 +25,7 @@ enum class VersionOp {
   kRollback = 6,
   kRestore = 7,      // the writes that a restore found in the files
   kAcceptFiles = 8,  // the files changed outside of any transaction
+  kReplicate = 9,    // the commits that a replica received together
 };
 std::string_view VersionOpName(VersionOp op);  // "INSERT", "DROP PARTITION", …
 
@@ -42,7 +43,7 @@ struct CommittedVersion {
   int64_t number = 0;
   Timestamp time{};
   CommitSeq seq = {};
-  IdSet write_ids = {};  // one, except for kRestore and kAcceptFiles
+  IdSet write_ids = {};  // one, except for kRestore, kAcceptFiles and kReplicate
   int64_t high = 0;      // the highest write id that had been given out
   int64_t low = 0;       // all write ids up to this one had ended
   std::string user = {};

@@ -1,0 +1,111 @@
+#include "server/rpc/methods/replica_methods.h"
+
+#include <map>
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include "proto/wire/catalog_wire.h"
+#include "proto/wire/file_wire.h"
+#include "proto/wire/snapshot_wire.h"
+#include "proto/wire/table_wire.h"
+#include "server/rpc/unary.h"
+#include "storage/base/status_macros.h"
+#include "storage/fs/location.h"
+#include "storage/model/errors.h"
+
+namespace skep::rpc {
+namespace {
+
+using state::ReplicaChange;
+
+absl::Status ReadReplicaPartitions(const v1::ReplicaChange& from, ReplicaChange& change) {
+  for (const v1::ReplicaChange::Partition& partition : from.partitions()) {
+    SKEP_RETURN_IF_ERROR(wire::CheckOptionalId("replaced_up_to", partition.replaced_up_to()));
+    SKEP_ASSIGN_OR_RETURN(FileSizes files, wire::FromProto(partition.files(), "partitions.files"));
+    change.partitions.push_back({partition.name(),
+                                 std::move(files),
+                                 wire::ChecksumsFromProto(partition.files()),
+                                 WriteId(partition.replaced_up_to()),
+                                 partition.dropped()});
+  }
+  return absl::OkStatus();
+}
+
+absl::Status ReadReplicaUpdate(const Dependencies& d,
+                               const v1::ReplicaChange& from,
+                               ReplicaChange& change) {
+  SKEP_ASSIGN_OR_RETURN(change.definition, wire::FromProto(from.definition()));
+  SKEP_ASSIGN_OR_RETURN(change.write_ids, wire::FromProto(from.write_ids()));
+  SKEP_ASSIGN_OR_RETURN(change.attachments,
+                        wire::FromProto(from.attachments(), wire::AttachedTo::kOwner));
+  change.outdates_snapshots = from.outdates_snapshots();
+  const std::string& location = change.definition.location;
+  if (change.table.is_none() && IsTransactional(change.definition.kind) &&
+      (fs::NormalizeLocation(location).value_or("") != location ||
+       !fs::IsInsideAny(d.facts.warehouse_roots, fs::ParentPath(location)))) {
+    return MakeError(ErrorReason::kLocationNotAllowed,
+                     fs::PrintableLocation(location) + " is not a directory below a warehouse root",
+                     {{"path", fs::PrintableLocation(location)}});
+  }
+  return ReadReplicaPartitions(from, change);
+}
+
+// What has arrived of a commit whose last part is still to come.
+struct PendingReplicas {
+  int32_t parts = 0;
+  std::vector<ReplicaChange> changes;
+
+  absl::Status Add(const Dependencies& d, const v1::ReplicaChange& from) {
+    if (from.kind() == v1::ReplicaChange::KIND_MORE_PARTITIONS && !changes.empty())
+      return ReadReplicaPartitions(from, changes.back());
+    ReplicaChange& change = changes.emplace_back();
+    change.table = TableId(from.table_id());
+    if (from.kind() == v1::ReplicaChange::KIND_UPDATE) return ReadReplicaUpdate(d, from, change);
+    const bool drops = from.kind() == v1::ReplicaChange::KIND_DROP;
+    if (!drops && from.kind() != v1::ReplicaChange::KIND_PROMOTE)
+      return wire::BadField("changes.kind", "missing, unknown or out of place");
+    change.kind = drops ? ReplicaChange::Kind::kDrop : ReplicaChange::Kind::kPromote;
+    return wire::CheckId("changes.table_id", from.table_id());
+  }
+};
+
+absl::Status CommitReplicas(const Dependencies& d,
+                            std::map<TxnId, PendingReplicas>& pending,
+                            const v1::CommitReplicasRequest& request,
+                            Context& context) {
+  SKEP_RETURN_IF_ERROR(wire::CheckId("txn_id", request.txn_id()));
+  const TxnId txn(request.txn_id());
+  state::State& state = context.state;
+  std::erase_if(pending, [&](const auto& entry) { return !state.OwnerOf(entry.first); });
+  if (!state.OwnerOf(txn)) return state.CommitReplicas(txn, {}, context.now, context.unit);
+  PendingReplicas known = std::exchange(pending[txn], {});
+  const bool is_repeated = request.more() && request.part() + int64_t{1} == known.parts;
+  if (!is_repeated && request.part() != known.parts) {
+    return MakeError(ErrorReason::kWriteConflict,
+                     "the server has lost the earlier parts of this commit; try again",
+                     {{"txnId", txn.ToString()}, {"table", ""}, {"partition", ""}});
+  }
+  if (!is_repeated) {
+    for (const v1::ReplicaChange& change : request.changes())
+      SKEP_RETURN_IF_ERROR(known.Add(d, change));
+    ++known.parts;
+  }
+  if (!request.more()) return state.CommitReplicas(txn, known.changes, context.now, context.unit);
+  pending[txn] = std::move(known);
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+void AddReplicaMethods(const Dependencies& dependencies, loop::Service& service) {
+  service.methods.push_back(MakeMethod<v1::CommitReplicasRequest, v1::CommitReplicasResponse>(
+      "/" + service.name + "/CommitReplicas",
+      {.makes = true},
+      [&dependencies, pending = std::make_shared<std::map<TxnId, PendingReplicas>>()](
+          const auto& request, Context& context, auto*) {
+        return CommitReplicas(dependencies, *pending, request, context);
+      }));
+}
+
+}  // namespace skep::rpc

@@ -1,0 +1,10 @@
+#pragma once
+
+#include "server/rpc/services.h"
+
+namespace skep::rpc {
+
+// CommitReplicas of TableService.
+void AddReplicaMethods(const Dependencies& dependencies, loop::Service& service);
+
+}  // namespace skep::rpc

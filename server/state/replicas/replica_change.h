@@ -1,0 +1,31 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "storage/model/rows.h"
+#include "storage/model/snapshot.h"
+
+namespace skep::state {
+
+// As ReplicaChange in proto/skep/v1/replica.proto describes it.
+struct ReplicaChange {
+  enum class Kind { kUpdate, kDrop, kPromote };
+  struct Partition {
+    std::string name;
+    FileSizes files = {};
+    FileChecksums checksums = {};
+    WriteId replaced_up_to = {};
+    bool dropped = false;
+  };
+
+  Kind kind = Kind::kUpdate;
+  TableId table = {};
+  TableRow definition = {};
+  ValidIds write_ids = {};
+  Attachments attachments = {};
+  std::vector<Partition> partitions = {};
+  bool outdates_snapshots = false;
+};
+
+}  // namespace skep::state

@@ -1,0 +1,31 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "storage/model/rows.h"
+
+namespace skep {
+
+// The property that makes a table a replica, which only `skepctl replicate` changes. Its value is a
+// ReplicaSource.
+inline constexpr char kReplicaProperty[] = "_meta.skep.replica";
+// Begins the keys of the attachments in which a source notes where its replicas are.
+inline constexpr char kReplicaAttachment[] = "skep.replica.";
+
+struct ReplicaSource {
+  uint64_t store = 0;
+  TableId table;
+  TxnId txn;  // whose snapshot the replica shows
+
+  static std::optional<ReplicaSource> Parse(std::string_view text);
+  std::string ToString() const;  // "STORE/TABLE/TXN"
+};
+
+// Unset unless the table is a replica.
+std::optional<ReplicaSource> SourceOfReplica(const TableRow& table);
+inline bool IsReplica(const TableRow& table) { return SourceOfReplica(table).has_value(); }
+
+}  // namespace skep
