@@ -8,6 +8,7 @@
 
 #include <fmt/format.h>
 
+#include "client/catalog/replica/staging_area.h"
 #include "client/session/session_impl.h"
 #include "client/session/transaction_core.h"
 #include "client/table/snapshot_scan.h"
@@ -16,6 +17,7 @@
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/compact/trash/trash.h"
+#include "storage/model/replica_source.h"
 #include "storage/table/partition_walk.h"
 
 namespace skep::client {
@@ -40,6 +42,12 @@ class FileEraser {
     if (!result_.remaining.empty()) return std::move(result_);
     SKEP_RETURN_IF_ERROR(EmptyTrash());
     SKEP_RETURN_IF_ERROR(FindUnreadFiles());
+    const std::string staging = fs::JoinPath(table_.location, StagingArea::kDirectory);
+    if (!fs::ListOrEmpty(fs_, staging).value_or(std::vector<fs::DirEntry>(1)).empty())
+      kept_by_source_.insert(staging);
+    for (const std::string& path : kept_by_source_)
+      result_.remaining.push_back(path + ": the table is a replica; erase the rows at its source, "
+                                         "and replicate");
     return std::move(result_);
   }
 
@@ -66,7 +74,7 @@ class FileEraser {
       began_ = txn->id();
       if (!first) now.ids.CutAt(ids_.high);
       ids_ = std::move(now.ids);
-      if (ids_.open.empty()) return absl::OkStatus();
+      if (ids_.open.empty() || IsReplica(table_)) return absl::OkStatus();
       SKEP_ASSIGN_OR_RETURN(const auto writers,
                             session_.impl().List(AboutTable<v1::ListTransactionsRequest>()));
       SKEP_RETURN_IF_ERROR(
@@ -90,10 +98,24 @@ class FileEraser {
            !fs_.Stat(fs::JoinPath(PathOf(dir), acid::kManifestFile)).ok();
   }
 
+  // As Compact, for a replica, whose compactions come from its source.
+  absl::StatusOr<std::string> CheckCleaningOfReplica(const std::string& partition) {
+    constexpr int kMostAttempts = 4;  // the cleaner may have finished after the listing
+    SKEP_ASSIGN_OR_RETURN(const auto cleaner,
+                          session_.impl().Call(AboutTable<v1::ExplainCleanerRequest>()));
+    for (const auto& entry : cleaner.entries()) {
+      if (entry.compaction().partition() == partition) return entry.compaction().error_message();
+    }
+    return ++attempts_[partition].count < kMostAttempts
+               ? ""
+               : "no cleaning is due; compact the source, and replicate";
+  }
+
   // Returns why the partition cannot be rewritten, or nothing while there is hope.
   absl::StatusOr<std::string> Compact(const std::string& partition) {
     using State = CompactionStatus::State;
     constexpr int kMostAttempts = 4;  // the first may be someone else's, and minor
+    if (IsReplica(table_)) return CheckCleaningOfReplica(partition);
     Attempts& attempts = attempts_[partition];
     if (!attempts.last.is_none()) {
       const auto status = session_.GetCompaction(attempts.last);
@@ -138,9 +160,15 @@ class FileEraser {
       std::set<std::string> present;
       bool waits = false;
       result_.remaining.clear();
+      kept_by_source_.clear();
       for (const Listed::Directory& dir : listed.directories()) {
         present.insert(PathOf(dir));
         if (!MustGo(dir)) continue;
+        if (IsReplica(table_) && dir.role() != Listed::ROLE_ABORTED &&
+            dir.role() != Listed::ROLE_OBSOLETE) {
+          kept_by_source_.insert(PathOf(dir));
+          continue;
+        }
         // The sweeper removes aborted directories by itself.
         if (dir.role() != Listed::ROLE_ABORTED && !obstacles.contains(dir.partition())) {
           SKEP_ASSIGN_OR_RETURN(obstacles[dir.partition()], Compact(dir.partition()));
@@ -258,6 +286,7 @@ class FileEraser {
   TxnId began_;
   ValidIds ids_;                              // up to the last write before the erasure
   std::map<std::string, Attempts> attempts_;  // by partition
+  std::set<std::string> kept_by_source_;      // directories of a replica
   ErasedFiles result_;
 };
 

@@ -7,12 +7,12 @@
 
 #include <absl/cleanup/cleanup.h>
 
+#include "client/catalog/default_place.h"
 #include "client/catalog/export_manifest.h"
 #include "client/catalog/table_spec.h"
 #include "client/session/session_impl.h"
 #include "client/table/snapshot_scan.h"
 #include "client/table/warehouse_check.h"
-#include "proto/wire/base_wire.h"
 #include "skep/errors.h"
 #include "storage/base/crc32c.h"
 #include "storage/base/status_macros.h"
@@ -189,21 +189,6 @@ class Exporter {
   ExportManifest manifest_;
 };
 
-absl::StatusOr<std::string> DefaultLocationOf(Session& session, const TableName& name) {
-  SKEP_ASSIGN_OR_RETURN(const auto status, session.impl().Call(v1::GetStatusRequest()));
-  v1::ListDatabasesRequest find;
-  SKEP_ASSIGN_OR_RETURN(*find.mutable_name(), MakeDatabaseName(name.database));
-  SKEP_ASSIGN_OR_RETURN(const auto found, session.impl().Call(std::move(find)));
-  const std::vector<std::string> roots(status.warehouse_roots().begin(),
-                                       status.warehouse_roots().end());
-  for (const auto& database : found.databases()) {
-    if (fs::IsInsideAny(roots, database.location()))
-      return fs::JoinPath(database.location(), name.table);
-  }
-  const std::string root = status.warehouse_roots().empty() ? "/" : status.warehouse_roots(0);
-  return fs::JoinPath(fs::JoinPath(root, name.database + ".db"), name.table);
-}
-
 // With an empty `to` the export is only checked.
 absl::Status CopyExport(fs::FileSystem& fs,
                         const ExportManifest& manifest,
@@ -270,15 +255,6 @@ ExportSummary Summarize(const ExportManifest& manifest) {
   ExportSummary summary{.files = std::ssize(manifest.files)};
   for (const ExportManifest::File& file : manifest.files) summary.bytes += file.bytes;
   return summary;
-}
-
-// The server judges the name and the place before anything is copied there.
-absl::Status CheckPlace(Session& session, const TableName& name, const std::string& location) {
-  v1::InspectTableRequest place;
-  place.set_place_only(true);
-  wire::ToProto(name, place.mutable_request()->mutable_name());
-  place.mutable_request()->set_location(location);
-  return session.impl().Call(std::move(place)).status();
 }
 
 // Like CREATE TABLE, passes over the directories that dropped or renamed tables still hold.

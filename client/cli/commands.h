@@ -50,6 +50,8 @@ absl::StatusOr<int> RunCommand(Run& run, const AcceptFiles& options);
 absl::StatusOr<int> RunCommand(Run& run, const AcceptWarehouse& options);
 absl::StatusOr<int> RunCommand(Run& run, const Move& options);
 absl::StatusOr<int> RunCommand(Run& run, const Erase& options);
+absl::StatusOr<int> RunCommand(Run& run, const Replicate& options);
+absl::StatusOr<int> RunCommand(Run& run, const Promote& options);
 absl::StatusOr<int> RunCommand(Run& run, const DescribeObject& options);
 absl::StatusOr<int> RunCommand(Run& run, const ExplainTransaction& options);
 absl::StatusOr<int> RunCommand(Run& run, const ConvertConfig& options);

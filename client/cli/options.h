@@ -234,6 +234,15 @@ struct Erase {
   std::string table;
   std::string where;
 };
+struct Replicate {
+  std::vector<std::string> tables;  // DB.TABLE or DB.*
+  std::string target;
+  Credentials credentials;  // for the target, where they differ
+  std::string every;        // empty: once
+};
+struct Promote {
+  std::vector<std::string> tables;
+};
 struct ReadSplits {
   bool row_ids = false;
 };
@@ -346,6 +355,8 @@ using Command = std::variant<Status,
                              AcceptWarehouse,
                              Move,
                              Erase,
+                             Replicate,
+                             Promote,
                              CreateToken,
                              DescribeObject,
                              ExplainTransaction,

@@ -6,7 +6,7 @@ import shutil
 import threading
 from concurrent.futures import ThreadPoolExecutor
 
-from harness import wait_for
+from harness import DaemonTest, wait_for
 from hive_types import ttypes as hive
 from java_client import run_transactions
 from layouts import LayoutTest
@@ -195,6 +195,28 @@ class Local(TrinoCases, LayoutTest):
                       "hive.delegate_transactional_managed_table_location_to_metastore=true")
         self.sql(f"INSERT INTO {table} VALUES 1")
         self.assertEqual((self.read(table), self.read(renamed)), ([{"k": 1}], []))
+
+    def test_it_reads_a_replica_and_writes_it_once_promoted(self):
+        site = type("Source", (DaemonTest,), {})
+        self.addCleanup(site.doClassCleanups)
+        site.setUpClass()
+        source, table = site(), self.new_name()
+        source.ctl("sql", f"CREATE DATABASE d; CREATE TABLE {table} (k int, v int) PARTITIONED BY (p string)")
+        for statement, compaction in (("INSERT INTO {} VALUES (1, 0, 'a'), (2, 0, 'a'), (3, 0, 'b')", ""),
+                                      ("UPDATE {} SET v = 1 WHERE k = 1", "minor"),
+                                      ("INSERT INTO {} VALUES (4, 0, 'a')", "major"),
+                                      ("DELETE FROM {} WHERE k = 2", "rebalance"),
+                                      ("ALTER TABLE {} DROP PARTITION (p = 'b')", "")):
+            source.ctl("sql", statement.format(table))
+            if compaction:
+                source.compact(f"{table}/p=a", compaction)
+            source.ctl("replicate", table, "--to", self.env["SKEP_ENDPOINT"])
+            self.assert_both_read(table, sorted(list(row.values()) for row in source.read(table)))
+        with self.assertRaisesRegex(TrinoError, "it is a replica"):
+            self.sql(f"DELETE FROM {table} WHERE k = 4")
+        self.ctl("promote", table, "--yes")
+        self.sql(f"DELETE FROM {table} WHERE k = 4")
+        self.assert_both_read(table, [[1, 1, "a"]])
 
     def test_a_dropped_partition_is_written_again(self):
         table = self.new_table()

@@ -108,7 +108,7 @@ void GroupCommands(CLI::App& app) {
       {"Files", "dump orc check compact-dir accept-files accept-warehouse trash"},
       {"Compactions, transactions and locks", "compact cancel abort release"},
       {"Databases, tables and partitions", "create alter rename move set add drop"},
-      {"Existing tables", "register import export iceberg upgrade-check"},
+      {"Existing tables", "register import export replicate promote iceberg upgrade-check"},
       {"Setup", "backup handover token convert-config completion man"}};
   for (const auto& [heading, names] : kGroups) {
     for (const std::string_view name : SplitText(names, ' '))

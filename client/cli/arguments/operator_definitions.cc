@@ -46,6 +46,43 @@ void DefineWarehouseCommands(CLI::App& app, const Choose& choose) {
       "a present or former warehouse root");
 }
 
+void DefineReplicaCommands(CLI::App& app, const Choose& choose) {
+  Add<Replicate>(
+      app,
+      choose,
+      "replicate",
+      "Keeps read-only copies of tables on another server, with their write ids and row ids. It "
+      "copies only what is new, and needs access to both warehouses.\n\nExample:\n"
+      "  skepctl replicate 'sales.*' --to standby:7083 --every 1m\n",
+      [](CLI::App& command, auto& draft) {
+        Replicate& options = draft.options;
+        command.add_option("tables", options.tables, "DB.TABLE or DB.*")->required();
+        command.add_option("--to", options.target, "the server that keeps the replicas")
+            ->type_name("ENDPOINT")
+            ->required();
+        command.add_option("--every", options.every, "repeat until Ctrl-C, such as 1m")
+            ->type_name("TIME");
+        for (const auto& [flag, file] : {std::pair("tls-ca", &Credentials::tls_ca),
+                                         std::pair("tls-cert", &Credentials::tls_cert),
+                                         std::pair("tls-key", &Credentials::tls_key),
+                                         std::pair("token-file", &Credentials::token_file)}) {
+          command
+              .add_option(std::string("--to-") + flag,
+                          options.credentials.*file,
+                          std::string("for that server, in place of --") + flag)
+              ->type_name("FILE");
+        }
+      });
+  Add<Promote>(app,
+               choose,
+               "promote",
+               "Makes ordinary tables of replicas, as they are now. It does not need their source."
+               "\n\nExample:\n  skepctl promote 'sales.*' --endpoint standby:7083\n",
+               [](CLI::App& command, auto& draft) {
+                 command.add_option("tables", draft.options.tables, "DB.TABLE or DB.*")->required();
+               });
+}
+
 }  // namespace
 
 void DefineOperations(CLI::App& app, const Choose& choose) {
@@ -104,6 +141,7 @@ void DefineOperations(CLI::App& app, const Choose& choose) {
                    ->required();
              });
   DefineWarehouseCommands(app, choose);
+  DefineReplicaCommands(app, choose);
   Add<Backup>(app,
               choose,
               "backup",

@@ -1,5 +1,4 @@
 #include <algorithm>
-#include <chrono>
 #include <map>
 #include <memory>
 #include <optional>
@@ -13,11 +12,10 @@
 #include "client/cli/arguments/usage.h"
 #include "client/cli/commands.h"
 #include "client/cli/output/exit_codes.h"
-#include "client/cli/output/human.h"
 #include "client/cli/output/print.h"
+#include "client/cli/repeat.h"
 #include "client/iceberg/sync.h"
 #include "client/table/iceberg_table.h"
-#include "skep/errors.h"
 #include "storage/base/counted.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
@@ -51,12 +49,6 @@ absl::Status ParseSyncedNames(const IcebergSync& given, iceberg::SyncOptions* op
   }
   if (options->source != options->target || !given.metastore.uris.empty()) return absl::OkStatus();
   return UsageError("the copies keep their tables' names, so give another database with --to");
-}
-
-absl::StatusOr<std::chrono::milliseconds> SpanOption(const std::string& text, const char* option) {
-  if (const auto span = ParseSpan(text)) return *span;
-  return UsageError(
-      fmt::format("{} takes a positive time such as 5m, not '{}'", option, Printable(text)));
 }
 
 absl::StatusOr<iceberg::SyncOptions> SyncOptionsOf(Run& run, const IcebergSync& given) {
@@ -325,20 +317,11 @@ absl::StatusOr<int> SyncAsAsked(Run& run,
   if (given.every.empty()) return job.Once();
   SKEP_ASSIGN_OR_RETURN(const auto interval, SpanOption(given.every, "--every"));
   if (options.dry_run) return job.Once();
-  Context& io = run.io();
-  for (bool first = true; !io.interrupted; first = false) {
-    const MonoTime due = io.clock.MonoNow() + interval;
-    absl::Status status = job.Once().status();
-    if (!status.ok() && !io.interrupted) {
-      const bool passing = client::IsWorthARetry(status) ||
-                           client::IsWorthANewTransaction(status) ||
-                           MetadataOf(status)["errno"] == "EHOSTUNREACH";
-      if (first || (!passing && !job.MayPass(status))) return status;
-      run.Warn(MessageOf(status) + "; trying again at the next sync");
-    }
-    while (!io.interrupted && io.clock.MonoNow() < due)
-      io.clock.SleepUntil(std::min(due, io.clock.MonoNow() + std::chrono::milliseconds(50)), {});
-  }
+  SKEP_RETURN_IF_ERROR(RepeatEvery(
+      run,
+      interval,
+      [&] { return job.Once().status(); },
+      [&](const absl::Status& error) { return job.MayPass(error); }));
   return kDone;
 }
 

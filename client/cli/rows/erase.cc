@@ -11,6 +11,7 @@
 #include <fmt/format.h>
 
 #include "client/catalog/erase_files.h"
+#include "client/cli/arguments/resource.h"
 #include "client/cli/commands.h"
 #include "client/cli/output/confirm.h"
 #include "client/cli/output/exit_codes.h"
@@ -25,6 +26,7 @@
 #include "storage/base/text.h"
 #include "storage/fs/location.h"
 #include "storage/model/known_properties.h"
+#include "storage/model/replica_source.h"
 
 namespace skep::cli {
 namespace {
@@ -252,6 +254,14 @@ class EraseJob {
       for (const TableName& copy : iceberg::FindCopiesOf(run_.io().fs, catalog, source))
         copies.push_back("the Iceberg table " + copy.ToString() +
                          "; drop it with its files, and sync again");
+      v1::GetAttachmentsRequest request;
+      *request.mutable_owner() = ProtoName(table.name);
+      request.set_prefix(kReplicaAttachment);
+      SKEP_ASSIGN_OR_RETURN(const auto replicas, run_.Call(std::move(request)));
+      for (const v1::Attachment& replica : replicas.attachments())
+        copies.push_back(fmt::format("the replica of {} at {}; replicate, and then erase there too",
+                                     table.name.ToString(),
+                                     replica.value()));
       if (fs::IsObjectStore(table.location))
         copies.push_back("earlier versions of the objects below " + table.location +
                          ", if the bucket keeps them");

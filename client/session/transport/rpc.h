@@ -28,6 +28,7 @@ SKEP_RPC(AdminService, CreateBackup);
 SKEP_RPC(AdminService, ExplainCleaner);
 SKEP_RPC(AdminService, ExplainCompaction);
 SKEP_RPC(AdminService, ExplainLock);
+SKEP_RPC(AdminService, FindActive);
 SKEP_RPC(AdminService, GetStatus);
 SKEP_RPC(AdminService, HandOver);
 SKEP_RPC(AdminService, MoveTable);
@@ -45,6 +46,7 @@ SKEP_RPC(SessionService, BeginTransaction);  // over a stream only
 SKEP_RPC(TableService, AcceptFiles);
 SKEP_RPC(TableService, AllocateWriteIds);
 SKEP_RPC(TableService, CheckFiles);
+SKEP_RPC(TableService, CommitReplicas);
 SKEP_RPC(TableService, CreateDatabase);
 SKEP_RPC(TableService, CreateTable);
 SKEP_RPC(TableService, DropDatabase);

@@ -89,7 +89,8 @@ absl::StatusOr<std::vector<std::string>> PartitionsThatDiffer(
   for (const CommittedVersion& version : later.versions) {
     for (const auto& [first, last] : version.write_ids.intervals()) {
       written.AddRange(first, last);
-      if (version.op == VersionOp::kRestore) restored.AddRange(first, last);
+      if (version.op == VersionOp::kRestore || version.op == VersionOp::kReplicate)
+        restored.AddRange(first, last);
     }
   }
   SKEP_ASSIGN_OR_RETURN(

@@ -30,13 +30,16 @@ class ChangePlanner {
   absl::Status SetVersions(const std::vector<CommittedVersion>& versions) {
     WriteIdSnapshot ids = past_.version().write_ids;
     for (auto version = versions.rbegin(); version != versions.rend(); ++version) {
-      if (version->op == VersionOp::kRestore) {
+      if (version->op == VersionOp::kRestore || version->op == VersionOp::kReplicate) {
         return MakeError(
             ErrorReason::kNotEnoughHistory,
-            fmt::format("a restore has lost the order of the commits that make version {0} of {1}; "
-                        "the oldest range of changes that reaches past it starts at {0}",
+            fmt::format("{2} the commits that make version {0} of {1}; the oldest range of changes "
+                        "that reaches past it starts at {0}",
                         version->number,
-                        ids.table.ToString()),
+                        ids.table.ToString(),
+                        version->op == VersionOp::kRestore
+                            ? "a restore has lost the order of"
+                            : "only the source can tell apart what a replica received together:"),
             {{"oldestVersion", std::to_string(version->number)}});
       }
       Step& step = steps_[version->write_ids.intervals().at(0).first];

@@ -1,0 +1,86 @@
+#include <algorithm>
+#include <utility>
+
+#include "client/catalog/replica/replication.h"
+#include "client/catalog/replica/staging_area.h"
+#include "client/session/session_impl.h"
+#include "client/table/warehouse_check.h"
+#include "storage/base/status_macros.h"
+#include "storage/compact/trash/trash.h"
+#include "storage/model/errors.h"
+#include "storage/table/fenced_file_system.h"
+
+namespace skep::client {
+namespace {
+
+absl::StatusOr<std::vector<TableInfo>> FindReplicas(Session& session, const TableChoice& choice) {
+  SKEP_ASSIGN_OR_RETURN(std::vector<TableInfo> tables, ListTablesAndViews(session, ""));
+  std::erase_if(tables, [&](const TableInfo& table) {
+    return !choice.Contains(table.name) || !IsReplica(table);
+  });
+  for (const TableName& name : choice.names) {
+    const TableChoice one{{name}};
+    if (std::ranges::any_of(tables, [&](const auto& table) { return one.Contains(table.name); }))
+      continue;
+    const std::string text = name.table.empty() ? name.database + ".*" : name.ToString();
+    return MakeError(ErrorReason::kNoSuchTable,
+                     text + " names no replica on this server; it may be promoted already, or "
+                            "else give the replica's server with --endpoint",
+                     {{"table", text}});
+  }
+  return tables;
+}
+
+// Their write ids will be given out again. They go to the trash, because after a restore they may
+// be the last copy of writes that were committed.
+absl::Status RemoveUncommitted(TransactionCore& txn,
+                               fs::FileSystem& fs,
+                               const TableInfo& replica,
+                               const ValidIds& ids,
+                               Timestamp now) {
+  const compact::TrashBatch batch{now, compact::TrashReason::kAborted};
+  const auto remove = [&](const std::string& partition, const std::string& name) {
+    const std::string dir = PartitionDirectory(replica.location, partition);
+    absl::Status moved = compact::MoveToTrash(fs, dir, name, batch);
+    if (absl::IsNotFound(moved)) return absl::OkStatus();  // the daemon was faster
+    SKEP_RETURN_IF_ERROR(moved);
+    SKEP_RETURN_IF_ERROR(fs.SyncDirectory(batch.PathIn(dir)));
+    return fs.SyncDirectory(dir);
+  };
+  SKEP_RETURN_IF_ERROR(ForEachUncommitted(txn, fs, replica, &ids, nullptr, remove));
+  return fs.RemoveTree(fs::JoinPath(replica.location, StagingArea::kDirectory));
+}
+
+}  // namespace
+
+absl::StatusOr<std::vector<TableName>> PromoteReplicas(Session& session,
+                                                       fs::FileSystem& fs,
+                                                       const ReplicationOptions& options) {
+  SKEP_ASSIGN_OR_RETURN(const auto txn,
+                        BeginReplication(session, options.tables, options.lock, options.on_wait));
+  SKEP_ASSIGN_OR_RETURN(const auto replicas, FindReplicas(session, options.tables));
+  std::vector<TableName> names;
+  std::vector<const TableInfo*> tables;
+  std::vector<v1::ReplicaChange> changes;
+  for (const TableInfo& replica : replicas) {
+    names.push_back(replica.name);
+    if (IsTransactional(replica.kind)) tables.push_back(&replica);
+    changes.emplace_back().set_kind(v1::ReplicaChange::KIND_PROMOTE);
+    changes.back().set_table_id(replica.id.value());
+  }
+  ReplicaCommitter committer(session, *txn);
+  SKEP_RETURN_IF_ERROR(committer.Probe());
+  if (options.dry_run) return names;
+  SKEP_RETURN_IF_ERROR(LockTables(*txn, names, LockMode::kExclWrite, options.lock));
+  SKEP_ASSIGN_OR_RETURN(const auto write_ids, ReadWriteIds(session, txn->id(), tables));
+  table::FencedFileSystem fenced(fs, [&] { return txn->core()->CheckLease(); });
+  for (const TableInfo* table : tables) {
+    SKEP_RETURN_IF_ERROR(CheckWarehouse(session, fs, {table->location}));
+    SKEP_RETURN_IF_ERROR(RemoveUncommitted(
+        *txn->core(), fenced, *table, write_ids.at(table->id).ids, session.impl().clock().Now()));
+  }
+  SKEP_RETURN_IF_ERROR(committer.Commit(std::move(changes)));
+  return names;
+}
+
+}  // namespace skep::client

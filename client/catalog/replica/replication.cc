@@ -1,0 +1,292 @@
+#include "client/catalog/replica/replication.h"
+
+#include <algorithm>
+#include <deque>
+#include <map>
+#include <set>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "client/catalog/replica/replica_places.h"
+#include "client/catalog/replica/table_copy.h"
+#include "client/session/session_impl.h"
+#include "client/table/warehouse_check.h"
+#include "proto/wire/base_wire.h"
+#include "skep/errors.h"
+#include "storage/base/status_macros.h"
+#include "storage/base/text.h"
+#include "storage/model/errors.h"
+#include "storage/table/fenced_file_system.h"
+
+namespace skep::client {
+namespace {
+
+absl::Status CannotReplicate(const std::string& what, const std::string& why) {
+  return MakeError(ErrorReason::kOperationNotAllowed,
+                   "cannot replicate " + what + ": " + why,
+                   {{"table", what}, {"operation", "replicate"}});
+}
+
+// One attempt, in one transaction of each server.
+class ReplicationRound {
+ public:
+  ReplicationRound(Session& source,
+                   Session& target,
+                   fs::FileSystem& fs,
+                   const ReplicationOptions& options,
+                   const SourceSnapshot& snapshot,
+                   Transaction& txn)
+      : options_(options),
+        unfenced_(fs),
+        fenced_(fs, [&txn] { return txn.core()->CheckLease(); }),
+        context_{source, target, snapshot, txn, fenced_, [&options, &txn] {
+                   SKEP_RETURN_IF_ERROR(options.poll());
+                   return txn.core()->CheckLease();
+                 }} {}
+
+  absl::StatusOr<std::vector<ReplicatedTable>> Run() {
+    SKEP_RETURN_IF_ERROR(FindReplicas());
+    SKEP_RETURN_IF_ERROR(CheckNames());
+    SKEP_RETURN_IF_ERROR(CheckSourceHasNotGoneBack());
+    SKEP_RETURN_IF_ERROR(Plan());
+    const bool has_work = !dropped_.empty() || std::ranges::any_of(copies_, &TableCopy::has_work);
+    if (has_work && !options_.dry_run) SKEP_RETURN_IF_ERROR(Execute());
+    return Report();
+  }
+
+ private:
+  Session& source() const { return context_.source_session; }
+  Session& target() const { return context_.target_session; }
+  const SourceSnapshot& snapshot() const { return context_.snapshot; }
+
+  absl::Status FindReplicas() {
+    SKEP_ASSIGN_OR_RETURN(const auto active, target().impl().Call(v1::FindActiveRequest()));
+    target_store_ = active.store_id();
+    if (target_store_ == snapshot().store) {
+      return CannotReplicate("to " + target().impl().options().endpoint,
+                             "that is the source's own store, or a copy of it; give --to a server "
+                             "that began with an empty store");
+    }
+    SKEP_ASSIGN_OR_RETURN(targets_, ListTablesAndViews(target(), ""));
+    std::set<TableId> wanted;
+    for (const TableInfo& table : snapshot().tables) wanted.insert(table.id);
+    for (const TableInfo& table : targets_) {
+      const std::optional<ReplicaSource> of = SourceOfReplica(table);
+      if (!of || of->store != snapshot().store || !options_.tables.Contains(table.name)) continue;
+      // A replica that UNDROP has brought back may be the second of its source.
+      if (!wanted.contains(of->table) || !replicas_.emplace(of->table, &table).second)
+        dropped_.push_back(&table);
+    }
+    return absl::OkStatus();
+  }
+
+  absl::Status CheckNames() const {
+    for (const TableInfo& table : targets_) {
+      const std::optional<ReplicaSource> of = SourceOfReplica(table);
+      if (!snapshot().copied.contains(table.name) || (of && of->store == snapshot().store)) continue;
+      return CannotReplicate(
+          table.name.ToString(),
+          fmt::format("the target has a table of this name that is {}; rename or drop it there",
+                      of ? "the replica of another server's" : "not a replica, or was promoted"));
+    }
+    for (const TableName& name : options_.tables.names) {
+      const auto matches = [one = TableChoice{{name}}](const TableInfo& table) {
+        return one.Contains(table.name);
+      };
+      if (std::ranges::any_of(snapshot().tables, matches) ||
+          std::ranges::any_of(dropped_, [&](const TableInfo* table) { return matches(*table); }))
+        continue;
+      const std::string text = name.table.empty() ? name.database + ".*" : name.ToString();
+      return MakeError(ErrorReason::kNoSuchTable,
+                       text + " names no table of the source; see `skepctl show tables`",
+                       {{"table", text}});
+    }
+    return absl::OkStatus();
+  }
+
+  // A store loses only its newest write batches. So a source that knows the transaction of a
+  // replica's snapshot knows all that the replica has.
+  absl::Status CheckSourceHasNotGoneBack() {
+    std::map<TxnId, std::vector<std::string>> tables;
+    for (const TableInfo& table : targets_) {
+      const std::optional<ReplicaSource> of = SourceOfReplica(table);
+      if (of && of->store == snapshot().store && options_.tables.Contains(table.name))
+        tables[of->txn].push_back(table.name.ToString());
+    }
+    std::vector<std::string> ahead;
+    for (const auto& [txn, names] : tables) {
+      v1::GetTransactionRequest request;
+      request.set_txn_id(txn.value());
+      absl::Status known = source().impl().Call(std::move(request)).status();
+      if (ReasonOf(known) != ErrorReason::kNoSuchTxn) SKEP_RETURN_IF_ERROR(known);
+      if (!known.ok() || txn >= snapshot().txn->id())
+        ahead.insert(ahead.end(), names.begin(), names.end());
+    }
+    if (ahead.empty()) return absl::OkStatus();
+    return CannotReplicate(JoinText(ahead, ", "),
+                           "the source has been restored to an earlier state, so the replica may "
+                           "have the last copy of later changes. On the target, either drop each of "
+                           "these with DROP TABLE, or promote and rename it; it is then copied again");
+  }
+
+  absl::Status Plan() {
+    std::vector<const TableInfo*> with_files;
+    std::vector<std::string> locations;
+    for (const auto& [id, replica] : replicas_) {
+      if (IsTransactional(replica->kind)) with_files.push_back(replica);
+      if (IsTransactional(replica->kind)) locations.push_back(replica->location);
+    }
+    SKEP_ASSIGN_OR_RETURN(auto write_ids, ReadWriteIds(target(), context_.txn.id(), with_files));
+    SKEP_RETURN_IF_ERROR(CheckWarehouse(target(), fenced_, locations));
+    locations.clear();
+    for (const TableInfo& table : snapshot().tables) {
+      if (IsTransactional(table.kind)) locations.push_back(table.location);
+    }
+    SKEP_RETURN_IF_ERROR(CheckWarehouse(source(), fenced_, locations));
+
+    ReplicaPlaces places(target(), fenced_, snapshot(), targets_);
+    for (const std::string& database : options_.tables.Databases())
+      SKEP_RETURN_IF_ERROR(places.Survey(database));
+    if (!options_.dry_run) SKEP_RETURN_IF_ERROR(places.RemoveAbandoned());
+    for (const TableInfo& table : snapshot().tables) {
+      if (table.kind == TableKind::kExternal) continue;
+      std::optional<TableCopy::Replica> replica;
+      std::string location;
+      if (const auto known = replicas_.find(table.id); known != replicas_.end()) {
+        replica = {*known->second, std::move(write_ids[known->second->id])};
+        location = known->second->location;
+      } else if (IsTransactional(table.kind)) {
+        SKEP_ASSIGN_OR_RETURN(location, places.PlaceOf(table));
+      }
+      SKEP_RETURN_IF_ERROR(
+          copies_.emplace_back(context_, table, std::move(replica), std::move(location)).Plan());
+    }
+    return absl::OkStatus();
+  }
+
+  // So that an erasure at the source can name the replica.
+  absl::Status NoteReplicaAtSource(const TableName& name) {
+    v1::UpdateTableRequest request;
+    wire::ToProto(name, request.mutable_name());
+    v1::Attachment& note = *request.add_attachments();
+    note.set_key(fmt::format("{}{:016x}", kReplicaAttachment, target_store_));
+    note.set_value(target().impl().options().endpoint);
+    return source().impl().Call(std::move(request)).status();
+  }
+
+  absl::Status CreateDatabase(const std::string& name) {
+    v1::ListDatabasesRequest find;
+    find.set_name(name);
+    SKEP_ASSIGN_OR_RETURN(const auto found, source().impl().Call(std::move(find)));
+    for (const auto& database : found.databases()) {
+      v1::CreateDatabaseRequest request;
+      request.set_name(name);
+      request.set_comment(database.comment());
+      request.set_owner(database.owner());
+      *request.mutable_properties() = database.properties();
+      SKEP_RETURN_IF_ERROR(target().impl().Call(std::move(request)).status());
+    }
+    return absl::OkStatus();
+  }
+
+  absl::Status Copy() {
+    std::vector<TableName> changing;
+    std::set<std::string> databases;
+    for (const TableCopy& copy : copies_) {
+      if (!copy.has_work()) continue;
+      if (copy.replica()) {
+        changing.push_back(copy.replica()->table.name);
+        continue;
+      }
+      const TableInfo& table = copy.source();
+      if (databases.insert(table.name.database).second)
+        SKEP_RETURN_IF_ERROR(CreateDatabase(table.name.database));
+      if (IsTransactional(table.kind)) SKEP_RETURN_IF_ERROR(NoteReplicaAtSource(table.name));
+    }
+    // These keep the tables from being dropped or moved.
+    SKEP_RETURN_IF_ERROR(LockTables(context_.txn, changing, LockMode::kExclWrite, options_.lock));
+    for (TableCopy& copy : copies_) SKEP_RETURN_IF_ERROR(copy.Fill());
+    // Only now is it certain that no file was cleaned while it was being listed or read.
+    SKEP_RETURN_IF_ERROR(snapshot().txn->core()->CheckLease());
+    return snapshot().txn->Commit();
+  }
+
+  absl::Status Execute() {
+    ReplicaCommitter committer(target(), context_.txn);
+    SKEP_RETURN_IF_ERROR(committer.Probe());
+    std::vector<TableName> exclusive;
+    std::vector<v1::ReplicaChange> changes;
+    for (const TableInfo* table : dropped_) {
+      exclusive.push_back(table->name);
+      changes.emplace_back().set_kind(v1::ReplicaChange::KIND_DROP);
+      changes.back().set_table_id(table->id.value());
+    }
+    for (const TableCopy& copy : copies_) {
+      if (!copy.changes()) continue;
+      if (copy.excludes_readers()) exclusive.push_back(copy.replica()->table.name);
+      SKEP_ASSIGN_OR_RETURN(changes.emplace_back(), copy.Change());
+    }
+    SKEP_RETURN_IF_ERROR(Copy());
+    SKEP_RETURN_IF_ERROR(LockTables(context_.txn, exclusive, LockMode::kExclusive, options_.lock));
+    for (TableCopy& copy : copies_) SKEP_RETURN_IF_ERROR(copy.Install());
+    SKEP_RETURN_IF_ERROR(committer.Commit(std::move(changes)));
+    for (const TableCopy& copy : copies_) copy.Release(unfenced_);
+    return absl::OkStatus();
+  }
+
+  std::vector<ReplicatedTable> Report() const {
+    std::vector<ReplicatedTable> report;
+    for (const TableInfo* table : dropped_)
+      report.push_back({table->name, ReplicatedTable::Outcome::kDropped});
+    for (const TableCopy& copy : copies_) report.push_back(copy.report());
+    for (const TableInfo& table : snapshot().tables) {
+      if (table.kind == TableKind::kExternal)
+        report.push_back({table.name, ReplicatedTable::Outcome::kSkipped});
+    }
+    std::ranges::stable_sort(report, {}, &ReplicatedTable::name);
+    return report;
+  }
+
+  const ReplicationOptions& options_;
+  fs::FileSystem& unfenced_;
+  table::FencedFileSystem fenced_;
+  const TableCopy::Context context_;
+  uint64_t target_store_ = 0;
+  std::vector<TableInfo> targets_;                // all tables of the target
+  std::map<TableId, const TableInfo*> replicas_;  // by the source's id
+  std::vector<const TableInfo*> dropped_;         // replicas whose source is gone
+  std::deque<TableCopy> copies_;
+};
+
+absl::StatusOr<std::vector<ReplicatedTable>> ReplicateOnce(Session& source,
+                                                           Session& target,
+                                                           fs::FileSystem& fs,
+                                                           const ReplicationOptions& options) {
+  // The lock comes first, so that no replica is newer than the snapshot.
+  SKEP_ASSIGN_OR_RETURN(const auto txn,
+                        BeginReplication(target, options.tables, options.lock, options.on_wait));
+  SKEP_ASSIGN_OR_RETURN(const SourceSnapshot snapshot, SourceSnapshot::Take(source, options.tables));
+  auto report = ReplicationRound(source, target, fs, options, snapshot, *txn).Run();
+  if (!report.ok()) return report;
+  // They have nothing left to commit, but an abort would stay on record.
+  snapshot.txn->Commit().IgnoreError();
+  txn->Commit().IgnoreError();
+  return report;
+}
+
+}  // namespace
+
+absl::StatusOr<std::vector<ReplicatedTable>> ReplicateTables(Session& source,
+                                                             Session& target,
+                                                             fs::FileSystem& fs,
+                                                             const ReplicationOptions& options) {
+  constexpr int kMostAttempts = 5;
+  for (int attempt = 1;; ++attempt) {
+    auto report = ReplicateOnce(source, target, fs, options);
+    if (attempt == kMostAttempts || !IsWorthANewTransaction(report.status())) return report;
+    SKEP_RETURN_IF_ERROR(options.poll());
+  }
+}
+
+}  // namespace skep::client

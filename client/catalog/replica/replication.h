@@ -1,0 +1,47 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <vector>
+
+#include <absl/status/statusor.h>
+
+#include "client/catalog/replica/replica_catalog.h"
+#include "skep/session.h"
+#include "storage/fs/checksum.h"
+
+namespace skep::client {
+
+struct ReplicationOptions {
+  TableChoice tables;
+  bool dry_run = false;
+  LockOptions lock = {};
+  fs::Poll poll;  // is called on any thread; its error ends the work
+  std::function<void(const std::string&)> on_wait;
+};
+
+struct ReplicatedTable {
+  enum class Outcome { kUnchanged, kCreated, kUpdated, kDropped, kSkipped };
+
+  TableName name;
+  Outcome outcome = Outcome::kUnchanged;
+  int64_t copied_files = 0;
+  int64_t copied_bytes = 0;
+};
+
+// Brings the replicas on `target` to one snapshot of `source`, in one commit. External tables are
+// skipped. After an error or a kill the replicas are as they were, and the next call keeps the files
+// that have been copied.
+absl::StatusOr<std::vector<ReplicatedTable>> ReplicateTables(Session& source,
+                                                             Session& target,
+                                                             fs::FileSystem& fs,
+                                                             const ReplicationOptions& options);
+
+// Makes ordinary tables of replicas, in one commit, and returns their names. The source is not
+// needed. Errors: kNoSuchTable if a name matches no replica.
+absl::StatusOr<std::vector<TableName>> PromoteReplicas(Session& session,
+                                                       fs::FileSystem& fs,
+                                                       const ReplicationOptions& options);
+
+}  // namespace skep::client

@@ -1,0 +1,89 @@
+#include "client/catalog/replica/source_snapshot.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "client/session/session_impl.h"
+#include "storage/base/status_macros.h"
+#include "storage/model/errors.h"
+#include "storage/model/replica_source.h"
+
+namespace skep::client {
+namespace {
+
+// These are derived from the view and the statistics, and hold ids of their own server.
+bool IsLocalProperty(const Properties::value_type& property) {
+  const std::string& key = property.first;
+  return key == kReplicaProperty || key == "_meta.statistics" || key.starts_with("_meta.view.") ||
+         key.starts_with("skep.view.");
+}
+
+absl::Status ListChosen(Session& session, const TableChoice& choice, SourceSnapshot& snapshot) {
+  for (const std::string& database : choice.Databases()) {
+    SKEP_ASSIGN_OR_RETURN(auto tables, ListTablesAndViews(session, database));
+    for (TableInfo& table : tables) {
+      snapshot.existing.insert(table.id);
+      if (!choice.Contains(table.name)) continue;
+      if (table.kind != TableKind::kExternal) snapshot.copied.insert(table.name);
+      snapshot.tables.push_back(std::move(table));
+    }
+  }
+  return absl::OkStatus();
+}
+
+bool HaveSameDefinitions(const SourceSnapshot& a, const SourceSnapshot& b) {
+  return std::ranges::equal(a.tables, b.tables, [&](const TableInfo& x, const TableInfo& y) {
+    return x.id == y.id && x.location == y.location &&
+           (x.kind == TableKind::kExternal || a.Definition(x) == b.Definition(y));
+  });
+}
+
+}  // namespace
+
+TableRow SourceSnapshot::Definition(const TableRow& table) const {
+  TableRow row{.name = table.name,
+               .kind = table.kind,
+               .format = table.format,
+               .schema = table.schema,
+               .properties = table.properties,
+               .view = table.view,
+               .constraints = table.constraints};
+  std::erase_if(row.properties, IsLocalProperty);
+  if (row.view) row.view->built_from.clear();
+  std::erase_if(row.constraints, [&](const TableConstraint& key) {
+    return key.kind == TableConstraint::Kind::kForeignKey && !copied.contains(key.parent);
+  });
+  return row;
+}
+
+// A snapshot does not cover properties, yet an ingest's position must fit the rows. So it is taken
+// between two listings that agree.
+absl::StatusOr<SourceSnapshot> SourceSnapshot::Take(Session& session, const TableChoice& choice) {
+  constexpr int kMostAttempts = 100;
+  SKEP_ASSIGN_OR_RETURN(const auto active, session.impl().Call(v1::FindActiveRequest()));
+  SourceSnapshot before;
+  SKEP_RETURN_IF_ERROR(ListChosen(session, choice, before));
+  for (int attempt = 0; attempt < kMostAttempts; ++attempt) {
+    SourceSnapshot snapshot{.store = active.store_id()};
+    SKEP_ASSIGN_OR_RETURN(snapshot.txn, session.Begin({.mode = TransactionMode::kReadOnly}));
+    SKEP_RETURN_IF_ERROR(ListChosen(session, choice, snapshot));
+    if (!HaveSameDefinitions(before, snapshot)) {
+      SKEP_RETURN_IF_ERROR(snapshot.txn->Commit());
+      before = {};
+      SKEP_RETURN_IF_ERROR(ListChosen(session, choice, before));
+      continue;
+    }
+    std::vector<const TableInfo*> tables;
+    for (const TableInfo& table : snapshot.tables) {
+      if (IsTransactional(table.kind)) tables.push_back(&table);
+    }
+    SKEP_ASSIGN_OR_RETURN(snapshot.write_ids, ReadWriteIds(session, snapshot.txn->id(), tables));
+    SKEP_ASSIGN_OR_RETURN(snapshot.txns, snapshot.txn->core()->GetTxnSnapshot());
+    return snapshot;
+  }
+  return MakeError(ErrorReason::kSnapshotTooOld,
+                   "the tables' definitions or the positions of their ingests change all the time; "
+                   "replicate fewer tables in one command, or let the ingests commit less often");
+}
+
+}  // namespace skep::client

@@ -1,0 +1,290 @@
+#include "client/catalog/replica/staging_area.h"
+
+#include <algorithm>
+#include <atomic>
+#include <filesystem>
+#include <map>
+#include <set>
+#include <system_error>
+#include <utility>
+
+#include "storage/base/crc32c.h"
+#include "storage/base/status_macros.h"
+#include "storage/format/orc/acid/acid_schema.h"
+#include "storage/fs/location.h"
+#include "storage/model/errors.h"
+#include "storage/table/for_each.h"
+#include "storage/table/record/manifest.h"
+#include "storage/table/record/recorded_files.h"
+#include "storage/table/source_errors.h"
+#include "storage/table/sources.h"
+
+namespace skep::client {
+namespace {
+
+constexpr std::string_view kClaimPrefix = "_claim_";  // and a ReplicaSource, with underscores
+constexpr size_t kFewCopies = 4;                      // which are not worth threads
+
+std::string PathBelowOrSelf(const std::string& dir, const std::string& name) {
+  return name.empty() ? dir : fs::JoinPath(dir, name);
+}
+
+absl::StatusOr<bool> IsPresent(fs::FileSystem& fs, const std::string& path) {
+  absl::Status status = fs.Stat(path).status();
+  if (status.ok() || absl::IsNotFound(status)) return status.ok();
+  return status;
+}
+
+}  // namespace
+
+StagingArea::StagingArea(fs::FileSystem& fs, std::string location, fs::Poll poll)
+    : fs_(fs),
+      location_(std::move(location)),
+      root_(fs::JoinPath(location_, kDirectory)),
+      poll_(std::move(poll)) {}
+
+absl::StatusOr<std::optional<ReplicaSource>> StagingArea::FindClaim(fs::FileSystem& fs,
+                                                                    const std::string& location) {
+  SKEP_ASSIGN_OR_RETURN(const auto entries,
+                        fs::ListOrEmpty(fs, fs::JoinPath(location, kDirectory)));
+  for (const fs::DirEntry& entry : entries) {
+    if (entry.kind != fs::EntryKind::kFile || !entry.name.starts_with(kClaimPrefix)) continue;
+    std::string text = entry.name.substr(kClaimPrefix.size());
+    std::ranges::replace(text, '_', '/');
+    if (const auto source = ReplicaSource::Parse(text)) return source;
+  }
+  return std::nullopt;
+}
+
+absl::Status StagingArea::Claim(const ReplicaSource& source) {
+  claim_ = std::string(kClaimPrefix) + source.ToString();
+  std::ranges::replace(claim_, '/', '_');
+  SKEP_RETURN_IF_ERROR(fs_.CreateDirectories(root_));
+  const std::string path = fs::JoinPath(root_, claim_);
+  SKEP_RETURN_IF_ERROR(fs_.RemoveFile(path));
+  return fs::WriteSmallFile(fs_, path, "");
+}
+
+std::string StagingArea::StagedPath(const std::string& partition, const std::string& name) const {
+  const auto dir = acid::ParseDirName(name).value_or(std::nullopt);
+  return PathBelowOrSelf(PartitionDirectory(root_, partition),
+                         dir ? NameWithoutVisibility(*dir) : name);
+}
+
+absl::Status StagingArea::Withdraw(const std::string& partition, const std::string& name) {
+  const std::string dir = PartitionDirectory(location_, partition);
+  const std::string path = fs::JoinPath(dir, name);
+  const std::string staged = StagedPath(partition, name);
+  SKEP_RETURN_IF_ERROR(fs_.CreateDirectories(fs::ParentPath(staged)));
+  absl::Status moved = fs_.RenameNoReplace(path, staged);
+  // The daemon removes aborted outputs too.
+  if (absl::IsAlreadyExists(moved) || absl::IsNotFound(moved)) moved = fs_.RemoveTree(path);
+  SKEP_RETURN_IF_ERROR(moved);
+  return fs_.SyncDirectory(dir);
+}
+
+// Gives the staged directory its markers, and no file that an earlier process left in vain.
+absl::Status StagingArea::Prepare(const std::string& from,
+                                  const PartitionPlan& plan,
+                                  const PlannedDirectory& planned) {
+  const std::string staged = StagedPath(plan.partition, planned.name);
+  std::set<std::string> dirs = {staged};
+  for (const auto& [path, size] : planned.files)
+    dirs.insert(fs::ParentPath(fs::JoinPath(staged, path)));
+  for (const std::string& dir : dirs) SKEP_RETURN_IF_ERROR(fs_.CreateDirectories(dir));
+  if (planned.name.empty()) return absl::OkStatus();
+  SKEP_ASSIGN_OR_RETURN(std::vector<std::string> left, table::ListVisibleFiles(fs_, staged));
+  SKEP_ASSIGN_OR_RETURN(const auto entries, fs_.List(staged));
+  for (const fs::DirEntry& entry : entries) {
+    if (entry.kind == fs::EntryKind::kFile) left.push_back(entry.name);
+  }
+  for (const std::string& path : left) {
+    if (!planned.files.contains(path))
+      SKEP_RETURN_IF_ERROR(fs_.RemoveFile(fs::JoinPath(staged, path)));
+  }
+
+  std::map<std::string_view, std::string> markers;
+  if (planned.source.empty()) {
+    markers[acid::kAcidVersionFile] = orc::kAcidVersion;
+    if (plan.dropped) markers[acid::kDroppedFile];
+  } else {
+    constexpr int64_t kLargestMarker = 1 << 16;
+    const std::string source = fs::JoinPath(from, planned.source);
+    const absl::StatusOr<std::vector<fs::DirEntry>> theirs = fs_.List(source);
+    SKEP_RETURN_IF_ERROR(table::GoneIfNotFound(theirs.status(), source));
+    for (const std::string_view name :
+         {acid::kAcidVersionFile, acid::kDroppedFile, acid::kMetadataFile}) {
+      // An output's metadata names a transaction of the source, and its suffix says the rest.
+      if (std::ranges::count(*theirs, name, &fs::DirEntry::name) == 0 ||
+          (planned.is_output && name == acid::kMetadataFile))
+        continue;
+      SKEP_ASSIGN_OR_RETURN(markers[name],
+                            fs::ReadSmallFile(fs_, fs::JoinPath(source, name), kLargestMarker));
+    }
+  }
+  if (planned.files.empty() && acid::DirKindOf(planned.name) == acid::DirKind::kBase)
+    markers[acid::kEmptyBaseFile];
+  for (const auto& [name, bytes] : markers)
+    SKEP_RETURN_IF_ERROR(fs::WriteSmallFile(fs_, fs::JoinPath(staged, name), bytes));
+  return absl::OkStatus();
+}
+
+// A stream's file is whole at its flushed length, so only `size` bytes are copied.
+absl::StatusOr<bool> StagingArea::CopyUnlessThere(const std::string& from,
+                                                  const std::string& to,
+                                                  int64_t size,
+                                                  std::optional<uint32_t> checksum) {
+  const auto source = fs_.OpenForRead(from);
+  SKEP_RETURN_IF_ERROR(table::GoneIfNotFound(source.status(), from));
+  if (const auto earlier = fs_.OpenForRead(to); !absl::IsNotFound(earlier.status())) {
+    SKEP_RETURN_IF_ERROR(earlier.status());
+    if ((*earlier)->size() == size) {
+      if (!checksum) {
+        SKEP_ASSIGN_OR_RETURN(checksum, fs::ChecksumOf(**source, size, poll_));
+      }
+      SKEP_ASSIGN_OR_RETURN(const uint32_t found, fs::ChecksumOf(**earlier, size, poll_));
+      if (found == checksum) return false;
+    }
+    SKEP_RETURN_IF_ERROR(fs_.RemoveFile(to));
+  }
+  // It gets its name only once it is synced, because a later process does not sync it again.
+  const std::string unfinished = fs::JoinPath(fs::ParentPath(to), "_" + fs::BaseName(to) + ".part");
+  const bool renames = !fs::IsObjectStore(to);
+  if (renames) SKEP_RETURN_IF_ERROR(fs_.RemoveFile(unfinished));
+  SKEP_ASSIGN_OR_RETURN(const auto copy, fs_.Create(renames ? unfinished : to));
+  uint32_t copied = 0;
+  SKEP_RETURN_IF_ERROR(fs::ReadBlocks(**source, 0, size, [&](std::string_view block) {
+    SKEP_RETURN_IF_ERROR(poll_());
+    copied = Crc32c(block, copied);
+    return copy->Append(block);
+  }));
+  if (checksum.value_or(copied) != copied) return ChecksumMismatch(from);
+  SKEP_RETURN_IF_ERROR(copy->Close());
+  if (renames) SKEP_RETURN_IF_ERROR(fs_.RenameNoReplace(unfinished, to));
+  return true;
+}
+
+absl::StatusOr<StagingArea::Totals> StagingArea::Fill(const std::string& source_location,
+                                                      const std::vector<PartitionPlan>& plans) {
+  struct Copy {
+    const PartitionPlan* plan;
+    const PlannedDirectory* dir;
+    const FileSizes::value_type* file;
+  };
+  std::vector<Copy> dirs, files;
+  for (const PartitionPlan& plan : plans) {
+    for (const PlannedDirectory& dir : plan.directories) {
+      dirs.push_back({&plan, &dir, nullptr});
+      for (const auto& file : dir.files) files.push_back({&plan, &dir, &file});
+    }
+  }
+  const auto prepare = [&](size_t i) {
+    const PartitionPlan& plan = *dirs[i].plan;
+    return Prepare(PartitionDirectory(source_location, plan.partition), plan, *dirs[i].dir);
+  };
+  SKEP_RETURN_IF_ERROR(table::ForEachIndex(dirs.size(), prepare, kFewCopies));
+  std::atomic<int64_t> copied_files = 0, copied_bytes = 0;
+  const auto copy = [&](size_t i) -> absl::Status {
+    const auto& [plan, dir, file] = files[i];
+    const auto& [path, size] = *file;
+    const std::string from =
+        PathBelowOrSelf(PartitionDirectory(source_location, plan->partition), dir->source);
+    SKEP_ASSIGN_OR_RETURN(const bool copied,
+                          CopyUnlessThere(fs::JoinPath(from, path),
+                                          fs::JoinPath(StagedPath(plan->partition, dir->name), path),
+                                          size,
+                                          FindChecksum(dir->checksums, path)));
+    copied_files += copied ? 1 : 0;
+    copied_bytes += copied ? size : 0;
+    return absl::OkStatus();
+  };
+  SKEP_RETURN_IF_ERROR(table::ForEachIndex(files.size(), copy, kFewCopies));
+  return Totals{copied_files, copied_bytes};
+}
+
+// A stream's file gives way to a longer copy while it is being read.
+absl::Status StagingArea::ReplaceFile(const std::string& from, const std::string& to) {
+  SKEP_RETURN_IF_ERROR(fs_.CreateDirectories(fs::ParentPath(to)));
+  if (fs::IsObjectStore(to)) return fs_.CopyObject(from, to);
+  SKEP_RETURN_IF_ERROR(poll_());
+  std::error_code refused;
+  if (!fs::IsUri(to)) std::filesystem::rename(from, to, refused);
+  if (fs::IsUri(to) || refused) {
+    SKEP_RETURN_IF_ERROR(fs_.RemoveFile(to));
+    SKEP_RETURN_IF_ERROR(fs_.RenameNoReplace(from, to));
+  }
+  return fs_.SyncDirectory(fs::ParentPath(to));
+}
+
+absl::Status StagingArea::InstallDirectory(const std::string& partition,
+                                           const PlannedDirectory& planned) {
+  const std::string dir = PartitionDirectory(location_, partition);
+  const std::string staged = StagedPath(partition, planned.name);
+  const std::string target = PathBelowOrSelf(dir, planned.name);
+  SKEP_ASSIGN_OR_RETURN(const bool exists, IsPresent(fs_, target));
+  if (exists) {
+    for (const auto& [path, size] : planned.files)
+      SKEP_RETURN_IF_ERROR(ReplaceFile(fs::JoinPath(staged, path), fs::JoinPath(target, path)));
+    return absl::OkStatus();
+  }
+  if (planned.is_output) {
+    // The cleaner's proof. After a restore, inputs may be gone already.
+    table::Manifest manifest;
+    for (const std::string& input : planned.inputs) {
+      absl::StatusOr<table::Manifest> files = table::ListInputFiles(fs_, dir, {input});
+      if (absl::IsNotFound(files.status())) continue;
+      SKEP_RETURN_IF_ERROR(files.status());
+      manifest.merge(*files);
+    }
+    SKEP_RETURN_IF_ERROR(table::WriteManifest(fs_, staged, manifest));
+  }
+  std::set<std::string> dirs = {staged};
+  for (const auto& [path, size] : planned.files)
+    dirs.insert(fs::ParentPath(fs::JoinPath(staged, path)));
+  for (const std::string& one : dirs) SKEP_RETURN_IF_ERROR(fs_.SyncDirectory(one));
+  return fs_.RenameNoReplace(staged, target);
+}
+
+absl::Status StagingArea::Install(const std::vector<PartitionPlan>& plans) {
+  const auto install = [&](size_t i) -> absl::Status {
+    const std::string dir = PartitionDirectory(location_, plans[i].partition);
+    SKEP_RETURN_IF_ERROR(fs_.CreateDirectories(dir));
+    for (const PlannedDirectory& planned : plans[i].directories)
+      SKEP_RETURN_IF_ERROR(InstallDirectory(plans[i].partition, planned));
+    return fs_.SyncDirectory(dir);
+  };
+  SKEP_RETURN_IF_ERROR(table::ForEachIndex(plans.size(), install, kFewCopies));
+  SKEP_ASSIGN_OR_RETURN(const auto entries, fs_.List(root_));
+  for (const fs::DirEntry& entry : entries) {
+    if (entry.name != claim_) SKEP_RETURN_IF_ERROR(fs_.RemoveTree(fs::JoinPath(root_, entry.name)));
+  }
+  return absl::OkStatus();
+}
+
+void StagingArea::Release(fs::FileSystem& unfenced) const {
+  if (unfenced.RemoveFile(fs::JoinPath(root_, claim_)).ok())
+    unfenced.RemoveEmptyDirectory(root_).IgnoreError();
+}
+
+absl::StatusOr<std::vector<std::string>> FindUncommitted(fs::FileSystem& fs,
+                                                         const std::string& dir,
+                                                         const FileRecord& record,
+                                                         const ValidIds* ids) {
+  std::vector<std::string> names;
+  const absl::StatusOr<acid::Listing> listing = table::ListDirectory(fs, dir);
+  if (absl::IsNotFound(listing.status())) return names;
+  SKEP_RETURN_IF_ERROR(listing.status());
+  for (const acid::AcidDir& listed : listing->dirs) {
+    const acid::AcidDirName& name = listed.name;
+    if (!table::FilesUnder(record.files, name.name).empty()) continue;
+    if (ids == nullptr || !name.visibility.is_none() ||
+        ids->RangeValidity(name.min_write_id, name.max_write_id) == RangeAnswer::kNone)
+      names.push_back(name.name);
+  }
+  for (const acid::OriginalFile& file : listing->originals) {
+    if (ids == nullptr) names.push_back(file.relative_path);
+  }
+  return names;
+}
+
+}  // namespace skep::client

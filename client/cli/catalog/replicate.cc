@@ -1,0 +1,169 @@
+// `replicate` and `promote`.
+
+#include <chrono>
+#include <map>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <fmt/format.h>
+
+#include "client/catalog/replica/replication.h"
+#include "client/cli/arguments/usage.h"
+#include "client/cli/commands.h"
+#include "client/cli/output/confirm.h"
+#include "client/cli/output/exit_codes.h"
+#include "client/cli/output/human.h"
+#include "client/cli/output/print.h"
+#include "client/cli/repeat.h"
+#include "storage/base/counted.h"
+#include "storage/base/status_macros.h"
+#include "storage/base/text.h"
+#include "storage/fs/root_markers.h"
+#include "storage/model/errors.h"
+
+namespace skep::cli {
+namespace {
+
+using ReplicaOutcome = client::ReplicatedTable::Outcome;
+
+absl::StatusOr<TableName> ParseTableOrDatabase(const std::string& text) {
+  if (!text.ends_with(".*")) return ParseTableName(text);
+  SKEP_ASSIGN_OR_RETURN(std::string database, MakeDatabaseName(text.substr(0, text.size() - 2)));
+  return TableName{std::move(database), ""};
+}
+
+absl::StatusOr<client::ReplicationOptions> ReplicationOptionsOf(
+    Run& run, const std::vector<std::string>& tables) {
+  SKEP_RETURN_IF_ERROR(CheckReplyOutput(run));
+  client::ReplicationOptions options{.dry_run = run.global().dry_run, .lock = run.lock_options()};
+  for (const std::string& text : tables) {
+    const absl::StatusOr<TableName> name = ParseTableOrDatabase(text);
+    if (!name.ok())
+      return UsageError("'" + Printable(text) + "' is neither DB.TABLE nor DB.*; give one of those");
+    options.tables.names.push_back(*name);
+  }
+  options.poll = [&run] {
+    return run.io().interrupted ? absl::CancelledError("interrupted") : absl::OkStatus();
+  };
+  options.on_wait = [&run](const std::string& what) { run.Say("waiting for " + what); };
+  return options;
+}
+
+std::string_view OutcomeWord(ReplicaOutcome outcome) {
+  switch (outcome) {
+    case ReplicaOutcome::kCreated:
+      return "created";
+    case ReplicaOutcome::kUpdated:
+      return "updated";
+    case ReplicaOutcome::kDropped:
+      return "dropped";
+    case ReplicaOutcome::kSkipped:
+      return "skipped";
+    case ReplicaOutcome::kUnchanged:
+      break;
+  }
+  return "unchanged";
+}
+
+// With `only_changes`, a round that has changed nothing prints nothing.
+absl::Status PrintReplication(Run& run,
+                              const std::vector<client::ReplicatedTable>& tables,
+                              bool only_changes) {
+  Json entries = Json::array();
+  std::string text;
+  std::map<std::string_view, int64_t> counts;
+  for (const client::ReplicatedTable& table : tables) {
+    const std::string_view word = OutcomeWord(table.outcome);
+    ++counts[word];
+    entries.push_back({{"table", table.name.ToString()},
+                       {"outcome", word},
+                       {"copiedFiles", table.copied_files},
+                       {"copiedBytes", table.copied_bytes}});
+    const bool skipped = table.outcome == ReplicaOutcome::kSkipped;
+    if (table.outcome == ReplicaOutcome::kUnchanged || (skipped && only_changes)) continue;
+    text += fmt::format("{}: {}", table.name.ToString(), word);
+    if (skipped) text += ", because it is external";
+    if (table.copied_files > 0)
+      text += fmt::format(
+          ", {} with {}", Counted(table.copied_files, "file"), FormatBytes(table.copied_bytes));
+    text += "\n";
+  }
+  if (only_changes && text.empty()) return absl::OkStatus();
+  const bool dry_run = run.global().dry_run;
+  SKEP_RETURN_IF_ERROR(PrintReply(run, Json{{"tables", entries}, {"dryRun", dry_run}}, text));
+  run.io().out.flush();
+  const auto count_text = [](const auto& entry) {
+    return fmt::format("{} {}", Counted(entry.second, "table"), entry.first);
+  };
+  if (!only_changes)
+    run.Say(JoinText(counts, ", ", count_text) + (dry_run ? "; a dry run changes nothing" : ""));
+  return absl::OkStatus();
+}
+
+// A lock that readers hold, a missing mount or the last table's drop need not last.
+bool MayPassInReplication(const absl::Status& error) {
+  return absl::IsDeadlineExceeded(error) || fs::IsUnrecognizedRoot(error) ||
+         ReasonOf(error) == ErrorReason::kNoSuchTable ||
+         ReasonOf(error) == ErrorReason::kOutcomeUnknown;
+}
+
+}  // namespace
+
+absl::StatusOr<int> RunCommand(Run& run, const Replicate& options) {
+  SKEP_ASSIGN_OR_RETURN(const auto replication, ReplicationOptionsOf(run, options.tables));
+  std::chrono::milliseconds interval{0};
+  if (!options.every.empty()) {
+    SKEP_ASSIGN_OR_RETURN(interval, SpanOption(options.every, "--every"));
+  }
+  SKEP_ASSIGN_OR_RETURN(client::Session* const source, run.streaming_session());
+  client::SessionOptions to = source->impl().options();
+  to.endpoint = options.target;
+  for (const auto file : {&Credentials::tls_ca,
+                          &Credentials::tls_cert,
+                          &Credentials::tls_key,
+                          &Credentials::token_file}) {
+    if (!(options.credentials.*file).empty()) to.credentials.*file = options.credentials.*file;
+  }
+  SKEP_ASSIGN_OR_RETURN(const auto target, run.io().connect(to));
+  bool first = true;
+  const auto once = [&]() -> absl::Status {
+    SKEP_ASSIGN_OR_RETURN(const auto tables,
+                          client::ReplicateTables(*source, *target, run.io().fs, replication));
+    return PrintReplication(run, tables, !std::exchange(first, false));
+  };
+  run.io().catch_interrupts(true);
+  absl::Status status = options.every.empty() || replication.dry_run
+                            ? once()
+                            : RepeatEvery(run, interval, once, MayPassInReplication);
+  run.io().catch_interrupts(false);
+  if (!status.ok()) return status;
+  return kDone;
+}
+
+absl::StatusOr<int> RunCommand(Run& run, const Promote& options) {
+  SKEP_ASSIGN_OR_RETURN(const auto promotion, ReplicationOptionsOf(run, options.tables));
+  SKEP_ASSIGN_OR_RETURN(client::Session* const session, run.streaming_session());
+  if (!promotion.dry_run) {
+    SKEP_ASSIGN_OR_RETURN(const Answer answer,
+                          Confirm(run,
+                                  fmt::format("Promote {}? They cannot become replicas again.",
+                                              Printable(JoinText(options.tables, ", ")))));
+    if (answer == Answer::kNo) {
+      run.Say("nothing was promoted");
+      return kFailed;
+    }
+  }
+  SKEP_ASSIGN_OR_RETURN(const auto names,
+                        client::PromoteReplicas(*session, run.io().fs, promotion));
+  Json tables = Json::array();
+  std::string text;
+  for (const TableName& name : names) {
+    tables.push_back(name.ToString());
+    text += fmt::format("{} {}\n", promotion.dry_run ? "would promote" : "promoted", name.ToString());
+  }
+  SKEP_RETURN_IF_ERROR(PrintReply(run, Json{{"tables", tables}, {"dryRun", promotion.dry_run}}, text));
+  return kDone;
+}
+
+}  // namespace skep::cli
