@@ -11,6 +11,7 @@ import model
 from cluster import LEASE, WORKER_LEASE, Cluster, Server
 from launcher import PATIENCE, wait_for
 from model import Row, Table, Violation
+from replica import Replica
 from sql_client import Client, Round
 from statements import TABLES, Generator
 from storage_faults import changed_byte, moving, unmounted
@@ -40,6 +41,7 @@ class Workload:
                                self.random_for(f"faults{n}")) for n in range(CLIENTS)]
         self.auditor = Client("auditor", self.cluster, Generator(self.random_for("auditor"), keys, known), None)
         self.versions = VersionAuditor(self.auditor)
+        self.replica = Replica(cluster, self.auditor.generate, self.random_for("replica"))
         self.state: model.State = frozenset()
 
     def random_for(self, name: str) -> Random:
@@ -67,12 +69,13 @@ class Workload:
         for client in (*self.clients, self.auditor):
             client.round.over.set()
         self.cluster.close()
+        self.replica.close()
         for client in (*self.clients, self.auditor):
             client.close()
 
     def raise_failures(self) -> None:
-        if self.journal.failures:
-            raise self.journal.failures[0]
+        if failures := self.journal.failures + self.replica.cluster.journal.failures:
+            raise failures[0]
 
     def join(self, threads: list[threading.Thread]) -> None:
         for thread in threads:
@@ -98,6 +101,7 @@ class Workload:
         target = self.journal.kills() + KILLS_PER_ROUND
         threads = [self.journal.spawn(partial(client.run, current, n == 0 and feature == "stalled writer"))
                    for n, client in enumerate(self.clients)]
+        threads.append(self.journal.spawn(partial(self.replica.run, current)))
         with self.storage_fault(feature):
             deadline = time.monotonic() + (2 if feature == "unmount" else 6)
             self.harass_daemon()
@@ -179,6 +183,7 @@ class Workload:
         seen: dict[str, list[Row]] = {}
         wait_for(lambda: seen.update(auditor.read(TABLES) or {}) or seen, "a read of all tables")
         wait_for(self.versions.audit, "a read of all versions")
+        self.replica.audit(current)
         model.check(self.state, current.history)
         self.state = frozenset((table, Table(frozenset(rows))) for table, rows in seen.items())
 
