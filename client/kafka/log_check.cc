@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <memory>
 #include <set>
 #include <utility>
 
@@ -37,6 +38,14 @@ std::vector<MessageId> TimesAfter(const TopicPosition& position,
   return queries;
 }
 
+absl::StatusOr<std::unique_ptr<Consumer>> OpenProbe(const TopicOptions& options,
+                                                    std::span<const MessageId> starts) {
+  SKEP_ASSIGN_OR_RETURN(auto probe, Consumer::Open(options, {.probing = true}));
+  SKEP_RETURN_IF_ERROR(probe->CountPartitions().status());
+  SKEP_RETURN_IF_ERROR(probe->Assign(starts));
+  return probe;
+}
+
 }  // namespace
 
 absl::Status LogCheck::Scan(std::vector<MessageId> starts, const Take& take) {
@@ -45,9 +54,7 @@ absl::Status LogCheck::Scan(std::vector<MessageId> starts, const Take& take) {
   std::ranges::sort(starts);
   std::set<int32_t> open;
   for (const MessageId& start : starts) open.insert(start.partition);
-  SKEP_ASSIGN_OR_RETURN(const auto probe, Consumer::Open(options_, {.probing = true}));
-  SKEP_RETURN_IF_ERROR(probe->CountPartitions().status());
-  SKEP_RETURN_IF_ERROR(probe->Assign(starts));
+  SKEP_ASSIGN_OR_RETURN(const auto probe, OpenProbe(options_, starts));
   for (MonoTime answered = clock_.MonoNow(); !open.empty();) {
     if (clock_.MonoNow() >= answered + options_.timeout) {
       return absl::DeadlineExceededError(
