@@ -46,8 +46,9 @@ class FileEraser {
     if (!fs::ListOrEmpty(fs_, staging).value_or(std::vector<fs::DirEntry>(1)).empty())
       kept_by_source_.insert(staging);
     for (const std::string& path : kept_by_source_)
-      result_.remaining.push_back(path + ": the table is a replica; erase the rows at its source, "
-                                         "and replicate");
+      result_.remaining.push_back(path +
+                                  ": the table is a replica; erase the rows at its source, "
+                                  "and replicate");
     return std::move(result_);
   }
 

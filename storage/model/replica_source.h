@@ -15,6 +15,10 @@ inline constexpr char kReplicaProperty[] = "_meta.skep.replica";
 // Begins the keys of the attachments in which a source notes where its replicas are.
 inline constexpr char kReplicaAttachment[] = "skep.replica.";
 
+// In a replica's record, the size of the entry of a compaction's output. It is no fingerprint of
+// inputs, because those that the replica has may lack rows of it, or have columns that it lacks.
+inline constexpr int64_t kReplicatedOutput = 1;
+
 struct ReplicaSource {
   uint64_t store = 0;
   TableId table;

@@ -25,7 +25,7 @@ class Following(ReplicaCase):
             self.assertEqual(self.assert_mirrored(), {"t": ("updated", files)}, kind)
         self.target.await_cleaning()
         self.assertEqual([path.name[:12] for path in self.target.place.glob("p=1/[bd]*")], ["base_0000003"])
-        self.assertEqual(self.target.operations(), ["REPLICATE", "REPLICATE"])
+        self.assertEqual(self.target.operations(), ["REPLICATE"] * 4)
         self.assertEqual([self.target.at(version) for version in (0, 1)], [self.at(1), self.at(2)])
         self.target.refused("received", "SELECT * FROM table_changes('t', 0, 1)")
         self.target.ctl("check", self.target.place)
@@ -71,6 +71,18 @@ class Following(ReplicaCase):
             self.assertEqual(copy, source)
         self.assertEqual(set(self.replicate().values()), {("unchanged", 0), ("skipped", 0)})
 
+    def test_its_past_keeps_the_values_of_a_column_that_the_source_has_dropped(self):
+        self.sql("CREATE TABLE t (k int, v string); INSERT INTO t VALUES (1, 'a')")
+        self.replicate()
+        self.sql("ALTER TABLE t REPLACE COLUMNS (k int)")
+        self.clean()
+        self.sql("ALTER TABLE t ADD COLUMNS (v string)")
+        self.assert_mirrored()
+        self.target.await_cleaning()
+        self.assertEqual([self.target.at(0), self.target.at(1)], [[[1, "a"]], [[1, None]]])
+        self.promote()
+        self.assertEqual(self.target.sql("ALTER TABLE t EXECUTE ROLLBACK(0); SELECT * FROM t"), [[1, "a"]])
+
     def test_partitions_that_are_dropped_and_come_back(self):
         self.sql("""CREATE TABLE t (k int) PARTITIONED BY (p int) TBLPROPERTIES ('skep.history.retention' = '0s');
                     INSERT INTO t VALUES (1, 1), (2, 2), (3, 3), (4, 4); ALTER TABLE t ADD PARTITION (p = 5)""")
@@ -104,10 +116,10 @@ class Following(ReplicaCase):
     def test_tables_that_hive_wrote(self):
         names = []
         fixtures = self.fixture("hive-written")
-        for ids in sorted(fixtures.glob("*/[defhij]-*/**/writeids.txt")):
+        for ids in sorted(fixtures.glob("*/[ehj]-*/[12478]-*/writeids.txt")):
             fixture, (text,) = ids.parent, re.findall(r"ValidWriteIdList: (.*)", ids.read_text())
             name = "h" + re.sub(r"\W", "_", str(fixture.relative_to(fixtures)))
-            if re.search("_rc|_seq|_avro|_parquet|cleaned", name) or text.split(":")[3] or not (fixture / "table").is_dir():
+            if re.search("cleaned|_bucketed", name) or text.split(":")[3] or not (fixture / "table").is_dir():
                 continue
             names.append(name)
             place = shutil.copytree(fixture / "table", self.directory(name))
@@ -151,7 +163,7 @@ class Guards(ReplicaCase):
             self.target.refused("it is a replica", statement.replace("DROP PARTITION (p = 2)", "DROP PARTITION (p = 1)"))
         (file,) = self.target.place.glob("p=1/delta*/bucket*")
         file.rename(self.home / "aside")
-        self.target.fails("it is a replica", "accept-files", self.table, "--yes")
+        self.target.fails("drop it with DROP TABLE", "accept-files", self.table, "--yes")
         (self.home / "aside").rename(file)
         self.target.fails("it is a replica", "set", "properties", self.table, "_meta.skep.replica=")
         self.fails("skepctl replicate", "set", "properties", self.table, "_meta.skep.replica=1/1/1")
@@ -168,6 +180,9 @@ class Guards(ReplicaCase):
         self.replication_fails("names no table of the source")
         self.sql("CREATE TABLE t (k int)")
         self.fails("own store", "replicate", self.table, "--to", self.env["SKEP_ENDPOINT"])
+        error = self.try_ctl("replicate", self.table, "--to", f"unix:{self.home}/nowhere", "--timeout", "1s").stderr
+        self.assertIn(f"on the target unix:{self.home}/nowhere", error)
+        self.assertNotIn("--endpoint", error)
         self.fails("neither DB.TABLE nor DB.*", "replicate", "*", "--to", self.target.env["SKEP_ENDPOINT"])
 
     def test_damage_is_not_copied_and_a_missing_mount_drops_nothing(self):
@@ -213,6 +228,14 @@ class Guards(ReplicaCase):
         self.target.ctl(*erase)
         self.assertEqual([path for path in self.target.place.rglob("*") if path.is_file() and b"marker" in path.read_bytes()], [])
         self.assert_mirrored()
+
+    def test_an_erasure_names_dropped_replicas_whatever_their_source_was_called(self):
+        self.sql("CREATE TABLE old AS SELECT 1 AS k")
+        self.replicate()
+        self.sql("DROP TABLE old; CREATE TABLE old AS SELECT 2 AS k; ALTER TABLE old RENAME TO t")
+        self.replicate()
+        wait_for(lambda: not self.target.directory("old").exists(), "the trash")
+        self.target.fails("-dropped/old", "erase", self.table, "--where", "k = 1", "--yes")
 
 
 class RestoredSite(Site):

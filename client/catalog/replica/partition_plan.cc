@@ -7,6 +7,7 @@
 #include "storage/acid/obsolete.h"
 #include "storage/base/status_macros.h"
 #include "storage/model/errors.h"
+#include "storage/model/replica_source.h"
 #include "storage/table/record/past_directories.h"
 #include "storage/table/record/recorded_files.h"
 #include "storage/table/source_errors.h"
@@ -62,7 +63,8 @@ struct PartitionPlanner::Contents {
         if (path.ends_with('/')) continue;
         to.files.emplace(path.substr(prefix), size);
         const auto checksum = FindChecksum(record.checksums, path);
-        if (checksum && record.files.at(path) == size) to.checksums[path.substr(prefix)] = *checksum;
+        if (checksum && record.files.at(path) == size)
+          to.checksums[path.substr(prefix)] = *checksum;
       }
     };
     std::vector<acid::AcidDir> chosen = selection.deltas;
@@ -113,13 +115,11 @@ std::string NameWithoutVisibility(const acid::AcidDirName& name) {
 }
 
 FileRecord PartitionPlan::Record() const {
-  // Marks an output. It is no fingerprint of inputs, because those that the replica has may lack
-  // some of its rows, and so must never be read in its place.
-  constexpr int64_t kOutput = 1;
   FileRecord record{.partition = partition};
   for (const PlannedDirectory& dir : directories) {
     const std::string prefix = dir.name.empty() ? "" : dir.name + "/";
-    if (dir.is_output || dir.files.empty()) record.files[prefix] = dir.is_output ? kOutput : 0;
+    if (dir.files.empty()) record.files[prefix] = 0;
+    if (dir.is_output) record.files[prefix] = kReplicatedOutput;
     for (const auto& [path, size] : dir.files) record.files[prefix + path] = size;
     for (const auto& [path, checksum] : dir.checksums) record.checksums[prefix + path] = checksum;
   }

@@ -52,8 +52,9 @@ class PartitionPlanner {
   // `fs` must outlive it.
   PartitionPlanner(fs::FileSystem& fs, Options options);
 
-  // Lists the source's directory, unless the records show that nothing has changed. Errors: those of
-  // a reader of the source; kOperationNotAllowed if the replica has what the source cannot have had.
+  // Lists the source's directory, unless the records show that nothing has changed. Errors: those
+  // of a reader of the source; kOperationNotAllowed if the replica has what the source cannot have
+  // had.
   absl::StatusOr<PartitionPlan> Plan(const FileRecord& source, const FileRecord& replica) const;
   absl::StatusOr<PartitionPlan> PlanDrop(const FileRecord& replica) const;
 

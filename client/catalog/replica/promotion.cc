@@ -24,8 +24,9 @@ absl::StatusOr<std::vector<TableInfo>> FindReplicas(Session& session, const Tabl
       continue;
     const std::string text = name.table.empty() ? name.database + ".*" : name.ToString();
     return MakeError(ErrorReason::kNoSuchTable,
-                     text + " names no replica on this server; it may be promoted already, or "
-                            "else give the replica's server with --endpoint",
+                     text +
+                         " names no replica on this server; it may be promoted already, or "
+                         "else give the replica's server with --endpoint",
                      {{"table", text}});
   }
   return tables;

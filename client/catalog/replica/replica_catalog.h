@@ -57,13 +57,13 @@ absl::StatusOr<std::vector<FileRecord>> ReadFileRecords(TransactionCore& txn,
 
 // Calls `visit` with each directory that FindUncommitted finds in these partitions of a replica, or
 // with null `partitions` in any. `ids` is null if the replica does not exist yet.
-absl::Status ForEachUncommitted(
-    TransactionCore& txn,
-    fs::FileSystem& fs,
-    const TableRow& replica,
-    const ValidIds* ids,
-    const std::vector<std::string>* partitions,
-    const std::function<absl::Status(const std::string& partition, const std::string& name)>& visit);
+absl::Status ForEachUncommitted(TransactionCore& txn,
+                                fs::FileSystem& fs,
+                                const TableRow& replica,
+                                const ValidIds* ids,
+                                const std::vector<std::string>* partitions,
+                                const std::function<absl::Status(const std::string& partition,
+                                                                 const std::string& name)>& visit);
 
 // Sends the changes of one commit in parts that fit into a request. Thread-compatible.
 class ReplicaCommitter {

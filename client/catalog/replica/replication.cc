@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <deque>
 #include <map>
+#include <memory>
 #include <set>
 #include <utility>
 
@@ -26,6 +27,15 @@ absl::Status CannotReplicate(const std::string& what, const std::string& why) {
   return MakeError(ErrorReason::kOperationNotAllowed,
                    "cannot replicate " + what + ": " + why,
                    {{"table", what}, {"operation", "replicate"}});
+}
+
+// A caller takes any other error of a connection for the source's.
+absl::Status AboutTarget(const absl::Status& status, const Session& target) {
+  std::string where = "on the target " + target.impl().options().endpoint;
+  if (absl::IsUnavailable(status)) where += " (check --to, and that skepd is running there)";
+  if (absl::IsUnauthenticated(status) || absl::IsPermissionDenied(status))
+    where += " (--to-token-file gives its token)";
+  return Annotate(status, where);
 }
 
 // One attempt, in one transaction of each server.
@@ -60,6 +70,12 @@ class ReplicationRound {
   Session& target() const { return context_.target_session; }
   const SourceSnapshot& snapshot() const { return context_.snapshot; }
 
+  // Whether a table of the target is a replica that this round is to keep.
+  bool IsOwn(const TableInfo& table) const {
+    const std::optional<ReplicaSource> of = SourceOfReplica(table);
+    return of && of->store == snapshot().store && options_.tables.Contains(table.name);
+  }
+
   absl::Status FindReplicas() {
     SKEP_ASSIGN_OR_RETURN(const auto active, target().impl().Call(v1::FindActiveRequest()));
     target_store_ = active.store_id();
@@ -73,7 +89,7 @@ class ReplicationRound {
     for (const TableInfo& table : snapshot().tables) wanted.insert(table.id);
     for (const TableInfo& table : targets_) {
       const std::optional<ReplicaSource> of = SourceOfReplica(table);
-      if (!of || of->store != snapshot().store || !options_.tables.Contains(table.name)) continue;
+      if (!of || !IsOwn(table)) continue;
       // A replica that UNDROP has brought back may be the second of its source.
       if (!wanted.contains(of->table) || !replicas_.emplace(of->table, &table).second)
         dropped_.push_back(&table);
@@ -82,13 +98,15 @@ class ReplicationRound {
   }
 
   absl::Status CheckNames() const {
+    std::vector<std::string> taken;
     for (const TableInfo& table : targets_) {
-      const std::optional<ReplicaSource> of = SourceOfReplica(table);
-      if (!snapshot().copied.contains(table.name) || (of && of->store == snapshot().store)) continue;
-      return CannotReplicate(
-          table.name.ToString(),
-          fmt::format("the target has a table of this name that is {}; rename or drop it there",
-                      of ? "the replica of another server's" : "not a replica, or was promoted"));
+      if (snapshot().copied.contains(table.name) && !IsOwn(table))
+        taken.push_back(table.name.ToString());
+    }
+    if (!taken.empty()) {
+      return CannotReplicate(JoinText(taken, ", "),
+                             "the target has a table of this name that is no replica of this "
+                             "source, or was promoted; rename or drop it there");
     }
     for (const TableName& name : options_.tables.names) {
       const auto matches = [one = TableChoice{{name}}](const TableInfo& table) {
@@ -111,8 +129,7 @@ class ReplicationRound {
     std::map<TxnId, std::vector<std::string>> tables;
     for (const TableInfo& table : targets_) {
       const std::optional<ReplicaSource> of = SourceOfReplica(table);
-      if (of && of->store == snapshot().store && options_.tables.Contains(table.name))
-        tables[of->txn].push_back(table.name.ToString());
+      if (of && IsOwn(table)) tables[of->txn].push_back(table.name.ToString());
     }
     std::vector<std::string> ahead;
     for (const auto& [txn, names] : tables) {
@@ -124,10 +141,11 @@ class ReplicationRound {
         ahead.insert(ahead.end(), names.begin(), names.end());
     }
     if (ahead.empty()) return absl::OkStatus();
-    return CannotReplicate(JoinText(ahead, ", "),
-                           "the source has been restored to an earlier state, so the replica may "
-                           "have the last copy of later changes. On the target, either drop each of "
-                           "these with DROP TABLE, or promote and rename it; it is then copied again");
+    return CannotReplicate(
+        JoinText(ahead, ", "),
+        "the source has been restored to an earlier state, so the replica may "
+        "have the last copy of later changes. On the target, either drop each of "
+        "these with DROP TABLE, or promote and rename it; it is then copied again");
   }
 
   absl::Status Plan() {
@@ -147,7 +165,7 @@ class ReplicationRound {
 
     ReplicaPlaces places(target(), fenced_, snapshot(), targets_);
     for (const std::string& database : options_.tables.Databases())
-      SKEP_RETURN_IF_ERROR(places.Survey(database));
+      SKEP_RETURN_IF_ERROR(AboutTarget(places.Survey(database), target()));
     if (!options_.dry_run) SKEP_RETURN_IF_ERROR(places.RemoveAbandoned());
     for (const TableInfo& table : snapshot().tables) {
       if (table.kind == TableKind::kExternal) continue;
@@ -157,7 +175,9 @@ class ReplicationRound {
         replica = {*known->second, std::move(write_ids[known->second->id])};
         location = known->second->location;
       } else if (IsTransactional(table.kind)) {
-        SKEP_ASSIGN_OR_RETURN(location, places.PlaceOf(table));
+        absl::StatusOr<std::string> place = places.PlaceOf(table);
+        SKEP_RETURN_IF_ERROR(AboutTarget(place.status(), target()));
+        location = *std::move(place);
       }
       SKEP_RETURN_IF_ERROR(
           copies_.emplace_back(context_, table, std::move(replica), std::move(location)).Plan());
@@ -172,7 +192,7 @@ class ReplicationRound {
     v1::Attachment& note = *request.add_attachments();
     note.set_key(fmt::format("{}{:016x}", kReplicaAttachment, target_store_));
     note.set_value(target().impl().options().endpoint);
-    return source().impl().Call(std::move(request)).status();
+    return Annotate(source().impl().Call(std::move(request)).status(), "at the source");
   }
 
   absl::Status CreateDatabase(const std::string& name) {
@@ -214,7 +234,7 @@ class ReplicationRound {
 
   absl::Status Execute() {
     ReplicaCommitter committer(target(), context_.txn);
-    SKEP_RETURN_IF_ERROR(committer.Probe());
+    SKEP_RETURN_IF_ERROR(AboutTarget(committer.Probe(), target()));
     std::vector<TableName> exclusive;
     std::vector<v1::ReplicaChange> changes;
     for (const TableInfo* table : dropped_) {
@@ -264,9 +284,11 @@ absl::StatusOr<std::vector<ReplicatedTable>> ReplicateOnce(Session& source,
                                                            fs::FileSystem& fs,
                                                            const ReplicationOptions& options) {
   // The lock comes first, so that no replica is newer than the snapshot.
-  SKEP_ASSIGN_OR_RETURN(const auto txn,
-                        BeginReplication(target, options.tables, options.lock, options.on_wait));
-  SKEP_ASSIGN_OR_RETURN(const SourceSnapshot snapshot, SourceSnapshot::Take(source, options.tables));
+  const auto begun = BeginReplication(target, options.tables, options.lock, options.on_wait);
+  SKEP_RETURN_IF_ERROR(AboutTarget(begun.status(), target));
+  const std::unique_ptr<Transaction>& txn = *begun;
+  SKEP_ASSIGN_OR_RETURN(const SourceSnapshot snapshot,
+                        SourceSnapshot::Take(source, options.tables));
   auto report = ReplicationRound(source, target, fs, options, snapshot, *txn).Run();
   if (!report.ok()) return report;
   // They have nothing left to commit, but an abort would stay on record.

@@ -31,8 +31,8 @@ struct ReplicatedTable {
 };
 
 // Brings the replicas on `target` to one snapshot of `source`, in one commit. External tables are
-// skipped. After an error or a kill the replicas are as they were, and the next call keeps the files
-// that have been copied.
+// skipped. After an error or a kill the replicas are as they were, and the next call keeps the
+// files that have been copied.
 absl::StatusOr<std::vector<ReplicatedTable>> ReplicateTables(Session& source,
                                                              Session& target,
                                                              fs::FileSystem& fs,

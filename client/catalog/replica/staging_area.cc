@@ -189,11 +189,12 @@ absl::StatusOr<StagingArea::Totals> StagingArea::Fill(const std::string& source_
     const auto& [path, size] = *file;
     const std::string from =
         PathBelowOrSelf(PartitionDirectory(source_location, plan->partition), dir->source);
-    SKEP_ASSIGN_OR_RETURN(const bool copied,
-                          CopyUnlessThere(fs::JoinPath(from, path),
-                                          fs::JoinPath(StagedPath(plan->partition, dir->name), path),
-                                          size,
-                                          FindChecksum(dir->checksums, path)));
+    SKEP_ASSIGN_OR_RETURN(
+        const bool copied,
+        CopyUnlessThere(fs::JoinPath(from, path),
+                        fs::JoinPath(StagedPath(plan->partition, dir->name), path),
+                        size,
+                        FindChecksum(dir->checksums, path)));
     copied_files += copied ? 1 : 0;
     copied_bytes += copied ? size : 0;
     return absl::OkStatus();

@@ -48,7 +48,9 @@ class StagingArea {
 
  private:
   std::string StagedPath(const std::string& partition, const std::string& name) const;
-  absl::Status Prepare(const std::string& from, const PartitionPlan& plan, const PlannedDirectory& planned);
+  absl::Status Prepare(const std::string& from,
+                       const PartitionPlan& plan,
+                       const PlannedDirectory& planned);
   absl::StatusOr<bool> CopyUnlessThere(const std::string& from,
                                        const std::string& to,
                                        int64_t size,

@@ -19,7 +19,8 @@ namespace skep::client {
 namespace {
 
 // One empty name for a table without partitions.
-absl::StatusOr<std::vector<std::string>> PartitionsToCopy(Transaction& txn, const TableInfo& table) {
+absl::StatusOr<std::vector<std::string>> PartitionsToCopy(Transaction& txn,
+                                                          const TableInfo& table) {
   if (!table.partitioned()) return std::vector<std::string>(1);
   return txn.core()->ListPartitions(table.name);
 }
@@ -73,7 +74,8 @@ absl::Status TableCopy::PlanPartitions() {
     std::vector<std::string> dropped;
     std::ranges::set_difference(known, names, std::back_inserter(dropped));
     names.insert(names.end(), dropped.begin(), dropped.end());
-    SKEP_ASSIGN_OR_RETURN(present, ReadFileRecords(*context_.txn.core(), replica_->table.id, names));
+    SKEP_ASSIGN_OR_RETURN(present,
+                          ReadFileRecords(*context_.txn.core(), replica_->table.id, names));
   }
   plans_.resize(names.size());
   SKEP_RETURN_IF_ERROR(table::ForEachIndex(names.size(), [&](size_t i) -> absl::Status {

@@ -40,7 +40,8 @@ absl::StatusOr<client::ReplicationOptions> ReplicationOptionsOf(
   for (const std::string& text : tables) {
     const absl::StatusOr<TableName> name = ParseTableOrDatabase(text);
     if (!name.ok())
-      return UsageError("'" + Printable(text) + "' is neither DB.TABLE nor DB.*; give one of those");
+      return UsageError("'" + Printable(text) +
+                        "' is neither DB.TABLE nor DB.*; give one of those");
     options.tables.names.push_back(*name);
   }
   options.poll = [&run] {
@@ -160,9 +161,11 @@ absl::StatusOr<int> RunCommand(Run& run, const Promote& options) {
   std::string text;
   for (const TableName& name : names) {
     tables.push_back(name.ToString());
-    text += fmt::format("{} {}\n", promotion.dry_run ? "would promote" : "promoted", name.ToString());
+    text +=
+        fmt::format("{} {}\n", promotion.dry_run ? "would promote" : "promoted", name.ToString());
   }
-  SKEP_RETURN_IF_ERROR(PrintReply(run, Json{{"tables", tables}, {"dryRun", promotion.dry_run}}, text));
+  SKEP_RETURN_IF_ERROR(
+      PrintReply(run, Json{{"tables", tables}, {"dryRun", promotion.dry_run}}, text));
   return kDone;
 }
 

@@ -84,7 +84,8 @@ std::string ErrorText(std::string_view what,
   std::string_view remedy = Remedy(status);
   if (SaysIt(message, remedy)) remedy = "";
   std::string connection;
-  if (reason == ErrorReason::kUnspecified && status.code() == absl::StatusCode::kUnavailable) {
+  if (reason == ErrorReason::kUnspecified && status.code() == absl::StatusCode::kUnavailable &&
+      !absl::StrContains(message, "skepd is running")) {
     connection = "No answer from " + std::string(endpoint) +
                  ": is skepd running there (systemctl status skepd)? To use another server, give "
                  "--endpoint.";

@@ -150,7 +150,7 @@ class EraseJob {
     remaining_.insert(remaining_.end(), files.remaining.begin(), files.remaining.end());
     for (const std::string& dir : files.dropped_directories)
       remaining_.push_back(
-          dir + ": a dropped table of this name or location; remove it, or wait until it expires");
+          dir + ": a dropped table that may have the rows; remove it, or wait until it expires");
     const std::vector<std::string> roots(status_.warehouse_roots().begin(),
                                          status_.warehouse_roots().end());
     for (const std::string& dir : files.former_locations) {

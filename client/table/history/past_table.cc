@@ -75,7 +75,8 @@ absl::StatusOr<table::PastDirectories> PastTable::DirectoriesOf(const std::strin
     past = std::move(again.at(0));
   }
   std::optional<std::set<std::string>> later;
-  if (version_.columns_changed) later.emplace(past.later_outputs.begin(), past.later_outputs.end());
+  if (version_.columns_changed || !past.later_outputs.empty())
+    later.emplace(past.later_outputs.begin(), past.later_outputs.end());
   table::PastDirectories directories(std::move(past.record), version_.write_ids, std::move(later));
   SKEP_ASSIGN_OR_RETURN(const TxnSnapshot txns, core_->GetTxnSnapshot());
   directories.AddUnrecorded(

@@ -89,10 +89,12 @@ absl::StatusOr<std::vector<std::string>> PartitionsThatDiffer(
   for (const CommittedVersion& version : later.versions) {
     for (const auto& [first, last] : version.write_ids.intervals()) {
       written.AddRange(first, last);
-      if (version.op == VersionOp::kRestore || version.op == VersionOp::kReplicate)
-        restored.AddRange(first, last);
+      if (version.op == VersionOp::kRestore) restored.AddRange(first, last);
     }
   }
+  // What a replica receives need not have a write id of its own.
+  if (std::ranges::count(later.versions, VersionOp::kReplicate, &CommittedVersion::op) > 0)
+    restored.Add(1);
   SKEP_ASSIGN_OR_RETURN(
       PastTable now, PastTable::Open(core, fs, table.name, later.versions.back().number, number));
   SKEP_ASSIGN_OR_RETURN(const auto existing, core->ListPartitions(table.name));

@@ -12,6 +12,7 @@
 #include "server/rpc/unary.h"
 #include "server/state/errors.h"
 #include "storage/base/status_macros.h"
+#include "storage/model/replica_source.h"
 
 #include "proto/skep/v1/table_service.pb.h"
 
@@ -59,8 +60,11 @@ loop::Method MakeAuditMethod(const Dependencies& d, std::string path, duties::Au
     SKEP_ASSIGN_OR_RETURN(std::string partition,
                           wire::PartitionFromProto(request.partition(), "partition"));
     const TableRow* const row = context.state.FindTable(table);
-    if (row != nullptr && mode == duties::AuditMode::kAccept)
-      SKEP_RETURN_IF_ERROR(state::CheckNotReplica(*row, "accept other files for"));
+    if (row != nullptr && mode == duties::AuditMode::kAccept && IsReplica(*row)) {
+      return state::TableMayNot(table,
+                                "accept other files for",
+                                "it is a replica; drop it with DROP TABLE, and replicate again");
+    }
     std::vector<std::string> suspects;
     if constexpr (std::is_same_v<AuditRequest, v1::CheckFilesRequest>) {
       constexpr int kMaxSuspects = 1'000;

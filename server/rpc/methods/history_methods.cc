@@ -18,6 +18,7 @@
 #include "storage/base/status_macros.h"
 #include "storage/format/cast.h"
 #include "storage/model/history/read_properties.h"
+#include "storage/model/replica_source.h"
 
 namespace skep::rpc {
 namespace {
@@ -116,7 +117,10 @@ void DescribePastFiles(const PastState& past,
   });
   for (const auto& [path, file] : wanted) {
     files.record.Add(path, file);
-    if (!past.altered_seq.is_none() && file.output_seq > past.altered_seq)
+    // A replica does not see every change of its source's columns.
+    const bool came_later = file.size == kReplicatedOutput && !past.ended_seq.is_none() &&
+                            file.output_seq >= past.ended_seq;
+    if (came_later || (!past.altered_seq.is_none() && file.output_seq > past.altered_seq))
       to->add_later_outputs(path.substr(0, path.find('/')));
   }
   wire::ToProto(files.record, to->mutable_record());

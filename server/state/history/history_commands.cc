@@ -11,6 +11,7 @@
 #include "storage/base/status_macros.h"
 #include "storage/model/history/read_properties.h"
 #include "storage/model/numbered_location.h"
+#include "storage/model/replica_source.h"
 
 namespace skep::state {
 namespace {
@@ -197,9 +198,16 @@ LeftCopies State::CopiesOf(const TableRow& table) const {
   LeftCopies copies{.moved = s.history.FormerLocations(table.id)};
   std::set<std::string> places = {UsualLocation(table.location)};
   for (const std::string& location : copies.moved) places.insert(UsualLocation(location));
+  // A replica does not see the names that its source has had between two rounds.
+  const auto may_be_related = [&, source = SourceOfReplica(table)](const TableRow* dropped) {
+    const auto other = source && dropped != nullptr ? SourceOfReplica(*dropped) : std::nullopt;
+    return other && IsTransactional(dropped->kind) && other->store == source->store &&
+           (other->table == source->table || dropped->name.database == table.name.database);
+  };
   for (const auto* tables : {&s.registry.trashed(), &s.registry.dropped()}) {
     for (const auto& [id, row] : *tables) {
-      if (row.name == table.name || places.contains(UsualLocation(row.location)) ||
+      if (may_be_related(s.registry.RowOfDropped(id)) || row.name == table.name ||
+          places.contains(UsualLocation(row.location)) ||
           !s.attachments.Find(id, "", SuccessorKey(table.id)).empty())
         copies.dropped.push_back(row.trash_path.empty() ? row.location : row.trash_path);
     }

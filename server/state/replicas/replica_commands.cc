@@ -21,11 +21,11 @@ namespace {
 using ChangeKind = ReplicaChange::Kind;
 
 absl::Status ReplicaHasChanged(TxnId txn, const std::string& table) {
-  return MakeError(ErrorReason::kWriteConflict,
-                   fmt::format("the replica {} has changed since transaction {} began; try again",
-                               table,
-                               txn.value()),
-                   {{"txnId", txn.ToString()}, {"table", table}, {"partition", ""}});
+  return MakeError(
+      ErrorReason::kWriteConflict,
+      fmt::format(
+          "the replica {} has changed since transaction {} began; try again", table, txn.value()),
+      {{"txnId", txn.ToString()}, {"table", table}, {"partition", ""}});
 }
 
 absl::Status CheckIdsGoOn(const State::Impl& s, const TableRow& table, const ValidIds& source) {
@@ -242,7 +242,6 @@ class ReplicaCommit {
     if (change.table.is_none() || (committed.empty() && change.partitions.empty())) return;
     s_.row_changes.RowsChanged(id, unit_.seq());
     told_.push_back({s_.EventTableOf(id), WriteId(), {{"", WriteOp::kUpdate}}});
-    if (committed.empty()) return;
     const int64_t high = next.value() - 1;
     s_.history.AddVersion(id,
                           {.time = now_.wall,
