@@ -46,6 +46,19 @@ absl::StatusOr<std::unique_ptr<Consumer>> OpenProbe(const TopicOptions& options,
   return probe;
 }
 
+// The most that one of `needs` can get, if none gets more than it needs, and together about
+// `total`.
+int64_t LargestShare(std::vector<int64_t> needs, int64_t total) {
+  std::ranges::sort(needs);
+  int64_t share = 0;
+  for (size_t i = 0; i < needs.size(); ++i) {
+    share = total / static_cast<int64_t>(needs.size() - i) + 1;
+    if (needs[i] >= share) break;
+    total -= needs[i];
+  }
+  return share;
+}
+
 }  // namespace
 
 absl::Status LogCheck::Scan(std::vector<MessageId> starts, const Take& take) {
@@ -95,10 +108,13 @@ absl::Status LogCheck::ReadBefore(const std::vector<int64_t>& ends,
                                   const Visit& visit) {
   const auto count = static_cast<int32_t>(ends.size());
   SKEP_ASSIGN_OR_RETURN(const LogBounds bounds, consumer_.Bounds(count));
+  std::vector<int64_t> lengths(count);
+  for (int32_t i = 0; i < count; ++i) lengths[i] = std::max<int64_t>(ends[i] - bounds.firsts[i], 0);
+  const int64_t share = LargestShare(std::move(lengths), most);
   std::vector<MessageId> starts;
   for (int32_t i = 0; i < count; ++i) {
     if (bounds.firsts[i] < ends[i])
-      starts.push_back({i, std::max(bounds.firsts[i], ends[i] - most)});
+      starts.push_back({i, std::max(bounds.firsts[i], ends[i] - share)});
   }
   return Scan(starts, [&](std::span<const Message> messages) -> absl::StatusOr<bool> {
     const int32_t partition = messages[0].id.partition;
@@ -107,7 +123,7 @@ absl::Status LogCheck::ReadBefore(const std::vector<int64_t>& ends,
         messages, [&](const Message& message) { return message.id.offset < end; });
     if (beyond != messages.begin())
       SKEP_RETURN_IF_ERROR(
-          visit({messages.begin(), beyond}, end - most > bounds.firsts[partition]));
+          visit({messages.begin(), beyond}, end - share > bounds.firsts[partition]));
     return messages.back().id.offset + 1 < end;
   });
 }

@@ -48,7 +48,8 @@ class LogCheck {
 
   // Gets consecutive messages of one partition, and whether earlier ones were left out.
   using Visit = std::function<absl::Status(std::span<const Message>, bool cut)>;
-  // Reads the last `most` offsets before each partition's end, as far as they have not expired.
+  // Reads the last offsets before each partition's end, as far as they have not expired. Of `most`
+  // in all, each partition has an equal share, and passes on what it does not need.
   absl::Status ReadBefore(const std::vector<int64_t>& ends, int64_t most, const Visit& visit);
 
  private:

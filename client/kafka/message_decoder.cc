@@ -64,6 +64,12 @@ class KeyDecoder final : public PayloadDecoder {
       return MakeError(ErrorReason::kInvalidRequest,
                        MessageOf(keys.status()) + "; see --encoded-as and --key-format");
     }
+    if (field.empty() && binary_ && decoder == text_.get()) {
+      return MakeError(ErrorReason::kInvalidRequest,
+                       MessageOf(keys.status()) +
+                           "; --key-format bytes takes keys as they are. Rows that were read "
+                           "without it may have decoded keys, so give it with a new table");
+    }
     if (field.empty())
       return MakeError(ErrorReason::kInvalidRequest,
                        MessageOf(keys.status()) +

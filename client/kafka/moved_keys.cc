@@ -105,7 +105,7 @@ absl::Status MovedKeys::RememberAll(std::span<const Message> messages, MessageDe
 
 absl::Status MovedKeys::Recall(MessageDecoder& decoder, TopicReader& reader) {
   memory_->unread_until = -1;
-  const auto most = static_cast<int64_t>(Capacity() / memory_->starts.size()) + 1;
+  const auto most = static_cast<int64_t>(Capacity());
   std::set<int32_t> begun;
   return reader.ReadAgain(memory_->starts, most, [&](std::span<const Message> messages, bool cut) {
     if (cut && begun.insert(messages[0].id.partition).second) {
@@ -114,6 +114,17 @@ absl::Status MovedKeys::Recall(MessageDecoder& decoder, TopicReader& reader) {
     }
     return RememberAll(messages, decoder);
   });
+}
+
+// Times are often out of order where no key ever moves, so this is no error.
+void MovedKeys::WarnBeyondMemory(MessageId message) {
+  if (std::exchange(warned_of_memory_, true)) return;
+  options_.input.on_warning(fmt::format(
+      "partition {}, offset {} is dated before the keys that are remembered. If keys move between "
+      "partitions, it may replace a newer value; then have its row sent again, and give a higher "
+      "--memory-limit",
+      message.partition,
+      message.offset));
 }
 
 absl::Status MovedKeys::Watch(std::span<const Message> messages,
@@ -142,6 +153,8 @@ absl::Status MovedKeys::Watch(std::span<const Message> messages,
       late->emplace(message.id, LateMessage(latest.time - *time, latest.id));
     } else if (keys_move_ && latest.time < memory_->forgotten_until) {
       late->emplace(message.id, BeyondMemory(options_.merge->memory));
+    } else if (latest.time < memory_->forgotten_until) {
+      WarnBeyondMemory(message.id);
     }
   }
   return absl::OkStatus();

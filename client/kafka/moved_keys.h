@@ -59,6 +59,7 @@ class MovedKeys {
   // Returns the key's latest message, which may be this one.
   Latest Remember(size_t key, Latest message);
   void ForgetOlderHalf();
+  void WarnBeyondMemory(MessageId message);
   absl::Status Recall(MessageDecoder& decoder, TopicReader& reader);
   // Passes over bad messages.
   absl::Status RememberAll(std::span<const Message> messages, MessageDecoder& decoder);
@@ -68,6 +69,7 @@ class MovedKeys {
   std::optional<Memory> memory_;
   int64_t now_ = 0;
   bool keys_move_ = false;
+  bool warned_of_memory_ = false;
 };
 
 }  // namespace skep::kafka

@@ -26,6 +26,7 @@ class Dialects(DaemonTest):
             ("k,s\n1,\\N\n2,\n", [], [None, None], "--null"),
             ("k\ts\n1\t\\\\host\\new\n", [], ["\\\\host\\new"], "--escapes all"),
             ("1\tC:\\new\\table\n", ["--no-header"], ["C:\\new\\table"], "--escapes all"),
+            ("k\ts\n1\tC:\\new\\table\n2\t\\N\n", [], ["C:\\new\\table", None], "--escapes all"),
             ("k\ts\n1\tQ:\\nwhy\n2\ta\\tb\n", [], ["Q:\nwhy", "a\tb"], "--escapes none"),
             ("k\ts\n1\tC:\\\\new\n2\t\\\\\\\\host\\\\new\n", [], ["C:\\new", "\\\\host\\new"], "--escapes none"),
             ("k\ts\n1\tC:\\dir\\new\n", [], ["C:\\dir\\new"], ""),

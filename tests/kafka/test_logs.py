@@ -338,6 +338,17 @@ class Merges(ScriptedTest):
         self.assertEqual(self.ingest(table, *options, *re.search(r"--memory-limit \w+", error).group().split())["rejected"], 1)
         self.assert_rows(table, [{"id": key, "v": {499: 3, 500: 1}.get(key, 2)} for key in range(501)])
 
+    def test_one_partition_may_have_all_the_memory_and_beyond_it_is_a_warning(self):
+        for count, code, message in ((200, 1, "it was read already from partition 2"), (500, 0, "dated before the keys")):
+            self.cluster.logs, table = [Log(), Log(), Log()], self.create("id int, v int")
+            for key in range(count):
+                self.put(2, key, 2, millis=2000 + key)
+            self.ingest(table, "--merge-on=id")
+            self.put(0, 0, 1, millis=1000)
+            done = self.try_ctl(*self.command(table, "--until-end", "--merge-on=id", "--memory-limit=1MB"))
+            self.assertEqual(min(done.returncode, 1), code, done.stderr)
+            self.assertIn(message, done.stderr)
+
     def test_the_newest_value_wins_when_keys_move_between_partitions(self):
         dice, model, table = random.Random(1), {}, self.create("id int, v int")
         self.cluster.logs, self.cluster.records_per_fetch = [], 7

@@ -10,9 +10,9 @@
 
 #include <absl/status/statusor.h>
 
+#include "client/session/table_info.h"
 #include "storage/acid/selection.h"
 #include "storage/fs/file_system.h"
-#include "storage/model/rows.h"
 
 namespace skep::client {
 
@@ -42,7 +42,7 @@ struct PartitionPlan {
 class PartitionPlanner {
  public:
   struct Options {
-    TableRow source;
+    TableInfo source;
     WriteIdSnapshot source_ids;
     TxnSnapshot source_txns;
     WriteIdSnapshot replica_ids;  // empty for a new replica

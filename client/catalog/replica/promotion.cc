@@ -52,6 +52,20 @@ absl::Status RemoveUncommitted(TransactionCore& txn,
   return fs.RemoveTree(fs::JoinPath(replica.location, StagingArea::kDirectory));
 }
 
+absl::Status ClearUp(Session& session,
+                     fs::FileSystem& fs,
+                     Transaction& txn,
+                     const std::vector<const TableInfo*>& tables) {
+  SKEP_ASSIGN_OR_RETURN(const auto write_ids, ReadWriteIds(session, txn.id(), tables));
+  table::FencedFileSystem fenced(fs, [&] { return txn.core()->CheckLease(); });
+  for (const TableInfo* table : tables) {
+    SKEP_RETURN_IF_ERROR(CheckWarehouse(session, fs, {table->location}));
+    SKEP_RETURN_IF_ERROR(RemoveUncommitted(
+        *txn.core(), fenced, *table, write_ids.at(table->id).ids, session.impl().clock().Now()));
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 absl::StatusOr<std::vector<TableName>> PromoteReplicas(Session& session,
@@ -73,13 +87,7 @@ absl::StatusOr<std::vector<TableName>> PromoteReplicas(Session& session,
   SKEP_RETURN_IF_ERROR(committer.Probe());
   if (options.dry_run) return names;
   SKEP_RETURN_IF_ERROR(LockTables(*txn, names, LockMode::kExclWrite, options.lock));
-  SKEP_ASSIGN_OR_RETURN(const auto write_ids, ReadWriteIds(session, txn->id(), tables));
-  table::FencedFileSystem fenced(fs, [&] { return txn->core()->CheckLease(); });
-  for (const TableInfo* table : tables) {
-    SKEP_RETURN_IF_ERROR(CheckWarehouse(session, fs, {table->location}));
-    SKEP_RETURN_IF_ERROR(RemoveUncommitted(
-        *txn->core(), fenced, *table, write_ids.at(table->id).ids, session.impl().clock().Now()));
-  }
+  SKEP_RETURN_IF_ERROR(ClearUp(session, fs, *txn, tables));
   SKEP_RETURN_IF_ERROR(committer.Commit(std::move(changes)));
   return names;
 }

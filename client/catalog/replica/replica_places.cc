@@ -52,7 +52,7 @@ absl::StatusOr<std::string> ReplicaPlaces::PlaceOf(const TableRow& source) {
   if (const auto begun = begun_.find(source.id); begun != begun_.end()) return begun->second;
   SKEP_ASSIGN_OR_RETURN(const std::string usual, DefaultLocationOf(target_, source.name));
   for (int number = 0; number <= kMostNumbers; ++number) {
-    const std::string location = NumberedLocation(usual, number);
+    std::string location = NumberedLocation(usual, number);
     if (used_.contains(location)) continue;
     SKEP_ASSIGN_OR_RETURN(const auto entries, fs::ListOrEmpty(fs_, location));
     // A process that is killed before its claim leaves only the directory for it.

@@ -148,25 +148,33 @@ class ReplicationRound {
         "these with DROP TABLE, or promote and rename it; it is then copied again");
   }
 
+  // Whether this host sees both warehouses. `replicas` are those with files.
+  absl::Status CheckWarehouses(const std::vector<const TableInfo*>& replicas) {
+    std::vector<std::string> sources, targets;
+    for (const TableInfo& table : snapshot().tables) {
+      if (IsTransactional(table.kind)) sources.push_back(table.location);
+    }
+    targets.reserve(replicas.size());
+    for (const TableInfo* replica : replicas) targets.push_back(replica->location);
+    SKEP_RETURN_IF_ERROR(CheckWarehouse(target(), fenced_, targets));
+    return CheckWarehouse(source(), fenced_, sources);
+  }
+
   absl::Status Plan() {
     std::vector<const TableInfo*> with_files;
-    std::vector<std::string> locations;
     for (const auto& [id, replica] : replicas_) {
       if (IsTransactional(replica->kind)) with_files.push_back(replica);
-      if (IsTransactional(replica->kind)) locations.push_back(replica->location);
     }
     SKEP_ASSIGN_OR_RETURN(auto write_ids, ReadWriteIds(target(), context_.txn.id(), with_files));
-    SKEP_RETURN_IF_ERROR(CheckWarehouse(target(), fenced_, locations));
-    locations.clear();
-    for (const TableInfo& table : snapshot().tables) {
-      if (IsTransactional(table.kind)) locations.push_back(table.location);
-    }
-    SKEP_RETURN_IF_ERROR(CheckWarehouse(source(), fenced_, locations));
-
+    SKEP_RETURN_IF_ERROR(CheckWarehouses(with_files));
     ReplicaPlaces places(target(), fenced_, snapshot(), targets_);
     for (const std::string& database : options_.tables.Databases())
       SKEP_RETURN_IF_ERROR(AboutTarget(places.Survey(database), target()));
     if (!options_.dry_run) SKEP_RETURN_IF_ERROR(places.RemoveAbandoned());
+    return PlanTables(places, std::move(write_ids));
+  }
+
+  absl::Status PlanTables(ReplicaPlaces& places, std::map<TableId, WriteIdSnapshot> write_ids) {
     for (const TableInfo& table : snapshot().tables) {
       if (table.kind == TableKind::kExternal) continue;
       std::optional<TableCopy::Replica> replica;
@@ -232,6 +240,12 @@ class ReplicationRound {
     return snapshot().txn->Commit();
   }
 
+  absl::Status Install(const std::vector<TableName>& exclusive) {
+    SKEP_RETURN_IF_ERROR(LockTables(context_.txn, exclusive, LockMode::kExclusive, options_.lock));
+    for (TableCopy& copy : copies_) SKEP_RETURN_IF_ERROR(copy.Install());
+    return absl::OkStatus();
+  }
+
   absl::Status Execute() {
     ReplicaCommitter committer(target(), context_.txn);
     SKEP_RETURN_IF_ERROR(AboutTarget(committer.Probe(), target()));
@@ -248,8 +262,7 @@ class ReplicationRound {
       SKEP_ASSIGN_OR_RETURN(changes.emplace_back(), copy.Change());
     }
     SKEP_RETURN_IF_ERROR(Copy());
-    SKEP_RETURN_IF_ERROR(LockTables(context_.txn, exclusive, LockMode::kExclusive, options_.lock));
-    for (TableCopy& copy : copies_) SKEP_RETURN_IF_ERROR(copy.Install());
+    SKEP_RETURN_IF_ERROR(Install(exclusive));
     SKEP_RETURN_IF_ERROR(committer.Commit(std::move(changes)));
     for (const TableCopy& copy : copies_) copy.Release(unfenced_);
     return absl::OkStatus();

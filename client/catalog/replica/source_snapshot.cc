@@ -38,6 +38,16 @@ bool HaveSameDefinitions(const SourceSnapshot& a, const SourceSnapshot& b) {
   });
 }
 
+absl::Status ReadSourceIds(Session& session, SourceSnapshot& snapshot) {
+  std::vector<const TableInfo*> tables;
+  for (const TableInfo& table : snapshot.tables) {
+    if (IsTransactional(table.kind)) tables.push_back(&table);
+  }
+  SKEP_ASSIGN_OR_RETURN(snapshot.write_ids, ReadWriteIds(session, snapshot.txn->id(), tables));
+  SKEP_ASSIGN_OR_RETURN(snapshot.txns, snapshot.txn->core()->GetTxnSnapshot());
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 TableRow SourceSnapshot::Definition(const TableRow& table) const {
@@ -73,12 +83,7 @@ absl::StatusOr<SourceSnapshot> SourceSnapshot::Take(Session& session, const Tabl
       SKEP_RETURN_IF_ERROR(ListChosen(session, choice, before));
       continue;
     }
-    std::vector<const TableInfo*> tables;
-    for (const TableInfo& table : snapshot.tables) {
-      if (IsTransactional(table.kind)) tables.push_back(&table);
-    }
-    SKEP_ASSIGN_OR_RETURN(snapshot.write_ids, ReadWriteIds(session, snapshot.txn->id(), tables));
-    SKEP_ASSIGN_OR_RETURN(snapshot.txns, snapshot.txn->core()->GetTxnSnapshot());
+    SKEP_RETURN_IF_ERROR(ReadSourceIds(session, snapshot));
     return snapshot;
   }
   return MakeError(ErrorReason::kSnapshotTooOld,

@@ -35,6 +35,65 @@ absl::StatusOr<bool> IsPresent(fs::FileSystem& fs, const std::string& path) {
   return status;
 }
 
+// `top` and the directories of the files below it.
+std::set<std::string> DirectoriesOf(const std::string& top, const PlannedDirectory& planned) {
+  std::set<std::string> dirs = {top};
+  for (const auto& [path, size] : planned.files)
+    dirs.insert(fs::ParentPath(fs::JoinPath(top, path)));
+  return dirs;
+}
+
+// The small files of a base or delta that hold no rows, by name. `from` is the source's partition.
+absl::StatusOr<std::map<std::string_view, std::string>> MarkersOf(fs::FileSystem& fs,
+                                                                  const std::string& from,
+                                                                  const PlannedDirectory& planned,
+                                                                  bool dropped) {
+  constexpr int64_t kLargestMarker = 1 << 16;
+  std::map<std::string_view, std::string> markers;
+  if (planned.files.empty() && acid::DirKindOf(planned.name) == acid::DirKind::kBase)
+    markers[acid::kEmptyBaseFile] = "";
+  if (planned.source.empty()) {
+    markers[acid::kAcidVersionFile] = orc::kAcidVersion;
+    if (dropped) markers[acid::kDroppedFile] = "";
+    return markers;
+  }
+  const std::string source = fs::JoinPath(from, planned.source);
+  const absl::StatusOr<std::vector<fs::DirEntry>> theirs = fs.List(source);
+  SKEP_RETURN_IF_ERROR(table::GoneIfNotFound(theirs.status(), source));
+  for (const std::string_view name :
+       {acid::kAcidVersionFile, acid::kDroppedFile, acid::kMetadataFile}) {
+    // An output's metadata names a transaction of the source, and its suffix says the rest.
+    if (std::ranges::count(*theirs, name, &fs::DirEntry::name) == 0 ||
+        (planned.is_output && name == acid::kMetadataFile))
+      continue;
+    SKEP_ASSIGN_OR_RETURN(markers[name],
+                          fs::ReadSmallFile(fs, fs::JoinPath(source, name), kLargestMarker));
+  }
+  return markers;
+}
+
+// The copy gets its name only once it is synced, because a later process does not sync it again.
+absl::Status CopyPrefix(fs::FileSystem& fs,
+                        const fs::RandomAccessFile& source,
+                        const std::string& to,
+                        int64_t size,
+                        std::optional<uint32_t> checksum,
+                        const fs::Poll& poll) {
+  const std::string unfinished = fs::JoinPath(fs::ParentPath(to), "_" + fs::BaseName(to) + ".part");
+  const bool renames = !fs::IsObjectStore(to);
+  if (renames) SKEP_RETURN_IF_ERROR(fs.RemoveFile(unfinished));
+  SKEP_ASSIGN_OR_RETURN(const auto copy, fs.Create(renames ? unfinished : to));
+  uint32_t copied = 0;
+  SKEP_RETURN_IF_ERROR(fs::ReadBlocks(source, 0, size, [&](std::string_view block) {
+    SKEP_RETURN_IF_ERROR(poll());
+    copied = Crc32c(block, copied);
+    return copy->Append(block);
+  }));
+  if (checksum.value_or(copied) != copied) return ChecksumMismatch(source.path());
+  SKEP_RETURN_IF_ERROR(copy->Close());
+  return renames ? fs.RenameNoReplace(unfinished, to) : absl::OkStatus();
+}
+
 }  // namespace
 
 StagingArea::StagingArea(fs::FileSystem& fs, std::string location, fs::Poll poll)
@@ -88,10 +147,8 @@ absl::Status StagingArea::Prepare(const std::string& from,
                                   const PartitionPlan& plan,
                                   const PlannedDirectory& planned) {
   const std::string staged = StagedPath(plan.partition, planned.name);
-  std::set<std::string> dirs = {staged};
-  for (const auto& [path, size] : planned.files)
-    dirs.insert(fs::ParentPath(fs::JoinPath(staged, path)));
-  for (const std::string& dir : dirs) SKEP_RETURN_IF_ERROR(fs_.CreateDirectories(dir));
+  for (const std::string& dir : DirectoriesOf(staged, planned))
+    SKEP_RETURN_IF_ERROR(fs_.CreateDirectories(dir));
   if (planned.name.empty()) return absl::OkStatus();
   SKEP_ASSIGN_OR_RETURN(std::vector<std::string> left, table::ListVisibleFiles(fs_, staged));
   SKEP_ASSIGN_OR_RETURN(const auto entries, fs_.List(staged));
@@ -102,28 +159,7 @@ absl::Status StagingArea::Prepare(const std::string& from,
     if (!planned.files.contains(path))
       SKEP_RETURN_IF_ERROR(fs_.RemoveFile(fs::JoinPath(staged, path)));
   }
-
-  std::map<std::string_view, std::string> markers;
-  if (planned.source.empty()) {
-    markers[acid::kAcidVersionFile] = orc::kAcidVersion;
-    if (plan.dropped) markers[acid::kDroppedFile];
-  } else {
-    constexpr int64_t kLargestMarker = 1 << 16;
-    const std::string source = fs::JoinPath(from, planned.source);
-    const absl::StatusOr<std::vector<fs::DirEntry>> theirs = fs_.List(source);
-    SKEP_RETURN_IF_ERROR(table::GoneIfNotFound(theirs.status(), source));
-    for (const std::string_view name :
-         {acid::kAcidVersionFile, acid::kDroppedFile, acid::kMetadataFile}) {
-      // An output's metadata names a transaction of the source, and its suffix says the rest.
-      if (std::ranges::count(*theirs, name, &fs::DirEntry::name) == 0 ||
-          (planned.is_output && name == acid::kMetadataFile))
-        continue;
-      SKEP_ASSIGN_OR_RETURN(markers[name],
-                            fs::ReadSmallFile(fs_, fs::JoinPath(source, name), kLargestMarker));
-    }
-  }
-  if (planned.files.empty() && acid::DirKindOf(planned.name) == acid::DirKind::kBase)
-    markers[acid::kEmptyBaseFile];
+  SKEP_ASSIGN_OR_RETURN(const auto markers, MarkersOf(fs_, from, planned, plan.dropped));
   for (const auto& [name, bytes] : markers)
     SKEP_RETURN_IF_ERROR(fs::WriteSmallFile(fs_, fs::JoinPath(staged, name), bytes));
   return absl::OkStatus();
@@ -147,20 +183,7 @@ absl::StatusOr<bool> StagingArea::CopyUnlessThere(const std::string& from,
     }
     SKEP_RETURN_IF_ERROR(fs_.RemoveFile(to));
   }
-  // It gets its name only once it is synced, because a later process does not sync it again.
-  const std::string unfinished = fs::JoinPath(fs::ParentPath(to), "_" + fs::BaseName(to) + ".part");
-  const bool renames = !fs::IsObjectStore(to);
-  if (renames) SKEP_RETURN_IF_ERROR(fs_.RemoveFile(unfinished));
-  SKEP_ASSIGN_OR_RETURN(const auto copy, fs_.Create(renames ? unfinished : to));
-  uint32_t copied = 0;
-  SKEP_RETURN_IF_ERROR(fs::ReadBlocks(**source, 0, size, [&](std::string_view block) {
-    SKEP_RETURN_IF_ERROR(poll_());
-    copied = Crc32c(block, copied);
-    return copy->Append(block);
-  }));
-  if (checksum.value_or(copied) != copied) return ChecksumMismatch(from);
-  SKEP_RETURN_IF_ERROR(copy->Close());
-  if (renames) SKEP_RETURN_IF_ERROR(fs_.RenameNoReplace(unfinished, to));
+  SKEP_RETURN_IF_ERROR(CopyPrefix(fs_, **source, to, size, checksum, poll_));
   return true;
 }
 
@@ -239,10 +262,8 @@ absl::Status StagingArea::InstallDirectory(const std::string& partition,
     }
     SKEP_RETURN_IF_ERROR(table::WriteManifest(fs_, staged, manifest));
   }
-  std::set<std::string> dirs = {staged};
-  for (const auto& [path, size] : planned.files)
-    dirs.insert(fs::ParentPath(fs::JoinPath(staged, path)));
-  for (const std::string& one : dirs) SKEP_RETURN_IF_ERROR(fs_.SyncDirectory(one));
+  for (const std::string& one : DirectoriesOf(staged, planned))
+    SKEP_RETURN_IF_ERROR(fs_.SyncDirectory(one));
   return fs_.RenameNoReplace(staged, target);
 }
 

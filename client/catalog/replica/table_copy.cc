@@ -134,7 +134,7 @@ absl::Status TableCopy::Fill() {
   // none, except after a restore, where it is in partitions that change.
   std::vector<std::string> changing;
   for (const PartitionPlan& plan : plans_) changing.push_back(plan.partition);
-  TableRow table = replica_ ? replica_->table : source_;
+  TableInfo table = replica_ ? replica_->table : source_;
   table.location = location_;
   if (replica_ || was_interrupted_) {
     SKEP_RETURN_IF_ERROR(ForEachUncommitted(*context_.txn.core(),

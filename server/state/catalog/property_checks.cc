@@ -66,6 +66,15 @@ absl::Status CheckManaged(const TableName& name, const Properties& properties) {
       {{"what", "managed tables that are not transactional"}});
 }
 
+// For tables of any kind. `changed` has the new properties.
+absl::Status CheckMayBeSet(const TableRow& table, const TableRow& changed, const Properties& set) {
+  SKEP_RETURN_IF_ERROR(CheckNotReplica(table, "set properties of"));
+  if (IsReplica(changed))
+    return TableMayNot(table.name, "make a replica of", "use `skepctl replicate`");
+  if (!set.empty()) SKEP_RETURN_IF_ERROR(CheckPropertiesSize(changed.properties));
+  return CheckExternalStays(table, set);
+}
+
 }  // namespace
 
 absl::Status CheckNewManaged(const TableName& name, const Properties& properties) {
@@ -87,11 +96,7 @@ absl::StatusOr<TableRow> WithProperties(const TableRow& table,
   for (const std::string& key : unset) changed.properties.erase(key);
   for (const auto& [key, value] : set) changed.properties[key] = value;
   if (changed.properties == before) return table;
-  SKEP_RETURN_IF_ERROR(CheckNotReplica(table, "set properties of"));
-  if (IsReplica(changed))
-    return TableMayNot(table.name, "make a replica of", "use `skepctl replicate`");
-  if (!set.empty()) SKEP_RETURN_IF_ERROR(CheckPropertiesSize(changed.properties));
-  SKEP_RETURN_IF_ERROR(CheckExternalStays(table, set));
+  SKEP_RETURN_IF_ERROR(CheckMayBeSet(table, changed, set));
   if (!IsTransactional(table.kind)) return changed;
   SKEP_RETURN_IF_ERROR(CheckManaged(table.name, changed.properties));
   SKEP_RETURN_IF_ERROR(CheckPropertyValues(set));
