@@ -328,18 +328,18 @@ class Merges(ScriptedTest):
 
     def test_a_late_message_beyond_the_memory_needs_more(self):
         table, options = self.create("id int, v int"), ["--merge-on=id", "--reject-table", self.new_name()]
-        for key in range(500):
+        for key in range(1500):
             self.put(2, key, 2, millis=2000 + key)
         self.ingest(table, *options)
-        self.put(0, 499, 3, millis=3000)
+        self.put(0, 1499, 3, millis=4000)
         self.put(0, 0, 1, millis=1000)
-        self.put(0, 500, 1, millis=1000)
+        self.put(0, 1500, 1, millis=1000)
         error = self.refuses("offset 1: keys move between the partitions", table, *options, "--memory-limit=1MB")
         self.assertEqual(self.ingest(table, *options, *re.search(r"--memory-limit \w+", error).group().split())["rejected"], 1)
-        self.assert_rows(table, [{"id": key, "v": {499: 3, 500: 1}.get(key, 2)} for key in range(501)])
+        self.assert_rows(table, [{"id": key, "v": {1499: 3, 1500: 1}.get(key, 2)} for key in range(1501)])
 
     def test_one_partition_may_have_all_the_memory_and_beyond_it_is_a_warning(self):
-        for count, code, message in ((200, 1, "it was read already from partition 2"), (500, 0, "dated before the keys")):
+        for count, code, message in ((700, 1, "it was read already from partition 2"), (1500, 0, "dated before the keys")):
             self.cluster.logs, table = [Log(), Log(), Log()], self.create("id int, v int")
             for key in range(count):
                 self.put(2, key, 2, millis=2000 + key)
