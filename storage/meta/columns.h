@@ -190,6 +190,14 @@ void Columns(Io& io, Row& row) {
   io("data", row.value.data);
 }
 
+template <class Io, RowOf<NotificationRow> Row>
+void Columns(Io& io, Row& row) {
+  io("first_id", row.first_id);
+  io("count", row.count);
+  io("time_ms", row.time);
+  io("data", row.data);
+}
+
 template <class Io, RowOf<UnrecordedRow> Row>
 void Columns(Io& io, Row& row) {
   io("table_id", row.table);
@@ -346,6 +354,10 @@ void Columns(Io& io, Erase& erase) {
 template <class Io, RowOf<EraseHistory> Erase>
 void Columns(Io& io, Erase& erase) {
   Columns(io, erase.key);
+}
+template <class Io, RowOf<EraseNotifications> Erase>
+void Columns(Io& io, Erase& erase) {
+  io("first_id", erase.first_id);
 }
 template <class Io, RowOf<EraseAttachment> Erase>
 void Columns(Io& io, Erase& erase) {

@@ -34,6 +34,7 @@ enum class Kind : uint8_t {
   kRetiredLocation,
   kAttachment,
   kHistory,
+  kNotifications,
   kAllOfLock,
   kAllOfTxnComponents,
   kAllOfTable,
@@ -142,6 +143,9 @@ class BackwardWalk {
   bool operator()(const Put<HistoryRow>& e) {
     return !Dropped(e.row.key.table) && First(KeyOfHistory(e.row.key));
   }
+  bool operator()(const Put<NotificationRow>& e) {
+    return First({Kind::kNotifications, e.row.first_id});
+  }
   bool operator()(const Put<FileRow>& e) {
     return !Dropped(e.row.table) &&
            First({Kind::kFile, e.row.table.value(), 0, 0, e.row.partition, e.row.path});
@@ -177,6 +181,7 @@ class BackwardWalk {
     return First({Kind::kAttachment, e.table.value(), 0, 0, e.scope, e.key});
   }
   bool operator()(const EraseHistory& e) { return First(KeyOfHistory(e.key)); }
+  bool operator()(const EraseNotifications& e) { return First({Kind::kNotifications, e.first_id}); }
   bool operator()(const EraseFile& e) {
     return First({Kind::kFile, e.table.value(), 0, 0, e.partition, e.path});
   }

@@ -82,7 +82,7 @@ absl::Status ForEachBatchOf(const StoredState& state,
   batcher.AddValues(state.retired_locations, state.unrecorded, state.table_changes);
   batcher.AddValues(state.write_ids, state.resolved_write_ids, state.aborted_write_ids);
   batcher.AddValues(state.components, state.write_marks, state.view_locks, state.locks);
-  batcher.AddValues(state.compactions, state.requests);
+  batcher.AddValues(state.compactions, state.requests, state.notifications);
   for (const auto& [key, value] : state.attachments)
     batcher.Add(AttachmentRow{std::get<0>(key), std::get<1>(key), std::get<2>(key), {value}});
   for (const auto& [key, file] : state.files)

@@ -88,6 +88,9 @@ struct EraseAttachment {
 struct EraseHistory {
   HistoryKey key;
 };
+struct EraseNotifications {
+  int64_t first_id = 0;
+};
 struct EraseLock {
   LockId lock;
 };  // all its components
@@ -144,7 +147,9 @@ using Effect = std::variant<Put<CounterRow>,
                             Put<AttachmentRow>,
                             EraseAttachment,
                             Put<HistoryRow>,
-                            EraseHistory>;
+                            EraseHistory,
+                            Put<NotificationRow>,
+                            EraseNotifications>;
 
 using Effects = std::vector<Effect>;
 

@@ -204,6 +204,16 @@ struct HistoryRow {
   friend bool operator==(const HistoryRow&, const HistoryRow&) = default;
 };
 
+// Consecutive events of the notification log, which server/state/notifications interprets. Key:
+// first_id.
+struct NotificationRow {
+  int64_t first_id = 0;
+  int64_t count = 0;
+  Timestamp time{};  // of the last one
+  Blob data = {};
+  friend bool operator==(const NotificationRow&, const NotificationRow&) = default;
+};
+
 // Key: table, name.
 struct PartitionRow {
   TableId table;

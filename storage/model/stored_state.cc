@@ -32,6 +32,7 @@ class Applier {
     s_.attachments[{e.row.table, e.row.scope, e.row.key}] = e.row.value.bytes;
   }
   void operator()(const Put<HistoryRow>& e) { s_.history[e.row.key] = e.row.value; }
+  void operator()(const Put<NotificationRow>& e) { s_.notifications[e.row.first_id] = e.row; }
   void operator()(const Put<FileRow>& e) {
     s_.files[{e.row.table, e.row.partition, e.row.path}] = e.row.file;
   }
@@ -80,6 +81,7 @@ class Applier {
   void operator()(const EraseFile& e) { s_.files.erase({e.table, e.partition, e.path}); }
   void operator()(const EraseAttachment& e) { s_.attachments.erase({e.table, e.scope, e.key}); }
   void operator()(const EraseHistory& e) { s_.history.erase(e.key); }
+  void operator()(const EraseNotifications& e) { s_.notifications.erase(e.first_id); }
   void operator()(const EraseUnrecorded& e) { s_.unrecorded.erase({e.table, e.partition}); }
   void operator()(const EraseWriteId& e) { s_.write_ids.erase({e.table, e.write_id}); }
   void operator()(const EraseAbortedWriteIds& e) { s_.aborted_write_ids.erase({e.table, e.first}); }

@@ -27,6 +27,7 @@ struct StoredState {
   absl::btree_map<std::tuple<TableId, std::string, std::string>, std::string> attachments;
   absl::btree_map<std::tuple<TableId, std::string, std::string>, RecordedFile> files;
   absl::btree_map<HistoryKey, HistoryValue> history;
+  std::map<int64_t, NotificationRow> notifications;  // by first_id
   std::map<std::pair<TableId, std::string>, UnrecordedRow> unrecorded;
   std::map<std::pair<TableId, WriteId>, WriteIdRow> write_ids;
   std::map<std::tuple<CommitSeq, TableId, WriteId>, ResolvedWriteIdRow> resolved_write_ids;

@@ -272,6 +272,8 @@ Effect RandomEffects::NextPut(int kind) {
     case 21:
       return Put<HistoryRow>{{{NextId<TableId>(), 2, Partition(), Below(3)},
                               {Timestamp(std::chrono::milliseconds(Below(99))), {Text() + '\0'}}}};
+    case 22:
+      return Put<NotificationRow>{{Below(5), Below(9), Time(), {Text() + '\0'}}};
     default:
       return Put<RequestRow>{Request()};
   }
@@ -319,6 +321,8 @@ Effect RandomEffects::NextErase(int kind) {
       return EraseAttachment{NextId<TableId>(), Partition(), Text()};
     case 19:
       return EraseHistory{{NextId<TableId>(), 2, Partition(), Below(3)}};
+    case 20:
+      return EraseNotifications{Below(5)};
     default:
       return ForgetResolved{CommitSeq(Below(12))};
   }
@@ -328,8 +332,8 @@ Effects RandomEffects::NextUnit(int size) {
   Effects unit;
   for (int i = 0; i < size; ++i) {
     // Puts twice as often as erases, so that there is something to erase.
-    unit.push_back(Below(3) < 2 ? NextPut(static_cast<int>(Below(23)))
-                                : NextErase(static_cast<int>(Below(21))));
+    unit.push_back(Below(3) < 2 ? NextPut(static_cast<int>(Below(24)))
+                                : NextErase(static_cast<int>(Below(22))));
   }
   ++seq_;
   unit.push_back(Put<CounterRow>{{CommitSeq(seq_),

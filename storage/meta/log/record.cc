@@ -72,6 +72,8 @@ inline constexpr uint8_t kTagOf<Put<AttachmentRow>> = 23;
 template <>
 inline constexpr uint8_t kTagOf<Put<HistoryRow>> = 24;
 template <>
+inline constexpr uint8_t kTagOf<Put<NotificationRow>> = 25;
+template <>
 inline constexpr uint8_t kTagOf<EraseTxn> = 33;
 template <>
 inline constexpr uint8_t kTagOf<EraseAbortedTxns> = 34;
@@ -113,6 +115,8 @@ template <>
 inline constexpr uint8_t kTagOf<EraseAttachment> = 52;
 template <>
 inline constexpr uint8_t kTagOf<EraseHistory> = 53;
+template <>
+inline constexpr uint8_t kTagOf<EraseNotifications> = 54;
 
 using ReadEffect = void (*)(FieldReader&, Effects&);
 

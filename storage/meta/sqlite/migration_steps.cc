@@ -333,6 +333,15 @@ CREATE TABLE history (
 ) STRICT, WITHOUT ROWID;
 )sql";
 
+constexpr std::string_view kNotificationLog = R"sql(
+CREATE TABLE notifications (
+  first_id INTEGER PRIMARY KEY,
+  count INTEGER NOT NULL,
+  time_ms INTEGER NOT NULL,
+  data BLOB NOT NULL
+) STRICT;
+)sql";
+
 constexpr MigrationStep kSteps[] = {
     {1, "first schema", kFirstSchema},
     {2, "store identity", kStoreIdentity},
@@ -348,6 +357,7 @@ constexpr MigrationStep kSteps[] = {
     {12, "checksums of files", kChecksums},
     {13, "properties of compactions", kCompactionProperties},
     {14, "the history of tables", kTableHistory},
+    {15, "the notification log", kNotificationLog},
 };
 
 }  // namespace

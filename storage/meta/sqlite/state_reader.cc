@@ -68,6 +68,7 @@ absl::StatusOr<StoredState> ReadState(Database& db) {
                                          RetiredLocationRow,
                                          AttachmentRow,
                                          HistoryRow,
+                                         NotificationRow,
                                          FileRow,
                                          UnrecordedRow,
                                          WriteIdRow,

@@ -28,6 +28,8 @@ inline constexpr std::string_view kTableOf<AttachmentRow> = "attachments";
 template <>
 inline constexpr std::string_view kTableOf<HistoryRow> = "history";
 template <>
+inline constexpr std::string_view kTableOf<NotificationRow> = "notifications";
+template <>
 inline constexpr std::string_view kTableOf<TableRow> = "tables";
 template <>
 inline constexpr std::string_view kTableOf<DroppedTableRow> = "dropped_tables";

@@ -89,6 +89,9 @@ std::vector<std::string> SqlOf(const EraseHistory&) {
   return DeleteFrom({kTableOf<HistoryRow>},
                     "table_id = ?1 AND kind = ?2 AND partition_name = ?3 AND number = ?4");
 }
+std::vector<std::string> SqlOf(const EraseNotifications&) {
+  return DeleteFrom({kTableOf<NotificationRow>}, "first_id = ?1");
+}
 std::vector<std::string> SqlOf(const EraseFile&) {
   return DeleteFrom({kTableOf<FileRow>}, "table_id = ?1 AND partition_name = ?2 AND path = ?3");
 }
