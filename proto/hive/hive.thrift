@@ -299,6 +299,28 @@ struct Database {
   11: optional i32 type  // 1 native, 2 remote
 }
 
+// What a materialized view was built from.
+struct CreationMetadata {
+  1: required string catName
+  2: required string dbName
+  3: required string tblName
+  4: required set<string> tablesUsed
+  5: optional string validTxnList
+  6: optional i64 materializationTime
+}
+
+struct Materialization {
+  1: required bool sourceTablesUpdateDeleteModified
+  2: required bool sourceTablesCompacted
+}
+
+struct UpdateTransactionalStatsRequest {
+  1: required i64 tableId
+  2: required i64 insertCount
+  3: required i64 updatedCount
+  4: required i64 deletedCount
+}
+
 struct Table {
   1: optional string tableName
   2: optional string dbName
@@ -959,10 +981,6 @@ struct GetOpenTxnsInfoResponse {
   2: required list<TxnInfo> open_txns
 }
 
-struct CurrentNotificationEventId {
-  1: required i64 eventId
-}
-
 struct GetValidWriteIdsRequest {
   1: required list<string> fullTableNames
   2: optional string validTxnList
@@ -1199,3 +1217,91 @@ exception TxnAbortedException { 1: string message }
 exception TxnOpenException { 1: string message }
 exception NoSuchLockException { 1: string message }
 exception ConfigValSecurityException { 1: string message }
+
+// ---- Notifications ----
+
+struct CurrentNotificationEventId {
+  1: required i64 eventId
+}
+
+struct NotificationEventRequest {
+  1: required i64 lastEvent
+  2: optional i32 maxEvents
+  3: optional list<string> eventTypeSkipList
+  4: optional string catName
+  5: optional string dbName
+  6: optional list<string> tableNames
+  7: optional list<string> eventTypeList
+}
+
+struct NotificationEvent {
+  1: required i64 eventId
+  2: required i32 eventTime
+  3: required string eventType
+  4: optional string dbName
+  5: optional string tableName
+  6: required string message
+  7: optional string messageFormat
+  8: optional string catName
+}
+
+struct NotificationEventResponse {
+  1: required list<NotificationEvent> events
+}
+
+struct NotificationEventsCountRequest {
+  1: required i64 fromEventId
+  2: required string dbName
+  3: optional string catName
+  4: optional i64 toEventId
+  5: optional i64 limit
+  6: optional list<string> tableNames
+}
+
+struct NotificationEventsCountResponse {
+  1: required i64 eventsCount
+}
+
+struct InsertEventRequestData {
+  1: optional bool replace
+  2: required list<string> filesAdded
+  3: optional list<string> filesAddedChecksum
+  5: optional list<string> partitionVal
+}
+
+union FireEventRequestData {
+  1: InsertEventRequestData insertData
+  2: list<InsertEventRequestData> insertDatas
+  3: bool refreshEvent
+}
+
+struct FireEventRequest {
+  1: required bool successful
+  2: required FireEventRequestData data
+  3: optional string dbName
+  4: optional string tableName
+  5: optional list<string> partitionVals
+  6: optional string catName
+  7: optional map<string, string> tblParams
+  8: optional list<list<string>> batchPartitionValsForRefresh
+}
+
+struct FireEventResponse {
+  1: required list<i64> eventIds
+}
+
+struct GetAllWriteEventInfoRequest {
+  1: required i64 txnId
+  2: optional string dbName
+  3: optional string tableName
+}
+
+struct WriteEventInfo {
+  1: required i64 writeId
+  2: required string database
+  3: required string table
+  4: required string files
+  5: optional string partition
+  6: optional string tableObj
+  7: optional string partitionObj
+}

@@ -54,6 +54,7 @@ class Caller {
 
   const Environment& environment() const { return environment_; }
   SharedState& shared() const { return shared_; }
+  const loop::Peer& peer();
 
   // As the client claims; a label that grants nothing.
   void set_user(Text user) { user_ = user; }
@@ -135,7 +136,6 @@ class Caller {
   static constexpr int kPageSize = 1000;
 
  private:
-  const loop::Peer& peer();
   absl::Status AuthorizeReading(Text database);
 
   Backend& backend_;

@@ -162,6 +162,17 @@ service MetastoreService {
   hive.Empty alter_table_req(1: hive.AlterTableRequest req)
     throws (1: hive.InvalidOperationException o1, 2: hive.MetaException o2)
 
+  // ---- Materialized views ----
+  list<hive.Table> get_all_materialized_view_objects_for_rewriting() throws (1: hive.MetaException o1)
+  list<string> get_materialized_views_for_rewriting(1: string db_name) throws (1: hive.MetaException o1)
+  hive.Materialization get_materialization_invalidation_info(1: hive.CreationMetadata creation_metadata,
+     2: string validTxnList) throws (1: hive.MetaException o1, 2: hive.InvalidOperationException o2)
+  void update_creation_metadata(1: string catName, 2: string dbname, 3: string tbl_name,
+     4: hive.CreationMetadata creation_metadata) throws (1: hive.MetaException o1, 2: hive.InvalidOperationException o2)
+  void update_transaction_statistics(1: hive.UpdateTransactionalStatsRequest req) throws (1: hive.MetaException o1)
+  hive.LockResponse get_lock_materialization_rebuild(1: string dbName, 2: string tableName, 3: i64 txnId)
+  bool heartbeat_lock_materialization_rebuild(1: string dbName, 2: string tableName, 3: i64 txnId)
+
   // ---- Reading partitions ----
   list<string> get_partition_names(1: string db_name, 2: string tbl_name, 3: i16 max_parts = -1)
     throws (1: hive.NoSuchObjectException o1, 2: hive.MetaException o2)

@@ -15,6 +15,7 @@
 #include "server/thrift/methods/table_lookups.h"
 #include "server/thrift/methods/table_methods.h"
 #include "server/thrift/methods/transaction_methods.h"
+#include "server/thrift/methods/view_methods.h"
 #include "server/thrift/unserved_methods.h"
 
 namespace skep::thrift {
@@ -34,7 +35,8 @@ class Handler final : public ActivityMethods,
                       public StatisticsMethods,
                       public TableLookups,
                       public TableMethods,
-                      public TransactionMethods {
+                      public TransactionMethods,
+                      public ViewMethods {
  public:
   explicit Handler(Caller& caller)
       : ActivityMethods(caller),
@@ -49,7 +51,8 @@ class Handler final : public ActivityMethods,
         StatisticsMethods(caller),
         TableLookups(caller),
         TableMethods(caller),
-        TransactionMethods(caller) {}
+        TransactionMethods(caller),
+        ViewMethods(caller) {}
 };
 
 class Processor final : public hive::MetastoreServiceProcessor {

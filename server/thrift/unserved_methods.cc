@@ -40,16 +40,6 @@ constexpr MethodGroup kUnservedGroups[] = {
      "Skep has no notification log",
      "get_notification_events_count get_all_write_event_info markPartitionForEvent "
      "isPartitionMarkedForEvent"},
-    {Answer::kEmptyList,
-     "Skep does not keep Hive's materialized views; create them with skepctl sql",
-     "get_all_materialized_view_objects_for_rewriting get_materialized_views_for_rewriting"},
-    {Answer::kVoid,
-     "Skep does not keep Hive's materialized views; create them with skepctl sql",
-     "update_transaction_statistics"},
-    {Answer::kRefusal,
-     "Skep does not keep Hive's materialized views; create them with skepctl sql",
-     "get_materialization_invalidation_info update_creation_metadata "
-     "get_lock_materialization_rebuild heartbeat_lock_materialization_rebuild"},
     {Answer::kRefusal,
      "Skep has no delegation tokens; give the client a keytab",
      "get_delegation_token renew_delegation_token cancel_delegation_token add_token remove_token "
