@@ -134,6 +134,7 @@ void BatchCore::RunMember(Member member) {
   const bool was_empty = unit_->empty();
   const state::Now now = Now();
   const Verdict verdict = member.command->Decide(*state_, now, *unit_);
+  state_->EndCommand(now, *unit_);
   if (!unit_->empty()) {
     if (was_empty) unit_began_ = now.mono;
     NoteTouched();

@@ -18,6 +18,7 @@
 
 #include <absl/status/status.h>
 
+#include "server/state/notifications/notification.h"
 #include "storage/model/file_record.h"
 #include "storage/model/history/retention.h"
 #include "storage/model/history/version.h"
@@ -381,6 +382,7 @@ struct ChangeTable {
   std::vector<std::string> unset_properties = {};
   Attachments attachments = {};
   std::optional<TableDefinition> definition = {};
+  std::vector<FileChange> file_changes = {};
 };
 struct SetPartitionStorage {
   TableName table;

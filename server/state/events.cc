@@ -7,12 +7,6 @@ namespace skep::state {
 
 namespace {
 
-// The last event, if it is an E.
-template <class E>
-E* Last(std::vector<Event>& events) {
-  return events.empty() ? nullptr : std::get_if<E>(&events.back());
-}
-
 // Takes `count` writes off the front of `tables`, all of a table's or a part of them.
 std::vector<TableCommit> TakeFront(std::vector<TableCommit>& tables, size_t count) {
   std::vector<TableCommit> front;
@@ -34,7 +28,7 @@ std::vector<TableCommit> TakeFront(std::vector<TableCommit>& tables, size_t coun
 }  // namespace
 
 void UnitEvents::Opened(TxnId txn, TxnType type) {
-  OpenedEvent* last = Last<OpenedEvent>(events_);
+  OpenedEvent* last = Last<OpenedEvent>();
   if (last != nullptr && last->type == type && last->last.Next() == txn) {
     last->last = txn;
   } else {
@@ -52,19 +46,19 @@ void UnitEvents::Committed(TxnId txn, TxnType type, std::vector<TableCommit> tab
 }
 
 void UnitEvents::Allocated(const EventTable& table, TxnId txn, WriteId write_id) {
-  AllocatedEvent* last = Last<AllocatedEvent>(events_);
+  AllocatedEvent* last = Last<AllocatedEvent>();
   if (last == nullptr || last->table.id != table.id || last->ids.size() >= kMaxNames) {
     Add(AllocatedEvent{table, {}});
-    last = Last<AllocatedEvent>(events_);
+    last = Last<AllocatedEvent>();
   }
   last->ids.emplace_back(txn, write_id);
 }
 
 void UnitEvents::PartitionAdded(const EventTable& table, const std::string& partition) {
-  PartitionsEvent* last = Last<PartitionsEvent>(events_);
+  PartitionsEvent* last = Last<PartitionsEvent>();
   if (last == nullptr || last->table.id != table.id || last->partitions.size() >= kMaxNames) {
     Add(PartitionsEvent{table, {}});
-    last = Last<PartitionsEvent>(events_);
+    last = Last<PartitionsEvent>();
   }
   last->partitions.push_back(partition);
 }

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <utility>
 #include <variant>
@@ -119,11 +120,23 @@ class UnitEvents {
   void Allocated(const EventTable& table, TxnId txn, WriteId write_id);
   void PartitionAdded(const EventTable& table, const std::string& partition);
 
+  // Those that came since the last call. Later ones are not merged into them.
+  std::span<const Event> TakeNew() {
+    return std::span(events_).subspan(std::exchange(taken_, events_.size()));
+  }
+
   std::vector<Event>& all() { return events_; }
   const std::vector<Event>& all() const { return events_; }
 
  private:
+  // The last event, if it is an E that may still grow.
+  template <class E>
+  E* Last() {
+    return events_.size() <= taken_ ? nullptr : std::get_if<E>(&events_.back());
+  }
+
   std::vector<Event> events_;
+  size_t taken_ = 0;
 };
 
 }  // namespace skep::state

@@ -25,6 +25,7 @@
 #include "server/state/locks/lock_rows.h"
 #include "server/state/locks/lock_table.h"
 #include "server/state/locks/view_locks.h"
+#include "server/state/notifications/recorder.h"
 #include "server/state/requests.h"
 #include "server/state/shared_names.h"
 #include "server/state/state.h"
@@ -62,11 +63,14 @@ struct State::Impl {
   RecentCommits recent_commits;
   RowChanges row_changes;
   state::ViewLocks view_locks;
-  Registry registry;
+  NotificationLog notifications{options.notifications};
+  Recorder recorder{*this};
+  Registry registry{std::bind_front(&Recorder::Watch, &recorder)};
   FileRecords files;
   TableHistory history;
   std::map<TableId, absl::Status> undrop_errors;  // of tables in the trash
-  AttachmentMap attachments;
+  AttachmentMap attachments{std::bind_front(&Recorder::Watch, &recorder)};
+  Timestamp next_token_purge{};
   RetiredLocations retired;
   std::map<std::string, DatabaseRow> databases;
   LiveSnapshots live;
@@ -205,6 +209,7 @@ struct State::Impl {
   bool HoldsTable(TxnId txn, LockId lock, const TableName& table, LockKind kind) const;
   // Lets the database outlive its last table (database_commands.cc).
   void KeepDatabase(const std::string& name, Unit& unit);
+  std::optional<DatabaseRow> FindDatabase(const std::string& name) const;
 
   // -- files (file_commands.cc)
 

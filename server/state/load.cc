@@ -109,6 +109,7 @@ absl::StatusOr<std::unique_ptr<State>> State::Load(const Options& options,
   s.attachments.Load(stored);
   s.history = TableHistory(stored.history);
   s.recent_commits.StartAfter(TxnId(stored.counters.next_txn.value() - 1));
+  s.notifications.Load(stored);
   s.retired.Load(stored);
   s.databases = stored.databases;
   s.write_ids.Load(stored);

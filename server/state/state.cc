@@ -13,6 +13,10 @@ Unit State::Begin(Effects memory, std::vector<Event> event_memory) const {
   return Unit(impl_->published.Next(), std::move(memory), std::move(event_memory));
 }
 
+void State::EndCommand(Now now, Unit& unit) { impl_->recorder.EndCommand(now.wall, unit); }
+
+const NotificationLog& State::notifications() const { return impl_->notifications; }
+
 void State::Seal(Unit& unit) {
   Impl& s = *impl_;
   if (unit.empty()) return;
@@ -34,6 +38,7 @@ void State::Seal(Unit& unit) {
     s.marks.DropTable(id);
     s.row_changes.DropTable(id);
   }
+  s.notifications.Seal(unit.effects());
   unit.Add(Put<CounterRow>{s.Counters(unit.seq())});
 }
 
@@ -68,6 +73,7 @@ StoredState State::ToStored() const {
   s.files.Store(stored);
   stored.history = s.history.rows();
   s.attachments.Store(stored);
+  s.notifications.Store(stored);
   s.retired.Store(stored);
   stored.databases = s.databases;
   s.lock_rows.Store(stored);

@@ -12,8 +12,10 @@
 
 #include "server/state/catalog/roots.h"
 #include "server/state/commands.h"
+#include "server/state/delegation_tokens.h"
 #include "server/state/events.h"
 #include "server/state/history/history_commands.h"
+#include "server/state/notifications/notification_log.h"
 #include "server/state/replicas/replica_change.h"
 #include "storage/model/stored_state.h"
 
@@ -46,6 +48,11 @@ struct Options {
   // The setting cleaner.trash_retention, which a reload may change.
   std::function<std::chrono::milliseconds()> trash_retention = [] {
     return std::chrono::milliseconds(0);
+  };
+  NotificationLog::Limits notifications = {};
+  // The key of the table's attachment that a partition's fields refer to; empty if there is none.
+  std::string (*attachment_named_by)(std::string_view fields) = [](std::string_view) {
+    return std::string();
   };
 };
 
@@ -97,6 +104,8 @@ class State {
   ~State();
 
   Unit Begin(Effects memory = {}, std::vector<Event> event_memory = {}) const;
+  // Must follow each command if a notification log is kept.
+  void EndCommand(Now now, Unit& unit);
   // Adds the counters and what housekeeping follows from the unit (resolved rows that no snapshot
   // needs). No-op for a unit without effects.
   void Seal(Unit& unit);
@@ -368,6 +377,16 @@ class State {
   // Returns false if it does not exist. Errors: kOperationNotAllowed while it has tables.
   absl::StatusOr<bool> DropDatabase(const std::string& name, Unit& unit);
   std::vector<DatabaseInfo> Databases(const std::string& after, int64_t limit) const;
+
+  // -- the notification log
+  const NotificationLog& notifications() const;
+
+  // -- delegation tokens (delegation_tokens.cc)
+  // Unset if it is unknown or has expired.
+  std::optional<DelegationToken> FindToken(const std::string& id, Timestamp now) const;
+  // Adds or replaces it. Now and then, this also removes the expired ones.
+  void PutToken(const DelegationToken& token, Timestamp now, Unit& unit);
+  void EraseToken(const std::string& id, Unit& unit);
 
   // -- compaction
   absl::StatusOr<EnqueuedCompaction> Enqueue(const EnqueueCompaction& command, Now now, Unit& unit);

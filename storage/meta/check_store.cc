@@ -111,6 +111,11 @@ class Checker {
       if (!TableHistory::IsValid(key, value))
         Found("the history of table {} cannot be decoded", key.table.value());
     }
+    for (auto row = s_.notifications.begin(); row != s_.notifications.end(); ++row) {
+      const auto next = std::next(row);
+      if (next != s_.notifications.end() && next->first - row->first != row->second.count)
+        Found("the notification log has a gap before event {}", next->first);
+    }
     for (const auto& [key, row] : s_.unrecorded) HasTable("an unrecorded write", row.table);
     for (const auto& [id, change] : s_.table_changes) {
       const std::string what = fmt::format("the newest change of table {}", id.value());

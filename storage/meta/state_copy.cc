@@ -23,10 +23,13 @@ class Batcher {
       : counters_(counters), take_(take) {}
 
   template <class Row>
-  void Add(Row row) {
+  void Add(Row row, size_t bytes = 0) {
+    constexpr size_t kBytesPerBatch = 4 << 20;
     constexpr size_t kRowsPerBatch = 10'000;
     batch_.push_back(Put<Row>{std::move(row)});
-    if (batch_.size() == kRowsPerBatch) Flush().IgnoreError();  // the last Flush returns it
+    bytes_ += bytes;
+    if (batch_.size() == kRowsPerBatch || bytes_ >= kBytesPerBatch)
+      Flush().IgnoreError();  // the last Flush returns it
   }
   template <class... Map>
   void AddValues(const Map&... maps) {
@@ -39,6 +42,7 @@ class Batcher {
     batch_.push_back(Put<CounterRow>{counters_});
     if (status_.ok()) status_ = take_(batch_);
     batch_.clear();
+    bytes_ = 0;
     return status_;
   }
 
@@ -46,6 +50,7 @@ class Batcher {
   const CounterRow& counters_;
   const absl::FunctionRef<absl::Status(const Effects&)> take_;
   Effects batch_;
+  size_t bytes_ = 0;  // of its large rows
   absl::Status status_;
 };
 
@@ -82,12 +87,13 @@ absl::Status ForEachBatchOf(const StoredState& state,
   batcher.AddValues(state.retired_locations, state.unrecorded, state.table_changes);
   batcher.AddValues(state.write_ids, state.resolved_write_ids, state.aborted_write_ids);
   batcher.AddValues(state.components, state.write_marks, state.view_locks, state.locks);
-  batcher.AddValues(state.compactions, state.requests, state.notifications);
+  batcher.AddValues(state.compactions, state.requests);
   for (const auto& [key, value] : state.attachments)
     batcher.Add(AttachmentRow{std::get<0>(key), std::get<1>(key), std::get<2>(key), {value}});
   for (const auto& [key, file] : state.files)
     batcher.Add(FileRow{std::get<0>(key), std::get<1>(key), std::get<2>(key), file});
   for (const auto& [key, value] : state.history) batcher.Add(HistoryRow{key, value});
+  for (const auto& [id, row] : state.notifications) batcher.Add(row, row.data.bytes.size());
   return batcher.Flush();
 }
 

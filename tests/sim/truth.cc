@@ -203,6 +203,7 @@ std::string Differences(const StoredState& a, const StoredState& b) {
   compare(a.files == b.files, "files");
   compare(a.attachments == b.attachments, "attachments");
   compare(a.history == b.history, "history");
+  compare(a.notifications == b.notifications, "notifications");
   compare(a.unrecorded == b.unrecorded, "unrecorded");
   compare(a.retired_locations == b.retired_locations, "retired_locations");
   compare(a.locks == b.locks, "locks");

@@ -22,6 +22,7 @@ Daemon::Options DaemonOptions(const WorldOptions& world, Dice& dice, bool& few_e
   state.txn_timeout = std::chrono::seconds(dice.Between(10, 90));
   state.max_open_txns = dice.OneIn(4) ? 12 : 1000;
   state.max_batch = 8;
+  state.notifications.retention = state.txn_timeout;
   state.request_ring = dice.OneIn(3) ? 8 : 64;
   state.claim_lease = std::chrono::seconds(dice.Between(10, 60));
   options.core.reaper_interval = std::chrono::seconds(dice.Between(1, 30));

@@ -14,6 +14,8 @@
 #include "server/duties/restore/reconcile_outcomes.h"
 #include "server/duties/restore/reconcile_strays.h"
 #include "server/duties/table_move.h"
+#include "server/state/delegation_tokens.h"
+#include "server/state/notifications/notification_log.h"
 #include "storage/acid/obsolete.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
@@ -48,6 +50,8 @@ class Reconciler {
     ReportWhatIsKnown();
     AdvanceCounters();
     EndWhatWasRunning();
+    RestartNotifications();
+    CancelDelegationTokens();
     for (const auto& [id, evidence] : evidence_)
       SKEP_RETURN_IF_ERROR(ReconcileTable(known_.tables.at(id), evidence));
     if (!questions_.empty()) {
@@ -147,6 +151,29 @@ class Reconciler {
     advance(counters_.seq, kTransactionGap);
     advance(counters_.next_table, kCatalogGap);
     advance(counters_.next_compaction, kCatalogGap);
+  }
+
+  // No event tells what a restore changes, and a reader may hold an id that the backup lacks.
+  void RestartNotifications() {
+    state::NotificationLog log({});
+    log.Load(known_);
+    log.Restart(
+        AboveAllIssued<std::chrono::microseconds>(log.last_id() + 2, kTransactionGap, options_.now),
+        result_.effects);
+    if (known_.notifications.empty()) return;
+    result_.report.emplace_back(
+        "The notification log starts anew, so its readers must read the catalog again.");
+  }
+
+  // Any of them may have been cancelled since.
+  void CancelDelegationTokens() {
+    const size_t before = result_.effects.size();
+    for (const auto& [key, value] : known_.attachments) {
+      const auto& [table, scope, id] = key;
+      if (!complete_ && scope == state::kTokenScope) Add(EraseAttachment{table, scope, id});
+    }
+    if (result_.effects.size() > before)
+      result_.report.emplace_back("All delegation tokens are cancelled.");
   }
 
   void EndWhatWasRunning() {

@@ -1,5 +1,6 @@
 #include "server/rpc/methods/update_methods.h"
 
+#include <array>
 #include <string>
 #include <utility>
 
@@ -40,6 +41,16 @@ absl::StatusOr<state::TableDefinition> ReadDefinition(const v1::UpdateTableReque
   return definition;
 }
 
+absl::StatusOr<state::FileChange> ReadFileChange(const v1::FileChange& given) {
+  using enum state::Notification::Type;
+  constexpr std::array kTypes = {kInsert, kOverwrite, kTruncate, kAddPartitions, kDropPartitions};
+  SKEP_RETURN_IF_ERROR(wire::CheckCount("file_changes.kind", given.kind(), 1, kTypes.size()));
+  SKEP_ASSIGN_OR_RETURN(std::string partition,
+                        wire::PartitionFromProto(given.partition(), "file_changes.partition"));
+  return state::FileChange{
+      kTypes[given.kind() - 1], std::move(partition), {given.files().begin(), given.files().end()}};
+}
+
 absl::StatusOr<state::ChangeTable> ReadUpdate(const v1::UpdateTableRequest& request) {
   constexpr int64_t kMaxStatisticsBytes = 512 << 10;
   SKEP_RETURN_IF_ERROR(wire::CheckCount("bytes of statistics",
@@ -67,6 +78,11 @@ absl::StatusOr<state::ChangeTable> ReadUpdate(const v1::UpdateTableRequest& requ
   SKEP_ASSIGN_OR_RETURN(
       command.attachments,
       wire::FromProto(request.attachments(), wire::AttachedTo::kOwnerOrPartitions));
+  SKEP_RETURN_IF_ERROR(wire::CheckCount(
+      "file_changes", request.file_changes_size(), 0, wire::kMaxPartitionsPerCall));
+  for (const v1::FileChange& change : request.file_changes()) {
+    SKEP_ASSIGN_OR_RETURN(command.file_changes.emplace_back(), ReadFileChange(change));
+  }
   if (request.has_definition()) {
     SKEP_ASSIGN_OR_RETURN(command.definition, ReadDefinition(request));
   }

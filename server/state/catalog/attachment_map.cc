@@ -26,6 +26,7 @@ void AttachmentMap::Set(TableId table,
                         const Attachment& change,
                         Unit& unit) {
   if (Find(table, scope, change.key) == change.value) return;
+  if (change.key == kFieldsAttachment) before_change_(table, scope);
   if (change.value.empty()) {
     values_.erase({table, scope, change.key});
     unit.Add(EraseAttachment{table, scope, change.key});

@@ -2,7 +2,9 @@
 
 #include <string>
 #include <string_view>
+#include <utility>
 
+#include "server/state/catalog/before_change.h"
 #include "server/state/state.h"
 
 namespace skep::state {
@@ -11,6 +13,8 @@ namespace skep::state {
 // to the loop thread.
 class AttachmentMap {
  public:
+  explicit AttachmentMap(BeforeChange before_change) : before_change_(std::move(before_change)) {}
+
   std::string_view Find(TableId table, const std::string& scope, const std::string& key) const;
   Attachments WithPrefix(TableId table, const std::string& scope, const std::string& prefix) const;
 
@@ -28,6 +32,7 @@ class AttachmentMap {
  private:
   void Set(TableId table, const std::string& scope, const Attachment& change, Unit& unit);
 
+  BeforeChange before_change_;
   decltype(StoredState::attachments) values_;
 };
 

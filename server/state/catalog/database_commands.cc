@@ -24,11 +24,14 @@ void State::Impl::KeepDatabase(const std::string& name, Unit& unit) {
   if (is_new) unit.Add(Put<DatabaseRow>{entry->second});
 }
 
-std::optional<DatabaseRow> State::FindDatabase(const std::string& name) const {
-  if (const auto found = impl_->databases.find(name); found != impl_->databases.end())
-    return found->second;
-  if (FirstTableOf(impl_->registry, name) == nullptr) return std::nullopt;
+std::optional<DatabaseRow> State::Impl::FindDatabase(const std::string& name) const {
+  if (const auto found = databases.find(name); found != databases.end()) return found->second;
+  if (FirstTableOf(registry, name) == nullptr) return std::nullopt;
   return DatabaseRow{.name = name};
+}
+
+std::optional<DatabaseRow> State::FindDatabase(const std::string& name) const {
+  return impl_->FindDatabase(name);
 }
 
 bool State::CreateDatabase(const DatabaseRow& row, Unit& unit, const Attachments& attachments) {
@@ -38,6 +41,7 @@ bool State::CreateDatabase(const DatabaseRow& row, Unit& unit, const Attachments
 }
 
 void State::UpdateDatabase(const DatabaseRow& row, const Attachments& attachments, Unit& unit) {
+  impl_->recorder.Watch(TableId(), row.name);
   if (std::exchange(impl_->databases[row.name], row) != row) unit.Add(Put<DatabaseRow>{row});
   impl_->attachments.Apply(row.name, attachments, unit);
 }
@@ -50,6 +54,7 @@ absl::StatusOr<bool> State::DropDatabase(const std::string& name, Unit& unit) {
                          "; drop them first",
                      {{"table", table->ToString()}, {"operation", "drop database"}});
   }
+  s.recorder.Watch(TableId(), name);
   if (s.databases.erase(name) == 0) return false;
   unit.Add(EraseDatabase{name});
   s.attachments.EraseAll(TableId(), name, unit);

@@ -17,10 +17,6 @@
 namespace skep::state {
 namespace {
 
-bool FindsPartitionsOnDisk(const TableRow& table) {
-  return !IsTransactional(table.kind) && !HasCatalogPartitions(table.properties);
-}
-
 absl::Status CheckPartitionLocation(const Registry& registry,
                                     const TableRow& table,
                                     const std::string& location) {
@@ -127,6 +123,21 @@ absl::Status CheckPartitionChanges(const Registry& registry,
 
 }  // namespace
 
+bool FindsPartitionsOnDisk(const TableRow& table) {
+  return !IsTransactional(table.kind) && !HasCatalogPartitions(table.properties);
+}
+
+absl::Status CheckFileChange(const Registry& registry,
+                             const TableRow& table,
+                             const FileChange& change) {
+  if (change.type < Notification::Type::kInsert &&
+      (!FindsPartitionsOnDisk(table) || change.partition.empty())) {
+    return InvalidField("file_changes",
+                        "only a partition that is found by its directory can be added or dropped");
+  }
+  return CheckAttachable(registry, table, change.partition);
+}
+
 absl::Status CheckAttachable(const Registry& registry,
                              const TableRow& table,
                              const std::string& partition) {
@@ -147,6 +158,7 @@ absl::Status State::SetPartitions(SetPartitionStorage command, Unit& unit) {
   }
   const bool on_disk = FindsPartitionsOnDisk(*table);
   for (auto& [name, storage] : command.partitions) {
+    if (on_disk) impl_->recorder.Watch(table->id, name);
     if (!on_disk || storage != PartitionStorage()) {
       registry.SetStorage(table->id, name, std::move(storage), unit);
     } else if (registry.HasPartition(table->id, name)) {

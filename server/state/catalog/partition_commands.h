@@ -13,4 +13,11 @@ absl::Status CheckAttachable(const Registry& registry,
                              const TableRow& table,
                              const std::string& partition);
 
+absl::Status CheckFileChange(const Registry& registry,
+                             const TableRow& table,
+                             const FileChange& change);
+
+// Whether its directories are its partitions.
+bool FindsPartitionsOnDisk(const TableRow& table);
+
 }  // namespace skep::state

@@ -234,6 +234,7 @@ void Registry::Link(const TableRow& row) {
 
 void Registry::Replace(TableRow row, Unit& unit) {
   const TableId id = row.id;
+  before_change_(id, "");
   Link(row);
   tables_.at(id).row = std::move(row);
   Save(id, unit);
@@ -252,6 +253,8 @@ std::vector<TableName> Registry::ViewsOf(TableId source) const {
 }
 
 void Registry::Add(TableRow row, Unit& unit) {
+  before_change_(TableId(), row.name.database);
+  before_change_(row.id, "");
   Link(row);
   LinkLocation(row);
   unit.Add(Put<TableRow>{row});
@@ -264,6 +267,7 @@ void Registry::Add(TableRow row, Unit& unit) {
 void Registry::Drop(TableId id, Unit& unit) {
   const auto it = tables_.find(id);
   if (it == tables_.end()) return;
+  before_change_(id, "");
   const TableRow& row = it->second.row;
   LinkDropped({id, row.name, row.location, unit.seq()});
   names_.erase(row.name);
@@ -276,6 +280,8 @@ void Registry::Drop(TableId id, Unit& unit) {
 }
 
 void Registry::Alter(TableId id, const TableName& name, std::vector<Column> columns, Unit& unit) {
+  before_change_(TableId(), name.database);
+  before_change_(id, "");
   Table& table = tables_.at(id);
   names_.erase(table.row.name);
   names_[name] = id;
@@ -288,10 +294,11 @@ void Registry::Alter(TableId id, const TableName& name, std::vector<Column> colu
 
 void Registry::AddPartition(TableId table, const std::string& name, Unit& unit) {
   const auto it = tables_.find(table);
-  if (it == tables_.end()) return;
+  if (it == tables_.end() || HasLivePartition(table, name)) return;
+  before_change_(table, name);
   // One that comes back keeps its first sequence: the snapshots in between find it empty.
-  const auto [partition, is_new] = it->second.partitions.try_emplace(name, unit.seq());
-  if (!is_new && it->second.dropped_partitions.erase(name) == 0) return;
+  const auto partition = it->second.partitions.try_emplace(name, unit.seq()).first;
+  it->second.dropped_partitions.erase(name);
   IndexSpelling(it->second, name);
   unit.Add(Put<PartitionRow>{{table, name, partition->second}});
   unit.events().PartitionAdded({table, it->second.name}, name);
@@ -304,6 +311,7 @@ void Registry::SetStorage(TableId table,
   Table& entry = tables_.at(table);
   AddPartition(table, name, unit);
   if (storage == StorageOf(table, name)) return;
+  before_change_(table, name);
   unit.Add(Put<PartitionRow>{{table, name, entry.partitions.at(name), CommitSeq(), storage}});
   EraseStorage(entry, name);
   if (!storage.location.empty()) shared_locations_.emplace(storage.location, table);
@@ -322,6 +330,7 @@ PartitionStorage Registry::StorageOf(TableId table, const std::string& name) con
 }
 
 void Registry::DropPartition(TableId table, const std::string& name, Unit& unit) {
+  before_change_(table, name);
   Table& entry = tables_.at(table);
   EraseStorage(entry, name);
   entry.dropped_partitions[name] = unit.seq();
@@ -329,6 +338,7 @@ void Registry::DropPartition(TableId table, const std::string& name, Unit& unit)
 }
 
 void Registry::ForgetPartition(TableId table, const std::string& name, Unit& unit) {
+  before_change_(table, name);
   Table& entry = tables_.at(table);
   entry.spellings.erase({NormalizedName(table, name), name});
   entry.dropped_partitions.erase(name);

@@ -12,6 +12,7 @@
 
 #include <absl/container/btree_map.h>
 
+#include "server/state/catalog/before_change.h"
 #include "server/state/state.h"
 #include "storage/model/rows.h"
 
@@ -40,6 +41,10 @@ absl::StatusOr<std::string> CanonicalPartition(const TableRow& table, std::strin
 // lives; and names held for a registration under way. Confined to the loop thread.
 class Registry {
  public:
+  // `before_change` is not called for Change.
+  explicit Registry(BeforeChange before_change = [](TableId, const std::string&) {})
+      : before_change_(std::move(before_change)) {}
+
   const TableRow* Find(TableId id) const;
   const TableRow* Find(const TableName& name) const;  // not an uncommitted one
   const TableRow* FindUncommitted(const TableName& name) const;
@@ -169,6 +174,7 @@ class Registry {
   void UnlinkDropped(TableId id);
   bool IsBeingUndropped(const TableName& name) const;
 
+  BeforeChange before_change_;
   std::unordered_map<TableId, Table> tables_;
   std::map<TableName, TableId> names_;
   std::map<std::string, TableId> locations_;  // of transactional tables, and the targets of moves

@@ -50,6 +50,7 @@ bool Registry::IsBeingUndropped(const TableName& name) const {
 }
 
 void Registry::Undrop(TableRow row, Unit& unit) {
+  before_change_(row.id, "");
   UnlinkDropped(row.id);
   unit.Add(EraseDroppedTable{row.id});
   tables_[row.id] = std::move(kept_.at(row.id));

@@ -255,6 +255,7 @@ std::vector<TableId> State::Impl::EndCreations(const OpenTxn& txn, Unit& unit) {
   for (const auto& [id, write_id] : txn.write_ids.all()) {
     const TableRow* table = registry.Find(id);
     if (table == nullptr || !table->uncommitted()) continue;
+    recorder.Watch(id, "");
     registry.Change(id)->created_seq = unit.seq();
     unit.events().Add(TableAddedEvent{EventTableOf(id), false});
     created.push_back(id);

@@ -102,6 +102,7 @@ std::string_view State::AttachmentOf(TableId table,
 Attachments State::AttachmentsOf(TableId table,
                                  const std::string& scope,
                                  const std::string& prefix) const {
+  if (scope == kTokenScope) return {};
   return impl_->attachments.WithPrefix(table, scope, prefix);
 }
 

@@ -175,6 +175,9 @@ absl::Status State::UpdateTable(const TableName& name,
   if (command.definition) SKEP_RETURN_IF_ERROR(Redefine(*impl_, *command.definition, table));
   for (const Attachment& attachment : command.attachments)
     SKEP_RETURN_IF_ERROR(CheckAttachable(registry, table, attachment.partition));
+  for (const FileChange& change : command.file_changes)
+    SKEP_RETURN_IF_ERROR(CheckFileChange(registry, table, change));
+  impl_->recorder.AddFileChanges(table.id, command.file_changes, unit);
   const std::vector<Column> former_columns = found->schema.columns;
   if (command.definition) {
     ApplyDefinition(*impl_, table.id, *command.definition, unit);

@@ -35,6 +35,7 @@ class Server {
     return answer;
   }
   void Finish(Unit& unit) {
+    state_->EndCommand(now_, unit);
     state_->Seal(unit);
     ApplyEffects(stored_, unit.effects());
     state_->Published(unit);
@@ -55,6 +56,7 @@ class Server {
     EXPECT_EQ(memory.partitions == stored_.partitions, true) << "partitions differ";
     EXPECT_EQ(memory.files == stored_.files, true) << "files differ";
     EXPECT_EQ(memory.history == stored_.history, true) << "history differs";
+    EXPECT_EQ(memory.notifications == stored_.notifications, true) << "notifications differ";
     EXPECT_EQ(memory.unrecorded == stored_.unrecorded, true) << "unrecorded differ";
     EXPECT_EQ(memory.retired_locations == stored_.retired_locations, true)
         << "retired_locations differ";

@@ -1,0 +1,36 @@
+#include "server/state/delegation_tokens.h"
+
+#include "server/state/impl.h"
+#include "storage/model/packed_fields.h"
+
+namespace skep::state {
+
+std::optional<DelegationToken> State::FindToken(const std::string& id, Timestamp now) const {
+  PackedReader reader(impl_->attachments.Find(TableId(), kTokenScope, id));
+  const auto time = [&] { return Timestamp(std::chrono::milliseconds(reader.Number())); };
+  DelegationToken token{
+      id, reader.Text(), reader.Text(), reader.Text(), reader.Text(), time(), time()};
+  if (!reader.ok() || now >= token.expiry) return std::nullopt;
+  return token;
+}
+
+void State::PutToken(const DelegationToken& token, Timestamp now, Unit& unit) {
+  if (now >= impl_->next_token_purge) {
+    impl_->next_token_purge = now + std::chrono::minutes(15);
+    for (const Attachment& one : impl_->attachments.WithPrefix(TableId(), kTokenScope, "")) {
+      if (!FindToken(one.key, now)) EraseToken(one.key, unit);
+    }
+  }
+  std::string value;
+  for (const std::string* text : {&token.password, &token.owner, &token.renewer, &token.issued_to})
+    PackText(value, *text);
+  for (const Timestamp time : {token.expiry, token.last_expiry})
+    PackNumber(value, time.time_since_epoch().count());
+  impl_->attachments.Apply(kTokenScope, {{"", token.id, value}}, unit);
+}
+
+void State::EraseToken(const std::string& id, Unit& unit) {
+  impl_->attachments.Apply(kTokenScope, {{"", id, ""}}, unit);
+}
+
+}  // namespace skep::state
