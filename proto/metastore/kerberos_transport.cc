@@ -6,11 +6,10 @@
 #include <utility>
 
 #include <absl/cleanup/cleanup.h>
-#include <arpa/inet.h>
 #include <gssapi/gssapi_ext.h>
 #include <gssapi/gssapi_krb5.h>
-#include <thrift/transport/TVirtualTransport.h>
 
+#include "proto/metastore/sasl_transport.h"
 #include "storage/base/shared_library.h"
 
 namespace skep::hive {
@@ -39,12 +38,8 @@ T GssConstant(const char* name) {
   return *static_cast<const T*>(gssapi.Find(name));
 }
 
-// The first byte of a negotiation message.
-enum class SaslStatus : uint8_t { kStart = 1, kOk = 2, kBad = 3, kError = 4, kComplete = 5 };
 // The bits of RFC 4752's security layers.
 enum Protection : uint8_t { kNone = 1, kIntegrity = 2, kPrivacy = 4 };
-
-constexpr uint32_t kMaxLoginFrame = 1 << 20;
 
 gss_buffer_desc BufferOf(std::string_view bytes) {
   return {bytes.size(), const_cast<char*>(bytes.data())};
@@ -79,10 +74,10 @@ void CheckGss(OM_uint32 major, OM_uint32 minor, const std::string& action) {
   throw TTransportException("Kerberos cannot " + action + ": " + TakeBuffer(text));
 }
 
-class KerberosTransport : public apache::thrift::transport::TVirtualTransport<KerberosTransport> {
+class KerberosTransport final : public SaslTransport {
  public:
   explicit KerberosTransport(std::shared_ptr<TTransport> inner, uint32_t max_frame = 0)
-      : inner_(std::move(inner)), max_frame_(max_frame) {
+      : SaslTransport(std::move(inner), max_frame) {
     if (const absl::Status loaded = gssapi.Load(); !loaded.ok())
       throw TTransportException(std::string(loaded.message()));
   }
@@ -124,49 +119,22 @@ class KerberosTransport : public apache::thrift::transport::TVirtualTransport<Ke
     Acquire(GSS_C_ACCEPT, &store, "use the keytab " + keytab);
   }
 
-  // The server's side of the login. Returns the client's user name.
-  std::string Accept(const std::string& keytab) {
-    const uint32_t max_frame = std::exchange(max_frame_, kMaxLoginFrame);
-    try {
-      if (Receive(SaslStatus::kStart) != "GSSAPI")
-        throw TTransportException("only Kerberos is accepted, and no delegation tokens");
-      UseKeys(keytab);
-      AcceptContext();
-      AgreeOnProtection();
-    } catch (const TTransportException& error) {
-      Send(SaslStatus::kBad, error.what());
-      throw;
-    }
-    max_frame_ = max_frame;
-    return ClientName();
-  }
-
-  bool isOpen() const override { return inner_->isOpen(); }
-  bool peek() override { return consumed_ < input_.size() || inner_->peek(); }
-  void close() override { inner_->close(); }
-
-  // NOLINTBEGIN(readability-identifier-naming): Thrift's names
-  uint32_t read(uint8_t* out, uint32_t size) {
-    if (consumed_ == input_.size()) {
-      input_ = protection_ == kNone ? ReadFrame() : Unwrap(ReadFrame());
-      consumed_ = 0;
-    }
-    const size_t count = input_.copy(reinterpret_cast<char*>(out), size, consumed_);
-    consumed_ += count;
-    return count;
-  }
-
-  void write(const uint8_t* bytes, uint32_t size) {
-    output_.append(reinterpret_cast<const char*>(bytes), size);
-  }
-  // NOLINTEND(readability-identifier-naming)
-
-  void flush() override {
-    const std::string message = std::exchange(output_, {});
-    WriteFrame(protection_ == kNone ? message : Wrap(message, protection_ == kPrivacy));
+  // The server's side of the login. The result lacks its transport.
+  KerberosClient Accept(const std::string& keytab) {
+    UseKeys(keytab);
+    AcceptContext();
+    AgreeOnProtection();
+    return NameClient();
   }
 
  private:
+  std::string Protect(std::string message) override {
+    return protection_ == kNone ? std::move(message) : Wrap(message, protection_ == kPrivacy);
+  }
+  std::string Unprotect(std::string frame) override {
+    return protection_ == kNone ? std::move(frame) : Unwrap(frame);
+  }
+
   void EstablishContext(const std::string& principal) {
     OM_uint32 minor = 0;
     gss_buffer_desc name = BufferOf(principal);
@@ -252,8 +220,7 @@ class KerberosTransport : public apache::thrift::transport::TVirtualTransport<Ke
     Send(SaslStatus::kComplete, "");
   }
 
-  // As by Hadoop's default rule: in the server's realm, the first component. Else the whole name.
-  std::string ClientName() {
+  KerberosClient NameClient() {
     std::array<gss_name_t, 2> names{};
     OM_uint32 minor = 0;
     const OM_uint32 major = gss_inquire_context(
@@ -261,9 +228,8 @@ class KerberosTransport : public apache::thrift::transport::TVirtualTransport<Ke
     CheckGss(major, minor, "name the client");
     const std::string client = TakeName(names[0]);
     const std::string server = TakeName(names[1]);
-    const bool local = client.ends_with(server.substr(server.rfind('@'))) &&
-                       client.find('\\') == std::string::npos;
-    return local ? client.substr(0, client.find_first_of("/@")) : client;
+    const std::string realm = server.substr(server.rfind('@') + 1);
+    return {nullptr, UserOfPrincipal(client, realm), realm};
   }
 
   std::string Wrap(const std::string& bytes, bool encrypt) {
@@ -287,55 +253,9 @@ class KerberosTransport : public apache::thrift::transport::TVirtualTransport<Ke
     return message;
   }
 
-  void Send(SaslStatus status, std::string_view payload) {
-    const auto byte = static_cast<uint8_t>(status);
-    inner_->write(&byte, 1);
-    WriteFrame(payload);
-  }
-
-  std::string Receive(SaslStatus expected) {
-    uint8_t byte = 0;
-    inner_->readAll(&byte, 1);
-    const auto status = static_cast<SaslStatus>(byte);
-    // A client's last message says OK or COMPLETE.
-    if (status == expected ||
-        (max_frame_ > 0 && expected == SaslStatus::kComplete && status == SaslStatus::kOk))
-      return ReadFrame();
-    if (status == SaslStatus::kBad || status == SaslStatus::kError) {
-      throw TTransportException("the metastore rejected the Kerberos login: " + ReadFrame());
-    }
-    throw TTransportException(expected == SaslStatus::kStart
-                                  ? "this server needs a Kerberos login"
-                                  : "unexpected reply during the Kerberos login");
-  }
-
-  void WriteFrame(std::string_view payload) {
-    const uint32_t size = htonl(payload.size());
-    inner_->write(reinterpret_cast<const uint8_t*>(&size), sizeof(size));
-    if (!payload.empty())
-      inner_->write(reinterpret_cast<const uint8_t*>(payload.data()), payload.size());
-    inner_->flush();
-  }
-
-  std::string ReadFrame() {
-    uint32_t size = 0;
-    inner_->readAll(reinterpret_cast<uint8_t*>(&size), sizeof(size));
-    size = ntohl(size);
-    if (max_frame_ == 0) checkReadBytesAvailable(size);
-    if (max_frame_ > 0 && size > max_frame_) throw TTransportException("the request is too large");
-    std::string payload(size, '\0');
-    inner_->readAll(reinterpret_cast<uint8_t*>(payload.data()), size);
-    return payload;
-  }
-
-  const std::shared_ptr<TTransport> inner_;
-  uint32_t max_frame_;  // on a server; 0 on a client, which has Thrift's limit
   gss_cred_id_t credentials_ = GSS_C_NO_CREDENTIAL;
   gss_ctx_id_t context_ = GSS_C_NO_CONTEXT;
   Protection protection_ = kNone;
-  std::string output_;
-  std::string input_;
-  size_t consumed_ = 0;  // of input_
 };
 
 }  // namespace
@@ -353,8 +273,15 @@ KerberosClient AcceptKerberos(std::shared_ptr<TTransport> inner,
                               const std::string& keytab,
                               uint32_t max_message) {
   auto transport = std::make_shared<KerberosTransport>(std::move(inner), max_message);
-  std::string user = transport->Accept(keytab);
-  return {std::move(transport), std::move(user)};
+  KerberosClient client = transport->Accept(keytab);
+  client.transport = std::move(transport);
+  return client;
+}
+
+std::string UserOfPrincipal(const std::string& principal, const std::string& realm) {
+  const bool local = (principal.ends_with("@" + realm) || principal.find('@') == principal.npos) &&
+                     principal.find('\\') == principal.npos;
+  return local ? principal.substr(0, principal.find_first_of("/@")) : principal;
 }
 
 void CheckKeytab(const std::string& keytab) { KerberosTransport(nullptr).UseKeys(keytab); }

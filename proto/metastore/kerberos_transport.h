@@ -17,11 +17,15 @@ std::shared_ptr<apache::thrift::transport::TTransport> AuthenticateWithKerberos(
 
 struct KerberosClient {
   std::shared_ptr<apache::thrift::transport::TTransport> transport;
-  std::string user;  // alice for alice/host@REALM in the server's realm; else the whole principal
+  std::string user;
+  std::string realm;  // the server's
 };
 
-// The server's side, for any principal in `keytab`. The client chooses the protection. Throws
-// TTransportException.
+// As by Hadoop's default rule: alice for alice/host in `realm`; else the whole principal.
+std::string UserOfPrincipal(const std::string& principal, const std::string& realm);
+
+// The server's side, for any principal in `keytab`, after a first message that has named the
+// mechanism. The client chooses the protection. Throws TTransportException.
 KerberosClient AcceptKerberos(std::shared_ptr<apache::thrift::transport::TTransport> inner,
                               const std::string& keytab,
                               uint32_t max_message);

@@ -132,6 +132,7 @@ void AuditLog::Record(const AuditEvent& event, const absl::Status& outcome, Time
       {"target", event.target},
       {"outcome", result},
       {"message", message},
+      {"proxy", event.proxy},
       {"refusals_omitted", std::exchange(suppressed_, 0)}};
   if (!file_.is_open()) return Log(LogLevel::kInfo, "audit", fields);
   nlohmann::ordered_json object = {{"time", FormatRfc3339(now)}};

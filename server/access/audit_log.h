@@ -19,6 +19,7 @@ struct AuditEvent {
   std::string authentication;
   std::string peer;
   std::string target;
+  std::string proxy = {};  // who got the delegation token for `user`
 };
 
 // The names and ids in a request: "name=sales.orders txn_id=7".

@@ -22,7 +22,8 @@ AuditEvent EventOf(const std::string& path, const Identity& caller, const loop::
           .user = std::string(caller.user),
           .role = caller.roles.ToString(),
           .authentication = std::string(caller.method),
-          .peer = peer.address};
+          .peer = peer.address,
+          .proxy = peer.token_issued_to.value_or("")};
 }
 
 Identity Anonymous() {
@@ -140,6 +141,18 @@ loop::Reach Guard::ReachOf(const std::vector<std::string>& roots,
     for (const auto& [database, roles] : grants->databases) add(database, "");
   }
   return {std::string(caller.user), std::move(directories)};
+}
+
+void Guard::AuditCall(const loop::Peer& peer,
+                      const std::string& action,
+                      const std::string& target,
+                      const absl::Status& outcome) {
+  const Timestamp now = clock_.Now();
+  const Identity caller =
+      policy_ ? policy_->Authenticate(peer, now).value_or(Identity()) : Anonymous();
+  AuditEvent event = EventOf(action, caller, peer);
+  event.target = target;
+  audit_.Record(event, outcome, now);
 }
 
 void Guard::Audit(const std::string& action,

@@ -41,6 +41,11 @@ class Guard {
 
   void SetPolicy(std::optional<Policy> policy) { policy_ = std::move(policy); }
   void SetAuditLog(AuditLog audit) { audit_.Redirect(std::move(audit)); }
+  // Records a call that was not checked here.
+  void AuditCall(const loop::Peer& peer,
+                 const std::string& action,
+                 const std::string& target,
+                 const absl::Status& outcome);
   // Records something that no call asked for.
   void Audit(const std::string& action, const std::string& target, const absl::Status& outcome);
 

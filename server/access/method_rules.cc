@@ -105,6 +105,8 @@ const MethodRule* FindMethodRule(const std::string& path) {
       {"/skep.v1.WorkerService/HeartbeatCompaction", {kWorker}},
       {"/skep.v1.WorkerService/PublishCompaction", {kWorker}},
       {"/skep.v1.WorkerService/FailCompaction", {kWorker}},
+      {"/thrift/GetDelegationToken", AnyReader()},
+      {"/thrift/ReadNotifications", {kReader}},
   });
   const auto found = rules->find(path);
   return found == rules->end() ? nullptr : &found->second;

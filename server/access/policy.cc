@@ -128,6 +128,7 @@ absl::StatusOr<Identity> Policy::Authenticate(const loop::Peer& peer, Timestamp 
           fmt::format("the {}'s name must be printable and at most 128 bytes long",
                       kerberos ? "principal" : "certificate"));
     }
+    if (peer.token_issued_to) return IdentityOf(name, "delegation");
     return IdentityOf(name, kerberos ? "kerberos" : "certificate");
   }
   if (peer.unix_user == nullptr) {

@@ -50,8 +50,9 @@ struct Grants {
 // A verified caller. The views and pointers point into the policy and the peer.
 struct Identity {
   std::string_view user;
-  std::string_view method;  // "token", "certificate", "kerberos", "peer", "daemon" or "none"
-  Roles roles;              // on the whole server
+  // "token", "certificate", "kerberos", "delegation", "peer", "daemon" or "none"
+  std::string_view method;
+  Roles roles;                                        // on the whole server
   absl::InlinedVector<const Grants*, 2> grants = {};  // those that name databases
 
   // On the whole server or on this database, whose name may be in any case.

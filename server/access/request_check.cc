@@ -78,6 +78,9 @@ absl::Status RequestCheck::CheckLocks(
 
 absl::Status RequestCheck::Check(v1::OpenTransactionsRequest& request) {
   if (verified()) request.set_user(std::string(caller_.user));
+  // HiveServer2 opens an ordinary transaction for a query too.
+  if (caller_.method == "delegation" && !caller_.HasAnywhere(Role::kWriter))
+    request.set_type(v1::TRANSACTION_TYPE_READ_ONLY);
   if (request.type() != v1::TRANSACTION_TYPE_READ_ONLY && !caller_.HasAnywhere(Role::kWriter))
     SKEP_RETURN_IF_ERROR(Needs(Role::kWriter, "open a transaction that is not READ ONLY"));
   return CheckReplication(request.replication_policy());

@@ -47,6 +47,9 @@ state::Options StateOptions(const Settings& settings) {
       settings.compactor.naming == "hive3" ? OutputNaming::kHive3 : OutputNaming::kHive4;
   options.serves_trino = !settings.thrift.listen.empty();
   options.pool_timeout = settings.compactor.pool_timeout;
+  if (!settings.thrift.listen.empty())
+    options.notifications = {settings.notifications.retention, settings.notifications.max_size};
+  options.attachment_named_by = thrift::DescriptorNamedBy;
   return options;
 }
 
@@ -251,9 +254,12 @@ ExitCode Daemon::Serve(absl::Status* status) {
   streams.push_back(events_->MakeStreams());
   lock_watch_ = std::make_unique<rpc::LockWatch>(server_->core());
   streams.push_back(lock_watch_->MakeStreams());
-  thrift_backend_ = std::make_unique<thrift::Backend>(
-      Wrapped(rpc::MakeServices(*dependencies_)), server_->core(), *checker_,
-      std::bind_front(&access::Guard::CheckRole, guard_.get()));
+  thrift_backend_ =
+      std::make_unique<thrift::Backend>(Wrapped(rpc::MakeServices(*dependencies_)),
+                                        server_->core(),
+                                        *checker_,
+                                        std::bind_front(&access::Guard::CheckRole, guard_.get()),
+                                        std::bind_front(&access::Guard::AuditCall, guard_.get()));
   *status = server_->Start(Wrapped(std::move(services)), std::move(streams));
   if (!status->ok()) return kExitUnavailable;
   serving_ = true;
@@ -320,7 +326,11 @@ ExitCode Daemon::StartThrift(absl::Status* status) {
                           settings_.warehouse.roots,
                           settings_.txn.timeout,
                           settings_.thrift.max_copy,
-                          dependencies_->reach_of},
+                          dependencies_->reach_of,
+                          {settings_.delegation.proxies,
+                           settings_.delegation.renew_interval,
+                           settings_.delegation.max_lifetime},
+                          settings_.notifications.format == "gzip"},
       *thrift_backend_);
   if (settings_.discovery.interval.count() > 0)
     thrift_->ManagePartitions(settings_.discovery.interval);

@@ -25,6 +25,8 @@ void CheckSecurity(const Settings& settings, std::vector<BrokenRule>* broken) {
                        "empty, or used with tls.client_ca_file or thrift.keytab, when auth.enabled "
                        "is set: Thrift clients authenticate with certificates or Kerberos"});
   }
+  if (!settings.delegation.proxies.empty() && settings.thrift.keytab.empty())
+    broken->push_back({"delegation.proxies", "set together with thrift.keytab"});
   if (!settings.auth.enabled && settings.auth != Settings::Auth())
     broken->push_back({"auth.enabled", "true when tokens or roles are configured"});
   if (settings.auth.enabled && tls.cert_file.empty() &&

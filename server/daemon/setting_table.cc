@@ -55,6 +55,17 @@ Item ReadMember(const std::string& member) {
   return {member, ""};
 }
 
+Item ReadProxy(const std::string& entry) {
+  const std::vector<std::string_view> names = SplitText(entry, ':');
+  const auto is_user = [](std::string_view name) {
+    return !name.empty() && !name.starts_with('@') && name.find_first_of("*, ") == name.npos &&
+           Printable(name) == name;
+  };
+  if (names.size() == 2 && is_user(names[0]) && (names[1] == "*" || is_user(names[1])))
+    return {entry, ""};
+  return {"", R"(entries such as "hive:*" or "livy:alice": a user, and for whom it may act)"};
+}
+
 Item ReadGrant(const std::string& grant) {
   if (access::ParseGrant(grant)) return {grant, ""};
   return {"",
@@ -263,9 +274,49 @@ void AddThriftKeys(std::vector<Setting>* table) {
   table->push_back(TextKey(
       "thrift.keytab",
       "",
-      "The endpoint's Kerberos keys. If it is set, every Thrift client must log in with Kerberos.",
-      [](Settings & s) -> auto& { return s.thrift.keytab; },
+      "The endpoint's Kerberos keys. If it is set, Thrift clients need Kerberos or a token.",
+      [](Settings& s) -> auto& { return s.thrift.keytab; },
       [](const std::string& path) { return path.empty() ? "" : CheckPath(path); }));
+  table->push_back(ListKey(
+      "delegation.proxies",
+      {},
+      "Who may get delegation tokens for other users, each as PROXY:USER or PROXY:*.",
+      [](Settings& s) -> auto& { return s.delegation.proxies; },
+      ReadProxy));
+  table->push_back(DurationKey(
+      "delegation.renew_interval",
+      "1d",
+      "How long a delegation token is valid after it was issued or renewed.",
+      [](Settings& s) -> auto& { return s.delegation.renew_interval; },
+      milliseconds(1000),
+      365 * kDay));
+  table->push_back(DurationKey(
+      "delegation.max_lifetime",
+      "7d",
+      "How long renewals can keep it valid.",
+      [](Settings& s) -> auto& { return s.delegation.max_lifetime; },
+      milliseconds(1000),
+      365 * kDay));
+  table->push_back(DurationKey(
+      "notifications.retention",
+      "1d",
+      "How long the Thrift endpoint's notification log keeps an event; 0s: no log.",
+      [](Settings& s) -> auto& { return s.notifications.retention; },
+      milliseconds(0),
+      365 * kDay));
+  table->push_back(SizeKey(
+      "notifications.max_size",
+      "128MiB",
+      "Its limit in memory and in the store; beyond it, the oldest events go early.",
+      [](Settings& s) -> auto& { return s.notifications.max_size; },
+      256 << 10,
+      int64_t{16} << 30));
+  table->push_back(TextKey(
+      "notifications.format",
+      "json",
+      "The form of its messages: json, as in Hive 3, or gzip, as in Hive 4.",
+      [](Settings& s) -> auto& { return s.notifications.format; },
+      OneOf({"json", "gzip"})));
   table->push_back(DurationKey(
       "discovery.interval",
       "5m",

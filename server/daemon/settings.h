@@ -42,6 +42,16 @@ struct Settings {
     int64_t max_copy = 0;
     std::string keytab;
   } thrift;
+  struct Delegation {
+    std::vector<std::string> proxies;  // PROXY:USER
+    std::chrono::milliseconds renew_interval{0};
+    std::chrono::milliseconds max_lifetime{0};
+  } delegation;
+  struct Notifications {
+    std::chrono::milliseconds retention{0};
+    int64_t max_size = 0;
+    std::string format;  // "json", "gzip"
+  } notifications;
   struct Warehouse {
     std::vector<std::string> roots;  // normalised
   } warehouse;

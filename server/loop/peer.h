@@ -24,7 +24,9 @@ struct Peer {
   std::optional<wire::TokenDigest> token_digest;  // of the token presented, valid or not
   std::string certificate_name;                   // from a verified certificate
   std::shared_ptr<const UnixUser> unix_user;
-  std::string kerberos_name = {};  // of a verified principal
+  std::string kerberos_name = {};   // of a verified principal, or the owner of a delegation token
+  std::string kerberos_realm = {};  // the server's
+  std::optional<std::string> token_issued_to = {};  // set with a delegation token
   // Set if the daemon itself calls, because a property of a table in this database asks it to.
   std::optional<std::string> duty_in_database = {};
 };

@@ -81,8 +81,9 @@ class LocalCall final : public loop::Call, public loop::Command {
 Backend::Backend(std::vector<loop::Service> services,
                  loop::BatchCore& core,
                  duties::TableChecker& checker,
-                 CheckRole check_role)
-    : core_(core), checker_(checker), check_role_(std::move(check_role)) {
+                 CheckRole check_role,
+                 AuditCall audit)
+    : core_(core), checker_(checker), check_role_(std::move(check_role)), audit_(std::move(audit)) {
   for (loop::Service& service : services) {
     for (loop::Method& method : service.methods) {
       std::string request = method.path.substr(method.path.rfind('/') + 1) + "Request";
@@ -103,9 +104,20 @@ absl::Status Backend::Call(const loop::Peer& peer,
 absl::Status Backend::Authorize(const loop::Peer& peer,
                                 const std::string& method,
                                 const TableName& name) {
-  const std::string& path = methods_.at(method + "Request").path;
+  const auto found = methods_.find(method + "Request");
+  const std::string path = found == methods_.end() ? "/thrift/" + method : found->second.path;
   return RunOnce(
       [&](state::State&, state::Now, state::Unit&) { return check_role_(peer, path, name); });
+}
+
+void Backend::Audit(const loop::Peer& peer,
+                    const std::string& action,
+                    const std::string& target,
+                    const absl::Status& outcome) {
+  RunOnce([&](state::State&, state::Now, state::Unit&) {
+    audit_(peer, action, target, outcome);
+    return absl::OkStatus();
+  }).IgnoreError();  // it stores nothing
 }
 
 absl::Status Backend::Run(const Command& command) {

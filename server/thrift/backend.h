@@ -30,11 +30,18 @@ class Backend {
   using CheckRole =
       std::function<absl::Status(const loop::Peer&, const std::string& path, const TableName&)>;
 
+  // As access::Guard::AuditCall. Runs on the loop's thread.
+  using AuditCall = std::function<void(const loop::Peer&,
+                                       const std::string& action,
+                                       const std::string& target,
+                                       const absl::Status&)>;
+
   // `core` and `checker` must outlive the backend, and the loop must run while calls are made.
   Backend(std::vector<loop::Service> services,
           loop::BatchCore& core,
           duties::TableChecker& checker,
-          CheckRole check_role);
+          CheckRole check_role,
+          AuditCall audit);
 
   // Calls the method that the type of `request` is named after, and waits for its reply.
   absl::Status Call(const loop::Peer& peer,
@@ -43,8 +50,14 @@ class Backend {
                     const Prepare& prepare);
 
   // For work that is done without a call: whether `peer` has the role that `method`, such as
-  // "UpdateTable", needs on a table or database. The audit log shows it under that method.
+  // "UpdateTable", needs on a table or database. The audit log shows it under that method. One
+  // that gRPC lacks has its rule under "/thrift/".
   absl::Status Authorize(const loop::Peer& peer, const std::string& method, const TableName& name);
+
+  void Audit(const loop::Peer& peer,
+             const std::string& action,
+             const std::string& target,
+             const absl::Status& outcome);
 
   // Runs `command` on the loop's thread, with no check of roles, and waits until it is durable.
   absl::Status Run(const Command& command);
@@ -60,6 +73,7 @@ class Backend {
   loop::BatchCore& core_;
   duties::TableChecker& checker_;
   const CheckRole check_role_;
+  const AuditCall audit_;
 };
 
 }  // namespace skep::thrift

@@ -21,7 +21,19 @@ service MetastoreService {
     throws (1: hive.NoSuchObjectException o1, 2: hive.MetaException o2)
   void flushCache()
   oneway void shutdown()  // Hive's client sends this when it closes the connection
+
+  // ---- Delegation tokens ----
+  string get_delegation_token(1: string token_owner, 2: string renewer) throws (1: hive.MetaException o1)
+  i64 renew_delegation_token(1: string token_str_form) throws (1: hive.MetaException o1)
+  void cancel_delegation_token(1: string token_str_form) throws (1: hive.MetaException o1)
+
+  // ---- Notifications ----
   hive.CurrentNotificationEventId get_current_notificationEventId()
+  hive.NotificationEventResponse get_next_notification(1: hive.NotificationEventRequest rqst)
+  hive.NotificationEventsCountResponse get_notification_events_count(1: hive.NotificationEventsCountRequest rqst)
+  hive.FireEventResponse fire_listener_event(1: hive.FireEventRequest rqst)
+  list<hive.WriteEventInfo> get_all_write_event_info(1: hive.GetAllWriteEventInfoRequest request)
+    throws (1: hive.MetaException o1)
 
   // ---- Transactions ----
   hive.OpenTxnsResponse open_txns(1: hive.OpenTxnRequest rqst)

@@ -9,11 +9,13 @@
 #include "server/thrift/methods/database_methods.h"
 #include "server/thrift/methods/function_methods.h"
 #include "server/thrift/methods/lock_methods.h"
+#include "server/thrift/methods/notification_methods.h"
 #include "server/thrift/methods/partition_lookups.h"
 #include "server/thrift/methods/partition_methods.h"
 #include "server/thrift/methods/statistics_methods.h"
 #include "server/thrift/methods/table_lookups.h"
 #include "server/thrift/methods/table_methods.h"
+#include "server/thrift/methods/token_methods.h"
 #include "server/thrift/methods/transaction_methods.h"
 #include "server/thrift/methods/view_methods.h"
 #include "server/thrift/unserved_methods.h"
@@ -30,15 +32,17 @@ class Handler final : public ActivityMethods,
                       public DatabaseMethods,
                       public FunctionMethods,
                       public LockMethods,
+                      public NotificationMethods,
                       public PartitionLookups,
                       public PartitionMethods,
                       public StatisticsMethods,
                       public TableLookups,
                       public TableMethods,
+                      public TokenMethods,
                       public TransactionMethods,
                       public ViewMethods {
  public:
-  explicit Handler(Caller& caller)
+  Handler(Caller& caller, Backend& backend)
       : ActivityMethods(caller),
         AlterMethods(caller),
         ConnectionMethods(caller),
@@ -46,19 +50,22 @@ class Handler final : public ActivityMethods,
         DatabaseMethods(caller),
         FunctionMethods(caller),
         LockMethods(caller),
+        NotificationMethods(caller, backend),
         PartitionLookups(caller),
         PartitionMethods(caller),
         StatisticsMethods(caller),
         TableLookups(caller),
         TableMethods(caller),
+        TokenMethods(caller, backend),
         TransactionMethods(caller),
         ViewMethods(caller) {}
 };
 
 class Processor final : public hive::MetastoreServiceProcessor {
  public:
-  explicit Processor(std::unique_ptr<Caller> caller)
-      : MetastoreServiceProcessor(std::make_shared<Handler>(*caller)), caller_(std::move(caller)) {}
+  Processor(std::unique_ptr<Caller> caller, Backend& backend)
+      : MetastoreServiceProcessor(std::make_shared<Handler>(*caller, backend)),
+        caller_(std::move(caller)) {}
 
  private:
   bool dispatchCall(TProtocol* in,
@@ -82,8 +89,9 @@ class Processor final : public hive::MetastoreServiceProcessor {
 
 }  // namespace
 
-std::shared_ptr<apache::thrift::TProcessor> MakeProcessor(std::unique_ptr<Caller> caller) {
-  return std::make_shared<Processor>(std::move(caller));
+std::shared_ptr<apache::thrift::TProcessor> MakeProcessor(std::unique_ptr<Caller> caller,
+                                                          Backend& backend) {
+  return std::make_shared<Processor>(std::move(caller), backend);
 }
 
 }  // namespace skep::thrift

@@ -9,6 +9,7 @@
 namespace skep::thrift {
 
 // Answers the calls of one connection.
-std::shared_ptr<apache::thrift::TProcessor> MakeProcessor(std::unique_ptr<Caller> caller);
+std::shared_ptr<apache::thrift::TProcessor> MakeProcessor(std::unique_ptr<Caller> caller,
+                                                          Backend& backend);
 
 }  // namespace skep::thrift

@@ -10,9 +10,13 @@
 #include <thrift/transport/TVirtualTransport.h>
 
 #include "proto/metastore/kerberos_transport.h"
+#include "proto/metastore/sasl_transport.h"
+#include "server/thrift/tokens/digest_transport.h"
+#include "server/thrift/tokens/token_format.h"
 #include "storage/base/clock.h"
 #include "storage/base/endpoint.h"
 #include "storage/base/log.h"
+#include "storage/base/text.h"
 
 namespace skep::thrift {
 namespace {
@@ -67,15 +71,21 @@ class TlsSocket final : public TSSLSocket {
   }
 };
 
-// Runs the Kerberos login before the first read.
+// Runs the login, with Kerberos or a delegation token, before the first read.
 class KerberosConnection final
     : public apache::thrift::transport::TVirtualTransport<KerberosConnection> {
  public:
-  KerberosConnection(std::shared_ptr<TTransport> socket, const ThriftServer::Options& options)
-      : socket_(std::move(socket)), options_(options) {}
+  KerberosConnection(std::shared_ptr<TTransport> socket,
+                     const ThriftServer::Options& options,
+                     FindToken find_token)
+      : socket_(std::move(socket)), options_(options), find_token_(std::move(find_token)) {}
 
   TTransport& socket() const { return *socket_; }
-  const std::string& user() const { return client_.user; }
+  void Describe(loop::Peer& peer) const {
+    peer.kerberos_name = client_.user;
+    peer.kerberos_realm = client_.realm;
+    peer.token_issued_to = token_issued_to_;
+  }
 
   // NOLINTBEGIN(readability-identifier-naming): TVirtualTransport calls these by name.
   uint32_t read(uint8_t* bytes, uint32_t size) { return LoggedIn().read(bytes, size); }
@@ -93,28 +103,55 @@ class KerberosConnection final
  private:
   TTransport& LoggedIn() {
     if (client_.transport != nullptr) return *client_.transport;
+    const auto max_message = static_cast<uint32_t>(options_.max_message);
+    hive::SaslTransport login(socket_, max_message);
     try {
-      client_ = hive::AcceptKerberos(
-          socket_, options_.keytab, static_cast<uint32_t>(options_.max_message));
+      const std::string mechanism = login.Receive(hive::SaslStatus::kStart);
+      if (mechanism == "GSSAPI") {
+        client_ = hive::AcceptKerberos(socket_, options_.keytab, max_message);
+      } else if (mechanism == "DIGEST-MD5") {
+        AcceptToken(max_message);
+      } else {
+        throw TTransportException("only Kerberos and delegation tokens are accepted");
+      }
     } catch (const TTransportException& error) {
       if (error.getType() == TTransportException::UNKNOWN)
         Log(LogLevel::kWarn,
             "thrift.login_failed",
             {{"peer", PeerOf(*socket_).address}, {"error", error.what()}});
+      login.Send(hive::SaslStatus::kBad, error.what());
       throw;
     }
     return *client_.transport;
   }
 
+  void AcceptToken(uint32_t max_message) {
+    state::DelegationToken token;
+    const std::string nonce = Base64Encode(SecretBytes(30));
+    client_.transport = AcceptDigest(socket_, max_message, nonce, [&](const std::string& id) {
+      absl::StatusOr<state::DelegationToken> found = find_token_(id);
+      if (!found.ok()) throw TTransportException(MessageOf(found.status()));
+      token = *std::move(found);
+      return token.password;
+    });
+    client_.user = token.owner;
+    token_issued_to_ = token.issued_to;
+  }
+
   const std::shared_ptr<TTransport> socket_;
   const ThriftServer::Options& options_;
+  const FindToken find_token_;
   hive::KerberosClient client_;
+  std::optional<std::string> token_issued_to_;
 };
 
 class Listener final : public TServerSocket {
  public:
-  Listener(const std::string& host, int port, const ThriftServer::Options& options)
-      : TServerSocket(host, port), options_(options) {
+  Listener(const std::string& host,
+           int port,
+           const ThriftServer::Options& options,
+           FindToken find_token)
+      : TServerSocket(host, port), options_(options), find_token_(std::move(find_token)) {
     setSendTimeout(kSendTimeoutMs);
     setRecvTimeout(kIdleTimeoutMs);
     setKeepAlive(true);
@@ -125,7 +162,7 @@ class Listener final : public TServerSocket {
     std::shared_ptr<TTransport> socket = TServerSocket::acceptImpl();
     return options_.keytab.empty()
                ? socket
-               : std::make_shared<KerberosConnection>(std::move(socket), options_);
+               : std::make_shared<KerberosConnection>(std::move(socket), options_, find_token_);
   }
 
   std::shared_ptr<TSocket> createSocket(int fd) override {
@@ -166,6 +203,7 @@ class Listener final : public TServerSocket {
   }
 
   const ThriftServer::Options& options_;
+  const FindToken find_token_;
   // Has no certificate until the files are loaded, so every handshake fails.
   std::shared_ptr<SSLContext> context_ = std::make_shared<SSLContext>();
   SystemClock clock_;
@@ -174,18 +212,21 @@ class Listener final : public TServerSocket {
 
 }  // namespace
 
-std::shared_ptr<TServerSocket> MakeListener(const ThriftServer::Options& options) {
+std::shared_ptr<TServerSocket> MakeListener(const ThriftServer::Options& options,
+                                            FindToken find_token) {
   const auto [host, port] = SplitAddress(options.listen);
-  return std::make_shared<Listener>(host, port, options);
+  return std::make_shared<Listener>(host, port, options, std::move(find_token));
 }
 
 loop::Peer PeerOf(TTransport& connection) {
   const auto* const kerberos = dynamic_cast<KerberosConnection*>(&connection);
   auto& socket = dynamic_cast<TSocket&>(kerberos != nullptr ? kerberos->socket() : connection);
   const auto* const tls = dynamic_cast<const TlsSocket*>(&socket);
-  return {.address = fmt::format("thrift:{}:{}", socket.getPeerAddress(), socket.getPeerPort()),
-          .certificate_name = tls == nullptr ? "" : tls->CertificateName(),
-          .kerberos_name = kerberos == nullptr ? "" : kerberos->user()};
+  loop::Peer peer{
+      .address = fmt::format("thrift:{}:{}", socket.getPeerAddress(), socket.getPeerPort()),
+      .certificate_name = tls == nullptr ? "" : tls->CertificateName()};
+  if (kerberos != nullptr) kerberos->Describe(peer);
+  return peer;
 }
 
 }  // namespace skep::thrift

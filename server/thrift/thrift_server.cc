@@ -5,6 +5,7 @@
 
 #include <thrift/server/TThreadedServer.h>
 
+#include "proto/hive/attachments.h"
 #include "proto/hive/library.h"
 #include "proto/metastore/kerberos_transport.h"
 #include "server/thrift/bounded_protocol.h"
@@ -12,7 +13,9 @@
 #include "server/thrift/listener.h"
 #include "server/thrift/partition_manager.h"
 #include "storage/base/endpoint.h"
+#include "storage/base/status_macros.h"
 #include "storage/base/thread_executor.h"
+#include "storage/model/errors.h"
 
 namespace skep::thrift {
 namespace {
@@ -26,10 +29,9 @@ class ProcessorFactory final : public apache::thrift::TProcessorFactory {
 
   std::shared_ptr<apache::thrift::TProcessor> getProcessor(
       const apache::thrift::TConnectionInfo& connection) override {
-    return MakeProcessor(std::make_unique<Caller>(
-        backend_, environment_, shared_, [transport = connection.transport] {
-          return PeerOf(*transport);
-        }));
+    const auto identify = [transport = connection.transport] { return PeerOf(*transport); };
+    return MakeProcessor(std::make_unique<Caller>(backend_, environment_, shared_, identify),
+                         backend_);
   }
 
  private:
@@ -38,6 +40,21 @@ class ProcessorFactory final : public apache::thrift::TProcessorFactory {
   SharedState& shared_;
 };
 
+absl::StatusOr<state::DelegationToken> FindUsableToken(Backend& backend,
+                                                       const TokenRules& rules,
+                                                       const std::string& id) {
+  std::optional<state::DelegationToken> token;
+  SKEP_RETURN_IF_ERROR(backend.Run([&](state::State& state, state::Now now, state::Unit&) {
+    token = state.FindToken(id, now.wall);
+    return absl::OkStatus();
+  }));
+  if (!token) return MakeError(ErrorReason::kUnauthenticated, kUnknownToken);
+  if (rules.MayActFor(token->issued_to, token->owner)) return *std::move(token);
+  return MakeError(
+      ErrorReason::kPermissionDenied,
+      "delegation.proxies no longer lets " + token->issued_to + " act for " + token->owner);
+}
+
 struct StartSignal final : apache::thrift::server::TServerEventHandler {
   void preServe() override { listening.set_value(true); }
 
@@ -45,6 +62,12 @@ struct StartSignal final : apache::thrift::server::TServerEventHandler {
 };
 
 }  // namespace
+
+std::string DescriptorNamedBy(std::string_view partition_fields) {
+  const auto fields = hive::Decode<hive::PartitionFields>(partition_fields);
+  if (!fields.ok() || !fields->__isset.descriptor) return "";
+  return hive::kDescriptorPrefix + std::to_string(fields->descriptor);
+}
 
 ThriftServer::ThriftServer(Options options, Environment environment, Backend& backend)
     : options_(std::move(options)),
@@ -70,7 +93,8 @@ absl::StatusOr<std::string> ThriftServer::Start() {
   } catch (const TTransportException& error) {
     return absl::FailedPreconditionError(std::string(error.what()) + "; check thrift.keytab");
   }
-  const auto listener = MakeListener(options_);
+  const auto listener = MakeListener(
+      options_, std::bind_front(FindUsableToken, std::ref(backend_), environment_.tokens));
   server_ = std::make_shared<apache::thrift::server::TThreadedServer>(
       std::make_shared<ProcessorFactory>(backend_, environment_, *shared_),
       listener,

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <thread>
 #include <vector>
 
@@ -12,6 +13,7 @@
 #include "proto/wire/tls.h"
 #include "server/loop/reach.h"
 #include "server/thrift/backend.h"
+#include "server/thrift/tokens/token_rules.h"
 #include "storage/base/clock.h"
 #include "storage/fs/file_system.h"
 
@@ -32,11 +34,16 @@ struct Environment {
   std::chrono::milliseconds txn_timeout{0};
   int64_t max_copy = 0;  // thrift.max_copy
   loop::ReachOf reach_of;
+  TokenRules tokens;
+  bool gzip_events = false;
 
   std::string DefaultLocationOf(const std::string& database) const {
     return roots.empty() ? "" : fs::JoinPath(roots.front(), database + ".db");
   }
 };
+
+// For state::Options::attachment_named_by.
+std::string DescriptorNamedBy(std::string_view partition_fields);
 
 // Serves the Hive metastore's protocol until it is destroyed.
 class ThriftServer {

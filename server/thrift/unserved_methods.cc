@@ -30,21 +30,16 @@ struct MethodGroup {
 
 // tests/thrift/method_table.py makes docs/thrift-methods.md from this.
 constexpr MethodGroup kUnservedGroups[] = {
-    {Answer::kStructWithEmptyList,
-     "Skep has no notification log",
-     "get_next_notification fire_listener_event"},
     {Answer::kEmptyStruct,
-     "Skep has no notification log",
+     "the commit itself tells the notification log what a transaction wrote",
      "add_write_notification_log add_write_notification_log_in_batch"},
     {Answer::kRefusal,
-     "Skep has no notification log",
-     "get_notification_events_count get_all_write_event_info markPartitionForEvent "
-     "isPartitionMarkedForEvent"},
+     "Skep keeps no marks of HCatalog on partitions; set a parameter of the partition",
+     "markPartitionForEvent isPartitionMarkedForEvent"},
     {Answer::kRefusal,
-     "Skep has no delegation tokens; give the client a keytab",
-     "get_delegation_token renew_delegation_token cancel_delegation_token add_token remove_token "
-     "get_token get_all_token_identifiers add_master_key update_master_key remove_master_key "
-     "get_master_keys"},
+     "Skep keeps no other server's tokens; give HiveServer2 its MemoryTokenStore or ZooKeeper",
+     "add_token remove_token get_token get_all_token_identifiers add_master_key update_master_key "
+     "remove_master_key get_master_keys"},
     {Answer::kEmptyList,
      "Skep keeps no roles or grants for engines; use the engine's own access control",
      "list_privileges"},

@@ -101,7 +101,9 @@ if(SKEP_HAS_LIBFUZZER AND NOT SKEP_SANITIZE AND NOT SKEP_UNITY)
     SOURCES client/kafka/connect_*.cc client/kafka/change_event.cc client/kafka/document_rows.cc
             client/kafka/exact_values.cc client/kafka/message_decoder.cc client/kafka/payload_decoder.cc
             client/kafka/placeholder.cc)
-  skep_parser_fuzzers(thrift ENTRIES Thrift SOURCES server/thrift/bounded_protocol.cc proto/hive/table_conversion.cc)
+  skep_parser_fuzzers(thrift ENTRIES Thrift Token Notifications
+    SOURCES server/thrift/bounded_protocol.cc proto/hive/table_conversion.cc server/thrift/tokens/*.cc
+            proto/metastore/sasl_transport.cc server/state/notifications/encoding.cc server/thrift/events/hive_events.cc)
   # Thrift stores whatever number arrives in an enum, and checks it afterwards.
   target_compile_options(fuzzed_thrift PRIVATE -fno-sanitize=enum)
   skep_parser_fuzzers(remote ENTRIES S3Reply WebhdfsReply SOURCES storage/remote/*_reply.cc)

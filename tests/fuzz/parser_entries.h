@@ -31,6 +31,10 @@ int FuzzMessage(const uint8_t* data, size_t size);
 // What a client writes to the metastore endpoint. Calls are answered until the connection is
 // closed, and their tables and partitions are converted.
 int FuzzThrift(const uint8_t* data, size_t size);
+// A delegation token; and what a client writes during and after its login with one.
+int FuzzToken(const uint8_t* data, size_t size);
+// A row of the notification log, which is made into Hive's events.
+int FuzzNotifications(const uint8_t* data, size_t size);
 
 // The body of a reply, for each parser of one.
 int FuzzS3Reply(const uint8_t* data, size_t size);

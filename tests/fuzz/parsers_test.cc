@@ -88,6 +88,8 @@ INSTANTIATE_TEST_SUITE_P(All,
                                            FuzzedParser{"hive_export", FuzzHiveExport, 5'000},
                                            FuzzedParser{"message", FuzzMessage, 10'000},
                                            FuzzedParser{"thrift", FuzzThrift, 50'000},
+                                           FuzzedParser{"token", FuzzToken, 50'000},
+                                           FuzzedParser{"notifications", FuzzNotifications, 20'000},
                                            FuzzedParser{"s3_reply", FuzzS3Reply, 100'000},
                                            FuzzedParser{"webhdfs_reply", FuzzWebhdfsReply, 20'000}),
                          [](const auto& parser) { return parser.param.corpus; });

@@ -1,4 +1,4 @@
-// The entry for the metastore endpoint's protocol.
+// The entries for the metastore endpoint.
 
 #include <memory>
 #include <string>
@@ -12,7 +12,11 @@
 #include "proto/hive/attachments.h"
 #include "proto/hive/partition_codec.h"
 #include "proto/hive/table_conversion.h"
+#include "server/state/notifications/encoding.h"
 #include "server/thrift/bounded_protocol.h"
+#include "server/thrift/events/hive_events.h"
+#include "server/thrift/tokens/digest_transport.h"
+#include "server/thrift/tokens/token_format.h"
 #include "tests/fuzz/checks.h"
 #include "tests/fuzz/parser_entries.h"
 
@@ -66,6 +70,35 @@ int FuzzThrift(const uint8_t* data, size_t size) {
     while (processor.process(in, out, nullptr)) continue;
   } catch (const apache::thrift::TException&) {
     return 0;  // the server closes the connection; any other exception is a fault
+  }
+  return 0;
+}
+
+int FuzzToken(const uint8_t* data, size_t size) {
+  thrift::ParseToken(AsText(data, size));
+  // The replies land behind the input, and are read as more of it.
+  const auto socket = std::make_shared<apache::thrift::transport::TMemoryBuffer>();
+  socket->write(data, static_cast<uint32_t>(size));
+  try {
+    const auto connection =
+        thrift::AcceptDigest(socket, 1 << 16, "nonce", [](const std::string&) { return "secret"; });
+    for (uint8_t byte = 0; connection->read(&byte, 1) == 1;) continue;
+  } catch (const apache::thrift::transport::TTransportException&) {
+    return 0;
+  }
+  return 0;
+}
+
+int FuzzNotifications(const uint8_t* data, size_t size) {
+  const auto block = state::DecodeBlock(AsText(data, size));
+  if (!block) return 0;
+  thrift::EventBuilder builder({});
+  try {
+    for (const state::Notification& one : *block) {
+      for (int64_t i = 0; i < one.events(); ++i) builder.Build(one, i);
+    }
+  } catch (const hive::MetaException&) {
+    return 0;
   }
   return 0;
 }

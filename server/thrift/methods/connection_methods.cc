@@ -22,6 +22,11 @@ void ConnectionMethods::get_config_value(std::string& result, Text name, Text fa
   if (name == "metastore.default.partition.name" || name == "hive.exec.default.partition.name")
     result = kDefaultPartitionValue;
   if (name == "metastore.catalog.default") result = "hive";
+  // Impala follows the notification log only if this is set.
+  if (name.ends_with("metastore.dml.events")) {
+    const auto is_kept = [](const state::State& state) { return state.notifications().enabled(); };
+    result = caller_.Read(is_kept) ? "true" : "false";
+  }
   // With this, Spark reports a filter that fails instead of fetching all partitions.
   if (name.ends_with("metastore.try.direct.sql")) result = "true";
 }

@@ -20,9 +20,6 @@ class ConnectionMethods : public virtual hive::MetastoreServiceIf {
   void flushCache() override { caller_.MarkAsHive(); }
   void shutdown() override {}
 
-  // Skep has no notification log.
-  void get_current_notificationEventId(hive::CurrentNotificationEventId& /*result*/) override {}
-
  private:
   Caller& caller_;
 };

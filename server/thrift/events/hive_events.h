@@ -1,0 +1,55 @@
+#pragma once
+
+// Notifications as the events of Hive's DbNotificationListener.
+
+#include <cstddef>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "proto/hive/partition_codec.h"
+#include "server/state/notifications/notification.h"
+#include "server/thrift/client_abilities.h"
+#include "server/thrift/events/event_json.h"
+
+namespace skep::thrift {
+
+// Such as ADD_PARTITION. `index` is below Notification::events().
+std::string_view EventTypeOf(const state::Notification& notification, size_t index);
+// Hive gives none to the events of transactions and compactions.
+bool HasCatalog(const state::Notification& notification);
+
+std::string TableJson(const hive::CatalogTable& table, const ClientAbilities& client);
+
+// Makes the events of one reply. Throws MetaException for a damaged notification.
+class EventBuilder {
+ public:
+  struct Options {
+    ClientAbilities client;
+    std::string warehouse;  // has the databases without a location; may be empty
+    bool gzip = false;
+  };
+
+  explicit EventBuilder(Options options) : options_(std::move(options)) {}
+
+  // Without its id.
+  hive::NotificationEvent Build(const state::Notification& notification, size_t index);
+
+ private:
+  void AddTransaction(JsonObject& message) const;
+  void AddDatabase(JsonObject& message) const;
+  void AddTable(size_t index, JsonObject& message);
+  void AddPartitions(size_t index, JsonObject& message);
+  std::string DatabaseJson(std::string_view image) const;
+  std::string PartitionJson(const state::PartitionImage& image);
+
+  const Options options_;
+  const state::Notification* notification_ = nullptr;
+  // The table of the last event that had one, which the next often shares.
+  std::string table_image_;
+  hive::CatalogTable table_;
+  std::string table_json_;  // as a JSON string
+  std::optional<hive::PartitionCodec> codec_;
+};
+
+}  // namespace skep::thrift
