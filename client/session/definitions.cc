@@ -84,4 +84,23 @@ absl::Status ChangePartitions(Session& session,
   return absl::OkStatus();
 }
 
+absl::Status ReportFileChanges(Session& session,
+                               const TableName& table,
+                               const std::vector<FileChange>& changes) {
+  constexpr int kNamesPerCall = 1000;
+  for (auto next = changes.begin(); next != changes.end();) {
+    v1::UpdateTableRequest request;
+    wire::ToProto(table, request.mutable_name());
+    for (int names = 0; next != changes.end() && names < kNamesPerCall; ++next) {
+      v1::FileChange* const change = request.add_file_changes();
+      change->set_kind(static_cast<v1::FileChange::Kind>(next->kind));
+      change->set_partition(next->partition);
+      change->mutable_files()->Add(next->files.begin(), next->files.end());
+      names += 1 + change->files_size();
+    }
+    SKEP_RETURN_IF_ERROR(session.impl().Call(std::move(request)).status());
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace skep::client

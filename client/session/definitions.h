@@ -39,4 +39,15 @@ absl::Status ChangePartitions(Session& session,
                               const std::vector<std::string>& dropped = {},
                               const std::vector<std::string>& reformatted = {});
 
+struct FileChange {
+  enum class Kind { kInsert = 1, kOverwrite, kTruncate, kAdd, kDrop };  // as in table_service.proto
+  Kind kind = Kind::kInsert;
+  std::string partition;
+  std::vector<std::string> files = {};
+};
+// Tells the notification log what was done to the files of an external table.
+absl::Status ReportFileChanges(Session& session,
+                               const TableName& table,
+                               const std::vector<FileChange>& changes);
+
 }  // namespace skep::client

@@ -54,6 +54,9 @@ constexpr Equivalent kEquivalents[] = {
     {"compactor.history.retention.didnotinitiate", "history.not_initiated", Form::kCount},
     {"compactor.history.retention.attempted", "history.not_initiated", Form::kCount},
     {"compactor.history.retention.timeout", "history.max_age", Form::kDays},
+    {"event.db.listener.timetolive", "notifications.retention", Form::kDays},
+    {"cluster.delegation.token.renew-interval", "delegation.renew_interval", Form::kDays},
+    {"cluster.delegation.token.max-lifetime", "delegation.max_lifetime", Form::kDays},
 };
 
 absl::Status Invalid(const std::string& message) {

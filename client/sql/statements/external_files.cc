@@ -77,20 +77,23 @@ absl::Status MoveFile(fs::FileSystem& fs, const std::string& from, const std::st
 }
 
 // Hive's names: 000001_0, then 000001_0_copy_1 and so on.
-absl::Status MoveIn(fs::FileSystem& fs, const Delivery& delivery) {
+absl::Status MoveIn(fs::FileSystem& fs, Delivery& delivery) {
   SKEP_RETURN_IF_ERROR(fs.CreateDirectories(delivery.directory));
   SKEP_ASSIGN_OR_RETURN(const auto entries, VisibleEntries(fs, delivery.directory));
   std::set<std::string> taken;
   for (const fs::DirEntry& entry : entries) taken.insert(entry.name);
-  for (const std::string& file : delivery.files) {
+  for (std::string& file : delivery.files) {
     const std::string staged = fs::BaseName(file);
     const int64_t bucket = ParseInt64(staged.substr(0, staged.find('_'))).value_or(0);
     for (int64_t copy = 0; true; ++copy) {
       const std::string name = table::PlainFileName(bucket, copy, staged);
       if (!taken.insert(name).second) continue;
-      const absl::Status moved = MoveFile(fs, file, fs::JoinPath(delivery.directory, name));
-      if (moved.ok()) break;
-      if (ReasonOf(moved) != ErrorReason::kAlreadyExists) return moved;
+      const std::string target = fs::JoinPath(delivery.directory, name);
+      const absl::Status moved = MoveFile(fs, file, target);
+      if (ReasonOf(moved) == ErrorReason::kAlreadyExists) continue;
+      SKEP_RETURN_IF_ERROR(moved);
+      file = target;
+      break;
     }
   }
   return fs.SyncDirectory(delivery.directory);
@@ -222,7 +225,7 @@ absl::StatusOr<std::set<std::string>> CheckMayReplace(const Context& context,
 
 absl::Status Deliver(const Context& context,
                      const client::TableInfo& table,
-                     const std::vector<Delivery>& deliveries,
+                     std::vector<Delivery>& deliveries,
                      bool replace,
                      const std::string& aside) {
   for (size_t i = 0; i < deliveries.size(); ++i) {
@@ -235,6 +238,15 @@ absl::Status Deliver(const Context& context,
     SKEP_RETURN_IF_ERROR(MoveIn(context.environment.fs, deliveries[i]));
   }
   return absl::OkStatus();
+}
+
+void Announce(const Context& context,
+              const client::TableInfo& table,
+              const std::vector<client::FileChange>& changes) {
+  if (table.temporary || table.name.table.empty()) return;
+  const absl::Status status = client::ReportFileChanges(context.session(), table.name, changes);
+  if (!status.ok())
+    context.environment.warn("the notification log lacks this change: " + MessageOf(status));
 }
 
 }  // namespace skep::sql

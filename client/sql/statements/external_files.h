@@ -1,12 +1,13 @@
 #pragma once
 
-// Changes of the files of external tables. No transaction covers them, and the server takes no
-// part.
+// Changes of the files of external tables. No transaction covers them, and the server is only
+// told afterwards.
 
 #include <set>
 #include <string>
 #include <vector>
 
+#include "client/session/definitions.h"
 #include "client/sql/statements/context.h"
 
 namespace skep::sql {
@@ -39,14 +40,15 @@ absl::Status RemoveDirectories(const Context& context,
 // Files that a statement has written, and the directory that they are for.
 struct Delivery {
   std::string directory;
-  std::vector<std::string> files = {};
+  std::string partition;
+  std::vector<std::string> files = {};  // Deliver changes them to their new paths
 };
 
 // Moves the files in under free names. With `replace`, what was there is first moved into `aside`,
 // which the caller removes. A table without a name stands for INSERT OVERWRITE DIRECTORY.
 absl::Status Deliver(const Context& context,
                      const client::TableInfo& table,
-                     const std::vector<Delivery>& deliveries,
+                     std::vector<Delivery>& deliveries,
                      bool replace,
                      const std::string& aside);
 // Whether Deliver may replace what these directories hold. Returns the other external tables that
@@ -54,5 +56,10 @@ absl::Status Deliver(const Context& context,
 absl::StatusOr<std::set<std::string>> CheckMayReplace(const Context& context,
                                                       const client::TableInfo& table,
                                                       const std::vector<std::string>& directories);
+
+// Tells the notification log. A failure is only a warning, because the files have changed anyway.
+void Announce(const Context& context,
+              const client::TableInfo& table,
+              const std::vector<client::FileChange>& changes);
 
 }  // namespace skep::sql

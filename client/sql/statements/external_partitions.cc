@@ -23,6 +23,8 @@
 namespace skep::sql {
 namespace {
 
+using FileChangeKind = client::FileChange::Kind;
+
 std::string DirectoryOf(const client::TableInfo& table, const StoredPartition& partition) {
   return PartitionDirectory(table.location, partition.name, partition.storage);
 }
@@ -146,7 +148,12 @@ absl::Status DropExternalPartitions(Context& context,
   if (!purge && !directories.removable.empty())
     context.message +=
         "; the files are in .skep-trash beside the table, or beside their own location";
-  return RemoveDirectories(context, table, directories.removable, purge);
+  SKEP_RETURN_IF_ERROR(RemoveDirectories(context, table, directories.removable, purge));
+  const auto drop_of = [](const std::string& name) {
+    return client::FileChange{FileChangeKind::kDrop, name};
+  };
+  if (by_directories) Announce(context, table, Transformed(names, drop_of));
+  return absl::OkStatus();
 }
 
 absl::Status RenameExternalPartition(Context& context,
@@ -169,8 +176,9 @@ absl::Status RenameExternalPartition(Context& context,
   if (!moves) return absl::OkStatus();
   SKEP_RETURN_IF_ERROR(table::RenameDurably(fs, source, PartitionDirectory(table.location, to)));
   table::RemoveEmptyParents(fs, table, source);
-  return listed ? client::ChangePartitions(context.session(), table.name, {{to, from.storage}})
-                : absl::OkStatus();
+  if (listed) return client::ChangePartitions(context.session(), table.name, {{to, from.storage}});
+  Announce(context, table, {{FileChangeKind::kAdd, to}, {FileChangeKind::kDrop, from.name}});
+  return absl::OkStatus();
 }
 
 absl::StatusOr<PartitionDifference> ComparePartitions(Context& context,

@@ -116,7 +116,8 @@ absl::StatusOr<Delivery> TableOutput::DeliveryOf(const std::string& staged,
   const auto known = existing_.find(staged);
   const StoredPartition partition =
       known == existing_.end() ? StoredPartition{staged} : known->second;
-  Delivery delivery{PartitionDirectory(table_.location, partition.name, partition.storage)};
+  Delivery delivery{PartitionDirectory(table_.location, partition.name, partition.storage),
+                    partition.name};
   if (known == existing_.end()) added->push_back(partition);
   const std::string from = PartitionDirectory(fs::JoinPath(staging_, "new"), staged);
   if (absl::IsNotFound(context_.environment.fs.Stat(from).status())) return delivery;
@@ -182,8 +183,19 @@ absl::Status TableOutput::Publish() {
                     "the write is partly done, and the other old and new files are in " +
                         std::exchange(staging_, ""));
   }
-  if (!HasCatalogPartitions(table_.properties) || table_.temporary) return absl::OkStatus();
-  return client::ChangePartitions(context_.session(), table_.name, added);
+  using Kind = client::FileChange::Kind;
+  std::vector<client::FileChange> changes;
+  if (HasCatalogPartitions(table_.properties) && !table_.temporary) {
+    SKEP_RETURN_IF_ERROR(client::ChangePartitions(context_.session(), table_.name, added));
+  } else if (table_.partitioned()) {
+    for (const StoredPartition& one : added) changes.push_back({Kind::kAdd, one.name});
+  }
+  for (const auto& [directory, partition, files] : deliveries) {
+    if (replace || !files.empty())
+      changes.push_back({replace ? Kind::kOverwrite : Kind::kInsert, partition, files});
+  }
+  Announce(context_, table_, changes);
+  return absl::OkStatus();
 }
 
 absl::Status TableOutput::CreateEmptyPartition() {
