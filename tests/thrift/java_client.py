@@ -1,4 +1,4 @@
-"""Runs Transactions.java on the jars of the metastore recipe."""
+"""Runs Java programs on the jars of a metastore recipe."""
 
 import os
 import subprocess
@@ -7,13 +7,17 @@ from pathlib import Path
 HERE = Path(__file__).parent
 
 
+def java_command(recipe, options=None):
+    """Lacks the program and its arguments."""
+    subprocess.run([HERE.parent / "interop/servers.sh", "fetch", recipe], check=True)
+    jars = Path(os.environ.get("SKEP_SERVER_CACHE", HERE.parents[1] / "build/deps/servers")) / recipe
+    return ["java", "-XX:+UseSerialGC", "--add-opens=java.base/java.net=ALL-UNNAMED",
+            *(f"-D{name}={value}" for name, value in (options or {}).items()), "-cp", f"{jars}/hive/lib/*:{jars}/lib/*:{jars}/*"]
+
+
 def run_transactions(uri, table, *arguments, options=None):
     """Returns the number of commits and the seconds that they took."""
-    subprocess.run([HERE.parent / "interop/servers.sh", "fetch", "metastore"], check=True)
-    jars = Path(os.environ.get("SKEP_SERVER_CACHE", HERE.parents[1] / "build/deps/servers")) / "metastore"
-    command = ["java", "-XX:+UseSerialGC", "--add-opens=java.base/java.net=ALL-UNNAMED",
-               *(f"-D{name}={value}" for name, value in (options or {}).items()), "-cp",
-               f"{jars}/hive/lib/*:{jars}/lib/*", f"{HERE}/Transactions.java", uri, *table.split("."), *map(str, arguments)]
+    command = [*java_command("metastore", options), f"{HERE}/Transactions.java", uri, *table.split("."), *map(str, arguments)]
     done = subprocess.run(command, capture_output=True, text=True, check=False)
     assert done.returncode == 0, done.stderr[-4000:]
     commits, seconds = done.stdout.split()[-2:]

@@ -14,8 +14,9 @@ import org.apache.hadoop.hive.metastore.conf.MetastoreConf;
 /**
  * Times catalog calls of Hive's own client on a table that is partitioned by one integer, p.
  *
- * <p>Arguments: URI DATABASE TABLE STEP..., where a step is get:THREADS:SECONDS, or one of mkdir, add, filter and drop
- * with :FIRST:END, a range of p. The last line of the output has a figure for each: calls per second, or seconds.
+ * <p>Arguments: URI DATABASE TABLE STEP..., where a step is get:THREADS:SECONDS, events:NEWEST:BATCH, or one of mkdir,
+ * add, filter and drop with :FIRST:END, a range of p. The last line of the output has a figure for each: calls per second,
+ * or seconds.
  */
 public final class CatalogCalls {
   private static final int BATCH = 1000;
@@ -95,6 +96,12 @@ public final class CatalogCalls {
       }
       case "add" -> add(first, second);
       case "filter" -> filter(first, second);
+      case "events" -> {
+        long last = client.getCurrentNotificationEventId().getEventId();
+        for (long id = last - first; id < last; ) {
+          id += client.getNextNotification(id, second, null).getEventsSize();
+        }
+      }
       case "mkdir" -> {
         for (int p = first; p < second; p++) {
           new File(URI.create(location(p))).mkdirs();

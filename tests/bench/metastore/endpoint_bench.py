@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """Times Hive's Java client against Skep, and against Hive's metastore on PostgreSQL.
 
+The case `events` has Hive 3.1 with its notification log, and the others Hive 4 without.
 The cases `million` and `drop` run Skep alone.
 """
 
@@ -16,7 +17,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 CASES = {"get_table": "Ratios.test_get_table", "partitions": "Ratios.test_partitions",
-         "transactions": "Ratios.test_transactions", "million": "Million", "drop": "Drop"}
+         "transactions": "Ratios.test_transactions", "events": "Ratios.test_events", "million": "Million", "drop": "Drop"}
 PARSER = argparse.ArgumentParser(description=__doc__)
 PARSER.add_argument("build_directory", type=Path)
 PARSER.add_argument("--case", action="append", choices=CASES, help="may be repeated; by default all run")
@@ -27,8 +28,8 @@ os.environ.update(SKEPD=f"{BUILD}/server/daemon/skepd", SKEPCTL=f"{BUILD}/client
 sys.path += [f"{top}/{name}" for top in (TESTS, BUILD / "tests") for name in ("tables", "metastore", "thrift")]
 
 from hive_types import ttypes as hive
-from java_client import run_transactions
-from metastore_servers import SERVERS, running
+from java_client import java_command, run_transactions
+from metastore_servers import running
 from replay import replaying
 from thrift.transport.TSocket import TSocket
 from thrift_client import EndpointTest, table_of
@@ -40,10 +41,7 @@ SECONDS = 15
 
 def run_steps(port: int, table: str, *steps: str) -> list[float]:
     """Returns the figure of each step of CatalogCalls.java."""
-    subprocess.run([SERVERS, "fetch", "metastore"], check=True)
-    jars = Path(os.environ.get("SKEP_SERVER_CACHE", TESTS.parent / "build/deps/servers")) / "metastore"
-    command = ["java", "-XX:+UseSerialGC", "--add-opens=java.base/java.net=ALL-UNNAMED", "-cp",
-               f"{jars}/hive/lib/*:{jars}/lib/*", f"{TESTS}/bench/metastore/CatalogCalls.java",
+    command = [*java_command("metastore"), f"{TESTS}/bench/metastore/CatalogCalls.java",
                f"thrift://127.0.0.1:{port}", *table.split("."), *steps]
     done = subprocess.run(command, capture_output=True, text=True, check=False)
     assert done.returncode == 0, done.stderr[-4000:]
@@ -66,10 +64,10 @@ class Benchmark(EndpointTest):
 
 
 class Ratios(Benchmark):
-    def on_both(self, measure):
+    def on_both(self, measure, recipe="metastore", option="postgres"):
         """Hive is started afterwards, so that its background threads do not slow Skep."""
         own = measure(self.port())
-        with running("postgres") as postgres, running("metastore", "postgres", postgres) as metastore:
+        with running("postgres") as postgres, running(recipe, option, postgres) as metastore:
             return own, measure(int(metastore["SKEP_TEST_METASTORE"].rsplit(":", 1)[1]))
 
     def test_get_table(self) -> None:
@@ -96,15 +94,29 @@ class Ratios(Benchmark):
         report("partitions by filter", own[1], other[1],
                f"floor 5, goal 20; the client alone takes {own[2]:.0f}, ratio {own[2] / other[1]:.1f}")
 
-    def test_transactions(self) -> None:
-        def rate(port: int) -> float:
-            self.connect(TSocket("127.0.0.1", port)).create_table(table_of("default.t"))
-            uri = f"thrift://127.0.0.1:{port}"
-            commits, seconds = run_transactions(uri, "default.t", THREADS, WARM_UP_SECONDS, SECONDS)
-            return commits / seconds
+    def transaction_rate(self, port: int) -> float:
+        self.connect(TSocket("127.0.0.1", port)).create_table(table_of(table := f"default.t{next(self.names)}"))
+        commits, seconds = run_transactions(f"thrift://127.0.0.1:{port}", table, THREADS, WARM_UP_SECONDS, SECONDS)
+        return commits / seconds
 
-        own, other = self.on_both(rate)
-        report("transactions", own, other, "floor 40")
+    def test_transactions(self) -> None:
+        report("transactions", *self.on_both(self.transaction_rate), "floor 40")
+
+    def test_events(self) -> None:
+        def rates(port: int) -> tuple[float, ...]:
+            def reading(count: int) -> float:
+                return count / statistics.median(run_steps(port, table, *[f"events:{count}:1000"] * 60)[-20:])
+
+            table = self.external_table(port)
+            transactions, of_transactions = self.transaction_rate(port), reading(5000)
+            adding = run_steps(port, table, "mkdir:0:14000", "add:0:2000", "add:2000:12000",
+                               *(f"add:{p}:{p + 1}" for p in range(12_000, 14_000)))[2]
+            return transactions, 10_000 / adding, of_transactions, reading(2000)
+
+        targets = {"transactions": "floor 35, goal 60", "partitions added": "floor 12, goal 25",
+                   "events of transactions read": "floor 3, goal 10", "events of partitions read": "floor 3, goal 10"}
+        for what, own, other in zip(targets, *self.on_both(rates, "metastore3", "listener"), strict=True):
+            report(what, own, other, targets[what])
 
 
 class Million(Benchmark):

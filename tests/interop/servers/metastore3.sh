@@ -2,11 +2,12 @@
 #
 # It needs the variables of `servers.sh start postgres` or `mariadb`. The initiator takes a request back after 6 seconds
 # without a sign of its worker.
+# With SKEP_METASTORE_WITH=listener it keeps a notification log, compacts nothing, and has the optimising compiler.
 # shellcheck shell=bash disable=SC2034,SC2154
 # shellcheck source=metastore.sh
 source "$here/servers/metastore.sh"  # for its helpers
 hive=3.1.3 hadoop=3.4.2 calcite=1.16.0 postgres=42.5.1 mariadb=2.7.12
-pin=$hive-$hadoop-$calcite-$postgres-$mariadb
+pin=$hive-$hadoop-$calcite-$postgres-$mariadb-listener
 
 fetch() {
   need javac "install the package openjdk-17-jdk-headless"
@@ -16,7 +17,7 @@ fetch() {
   rm "$cache"/lib/*reload4j*.jar  # the metastore logs through Log4j 2
   local artifact
   for artifact in hive:hive-{standalone-metastore:$hive:{tar.gz:bin,jar:sources},{exec,metastore}:$hive} \
-    calcite:calcite-core:$calcite; do
+    hive.hcatalog:hive-hcatalog-server-extensions:$hive calcite:calcite-core:$calcite; do
     maven_dependency copy -f "$cache/pom.xml" -Dartifact="org.apache.$artifact" -DoutputDirectory="$cache"
   done
   mkdir "$cache/hive"
@@ -41,16 +42,23 @@ start() {
   local site=(
     javax.jdo.option.Connection{URL="jdbc:$url&amp;password=",DriverName="$driver",UserName=hive}
     {hive.,}metastore.warehouse.dir="file:$state/warehouse"
-    {hive,metastore}.compactor.{initiator.on=true,worker.threads=0}
-    hive.compactor.{check.interval=1s,cleaner.run.interval=300ms,worker.timeout=6s}
-    {hive,metastore}.{txn.timeout=12s,timedout.txn.reaper.interval=1s}
   )
+  local compiler=1
+  if with listener; then
+    compiler=4
+    site+=(metastore.transactional.event.listeners=org.apache.hive.hcatalog.listener.DbNotificationListener
+      hive.metastore.event.db.notification.api.auth=false)
+  else
+    site+=({hive,metastore}.compactor.{initiator.on=true,worker.threads=0}
+      hive.compactor.{check.interval=1s,cleaner.run.interval=300ms,worker.timeout=6s}
+      {hive,metastore}.{txn.timeout=12s,timedout.txn.reaper.interval=1s})
+  fi
   site_xml hadoop.tmp.dir="$state/tmp" >"$state/conf/core-site.xml"
   site_xml "${site[@]}" | tee "$state/conf/hive-site.xml" >"$state/conf/metastore-site.xml"
   printf '%s\n' appender.out.{type=Console,name=out,layout.type=PatternLayout,'layout.pattern=%d %p %c{1}: %m%n'} \
     rootLogger.{level=warn,appenderRef.out.ref=out} >"$state/conf/metastore-log4j2.properties"
   cd "$state" || return
-  spawn metastore java -Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=1 \
+  spawn metastore java -Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=$compiler \
     --add-opens=java.base/java.{lang,net,util}=ALL-UNNAMED \
     -cp "$state/conf:$cache/loopback:$cache/hive/lib/*:$cache/*:$cache/lib/*" \
     org.apache.hadoop.hive.metastore.HiveMetaStore -p "$port"
