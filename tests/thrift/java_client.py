@@ -7,10 +7,14 @@ from pathlib import Path
 HERE = Path(__file__).parent
 
 
+def fetched(recipe):
+    subprocess.run([HERE.parent / "interop/servers.sh", "fetch", recipe], check=True)
+    return Path(os.environ.get("SKEP_SERVER_CACHE", HERE.parents[1] / "build/deps/servers")) / recipe
+
+
 def java_command(recipe, options=None):
     """Lacks the program and its arguments."""
-    subprocess.run([HERE.parent / "interop/servers.sh", "fetch", recipe], check=True)
-    jars = Path(os.environ.get("SKEP_SERVER_CACHE", HERE.parents[1] / "build/deps/servers")) / recipe
+    jars = fetched(recipe)
     return ["java", "-XX:+UseSerialGC", "--add-opens=java.base/java.net=ALL-UNNAMED",
             *(f"-D{name}={value}" for name, value in (options or {}).items()), "-cp", f"{jars}/hive/lib/*:{jars}/lib/*:{jars}/*"]
 

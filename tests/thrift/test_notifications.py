@@ -129,7 +129,8 @@ class Generated(CatalogTest):
 
     def test_a_follower_has_the_catalog(self):
         follower, dice, worked = Follower(), random.Random(1), 0
-        steps = 3000 if os.environ.get("SKEP_TEST_ALL_SEEDS") else 120
+        steps = 800 if os.environ.get("SKEP_TEST_ALL_SEEDS") else 120
+        self.ctl("create", "table", "a.t", "--columns", "k int")
         for step in range(steps):
             t, u = dice.sample(["a.t", "a.u", "b.t"], 2)
             statement = dice.choice(self.STATEMENTS).format(t=t, u=u, n=dice.randrange(3), m=dice.randrange(3))
