@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # Usage: tests/lint.sh [FILE...]
 #
-# Runs clang-format and clang-tidy on C++, shellcheck on scripts, ruff on Python, and mypy on Python outside tests/.
+# Runs clang-format and clang-tidy on C++, shellcheck on scripts, Checkstyle on Java, ruff on Python, and mypy on
+# Python outside tests/.
 # Without arguments it checks every file that tests/lint_exempt.txt does not list. Needs `deploy/setup.sh --tests` and,
 # for C++, a configured build directory: SKEP_BUILD_DIR, by default build/dev or else build/debug. For client/python it
 # must have been configured with -DSKEP_BUILD_PYTHON=ON.
@@ -53,10 +54,11 @@ tidy_batch() {
   return "$status"
 }
 
-cpp=() shell=() python=() typed=()
+cpp=() java=() shell=() python=() typed=()
 for file in "${files[@]}"; do
   case "$file" in
     *.cc | *.h) cpp+=("$file") ;;
+    *.java) java+=("$file") ;;
     *.py | *.pyi)
       python+=("$file")
       [[ "$file" == tests/* ]] || typed+=("$file")
@@ -64,11 +66,14 @@ for file in "${files[@]}"; do
     *) if [[ "$file" == *.sh ]] || head -n 1 "$file" | grep -qaE '^#!.*\b(ba)?sh\b'; then shell+=("$file"); fi ;;
   esac
 done
-echo "lint: ${#cpp[@]} C++ files, ${#shell[@]} scripts, ${#python[@]} Python files"
+echo "lint: ${#cpp[@]} C++ files, ${#shell[@]} scripts, ${#python[@]} Python files, ${#java[@]} Java files"
 
 failed=0
 if ((${#shell[@]})); then
   shellcheck --external-sources --source-path=SCRIPTDIR "${shell[@]}" || failed=1
+fi
+if ((${#java[@]})); then
+  checkstyle -c tests/checkstyle.xml "${java[@]}" || failed=1
 fi
 if ((${#python[@]})); then
   build/deps/lint/bin/ruff check --quiet --no-cache "${python[@]}" || failed=1
