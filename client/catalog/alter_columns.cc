@@ -6,6 +6,7 @@
 #include "client/table/snapshot_scan.h"
 #include "skep/session.h"
 #include "storage/base/status_macros.h"
+#include "storage/model/hive/hive_view.h"
 #include "storage/remote/uri_file_system.h"
 #include "storage/table/inspect/stored_columns.h"
 
@@ -38,6 +39,7 @@ absl::StatusOr<std::vector<ColumnSpec>> Session::AlterColumns(
   SKEP_ASSIGN_OR_RETURN(const auto txn, Begin(begin));
   SKEP_ASSIGN_OR_RETURN(const TableInfo table, txn->core()->GetTable(name));
   SKEP_ASSIGN_OR_RETURN(const ChangedColumns changed, ApplyColumnChanges(table, changes));
+  SKEP_RETURN_IF_ERROR(RefuseToChangeHiveView(table));
   // The server refuses this too, but a dry run does not reach it.
   if (table.view) {
     return table::CannotAlter(name,

@@ -26,7 +26,7 @@ namespace skep::client {
 namespace {
 
 absl::Status CheckHasPartitions(const TableInfo& table) {
-  SKEP_RETURN_IF_ERROR(RefuseToChangeIceberg(table));
+  SKEP_RETURN_IF_ERROR(RefuseToChangeForeign(table));
   if (table.partitioned() && IsTransactional(table.kind)) return absl::OkStatus();
   return MakeError(
       ErrorReason::kOperationNotAllowed,

@@ -17,6 +17,7 @@
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/model/errors.h"
+#include "storage/model/hive/hive_view.h"
 #include "storage/model/hive/partition_management.h"
 #include "storage/model/partition_value.h"
 #include "storage/model/table.h"
@@ -188,6 +189,9 @@ absl::StatusOr<RegisteredTable> TableImport::Copy(bool exists) {
     NoteUnlistedPartitions(row(), listed, found);
   }
   for (std::string& note : DescribeActiveProperties(row())) found.notes.push_back(std::move(note));
+  if (IsHiveView(row().properties))
+    found.notes.emplace_back(
+        "it answers no queries until ALTER MATERIALIZED VIEW … REBUILD in Hive");
   if (dry_run_ || row().kind == TableKind::kView) return found;
   SKEP_RETURN_IF_ERROR(partitioned ? CopyPartitions(/*store=*/true).status()
                                    : CopyStatistics({""}));

@@ -10,6 +10,7 @@
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/model/errors.h"
+#include "storage/model/hive/hive_view.h"
 
 namespace skep::client {
 namespace {
@@ -24,6 +25,7 @@ absl::Status CheckWritable(const TableInfo& table, WriteOp op, TransactionMode m
   if (mode == TransactionMode::kReadOnly) {
     return NotAllowed(table.name, op, "the transaction is read-only; begin a writing transaction");
   }
+  SKEP_RETURN_IF_ERROR(RefuseToChangeHiveView(table));
   if (table.kind == TableKind::kView)
     return NotAllowed(table.name, op, "it is a view; write to its sources");
   if (!IsTransactional(table.kind)) {

@@ -9,6 +9,7 @@
 #include "skep/table.h"
 #include "storage/base/text.h"
 #include "storage/model/errors.h"
+#include "storage/model/hive/hive_view.h"
 #include "storage/model/hive/storage_properties.h"
 
 namespace skep::client {
@@ -37,9 +38,9 @@ inline absl::Status RefuseToReadIceberg(const TableInfo& table) {
                    {{"table", table.name.ToString()}, {"what", "reading an Iceberg table"}});
 }
 
-// Errors: kOperationNotAllowed.
-inline absl::Status RefuseToChangeIceberg(const TableInfo& table) {
-  if (!IsIcebergTable(table)) return absl::OkStatus();
+// For Iceberg tables and Hive's materialized views. Errors: kOperationNotAllowed.
+inline absl::Status RefuseToChangeForeign(const TableInfo& table) {
+  if (!IsIcebergTable(table)) return RefuseToChangeHiveView(table);
   return MakeError(ErrorReason::kOperationNotAllowed,
                    table.name.ToString() +
                        " is an Iceberg table, which Skep cannot read or change. If `skepctl "

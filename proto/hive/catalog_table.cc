@@ -10,6 +10,7 @@
 #include "storage/base/text.h"
 #include "storage/model/errors.h"
 #include "storage/model/hive/hive_storage.h"
+#include "storage/model/hive/hive_view.h"
 #include "storage/model/hive/metastore_text.h"
 #include "storage/model/known_properties.h"
 
@@ -18,6 +19,8 @@ namespace {
 
 constexpr char kSparkSchemaProperty[] = "spark.sql.sources.schema";
 constexpr char kSparkSchemaPartsProperty[] = "spark.sql.sources.schema.numParts";
+constexpr char kSuspendedProperty[] = "skep.rewriting.suspended";
+constexpr char kMaterializedView[] = "MATERIALIZED_VIEW";
 constexpr char kWithheldScheme[] = "transactional-table-needs-hive-trino-or-skep:";
 constexpr size_t kLargeParameter = 32 << 10;
 constexpr size_t kLargeAvroSchema = 384 << 10;
@@ -182,6 +185,18 @@ Table DefaultFieldsOf(const TableRow& row) {
   return table;
 }
 
+void ShowAsMaterializedView(const TableRow& row, Table& table) {
+  if (WasTranslated(row)) ShowAsManaged(table);
+  table.tableType = kMaterializedView;
+  CreationMetadata metadata;
+  metadata.catName = table.catName;
+  metadata.dbName = table.dbName;
+  metadata.tblName = table.tableName;
+  for (const TableName& source : SourcesOfHiveView(row.properties))
+    metadata.tablesUsed.insert(source.ToString());
+  table.__set_creationMetadata(metadata);
+}
+
 }  // namespace
 
 Attachment CatalogTable::attachment() const { return {"", kFieldsKey, Encode(fields)}; }
@@ -192,6 +207,14 @@ std::string TableTypeOf(TableKind kind) {
   return kind == TableKind::kView ? "VIRTUAL_VIEW"
          : IsTransactional(kind)  ? "MANAGED_TABLE"
                                   : "EXTERNAL_TABLE";
+}
+
+std::string TableTypeOf(const TableRow& row) {
+  return IsHiveView(row.properties) ? kMaterializedView : TableTypeOf(row.kind);
+}
+
+void SuspendRewriting(Table& view, const std::string& reason) {
+  if (std::exchange(view.rewriteEnabled, false)) view.parameters[kSuspendedProperty] = reason;
 }
 
 bool HasOwnMetadata(const Properties& properties) {
@@ -236,12 +259,7 @@ absl::StatusOr<CatalogTable> ToCatalog(Table table) {
     table.parameters.erase(kSparkSchemaProperty);
     table.parameters.erase(kSparkSchemaPartsProperty);
   }
-  if (table.tableType == "MATERIALIZED_VIEW") {
-    return MakeError(
-        ErrorReason::kNotSupported,
-        "Skep does not keep Hive's materialized views; create this one with skepctl sql",
-        {{"what", "materialized views of Hive"}});
-  }
+  if (table.parameters.erase(kSuspendedProperty) > 0) table.__set_rewriteEnabled(true);
   const bool is_view = table.tableType == "VIRTUAL_VIEW";
   const bool transactional = !is_view && IsTrue(table.parameters, "transactional");
   if (transactional && IsWithheld(table.sd.location)) table.sd.location.clear();
@@ -260,6 +278,14 @@ absl::StatusOr<CatalogTable> ToCatalog(Table table) {
     table.parameters["EXTERNAL"] = "TRUE";
   const Properties given = table.parameters;
   SplitParameters(row, table.parameters);
+  if (table.tableType == kMaterializedView) {
+    std::vector<std::string> sources;
+    for (const std::string& text : table.creationMetadata.tablesUsed) {
+      SKEP_ASSIGN_OR_RETURN(const TableName source, ParseTableName(text));
+      sources.push_back(source.ToString());
+    }
+    row.properties[kHiveViewSourcesProperty] = JoinText(sources, ",");
+  }
   for (const auto& [key, value] : row.properties) {
     if (!given.contains(key)) result.fields.derivedProperties.insert(key);
   }
@@ -271,6 +297,7 @@ absl::StatusOr<CatalogTable> ToCatalog(Table table) {
   is_set.parameters = is_set.sd = true;
   is_set.tableName = is_set.dbName = is_set.tableType = is_set.catName = is_set.id = false;
   is_set.writeId = is_set.colStats = is_set.temporary = is_set.accessType = false;
+  is_set.creationMetadata = false;
   result.fields.__set_table(table);
   return result;
 }
@@ -307,6 +334,7 @@ Table FromCatalog(const CatalogTable& table) {
       result.__set_viewExpandedText(row.view->query);
     }
   }
+  if (IsHiveView(row.properties)) ShowAsMaterializedView(row, result);
   FillUnsetFields(result.sd);
   result.__isset.lastAccessTime = result.__isset.retention = true;
   if (row.statistics) result.parameters.emplace("numRows", std::to_string(row.statistics->rows));

@@ -23,13 +23,17 @@ struct CatalogTable {
 
 // As in Hive 4, a managed table that is not transactional becomes an external one that owns its
 // files. One that Skep could misread gets the format kOther, and a type that it does not know
-// becomes a string. Errors: kNotSupported for a materialized view; those of FromThrift.
+// becomes a string. Errors: those of FromThrift.
 absl::StatusOr<CatalogTable> ToCatalog(Table table);
 Table FromCatalog(const CatalogTable& table);
 // As Hive's metastore does. Its clients expect an empty list or map, and never null.
 void FillUnsetFields(StorageDescriptor& sd);
 // VIRTUAL_VIEW, EXTERNAL_TABLE or MANAGED_TABLE.
 std::string TableTypeOf(TableKind kind);
+// Or MATERIALIZED_VIEW, for one of Hive's.
+std::string TableTypeOf(const TableRow& row);
+// Shows a materialized view's rewriting as disabled, and why. ToCatalog enables it again.
+void SuspendRewriting(Table& view, const std::string& reason);
 
 // Whether its files are Iceberg's or a storage handler's, which refer to them by their paths.
 bool HasOwnMetadata(const Properties& properties);

@@ -299,6 +299,21 @@ struct Database {
   11: optional i32 type  // 1 native, 2 remote
 }
 
+// The part of a Table that Hive needs of a materialized view's source.
+struct SourceDescription {
+  1: string tableName
+  2: string dbName
+  9: map<string, string> parameters
+  17: string catName
+}
+
+struct SourceTable {
+  1: required SourceDescription table
+  2: required i64 insertedCount
+  3: required i64 updatedCount
+  4: required i64 deletedCount
+}
+
 // What a materialized view was built from.
 struct CreationMetadata {
   1: required string catName
@@ -307,6 +322,7 @@ struct CreationMetadata {
   4: required set<string> tablesUsed
   5: optional string validTxnList
   6: optional i64 materializationTime
+  7: optional list<SourceTable> sourceTables  // since Hive 4
 }
 
 struct Materialization {
@@ -336,6 +352,7 @@ struct Table {
   12: optional string tableType
   14: optional bool temporary
   15: optional bool rewriteEnabled
+  16: optional CreationMetadata creationMetadata
   17: optional string catName
   18: optional PrincipalType ownerType
   19: optional i64 writeId
@@ -437,7 +454,18 @@ struct PartitionList {
 
 // Of these, only what names them.
 struct PrivilegeGrantInfo {
+  1: optional string privilege
   3: optional string grantor
+}
+
+struct PrincipalPrivilegeSet {
+  1: optional map<string, list<PrivilegeGrantInfo>> userPrivileges
+}
+
+struct HiveObjectRef {
+  2: optional string dbName
+  3: optional string objectName
+  6: optional string catName
 }
 
 struct HiveObjectPrivilege {
@@ -896,6 +924,16 @@ struct DropPartitionsRequest {
 struct TableFields {
   1: optional Table table  // without what the catalog holds in its own form
   2: optional set<string> derivedProperties  // that were not among the table's parameters
+}
+
+// The last build of a materialized view.
+struct ViewBuild {
+  1: string lists  // Hive's validTxnList
+  2: i64 time  // in milliseconds
+  3: i64 snapshot  // the lists show all commits up to this sequence; 0 if that is unknown
+  4: i64 sourcesChecksum
+  5: i64 lastWriteId  // of the view itself
+  6: string leftover  // a partition that may have rows of an earlier build
 }
 
 struct PartitionFields {

@@ -30,6 +30,20 @@ const loop::Peer& Caller::peer() {
   return *peer_;
 }
 
+void Caller::NoteOpened(TxnId txn, Text user) {
+  transaction_ = txn;
+  transaction_user_ = user;
+  if (reader_ == Reader::kHive) shared_.hive_transactions.Add(txn.value(), user);
+}
+
+// HiveServer2 3.1 may reconnect between flushCache and open_txns, but then plans the statement on
+// that connection. Spark opens no transactions, and Trino takes a new connection for each call.
+void Caller::NoteLookupInCatalog() {
+  if (transaction_.is_none() || reader_ == Reader::kHive) return;
+  MarkAsHive();
+  shared_.hive_transactions.Add(transaction_.value(), transaction_user_);
+}
+
 loop::Reach Caller::Reach() {
   const loop::Peer& who = peer();
   return Read([&](const state::State& state) { return environment_.reach_of(who, state); });

@@ -17,6 +17,7 @@
 #include "server/thrift/planned_tables.h"
 #include "server/thrift/read_guard.h"
 #include "server/thrift/thrift_server.h"
+#include "server/thrift/view_index.h"
 
 #include "proto/skep/v1/lock_service.pb.h"
 #include "proto/skep/v1/table_service.pb.h"
@@ -31,6 +32,7 @@ struct SharedState {
   PlannedTables planned_tables = {};
   NameMutex changing = {};
   HiveTransactions hive_transactions = {};
+  ViewIndex views = {};
 };
 
 // A table that is about to be changed. No other call changes an external one meanwhile.
@@ -63,6 +65,11 @@ class Caller {
   void UseTransaction(int64_t txn) {
     if (shared_.hive_transactions.UserOf(txn)) MarkAsHive();
   }
+  void NoteOpened(TxnId txn, Text user);
+  // A lookup of a table that names its catalog, as the library of Hive 3 and 4 does.
+  void NoteLookupInCatalog();
+  // The last one that this connection has opened, or none.
+  TxnId transaction() const { return transaction_; }
   Reader reader() const { return reader_; }
   ClientAbilities& abilities() { return abilities_; }
 
@@ -145,6 +152,8 @@ class Caller {
   std::optional<loop::Peer> peer_;
   std::string user_ = "thrift";
   Reader reader_ = Reader::kTrino;
+  TxnId transaction_;
+  std::string transaction_user_;
   ClientAbilities abilities_;
 };
 

@@ -96,7 +96,7 @@ class MockMetastore:
         return ["admin", "public"]
 
     def list_privileges(self, _object: Any) -> list[Any]:
-        return [hive.HiveObjectPrivilege("admin", hive.PrivilegeGrantInfo("admin"))]
+        return [hive.HiveObjectPrivilege("admin", hive.PrivilegeGrantInfo(grantor="admin"))]
 
     def get_all_resource_plans(self, _request: Any) -> Any:
         return hive.ResourcePlanList([])

@@ -38,10 +38,14 @@ class Definitions(CatalogTest):
         self.assertEqual(self.client.get_tables_by_type("d", view.tableName, "VIRTUAL_VIEW"), [view.tableName])
         self.fails("unsupported filesystem", "read", f"d.{odd.tableName}")
 
-    def test_a_materialized_view_of_hive_is_refused(self):
-        view = table_of(self.new_name())
-        view.tableType = "MATERIALIZED_VIEW"
-        self.assertRaisesRegex(hive.MetaException, "skepctl sql", self.client.create_table, view)
+    def test_a_managed_table_gets_the_size_of_its_files(self):
+        name = self.new_name()
+        write(self.location(name) / "_temporary", "hidden")
+        table = self.define(text_table(name, write(self.location(name), "1,a\n")))
+        write(self.location(name) / "more", "2,bc\n")
+        for context, wanted in ({"DO_NOT_UPDATE_STATS": "true"}, ["1", "4"]), ({}, ["2", "9"]):
+            self.client.alter_table_with_environment_context(*name.split("."), table, hive.EnvironmentContext(context))
+            self.assertEqual([self.get(name).parameters[key] for key in ("numFiles", "totalSize")], wanted)
 
     def test_the_fields_of_an_avro_table_are_those_of_its_schema(self):
         schema = '{"type": "record", "name": "r", "fields": [{"name": "Id", "type": ["null", "long"]}]}'

@@ -75,6 +75,14 @@ class HiveCalls(CatalogTest):
                 self.client.abort_txn(hive.AbortTxnRequest(txn))
             self.assert_rows(name, [{"k": 1}] * commits)
 
+    def test_hive_3_is_known_by_its_lookup_after_a_reconnection(self):
+        name, planner = self.new_name(), self.connect()
+        txn, self.client = self.open(planner), self.connect()
+        self.assertRaisesRegex(Exception, "NO_SUCH_TABLE", self.allocate, txn, name)
+        self.assertRaises(hive.NoSuchObjectException, planner.get_table_req, hive.GetTableRequest(*name.split("."), catName="hive"))
+        self.assertEqual(self.allocate(txn, name), 1)
+        self.commit(txn)
+
     def test_ddl_under_the_callers_lock_does_not_conflict_with_its_transaction(self):
         name, renamed = self.create("k int", "--partitioned-by", "p int"), self.new_name()
         self.insert(name, [{"k": 1, "p": 1}, {"k": 2, "p": 2}])

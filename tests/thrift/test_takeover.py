@@ -64,7 +64,11 @@ class Import(CatalogTest):
         source = self.connect(TSocket("127.0.0.1", port))
         calls = self.fill(source)
         source.create_table(text_table("shop.over", self.home / "warehouse/shop.db/parent", EXTERNAL="TRUE"))
-        outcomes = {f"shop.{name}": "imported" for name in ("logs", "handled", "view", "plain", "parent", "child")}
+        view = text_table("shop.totals", write(self.home / "warehouse/shop.db/totals", "4,d\n"))
+        view.tableType, view.rewriteEnabled = "MATERIALIZED_VIEW", True
+        view.creationMetadata = hive.CreationMetadata("hive", "shop", "totals", {"shop.parent"}, f"1$shop.parent:0:{2**63 - 1}::")
+        source.create_table(view)
+        outcomes = {f"shop.{name}": "imported" for name in ("logs", "handled", "view", "plain", "parent", "child", "totals")}
         outcomes |= {"function shop.f": "imported", "shop.over": "failed"}
         outcomes |= dict.fromkeys(self.add_what_stays(port), "skipped")
         for options in (["--dry-run"], []):
@@ -82,3 +86,7 @@ class Import(CatalogTest):
                         reply.isStatsCompliant = None
                 self.assertEqual(*replies)
         self.assertEqual([row["s"] for row in self.read("shop.logs") + self.read("shop.plain")], ["a", "b", "c"])
+        self.assert_rows("shop.totals", [{"k": 4, "s": "d"}])
+        self.assertIn("another metastore", self.get("shop.totals").parameters["skep.rewriting.suspended"])
+        self.client.update_creation_metadata("hive", "shop", "totals", view.creationMetadata)
+        self.assertEqual(self.client.get_materialized_views_for_rewriting("shop"), ["totals"])

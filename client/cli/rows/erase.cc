@@ -25,6 +25,7 @@
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/fs/location.h"
+#include "storage/model/hive/hive_view.h"
 #include "storage/model/known_properties.h"
 #include "storage/model/replica_source.h"
 
@@ -254,6 +255,11 @@ class EraseJob {
       for (const TableName& copy : iceberg::FindCopiesOf(run_.io().fs, catalog, source))
         copies.push_back("the Iceberg table " + copy.ToString() +
                          "; drop it with its files, and sync again");
+      for (const client::TableDescription& view : catalog) {
+        if (std::ranges::count(SourcesOfHiveView(view.properties), table.name) > 0)
+          copies.push_back("Hive's materialized view " + view.name.ToString() +
+                           "; drop it in Hive, and create it again");
+      }
       v1::GetAttachmentsRequest request;
       *request.mutable_owner() = ProtoName(table.name);
       request.set_prefix(kReplicaAttachment);

@@ -57,7 +57,7 @@ std::vector<ColumnChange> TakeColumnChange(Parser& parser) {
 absl::Status ApplyChanges(Context& context,
                           client::TableInfo table,
                           const std::vector<ColumnChange>& changes) {
-  SKEP_RETURN_IF_ERROR(client::RefuseToChangeIceberg(table));
+  SKEP_RETURN_IF_ERROR(client::RefuseToChangeForeign(table));
   std::vector<TableConstraint> constraints;
   if (!context.parser.constraints().empty()) {
     SKEP_ASSIGN_OR_RETURN(client::ChangedColumns changed,

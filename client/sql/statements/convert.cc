@@ -87,7 +87,7 @@ class Conversion {
 
  private:
   absl::Status CheckDefinition(const Properties& properties) const {
-    SKEP_RETURN_IF_ERROR(client::RefuseToChangeIceberg(table_));
+    SKEP_RETURN_IF_ERROR(client::RefuseToChangeForeign(table_));
     if (table_.kind != TableKind::kExternal)
       return CannotConvert(table_.view ? "it is a view" : "it is transactional already");
     if (table_.format != FileFormat::kOrc && table_.format != FileFormat::kParquet)

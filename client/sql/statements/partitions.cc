@@ -146,7 +146,7 @@ absl::Status AddPartitions(Context& context, const Name& name) {
   const bool if_not_exists = parser.Try("IF NOT EXISTS");
   const auto clauses = TakePartitions(parser, /*with_locations=*/true);
   SKEP_ASSIGN_OR_RETURN(client::TableInfo table, FinishAlter(context, name));
-  SKEP_RETURN_IF_ERROR(context.At(name.offset, client::RefuseToChangeIceberg(table)));
+  SKEP_RETURN_IF_ERROR(context.At(name.offset, client::RefuseToChangeForeign(table)));
   const bool external = table.kind == TableKind::kExternal;
   std::vector<std::string> names;
   std::vector<StoredPartition> added;
@@ -183,7 +183,7 @@ absl::Status DropPartitions(Context& context, const Name& name) {
   const auto clauses = TakePartitions(context.parser, /*with_locations=*/false);
   const bool purge = context.parser.Try("PURGE");
   SKEP_ASSIGN_OR_RETURN(client::TableInfo table, FinishAlter(context, name));
-  SKEP_RETURN_IF_ERROR(context.At(name.offset, client::RefuseToChangeIceberg(table)));
+  SKEP_RETURN_IF_ERROR(context.At(name.offset, client::RefuseToChangeForeign(table)));
   if (table.kind == TableKind::kExternal) {
     SKEP_ASSIGN_OR_RETURN(table, LockTable(context, {name, true}));
   }

@@ -139,7 +139,7 @@ absl::Status SetStorage(Context& context, const Name& name, const PartitionTerms
   const StorageChange change = TakeStorageChange(context.parser);
   SKEP_ASSIGN_OR_RETURN(const client::TableInfo table, FinishAlter(context, name));
   if (table.view) return context.parser.ErrorAt(name.offset, "a view has no files");
-  if (!change.location) SKEP_RETURN_IF_ERROR(client::RefuseToChangeIceberg(table));
+  if (!change.location) SKEP_RETURN_IF_ERROR(client::RefuseToChangeForeign(table));
   const bool external = table.kind == TableKind::kExternal;
   if (external && !terms.empty()) return SetOfPartition(context, table, terms, change);
   client::TableInfo changed = table;

@@ -116,7 +116,7 @@ absl::StatusOr<client::TableInfo> LockTable(Context& context, const Written& wri
 absl::Status CheckWritable(const Context& context,
                            const Name& name,
                            const client::TableInfo& table) {
-  if (!table.view) return context.At(name.offset, client::RefuseToChangeIceberg(table));
+  if (!table.view) return context.At(name.offset, client::RefuseToChangeForeign(table));
   const char* why = table.view->materialized
                         ? " is a materialized view; use ALTER or DROP MATERIALIZED VIEW"
                         : " is a view; write to its sources";

@@ -11,8 +11,10 @@
 #include "server/thrift/column_changes.h"
 #include "server/thrift/directories.h"
 #include "server/thrift/table_partitions.h"
+#include "server/thrift/table_sizes.h"
 #include "storage/base/text.h"
 #include "storage/fs/location.h"
+#include "storage/model/hive/hive_view.h"
 #include "storage/model/hive/storage_properties.h"
 #include "storage/model/known_properties.h"
 #include "storage/model/numbered_location.h"
@@ -103,12 +105,17 @@ void AlterMethods::Alter(Text database, Text table, hive::Table given, const Pro
         !WasSet(context, kPurgeProperty) && IsTrue(given.parameters, "EXTERNAL"))
       hive::DisownFiles(given.parameters);
     hive::CatalogTable wanted = Check(hive::ToCatalog(std::move(given)));
-    if (wanted.row.kind != current.row.kind)
+    if (wanted.row.kind != current.row.kind ||
+        IsHiveView(wanted.row.properties) != IsHiveView(current.row.properties))
       Unsupported("change the kind of " + current.row.name.ToString(),
                   "create another table and copy the rows");
     if (wanted.row.name.database != current.row.name.database)
       caller_.GetDatabase(wanted.row.name.database);
     if (IsTransactional(current.row.kind)) return AlterTransactional(current, wanted);
+    // Hive's own statistics come with the second key.
+    if (!IsTrue(context, "DO_NOT_UPDATE_STATS") && !context.contains("STATS_GENERATED") &&
+        wanted.row.name == current.row.name)
+      MeasureFiles(caller_, wanted);
     AlterExternal(current,
                   std::move(wanted),
                   AsciiEqualsIgnoreCase(PropertyIgnoreCase(context, "CASCADE"), "true"));

@@ -5,6 +5,7 @@
 
 #include "proto/wire/catalog_wire.h"
 #include "server/thrift/directories.h"
+#include "server/thrift/view_builds.h"
 #include "storage/fs/location.h"
 #include "storage/model/errors.h"
 
@@ -78,6 +79,11 @@ void DatabaseMethods::drop_database(Text name, bool delete_data, bool cascade) {
         "Database " + database.name + " is not empty. It has " +
         (tables.empty() ? "the function " + functions[0] : "the table " + tables[0]) +
         "; drop that first, or use CASCADE");
+  }
+  if (!tables.empty()) CheckNoViewReads(caller_, {database.name, ""});
+  for (const TableRow& view : caller_.shared().views.All(caller_)) {
+    if (view.name.database == database.name && std::erase(tables, view.name.table) > 0)
+      drop_table(database.name, view.name.table, delete_data);
   }
   for (Text table : tables) drop_table(database.name, table, delete_data);
   v1::DropDatabaseRequest request;

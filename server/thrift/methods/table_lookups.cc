@@ -9,9 +9,11 @@
 #include "server/thrift/column_statistics.h"
 #include "server/thrift/directories.h"
 #include "server/thrift/filter/filter.h"
+#include "server/thrift/view_builds.h"
 #include "storage/base/text.h"
 #include "storage/format/avro/table_schema.h"
 #include "storage/fs/location.h"
+#include "storage/model/hive/hive_view.h"
 
 namespace skep::thrift {
 
@@ -19,9 +21,10 @@ hive::Table TableLookups::Describe(const hive::CatalogTable& table, const String
   hive::Table result = hive::FromCatalog(table);
   if (!caller_.abilities().MayLocate(table.row.kind))
     hive::WithholdLocation(table.row.name, result.sd);
-  if (!processor.empty()) {
-    result.__set_accessType(AccessTypeOf(table.row, processor));
-  } else if (WasTranslated(table.row)) {
+  if (!processor.empty()) result.__set_accessType(AccessTypeOf(table.row, processor));
+  if (IsHiveView(table.row.properties)) {
+    DescribeBuild(caller_, table.row, result);
+  } else if (processor.empty() && WasTranslated(table.row)) {
     hive::ShowAsManaged(result);  // engines from before Hive 4 know no translated tables
   }
   return result;
@@ -75,7 +78,7 @@ void TableLookups::get_table_meta(std::vector<hive::TableMeta>& result,
       hive::TableMeta meta;
       meta.dbName = database;
       meta.tableName = row.name.table;
-      meta.tableType = hive::TableTypeOf(row.kind);
+      meta.tableType = hive::TableTypeOf(row);
       meta.__set_catName("hive");
       if (row.properties.contains("comment") && !table.fields.derivedProperties.contains("comment"))
         meta.__set_comments(row.properties.at("comment"));
@@ -92,7 +95,7 @@ void TableLookups::get_table_meta(std::vector<hive::TableMeta>& result,
 void TableLookups::get_tables_by_type(Strings& result, Text database, Text pattern, Text type) {
   ForEachTable(database, [&](const hive::CatalogTable& table) {
     if (MatchesPattern(table.row.name.table, pattern) &&
-        (type.empty() || type == hive::TableTypeOf(table.row.kind)))
+        (type.empty() || type == hive::TableTypeOf(table.row)))
       result.push_back(table.row.name.table);
   });
 }
@@ -121,6 +124,7 @@ void TableLookups::get_table(hive::Table& result, Text database, Text table) {
 
 void TableLookups::get_table_req(hive::GetTableResult& result, const hive::GetTableRequest& given) {
   caller_.abilities().Declare(given.capabilities, given.processorCapabilities);
+  if (given.__isset.catName) caller_.NoteLookupInCatalog();
   const hive::CatalogTable found = caller_.GetTable(DatabaseOf(given), given.tblName);
   result.table = Describe(found, given.processorCapabilities);
   // With the client of Hive 3 or 4, Spark's call is the same as that of a stream.

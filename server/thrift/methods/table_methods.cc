@@ -10,10 +10,14 @@
 #include "server/state/errors.h"
 #include "server/thrift/methods/constraint_methods.h"
 #include "server/thrift/table_partitions.h"
+#include "server/thrift/table_sizes.h"
+#include "server/thrift/view_builds.h"
 #include "storage/fs/location.h"
 #include "storage/model/errors.h"
+#include "storage/model/hive/hive_view.h"
 #include "storage/model/hive/metastore_text.h"
 #include "storage/model/hive/storage_properties.h"
+#include "storage/model/numbered_location.h"
 
 namespace skep::thrift {
 namespace {
@@ -22,6 +26,21 @@ namespace {
 constexpr std::chrono::seconds kDropTimeout{8};
 constexpr int64_t kMaxCopyAside = 256 << 20;  // S3 copies that much within the timeout
 constexpr std::chrono::seconds kLocationTimeout{2};
+
+// Hive has written a materialized view without partitions by the time it creates it, and neither
+// asks nor says where. Hive 4 ignores the location of the database.
+std::string DirectoryOfWrittenView(Caller& caller, const TableName& name, bool by_hive_4) {
+  const Environment& environment = caller.environment();
+  const hive::CatalogDatabase database = caller.GetDatabase(name.database);
+  const std::string managed = fs::NormalizeLocation(database.fields.managedLocationUri)
+                                  .value_or(environment.DefaultLocationOf(name.database));
+  std::string directory = fs::JoinPath(by_hive_4 ? managed : database.row.location, name.table);
+  if (!IsInWarehouse(environment, directory) || !environment.fs.Stat(directory).ok())
+    Unsupported("find the files of " + name.ToString() + " in " + fs::PrintableLocation(directory),
+                "give the view a LOCATION, or set Hive's hive.metastore.warehouse.dir to the first "
+                "of warehouse.roots");
+  return directory;
+}
 
 }  // namespace
 
@@ -42,6 +61,15 @@ void TableMethods::ForgetPlan(const TableName& table) {
 void TableMethods::CheckFollowsPlan(const hive::Table& given,
                                     const TableRow& table,
                                     const PlannedTables::Plan& plan) {
+  const auto refuse = [](Text directory) {
+    Unsupported("adopt " + fs::PrintableLocation(directory) +
+                    ", which was there before the statement or is outside the warehouse",
+                "remove that directory, or create the table first and then insert");
+  };
+  // For a materialized view, Hive 4 does not ask where to write.
+  if (const std::string usual = UsualLocation(plan.location);
+      IsHiveView(table.properties) && usual != plan.location && usual == table.location)
+    refuse(usual);
   if (given.writeId == plan.write_id.value()) return;
   // Hive 3 sends no write id, and does not ask where to write.
   if (given.__isset.writeId ||
@@ -51,19 +79,22 @@ void TableMethods::CheckFollowsPlan(const hive::Table& given,
                   "transaction " + plan.txn.ToString() + " is creating " + table.name.ToString()));
   const std::string written =
       fs::JoinPath(caller_.GetDatabase(table.name.database).row.location, table.name.table);
-  if (given.sd.location.empty() && written != plan.location)
-    Unsupported("adopt " + fs::PrintableLocation(written) +
-                    ", which was there before the statement or is outside the warehouse",
-                "remove that directory, or create the table first and then insert");
+  if (given.sd.location.empty() && written != plan.location) refuse(written);
 }
 
 hive::CatalogTable TableMethods::Prepare(hive::Table table, Vacancy vacancy) {
   table.dbName = DatabaseName(DatabaseOf(table));
   table.__set_createTime(caller_.WallSeconds());
   table.parameters.emplace("transient_lastDdlTime", std::to_string(table.createTime));
-  hive::CatalogTable result = Check(hive::ToCatalog(std::move(table)));
+  hive::CatalogTable result = Check(hive::ToCatalog(table));
   TableRow& row = result.row;
   if (row.kind == TableKind::kView || !row.location.empty()) return result;
+  if (IsHiveView(row.properties) && vacancy == Vacancy::kNoTable && table.partitionKeys.empty() &&
+      !hive::HasOwnMetadata(row.properties)) {
+    row.location =
+        DirectoryOfWrittenView(caller_, row.name, table.creationMetadata.__isset.sourceTables);
+    return result;
+  }
   if (const auto plan = PlanOf(row)) {
     row.location = plan->location;
     return result;
@@ -121,6 +152,7 @@ void TableMethods::Create(const hive::Table& given, std::vector<TableConstraint>
       [&] { return Prepare(given, Vacancy::kNoTable); });
   TableRow& row = table.row;
   row.constraints = std::move(constraints);
+  if (!given.parameters.contains("totalSize")) MeasureFiles(caller_, table);
   v1::CreateTableRequest request = wire::RequestToCreate(row);
   wire::ToProto({table.attachment()}, request.mutable_attachments());
   if (const auto plan = PlanOf(row)) {
@@ -128,6 +160,21 @@ void TableMethods::Create(const hive::Table& given, std::vector<TableConstraint>
     request.set_write_id(plan->write_id.value());
     CheckFollowsPlan(given, row, *plan);
   }
+  // Trino writes the files of CREATE TABLE AS first. It refuses a location that existed before the
+  // statement, so they cannot be another table's.
+  if (!IsHiveView(row.properties))
+    return Define(
+        request, row, !given.sd.location.empty() && row.properties.contains("trino_query_id"));
+  wire::ToProto({RecordOfBuild(caller_, table, given.creationMetadata)},
+                request.mutable_attachments());
+  // Hive 3 has replaced the directory by one with plain files, and has no write id.
+  Define(request, row, request.write_id() == 0 && given.partitionKeys.empty());
+  caller_.shared().views.Add(caller_, caller_.GetTable(row.name.database, row.name.table).row.id);
+}
+
+void TableMethods::Define(const v1::CreateTableRequest& request,
+                          const TableRow& row,
+                          bool adopts_files) {
   v1::CreateTableResponse response;
   // A dropped table holds its location for a moment after its directory is gone.
   const MonoTime deadline = caller_.Now() + kLocationTimeout;
@@ -141,17 +188,15 @@ void TableMethods::Create(const hive::Table& given, std::vector<TableConstraint>
     if (!held || caller_.Now() >= deadline) break;
     caller_.Pause();
   }
-  // For CREATE TABLE AS, Trino writes the files first. It refuses a location that existed before
-  // the statement, so they cannot be another table's. Registering makes every other check again.
-  if (!IsTransactional(row.kind) || given.sd.location.empty() ||
-      !row.properties.contains("trino_query_id"))
-    Check(status);
+  if (!IsTransactional(row.kind) || !adopts_files) Check(status);
+  // Registering makes every other check again.
   caller_.Call<v1::RegisterTableResponse>(wire::RequestToRegister(request));
 }
 
 void TableMethods::drop_table(Text database, Text table, bool delete_data) {
   const MonoTime deadline = caller_.Now() + kDropTimeout;
   const TableRow row = caller_.GetTable(database, table).row;
+  CheckNoViewReads(caller_, row.name);
   const bool purges = delete_data && IsTransactional(row.kind);
   std::optional<HeldTable> held;
   std::optional<TableMove> move;
@@ -228,6 +273,7 @@ void TableMethods::Truncate(Text database,
                             WriteId write_id) {
   HeldTable held =
       WithMissingAs<hive::MetaException>([&] { return caller_.HoldTable(database, table); });
+  Check(RefuseToChangeHiveView(held.row));
   TablePartitions all(caller_, held);
   if (held.row.schema.partition_columns.empty()) {
     all.Truncate({""}, write_id);

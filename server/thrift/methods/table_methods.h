@@ -44,6 +44,7 @@ class TableMethods : public virtual hive::MetastoreServiceIf {
   // Converts the table, and gives it a location if it has none.
   hive::CatalogTable Prepare(hive::Table table, Vacancy vacancy);
   void Create(const hive::Table& given, std::vector<TableConstraint> constraints);
+  void Define(const v1::CreateTableRequest& request, const TableRow& row, bool adopts_files);
   void Truncate(Text database, Text table, const Strings& partitions, WriteId write_id);
 
   Caller& caller_;

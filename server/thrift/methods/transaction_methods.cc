@@ -22,6 +22,8 @@ void RefuseReplication(const std::string& policy) {
 v1::TransactionType TypeOf(hive::TxnType::type type) {
   if (type == hive::TxnType::READ_ONLY) return v1::TRANSACTION_TYPE_READ_ONLY;
   if (type == hive::TxnType::DEFAULT) return v1::TRANSACTION_TYPE_DEFAULT;
+  if (type == hive::TxnType::MATER_VIEW_REBUILD)
+    return v1::TRANSACTION_TYPE_MATERIALIZED_VIEW_REBUILD;
   Unsupported("open a transaction of type " + hive::to_string(type), "use DEFAULT or READ_ONLY");
 }
 
@@ -54,8 +56,7 @@ void TransactionMethods::open_txns(hive::OpenTxnsResponse& result,
   request.set_agent(given.agentInfo);
   const auto opened = caller_.Call<v1::OpenTransactionsResponse>(request);
   for (int i = 0; i < opened.count(); ++i) result.txn_ids.push_back(opened.first_txn_id() + i);
-  if (caller_.reader() == Reader::kHive)
-    caller_.shared().hive_transactions.Add(opened.first_txn_id(), given.user);
+  caller_.NoteOpened(TxnId(opened.first_txn_id()), given.user);
 }
 
 // As in Hive, what conflicts is what the locks and add_dynamic_partitions announced. Those stay in

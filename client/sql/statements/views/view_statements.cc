@@ -12,6 +12,7 @@
 #include "client/sql/statements/write_locks.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/model/hive/hive_view.h"
 
 namespace skep::sql {
 namespace {
@@ -23,6 +24,7 @@ absl::StatusOr<client::TableInfo> FinishWithView(Context& context, const Name& n
   SKEP_RETURN_IF_ERROR(context.At(name.offset, found.status()));
   const client::TableInfo& table = *found;
   if (table.is_materialized_view()) return found;
+  SKEP_RETURN_IF_ERROR(context.At(name.offset, RefuseToChangeHiveView(table)));
   return context.parser.ErrorAt(name.offset,
                                 table.name.ToString() +
                                     (table.view ? " is a view" : " is a table") +

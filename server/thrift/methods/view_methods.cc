@@ -1,0 +1,79 @@
+#include "server/thrift/methods/view_methods.h"
+
+#include <utility>
+
+#include "server/thrift/view_builds.h"
+#include "storage/model/hive/hive_view.h"
+
+namespace skep::thrift {
+
+std::vector<hive::Table> ViewMethods::ViewsForRewriting(Text database) {
+  std::vector<hive::Table> views;
+  for (const TableRow& row : caller_.shared().views.All(caller_)) {
+    const TableName& name = row.name;
+    if ((!database.empty() && name.database != database) || !caller_.MayRead(name.database))
+      continue;
+    const auto found = caller_.FindTable(name.database, name.table);
+    if (!found || !IsHiveView(found->row.properties)) continue;
+    hive::Table view = hive::FromCatalog(*found);
+    DescribeBuild(caller_, found->row, view);
+    if (view.rewriteEnabled) views.push_back(std::move(view));
+  }
+  return views;
+}
+
+void ViewMethods::get_materialized_views_for_rewriting(Strings& result, Text database) {
+  const std::string name =
+      WithMissingAs<hive::MetaException>([&] { return DatabaseName(database); });
+  if (name.empty()) return;
+  for (const hive::Table& view : ViewsForRewriting(name)) result.push_back(view.tableName);
+}
+
+hive::CatalogTable ViewMethods::GetView(Text database, Text view) {
+  hive::CatalogTable found =
+      WithMissingAs<hive::MetaException>([&] { return caller_.GetTable(database, view); });
+  const TableRow& row = found.row;
+  if (!IsHiveView(row.properties))
+    Unsupported("rebuild " + row.name.ToString(), "name a materialized view that Hive has created");
+  return found;
+}
+
+// The answer also counts changes after the caller's snapshot, which at worst costs a full rebuild.
+void ViewMethods::get_materialization_invalidation_info(hive::Materialization& result,
+                                                        const hive::CreationMetadata& given,
+                                                        Text /*txns*/) {
+  result = ChangesSinceBuild(caller_, GetView(DatabaseOf(given), given.tblName), given);
+}
+
+void ViewMethods::update_creation_metadata(Text catalog,
+                                           Text database,
+                                           Text view,
+                                           const hive::CreationMetadata& given) {
+  const hive::CatalogTable found = GetView(InCatalog(catalog, database), view);
+  caller_.Attach(found.row.name, {RecordOfBuild(caller_, found, given)});
+}
+
+void ViewMethods::get_lock_materialization_rebuild(hive::LockResponse& result,
+                                                   Text database,
+                                                   Text view,
+                                                   int64_t txn) {
+  v1::LockViewRebuildRequest request;
+  request.set_txn_id(txn);
+  *request.mutable_view() = NameOf(database, view);
+  result.lockid = txn;
+  result.state =
+      caller_.Call<v1::LockViewRebuildResponse>(request).state() == v1::LOCK_STATE_ACQUIRED
+          ? hive::LockState::ACQUIRED
+          : hive::LockState::NOT_ACQUIRED;
+}
+
+// The lock lasts as long as its transaction. Hive calls this until the answer is false.
+bool ViewMethods::heartbeat_lock_materialization_rebuild(Text database, Text view, int64_t txn) {
+  caller_.CheckMayRead(database);
+  const LockResource resource{DatabaseName(database), AsciiLower(view), ""};
+  return txn > 0 && caller_.Read([&](const state::State& state) {
+    return !state.ViewLocks({.resource = resource, .txn = TxnId(txn)}).empty();
+  });
+}
+
+}  // namespace skep::thrift
