@@ -185,6 +185,15 @@ Table DefaultFieldsOf(const TableRow& row) {
   return table;
 }
 
+absl::StatusOr<std::string> JoinSources(const Table& view) {
+  std::vector<std::string> sources;
+  for (const std::string& text : view.creationMetadata.tablesUsed) {
+    SKEP_ASSIGN_OR_RETURN(const TableName source, ParseTableName(text));
+    sources.push_back(source.ToString());
+  }
+  return JoinText(sources, ",");
+}
+
 void ShowAsMaterializedView(const TableRow& row, Table& table) {
   if (WasTranslated(row)) ShowAsManaged(table);
   table.tableType = kMaterializedView;
@@ -279,12 +288,7 @@ absl::StatusOr<CatalogTable> ToCatalog(Table table) {
   const Properties given = table.parameters;
   SplitParameters(row, table.parameters);
   if (table.tableType == kMaterializedView) {
-    std::vector<std::string> sources;
-    for (const std::string& text : table.creationMetadata.tablesUsed) {
-      SKEP_ASSIGN_OR_RETURN(const TableName source, ParseTableName(text));
-      sources.push_back(source.ToString());
-    }
-    row.properties[kHiveViewSourcesProperty] = JoinText(sources, ",");
+    SKEP_ASSIGN_OR_RETURN(row.properties[kHiveViewSourcesProperty], JoinSources(table));
   }
   for (const auto& [key, value] : row.properties) {
     if (!given.contains(key)) result.fields.derivedProperties.insert(key);

@@ -93,17 +93,6 @@ bool WasWrittenAfter(const state::State& state,
   return !now.ok() || !now->write_ids.Shown().LiesWithin(0, build.lastWriteId);
 }
 
-// Errs towards true. A source that the query does not name is read through another view.
-bool MayAggregate(const hive::CatalogTable& view) {
-  const std::string query = AsciiLower(view.fields.table.viewExpandedText);
-  const auto has = [&](Text text) { return query.find(text) != std::string::npos; };
-  const auto is_named = [&](const TableName& source) {
-    return has(fmt::format("`{}`.`{}`", source.database, source.table));
-  };
-  return has("(") || has("group") || has("distinct") || has("union") ||
-         !std::ranges::all_of(SourcesOfHiveView(view.row.properties), is_named);
-}
-
 }  // namespace
 
 Attachment RecordOfBuild(Caller& caller,
@@ -162,8 +151,9 @@ hive::Materialization ChangesSinceBuild(Caller& caller,
   // Nothing tells whether a failed or concurrent rebuild has replaced the files of a plain view.
   // In a partitioned one, what a rebuild does not write must be a leftover.
   if (!IsTransactional(view.kind) || !view.schema.partition_columns.empty()) return result;
-  // Hive 3 merges groups wrongly if a key or a sum is NULL, and fails on a count.
-  if (!given.__isset.sourceTables && MayAggregate(table)) return result;
+  // Hive 3, which lacks this field, merges groups wrongly if a key or sum is NULL, and fails on a
+  // count.
+  if (!given.__isset.sourceTables) return result;
   BuildLists built = ParseBuildLists(lists);
   Check(caller.Run([&](state::State& state, state::Now now, state::Unit& unit) -> absl::Status {
     const auto build = TrustedBuild(state, view, caller.transaction(), now, unit);

@@ -90,13 +90,9 @@ class HiveViews(CatalogTest):
         self.compact(self.source, "major")
         self.assertEqual(self.changes(), COMPACTED)
 
-    def test_hive_3_merges_no_groups(self):
-        view = self.get(self.view)
-        view.creationMetadata.sourceTables = None
-        for query, full in ("SELECT k FROM `{}`.`{}`", False), ("SELECT k FROM `{}`.`{}` GROUP BY k", True), ("SELECT k FROM v", True):
-            view.viewExpandedText = query.format(*self.source.split("."))
-            self.client.alter_table(*self.view.split("."), view)
-            self.assertEqual(self.client.get_materialization_invalidation_info(view.creationMetadata, ""), hive.Materialization(full, full))
+    def test_hive_3_rebuilds_everything(self):
+        (metadata := self.get(self.view).creationMetadata).sourceTables = None
+        self.assertEqual(self.client.get_materialization_invalidation_info(metadata, ""), hive.Materialization(*FULL))
 
     def test_writes_that_overlap_a_build_need_a_full_rebuild(self):
         self.rebuild(lambda _: self.ctl("sql", f"DELETE FROM {self.source} WHERE k = 1"))
