@@ -5,11 +5,16 @@ prints its calls.
 """
 
 import copy
+import json
 import os
 import random
 import re
+from pathlib import Path
 from urllib.parse import quote
 
+from catalog_harness import write
+from hive_endpoint import MetastoreService
+from hive_types import ttypes as newer
 from metastore_servers import running
 from pyiceberg_client import hive, open_client
 from thrift.Thrift import TException
@@ -35,15 +40,21 @@ KNOWN = {
         "without statistics Hive sends no result at all",
     r"\S+\.lastAnalyzed: 1 != None": "Skep does not keep the time of statistics",
     r"get_(function|all_functions\[\])\.resourceUris": "Hive's alter_function ignores the new resources",
+    r"create_table\w*: InvalidObjectException\('Invalid skew column": "Hive compares these names with their capitals",
+    r"get_catalog\.catalog\.(description|createTime)": "Skep's one catalog is not a stored object",
+    r"get_tables_ext\[\]\.accessType: 0 != ": "Hive's metadata transformer sets it, but is off here",
+    r"\S+\.sourceTables\[\]\.table\.\S+: .* != (None|-1)$": "Skep names a source, which the caller may have no role to read",
+    r"\S+\.sourceTables\[\]\.insertedCount: 5 != 0": "Hive only estimates costs by it, and Skep's writers report none",
+    r"after_a_delete\.sourceTablesCompacted: False != True": "Skep asks for a full rebuild, since it may have been an overwrite",
 }
 
 # Calls and replies name these two directories, and each server has its own.
 WAREHOUSE, OUTSIDE = "/WAREHOUSE", "/OUTSIDE"
-IDS_AND_TIMES = {"id", "createTime", "lastAnalyzed", "transient_lastDdlTime"}
+IDS_AND_TIMES = {"id", "createTime", "lastAnalyzed", "materializationTime", "transient_lastDdlTime"}
 # Hive returns these lists in the order of its database's rows.
 UNORDERED = {"get_all_functions", "get_functions", "get_partitions_by_names_req", "get_table_objects_by_name_req",
              "get_table_meta", "get_all_table_constraints", "get_table_statistics_req", "get_partitions_statistics_req",
-             "get_tables", "get_tables_by_type", "drop_partitions_req", "get_partition_names_ps"}
+             "get_tables", "get_tables_by_type", "drop_partitions_req", "get_partition_names_ps", "get_tables_ext"}
 ORDERED_FIELDS = {"cols", "partitionKeys", "values", "bucketCols", "sortCols", "skewedColNames", "skewedColValues",
                   "resourceUris"}
 
@@ -137,8 +148,10 @@ class Server:
                     value = value.replace(directory, placeholder)
             return value
 
+        # pyiceberg's IDL lacks the newest methods.
+        client = self.client if hasattr(self.client, method) else MetastoreService.Client(self.client._iprot)
         try:
-            return rewritten(getattr(self.client, method)(*rewritten(list(arguments), self.localized)), masked)
+            return rewritten(getattr(client, method)(*rewritten(list(arguments), self.localized)), masked)
         except TTransportException:
             raise
         except TException as error:
@@ -255,6 +268,11 @@ class Catalog(Sequence):
                                                    self.parameters(), None, *self.owner()))
         self.call("get_database", name.upper())
         self.call("get_databases", self.pick(f"{self.db}_*", f"def*|{self.db}"))
+        self.call("get_catalog", hive.GetCatalogRequest(self.pick("hive", "none")))
+        # Hive has this call since 4.1, so it is compared with the one for a single database.
+        theirs, ours = self.servers
+        (listed,) = ours.call("get_databases_req", newer.GetDatabaseObjectsRequest("hive", name)).databases
+        self.compare("get_databases_req", (name,), [theirs.call("get_database", name), hive.Database(**vars(listed))])
 
     def alter_database(self):
         name = self.any_database()
@@ -374,6 +392,7 @@ class Catalog(Sequence):
         db, pattern = self.any_database(), self.pick("*", "t_*", "a|M*", "T_1", "none")
         self.call("get_tables", db, pattern)
         self.call("get_tables_by_type", db, pattern, self.pick("EXTERNAL_TABLE", "VIRTUAL_VIEW"))
+        self.call("get_tables_ext", hive.GetTablesExtRequest("hive", db, pattern, 1, -1, ["EXTREAD"]))
         self.call("get_table_meta", db, pattern, self.pick([], ["VIRTUAL_VIEW"]))
         self.call("get_table_objects_by_name_req", hive.GetTablesRequest(db, ["a", "b", "MIXED"], CAPABILITIES))
 
@@ -396,6 +415,7 @@ class Catalog(Sequence):
         listed = hive.PartitionSpec(*where, partitionList=hive.PartitionListComposingSpec(partitions), catName="hive")
         appends = (("append_partition", *where, values), ("append_partition_with_environment_context", *where, values, context),
                    ("append_partition_by_name", *where, name),
+                   ("append_partition_req", newer.AppendPartitionsRequest("hive", *where, partVals=values)),
                    ("append_partition_by_name_with_environment_context", *where, name, context))
         self.call("partition_name_to_spec", name)
         self.call(*self.pick(("add_partition", partitions[0]), ("add_partitions", partitions), self.pick(*appends),
@@ -660,6 +680,69 @@ class Transactions(Sequence):
         self.call_each("get_valid_write_ids", lambda own: hive.GetValidWriteIdsRequest(names, own), lists, visible)
 
 
+class Views(Transactions):
+    """A materialized view of the table `a`. Hive's reply names the transaction that built it, which is left out."""
+
+    steps = {"change_and_rebuild": 3, "switch_rewriting": 1}  # noqa: RUF012
+
+    def begin(self):
+        super().begin()
+        self.writes = 0
+        view = self.table(self.db, "a")
+        view.tableName, view.tableType, view.rewriteEnabled, view.id = "v", "MATERIALIZED_VIEW", True, None
+        view.sd.location, view.viewOriginalText, view.viewExpandedText = f"file:{WAREHOUSE}/{self.db}_v", "query", "expanded"
+        self.open()
+        self.call_each("create_table", lambda own: hive.Table(**{**vars(view), "creationMetadata": self.metadata(own)}),
+                       self.later_transaction())
+        self.commit()
+        self.call("drop_table", self.db, "a", True)
+        self.call("get_latest_committed_compaction_info", hive.GetLatestCommittedCompactionInfoRequest(self.db, "a"))
+
+    def metadata(self, txn):
+        lists = json.dumps({"validTxnList": f"{txn}${self.db}.a:{self.writes}:{2**63 - 1}::"})
+        return hive.CreationMetadata("hive", self.db, "v", {f"{self.db}.a"}, lists)
+
+    def compare(self, method, arguments, replies):
+        return super().compare(method, arguments, rewritten(
+            replies, lambda value, name: re.sub(r"\d+\$", "", value) if name == "validTxnList" else value))
+
+    def own_table(self, server, name):
+        return server.client.get_table_req(hive.GetTableRequest(self.db, name, CAPABILITIES)).table
+
+    def change_and_rebuild(self):
+        self.open()
+        deletes, txn = self.chance(0.5), self.later_transaction()
+        component = hive.LockComponent(hive.LockType.SHARED_WRITE, hive.LockLevel.TABLE, self.db, "a", None,
+                                       hive.DataOperationType.DELETE if deletes else hive.DataOperationType.INSERT, True)
+        self.allocate(txn, "a")
+        self.call_each("lock", lambda own: hive.LockRequest([component], own, "ann", "host"), txn, lambda reply: reply.state)
+        self.call_each("update_transaction_statistics", lambda own: hive.UpdateTransactionalStatsRequest(own, 5, 0, 0),
+                       [self.own_table(server, "a").id for server in self.servers])
+        self.commit()
+        self.writes += 1
+        self.table(self.db, "v")
+        self.open()
+        sides = list(zip(self.servers, txn := self.later_transaction(), self.lists[txn], strict=True))
+        self.compare("after_a_delete" if deletes else "after_an_insert", (), [
+            server.call("get_materialization_invalidation_info", self.own_table(server, "v").creationMetadata, txns)
+            for server, _, txns in sides])
+        name = f"v{self.writes}"  # Hive releases the lock only a while after the commit
+        for method in "get_lock_materialization_rebuild", "heartbeat_lock_materialization_rebuild":
+            replies = [server.call(method, self.db, name, own) for server, own, _ in sides]
+            self.compare(method, (name,), [getattr(reply, "state", reply) for reply in replies])
+        self.compare("update_creation_metadata", (), [
+            server.call("update_creation_metadata", "hive", self.db, "v", self.metadata(own)) for server, own, _ in sides])
+        self.commit()
+
+    def switch_rewriting(self):
+        view = self.table(self.db, "v")
+        view.rewriteEnabled, view.id = not view.rewriteEnabled, None
+        self.call("alter_table", self.db, "v", view)
+        self.call("get_materialized_views_for_rewriting", self.db)
+        method = "get_all_materialized_view_objects_for_rewriting"
+        self.compare(method, (), [[one for one in server.call(method) if one.dbName == self.db] for server in self.servers])
+
+
 def visible(reply):
     """Hive hides the newest writes by a lower high-water mark, and Skep by listing them."""
     return [(ids.fullTableName, sorted(set(range(1, ids.writeIdHighWaterMark + 1)) - set(ids.invalidWriteIds)))
@@ -703,6 +786,22 @@ class Differences(EndpointTest):
 
     def test_catalog(self):
         self.assert_no_differences(Catalog, seeds(12, 100), 60, "get_partitions_by_filter")
+
+    def test_materialized_views(self):
+        self.assert_no_differences(Views, seeds(2, 10), 10, "after_an_insert")
+
+    def test_setting_external_does_not_save_the_files_of_a_translated_table(self):
+        for server in self.servers:
+            descriptor = hive.StorageDescriptor([hive.FieldSchema("k", "int")], None, *FORMATS[0][:2],
+                                                serdeInfo=hive.SerDeInfo(None, FORMATS[0][2], {}))
+            parameters = dict.fromkeys(("EXTERNAL", "TRANSLATED_TO_EXTERNAL", "external.table.purge"), "TRUE")
+            server.client.create_table(hive.Table("t", "default", sd=descriptor, parameters=parameters, tableType="EXTERNAL_TABLE"))
+            table = server.client.get_table_req(hive.GetTableRequest("default", "t", processorCapabilities=["EXTWRITE"])).table
+            directory = write(Path(table.sd.location.removeprefix("file:")), "rows")
+            table.parameters["EXTERNAL"] = "TRUE"
+            server.client.alter_table("default", "t", table)
+            server.client.drop_table("default", "t", True)
+            self.assertFalse(directory.exists())
 
     def test_transactions(self):
         self.assert_no_differences(Transactions, seeds(10, 100), 40, "get_valid_write_ids")
