@@ -56,16 +56,21 @@ publish() {  # publish VARIABLE VALUE: for clients of the server
   printf 'export %s=%q\n' "$1" "$2" >>"$state/env"
 }
 
+maven_excluded=()  # GROUP:ARTIFACT of the dependencies that maven_fetch leaves out; either may be *
 maven_fetch() {  # maven_fetch DIRECTORY GROUP:ARTIFACT:VERSION...: the jars and their run-time dependencies
   need mvn "install the package maven"
-  local target="$1" coordinates group artifact version; shift
+  local target="$1" coordinates group artifact version excluded; shift
   {
     echo '<project><modelVersion>4.0.0</modelVersion>'
     echo "<groupId>skep</groupId><artifactId>$name</artifactId><version>0</version><dependencies>"
     for coordinates; do
       IFS=: read -r group artifact version <<<"$coordinates"
       echo "<dependency><groupId>$group</groupId><artifactId>$artifact</artifactId>"
-      echo "<version>$version</version></dependency>"
+      echo "<version>$version</version><exclusions>"
+      for excluded in "${maven_excluded[@]}"; do
+        echo "<exclusion><groupId>${excluded%:*}</groupId><artifactId>${excluded#*:}</artifactId></exclusion>"
+      done
+      echo '</exclusions></dependency>'
     done
     echo '</dependencies></project>'
   } >"$cache/pom.xml"

@@ -1,9 +1,12 @@
-"""Clients of the servers `hive` and `streaming` of tests/interop/servers.sh."""
+"""Clients of the servers `hive`, `hiveserver`, `hiveserver3`, `flink` and `streaming` of tests/interop/servers.sh."""
 
 import json
 import re
 import socket
+import subprocess
 from pathlib import Path
+
+from metastore_servers import running
 
 
 class HiveError(Exception):
@@ -48,6 +51,42 @@ class Session(Connection):
 
     def sql(self, statement):
         return self.call(statement.removesuffix(";"))["rows"]
+
+
+def hiveserver(recipe, port, warehouse, site=None, core_site=None, jvm=()):
+    """Runs HiveServer2 on the metastore at `port`, with more settings and options of its JVM, and yields its variables."""
+    def lines(settings):
+        return "\n".join(f"{name}={value}" for name, value in (settings or {}).items())
+
+    return running(recipe, env={"SKEP_HIVE_METASTORE": f"thrift://127.0.0.1:{port}", "SKEP_HIVE_WAREHOUSE": str(warehouse),
+                                "SKEP_HIVE_SITE": lines(site), "SKEP_HIVE_CORE_SITE": lines(core_site),
+                                "SKEP_HIVE_JVM": "\n".join(jvm)})
+
+
+class Jdbc(Connection):
+    """Hive's JDBC driver in a JVM of its own, which has the server's core-site.xml. It connects with the first request."""
+
+    def __init__(self, server, url_suffix="", jvm=(), env=None):
+        self.log = Path(server["SKEP_TEST_HIVESERVER_LOG"])
+        ours, theirs = socket.socketpair()
+        with ours, theirs:
+            self.process = subprocess.Popen(
+                [server["SKEP_TEST_HIVESERVER_JAVA"], "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", *jvm, "-cp",
+                 server["SKEP_TEST_HIVESERVER_CLASSPATH"], "JdbcSessions", server["SKEP_TEST_HIVESERVER"] + url_suffix],
+                stdin=theirs.fileno(), stdout=theirs.fileno(), env=env)
+            ours.settimeout(300)
+            self.lines = ours.makefile("rw", encoding="utf-8")
+
+    def __exit__(self, *_):
+        self.lines.close()
+        self.process.kill()
+        self.process.wait()
+
+    def rows(self, *request):
+        return self.call(request)["rows"]
+
+    def sql(self, statement):
+        return self.rows("sql", statement)
 
 
 class Stream(Connection):

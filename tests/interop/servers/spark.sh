@@ -3,6 +3,7 @@
 # Spark chooses the locations of new databases itself: set SKEP_SPARK_WAREHOUSE to the metastore's warehouse. Its Hive
 # client calls get_table, which Hive's metastore 4.0.1 no longer has. SKEP_SPARK_CLIENT=3.1.3 selects that Hive's client.
 # SKEP_SPARK_VERSION selects an older Spark; those before 3.3 run on Java 8, which micromamba fetches.
+# With Spark 3.5, SKEP_SPARK_TABLE_FORMATS=1 adds Delta, and Iceberg as the catalog `iceberg`.
 # shellcheck shell=bash disable=SC2034,SC2154
 
 fetch() { :; }  # PySpark is shared with tests/python, and has its own pin
@@ -11,9 +12,8 @@ fetch_version() {
   [[ -d "$cache/$1/pyspark" ]] ||
     python3 -m pip install --quiet --root-user-action=ignore --no-compile --target "$cache/$1" "pyspark==$1"
   [[ "$1" == 3.[0-2].* ]] || return 0
-  need micromamba "install it from conda-forge"
-  [[ -d "$cache/java8" ]] || micromamba create --quiet --yes -p "$cache/java8" -c conda-forge openjdk=8
-  export JAVA_HOME="$cache/java8"
+  "$here/servers.sh" fetch java8
+  export JAVA_HOME="$cache/../java8/env"
 }
 
 is_ready() {
@@ -33,6 +33,15 @@ start() {
   if [[ -n "${SKEP_SPARK_CLIENT:-}" ]]; then
     "$here/servers.sh" fetch streaming
     client=(spark.sql.hive.metastore.{version="$SKEP_SPARK_CLIENT",jars="$cache/../streaming/*:$cache/../streaming/lib/*"})
+  fi
+  if [[ -n "${SKEP_SPARK_TABLE_FORMATS:-}" ]]; then
+    local maven_excluded=('*:*') iceberg=org.apache.iceberg.spark formats="$cache/iceberg-1.9.2-delta-3.3.2"
+    [[ -d "$formats" ]] || maven_fetch "$formats" org.apache.iceberg:iceberg-spark-runtime-3.5_2.12:1.9.2 \
+      io.delta:delta-{spark_2.12,storage}:3.3.2
+    client+=(spark.driver.extraClassPath="$formats/*" spark.sql.catalog.iceberg{="$iceberg.SparkCatalog",.type=hive}
+      spark.sql.extensions="$iceberg.extensions.IcebergSparkSessionExtensions,io.delta.sql.DeltaSparkSessionExtension"
+      spark.sql.catalog.spark_catalog=org.apache.spark.sql.delta.catalog.DeltaCatalog
+      spark.databricks.delta.snapshotPartitions=1)
   fi
   port="$(free_ports 1)"
   cd "$state" || return
