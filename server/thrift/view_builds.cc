@@ -95,6 +95,13 @@ bool WasWrittenAfter(const state::State& state,
 
 }  // namespace
 
+void CheckCatalogsOfView(const hive::CreationMetadata& given) {
+  WithMissingAs<hive::MetaException>([&] {
+    CheckCatalog(given.catName);
+    for (const hive::SourceTable& source : given.sourceTables) CheckCatalog(source.table.catName);
+  });
+}
+
 Attachment RecordOfBuild(Caller& caller,
                          const hive::CatalogTable& table,
                          const hive::CreationMetadata& given) {

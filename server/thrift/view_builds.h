@@ -7,6 +7,9 @@
 
 namespace skep::thrift {
 
+// Refuses a view or a source in another catalog.
+void CheckCatalogsOfView(const hive::CreationMetadata& given);
+
 // The record of a build that Hive reports, which it does before it commits. A view that has an
 // id has been rebuilt, and loses its leftovers (view_leftovers.h).
 Attachment RecordOfBuild(Caller& caller,

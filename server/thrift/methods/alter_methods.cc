@@ -12,6 +12,7 @@
 #include "server/thrift/directories.h"
 #include "server/thrift/table_partitions.h"
 #include "server/thrift/table_sizes.h"
+#include "server/thrift/view_builds.h"
 #include "storage/base/text.h"
 #include "storage/fs/location.h"
 #include "storage/model/hive/hive_view.h"
@@ -99,6 +100,7 @@ void AlterMethods::Alter(Text database, Text table, hive::Table given, const Pro
     const HeldTable current = caller_.HoldTable(database, table);
     CheckExpectedParameter(current, context);
     given.dbName = DatabaseName(DatabaseOf(given));
+    CheckCatalogsOfView(given.creationMetadata);
     given.__set_createTime(current.fields.table.createTime);
     given.parameters.emplace("transient_lastDdlTime", std::to_string(caller_.WallSeconds()));
     if (WasTranslated(current.row) && WasSet(context, "EXTERNAL") &&

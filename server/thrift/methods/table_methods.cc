@@ -84,6 +84,7 @@ void TableMethods::CheckFollowsPlan(const hive::Table& given,
 
 hive::CatalogTable TableMethods::Prepare(hive::Table table, Vacancy vacancy) {
   table.dbName = DatabaseName(DatabaseOf(table));
+  CheckCatalogsOfView(table.creationMetadata);
   table.__set_createTime(caller_.WallSeconds());
   table.parameters.emplace("transient_lastDdlTime", std::to_string(table.createTime));
   hive::CatalogTable result = Check(hive::ToCatalog(table));

@@ -42,6 +42,7 @@ hive::CatalogTable ViewMethods::GetView(Text database, Text view) {
 void ViewMethods::get_materialization_invalidation_info(hive::Materialization& result,
                                                         const hive::CreationMetadata& given,
                                                         Text /*txns*/) {
+  CheckCatalogsOfView(given);
   result = ChangesSinceBuild(caller_, GetView(DatabaseOf(given), given.tblName), given);
 }
 
@@ -49,6 +50,7 @@ void ViewMethods::update_creation_metadata(Text catalog,
                                            Text database,
                                            Text view,
                                            const hive::CreationMetadata& given) {
+  CheckCatalogsOfView(given);
   const hive::CatalogTable found = GetView(InCatalog(catalog, database), view);
   caller_.Attach(found.row.name, {RecordOfBuild(caller_, found, given)});
 }
