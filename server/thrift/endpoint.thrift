@@ -182,6 +182,8 @@ service MetastoreService {
   void update_creation_metadata(1: string catName, 2: string dbname, 3: string tbl_name,
      4: hive.CreationMetadata creation_metadata) throws (1: hive.MetaException o1, 2: hive.InvalidOperationException o2)
   void update_transaction_statistics(1: hive.UpdateTransactionalStatsRequest req) throws (1: hive.MetaException o1)
+  hive.PrincipalPrivilegeSet get_privilege_set(1: hive.HiveObjectRef hiveObject, 2: string user_name)
+    throws (1: hive.MetaException o1)
   hive.LockResponse get_lock_materialization_rebuild(1: string dbName, 2: string tableName, 3: i64 txnId)
   bool heartbeat_lock_materialization_rebuild(1: string dbName, 2: string tableName, 3: i64 txnId)
 

@@ -43,10 +43,13 @@ constexpr MethodGroup kUnservedGroups[] = {
     {Answer::kEmptyList,
      "Skep keeps no roles or grants for engines; use the engine's own access control",
      "list_privileges"},
+    {Answer::kStructWithEmptyList,
+     "Skep keeps no roles or grants for engines; use the engine's own access control",
+     "get_role_grants_for_principal"},
     {Answer::kRefusal,
      "Skep keeps no roles or grants for engines; use the engine's own access control",
      "create_role drop_role get_role_names grant_role revoke_role list_roles grant_revoke_role "
-     "get_principals_in_role get_role_grants_for_principal get_privilege_set grant_privileges "
+     "get_principals_in_role grant_privileges "
      "revoke_privileges grant_revoke_privileges refresh_privileges"},
     {Answer::kVoid,
      "an open transaction keeps what it reads anyway",

@@ -126,6 +126,12 @@ class HiveViews(CatalogTest):
             self.rebuild(lambda _: self.client.alter_table(*self.view.split("."), self.get(self.view)))
             self.assertTrue(self.is_offered())
 
+    def test_only_the_owner_has_a_grant(self):
+        view = hive.HiveObjectRef(*self.create_view(table_of(self.new_name(), owner="ann")).split("."))
+        self.assertEqual([self.client.get_privilege_set(view, user).userPrivileges for user in ("ann", "bob")],
+                         [{"ann": [hive.PrivilegeGrantInfo("SELECT"), hive.PrivilegeGrantInfo("INSERT")]}, None])
+        self.assertRaises(hive.MetaException, self.client.get_privilege_set, hive.HiveObjectRef(*self.source.split(".")), "ann")
+
     def test_one_rebuild_at_a_time(self):
         where = self.view.split(".")
         of_hive_4, of_hive_3 = self.open(self.client, txn_type=hive.TxnType.MATER_VIEW_REBUILD), self.open(self.client)

@@ -55,6 +55,21 @@ void ViewMethods::update_creation_metadata(Text catalog,
   caller_.Attach(found.row.name, {RecordOfBuild(caller_, found, given)});
 }
 
+// Even with authorization off, Hive 4 uses a view only if the user has these two privileges. With
+// its own metastore, it grants them to the owner.
+void ViewMethods::get_privilege_set(hive::PrincipalPrivilegeSet& result,
+                                    const hive::HiveObjectRef& given,
+                                    Text user) {
+  const auto view = WithMissingAs<hive::MetaException>(
+      [&] { return caller_.FindTable(DatabaseOf(given), given.objectName); });
+  if (!view || !IsHiveView(view->row.properties))
+    Unsupported("keep roles or grants for engines", "use the engine's own access control");
+  if (user != view->fields.table.owner) return;
+  result.__isset.userPrivileges = true;
+  for (const char* privilege : {"SELECT", "INSERT"})
+    result.userPrivileges[user].emplace_back().__set_privilege(privilege);
+}
+
 void ViewMethods::get_lock_materialization_rebuild(hive::LockResponse& result,
                                                    Text database,
                                                    Text view,

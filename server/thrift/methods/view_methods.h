@@ -26,6 +26,9 @@ class ViewMethods : public virtual hive::MetastoreServiceIf {
   // Hive uses these counts of rows only to estimate the cost of a rebuild.
   void update_transaction_statistics(
       const hive::UpdateTransactionalStatsRequest& /*given*/) override {}
+  void get_privilege_set(hive::PrincipalPrivilegeSet& result,
+                         const hive::HiveObjectRef& given,
+                         Text user) override;
   void get_lock_materialization_rebuild(hive::LockResponse& result,
                                         Text database,
                                         Text view,
