@@ -12,6 +12,7 @@
 #include "proto/hive/table_conversion.h"
 #include "server/state/errors.h"
 #include "server/thrift/directories.h"
+#include "server/thrift/view_builds.h"
 #include "storage/model/known_properties.h"
 #include "storage/table/catalog/external_directories.h"
 #include "storage/table/partition_walk.h"
@@ -135,6 +136,7 @@ std::vector<StoredPartition> TablePartitions::Elsewhere() {
 }
 
 hive::PackedPartitions TablePartitions::GetPacked(Strings names) {
+  CheckNoLeftovers(caller_, table_);
   const size_t most = kMostColumnsInReply / (table_.schema.columns.size() + kColumnsPerPartition);
   if (names.size() > most) {
     Unsupported(

@@ -49,6 +49,11 @@ int64_t ChecksumOfSources(const state::State& state, const TableRow& view) {
   return Crc32c(text);
 }
 
+std::string LeftoverText(const hive::ViewBuild& build) {
+  return "Hive's rebuild may have left old rows in " + build.leftover +
+         "; create the view again, with 'transactional'='true'";
+}
+
 // The error says why `reader`, which may be none or have ended, cannot trust the last build.
 absl::StatusOr<hive::ViewBuild> TrustedBuild(
     state::State& state, const TableRow& view, TxnId reader, state::Now now, state::Unit& unit) {
@@ -58,9 +63,7 @@ absl::StatusOr<hive::ViewBuild> TrustedBuild(
   if (build.sourcesChecksum != ChecksumOfSources(state, view))
     return absl::NotFoundError(
         "a source was dropped, replaced, moved or altered; rebuild the view");
-  if (!build.leftover.empty())
-    return absl::NotFoundError("Hive's rebuild may have left old rows in " + build.leftover +
-                               "; create the view again, with 'transactional'='true'");
+  if (!build.leftover.empty()) return absl::NotFoundError(LeftoverText(build));
   const TxnId builder = ParseBuildLists(build.lists).txn;
   if (!IsTransactional(view.kind) || builder.is_none()) return build;
   SKEP_ASSIGN_OR_RETURN(const state::TxnInfo outcome, state.GetTxn(builder, now));
@@ -188,6 +191,16 @@ hive::Materialization ChangesSinceBuild(Caller& caller,
     return absl::OkStatus();
   }));
   return result;
+}
+
+void CheckNoLeftovers(Caller& caller, const TableRow& table) {
+  if (!IsHiveView(table.properties)) return;
+  const hive::ViewBuild build = Check(caller.Read([&](const state::State& state) {
+    return hive::Decode<hive::ViewBuild>(state.AttachmentOf(table.id, "", kBuildKey));
+  }));
+  if (build.leftover.empty()) return;
+  Throw<hive::MetaException>(fmt::format(
+      "OPERATION_NOT_ALLOWED: {} cannot be read: {}", table.name.ToString(), LeftoverText(build)));
 }
 
 void CheckNoViewReads(Caller& caller, const TableName& dropped) {

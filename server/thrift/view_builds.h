@@ -26,6 +26,9 @@ hive::Materialization ChangesSinceBuild(Caller& caller,
                                         const hive::CatalogTable& table,
                                         const hive::CreationMetadata& given);
 
+// Throws for a view whose partitions may hold rows of an earlier build.
+void CheckNoLeftovers(Caller& caller, const TableRow& table);
+
 // Throws if a view reads the table, or with an empty table name, if one in another database reads
 // from the database.
 void CheckNoViewReads(Caller& caller, const TableName& dropped);

@@ -179,6 +179,8 @@ class HiveViews(CatalogTest):
         os.utime(file, (0, 0))
         self.rebuild()
         self.assert_suspended("p=a")
+        self.assertRaisesRegex(hive.MetaException, "cannot be read", self.client.get_partitions, *self.view.split("."), -1)
+        self.client.drop_table(*self.view.split("."), True)
 
     def test_a_source_is_dropped_only_with_its_views(self):
         self.ctl("create", "table", "shop.a", "--columns", "k int")

@@ -134,6 +134,9 @@ class Hive4(EndpointTest):
             self.ctl("sql", f"DELETE FROM {table} WHERE k = 2")  # Hive's rebuild passes over that partition
             self.sql(f"ALTER MATERIALIZED VIEW {view} REBUILD")
             self.assertEqual((self.sql(query), self.answers(view, query)), ([[2, 1], [4, 3]], bool(options)))
+            if not options:
+                self.assertRaisesRegex(HiveError, "may have left old rows", self.sql, f"SELECT * FROM {view}")
+            self.sql(f"DROP MATERIALIZED VIEW {view}")
 
 
 class Hive3(Hive4):
