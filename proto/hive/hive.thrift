@@ -1302,7 +1302,7 @@ struct NotificationEventsCountResponse {
 
 struct InsertEventRequestData {
   1: optional bool replace
-  2: required list<string> filesAdded
+  2: optional list<string> filesAdded
   3: optional list<string> filesAddedChecksum
   5: optional list<string> partitionVal
 }

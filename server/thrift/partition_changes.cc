@@ -271,6 +271,22 @@ void TablePartitions::Drop(const Strings& names, Files files) {
     if (!purges) return;
     for (const StoredPartition& partition : batch)
       RemoveDroppedPartition(caller_, table_, partition, files == Files::kTrash);
+    if (is_unlisted)
+      Announce(v1::FileChange::KIND_DROP,
+               Transformed(batch, [](const auto& one) { return one.name; }));
+  });
+}
+
+void TablePartitions::Announce(v1::FileChange::Kind kind, const Strings& names) {
+  InBatches(names, [&](std::span<const std::string> batch) {
+    v1::UpdateTableRequest request;
+    *request.mutable_name() = NameOf(table_.name);
+    for (Text name : batch) {
+      v1::FileChange* const change = request.add_file_changes();
+      change->set_kind(kind);
+      change->set_partition(name);
+    }
+    caller_.Call<v1::UpdateTableResponse>(request);
   });
 }
 

@@ -55,6 +55,8 @@ class TablePartitions {
   // Removes all rows; the empty name stands for an unpartitioned table. In a transactional table
   // that happens with the commit of the transaction that has `write_id`, if it is given.
   void Truncate(const Strings& names, WriteId write_id);
+  // Tells the notification log of a change that the catalog does not show.
+  void Announce(v1::FileChange::Kind kind, const Strings& names);
 
   const hive::PartitionCodec& codec() const { return codec_; }
 

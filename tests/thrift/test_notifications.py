@@ -80,6 +80,14 @@ class Events(LogTest):
         self.assertEqual((insert["replace"], overwrite["replace"], insert["ptnObjJson"].values), ("false", "true", ["1"]))
         self.assertEqual(overwrite["files"], [f"file:{file}###" for file in (self.location(name) / "p=1").glob("0*")])
 
+    def test_truncation(self):
+        flat, parts = (self.define(text_table(self.new_name(), keys=keys)) for keys in ("", "p"))
+        self.client.add_partition(partition_of(parts, "a"))
+        for table in flat, parts:
+            self.client.truncate_table("d", table.tableName, None)
+        messages = self.expect("CREATE_TABLE CREATE_TABLE ADD_PARTITION ALTER_TABLE ALTER_PARTITION")
+        self.assertEqual([one["isTruncateOp"] for one in messages[3:]], ["true", "true"])
+
     def test_fired_events_and_filters(self):
         table = self.define(text_table(name := self.new_name(), keys="p"))
         self.client.add_partitions([partition_of(table, value) for value in "abc"])
@@ -97,6 +105,12 @@ class Events(LogTest):
         self.assertEqual(events_after(self.client, self.last, dbName="d", tableNames=["other"]), [])
         (reload,) = self.expect("RELOAD", eventTypeList=["RELOAD", "OPEN_TXN"], dbName="D")
         self.assertEqual((reload["refreshEvent"], reload["tableObjJson"].parameters["sender"]), ("true", "me"))
+
+    def test_the_checksums_of_hive_2_are_not_taken_for_files(self):
+        self.define(text_table(name := self.new_name()))
+        for checksums in None, ["", "0000020000"]:
+            fire(self.client, name, insertData=hive.InsertEventRequestData(None, checksums))
+        self.assertEqual([one["files"] for one in self.expect("CREATE_TABLE INSERT INSERT")], [[]] * 3)
 
     def test_bad_requests_change_nothing(self):
         self.client.add_partition(partition_of(self.define(text_table(name := self.new_name(), keys="p")), "a"))

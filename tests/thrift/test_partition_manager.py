@@ -5,6 +5,7 @@ import shutil
 import time
 
 from catalog_harness import CatalogTest, partition_of, text_table, write
+from events import events_after
 from harness import DaemonTest
 from launcher import wait_for
 
@@ -88,7 +89,7 @@ class Discovery(ManagerTest, CatalogTest):
         self.assertIn("1,old\n", self.trashed(self.location(name).parent))
 
 
-class Retention(ManagerTest):
+class Retention(ManagerTest, CatalogTest):
     """Without a Thrift endpoint."""
 
     def external(self, retention, **more):
@@ -106,6 +107,8 @@ class Retention(ManagerTest):
         for name in gone:
             self.await_log("partitions.expired", f"{name}/p=1")
             self.assertEqual(self.partitions(name), [])
+            events = events_after(self.client, 0, tableNames=[name.split(".")[1]])
+            self.assertEqual(events[-1].eventType, "DROP_PARTITION")
         self.await_pass()
         self.assertEqual([text for text in self.trashed(self.home / "warehouse/d.db") if text != "old\n"],
                          sorted(f"{name}\n" for name in gone))

@@ -192,7 +192,7 @@ void EventBuilder::AddTable(size_t index, JsonObject& message) {
   const hive::CatalogTable& named = former ? *former : table_;
   message.Add("db", named.row.name.database);
   message.Add("table", named.row.name.table);
-  message.Add("tableType", hive::TableTypeOf(named.row.kind));
+  message.Add("tableType", hive::TableTypeOf(named.row));
   const std::string_view type = EventTypeOf(one, index);
   if (type.starts_with("ALTER")) {
     message.Add("isTruncateOp", FlagText(one.type == EventType::kTruncate));

@@ -18,6 +18,8 @@ namespace {
 
 using state::Notification;
 
+constexpr size_t kMostEventBytes = 32 << 20;  // Thrift's clients accept replies of 100 MiB
+
 std::set<std::string> LowerCaseSet(const Strings& names) {
   std::set<std::string> result;
   for (Text name : names) result.insert(AsciiLower(name));
@@ -39,6 +41,9 @@ std::vector<state::FileChange> FileChangesOf(const hive::FireEventRequest& reque
   const auto add_insert = [&](const hive::InsertEventRequestData& insert, const Strings& values) {
     const bool replaces = insert.replace || !insert.__isset.replace;  // as in Hive
     changes.push_back({replaces ? kOverwrite : kInsert, name_of(values), insert.filesAdded});
+    // Before Hive 3, that field had the checksums, and the files were in place of `replace`.
+    if (!insert.__isset.replace)
+      std::erase_if(changes.back().files, [](Text file) { return file.find('/') == file.npos; });
   };
   const hive::FireEventRequestData& data = request.data;
   if (data.__isset.insertData) {
@@ -76,7 +81,6 @@ void NotificationMethods::get_current_notificationEventId(
 
 void NotificationMethods::get_next_notification(hive::NotificationEventResponse& result,
                                                 const hive::NotificationEventRequest& given) {
-  constexpr size_t kMostBytes = 32 << 20;  // Thrift's clients accept 100 MiB
   const std::string database = DatabaseName(DatabaseOf(given));
   CheckMayReadEvents(database);
   const std::set<std::string> tables = LowerCaseSet(given.tableNames);
@@ -95,7 +99,7 @@ void NotificationMethods::get_next_notification(hive::NotificationEventResponse&
       hive::NotificationEvent& event = result.events.emplace_back(builder.Build(one, i));
       event.eventId = first + i;
       bytes += sizeof(event) + event.message.size();
-      if (std::ssize(result.events) == given.maxEvents || bytes >= kMostBytes) return false;
+      if (std::ssize(result.events) == given.maxEvents || bytes >= kMostEventBytes) return false;
     }
     return true;
   });
@@ -174,7 +178,11 @@ void NotificationMethods::DescribeWrite(const Notification::Write& write,
   if (table->row.schema.partition_columns.empty()) return result.push_back(std::move(info));
   TablePartitions partitions(caller_, *table);
   const bool all = std::ranges::count(write.partitions, "") > 0;
-  for (hive::Partition& partition : partitions.Get(all ? partitions.Names({}) : write.partitions)) {
+  const Strings names = all ? partitions.Names({}) : write.partitions;
+  if (names.size() * info.tableObj.size() > kMostEventBytes)
+    Unsupported("describe so many written partitions of " + name.ToString(),
+                "read the table again");
+  for (hive::Partition& partition : partitions.Get(names)) {
     partition.dbName = info.database;
     partition.tableName = info.table;
     info.__set_partition(partitions.NameFor(partition.values));

@@ -278,6 +278,7 @@ void TableMethods::Truncate(Text database,
   TablePartitions all(caller_, held);
   if (held.row.schema.partition_columns.empty()) {
     all.Truncate({""}, write_id);
+    all.Announce(v1::FileChange::KIND_TRUNCATE, {""});
     if (!held.fields.__isset.table) return;
     EraseStatistics(&held.fields.table.parameters);
     return caller_.Attach(held.row.name, {held.attachment()});
@@ -291,6 +292,7 @@ void TableMethods::Truncate(Text database,
     EraseStatistics(&partition.parameters);
   }
   all.Truncate(names, write_id);
+  all.Announce(v1::FileChange::KIND_TRUNCATE, names);
   all.Alter(std::move(emptied));
 }
 
