@@ -1,5 +1,6 @@
 #include "server/thrift/events/event_json.h"
 
+#include <algorithm>
 #include <array>
 #include <utility>
 #include <vector>
@@ -15,14 +16,34 @@ namespace skep::thrift {
 namespace {
 
 using apache::thrift::protocol::TType;
-using format::AppendJsonString;
+
+// Nearly all of a message is printable ASCII with many quotes, for which this has no branch.
+void AppendQuoted(std::string_view text, std::string* out) {
+  const size_t start = out->size();
+  out->resize(start + 2 * text.size() + 2);
+  char* to = out->data() + start;
+  *to++ = '"';
+  uint8_t highest = 0;
+  for (const char c : text) {
+    highest = std::max(highest, static_cast<uint8_t>(c - ' '));
+    *to = '\\';
+    to += static_cast<int>(c == '"') | static_cast<int>(c == '\\');
+    *to++ = c;
+  }
+  *to++ = '"';
+  const bool printable = highest <= '~' - ' ';
+  out->resize(printable ? to - out->data() : start);
+  if (!printable) format::AppendJsonString(text, out);
+}
 
 // Each value is followed by a comma, or a key by a colon. A closing bracket replaces the last
 // comma.
 class JsonProtocol final : public apache::thrift::protocol::TVirtualProtocol<JsonProtocol> {
  public:
-  JsonProtocol()
-      : TVirtualProtocol(std::make_shared<apache::thrift::transport::TNullTransport>()) {}
+  JsonProtocol() : TVirtualProtocol(std::make_shared<apache::thrift::transport::TNullTransport>()) {
+    out_.reserve(512);
+    next_.reserve(8);
+  }
 
   std::string Finish() && {
     out_.pop_back();
@@ -74,7 +95,7 @@ class JsonProtocol final : public apache::thrift::protocol::TVirtualProtocol<Jso
     return EndValue();
   }
   uint32_t writeString(const std::string& text) {
-    AppendJsonString(text, &out_);
+    AppendQuoted(text, &out_);
     return EndValue();
   }
   uint32_t writeBinary(const std::string& bytes) { return writeString(Base64Encode(bytes)); }
@@ -139,19 +160,46 @@ std::string ThriftJson(const apache::thrift::TBase& value) {
 
 std::string JsonString(std::string_view text) {
   std::string json;
-  AppendJsonString(text, &json);
+  AppendQuoted(text, &json);
+  return json;
+}
+
+std::string PartitionWriter::JsonStringOf(const hive::PackedPartition& partition) {
+  const hive::Partition& whole = partition.Unpack();
+  if (&whole != shared_) {
+    sharer_ = partition;
+    shared_ = &whole;
+    rest_ = whole;
+    rest_.sd.__isset.location = false;
+    const std::string quoted = JsonString(ThriftJson(std::exchange(rest_.sd, {})));
+    descriptor_ = quoted.substr(2, quoted.size() - 4) + ",";
+  }
+  rest_.values = whole.values;
+  rest_.createTime = whole.createTime;
+  rest_.lastAccessTime = whole.lastAccessTime;
+  rest_.parameters = whole.parameters;
+  rest_.sd.__set_location(whole.sd.location);
+  // No value looks like this, because its quotes are escaped twice.
+  constexpr std::string_view kDescriptorBegins = R"({\"rec\":{)";
+  std::string json = JsonString(ThriftJson(rest_));
+  json.insert(json.find(kDescriptorBegins) + kDescriptorBegins.size(), descriptor_);
   return json;
 }
 
 void JsonObject::Add(std::string_view key, std::string_view text) {
   AddJson(key, "");
-  AppendJsonString(text, &text_);
+  AppendQuoted(text, &text_);
 }
 
 void JsonObject::AddJson(std::string_view key, std::string_view json) {
   if (text_.size() > 1) text_ += ',';
-  AppendJsonString(key, &text_);
-  (text_ += ':') += json;
+  (text_ += '"').append(key).append("\":").append(json);
+}
+
+std::string JsonObject::Finish() {
+  std::string json = text_ += '}';
+  text_.resize(1);
+  return json;
 }
 
 }  // namespace skep::thrift

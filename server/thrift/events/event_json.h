@@ -4,10 +4,13 @@
 // its time in Thrift's TJSONProtocol and in a JSON library's tree.
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
 #include <thrift/TBase.h>
+
+#include "proto/hive/packed_partition.h"
 
 namespace skep::thrift {
 
@@ -16,6 +19,20 @@ std::string ThriftJson(const apache::thrift::TBase& value);
 
 std::string JsonString(std::string_view text);
 
+// Writes a storage descriptor, which is most of a partition, only once for those that share it.
+class PartitionWriter {
+ public:
+  // As JsonString(ThriftJson(…)).
+  std::string JsonStringOf(const hive::PackedPartition& partition);
+
+ private:
+  std::optional<hive::PackedPartition> sharer_;  // keeps `shared_` alive
+  const hive::Partition* shared_ = nullptr;
+  std::string descriptor_;  // its fields but the location, each with its comma
+  hive::Partition rest_;
+};
+
+// Its keys must need no escapes.
 class JsonObject {
  public:
   void Add(std::string_view key, std::string_view text);
@@ -27,7 +44,8 @@ class JsonObject {
     if (text_.back() == ',') text_.pop_back();
     text_ += ']';
   }
-  std::string Finish() && { return std::move(text_ += '}'); }
+  // Also begins the next object, in the same memory.
+  std::string Finish();
 
  private:
   std::string text_ = "{";

@@ -41,12 +41,12 @@ hive::CatalogTable TableOfImage(std::string_view bytes) {
 }
 
 std::string KeyValuesOf(const std::string& partition, const TableRow& table) {
-  JsonObject result;
   const std::vector<std::string> values = Check(hive::PartitionValuesOf(partition));
   const std::vector<Column>& keys = table.schema.partition_columns;
+  std::string json = "{";
   for (size_t i = 0; i < std::min(keys.size(), values.size()); ++i)
-    result.Add(keys[i].name, values[i]);
-  return std::move(result).Finish();
+    json += (i == 0 ? "" : ",") + JsonString(keys[i].name) + ":" + JsonString(values[i]);
+  return json + "}";
 }
 
 const char* FlagText(bool value) { return value ? "true" : "false"; }
@@ -114,52 +114,51 @@ hive::NotificationEvent EventBuilder::Build(const state::Notification& notificat
   if (HasCatalog(notification)) event.__set_catName("hive");
   if (!notification.name.database.empty()) event.__set_dbName(notification.name.database);
   if (!notification.name.table.empty()) event.__set_tableName(notification.name.table);
-  JsonObject message;
-  message.Add("server", "");
-  message.Add("servicePrincipal", "");
-  message.Add("timestamp", event.eventTime);
+  message_.Add("server", "");
+  message_.Add("servicePrincipal", "");
+  message_.Add("timestamp", event.eventTime);
   if (!HasCatalog(notification)) {
-    AddTransaction(message);
+    AddTransaction();
   } else if (notification.type <= EventType::kDropDatabase) {
-    AddDatabase(message);
+    AddDatabase();
   } else {
-    AddTable(index, message);
+    AddTable(index);
   }
-  event.message = std::move(message).Finish();
+  event.message = message_.Finish();
   if (options_.gzip) event.message = Base64Encode(Gzip(std::move(event.message)));
   event.__set_messageFormat(options_.gzip ? "gzip(json-2.0)" : "json-0.2");
   return event;
 }
 
-void EventBuilder::AddTransaction(JsonObject& message) const {
+void EventBuilder::AddTransaction() {
   const state::Notification& one = *notification_;
   const auto number = [](auto id) { return id.ToString(); };
   if (one.type == EventType::kOpenTxn) {
-    message.AddJson("txnIds", "null");
-    message.Add("fromTxnId", one.txns.front().value());
-    message.Add("toTxnId", one.txns.back().value());
+    message_.AddJson("txnIds", "null");
+    message_.Add("fromTxnId", one.txns.front().value());
+    message_.Add("toTxnId", one.txns.back().value());
     return;
   }
   if (one.type == EventType::kAllocateWriteIds) {
-    message.Add("dbName", one.name.database);
-    message.Add("tableName", one.name.table);
-    message.AddList("txnIdList", one.txns, number);
-    message.AddList("writeIdList", one.write_ids, number);
+    message_.Add("dbName", one.name.database);
+    message_.Add("tableName", one.name.table);
+    message_.AddList("txnIdList", one.txns, number);
+    message_.AddList("writeIdList", one.write_ids, number);
     return;
   }
-  message.Add("txnid", one.txns.front().value());
+  message_.Add("txnid", one.txns.front().value());
   if (one.type == EventType::kAbortTxn) {
     std::set<std::string> databases;
     for (const state::Notification::Write& write : one.writes)
       databases.insert(write.name.database);
-    message.AddList("dbsUpdated", databases, JsonString);
+    message_.AddList("dbsUpdated", databases, JsonString);
   } else if (one.type == EventType::kCommitCompaction) {
-    message.Add("compactionId", one.compaction.value());
-    message.Add("type", CompactionTypeName(one.compaction_type));
-    message.Add("dbname", one.name.database);
-    message.Add("tableName", one.name.table);
+    message_.Add("compactionId", one.compaction.value());
+    message_.Add("type", CompactionTypeName(one.compaction_type));
+    message_.Add("dbname", one.name.database);
+    message_.Add("tableName", one.name.table);
     const std::string partition = one.partitions.empty() ? "" : one.partitions[0].image.name;
-    message.AddJson("partName", partition.empty() ? "null" : JsonString(partition));
+    message_.AddJson("partName", partition.empty() ? "null" : JsonString(partition));
   }
 }
 
@@ -171,15 +170,15 @@ std::string EventBuilder::DatabaseJson(std::string_view image) const {
       hive::FromCatalog(hive::CatalogDatabase{row, FieldsOrNone<hive::Database>(fields)}));
 }
 
-void EventBuilder::AddDatabase(JsonObject& message) const {
+void EventBuilder::AddDatabase() {
   const state::Notification& one = *notification_;
   const bool alters = one.type == EventType::kAlterDatabase;
-  message.Add("db", one.name.database);
-  if (alters) message.Add("dbObjBeforeJson", DatabaseJson(one.former_image));
-  message.Add(alters ? "dbObjAfterJson" : "dbJson", DatabaseJson(one.image));
+  message_.Add("db", one.name.database);
+  if (alters) message_.Add("dbObjBeforeJson", DatabaseJson(one.former_image));
+  message_.Add(alters ? "dbObjAfterJson" : "dbJson", DatabaseJson(one.image));
 }
 
-void EventBuilder::AddTable(size_t index, JsonObject& message) {
+void EventBuilder::AddTable(size_t index) {
   const state::Notification& one = *notification_;
   if (table_json_.empty() || one.image != table_image_) {
     codec_.reset();
@@ -190,22 +189,22 @@ void EventBuilder::AddTable(size_t index, JsonObject& message) {
   std::optional<hive::CatalogTable> former;
   if (one.type == EventType::kAlterTable) former = TableOfImage(one.former_image);
   const hive::CatalogTable& named = former ? *former : table_;
-  message.Add("db", named.row.name.database);
-  message.Add("table", named.row.name.table);
-  message.Add("tableType", hive::TableTypeOf(named.row));
+  message_.Add("db", named.row.name.database);
+  message_.Add("table", named.row.name.table);
+  message_.Add("tableType", hive::TableTypeOf(named.row));
   const std::string_view type = EventTypeOf(one, index);
   if (type.starts_with("ALTER")) {
-    message.Add("isTruncateOp", FlagText(one.type == EventType::kTruncate));
-    message.Add("writeId", -1);
+    message_.Add("isTruncateOp", FlagText(one.type == EventType::kTruncate));
+    message_.Add("writeId", -1);
   }
   if (type == "ALTER_TABLE") {
-    message.Add("tableObjBeforeJson", TableJson(named, options_.client));
-    message.AddJson("tableObjAfterJson", table_json_);
+    message_.Add("tableObjBeforeJson", TableJson(named, options_.client));
+    message_.AddJson("tableObjAfterJson", table_json_);
     return;
   }
-  if (one.type < EventType::kRefresh) message.AddJson("tableObjJson", table_json_);
-  if (one.type == EventType::kCreateTable) message.AddJson("files", "[]");
-  if (one.type >= EventType::kAddPartitions) AddPartitions(index, message);
+  if (one.type < EventType::kRefresh) message_.AddJson("tableObjJson", table_json_);
+  if (one.type == EventType::kCreateTable) message_.AddJson("files", "[]");
+  if (one.type >= EventType::kAddPartitions) AddPartitions(index);
 }
 
 std::string EventBuilder::PartitionJson(const state::PartitionImage& image) {
@@ -219,42 +218,42 @@ std::string EventBuilder::PartitionJson(const state::PartitionImage& image) {
   }
   auto partition = codec_->FromCatalog({image.name, image.storage}, image.fields);
   if (!partition.ok()) partition = codec_->FromCatalog({image.name, image.storage}, "");
-  return JsonString(ThriftJson(Check(std::move(partition)).Unpack()));
+  return partition_writer_.JsonStringOf(Check(std::move(partition)));
 }
 
-void EventBuilder::AddPartitions(size_t index, JsonObject& message) {
+void EventBuilder::AddPartitions(size_t index) {
   const state::Notification& one = *notification_;
   if (one.type <= EventType::kDropPartitions) {
-    message.AddList("partitions", one.partitions, [&](const auto& each) {
+    message_.AddList("partitions", one.partitions, [&](const auto& each) {
       return KeyValuesOf(each.image.name, table_.row);
     });
     if (one.type == EventType::kDropPartitions) return;
-    message.AddList("partitionListJson", one.partitions, [&](const auto& each) {
+    message_.AddList("partitionListJson", one.partitions, [&](const auto& each) {
       return PartitionJson(each.image);
     });
-    message.AddJson("partitionFiles", "[]");
+    message_.AddJson("partitionFiles", "[]");
     return;
   }
   const auto& [image, former, files, parameters] = one.partitions[index];
   if (one.type == EventType::kAlterPartition || one.type == EventType::kTruncate) {
-    message.AddJson("keyValues", KeyValuesOf(image.name, table_.row));
-    message.AddJson("partitionObjBeforeJson", PartitionJson(former.name.empty() ? image : former));
-    message.AddJson("partitionObjAfterJson", PartitionJson(image));
+    message_.AddJson("keyValues", KeyValuesOf(image.name, table_.row));
+    message_.AddJson("partitionObjBeforeJson", PartitionJson(former.name.empty() ? image : former));
+    message_.AddJson("partitionObjAfterJson", PartitionJson(image));
     return;
   }
-  message.AddJson("ptnObjJson", image.name.empty() ? "null" : PartitionJson(image));
+  message_.AddJson("ptnObjJson", image.name.empty() ? "null" : PartitionJson(image));
   if (one.type <= EventType::kOverwrite) {
-    message.Add("replace", FlagText(one.type == EventType::kOverwrite));
+    message_.Add("replace", FlagText(one.type == EventType::kOverwrite));
     // The checksum, the directory of recycled files and the subdirectory are empty.
-    message.AddList("files", files, [](const std::string& file) {
+    message_.AddList("files", files, [](const std::string& file) {
       return JsonString(hive::LocationUri(file) + "###");
     });
     return;
   }
-  message.Add("refreshEvent", FlagText(one.type == EventType::kRefresh));
+  message_.Add("refreshEvent", FlagText(one.type == EventType::kRefresh));
   hive::CatalogTable marked = table_;
   for (const auto& [key, value] : parameters) marked.row.properties[key] = value;
-  message.Add("tableObjJson", TableJson(marked, options_.client));
+  message_.Add("tableObjJson", TableJson(marked, options_.client));
 }
 
 }  // namespace skep::thrift

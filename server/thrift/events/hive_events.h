@@ -36,15 +36,17 @@ class EventBuilder {
   hive::NotificationEvent Build(const state::Notification& notification, size_t index);
 
  private:
-  void AddTransaction(JsonObject& message) const;
-  void AddDatabase(JsonObject& message) const;
-  void AddTable(size_t index, JsonObject& message);
-  void AddPartitions(size_t index, JsonObject& message);
+  void AddTransaction();
+  void AddDatabase();
+  void AddTable(size_t index);
+  void AddPartitions(size_t index);
   std::string DatabaseJson(std::string_view image) const;
   std::string PartitionJson(const state::PartitionImage& image);
 
   const Options options_;
   const state::Notification* notification_ = nullptr;
+  JsonObject message_;
+  PartitionWriter partition_writer_;
   // The table of the last event that had one, which the next often shares.
   std::string table_image_;
   hive::CatalogTable table_;

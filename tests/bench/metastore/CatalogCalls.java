@@ -7,6 +7,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.Executors;
 import org.apache.hadoop.conf.Configuration;
 import org.apache.hadoop.hive.metastore.HiveMetaStoreClient;
+import org.apache.hadoop.hive.metastore.api.NotificationEventRequest;
 import org.apache.hadoop.hive.metastore.api.Partition;
 import org.apache.hadoop.hive.metastore.api.Table;
 import org.apache.hadoop.hive.metastore.conf.MetastoreConf;
@@ -15,8 +16,8 @@ import org.apache.hadoop.hive.metastore.conf.MetastoreConf;
  * Times catalog calls of Hive's own client on a table that is partitioned by one integer, p.
  *
  * <p>Arguments: URI DATABASE TABLE STEP..., where a step is get:THREADS:SECONDS, events:NEWEST:BATCH, or one of mkdir,
- * add, filter and drop with :FIRST:END, a range of p. The last line of the output has a figure for each: calls per second,
- * or seconds.
+ * add, filter and drop with :FIRST:END, a range of p. The last line of the output has a figure for each: calls or events
+ * per second, or seconds.
  */
 public final class CatalogCalls {
   private static final int BATCH = 1000;
@@ -88,6 +89,19 @@ public final class CatalogCalls {
     }
   }
 
+  private int readEvents(int newest, int batch) throws Exception {
+    long last = client.getCurrentNotificationEventId().getEventId();
+    var request = new NotificationEventRequest(Math.max(0, last - newest));
+    request.setMaxEvents(batch);
+    int count = 0;
+    while (request.getLastEvent() < last) {
+      var events = client.getNextNotification(request, true, null).getEvents();
+      request.setLastEvent(events.get(events.size() - 1).getEventId());
+      count += events.size();
+    }
+    return count;
+  }
+
   private double run(String step, int first, int second) throws Exception {
     long start = System.nanoTime();
     switch (step) {
@@ -97,10 +111,7 @@ public final class CatalogCalls {
       case "add" -> add(first, second);
       case "filter" -> filter(first, second);
       case "events" -> {
-        long last = client.getCurrentNotificationEventId().getEventId();
-        for (long id = last - first; id < last; ) {
-          id += client.getNextNotification(id, second, null).getEventsSize();
-        }
+        return readEvents(first, second) / secondsSince(start);
       }
       case "mkdir" -> {
         for (int p = first; p < second; p++) {

@@ -105,7 +105,7 @@ class Ratios(Benchmark):
     def test_events(self) -> None:
         def rates(port: int) -> tuple[float, ...]:
             def reading(count: int) -> float:
-                return count / statistics.median(run_steps(port, table, *[f"events:{count}:1000"] * 60)[-20:])
+                return statistics.median(run_steps(port, table, *[f"events:{count}:1000"] * 60)[-20:])
 
             table = self.external_table(port)
             transactions, of_transactions = self.transaction_rate(port), reading(5000)
