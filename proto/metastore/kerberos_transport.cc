@@ -27,6 +27,7 @@ SKEP_LIBRARY_FUNCTION(gssapi, gss_display_status);
 SKEP_LIBRARY_FUNCTION(gssapi, gss_import_name);
 SKEP_LIBRARY_FUNCTION(gssapi, gss_init_sec_context);
 SKEP_LIBRARY_FUNCTION(gssapi, gss_inquire_context);
+SKEP_LIBRARY_FUNCTION(gssapi, gss_inquire_cred);
 SKEP_LIBRARY_FUNCTION(gssapi, gss_release_buffer);
 SKEP_LIBRARY_FUNCTION(gssapi, gss_release_cred);
 SKEP_LIBRARY_FUNCTION(gssapi, gss_release_name);
@@ -58,6 +59,10 @@ std::string TakeName(gss_name_t& name) {
   gss_display_name(&minor, name, &text, nullptr);
   gss_release_name(&minor, &name);
   return TakeBuffer(text);
+}
+
+std::string RealmOf(const std::string& principal) {
+  return principal.substr(principal.rfind('@') + 1);
 }
 
 void CheckGss(OM_uint32 major, OM_uint32 minor, const std::string& action) {
@@ -117,6 +122,13 @@ class KerberosTransport final : public SaslTransport {
     gss_key_value_element_desc element = {"keytab", keytab.c_str()};
     const gss_key_value_set_desc store{1, &element};
     Acquire(GSS_C_ACCEPT, &store, "use the keytab " + keytab);
+  }
+
+  std::string RealmOfKeys() {
+    OM_uint32 minor = 0;
+    gss_name_t name = GSS_C_NO_NAME;
+    gss_inquire_cred(&minor, credentials_, &name, nullptr, nullptr, nullptr);
+    return name == GSS_C_NO_NAME ? "" : RealmOf(TakeName(name));
   }
 
   // The server's side of the login. The result lacks its transport.
@@ -227,8 +239,7 @@ class KerberosTransport final : public SaslTransport {
         &minor, context_, names.data(), &names[1], nullptr, nullptr, nullptr, nullptr, nullptr);
     CheckGss(major, minor, "name the client");
     const std::string client = TakeName(names[0]);
-    const std::string server = TakeName(names[1]);
-    const std::string realm = server.substr(server.rfind('@') + 1);
+    const std::string realm = RealmOf(TakeName(names[1]));
     return {nullptr, UserOfPrincipal(client, realm), realm};
   }
 
@@ -284,6 +295,10 @@ std::string UserOfPrincipal(const std::string& principal, const std::string& rea
   return local ? principal.substr(0, principal.find_first_of("/@")) : principal;
 }
 
-void CheckKeytab(const std::string& keytab) { KerberosTransport(nullptr).UseKeys(keytab); }
+std::string RealmOfKeytab(const std::string& keytab) {
+  KerberosTransport transport(nullptr);
+  transport.UseKeys(keytab);
+  return transport.RealmOfKeys();
+}
 
 }  // namespace skep::hive

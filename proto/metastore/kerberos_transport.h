@@ -29,7 +29,7 @@ std::string UserOfPrincipal(const std::string& principal, const std::string& rea
 KerberosClient AcceptKerberos(std::shared_ptr<apache::thrift::transport::TTransport> inner,
                               const std::string& keytab,
                               uint32_t max_message);
-// Throws TTransportException unless AcceptKerberos can use it.
-void CheckKeytab(const std::string& keytab);
+// That of its first principal. Throws TTransportException unless AcceptKerberos can use it.
+std::string RealmOfKeytab(const std::string& keytab);
 
 }  // namespace skep::hive

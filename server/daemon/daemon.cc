@@ -329,7 +329,8 @@ ExitCode Daemon::StartThrift(absl::Status* status) {
                           dependencies_->reach_of,
                           {settings_.delegation.proxies,
                            settings_.delegation.renew_interval,
-                           settings_.delegation.max_lifetime},
+                           settings_.delegation.max_lifetime,
+                           {fs::ParentPath(settings_.store.path), BackupDirectoryOf(settings_)}},
                           settings_.notifications.format == "gzip"},
       *thrift_backend_);
   if (settings_.discovery.interval.count() > 0)

@@ -55,6 +55,15 @@ absl::StatusOr<state::DelegationToken> FindUsableToken(Backend& backend,
       "delegation.proxies no longer lets " + token->issued_to + " act for " + token->owner);
 }
 
+// Their names may be given as principals.
+void ShortenProxies(const std::string& realm, TokenRules& rules) {
+  for (std::string& entry : rules.proxies) {
+    const size_t colon = entry.find(':');
+    entry = hive::UserOfPrincipal(entry.substr(0, colon), realm) + ":" +
+            hive::UserOfPrincipal(entry.substr(colon + 1), realm);
+  }
+}
+
 struct StartSignal final : apache::thrift::server::TServerEventHandler {
   void preServe() override { listening.set_value(true); }
 
@@ -89,7 +98,8 @@ void ThriftServer::ManagePartitions(std::chrono::milliseconds interval) {
 absl::StatusOr<std::string> ThriftServer::Start() {
   hive::InitializeThrift();
   try {
-    if (!options_.keytab.empty()) hive::CheckKeytab(options_.keytab);
+    if (!options_.keytab.empty())
+      ShortenProxies(hive::RealmOfKeytab(options_.keytab), environment_.tokens);
   } catch (const TTransportException& error) {
     return absl::FailedPreconditionError(std::string(error.what()) + "; check thrift.keytab");
   }

@@ -68,7 +68,7 @@ class ThriftServer {
 
  private:
   const Options options_;
-  const Environment environment_;
+  Environment environment_;
   Backend& backend_;
   const std::unique_ptr<SharedState> shared_;
   std::unique_ptr<PartitionManager> partition_manager_;

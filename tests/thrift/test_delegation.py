@@ -34,7 +34,7 @@ class Tokens(GroupTest):
 
     def setUp(self):
         super().setUp()
-        self.configure({"thrift.keytab": self.keytab("hive"), "delegation.proxies": "hive:*,HTTP:ann",
+        self.configure({"thrift.keytab": self.keytab("hive"), "delegation.proxies": "hive/_HOST@SKEP.TEST:*,HTTP:ann@SKEP.TEST",
                         "audit.target": self.home / "audit", "store.lease": "5s"})
         for daemon in self.daemons:
             daemon.settings["thrift.listen"] = free_port()
@@ -100,6 +100,15 @@ class Tokens(GroupTest):
         self.assertIn(["GetDelegationToken", "hive", "", "kerberos", "OK"], audited)
         self.assertIn(["CreateDatabase", "ann", "hive", "delegation", "OK"], audited)
         self.assertNotIn(token, text + self.a.log())
+
+    def test_no_token_is_stored_where_everyone_can_read_it(self):
+        self.serve()
+        for directory in self.home, self.a.home:
+            directory.chmod(0o755)
+        with self.assertRaisesRegex(Refused, "open to all users") as refusal:
+            self.call("hive", "get", "ann", "hive")
+        subprocess.run(str(refusal.exception).split("`")[1], shell=True, check=True)
+        self.call("hive", "get", "ann", "hive")
 
     def test_expiry(self):
         self.serve({"delegation.renew-interval": "1h", "delegation.max-lifetime": "2h"})

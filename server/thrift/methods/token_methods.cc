@@ -1,6 +1,7 @@
 #include "server/thrift/methods/token_methods.h"
 
 #include <algorithm>
+#include <filesystem>
 #include <utility>
 
 #include <fmt/format.h>
@@ -25,6 +26,22 @@ absl::StatusOr<state::DelegationToken> FindPresented(const std::optional<TokenCr
   std::optional<state::DelegationToken> token = state.FindToken(given->id, now);
   if (token && SecretsAreEqual(token->password, given->password)) return *std::move(token);
   return MakeError(ErrorReason::kUnauthenticated, kUnknownToken);
+}
+
+absl::Status CheckClosedToOthers(Text directory) {
+  using std::filesystem::perms;
+  if (!directory.starts_with('/')) return absl::OkStatus();
+  std::error_code ignored;
+  for (auto path = std::filesystem::weakly_canonical(directory, ignored); path.has_relative_path();
+       path = path.parent_path()) {
+    if ((std::filesystem::status(path, ignored).permissions() & perms::others_exec) == perms::none)
+      return absl::OkStatus();
+  }
+  return MakeError(ErrorReason::kOperationNotAllowed,
+                   fmt::format("tokens would be stored in {0}, which is open to all users of the "
+                               "daemon's host; choose a private directory, or run "
+                               "`mkdir -p {0} && chmod o= {0}`",
+                               directory));
 }
 
 absl::Status TokenDenied(Text user, std::string_view what) {
@@ -64,7 +81,10 @@ absl::Status TokenMethods::CheckMayIssue(const state::DelegationToken& token) {
   loop::Peer owner = caller_.peer();
   owner.kerberos_name = token.owner;
   owner.token_issued_to = token.issued_to;
-  return backend_.Authorize(owner, "GetDelegationToken", {});
+  SKEP_RETURN_IF_ERROR(backend_.Authorize(owner, "GetDelegationToken", {}));
+  for (Text directory : caller_.environment().tokens.directories)
+    SKEP_RETURN_IF_ERROR(CheckClosedToOthers(directory));
+  return absl::OkStatus();
 }
 
 void TokenMethods::get_delegation_token(std::string& result, Text owner, Text renewer) {
