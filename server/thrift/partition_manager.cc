@@ -28,6 +28,8 @@ namespace {
 // to the partition. If the catalog does not list that, it is attached to the table, and the
 // partition's name follows the key.
 constexpr char kFirstSeenKey[] = "skep.first_seen.";
+// Likewise on the table: the notification log has been told of that directory.
+constexpr char kAnnouncedKey[] = "skep.announced.";
 
 // Logs what `work` throws.
 void LogFailure(const std::string& table, const std::function<void()>& work) {
@@ -60,6 +62,8 @@ class ManagedTable {
       const std::vector<StoredPartition> listed = partitions_.Find(partitions_.Names({}));
       AddDirectories(listed);
       DropMissing(listed);
+    } else if (partitions_.IsListedFromDisk()) {
+      AnnounceDirectories();
     }
     const auto retention = Check(PartitionRetentionOf(table_));
     if (retention && !ForbidsCleanup(table_.properties)) DropExpired(*retention);
@@ -122,6 +126,31 @@ class ManagedTable {
           "partitions with MSCK REPAIR TABLE … DROP PARTITIONS");
     partitions_.Drop(missing, TablePartitions::Files::kKeep);
     LogChange("partitions.missing", missing);
+  }
+
+  // They are partitions already, but readers of the notification log have yet to hear of them.
+  void AnnounceDirectories() {
+    const auto [has_log, marks] = caller_.Read([&](const state::State& state) {
+      return std::pair(state.notifications().enabled(),
+                       state.AttachmentsOf(table_.id, "", kAnnouncedKey));
+    });
+    if (!has_log) return;
+    std::set<std::string> announced;
+    for (const Attachment& one : marks)
+      announced.insert(one.key.substr(std::size(kAnnouncedKey) - 1));
+    Strings added = partitions_.Names({});
+    std::erase_if(added, [&](Text name) { return announced.erase(name) > 0; });
+    const Strings gone(announced.begin(), announced.end());
+    if (!gone.empty() && Check(fs_.List(table_.location)).empty()) return;  // it may be unmounted
+    partitions_.Announce(v1::FileChange::KIND_DROP, gone);
+    MarkAnnounced(gone, "");
+    partitions_.Announce(v1::FileChange::KIND_ADD, added);
+    MarkAnnounced(added, "true");
+  }
+
+  void MarkAnnounced(const Strings& names, Text value) {
+    Attach(
+        Transformed(names, [&](Text name) { return Attachment{"", kAnnouncedKey + name, value}; }));
   }
 
   // In seconds. Those that have none get the present.
@@ -196,6 +225,7 @@ class ManagedTable {
       if (MayExpire(one, retention)) expired.push_back(one.name);
     }
     partitions_.Drop(expired, TablePartitions::Files::kTrash);
+    if (partitions_.IsListedFromDisk()) MarkAnnounced(expired, "");
     LogChange("partitions.expired", expired);
   }
 

@@ -32,6 +32,8 @@ class TablePartitions {
   // Both must outlive this. `table` must come from `caller`, which checked the reader's role.
   TablePartitions(Caller& caller, const hive::CatalogTable& table);
 
+  // Whether its directories are its partitions, as in one that skepctl created.
+  bool IsListedFromDisk() const;
   std::string NameFor(const Strings& values) const;
   // These return partitions in the order of their names, and leave out those that do not exist.
   Strings Names(const Selection& selection);
@@ -66,8 +68,6 @@ class TablePartitions {
     std::string fields;
   };
 
-  // Whether its directories are its partitions, as in one that skepctl created.
-  bool IsListedFromDisk() const;
   Strings NamesOnDisk();
   std::vector<Entry> Fetch(Strings names);
   v1::SetPartitionsRequest RequestToSet(std::span<const hive::Partition> partitions);

@@ -5,7 +5,7 @@ import shutil
 import time
 
 from catalog_harness import CatalogTest, partition_of, text_table, write
-from events import events_after
+from events import events_after, message_of
 from harness import DaemonTest
 from launcher import wait_for
 
@@ -89,7 +89,27 @@ class Discovery(ManagerTest, CatalogTest):
         self.assertIn("1,old\n", self.trashed(self.location(name).parent))
 
 
-class Retention(ManagerTest, CatalogTest):
+class Announcements(ManagerTest, CatalogTest):
+    def test_directories_that_come_go_and_expire(self):
+        def told():
+            events = events_after(self.client, 0, eventTypeList=["ADD_PARTITION", "DROP_PARTITION"])
+            return [event.eventType[0] + one["p"] for event in events for one in message_of(event)["partitions"]]
+
+        self.ctl("sql", "CREATE DATABASE d; CREATE EXTERNAL TABLE d.e (s string) PARTITIONED BY (p int) STORED AS TEXTFILE "
+                        + properties("1d", **{"external.table.purge": "true"}))
+        for name in "p=1", "p=2":
+            write(self.location("d.e") / name, "a\n")
+        wait_for(lambda: told() == ["A1", "A2"], "the new partitions")
+        shutil.rmtree(self.location("d.e") / "p=1")
+        wait_for(lambda: told() == ["A1", "A2", "D1"], "the missing partition")
+        self.ctl("sql", f"ALTER TABLE d.e SET {properties('1s')}")
+        self.await_log("partitions.expired", "p=2")
+        self.assertEqual(told(), ["A1", "A2", "D1", "D2"])
+        done = self.try_ctl("trash", "list", "d.e")
+        self.assertIn(f"skepctl trash list {self.home}/warehouse/d.db`", done.stdout + done.stderr)
+
+
+class Retention(ManagerTest):
     """Without a Thrift endpoint."""
 
     def external(self, retention, **more):
@@ -107,8 +127,6 @@ class Retention(ManagerTest, CatalogTest):
         for name in gone:
             self.await_log("partitions.expired", f"{name}/p=1")
             self.assertEqual(self.partitions(name), [])
-            events = events_after(self.client, 0, tableNames=[name.split(".")[1]])
-            self.assertEqual(events[-1].eventType, "DROP_PARTITION")
         self.await_pass()
         self.assertEqual([text for text in self.trashed(self.home / "warehouse/d.db") if text != "old\n"],
                          sorted(f"{name}\n" for name in gone))

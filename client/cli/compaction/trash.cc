@@ -41,6 +41,13 @@ absl::StatusOr<std::string> ResolveTrashTarget(Run& run, const std::string& targ
     if (table.location.empty())
       return absl::NotFoundError(target + " is a view, which has no files and no trash");
     dir = PartitionDirectory(table.location, resource->partition);
+    if (table.kind == TableKindName(TableKind::kExternal) && !table.partition_columns.empty()) {
+      run.Say(
+          "note: dropped and expired partitions of an external table are in the batches of "
+          "`skepctl trash list " +
+          Printable(fs::ParentPath(table.location)) +
+          "`; to get one back, move its directory out of the batch");
+    }
   }
   return run.io().fs.Canonical(dir);
 }
