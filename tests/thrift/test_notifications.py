@@ -163,6 +163,14 @@ class Generated(CatalogTest):
         self.assertGreater(worked, steps / 5)
 
 
+class FirstLog(LogTest):
+    daemon_options = ("--notifications.retention", "0s")
+
+    def test_earlier_changes_are_noticed(self):
+        self.restart_with()
+        self.refuses("WATCH_TOO_OLD", events_after, self.last)
+
+
 class Settings(LogTest):
     def assert_behind(self):
         """Then does what the error says."""
@@ -191,8 +199,11 @@ class Settings(LogTest):
         self.refuses("keeps no notification log", events_after, self.last)
         self.assertEqual(self.client.get_config_value("hive.metastore.dml.events", ""), "false")
         self.create("k int")
+        meanwhile = current_id(self.client)
+        self.create("k int")
         self.restart_with()
         self.assertEqual(self.client.get_config_value("hive.metastore.dml.events", ""), "true")
+        self.refuses("WATCH_TOO_OLD", events_after, meanwhile)
         self.assert_behind()
 
     def test_a_restore_is_noticed(self):

@@ -156,6 +156,8 @@ std::vector<NotificationRow> NotificationLog::RowsWithCommitOf(TxnId txn) const 
 }
 
 void NotificationLog::Load(const StoredState& stored) {
+  // What was created before the first log counts as an event that is gone.
+  if (stored.counters.next_table > TableId(1) || !stored.databases.empty()) open_.first_id = 2;
   for (const auto& [id, row] : stored.notifications) {
     Effects already_stored;
     PutRow(row, already_stored);

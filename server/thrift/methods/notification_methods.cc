@@ -75,8 +75,10 @@ void NotificationMethods::CheckMayReadEvents(Text database) {
 
 void NotificationMethods::get_current_notificationEventId(
     hive::CurrentNotificationEventId& result) {
-  result.eventId =
-      caller_.Read([](const state::State& state) { return state.notifications().last_id(); });
+  // Without a log, it is an id from which no later log continues.
+  result.eventId = caller_.Read([](const state::State& state) {
+    return state.notifications().enabled() ? state.notifications().last_id() : 0;
+  });
 }
 
 void NotificationMethods::get_next_notification(hive::NotificationEventResponse& result,
@@ -88,6 +90,7 @@ void NotificationMethods::get_next_notification(hive::NotificationEventResponse&
   EventBuilder builder({caller_.abilities(),
                         environment.roots.empty() ? "" : environment.roots.front(),
                         environment.gzip_events});
+  result.events.reserve(std::clamp(given.maxEvents, 0, Caller::kPageSize));
   size_t bytes = 0;
   ForEachNotification(caller_, given.lastEvent, [&](int64_t first, const Notification& one) {
     if ((given.__isset.catName && !HasCatalog(one)) ||
