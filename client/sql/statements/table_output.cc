@@ -45,6 +45,26 @@ absl::Status CheckLayoutIsCurrent(const Context& context, const client::TableInf
                    {{"table", table.name.ToString()}});
 }
 
+absl::Status TellServer(const Context& context,
+                        const client::TableInfo& table,
+                        const std::vector<StoredPartition>& added,
+                        const std::vector<Delivery>& deliveries,
+                        bool replace) {
+  using Kind = client::FileChange::Kind;
+  std::vector<client::FileChange> changes;
+  if (HasCatalogPartitions(table.properties) && !table.temporary) {
+    SKEP_RETURN_IF_ERROR(client::ChangePartitions(context.session(), table.name, added));
+  } else if (table.partitioned()) {
+    for (const StoredPartition& one : added) changes.push_back({Kind::kAdd, one.name});
+  }
+  for (const auto& [directory, partition, files] : deliveries) {
+    if (replace || !files.empty())
+      changes.push_back({replace ? Kind::kOverwrite : Kind::kInsert, partition, files});
+  }
+  Announce(context, table, changes);
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 TableOutput::TableOutput(Context& context,
@@ -183,19 +203,7 @@ absl::Status TableOutput::Publish() {
                     "the write is partly done, and the other old and new files are in " +
                         std::exchange(staging_, ""));
   }
-  using Kind = client::FileChange::Kind;
-  std::vector<client::FileChange> changes;
-  if (HasCatalogPartitions(table_.properties) && !table_.temporary) {
-    SKEP_RETURN_IF_ERROR(client::ChangePartitions(context_.session(), table_.name, added));
-  } else if (table_.partitioned()) {
-    for (const StoredPartition& one : added) changes.push_back({Kind::kAdd, one.name});
-  }
-  for (const auto& [directory, partition, files] : deliveries) {
-    if (replace || !files.empty())
-      changes.push_back({replace ? Kind::kOverwrite : Kind::kInsert, partition, files});
-  }
-  Announce(context_, table_, changes);
-  return absl::OkStatus();
+  return TellServer(context_, table_, added, deliveries, replace);
 }
 
 absl::Status TableOutput::CreateEmptyPartition() {

@@ -41,14 +41,21 @@ absl::StatusOr<state::TableDefinition> ReadDefinition(const v1::UpdateTableReque
   return definition;
 }
 
-absl::StatusOr<state::FileChange> ReadFileChange(const v1::FileChange& given) {
+absl::Status ReadFileChanges(const v1::UpdateTableRequest& request,
+                             std::vector<state::FileChange>& changes) {
   using enum state::Notification::Type;
   constexpr std::array kTypes = {kInsert, kOverwrite, kTruncate, kAddPartitions, kDropPartitions};
-  SKEP_RETURN_IF_ERROR(wire::CheckCount("file_changes.kind", given.kind(), 1, kTypes.size()));
-  SKEP_ASSIGN_OR_RETURN(std::string partition,
-                        wire::PartitionFromProto(given.partition(), "file_changes.partition"));
-  return state::FileChange{
-      kTypes[given.kind() - 1], std::move(partition), {given.files().begin(), given.files().end()}};
+  SKEP_RETURN_IF_ERROR(wire::CheckCount(
+      "file_changes", request.file_changes_size(), 0, wire::kMaxPartitionsPerCall));
+  for (const v1::FileChange& given : request.file_changes()) {
+    SKEP_RETURN_IF_ERROR(wire::CheckCount("file_changes.kind", given.kind(), 1, kTypes.size()));
+    SKEP_ASSIGN_OR_RETURN(std::string partition,
+                          wire::PartitionFromProto(given.partition(), "file_changes.partition"));
+    changes.push_back({kTypes[given.kind() - 1],
+                       std::move(partition),
+                       {given.files().begin(), given.files().end()}});
+  }
+  return absl::OkStatus();
 }
 
 absl::StatusOr<state::ChangeTable> ReadUpdate(const v1::UpdateTableRequest& request) {
@@ -78,11 +85,6 @@ absl::StatusOr<state::ChangeTable> ReadUpdate(const v1::UpdateTableRequest& requ
   SKEP_ASSIGN_OR_RETURN(
       command.attachments,
       wire::FromProto(request.attachments(), wire::AttachedTo::kOwnerOrPartitions));
-  SKEP_RETURN_IF_ERROR(wire::CheckCount(
-      "file_changes", request.file_changes_size(), 0, wire::kMaxPartitionsPerCall));
-  for (const v1::FileChange& change : request.file_changes()) {
-    SKEP_ASSIGN_OR_RETURN(command.file_changes.emplace_back(), ReadFileChange(change));
-  }
   if (request.has_definition()) {
     SKEP_ASSIGN_OR_RETURN(command.definition, ReadDefinition(request));
   }
@@ -95,6 +97,7 @@ absl::Status UpdateTable(const Dependencies& d,
                          v1::UpdateTableResponse* response) {
   SKEP_ASSIGN_OR_RETURN(const TableName name, wire::FromProto(request.name(), "name"));
   SKEP_ASSIGN_OR_RETURN(state::ChangeTable command, ReadUpdate(request));
+  SKEP_RETURN_IF_ERROR(ReadFileChanges(request, command.file_changes));
   if (command.definition) {
     SKEP_ASSIGN_OR_RETURN(const state::TableInfo before, context.state.GetTable(name));
     std::string& location = command.definition->location;

@@ -125,6 +125,16 @@ absl::Status ApplyUpdate(const Registry& registry, const TableUpdate& update, Ta
   return ChangeConstraints(registry, update, table);
 }
 
+absl::Status CheckNamedPartitions(const Registry& registry,
+                                  const TableRow& table,
+                                  const ChangeTable& command) {
+  for (const Attachment& attachment : command.attachments)
+    SKEP_RETURN_IF_ERROR(CheckAttachable(registry, table, attachment.partition));
+  for (const FileChange& change : command.file_changes)
+    SKEP_RETURN_IF_ERROR(CheckFileChange(registry, table, change));
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 void State::Impl::ReplaceTable(TableRow row, Now now, Unit& unit) {
@@ -173,10 +183,7 @@ absl::Status State::UpdateTable(const TableName& name,
     SKEP_RETURN_IF_ERROR(CheckNotReplica(*found, "alter"));
   SKEP_RETURN_IF_ERROR(ApplyUpdate(registry, update, table));
   if (command.definition) SKEP_RETURN_IF_ERROR(Redefine(*impl_, *command.definition, table));
-  for (const Attachment& attachment : command.attachments)
-    SKEP_RETURN_IF_ERROR(CheckAttachable(registry, table, attachment.partition));
-  for (const FileChange& change : command.file_changes)
-    SKEP_RETURN_IF_ERROR(CheckFileChange(registry, table, change));
+  SKEP_RETURN_IF_ERROR(CheckNamedPartitions(registry, table, command));
   impl_->recorder.AddFileChanges(table.id, command.file_changes, unit);
   const std::vector<Column> former_columns = found->schema.columns;
   if (command.definition) {
