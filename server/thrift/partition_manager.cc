@@ -85,6 +85,11 @@ class ManagedTable {
   }
 
   // As in Hive, a directory whose name is no valid partition is skipped.
+  bool IsStray(Text name) const {
+    const absl::StatusOr<PartitionSpec> spec = ParsePartition(name);
+    return !spec.ok() || !CheckPartitionValues(*spec, table_.schema.partition_columns).ok();
+  }
+
   void AddDirectories(const std::vector<StoredPartition>& listed) {
     const std::vector<Column>& keys = table_.schema.partition_columns;
     std::set<std::string> known;  // names and directories
@@ -99,8 +104,7 @@ class ManagedTable {
     Partitions found;
     for (Text name : names) {
       const std::string directory = PartitionDirectory(table_.location, name);
-      const absl::StatusOr<PartitionSpec> spec = ParsePartition(name);
-      if (!spec.ok() || !CheckPartitionValues(*spec, keys).ok() || known.contains(directory) ||
+      if (IsStray(name) || known.contains(directory) ||
           !known.insert(NormalizePartitionName(name, keys)).second)
         continue;
       found.push_back(partitions_.LikeTable(Check(hive::PartitionValuesOf(name))));
@@ -139,13 +143,15 @@ class ManagedTable {
     for (const Attachment& one : marks)
       announced.insert(one.key.substr(std::size(kAnnouncedKey) - 1));
     Strings added = partitions_.Names({});
-    std::erase_if(added, [&](Text name) { return announced.erase(name) > 0; });
+    std::erase_if(added, [&](Text name) { return announced.erase(name) > 0 || IsStray(name); });
     const Strings gone(announced.begin(), announced.end());
     if (!gone.empty() && Check(fs_.List(table_.location)).empty()) return;  // it may be unmounted
     partitions_.Announce(v1::FileChange::KIND_DROP, gone);
     MarkAnnounced(gone, "");
+    LogChange("partitions.missing", gone);
     partitions_.Announce(v1::FileChange::KIND_ADD, added);
     MarkAnnounced(added, "true");
+    LogChange("partitions.discovered", added);
   }
 
   void MarkAnnounced(const Strings& names, Text value) {
@@ -211,7 +217,8 @@ class ManagedTable {
     const bool is_inside = fs::IsInside(table_.location, DirectoryOf(partition));
     // A partition whose directory stays would only be found again.
     if (is_inside && !OwnsFiles(table_)) return false;
-    if (!HasCatalogPartitions(table_.properties) && HasOnlyNewFiles(partition, retention))
+    if (!HasCatalogPartitions(table_.properties) &&
+        (IsStray(partition.name) || HasOnlyNewFiles(partition, retention)))
       return false;
     return !is_inside || MayRemovePartition(caller_, table_, partition);
   }

@@ -67,7 +67,7 @@ class Roles(EndpointTest):
         self.assertEqual(self.data_files(directory), [])
         audited = re.findall(rf'audit action=UpdateTable user=(\w+) .*name={name}"? outcome=(\w+)', (self.home / "log").read_text())
         # Emptying the directory is one entry, and erasing the statistics another.
-        self.assertEqual(audited, [("rita", "PERMISSION_DENIED"), ("will", "OK"), ("will", "OK")])
+        self.assertEqual(audited, [("rita", "PERMISSION_DENIED"), *[("will", "OK")] * 3])  # files, event, statistics
 
     def test_a_role_on_one_database_gives_nothing_on_another(self):
         for table in ("own.t", "shared.t", "secret.t"):

@@ -97,7 +97,7 @@ class Announcements(ManagerTest, CatalogTest):
 
         self.ctl("sql", "CREATE DATABASE d; CREATE EXTERNAL TABLE d.e (s string) PARTITIONED BY (p int) STORED AS TEXTFILE "
                         + properties("1d", **{"external.table.purge": "true"}))
-        for name in "p=1", "p=2":
+        for name in "p=abc", "p=1", "p=2":
             write(self.location("d.e") / name, "a\n")
         wait_for(lambda: told() == ["A1", "A2"], "the new partitions")
         shutil.rmtree(self.location("d.e") / "p=1")
@@ -105,6 +105,7 @@ class Announcements(ManagerTest, CatalogTest):
         self.ctl("sql", f"ALTER TABLE d.e SET {properties('1s')}")
         self.await_log("partitions.expired", "p=2")
         self.assertEqual(told(), ["A1", "A2", "D1", "D2"])
+        self.assertTrue((self.location("d.e") / "p=abc").exists())
         done = self.try_ctl("trash", "list", "d.e")
         self.assertIn(f"skepctl trash list {self.home}/warehouse/d.db`", done.stdout + done.stderr)
 
