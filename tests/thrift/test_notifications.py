@@ -85,8 +85,9 @@ class Events(LogTest):
         self.client.add_partition(partition_of(parts, "a"))
         for table in flat, parts:
             self.client.truncate_table("d", table.tableName, None)
-        messages = self.expect("CREATE_TABLE CREATE_TABLE ADD_PARTITION ALTER_TABLE ALTER_PARTITION")
-        self.assertEqual([one["isTruncateOp"] for one in messages[3:]], ["true", "true"])
+        events = [one for one in events_after(self.client, self.last) if message_of(one).get("isTruncateOp") == "true"]
+        self.assertEqual([(one.eventType, one.tableName) for one in events],
+                         [("ALTER_TABLE", flat.tableName), ("ALTER_PARTITION", parts.tableName)])
 
     def test_fired_events_and_filters(self):
         table = self.define(text_table(name := self.new_name(), keys="p"))
