@@ -49,7 +49,7 @@ class Discovery(ManagerTest, CatalogTest):
         table.partitionKeys[0].type = "int"
         table, top = self.define(table), self.location(name)
         self.client.create_table(text_table(other := self.new_name(), keys=["p"], EXTERNAL="TRUE"))
-        self.client.add_partitions([partition_of(table, "7", write(top / "p=8", "7,a\n")),
+        self.client.add_partitions([partition_of(table, "7", top / "p=8"),
                                     partition_of(table, "9", self.home / "warehouse/unmounted/p=9")])
         shutil.rmtree(self.home / "warehouse/unmounted")
         for directory in "p=1", "P=2", "p=x", "q=1", "_temporary", "p=07":
