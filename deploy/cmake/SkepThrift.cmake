@@ -25,7 +25,7 @@ function(skep_thrift_library target name)
   set(source "${out}/${name}_types.cpp")
   set(header "${out}/${name}_types.h")
   set(trim)
-  if(ARG_SERVER OR ARG_CLIENT)  # a service file declares no structures
+  if(ARG_SERVER OR ARG_CLIENT)
     set(source "${out}/${ARG_SERVER}${ARG_CLIENT}.cpp")
     list(APPEND header "${out}/${ARG_SERVER}${ARG_CLIENT}.h")
     # Thrift always generates both sides. These are the endings of the other side's classes.
@@ -34,6 +34,9 @@ function(skep_thrift_library target name)
       set(unused "ConcurrentClient|Processor|ProcessorFactory|_args|_result")
     endif()
     set(trim COMMAND sed -E -i "/^[^ ].*(${unused})::/,/^}/d" "${source}")
+    if(ARG_SERVER)  # only its file declares structures too
+      list(APPEND source "${out}/${name}_types.cpp")
+    endif()
   endif()
   add_custom_command(
     OUTPUT ${source} ${header}

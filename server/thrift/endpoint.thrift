@@ -3,11 +3,17 @@
 
 include "hive.thrift"
 cpp_include "proto/hive/packed_partition.h"
+cpp_include "server/thrift/events/deferred_event.h"
 
 namespace cpp skep.hive
 namespace py hive_endpoint
 
 typedef list<hive.Partition> cpp_type "std::vector<PackedPartition>" PackedPartitions
+
+// Hive's NotificationEventResponse.
+struct DeferredEvents {
+  1: required list<hive.NotificationEvent> cpp_type "std::vector<DeferredEvent>" events
+}
 
 service MetastoreService {
   // ---- Connection ----
@@ -29,7 +35,7 @@ service MetastoreService {
 
   // ---- Notifications ----
   hive.CurrentNotificationEventId get_current_notificationEventId()
-  hive.NotificationEventResponse get_next_notification(1: hive.NotificationEventRequest rqst)
+  DeferredEvents get_next_notification(1: hive.NotificationEventRequest rqst)
   hive.NotificationEventsCountResponse get_notification_events_count(1: hive.NotificationEventsCountRequest rqst)
   hive.FireEventResponse fire_listener_event(1: hive.FireEventRequest rqst)
   list<hive.WriteEventInfo> get_all_write_event_info(1: hive.GetAllWriteEventInfoRequest request)

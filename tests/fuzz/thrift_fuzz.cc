@@ -92,13 +92,16 @@ int FuzzToken(const uint8_t* data, size_t size) {
 int FuzzNotifications(const uint8_t* data, size_t size) {
   const auto block = state::DecodeBlock(AsText(data, size));
   if (!block) return 0;
-  thrift::EventBuilder builder({});
-  try {
-    for (const state::Notification& one : *block) {
-      for (int64_t i = 0; i < one.events(); ++i) builder.Build(one, i);
+  thrift::EventBuilder builder({.default_location = [](const std::string& name) { return name; }});
+  for (const state::Notification& one : *block) {
+    for (int64_t i = 0; i < one.events(); ++i) {
+      try {
+        builder.Prepare(one, i);
+      } catch (const hive::MetaException&) {
+        return 0;
+      }
+      builder.Build(one, i);  // must not throw
     }
-  } catch (const hive::MetaException&) {
-    return 0;
   }
   return 0;
 }

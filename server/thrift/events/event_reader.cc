@@ -23,7 +23,7 @@ std::vector<state::Notification> NotificationsIn(const NotificationRow& row) {
 
 void ForEachNotification(Caller& caller,
                          int64_t id,
-                         absl::FunctionRef<bool(int64_t, const state::Notification&)> visit) {
+                         absl::FunctionRef<bool(int64_t, state::Notification&)> visit) {
   id = std::max<int64_t>(id, 0);
   int64_t last = INT64_MAX;
   do {
@@ -33,9 +33,10 @@ void ForEachNotification(Caller& caller,
     }));
     for (const NotificationRow& row : rows) {
       int64_t first = row.first_id;
-      for (const state::Notification& one : NotificationsIn(row)) {
-        if (first + one.events() - 1 > id && !visit(first, one)) return;
-        first += one.events();
+      for (state::Notification& one : NotificationsIn(row)) {
+        const int64_t next = first + one.events();
+        if (next - 1 > id && !visit(first, one)) return;
+        first = next;
       }
       id = row.first_id + row.count - 1;
     }

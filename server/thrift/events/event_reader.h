@@ -17,7 +17,7 @@ namespace skep::thrift {
 // `visit` returns false or the log's end at the time of the call is reached.
 void ForEachNotification(Caller& caller,
                          int64_t id,
-                         absl::FunctionRef<bool(int64_t, const state::Notification&)> visit);
+                         absl::FunctionRef<bool(int64_t, state::Notification&)> visit);
 
 // Empty if the log has no commit of the transaction.
 std::vector<state::Notification::Write> CommittedWritesOf(Caller& caller, TxnId txn);

@@ -4,6 +4,7 @@
 
 #include <iterator>
 #include <set>
+#include <span>
 #include <utility>
 
 #include "proto/hive/attachments.h"
@@ -12,7 +13,6 @@
 #include "server/thrift/exceptions.h"
 #include "storage/base/check.h"
 #include "storage/base/text.h"
-#include "storage/fs/file_system.h"
 
 namespace skep::thrift {
 namespace {
@@ -50,6 +50,11 @@ std::string KeyValuesOf(const std::string& partition, const TableRow& table) {
 }
 
 const char* FlagText(bool value) { return value ? "true" : "false"; }
+
+bool IsOfDatabase(EventType type) {
+  return type == EventType::kCreateDatabase || type == EventType::kAlterDatabase ||
+         type == EventType::kDropDatabase;
+}
 
 std::string Gzip(std::string text) {
   constexpr int kWindowWithGzipHeader = 15 + 16;
@@ -106,6 +111,36 @@ std::string TableJson(const hive::CatalogTable& table, const ClientAbilities& cl
   return ThriftJson(result);
 }
 
+size_t EventBuilder::Prepare(const state::Notification& notification, size_t index) {
+  // Of JSON over the stored form: the class names of a descriptor, and the quoting of each field.
+  constexpr size_t kFixedBytes = 250;
+  constexpr size_t kExpansion = 4;
+  const state::Notification& one = notification;
+  if (!HasCatalog(one)) return kFixedBytes * (1 + one.txns.size() / 8 + one.writes.size());
+  if (IsOfDatabase(one.type)) {
+    Intact(state::DecodeDatabaseImage(one.image));
+  } else if (one.image.empty() || one.image != checked_image_) {
+    Intact(state::DecodeTableImage(one.image));
+    checked_image_ = one.image;
+  }
+  if (one.type == EventType::kAlterDatabase) Intact(state::DecodeDatabaseImage(one.former_image));
+  if (one.type == EventType::kAlterTable) Intact(state::DecodeTableImage(one.former_image));
+  size_t descriptor = one.image.size();
+  for (const auto& [key, value] : one.attachments) descriptor = std::max(descriptor, value.size());
+  size_t bytes = kFixedBytes + one.image.size() + one.former_image.size();
+  const std::span all(one.partitions);
+  for (const auto& partition : one.events() == 1 ? all : all.subspan(index, 1)) {
+    for (const state::PartitionImage* image : {&partition.image, &partition.former}) {
+      if (image->name.empty()) continue;
+      Check(hive::PartitionValuesOf(image->name));
+      bytes += kFixedBytes + descriptor + image->name.size() + image->fields.size();
+    }
+    for (const std::string& file : partition.files) bytes += file.size();
+    for (const auto& [key, value] : partition.parameters) bytes += key.size() + value.size();
+  }
+  return kExpansion * bytes;
+}
+
 hive::NotificationEvent EventBuilder::Build(const state::Notification& notification, size_t index) {
   notification_ = &notification;
   hive::NotificationEvent event;
@@ -119,7 +154,7 @@ hive::NotificationEvent EventBuilder::Build(const state::Notification& notificat
   message_.Add("timestamp", event.eventTime);
   if (!HasCatalog(notification)) {
     AddTransaction();
-  } else if (notification.type <= EventType::kDropDatabase) {
+  } else if (IsOfDatabase(notification.type)) {
     AddDatabase();
   } else {
     AddTable(index);
@@ -164,8 +199,7 @@ void EventBuilder::AddTransaction() {
 
 std::string EventBuilder::DatabaseJson(std::string_view image) const {
   auto [row, fields] = Intact(state::DecodeDatabaseImage(image));
-  if (row.location.empty() && !options_.warehouse.empty())
-    row.location = fs::JoinPath(options_.warehouse, row.name + ".db");
+  if (row.location.empty()) row.location = options_.default_location(row.name);
   return ThriftJson(
       hive::FromCatalog(hive::CatalogDatabase{row, FieldsOrNone<hive::Database>(fields)}));
 }
@@ -212,7 +246,8 @@ std::string EventBuilder::PartitionJson(const state::PartitionImage& image) {
     codec_.emplace(
         table_,
         [this](const std::string& key) {
-          return PropertyIgnoreCase(notification_->attachments, key);
+          const auto found = notification_->attachments.find(key);
+          return found == notification_->attachments.end() ? "" : found->second;
         },
         options_.client.MayLocate(table_.row.kind));
   }

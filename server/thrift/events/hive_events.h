@@ -3,6 +3,7 @@
 // Notifications as the events of Hive's DbNotificationListener.
 
 #include <cstddef>
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -21,18 +22,21 @@ bool HasCatalog(const state::Notification& notification);
 
 std::string TableJson(const hive::CatalogTable& table, const ClientAbilities& client);
 
-// Makes the events of one reply. Throws MetaException for a damaged notification.
+// Makes the events of one reply.
 class EventBuilder {
  public:
   struct Options {
-    ClientAbilities client;
-    std::string warehouse;  // has the databases without a location; may be empty
+    ClientAbilities client = {};
+    std::function<std::string(const std::string& database)> default_location;
     bool gzip = false;
   };
 
   explicit EventBuilder(Options options) : options_(std::move(options)) {}
 
-  // Without its id.
+  // Returns the event's approximate size. Throws MetaException for a damaged notification, which
+  // could not be reported once the reply has begun.
+  size_t Prepare(const state::Notification& notification, size_t index);
+  // A prepared event, without its id.
   hive::NotificationEvent Build(const state::Notification& notification, size_t index);
 
  private:
@@ -44,6 +48,7 @@ class EventBuilder {
   std::string PartitionJson(const state::PartitionImage& image);
 
   const Options options_;
+  std::string checked_image_;
   const state::Notification* notification_ = nullptr;
   JsonObject message_;
   PartitionWriter partition_writer_;

@@ -1,6 +1,7 @@
 #include "server/thrift/methods/notification_methods.h"
 
 #include <algorithm>
+#include <memory>
 #include <optional>
 #include <set>
 #include <utility>
@@ -81,27 +82,32 @@ void NotificationMethods::get_current_notificationEventId(
   });
 }
 
-void NotificationMethods::get_next_notification(hive::NotificationEventResponse& result,
+void NotificationMethods::get_next_notification(hive::DeferredEvents& result,
                                                 const hive::NotificationEventRequest& given) {
   const std::string database = DatabaseName(DatabaseOf(given));
   CheckMayReadEvents(database);
   const std::set<std::string> tables = LowerCaseSet(given.tableNames);
   const Environment& environment = caller_.environment();
-  EventBuilder builder({caller_.abilities(),
-                        environment.roots.empty() ? "" : environment.roots.front(),
-                        environment.gzip_events});
+  const auto builder = std::make_shared<EventBuilder>(EventBuilder::Options{
+      caller_.abilities(),
+      [&environment](Text name) { return environment.DefaultLocationOf(name); },
+      environment.gzip_events});
   result.events.reserve(std::clamp(given.maxEvents, 0, Caller::kPageSize));
   size_t bytes = 0;
-  ForEachNotification(caller_, given.lastEvent, [&](int64_t first, const Notification& one) {
+  ForEachNotification(caller_, given.lastEvent, [&](int64_t first, Notification& one) {
     if ((given.__isset.catName && !HasCatalog(one)) ||
         (!database.empty() && one.name.database != database) ||
         (!tables.empty() && !tables.contains(one.name.table)))
       return true;
-    for (int64_t i = 0; i < one.events(); ++i) {
-      if (first + i <= given.lastEvent || !IsWantedType(given, EventTypeOf(one, i))) continue;
-      hive::NotificationEvent& event = result.events.emplace_back(builder.Build(one, i));
-      event.eventId = first + i;
-      bytes += sizeof(event) + event.message.size();
+    const auto kept = std::make_shared<const Notification>(std::move(one));
+    for (int64_t i = 0; i < kept->events(); ++i) {
+      if (first + i <= given.lastEvent || !IsWantedType(given, EventTypeOf(*kept, i))) continue;
+      bytes += builder->Prepare(*kept, i);
+      result.events.emplace_back([=] {
+        hive::NotificationEvent event = builder->Build(*kept, i);
+        event.eventId = first + i;
+        return event;
+      });
       if (std::ssize(result.events) == given.maxEvents || bytes >= kMostEventBytes) return false;
     }
     return true;

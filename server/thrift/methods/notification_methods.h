@@ -12,7 +12,7 @@ class NotificationMethods : public virtual hive::MetastoreServiceIf {
   NotificationMethods(Caller& caller, Backend& backend) : caller_(caller), backend_(backend) {}
 
   void get_current_notificationEventId(hive::CurrentNotificationEventId& result) override;
-  void get_next_notification(hive::NotificationEventResponse& result,
+  void get_next_notification(hive::DeferredEvents& result,
                              const hive::NotificationEventRequest& given) override;
   void get_notification_events_count(hive::NotificationEventsCountResponse& result,
                                      const hive::NotificationEventsCountRequest& given) override;
