@@ -184,7 +184,11 @@ absl::Status State::UpdateTable(const TableName& name,
   SKEP_RETURN_IF_ERROR(ApplyUpdate(registry, update, table));
   if (command.definition) SKEP_RETURN_IF_ERROR(Redefine(*impl_, *command.definition, table));
   SKEP_RETURN_IF_ERROR(CheckNamedPartitions(registry, table, command));
-  impl_->recorder.AddFileChanges(table.id, command.file_changes, unit);
+  impl_->recorder.AddFileChanges(table.id, command.file_changes);
+  for (const FileChange& change : command.file_changes) {
+    if (change.type == Notification::Type::kDropPartitions)
+      impl_->attachments.EraseAll(table.id, change.partition, unit);
+  }
   const std::vector<Column> former_columns = found->schema.columns;
   if (command.definition) {
     ApplyDefinition(*impl_, table.id, *command.definition, unit);

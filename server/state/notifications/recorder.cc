@@ -92,7 +92,7 @@ void Recorder::Watch(TableId table, const std::string& scope) {
     entry->second = ImageOf(table, scope);
 }
 
-void Recorder::AddFileChanges(TableId table, const std::vector<FileChange>& changes, Unit& unit) {
+void Recorder::AddFileChanges(TableId table, const std::vector<FileChange>& changes) {
   if (!s_.notifications.enabled()) return;
   for (const FileChange& change : changes) {
     if (change.type >= Type::kInsert) {
@@ -102,7 +102,6 @@ void Recorder::AddFileChanges(TableId table, const std::vector<FileChange>& chan
     Watch(table, change.partition);
     if (change.type != Type::kDropPartitions) continue;
     WatchTable(table).removed_directories.insert(change.partition);
-    s_.attachments.EraseAll(table, change.partition, unit);
   }
 }
 

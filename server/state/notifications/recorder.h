@@ -20,7 +20,7 @@ class Recorder {
 
   // The command may be about to create, change or drop the object; see BeforeChange.
   void Watch(TableId table, const std::string& scope);
-  void AddFileChanges(TableId table, const std::vector<FileChange>& changes, Unit& unit);
+  void AddFileChanges(TableId table, const std::vector<FileChange>& changes);
   void EndCommand(Timestamp now, Unit& unit);
 
  private:

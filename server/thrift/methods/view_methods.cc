@@ -16,6 +16,7 @@ std::vector<hive::Table> ViewMethods::ViewsForRewriting(Text database) {
     const auto found = caller_.FindTable(name.database, name.table);
     if (!found || !IsHiveView(found->row.properties)) continue;
     hive::Table view = hive::FromCatalog(*found);
+    if (!caller_.abilities().MayLocate(row.kind)) hive::WithholdLocation(name, view.sd);
     DescribeBuild(caller_, found->row, view);
     if (view.rewriteEnabled) views.push_back(std::move(view));
   }
