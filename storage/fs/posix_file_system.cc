@@ -122,7 +122,7 @@ absl::Status PosixFileSystem::CreateDirectories(const std::string& dir) {
   int error = 0;
   if (access_ == NewFileAccess::kInherit) {
     error = MakeDirectoryLikeParent(entry);
-  } else if (::mkdirat(entry.fd(), entry.name(), 0777) != 0) {
+  } else if (::mkdirat(entry.fd(), entry.name(), 0770) != 0) {  // backups hold tokens
     error = errno;
   }
   // Somebody else may make it at the same moment: that is as good.

@@ -66,6 +66,11 @@ class ReloadTest(SqlTest):
         wait_for(lambda: "log.reopen_failed" in old.read_text(), "the error in the old log")
         self.reload("", "config.reloaded")
 
+    def test_a_new_backup_directory_is_private(self):
+        self.reload(f'[backup]\ndirectory = "{self.home}/new"\n', "config.reloaded")
+        self.ctl("backup")
+        self.assertEqual((self.home / "new").stat().st_mode & 0o007, 0)
+
     def test_an_unusable_backup_directory_is_named(self):
         self.reload(f'[backup]\ndirectory = "{self.home}/log/below"\n', "config.reloaded")
         self.fails("check backup.directory", "backup")
