@@ -115,6 +115,8 @@ class Statements(Spark):
         self.sql("CREATE TABLE sales.t USING parquet AS SELECT 1 k")
         self.assertTrue(self.data_files(location / "t"))
         self.assert_refused("SCHEMA_NOT_EMPTY", "DROP DATABASE sales")
+        self.assert_refused("set external.table.purge=false", "DROP DATABASE sales CASCADE")
+        self.sql("ALTER TABLE sales.t SET TBLPROPERTIES ('external.table.purge' = 'false')")
         self.sql("DROP DATABASE sales CASCADE")
         self.assertEqual(self.sql("SHOW DATABASES LIKE 'sales'"), [])
 
