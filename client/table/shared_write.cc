@@ -19,7 +19,6 @@ namespace {
 
 constexpr char kTicketKind[] = "skepWrite";
 constexpr char kResultKind[] = "skepTask";
-constexpr std::string_view kOpenMarker = "_open";  // an object store has no empty directories
 
 // Plays the server for a task's one statement.
 class TaskTransaction final : public LocalTables {
@@ -99,7 +98,7 @@ absl::StatusOr<std::unique_ptr<SharedWrite>> SharedWrite::Open(
       fs::JoinPath(write.table.location, acid::CompactorTempDirName(shared->core_->id()));
   SKEP_RETURN_IF_ERROR(shared->fs_.CreateDirectories(shared->staging_));
   SKEP_RETURN_IF_ERROR(
-      fs::WriteSmallFile(shared->fs_, fs::JoinPath(shared->staging_, kOpenMarker), ""));
+      fs::WriteSmallFile(shared->fs_, fs::JoinPath(shared->staging_, table::kOpenMarker), ""));
   shared->ticket_ = EncodeTicket(write, shared->staging_, user);
   return shared;
 }
@@ -125,9 +124,12 @@ absl::Status SharedWrite::Adopt(std::string_view result, std::vector<int64_t>* t
          json.at("files").get<std::map<std::string, FileSizes>>()) {
       for (const auto& [name, size] : files) {
         const std::string path = fs::JoinPath(PartitionDirectory(attempt, partition), name);
-        SKEP_RETURN_IF_ERROR(statement_->Adopt(
-            partition,
-            {path, size, json.at("statement"), FindChecksum(checksums[partition], name)}));
+        SKEP_RETURN_IF_ERROR(statement_->Adopt(partition,
+                                               {path,
+                                                size,
+                                                json.at("statement"),
+                                                FindChecksum(checksums[partition], name),
+                                                fs::BaseName(name)}));
       }
     }
     return absl::OkStatus();
@@ -163,7 +165,7 @@ absl::StatusOr<std::unique_ptr<TaskWriter>> TaskWriter::Open(std::string_view ti
   std::unique_ptr<TaskWriter> writer(new TaskWriter);
   writer->task_ = task;
   const std::string staging = write.table.location;
-  const absl::Status open = writer->fs_.Stat(fs::JoinPath(staging, kOpenMarker)).status();
+  const absl::Status open = writer->fs_.Stat(fs::JoinPath(staging, table::kOpenMarker)).status();
   if (absl::IsNotFound(open)) {
     return BadHandover(Printable(staging) +
                        " is missing: the write has ended, or this host lacks the table's mount");

@@ -9,7 +9,6 @@
 
 #include "client/table/conditions.h"
 #include "client/table/iceberg_table.h"
-#include "client/table/scan_options.h"
 #include "client/table/table_partitions.h"
 #include "client/table/warehouse_check.h"
 #include "storage/base/status_macros.h"
@@ -20,6 +19,7 @@
 #include "storage/model/errors.h"
 #include "storage/model/partition_value.h"
 #include "storage/table/inspect/unread_files.h"
+#include "storage/table/scan_options.h"
 #include "storage/table/source_errors.h"
 
 namespace skep::client {
@@ -131,7 +131,7 @@ absl::Status SnapshotScan::Configure(const SnapshotScanOptions& options) {
   }
   if (options.columns.empty() && !options.no_columns) columns_ = known;
 
-  SKEP_ASSIGN_OR_RETURN(scan_options_, ScanOptionsFor(table_, std::move(scan_options_)));
+  SKEP_ASSIGN_OR_RETURN(scan_options_, table::ScanOptionsFor(table_, std::move(scan_options_)));
   scan_options_.columns = NamesOfColumns(columns_);
   SKEP_ASSIGN_OR_RETURN(scan_options_.predicate, PredicateOf(options.where));
   if (scan_options_.predicate) {
@@ -220,8 +220,8 @@ absl::Status SnapshotScan::StartPartition() {
   }
   table::ScanOptions options = scan_options_;
   if (current().storage != PartitionStorage()) {
-    SKEP_ASSIGN_OR_RETURN(options,
-                          ScanOptionsFor(AsStoredIn(table_, current().storage), scan_options_));
+    SKEP_ASSIGN_OR_RETURN(
+        options, table::ScanOptionsFor(AsStoredIn(table_, current().storage), scan_options_));
   }
   SKEP_ASSIGN_OR_RETURN(options.record, TakeRecord());
   auto scan = table::Scan::Open(fs_, dir, write_ids_, visibility_, std::move(options));

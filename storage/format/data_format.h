@@ -5,6 +5,7 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -24,6 +25,16 @@ inline constexpr int64_t kReadBatchRows = 16384;
 // What the open files of one statement may buffer by default, however many partitions it writes to.
 inline constexpr uint64_t kWriteMemory = 256 << 20;
 
+// What another decoder must know to read a Parquet or Avro file as Skep does (stored_time.h).
+struct FileTraits {
+  std::optional<int64_t> rows = {};
+  std::optional<std::string> zone = {};  // empty: the table's; unset: timestamps are not shifted
+  bool legacy_zone = false;
+  bool hybrid_dates = false;
+  bool hybrid_timestamps = false;
+  bool hybrid_instants = false;
+};
+
 // Thread-compatible.
 class RowReader {
  public:
@@ -38,6 +49,7 @@ class RowReader {
   // Why the rows so far may not be what the user expects, as what follows the file's name; or
   // empty.
   virtual std::string warning() const { return ""; }
+  virtual FileTraits traits() const { return {}; }
 };
 
 // The destructor removes a file that was not closed. Thread-compatible.

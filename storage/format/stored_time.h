@@ -27,9 +27,13 @@ std::optional<int64_t> ConvertDayOf(int64_t micros, Convert convert) {
 inline constexpr char kWriterZoneKey[] = "writer.time.zone";
 inline constexpr char kLegacyZoneKey[] = "writer.zone.conversion.legacy";
 
+inline std::string DefaultZoneName(const Properties& properties) {
+  return std::string(TrimBlanks(PropertyIgnoreCase(properties, kTimeZoneProperty)));
+}
+
 // The zone in which the table's Hive runs. Errors: kInvalidRequest.
 inline absl::StatusOr<orc::WriterZone> DefaultZoneOf(const Properties& properties) {
-  const std::string name(TrimBlanks(PropertyIgnoreCase(properties, kTimeZoneProperty)));
+  const std::string name = DefaultZoneName(properties);
   auto zone = orc::WriterZone::Load(name);
   if (zone.ok()) return zone;
   return WrongPropertyValue(
@@ -37,11 +41,14 @@ inline absl::StatusOr<orc::WriterZone> DefaultZoneOf(const Properties& propertie
 }
 
 // `name` and `legacy` are the file's values for the two keys, or empty.
+inline bool IsLegacyZone(const std::string& name, const std::string& legacy) {
+  return legacy.empty() ? name.empty() : legacy == "true";
+}
 inline absl::StatusOr<orc::WriterZone> ZoneOfFile(const std::string& name,
                                                   const std::string& legacy,
                                                   const Properties& properties) {
   auto zone = name.empty() ? DefaultZoneOf(properties) : orc::WriterZone::Load(name);
-  if (!zone.ok() || (legacy.empty() ? name.empty() : legacy == "true")) return zone;
+  if (!zone.ok() || IsLegacyZone(name, legacy)) return zone;
   return zone->WithEarlyHistory();
 }
 

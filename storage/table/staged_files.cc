@@ -15,7 +15,9 @@ namespace {
 
 absl::Status CheckStaged(fs::FileSystem& fs, const StagedFile& file) {
   const absl::StatusOr<fs::FileInfo> info = fs.Stat(file.path);
-  if (info.ok() ? info->size == file.size : !absl::IsNotFound(info.status())) return info.status();
+  if (info.ok() ? info->kind == fs::EntryKind::kFile && info->size == file.size
+                : !absl::IsNotFound(info.status()))
+    return info.status();
   return CorruptError(file.path,
                       "is not here as its task wrote it; every host needs the same mounts");
 }
@@ -51,7 +53,7 @@ absl::StatusOr<FileSizes> MoveStagedFiles(fs::FileSystem& fs,
   std::map<std::string, std::vector<StagedFile>> by_path;
   std::map<std::string, int> copies;
   for (StagedFile& file : files) {
-    std::string path = fs::JoinPath(directory, fs::BaseName(file.path));
+    std::string path = fs::JoinPath(directory, file.name);
     if (const int copy = copies[path]++; copy > 0 && !have_row_ids)
       path += "_copy_" + std::to_string(copy);
     by_path[path].push_back(std::move(file));

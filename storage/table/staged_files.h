@@ -15,11 +15,15 @@
 
 namespace skep::table {
 
+// In that directory while it takes files. An object store has no empty directories.
+inline constexpr char kOpenMarker[] = "_open";
+
 struct StagedFile {
-  std::string path;  // its last part is the file's name in a delta or base
+  std::string path;
   int64_t size = 0;
   int32_t statement_id = 0;
   std::optional<uint32_t> checksum = {};
+  std::string name = {};  // in a delta or base
 };
 
 // Moves the files into `directory`, which is not synced, and returns their paths and sizes there.

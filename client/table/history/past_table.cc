@@ -5,23 +5,15 @@
 
 #include <fmt/format.h>
 
-#include "client/table/scan_options.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/compact/trash/past_scan.h"
 #include "storage/fs/root_markers.h"
 #include "storage/model/errors.h"
+#include "storage/table/scan_options.h"
 #include "storage/table/source_errors.h"
 
 namespace skep::client {
-namespace {
-
-bool IsLossOfFiles(const absl::Status& status) {
-  const ErrorReason reason = ReasonOf(status);
-  return reason == ErrorReason::kNotEnoughHistory || reason == ErrorReason::kMalformedDirectory ||
-         reason == ErrorReason::kCorruptFile || absl::IsNotFound(status);
-}
-
-}  // namespace
 
 PastTable::PastTable(std::shared_ptr<TransactionCore> core, fs::FileSystem& fs, PastVersion version)
     : core_(std::move(core)),
@@ -89,17 +81,8 @@ absl::StatusOr<std::unique_ptr<table::Scan>> PastTable::TryScan(
     const WriteIdSnapshot& write_ids,
     table::ScanOptions options) {
   const std::string dir = PartitionDirectory(version_.table.location, directories.partition());
-  SKEP_ASSIGN_OR_RETURN(const acid::Selection selection,
-                        options.selection ? *options.selection : directories.Select(write_ids));
-  options.selection = selection;
-  options.record = directories.RecordOf(selection);
   options.check_alive = [core = core_] { return core->CheckLease(); };
-  constexpr int kAttempts = 3;
-  for (int attempt = 1;; ++attempt) {
-    auto scan = table::Scan::Open(*files_, dir, write_ids, {AllTxnsVisible()}, options);
-    if (!IsLossOfFiles(scan.status()) || attempt == kAttempts) return scan;
-    SKEP_RETURN_IF_ERROR(files_->Refresh(dir));
-  }
+  return compact::OpenPastScan(*files_, dir, directories, write_ids, std::move(options));
 }
 
 absl::StatusOr<std::unique_ptr<table::Scan>> PastTable::OpenScan(
@@ -107,7 +90,7 @@ absl::StatusOr<std::unique_ptr<table::Scan>> PastTable::OpenScan(
     const WriteIdSnapshot& write_ids,
     table::ScanOptions options) {
   auto scan = TryScan(directories, write_ids, std::move(options));
-  if (!IsLossOfFiles(scan.status())) return scan;
+  if (!compact::IsLossOfFiles(scan.status())) return scan;
   SKEP_RETURN_IF_ERROR(fs::CheckRootMarker(fs_, version_.table.root_marker));
   return NameOldestVersion(directories.partition(), scan.status());
 }
@@ -116,7 +99,7 @@ absl::Status PastTable::CheckReadable(int64_t version, const std::string& partit
   SKEP_ASSIGN_OR_RETURN(PastTable other, Open(core_, fs_, version_.table.name, version));
   other.files_ = files_;
   SKEP_ASSIGN_OR_RETURN(const auto directories, other.DirectoriesOf(partition));
-  SKEP_ASSIGN_OR_RETURN(table::ScanOptions options, ScanOptionsFor(other.version_.table));
+  SKEP_ASSIGN_OR_RETURN(table::ScanOptions options, table::ScanOptionsFor(other.version_.table));
   return other.TryScan(directories, other.version_.write_ids, std::move(options)).status();
 }
 

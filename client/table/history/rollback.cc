@@ -11,19 +11,20 @@
 
 #include "client/session/table_alteration.h"
 #include "client/table/history/past_table.h"
-#include "client/table/scan_options.h"
 #include "client/table/statement.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/table/inspect/unread_files.h"
 #include "storage/table/rows/row_balance.h"
+#include "storage/table/scan_options.h"
 
 namespace skep::client {
 namespace {
 
 absl::StatusOr<std::unique_ptr<table::Scan>> OpenUnlessDropped(
     PastTable& past, const TableInfo& table, const table::PastDirectories& directories) {
-  SKEP_ASSIGN_OR_RETURN(table::ScanOptions options, ScanOptionsFor(table, {.row_ids = false}));
+  SKEP_ASSIGN_OR_RETURN(table::ScanOptions options,
+                        table::ScanOptionsFor(table, {.row_ids = false}));
   SKEP_ASSIGN_OR_RETURN(auto scan,
                         past.OpenScan(directories, past.version().write_ids, std::move(options)));
   const auto& base = scan->selection().base;

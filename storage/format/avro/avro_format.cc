@@ -39,6 +39,13 @@ class AvroReader final : public RowReader {
   }
 
   const std::vector<Column>& columns() const override { return columns_; }
+  FileTraits traits() const override {
+    const std::string zone = blocks_.Metadata(kWriterZoneKey);
+    return {.zone = zone,
+            .legacy_zone = IsLegacyZone(zone, blocks_.Metadata(kLegacyZoneKey)),
+            .hybrid_dates = time_.hybrid,
+            .hybrid_timestamps = time_.hybrid};
+  }
   std::string warning() const override {
     return declared_.ok() ? ""
                           : "was read without the aliases and defaults of the table's schema: " +

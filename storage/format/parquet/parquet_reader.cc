@@ -142,6 +142,7 @@ class ParquetReader final : public RowReader {
   }
 
   const std::vector<Column>& columns() const override { return columns_; }
+  FileTraits traits() const override { return traits_; }
 
   absl::Status Start(const std::vector<std::string>& names) override {
     return CatchParquet(path_, [&]() -> absl::Status {
@@ -288,8 +289,14 @@ class ParquetReader final : public RowReader {
         spark.starts_with("2.") || entries.Contains("org.apache.spark.legacyDateTime");
     date_time_.hybrid = (old_writer && proleptic != "true") || instant_time_.hybrid;
     SKEP_ASSIGN_OR_RETURN(instant_time_.zone, ZoneOfFile("", /*legacy=*/"false", properties));
+    traits_ = {.rows = metadata_->num_rows(),
+               .legacy_zone = IsLegacyZone(get(kWriterZoneKey), get(kLegacyZoneKey)),
+               .hybrid_dates = date_time_.hybrid,
+               .hybrid_timestamps = int96_time_.hybrid,
+               .hybrid_instants = instant_time_.hybrid};
     // Impala and Arrow store the wall clock.
     if (java || entries.Contains(kWriterZoneKey)) {
+      traits_.zone = get(kWriterZoneKey);
       SKEP_ASSIGN_OR_RETURN(int96_time_.zone,
                             ZoneOfFile(get(kWriterZoneKey), get(kLegacyZoneKey), properties));
     }
@@ -357,6 +364,7 @@ class ParquetReader final : public RowReader {
   StoredTime instant_time_;  // of INT64 values that are adjusted to UTC
   StoredTime date_time_;
   StoredTime int96_time_;
+  FileTraits traits_;
   // No Arrow unit has both the range and the precision of INT96, so those columns are read twice.
   Pass micros_;
   Pass nanos_;

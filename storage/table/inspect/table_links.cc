@@ -79,4 +79,23 @@ absl::Status TableLinks::Check(const TableName& table,
   return absl::OkStatus();
 }
 
+absl::Status CheckPartitionLinks(fs::FileSystem& fs,
+                                 const TableName& table,
+                                 const std::string& location,
+                                 const std::vector<std::string>& partitions,
+                                 const std::function<absl::StatusOr<TableLocations>()>& list) {
+  if (fs::IsUri(location)) return absl::OkStatus();
+  std::optional<TableLinks> links;
+  for (const std::string& partition : partitions) {
+    const std::string top = partition.empty() ? fs::ParentPath(location) : location;
+    if (!HasLinkBelow(fs, top, PartitionDirectory(location, partition))) continue;
+    if (!links) {
+      SKEP_ASSIGN_OR_RETURN(const auto locations, list());
+      links.emplace(fs, locations);
+    }
+    SKEP_RETURN_IF_ERROR(links->Check(table, location, partition));
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace skep::table

@@ -3,8 +3,10 @@
 // Write ids and the record of files count for one partition of one table. So where a symbolic link
 // gives two of them the same directory, cleaning one would remove the files of the other.
 
+#include <functional>
 #include <map>
 #include <string>
+#include <vector>
 
 #include <absl/status/statusor.h>
 
@@ -19,10 +21,12 @@ absl::StatusOr<std::string> ResolveLinks(fs::FileSystem& fs, const std::string& 
 // Whether `path` goes through a link below its ancestor `top`.
 bool HasLinkBelow(fs::FileSystem& fs, const std::string& top, const std::string& path);
 
+using TableLocations = std::map<TableName, std::string>;
+
 // Where the local transactional tables really are.
 class TableLinks {
  public:
-  TableLinks(fs::FileSystem& fs, const std::map<TableName, std::string>& locations);
+  TableLinks(fs::FileSystem& fs, const TableLocations& locations);
 
   // Refuses a partition, or with the empty name a table, that a link of its own puts in or around
   // another table or partition. Errors: kLocationNotAllowed.
@@ -39,5 +43,12 @@ class TableLinks {
   fs::FileSystem& fs_;
   std::multimap<std::string, Table> tables_;  // by resolved location
 };
+
+// TableLinks::Check for each partition. Calls `list` only if it meets a link.
+absl::Status CheckPartitionLinks(fs::FileSystem& fs,
+                                 const TableName& table,
+                                 const std::string& location,
+                                 const std::vector<std::string>& partitions,
+                                 const std::function<absl::StatusOr<TableLocations>()>& list);
 
 }  // namespace skep::table

@@ -2,15 +2,14 @@
 
 #include <absl/status/statusor.h>
 
-#include "client/session/table_info.h"
 #include "storage/base/status_macros.h"
+#include "storage/model/rows.h"
 #include "storage/table/scan.h"
 
-namespace skep::client {
+namespace skep::table {
 
 // `options` with what a table's definition says about its files.
-inline absl::StatusOr<table::ScanOptions> ScanOptionsFor(const TableInfo& table,
-                                                         table::ScanOptions options = {}) {
+inline absl::StatusOr<ScanOptions> ScanOptionsFor(const TableRow& table, ScanOptions options = {}) {
   options.kind = table.kind;
   options.format = table.format;
   options.properties = table.properties;
@@ -19,4 +18,4 @@ inline absl::StatusOr<table::ScanOptions> ScanOptionsFor(const TableInfo& table,
   return options;
 }
 
-}  // namespace skep::client
+}  // namespace skep::table
