@@ -17,6 +17,13 @@
 namespace skep::hive {
 namespace {
 
+// Follows the name of a table. Clients may send back what an earlier release has told them.
+constexpr char kNeedsTransactions[] =
+    " is transactional, and this client would read or write its files without a transaction";
+constexpr char kAdviceForSpark[] =
+    "; in Spark, add skep-spark-3.5.jar or skep-spark-4.jar, and set "
+    "spark.sql.catalog.spark_catalog=skep.spark.SkepCatalog and its .endpoint";
+
 constexpr char kSparkSchemaProperty[] = "spark.sql.sources.schema";
 constexpr char kSparkSchemaPartsProperty[] = "spark.sql.sources.schema.numParts";
 constexpr char kSuspendedProperty[] = "skep.rewriting.suspended";
@@ -248,7 +255,7 @@ void ShowAsManaged(Table& table) {
 
 void MakeSparkRefuse(Table& table) {
   table.parameters[kSparkSchemaProperty] =
-      '"' + table.dbName + "." + table.tableName + kNeedsTransactions + '"';
+      '"' + table.dbName + "." + table.tableName + kNeedsTransactions + kAdviceForSpark + '"';
   table.parameters[kSparkSchemaPartsProperty] = "1";  // without it, Spark 3.1 does not look
 }
 

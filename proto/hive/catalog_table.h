@@ -61,11 +61,7 @@ void ShowAsManaged(Table& table);
 // Makes a translated table an ordinary external one, whose files outlive it.
 void DisownFiles(Properties& parameters);
 
-// Follows the name of a table.
-inline constexpr char kNeedsTransactions[] =
-    " is transactional, and this client would read or write its files without a transaction; in "
-    "Spark, use skep.spark";
-// Puts that sentence where Spark expects its own schema, so that Spark fails and prints it. Other
+// Puts a refusal where Spark expects its own schema, so that Spark fails and prints it. Other
 // clients ignore the parameters, and ToCatalog removes them.
 void MakeSparkRefuse(Table& table);
 

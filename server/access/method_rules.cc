@@ -4,6 +4,8 @@
 
 #include <absl/container/flat_hash_map.h>
 
+#include "proto/skep/v1/engine_service.pb.h"
+
 namespace skep::access {
 namespace {
 
@@ -50,6 +52,9 @@ const MethodRule* FindMethodRule(const std::string& path) {
       {"/skep.v1.CompactionService/ListCompactions", {kReader}},
       {"/skep.v1.CompactionService/CancelCompaction", Audited(kOperator)},
       {"/skep.v1.CompactionService/PlanCompaction", {kReader}},
+      {"/skep.v1.EngineService/PlanScan", Checked<v1::PlanScanRequest>(kReader)},
+      {"/skep.v1.EngineService/BeginWrite", Checked<v1::BeginWriteRequest>(kWriter)},
+      {"/skep.v1.EngineService/FinishWrite", Checked<v1::FinishWriteRequest>(kWriter)},
       {"/skep.v1.EventService/WatchEvents", {kReader}},
       {"/skep.v1.LockService/AcquireLocks", Checked<v1::AcquireLocksRequest>(kReader)},
       {"/skep.v1.LockService/CheckLock", Checked<v1::CheckLockRequest>(kReader)},

@@ -17,6 +17,7 @@
 #include "server/daemon/version.h"
 #include "server/duties/table_move.h"
 #include "server/rpc/check_gate.h"
+#include "server/rpc/engines/engine_service.h"
 #include "storage/base/log.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
@@ -231,6 +232,8 @@ ExitCode Daemon::Serve(absl::Status* status) {
   std::vector<loop::Service> services = rpc::MakeServices(*dependencies_);
   queue_ = std::make_unique<duties::LocalQueue>(*port_);
   services.push_back(rpc::MakeWorkerService(*queue_, server_->port()));
+  services.push_back(
+      rpc::MakeEngineService(*dependencies_, ExecutorFor("scans", 4), ExecutorFor("writes", 4)));
   std::vector<std::string> names;
   for (const loop::Service& service : services) names.push_back(service.name);
   names.push_back(rpc::kSessionServiceName);

@@ -16,6 +16,7 @@
 
 #include "proto/skep/v1/admin_service.pb.h"
 #include "proto/skep/v1/compaction_service.pb.h"
+#include "proto/skep/v1/engine_service.pb.h"
 #include "proto/skep/v1/session_service.pb.h"
 #include "proto/skep/v1/table_service.pb.h"
 #include "proto/skep/v1/transaction_service.pb.h"
@@ -85,15 +86,18 @@ std::optional<GatedRequest> GatedRequestOf(const std::string& path) {
   const std::map<std::string, GatedRequest> requests = {Gated<v1::AcceptFilesRequest>(),
                                                         Gated<v1::AllocateWriteIdsRequest>(),
                                                         Gated<v1::BeginTransactionRequest>(),
+                                                        Gated<v1::BeginWriteRequest>(),
                                                         Gated<v1::CheckFilesRequest>(),
                                                         Gated<v1::CommitTransactionRequest>(),
                                                         Gated<v1::EnqueueCompactionRequest>(),
                                                         Gated<v1::ExplainCompactionRequest>(),
+                                                        Gated<v1::FinishWriteRequest>(),
                                                         Gated<v1::GetFilesRequest>(),
                                                         Gated<v1::GetValidWriteIdsRequest>(),
                                                         Gated<v1::GetVersionFilesRequest>(),
                                                         Gated<v1::GetVersionRequest>(),
-                                                        Gated<v1::ListVersionsRequest>()};
+                                                        Gated<v1::ListVersionsRequest>(),
+                                                        Gated<v1::PlanScanRequest>()};
   const auto found = requests.find(path.substr(path.rfind('/') + 1) + "Request");
   return found == requests.end() ? std::nullopt : std::optional(found->second);
 }

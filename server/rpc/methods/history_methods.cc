@@ -92,13 +92,8 @@ absl::Status GetVersion(const Dependencies& d,
   wire::ToProto(past.table, response->mutable_table());
   AddRootOfTable(d, past.table, response->mutable_table());
   response->set_columns_changed(!past.altered_seq.is_none());
-  for (size_t i = 1; i < past.definitions.size(); ++i) {
-    const FormerColumns& former = past.definitions[i - 1];
-    if (const auto change = DescribeBreakingChange(former, past.definitions[i]); !change.empty()) {
-      response->add_breaking_changes(
-          wire::WireText(fmt::format("{} after version {}", change, former.last_version)));
-    }
-  }
+  for (const std::string& change : BreakingChangesSince(past))
+    response->add_breaking_changes(wire::WireText(change));
   wire::ToProto(WriteIdSnapshot{past.table.name, past.table.id, past.seq, past.write_ids},
                 response->mutable_write_ids());
   const auto names = context.state.PastPartitions(past, request.after_partition(), kHistoryPage);
@@ -110,19 +105,7 @@ absl::Status GetVersion(const Dependencies& d,
 void DescribePastFiles(const PastState& past,
                        state::PastFiles files,
                        v1::GetVersionFilesResponse::Partition* to) {
-  RecordedFiles wanted;
-  DecodeRecordedFiles(files.encoded, [&](const std::string& path, const RecordedFile& file) {
-    const auto dir = acid::ParseDirName(path.substr(0, path.find('/'))).value_or(std::nullopt);
-    if (!dir || dir->min_write_id <= past.write_ids.high) wanted[path] = file;
-  });
-  for (const auto& [path, file] : wanted) {
-    files.record.Add(path, file);
-    // A replica does not see every change of its source's columns.
-    const bool came_later = file.size == kReplicatedOutput && !past.ended_seq.is_none() &&
-                            file.output_seq >= past.ended_seq;
-    if (came_later || (!past.altered_seq.is_none() && file.output_seq > past.altered_seq))
-      to->add_later_outputs(path.substr(0, path.find('/')));
-  }
+  for (const std::string& output : DecodePastFiles(past, files)) to->add_later_outputs(output);
   wire::ToProto(files.record, to->mutable_record());
 }
 
@@ -193,6 +176,35 @@ absl::Status EraseTableHistory(const v1::EraseHistoryRequest& request,
 }
 
 }  // namespace
+
+std::vector<std::string> BreakingChangesSince(const PastState& past) {
+  std::vector<std::string> changes;
+  for (size_t i = 1; i < past.definitions.size(); ++i) {
+    const FormerColumns& former = past.definitions[i - 1];
+    if (const auto change = DescribeBreakingChange(former, past.definitions[i]); !change.empty()) {
+      changes.push_back(fmt::format("{} after version {}", change, former.last_version));
+    }
+  }
+  return changes;
+}
+
+std::set<std::string> DecodePastFiles(const PastState& past, state::PastFiles& files) {
+  std::set<std::string> later_outputs;
+  RecordedFiles wanted;
+  DecodeRecordedFiles(files.encoded, [&](const std::string& path, const RecordedFile& file) {
+    const auto dir = acid::ParseDirName(path.substr(0, path.find('/'))).value_or(std::nullopt);
+    if (!dir || dir->min_write_id <= past.write_ids.high) wanted[path] = file;
+  });
+  for (const auto& [path, file] : wanted) {
+    files.record.Add(path, file);
+    // A replica does not see every change of its source's columns.
+    const bool came_later = file.size == kReplicatedOutput && !past.ended_seq.is_none() &&
+                            file.output_seq >= past.ended_seq;
+    if (came_later || (!past.altered_seq.is_none() && file.output_seq > past.altered_seq))
+      later_outputs.insert(path.substr(0, path.find('/')));
+  }
+  return later_outputs;
+}
 
 void AddHistoryMethods(const Dependencies& d, loop::Service& service) {
   const std::string prefix = "/" + service.name + "/";
