@@ -7,12 +7,23 @@ from pathlib import Path
 from unittest import mock
 
 import pyspark
-import skep.spark
 from pyspark.sql import SparkSession
+
+TWO_EXECUTORS = "local-cluster[2,1,1024]"
 
 
 @contextlib.contextmanager
-def spark_cluster(home, env, master="local-cluster[2,1,1024]"):
+def spark_cluster(home, env, master=TWO_EXECUTORS):
+    """With the Python package's data source."""
+    import skep.spark  # Spark 3.5 cannot
+
+    with plain_cluster(home, env, {}, master) as spark:
+        skep.spark.register(spark)
+        yield spark
+
+
+@contextlib.contextmanager
+def plain_cluster(home, env, more_settings, master=TWO_EXECUTORS):
     # A worker keeps its files below SPARK_HOME.
     spark_home = Path(home) / f"spark-home-{os.getpid()}"
     spark_home.mkdir(exist_ok=True)
@@ -35,9 +46,8 @@ def spark_cluster(home, env, master="local-cluster[2,1,1024]"):
         "spark.sql.session.timeZone": "Asia/Tokyo",
     }
     with mock.patch.dict(os.environ, environment):
-        spark = SparkSession.builder.master(master).config(map=settings).getOrCreate()
+        spark = SparkSession.builder.master(master).config(map=settings | more_settings).getOrCreate()
         try:
-            skep.spark.register(spark)
             yield spark
         finally:
             # The next cluster needs a JVM with its own environment.

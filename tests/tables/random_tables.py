@@ -54,7 +54,7 @@ class RandomTable:
     """`test` is the DaemonTest that runs the commands. `without` lists steps to leave out, and is passed to Generator."""
 
     def __init__(self, test, kind, seed, without=()):
-        self.test, self.kind, self.without = test, kind, without
+        self.test, self.kind, self.seed, self.without = test, kind, seed, without
         self.dice = dice = random.Random(f"{kind} {seed}")
         self.generator = generator = Generator(dice, kind, without)
         types = [generator.nested(outer, 3) for outer in ("struct", "array", "map")] + [generator.type(3)]
@@ -121,20 +121,26 @@ class RandomTable:
     def history(self):
         return self.steps(every=False)
 
+    def sql(self, statement):
+        self.test.ctl("sql", statement)
+
+    def ingest(self, rows, *options):
+        self.test.insert(self.name, rows, *options)
+
     def insert(self):
         rows = self.new_rows()
-        self.test.insert(self.name, rows)
+        self.ingest(rows)
         self.rows += rows
 
     def overwrite(self):
         rows = self.new_rows()
-        self.test.insert(self.name, rows, "--overwrite")
+        self.ingest(rows, "--overwrite")
         self.rows = [row for row in self.rows if all(row.get("p") != new.get("p") for new in rows)] + rows
 
     def copy(self):
         """Passes every value through the SQL engine."""
         others = [f"`{name}`" for name in list(self.columns)[1:]] + (["p"] if self.partition_type else [])
-        self.test.ctl("sql", f"INSERT INTO {self.name} SELECT k + {self.next_key}, {', '.join(others)} FROM {self.name}")
+        self.sql(f"INSERT INTO {self.name} SELECT k + {self.next_key}, {', '.join(others)} FROM {self.name}")
         self.rows += [row | {"k": row["k"] + self.next_key} for row in self.rows]
         self.next_key *= 2
 
@@ -142,16 +148,16 @@ class RandomTable:
         changed = {row["k"]: self.new_row(row["k"]) | {name: row[name] for name in ("p", self.bucket_column) if name in row}
                    for row in self.rows[::2]}
         added = self.new_rows()
-        self.test.insert(self.name, [*changed.values(), *added], "--merge-on", "k")
+        self.ingest([*changed.values(), *added], "--merge-on", "k")
         self.rows = [changed.get(row["k"], row) for row in self.rows] + added
 
     def update(self):
         name = self.free_column()
-        self.test.ctl("sql", f"UPDATE {self.name} SET `{name}` = NULL WHERE k % 3 = 1")
+        self.sql(f"UPDATE {self.name} SET `{name}` = NULL WHERE k % 3 = 1")
         self.rows = [row | {name: None} if row["k"] % 3 == 1 else row for row in self.rows]
 
     def delete(self):
-        self.test.ctl("sql", f"DELETE FROM {self.name} WHERE k % 4 = 2")
+        self.sql(f"DELETE FROM {self.name} WHERE k % 4 = 2")
         self.rows = [row for row in self.rows if row["k"] % 4 != 2]
 
     def minor(self):

@@ -46,7 +46,8 @@ def decimal_text(number, scale):
 class Generator:
     """Draws what the format can store. `without` may list type kinds and these features:
 
-    "nested binary", "spaces" and "capitals" in names, "escapes" in strings, "early microseconds" before 1970.
+    "nested binary", "spaces" and "capitals" in names, "escapes" in strings, "early microseconds" before 1970,
+    "nanoseconds".
     """
 
     def __init__(self, dice, kind, without=()):
@@ -54,7 +55,7 @@ class Generator:
         unstorable = {"parquet": ["uniontype", INSTANT], "avro": ["uniontype", INSTANT], "text": [INSTANT],
                       "jsonl": ["uniontype", INSTANT, "binary"]}
         self.without = {*without, *unstorable.get(kind, [])}
-        self.fraction_digits = {"parquet": 6, "avro": 3}.get(kind, 9)
+        self.fraction_digits = {"parquet": 6, "avro": 3}.get(kind, 6 if "nanoseconds" in without else 9)
         self.deck = []
 
     def names(self, count, taken=()):

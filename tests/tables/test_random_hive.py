@@ -45,27 +45,31 @@ def limits_of_hive(kind):
     ]
 
 
+def assert_hive_reads(test, tables):
+    """Runs the history of each table, and has one JVM read all its states."""
+    if "SKEP_HIVE_READ" not in os.environ:
+        skip("set SKEP_HIVE_READ; see tests/interop/README.md")
+    jobs: list[str] = []
+    readings = []
+    for table in tables:
+        for state in table.history():
+            directory = test.home / f"copy{len(jobs)}"
+            shutil.copytree(test.location(table.name), directory)
+            write_ids = test.ctl("show", "snapshot", table.name, "-o", "hive").strip()
+            jobs.append(f"{directory}\t{test.file(hive_ddl(table))}\t{write_ids}\t-\t-\t{directory}.jsonl\n")
+            frozen = copy(table)
+            frozen.rows = list(table.rows)
+            readings.append((frozen, f"{table.kind} {table.seed} {state}", directory))
+    done = subprocess.run([os.environ["SKEP_HIVE_READ"], "--batch", test.file("".join(jobs))], check=False,
+                          stdout=subprocess.PIPE, encoding="utf-8")
+    for table, state, directory in readings:
+        with test.subTest(state):
+            test.assertFalse(re.findall(f"FAILED\t{directory}\t(.*)", done.stdout))
+            lines = directory.with_suffix(".jsonl").read_text().split("\n")[:-1]
+            table.assert_holds([hive_row(table, line) for line in lines])
+
+
 class HiveReads(DaemonTest):
     def test_random_tables(self):
-        if "SKEP_HIVE_READ" not in os.environ:
-            skip("set SKEP_HIVE_READ; see tests/interop/README.md")
-        jobs: list[str] = []
-        readings = []
-        for seed in seeds(3, 20):
-            for kind in KINDS:
-                table = RandomTable(self, kind, seed, limits_of_hive(kind))
-                for state in table.history():
-                    directory = self.home / f"copy{len(jobs)}"
-                    shutil.copytree(self.location(table.name), directory)
-                    write_ids = self.ctl("show", "snapshot", table.name, "-o", "hive").strip()
-                    jobs.append(f"{directory}\t{self.file(hive_ddl(table))}\t{write_ids}\t-\t-\t{directory}.jsonl\n")
-                    frozen = copy(table)
-                    frozen.rows = list(table.rows)
-                    readings.append((frozen, f"{kind} {seed} {state}", directory))
-        done = subprocess.run([os.environ["SKEP_HIVE_READ"], "--batch", self.file("".join(jobs))], check=False,
-                              stdout=subprocess.PIPE, encoding="utf-8")
-        for table, state, directory in readings:
-            with self.subTest(state):
-                self.assertFalse(re.findall(f"FAILED\t{directory}\t(.*)", done.stdout))
-                lines = directory.with_suffix(".jsonl").read_text().split("\n")[:-1]
-                table.assert_holds([hive_row(table, line) for line in lines])
+        assert_hive_reads(self, (RandomTable(self, kind, seed, limits_of_hive(kind))
+                                 for seed in seeds(3, 20) for kind in KINDS))

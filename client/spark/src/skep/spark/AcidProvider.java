@@ -1,0 +1,35 @@
+package skep.spark;
+
+import java.util.Map;
+import org.apache.spark.sql.connector.catalog.Table;
+import org.apache.spark.sql.connector.catalog.TableProvider;
+import org.apache.spark.sql.connector.expressions.Transform;
+import org.apache.spark.sql.sources.DataSourceRegister;
+import org.apache.spark.sql.types.StructType;
+import org.apache.spark.sql.util.CaseInsensitiveStringMap;
+import skep.spark.rpc.SkepException;
+
+/** The name in CREATE TABLE ... USING acid. The Python package's data source has the name "skep". */
+public final class AcidProvider implements DataSourceRegister, TableProvider {
+  static final String NAME = "acid";
+
+  @Override
+  public String shortName() {
+    return NAME;
+  }
+
+  @Override
+  public StructType inferSchema(CaseInsensitiveStringMap options) {
+    throw needsCatalog();
+  }
+
+  @Override
+  public Table getTable(StructType schema, Transform[] partitioning, Map<String, String> properties) {
+    throw needsCatalog();
+  }
+
+  private static SkepException needsCatalog() {
+    return SkepException.notSupported("a transactional table is used by its name, with table(), writeTo() or toTable(), "
+        + "after setting spark.sql.catalog.spark_catalog=skep.spark.SkepCatalog");
+  }
+}

@@ -1,0 +1,128 @@
+package skep.spark.table;
+
+import com.google.common.collect.ImmutableMap;
+import java.io.Serializable;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Objects;
+import java.util.TreeSet;
+import java.util.function.BinaryOperator;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import org.apache.spark.sql.connector.expressions.Expression;
+import org.apache.spark.sql.connector.expressions.Literal;
+import org.apache.spark.sql.connector.expressions.NamedReference;
+import org.apache.spark.sql.connector.expressions.filter.Predicate;
+import org.apache.spark.sql.types.CharType;
+import org.apache.spark.sql.types.DataType;
+import org.apache.spark.sql.types.StructField;
+import org.apache.spark.sql.types.StructType;
+import org.apache.spark.unsafe.types.UTF8String;
+
+/** Comparisons of columns with constants, joined by AND and OR. Without NOT, unknown is the same as false. Immutable. */
+public final class Condition implements Serializable {
+  public enum Operator { AND, OR, IS_NULL, IS_NOT_NULL, IN, LESS, AT_MOST, GREATER, AT_LEAST }
+
+  private static final Map<String, Operator> OPERATORS = ImmutableMap.<String, Operator>builder()
+      .put("AND", Operator.AND)
+      .put("OR", Operator.OR)
+      .put("IS_NULL", Operator.IS_NULL)
+      .put("IS_NOT_NULL", Operator.IS_NOT_NULL)
+      .put("IN", Operator.IN)
+      .put("=", Operator.IN)
+      .put("<=>", Operator.IN)
+      .put("<", Operator.LESS)
+      .put("<=", Operator.AT_MOST)
+      .put(">", Operator.GREATER)
+      .put(">=", Operator.AT_LEAST)
+      .build();
+
+  public final Operator operator;
+  public final String column;
+  /** Spark's internal values, without null. */
+  public final NavigableSet<Object> values = new TreeSet<>();
+  private final List<Condition> children = new ArrayList<>();
+
+  private Condition(Operator operator, String column) {
+    this.operator = operator;
+    this.column = column;
+  }
+
+  /** Returns null unless the predicate is exactly such a condition on these columns. */
+  public static Condition of(Expression expression, StructType columns) {
+    String name = expression instanceof Predicate ? ((Predicate) expression).name() : "";
+    Operator operator = OPERATORS.get(name);
+    Expression[] operands = expression.children();
+    if (operator == Operator.AND || operator == Operator.OR) {
+      Condition joined = new Condition(operator, null);
+      Arrays.stream(operands).forEach(operand -> joined.children.add(of(operand, columns)));
+      return joined.children.contains(null) ? null : joined;
+    }
+    if (operator == null || !(operands[0] instanceof NamedReference)) {
+      return null;
+    }
+    String[] path = ((NamedReference) operands[0]).fieldNames();
+    int index = path.length == 1 ? Types.indexOf(Arrays.asList(columns.fieldNames()), path[0]) : -1;
+    if (index < 0) {
+      return null;
+    }
+    StructField field = columns.fields()[index];
+    Condition comparison = new Condition(operator, field.name());
+    if (!Arrays.stream(operands).skip(1).allMatch(operand -> comparison.add(operand, field.dataType()))) {
+      return null;
+    }
+    return name.equals("<=>") && comparison.values.isEmpty() ? new Condition(Operator.IS_NULL, field.name()) : comparison;
+  }
+
+  private boolean add(Expression operand, DataType type) {
+    if (!(operand instanceof Literal) || !((Literal<?>) operand).dataType().equals(Types.withoutLengths(type))) {
+      return false;
+    }
+    Object value = ((Literal<?>) operand).value();
+    if (value instanceof Comparable) {
+      values.add(type instanceof CharType ? ((UTF8String) value).trimRight() : value);
+    }
+    // SQL has one zero, and Java's order two.
+    boolean isZero = (value instanceof Double || value instanceof Float) && ((Number) value).doubleValue() == 0;
+    return value == null ? operator == Operator.IN : value instanceof Comparable && !isZero;
+  }
+
+  public boolean matches(Map<String, Object> row) {
+    return translate(leaf -> leaf.accepts(row.get(leaf.column)), Boolean::logicalAnd, Boolean::logicalOr);
+  }
+
+  private boolean accepts(Object value) {
+    if (value == null) {
+      return operator == Operator.IS_NULL;
+    }
+    switch (operator) {
+      case IN:
+        return values.contains(value);
+      case LESS:
+        return values.higher(value) != null;
+      case AT_MOST:
+        return values.ceiling(value) != null;
+      case GREATER:
+        return values.lower(value) != null;
+      case AT_LEAST:
+        return values.floor(value) != null;
+      default:
+        return operator == Operator.IS_NOT_NULL;
+    }
+  }
+
+  /** In the result and in that of {@code leaf}, null stands for a filter that lets every row pass. */
+  public <T> T translate(Function<Condition, T> leaf, BinaryOperator<T> and, BinaryOperator<T> or) {
+    if (column != null) {
+      return leaf.apply(this);
+    }
+    List<T> parts = children.stream().map(child -> child.translate(leaf, and, or)).collect(Collectors.toList());
+    if (operator == Operator.OR && parts.contains(null)) {
+      return null;
+    }
+    return parts.stream().filter(Objects::nonNull).reduce(operator == Operator.OR ? or : and).orElse(null);
+  }
+}

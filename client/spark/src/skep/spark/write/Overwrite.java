@@ -1,0 +1,60 @@
+package skep.spark.write;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.stream.Collectors;
+import org.apache.spark.sql.connector.expressions.filter.Predicate;
+import org.apache.spark.sql.internal.SQLConf;
+import skep.spark.rpc.SkepException;
+import skep.spark.rpc.Transaction;
+import skep.spark.table.Condition;
+import skep.spark.table.Definition;
+import skep.v1.TransactionServiceOuterClass.PartitionWrite;
+import skep.v1.TransactionServiceOuterClass.TableWrites;
+
+/** The partitions that an overwrite replaces even if they get no rows. Immutable. */
+final class Overwrite {
+  private static final String MODE = "spark.sql.sources.partitionOverwriteMode";
+
+  private final Definition table;
+  private final List<Condition> conditions = new ArrayList<>();
+  private final boolean mayMeanDynamic;
+
+  Overwrite(Definition table, Predicate[] predicates) {
+    this.table = table;
+    for (Predicate predicate : predicates) {
+      Condition condition = Condition.of(predicate, table.keys());
+      if (condition != null) {
+        conditions.add(condition);
+      } else if (!predicate.name().equals("ALWAYS_TRUE")) {
+        throw SkepException.notSupported("cannot overwrite the rows of " + table + " where " + predicate
+            + "; compare partition columns with constants, or use MERGE");
+      }
+    }
+    // These are the predicates of INSERT OVERWRITE with dynamic partitions, which Hive and Spark understand differently.
+    mayMeanDynamic = conditions.size() < table.keys().fields().length && !SQLConf.get().contains(MODE)
+        && Arrays.stream(predicates).allMatch(predicate -> predicate.name().matches("<=>|IS_NULL|ALWAYS_TRUE"));
+  }
+
+  List<String> partitions(Transaction txn) {
+    return txn.partitions(table.proto()).stream().filter(this::covers).collect(Collectors.toList());
+  }
+
+  private boolean covers(String partition) {
+    return conditions.stream().allMatch(condition -> condition.matches(table.valuesOf(partition)));
+  }
+
+  /** If the statement {@code isExplicit}, it is known to mean all partitions. */
+  void check(TableWrites written, boolean isExplicit) {
+    for (PartitionWrite write : written.getWritesList()) {
+      String partition = "the partition " + write.getPartition() + " of " + table;
+      if (!covers(write.getPartition())) {
+        throw SkepException.invalid("there are rows for " + partition + ", which is not to be overwritten; filter them out");
+      } else if (mayMeanDynamic && !isExplicit && write.getFilesList().stream().allMatch(file -> file.getSize() == 0)) {
+        throw SkepException.invalid(partition + " gets no rows, so Hive would keep it and Spark would empty it; "
+            + "SET " + MODE + " to dynamic to keep it, or to static to empty it");
+      }
+    }
+  }
+}

@@ -1,0 +1,108 @@
+package skep.spark.write;
+
+import com.google.common.collect.Lists;
+import java.io.Serializable;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import org.apache.spark.api.java.JavaRDD;
+import org.apache.spark.api.java.JavaSparkContext;
+import org.apache.spark.sql.Dataset;
+import org.apache.spark.sql.Row;
+import org.apache.spark.sql.SparkSession;
+import org.apache.spark.sql.catalyst.CatalystTypeConverters;
+import org.apache.spark.sql.catalyst.InternalRow;
+import org.apache.spark.sql.catalyst.expressions.Expression;
+import org.apache.spark.sql.catalyst.optimizer.CollapseProject$;
+import org.apache.spark.sql.catalyst.plans.logical.LogicalPlan;
+import org.apache.spark.sql.catalyst.plans.logical.Project;
+import org.apache.spark.sql.types.DataType;
+import org.apache.spark.sql.types.StructField;
+import org.apache.spark.sql.types.StructType;
+import skep.spark.rpc.SkepException;
+import skep.spark.table.BoundFilter;
+import skep.spark.table.Definition;
+import skep.spark.table.Types;
+import skep.v1.TableOuterClass.Constraint;
+
+/** Finds the table's columns in the rows that Spark writes, and applies its NOT NULL and CHECK constraints. Immutable. */
+final class RowRules implements Serializable {
+  private final String table;
+  private final StructType input;
+  private final Map<String, Integer> ordinals = new HashMap<>();
+  private final Map<String, BoundFilter> violations = new LinkedHashMap<>();
+
+  RowRules(SparkSession session, Definition definition, StructType input) {
+    this.table = definition.toString();
+    this.input = input;
+    Arrays.stream(definition.data().fieldNames()).forEach(definition::dataColumn);
+    // Spark converts the rows of a statement, but not those of a stream.
+    StructType schema = (StructType) Types.withoutLengths(definition.schema());
+    for (StructField field : schema.fields()) {
+      int ordinal = Types.indexOf(Arrays.asList(input.fieldNames()), field.name());
+      if (ordinal < 0 || input.fields().length != schema.fields().length || !DataType.equalsIgnoreCaseAndNullability(
+          Types.withoutLengths(input.fields()[ordinal].dataType()), field.dataType())) {
+        throw SkepException.invalid("the rows have (" + input.toDDL() + "), but " + table + " has (" + schema.toDDL()
+            + "); select and cast exactly its columns");
+      }
+      ordinals.put(field.name(), ordinal);
+    }
+    for (Constraint rule : definition.constraints(Constraint.Kind.KIND_NOT_NULL)) {
+      String column = Types.quoted(rule.getColumns(0));
+      boolean isKey = Arrays.asList(definition.keys().fieldNames()).contains(rule.getColumns(0));
+      add(session, schema, rule, column + " NOT NULL", isKey ? "nvl(string(" + column + "), '') = ''" : column + " IS NULL");
+    }
+    for (Constraint rule : definition.constraints(Constraint.Kind.KIND_CHECK)) {
+      add(session, schema, rule, "CHECK (" + rule.getExpression() + ")", "NOT (" + rule.getExpression() + ")");
+    }
+  }
+
+  // The optimizer replaces what cannot be evaluated, such as current_date().
+  private void add(SparkSession session, StructType schema, Constraint rule, String text, String violation) {
+    String name = "the constraint " + rule.getName() + " of " + table + ", " + text;
+    try {
+      JavaRDD<Row> none = JavaSparkContext.fromSparkContext(session.sparkContext()).emptyRDD();
+      Dataset<Row> rows = session.createDataFrame(none, schema);
+      violations.put(name, new BoundFilter(inlined(rows.selectExpr(violation).queryExecution().optimizedPlan())));
+    } catch (Exception e) {  // Scala declares none
+      throw new SkepException("NOT_SUPPORTED", "Spark cannot evaluate " + name + "; use skepctl, or drop the constraint", e);
+    }
+  }
+
+  // Spark 4 computes common subexpressions in a projection of their own.
+  private static Expression inlined(LogicalPlan plan) {
+    Project project = (Project) plan;
+    Expression result = (Expression) project.projectList().apply(0);
+    while (project.child() instanceof Project) {
+      project = (Project) project.child();
+      result = CollapseProject$.MODULE$.replaceAlias(result, CollapseProject$.MODULE$.getAliasMap(project));
+    }
+    return result;
+  }
+
+  int[] ordinals(List<String> columns) {
+    return columns.stream().mapToInt(ordinals::get).toArray();
+  }
+
+  Object value(InternalRow row, int ordinal) {
+    return row.isNullAt(ordinal) ? null : row.get(ordinal, input.fields()[ordinal].dataType());
+  }
+
+  void check(InternalRow row) {
+    if (violations.isEmpty()) {
+      return;
+    }
+    Function<String, Object> values = column -> value(row, ordinals.get(column));
+    violations.forEach((name, violation) -> {
+      if (violation.isTrue(values)) {
+        List<String> shown = Lists.transform(violation.columns, column -> column + " = "
+            + CatalystTypeConverters.convertToScala(values.apply(column), input.fields()[ordinals.get(column)].dataType()));
+        throw SkepException.outOfRange("a row with " + String.join(", ", shown) + " violates " + name
+            + "; correct the row, or drop the constraint");
+      }
+    });
+  }
+}

@@ -1,0 +1,61 @@
+"""Tables on MinIO and HDFS, beside plain tables that Spark's Hive support keeps in the same daemon."""
+
+from pathlib import Path
+
+import pyspark
+from remote_harness import RemoteTest
+from spark_cluster import plain_cluster
+from spark_harness import CATALOG, SETTINGS, SparkTest
+from thrift_client import EndpointTest
+from warehouses import hdfs_warehouse, real_server, s3_warehouse
+
+
+class Statements(SparkTest, RemoteTest, EndpointTest):
+    def storage_settings(self):
+        return {}
+
+    def setUp(self):
+        settings = {CATALOG: "skep.spark.SkepCatalog", f"{CATALOG}.endpoint": self.tcp(), "spark.sql.catalogImplementation": "hive",
+                    "spark.hadoop.hive.metastore.uris": f"thrift://127.0.0.1:{self.port()}",
+                    "spark.hadoop.hive.exec.scratchdir": f"file:{self.home}/scratch", "spark.sql.warehouse.dir": self.warehouse.root}
+        self.spark = self.enterContext(plain_cluster(self.home, {}, SETTINGS | settings | self.storage_settings(), "local[2]"))
+
+    def test_statements(self):
+        self.sql("CREATE DATABASE d")
+        self.sql("CREATE TABLE d.plain USING parquet AS VALUES (2, 'a'), (3, 'b c') v(k, p)")
+        self.sql("CREATE TABLE d.t (k int) PARTITIONED BY (p string) STORED AS ORC TBLPROPERTIES (transactional = 'true')")
+        self.sql("CREATE VIEW d.v AS SELECT k FROM d.t")
+        self.sql("INSERT INTO d.t VALUES (1, 'a'), (2, 'a')")
+        self.sql("MERGE INTO d.t t USING d.plain s ON t.k = s.k WHEN MATCHED THEN DELETE WHEN NOT MATCHED THEN INSERT *")
+        self.assertEqual(self.entries("d.t"), ["p=a", "p=b c"])
+        self.compact("d.t", "major")
+        self.assert_both_read("d.t", [(1, "a"), (3, "b c")])
+        self.assertEqual(self.sql("SELECT * FROM d.v"), [(1,), (3,)])
+        self.sql("CREATE TABLE d.past USING acid TBLPROPERTIES (format = 'parquet') AS SELECT k FROM d.t VERSION AS OF 1")
+        self.assert_both_read("d.past", [(1,), (2,)])
+        self.sql("DROP TABLE d.past")
+        self.assertEqual(sorted(table.name for table in self.spark.catalog.listTables("d")), ["plain", "t", "v"])
+
+
+class OnS3(Statements):
+    @classmethod
+    def open_warehouse(cls):
+        return cls.enterClassContext(s3_warehouse(real=True))
+
+    def storage_settings(self):
+        (hadoop,) = Path(pyspark.__file__).parent.glob("jars/hadoop-client-api-*.jar")
+        jars = self.enterContext(real_server("s3a", SKEP_HADOOP_VERSION=hadoop.stem.rsplit("-", 1)[1]))["SKEP_TEST_S3A"]
+        env = self.warehouse.env
+        options = {"endpoint": env["AWS_ENDPOINT_URL"], "endpoint.region": env["AWS_REGION"], "path.style.access": "true",
+                   "access.key": env["AWS_ACCESS_KEY_ID"], "secret.key": env["AWS_SECRET_ACCESS_KEY"],
+                   "aws.credentials.provider": "org.apache.hadoop.fs.s3a.SimpleAWSCredentialsProvider"}
+        return {"spark.driver.extraClassPath": jars} | {f"spark.hadoop.fs.s3a.{name}": value for name, value in options.items()}
+
+
+class OnHdfs(Statements):
+    @classmethod
+    def open_warehouse(cls):
+        return cls.enterClassContext(hdfs_warehouse(real=True))
+
+
+del Statements

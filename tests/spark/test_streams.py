@@ -1,0 +1,49 @@
+"""Structured Streaming from one table into another."""
+
+from harness import wait_for
+from spark_harness import SparkTest
+
+
+class Streams(SparkTest):
+    def drain(self, frame, target, mode="append"):
+        writer = frame.writeStream.option("checkpointLocation", str(self.home / target)).outputMode(mode)
+        writer.trigger(availableNow=True).toTable(target).awaitTermination()
+
+    def test_a_repeated_batch_adds_nothing(self):
+        source = self.table("(p string, k int)", "INSERT INTO $ VALUES ('a', 1), ('a', 9)", "DELETE FROM $ WHERE k = 9")
+        target = self.table("(k int) PARTITIONED BY (p string) CLUSTERED BY (k) INTO 2 BUCKETS")
+        self.drain(self.spark.readStream.table(source), target)
+        for file in (self.home / target / "commits").iterdir():
+            file.unlink()
+        self.ctl("sql", f"INSERT INTO {source} VALUES ('b', 2)")
+        self.compact(source, "major")
+        self.drain(self.spark.readStream.table(source), target)
+        self.assert_both_read(target, [(1, "a"), (2, "b")])
+        self.ctl("sql", f"UPDATE {source} SET k = 3 WHERE k = 2")
+        self.assertRaisesRegex(Exception, "ignoreDeletes", self.drain, self.spark.readStream.table(source), target)
+        self.drain(self.spark.readStream.option("ignoreDeletes", "true").table(source), target)
+        self.assert_both_read(target, [(1, "a"), (2, "b"), (3, "b")])
+        self.ctl("sql", f"DROP TABLE {source}; CREATE TABLE {source} (p string, k int)")
+        self.assertRaisesRegex(Exception, "new checkpoint", self.drain, self.spark.readStream.table(source), target)
+
+    def test_changes_across_a_new_column(self):
+        source = self.table("(k int)", "INSERT INTO $ VALUES (1), (2)", "UPDATE $ SET k = 3 WHERE k = 1",
+                            "ALTER TABLE $ ADD COLUMNS (v int)", "INSERT OVERWRITE TABLE $ VALUES (4, 4)")
+        target = self.table("(k int, v int, kind string, n bigint)")
+        changes = self.spark.readStream.options(startingVersion=2, maxVersionsPerTrigger=1).table(f"{source}.changes")
+        self.assertRaisesRegex(Exception, "exactly its columns", self.drain, changes, target)
+        self.drain(changes.selectExpr("k", "v", "_change_type kind", "_version n"), target)
+        self.assert_both_read(target, [(1, None, "delete", 2), (3, None, "insert", 2), (2, None, "delete", 3),
+                                       (3, None, "delete", 3), (4, 4, "insert", 3)])
+
+    def test_a_running_aggregate_replaces_its_table(self):
+        source, target = self.table("(k int)"), self.table("(n bigint)")
+        counts = self.spark.readStream.table(source).selectExpr("count(*) n").writeStream.outputMode("complete")
+        query = counts.option("checkpointLocation", str(self.home / target)).toTable(target)
+        self.addCleanup(query.stop)
+        for count in 1, 2:
+            self.ctl("sql", f"INSERT INTO {source} VALUES (0)")
+            wait_for(lambda count=count: self.read(target) == [{"n": count}] or not query.isActive, "the batch")
+        query.stop()
+        self.assertIsNone(query.exception())
+        self.await_no_transactions()

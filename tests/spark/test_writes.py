@@ -1,0 +1,170 @@
+"""Statements that change rows, and the catalog."""
+
+import json
+import os
+from concurrent.futures import ThreadPoolExecutor
+
+from spark_harness import SparkTest
+from test_kinds import HIVE_BUCKETS
+
+
+class Writes(SparkTest):
+    def test_each_statement_is_one_version(self):
+        for layout in "(k int, v char(1), p string)", "(k int, v char(1)) PARTITIONED BY (p string) CLUSTERED BY (k) INTO 3 BUCKETS":
+            table = self.table(layout)
+            self.sql(f"INSERT INTO {table} VALUES (1, 'a', 'x'), (2, 'b', 'x'), (3, 'c', 'y/z'), (4, 'd', NULL)")
+            self.sql(f"UPDATE {table} SET k = 10, p = 'moved' WHERE v = 'a'")
+            self.sql(f"DELETE FROM {table} WHERE k IN (SELECT min(k) FROM {table})")
+            self.sql(f"MERGE INTO {table} t USING (VALUES (3, 'e'), (4, NULL), (5, 'f') s(k, v)) s ON t.k = s.k "
+                     "WHEN MATCHED AND s.v IS NULL THEN DELETE WHEN MATCHED THEN UPDATE SET v = s.v "
+                     "WHEN NOT MATCHED THEN INSERT (k, v, p) VALUES (s.k, s.v, 'x')")
+            self.sql(f"DELETE FROM {table} WHERE k < 0")
+            self.assert_both_read(table, [(10, "a", "moved"), (3, "e", "y/z"), (5, "f", "x")])
+            self.assertEqual(self.sql(f"SELECT _version, count_if(_change_type = 'insert'), count(*) FROM {table}.changes "
+                                      "GROUP BY 1"), [(1, 4, 4), (2, 1, 2), (3, 0, 1), (4, 2, 4)])
+            self.sql(f"DELETE FROM {table}")
+            self.assert_both_read(table, [])
+
+    def test_files_have_checksums_and_the_access_of_their_table(self):
+        table = self.table("(s string) TBLPROPERTIES ('orc.compress'='NONE', 'orc.bloom.filter.columns'='s')")
+        self.location(table).chmod(0o770)
+        self.sql(f"INSERT INTO {table} VALUES ('marker')")
+        (delta,) = self.location(table).iterdir()
+        self.assertEqual(sorted(os.listdir(delta)), ["_orc_acid_version", "bucket_00000"])
+        file = delta / "bucket_00000"
+        self.assertEqual(file.stat().st_mode & 0o777, 0o660)
+        self.assertIn(b"1,536870912,0;", file.read_bytes())
+        self.ctl("check", self.location(table))
+        file.write_bytes(file.read_bytes().replace(b"marker", b"market"))
+        self.fails("bucket_00000", "check", self.location(table))
+
+    def test_overwrites(self):
+        table = self.table("(k int) PARTITIONED BY (p int, q string)", "INSERT INTO $ VALUES (1, 1, 'a'), (2, 1, 'b'), (3, 2, 'a')")
+        self.sql(f"INSERT OVERWRITE {table} PARTITION (p = 2, q = 'a') SELECT sum(k) FROM {table}")
+        partly = f"INSERT OVERWRITE {table} PARTITION (p = 1, q) VALUES (7, 'a')"
+        self.refuses("p=1/q=b of .* gets no rows", partly)
+        self.sql("SET spark.sql.sources.partitionOverwriteMode=dynamic")
+        self.sql(partly)
+        self.assert_both_read(table, [(7, 1, "a"), (2, 1, "b"), (6, 2, "a")])
+        self.sql("SET spark.sql.sources.partitionOverwriteMode=static")
+        self.sql(partly)
+        self.refuses("not to be overwritten", f"INSERT INTO {table} REPLACE WHERE p > 1 VALUES (8, 1, 'a')")
+        self.refuses("compare partition columns", f"INSERT INTO {table} REPLACE WHERE k = 7 VALUES (7, 1, 'a')")
+        self.assert_both_read(table, [(7, 1, "a"), (6, 2, "a")])
+        self.sql(f"INSERT OVERWRITE {table} VALUES (1, 3, ''), (2, 3, 'A'), (3, 3, NULL), (4, 3, '__HIVE_DEFAULT_PARTITION__')")
+        self.assert_both_read(table, [(1, 3, None), (2, 3, "A"), (3, 3, None), (4, 3, None)])
+
+    def test_partitions_of_every_type_are_those_of_skep(self):
+        values = "(1, 1.50, DATE '1000-01-01', true, 'a', CAST('2020-01-01 01:02:03.5' AS TIMESTAMP), 'é %:?#[*]')"
+        table = self.table("(k int) PARTITIONED BY (a decimal(5,2), b date, c boolean, d char(3), e timestamp, f string)",
+                           f"INSERT INTO $ VALUES {values}")
+        self.sql(f"INSERT INTO {table} VALUES {values}")
+        self.assertEqual(len(self.sql(f"SHOW PARTITIONS {table}")), 1)
+        self.assertEqual(self.sql(f"SELECT count(*) FROM {table} WHERE a = 1.5 AND d = 'a' AND f = 'é %:?#[*]'"), [(2,)])
+
+    def test_buckets_are_hives(self):
+        for case in HIVE_BUCKETS:
+            columns = f"k int, v {case['type']}"
+            source = self.create(columns)
+            rows = [{"k": k, "v": value} for k, value in enumerate(case["values"])
+                    if case["type"] != "timestamp" or len(value or "") <= len("2000-01-01 00:00:00.000000")]
+            self.insert(source, rows)
+            for version in "1", "2":
+                with self.subTest(case["type"], version=version):
+                    table = self.create(columns, "--clustered-by", case["by"], "--buckets", 31, "--set", f"bucketing_version={version}")
+                    self.sql(f"INSERT INTO {table} SELECT * FROM {source}")
+                    self.assertEqual({row["row"]["k"]: row["bucket"] >> 16 & 0xFFF for row in self.read(table, "--row-ids")},
+                                     {row["k"]: case[version][row["k"]] for row in rows})
+
+    def test_a_sorted_table(self):
+        table = self.table("(k int) CLUSTERED BY (k) SORTED BY (k DESC) INTO 1 BUCKETS")
+        self.sql(f"INSERT INTO {table} VALUES (2), (NULL), (3), (1)")
+        self.assertEqual([row["k"] for row in self.read(table)], [3, 2, 1, None])
+
+    def test_constraints_and_values_that_hive_lacks(self):
+        table = self.table("(k int NOT NULL, v string DEFAULT 'none', t timestamp, c char(3), "
+                           "CONSTRAINT small CHECK (abs(k) BETWEEN 1 AND 9 AND c IN ('a', 'b')))")
+        self.sql(f"INSERT INTO {table} VALUES (1, DEFAULT, NULL, 'a')")
+        self.refuses("`k` NOT NULL", f"INSERT INTO {table} VALUES (NULL, '', NULL, 'a')")
+        self.refuses("k = 10.* violates the constraint small", f"UPDATE {table} SET k = 10")
+        self.refuses("last second before 1970", f"UPDATE {table} SET t = TIMESTAMP_NTZ '1969-12-31 23:59:59.5'")
+        self.refuses("years 1 to 9999", f"UPDATE {table} SET t = TIMESTAMP_NTZ '+10000-01-01 00:00:00'")
+        self.assert_rows(table, [{"k": 1, "v": "none", "t": None, "c": "a  "}])
+
+    def test_changes_queue_and_lose_no_update(self):
+        table = self.table("(k int)", "INSERT INTO $ VALUES (0)")
+        statements = [f"INSERT OVERWRITE {table} SELECT a.k + 1 FROM {table} a JOIN {table} b USING (k)",
+                      f"UPDATE {table} SET k = (SELECT max(k) + 1 FROM {table})"]
+        with ThreadPoolExecutor() as pool:
+            list(pool.map(self.sql, statements * 2))
+        self.assert_both_read(table, [(4,)])
+
+    def test_a_char_matches_in_every_statement(self):
+        table = self.table("(c char(3), n int) PARTITIONED BY (p char(2))")
+        self.sql(f"INSERT INTO {table} VALUES ('a', 0, 'x'), ('b ', 0, 'x ')")
+        self.sql(f"UPDATE {table} SET n = 1 WHERE c = 'a' AND p = 'x'")
+        self.sql(f"MERGE INTO {table} t USING {table} s ON t.c = s.c WHEN MATCHED THEN UPDATE SET n = s.n + 1")
+        self.sql(f"DELETE FROM {table} WHERE c = 'b'")
+        self.assert_rows(table, [{"c": "a  ", "n": 2, "p": "x "}])
+
+    def test_no_transaction_is_left_open(self):
+        table = self.table("(k int) PARTITIONED BY (p int)", "INSERT INTO $ VALUES (0, 0)")
+        self.sql(f"EXPLAIN INSERT OVERWRITE {table} SELECT * FROM {table}")
+        self.assertEqual(json.loads(self.ctl("show", "locks", "--json")).get("locks", []), [])
+        self.refuses("before the shuffle", f"INSERT OVERWRITE {table} SELECT int(raise_error('before the shuffle')), p FROM {table}")
+        self.await_no_transactions()
+
+
+class Catalog(SparkTest):
+    def test_create_table_as(self):
+        table = self.new_name()
+        self.refuses("no rows", f"CREATE TABLE {table} USING acid AS SELECT int(raise_error('no rows')) k")
+        self.assertFalse(self.spark.catalog.tableExists(table))
+        self.sql(f"CREATE TABLE {table} USING acid PARTITIONED BY (P) CLUSTERED BY (k) SORTED BY (t) INTO 2 BUCKETS AS "
+                 "SELECT 'a' P, 1 k, TIMESTAMP '2020-01-01 01:00:00' t")
+        self.assert_rows(table, [{"k": 1, "t": "2020-01-01 01:00:00", "p": "a"}])
+        self.assertRegex(self.ctl("sql", f"SHOW CREATE TABLE {table}"), "(?s)CLUSTERED BY.*SORTED BY.*2 BUCKETS")
+
+    def test_data_frames(self):
+        table, frame = f"default.t{next(self.names)}", self.spark.range(2)
+        frame.write.format("acid").mode("overwrite").saveAsTable(table)
+        frame.limit(1).write.format("acid").mode("overwrite").saveAsTable(table)
+        frame.writeTo(table).append()
+        self.assertRaisesRegex(Exception, "is a transactional table", frame.write.mode("append").saveAsTable, table)
+        self.assertRaisesRegex(Exception, "another definition", frame.toDF("k").writeTo(table).using("acid").replace)
+        self.assert_both_read(table, [(0,), (0,), (1,)])
+
+    def test_tables_stand_beside_the_sessions(self):
+        self.sql("CREATE DATABASE mixed")
+        self.sql("USE mixed")
+        self.sql("CREATE TABLE plain USING parquet AS SELECT 1 k")
+        self.sql("CREATE TABLE own (k int NOT NULL COMMENT 'key', v int DEFAULT 2) USING acid TBLPROPERTIES (format = 'parquet')")
+        self.sql("INSERT INTO own SELECT k, DEFAULT FROM plain")
+        self.sql("ALTER TABLE own SET TBLPROPERTIES (a = 'b')")
+        self.assertEqual([row[1] for row in self.sql("SHOW TABLES")], ["own", "plain"])
+        self.assertEqual(self.sql("SHOW TBLPROPERTIES own (a)"), [("a", "b")])
+        self.assertIn(("k", "int", "key"), self.sql("DESCRIBE own"))
+        self.refuses("insert-only", "DELETE FROM own WHERE k = 1")
+        self.refuses("skepctl sql", "ALTER TABLE own ADD COLUMNS (w int)")
+        self.refuses("USING acid", "CREATE TABLE other (k int) USING orc TBLPROPERTIES (transactional = 'true')")
+        self.refuses("has transactional tables", "DROP DATABASE mixed CASCADE")
+        self.sql("DROP TABLE own")
+        self.refuses("TABLE_OR_VIEW_NOT_FOUND", "SELECT * FROM own")
+        self.ctl("sql", "UNDROP TABLE mixed.own; CREATE EXTERNAL TABLE mixed.outside (k int)")
+        self.assert_both_read("mixed.own", [(1, 2)])
+        self.refuses("Hive support", "SELECT * FROM outside")
+
+    def test_a_database_that_only_skep_has(self):
+        table = self.table("(k int)", "INSERT INTO $ VALUES (1)")
+        self.assertIn(("d",), self.sql("SHOW DATABASES"))
+        self.sql("USE d")
+        self.assertEqual(self.sql(f"SELECT * FROM {table[2:].upper()}"), [(1,)])
+        self.assertIn(table[2:], [one.name for one in self.spark.catalog.listTables()])
+
+    def test_under_another_name(self):
+        table = self.new_name()
+        self.spark.conf.set("spark.sql.catalog.skep", "skep.spark.SkepCatalog")
+        self.spark.conf.set("spark.sql.catalog.skep.endpoint", self.tcp())
+        self.sql(f"CREATE TABLE skep.{table} PARTITIONED BY (p) AS SELECT 1 k, 'a' p")
+        self.sql(f"UPDATE skep.{table} SET k = 2")
+        self.assert_both_read(table, [(2, "a")])
