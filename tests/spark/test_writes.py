@@ -24,6 +24,7 @@ class Writes(SparkTest):
                                       "GROUP BY 1"), [(1, 4, 4), (2, 1, 2), (3, 0, 1), (4, 2, 4)])
             self.sql(f"DELETE FROM {table}")
             self.assert_both_read(table, [])
+            self.assertEqual(self.sql(f"SELECT sum(k) FROM {table} VERSION AS OF 1"), [(10,)])
 
     def test_files_have_checksums_and_the_access_of_their_table(self):
         table = self.table("(s string) TBLPROPERTIES ('orc.compress'='NONE', 'orc.bloom.filter.columns'='s')")

@@ -10,7 +10,6 @@ import org.apache.spark.sql.connector.catalog.StagedTable;
 import org.apache.spark.sql.connector.metric.CustomTaskMetric;
 import org.apache.spark.sql.connector.write.LogicalWriteInfo;
 import org.apache.spark.sql.types.DataType;
-import org.apache.spark.sql.types.StructField;
 import org.apache.spark.sql.types.StructType;
 import skep.spark.rpc.Connection;
 import skep.spark.rpc.SkepException;
@@ -75,10 +74,9 @@ final class NewTable extends SkepTable implements StagedTable {
 
   /** Spark writes by position, and its partition columns need not be the last. */
   @Override
-  public StructType schema() {
-    return new StructType(Arrays.stream(given)
-        .map(column -> table.schema().apply(Ascii.toLowerCase(column.name())))
-        .toArray(StructField[]::new));
+  public Column[] columns() {
+    Column[] own = super.columns();
+    return Arrays.stream(given).map(it -> own[table.schema().fieldIndex(Ascii.toLowerCase(it.name()))]).toArray(Column[]::new);
   }
 
   @Override

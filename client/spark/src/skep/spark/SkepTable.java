@@ -13,6 +13,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.spark.sql.catalyst.InternalRow;
 import org.apache.spark.sql.catalyst.expressions.GenericInternalRow;
+import org.apache.spark.sql.connector.catalog.CatalogV2Util;
 import org.apache.spark.sql.connector.catalog.Column;
 import org.apache.spark.sql.connector.catalog.ColumnDefaultValue;
 import org.apache.spark.sql.connector.catalog.MetadataColumn;
@@ -71,7 +72,7 @@ class SkepTable
 
   @Override
   public StructType schema() {
-    return table.schema();
+    return CatalogV2Util.v2ColumnsToStructType(columns());
   }
 
   // All are nullable, because a constraint says nothing about the rows from before it.
@@ -80,7 +81,7 @@ class SkepTable
     Map<String, String> comments = new HashMap<>();
     Iterables.concat(table.proto().getColumnsList(), table.proto().getPartitionColumnsList())
         .forEach(column -> comments.put(column.getName(), Strings.emptyToNull(column.getComment())));
-    return Arrays.stream(schema().fields())
+    return Arrays.stream(table.schema().fields())
         .map(field -> Column.create(field.name(), field.dataType(), true, comments.get(field.name()), defaultOf(field), null))
         .toArray(Column[]::new);
   }
@@ -152,7 +153,7 @@ class SkepTable
       throw SkepException.notSupported("Spark would ignore the options " + options.asCaseSensitiveMap().keySet()
           + "; use VERSION AS OF or TIMESTAMP AS OF in SQL, or the table " + table + ".changes");
     }
-    return new SkepScanBuilder(connection, table, schema(), options, versions.build());
+    return new SkepScanBuilder(connection, table, table.schema(), options, versions.build());
   }
 
   @Override

@@ -37,7 +37,7 @@ final class ScanPlan {
         .setTable(table.name())
         .setExpectedTableId(table.proto().getTableId());
     Arrays.stream(scan.data.fieldNames()).map(table::dataColumn).forEach(request::addColumns);
-    List<String> partitions = new ArrayList<>(request.hasAsOf()
+    List<String> partitions = new ArrayList<>(request.hasAsOf() && table.keys().nonEmpty()
         ? txn.version(table.name(), request.getAsOf()).getPartitionsList() : txn.partitions(table.proto()));
     List<BoundFilter> filters = scan.filters.stream()
         .map(BoundFilter::new)

@@ -90,7 +90,7 @@ final class SkepScan implements Batch, SupportsReportStatistics, SupportsRuntime
     List<Condition> conditions = runtimeFilters.get();
     runtimeFilters.remove();
     List<FilePart> files = new ArrayList<>(query.plan(request).files);
-    conditions.forEach(condition -> files.removeIf(file -> !condition.matches(file.group.constants)));
+    conditions.forEach(condition -> files.removeIf(file -> !condition.mayJoin(file.group.constants)));
     return Split.pack(files, session);
   }
 

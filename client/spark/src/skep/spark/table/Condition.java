@@ -94,6 +94,12 @@ public final class Condition implements Serializable {
     return translate(leaf -> leaf.accepts(row.get(leaf.column)), Boolean::logicalAnd, Boolean::logicalOr);
   }
 
+  /** For a filter at run time. Those of Spark 4's MERGE list the partitions with a match, and there NULL equals NULL. */
+  public boolean mayJoin(Map<String, Object> row) {
+    return translate(
+        leaf -> row.get(leaf.column) == null || leaf.accepts(row.get(leaf.column)), Boolean::logicalAnd, Boolean::logicalOr);
+  }
+
   private boolean accepts(Object value) {
     if (value == null) {
       return operator == Operator.IS_NULL;
