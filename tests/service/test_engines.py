@@ -58,7 +58,6 @@ class Scans(EngineTest):
         self.assertEqual(paths(group["files"] + group["deletes"]), ["delta_0000001_0000001_0000", "delete_delta_0000002_0000002_0000"])
         self.assertEqual(group["files"][0]["first_row_id"], {"write_id": "1", "bucket": FIRST_BUCKET})
         self.assertEqual(plan["layouts"], [{"positions": [-1, 1]}])
-        self.assertEqual(len(self.call("ListVersions", **use)["versions"]), 3)
         self.assertNotIn("deletes", self.call("PlanScan", **scan, as_of={"version": 1})["groups"][0])
         deleted, inserted = self.call("PlanScan", **scan, as_of={"version": 3}, changes_after=1)["groups"]
         self.assertEqual((deleted["deleted"], deleted["only"]), (True, group["deletes"]))

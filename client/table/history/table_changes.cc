@@ -47,6 +47,29 @@ absl::Status PackChange(const std::string& partition,
   return absl::OkStatus();
 }
 
+absl::StatusOr<std::vector<Split>> PlanPartitions(PastTable& past,
+                                                  const table::ChangePlanner& planner,
+                                                  const TableInfo& changes,
+                                                  const ChangeOptions& how) {
+  SKEP_ASSIGN_OR_RETURN(table::ScanOptions options, table::ScanOptionsFor(changes));
+  Split empty{.table = changes, .where = how.where, .is_past = true, .past_files = past.files()};
+  std::vector<Split> splits;
+  for (const std::string& partition : past.version().partitions) {
+    SKEP_ASSIGN_OR_RETURN(const bool may_match,
+                          MayHoldChanges(partition, past.version().table, how));
+    if (!may_match) continue;
+    SKEP_ASSIGN_OR_RETURN(const table::PastDirectories directories, past.DirectoriesOf(partition));
+    const auto open = [&](const WriteIdSnapshot& ids, std::optional<acid::Selection> selection) {
+      options.selection = std::move(selection);
+      return past.OpenScan(directories, ids, options);
+    };
+    SKEP_ASSIGN_OR_RETURN(const auto planned, planner.Plan(directories, open));
+    for (const table::PlannedChange& change : planned)
+      SKEP_RETURN_IF_ERROR(PackChange(partition, change, how, empty, splits));
+  }
+  return splits;
+}
+
 }  // namespace
 
 absl::StatusOr<TableInfo> DescribeChanges(TransactionCore& core,
@@ -86,25 +109,9 @@ absl::StatusOr<std::vector<Split>> PlanChanges(const std::shared_ptr<Transaction
                            : absl::OkStatus());
   SKEP_ASSIGN_OR_RETURN(PastTable past,
                         PastTable::Open(core, fs, changes.name, range.last, range.after));
-  SKEP_ASSIGN_OR_RETURN(table::ScanOptions options, table::ScanOptionsFor(changes));
   SKEP_ASSIGN_OR_RETURN(const auto planner,
                         table::ChangePlanner::Make(list.versions, past.version().write_ids));
-  Split empty{.table = changes, .where = how.where, .is_past = true, .past_files = past.files()};
-  std::vector<Split> splits;
-  for (const std::string& partition : past.version().partitions) {
-    SKEP_ASSIGN_OR_RETURN(const bool may_match,
-                          MayHoldChanges(partition, past.version().table, how));
-    if (!may_match) continue;
-    SKEP_ASSIGN_OR_RETURN(const table::PastDirectories directories, past.DirectoriesOf(partition));
-    const auto open = [&](const WriteIdSnapshot& ids, std::optional<acid::Selection> selection) {
-      options.selection = std::move(selection);
-      return past.OpenScan(directories, ids, options);
-    };
-    SKEP_ASSIGN_OR_RETURN(const auto planned, planner.Plan(directories, open));
-    for (const table::PlannedChange& change : planned)
-      SKEP_RETURN_IF_ERROR(PackChange(partition, change, how, empty, splits));
-  }
-  return splits;
+  return PlanPartitions(past, planner, changes, how);
 }
 
 }  // namespace skep::client

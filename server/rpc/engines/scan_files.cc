@@ -78,12 +78,6 @@ absl::Status ScanFileDescriber::AddGroups(const std::string& partition,
   IdSet valid = write_ids.ids.Shown();
   valid.Add(0);
   for (const auto own : write_ids.own) valid.Add(WriteId(own).value());
-  const auto add_deletes = [&](const auto& files, auto* to) -> absl::Status {
-    if (files == nullptr) return absl::OkStatus();
-    for (const table::SourceFile& file : *files)
-      SKEP_RETURN_IF_ERROR(DescribeFile(file, dir, valid, *to->Add()));
-    return absl::OkStatus();
-  };
   SKEP_ASSIGN_OR_RETURN(const auto format,
                         format::MakeDataFormat(fs_, table_.format, table_.properties));
   const table::ScanPiece* last = nullptr;
@@ -93,8 +87,7 @@ absl::Status ScanFileDescriber::AddGroups(const std::string& partition,
       group.set_partition(partition);
       group.set_directory(dir);
       group.set_trash(fs::JoinPath(dir, acid::kTrashDir));
-      SKEP_RETURN_IF_ERROR(add_deletes(piece.deletes, group.mutable_deletes()));
-      SKEP_RETURN_IF_ERROR(add_deletes(piece.victims, group.mutable_only()));
+      SKEP_RETURN_IF_ERROR(AddDeletes(piece, valid, group));
     }
     last = &piece;
     const table::SourceFile& file = piece.file;
@@ -105,6 +98,18 @@ absl::Status ScanFileDescriber::AddGroups(const std::string& partition,
             ? SetLayout(file.path, table::ColumnsOfTail(*file.tail), LayoutOf(*file.tail), to)
             : table::BlameFormat(
                   DescribePlainFile(*format, file.path, to), fs_, file.path, table_.format));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status ScanFileDescriber::AddDeletes(const table::ScanPiece& piece,
+                                           const IdSet& valid,
+                                           v1::FileGroup& group) {
+  for (const auto& [files, to] : {std::pair(piece.deletes, group.mutable_deletes()),
+                                  std::pair(piece.victims, group.mutable_only())}) {
+    if (files == nullptr) continue;
+    for (const table::SourceFile& file : *files)
+      SKEP_RETURN_IF_ERROR(DescribeFile(file, group.directory(), valid, *to->Add()));
   }
   return absl::OkStatus();
 }

@@ -34,6 +34,7 @@ class ScanFileDescriber {
   void AddLayouts(v1::PlanScanResponse& response);
 
  private:
+  absl::Status AddDeletes(const table::ScanPiece& piece, const IdSet& valid, v1::FileGroup& group);
   absl::Status DescribeFile(const table::SourceFile& file,
                             const std::string& dir,
                             const IdSet& valid,

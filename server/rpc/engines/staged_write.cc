@@ -60,7 +60,7 @@ absl::StatusOr<StagedWrite> FindWrite(const EngineCall& call) {
 absl::StatusOr<std::string> StagedPath(fs::FileSystem& fs,
                                        const StagedWrite& write,
                                        const std::string& name) {
-  const std::string path = fs::JoinPath(write.directory, name);
+  std::string path = fs::JoinPath(write.directory, name);
   if (name.empty() || name.starts_with('.') || name.find('/') != name.npos ||
       Printable(name) != name ||
       (!fs::IsUri(path) && table::HasLinkBelow(fs, write.table.row.location, path)))

@@ -244,9 +244,10 @@ void TableMethods::drop_table_with_environment_context(Text database,
                                                        bool delete_data) {
   const TableRow row = caller_.GetTable(database, table).row;
   if (!caller_.abilities().MayLocate(row.kind))
-    Throw<hive::MetaException>("NOT_SUPPORTED: " + row.name.ToString() +
-                               " is transactional, and this client knows no transactions; drop it "
-                               "with skepctl, Hive or Trino, or add the skep-spark jar to Spark");
+    Throw<hive::MetaException>(
+        "NOT_SUPPORTED: " + row.name.ToString() +
+        " is transactional, and this client knows no transactions; drop it "
+        "with skepctl, Hive or Trino, or write it with the skep-spark jar and format(\"acid\")");
   // It would then refuse to create the new one, because the files are still there.
   if (WasTranslated(row) && row.properties.contains("spark.sql.create.version") &&
       caller_.reader() != Reader::kHive && !IsInWarehouse(caller_.environment(), row.location))
