@@ -8,6 +8,7 @@ import json
 import os
 import re
 import tempfile
+import time
 from pathlib import Path
 
 import pyspark
@@ -63,6 +64,19 @@ def plain(value):
 def values_of(frame):
     """The rows as random_values.comparable takes them."""
     return plain(frame.select([frame[f"`{one.name}`"].cast(with_text_for_times(one.dataType)) for one in frame.schema]).collect())
+
+
+def gate(directory):
+    """A function for tasks that creates the file `arrived`, and then waits for the file `go`."""
+    directory.mkdir()
+
+    def wait(value):
+        (directory / "arrived").touch()
+        while not (directory / "go").exists():
+            time.sleep(0.05)
+        return value
+
+    return wait
 
 
 class SparkTest(DaemonTest):

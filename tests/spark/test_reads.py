@@ -4,20 +4,7 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 
 from harness import wait_for
-from spark_harness import SparkTest
-
-
-def gate(directory):
-    """A function for tasks that creates the file `arrived`, and then waits for the file `go`."""
-    directory.mkdir()
-
-    def wait(value):
-        (directory / "arrived").touch()
-        while not (directory / "go").exists():
-            time.sleep(0.05)
-        return value
-
-    return wait
+from spark_harness import SparkTest, gate
 
 
 class Reads(SparkTest):
@@ -106,6 +93,8 @@ class Reads(SparkTest):
         for clause in "VERSION AS OF 1", f"TIMESTAMP AS OF timestamp_micros({moment})":
             self.assertEqual(self.sql(f"SELECT * FROM {table} {clause}"), [(1, 1), (2, 2)])
         self.assertEqual(self.sql(f"SELECT a.k, b.k FROM {table} VERSION AS OF 1 a JOIN {table} b USING (p)"), [(1, 11), (2, 12)])
+        for option in "startingVersion", "startingTimestamp":
+            self.assertRaisesRegex(Exception, "changes", self.spark.read.option(option, 1).table(table).count)
         self.refuses("must be a number", f"SELECT * FROM {table} VERSION AS OF 'main'")
         self.ctl("sql", f"DROP TABLE {table}; CREATE TABLE {table} (k int) PARTITIONED BY (p int)")
         self.assertRaisesRegex(Exception, "has been replaced|TABLE_ID_MISMATCH", frame.count)

@@ -1,5 +1,7 @@
 """Structured Streaming from one table into another."""
 
+import re
+
 from harness import wait_for
 from spark_harness import SparkTest
 
@@ -25,6 +27,19 @@ class Streams(SparkTest):
         self.assert_both_read(target, [(1, "a"), (2, "b"), (3, "b")])
         self.ctl("sql", f"DROP TABLE {source}; CREATE TABLE {source} (p string, k int)")
         self.assertRaisesRegex(Exception, "new checkpoint", self.drain, self.spark.readStream.table(source), target)
+
+    def test_a_sink_that_has_lost_batches_stops(self):
+        source, target = self.table("(k int)", "INSERT INTO $ VALUES (1)", "INSERT INTO $ VALUES (2)"), self.table("(k int)")
+        rows = self.spark.readStream.options(startingVersion=1, maxVersionsPerTrigger=1).table(source)
+        self.drain(rows, target)
+        (key,) = re.findall(r"_meta.ingest[-.\w]*", self.ctl("show", "table", target, "--json"))
+        self.ctl("set", "properties", target, f"{key}=0")
+        self.insert(source, [{"k": 3}])
+        with self.assertRaisesRegex(Exception, "knows only those up to 0") as refusal:
+            self.drain(rows, target)
+        self.sql(re.findall(r"ALTER TABLE .*?\)", str(refusal.exception))[0])
+        self.drain(rows, target)
+        self.assert_both_read(target, [(1,), (2,), (3,)])
 
     def test_changes_across_a_new_column(self):
         source = self.table("(k int)", "INSERT INTO $ VALUES (1), (2)", "UPDATE $ SET k = 3 WHERE k = 1",

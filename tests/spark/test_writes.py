@@ -4,7 +4,8 @@ import json
 import os
 from concurrent.futures import ThreadPoolExecutor
 
-from spark_harness import SparkTest
+from harness import wait_for
+from spark_harness import SparkTest, gate, new_session
 from test_kinds import HIVE_BUCKETS
 
 
@@ -55,6 +56,23 @@ class Writes(SparkTest):
         self.sql(f"INSERT OVERWRITE {table} VALUES (1, 3, ''), (2, 3, 'A'), (3, 3, NULL), (4, 3, '__HIVE_DEFAULT_PARTITION__')")
         self.assert_both_read(table, [(1, 3, None), (2, 3, "A"), (3, 3, None), (4, 3, None)])
 
+    def test_a_static_overwrite_locks_only_its_partition(self):
+        table = self.table("(k int) PARTITIONED BY (p string, c char(2))", "INSERT INTO $ VALUES (0, 'a:b', 'x')")
+        overwrite = f"INSERT OVERWRITE {table} PARTITION (p = '{{}}', c = 'x') SELECT {{}}".format
+        self.spark.udf.register("held", gate(directory := self.home / "gate"), "int")
+        with ThreadPoolExecutor() as pool:
+            first = pool.submit(self.sql, overwrite("a:b", f"held(k) + 1 FROM {table}"))
+            try:
+                wait_for(lambda: (directory / "arrived").exists() or first.done(), "a task")
+                self.sql(overwrite("empty", "1 WHERE false"))
+                self.assertEqual(len(self.sql(f"SHOW PARTITIONS {table}")), 2)
+                self.spark = new_session(endpoint=self.tcp(), lock_timeout="1s")
+                self.refuses("raise the catalog's lock_timeout", overwrite("a:b", 2))
+            finally:
+                (directory / "go").touch()
+            first.result()
+        self.assert_rows(table, [{"k": 1, "p": "a:b", "c": "x "}])
+
     def test_partitions_of_every_type_are_those_of_skep(self):
         values = "(1, 1.50, DATE '1000-01-01', true, 'a', CAST('2020-01-01 01:02:03.5' AS TIMESTAMP), 'é %:?#[*]')"
         table = self.table("(k int) PARTITIONED BY (a decimal(5,2), b date, c boolean, d char(3), e timestamp, f string)",
@@ -98,7 +116,31 @@ class Writes(SparkTest):
                       f"UPDATE {table} SET k = (SELECT max(k) + 1 FROM {table})"]
         with ThreadPoolExecutor() as pool:
             list(pool.map(self.sql, statements * 2))
-        self.assert_both_read(table, [(4,)])
+            list(pool.map(self.sql, [f"MERGE INTO {table} USING (SELECT 9 n) ON k = n WHEN NOT MATCHED THEN INSERT (k) VALUES (n)"] * 2))
+        self.assert_both_read(table, [(4,), (9,)])
+        self.refuses("keys distinct", f"MERGE INTO {table} USING (FROM range(2) SELECT id) ON k = 9 WHEN MATCHED THEN DELETE")
+
+    def test_no_write_reads_its_table_from_a_cache(self):
+        table = self.table("(k int)", "INSERT INTO $ VALUES (1)")
+        self.sql(f"CACHE TABLE {table}")
+        self.sql(f"UPDATE {table} SET k = 2")
+        self.insert(table, [{"k": 3}])
+        self.refuses("UNCACHE", overwrite := f"INSERT OVERWRITE {table} SELECT (SELECT sum(k) FROM {table})")
+        self.refuses("UNCACHE", f"MERGE INTO {table} USING (SELECT 3 n) ON k = n WHEN NOT MATCHED THEN INSERT (k) VALUES (n)")
+        self.sql(f"UNCACHE TABLE {table}")
+        self.sql(overwrite)
+        self.assert_both_read(table, [(5,)])
+
+    def test_dynamic_overwrites(self):
+        table = self.table("(k int) PARTITIONED BY (p int)", "INSERT INTO $ VALUES (1, 1), (2, 2), (3, 3), (4, 4)")
+        writer = self.spark.sql("SELECT 5 k, 1 p").write.format("acid").mode("overwrite")
+        writer.option("partitionOverwriteMode", "dynamic").saveAsTable(table)
+        self.assertRaisesRegex(Exception, "no option replaceWhere", writer.option("replaceWhere", "p = 1").saveAsTable, table)
+        self.sql("SET spark.sql.sources.partitionOverwriteMode=dynamic")
+        self.sql(f"INSERT OVERWRITE {table} PARTITION (P = 2) SELECT 0 WHERE false")
+        self.sql(f"WITH none AS (SELECT 0 WHERE false) INSERT OVERWRITE {table} PARTITION (p = '03') SELECT * FROM none")
+        self.sql(f"INSERT OVERWRITE {table} PARTITION (p) SELECT 0, 4 WHERE false")
+        self.assert_both_read(table, [(5, 1), (4, 4)])
 
     def test_a_char_matches_in_every_statement(self):
         table = self.table("(c char(3), n int) PARTITIONED BY (p char(2))")
@@ -160,7 +202,14 @@ class Catalog(SparkTest):
         self.assertIn(("d",), self.sql("SHOW DATABASES"))
         self.sql("USE d")
         self.assertEqual(self.sql(f"SELECT * FROM {table[2:].upper()}"), [(1,)])
-        self.assertIn(table[2:], [one.name for one in self.spark.catalog.listTables()])
+        self.sql(f"CREATE VIEW lasting AS SELECT * FROM {table}")
+        self.sql("CREATE TEMPORARY VIEW passing AS SELECT 1")
+        self.assertLessEqual({table[2:], "lasting", "passing"}, {one.name for one in self.spark.catalog.listTables()})
+        self.sql(f"CREATE TABLE IF NOT EXISTS {table} USING parquet AS SELECT 2 k")
+        for statement in f"CREATE VIEW {table} AS SELECT 2", f"ALTER VIEW lasting RENAME TO {table}":
+            self.refuses("is a transactional table", statement)
+        self.refuses("(?i)CREATE TABLE LIKE", f"CREATE TABLE twin LIKE {table}")
+        self.assertEqual(self.sql("SELECT * FROM lasting"), [(1,)])
 
     def test_under_another_name(self):
         table = self.new_name()

@@ -1,6 +1,7 @@
 package skep.spark;
 
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
@@ -18,7 +19,9 @@ import org.apache.spark.sql.connector.catalog.NamespaceChange;
 import org.apache.spark.sql.connector.catalog.SupportsNamespaces;
 import org.apache.spark.sql.connector.catalog.TableCatalog;
 import org.apache.spark.sql.connector.catalog.functions.UnboundFunction;
+import org.apache.spark.sql.internal.SQLConf;
 import org.apache.spark.sql.util.CaseInsensitiveStringMap;
+import org.slf4j.LoggerFactory;
 import skep.spark.rpc.Connection;
 import skep.spark.write.Placement;
 import skep.v1.TableServiceOuterClass.ListDatabasesResponse;
@@ -45,7 +48,7 @@ abstract class CatalogBase implements CatalogExtension {
     // To resolve default values, Spark makes a second instance with only its built-in functions.
     if (delegate instanceof TableCatalog) {
       session = (TableCatalog) delegate;
-      ShadowGuard.install(SparkSession.active(), server);
+      ShadowGuard.install(SparkSession.active(), this);
     }
   }
 
@@ -70,6 +73,18 @@ abstract class CatalogBase implements CatalogExtension {
   @Override
   public boolean namespaceExists(String[] namespace) {
     return sessionHas(namespace) || server.findDatabase(namespace).isPresent();
+  }
+
+  /** Without Hive support, the session's catalog knows none of the daemon's databases. */
+  void shareWithSession(String[] namespace) {
+    if (SQLConf.get().getConfString("spark.sql.catalogImplementation").equals("in-memory")
+        && !sessionHas(namespace) && server.findDatabase(namespace).isPresent()) {
+      try {
+        createNamespace(namespace, Collections.emptyMap());
+      } catch (NamespaceAlreadyExistsException e) {
+        LoggerFactory.getLogger(getClass()).debug("Another thread has created {}", namespace[0]);
+      }
+    }
   }
 
   void checkExists(String[] namespace) throws NoSuchNamespaceException {

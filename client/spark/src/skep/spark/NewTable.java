@@ -76,7 +76,9 @@ final class NewTable extends SkepTable implements StagedTable {
   @Override
   public Column[] columns() {
     Column[] own = super.columns();
-    return Arrays.stream(given).map(it -> own[table.schema().fieldIndex(Ascii.toLowerCase(it.name()))]).toArray(Column[]::new);
+    return Arrays.stream(given)
+        .map(column -> own[table.schema().fieldIndex(Ascii.toLowerCase(column.name()))])
+        .toArray(Column[]::new);
   }
 
   @Override

@@ -1,7 +1,8 @@
 package skep.spark;
 
 import java.time.Instant;
-import java.util.Arrays;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.EnumSet;
 import java.util.Map;
 import java.util.Set;
@@ -27,6 +28,7 @@ import skep.spark.scan.ChangesTable;
 import skep.spark.table.Definition;
 import skep.v1.History.HistoryPoint;
 import skep.v1.TableServiceOuterClass.CreateTableResponse;
+import skep.v1.TableServiceOuterClass.ListDatabasesResponse;
 
 /**
  * Skep's transactional tables in Spark. As spark_catalog, it leaves all other tables to the session's own catalog.
@@ -41,12 +43,13 @@ public final class SkepCatalog extends CatalogBase implements StagingTableCatalo
   @Override
   public Identifier[] listTables(String[] namespace) throws NoSuchNamespaceException {
     checkExists(namespace);
-    Set<String> names = new TreeSet<>();
-    server.findDatabase(namespace).ifPresent(database -> names.addAll(server.tables(database.getName())));
+    Set<Identifier> names = new TreeSet<>(Comparator.comparing(Identifier::toString));
+    server.findDatabase(namespace).map(ListDatabasesResponse.Database::getName).ifPresent(
+        database -> server.tables(database).forEach(table -> names.add(Identifier.of(new String[] {database}, table))));
     if (sessionHas(namespace)) {
-      Arrays.stream(session.listTables(namespace)).forEach(table -> names.add(table.name()));
+      Collections.addAll(names, session.listTables(namespace));  // temporary views have no namespace
     }
-    return names.stream().map(table -> Identifier.of(namespace, table)).toArray(Identifier[]::new);
+    return names.toArray(new Identifier[0]);
   }
 
   @Override
@@ -140,8 +143,8 @@ public final class SkepCatalog extends CatalogBase implements StagingTableCatalo
   }
 
   @Override
-  public StagedTable stageReplace(Identifier name, Column[] columns, Transform[] partitioning, Map<String, String> properties)
-      throws NoSuchNamespaceException {
+  public StagedTable stageReplace(Identifier name, Column[] columns, Transform[] partitioning,
+      Map<String, String> properties) throws NoSuchNamespaceException {
     return stageCreateOrReplace(name, columns, partitioning, properties);
   }
 

@@ -82,7 +82,8 @@ class SkepTable
     Iterables.concat(table.proto().getColumnsList(), table.proto().getPartitionColumnsList())
         .forEach(column -> comments.put(column.getName(), Strings.emptyToNull(column.getComment())));
     return Arrays.stream(table.schema().fields())
-        .map(field -> Column.create(field.name(), field.dataType(), true, comments.get(field.name()), defaultOf(field), null))
+        .map(field -> Column.create(
+            field.name(), field.dataType(), true, comments.get(field.name()), defaultOf(field), null))
         .toArray(Column[]::new);
   }
 

@@ -6,6 +6,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
 import google.rpc.ErrorDetails.ErrorInfo;
+import google.rpc.StatusOuterClass;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientInterceptors;
@@ -55,7 +56,7 @@ final class Rpc {
   static ErrorInfo infoOf(StatusRuntimeException error) {
     byte[] details = error.getTrailers() == null ? null : error.getTrailers().get(DETAILS);
     try {
-      for (Any detail : google.rpc.StatusOuterClass.Status.parseFrom(details == null ? new byte[0] : details).getDetailsList()) {
+      for (Any detail : StatusOuterClass.Status.parseFrom(details == null ? new byte[0] : details).getDetailsList()) {
         if (detail.is(ErrorInfo.class)) {
           return ErrorInfo.parseFrom(detail.getValue());
         }

@@ -19,6 +19,7 @@ import org.apache.spark.sql.execution.SQLExecution;
 import skep.spark.rpc.Connection;
 import skep.spark.rpc.SkepException;
 import skep.spark.rpc.Transaction;
+import skep.spark.table.Definition;
 import skep.v1.LockOuterClass.LockComponent;
 import skep.v1.TableOuterClass.WriteIdList;
 import skep.v1.TableServiceOuterClass.GetValidWriteIdsRequest;
@@ -70,6 +71,10 @@ public final class Query {
 
   synchronized void add(ScanRequest scan) {
     scans.add(scan);
+  }
+
+  public synchronized boolean reads(Definition table) {
+    return scans.stream().anyMatch(scan -> scan.table.name().equals(table.name()) && !scan.versions.hasAsOf());
   }
 
   /** Has the scans read the state that the tables have once this lock is granted. */

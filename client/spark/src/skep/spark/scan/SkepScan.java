@@ -22,6 +22,7 @@ import org.apache.spark.sql.util.CaseInsensitiveStringMap;
 import skep.spark.read.FilePart;
 import skep.spark.read.ReaderFactory;
 import skep.spark.read.Split;
+import skep.spark.rpc.SkepException;
 import skep.spark.table.Condition;
 import skep.spark.table.Types;
 
@@ -82,6 +83,10 @@ final class SkepScan implements Batch, SupportsReportStatistics, SupportsRuntime
 
   @Override
   public Batch toBatch() {
+    if (!request.versions.hasChangesAfter()
+        && (options.containsKey(ChangesTable.STARTING_VERSION) || options.containsKey(ChangesTable.ENDING_VERSION))) {
+      throw SkepException.invalid("for a range of versions, read " + request.table + ".changes");
+    }
     return this;
   }
 

@@ -54,6 +54,10 @@ public final class SkepScanBuilder extends FileScanBuilder {
       throw SkepException.notSupported(table + " has the SerDe '" + table.property("serialization.lib") + "', and this jar "
           + "reads only ORC, Parquet, Avro, JSON and delimited text; copy it into such a table with Hive or skepctl");
     }
+    if (options.containsKey("startingTimestamp") || options.containsKey("endingTimestamp")) {
+      throw SkepException.notSupported("changes are chosen by startingVersion and endingVersion, not by time; find them "
+          + "with SHOW HISTORY in `skepctl sql`");
+    }
     List<Expression> filters = new ArrayList<>(JavaConverters.seqAsJavaList(dataFilters()));
     return new SkepScan(Query.current(connection), new ScanRequest(table, output, filters, versions), options);
   }

@@ -2,14 +2,21 @@ package skep.spark.write;
 
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
+import java.util.StringJoiner;
 import java.util.stream.Collectors;
+import org.apache.spark.sql.catalyst.catalog.ExternalCatalogUtils;
 import org.apache.spark.sql.connector.expressions.filter.Predicate;
 import org.apache.spark.sql.internal.SQLConf;
+import org.apache.spark.sql.types.StructField;
 import skep.spark.rpc.SkepException;
 import skep.spark.rpc.Transaction;
 import skep.spark.table.Condition;
 import skep.spark.table.Definition;
+import skep.spark.table.Kind;
+import skep.spark.table.ValueText;
 import skep.v1.TransactionServiceOuterClass.PartitionWrite;
 import skep.v1.TransactionServiceOuterClass.TableWrites;
 
@@ -37,8 +44,26 @@ final class Overwrite {
         && Arrays.stream(predicates).allMatch(predicate -> predicate.name().matches("<=>|IS_NULL|ALWAYS_TRUE"));
   }
 
+  /** The partition, if the conditions give one value for each key. Otherwise empty. */
+  String namedPartition() {
+    StringJoiner name = new StringJoiner("/");
+    for (StructField key : table.keys().fields()) {
+      Optional<Condition> equality = conditions.stream()
+          .filter(one -> key.name().equals(one.column) && one.operator == Condition.Operator.IN && one.values.size() == 1)
+          .findFirst();
+      if (!equality.isPresent()) {
+        return "";
+      }
+      String value = ValueText.format(equality.get().values.first(), Kind.of(key.dataType()));
+      name.add(ExternalCatalogUtils.getPartitionPathString(key.name(), value));
+    }
+    return covers(name.toString()) ? name.toString() : "";
+  }
+
+  /** As in Hive, a named one is created even if it gets no rows. */
   List<String> partitions(Transaction txn) {
-    return txn.partitions(table.proto()).stream().filter(this::covers).collect(Collectors.toList());
+    List<String> existing = txn.partitions(table.proto()).stream().filter(this::covers).collect(Collectors.toList());
+    return existing.isEmpty() && !namedPartition().isEmpty() ? Collections.singletonList(namedPartition()) : existing;
   }
 
   private boolean covers(String partition) {

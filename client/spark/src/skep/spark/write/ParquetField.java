@@ -117,7 +117,8 @@ final class ParquetField {
     out.startGroup();
     if (parts[0].numElements() > 0) {
       out.startField(name, 0);
-      IntStream.range(0, parts[0].numElements()).forEach(at -> writeGroup(out, i -> children[i].write(out, i, parts[i], at)));
+      IntStream.range(0, parts[0].numElements())
+          .forEach(at -> writeGroup(out, i -> children[i].write(out, i, parts[i], at)));
       out.endField(name, 0);
     }
     out.endGroup();

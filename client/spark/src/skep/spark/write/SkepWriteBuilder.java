@@ -1,5 +1,7 @@
 package skep.spark.write;
 
+import java.util.Collections;
+import java.util.Map;
 import java.util.function.Supplier;
 import org.apache.spark.sql.connector.distributions.Distribution;
 import org.apache.spark.sql.connector.distributions.Distributions;
@@ -16,11 +18,13 @@ import org.apache.spark.sql.connector.write.SupportsOverwriteV2;
 import org.apache.spark.sql.connector.write.WriteBuilder;
 import org.apache.spark.sql.connector.write.streaming.StreamingWrite;
 import skep.spark.rpc.Connection;
+import skep.spark.rpc.SkepException;
 import skep.spark.rpc.Transaction;
 import skep.spark.scan.Query;
 import skep.spark.table.Definition;
 import skep.v1.LockOuterClass.LockComponent;
 import skep.v1.LockOuterClass.LockKind;
+import skep.v1.LockOuterClass.LockResource;
 import skep.v1.TransactionOuterClass.WriteOperation;
 
 /** Collects what a statement does to a table. */
@@ -34,7 +38,7 @@ public final class SkepWriteBuilder implements DeltaWriteBuilder, SupportsOverwr
   Overwrite overwrite;
   boolean replacesTable;
   /** Set if the table is being created. */
-  Transaction creation;
+  private Transaction creation;
 
   public SkepWriteBuilder(Connection connection, Definition table, LogicalWriteInfo info, WriteOperation operation) {
     this.connection = connection;
@@ -47,49 +51,60 @@ public final class SkepWriteBuilder implements DeltaWriteBuilder, SupportsOverwr
   public SkepWriteBuilder replacing(Transaction txn) {
     creation = txn;
     replacesTable = true;
-    if (txn == null) {
-      overwrite(new Predicate[0]);
-    }
+    overwrite(new Predicate[0]);
     return this;
   }
 
   @Override
   public WriteBuilder overwrite(Predicate[] predicates) {
-    // Spark ignores the option for such a table.
-    String mode = replacesTable ? "" : info.options().getOrDefault("partitionOverwriteMode", "");
+    // Spark ignores these options for such a table.
+    Map<String, String> options = info == null ? Collections.emptyMap() : info.options();
+    if (options.containsKey("replaceWhere")) {
+      throw SkepException.notSupported("there is no option replaceWhere; use writeTo().overwrite(CONDITION)");
+    }
+    String mode = options.getOrDefault("partitionOverwriteMode", "");
     replacesTable |= mode.equalsIgnoreCase("static");
-    overwrite = mode.equalsIgnoreCase("dynamic") ? null : new Overwrite(table, predicates);
-    return overwriteDynamicPartitions();
-  }
-
-  @Override
-  public WriteBuilder overwriteDynamicPartitions() {
     if (creation == null) {
       operation = WriteOperation.WRITE_OPERATION_OVERWRITE;
+      overwrite = mode.equalsIgnoreCase("dynamic") ? null : new Overwrite(table, predicates);
     }
     return this;
   }
 
-  LockComponent lock() {
-    boolean inserts = operation == WriteOperation.WRITE_OPERATION_INSERT;
-    return table.lock(inserts ? LockKind.LOCK_KIND_SHARED_WRITE : LockKind.LOCK_KIND_EXCL_WRITE)
+  @Override
+  public WriteBuilder overwriteDynamicPartitions() {
+    Predicate[] named = RunningStatement.staticPartition(table);
+    overwrite(named);
+    if (named.length == 0 && !replacesTable) {
+      overwrite = null;
+    }
+    return this;
+  }
+
+  private LockComponent lock(LockKind kind) {
+    String partition = overwrite == null ? "" : overwrite.namedPartition();
+    return table.lock(kind)
+        .mergeResource(LockResource.newBuilder().setPartition(partition).build())
         .setOperation(operation)
-        .setDynamicPartitions(table.keys().fields().length > 0)
+        .setDynamicPartitions(table.keys().nonEmpty() && partition.isEmpty())
         .build();
   }
 
   /** Commits without running a job. */
   public void writeNoRows() {
-    new WriteJob(this, () -> Transaction.withLock(connection, lock())).runWithoutTasks();
+    new WriteJob(this, () -> Transaction.withLock(connection, lock(LockKind.LOCK_KIND_EXCL_WRITE))).runWithoutTasks();
   }
 
   @Override
   public DeltaWrite build() {
-    if (operation == WriteOperation.WRITE_OPERATION_INSERT) {
-      return new SkepWrite(() -> creation != null ? creation : Transaction.withLock(connection, lock()));
-    }
+    RunningStatement.refuseCachedReadOf(table);
     Query query = Query.current(connection);
-    query.willWrite(lock());
+    // Spark turns a MERGE that only inserts into an INSERT that reads its table.
+    if (operation == WriteOperation.WRITE_OPERATION_INSERT && !query.reads(table)) {
+      return new SkepWrite(
+          () -> creation != null ? creation : Transaction.withLock(connection, lock(LockKind.LOCK_KIND_SHARED_WRITE)));
+    }
+    query.willWrite(lock(LockKind.LOCK_KIND_EXCL_WRITE));
     return new SkepWrite(query::writingTransaction);
   }
 

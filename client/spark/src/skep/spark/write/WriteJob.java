@@ -89,6 +89,10 @@ final class WriteJob implements DeltaBatchWrite, StreamingWrite {
     if (!last.isEmpty() && Long.parseLong(last) >= batch) {
       abort(results);
       return;
+    } else if (!last.isEmpty() && Long.parseLong(last) < batch - 1) {
+      throw new SkepException("OPERATION_NOT_ALLOWED", "the stream is at batch " + batch + ", but " + statement.table
+          + " knows only those up to " + last + ", as after a restore; check for missing rows, and go on with "
+          + "ALTER TABLE " + statement.table + " UNSET TBLPROPERTIES ('" + key + "')");
     }
     txn.commit(finish(results).addProperties(CommitProperty.newBuilder()
         .setTable(statement.table.name())
@@ -104,11 +108,18 @@ final class WriteJob implements DeltaBatchWrite, StreamingWrite {
         .setTable(statement.table.name())
         .setOperation(statement.operation);
     Arrays.stream(results).forEach(result -> request.mergeFrom(((TaskWriter.Result) result).files));
-    Overwrite overwrite = statement.creation == null ? statement.overwrite : null;
+    Overwrite overwrite = statement.overwrite;
     if (overwrite != null) {
       request.addAllTruncatedPartitions(overwrite.partitions(txn));
     }
-    TableWrites written = txn.call(request, FinishWriteResponse.parser()).getWrites();
+    TableWrites written;
+    try {
+      written = txn.call(request, FinishWriteResponse.parser()).getWrites();
+    } catch (SkepException e) {
+      // Spark leaves that check out where a MERGE only deletes.
+      throw !e.getMessage().contains("(W-7)") ? e : new SkepException("INVALID_REQUEST",
+          "several rows of the source match one row of " + statement.table + "; make the source's keys distinct", e);
+    }
     if (overwrite != null) {
       overwrite.check(written, statement.replacesTable);
     }
