@@ -5,7 +5,7 @@ from hive_types import ttypes as hive
 from thrift_client import table_of
 
 HIVE3 = hive.ClientCapabilities([hive.ClientCapability.INSERT_ONLY_TABLES])
-WITHHELD = "transactional-table-needs-hive-trino-or-skep:"
+WITHHELD = "transactional-table-needs-hive-trino-or-skep-spark-jar:"
 
 
 def by_request(**fields):
