@@ -141,6 +141,16 @@ class Writes(SparkTest):
         self.sql(f"WITH none AS (SELECT 0 WHERE false) INSERT OVERWRITE {table} PARTITION (p = '03') SELECT * FROM none")
         self.sql(f"INSERT OVERWRITE {table} PARTITION (p) SELECT 0, 4 WHERE false")
         self.assert_both_read(table, [(5, 1), (4, 4)])
+        table = self.table("(k int) PARTITIONED BY (p string)")
+        for value in "NULL", "''":
+            self.insert(table, [{"k": 1, "p": None}])
+            self.spark.sql(f"INSERT OVERWRITE IDENTIFIER(:t) PARTITION (p = {value}) SELECT 0 WHERE false", args={"t": table})
+            self.assert_rows(table, [])
+
+    def test_several_inserts_in_one_statement(self):
+        source, table = self.table("(k int)", "INSERT INTO $ VALUES (1)"), self.table("(k int) PARTITIONED BY (p int)")
+        self.sql(f"FROM {source} " + " ".join(f"INSERT OVERWRITE {table} PARTITION (p = {p}) SELECT k" for p in (1, 2)))
+        self.assert_both_read(table, [(1, 1), (1, 2)])
 
     def test_a_char_matches_in_every_statement(self):
         table = self.table("(c char(3), n int) PARTITIONED BY (p char(2))")
@@ -203,6 +213,7 @@ class Catalog(SparkTest):
         self.sql("USE d")
         self.assertEqual(self.sql(f"SELECT * FROM {table[2:].upper()}"), [(1,)])
         self.sql(f"CREATE VIEW lasting AS SELECT * FROM {table}")
+        self.assertEqual(self.sql("SHOW TABLES IN global_temp"), [])
         self.sql("CREATE TEMPORARY VIEW passing AS SELECT 1")
         self.assertLessEqual({table[2:], "lasting", "passing"}, {one.name for one in self.spark.catalog.listTables()})
         self.sql(f"CREATE TABLE IF NOT EXISTS {table} USING parquet AS SELECT 2 k")

@@ -42,6 +42,9 @@ public final class SkepCatalog extends CatalogBase implements StagingTableCatalo
 
   @Override
   public Identifier[] listTables(String[] namespace) throws NoSuchNamespaceException {
+    if (session != null && !server.findDatabase(namespace).isPresent()) {
+      return session.listTables(namespace);
+    }
     checkExists(namespace);
     Set<Identifier> names = new TreeSet<>(Comparator.comparing(Identifier::toString));
     server.findDatabase(namespace).map(ListDatabasesResponse.Database::getName).ifPresent(

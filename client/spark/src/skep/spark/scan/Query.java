@@ -79,6 +79,9 @@ public final class Query {
 
   /** Has the scans read the state that the tables have once this lock is granted. */
   public synchronized void willWrite(LockComponent wanted) {
+    if (lock != null) {
+      throw SkepException.notSupported("several inserts of the statement write a table that it reads; run them one by one");
+    }
     lock = wanted;
   }
 

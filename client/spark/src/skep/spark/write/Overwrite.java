@@ -8,14 +8,20 @@ import java.util.Optional;
 import java.util.StringJoiner;
 import java.util.stream.Collectors;
 import org.apache.spark.sql.catalyst.catalog.ExternalCatalogUtils;
+import org.apache.spark.sql.connector.expressions.Expression;
+import org.apache.spark.sql.connector.expressions.Expressions;
+import org.apache.spark.sql.connector.expressions.LiteralValue;
 import org.apache.spark.sql.connector.expressions.filter.Predicate;
 import org.apache.spark.sql.internal.SQLConf;
+import org.apache.spark.sql.types.DataType;
+import org.apache.spark.sql.types.DataTypes;
 import org.apache.spark.sql.types.StructField;
 import skep.spark.rpc.SkepException;
 import skep.spark.rpc.Transaction;
 import skep.spark.table.Condition;
 import skep.spark.table.Definition;
 import skep.spark.table.Kind;
+import skep.spark.table.Types;
 import skep.spark.table.ValueText;
 import skep.v1.TransactionServiceOuterClass.PartitionWrite;
 import skep.v1.TransactionServiceOuterClass.TableWrites;
@@ -33,7 +39,10 @@ final class Overwrite {
     for (Predicate predicate : predicates) {
       Condition condition = Condition.of(predicate, table.keys());
       if (condition != null) {
-        conditions.add(condition);
+        boolean meansNull = predicate.name().equals("<=>") && !condition.values.isEmpty()
+            && condition.values.first().toString().matches("|" + Definition.NULL_PARTITION);
+        conditions.add(meansNull ? Condition.of(equality(condition.column, null, DataTypes.StringType), table.keys())
+            : condition);
       } else if (!predicate.name().equals("ALWAYS_TRUE")) {
         throw SkepException.notSupported("cannot overwrite the rows of " + table + " where " + predicate
             + "; compare partition columns with constants, or use MERGE");
@@ -42,6 +51,11 @@ final class Overwrite {
     // These are the predicates of INSERT OVERWRITE with dynamic partitions, which Hive and Spark understand differently.
     mayMeanDynamic = conditions.size() < table.keys().fields().length && !SQLConf.get().contains(MODE)
         && Arrays.stream(predicates).allMatch(predicate -> predicate.name().matches("<=>|IS_NULL|ALWAYS_TRUE"));
+  }
+
+  /** As Spark gives a value of a PARTITION clause. */
+  static Predicate equality(String key, Object value, DataType type) {
+    return new Predicate("<=>", new Expression[] {Expressions.column(Types.quoted(key)), new LiteralValue<>(value, type)});
   }
 
   /** The partition, if the conditions give one value for each key. Otherwise empty. */

@@ -1,31 +1,27 @@
 package skep.spark.write;
 
-import com.google.common.base.Ascii;
-import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.ToLongFunction;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.spark.sql.SparkSession;
-import org.apache.spark.sql.catalyst.parser.ParseException;
-import org.apache.spark.sql.catalyst.plans.logical.InsertIntoStatement;
+import org.apache.spark.sql.catalyst.expressions.Alias;
+import org.apache.spark.sql.catalyst.expressions.Cast;
+import org.apache.spark.sql.catalyst.expressions.Expression;
+import org.apache.spark.sql.catalyst.expressions.Literal;
 import org.apache.spark.sql.catalyst.plans.logical.LogicalPlan;
-import org.apache.spark.sql.catalyst.plans.logical.V2WriteCommand;
+import org.apache.spark.sql.catalyst.plans.logical.OverwritePartitionsDynamic;
+import org.apache.spark.sql.catalyst.plans.logical.Project;
 import org.apache.spark.sql.connector.catalog.TableCapability;
-import org.apache.spark.sql.connector.expressions.Expression;
-import org.apache.spark.sql.connector.expressions.Expressions;
-import org.apache.spark.sql.connector.expressions.LiteralValue;
 import org.apache.spark.sql.connector.expressions.filter.Predicate;
 import org.apache.spark.sql.execution.QueryExecution;
 import org.apache.spark.sql.execution.SQLExecution;
 import org.apache.spark.sql.execution.datasources.v2.DataSourceV2Relation;
-import org.apache.spark.sql.types.DataType;
-import scala.Option;
 import scala.collection.JavaConverters;
 import skep.spark.rpc.SkepException;
 import skep.spark.table.Definition;
-import skep.spark.table.Types;
-import skep.spark.table.ValueText;
 
 /** What a correct write must know of its statement, and Spark does not tell a connector. */
 final class RunningStatement {
@@ -33,8 +29,7 @@ final class RunningStatement {
 
   private static Optional<QueryExecution> current() {
     return Optional.ofNullable(SparkSession.active().sparkContext().getLocalProperty(SQLExecution.EXECUTION_ID_KEY()))
-        .map(id -> SQLExecution.getQueryExecution(Long.parseLong(id)))
-        .filter(execution -> execution.logical() instanceof V2WriteCommand);
+        .map(id -> SQLExecution.getQueryExecution(Long.parseLong(id)));
   }
 
   private static <T> Stream<T> nodes(LogicalPlan plan, Class<T> type) {
@@ -57,30 +52,31 @@ final class RunningStatement {
   }
 
   /**
-   * The values of a PARTITION clause that gives all of them, or else none. In its dynamic mode Spark drops the clause,
-   * and the partition would keep its old rows if it gets no new ones.
+   * The values of a PARTITION clause that gives all of them, or else none. In its dynamic mode Spark turns the clause
+   * into marked casts, and the partition would keep its old rows if it gets no new ones.
    */
   static Predicate[] staticPartition(Definition table) {
-    Option<String> text = current().map(execution -> execution.logical().origin().sqlText()).orElse(Option.empty());
-    List<InsertIntoStatement> inserts = new ArrayList<>();
-    try {
-      if (text.isDefined()) {
-        nodes(SparkSession.active().sessionState().sqlParser().parsePlan(text.get()), InsertIntoStatement.class)
-            .filter(insert -> insert.origin().startIndex().equals(current().get().logical().origin().startIndex()))
-            .forEach(inserts::add);
-      }
-    } catch (ParseException e) {
-      throw new SkepException("NOT_SUPPORTED", "cannot find the statement's PARTITION clause; use the static mode", e);
+    List<OverwritePartitionsDynamic> writes = current()
+        .map(execution -> nodes(execution.analyzed(), OverwritePartitionsDynamic.class))
+        .orElse(Stream.empty())
+        .filter(write -> ((DataSourceV2Relation) write.table()).table().name().equals(table.toString()))
+        .collect(Collectors.toList());
+    if (writes.size() > 1) {
+      throw SkepException.notSupported("the statement overwrites " + table + " twice; use two, or the static mode");
     }
-    List<Predicate> equalities = new ArrayList<>();
-    inserts.forEach(insert -> JavaConverters.mapAsJavaMap(insert.partitionSpec()).forEach((name, given) -> {
-      DataType type = table.keys().apply(Ascii.toLowerCase(name)).dataType();
-      Object value = given.isEmpty() || given.get() == null ? null : ValueText.parser(type, false).apply(given.get());
-      if (value != null && !given.get().isEmpty()) {
-        equalities.add(new Predicate("=", new Expression[] {
-            Expressions.column(Types.quoted(name)), new LiteralValue<>(value, Types.withoutLengths(type))}));
-      }
-    }));
-    return equalities.size() == table.keys().fields().length ? equalities.toArray(new Predicate[0]) : new Predicate[0];
+    Predicate[] values = writes.stream()
+        .flatMap(write -> nodes(write.query(), Project.class))
+        .flatMap(project -> JavaConverters.seqAsJavaList(project.projectList()).stream())
+        .filter(column -> column instanceof Alias && isStaticValue(((Alias) column).child()))
+        .filter(column -> Arrays.asList(table.keys().fieldNames()).contains(column.name()))
+        .map(Alias.class::cast)
+        .map(key -> Overwrite.equality(key.name(), key.eval(null), key.dataType()))
+        .toArray(Predicate[]::new);
+    return values.length == table.keys().fields().length ? values : new Predicate[0];
+  }
+
+  private static boolean isStaticValue(Expression value) {
+    return value instanceof Cast && ((Cast) value).child() instanceof Literal
+        && value.getTagValue(Cast.BY_TABLE_INSERTION()).isDefined();
   }
 }

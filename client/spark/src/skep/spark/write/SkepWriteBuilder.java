@@ -99,11 +99,12 @@ public final class SkepWriteBuilder implements DeltaWriteBuilder, SupportsOverwr
   public DeltaWrite build() {
     RunningStatement.refuseCachedReadOf(table);
     Query query = Query.current(connection);
-    // Spark turns a MERGE that only inserts into an INSERT that reads its table.
-    if (operation == WriteOperation.WRITE_OPERATION_INSERT && !query.reads(table)) {
-      return new SkepWrite(
-          () -> creation != null ? creation : Transaction.withLock(connection, lock(LockKind.LOCK_KIND_SHARED_WRITE)));
+    if (!query.reads(table)) {
+      boolean inserts = operation == WriteOperation.WRITE_OPERATION_INSERT;
+      LockComponent lock = lock(inserts ? LockKind.LOCK_KIND_SHARED_WRITE : LockKind.LOCK_KIND_EXCL_WRITE);
+      return new SkepWrite(() -> creation != null ? creation : Transaction.withLock(connection, lock));
     }
+    // Even for an INSERT, which is what Spark makes of a MERGE without WHEN MATCHED.
     query.willWrite(lock(LockKind.LOCK_KIND_EXCL_WRITE));
     return new SkepWrite(query::writingTransaction);
   }
