@@ -42,7 +42,7 @@ class Reads(SparkTest):
         self.assertEqual(self.scanned(f"SELECT k FROM {facts} WHERE year(day) = 2025"), (1, [(2,)]))
         self.assertEqual(self.scanned(f"SELECT k FROM {facts} WHERE day IS NULL"), (1, [(3,)]))
         self.assertEqual(self.scanned(f"SELECT /*+ BROADCAST(d) */ k FROM {facts} JOIN {days} d USING (day) WHERE n = 1"),
-                         (2, [(2,)]))  # with the null partition
+                         (1, [(2,)]))
         self.sql("SET spark.sql.cbo.enabled=true")
         self.assertIn("rowCount=3", self.sql(f"EXPLAIN COST SELECT * FROM {facts}")[0][0])
 

@@ -181,7 +181,7 @@ class Catalog(SparkTest):
     def test_data_frames(self):
         table, frame = f"default.t{next(self.names)}", self.spark.range(2)
         frame.write.format("acid").mode("overwrite").saveAsTable(table)
-        frame.limit(1).write.format("acid").mode("overwrite").saveAsTable(table)
+        frame.where("id = 0").write.format("acid").mode("overwrite").saveAsTable(table)
         frame.writeTo(table).append()
         self.assertRaisesRegex(Exception, "is a transactional table", frame.write.mode("append").saveAsTable, table)
         self.assertRaisesRegex(Exception, "another definition", frame.toDF("k").writeTo(table).using("acid").replace)
