@@ -145,7 +145,10 @@ absl::Status CheckNoLegacyEvents(fs::FileSystem& fs, const SourceFile& file) {
       orc::AcidStatsOf(tail) ||
       (tail.StatisticsTrusted() && tail.file_statistics.size() > kOperationColumn &&
        tail.file_statistics[kOperationColumn].int_max.has_value());
-  if (tail_tells) return CheckNotLegacy(tail, file.dir, file.path);
+  return tail_tells ? CheckNotLegacy(tail, file.dir, file.path) : CheckAllEvents(fs, file);
+}
+
+absl::Status CheckAllEvents(fs::FileSystem& fs, const SourceFile& file) {
   SKEP_ASSIGN_OR_RETURN(const auto reader,
                         OpenSource(fs, file, {}, {.columns = std::vector<std::string>()}));
   while (true) {

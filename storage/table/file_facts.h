@@ -48,4 +48,7 @@ absl::Status CheckNotLegacy(const orc::Tail& tail,
 // set.
 absl::Status CheckNoLegacyEvents(fs::FileSystem& fs, const SourceFile& file);
 
+// Decodes the ACID columns. Errors: those of a SourceReader.
+absl::Status CheckAllEvents(fs::FileSystem& fs, const SourceFile& file);
+
 }  // namespace skep::table

@@ -1,6 +1,7 @@
 """EngineService, with pyarrow as the engine. tests/spark has a real one."""
 
 import base64
+import shutil
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
@@ -85,6 +86,12 @@ class Scans(EngineTest):
         self.assertEqual(self.client("reader").call("PlanScan", **scan)[0], "PERMISSION_DENIED")
         next(self.location(table).rglob("bucket_00000")).unlink()
         self.refuses("missing", "PlanScan", **scan)
+
+    def test_deletes_in_the_wrong_buckets_file(self):
+        case, table = self.fixture("hive-written/3.1.3/i-load-data/3-minor"), self.new_name()
+        directory = shutil.copytree(case / "table", self.home / "warehouse" / table)
+        self.ctl("register", "table", table, directory, "--ddl", case / "ddl.sql")
+        self.refuses("is of bucket 1, in a file of bucket 0", "PlanScan", **self.begin(table), partitions=[""])
 
 
 class Writes(EngineTest):

@@ -70,7 +70,7 @@ class Fixtures(SparkTest):
                 table = self.register(case / "table", "--ddl", ddl, f"--write-ids=$:{high}:{2**63 - 1}::{aborted}")
                 self.assertTrue(table)
                 if name == "3.1.3/i-load-data/3-minor":  # which that Hive cannot read either
-                    self.refuses("events of another bucket", f"SELECT * FROM {table}")
+                    self.refuses("is of bucket 1, in a file of bucket 0", f"SELECT * FROM {table}")
                     continue
                 if (case / "expected.jsonl").exists():
                     text = (case / "expected.jsonl").read_text().replace('"__HIVE_DEFAULT_PARTITION__"', "null")

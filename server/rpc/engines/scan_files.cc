@@ -43,7 +43,7 @@ void DescribeTail(const orc::Tail& tail, v1::ScanFile& to) {
     to.add_stripes()->set_offset(static_cast<int64_t>(stripe.offset));
 }
 
-absl::Status DescribeEvents(const table::SourceFile& file, v1::ScanFile& to) {
+absl::Status DescribeEvents(fs::FileSystem& fs, const table::SourceFile& file, v1::ScanFile& to) {
   const orc::Tail& tail = *file.tail;
   to.set_has_events(true);
   for (int i = 0; i < to.stripes_size() && !tail.stripe_statistics.empty(); ++i) {
@@ -51,6 +51,9 @@ absl::Status DescribeEvents(const table::SourceFile& file, v1::ScanFile& to) {
       SetRowId(bounds->highest, to.mutable_stripes(i)->mutable_row_id_bound());
   }
   const std::optional<RowIdBounds> bounds = BoundsOf(tail, tail.file_statistics);
+  const bool deletes = file.dir && file.dir->kind == acid::DirKind::kDeleteDelta;
+  // Hive 3's compactor leaves no statistics, and can put deletes into the wrong bucket's file.
+  if (!bounds && deletes) return table::CheckAllEvents(fs, file);
   if (!bounds || tail.rows == 0) return absl::OkStatus();
   const auto& [lowest, highest] = *bounds;
   for (const int32_t property : {lowest.bucket, highest.bucket}) {
@@ -60,7 +63,6 @@ absl::Status DescribeEvents(const table::SourceFile& file, v1::ScanFile& to) {
                                  "has events of another bucket than its name says (D-5)");
   }
   // Two transactions can delete the same row, so deletes may repeat an id.
-  const bool deletes = file.dir && file.dir->kind == acid::DirKind::kDeleteDelta;
   if (!deletes && lowest.original_write_id == highest.original_write_id &&
       lowest.bucket == highest.bucket && lowest.row_id >= 0 && highest.row_id >= 0 &&
       highest.row_id - lowest.row_id == to.rows() - 1)
@@ -138,7 +140,7 @@ absl::Status ScanFileDescriber::DescribeFile(const table::SourceFile& file,
       range->set_last(last);
     }
   }
-  return DescribeEvents(file, to);
+  return DescribeEvents(fs_, file, to);
 }
 
 absl::Status ScanFileDescriber::DescribePlainFile(format::DataFormat& format,
