@@ -113,6 +113,7 @@
         <!-- Spark and Hadoop bring other versions of these libraries. -->
         <configuration>
           <outputFile>${output}/skep-spark-${spark.line}.jar</outputFile>
+          <createDependencyReducedPom>false</createDependencyReducedPom>
           <artifactSet>
             <includes>
               <include>io.grpc</include>
