@@ -9,7 +9,7 @@
 #include "client/ingest/column_names.h"
 #include "client/ingest/csv_block.h"
 #include "client/ingest/csv_escapes.h"
-#include "client/ingest/row_source.h"
+#include "client/ingest/parallel_source.h"
 #include "client/ingest/value_parser.h"
 #include "storage/base/counted.h"
 #include "storage/base/status_macros.h"
@@ -55,7 +55,7 @@ NullSpellings NullSpellingsIn(const std::vector<CsvBlock>& blocks) {
   return found;
 }
 
-class CsvSource final : public RowSource {
+class CsvSource final : public TextSource {
  public:
   CsvSource(std::unique_ptr<TextInput> input, char delimiter, const InputOptions& options)
       : input_(std::move(input)), delimiter_(delimiter), options_(options), values_(options) {
@@ -158,6 +158,35 @@ class CsvSource final : public RowSource {
     return given;
   }
   int64_t bytes_read() const override { return input_->bytes_read(); }
+
+  TextInput& input() override { return *input_; }
+  int64_t lines() const override { return line_ - 1; }
+  void Skip(size_t bytes, int64_t lines) override {
+    line_ += lines;
+    input_->Consume(bytes);
+  }
+
+  std::unique_ptr<TextSource> Fork(std::unique_ptr<TextInput> input,
+                                   const InputOptions& options) const override {
+    auto fork = std::make_unique<CsvSource>(std::move(input), delimiter_, options);
+    fork->values_.ContinueFrom(values_);
+    fork->target_ = target_;
+    fork->layout_ = layout_;
+    fork->targets_ = targets_;
+    fork->required_fields_ = required_fields_;
+    fork->unseen_escapes_ = unseen_escapes_;
+    fork->newline_ = newline_;
+    fork->rows_.emplace(target_.columns);
+    fork->warned_ = warned_;
+    return fork;
+  }
+
+  bool AgreesWith(const TextSource& fork) const override {
+    const auto& other = static_cast<const CsvSource&>(fork);
+    return layout_ && other.layout_ && values_.AgreesWith(other.values_) &&
+           layout_->escapes == other.layout_->escapes &&
+           layout_->has_quotes == other.layout_->has_quotes;
+  }
 
  private:
   std::string Line(int64_t line) const { return fmt::format("{}, line {}", input_->name(), line); }
@@ -270,8 +299,10 @@ class CsvSource final : public RowSource {
   }
 
   void Skip(size_t bytes) {
-    line_ += std::ranges::count(input_->text().substr(0, bytes), newline_);
-    input_->Consume(bytes);
+    const std::string_view text = input_->text().substr(0, bytes);
+    int64_t lines = 0;
+    for (size_t at = 0; (at = text.find(newline_, at)) != std::string_view::npos; ++at) ++lines;
+    Skip(bytes, lines);
   }
 
   std::string NextRowLine() const {
@@ -527,7 +558,8 @@ std::unique_ptr<RowSource> MakeCsvSource(std::unique_ptr<TextInput> input,
                                          char delimiter,
                                          const InputOptions& options) {
   arrow::util::InitializeUTF8();
-  return std::make_unique<CsvSource>(std::move(input), delimiter, options);
+  return ParseInParallel(std::make_unique<CsvSource>(std::move(input), delimiter, options),
+                         options);
 }
 
 }  // namespace skep::ingest

@@ -9,7 +9,7 @@
 
 #include "client/ingest/column_names.h"
 #include "client/ingest/json_columns.h"
-#include "client/ingest/row_source.h"
+#include "client/ingest/parallel_source.h"
 #include "client/ingest/value_parser.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
@@ -91,7 +91,7 @@ std::optional<std::string_view> PandasOrientOf(const JsonValue& object) {
   return std::nullopt;
 }
 
-class JsonSource final : public RowSource {
+class JsonSource final : public TextSource {
  public:
   JsonSource(std::unique_ptr<TextInput> input, const InputOptions& options)
       : input_(std::move(input)), options_(options), values_(options) {
@@ -184,6 +184,32 @@ class JsonSource final : public RowSource {
   std::vector<int> GivenColumns() const override { return given_; }
   bool HasColumn(int column) const override { return sampled_.contains(column); }
   int64_t bytes_read() const override { return input_->bytes_read(); }
+
+  TextInput& input() override { return *input_; }
+  int64_t lines() const override { return line_; }
+  void Skip(size_t bytes, int64_t lines) override {
+    line_ += lines;
+    input_->Consume(bytes);
+  }
+
+  std::unique_ptr<TextSource> Fork(std::unique_ptr<TextInput> input,
+                                   const InputOptions& options) const override {
+    auto fork = std::make_unique<JsonSource>(std::move(input), options);
+    fork->values_.ContinueFrom(values_);
+    fork->columns_ = columns_;
+    fork->members_ = members_;
+    fork->merging_ = merging_;
+    fork->defaulted_ = defaulted_;
+    fork->given_ = given_;
+    fork->rows_.emplace(columns_);
+    return fork;
+  }
+
+  // Rows that differ in their defaults can make a batch each, which are too many to hold.
+  bool AgreesWith(const TextSource& fork) const override {
+    const auto& other = static_cast<const JsonSource&>(fork);
+    return values_.AgreesWith(other.values_) && given_ == other.given_;
+  }
 
  private:
   std::string Line(int64_t line) const { return fmt::format("{}, line {}", input_->name(), line); }
@@ -365,7 +391,7 @@ class JsonSource final : public RowSource {
 
 std::unique_ptr<RowSource> MakeJsonSource(std::unique_ptr<TextInput> input,
                                           const InputOptions& options) {
-  return std::make_unique<JsonSource>(std::move(input), options);
+  return ParseInParallel(std::make_unique<JsonSource>(std::move(input), options), options);
 }
 
 }  // namespace skep::ingest

@@ -46,32 +46,60 @@ absl::StatusOr<std::unique_ptr<TextInput>> TextInput::Open(const std::string& pa
   return input;
 }
 
+std::unique_ptr<TextInput> TextInput::Stalled(std::string name, std::string_view text) {
+  std::unique_ptr<TextInput> input(new TextInput);
+  input->name_ = std::move(name);
+  input->buffer_ = text;
+  return input;
+}
+
 TextInput::~TextInput() {
   if (converter_ != nullptr) iconv_close(converter_);
 }
 
 absl::StatusOr<bool> TextInput::Fill() {
+  SKEP_RETURN_IF_ERROR(error_ahead_);
   buffer_.erase(0, std::exchange(consumed_, 0));
   // The caller scans an incomplete row again after each call, so a long one has to double.
   const size_t wanted = buffer_.size() < kInputBlockBytes ? 0 : 2 * buffer_.size();
   const auto until = clock_.MonoNow() + kLongRowFillTime;
   bool any = false;
   while (!at_end_ && !full()) {
-    SKEP_ASSIGN_OR_RETURN(const bool arrived, ReadBlock());
+    SKEP_ASSIGN_OR_RETURN(const bool arrived, AppendBlock(kPollMilliseconds));
     if (!arrived) break;
     any = true;
-    SKEP_RETURN_IF_ERROR(Decompress());
-    SKEP_RETURN_IF_ERROR(Decode());
-    if (at_end_ && !buffer_.empty() && !buffer_.ends_with('\n')) buffer_ += '\n';
     if (buffer_.size() >= wanted || clock_.MonoNow() >= until) break;
   }
   return any;
 }
 
-absl::StatusOr<bool> TextInput::ReadBlock() {
+void TextInput::FillAhead(size_t bytes) {
+  while (error_ahead_.ok() && !at_end_ && text().size() < bytes) {
+    buffer_.erase(0, std::exchange(consumed_, 0));
+    const size_t before = buffer_.size();
+    const absl::StatusOr<bool> arrived = AppendBlock(0);
+    if (!arrived.ok()) {
+      error_ahead_ = arrived.status();
+      buffer_.resize(before);
+      at_end_ = false;
+    }
+    if (!arrived.value_or(false)) return;
+  }
+}
+
+absl::StatusOr<bool> TextInput::AppendBlock(int milliseconds) {
+  SKEP_ASSIGN_OR_RETURN(const bool arrived, ReadBlock(milliseconds));
+  if (!arrived) return false;
+  SKEP_RETURN_IF_ERROR(Decompress());
+  SKEP_RETURN_IF_ERROR(Decode());
+  if (at_end_ && !buffer_.empty() && !buffer_.ends_with('\n')) buffer_ += '\n';
+  return true;
+}
+
+absl::StatusOr<bool> TextInput::ReadBlock(int milliseconds) {
   if (more_to_decompress_) return true;
   pollfd ready{fd_.get(), POLLIN, 0};
-  if (::poll(&ready, 1, kPollMilliseconds) <= 0) return false;
+  if (fd_.get() < 0 || ::poll(&ready, 1, milliseconds) <= 0) return false;
   const size_t before = raw_.size();
   raw_.resize(before + kInputBlockBytes);
   const ssize_t count = ::read(fd_.get(), raw_.data() + before, kInputBlockBytes);

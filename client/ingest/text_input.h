@@ -27,6 +27,8 @@ class TextInput {
   // The path "-" is standard input. Errors: NOT_FOUND, kStorageUnreadable, kInvalidRequest.
   static absl::StatusOr<std::unique_ptr<TextInput>> Open(const std::string& path,
                                                          const std::string& encoding);
+  // Behaves like a pipe that has brought `text` and stays open.
+  static std::unique_ptr<TextInput> Stalled(std::string name, std::string_view text);
   ~TextInput();
   TextInput(const TextInput&) = delete;
   TextInput& operator=(const TextInput&) = delete;
@@ -51,10 +53,14 @@ class TextInput {
   // Reads until there are `bytes` of text or the input ends. Once there are `lines` lines, a stream
   // is read only until it stalls or a second has passed since its first byte.
   absl::Status FillSample(size_t bytes, int64_t lines);
+  // Reads until there are `bytes` of text, but does not wait. An error is kept for the next Fill.
+  void FillAhead(size_t bytes);
 
  private:
   TextInput() = default;
-  absl::StatusOr<bool> ReadBlock();
+  // Both return false if nothing arrived in time.
+  absl::StatusOr<bool> AppendBlock(int milliseconds);
+  absl::StatusOr<bool> ReadBlock(int milliseconds);
   absl::Status Decompress();
   absl::Status Decode();
   absl::Status Transcode();
@@ -77,6 +83,7 @@ class TextInput {
   iconv_t converter_ = nullptr;
   std::string buffer_;
   size_t consumed_ = 0;
+  absl::Status error_ahead_;
 };
 
 }  // namespace skep::ingest

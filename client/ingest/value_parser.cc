@@ -79,6 +79,16 @@ ValueParser::ValueParser(const InputOptions& options)
       mark_(options.decimal_mark),
       order_(options.date_order) {}
 
+void ValueParser::ContinueFrom(const ValueParser& other) {
+  binary_ = other.binary_;
+  base64_warning_ = other.base64_warning_;
+  mark_ = other.mark_;
+  order_ = other.order_;
+  doubt_point_ = other.doubt_point_;
+  learns_ = other.learns_;
+  format_hint_ = other.format_hint_;
+}
+
 bool ValueParser::IsNull(std::string_view text, const HiveType& type) const {
   if (null_text_ ? text == *null_text_ : text.empty() || text == "\\N") return true;
   if (format::IsCharacterType(type) || type.kind == TypeKind::kBinary) return false;

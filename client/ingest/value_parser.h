@@ -28,6 +28,12 @@ class ValueParser {
   ValueParser(const ValueParser&) = delete;
   ValueParser& operator=(const ValueParser&) = delete;
 
+  // Takes over all that `other` was told and has learned.
+  void ContinueFrom(const ValueParser& other);
+  bool AgreesWith(const ValueParser& other) const {
+    return mark_ == other.mark_ && order_ == other.order_;
+  }
+
   // Stops taking "1.234" for a decimal without evidence, as is right where semicolons are used.
   void DoubtDecimalPoint() { doubt_point_ = true; }
   // Reads each value by itself, for an input whose values come from many writers.

@@ -3,6 +3,7 @@
 #include <utility>
 #include <vector>
 
+#include <arrow/result.h>
 #include <arrow/util/byte_size.h>
 
 #include "storage/base/status_macros.h"
@@ -73,7 +74,8 @@ void WriteQueue::Count(int64_t rows, const client::MergeResult& merged) {
 }
 
 absl::Status WriteQueue::Write(ParsedRows parsed) {
-  const int64_t bytes = arrow::util::TotalBufferSize(*parsed.rows);
+  const int64_t bytes = arrow::util::ReferencedBufferSize(*parsed.rows)
+                            .ValueOr(arrow::util::TotalBufferSize(*parsed.rows));
   return Post(std::move(parsed), bytes);
 }
 

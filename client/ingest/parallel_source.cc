@@ -1,0 +1,130 @@
+#include "client/ingest/parallel_source.h"
+
+#include <algorithm>
+#include <deque>
+#include <utility>
+
+#include <arrow/record_batch.h>
+
+#include "storage/base/status_macros.h"
+#include "storage/compact/tasks.h"
+
+namespace skep::ingest {
+namespace {
+
+constexpr size_t kPartBytes = 256 << 10;
+constexpr size_t kPartsAtOnce = 16;
+constexpr int kMaxSerialBatches = 64;
+
+struct ParsedBatch {
+  format::BatchPtr rows;
+  RowPlaces places;
+  std::vector<int> given;
+};
+
+struct TextPart {
+  std::string_view text;
+  std::vector<ParsedBatch> batches = {};
+  int64_t lines = 0;
+  bool parsed = false;
+};
+
+// Leaves out the last lines, which are too few for a part.
+std::vector<TextPart> CutAtLineBreaks(std::string_view text) {
+  std::vector<TextPart> parts;
+  while (parts.size() < kPartsAtOnce) {
+    const size_t end = text.substr(0, 2 * kPartBytes).find('\n', kPartBytes);
+    if (end == std::string_view::npos) break;
+    parts.push_back({text.substr(0, end + 1)});
+    text.remove_prefix(end + 1);
+  }
+  return parts;
+}
+
+class ParallelSource final : public RowSource {
+ public:
+  ParallelSource(std::unique_ptr<TextSource> source, const InputOptions& options)
+      : source_(std::move(source)), options_(options) {}
+
+  absl::StatusOr<std::vector<Column>> InferColumns() override { return source_->InferColumns(); }
+  bool IsEmptyText() const override { return source_->IsEmptyText(); }
+  absl::Status Start(const Target& target) override { return source_->Start(target); }
+  bool HasColumn(int column) const override { return source_->HasColumn(column); }
+  int64_t bytes_read() const override { return source_->bytes_read(); }
+  RowPlaces Places() const override { return last_.rows ? last_.places : source_->Places(); }
+  std::vector<int> GivenColumns() const override {
+    return last_.rows ? last_.given : source_->GivenColumns();
+  }
+
+  absl::StatusOr<format::BatchPtr> Next(int64_t max_rows) override {
+    if (ready_.empty() && source_->lines() >= serial_until_) ParseAhead();
+    if (ready_.empty()) {
+      last_ = {};
+      return source_->Next(max_rows);
+    }
+    const ParsedBatch& next = ready_.front();
+    const int64_t count = std::min(max_rows, next.rows->num_rows() - taken_);
+    const auto lines = next.places.numbers.begin() + taken_;
+    last_ = {
+        next.rows->Slice(taken_, count), {next.places.prefix, {lines, lines + count}}, next.given};
+    taken_ += count;
+    if (taken_ == next.rows->num_rows()) {
+      ready_.pop_front();
+      taken_ = 0;
+    }
+    return last_.rows;
+  }
+
+ private:
+  // Runs on any thread.
+  absl::Status Parse(TextPart& part) const {
+    bool warned = false;
+    InputOptions options = options_;
+    options.on_warning = [&warned](const std::string&) { warned = true; };
+    const auto fork =
+        source_->Fork(TextInput::Stalled(source_->input().name(), part.text), options);
+    while (source_->AgreesWith(*fork)) {
+      SKEP_ASSIGN_OR_RETURN(format::BatchPtr rows, fork->Next(format::kReadBatchRows));
+      if (rows == nullptr || rows->num_rows() == 0) break;
+      part.batches.push_back({std::move(rows), fork->Places(), fork->GivenColumns()});
+    }
+    part.lines = fork->lines();
+    part.parsed = !warned && fork->input().text().empty() && source_->AgreesWith(*fork);
+    return part.parsed ? absl::OkStatus() : absl::CancelledError();
+  }
+
+  void ParseAhead() {
+    source_->input().FillAhead((kPartsAtOnce + 1) * kPartBytes);
+    std::vector<TextPart> parts = CutAtLineBreaks(source_->input().text());
+    const compact::TaskRunner runner{compact::AvailableCores(), absl::OkStatus};
+    const bool all_parsed =
+        runner.Run(parts.size(), [&](const auto& task) { return Parse(parts[task.index]); }).ok();
+    for (TextPart& part : parts) {
+      if (!part.parsed) break;
+      for (ParsedBatch& batch : part.batches) {
+        for (int64_t& line : batch.places.numbers) line += source_->lines();
+        ready_.push_back(std::move(batch));
+      }
+      source_->Skip(part.text.size(), part.lines);
+    }
+    serial_batches_ = all_parsed ? 0 : std::min(2 * serial_batches_ + 1, kMaxSerialBatches);
+    serial_until_ = source_->lines() + serial_batches_ * format::kReadBatchRows;
+  }
+
+  const std::unique_ptr<TextSource> source_;
+  const InputOptions& options_;
+  std::deque<ParsedBatch> ready_;
+  int64_t taken_ = 0;  // rows of the first of those
+  ParsedBatch last_;   // without rows if `source_` parsed it
+  int serial_batches_ = 0;
+  int64_t serial_until_ = 1000;  // a line; the first ones settle most conventions
+};
+
+}  // namespace
+
+std::unique_ptr<RowSource> ParseInParallel(std::unique_ptr<TextSource> source,
+                                           const InputOptions& options) {
+  return std::make_unique<ParallelSource>(std::move(source), options);
+}
+
+}  // namespace skep::ingest
