@@ -139,6 +139,7 @@ struct Compact {
   bool wait = false;
   std::string pool;
   int64_t buckets = 0;  // of a rebalance; 0: as many as there are
+  std::string order_by;  // of a rebalance
 };
 struct CancelCompactions {
   std::vector<int64_t> ids;

@@ -13,6 +13,7 @@
 #include "storage/base/text.h"
 #include "storage/base/user_name.h"
 #include "storage/model/errors.h"
+#include "storage/model/hive/row_order.h"
 
 namespace skep::metastore {
 namespace {
@@ -128,6 +129,8 @@ absl::StatusOr<state::ClaimedCompaction> MakeClaim(hive::MetastoreClient& client
   claimed.row.type = TypeOf(info.type);
   claimed.row.highest_write_id = WriteId(claimed.write_ids.ForCompactor().ids.high);
   if (claimed.row.type == CompactionType::kRebalance) claimed.row.buckets = info.numberOfBuckets;
+  if (!info.orderByClause.empty())
+    claimed.table.properties[std::string(kRebalanceOrderProperty)] = info.orderByClause;
   if (PartitionDirectory(target.table.location, target.partition) == target.directory) {
     claimed.row.partition = target.partition;
   } else {  // a partition with a location of its own is compacted like a table

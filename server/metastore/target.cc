@@ -7,6 +7,7 @@
 #include "storage/base/text.h"
 #include "storage/model/errors.h"
 #include "storage/model/hive/hive_storage.h"
+#include "storage/model/hive/row_order.h"
 #include "storage/model/hive/storage_properties.h"
 
 namespace skep::metastore {
@@ -70,9 +71,10 @@ absl::Status CheckCompactable(const Target& target, const hive::CompactionInfoSt
       if (table.schema.bucketing.bucketed() || !HasRowIds(table.kind)) {
         return Unsupported("only a full ACID table without buckets can be rebalanced");
       }
-      if (!request.orderByClause.empty()) {
-        return Unsupported("Skep cannot rebalance with ORDER BY; leave the clause out");
-      }
+      if (request.orderByClause.empty()) return absl::OkStatus();
+      if (const auto order = ParseRowOrder(request.orderByClause, table.schema.columns);
+          !order.ok())
+        return Unsupported(MessageOf(order.status()));
       return absl::OkStatus();
     default:
       return Unsupported(fmt::format("Skep runs MINOR, MAJOR and REBALANCE, not compaction type {}",

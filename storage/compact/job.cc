@@ -211,6 +211,11 @@ class Job {
   }
 
   absl::Status PlanRows() {
+    const std::string order = PropertyIgnoreCase(request_.properties, kRebalanceOrderProperty);
+    if (plan_.type == CompactionType::kRebalance && !order.empty()) {
+      SKEP_ASSIGN_OR_RETURN(rows_.rebalancing.order, ParseRowOrder(order, request_.columns));
+      rows_.rebalancing.scratch_dir = installer_->scratch_dir();
+    }
     merge_ = {.columns = request_.columns,
               .matching = ColumnMatchingOf(FileFormat::kOrc, request_.properties),
               .dropped_columns = DroppedColumnsOf(request_.properties),
@@ -264,7 +269,8 @@ class Job {
 
   absl::Status Prepare() {
     SKEP_RETURN_IF_ERROR(LogHiddenData(fs_, request_.directory));
-    SKEP_RETURN_IF_ERROR(installer_->Begin(/*needs_scratch=*/has_deletes()));
+    SKEP_RETURN_IF_ERROR(
+        installer_->Begin(/*needs_scratch=*/has_deletes() || !rows_.rebalancing.order.empty()));
     for (const std::string& name : prepared_.own_leftovers) {
       SKEP_RETURN_IF_ERROR(fs_.RemoveTree(fs::JoinPath(request_.directory, name)));
     }
@@ -344,8 +350,8 @@ class Job {
       // Hive skips rows of an aborted write id even in a base.
       int64_t write_id = plan_.highest_write_id.value();
       while (!request_.write_ids.IsValid(WriteId(write_id))) --write_id;
-      rows_.rebalancing = {write_id,
-                           asked > 0 ? asked : static_cast<int32_t>(plan_.buckets.size())};
+      rows_.rebalancing.write_id = write_id;
+      rows_.rebalancing.buckets = asked > 0 ? asked : static_cast<int32_t>(plan_.buckets.size());
     }
     rows_.poll = runner_.poll;
     rows_.on_written = [this](const CompactionBytes& bytes, int64_t rows) {

@@ -7,8 +7,11 @@
 #include <utility>
 #include <vector>
 
+#include <arrow/record_batch.h>
+
 #include "storage/base/status_macros.h"
 #include "storage/compact/event_output.h"
+#include "storage/table/rows/row_sorter.h"
 
 namespace skep::compact {
 namespace {
@@ -170,6 +173,46 @@ absl::StatusOr<std::vector<int64_t>> CountLiveRows(fs::FileSystem& fs,
   return counts;
 }
 
+// A rebalance with an order. Every row passes through one sorter, so it runs on the calling thread.
+absl::Status WriteSorted(fs::FileSystem& fs,
+                         const std::vector<Piece>& pieces,
+                         const MergeOptions& merge,
+                         const RowOutputOptions& options,
+                         BucketFiles* files) {
+  constexpr int64_t kSortMemory = 96 << 20;
+  table::RowSorter sorter(fs,
+                          {.columns = merge.columns,
+                           .keys = table::RowKeys(options.rebalancing.order),
+                           .memory = kSortMemory,
+                           .directory = [&] { return options.rebalancing.scratch_dir; },
+                           .poll = options.poll});
+  int64_t total = 0;
+  const auto add = [&](const EventRun& run,
+                       const std::vector<table::RowRun>& kept) -> absl::Status {
+    SKEP_ASSIGN_OR_RETURN(const format::BatchPtr rows, table::TakeRuns(run.rows, kept));
+    total += rows->num_rows();
+    return sorter.Add(rows, std::vector<int64_t>(rows->num_rows()));
+  };
+  for (const Piece& piece : pieces) {
+    SKEP_ASSIGN_OR_RETURN(
+        const MergeTotals merged,
+        MergePiece(fs, piece, options.DeletesOf(piece.bucket), merge, options.poll, add));
+    SKEP_RETURN_IF_ERROR(files->EndPiece(piece, merged));
+  }
+  const Task task{.poll = options.poll, .deliver = [](const Action& action) { return action(); }};
+  PieceEncoder encoder(merge, options, task, files);
+  const table::SourceFile source{.path = options.rebalancing.scratch_dir};
+  int64_t written = 0;
+  SKEP_RETURN_IF_ERROR(sorter.Drain([&](int64_t /*group*/, const format::BatchPtr& rows) {
+    const orc::AcidRun ids{.length = rows->num_rows()};
+    return encoder.AddRenumbered(std::exchange(written, written + ids.length),
+                                 total,
+                                 {&source, {&ids, 1}, rows, 0, ids.length},
+                                 {{0, ids.length}});
+  }));
+  return encoder.Finish([files] { return files->Close(); });
+}
+
 }  // namespace
 
 KeyRun Rebalancing::RowsOf(int32_t bucket, int64_t rows) const {
@@ -192,12 +235,16 @@ absl::StatusOr<MergeTotals> WriteRows(fs::FileSystem& fs,
                                       const Schedule& schedule,
                                       const MergeOptions& merge,
                                       const RowOutputOptions& options) {
+  BucketFiles files(fs, merge, options);
+  if (!options.rebalancing.order.empty()) {
+    SKEP_RETURN_IF_ERROR(WriteSorted(fs, schedule.pieces, merge, options, &files));
+    return files.totals();
+  }
   const TaskRunner runner{schedule.threads, options.poll};
   std::vector<int64_t> starts;
   if (options.rebalancing.buckets > 0) {
     SKEP_ASSIGN_OR_RETURN(starts, CountLiveRows(fs, schedule.pieces, merge, options, runner));
   }
-  BucketFiles files(fs, merge, options);
   const auto write_piece = [&](const Task& task) -> absl::Status {
     const Piece& piece = schedule.pieces[task.index];
     if (!piece.copies.empty()) {

@@ -97,11 +97,12 @@ class Compactions(MetastoreTest):
 
     def test_rebalance(self) -> None:
         directory = self.filled()
-        self.request(kind=REBALANCE, numberOfBuckets=3)
+        self.request(kind=REBALANCE, numberOfBuckets=3, orderByClause="order by `k` desc")
         self.start_worker("--cleaner")
         base = f"base_0000004_v{self.wait_for_states('succeeded').txnId:07}"
         self.assertEqual(self.data_files(directory), [f"{base}/bucket_0000{i}" for i in range(3)])
         self.assertEqual(self.proxy.arguments("lock")[0][0].component[0].type, hive.LockType.EXCL_WRITE)
+        self.assertIn('"k":4', self.ctl("orc", directory / base / "bucket_00000", "--rows"))
         self.assert_dump(directory, ROWS)
 
     def test_a_stopped_worker_queues_the_request_again_with_its_properties(self) -> None:
@@ -140,7 +141,7 @@ class Compactions(MetastoreTest):
         self.define("bucketed", numBuckets=2, bucketCols=["k"])
         expect("bucketed", "refused", "without buckets", REBALANCE)
         self.define("ordered")
-        expect("ordered", "refused", "ORDER BY", REBALANCE, orderByClause="ORDER BY k")
+        expect("ordered", "refused", "ORDER BY", REBALANCE, orderByClause="ORDER BY k + 1")
         self.write("single", self.define("single"))
         expect("single", "refused", "", MINOR)
         converted = self.define("converted", stored_as="text", properties=INSERT_ONLY)

@@ -358,6 +358,9 @@ void DefineWork(CLI::App& app, const Choose& choose) {
                 "--buckets", draft.id, "files that a rebalance writes; default: as many as now")
             ->type_name("N")
             ->check(CheckId);
+        command
+            .add_option("--order-by", draft.options.order_by, "columns that a rebalance sorts by")
+            ->type_name("'A, B DESC'");
         command.add_option("--pool", draft.options.pool, "worker pool; default: the table's")
             ->type_name("POOL");
         command.add_flag("--wait",

@@ -13,6 +13,7 @@
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/model/errors.h"
+#include "storage/model/hive/row_order.h"
 
 namespace skep::cli {
 namespace {
@@ -63,6 +64,8 @@ v1::EnqueueCompactionRequest EnqueueRequest(const Resource& resource,
   request.set_type(type);
   request.set_pool(options.pool);
   request.set_bucket_count(static_cast<int32_t>(options.buckets));
+  if (!options.order_by.empty())
+    (*request.mutable_properties())[std::string(kRebalanceOrderProperty)] = options.order_by;
   return request;
 }
 
@@ -233,7 +236,7 @@ class Compaction {
     if (type_ != "rebalance")
       return type_ == "major" && queued.last.type() == v1::COMPACTION_TYPE_MINOR;
     return queued.last.type() != v1::COMPACTION_TYPE_REBALANCE ||
-           queued.last.bucket_count() != options_.buckets;
+           queued.last.bucket_count() != options_.buckets || !options_.order_by.empty();
   }
 
   // What was asked for comes after it.

@@ -8,6 +8,7 @@
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/model/hive/compaction_properties.h"
+#include "storage/model/hive/row_order.h"
 
 namespace skep::sql {
 namespace {
@@ -45,6 +46,23 @@ absl::StatusOr<client::EnqueuedCompaction> EnqueueInTurn(Context& context,
   return context.session().EnqueueCompaction(request);
 }
 
+// Returns the text that ParseRowOrder reads.
+std::string TakeRowOrder(Parser& parser) {
+  std::vector<std::string> keys;
+  do {
+    std::string& key = keys.emplace_back("`" + parser.TakeIdentifier("a column name") + "` ");
+    key += parser.TryOneOf({"ASC", "DESC"});
+    key.append(" ").append(parser.TryOneOf({"NULLS FIRST", "NULLS LAST"}));
+  } while (parser.Try(","));
+  return JoinText(keys, ", ");
+}
+
+void TryRowOrder(Parser& parser, client::CompactionRequest* request) {
+  const std::string property(kRebalanceOrderProperty);
+  if (!request->properties.contains(property) && parser.Try("ORDER BY"))
+    request->properties[property] = TakeRowOrder(parser);
+}
+
 client::CompactionRequest TakeCompaction(Parser& parser, bool* wait) {
   static const std::map<std::string, client::CompactionKind> kinds = {
       {"major", client::CompactionKind::kMajor},
@@ -65,6 +83,7 @@ client::CompactionRequest TakeCompaction(Parser& parser, bool* wait) {
     request.buckets = parser.Check(parser.tokens().ExpectNumber("the number of buckets"));
     parser.Expect("BUCKETS");
   }
+  TryRowOrder(parser, &request);
   *wait = parser.Try("AND WAIT");
   if (parser.Try("POOL")) request.pool = parser.TakeString("a pool in quotes");
   return request;
@@ -96,13 +115,14 @@ absl::Status Compact(Context& context, const Name& name, const PartitionTerms& t
   Properties overrides;
   if (context.parser.Try("WITH OVERWRITE TBLPROPERTIES"))
     context.parser.Check(ddl::TakeProperties(context.parser.tokens(), &overrides));
+  TryRowOrder(context.parser, &request);  // Hive's manual has it earlier, and its grammar here
   SKEP_ASSIGN_OR_RETURN(const client::TableInfo table, context.FinishWithTable(name));
   if (table.temporary)
     return context.parser.ErrorAt(
         name.offset,
         "a temporary table is not compacted; INSERT OVERWRITE rewrites it",
         ErrorReason::kNotSupported);
-  request.properties = OutputProperties(context, overrides);
+  request.properties.merge(OutputProperties(context, overrides));
   SKEP_ASSIGN_OR_RETURN(const std::vector<std::string> partitions,
                         context.MatchPartitions(table, terms));
   if (partitions.empty() && !terms.empty()) return context.NoSuchPartition(terms);

@@ -13,6 +13,7 @@
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/model/hive/compaction_properties.h"
+#include "storage/model/hive/row_order.h"
 #include "storage/model/known_properties.h"
 
 namespace skep::state {
@@ -54,7 +55,9 @@ absl::Status CheckRebalance(const TableRow& table, int32_t buckets, const Option
   return absl::OkStatus();
 }
 
-absl::Status CheckOverrides(const TableRow& table, const Properties& overrides) {
+absl::Status CheckOverrides(const TableRow& table,
+                            CompactionType type,
+                            const Properties& overrides) {
   if (overrides.empty()) return absl::OkStatus();
   if (table.kind != TableKind::kFullAcid) {
     return TableMayNot(table.name,
@@ -63,6 +66,12 @@ absl::Status CheckOverrides(const TableRow& table, const Properties& overrides) 
                        "table and use INSERT OVERWRITE");
   }
   for (const auto& one : overrides) {
+    if (one.first == kRebalanceOrderProperty) {
+      if (type != CompactionType::kRebalance)
+        return InvalidField("properties", "only a rebalance takes an order; leave it out");
+      SKEP_RETURN_IF_ERROR(ParseRowOrder(one.second, table.schema.columns).status());
+      continue;
+    }
     if (MayCompactionOverride(one.first)) continue;
     return InvalidField("properties",
                         Printable(one.first) + " cannot be overridden; set it on the table");
@@ -85,12 +94,12 @@ absl::Status CheckTarget(const State::Impl& s,
                          const EnqueueCompaction& command) {
   if (!IsTransactional(table.kind)) return NotTransactional(table.name, "compact");
   SKEP_RETURN_IF_ERROR(CheckNotReplica(table, "compact"));
-  SKEP_RETURN_IF_ERROR(CheckOverrides(table, command.properties));
   if (command.type == CompactionType::kRebalance) {
     SKEP_RETURN_IF_ERROR(CheckRebalance(table, command.buckets, s.options));
   } else if (command.buckets != 0) {
     return InvalidField("bucket_count", "applies only to a rebalance; leave it out");
   }
+  SKEP_RETURN_IF_ERROR(CheckOverrides(table, command.type, command.properties));
   if (!partition.empty() && !s.registry.HasPartition(table.id, partition)) {
     return InvalidField(
         "partition",

@@ -96,7 +96,7 @@ absl::StatusOr<RowKeys> RowKeys::Make(const std::vector<Column>& columns,
     if (!format::IsPrimitive(column->type)) {
       return BadKeyColumn(name, "it is " + column->type.ToString() + "; choose a primitive column");
     }
-    keys.parts_.push_back({*column, descending});
+    keys.parts_.push_back({*column, descending, /*nulls_first=*/!descending});
   }
   return keys;
 }
@@ -117,12 +117,12 @@ absl::StatusOr<RowKeys> RowKeys::SortOrderOf(const std::vector<Column>& columns,
 }
 
 std::vector<std::string> RowKeys::names() const {
-  return Transformed(parts_, [](const Part& part) { return part.column.name; });
+  return Transformed(parts_, [](const SortColumn& part) { return part.column.name; });
 }
 
 std::vector<std::string> RowKeys::Encode(const arrow::RecordBatch& rows) const {
   std::vector<std::string> keys(rows.num_rows());
-  for (const Part& part : parts_) {
+  for (const SortColumn& part : parts_) {
     const auto array = rows.GetColumnByName(part.column.name);
     std::optional<format::TimestampReader> times;
     if (array->type_id() == arrow::Type::EXTENSION) times.emplace(*array);
@@ -130,7 +130,7 @@ std::vector<std::string> RowKeys::Encode(const arrow::RecordBatch& rows) const {
       std::string& key = keys[row];
       const size_t start = key.size();
       const bool valid = array->IsValid(row);
-      key.push_back(valid ? 1 : 0);
+      key.push_back(valid == (part.nulls_first != part.descending) ? 1 : 0);
       if (valid && times) {
         AppendSignedKey(times->At(row).us, &key);
         AppendSignedKey(times->At(row).sub, &key);

@@ -1,21 +1,26 @@
 #pragma once
 
 #include <string>
+#include <utility>
 #include <vector>
 
 #include <absl/status/statusor.h>
 #include <arrow/type_fwd.h>
 
+#include "storage/model/hive/row_order.h"
 #include "storage/model/table.h"
 
 namespace skep::table {
 
-// Encodes some columns of each row as bytes that compare as Hive compares the values. Null is the
-// lowest value and NaN the highest. Immutable.
+// Encodes some columns of each row as bytes that compare as Hive compares the values. NaN is the
+// highest value. Immutable.
 class RowKeys {
  public:
-  // Each of `order` is the name of one of `columns`, optionally followed by ASC or DESC. Errors:
-  // kInvalidRequest for an unknown column or one that is not of a primitive type.
+  RowKeys() = default;
+  explicit RowKeys(std::vector<SortColumn> order) : parts_(std::move(order)) {}
+  // Each of `order` is the name of one of `columns`, optionally followed by ASC or DESC. Null is
+  // the lowest value. Errors: kInvalidRequest for an unknown column or one that is not of a
+  // primitive type.
   static absl::StatusOr<RowKeys> Make(const std::vector<Column>& columns,
                                       const std::vector<std::string>& order);
   // By the property `skep.sorted.by`.
@@ -27,11 +32,7 @@ class RowKeys {
   std::vector<std::string> Encode(const arrow::RecordBatch& rows) const;
 
  private:
-  struct Part {
-    Column column;
-    bool descending = false;
-  };
-  std::vector<Part> parts_;
+  std::vector<SortColumn> parts_;
 };
 
 }  // namespace skep::table

@@ -127,6 +127,7 @@ absl::Status RowSorter::SortBatches(std::vector<format::BatchPtr> batches,
   for (auto first = order.begin(); first != order.end();) {
     const auto last = first + std::min(step, order.end() - first);
     SKEP_ASSIGN_OR_RETURN(const format::BatchPtr part, TakeRows(rows, {first, last}));
+    SKEP_RETURN_IF_ERROR(options_.poll());
     SKEP_RETURN_IF_ERROR(sink(part));
     first = last;
   }

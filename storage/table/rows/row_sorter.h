@@ -25,6 +25,8 @@ class RowSorter {
     int64_t memory = 0;  // bytes of rows that are held before they go to a temporary file
     // Returns an existing directory for temporary files. It is not called if all rows fit.
     std::function<absl::StatusOr<std::string>()> directory;
+    // Called for each batch of sorted rows; an error ends the sort.
+    std::function<absl::Status()> poll = absl::OkStatus;
   };
   // Takes consecutive rows of one group.
   using Sink = std::function<absl::Status(int64_t group, const format::BatchPtr& rows)>;
