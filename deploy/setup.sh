@@ -64,11 +64,11 @@ install_arrow() {
   echo "$pin" > "$deps/pyarrow.pin"
 }
 
-# The query engine of `skepctl sql`. Its makers publish the library on npm and the header on PyPI.
+# The query engine of `skepctl sql`. Its makers publish the library on npm and the headers on PyPI.
 install_duckdb() {
   local work version=1.5.6 platform library_sha256
   local source_sha256=166a91dbfacfc0c9f08cc76c0243cb6d3d4296bfab5bad72a3cfb63140a5b7c8
-  [[ -f "$deps/duckdb.pin" && "$(cat "$deps/duckdb.pin")" == "$version" ]] && return 0
+  [[ -f "$deps/duckdb/duckdb.hpp" && -f "$deps/duckdb.pin" && "$(cat "$deps/duckdb.pin")" == "$version" ]] && return 0
   case "$machine" in
     x86_64) platform=x64 library_sha256=1b9f82478539bb9a1d1df44bd103121a12ae52142c07158dc52b97d2ec1d69ff ;;
     aarch64) platform=arm64 library_sha256=3a45a6305b3235a781ed9de25aa795a3862acd042782d1f864e1bdb656de212b ;;
@@ -83,9 +83,9 @@ install_duckdb() {
     --require-hashes -r <(echo "duckdb==$version --hash=sha256:$source_sha256") >&2
   rm -rf "$deps/duckdb"
   mkdir -p "$deps/duckdb"
-  local unpack=(tar -C "$deps/duckdb" --no-same-owner --touch --transform 's|.*/||' -xzf)
-  "${unpack[@]}" "$work"/*.tgz package/libduckdb.so package/LICENSE
-  "${unpack[@]}" "$work"/*.tar.gz "duckdb-$version/external/duckdb/src/include/duckdb.h"
+  local unpack=(tar -C "$deps/duckdb" --no-same-owner --touch -xzf)
+  "${unpack[@]}" "$work"/*.tgz --strip-components 1 package/libduckdb.so package/LICENSE
+  "${unpack[@]}" "$work"/*.tar.gz --strip-components 5 "duckdb-$version/external/duckdb/src/include"
   rm -rf "$work"
   echo "$version" > "$deps/duckdb.pin"
 }

@@ -19,6 +19,24 @@
 #include "storage/table/rows/row_keys.h"
 
 namespace skep::kafka {
+namespace {
+
+std::vector<format::KeyFilter> KeyFiltersOf(std::span<const Changes> batches,
+                                            const std::vector<Column>& columns,
+                                            const std::vector<std::string>& key) {
+  std::vector<format::KeyFilter> filters;
+  for (const std::string& name : key) {
+    if (!format::KeySet::Supports(FindColumn(columns, name)->type)) continue;
+    const auto keys = std::make_shared<format::KeySet>();
+    for (const Changes& changes : batches) keys->AddValues(*changes.keys->GetColumnByName(name));
+    keys->AddNull();
+    keys->Finish();
+    filters.push_back({name, keys});
+  }
+  return filters;
+}
+
+}  // namespace
 
 absl::StatusOr<UnchangedValues> UnchangedValues::Trace(const std::vector<Column>& columns,
                                                        const std::vector<std::string>& key,
@@ -36,6 +54,7 @@ absl::StatusOr<UnchangedValues> UnchangedValues::Trace(const std::vector<Column>
   traced.columns_ = columns;
   traced.key_ = key;
   SKEP_ASSIGN_OR_RETURN(const auto encoding, table::RowKeys::Make(columns, key));
+  traced.key_filters_ = KeyFiltersOf(batches, columns, encoding.names());
   std::unordered_map<std::string, Gaps> latest;
   for (const Changes& changes : batches) {
     const std::vector<std::string> keys = encoding.Encode(*changes.keys);
@@ -132,6 +151,7 @@ absl::Status UnchangedValues::ReadTable(client::Transaction& transaction,
                                         std::span<const Changes> kept) {
   SKEP_ASSIGN_OR_RETURN(const auto encoding, table::RowKeys::Make(columns_, key_));
   client::SnapshotScanOptions read{.columns = encoding.names(), .row_ids = false};
+  read.key_filters = key_filters_;
   auto wanted = Wanted(kept, &read.columns);
   if (wanted.empty()) return absl::OkStatus();
   SKEP_RETURN_IF_ERROR(

@@ -17,6 +17,7 @@
 
 #include "client/kafka/message_decoder.h"
 #include "skep/transaction.h"
+#include "storage/format/key_set.h"
 
 namespace skep::kafka {
 
@@ -64,6 +65,7 @@ class UnchangedValues {
 
   std::vector<Column> columns_;
   std::vector<std::string> key_;
+  std::vector<format::KeyFilter> key_filters_;
   std::map<MessageId, Gaps> gaps_;
   std::map<std::string, std::set<MessageId>, std::less<>> by_message_key_;  // of `gaps_`
 };

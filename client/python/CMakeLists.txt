@@ -14,7 +14,7 @@ set_target_properties(skep_python PROPERTIES OUTPUT_NAME _native LIBRARY_OUTPUT_
 target_compile_definitions(skep_python PRIVATE "SKEP_PACKAGE_VERSION=\"${PROJECT_VERSION}\"")
 target_link_libraries(skep_python PRIVATE skep_options skep::client_sql skep::client_table skep::arrow)
 target_link_options(skep_python PRIVATE LINKER:--exclude-libs,ALL LINKER:--as-needed
-  "LINKER:--push-state,--no-as-needed,${SKEP_DUCKDB_DIR}/libduckdb.so,--pop-state")  # renamed below
+  "LINKER:--push-state,--no-as-needed,$<TARGET_FILE:skep_duckdb_extension>,--pop-state")
 set_target_properties(nanobind-static-ps PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 0)
 skep_link_hot_first(skep_python)
 
@@ -26,7 +26,10 @@ add_custom_command(OUTPUT "${package}/libskep_duckdb.so"
   COMMAND "${SKEP_PATCHELF}" --set-soname libskep_duckdb.so --output "${package}/libskep_duckdb.so"
           "${SKEP_DUCKDB_DIR}/libduckdb.so"
   DEPENDS "${SKEP_DUCKDB_DIR}/libduckdb.so" VERBATIM)
-target_sources(skep_python PRIVATE "${package}/libskep_duckdb.so")
+add_custom_command(OUTPUT "${package}/libskep_duckdb_extension.so"
+  COMMAND ${patch} --output "${package}/libskep_duckdb_extension.so" "$<TARGET_FILE:skep_duckdb_extension>"
+  DEPENDS skep_duckdb_extension VERBATIM)
+target_sources(skep_python PRIVATE "${package}/libskep_duckdb.so" "${package}/libskep_duckdb_extension.so")
 if(SKEP_ARROW_FROM_WHEEL)
   foreach(name arrow arrow_s3 parquet)
     list(APPEND patch --replace-needed lib${name}.so.${ArrowWheel_SOVERSION} libskep_${name}.so)

@@ -1,5 +1,5 @@
 // A sort-merge join of the source with those rows of the table whose keys pass its bloom filter.
-// Nothing is written before all rows are matched.
+// Only stripes that can hold those keys are read. Nothing is written before all rows are matched.
 
 #include "skep/merge.h"
 
@@ -80,6 +80,9 @@ class Merger {
 
   absl::StatusOr<MergeResult> Run(const MergeSource& source) {
     SKEP_ASSIGN_OR_RETURN(keys_, table::RowKeys::Make(columns_, options_.on));
+    for (const std::string& name : keys_.names()) {
+      if (format::KeySet::Supports(FindColumn(columns_, name)->type)) key_sets_.try_emplace(name);
+    }
     std::vector<Column> extended = columns_;
     for (int extra = 0; extra < kExtras; ++extra)
       extended.push_back({fmt::format("EXTRA{}", extra), {TypeKind::kBigint}});
@@ -179,11 +182,16 @@ class Merger {
     }
     SKEP_RETURN_IF_ERROR(AddUnmatched(rows, with_null));
     SKEP_ASSIGN_OR_RETURN(const BatchPtr keyed, table::TakeRows(rows, with_key));
+    for (auto& [name, set] : key_sets_) set.AddValues(*keyed->GetColumnByName(name));
     return sorter_->Add(keyed, std::vector<int64_t>(with_key.size()));
   }
 
   absl::Status AddTable() {
     SnapshotScanOptions read{.columns = keys_.names()};
+    for (auto& [name, set] : key_sets_) {
+      set.Finish();
+      read.key_filters.push_back({name, std::make_shared<format::KeySet>(std::move(set))});
+    }
     for (const Column& column : columns_) {
       if (updates() && !IsGiven(column.name)) read.columns.push_back(column.name);
     }
@@ -364,7 +372,8 @@ class Merger {
   std::vector<std::string> given_;  // the source's columns
   int64_t source_rows_ = 0;
   orc::BloomFilter source_keys_;
-  std::vector<std::string> partitions_;  // by kPartitionIndex
+  std::map<std::string, format::KeySet> key_sets_;  // of the source, column by column
+  std::vector<std::string> partitions_;             // by kPartitionIndex
   table::ScratchDirectory scratch_;
   std::optional<table::RowSorter> sorter_;
   table::RowSpool matched_;

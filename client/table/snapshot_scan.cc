@@ -13,11 +13,14 @@
 #include "client/table/warehouse_check.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/base/transformed.h"
 #include "storage/compact/checks/skipped_files.h"
 #include "storage/format/orc/read/reader.h"
+#include "storage/fs/location.h"
 #include "storage/fs/root_markers.h"
 #include "storage/model/errors.h"
 #include "storage/model/partition_value.h"
+#include "storage/table/for_each.h"
 #include "storage/table/inspect/unread_files.h"
 #include "storage/table/scan_options.h"
 #include "storage/table/source_errors.h"
@@ -144,7 +147,10 @@ absl::Status SnapshotScan::Configure(const SnapshotScanOptions& options) {
   scan_options_.delete_memory = options.delete_memory;
   scan_options_.filter_rows = options.filter_rows;
   scan_options_.gather_rows = options.gather_rows;
-  scan_options_.narrow = options.narrow;
+  for (const format::KeyFilter& filter : options.key_filters) {
+    const bool in_files = FindColumn(table_.schema.columns, filter.column) != nullptr;
+    (in_files ? scan_options_.key_filters : partition_filters_).push_back(filter);
+  }
   scan_options_.cache = options.cache;
   where_ = options.where;
   scan_options_.on_warning = on_warning_ = options.on_warning;
@@ -176,32 +182,57 @@ absl::Status SnapshotScan::ChoosePartitions(const SnapshotScanOptions& options) 
 absl::StatusOr<bool> SnapshotScan::MayMatch(const std::string& partition) const {
   SKEP_ASSIGN_OR_RETURN(const auto values,
                         table::PartitionValuesOf(partition, table_.schema.partition_columns));
-  return PartitionMayMatch(values, where_);
+  for (const auto& [column, keys] : partition_filters_) {
+    const auto value = std::ranges::find(values, column, [](auto& one) { return one.column.name; });
+    SKEP_ASSIGN_OR_RETURN(const auto array, table::RepeatPartitionValue(*value, 1));
+    format::RowSelection row = {0};
+    keys->Narrow(*array, &row);
+    if (row.empty()) return false;
+  }
+  // Those of a split were chosen by its conditions.
+  return core_ == nullptr ? true : PartitionMayMatch(values, where_);
 }
 
-// The record of the current partition. Unset if the server keeps none.
-absl::StatusOr<std::optional<FileRecord>> SnapshotScan::TakeRecord() {
+// The current partition, and as many as make `count` of the later ones that may match.
+absl::StatusOr<std::vector<size_t>> SnapshotScan::NextMatching(size_t count) const {
+  std::vector<size_t> indexes = {next_partition_};
+  for (size_t i = next_partition_ + 1; i < partitions_.size() && indexes.size() < count; ++i) {
+    SKEP_ASSIGN_OR_RETURN(const bool may_match, MayMatch(partitions_[i].name));
+    if (may_match) indexes.push_back(i);
+  }
+  return indexes;
+}
+
+absl::Status SnapshotScan::FetchRecords() {
   constexpr size_t kPartitionsPerCall = 200;
-  if (!IsTransactional(table_.kind)) return std::nullopt;
-  if (records_.empty()) {
-    std::vector<std::string> names = {current().name};
-    for (size_t i = next_partition_ + 1; i < partitions_.size(); ++i) {
-      if (names.size() == kPartitionsPerCall) break;
-      SKEP_ASSIGN_OR_RETURN(const bool may_match, MayMatch(partitions_[i].name));
-      if (may_match) names.push_back(partitions_[i].name);
-    }
+  SKEP_ASSIGN_OR_RETURN(const std::vector<size_t> indexes, NextMatching(kPartitionsPerCall));
+  if (IsTransactional(table_.kind)) {
+    const auto names = Transformed(indexes, [this](size_t i) { return partitions_[i].name; });
     SKEP_ASSIGN_OR_RETURN(auto records, core_->GetFiles(write_ids_.table_id, names));
     std::ranges::move(records, std::back_inserter(records_));
-    if (records_.empty()) return std::nullopt;
   }
-  std::optional<FileRecord> record = std::move(records_.front());
-  records_.pop_front();
-  return record;
+  if (records_.empty()) records_.resize(indexes.size());
+  return absl::OkStatus();
+}
+
+absl::Status SnapshotScan::OpenAhead() {
+  constexpr size_t kRemotePartitions = 25;
+  if (records_.empty()) SKEP_RETURN_IF_ERROR(FetchRecords());
+  const size_t count = fs::IsUri(table_.location) ? kRemotePartitions : 1;
+  SKEP_ASSIGN_OR_RETURN(const auto indexes, NextMatching(std::min(count, records_.size())));
+  opened_.resize(indexes.size());
+  table::ForEachRequest(table_.location, indexes.size(), [&](size_t i) {
+    opened_[i] = OpenPartition(partitions_[indexes[i]], std::move(records_[i]));
+    return opened_[i].status();
+  }).IgnoreError();  // each is reported in its turn
+  records_.erase(records_.begin(), records_.begin() + std::ssize(indexes));
+  return absl::OkStatus();
 }
 
 absl::Status SnapshotScan::StartPartition() {
   const std::string& name = current().name;
-  const std::string dir = PartitionDirectory(table_.location, name, current().storage);
+  SKEP_ASSIGN_OR_RETURN(const bool may_match, MayMatch(name));
+  if (!may_match) return absl::OkStatus();
   SKEP_ASSIGN_OR_RETURN(scan_options_.partition,
                         table::PartitionValuesOf(name, table_.schema.partition_columns));
   if (core_ == nullptr) {
@@ -211,41 +242,59 @@ absl::Status SnapshotScan::StartPartition() {
             files(), std::move(planned_[next_partition_].pieces), write_ids_, scan_options_));
     return absl::OkStatus();
   }
-  SKEP_ASSIGN_OR_RETURN(const bool may_match, PartitionMayMatch(scan_options_.partition, where_));
-  if (!may_match) return absl::OkStatus();
   if (past_) {
     SKEP_ASSIGN_OR_RETURN(const auto directories, past_->DirectoriesOf(name));
     SKEP_ASSIGN_OR_RETURN(scan_, past_->OpenScan(directories, write_ids_, scan_options_));
     return absl::OkStatus();
   }
-  table::ScanOptions options = scan_options_;
-  if (current().storage != PartitionStorage()) {
-    SKEP_ASSIGN_OR_RETURN(
-        options, table::ScanOptionsFor(AsStoredIn(table_, current().storage), scan_options_));
+  if (opened_.empty()) SKEP_RETURN_IF_ERROR(OpenAhead());
+  absl::StatusOr<OpenedPartition> opened = std::move(opened_.front());
+  opened_.pop_front();
+  if (!opened.ok()) {
+    // The caller may try this partition again.
+    opened_.clear();
+    records_.clear();
+    return opened.status();
   }
-  SKEP_ASSIGN_OR_RETURN(options.record, TakeRecord());
+  scan_ = std::move(opened->scan);
+  for (const std::string& warning : opened->warnings) on_warning_(warning);
+  return absl::OkStatus();
+}
+
+absl::StatusOr<SnapshotScan::OpenedPartition> SnapshotScan::OpenPartition(
+    const StoredPartition& partition, std::optional<FileRecord> record) const {
+  const std::string& name = partition.name;
+  const std::string dir = PartitionDirectory(table_.location, name, partition.storage);
+  table::ScanOptions options = scan_options_;
+  if (partition.storage != PartitionStorage()) {
+    SKEP_ASSIGN_OR_RETURN(
+        options, table::ScanOptionsFor(AsStoredIn(table_, partition.storage), scan_options_));
+  }
+  SKEP_ASSIGN_OR_RETURN(options.partition,
+                        table::PartitionValuesOf(name, table_.schema.partition_columns));
+  options.record = std::move(record);
   auto scan = table::Scan::Open(fs_, dir, write_ids_, visibility_, std::move(options));
-  if (!scan.ok()) records_.clear();  // in case the caller tries this partition again
   // The server may not have noticed yet that the root is gone.
   if (!scan.ok()) SKEP_RETURN_IF_ERROR(fs::CheckRootMarker(fs_, table_.root_marker));
   const ErrorReason reason = ReasonOf(scan.status());
   if (reason == ErrorReason::kMalformedDirectory || reason == ErrorReason::kCorruptFile) {
     core_->ReportDamage(table_.name, name);
   }
-  if (!current().storage.location.empty() && absl::IsNotFound(scan.status())) {
+  if (!partition.storage.location.empty() && absl::IsNotFound(scan.status())) {
     return table::MalformedError(dir,
                                  "is the location of " + ObjectName(table_.name, name) +
                                      ", but no directory; put it back, or change it with "
                                      "SetPartitions");
   }
   SKEP_RETURN_IF_ERROR(table::MissingIfNotFound(scan.status(), dir));
-  scan_ = *std::move(scan);
-  if (!on_warning_) return absl::OkStatus();
-  SKEP_ASSIGN_OR_RETURN(const auto unread,
-                        compact::FindSkippedFiles(
-                            fs_, dir, scan_->selection(), write_ids_, visibility_, table_.kind));
-  for (const table::UnreadFile& file : unread) on_warning_(file.ToString());
-  return absl::OkStatus();
+  OpenedPartition opened{*std::move(scan)};
+  if (!on_warning_) return opened;
+  SKEP_ASSIGN_OR_RETURN(
+      const auto unread,
+      compact::FindSkippedFiles(
+          fs_, dir, opened.scan->selection(), write_ids_, visibility_, table_.kind));
+  opened.warnings = Transformed(unread, &table::UnreadFile::ToString);
+  return opened;
 }
 
 absl::StatusOr<std::optional<SnapshotBatch>> SnapshotScan::Next() {
@@ -275,7 +324,8 @@ absl::Status SnapshotScan::ForEachPartition(
   return absl::OkStatus();
 }
 
-absl::StatusOr<std::vector<Split>> SnapshotScan::PlanSplits(int64_t split_bytes) {
+absl::StatusOr<std::vector<Split>> SnapshotScan::PlanSplits(int64_t split_bytes,
+                                                            int64_t min_row_bytes) {
   Split empty{.table = table_,
               .write_ids = write_ids_,
               .where = where_,
@@ -290,7 +340,9 @@ absl::StatusOr<std::vector<Split>> SnapshotScan::PlanSplits(int64_t split_bytes)
     if (packer == packers.end()) {
       empty.table = AsStoredIn(table_, storage);
       packer =
-          packers.try_emplace({storage.format, storage.properties}, files(), empty, split_bytes)
+          packers
+              .try_emplace(
+                  {storage.format, storage.properties}, files(), empty, split_bytes, min_row_bytes)
               .first;
     }
     return packer->second.Add(name, scan.pieces());

@@ -33,12 +33,13 @@ struct SnapshotScanOptions {
   bool row_ids = true;
   int64_t delete_memory = table::kDefaultDeleteMemory;
   std::shared_ptr<table::ScanCache> cache;
-  // These five are as in table::ScanOptions.
+  // These four are as in table::ScanOptions.
   std::shared_ptr<table::LoadedDeletes> last_deletes;
   bool row_ids_as_runs = false;
   bool filter_rows = true;
   bool gather_rows = true;
-  decltype(table::ScanOptions::narrow) narrow = nullptr;
+  // They leave out partitions, stripes and rows where that saves work.
+  std::vector<format::KeyFilter> key_filters;
   bool no_columns = false;  // an empty `columns` means none; only for a full-ACID table
   std::optional<HistoryPoint> as_of = {};
 };
@@ -74,10 +75,15 @@ class SnapshotScan {
   // Instead of Next: passes the opened scan of each partition that may match to `visit`.
   absl::Status ForEachPartition(
       const std::function<absl::Status(const std::string&, const table::Scan&)>& visit);
-  // Instead of Next.
-  absl::StatusOr<std::vector<Split>> PlanSplits(int64_t split_bytes);
+  // Instead of Next. The sizes are as in table::CutPiece.
+  absl::StatusOr<std::vector<Split>> PlanSplits(int64_t split_bytes, int64_t min_row_bytes = 0);
 
  private:
+  struct OpenedPartition {
+    std::unique_ptr<table::Scan> scan;
+    std::vector<std::string> warnings;
+  };
+
   SnapshotScan(std::shared_ptr<TransactionCore> core, fs::FileSystem& fs)
       : core_(std::move(core)), fs_(fs) {}
   absl::Status Prepare(const TableName& name, const SnapshotScanOptions& options);
@@ -87,7 +93,11 @@ class SnapshotScan {
   absl::Status ChoosePartitions(const SnapshotScanOptions& options);
   absl::Status StartPartition();
   absl::StatusOr<bool> MayMatch(const std::string& partition) const;
-  absl::StatusOr<std::optional<FileRecord>> TakeRecord();
+  absl::StatusOr<std::vector<size_t>> NextMatching(size_t count) const;
+  absl::Status FetchRecords();
+  absl::Status OpenAhead();
+  absl::StatusOr<OpenedPartition> OpenPartition(const StoredPartition& partition,
+                                                std::optional<FileRecord> record) const;
 
   const std::shared_ptr<TransactionCore> core_;  // null for a split
   fs::FileSystem& fs_;
@@ -98,12 +108,16 @@ class SnapshotScan {
   acid::Visibility visibility_;
   table::ScanOptions scan_options_;
   std::vector<Condition> where_;
+  std::vector<format::KeyFilter> partition_filters_;
   std::function<void(const std::string&)> on_warning_;
   std::vector<Column> columns_;
   std::vector<StoredPartition> partitions_;
   std::vector<Split::Partition> planned_;  // of a split, one for each of `partitions_`
   size_t next_partition_ = 0;
-  std::deque<FileRecord> records_;  // of the next partitions that may match
+  // The next partitions that may match, and the records of those after them. A record is unset if
+  // the server keeps none.
+  std::deque<absl::StatusOr<OpenedPartition>> opened_;
+  std::deque<std::optional<FileRecord>> records_;
   std::unique_ptr<table::Scan> scan_;
 };
 

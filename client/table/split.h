@@ -35,9 +35,13 @@ struct Split {
 // Cuts and packs files into splits of about equal size.
 class SplitPacker {
  public:
-  // Each split starts as a copy of `empty`. `fs` must outlive the packer.
-  SplitPacker(fs::FileSystem& fs, Split empty, int64_t split_bytes)
-      : fs_(fs), empty_(std::move(empty)), split_bytes_(split_bytes) {}
+  // Each split starts as a copy of `empty`. `fs` must outlive the packer. The sizes are as in
+  // table::CutPiece.
+  SplitPacker(fs::FileSystem& fs, Split empty, int64_t split_bytes, int64_t min_row_bytes = 0)
+      : fs_(fs),
+        empty_(std::move(empty)),
+        split_bytes_(split_bytes),
+        min_row_bytes_(min_row_bytes) {}
 
   absl::Status Add(const std::string& partition, const std::vector<table::ScanPiece>& files);
   std::vector<Split> Finish() { return std::move(splits_); }
@@ -46,9 +50,13 @@ class SplitPacker {
   fs::FileSystem& fs_;
   const Split empty_;
   const int64_t split_bytes_;
+  const int64_t min_row_bytes_;
   std::vector<Split> splits_;
   int64_t last_bytes_ = 0;
 };
+
+// Extends `split` if all of `next` is the rows that follow it in the same file.
+bool JoinSplits(Split* split, const Split& next);
 
 // One line of JSON.
 std::string EncodeSplit(const Split& split);

@@ -21,13 +21,9 @@ absl::Status SharedLibrary::Load() {
   return absl::OkStatus();
 }
 
-void* SharedLibrary::FindOptional(const char* name) {
-  const std::lock_guard lock(mutex_);
-  return loaded_ ? ::dlsym(handle_, name) : nullptr;
-}
-
 void* SharedLibrary::Find(const char* name) {
-  void* const address = FindOptional(name);
+  const std::lock_guard lock(mutex_);
+  void* const address = loaded_ ? ::dlsym(handle_, name) : nullptr;
   SKEP_CHECK(address != nullptr);
   return address;
 }

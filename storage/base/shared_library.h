@@ -19,7 +19,6 @@ class SharedLibrary {
   absl::Status Load();
   // Load must have succeeded.
   void* Find(const char* name);
-  void* FindOptional(const char* name);  // null if there is none
 
  private:
   const char* const file_;

@@ -138,7 +138,8 @@ absl::StatusOr<std::unique_ptr<EventMerge::Cursor>> EventMerge::Open(Input input
   orc::ReadOptions read_options{.columns = std::vector<std::string>(),
                                 .rows = input.rows,
                                 .batch_rows = options_.batch_rows,
-                                .acid_runs = true};
+                                .acid_runs = true,
+                                .keys = orc::KeySource::kStatistics};
   std::optional<table::ColumnMapping> mapping;
   if (options_.kind == EventKind::kInserts && !options_.columns.empty()) {
     SKEP_RETURN_IF_ERROR(LoadTail(fs_, &file));

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <mutex>
 #include <utility>
 
 #include <fmt/format.h>
@@ -12,6 +13,7 @@
 #include "storage/compact/input_check.h"
 #include "storage/compact/plan.h"
 #include "storage/fs/forwarding_file_system.h"
+#include "storage/fs/location.h"
 #include "storage/model/errors.h"
 #include "storage/table/plain_files.h"
 #include "storage/table/record/file_verifier.h"
@@ -27,18 +29,20 @@ size_t EstimateTailBytes(const orc::Tail& tail) {
   return tail.types.size() * (1280 + 64 * tail.stripes.size());
 }
 
-// Lists each directory once and repeats that answer. Confined to one thread.
+// Lists each directory once and repeats that answer. Thread-safe.
 class FrozenListings final : public fs::ForwardingFileSystem {
  public:
   using ForwardingFileSystem::ForwardingFileSystem;
 
   absl::StatusOr<std::vector<fs::DirEntry>> List(const std::string& dir) override {
+    const std::lock_guard lock(mutex_);
     const auto [entry, is_new] = listings_.try_emplace(dir);
     if (is_new) entry->second = ForwardingFileSystem::List(dir);
     return entry->second;
   }
 
  private:
+  std::mutex mutex_;
   std::map<std::string, absl::StatusOr<std::vector<fs::DirEntry>>> listings_;
 };
 
@@ -52,6 +56,13 @@ std::vector<acid::Selection> SplitSelection(const acid::Selection& selection) {
     parts.back().deltas.push_back(selection.deltas[i]);
   }
   return parts;
+}
+
+// On remote storage the tasks mostly wait.
+TaskRunner ListingRunner(const std::string& dir, TaskRunner runner) {
+  constexpr size_t kRemoteThreads = 16;
+  if (runner.threads > 1 && fs::IsUri(dir)) runner.threads = kRemoteThreads;
+  return runner;
 }
 
 absl::StatusOr<table::Manifest> ListSelectedFiles(fs::FileSystem& fs,
@@ -150,8 +161,9 @@ absl::StatusOr<Inputs> CollectInputs(fs::FileSystem& fs,
                                      const TaskRunner& runner) {
   const std::vector<acid::Selection> parts = SplitSelection(selection);
   InputCollector collector(fs, dir, options);
-  SKEP_RETURN_IF_ERROR(runner.Run(
-      parts.size(), [&](const Task& task) { return collector.Collect(parts[task.index], task); }));
+  SKEP_RETURN_IF_ERROR(ListingRunner(dir, runner).Run(parts.size(), [&](const Task& task) {
+    return collector.Collect(parts[task.index], task);
+  }));
   return collector.Finish();
 }
 
@@ -171,10 +183,11 @@ absl::Status CheckInputsUnchanged(fs::FileSystem& fs,
                                   const TaskRunner& runner) {
   const std::vector<acid::Selection> parts = SplitSelection(selection);
   std::vector<table::Manifest> listed(parts.size());
-  SKEP_RETURN_IF_ERROR(runner.Run(parts.size(), [&](const Task& task) -> absl::Status {
-    SKEP_ASSIGN_OR_RETURN(listed[task.index], ListSelectedFiles(fs, dir, parts[task.index]));
-    return absl::OkStatus();
-  }));
+  SKEP_RETURN_IF_ERROR(
+      ListingRunner(dir, runner).Run(parts.size(), [&](const Task& task) -> absl::Status {
+        SKEP_ASSIGN_OR_RETURN(listed[task.index], ListSelectedFiles(fs, dir, parts[task.index]));
+        return absl::OkStatus();
+      }));
   table::Manifest now;
   for (table::Manifest& part : listed) now.merge(part);
   table::Manifest changed;

@@ -44,10 +44,14 @@ absl::StatusOr<KeyCursor> KeyCursor::Open(fs::FileSystem& fs,
                                           const table::SourceFile& file,
                                           const WriteIdSnapshot& write_ids,
                                           Action poll,
-                                          std::optional<orc::RowRange> rows) {
+                                          std::optional<orc::RowRange> rows,
+                                          orc::KeySource source) {
   KeyCursor cursor;
-  const orc::ReadOptions keys_only{
-      .columns = std::vector<std::string>(), .rows = rows, .batch_rows = 32768, .acid_runs = true};
+  const orc::ReadOptions keys_only{.columns = std::vector<std::string>(),
+                                   .rows = rows,
+                                   .batch_rows = 32768,
+                                   .acid_runs = true,
+                                   .keys = source};
   SKEP_ASSIGN_OR_RETURN(cursor.reader_,
                         table::OpenSource(fs, file, {.tail = file.tail}, keys_only));
   if (table::RowsNeedCheck(file, write_ids)) cursor.write_ids_ = &write_ids;

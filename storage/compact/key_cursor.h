@@ -46,7 +46,8 @@ class KeyCursor {
                                         const table::SourceFile& file,
                                         const WriteIdSnapshot& write_ids,
                                         Action poll,
-                                        std::optional<orc::RowRange> rows = std::nullopt);
+                                        std::optional<orc::RowRange> rows = std::nullopt,
+                                        orc::KeySource source = orc::KeySource::kStatistics);
 
   bool done() const { return batch_ == nullptr; }
   const KeyRun& run() const { return run_; }

@@ -68,7 +68,9 @@ absl::StatusOr<KeyDigest> DigestOfFile(fs::FileSystem& fs,
                                        const Action& poll) {
   const WriteIdSnapshot everything = EverythingVisible();
   // The cursor checks the order, bucket and operation of every event.
-  SKEP_ASSIGN_OR_RETURN(KeyCursor cursor, KeyCursor::Open(fs, file, everything, poll));
+  SKEP_ASSIGN_OR_RETURN(
+      KeyCursor cursor,
+      KeyCursor::Open(fs, file, everything, poll, std::nullopt, orc::KeySource::kColumns));
   KeyDigest digest;
   while (!cursor.done()) {
     digest += KeyDigest::Of(cursor.run());

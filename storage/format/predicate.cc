@@ -9,6 +9,7 @@
 #include <arrow/array.h>
 #include <arrow/buffer.h>
 #include <arrow/record_batch.h>
+#include <arrow/util/bit_run_reader.h>
 
 #include "storage/base/edit_distance.h"
 #include "storage/base/status_macros.h"
@@ -194,8 +195,11 @@ struct BoundPredicate::Node {
     if (array.null_count() == 0) return out;
     const bool tests_null = literals.empty();
     const Truth of_null = tests_null ? kTrue : op == PredicateOp::kNullSafeEq ? kFalse : kUnknown;
-    for (int64_t row = 0; row < array.length(); ++row) {
-      if (array.IsNull(row)) out[row] = of_null;
+    arrow::internal::BitRunReader runs(array.null_bitmap_data(), array.offset(), array.length());
+    for (auto truth = out.begin(); truth != out.end();) {
+      const arrow::internal::BitRun valid = runs.NextRun();
+      if (!valid.set) std::fill_n(truth, valid.length, of_null);
+      truth += valid.length;
     }
     return out;
   }

@@ -12,6 +12,7 @@
 #include "storage/format/orc/acid/acid_schema.h"
 #include "storage/model/errors.h"
 #include "storage/table/file_facts.h"
+#include "storage/table/for_each.h"
 #include "storage/table/inspect/duplicate_files.h"
 #include "storage/table/inspect/unread_files.h"
 #include "storage/table/source_errors.h"
@@ -62,9 +63,17 @@ class Collector {
 
   absl::StatusOr<std::map<int32_t, BucketSources>> Run(const acid::Selection& selection) {
     SKEP_RETURN_IF_ERROR(AddOriginals(selection.originals));
-    if (selection.base) SKEP_RETURN_IF_ERROR(AddAcidDirectory(*selection.base));
-    for (const acid::AcidDir& delta : selection.deltas) {
-      SKEP_RETURN_IF_ERROR(AddAcidDirectory(delta));
+    std::vector<const acid::AcidDir*> dirs;
+    if (selection.base) dirs.push_back(&*selection.base);
+    for (const acid::AcidDir& delta : selection.deltas) dirs.push_back(&delta);
+    std::vector<absl::StatusOr<std::vector<SourceFile>>> opened(dirs.size());
+    ForEachRequest(dir_, dirs.size(), [&](size_t i) {
+      opened[i] = OpenFiles(dirs[i]->name);
+      return opened[i].status();
+    }).IgnoreError();  // they are reported in order below
+    for (size_t i = 0; i < dirs.size(); ++i) {
+      SKEP_RETURN_IF_ERROR(opened[i].status());
+      SKEP_RETURN_IF_ERROR(AddAcidDirectory(*dirs[i], *std::move(opened[i])));
     }
     for (const auto& [bucket, files] : buckets_) {
       SKEP_RETURN_IF_ERROR(CheckNoDuplicateFiles(fs_, files.inserts));
@@ -101,26 +110,40 @@ class Collector {
     return absl::OkStatus();
   }
 
-  absl::Status AddAcidDirectory(const acid::AcidDir& dir) {
-    const std::string path = fs::JoinPath(dir_, dir.name.name);
-    SKEP_ASSIGN_OR_RETURN(const std::vector<std::string> files, ListVisibleFiles(fs_, path));
-    SKEP_RETURN_IF_ERROR(CheckNoNestedCopy(path, files));
-    RowCounts counts;
-    std::string acid_file;
-    std::string raw_file;
-    for (const std::string& relative : files) {
-      const acid::DataFileName name = acid::ParseFileName(fs::BaseName(relative));
-      if (name.kind != acid::FileKind::kBucket && name.kind != acid::FileKind::kOriginal) continue;
-      SourceFile file{.path = fs::JoinPath(path, relative), .dir = dir.name};
-      if (acid::IsStreamingDelta(dir.name)) {
+  // The data files of a base or delta, with their tails. Thread-safe.
+  absl::StatusOr<std::vector<SourceFile>> OpenFiles(const acid::AcidDirName& dir) const {
+    const std::string path = fs::JoinPath(dir_, dir.name);
+    SKEP_ASSIGN_OR_RETURN(const std::vector<std::string> names, ListVisibleFiles(fs_, path));
+    SKEP_RETURN_IF_ERROR(CheckNoNestedCopy(path, names));
+    std::vector<SourceFile> files;
+    for (const std::string& relative : names) {
+      const acid::FileKind kind = acid::ParseFileName(fs::BaseName(relative)).kind;
+      if (kind == acid::FileKind::kBucket || kind == acid::FileKind::kOriginal)
+        files.push_back({.path = fs::JoinPath(path, relative), .dir = dir});
+    }
+    SKEP_RETURN_IF_ERROR(ForEachRequest(dir_, files.size(), [&](size_t i) -> absl::Status {
+      SourceFile& file = files[i];
+      if (acid::IsStreamingDelta(dir)) {
         SKEP_ASSIGN_OR_RETURN(file.logical_length, ReadFlushLength(fs_, file.path));
       }
       SKEP_ASSIGN_OR_RETURN(file.tail, ReadFileTail(fs_, file.path, file.logical_length));
+      return absl::OkStatus();
+    }));
+    return files;
+  }
+
+  absl::Status AddAcidDirectory(const acid::AcidDir& dir, std::vector<SourceFile> files) {
+    const size_t prefix = fs::JoinPath(dir_, dir.name.name).size() - dir.name.name.size();
+    RowCounts counts;
+    std::string acid_file;
+    std::string raw_file;
+    for (SourceFile& file : files) {
+      const acid::DataFileName name = acid::ParseFileName(fs::BaseName(file.path));
       if (file.tail == nullptr) {
         SKEP_RETURN_IF_ERROR(CheckMayBeEmpty(file));
         continue;
       }
-      NoteFound(fs::JoinPath(dir.name.name, relative), *file.tail);
+      NoteFound(file.path.substr(prefix), *file.tail);
       const bool is_acid = orc::HasAcidSchema(*file.tail);
       (is_acid ? acid_file : raw_file) = file.path;
       if (!acid_file.empty() && !raw_file.empty()) {

@@ -1,12 +1,16 @@
 #include "storage/table/file_scan.h"
 
 #include <algorithm>
+#include <functional>
 
+#include <arrow/array/util.h>
 #include <arrow/record_batch.h>
 #include <arrow/util/byte_size.h>
 #include <fmt/format.h>
 
 #include "storage/base/status_macros.h"
+#include "storage/format/arrow_status.h"
+#include "storage/format/vocabulary.h"
 #include "storage/table/file_facts.h"
 #include "storage/table/source_errors.h"
 
@@ -76,22 +80,31 @@ absl::Status FileScan::OpenAcidFile(const ScanPiece& piece) {
   orc::ReadOptions read{.columns = mapping_.file_names(),
                         .rows = piece.rows,
                         .batch_rows = spec_.batch_rows,
-                        .acid_runs = true};
+                        .acid_runs = true,
+                        .keys = orc::KeySource::kStatistics};
   // Statistics are found by the table's names.
   if (spec_.predicate && mapping_.by_name()) read.predicate = &*spec_.predicate;
-  const bool may_select = !collects_ && !file.synthetic;
-  if (may_select && read.predicate != nullptr && static_cast<int64_t>(tail->rows) > read.batch_rows)
-    probe_ = FilterProbe::Make(spec_.fs, file, spec_.time_defaults, read, spec_.partition);
+  reader_filters_ = spec_.filter != nullptr && mapping_.by_name() && !collects_;
+  if (reader_filters_) {
+    read.filter = std::bind_front(&FileScan::Filter, this);
+    if (!spec_.key_filters.empty()) read.key_filters = &spec_.key_filters;
+    piece_rows_ =
+        piece.rows ? piece.rows->end - piece.rows->begin : static_cast<int64_t>(tail->rows);
+  }
   read.dictionaries = spec_.dictionaries && !mapping_.evolved();
-  selects_ = may_select &&
-             (check_write_ids_ || !deletes_->empty() || victims_ != nullptr || probe_ != nullptr);
+  const bool all_visible = !check_write_ids_ && deletes_->empty() && victims_ == nullptr;
+  // The events of other writers are checked even if nobody needs them.
+  if (all_visible && !spec_.row_ids && !collects_ && tail->checksum)
+    read.keys = orc::KeySource::kNone;
+  selects_ = !all_visible && !collects_ && !file.synthetic;
   if (selects_) {
     read.select = [this](const orc::Batch& keys, std::vector<orc::RowRange>* wanted) {
       return Select(keys, wanted);
     };
   }
-  SKEP_ASSIGN_OR_RETURN(source_,
-                        OpenSource(spec_.fs, file, {.time_defaults = spec_.time_defaults}, read));
+  SKEP_ASSIGN_OR_RETURN(
+      source_,
+      OpenSource(spec_.fs, file, {.time_defaults = spec_.time_defaults, .tail = tail}, read));
   return absl::OkStatus();
 }
 
@@ -139,23 +152,17 @@ absl::Status FileScan::Select(const orc::Batch& keys, std::vector<orc::RowRange>
   selected_.clear();
   next_selected_ = 0;
   SKEP_RETURN_IF_ERROR(Judge(keys.runs, &selected_));
-  if (probe_ != nullptr) {
-    SKEP_ASSIGN_OR_RETURN(const std::vector<RowRun> passing, probe_->Next(keys));
-    selected_ = Intersect(selected_, passing);
-  }
-  int64_t decoded = 0;
   for (const RowRun& run : selected_) {
     if (wanted->empty() || run.first - wanted->back().end >= kGap)
       wanted->push_back({run.first, run.first});
-    decoded += run.first + run.length - std::exchange(wanted->back().end, run.first + run.length);
+    wanted->back().end = run.first + run.length;
   }
-  if (decoded > keys.length / 2) probe_.reset();
   return absl::OkStatus();
 }
 
 void FileScan::TakeSelected(std::vector<RowRun>* live) {
   const int64_t begin = decoded_first_row_ - selected_first_row_;
-  const int64_t end = begin + decoded_.rows->num_rows();
+  const int64_t end = begin + decoded_length_;
   for (; next_selected_ < selected_.size(); ++next_selected_) {
     const RowRun& run = selected_[next_selected_];
     const int64_t first = std::max(run.first, begin);
@@ -168,22 +175,31 @@ absl::StatusOr<bool> FileScan::Decode() {
   if (cached_ != nullptr) {
     if (next_cached_ == cached_->size()) return false;
     decoded_ = (*cached_)[next_cached_++];
+    decoded_length_ = decoded_.rows->num_rows();
     return true;
   }
   decoded_.rows.reset();
   if (plain_) {
     SKEP_ASSIGN_OR_RETURN(decoded_.rows, plain_->Next());
-    return decoded_.rows != nullptr;
+    if (decoded_.rows == nullptr) return false;
+    decoded_length_ = decoded_.rows->num_rows();
+    return true;
   }
   SKEP_ASSIGN_OR_RETURN(const std::unique_ptr<orc::Batch> batch, source_->Next());
   if (batch == nullptr) return false;
-  SKEP_ASSIGN_OR_RETURN(decoded_.rows, mapping_.Apply(batch->rows, batch->length));
+  if (batch->rows != nullptr) {
+    SKEP_ASSIGN_OR_RETURN(decoded_.rows, mapping_.Apply(batch->rows, batch->length));
+  }
+  passing_ = std::move(batch->selection);
+  decoded_length_ = batch->length;
   decoded_.ids = std::move(batch->runs);
   decoded_first_row_ = batch->first_row;
   return true;
 }
 
 void FileScan::Remember() {
+  if (decoded_.rows == nullptr) return;
+  decoded_rows_ += decoded_length_;
   decoded_bytes_ += arrow::util::TotalBufferSize(*decoded_.rows) +
                     static_cast<int64_t>(decoded_.ids.size() * sizeof(orc::AcidRun));
   if (collects_) collected_.push_back(decoded_);
@@ -196,29 +212,67 @@ void FileScan::TellCache() {
   ScanCache::Key key = *std::exchange(missed_, std::nullopt);
   const orc::ReadCounters counters = source_ ? source_->counters() : orc::ReadCounters();
   if (counters.stripes_skipped + counters.groups_skipped == 0) key.predicate.clear();
+  // A lookup is no reason to decode it all.
+  const int64_t candidates = spec_.key_filters.empty() ? counters.rows_read : piece_rows_;
+  const bool is_lookup = decoded_rows_ * 2 < candidates;
   if (collects_) {
     spec_.cache->Insert(std::move(key), std::move(collected_), decoded_bytes_);
-  } else if (decoded_bytes_ > 0 && probe_ == nullptr) {  // a lookup is no reason to decode it all
+  } else if (decoded_bytes_ > 0 && !is_lookup) {
     spec_.cache->NoteRead(key, decoded_bytes_);
   }
 }
 
-absl::StatusOr<const DecodedRows*> FileScan::Next(std::vector<RowRun>* live) {
-  SKEP_ASSIGN_OR_RETURN(const bool more, Decode());
-  if (!more) {
-    if (missed_) TellCache();
-    return nullptr;
-  }
-  if (missed_) Remember();
+absl::StatusOr<std::vector<RowRun>> FileScan::FindVisibleRows() {
+  std::vector<RowRun> visible;
   if (selects_) {
-    TakeSelected(live);
-  } else if (deletes_ != nullptr) {
-    SKEP_RETURN_IF_ERROR(Judge(decoded_.ids, live));
+    TakeSelected(&visible);
+  } else if (!decoded_.ids.empty()) {
+    SKEP_RETURN_IF_ERROR(Judge(decoded_.ids, &visible));
   } else {
-    AppendRun(0, decoded_.rows->num_rows(), live);
-    rows_judged_ += decoded_.rows->num_rows();
+    AppendRun(0, decoded_length_, &visible);
+    rows_judged_ += decoded_length_;
   }
-  return &decoded_;
+  return visible;
+}
+
+absl::Status FileScan::Filter(format::ColumnSource stored, format::RowSelection* rows) const {
+  const int64_t length = std::ssize(*rows);
+  const auto any = [&](const std::string& name) -> absl::StatusOr<std::shared_ptr<arrow::Array>> {
+    for (const PartitionValue& value : spec_.partition) {
+      if (value.column.name == name) return RepeatPartitionValue(value, length);
+    }
+    auto values = stored(name);
+    if (!values.ok() || *values != nullptr) return values;
+    const HiveType& type = FindColumn(spec_.wanted, name)->type;
+    return format::FromArrow(arrow::MakeArrayOfNull(format::ArrowTypeOf(type), length));
+  };
+  return spec_.filter->Apply(any, rows);
+}
+
+absl::StatusOr<const DecodedRows*> FileScan::Next(LiveRows* live) {
+  while (true) {
+    SKEP_ASSIGN_OR_RETURN(const bool more, Decode());
+    if (!more) break;
+    if (missed_) Remember();
+    SKEP_ASSIGN_OR_RETURN(std::vector<RowRun> visible, FindVisibleRows());
+    if (visible.empty()) continue;
+    if (spec_.filter == nullptr) {
+      *live = std::move(visible);
+      return &decoded_;
+    }
+    if (!reader_filters_) {
+      passing_.clear();
+      format::SelectRange(0, decoded_length_, &passing_);
+      const auto stored = [this](const auto& name) { return decoded_.rows->GetColumnByName(name); };
+      SKEP_RETURN_IF_ERROR(Filter(stored, &passing_));
+    }
+    KeepRuns(visible, &passing_);
+    if (passing_.empty()) continue;
+    *live = std::exchange(passing_, {});
+    return &decoded_;
+  }
+  if (missed_) TellCache();
+  return nullptr;
 }
 
 }  // namespace skep::table

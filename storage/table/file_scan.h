@@ -5,22 +5,27 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <variant>
 #include <vector>
 
 #include <absl/status/statusor.h>
 
 #include "storage/format/predicate.h"
 #include "storage/table/delete_set.h"
-#include "storage/table/filter_probe.h"
 #include "storage/table/partition_values.h"
 #include "storage/table/plain_files.h"
 #include "storage/table/scan_cache.h"
+#include "storage/table/scan_filter.h"
 #include "storage/table/scan_pieces.h"
 
 namespace skep::table {
 
-// Decodes one piece, or takes it from the cache, and finds the rows that the snapshot sees and no
-// delete hits (D-1, D-2). It judges runs of row ids, not single rows. Thread-compatible.
+// Some rows of a batch. Deletes leave long runs, and filters scattered rows.
+using LiveRows = std::variant<std::vector<RowRun>, format::RowSelection>;
+
+// Decodes one piece, or takes it from the cache, and finds the rows that the snapshot sees, that no
+// delete hits (D-1, D-2) and that pass the filter. It judges runs of row ids, not single rows.
+// Thread-compatible.
 class FileScan {
  public:
   // What the files of one scan have in common.
@@ -30,13 +35,16 @@ class FileScan {
     ColumnMatching matching = ColumnMatching::kUnambiguous;
     int64_t batch_rows = 0;
     bool dictionaries = false;
+    bool row_ids = true;
     orc::TimeDefaults time_defaults;
     ScanCache* cache = nullptr;
     ScanCache::Key cache_key;  // identifies the rest of this struct; a file adds to `piece`
     std::vector<Column> table_columns;
     std::vector<Column> wanted;                        // of the table's
     std::vector<PartitionValue> partition;             // those that are wanted
-    std::optional<format::BoundPredicate> predicate;   // skips, but need not filter
+    std::optional<format::BoundPredicate> predicate;   // skips stripes and row groups
+    std::vector<format::KeyFilter> key_filters;        // likewise
+    ScanFilter* filter = nullptr;                      // of single rows; may be null
     std::unique_ptr<format::DataFormat> plain_format;  // null for a full-ACID table
     FileFormat format = FileFormat::kOrc;
   };
@@ -47,9 +55,9 @@ class FileScan {
                                                         DeleteSet* deletes,
                                                         DeleteSet* victims);
 
-  // Returns the next batch, valid until the next call, and appends its live rows to `live`.
-  // Returns nullptr at the end.
-  absl::StatusOr<const DecodedRows*> Next(std::vector<RowRun>* live);
+  // Returns the next batch that has `live` rows, valid until the next call. The values of its other
+  // rows are arbitrary. Returns nullptr at the end.
+  absl::StatusOr<const DecodedRows*> Next(LiveRows* live);
   std::string warning() const { return plain_ ? plain_->warning() : ""; }
 
   // Since the last call. Fewer may have been decoded.
@@ -70,6 +78,9 @@ class FileScan {
   absl::Status Judge(const std::vector<orc::AcidRun>& ids, std::vector<RowRun>* live);
   absl::Status Select(const orc::Batch& keys, std::vector<orc::RowRange>* wanted);
   void TakeSelected(std::vector<RowRun>* live);
+  absl::StatusOr<std::vector<RowRun>> FindVisibleRows();
+  // Takes all rows of a batch. `stored` has the columns that the file has.
+  absl::Status Filter(format::ColumnSource stored, format::RowSelection* rows) const;
 
   const Spec& spec_;
   DeleteSet* const deletes_;
@@ -78,6 +89,9 @@ class FileScan {
   int64_t rows_judged_ = 0;
   DecodedRows decoded_;
   int64_t decoded_first_row_ = 0;
+  int64_t decoded_length_ = 0;
+  bool reader_filters_ = false;
+  format::RowSelection passing_;  // of `decoded_`
 
   ScanCache::Entry cached_;
   size_t next_cached_ = 0;
@@ -85,13 +99,14 @@ class FileScan {
   bool collects_ = false;  // for the cache
   std::vector<DecodedRows> collected_;
   int64_t decoded_bytes_ = 0;
+  int64_t decoded_rows_ = 0;
+  int64_t piece_rows_ = 0;  // if the reader filters
 
   // Rows are judged before they are decoded, unless the cache needs all of them.
   bool selects_ = false;
   int64_t selected_first_row_ = 0;
   std::vector<RowRun> selected_;
   size_t next_selected_ = 0;
-  std::unique_ptr<FilterProbe> probe_;  // for as long as it spares most of the decoding
 
   std::optional<PlainFileReader> plain_;
   ColumnMapping mapping_;

@@ -2,17 +2,22 @@
 
 #include <algorithm>
 #include <atomic>
+#include <semaphore>
 #include <system_error>
 #include <thread>
+#include <utility>
 #include <vector>
 
-namespace skep::table {
+#include "storage/fs/location.h"
 
-absl::Status ForEachIndex(size_t count,
-                          const std::function<absl::Status(size_t)>& work,
-                          size_t min_count_for_threads) {
-  constexpr size_t kThreads = 16;
-  std::vector<absl::Status> results(count < min_count_for_threads ? 1 : std::min(count, kThreads));
+namespace skep::table {
+namespace {
+
+// One of the threads is the caller's.
+absl::Status RunOnThreads(size_t thread_count,
+                          size_t count,
+                          const std::function<absl::Status(size_t)>& work) {
+  std::vector<absl::Status> results(thread_count);
   std::atomic<size_t> next = 0;
   const auto run = [&](absl::Status* result) {
     for (size_t index = next++; index < count; index = next++) {
@@ -31,6 +36,27 @@ absl::Status ForEachIndex(size_t count,
   absl::Status first;
   for (const absl::Status& result : results) first.Update(result);
   return first;
+}
+
+}  // namespace
+
+absl::Status ForEachIndex(size_t count,
+                          const std::function<absl::Status(size_t)>& work,
+                          size_t min_count_for_threads) {
+  constexpr size_t kThreads = 16;
+  return RunOnThreads(count < min_count_for_threads ? 1 : std::min(count, kThreads), count, work);
+}
+
+absl::Status ForEachRequest(std::string_view location,
+                            size_t count,
+                            const std::function<absl::Status(size_t)>& work) {
+  static std::counting_semaphore spare_threads(32);
+  ptrdiff_t more = 0;
+  while (std::cmp_less(more + 1, count) && fs::IsUri(location) && spare_threads.try_acquire())
+    ++more;
+  absl::Status status = RunOnThreads(more + 1, count, work);
+  if (more > 0) spare_threads.release(more);
+  return status;
 }
 
 }  // namespace skep::table

@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <functional>
+#include <string_view>
 
 #include <absl/status/status.h>
 
@@ -12,5 +13,11 @@ namespace skep::table {
 absl::Status ForEachIndex(size_t count,
                           const std::function<absl::Status(size_t)>& work,
                           size_t min_count_for_threads = 150);
+
+// The same for reads below `location`, which overlap only if it is remote. Calls may nest: together
+// they use a bounded number of threads.
+absl::Status ForEachRequest(std::string_view location,
+                            size_t count,
+                            const std::function<absl::Status(size_t)>& work);
 
 }  // namespace skep::table

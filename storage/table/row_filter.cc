@@ -4,7 +4,6 @@
 #include <utility>
 
 #include <arrow/api.h>
-#include <arrow/util/bit_run_reader.h>
 #include <arrow/util/bitmap_ops.h>
 
 #include "storage/model/errors.h"
@@ -14,7 +13,8 @@ namespace {
 
 using Run = RowRun;
 
-std::vector<Run> RunsOf(const std::vector<int64_t>& indices) {
+template <class Index>
+std::vector<Run> RunsOfIndices(const std::vector<Index>& indices) {
   std::vector<Run> runs;
   for (const int64_t index : indices) AppendRun(index, 1, &runs);
   return runs;
@@ -111,12 +111,27 @@ int64_t CountRows(std::span<const RowRun> runs) {
   return count;
 }
 
-std::vector<RowRun> TrueRows(const arrow::BooleanArray& flags) {
-  std::vector<RowRun> runs;
-  arrow::internal::SetBitRunReader reader(flags.values()->data(), flags.offset(), flags.length());
-  for (auto run = reader.NextRun(); run.length > 0; run = reader.NextRun())
-    runs.push_back({run.position, run.length});
-  return runs;
+std::vector<RowRun> RunsOf(const format::RowSelection& rows) { return RunsOfIndices(rows); }
+
+format::RowSelection SelectionOf(std::span<const RowRun> runs) {
+  format::RowSelection rows;
+  rows.reserve(CountRows(runs));
+  for (const RowRun& run : runs) format::SelectRange(run.first, run.length, &rows);
+  return rows;
+}
+
+void KeepRuns(std::span<const RowRun> runs, format::RowSelection* rows) {
+  uint32_t* kept = rows->data();
+  uint32_t* next = kept;
+  uint32_t* const end = next + rows->size();
+  for (const RowRun& run : runs) {
+    while (next != end && *next < run.first) ++next;
+    uint32_t* const first = next;
+    next =
+        std::lower_bound(first, first + std::min(run.length, end - first), run.first + run.length);
+    kept = kept == first ? next : std::copy(first, next, kept);
+  }
+  rows->resize(kept - rows->data());
 }
 
 std::vector<RowRun> Intersect(std::span<const RowRun> a, std::span<const RowRun> b) {
@@ -145,7 +160,7 @@ std::vector<RowRun> RowRunCursor::Take(int64_t count) {
 
 absl::StatusOr<std::shared_ptr<arrow::RecordBatch>> TakeRows(
     const std::shared_ptr<arrow::RecordBatch>& batch, const std::vector<int64_t>& indices) {
-  return TakeRuns(batch, RunsOf(indices));
+  return TakeRuns(batch, RunsOfIndices(indices));
 }
 
 absl::StatusOr<std::shared_ptr<arrow::RecordBatch>> TakeRuns(

@@ -10,8 +10,9 @@
 
 #include <absl/status/statusor.h>
 
+#include "storage/format/row_selection.h"
+
 namespace arrow {
-class BooleanArray;
 class RecordBatch;
 }  // namespace arrow
 
@@ -35,8 +36,10 @@ inline void AppendRun(int64_t first, int64_t length, std::vector<RowRun>* runs) 
 }
 
 int64_t CountRows(std::span<const RowRun> runs);
-// `flags` must have no nulls.
-std::vector<RowRun> TrueRows(const arrow::BooleanArray& flags);
+std::vector<RowRun> RunsOf(const format::RowSelection& rows);
+format::RowSelection SelectionOf(std::span<const RowRun> runs);
+// Removes the rows that are in none of `runs`, which must ascend.
+void KeepRuns(std::span<const RowRun> runs, format::RowSelection* rows);
 // The rows that are in both. Each must ascend.
 std::vector<RowRun> Intersect(std::span<const RowRun> a, std::span<const RowRun> b);
 

@@ -43,12 +43,15 @@ ScanCache::Key CacheKeyOf(const ScanOptions& options, const FileScan::Spec& spec
   return key;
 }
 
-void AddRowIds(const std::vector<orc::AcidRun>& ids, bool as_runs, ScanBatch* batch) {
+void AddRowIds(const std::vector<orc::AcidRun>& ids,
+               std::span<const RowRun> rows,
+               bool as_runs,
+               ScanBatch* batch) {
   std::vector<orc::AcidRun> live;
   orc::AcidRunSlicer slicer(ids);
-  for (const RowRun& run : batch->live) slicer.Slice(run.first, run.length, &live);
+  for (const RowRun& run : rows) slicer.Slice(run.first, run.length, &live);
   if (as_runs) return batch->runs.swap(live);
-  batch->row_id.resize(CountRows(batch->live));
+  batch->row_id.resize(CountRows(rows));
   batch->write_id.reserve(batch->row_id.size());
   batch->bucket.reserve(batch->row_id.size());
   int64_t* row_id = batch->row_id.data();
@@ -70,6 +73,7 @@ Scan::Scan(fs::FileSystem& fs, WriteIdSnapshot write_ids, ScanOptions options)
             .matching = ColumnMatchingOf(options_.format, options_.properties),
             .batch_rows = options_.batch_rows,
             .dictionaries = !options_.gather_rows,
+            .row_ids = options_.row_ids,
             .time_defaults = options_.time_defaults,
             // Other programs may rewrite the files of an external table.
             .cache = options_.kind == TableKind::kExternal ? nullptr : options_.cache.get()} {}
@@ -198,6 +202,19 @@ absl::Status Scan::CollectPieces(const std::string& dir, FileSizes* found) {
   return CheckAlive();
 }
 
+absl::Status Scan::MakeFilter(const std::vector<Column>& known) {
+  spec_.key_filters = options_.key_filters;
+  for (const format::KeyFilter& keys : spec_.key_filters) filter_.AddKeys(keys);
+  // Without any file there are no columns to bind to and no rows to judge.
+  if (options_.predicate && !(sources_.empty() && spec_.table_columns.empty())) {
+    SKEP_ASSIGN_OR_RETURN(spec_.predicate,
+                          format::BoundPredicate::Bind(*options_.predicate, known));
+    SKEP_RETURN_IF_ERROR(filter_.AddPredicate(*options_.predicate, known, options_.filter_rows));
+  }
+  if (!filter_.empty()) spec_.filter = &filter_;
+  return absl::OkStatus();
+}
+
 absl::Status Scan::ResolveColumns() {
   spec_.table_columns = options_.table_columns ? *options_.table_columns : NewestColumns(sources_);
   std::vector<Column> known = spec_.table_columns;
@@ -218,11 +235,10 @@ absl::Status Scan::ResolveColumns() {
   }
   result_schema_ = format::ArrowSchemaOf(result_columns_);
 
+  SKEP_RETURN_IF_ERROR(MakeFilter(known));
   std::vector<std::string> needed = NamesOfColumns(result_columns_);
-  // Without any file there are no columns to bind to and no rows to judge.
-  if (options_.predicate && !(sources_.empty() && spec_.table_columns.empty())) {
-    SKEP_ASSIGN_OR_RETURN(spec_.predicate,
-                          format::BoundPredicate::Bind(*options_.predicate, known));
+  for (const format::KeyFilter& keys : spec_.key_filters) needed.push_back(keys.column);
+  if (spec_.predicate) {
     for (const std::string& name : spec_.predicate->columns()) needed.push_back(name);
   }
   for (const Column& column : spec_.table_columns) {
@@ -281,7 +297,7 @@ absl::Status Scan::StartPiece(const ScanPiece& piece) {
 absl::StatusOr<std::unique_ptr<ScanBatch>> Scan::Next() {
   while (file_ != nullptr || next_piece_ < pieces_.size()) {
     if (file_ == nullptr) SKEP_RETURN_IF_ERROR(StartPiece(pieces_[next_piece_++]));
-    std::vector<RowRun> live;
+    LiveRows live;
     SKEP_ASSIGN_OR_RETURN(const DecodedRows* decoded, file_->Next(&live));
     stats_.rows_read += file_->TakeRowsJudged();
     // At once, because a reader with a limit does not reach the file's end.
@@ -294,50 +310,33 @@ absl::StatusOr<std::unique_ptr<ScanBatch>> Scan::Next() {
       file_.reset();
       continue;
     }
-    SKEP_ASSIGN_OR_RETURN(auto batch, Finish(*decoded, std::move(live)));
-    if (batch == nullptr) continue;
-    stats_.rows_returned += CountRows(batch->live);
-    return batch;
+    return Finish(*decoded, std::move(live));
   }
   return nullptr;
 }
 
-absl::Status Scan::Filter(const arrow::RecordBatch& rows, std::vector<RowRun>* live) {
-  constexpr int kBatchesBetweenTries = 30;
-  constexpr int64_t kFewRows = 8;  // one in so many
-  if (unfiltered_batches_ > 0) {
-    --unfiltered_batches_;
-    return absl::OkStatus();
-  }
-  SKEP_ASSIGN_OR_RETURN(const auto passes, spec_.predicate->Evaluate(rows));
-  if (options_.filter_rows || passes->true_count() * kFewRows <= rows.num_rows()) {
-    *live = Intersect(*live, TrueRows(*passes));
-  } else {
-    unfiltered_batches_ = kBatchesBetweenTries;
-  }
-  return absl::OkStatus();
-}
-
-absl::StatusOr<std::unique_ptr<ScanBatch>> Scan::Finish(const DecodedRows& decoded,
-                                                        std::vector<RowRun> live) {
-  if (live.empty()) return nullptr;
+absl::StatusOr<std::unique_ptr<ScanBatch>> Scan::Finish(const DecodedRows& decoded, LiveRows live) {
   SKEP_ASSIGN_OR_RETURN(const auto rows, WithPartitionValues(decoded.rows, spec_.partition));
-  if (spec_.predicate) SKEP_RETURN_IF_ERROR(Filter(*rows, &live));
-  if (live.empty()) return nullptr;
   std::vector<std::shared_ptr<arrow::Array>> result;
   for (const Column& column : result_columns_) {
     result.push_back(rows->GetColumnByName(column.name));
   }
   auto batch = std::make_unique<ScanBatch>();
   batch->rows = format::BatchWithDictionaries(result_schema_, rows->num_rows(), std::move(result));
-  if (options_.narrow) options_.narrow(*batch->rows, &live);
-  if (live.empty()) return nullptr;
-  batch->live = std::move(live);
-  if (options_.row_ids && !decoded.ids.empty())
-    AddRowIds(decoded.ids, options_.row_ids_as_runs, batch.get());
+  const bool with_ids = options_.row_ids && !decoded.ids.empty();
+  auto* const selection = std::get_if<format::RowSelection>(&live);
+  std::vector<RowRun> runs;
+  if (selection == nullptr) {
+    runs = std::move(std::get<std::vector<RowRun>>(live));
+  } else if (with_ids || options_.gather_rows) {
+    runs = RunsOf(*selection);
+  }
+  if (with_ids) AddRowIds(decoded.ids, runs, options_.row_ids_as_runs, batch.get());
+  stats_.rows_returned += selection != nullptr ? std::ssize(*selection) : CountRows(runs);
   if (options_.gather_rows) {
-    SKEP_ASSIGN_OR_RETURN(batch->rows, TakeRuns(batch->rows, batch->live));
-    batch->live = {{0, batch->rows->num_rows()}};
+    SKEP_ASSIGN_OR_RETURN(batch->rows, TakeRuns(batch->rows, runs));
+  } else {
+    batch->live = selection != nullptr ? std::move(*selection) : SelectionOf(runs);
   }
   return batch;
 }

@@ -47,13 +47,13 @@ struct ScanOptions {
   std::optional<std::vector<std::string>> columns;
   // Rows for which it is TRUE. May name any column of table and partition.
   std::optional<format::Predicate> predicate;
-  // False: the caller filters too, so the predicate is applied only where it leaves few rows.
+  // False: the caller filters too, so the predicate is applied only where that saves work.
   bool filter_rows = true;
   // False: a batch keeps the rows that ScanBatch::live leaves out, and its strings may keep their
   // dictionaries (see format::BatchWithDictionaries).
   bool gather_rows = true;
-  // If set, may remove further rows from `live`, judging by the wanted columns.
-  std::function<void(const arrow::RecordBatch& rows, std::vector<RowRun>* live)> narrow;
+  // On columns of the table. They leave out rows where that saves work.
+  std::vector<format::KeyFilter> key_filters;
   int64_t batch_rows = 16384;
   bool row_ids = true;
   bool row_ids_as_runs = false;
@@ -76,7 +76,7 @@ struct ScanOptions {
 // is full ACID.
 struct ScanBatch {
   std::shared_ptr<arrow::RecordBatch> rows;
-  std::vector<RowRun> live;       // of `rows`
+  format::RowSelection live;      // of `rows`; empty with `gather_rows`
   std::vector<int64_t> write_id;  // original write id
   std::vector<int32_t> bucket;    // bucket property
   std::vector<int64_t> row_id;
@@ -138,15 +138,14 @@ class Scan {
                            LoadedDeletes::Slot& loaded);
   absl::Status StartPiece(const ScanPiece& piece);
   absl::Status CheckAlive() const;
-  absl::Status Filter(const arrow::RecordBatch& rows, std::vector<RowRun>* live);
-  // The rows in `live` that pass the predicate, or nullptr if there are none.
-  absl::StatusOr<std::unique_ptr<ScanBatch>> Finish(const DecodedRows& decoded,
-                                                    std::vector<RowRun> live);
+  absl::Status MakeFilter(const std::vector<Column>& known);
+  absl::StatusOr<std::unique_ptr<ScanBatch>> Finish(const DecodedRows& decoded, LiveRows live);
 
   fs::FileSystem& fs_;
   const WriteIdSnapshot write_ids_;
   const ScanOptions options_;
   acid::Selection selection_;
+  ScanFilter filter_;
   FileScan::Spec spec_;
   std::vector<Column> result_columns_;
   std::shared_ptr<arrow::Schema> result_schema_;
@@ -157,7 +156,6 @@ class Scan {
   const std::shared_ptr<LoadedDeletes> loaded_ =
       options_.last_deletes ? options_.last_deletes : std::make_shared<LoadedDeletes>();
   std::unique_ptr<FileScan> file_;
-  int unfiltered_batches_ = 0;  // until the predicate is tried again
   ScanStats stats_;
 };
 

@@ -17,19 +17,24 @@ std::vector<ScanPiece> PiecesOfPlainFiles(const std::vector<std::string>& paths,
 
 absl::StatusOr<std::vector<SizedPiece>> CutPiece(fs::FileSystem& fs,
                                                  ScanPiece whole,
-                                                 int64_t bytes) {
-  const absl::StatusOr<fs::FileInfo> info = fs.Stat(whole.file.path);
+                                                 int64_t bytes,
+                                                 int64_t min_row_bytes) {
+  const orc::Tail* tail = whole.file.tail.get();
+  const absl::StatusOr<fs::FileInfo> info =
+      tail != nullptr ? fs::FileInfo{.size = static_cast<int64_t>(tail->file_length)}
+                      : fs.Stat(whole.file.path);
   SKEP_RETURN_IF_ERROR(GoneIfNotFound(info.status(), whole.file.path));
   if (!whole.file.logical_length) whole.file_size = info->size;
-  const orc::Tail* tail = whole.file.tail.get();
-  if (tail == nullptr || info->size <= bytes) return std::vector<SizedPiece>{{whole, info->size}};
+  const int64_t size =
+      std::max(info->size, tail != nullptr ? static_cast<int64_t>(tail->rows) * min_row_bytes : 0);
+  if (tail == nullptr || size <= bytes) return std::vector<SizedPiece>{{whole, size}};
 
   std::vector<SizedPiece> pieces;
   const auto stride = static_cast<int64_t>(tail->row_index_stride.value_or(0));
   int64_t row = 0;
   for (const orc::Stripe& stripe : tail->stripes) {
     const auto rows = static_cast<int64_t>(stripe.rows);
-    const auto length = static_cast<int64_t>(stripe.length());
+    const int64_t length = std::max(static_cast<int64_t>(stripe.length()), rows * min_row_bytes);
     const int64_t parts = length / bytes + 1;
     const int64_t step = stride == 0 ? rows : (rows / parts / stride + 1) * stride;
     for (const int64_t end = row + rows; row < end;) {
@@ -50,9 +55,10 @@ absl::StatusOr<std::vector<SizedPiece>> CutPiece(fs::FileSystem& fs,
 
 absl::Status CheckUnchanged(fs::FileSystem& fs, const ScanPiece& piece) {
   if (!piece.file_size) return absl::OkStatus();
-  absl::StatusOr<fs::FileInfo> info = fs.Stat(piece.file.path);
-  if (info.ok() && info->size != *piece.file_size) info = absl::NotFoundError("replaced");
-  return GoneIfNotFound(info.status(), piece.file.path);
+  // Unlike Stat, this costs no request where the filesystem keeps files open.
+  auto file = fs.OpenForRead(piece.file.path);
+  if (file.ok() && (*file)->size() != *piece.file_size) file = absl::NotFoundError("replaced");
+  return GoneIfNotFound(file.status(), piece.file.path);
 }
 
 }  // namespace skep::table

@@ -36,10 +36,11 @@ struct SizedPiece {
 };
 
 // Cuts a whole file into pieces of about `bytes`, at stripes or row groups. Only the files of
-// full-ACID tables are cut.
+// full-ACID tables are cut. Their rows count as at least `min_row_bytes` each.
 absl::StatusOr<std::vector<SizedPiece>> CutPiece(fs::FileSystem& fs,
                                                  ScanPiece whole,
-                                                 int64_t bytes);
+                                                 int64_t bytes,
+                                                 int64_t min_row_bytes = 0);
 
 // Errors: kNotEnoughHistory if the piece has a size and its file is gone or has another.
 absl::Status CheckUnchanged(fs::FileSystem& fs, const ScanPiece& piece);

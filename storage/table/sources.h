@@ -52,8 +52,7 @@ struct SourceFile {
   };
   std::optional<Synthetic> synthetic;
   std::optional<int64_t> logical_length;  // from a flush-length side file (H-9)
-  // As CollectSources read it, for planning: rows, stripes, statistics. Shared by copies;
-  // OpenSource reads its own and needs none.
+  // As CollectSources read it, for planning: rows, stripes, statistics. Shared by copies.
   std::shared_ptr<const orc::Tail> tail;
 };
 

@@ -66,6 +66,20 @@ class ChecksOnDemand(SlowStorageTest):
         wait_for(lambda: self.try_ctl("read", ahead).returncode == 0, "the sweeper")
 
 
+class Queries(SlowStorageTest):
+    def test_partitions_are_opened_together_and_each_file_once(self) -> None:
+        self.ctl("sql", "CREATE TABLE spread (k int) PARTITIONED BY (p int); INSERT INTO spread VALUES (1, 1), (2, 2), (3, 3)")
+        together = threading.Barrier(3, timeout=60)
+
+        def meet(serve: Serve) -> Reply | None:
+            together.wait()
+            return serve()
+
+        reads = self.server.inject("GET .*/spread/.*/bucket_00000", meet, times=10**6)
+        self.assertEqual(self.ctl("sql", "SELECT sum(k) FROM spread", "-o", "hive"), "6\n")
+        self.assertEqual(reads.hits, 3)
+
+
 class LargeTable(SlowStorageTest):
     def test_a_partition_is_read_before_the_others_are_checked(self) -> None:
         table = "default.large"

@@ -25,7 +25,7 @@ class DerivedTest(SqlTest):
         query = "SELECT id FROM sales WHERE region = 'e'"
         self.assertIn("about 4 rows, from the files", self.explain(query))
         self.sql("ANALYZE TABLE sales COMPUTE STATISTICS FOR COLUMNS; ALTER TABLE sales COMPACT 'major' AND WAIT")
-        self.assertRegex(self.explain(query), r"(?s)about 2 rows, from statistics.*HIVE_TABLE.*Cardinality: 2$")
+        self.assertRegex(self.explain(query), r"(?s)about 2 rows, from statistics.*Cardinality: 2\s+HIVE_TABLE.*Cardinality: 4$")
         self.assertEqual(self.sql("DESCRIBE FORMATTED sales amount")[3:], [
             ["statistics", "valid"], ["min", "1.50"], ["max", "4.00"], ["num_nulls", "1"], ["distinct_count", "3"]])
         own = self.sql(f"BEGIN; DELETE FROM sales WHERE id = 1; EXPLAIN {query}; ROLLBACK")

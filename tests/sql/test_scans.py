@@ -133,7 +133,7 @@ class Scans(SqlTest):
                 ("t.k = c.k", plain, plain), ("t.s = c.s AND t.k = c.k", plain, plain), ("t.k = c.k AND false", plain, plain),
                 ("t.p = c.p AND t.k = c.k", partitioned, plain), ("t.p = c.p AND t.k = c.k", plain, partitioned)):
             results = []
-            for estimate in (0, 60_000_000):  # the second makes several shares
+            for estimate in (0, 300_000_000):  # the second makes several shares
                 self.sql(f"DROP TABLE IF EXISTS t; DROP TABLE IF EXISTS c; CREATE TABLE t (k BIGINT, s STRING, v INT{t_ending}; "
                          f"CREATE TABLE c (k SMALLINT, s STRING{c_ending}")
                 for table, rows in (("t", target), ("c", source)):
@@ -162,7 +162,7 @@ class Scans(SqlTest):
                 ("(SELECT k FROM c WHERE s LIKE '1%')", "t.k = x.k"),
                 ("(SELECT k FROM c FULL JOIN (SELECT 14 k) o USING (k))", "t.k = x.k")):
             with self.subTest(condition, source=source):
-                expected = self.sql(f"SELECT count(*), sum(t.k) FROM t JOIN {source} x ON {condition}")
+                expected = self.sql(f"SELECT count(*), sum(t.k) FROM (SELECT * FROM t LIMIT {ROWS}) t JOIN {source} x ON {condition}")
                 self.assertGreater(expected[0][0], 0)
                 self.assertEqual(self.sql(f"BEGIN; MERGE INTO t USING {source} x ON {condition} WHEN MATCHED THEN UPDATE SET v = 1;"
                                           "SELECT count(*), sum(k) FROM t WHERE v = 1; ROLLBACK"), expected)

@@ -1,15 +1,19 @@
 #pragma once
 
-// The functions of DuckDB's C API that Skep calls. Engine::Open loads the library.
+// The functions of DuckDB's C API that Skep calls. Engine::Open loads the extension, and with it
+// DuckDB.
 
 #include <duckdb.h>
 
+#include "client/sql/extension/extension.h"
 #include "storage/base/shared_library.h"
 
 namespace skep::sql {
 
-inline constinit SharedLibrary duckdb_library("libduckdb.so", "duckdb_open_ext");
+inline constinit SharedLibrary duckdb_library("libskep_duckdb_extension.so", "SkepDuckdbExtension");
 
+// NOLINTNEXTLINE(readability-identifier-naming): it stands for the function
+SKEP_LIBRARY_FUNCTION(duckdb_library, SkepDuckdbExtension);
 SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_bind_add_result_column);
 SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_bind_get_extra_info);
 SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_bind_get_parameter);
@@ -23,7 +27,6 @@ SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_create_list_type);
 SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_create_logical_type);
 SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_create_map_type);
 SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_create_scalar_function);
-SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_create_selection_vector);
 SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_create_struct_type);
 SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_create_table_function);
 SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_data_chunk_get_size);
@@ -35,7 +38,6 @@ SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_destroy_logical_type);
 SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_destroy_prepare);
 SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_destroy_result);
 SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_destroy_scalar_function);
-SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_destroy_selection_vector);
 SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_destroy_table_function);
 SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_destroy_value);
 SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_disconnect);
@@ -54,6 +56,7 @@ SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_init_get_extra_info);
 SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_init_set_init_data);
 SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_init_set_max_threads);
 SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_interrupt);
+SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_library_version);
 SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_list_vector_get_child);
 SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_list_vector_reserve);
 SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_list_vector_set_size);
@@ -75,9 +78,7 @@ SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_scalar_function_set_init);
 SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_scalar_function_set_name);
 SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_scalar_function_set_return_type);
 SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_scalar_function_set_volatile);
-SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_selection_vector_get_data_ptr);
 SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_set_config);
-SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_slice_vector);
 SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_string_t_data);
 SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_string_t_length);
 SKEP_LIBRARY_FUNCTION(duckdb_library, duckdb_struct_vector_get_child);

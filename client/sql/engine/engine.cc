@@ -48,6 +48,13 @@ bool MultiplyAll(const std::vector<VectorReader>& factors,
 
 absl::StatusOr<std::unique_ptr<Engine>> Engine::Open(fs::FileSystem& fs) {
   SKEP_RETURN_IF_ERROR(duckdb_library.Load());
+  if (const auto needed = SkepDuckdbExtension()->duckdb_version;
+      needed != duckdb_library_version()) {
+    return absl::FailedPreconditionError(
+        fmt::format("the program has loaded DuckDB {}, but Skep needs {}; use Skep's libduckdb.so",
+                    duckdb_library_version(),
+                    needed));
+  }
   const std::pair<const char*, std::string> options[] = {
       {"autoinstall_known_extensions", "false"},
       {"autoload_known_extensions", "false"},
@@ -173,7 +180,7 @@ absl::Status Engine::Run(const Plan& plan,
                          const std::function<absl::Status(const Chunk&)>& consume) {
   const bool seeded = plan.sql.find(kSeededRandom) != std::string::npos;
   SKEP_RETURN_IF_ERROR(UseOneThread(seeded));
-  scans_.StartQuery(&plan.scans, /*cached=*/!seeded);
+  scans_.StartQuery(&plan.scans, seeded);
   Owned<duckdb_prepared_statement, duckdb_destroy_prepare> statement;
   if (duckdb_prepare(*connection_, plan.sql.c_str(), &*statement) == DuckDBError) {
     return ErrorOf(duckdb_prepare_error(*statement));

@@ -1,26 +1,23 @@
 #include "client/sql/engine/table_scan.h"
 
 #include <algorithm>
-#include <functional>
+#include <mutex>
 #include <numeric>
 #include <optional>
 #include <utility>
 
 #include <arrow/api.h>
 
-#include "client/sql/engine/key_filter.h"
-#include "client/sql/engine/vectors.h"
+#include "client/sql/engine/bound_scan.h"
+#include "client/sql/engine/vector_writer.h"
 #include "client/table/snapshot_scan.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/compact/tasks.h"
 #include "storage/format/arrow_status.h"
 
 namespace skep::sql {
 namespace {
-
-// The positions of the function's columns. The table's own follow. DuckDB asks for the first when
-// it only counts rows.
-enum Position : idx_t { kPartition, kWriteId, kBucket, kRowId, kFile, kFirstTableColumn };
 
 template <class T>
 void Delete(void* object) {
@@ -45,7 +42,7 @@ absl::StatusOr<client::SnapshotBatch> NumberedBatch(const arrow::RecordBatch& ro
   for (const std::string& name : columns) indices.push_back(rows.schema()->GetFieldIndex(name));
   auto batch = std::make_unique<table::ScanBatch>();
   SKEP_ASSIGN_OR_RETURN(batch->rows, format::FromArrow(rows.SelectColumns(indices)));
-  table::AppendRun(0, rows.num_rows(), &batch->live);
+  format::SelectRange(0, rows.num_rows(), &batch->live);
   batch->row_id.resize(rows.num_rows());
   std::iota(batch->row_id.begin(), batch->row_id.end(), 0);
   return client::SnapshotBatch{std::move(batch), ""};
@@ -54,26 +51,51 @@ absl::StatusOr<client::SnapshotBatch> NumberedBatch(const arrow::RecordBatch& ro
 }  // namespace
 
 struct ScanFunction::Shared {
-  const TableScan& scan;
+  BoundScan& bound;
+  const TableScan& scan = bound.scan();
   std::vector<idx_t> positions = {};      // that DuckDB asked for
   std::vector<std::string> columns = {};  // those of them that are the table's
   bool row_ids = false;
   bool file_names = false;
-  std::atomic<size_t> next_split = 0;
+  std::atomic<bool> gave_rows = false;  // those of TableScan::rows
+  std::mutex mutex = {};                // guards what follows
+  size_t next_split = 0;
+
+  // Returns nullopt at the end, and otherwise adds to `taken` the number of splits in the result.
+  std::optional<client::Split> TakeSplits(int64_t* taken);
 };
+
+// Each start in a file decompresses blocks again, so neighbours are read as one while enough are
+// left for the other threads.
+std::optional<client::Split> ScanFunction::Shared::TakeSplits(int64_t* taken) {
+  constexpr size_t kMaxJoined = 32;
+  static const size_t threads = compact::AvailableCores();
+  const std::lock_guard lock(mutex);
+  if (next_split >= scan.splits.size()) return std::nullopt;
+  const size_t end =
+      next_split + std::min(kMaxJoined, 2 * (scan.splits.size() - next_split) / (3 * threads));
+  client::Split split = scan.splits[next_split];
+  do {
+    ++*taken;
+    ++next_split;
+  } while (next_split < end && client::JoinSplits(&split, scan.splits[next_split]));
+  return split;
+}
 
 struct ScanFunction::Cursor {
   std::unique_ptr<client::SnapshotScan> reader;
   std::shared_ptr<table::LoadedDeletes> deletes = std::make_shared<table::LoadedDeletes>();
   std::optional<client::SnapshotBatch> current;
-  table::RowRunCursor live;  // of `current`
-  int64_t row = 0;           // the number of live rows that were emitted
+  int64_t row = 0;                    // the number of live rows that were emitted
+  int64_t splits = 0;                 // that are being read
+  std::vector<VectorWriter> writers;  // by column of the batch
 
   // Where rows are to name their file, a split is read piece by piece.
-  const client::Split* whole = nullptr;
+  std::optional<client::Split> whole;
   std::deque<client::Split::Partition> pieces;  // of `whole` that are left, one in each
   Scalar file;
 
+  int64_t remaining() const { return current ? std::ssize(current->batch->live) - row : 0; }
   // nullopt at the end.
   std::optional<client::Split> TakeSplit(Shared& shared);
   void Emit(const Shared& shared, int64_t count, duckdb_data_chunk output);
@@ -81,10 +103,8 @@ struct ScanFunction::Cursor {
 
 std::optional<client::Split> ScanFunction::Cursor::TakeSplit(Shared& shared) {
   while (pieces.empty()) {
-    const size_t next = shared.next_split++;
-    if (next >= shared.scan.splits.size()) return std::nullopt;
-    whole = &shared.scan.splits[next];
-    if (!shared.file_names) return *whole;
+    whole = shared.TakeSplits(&splits);
+    if (!whole || !shared.file_names) return std::exchange(whole, std::nullopt);
     for (const client::Split::Partition& partition : whole->partitions) {
       for (const table::ScanPiece& piece : partition.pieces)
         pieces.push_back({partition.name, {piece}});
@@ -107,25 +127,27 @@ std::optional<client::Split> ScanFunction::Cursor::TakeSplit(Shared& shared) {
 void ScanFunction::Cursor::Emit(const Shared& shared, int64_t count, duckdb_data_chunk output) {
   const table::ScanBatch& batch = *current->batch;
   const std::vector<std::string>& partitions = shared.scan.partitions;
-  const std::vector<table::RowRun> rows = live.Take(count);
+  const auto rows = std::span(batch.live).subspan(row, count);
+  writers.resize(shared.columns.size());
   int batch_column = 0;
   for (size_t i = 0; i < shared.positions.size(); ++i) {
     duckdb_vector vector = duckdb_data_chunk_get_vector(output, i);
     const idx_t position = shared.positions[i];
-    if (position == kPartition) {
+    if (position == BoundScan::kPartition) {
       const auto index =
           std::ranges::lower_bound(partitions, current->partition) - partitions.begin();
       std::fill_n(static_cast<int32_t*>(duckdb_vector_get_data(vector)), count, index);
-    } else if (position == kFile) {
+    } else if (position == BoundScan::kFile) {
       const HiveType text{TypeKind::kString};
       for (int64_t at = 0; at < count; ++at) StoreScalar(&file, text, vector, at);
-    } else if (position == kBucket) {
+    } else if (position == BoundScan::kBucket) {
       CopyIds(batch.bucket, row, count, vector);
-    } else if (position < kFirstTableColumn) {
-      CopyIds(position == kWriteId ? batch.write_id : batch.row_id, row, count, vector);
+    } else if (position < BoundScan::kFirstTableColumn) {
+      CopyIds(position == BoundScan::kWriteId ? batch.write_id : batch.row_id, row, count, vector);
     } else {
-      const HiveType& type = shared.scan.columns[position - kFirstTableColumn].type;
-      CopyToVector(*batch.rows->column(batch_column++), rows, type, vector);
+      const HiveType& type = shared.scan.columns[position - BoundScan::kFirstTableColumn].type;
+      writers[batch_column].Write(*batch.rows->column(batch_column), rows, type, vector);
+      ++batch_column;
     }
   }
   duckdb_data_chunk_set_size(output, count);
@@ -145,12 +167,13 @@ bool ScanFunction::Register(duckdb_connection connection) {
     duckdb_init_set_init_data(info, new Cursor, Delete<Cursor>);
   });
   duckdb_table_function_set_function(*function, Produce);
+  SkepDuckdbExtension()->optimize_scans(connection, *function);
   return duckdb_register_table_function(connection, *function) == DuckDBSuccess;
 }
 
-void ScanFunction::StartQuery(const std::deque<TableScan>* scans, bool cached) {
+void ScanFunction::StartQuery(const std::deque<TableScan>* scans, bool seeded) {
   scans_ = scans;
-  cached_ = cached;
+  seeded_ = seeded;
   rows_ = splits_done_ = splits_ = 0;
   const absl::MutexLock lock(&mutex_);
   status_ = absl::OkStatus();
@@ -165,29 +188,22 @@ void ScanFunction::Bind(duckdb_bind_info info) {
   const auto& self = *static_cast<ScanFunction*>(duckdb_bind_get_extra_info(info));
   const Owned<duckdb_value, duckdb_destroy_value> index(duckdb_bind_get_parameter(info, 0));
   const TableScan& scan = self.scans_->at(duckdb_get_int32(*index));
-  const auto add = [info](std::string_view name, const HiveType& type) {
-    duckdb_bind_add_result_column(info, std::string(name).c_str(), *MakeLogicalType(type));
-  };
-  add(kPartitionColumn, {TypeKind::kInt});
-  add(kRowIdColumns[0], {TypeKind::kBigint});
-  add(kRowIdColumns[1], {TypeKind::kInt});
-  add(kRowIdColumns[2], {TypeKind::kBigint});
-  add(kFileColumn, {TypeKind::kString});
-  for (const Column& column : scan.columns) add(column.name, column.type);
-  duckdb_bind_set_cardinality(info, scan.estimated_rows, /*is_exact=*/false);
-  duckdb_bind_set_bind_data(info, const_cast<TableScan*>(&scan), nullptr);
+  PlannedScan* const bound = new BoundScan(scan, /*may_restrict=*/!self.seeded_, info);
+  duckdb_bind_set_bind_data(info, bound, Delete<PlannedScan>);
+  duckdb_bind_set_cardinality(info, scan.unfiltered_rows, /*is_exact=*/false);
 }
 
 void ScanFunction::Init(duckdb_init_info info) {
-  const auto& scan = *static_cast<const TableScan*>(duckdb_init_get_bind_data(info));
-  auto* shared = new Shared{scan};
+  auto* const bound = static_cast<PlannedScan*>(duckdb_init_get_bind_data(info));
+  auto* shared = new Shared{static_cast<BoundScan&>(*bound)};
+  const TableScan& scan = shared->scan;
   duckdb_init_set_init_data(info, shared, Delete<Shared>);
   for (idx_t i = 0; i < duckdb_init_get_column_count(info); ++i) {
     const idx_t position = shared->positions.emplace_back(duckdb_init_get_column_index(info, i));
-    shared->row_ids |= position > kPartition && position < kFile;
-    shared->file_names |= position == kFile;
-    if (position < kFirstTableColumn) continue;
-    shared->columns.push_back(scan.columns.at(position - kFirstTableColumn).name);
+    shared->row_ids |= position > BoundScan::kPartition && position < BoundScan::kFile;
+    shared->file_names |= position == BoundScan::kFile;
+    if (position < BoundScan::kFirstTableColumn) continue;
+    shared->columns.push_back(scan.columns.at(position - BoundScan::kFirstTableColumn).name);
   }
   if (shared->columns.empty() && !HasRowIds(scan.table.kind))
     shared->columns.push_back(CheapestColumn(scan).name);
@@ -204,7 +220,7 @@ absl::Status ScanFunction::Advance(Shared& shared, Cursor& cursor) {
   cursor.current.reset();
   cursor.row = 0;
   if (const format::BatchPtr& rows = shared.scan.rows;
-      rows != nullptr && shared.next_split++ == 0) {
+      rows != nullptr && !shared.gave_rows.exchange(true)) {
     SKEP_ASSIGN_OR_RETURN(cursor.current, NumberedBatch(*rows, shared.columns));
   }
   while (!cursor.current) {
@@ -213,31 +229,29 @@ absl::Status ScanFunction::Advance(Shared& shared, Cursor& cursor) {
       if (!split) break;
       split->columns = shared.columns;
       client::SnapshotScanOptions options{.row_ids = shared.row_ids,
-                                          .cache = cached_ ? shared.scan.cache : nullptr,
+                                          .cache = seeded_ ? nullptr : shared.scan.cache,
                                           .last_deletes = cursor.deletes,
                                           .filter_rows = false,
                                           .gather_rows = false,
+                                          .key_filters = shared.bound.FinishFilters(),
                                           .no_columns = true};
-      if (const auto& filter = shared.scan.key_filter) {
-        options.narrow = std::bind_front(&KeyFilter::Narrow, filter);
-        options.batch_rows *= 8;  // so that the few rows that pass still fill a chunk
-      }
       options.on_warning = [this](const std::string& message) {
         const absl::MutexLock lock(&mutex_);
         warnings_.insert(message);
       };
       SKEP_ASSIGN_OR_RETURN(
           cursor.reader,
-          client::SnapshotScan::OpenSplit(fs_, *std::move(split), std::move(options)));
+          client::SnapshotScan::OpenSplit(shared.scan.files != nullptr ? *shared.scan.files : fs_,
+                                          *std::move(split),
+                                          std::move(options)));
     }
     SKEP_ASSIGN_OR_RETURN(cursor.current, cursor.reader->Next());
     if (!cursor.current) {
       cursor.reader.reset();
-      if (cursor.pieces.empty()) ++splits_done_;
+      if (cursor.pieces.empty()) splits_done_ += std::exchange(cursor.splits, 0);
     }
   }
-  if (cursor.current) cursor.live = table::RowRunCursor(std::move(cursor.current->batch->live));
-  rows_ += cursor.live.remaining();
+  rows_ += cursor.remaining();
   return absl::OkStatus();
 }
 
@@ -245,7 +259,7 @@ void ScanFunction::Produce(duckdb_function_info info, duckdb_data_chunk output) 
   auto& self = *static_cast<ScanFunction*>(duckdb_function_get_extra_info(info));
   auto& shared = *static_cast<Shared*>(duckdb_function_get_init_data(info));
   auto& cursor = *static_cast<Cursor*>(duckdb_function_get_local_init_data(info));
-  if (cursor.live.remaining() == 0) {
+  if (cursor.remaining() == 0) {
     if (const absl::Status status = self.Advance(shared, cursor); !status.ok()) {
       duckdb_function_set_error(info, MessageOf(status).c_str());
       const absl::MutexLock lock(&self.mutex_);
@@ -253,8 +267,7 @@ void ScanFunction::Produce(duckdb_function_info info, duckdb_data_chunk output) 
       return;
     }
   }
-  const int64_t count =
-      std::min(cursor.live.remaining(), static_cast<int64_t>(duckdb_vector_size()));
+  const int64_t count = std::min(cursor.remaining(), static_cast<int64_t>(duckdb_vector_size()));
   if (count > 0) cursor.Emit(shared, count, output);
 }
 

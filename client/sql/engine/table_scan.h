@@ -30,15 +30,6 @@ inline constexpr std::string_view kPartitionColumn = "#partition";  // index int
 inline constexpr std::string_view kRowIdColumns[] = {"#writeid", "#bucketid", "#rowid"};
 inline constexpr std::string_view kFileColumn = "#file";  // a URI
 
-class KeyFilter;
-
-// Only rows are needed whose `column` has a value that `other_column` has in the scan `other`.
-struct JoinKey {
-  std::string column;
-  size_t other = 0;
-  std::string other_column;
-};
-
 // One occurrence of a table in a statement.
 struct TableScan {
   client::TableInfo table;
@@ -47,8 +38,6 @@ struct TableScan {
   std::vector<client::Condition> where = {};
   bool null_extended = false;  // by an outer join
   int64_t min_write_id = 0;    // older rows are not needed
-  std::vector<JoinKey> join_keys = {};
-  std::shared_ptr<const KeyFilter> key_filter = {};  // for one of those; may be null
 
   // With either, `table` is as of then.
   std::optional<HistoryPoint> as_of = {};
@@ -61,8 +50,10 @@ struct TableScan {
   std::vector<client::Split> splits = {};
   std::vector<std::string> partitions = {};      // of the splits, sorted
   std::shared_ptr<table::ScanCache> cache = {};  // may be null
-  int64_t estimated_rows = 0;
-  bool has_statistics = false;  // the estimate comes from them
+  std::shared_ptr<fs::FileSystem> files = {};    // if set, the splits are read through it
+  int64_t unfiltered_rows = 0;
+  int64_t estimated_rows = 0;   // after `where`, as far as is known
+  bool has_statistics = false;  // both come from them
 };
 
 struct ScanProgress {
@@ -78,8 +69,9 @@ class ScanFunction {
 
   // This object must outlive the database.
   bool Register(duckdb_connection connection);
-  // `scans` must stay unchanged while the query runs.
-  void StartQuery(const std::deque<TableScan>* scans, bool cached);
+  // `scans` must stay unchanged while the query runs. If it is `seeded`, neither the cache nor the
+  // plan decides which rows it meets.
+  void StartQuery(const std::deque<TableScan>* scans, bool seeded);
   // The first error of a scan since StartQuery. DuckDB would keep only its message.
   absl::Status status() const;
   std::set<std::string> TakeWarnings();
@@ -98,7 +90,7 @@ class ScanFunction {
 
   fs::FileSystem& fs_;
   const std::deque<TableScan>* scans_ = nullptr;
-  bool cached_ = true;
+  bool seeded_ = false;
   std::atomic<int64_t> rows_ = 0;
   std::atomic<int64_t> splits_done_ = 0;
   std::atomic<int64_t> splits_ = 0;

@@ -1,6 +1,6 @@
 #pragma once
 
-// Moves values between Arrow arrays and DuckDB's vectors.
+// DuckDB's types, and single values of its vectors.
 
 #include <cstdint>
 #include <span>
@@ -10,7 +10,6 @@
 #include "client/sql/engine/duckdb_api.h"
 #include "client/sql/engine/types.h"
 #include "storage/format/column_builder.h"
-#include "storage/table/row_filter.h"
 
 namespace skep::sql {
 
@@ -33,11 +32,9 @@ class Owned {
 using LogicalType = Owned<duckdb_logical_type, duckdb_destroy_logical_type>;
 LogicalType MakeLogicalType(const HiveType& type);
 
-// Copies the rows of `array` to the start of an empty vector.
-void CopyToVector(const arrow::Array& array,
-                  std::span<const table::RowRun> rows,
-                  const HiveType& type,
-                  duckdb_vector vector);
+// The bytes of a value that DuckDB holds as an integer, or 0.
+int IntegerWidth(const HiveType& type);
+
 // A null pointer stores NULL.
 void StoreScalar(const Scalar* value, const HiveType& type, duckdb_vector vector, idx_t row);
 

@@ -16,13 +16,6 @@ namespace {
 
 using ExpressionKind = Expression::Kind;
 
-std::optional<FunctionKind> KindOfCall(const Expression& expression) {
-  const auto& functions = FunctionTable::Get().all();
-  const auto found = functions.find(expression.text);
-  if (expression.kind != ExpressionKind::kCall || found == functions.end()) return std::nullopt;
-  return found->second.kind;
-}
-
 bool IsPosition(const Expression& key) {
   return key.kind == ExpressionKind::kLiteral && key.type.kind == TypeKind::kInt;
 }

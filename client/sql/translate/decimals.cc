@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cmath>
 #include <cstdlib>
+#include <utility>
 
 #include <boost/multiprecision/cpp_int.hpp>
 #include <fmt/format.h>
@@ -46,6 +47,20 @@ std::optional<Wide> Compute(
   a = Shifted(a, common - a_scale);
   b = Shifted(b, common - b_scale);
   return Quotient(operation == '%' ? a % b : operation == '+' ? a + b : a - b, 1, scale - common);
+}
+
+// The same for a product or a quotient, or nullopt if a step needs more than 128 bits.
+std::optional<Int128> ComputeNarrow(char operation, Int128 a, Int128 b, int32_t shift) {
+  if (operation == '*' ? __builtin_mul_overflow(a, std::exchange(b, 1), &a) : operation != '/')
+    return std::nullopt;
+  Int128& shifted = shift < 0 ? b : a;
+  if (b == 0 || std::abs(shift) > kMaxPrecision ||
+      __builtin_mul_overflow(shifted, PowerOfTen(std::abs(shift)), &shifted))
+    return std::nullopt;
+  const Int128 quotient = a / b;
+  const Int128 remainder = a < 0 ? quotient * b - a : a - quotient * b;
+  if (remainder < (b < 0 ? -b : b) - remainder) return quotient;
+  return quotient + ((a < 0) == (b < 0) ? 1 : -1);
 }
 
 // Java rounds the shortest decimal that identifies the double, so 1.005 becomes 1.01.
@@ -122,14 +137,21 @@ Kernel DecimalOperator(char operation,
                        const HiveType& left,
                        const HiveType& right,
                        const HiveType& result) {
+  const int32_t shift = result.scale - left.scale + (operation == '/' ? right.scale : -right.scale);
+  const Int128 limit = PowerOfTen(result.precision);
   return [=](std::span<const Scalar> arguments, Scalar* out) {
+    if (const auto narrow =
+            ComputeNarrow(operation, arguments[0].integer, arguments[1].integer, shift)) {
+      out->integer = *narrow;
+      return -limit < *narrow && *narrow < limit ? Computed::kValue : Computed::kNull;
+    }
     const std::optional<Wide> value = Compute(operation,
                                               Wide(arguments[0].integer),
                                               left.scale,
                                               Wide(arguments[1].integer),
                                               right.scale,
                                               result.scale);
-    if (!value || abs(*value) >= PowerOfTen(result.precision)) return Computed::kNull;
+    if (!value || abs(*value) >= limit) return Computed::kNull;
     out->integer = static_cast<Int128>(*value);
     return Computed::kValue;
   };

@@ -160,11 +160,6 @@ std::string Translator::TranslateFilter(const Expression& condition,
     if (scan >= first && scan < end && CanPushDown(implied, scans_[scan]))
       scans_[scan].where.push_back(implied);
   }
-  for (const auto& [own, other] : value.joins) {
-    if (own.scan >= first && own.scan < end && other.scan != own.scan)
-      scans_[own.scan].join_keys.push_back(
-          {own.condition.column, other.scan, other.condition.column});
-  }
   return value.sql;
 }
 

@@ -54,6 +54,13 @@ Value Expand(std::string_view pattern, const std::vector<Value>& arguments, cons
   return substitute(arguments);
 }
 
+std::optional<FunctionKind> KindOfCall(const Expression& expression) {
+  const auto& functions = FunctionTable::Get().all();
+  const auto found = functions.find(expression.text);
+  if (expression.kind != Expression::Kind::kCall || found == functions.end()) return std::nullopt;
+  return found->second.kind;
+}
+
 const FunctionTable& FunctionTable::Get() {
   static const FunctionTable instance = [] {
     FunctionTable table;

@@ -6,10 +6,12 @@
 #include <cstddef>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "client/sql/syntax/ast.h"
 #include "client/sql/translate/value.h"
 
 namespace skep::sql {
@@ -84,6 +86,9 @@ class FunctionTable {
  private:
   std::map<std::string, Function> functions_;
 };
+
+// Unset unless it calls a known function.
+std::optional<FunctionKind> KindOfCall(const Expression& expression);
 
 void AddArithmetic(FunctionTable& table);
 void AddPredicates(FunctionTable& table);

@@ -175,8 +175,6 @@ Value Compare(const Site& site, const std::string& symbol, const Value& left, co
   const size_t literal = sides[0].literal ? 0 : 1;
   if ((symbol == "=" || symbol == "<>") && sides[literal].literal && CanRepeat(sides[1 - literal]))
     result.equality = {sides[1 - literal].sql, sides[literal].sql, symbol == "<>"};
-  if (symbol == "=" && sides[0].origin && sides[1].origin)
-    result.joins = {{*sides[0].origin, *sides[1].origin}, {*sides[1].origin, *sides[0].origin}};
   result = Implying(std::move(result), site, found.comparison, sides);
   return Implying(std::move(result), site, found.mirrored, {sides[1], sides[0]});
 }
@@ -194,9 +192,6 @@ Value Connect(const Site& site, const std::string& word, const std::vector<Value
   }
   Value result = Predicate(ConnectSql(word, conditions));
   result.implies = std::move(implies);
-  for (const Value& operand : operands) {
-    if (word == "and") std::ranges::copy(operand.joins, std::back_inserter(result.joins));
-  }
   return result;
 }
 

@@ -8,10 +8,26 @@
 
 #include <fmt/format.h>
 
+#include "client/sql/translate/functions.h"
 #include "client/sql/translate/translator.h"
 #include "storage/base/text.h"
 
 namespace skep::sql {
+namespace {
+
+// Whether it aggregates or removes duplicates, and so is likely to return far less than it reads.
+bool ReducesRows(const Source& source) {
+  if (!source.query) return std::ranges::any_of(source.inputs, ReducesRows);
+  const Query& query = *source.query;
+  if (query.kind == Query::Kind::kSetOperation) return query.set_operator != "UNION ALL";
+  const auto is_aggregate = [](const SelectItem& item) {
+    return KindOfCall(item.value) == FunctionKind::kAggregate && !item.value.window;
+  };
+  return query.distinct || !query.group_by.empty() ||
+         std::ranges::any_of(query.items, is_aggregate) || (query.from && ReducesRows(*query.from));
+}
+
+}  // namespace
 
 Translator::From Translator::TranslateShared(const Source& source) {
   constexpr size_t kMaxRepeatedSources = 200;
@@ -34,7 +50,7 @@ Translator::From Translator::TranslateShared(const Source& source) {
                                         origin->condition.column,
                                         &Column::name) > 0;
   };
-  const bool worth_sharing = !options_.store && source.query && !source.query->group_by.empty() &&
+  const bool worth_sharing = !options_.store && source.query && ReducesRows(source) &&
                              std::ranges::none_of(from.columns, selects_partitions);
   Shared& shared = shared_[source.uses.get()];
   if ((!repeatable || worth_sharing) && status_.ok()) {

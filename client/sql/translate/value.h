@@ -39,7 +39,6 @@ struct Value {
   // Set if this is a table's column, unchanged. Only `scan` and the column are filled in.
   std::optional<ScanCondition> origin = {};
   std::vector<ScanCondition> implies = {};  // these hold whenever the value is true
-  std::vector<std::pair<ScanCondition, ScanCondition>> joins = {};  // and these origins are equal
   std::optional<Equality> equality = {};
   std::vector<Value> fields = {};  // of a tuple: (a, b) or struct(a, b)
 

@@ -51,6 +51,51 @@ void FillLinear(T* out, size_t count, int64_t first, int64_t step) {
   }
 }
 
+// Takes a varint of at most eight bytes. Returns false for a longer one.
+bool TakeShortVarint(const uint8_t*& in, uint64_t* value) {
+  *value = 0;
+  for (int shift = 0; shift < 56; shift += 7) {
+    *value |= static_cast<uint64_t>(*in & 0x7f) << shift;
+    if (*in++ < 0x80) return true;
+  }
+  return false;
+}
+
+// Decodes version 2 for as long as it has runs of a few equal values, as the foreign keys of
+// neighbouring rows make. Each is stored with a fixed length. Returns the number of values.
+template <class T>
+size_t DecodeRepeats(ByteStream& stream, Signedness signedness, T* out, size_t count) {
+  constexpr size_t kLongest = 16;
+  constexpr ptrdiff_t kMaxRunBytes = 11;
+  constexpr uint8_t kShortFixedDelta = 0xc0;
+  const uint8_t* in = stream.data();
+  const uint8_t* const end = in + stream.available();
+  size_t done = 0;
+  while (done + kLongest <= count && end - in >= kMaxRunBytes) {
+    uint64_t value = 0;
+    size_t length = 0;
+    if (in[0] >> 6 == 0) {
+      const size_t bytes = (in[0] >> 3) + 1;
+      std::memcpy(&value, in + 1, sizeof(value));
+      value = __builtin_bswap64(value) >> (64 - 8 * bytes);
+      length = (in[0] & 7) + 3;
+      in += 1 + bytes;
+    } else {
+      const uint8_t* step = in + 2;
+      length = in[1] + 1;
+      if (in[0] != kShortFixedDelta || length > kLongest || !TakeShortVarint(step, &value) ||
+          *step != 0)
+        break;
+      in = step + 1;
+    }
+    if (signedness == Signedness::kSigned) value = static_cast<uint64_t>(Unzigzag(value));
+    std::fill_n(out + done, kLongest, static_cast<T>(value));
+    done += length;
+  }
+  stream.Advance(static_cast<size_t>(in - stream.data()));
+  return done;
+}
+
 }  // namespace
 
 IntDecoder::IntDecoder(ByteStream stream, bool version2, Signedness signedness)
@@ -64,6 +109,10 @@ template <class T>
 absl::Status IntDecoder::Next(T* out, size_t count) {
   while (count > 0) {
     if (left_ == 0) {
+      const size_t repeated = version2_ ? DecodeRepeats(stream_, signedness_, out, count) : 0;
+      out += repeated;
+      count -= repeated;
+      if (count == 0) break;
       if constexpr (std::is_same_v<T, int64_t>) {
         SKEP_ASSIGN_OR_RETURN(const size_t done, OpenRun(out, count));
         out += done;

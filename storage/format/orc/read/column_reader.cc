@@ -1,16 +1,46 @@
 #include "storage/format/orc/read/column_reader.h"
 
+#include <bit>
 #include <utility>
 
 #include <arrow/type.h>
 
 #include "storage/base/status_macros.h"
+#include "storage/base/vectorized.h"
 #include "storage/format/arrow_status.h"
 #include "storage/format/orc/read/spread.h"
 #include "storage/format/vocabulary.h"
 #include "storage/model/errors.h"
 
 namespace skep::orc {
+namespace {
+
+// Replaces each of `places` whose bit is set by the number of set bits before it, and drops the
+// others. The clone for newer processors counts bits with one instruction.
+SKEP_VECTORIZED void RankSetBits(const uint8_t* bitmap,
+                                 int64_t length,
+                                 std::vector<uint32_t>& places) {
+  struct Word {
+    uint64_t bits;
+    uint32_t set_before;
+  };
+  std::vector<Word> words((length + 63) / 64);
+  uint32_t set = 0;
+  for (int64_t i = 0; i < std::ssize(words); ++i) {
+    words[i] = {BitsFrom(bitmap, 64 * i, length), set};
+    set += std::popcount(words[i].bits);
+  }
+  uint32_t* kept = places.data();
+  for (const uint32_t place : places) {
+    const Word& word = words[place / 64];
+    const uint64_t up_to_place = word.bits << (63 - place % 64);
+    *kept = word.set_before + std::popcount(up_to_place) - 1;
+    kept += up_to_place >> 63;
+  }
+  places.resize(kept - places.data());
+}
+
+}  // namespace
 
 namespace {
 
@@ -26,6 +56,12 @@ absl::Status ColumnError(ErrorReason reason,
 }
 
 }  // namespace
+
+std::vector<uint32_t> Slots::SelectedValues() const {
+  std::vector<uint32_t> values(selected.begin(), selected.end());
+  if (valid != nullptr) RankSetBits(bits(), length, values);
+  return values;
+}
 
 ColumnReader::ColumnReader(StripeSource& source, const PlanNode& node)
     : source_(&source),
@@ -123,6 +159,15 @@ absl::StatusOr<Slots> ColumnReader::ReadPresence(const Slots& parent) {
 
 absl::StatusOr<ColumnReader::Data> ColumnReader::Read(const Slots& parent) {
   SKEP_ASSIGN_OR_RETURN(const Slots slots, ReadPresence(parent));
+  return ReadValues(slots);
+}
+
+absl::StatusOr<ColumnReader::Data> ColumnReader::ReadSelected(int64_t length,
+                                                              std::span<const uint32_t> selected) {
+  constexpr int64_t kCostOfPicking = 4;  // a value, in values that are decoded in bulk
+  SKEP_ASSIGN_OR_RETURN(Slots slots, ReadPresence(Slots::All(length)));
+  if (children().empty() && std::ssize(selected) * kCostOfPicking < length)
+    slots.selected = selected;
   return ReadValues(slots);
 }
 

@@ -19,6 +19,7 @@
 #include "storage/format/orc/encoding/rle.h"
 #include "storage/format/orc/read/plan.h"
 #include "storage/format/orc/read/row_index.h"
+#include "storage/format/orc/read/spread.h"
 #include "storage/format/orc/read/stripe_source.h"
 
 namespace skep::orc {
@@ -29,11 +30,27 @@ struct Slots {
   int64_t length = 0;
   int64_t count = 0;
   std::shared_ptr<arrow::Buffer> valid;  // bitmap; null iff count == length
+  // Unless it is empty, the other places may get any value. Ascending.
+  std::span<const uint32_t> selected = {};
 
   static Slots All(int64_t length) { return {length, length, nullptr}; }
   const uint8_t* bits() const { return valid == nullptr ? nullptr : valid->data(); }
   int64_t null_count() const { return length - count; }
+  // Of each selected place that has a value: how many values come before it.
+  std::vector<uint32_t> SelectedValues() const;
 };
+
+// Moves the first `slots.count` values to their places.
+template <class T>
+void SpreadTo(const Slots& slots, T* values) {
+  const uint8_t* const valid = slots.bits();
+  if (valid == nullptr) return;
+  if (slots.selected.empty()) return Spread(values, slots.length, valid, slots.count);
+  const std::vector<uint32_t> sources = slots.SelectedValues();
+  auto source = sources.end();
+  for (auto place = slots.selected.rbegin(); place != slots.selected.rend(); ++place)
+    values[*place] = BitAt(valid, *place) ? values[*--source] : T{};
+}
 
 // Confined to one thread. After an error a reader is of no use but to be restored or destroyed.
 // Errors: kCorruptFile, kValueOutOfRange, kNotSupported naming file and column; where the source's
@@ -49,6 +66,8 @@ class ColumnReader {
 
   // The column's next values in the vocabulary, as many as `parent` has places for.
   absl::StatusOr<Data> Read(const Slots& parent);
+  // The next `length` values, of which only the `selected` ones are needed.
+  absl::StatusOr<Data> ReadSelected(int64_t length, std::span<const uint32_t> selected);
   // Which of them are not null, for columns whose values nobody wants.
   absl::StatusOr<Slots> ReadPresence(const Slots& parent);
   absl::Status Skip(uint64_t count);
@@ -62,6 +81,8 @@ class ColumnReader {
   virtual void Save();
   virtual absl::Status Restore();
 
+  virtual std::span<const std::unique_ptr<ColumnReader>> children() const { return {}; }
+
  protected:
   ColumnReader(StripeSource& source, const PlanNode& node);
 
@@ -70,7 +91,6 @@ class ColumnReader {
   virtual absl::Status SkipValues(uint64_t count) = 0;
   virtual absl::Status SeekValues(PositionCursor& positions) = 0;
   virtual size_t PositionCount() const = 0;  // without those of PRESENT
-  virtual std::span<const std::unique_ptr<ColumnReader>> children() const { return {}; }
 
   StripeSource& source() { return *source_; }
   const PlanNode& node() const { return node_; }

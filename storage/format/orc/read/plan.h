@@ -25,6 +25,7 @@ struct PlanNode {
 
 struct ReadPlan {
   bool is_acid = false;
+  bool reads_keys = false;  // the system columns of an ACID file
   bool root_is_struct = true;
   std::vector<PlanNode> columns;  // in the order asked for; for an ACID file fields of `row`
 };

@@ -120,19 +120,11 @@ class DecimalReader final : public ColumnReader {
     SKEP_ASSIGN_OR_RETURN(auto buffer,
                           NewBuffer(slots.length * static_cast<int64_t>(sizeof(Int128))));
     auto* out = reinterpret_cast<Int128*>(buffer->mutable_data());
-    SKEP_RETURN_IF_ERROR(Grow(&scratch_, slots.count));
-    SKEP_RETURN_IF_ERROR(scales_.Next(scratch_.data(), static_cast<size_t>(slots.count)));
-    SKEP_ASSIGN_OR_RETURN(const int64_t checked, ReadShortVarints(out, slots.count));
-    SKEP_RETURN_IF_ERROR(ReadVarints(out + checked, slots.count - checked));
-    const int64_t scale = node().type.scale;
-    int64_t others = 0;
-    for (int64_t i = 0; i < slots.count; ++i) others |= scratch_[static_cast<size_t>(i)] ^ scale;
-    for (int64_t i = 0; others != 0 && i < slots.count; ++i) {
-      SKEP_RETURN_IF_ERROR(Rescale(scratch_[static_cast<size_t>(i)], out + i));
-    }
-    const int64_t first = others != 0 ? 0 : checked;
-    SKEP_RETURN_IF_ERROR(CheckDigits(out + first, slots.count - first));
-    if (slots.valid != nullptr) Spread(out, slots.length, slots.bits(), slots.count);
+    SKEP_ASSIGN_OR_RETURN(const bool rescales, ReadScales(slots.count));
+    SKEP_RETURN_IF_ERROR(rescales || slots.selected.empty()
+                             ? ReadAll(out, slots.count, rescales)
+                             : ReadSome(slots.SelectedValues(), out, slots.count));
+    SpreadTo(slots, out);
     return Array(slots, {std::move(buffer)});
   }
 
@@ -142,9 +134,10 @@ class DecimalReader final : public ColumnReader {
       SKEP_RETURN_IF_ERROR(values_.Need(1));
       const uint8_t* const begin = values_.data();
       const uint8_t* at = begin;
-      for (const uint8_t* end = begin + values_.available(); at < end && count > 0; ++at) {
-        count -= *at < 0x80 ? 1 : 0;
-      }
+      const uint8_t* const end = begin + values_.available();
+      for (; count > kAtOnce && std::cmp_greater_equal(end - at, kAtOnce); at += kAtOnce)
+        count -= std::popcount(StopsIn(at));
+      for (; at < end && count > 0; ++at) count -= *at < 0x80 ? 1 : 0;
       values_.Advance(static_cast<size_t>(at - begin));
     }
     return absl::OkStatus();
@@ -163,6 +156,67 @@ class DecimalReader final : public ColumnReader {
   // the one before it.
   static constexpr size_t kAtOnce = 64;
   static_assert(ByteStream::kSlack >= sizeof(uint64_t));
+
+  // Returns false if all are the column's. Otherwise they are in `scratch_`.
+  absl::StatusOr<bool> ReadScales(int64_t count) {
+    const int64_t scale = node().type.scale;
+    for (size_t done = 0; std::cmp_less(done, count);) {
+      SKEP_ASSIGN_OR_RETURN(const IntRun run, scales_.NextRun(count - done));
+      if (run.first == scale && run.step == 0) {
+        done += run.count;
+        continue;
+      }
+      SKEP_RETURN_IF_ERROR(Grow(&scratch_, count));
+      std::fill_n(scratch_.begin(), done, scale);
+      for (uint64_t i = 0; i < run.count; ++i)
+        scratch_[done++] = static_cast<int64_t>(run.first + i * run.step);
+      SKEP_RETURN_IF_ERROR(scales_.Next(scratch_.data() + done, count - done));
+      return true;
+    }
+    return false;
+  }
+
+  absl::Status ReadAll(Int128* out, int64_t count, bool rescales) {
+    SKEP_ASSIGN_OR_RETURN(const int64_t checked, ReadShortVarints(out, count));
+    SKEP_RETURN_IF_ERROR(ReadVarints(out + checked, count - checked));
+    for (int64_t i = 0; rescales && i < count; ++i) {
+      SKEP_RETURN_IF_ERROR(Rescale(scratch_[static_cast<size_t>(i)], out + i));
+    }
+    const int64_t first = rescales ? 0 : checked;
+    return CheckDigits(out + first, count - first);
+  }
+
+  // Passes over `count` values, and stores at least those with the `wanted` numbers.
+  absl::Status ReadSome(std::vector<uint32_t> wanted, Int128* out, int64_t count) {
+    const Int128 limit = kPowers[node().type.precision];
+    wanted.push_back(UINT32_MAX);
+    const uint32_t* next = wanted.data();
+    for (int64_t done = 0; done < count;) {
+      SKEP_RETURN_IF_ERROR(values_.Want(kAtOnce));
+      const uint8_t* const window = values_.data();
+      uint64_t stops = values_.available() < kAtOnce ? 0 : StopsIn(window);
+      const int64_t end = done + std::popcount(stops);
+      if (stops == 0 || end > count) {
+        SKEP_RETURN_IF_ERROR(ReadVarint(out + done));
+        if (*next == done++) SKEP_RETURN_IF_ERROR(CheckDigits(out + *next++, 1));
+        continue;
+      }
+      const size_t bytes = std::bit_width(stops);
+      for (size_t begin = 0; *next < end; ++next) {
+        for (; done < *next; ++done, stops &= stops - 1) begin = std::countr_zero(stops) + 1;
+        const size_t length = std::countr_zero(stops) + 1 - begin;
+        const uint64_t zigzag = BitsOf(window + begin, std::min<size_t>(length, 8));
+        if (length > 8 || (zigzag + 1) / 2 >= limit) [[unlikely]] {
+          values_.Advance(begin);
+          return ReadAll(out + done, count - done, /*rescales=*/false);
+        }
+        out[done] = static_cast<int64_t>(zigzag >> 1 ^ (0 - (zigzag & 1)));
+      }
+      values_.Advance(bytes);
+      done = end;
+    }
+    return absl::OkStatus();
+  }
 
   // Reads values for as long as they have at most eight bytes and no more digits than the column.
   // Returns their number.

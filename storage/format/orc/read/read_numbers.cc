@@ -13,11 +13,6 @@ namespace skep::orc {
 
 namespace {
 
-template <class T>
-void SpreadTo(const Slots& slots, T* values) {
-  if (slots.valid != nullptr) Spread(values, slots.length, slots.bits(), slots.count);
-}
-
 // smallint, int, bigint, date: integer runs, narrowed (RL-8, TY-12).
 template <class T>
 class IntReader final : public OneStreamReader<IntDecoder> {

@@ -253,8 +253,9 @@ class DictionaryReader final : public TextReader {
     SKEP_RETURN_IF_ERROR(Grow(&scratch_, slots.count));
     if (slots.count > 0 && !loaded_) SKEP_RETURN_IF_ERROR(LoadDictionary());
     SKEP_RETURN_IF_ERROR(indexes_.Next(scratch_.data(), static_cast<size_t>(slots.count)));
-    if (!node().keeps_dictionary || !IsSmall()) return Expand(slots, scratch_.data());
-    return Encoded(slots, scratch_.data());
+    if (node().keeps_dictionary && IsSmall()) return Encoded(slots, scratch_.data());
+    return slots.selected.empty() ? Expand(slots, scratch_.data())
+                                  : ExpandSelected(slots, scratch_.data());
   }
 
   absl::Status SkipValues(uint64_t count) override { return indexes_.Skip(count); }
@@ -290,6 +291,19 @@ class DictionaryReader final : public TextReader {
     data->type = arrow::dictionary(arrow::uint8(), type());
     data->dictionary = entry_array_;
     return data;
+  }
+
+  // The other rows become null.
+  absl::StatusOr<Data> ExpandSelected(const Slots& slots, int64_t* indexes) {
+    Slots fewer{.length = slots.length};
+    SKEP_ASSIGN_OR_RETURN(fewer.valid, NewBuffer(BitmapBytes(slots.length)));
+    uint8_t* const valid = fewer.valid->mutable_data();
+    std::fill_n(valid, BitmapBytes(slots.length), 0);
+    for (const uint32_t row : slots.selected) {
+      if (slots.valid == nullptr || BitAt(slots.bits(), row)) valid[row / 8] |= 1 << row % 8;
+    }
+    for (const uint32_t value : slots.SelectedValues()) indexes[fewer.count++] = indexes[value];
+    return Expand(fewer, indexes);
   }
 
   // `places` holds indexes, and then where their entries start.

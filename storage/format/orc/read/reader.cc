@@ -9,7 +9,9 @@
 #include <arrow/record_batch.h>
 
 #include "storage/base/status_macros.h"
+#include "storage/format/key_set.h"
 #include "storage/format/orc/acid/acid_schema.h"
+#include "storage/format/orc/acid/implied_keys.h"
 #include "storage/format/orc/encoding/wire_scan.h"
 #include "storage/format/orc/read/plan.h"
 #include "storage/format/orc/read/prune.h"
@@ -60,9 +62,16 @@ class Ranges {
         statistics_of_(std::move(statistics_of)),
         may_hold_(std::move(may_hold)) {}
 
-  bool MayMatch(const format::BoundPredicate& predicate) const {
-    return predicate.MayMatch(
-        [this](const std::string& name, const HiveType& type) { return Of(name, type); });
+  bool MayMatch(const ReadOptions& options) const {
+    const auto may_have_key = [this](const format::KeyFilter& filter) {
+      const PlanNode* node = file_.Find(filter.column);
+      return node == nullptr ||
+             filter.keys->MayMatch(Of(node->name, node->type).value_or(format::ColumnRange()));
+    };
+    if (options.key_filters != nullptr && !std::ranges::all_of(*options.key_filters, may_have_key))
+      return false;
+    return options.predicate == nullptr ||
+           options.predicate->MayMatch(std::bind_front(&Ranges::Of, this));
   }
 
  private:
@@ -94,6 +103,10 @@ class Ranges {
   StatisticsOf statistics_of_;
   MayHold may_hold_;
 };
+
+bool MaySkip(const ReadOptions& options) {
+  return options.predicate != nullptr || options.key_filters != nullptr;
+}
 
 const ColumnStatistics* At(const std::vector<ColumnStatistics>& statistics, uint32_t column) {
   return column < statistics.size() ? &statistics[column] : nullptr;
@@ -143,6 +156,8 @@ class Stream final : public BatchStream {
   const ReadCounters& counters() const override { return counters_; }
 
  private:
+  bool has_keys() const { return plan_.is_acid && options_.keys != KeySource::kNone; }
+
   absl::Status OpenStripe(size_t index) {
     first_row_ = file_->first_rows[index];
     ranges_.clear();
@@ -159,25 +174,28 @@ class Stream final : public BatchStream {
     }
     const int64_t rows_of_batch = stripe_ == nullptr ? INT64_MAX : stripe_->batch_rows();
     stripe_.reset();
-    if (plan_.columns.empty() && !plan_.is_acid && options_.predicate == nullptr) {
+    if (plan_.is_acid && options_.keys == KeySource::kStatistics)
+      implied_keys_ = ImpliedKeys(file_->tail, index);
+    plan_.reads_keys = has_keys() && !implied_keys_;
+    if (plan_.columns.empty() && !plan_.reads_keys && !MaySkip(options_) && !options_.filter) {
       ranges_.push_back(wanted);
       return absl::OkStatus();
     }
     SKEP_ASSIGN_OR_RETURN(stripe_, StripeReader::Open(*file_->file, file_->tail, plan_, index));
     stripe_->set_batch_rows(rows_of_batch);
     ChooseGroups(index, wanted);
-    return absl::OkStatus();
+    return ranges_.empty() ? absl::OkStatus() : stripe_->Start(ranges_);
   }
 
   bool StripeMayMatch(size_t index) const {
     const Tail& tail = file_->tail;
-    if (options_.predicate == nullptr || tail.stripe_statistics.empty()) return true;
+    if (!MaySkip(options_) || tail.stripe_statistics.empty()) return true;
     const std::vector<ColumnStatistics> columns = tail.stripe_statistics.Of(index);
     return Ranges(*file_,
                   StatisticsLevel::kStripe,
                   tail.stripes[index].rows,
                   [&](uint32_t column) { return At(columns, column); })
-        .MayMatch(*options_.predicate);
+        .MayMatch(options_);
   }
 
   // The rows of `wanted` whose row groups the predicate may find something in.
@@ -186,7 +204,7 @@ class Stream final : public BatchStream {
     const auto stride = static_cast<int64_t>(tail.row_index_stride.value_or(0));
     const auto rows = static_cast<int64_t>(tail.stripes[index].rows);
     // Groups are gone through only as far as an index has the bytes to describe them (CF-7).
-    if (options_.predicate == nullptr || stride == 0 ||
+    if (!MaySkip(options_) || stride == 0 ||
         static_cast<size_t>(rows / stride) > MemoryFor(tail.stripes[index].index_length)) {
       ranges_.push_back(wanted);
       return;
@@ -204,7 +222,7 @@ class Stream final : public BatchStream {
           [&](uint32_t column, const HiveType& type, bool bounded, const format::Literal& literal) {
             return stripe_->GroupMayHold(column, number, type, bounded, literal);
           });
-      if (!ranges.MayMatch(*options_.predicate)) {
+      if (!ranges.MayMatch(options_)) {
         ++counters_.groups_skipped;
       } else if (!ranges_.empty() && ranges_.back().end == part.begin) {
         ranges_.back().end = part.end;
@@ -221,13 +239,14 @@ class Stream final : public BatchStream {
     batch->length = count;
     batch->rows = nullptr;
     batch->row_struct_validity = nullptr;
-    if (!plan_.is_acid) DropKeys(batch);
+    if (!plan_.reads_keys) DropKeys(batch);
+    if (implied_keys_) batch->runs.push_back(implied_keys_->Slice(next_row_, count));
     if (stripe_ != nullptr) {
       SKEP_RETURN_IF_ERROR(stripe_->ReadKeys(next_row_, count, options_.acid_runs, batch));
     }
     parts_.clear();
     next_part_ = 0;
-    if (options_.select && plan_.is_acid) {
+    if (options_.select && has_keys()) {
       SKEP_RETURN_IF_ERROR(options_.select(*batch, &parts_));
       for (size_t i = 0; i < parts_.size(); ++i) {
         if (parts_[i].begin < (i == 0 ? 0 : parts_[i - 1].end) || parts_[i].end > count ||
@@ -254,14 +273,14 @@ class Stream final : public BatchStream {
     if (keys_in_place_ && !whole) MoveKeys(batch, &keys_);
     keys_in_place_ = keys_in_place_ && whole;
     if (stripe_ != nullptr) {
-      SKEP_RETURN_IF_ERROR(stripe_->ReadRows(keys_row_ + part.begin, most, batch));
+      SKEP_RETURN_IF_ERROR(stripe_->ReadRows(keys_row_ + part.begin, most, options_.filter, batch));
     } else {
       batch->length = most;
       batch->rows = arrow::RecordBatch::Make(arrow::schema({}), most, arrow::ArrayVector());
     }
     counters_.rows_read += batch->length;
     batch->first_row = first_row_ + keys_row_ + part.begin;
-    if (plan_.is_acid && !(whole && batch->length == most)) {
+    if (has_keys() && !(whole && batch->length == most)) {
       if (whole) MoveKeys(batch, &keys_);
       keys_in_place_ = false;
       SliceKeys(part.begin, part.begin + batch->length, batch);
@@ -304,12 +323,13 @@ class Stream final : public BatchStream {
   }
 
   const std::shared_ptr<const OpenFile> file_;
-  const ReadPlan plan_;
+  ReadPlan plan_;
   const std::vector<size_t> stripes_;
   ReadOptions options_;
   ReadCounters counters_;
   size_t next_stripe_ = 0;
   std::unique_ptr<StripeReader> stripe_;  // null where nothing has to be decoded
+  std::optional<AcidRun> implied_keys_;   // of the stripe
   int64_t first_row_ = 0;                 // of the stripe; what follows counts from there
   std::vector<RowRange> ranges_;          // to be read
   size_t next_range_ = 0;
@@ -362,10 +382,10 @@ class FileReader final : public Reader {
       }
     }
     ReadCounters counters;
-    if (options.predicate != nullptr &&
+    if (MaySkip(options) &&
         !Ranges(*file_, StatisticsLevel::kFile, tail.rows, [&](uint32_t column) {
            return At(tail.file_statistics, column);
-         }).MayMatch(*options.predicate)) {
+         }).MayMatch(options)) {
       counters.stripes_skipped = static_cast<int64_t>(stripes.size());
       stripes.clear();
     }

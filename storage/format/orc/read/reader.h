@@ -12,6 +12,7 @@
 
 #include "storage/format/orc/acid/acid_run.h"
 #include "storage/format/orc/tail.h"
+#include "storage/format/row_selection.h"
 #include "storage/fs/file_system.h"
 #include "storage/model/table.h"
 
@@ -22,6 +23,7 @@ class RecordBatch;
 
 namespace skep::format {
 class BoundPredicate;
+struct KeyFilter;
 }  // namespace skep::format
 
 namespace skep::orc {
@@ -60,7 +62,21 @@ struct Batch {
   // The same as runs, instead of the vectors, where ReadOptions::acid_runs asks for it. Writers
   // take either form.
   std::vector<AcidRun> runs;
+  // With ReadOptions::filter: the rows that passed. The values of the others are arbitrary, and if
+  // none passed, `rows` may be null.
+  format::RowSelection selection;
 };
+
+// How the system columns of an ACID file are found.
+enum class KeySource {
+  kColumns,
+  kStatistics,  // where those prove them (acid/implied_keys.h); needs `acid_runs`
+  kNone,        // the batches have none
+};
+
+// Removes rows from a selection. A column is decoded when it is asked for, and perhaps only for the
+// rows that are selected then.
+using RowFilter = std::function<absl::Status(format::ColumnSource, format::RowSelection*)>;
 
 struct ReadOptions {
   // Columns wanted, as lower-case top-level names of the rows (`row`'s fields in an ACID file), or
@@ -77,13 +93,17 @@ struct ReadOptions {
   // and the row groups, and by bloom filters. It skips, it does not filter. Bound to columns() of
   // this file; must outlive the stream.
   const format::BoundPredicate* predicate = nullptr;
+  // Likewise. The columns must have the same types in this file.
+  const std::vector<format::KeyFilter>* key_filters = nullptr;
   bool acid_runs = false;
+  KeySource keys = KeySource::kColumns;
   // Columns that a stripe stores with a small dictionary come as dictionary arrays.
   bool dictionaries = false;
   // ACID files: sees the system columns of a batch before `row` is decoded and says which of its
   // rows are wanted, as ascending ranges of positions in the batch. Rows outside of them are not
   // delivered; where all are, `row` is decoded for the wanted ranges alone.
   std::function<absl::Status(const Batch& keys, std::vector<RowRange>* wanted)> select;
+  RowFilter filter;  // may be null
 };
 
 struct ReadCounters {

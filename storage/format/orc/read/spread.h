@@ -24,9 +24,13 @@ void SpreadBits(const uint8_t* dense, const uint8_t* slots, int64_t length, uint
 // Up to 64 bits from a byte's edge; bits behind `length` are zero.
 inline uint64_t BitsFrom(const uint8_t* bits, int64_t at, int64_t length) {
   uint64_t word = 0;
-  const int64_t count = length - at < 64 ? length - at : 64;
+  const int64_t count = length - at;
+  if (count >= 64) [[likely]] {
+    std::memcpy(&word, bits + at / 8, sizeof(word));
+    return word;
+  }
   std::memcpy(&word, bits + at / 8, static_cast<size_t>(BitmapBytes(count)));
-  return count == 64 ? word : word & ((uint64_t{1} << count) - 1);
+  return word & ((uint64_t{1} << count) - 1);
 }
 
 // Moves the first `count` values to the slots that are set in `valid`, in place; the others become

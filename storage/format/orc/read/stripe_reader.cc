@@ -1,7 +1,6 @@
 #include "storage/format/orc/read/stripe_reader.h"
 
 #include <algorithm>
-#include <limits>
 #include <utility>
 
 #include <arrow/array.h>
@@ -15,9 +14,6 @@
 namespace skep::orc {
 
 namespace {
-
-// A stripe whose wanted streams lie within this many bytes is read at once.
-constexpr uint64_t kSmallStripe = 4 << 20;
 
 void CollectColumns(const PlanNode& node, std::vector<uint32_t>* out) {
   out->push_back(node.column);
@@ -42,15 +38,13 @@ absl::StatusOr<std::unique_ptr<StripeReader>> StripeReader::Open(const fs::Rando
                                                                  const ReadPlan& plan,
                                                                  size_t stripe) {
   SKEP_ASSIGN_OR_RETURN(StripeLayout layout, ReadStripeLayout(file, tail, stripe));
-  std::unique_ptr<StripeReader> reader(
+  return std::unique_ptr<StripeReader>(
       new StripeReader(plan,
                        std::make_unique<StripeSource>(file, tail, std::move(layout)),
                        static_cast<int64_t>(tail.stripes[stripe].rows)));
-  SKEP_RETURN_IF_ERROR(reader->Prepare());
-  return reader;
 }
 
-absl::Status StripeReader::Prepare() {
+absl::Status StripeReader::Start(std::span<const RowRange> ranges) {
   const Tail& tail = source_->tail();
   arrow::FieldVector fields;
   for (const PlanNode& column : plan_->columns) {
@@ -59,7 +53,8 @@ absl::Status StripeReader::Prepare() {
   schema_ = arrow::schema(std::move(fields));
   std::vector<uint32_t> wanted;
   if (plan_->is_acid) {
-    for (size_t i = 0; i < kRowField; ++i) wanted.push_back(tail.types[0].subtypes[i]);
+    for (size_t i = 0; plan_->reads_keys && i < kRowField; ++i)
+      wanted.push_back(tail.types[0].subtypes[i]);
     root_node_ = RootOf(*plan_, tail.types[0].subtypes[kRowField]);
   } else if (plan_->columns.empty()) {
     return absl::OkStatus();
@@ -68,24 +63,15 @@ absl::Status StripeReader::Prepare() {
   }
   CollectColumns(root_node_, &wanted);
 
-  std::sort(wanted.begin(), wanted.end());
-  uint64_t begin = std::numeric_limits<uint64_t>::max(), end = 0, bytes = 0;
-  for (const StreamRange& stream : source_->layout().streams) {
-    const bool is_data = stream.kind != StreamKind::kRowIndex &&
-                         stream.kind != StreamKind::kBloomFilter &&
-                         stream.kind != StreamKind::kBloomFilterUtf8;
-    if (!is_data || stream.length == 0 ||
-        !std::binary_search(wanted.begin(), wanted.end(), stream.column)) {
-      continue;
-    }
-    begin = std::min(begin, stream.offset);
-    end = std::max(end, stream.offset + stream.length);
-    bytes += stream.length;
-  }
-  if (begin < end && end - begin <= kSmallStripe && end - begin <= 2 * bytes) {
-    SKEP_RETURN_IF_ERROR(source_->Load(begin, end));
-  }
-  if (plan_->is_acid) acid_ = std::make_unique<AcidColumns>(*source_);
+  const auto rows = static_cast<double>(rows_);
+  std::vector<StripeSource::Portion> portions;
+  for (const RowRange& range : ranges)
+    portions.push_back(
+        {static_cast<double>(range.begin) / rows, static_cast<double>(range.end) / rows});
+  SKEP_RETURN_IF_ERROR(source_->WillRead(std::move(wanted), portions));
+  if (plan_->reads_keys) acid_ = std::make_unique<AcidColumns>(*source_);
+  if (plan_->root_is_struct && source_->StreamLength(root_node_.column, StreamKind::kPresent) == 0)
+    positions_.resize(plan_->columns.size());
   SKEP_ASSIGN_OR_RETURN(root_, ColumnReader::Make(*source_, root_node_));
   return absl::OkStatus();
 }
@@ -166,11 +152,10 @@ absl::StatusOr<ColumnReader::Data> StripeReader::ReadSlots(int64_t count) {
   }
 }
 
-absl::Status StripeReader::ReadRows(int64_t row, int64_t most, Batch* batch) {
-  batch->row_struct_validity = nullptr;
+absl::Status StripeReader::ReadAllColumns(int64_t row, int64_t count, Batch* batch) {
   if (root_ == nullptr) {
-    batch->length = most;
-    batch->rows = arrow::RecordBatch::Make(schema_, most, arrow::ArrayVector());
+    batch->length = count;
+    batch->rows = arrow::RecordBatch::Make(schema_, count, arrow::ArrayVector());
     return absl::OkStatus();
   }
   if (const int64_t first = GroupToSeek(next_row_, row); first >= 0) {
@@ -179,13 +164,9 @@ absl::Status StripeReader::ReadRows(int64_t row, int64_t most, Batch* batch) {
     next_row_ = first;
   }
   if (row > next_row_) SKEP_RETURN_IF_ERROR(root_->Skip(static_cast<uint64_t>(row - next_row_)));
-  SKEP_ASSIGN_OR_RETURN(const ColumnReader::Data data, ReadSlots(std::min(most, batch_rows_)));
+  SKEP_ASSIGN_OR_RETURN(const ColumnReader::Data data, ReadSlots(count));
   batch->length = data->length;
   next_row_ = row + data->length;
-  // Narrow rows may come in larger batches again.
-  if (source_->budget().left() > ReadBudget::kOfBatch / 4 * 3 && batch_rows_ < INT64_MAX / 2) {
-    batch_rows_ *= 2;
-  }
   if (plan_->is_acid) {
     batch->row_struct_validity = arrow::MakeArray(arrow::ArrayData::Make(
         arrow::struct_({}), data->length, {data->buffers[0]}, data->GetNullCount()));
@@ -197,6 +178,103 @@ absl::Status StripeReader::ReadRows(int64_t row, int64_t most, Batch* batch) {
     columns = {arrow::MakeArray(data)};
   }
   batch->rows = format::BatchWithDictionaries(schema_, data->length, std::move(columns));
+  return absl::OkStatus();
+}
+
+absl::Status StripeReader::MoveColumn(size_t column, int64_t row) {
+  ColumnReader& reader = *root_->children()[column];
+  ColumnPosition& position = positions_[column];
+  const int64_t stride = source_->tail().row_index_stride.value_or(0);
+  if (stride > 0 && row / stride > position.row / stride) {
+    if (!position.can_seek) {
+      position.can_seek =
+          ReadIndexes(*source_, plan_->columns[column], true, groups(), &indexes_) &&
+          reader.Fits(indexes_);
+    }
+    if (*position.can_seek) {
+      SKEP_RETURN_IF_ERROR(reader.Seek(indexes_, static_cast<size_t>(row / stride)));
+      position.row = row - row % stride;
+    }
+  }
+  return reader.Skip(static_cast<uint64_t>(row - std::exchange(position.row, row)));
+}
+
+// Fills `arrays` with the columns that the filter asks for, and with the others if a row passes.
+absl::Status StripeReader::FilterColumns(int64_t row,
+                                         const RowFilter& filter,
+                                         Batch* batch,
+                                         arrow::ArrayVector* arrays) {
+  const auto read = [&](size_t column) -> absl::Status {
+    if ((*arrays)[column] != nullptr) return absl::OkStatus();
+    SKEP_RETURN_IF_ERROR(MoveColumn(column, row));
+    ColumnReader& reader = *root_->children()[column];
+    reader.Save();
+    positions_[column].saved = true;
+    SKEP_ASSIGN_OR_RETURN(const auto data, reader.ReadSelected(batch->length, batch->selection));
+    (*arrays)[column] = arrow::MakeArray(data);
+    return absl::OkStatus();
+  };
+  const auto named = [&](const std::string& name) -> absl::StatusOr<std::shared_ptr<arrow::Array>> {
+    const int column = schema_->GetFieldIndex(name);
+    if (column < 0) return nullptr;
+    SKEP_RETURN_IF_ERROR(read(column));
+    return (*arrays)[column];
+  };
+  batch->selection.clear();
+  format::SelectRange(0, batch->length, &batch->selection);
+  SKEP_RETURN_IF_ERROR(filter(named, &batch->selection));
+  for (size_t column = 0; !batch->selection.empty() && column < arrays->size(); ++column)
+    SKEP_RETURN_IF_ERROR(read(column));
+  return absl::OkStatus();
+}
+
+absl::Status StripeReader::ReadFiltered(int64_t row,
+                                        int64_t count,
+                                        const RowFilter& filter,
+                                        Batch* batch) {
+  ReadBudget& budget = source_->budget();
+  budget.Start(count == 1 ? ReadBudget::kMostOfRow : ReadBudget::kOfBatch);
+  batch->length = count;
+  batch->rows = nullptr;
+  arrow::ArrayVector arrays(positions_.size());
+  absl::Status status = FilterColumns(row, filter, batch, &arrays);
+  if (status.ok()) {
+    for (ColumnPosition& position : positions_) {
+      if (std::exchange(position.saved, false)) position.row += count;
+    }
+    if (!batch->selection.empty())
+      batch->rows = format::BatchWithDictionaries(schema_, count, std::move(arrays));
+    return status;
+  }
+  if (!budget.exceeded() || count == 1) return status;
+  arrays.clear();
+  for (size_t column = 0; column < positions_.size(); ++column) {
+    if (std::exchange(positions_[column].saved, false))
+      SKEP_RETURN_IF_ERROR(root_->children()[column]->Restore());
+  }
+  batch_rows_ = std::max<int64_t>(1, count / 4);
+  return ReadFiltered(row, batch_rows_, filter, batch);
+}
+
+absl::Status StripeReader::ReadRows(int64_t row,
+                                    int64_t most,
+                                    const RowFilter& filter,
+                                    Batch* batch) {
+  const int64_t count = std::min(most, batch_rows_);
+  batch->row_struct_validity = nullptr;
+  if (filter && !positions_.empty()) {
+    SKEP_RETURN_IF_ERROR(ReadFiltered(row, count, filter, batch));
+  } else {
+    SKEP_RETURN_IF_ERROR(ReadAllColumns(row, count, batch));
+    if (filter) {
+      arrow::ArrayVector arrays = batch->rows->columns();
+      SKEP_RETURN_IF_ERROR(FilterColumns(row, filter, batch, &arrays));
+    }
+  }
+  // Narrow rows may come in larger batches again.
+  if (source_->budget().left() > ReadBudget::kOfBatch / 4 * 3 && batch_rows_ < INT64_MAX / 2) {
+    batch_rows_ *= 2;
+  }
   return absl::OkStatus();
 }
 

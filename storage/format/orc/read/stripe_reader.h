@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <span>
 #include <unordered_map>
 #include <unordered_set>
 #include <vector>
@@ -36,11 +37,13 @@ class StripeReader {
 
   const StripeSource& source() const { return *source_; }
 
+  // Must precede the reads, which should stay within `ranges`. Those ascend.
+  absl::Status Start(std::span<const RowRange> ranges);
   // The system columns of rows [row, row + count).
   absl::Status ReadKeys(int64_t row, int64_t count, bool as_runs, Batch* batch);
   // `rows`, `row_struct_validity` and `length` of the rows from `row` on: `most`, or fewer where
-  // rows are wide.
-  absl::Status ReadRows(int64_t row, int64_t most, Batch* batch);
+  // rows are wide. Either all calls or none must have a `filter`.
+  absl::Status ReadRows(int64_t row, int64_t most, const RowFilter& filter, Batch* batch);
 
   // Of one row group and column; nullptr where the stripe has no usable index.
   const ColumnStatistics* StatisticsOfGroup(uint32_t column, size_t group);
@@ -59,11 +62,18 @@ class StripeReader {
 
  private:
   StripeReader(const ReadPlan& plan, std::unique_ptr<StripeSource> source, int64_t rows);
-  absl::Status Prepare();
   size_t groups() const;
   // The first row of the row group of `row` if it lies behind `from` and can be sought, else -1.
   int64_t GroupToSeek(int64_t from, int64_t row);
   absl::StatusOr<ColumnReader::Data> ReadSlots(int64_t count);
+  absl::Status ReadAllColumns(int64_t row, int64_t count, Batch* batch);
+  // With a filter, each column has its own position, and stays behind while no row needs it.
+  absl::Status ReadFiltered(int64_t row, int64_t count, const RowFilter& filter, Batch* batch);
+  absl::Status FilterColumns(int64_t row,
+                             const RowFilter& filter,
+                             Batch* batch,
+                             arrow::ArrayVector* arrays);
+  absl::Status MoveColumn(size_t column, int64_t row);
 
   const ReadPlan* plan_;
   std::unique_ptr<StripeSource> source_;
@@ -75,6 +85,12 @@ class StripeReader {
   std::shared_ptr<arrow::Schema> schema_;
   int64_t next_key_ = 0;
   int64_t next_row_ = 0;
+  struct ColumnPosition {
+    int64_t row = 0;
+    bool saved = false;            // at the first row of the current batch
+    std::optional<bool> can_seek;  // once it is known
+  };
+  std::vector<ColumnPosition> positions_;  // empty if the columns can only be read together
   int64_t batch_rows_ = INT64_MAX;
   // Row indexes that were read: of the predicate's columns, or of all that are decoded.
   std::unordered_set<uint32_t> indexes_missing_;

@@ -69,15 +69,23 @@ class StripeSource {
   // The writer's zone. Errors: kNotSupported naming column and zone.
   absl::StatusOr<WriterZone> ZoneFor(const PlanNode& node) const;
 
-  // Reads the streams of the stripe that lie in [begin, end) of the file at once.
-  absl::Status Load(uint64_t begin, uint64_t end);
+  // Some rows of the stripe, as fractions of all.
+  struct Portion {
+    double begin = 0;
+    double end = 1;
+  };
+  // Announces the reads of the streams that are opened from now on, so that they take few requests.
+  absl::Status WillRead(std::vector<uint32_t> columns, std::span<const Portion> portions);
 
  private:
+  // Reads the streams of the stripe that lie in [begin, end) of the file at once.
+  absl::Status Load(uint64_t begin, uint64_t end);
   static uint64_t KeyOf(uint32_t column, StreamKind kind) {
     return static_cast<uint64_t>(column) << 32 | static_cast<uint32_t>(kind);
   }
 
   const fs::RandomAccessFile* file_;
+  std::unique_ptr<fs::RandomAccessFile> read_ahead_;  // of `file_`; may be null
   const Tail* tail_;
   StripeLayout layout_;
   std::unordered_map<uint64_t, size_t> streams_;  // index in layout_.streams

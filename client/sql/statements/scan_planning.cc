@@ -1,0 +1,116 @@
+#include "client/sql/statements/scan_planning.h"
+
+#include <functional>
+#include <set>
+#include <utility>
+
+#include "client/sql/statements/statistics.h"
+#include "client/table/snapshot_scan.h"
+#include "storage/base/status_macros.h"
+#include "storage/fs/caching_file_system.h"
+#include "storage/fs/location.h"
+#include "storage/table/for_each.h"
+
+namespace skep::sql {
+namespace {
+
+// Small enough to keep all threads busy, large enough that loading its deletes does not matter.
+constexpr int64_t kSplitBytes = 6 << 20;
+constexpr int64_t kMinRowBytes = 32;  // for rows that compress to almost nothing
+
+// Ignores deletes. Only the files of full-ACID tables have been opened.
+int64_t EstimateRows(const table::ScanPiece& piece) {
+  constexpr int64_t kBytesPerRow = 50;
+  if (piece.rows) return piece.rows->end - piece.rows->begin;
+  if (piece.file.tail != nullptr) return static_cast<int64_t>(piece.file.tail->rows);
+  return piece.file_size.value_or(0) / kBytesPerRow + 1;
+}
+
+// Plans one scan in three steps. The second may run on another thread.
+class ScanPlanner {
+ public:
+  ScanPlanner(Context& context, TableScan& scan) : context_(context), scan_(scan) {}
+
+  absl::Status Open() {
+    fs::FileSystem& fs = context_.environment.fs;
+    SKEP_ASSIGN_OR_RETURN(const auto core, context_.CoreOf(scan_.table));
+    if (scan_.changes) {
+      const auto time_text = std::bind_front(&Context::LocalTimeText, &context_);
+      SKEP_ASSIGN_OR_RETURN(
+          scan_.splits,
+          client::PlanChanges(
+              core, fs, scan_.table, *scan_.changes, {scan_.where, kSplitBytes, time_text}));
+      return absl::OkStatus();
+    }
+    // The files of an external table may change, and those of the past may move.
+    if (fs::IsUri(scan_.table.location) && IsTransactional(scan_.table.kind) && !scan_.as_of)
+      scan_.files = std::make_shared<fs::CachingFileSystem>(fs);
+    const auto warn = [this](const std::string& message) { warnings_.push_back(message); };
+    SKEP_ASSIGN_OR_RETURN(snapshot_,
+                          client::SnapshotScan::Open(
+                              core,
+                              scan_.files != nullptr ? *scan_.files : fs,
+                              scan_.table.name,
+                              {.where = scan_.where, .on_warning = warn, .as_of = scan_.as_of}));
+    return scan_.files != nullptr ? absl::OkStatus() : ListFiles();
+  }
+
+  absl::Status ListFiles() {
+    if (const auto snapshot = std::move(snapshot_)) {
+      SKEP_ASSIGN_OR_RETURN(scan_.splits, snapshot->PlanSplits(kSplitBytes, kMinRowBytes));
+    }
+    return absl::OkStatus();
+  }
+
+  absl::Status Finish() {
+    for (const std::string& warning : warnings_) context_.environment.warn(warning);
+    if (IsTransactional(scan_.table.kind) && !scan_.table.temporary && !scan_.changes)
+      scan_.cache = context_.settings.memory.cache();
+    std::set<std::string> partitions;
+    for (client::Split& split : scan_.splits) {
+      for (auto& [name, pieces] : split.partitions) {
+        partitions.insert(name);
+        std::erase_if(pieces, [this](const table::ScanPiece& piece) {
+          return (piece.file.dir ? piece.file.dir->max_write_id : 0) < scan_.min_write_id;
+        });
+        for (const table::ScanPiece& piece : pieces) scan_.unfiltered_rows += EstimateRows(piece);
+      }
+    }
+    scan_.partitions.assign(partitions.begin(), partitions.end());
+    scan_.estimated_rows = scan_.unfiltered_rows;
+    return scan_.as_of || scan_.changes ? absl::OkStatus() : ApplyStatistics();
+  }
+
+ private:
+  absl::Status ApplyStatistics() {
+    SKEP_ASSIGN_OR_RETURN(const std::optional<Statistics> statistics,
+                          LoadStatistics(context_, scan_.table));
+    if (!statistics || !statistics->valid || scan_.min_write_id != 0) return absl::OkStatus();
+    scan_.has_statistics = true;
+    scan_.unfiltered_rows = statistics->rows;
+    scan_.estimated_rows = statistics->EstimateRows(scan_.where);
+    return absl::OkStatus();
+  }
+
+  Context& context_;
+  TableScan& scan_;
+  std::unique_ptr<client::SnapshotScan> snapshot_;  // until its files are listed
+  std::vector<std::string> warnings_;
+};
+
+}  // namespace
+
+absl::Status PlanScans(Context& context, std::deque<TableScan>& scans) {
+  std::deque<ScanPlanner> planners;
+  std::string remote;
+  for (TableScan& scan : scans) {
+    SKEP_RETURN_IF_ERROR(planners.emplace_back(context, scan).Open());
+    if (scan.files != nullptr) remote = scan.table.location;
+  }
+  SKEP_RETURN_IF_ERROR(table::ForEachRequest(
+      remote, planners.size(), [&](size_t i) { return planners[i].ListFiles(); }));
+  for (ScanPlanner& planner : planners) SKEP_RETURN_IF_ERROR(planner.Finish());
+  return absl::OkStatus();
+}
+
+}  // namespace skep::sql

@@ -1,0 +1,113 @@
+"""The keys of a join reach the scan of its other side, and large joins run in shares. Neither changes a row."""
+
+import random
+import re
+
+from harness import json_lines
+from sql_harness import SqlTest
+from test_scans import COLUMNS, random_row
+
+KEYS = ["k", "t", "d", "w", "s", "c", "day", "at", "p", "b"]
+SOURCES = ["t", "t", "(SELECT * FROM t WHERE t > 100)", "(SELECT * FROM t UNION ALL SELECT * FROM few)",
+           "(SELECT * FROM t ORDER BY k LIMIT 20000)", "(SELECT t.* FROM t LEFT JOIN few ON t.k = few.k)",
+           "(SELECT t.* FROM t FULL JOIN few ON t.k = few.k)", "(SELECT t.* FROM t RIGHT JOIN few ON t.t = few.t)"]
+JOINS = ["{a} JOIN {x} ON {on}", "{a} JOIN {x} ON {on}", "{a} LEFT JOIN {x} ON {on}", "{x} LEFT JOIN {a} ON {on}",
+         "{a} FULL JOIN {x} ON {on}", "{a} LEFT SEMI JOIN {x} ON {on}", "{a} WHERE NOT EXISTS (SELECT 1 FROM {x} WHERE {on})"]
+DIGEST = "count(*), sum(a.k), sum(hash(a.d, a.w, a.s, a.c, a.day, a.at))"
+
+
+def random_join(dice):
+    """A query, and the same with keys that cannot be traced to a scan."""
+    pairs = [dice.choice([(key, key) for key in KEYS[:-2]] + [("t", "k"), ("k", "t"), ("d", "t"), ("s", "c")])]
+    pairs += [(key, key) for key in dice.sample(KEYS, dice.randrange(2))]
+    equals = dice.choice(["=", "=", "<=>"])
+    few = f"(SELECT * FROM few WHERE {dice.choice(['true', 'true', 'k % 9 = 1', 'p = 1', 'k = -1', 's IS NULL'])}) x"
+    forms = [f"SELECT {DIGEST} FROM {join};" for join in JOINS]
+    forms += ["SELECT count(*), sum(k) FROM {x} WHERE " + word + " (SELECT 1 FROM {a} WHERE {on});" for word in ("EXISTS", "NOT EXISTS")]
+    form, source = dice.choice(forms), dice.choice(SOURCES) + " a"
+    return [form.format(a=source, x=few, on=" AND ".join(f"{key.format(left)} {equals} x.{right}" for left, right in pairs))
+            for key in ("a.{}", "if(a.k = -5, NULL, a.{})")]
+
+
+class JoinKeys(SqlTest):
+    def fill(self, rows):
+        dice = random.Random(1)
+        for table, keys in (("t", range(rows)), ("few", [*range(20), *dice.sample(range(20, rows + 500), 100)])):
+            self.sql(f"CREATE TABLE {table} ({COLUMNS}) PARTITIONED BY (p INT) TBLPROPERTIES ('orc.row.index.stride'='1000')")
+            self.ctl("ingest", f"{self.database}.{table}", stdin=json_lines([random_row(dice, key) for key in keys]))
+        self.sql("DELETE FROM t WHERE k % 97 = 3 AND p = 0")
+
+    def test_generated_joins_give_the_rows_that_duckdb_alone_gives(self):
+        self.fill(36_000)
+        dice = random.Random(2)
+        queries, plain = zip(*(random_join(dice) for _ in range(70)))
+        self.assertGreater(len(re.findall(r"passed_to_scan", self.explain("EXPLAIN ".join(queries)))), 20)
+        expected = self.sql("SET skep.cache.size = 0;" + "".join(plain))
+        for size in ("0", "1GB"):
+            rows = self.sql(f"SET skep.cache.size = {size};" + "".join(queries))
+            self.assertEqual(list(zip(queries, rows)), list(zip(queries, expected)))
+
+    def test_joins_in_shares_give_the_rows_of_whole_ones(self):
+        self.fill(2000)
+        dice = random.Random(3)
+        queries = [random_join(dice)[0] for _ in range(30)]
+        queries.append("SELECT count(*) FROM t WHERE s NOT IN (SELECT s FROM few);")
+        expected = self.sql("".join(queries))
+        for table in ("t", "few"):
+            self.sql(f"ALTER TABLE {table} UPDATE STATISTICS SET ('numRows'='20000000')")
+        limit = "SET skep.memory.limit = 200MiB; SET skep.threads = 2;"
+        self.assertIn("UNION", str(self.sql(limit + "EXPLAIN SELECT * FROM t JOIN few ON t.k = few.k")))
+        self.assertEqual(list(zip(queries, self.sql(limit + "".join(queries)))), list(zip(queries, expected)))
+
+    def test_consecutive_and_repeated_keys_up_to_the_end_of_their_type(self):
+        for kind, end in (("INT", 2**31), ("BIGINT", 2**63)):
+            self.sql(f"DROP TABLE IF EXISTS t; CREATE TABLE t (k {kind})")
+            self.ctl("ingest", f"{self.database}.t", stdin=json_lines([{"k": key} for key in range(end - 100, end)]))
+            for offsets in ([3, 2, 1], [4, 3, 2], [4, 4, 2]):
+                keys = [end - offset for offset in offsets]
+                query = f"SELECT t.k FROM t JOIN (SELECT explode(array{tuple(keys)}) k) x ON t.k = x.k ORDER BY t.k"
+                self.assertEqual(self.sql(query), [[key] for key in keys])
+
+    def damage_values(self, directory):
+        """Leaves the first and the last stripes readable."""
+        (file,) = (self.home / f"warehouse/{self.database}.db/{directory}").glob("delta*/bucket*")
+        data = file.read_bytes()
+        third = len(data) // 3
+        file.write_bytes(data[:third] + bytes(third) + data[2 * third:])
+
+    def test_changes_by_key_read_only_the_stripes_that_can_hold_them(self):
+        dice = random.Random(4)
+        for kind, form in (("BIGINT", "{}"), ("STRING", "key {:06}"), ("DECIMAL(38,0)", "{}")):
+            with self.subTest(kind):
+                self.sql(f"DROP TABLE IF EXISTS c; CREATE TABLE c (k {kind})")
+                table = f"t{next(self.names)}"
+                self.sql(f"CREATE TABLE {table} (k {kind}, v BIGINT) TBLPROPERTIES ('orc.stripe.size'='65536')")
+                rows = "".join(f"{form.format(key)},{dice.getrandbits(60)}\n" for key in range(100_000))
+                self.ctl("ingest", f"{self.database}.{table}", stdin="k,v\n" + rows)
+                self.damage_values(table)
+                first, last = form.format(3), form.format(99_990)
+                self.ctl("ingest", f"{self.database}.{table}", "--merge-on", "k", stdin=f"k,v\n{first},1\n{last},2\n")
+                self.assertEqual(self.sql(f"""
+                    INSERT INTO c VALUES ('{first}'), ('{last}'), (NULL);
+                    MERGE INTO {table} t USING c ON t.k = c.k WHEN MATCHED THEN UPDATE SET v = v + 10
+                        WHEN NOT MATCHED THEN INSERT VALUES (c.k, 0);
+                    UPDATE {table} SET v = v + 100 WHERE k IN (SELECT k FROM c);
+                    SELECT v FROM {table} JOIN c USING (k) ORDER BY v;
+                    DELETE FROM {table} WHERE k IN (SELECT k FROM c);
+                    SELECT count(*) FROM {table}"""), [[111], [112], [99_999]])
+                self.refused("CORRUPT_FILE", f"SELECT max(k) FROM {table}")
+
+    def test_a_join_reads_only_the_partitions_of_its_keys(self):
+        dice = random.Random(5)
+        self.sql("CREATE TABLE t (v DOUBLE) PARTITIONED BY (p STRING); CREATE TABLE c AS SELECT explode(array('a', 'c')) p")
+        self.ctl("ingest", f"{self.database}.t", stdin=json_lines([{"v": dice.random(), "p": p} for p in "abc" * 3000]))
+        self.damage_values("t/p=b")
+        self.assertEqual(self.sql("SELECT count(v) FROM t JOIN c ON t.p = c.p"), [[6000]])
+        self.refused("CORRUPT_FILE", "SELECT sum(v) FROM t")
+
+    def test_estimates_follow_the_range_of_the_files(self):
+        self.sql("CREATE TABLE t (k INT)")
+        self.ctl("ingest", f"{self.database}.t", stdin=json_lines([{"k": key} for key in range(10_000)]))
+        estimates = [int(re.findall(r"Cardinality: (\d+)", self.explain(f"SELECT * FROM t WHERE k < {end}"))[0]) for end in (10, 9000)]
+        self.assertLess(estimates[0], 500)
+        self.assertGreater(estimates[1], 8000)
