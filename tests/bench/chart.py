@@ -13,6 +13,7 @@ LINES = [
     "compaction of small deltas / cp + sync",
     "filtered aggregate / DuckDB on Parquet",
     "the same from the cache / DuckDB on Parquet",
+    "TPC-DS / DuckDB on Parquet",
     "TPC-H / DuckDB on Parquet",
     "TPC-H from the cache / DuckDB on Parquet",
     "MERGE of 1% / deltalake",

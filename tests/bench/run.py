@@ -31,7 +31,7 @@ def commands(options: argparse.Namespace) -> dict[str, list[object]]:
     return {
         "compact": script("cli/compact", *hive(options.hive_compact)),
         "sql": script("cli/sql", *hive(options.hive_run)),
-        "tpch": script("cli/tpch"),
+        **{name: script(f"cli/{name}") for name in ("tpch", "tpcds", "distant", "keyed", "spill")},
         "past": script("cli/past"),
         "ingest": script("cli/ingest"),
         "kafka": script("cli/kafka"),

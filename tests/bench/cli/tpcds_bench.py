@@ -1,0 +1,52 @@
+#!/usr/bin/env python3
+"""Times the 99 queries of TPC-DS on ACID tables, against DuckDB on Parquet files of the same rows.
+
+DuckDB's extension generates the rows and the queries. Both sides use zstd. This is not an audited TPC-DS result. Needs the
+packages of tests/bench/cli/requirements.txt.
+"""
+
+import argparse
+from pathlib import Path
+
+import duckdb
+from bench_support import daemon, fetch, peak_mib
+from query_suite import check_answers, compare_speed, create_table, in_hive_sql, load_extension
+
+
+def generate(directory: Path, scale: str) -> None:
+    directory.mkdir()
+    duckdb.sql(f"ATTACH '{directory}/rows.db' AS made; CALL dsdgen(sf = {scale}, catalog = 'made')").fetchall()
+    for (table,) in fetch("SHOW TABLES FROM made"):
+        duckdb.sql(f"COPY made.{table} TO '{directory}/{table}.parquet' (COMPRESSION zstd)")
+    duckdb.sql("DETACH made")
+    (directory / "rows.db").unlink()
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("build", type=Path)
+    parser.add_argument("--scale", default="1")
+    parser.add_argument("--data", type=Path, metavar="DIRECTORY", help="keeps the generated files for later runs")
+    parser.add_argument("--limit", metavar="SIZE", help="measures the peak memory under this limit, instead of the speed")
+    options = parser.parse_args()
+    duckdb.sql("SET enable_progress_bar = false")
+    load_extension("tpcds")
+    queries = [str(query) for (query,) in fetch("SELECT query FROM tpcds_queries() ORDER BY query_nr")]
+    with daemon(options.build) as (skepctl, home):
+        data = options.data or home / "generated"
+        if not data.exists():
+            generate(data, options.scale)
+        for file in data.glob("*.parquet"):
+            create_table(skepctl, file.stem, file)
+            duckdb.sql(f"CREATE VIEW {file.stem} AS FROM '{file}'")
+        settings = f"SET skep.memory.limit = {options.limit};" if options.limit else ""
+        check_answers(skepctl, queries, settings)
+        if options.limit:
+            (home / "all.sql").write_text(settings + "".join(map(in_hive_sql, queries)))
+            print(f"peak memory: {peak_mib([*skepctl, 'sql', '-q', '-f', str(home / 'all.sql')]):.0f} MiB")
+        else:
+            compare_speed(skepctl, "TPC-DS", queries)
+
+
+if __name__ == "__main__":
+    main()
