@@ -5,6 +5,7 @@ TMPDIR needs room for about three times the data. Needs the packages of tests/be
 """
 
 import argparse
+import subprocess
 import time
 from pathlib import Path
 
@@ -28,6 +29,7 @@ def main() -> None:
     parser.add_argument("build", type=Path)
     parser.add_argument("--limit", type=int, default=512, help="the memory limit in MiB")
     parser.add_argument("--times", type=int, default=20, help="the size of the data, in limits")
+    parser.add_argument("--only", nargs="+", choices=QUERIES, default=list(QUERIES))
     options = parser.parse_args()
     duckdb.sql("SET enable_progress_bar = false")
     rows = (options.times * options.limit << 20) // ROW_BYTES
@@ -35,10 +37,14 @@ def main() -> None:
         duckdb.sql(f"""COPY (SELECT range * 2654435761 % 4294967296 AS id, 1000 + range % 9000 || repeat('x', {NOTE_BYTES - 4}) AS note
                              FROM range({rows})) TO '{home}/rows.parquet'""")
         create_table(skepctl, "t", home / "rows.parquet")
-        for name, query in QUERIES.items():
+        for name in options.only:
             start = time.perf_counter()
-            script = f"SET skep.memory.limit = {options.limit}MiB; CREATE TABLE of_{name} AS {query}"
-            peak = peak_mib([*skepctl, "sql", "-q", script])
+            script = f"SET skep.memory.limit = {options.limit}MiB; CREATE TABLE of_{name} AS {QUERIES[name]}"
+            try:
+                peak = peak_mib([*skepctl, "sql", "-q", script])
+            except subprocess.CalledProcessError:
+                print(f"{name:10} {rows:,} rows: failed", flush=True)
+                continue
             print(f"{name:10} {rows:,} rows: peak {peak:.0f} MiB, {peak / options.limit:.2f} of the limit, "
                   f"{time.perf_counter() - start:.0f} s", flush=True)
             assert int(run(skepctl, "sql", "-q", "-o", "hive", f"SELECT n FROM of_{name}")) == rows, "rows were lost or doubled"
