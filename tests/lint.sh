@@ -87,8 +87,9 @@ if ((${#cpp[@]})); then
   write_compile_flags
   export work
   export -f tidy_batch
-  # One batch for each top-level directory.
-  printf '%s\n' "${cpp[@]}" | awk -F/ '{ batch[$1] = batch[$1] " " $0 } END { for (key in batch) print batch[key] }' |
+  # One batch for each top-level directory, and one for the code that uses DuckDB's names, which collide with Skep's.
+  printf '%s\n' "${cpp[@]}" |
+    awk -F/ '{ key = $1 ($3 == "extension"); batch[key] = batch[key] " " $0 } END { for (key in batch) print batch[key] }' |
     GLIBC_TUNABLES=glibc.malloc.hugetlb=1 xargs -L 1 -P "${JOBS:-$(nproc)}" bash -c 'tidy_batch "$@"' tidy || failed=1
 fi
 ((failed == 0))
