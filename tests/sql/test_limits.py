@@ -42,6 +42,7 @@ class LimitTest(SqlTest):
             with self.subTest(pattern):
                 self.assertEqual(self.sql(f"SELECT {nested(pattern, 25)} FROM t WHERE k = 1"), [[1]])
         self.assertEqual(self.sql(chain("SELECT k FROM @ UNION SELECT k FROM @", 30)), [[1]])
+        self.assertEqual(self.sql(chain("SELECT a.k FROM @ a JOIN @ b ON a.k = b.k WHERE rand() < 2", 40)), [[1]])
 
     def test_limits(self):
         cases = [

@@ -17,14 +17,16 @@ namespace {
 
 // Whether it aggregates or removes duplicates, and so is likely to return far less than it reads.
 bool ReducesRows(const Source& source) {
-  if (!source.query) return std::ranges::any_of(source.inputs, ReducesRows);
+  // Following other WITH names could take exponential time.
+  const auto reduces = [](const Source& part) { return !part.uses && ReducesRows(part); };
+  if (!source.query) return std::ranges::any_of(source.inputs, reduces);
   const Query& query = *source.query;
   if (query.kind == Query::Kind::kSetOperation) return query.set_operator != "UNION ALL";
   const auto is_aggregate = [](const SelectItem& item) {
     return KindOfCall(item.value) == FunctionKind::kAggregate && !item.value.window;
   };
   return query.distinct || !query.group_by.empty() ||
-         std::ranges::any_of(query.items, is_aggregate) || (query.from && ReducesRows(*query.from));
+         std::ranges::any_of(query.items, is_aggregate) || (query.from && reduces(*query.from));
 }
 
 }  // namespace
