@@ -74,8 +74,10 @@ void WriteQueue::Count(int64_t rows, const client::MergeResult& merged) {
 }
 
 absl::Status WriteQueue::Write(ParsedRows parsed) {
-  const int64_t bytes = arrow::util::ReferencedBufferSize(*parsed.rows)
-                            .ValueOr(arrow::util::TotalBufferSize(*parsed.rows));
+  // The rows may be a slice of a larger batch.
+  const int64_t bytes = arrow::util::ReferencedBufferSize(*parsed.rows).ValueOrElse([&] {
+    return arrow::util::TotalBufferSize(*parsed.rows);
+  });
   return Post(std::move(parsed), bytes);
 }
 
