@@ -132,6 +132,7 @@ absl::StatusOr<MergeTotals> MergePiece(fs::FileSystem& fs,
   int64_t row_bytes = 1;
   for (const auto& [file, part] : piece.rewrites) {
     inputs.push_back({file->source, part.rows, part.first});
+    if (file->worth_cutting) inputs.back().stored_as = options.orc.compression;
     row_bytes = std::max(row_bytes, file->row_bytes);
   }
   EventMerge rows(

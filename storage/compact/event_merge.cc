@@ -12,6 +12,7 @@
 #include "storage/base/text.h"
 #include "storage/compact/survey.h"
 #include "storage/model/errors.h"
+#include "storage/table/source_errors.h"
 
 namespace skep::compact {
 
@@ -65,8 +66,12 @@ class EventMerge::Cursor {
  public:
   Cursor(table::SourceFile file,
          std::unique_ptr<table::SourceReader> reader,
-         std::optional<table::ColumnMapping> mapping)
-      : file_(std::move(file)), reader_(std::move(reader)), mapping_(std::move(mapping)) {}
+         std::optional<table::ColumnMapping> mapping,
+         orc::StoredRows stored)
+      : file_(std::move(file)),
+        reader_(std::move(reader)),
+        mapping_(std::move(mapping)),
+        stored_(std::move(stored)) {}
 
   // False at the end. Skips batches without rows.
   absl::StatusOr<bool> NextBatch() {
@@ -102,6 +107,8 @@ class EventMerge::Cursor {
 
   const table::SourceFile& file() const { return file_; }
   const std::shared_ptr<arrow::RecordBatch>& rows() const { return rows_; }
+  const orc::StoredRows* stored() const { return stored_.file != nullptr ? &stored_ : nullptr; }
+  int64_t first_row() const { return events_->first_row; }
   int64_t at() const { return at_; }
   int64_t length() const { return events_->length; }
 
@@ -113,6 +120,7 @@ class EventMerge::Cursor {
   const table::SourceFile file_;
   const std::unique_ptr<table::SourceReader> reader_;
   const std::optional<table::ColumnMapping> mapping_;
+  const orc::StoredRows stored_;
   std::unique_ptr<orc::Batch> events_;  // its runs are used up from the front
   size_t next_run_ = 0;
   std::shared_ptr<arrow::RecordBatch> rows_;
@@ -141,8 +149,12 @@ absl::StatusOr<std::unique_ptr<EventMerge::Cursor>> EventMerge::Open(Input input
                                 .acid_runs = true,
                                 .keys = orc::KeySource::kStatistics};
   std::optional<table::ColumnMapping> mapping;
-  if (options_.kind == EventKind::kInserts && !options_.columns.empty()) {
-    SKEP_RETURN_IF_ERROR(LoadTail(fs_, &file));
+  const bool has_rows = options_.kind == EventKind::kInserts && !options_.columns.empty();
+  if (has_rows) SKEP_RETURN_IF_ERROR(LoadTail(fs_, &file));
+  const auto stays_encoded = [&](const orc::Tail& tail) {
+    return input.stored_as && orc::CanAppendStored(tail, options_.columns, *input.stored_as);
+  };
+  if (has_rows && !stays_encoded(*file.tail)) {
     SKEP_ASSIGN_OR_RETURN(mapping,
                           table::ColumnMapping::Make(table::ColumnsOfTail(*file.tail),
                                                      options_.columns,
@@ -155,7 +167,14 @@ absl::StatusOr<std::unique_ptr<EventMerge::Cursor>> EventMerge::Open(Input input
                                           .time_defaults = options_.time_defaults,
                                           .tail = file.tail};
   SKEP_ASSIGN_OR_RETURN(auto reader, table::OpenSource(fs_, file, reader_options, read_options));
-  auto cursor = std::make_unique<Cursor>(file, std::move(reader), std::move(mapping));
+  orc::StoredRows stored;
+  if (has_rows && !mapping) {
+    if (!stays_encoded(reader->tail()))
+      return table::CorruptError(file.path, "changed while it was being read");
+    stored = {reader->file(), input.rows ? input.rows->end : INT64_MAX, options_.batch_rows};
+  }
+  auto cursor = std::make_unique<Cursor>(
+      std::move(file), std::move(reader), std::move(mapping), std::move(stored));
   SKEP_ASSIGN_OR_RETURN(const bool any, cursor->NextBatch());
   if (!any) return std::unique_ptr<Cursor>();
   events_read_ += cursor->length();
@@ -231,7 +250,13 @@ absl::StatusOr<std::optional<EventRun>> EventMerge::Next() {
   const int64_t begin = current_->at();
   current_->TakeBefore(limit, &ids_);
   last_path_ = current_->file().path;
-  return EventRun{&current_->file(), ids_, current_->rows(), begin, current_->at()};
+  return EventRun{&current_->file(),
+                  ids_,
+                  current_->rows(),
+                  begin,
+                  current_->at(),
+                  current_->stored(),
+                  current_->first_row()};
 }
 
 }  // namespace skep::compact

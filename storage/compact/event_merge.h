@@ -16,6 +16,7 @@
 
 #include "storage/format/orc/read/reader.h"
 #include "storage/format/orc/tail.h"
+#include "storage/format/orc/write/writer.h"
 #include "storage/fs/file_system.h"
 #include "storage/model/hive_type.h"
 #include "storage/table/column_mapping.h"
@@ -35,6 +36,9 @@ struct EventRun {
       rows;           // of the whole batch, in the table's columns; null for deletes
   int64_t begin = 0;  // events [begin, end) of the batch
   int64_t end = 0;
+  // Instead of `rows`: their file, and the position of the batch in it.
+  const orc::StoredRows* stored = nullptr;
+  int64_t first_row = 0;
 };
 
 enum class EventKind { kInserts, kDeletes };
@@ -56,6 +60,8 @@ class EventMerge {
     table::SourceFile file;
     std::optional<orc::RowRange> rows;  // nullopt: all
     orc::AcidKey lowest;                // no event of these rows is below it
+    // If set, rows that a writer with this codec can take as they are stored are not decoded.
+    std::optional<orc::Compression> stored_as = {};
   };
 
   // `fs` must outlive the merge.

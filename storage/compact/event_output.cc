@@ -44,6 +44,7 @@ void EventOutput::TakeEvents(const EventRun& run, const std::vector<table::RowRu
 }
 
 absl::Status EventOutput::Add(const EventRun& run, const std::vector<table::RowRun>& kept) {
+  if (run.stored != nullptr) return AddStored(run, kept);
   if (!kept.empty()) {
     TakeEvents(run, kept);
     if (kind_ == EventKind::kInserts) {
@@ -57,6 +58,16 @@ absl::Status EventOutput::Add(const EventRun& run, const std::vector<table::RowR
     return absl::OkStatus();
   }
   return Flush();
+}
+
+absl::Status EventOutput::AddStored(const EventRun& run, const std::vector<table::RowRun>& kept) {
+  SKEP_RETURN_IF_ERROR(Flush());
+  TakeEvents(run, kept);
+  std::vector<orc::RowRange> rows;
+  rows.reserve(kept.size());
+  for (const auto& [first, length] : kept)
+    rows.push_back({run.first_row + first, run.first_row + first + length});
+  return writer_->AppendStored(std::exchange(buffer_, {}), *run.stored, std::move(rows));
 }
 
 absl::StatusOr<std::shared_ptr<arrow::RecordBatch>> EventOutput::JoinRows() {

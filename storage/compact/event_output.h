@@ -38,6 +38,7 @@ class EventOutput {
 
  private:
   void TakeEvents(const EventRun& run, const std::vector<table::RowRun>& kept);
+  absl::Status AddStored(const EventRun& run, const std::vector<table::RowRun>& kept);
   absl::Status Flush();
   absl::StatusOr<std::shared_ptr<arrow::RecordBatch>> JoinRows();
 

@@ -69,6 +69,7 @@ class StripeJudge {
     if (type == CompactionType::kMajor) SKEP_RETURN_IF_ERROR(MarkDeleted(poll));
     for (SurveyedFile& file : bucket_.inserts) SKEP_RETURN_IF_ERROR(CheckFormat(&file, poll));
     MarkSmall();
+    if (type != CompactionType::kRebalance) MarkWorthCutting(type);
     return absl::OkStatus();
   }
 
@@ -88,7 +89,10 @@ class StripeJudge {
     SurveyedStripe* furthest = nullptr;
     for (SurveyedStripe* stripe : sorted_) {
       if (furthest != nullptr && stripe->first() <= furthest->last()) {
-        for (auto* both : {furthest, stripe}) Rewrite(both, "its row ids overlap another stripe's");
+        for (auto* both : {furthest, stripe}) {
+          both->interleaved = true;
+          Rewrite(both, "its row ids overlap another stripe's");
+        }
       }
       if (furthest == nullptr || furthest->last() < stripe->last()) furthest = stripe;
     }
@@ -100,6 +104,19 @@ class StripeJudge {
     for (size_t i = 1; i < sorted_.size(); ++i) {
       if (!mergeable(i - 1) || !mergeable(i)) continue;
       for (const size_t both : {i - 1, i}) Rewrite(sorted_[both], "it is small");
+    }
+  }
+
+  // Cutting pays where rows come in long stretches. The short runs of tiny stripes would also stay.
+  void MarkWorthCutting(CompactionType type) {
+    constexpr int64_t kMinRowsPerDelete = 12, kMinRowsPerStripe = 500;
+    int64_t rows = 0, deletes = 0;
+    for (const SurveyedFile& file : bucket_.inserts) rows += file.valid.count;
+    for (const SurveyedFile& file : bucket_.deletes) deletes += file.valid.count;
+    if (type == CompactionType::kMajor && deletes * kMinRowsPerDelete > rows) return;
+    for (SurveyedFile& file : bucket_.inserts) {
+      file.worth_cutting = file.valid.count >= kMinRowsPerStripe * std::ssize(file.stripes) &&
+                           std::ranges::none_of(file.stripes, &SurveyedStripe::interleaved);
     }
   }
 

@@ -29,6 +29,7 @@ struct SurveyedStripe {
   int64_t bytes = 0;
   std::vector<StripeSlice> slices;  // never empty
   std::string why_rewritten;        // empty while nothing speaks against copying it
+  bool interleaved = false;         // with another stripe's row ids
 
   const orc::AcidKey& first() const { return slices.front().first; }
   const orc::AcidKey& last() const { return slices.back().last; }
@@ -42,6 +43,7 @@ struct SurveyedFile {
   int64_t invalid = 0;
   int64_t row_bytes = 1;                                  // estimated size of a decoded row
   std::optional<fs::ExpectedContents> own_contents = {};  // if the file has Skep's checksums
+  bool worth_cutting = false;  // its rewritten rows should keep their encoding
 };
 
 // `write_ids` is in a reader's form. Errors: those of KeyCursor.

@@ -50,6 +50,7 @@ class CheckedReader final : public SourceReader {
     return absl::OkStatus();
   }
 
+  const std::shared_ptr<orc::Reader>& file() const override { return reader_; }
   const orc::Tail& tail() const override { return reader_->tail(); }
   const std::vector<Column>& columns() const override { return reader_->columns(); }
   const orc::ReadCounters& counters() const override { return stream_->counters(); }
@@ -165,7 +166,7 @@ class CheckedReader final : public SourceReader {
   }
 
   const SourceFile file_;
-  const std::unique_ptr<orc::Reader> reader_;
+  const std::shared_ptr<orc::Reader> reader_;
   std::unique_ptr<orc::BatchStream> stream_;
   bool as_runs_ = false;
   bool checks_in_select_ = false;

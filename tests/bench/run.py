@@ -29,7 +29,7 @@ def commands(options: argparse.Namespace) -> dict[str, list[object]]:
         return ["--hive", path] if path else []
 
     return {
-        "compact": script("cli/compact", *hive(options.hive_compact)),
+        "compact": script("cli/compact", *hive(options.hive_compact), *(["--earlier", options.earlier] if options.earlier else [])),
         "sql": script("cli/sql", *hive(options.hive_run)),
         **{name: script(f"cli/{name}") for name in ("tpch", "tpcds", "distant", "keyed", "spill")},
         "past": script("cli/past"),

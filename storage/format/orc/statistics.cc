@@ -1,7 +1,9 @@
 #include "storage/format/orc/statistics.h"
 
+#include <mutex>
 #include <utility>
 
+#include "storage/format/orc/encoding/chunks.h"
 #include "storage/format/orc/encoding/wire_scan.h"
 
 namespace skep::orc {
@@ -74,8 +76,32 @@ ColumnStatistics FromProto(const proto::ColumnStatistics& from) {
   return to;
 }
 
-StripeStatistics::StripeStatistics(std::string metadata, size_t stripes, size_t columns)
-    : metadata_(std::move(metadata)) {
+struct StripeStatistics::Section {
+  void Decode();
+
+  Compression compression;
+  uint64_t block_size;
+  size_t stripes, columns;
+  std::string bytes;
+  std::once_flag decoded = {};
+  std::vector<std::string_view> of_stripes = {};
+};
+
+StripeStatistics::StripeStatistics(std::string_view metadata, const Tail& tail)
+    : section_(new Section{tail.compression,
+                           tail.block_size,
+                           tail.stripes.size(),
+                           tail.types.size(),
+                           std::string(metadata)}) {}
+
+std::span<const std::string_view> StripeStatistics::parts() const {
+  if (section_ == nullptr) return {};
+  std::call_once(section_->decoded, &Section::Decode, section_.get());
+  return section_->of_stripes;
+}
+
+void StripeStatistics::Section::Decode() {
+  bytes = DecodeSection(compression, block_size, bytes, DecodedLimit(bytes.size())).value_or("");
   constexpr uint32_t kOfStripes = 1, kOfColumns = 1;  // the fields of Metadata, StripeStatistics
   const auto has_columns = [&](std::string_view stripe) {
     FieldReader fields(stripe);
@@ -88,26 +114,24 @@ StripeStatistics::StripeStatistics(std::string metadata, size_t stripes, size_t 
       if (field.number == kOfColumns) ++found;
     }
   };
-  FieldReader fields(metadata_);
+  FieldReader fields(bytes);
   FieldReader::Field field;
-  std::vector<Part> parts;
+  std::vector<std::string_view> parts;
   while (true) {
     const absl::StatusOr<bool> more = fields.Next(&field);
     if (!more.ok()) return;
     if (!*more) break;
     if (field.number != kOfStripes) continue;
     if (parts.size() == stripes || !field.has_bytes || !has_columns(field.bytes)) return;
-    parts.push_back(
-        {static_cast<size_t>(field.bytes.data() - metadata_.data()), field.bytes.size()});
+    parts.push_back(field.bytes);
   }
-  if (parts.size() == stripes) parts_ = std::move(parts);
+  if (parts.size() == stripes) of_stripes = std::move(parts);
 }
 
 std::vector<ColumnStatistics> StripeStatistics::Of(size_t stripe) const {
   std::vector<ColumnStatistics> columns;
-  if (stripe >= parts_.size()) return columns;
-  const std::string_view bytes =
-      std::string_view(metadata_).substr(parts_[stripe].begin, parts_[stripe].length);
+  if (stripe >= parts().size()) return columns;
+  const std::string_view bytes = parts()[stripe];
   size_t memory = MemoryFor(bytes.size());
   const auto statistics = ParseWithin<proto::StripeStatistics>(bytes, &memory);
   if (!statistics.ok()) return columns;

@@ -194,10 +194,11 @@ absl::Status TakeFooter(const std::string& path,
   }
   absl::StatusOr<std::vector<TypeNode>> types = ParseTypes(footer);
   if (types.ok() && !types->empty()) {
-    out->types = *types;
+    out->types.swap(*types);
     out->root = TreeOf(out->types, 0);
   }
   if (footer.statistics_size() == static_cast<int>(out->types.size())) {
+    out->file_statistics.reserve(out->types.size());
     for (const proto::ColumnStatistics& statistics : footer.statistics()) {
       out->file_statistics.push_back(FromProto(statistics));
     }
@@ -213,7 +214,7 @@ absl::Status TakeFooter(const std::string& path,
     return CorruptFile(path, "footer of " + std::to_string(out->rows) + " rows", body);
   }
   if (!types.ok()) return AtFile(types.status(), path, body);
-  if (types->empty()) return CorruptFile(path, "footer without types", body);
+  if (out->types.empty()) return CorruptFile(path, "footer without types", body);
   return absl::OkStatus();
 }
 
@@ -221,8 +222,8 @@ absl::StatusOr<proto::Footer> ParseFooter(std::string_view section, const Tail& 
   SKEP_ASSIGN_OR_RETURN(
       const std::string bytes,
       DecodeSection(tail.compression, tail.block_size, section, DecodedLimit(section.size())));
-  size_t memory = kLeastMemory + MemoryFor(section.size());
-  return ParseWithin<proto::Footer>(bytes, &memory);
+  const size_t memory = kLeastMemory + MemoryFor(section.size());
+  return ParseWithin<proto::Footer>(bytes, memory);
 }
 
 // `bytes` run from the metadata to the end of the file.
@@ -237,15 +238,6 @@ bool IsIcebergCopy(const proto::Footer& footer) {
   return std::ranges::any_of(footer.types(), [](const proto::Type& type) {
     return std::ranges::count(type.attributes(), "iceberg.id", &proto::UserMetadataItem::name) > 0;
   });
-}
-
-void TakeStripeStatistics(std::string_view section, Tail* out) {
-  if (section.empty() || out->stripes.empty()) return;
-  absl::StatusOr<std::string> bytes =
-      DecodeSection(out->compression, out->block_size, section, DecodedLimit(section.size()));
-  if (!bytes.ok()) return;
-  out->stripe_statistics =
-      StripeStatistics(*std::move(bytes), out->stripes.size(), out->types.size());
 }
 
 }  // namespace
@@ -349,7 +341,7 @@ absl::Status ReadTailAsFar(const fs::RandomAccessFile& file, int64_t length, Tai
     return ChecksumMismatch(path, "its footer");
   }
   SKEP_RETURN_IF_ERROR(taken);
-  TakeStripeStatistics(tail.Slice(metadata_at, ps.metadata_length()), &out);
+  out.stripe_statistics = StripeStatistics(tail.Slice(metadata_at, ps.metadata_length()), out);
   return absl::OkStatus();
 }
 

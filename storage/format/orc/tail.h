@@ -5,7 +5,9 @@
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -74,25 +76,28 @@ struct ColumnStatistics {
   std::string raw;  // the serialised message as found: copied where statistics are carried over
 };
 
+struct Tail;
+
 // Statistics of the stripes. They stay as the file has them until somebody asks: spelt out, those
 // of many stripes and columns take more memory than all else that is known of a file. Immutable.
 class StripeStatistics {
  public:
   StripeStatistics() = default;  // of a file without any
-  // `metadata` is the section, decompressed. Nothing is there where it does not fit the stripes and
+  // `metadata` is the section as stored. Nothing is there where it does not fit the stripes and
   // columns: statistics help to skip, and damage to them means that there are none.
-  StripeStatistics(std::string metadata, size_t stripes, size_t columns);
+  StripeStatistics(std::string_view metadata, const Tail& tail);
 
-  bool empty() const { return parts_.empty(); }
+  bool empty() const { return parts().empty(); }
   // By column id; empty where the stripe has none.
   std::vector<ColumnStatistics> Of(size_t stripe) const;
 
  private:
-  struct Part {
-    size_t begin = 0, length = 0;
-  };
-  std::string metadata_;
-  std::vector<Part> parts_;  // by stripe
+  struct Section;
+
+  // By stripe. The first call decompresses them.
+  std::span<const std::string_view> parts() const;
+
+  std::shared_ptr<Section> section_;
 };
 
 struct Tail {

@@ -10,13 +10,13 @@
 #include <absl/time/time.h>
 
 #include "storage/base/text.h"
+#include "storage/format/orc/encoding/time_code.h"
 #include "storage/model/errors.h"
 
 namespace skep::orc {
 
 namespace {
 
-constexpr int64_t kBaseWall = 1420070400;  // 2015-01-01 00:00:00
 constexpr int64_t kFirstTransition =
     -2208988800;  // 1900-01-01: before it Java knows the standard offset only
 
@@ -155,8 +155,8 @@ int64_t WriterZone::OffsetAt(int64_t instant) const {
 
 int64_t WriterZone::base() const {
   // Twice, because the offset is asked for by instant: the first guess is off by the offset itself.
-  const int64_t guess = kBaseWall - OffsetAt(kBaseWall);
-  return kBaseWall - OffsetAt(guess);
+  const int64_t guess = kUtcBase - OffsetAt(kUtcBase);
+  return kUtcBase - OffsetAt(guess);
 }
 
 int64_t WriterZone::ToWall(int64_t instant) const { return instant + OffsetAt(instant); }

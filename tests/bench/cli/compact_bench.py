@@ -5,6 +5,7 @@ Needs the packages of tests/bench/cli/requirements.txt.
 """
 
 import argparse
+import contextlib
 import json
 import shutil
 from dataclasses import dataclass
@@ -25,6 +26,13 @@ class Table:
     rows: int
     deltas: int
     deletes: bool = False
+
+
+@dataclass
+class Round:
+    copying: float
+    compacting: float
+    size: int
 
 
 def make_table(skepctl: list[str], home: Path, table: Table) -> Path:
@@ -48,24 +56,35 @@ def copy_and_sync(source: Path, target: Path) -> None:
     run(["sync", "-f"], target)
 
 
-def measure(skepctl: list[str], home: Path, table: Table, hive_compact: str | None) -> None:
-    source, copy, ddl = make_table(skepctl, home, table), home / "warehouse/copy", home / "ddl.sql"
+def time_compaction(skepctl: list[str], home: Path, source: Path) -> Round:
+    copy, ddl = home / "warehouse/copy", home / "ddl.sql"
     ddl.write_text(DDL.format("t"))
-    copies, ours = [], []
-    for _ in range(ROUNDS):
-        run(["sync", "-f"], home)
-        copies.append(seconds(partial(copy_and_sync, source, copy)))
-        run(skepctl, "register", "table", "default.t", copy, "--ddl", ddl)
-        ours.append(seconds(partial(run, skepctl, "compact", "default.t", "--type=major", "--wait")))
-        run(skepctl, "drop", "table", "default.t", "--yes")
-        shutil.rmtree(copy)
-    report(f"compaction {table.description} / cp + sync", copies, ours)
+    run(["sync", "-f"], home)
+    copying = seconds(partial(copy_and_sync, source, copy))
+    run(skepctl, "register", "table", "default.t", copy, "--ddl", ddl)
+    compacting = seconds(partial(run, skepctl, "compact", "default.t", "--type=major", "--wait"))
+    size = sum(file.stat().st_size for file in copy.glob("base_*/bucket_*"))
+    run(skepctl, "drop", "table", "default.t", "--yes")
+    shutil.rmtree(copy)
+    return Round(copying, compacting, size)
+
+
+def measure(daemons: list[tuple[list[str], Path]], table: Table, hive_compact: str | None) -> None:
+    """A second daemon is an earlier release, which compacts the same files."""
+    skepctl, home = daemons[0]
+    source, ddl = make_table(skepctl, home, table), home / "ddl.sql"
+    current, *earlier = zip(*([time_compaction(*one, source) for one in daemons] for _ in range(2 * ROUNDS + 1)))
+    ours = [one.compacting for one in current]
+    report(f"compaction {table.description} / cp + sync", [one.copying for one in current], ours)
+    for theirs in earlier:
+        report(f"compaction {table.description} / earlier", [one.compacting for one in theirs], ours)
+        print(f"size of its output / earlier: {current[0].size / theirs[0].size:.3f}")
     if hive_compact:
         ddl.write_text(DDL.format("t").replace("'NO_CLEANUP'='true'", "'NO_CLEANUP'='false'"))
         write_ids = f"default.t:{table.deltas + table.deletes}:9223372036854775807::"
         hive = json.loads(run([hive_compact], source, ddl, write_ids, "major", home / "hive"))["seconds"]
         shutil.rmtree(home / "hive")
-        report(f"compaction {table.description} / Hive", [hive] * ROUNDS, ours)
+        report(f"compaction {table.description} / Hive", [hive] * len(ours), ours)
 
 
 def main() -> None:
@@ -73,6 +92,7 @@ def main() -> None:
     parser.add_argument("build", type=Path)
     parser.add_argument("--rows", type=int, default=10_000_000)
     parser.add_argument("--only", choices=["clean", "deletes", "small"])
+    parser.add_argument("--earlier", type=Path, metavar="BUILD", help="an earlier release to compare with")
     parser.add_argument("--hive", metavar="PROGRAM",
                         help='runs Hive\'s compactor as PROGRAM TABLE DDL WRITE_IDS major OUT; prints {"seconds": N}')
     options = parser.parse_args()
@@ -80,10 +100,11 @@ def main() -> None:
     tables = [Table("clean", "without deletes", options.rows, 20),
               Table("deletes", "with 1% deleted", options.rows, 20, deletes=True),
               Table("small", "of small deltas", options.rows // 10, options.rows // 10_000)]
-    with daemon(options.build) as (skepctl, home):
+    with contextlib.ExitStack() as stack:
+        daemons = [stack.enter_context(daemon(build)) for build in (options.build, options.earlier) if build]
         for table in tables:
             if options.only in (None, table.name):
-                measure(skepctl, home, table, options.hive if table.name != "small" else None)
+                measure(daemons, table, options.hive if table.name != "small" else None)
 
 
 if __name__ == "__main__":

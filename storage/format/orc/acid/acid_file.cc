@@ -133,6 +133,27 @@ AcidFile::AcidFile(std::unique_ptr<fs::WritableFile> file,
       tail_(EmptyTailFor(columns_, options, layout)) {}
 
 absl::Status AcidFile::Append(const Batch& batch) {
+  CloseCutter();
+  return AppendEvents(batch);
+}
+
+absl::Status AcidFile::AppendStored(const Batch& events,
+                                    const StoredRows& source,
+                                    std::vector<RowRange> rows) {
+  if (cutter_ == nullptr || cutter_->source().file != source.file) {
+    CloseCutter();
+    cutter_ = std::make_unique<RowCutter>(source, stripe_.root().children()[kRowField].get());
+  }
+  cutter_->Select(std::move(rows));
+  return AppendEvents(events);
+}
+
+void AcidFile::CloseCutter() {
+  if (cutter_ != nullptr) cutter_->Flush();
+  cutter_.reset();
+}
+
+absl::Status AcidFile::AppendEvents(const Batch& batch) {
   SKEP_RETURN_IF_ERROR(CheckShape(batch));
   const std::vector<AcidRun> converted = RunsOfEvents(batch);
   const std::vector<AcidRun>& runs = converted.empty() ? batch.runs : converted;
@@ -218,6 +239,7 @@ absl::Status AcidFile::AppendPart(const Batch& batch,
 }
 
 absl::Status AcidFile::AppendRow(const Batch& batch, int64_t from, int64_t count) {
+  if (cutter_ != nullptr) return cutter_->Append(count);
   ColumnWriter& row = plain_ ? stripe_.root() : *stripe_.root().children()[kRowField];
   if (batch.rows == nullptr) {
     row.AppendNulls(count);
@@ -269,6 +291,7 @@ absl::Status AcidFile::Write(std::string_view bytes) {
 
 absl::Status AcidFile::EndStripe() {
   if (stripe_.rows() == 0) return absl::OkStatus();
+  if (cutter_ != nullptr) cutter_->Flush();
   if (sink_) return EmitStripe();
   if (offset_ == 0) SKEP_RETURN_IF_ERROR(Write(kMagic));
   share_.Release();

@@ -12,6 +12,7 @@
 #include <absl/status/status.h>
 
 #include "storage/format/orc/acid/acid_events.h"
+#include "storage/format/orc/cut/row_cutter.h"
 #include "storage/format/orc/write/stripe_writer.h"
 #include "storage/format/orc/write/tail_writer.h"
 #include "storage/format/orc/write/writer.h"
@@ -44,6 +45,9 @@ class AcidFile {
 
   // Errors as AcidWriter::Append.
   absl::Status Append(const Batch& batch);
+  absl::Status AppendStored(const Batch& events,
+                            const StoredRows& source,
+                            std::vector<RowRange> rows);
   absl::Status EndStripe();
   // As AcidWriter::CopyStripe. Precondition of the second: the first was OK.
   absl::Status CheckCopy(const Reader& source, size_t stripe) const;
@@ -63,6 +67,8 @@ class AcidFile {
   void Drop() { file_.reset(); }
 
  private:
+  void CloseCutter();
+  absl::Status AppendEvents(const Batch& batch);
   absl::Status CheckShape(const Batch& batch) const;
   absl::Status AppendPart(const Batch& batch, AcidRunSlicer& ids, int64_t from, int64_t count);
   absl::Status EmitStripe();
@@ -84,6 +90,7 @@ class AcidFile {
   BlockCompressor compressor_;
   const ColumnContext context_;
   StripeWriter stripe_;
+  std::unique_ptr<RowCutter> cutter_;  // while the rows come from another file
   AcidEvents events_;
   StripeSink sink_;
   AcidKey first_in_stripe_;

@@ -37,7 +37,7 @@ void AppendHeader(size_t length, bool stored, std::string* out) {
 constexpr size_t kMinIsalBlock = 32 << 10;
 
 // Returns 0 if the result does not fit in `room`.
-size_t DeflateWithIsal(std::string_view block, char* out, size_t room) {
+size_t DeflateWithIsal(std::string_view block, Window window, char* out, size_t room) {
   struct Workspace {
     isal_zstream stream;
     uint8_t level_buffer[ISAL_DEF_LVL2_DEFAULT];
@@ -46,6 +46,7 @@ size_t DeflateWithIsal(std::string_view block, char* out, size_t room) {
   isal_zstream& stream = workspace->stream;
   isal_deflate_stateless_init(&stream);
   stream.level = 2;
+  if (window == Window::kShort) stream.hist_bits = 10;
   stream.level_buf = workspace->level_buffer;
   stream.level_buf_size = sizeof(workspace->level_buffer);
   stream.next_in = reinterpret_cast<uint8_t*>(const_cast<char*>(block.data()));  // only read
@@ -55,6 +56,8 @@ size_t DeflateWithIsal(std::string_view block, char* out, size_t room) {
   stream.end_of_stream = 1;
   return isal_deflate_stateless(&stream) == COMP_OK ? stream.total_out : 0;
 }
+#else
+constexpr size_t kMinIsalBlock = SIZE_MAX;
 #endif
 
 }  // namespace
@@ -71,7 +74,8 @@ struct BlockCompressor::Contexts {
 BlockCompressor::BlockCompressor(Compression compression) : compression_(compression) {}
 BlockCompressor::~BlockCompressor() = default;
 
-absl::StatusOr<size_t> BlockCompressor::Compress(std::string_view block) {
+absl::StatusOr<size_t> BlockCompressor::Compress(std::string_view block,
+                                                 [[maybe_unused]] Window window) {
   if (contexts_ == nullptr) {
     contexts_ = std::make_unique<Contexts>();
     if (compression_ == Compression::kZlib)
@@ -91,7 +95,8 @@ absl::StatusOr<size_t> BlockCompressor::Compress(std::string_view block) {
       return 0;
     case Compression::kZlib:
 #ifdef SKEP_HAVE_ISAL
-      if (block.size() >= kMinIsalBlock) return DeflateWithIsal(block, scratch_.get(), room);
+      if (block.size() >= kMinIsalBlock)
+        return DeflateWithIsal(block, window, scratch_.get(), room);
 #endif
       if (contexts_->deflate == nullptr)
         return MakeError(ErrorReason::kInternal, "libdeflate cannot start");
@@ -115,10 +120,14 @@ absl::StatusOr<size_t> BlockCompressor::Compress(std::string_view block) {
       ErrorReason::kNotSupported, "lzo compression is not supported", {{"what", "lzo"}});
 }
 
-absl::Status BlockCompressor::Append(std::string_view block, std::string* out) {
+bool BlockCompressor::HasShortWindow(size_t size) const {
+  return compression_ == Compression::kZlib && size >= kMinIsalBlock;
+}
+
+absl::Status BlockCompressor::Append(std::string_view block, std::string* out, Window window) {
   size_t length = 0;
   if (compression_ != Compression::kNone) {
-    SKEP_ASSIGN_OR_RETURN(length, Compress(block));
+    SKEP_ASSIGN_OR_RETURN(length, Compress(block, window));
   }
   if (length == 0) {
     AppendStored(block, out);

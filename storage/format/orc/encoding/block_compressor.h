@@ -14,6 +14,10 @@
 
 namespace skep::orc {
 
+// How far back repeats are sought. Where distant ones are mere chance, as among numbers, a short
+// window gives a smaller block in less time.
+enum class Window { kFull, kShort };
+
 // Confined to one thread. Compression::kLzo is kNotSupported.
 class BlockCompressor {
  public:
@@ -26,14 +30,16 @@ class BlockCompressor {
 
   // Appends `block` (not empty, below 8 MiB) as one chunk: stored where it does not shrink. Without
   // compression there are no chunks: the bytes alone.
-  absl::Status Append(std::string_view block, std::string* out);
+  absl::Status Append(std::string_view block, std::string* out, Window window = Window::kFull);
+  // Whether the window matters for a block of this size.
+  bool HasShortWindow(size_t size) const;
   // As a stored chunk, whether it would shrink or not.
   void AppendStored(std::string_view block, std::string* out) const;
 
  private:
   struct Contexts;
   // The length of the body in scratch_; 0 where it is not shorter than the block.
-  absl::StatusOr<size_t> Compress(std::string_view block);
+  absl::StatusOr<size_t> Compress(std::string_view block, Window window);
 
   const Compression compression_;
   std::unique_ptr<Contexts> contexts_;  // made with the first block

@@ -145,9 +145,13 @@ void ByteStream::KeepRest() {
   SetWindow(block_.get(), left);
 }
 
-// Adds the next chunk to the window; false at the end of the stream.
-absl::StatusOr<bool> ByteStream::AppendChunk() {
-  if (input_available() == 0 && fetched_ == spec_.length) return false;
+void ByteStream::LogChunk(size_t size, std::string_view compressed) {
+  if (log_ == nullptr || size == 0) return;
+  log_->push_back(std::make_shared<SourceChunk>(SourceChunk{size, std::string(compressed)}));
+}
+
+// Adds the next chunk to the window.
+absl::Status ByteStream::AppendChunk() {
   SKEP_RETURN_IF_ERROR(NeedInput(kHeaderBytes));
   const Position position{fetched_ - input_available(), 0};
   const uint32_t header = input_at_[0] | static_cast<uint32_t>(input_at_[1]) << 8 |
@@ -158,11 +162,12 @@ absl::StatusOr<bool> ByteStream::AppendChunk() {
   const std::string_view body(reinterpret_cast<const char*>(input_at_), length);
   const size_t used = available();
   if ((header & 1) != 0) {
+    LogChunk(length, {});
     if (used == 0) {
       SetWindow(input_at_, length);
       marks_.assign(1, Mark{0, position});
       input_at_ += length;
-      return true;
+      return absl::OkStatus();
     }
     Reserve(used + length);
     std::memcpy(block_.get() + used, body.data(), length);
@@ -174,10 +179,11 @@ absl::StatusOr<bool> ByteStream::AppendChunk() {
         Decompress(spec_.compression, body, block_.get() + used, most);
     if (!produced.ok()) return Bad(MessageOf(produced.status()));
     SetWindow(block_.get(), used + *produced);
+    LogChunk(*produced, {body.data() - kHeaderBytes, kHeaderBytes + length});
   }
   marks_.push_back(Mark{used, position});
   input_at_ += length;
-  return true;
+  return absl::OkStatus();
 }
 
 // Without compression the window is the stored bytes themselves.
@@ -191,12 +197,12 @@ absl::Status ByteStream::FillPlain(size_t count) {
 
 absl::Status ByteStream::Fill(size_t count) {
   if (!compressed()) return FillPlain(count);
+  if (exhausted()) return absl::OkStatus();
   KeepRest();
-  while (available() < count) {
+  while (available() < count && !exhausted()) {
     // The window may lie in the stored bytes, which the next chunk may move.
     if (begin_ != block_.get() && available() > 0) KeepRest();
-    SKEP_ASSIGN_OR_RETURN(const bool more, AppendChunk());
-    if (!more) break;
+    SKEP_RETURN_IF_ERROR(AppendChunk());
   }
   return absl::OkStatus();
 }

@@ -8,6 +8,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <memory>
 #include <span>
 #include <string>
@@ -35,6 +36,13 @@ struct StreamSpec {
   // Of its blocks (checksums.h), or empty. `loaded` has been verified. Must outlive the stream.
   std::span<const uint32_t> checksums;
 };
+
+// A chunk that was read, for a writer that may take it over.
+struct SourceChunk {
+  size_t size = 0;         // decompressed
+  std::string compressed;  // with its header; empty if the chunk was stored as it is
+};
+using ChunkLog = std::deque<std::shared_ptr<const SourceChunk>>;
 
 // Confined to one thread.
 class ByteStream {
@@ -64,7 +72,7 @@ class ByteStream {
       return absl::OkStatus();
     return FillOrFail(count);
   }
-  // Makes `count` bytes available, or all that are left.
+  // Makes `count` bytes available, or all that are left. The window moves only if it grows.
   absl::Status Want(size_t count) { return available() >= count ? absl::OkStatus() : Fill(count); }
 
   absl::StatusOr<uint8_t> NextByte() {
@@ -81,6 +89,9 @@ class ByteStream {
   // Errors: kCorruptFile where the stream has no such place. The end of a chunk counts as the start
   // of the next one, the end of the stream as a place (RI-6).
   absl::Status Seek(Position position);
+
+  // Appends each chunk to `log` as it enters the window.
+  void LogChunks(ChunkLog* log) { log_ = log; }
 
   bool compressed() const { return spec_.compression != Compression::kNone; }
   // At least as many bytes as are still to come: what a length can be held against.
@@ -99,7 +110,8 @@ class ByteStream {
   absl::Status FillOrFail(size_t count);
   absl::Status Fill(size_t count);
   absl::Status FillPlain(size_t count);
-  absl::StatusOr<bool> AppendChunk();
+  absl::Status AppendChunk();
+  void LogChunk(size_t size, std::string_view compressed);
   absl::Status NeedInput(size_t count, bool read_ahead = true);
   absl::Status ReadStored(uint64_t at, size_t count, uint8_t* out) const;
   absl::Status ReadVerified(uint64_t at, size_t count, uint8_t* out) const;
@@ -107,6 +119,7 @@ class ByteStream {
   void KeepRest();  // moves what is left of the window to the front of block_
   void Reserve(size_t count);
   size_t input_available() const { return static_cast<size_t>(input_end_ - input_at_); }
+  bool exhausted() const { return input_available() == 0 && fetched_ == spec_.length; }
   void SetWindow(const uint8_t* begin, size_t size) {
     begin_ = at_ = begin;
     end_ = begin + size;
@@ -126,6 +139,7 @@ class ByteStream {
   const uint8_t* at_ = nullptr;
   const uint8_t* end_ = nullptr;
   std::vector<Mark> marks_;
+  ChunkLog* log_ = nullptr;
 };
 
 }  // namespace skep::orc

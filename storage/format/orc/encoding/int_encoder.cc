@@ -69,9 +69,13 @@ void IntEncoder::EncodeBuffer() {
   pending_ = 0;
 }
 
-absl::Status IntEncoder::Finish() {
+void IntEncoder::Flush() {
   if (pending_ > 0) EncodeBuffer();
   if (run_count_ > 0) EncodeRun();
+}
+
+absl::Status IntEncoder::Finish() {
+  Flush();
   return stream_.Finish();
 }
 

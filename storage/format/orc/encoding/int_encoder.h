@@ -43,7 +43,16 @@ class IntEncoder {
   // The place in the stream and the values to skip from there (RI-5).
   void AddPosition(Positions* out) const {
     stream_.AddPosition(out);
-    out->push_back(pending_ + run_count_);
+    out->push_back(pending_ + run_count_ + held_back_);
+  }
+
+  // Writes what is pending. Whole runs may then be appended to the stream directly.
+  void Flush();
+  OutStream& stream() { return stream_; }
+  // So many values of the next run count as added, though the caller still holds them.
+  void SetHeldBack(size_t count) {
+    if (count > 0) Flush();  // readers fetch only one run beyond a position
+    held_back_ = count;
   }
 
   // Writes what is pending and ends the stream.
@@ -85,6 +94,7 @@ class IntEncoder {
   std::vector<int64_t> buffer_;
   int64_t run_first_ = 0, run_step_ = 0;
   size_t run_count_ = 0;
+  size_t held_back_ = 0;
 };
 
 }  // namespace skep::orc

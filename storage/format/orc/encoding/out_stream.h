@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -11,6 +12,7 @@
 #include <absl/status/status.h>
 
 #include "storage/format/orc/encoding/block_compressor.h"
+#include "storage/format/orc/encoding/byte_stream.h"
 
 namespace skep::orc {
 
@@ -26,6 +28,11 @@ class OutStream {
 
   void Append(const void* bytes, size_t count);
   void Append(std::string_view bytes) { Append(bytes.data(), bytes.size()); }
+  // Appends the decompressed bytes at `offset` of a chunk of the same codec. A chunk that arrives
+  // whole need not be compressed again.
+  void AppendFrom(const std::shared_ptr<const SourceChunk>& chunk,
+                  size_t offset,
+                  std::string_view bytes);
 
   // Where the next byte goes (RI-3): its offset, or that of its chunk and the offset within.
   void AddPosition(Positions* out) const;
@@ -42,9 +49,22 @@ class OutStream {
   void Clear();  // for the next stripe
 
  private:
+  // What has arrived of the latest chunk.
+  struct Arrival {
+    std::shared_ptr<const SourceChunk> chunk;
+    size_t end = 0;
+    size_t bytes = 0;
+    size_t gaps = 0;
+    bool intact = false;  // `block_` is the beginning of the chunk
+  };
+
+  bool IsWorthKeeping(const SourceChunk& chunk) const;
   void Grow(size_t count);
   // Appends nothing and returns false if the block hardly shrinks.
   bool Compress(std::string_view block, std::string* out);
+  bool CompressWithShortWindow(std::string_view block);
+  void CompressOrStore(std::string_view block);
+  bool MatchesRatio(size_t size, size_t compressed) const;
   void EndBlock();
   void EndPart();
 
@@ -58,6 +78,11 @@ class OutStream {
   uint64_t full_length_ = 0;
   std::string part_;
   uint64_t stored_blocks_ = 0;  // since the last one that shrank
+  size_t incompressible_ = 0;   // bytes of the block that did not shrink in their own file
+  double ratio_ = 0;            // to which the last large block shrank with the full window
+  uint64_t blocks_ = 0;
+  bool short_window_failed_ = false;
+  Arrival arrival_;
   absl::Status failure_;
 };
 

@@ -16,15 +16,10 @@ constexpr size_t kMaxVarint = 10;
 // What a patched run has beside its values: header, base, patch list.
 constexpr size_t kMaxPatches = 31;
 
-// Width in bits of a 5-bit width code.
-constexpr std::array<uint8_t, 32> kWidths{1,  2,  3,  4,  5,  6,  7,  8,  9,  10, 11,
-                                          12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22,
-                                          23, 24, 26, 28, 30, 32, 40, 48, 56, 64};
-
 // The smallest listed width that holds `bits`.
 uint32_t ClosestWidth(uint32_t bits) {
   return *std::find_if(
-      kWidths.begin(), kWidths.end(), [&](uint8_t width) { return width >= bits; });
+      kPackedWidths.begin(), kPackedWidths.end(), [&](uint8_t width) { return width >= bits; });
 }
 
 uint64_t BigEndian(const uint8_t* in, size_t bytes) {
@@ -177,6 +172,16 @@ absl::StatusOr<IntRun> IntDecoder::NextRun(size_t most) {
   return run;
 }
 
+absl::StatusOr<size_t> IntDecoder::NextWholeRun(int64_t* values, std::string* bytes) {
+  // More than any run takes, so the window stays in place.
+  SKEP_RETURN_IF_ERROR(stream_.Want((IntLiterals::kMost + 2 * kMaxPatches) * sizeof(int64_t)));
+  const uint8_t* const begin = stream_.data();
+  SKEP_ASSIGN_OR_RETURN(const size_t literals, OpenRun(values, IntLiterals::kMost));
+  bytes->append(reinterpret_cast<const char*>(begin), stream_.data() - begin);
+  FillLinear(values, left_, value_, step_);
+  return literals + std::exchange(left_, 0);
+}
+
 absl::Status IntDecoder::Seek(ByteStream::Position position, uint64_t skip) {
   left_ = 0;
   SKEP_RETURN_IF_ERROR(stream_.Seek(position));
@@ -284,7 +289,7 @@ absl::Status IntDecoder::ShortRepeat(uint8_t first) {
 }
 
 absl::StatusOr<size_t> IntDecoder::Direct(uint8_t first, int64_t* direct, size_t room) {
-  const uint32_t width = kWidths[first >> 1 & 31];
+  const uint32_t width = kPackedWidths[first >> 1 & 31];
   SKEP_ASSIGN_OR_RETURN(const size_t count, ReadRunLength(first));
   const size_t bytes = PackedBytes(count, width);
   SKEP_RETURN_IF_ERROR(stream_.Need(bytes));
@@ -296,12 +301,12 @@ absl::StatusOr<size_t> IntDecoder::Direct(uint8_t first, int64_t* direct, size_t
 }
 
 absl::StatusOr<size_t> IntDecoder::Patched(uint8_t first, int64_t* direct, size_t room) {
-  const uint32_t width = kWidths[first >> 1 & 31];
+  const uint32_t width = kPackedWidths[first >> 1 & 31];
   SKEP_ASSIGN_OR_RETURN(const size_t count, ReadRunLength(first));
   SKEP_RETURN_IF_ERROR(stream_.Need(2));
   const uint8_t third = stream_.data()[0], fourth = stream_.data()[1];
   const size_t base_bytes = static_cast<size_t>(third >> 5) + 1;
-  const uint32_t patch_width = kWidths[third & 31];
+  const uint32_t patch_width = kPackedWidths[third & 31];
   const uint32_t gap_width = static_cast<uint32_t>(fourth >> 5) + 1;
   const size_t patches = fourth & kMaxPatches;
   if (patches == 0) return stream_.Bad("a patched run without a patch");
@@ -348,13 +353,13 @@ absl::StatusOr<size_t> IntDecoder::Delta(uint8_t first, int64_t* direct, size_t 
     return size_t{0};
   }
   if (count < 2) return stream_.Bad("a delta run of one value with packed deltas");
-  const size_t bytes = PackedBytes(count - 2, kWidths[code]);
+  const size_t bytes = PackedBytes(count - 2, kPackedWidths[code]);
   SKEP_RETURN_IF_ERROR(stream_.Need(bytes));
   int64_t* out = Target(count, direct, room);
   uint64_t* values = Unsigned(out);
   values[0] = static_cast<uint64_t>(Unsign(raw));
   values[1] = values[0] + static_cast<uint64_t>(delta);
-  UnpackBits(stream_.data(), kWidths[code], count - 2, values + 2);
+  UnpackBits(stream_.data(), kPackedWidths[code], count - 2, values + 2);
   uint64_t value = values[1];
   if (delta < 0) {
     for (size_t i = 2; i < count; ++i) values[i] = value -= values[i];

@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <string>
 #include <utility>
 
 #include <absl/status/status.h>
@@ -56,6 +57,9 @@ class IntDecoder {
   absl::Status Skip(uint64_t count);
   // At least one and at most `most` of the next values, as a run.
   absl::StatusOr<IntRun> NextRun(size_t most);
+  // Decodes a stored run into room for 512 values, appends its bytes and returns its length. No run
+  // may have been read in part.
+  absl::StatusOr<size_t> NextWholeRun(int64_t* values, std::string* bytes);
 
   // To a row index's place: of a run, and values to skip from there, which may reach beyond that
   // run (RI-5).

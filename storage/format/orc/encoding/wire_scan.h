@@ -56,14 +56,26 @@ absl::Status TakeMemory(const google::protobuf::Descriptor& type,
                         size_t* memory);
 absl::Status MalformedMessage();
 
-// Errors as TakeMemory.
 template <class Message>
-absl::StatusOr<Message> ParseWithin(std::string_view bytes, size_t* memory) {
-  SKEP_RETURN_IF_ERROR(TakeMemory(*Message::descriptor(), bytes, memory));
+absl::StatusOr<Message> ParseMessage(std::string_view bytes) {
   Message message;
   if (!message.ParseFromArray(bytes.data(), static_cast<int>(bytes.size())))
     return MalformedMessage();
   return message;
+}
+
+// Errors as TakeMemory.
+template <class Message>
+absl::StatusOr<Message> ParseWithin(std::string_view bytes, size_t* memory) {
+  SKEP_RETURN_IF_ERROR(TakeMemory(*Message::descriptor(), bytes, memory));
+  return ParseMessage<Message>(bytes);
+}
+
+// For a limit that no other message shares. A short message cannot exceed it, and is not counted.
+template <class Message>
+absl::StatusOr<Message> ParseWithin(std::string_view bytes, size_t memory) {
+  return MemoryFor(bytes.size()) < memory / 2 ? ParseMessage<Message>(bytes)
+                                              : ParseWithin<Message>(bytes, &memory);
 }
 
 }  // namespace skep::orc

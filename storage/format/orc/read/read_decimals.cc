@@ -1,9 +1,5 @@
 // Columns of decimals: unscaled values as varints, each with a scale of its own (TY-23).
 
-#ifdef __SSE2__
-#include <emmintrin.h>
-#endif
-
 #include <algorithm>
 #include <array>
 #include <bit>
@@ -14,6 +10,7 @@
 
 #include "storage/base/status_macros.h"
 #include "storage/base/vectorized.h"
+#include "storage/format/orc/encoding/varint_words.h"
 #include "storage/format/orc/read/column_reader.h"
 #include "storage/format/orc/read/spread.h"
 
@@ -42,40 +39,12 @@ Int128 Unzigzag128(Unsigned128 value) {
   return static_cast<Int128>((value >> 1) ^ (~(value & 1) + 1));
 }
 
-// The low seven bits of each byte, put together.
-uint64_t Gather(uint64_t bytes) {
-  bytes &= 0x7f7f7f7f7f7f7f7fU;
-  bytes = (bytes & 0x007f007f007f007fU) | (bytes & 0x7f007f007f007f00U) >> 1;
-  bytes = (bytes & 0x00003fff00003fffU) | (bytes & 0x3fff00003fff0000U) >> 2;
-  return (bytes & 0x000000000fffffffU) | (bytes & 0x0fffffff00000000U) >> 4;
-}
-
 // The bits of up to eight bytes of a varint. Reads a word.
 uint64_t BitsOf(const uint8_t* bytes, size_t count) {
   uint64_t word = 0;
   std::memcpy(&word, bytes, sizeof(word));
   const size_t others = 8 * (sizeof(word) - count);
-  return Gather(word << others >> others);
-}
-
-// Which of the next 64 bytes end a varint: bit i for byte i.
-uint64_t StopsIn(const uint8_t* bytes) {
-  uint64_t continued = 0;
-#ifdef __SSE2__
-  for (size_t i = 0; i < 4; ++i) {
-    const __m128i part = _mm_loadu_si128(reinterpret_cast<const __m128i*>(bytes) + i);
-    continued |= static_cast<uint64_t>(_mm_movemask_epi8(part)) << (16 * i);
-  }
-#else
-  constexpr uint64_t kLowBits = 0x0101010101010101U;
-  constexpr uint64_t kTogether = 0x0102040810204080U;  // moves bit 8i to bit 56 + i
-  for (size_t i = 0; i < 8; ++i) {
-    uint64_t word = 0;
-    std::memcpy(&word, bytes + 8 * i, sizeof(word));
-    continued |= ((word >> 7 & kLowBits) * kTogether >> 56) << (8 * i);
-  }
-#endif
-  return ~continued;
+  return GatherVarint(word << others >> others);
 }
 
 // Each of `words` begins with a varint. Returns the largest zigzag value, or a negative number if a
@@ -86,9 +55,7 @@ SKEP_VECTORIZED int64_t DecodeWords(const uint64_t* __restrict words,
   int64_t largest = 0;
   uint64_t unended = 0;
   for (size_t i = 0; i < count; ++i) {
-    const uint64_t stops = ~words[i] & 0x8080808080808080U;
-    unended |= ~stops & (stops - 1);
-    const uint64_t zigzag = Gather(words[i] & (stops ^ (stops - 1)));
+    const uint64_t zigzag = VarintInWord(words[i], &unended);
     largest = std::max(largest, static_cast<int64_t>(zigzag));
     const uint64_t sign = 0 - (zigzag & 1);
     halves[2 * i] = zigzag >> 1 ^ sign;
@@ -135,8 +102,9 @@ class DecimalReader final : public ColumnReader {
       const uint8_t* const begin = values_.data();
       const uint8_t* at = begin;
       const uint8_t* const end = begin + values_.available();
-      for (; count > kAtOnce && std::cmp_greater_equal(end - at, kAtOnce); at += kAtOnce)
-        count -= std::popcount(StopsIn(at));
+      for (; count > kVarintWindow && std::cmp_greater_equal(end - at, kVarintWindow);
+           at += kVarintWindow)
+        count -= std::popcount(VarintStops(at));
       for (; at < end && count > 0; ++at) count -= *at < 0x80 ? 1 : 0;
       values_.Advance(static_cast<size_t>(at - begin));
     }
@@ -152,9 +120,6 @@ class DecimalReader final : public ColumnReader {
   }
 
  private:
-  // The ends of the values in so many bytes are found at once: then no value waits for the end of
-  // the one before it.
-  static constexpr size_t kAtOnce = 64;
   static_assert(ByteStream::kSlack >= sizeof(uint64_t));
 
   // Returns false if all are the column's. Otherwise they are in `scratch_`.
@@ -192,9 +157,9 @@ class DecimalReader final : public ColumnReader {
     wanted.push_back(UINT32_MAX);
     const uint32_t* next = wanted.data();
     for (int64_t done = 0; done < count;) {
-      SKEP_RETURN_IF_ERROR(values_.Want(kAtOnce));
+      SKEP_RETURN_IF_ERROR(values_.Want(kVarintWindow));
       const uint8_t* const window = values_.data();
-      uint64_t stops = values_.available() < kAtOnce ? 0 : StopsIn(window);
+      uint64_t stops = values_.available() < kVarintWindow ? 0 : VarintStops(window);
       const int64_t end = done + std::popcount(stops);
       if (stops == 0 || end > count) {
         SKEP_RETURN_IF_ERROR(ReadVarint(out + done));
@@ -222,17 +187,17 @@ class DecimalReader final : public ColumnReader {
   // Returns their number.
   absl::StatusOr<int64_t> ReadShortVarints(Int128* out, int64_t count) {
     constexpr size_t kPiece = 512;
-    std::array<uint64_t, kPiece + kAtOnce> words;
+    std::array<uint64_t, kPiece + kVarintWindow> words;
     int64_t done = 0;
-    while (!has_long_values_ && count - done >= static_cast<int64_t>(kAtOnce)) {
-      SKEP_RETURN_IF_ERROR(values_.Want(kAtOnce));
-      const size_t enough = std::min<size_t>(kPiece, count - done - kAtOnce + 1);
+    while (!has_long_values_ && count - done >= static_cast<int64_t>(kVarintWindow)) {
+      SKEP_RETURN_IF_ERROR(values_.Want(kVarintWindow));
+      const size_t enough = std::min<size_t>(kPiece, count - done - kVarintWindow + 1);
       const uint8_t* const end = values_.data() + values_.available();
       const uint8_t* next = values_.data();
       size_t found = 0;
-      while (found < enough && end - next >= static_cast<ptrdiff_t>(kAtOnce)) {
+      while (found < enough && end - next >= static_cast<ptrdiff_t>(kVarintWindow)) {
         const uint8_t* const window = next;
-        uint64_t stops = StopsIn(window);
+        uint64_t stops = VarintStops(window);
         if (stops == 0) break;
         for (; stops != 0; stops &= stops - 1) {
           std::memcpy(&words[found++], next, sizeof(uint64_t));
@@ -252,9 +217,9 @@ class DecimalReader final : public ColumnReader {
   absl::Status ReadVarints(Int128* out, int64_t count) {
     Int128* const end = out + count;
     while (out < end) {
-      SKEP_RETURN_IF_ERROR(values_.Want(kAtOnce));
+      SKEP_RETURN_IF_ERROR(values_.Want(kVarintWindow));
       const uint8_t* const at = values_.data();
-      uint64_t stops = values_.available() < kAtOnce ? 0 : StopsIn(at);
+      uint64_t stops = values_.available() < kVarintWindow ? 0 : VarintStops(at);
       if (stops == 0) SKEP_RETURN_IF_ERROR(ReadVarint(out++));
       size_t begin = 0;
       for (; stops != 0 && out < end; stops &= stops - 1, ++out) {

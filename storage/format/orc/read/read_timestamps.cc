@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "storage/base/status_macros.h"
+#include "storage/format/orc/encoding/time_code.h"
 #include "storage/format/orc/read/column_reader.h"
 #include "storage/format/orc/read/spread.h"
 #include "storage/format/timestamp_type.h"
@@ -21,15 +22,12 @@ constexpr int64_t kMilli = 1'000'000;
 // Keeps sums within 64 bits; beyond it no instant is in range anyway.
 constexpr int64_t kMostSeconds = 1'000'000'000'000;
 
-// By the low bits of the code of a fraction: what its digits stand for.
-constexpr uint64_t kPowers[8] = {1, 100, 1000, 10000, 100000, 1000000, 10000000, 100000000};
-
 // TY-14: a multiple of 100 is stored without its zeros. The code is read as signed: some writers
 // put negative nanoseconds there (TY-19). nullopt where that is no fraction of a second.
 std::optional<int64_t> NanosOf(int64_t code) {
   constexpr auto kSecond = static_cast<int64_t>(kNanosPerSecond);
   int64_t nanos = 0;
-  if (__builtin_mul_overflow(code >> 3, static_cast<int64_t>(kPowers[code & 7]), &nanos)) {
+  if (__builtin_mul_overflow(code >> 3, static_cast<int64_t>(kNanosUnits[code & 7]), &nanos)) {
     return std::nullopt;
   }
   if (nanos <= -kSecond || nanos >= kSecond) return std::nullopt;
@@ -116,7 +114,7 @@ class TimestampReader final : public ColumnReader {
     for (int64_t i = 0; i < count; ++i) {
       const auto code = static_cast<uint64_t>(codes[i]);
       any_code |= code;
-      const uint64_t nanos = (code >> 3) * kPowers[code & 7];
+      const uint64_t nanos = NanosOfCode(code);
       const uint64_t instant = static_cast<uint64_t>(seconds[i]) + static_cast<uint64_t>(base_);
       const bool is_cut =
           static_cast<int64_t>(instant) < 0 && static_cast<int64_t>(nanos) >= least_cut_;

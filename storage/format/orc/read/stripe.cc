@@ -41,8 +41,8 @@ absl::StatusOr<proto::StripeFooter> ReadFooter(const fs::RandomAccessFile& file,
   const absl::StatusOr<std::string> bytes =
       DecodeSection(tail.compression, tail.block_size, section, DecodedLimit(section.size()));
   if (!bytes.ok()) return AtFile(Annotate(bytes.status(), "stripe footer"), file.path(), at);
-  size_t memory = kLeastMemory + MemoryFor(section.size());
-  absl::StatusOr<proto::StripeFooter> footer = ParseWithin<proto::StripeFooter>(*bytes, &memory);
+  const size_t memory = kLeastMemory + MemoryFor(section.size());
+  absl::StatusOr<proto::StripeFooter> footer = ParseWithin<proto::StripeFooter>(*bytes, memory);
   if (!footer.ok()) return AtFile(Annotate(footer.status(), "stripe footer"), file.path(), at);
   if (static_cast<size_t>(footer->streams_size()) > kMostStreamsOfColumn * tail.types.size()) {
     return CorruptFile(

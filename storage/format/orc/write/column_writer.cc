@@ -6,6 +6,7 @@
 #include <arrow/util/bitmap_ops.h>
 
 #include "storage/base/status_macros.h"
+#include "storage/format/orc/cut/value_cutter.h"
 #include "storage/format/orc/statistics.h"
 
 namespace skep::orc {
@@ -26,22 +27,32 @@ absl::Status ColumnWriter::Append(const arrow::ArrayData& data, int64_t from, in
   const uint8_t* const bitmap =
       data.buffers.empty() || data.buffers[0] == nullptr ? nullptr : data.buffers[0]->data();
   const int64_t first = data.offset + from;
-  const int64_t valid =
-      bitmap == nullptr ? count : arrow::internal::CountSetBits(bitmap, first, count);
-  if (valid == count) {
-    NotePresent(count);
-    return AppendValid(data, from, count);
-  }
-  present_.Add(bitmap, first, count);
-  values_ += valid;
-  stripe_has_null_ = group_has_null_ = true;
-  for (const auto& child : children_) child->NoteNullParent();
+  const int64_t valid = NoteValidity(bitmap, first, count);
+  if (valid == count) return AppendValid(data, from, count);
   if (valid == 0) return absl::OkStatus();
   arrow::internal::SetBitRunReader runs(bitmap, first, count);
   for (auto run = runs.NextRun(); run.length > 0; run = runs.NextRun()) {
     SKEP_RETURN_IF_ERROR(AppendValid(data, from + run.position, run.length));
   }
   return absl::OkStatus();
+}
+
+int64_t ColumnWriter::NoteValidity(const uint8_t* bitmap, int64_t from, int64_t count) {
+  const int64_t valid =
+      bitmap == nullptr ? count : arrow::internal::CountSetBits(bitmap, from, count);
+  if (valid == count) {
+    NotePresent(count);
+    return valid;
+  }
+  present_.Add(bitmap, from, count);
+  values_ += valid;
+  stripe_has_null_ = group_has_null_ = true;
+  for (const auto& child : children_) child->NoteNullParent();
+  return valid;
+}
+
+std::unique_ptr<ValueCutter> ColumnWriter::NewCutter(const StoredColumn& /*column*/) {
+  return nullptr;
 }
 
 void ColumnWriter::AppendNulls(int64_t count) {

@@ -23,6 +23,9 @@
 
 namespace skep::orc {
 
+struct StoredColumn;
+class ValueCutter;
+
 // What all columns of a file share.
 struct ColumnContext {
   BlockCompressor* compressor = nullptr;  // must outlive the columns
@@ -65,6 +68,10 @@ class ColumnWriter {
     present_.AddRun(true, count);
     values_ += count;
   }
+  // Likewise for slots that may be null. Returns how many are not.
+  int64_t NoteValidity(const uint8_t* bitmap, int64_t from, int64_t count);
+  // Null if the column has to be decoded. A cutter does not fill the bloom filter.
+  virtual std::unique_ptr<ValueCutter> NewCutter(const StoredColumn& column);
   // A struct above was null: there is no slot, but who looks for nulls finds one.
   void NoteNullParent();
 

@@ -5,6 +5,7 @@
 #include <optional>
 
 #include "storage/base/vectorized.h"
+#include "storage/format/orc/cut/value_cutter.h"
 #include "storage/format/orc/encoding/decimal_text.h"
 #include "storage/format/orc/write/int_column_writer.h"
 #include "storage/format/orc/write/scalar_writers.h"
@@ -70,6 +71,11 @@ class DecimalWriter final
     EnableBloom();
   }
   proto::ColumnEncoding Encoding() const override { return Direct(EncodingKind::kDirectV2); }
+  std::unique_ptr<ValueCutter> NewCutter(const StoredColumn& column) override {
+    return CutDecimals(column, &data_, &secondary_, [this](const IntRange& range) {
+      Note(range.minimum, range.maximum, range.sum);
+    });
+  }
 
  protected:
   absl::Status AppendValid(const arrow::ArrayData& data, int64_t from, int64_t count) override {

@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "storage/base/vectorized.h"
+#include "storage/format/orc/cut/value_cutter.h"
 #include "storage/model/calendar.h"
 #include "storage/model/errors.h"
 
@@ -75,6 +76,10 @@ void IntColumnWriter::AppendArithmetic(int64_t first, int64_t step, int64_t coun
     for (int64_t i = 0; i < (step == 0 ? 1 : count); ++i) bloom_->AddInteger(first + step * i);
   }
   data_.AddArithmetic(first, step, static_cast<size_t>(count));
+}
+
+std::unique_ptr<ValueCutter> IntColumnWriter::NewCutter(const StoredColumn& column) {
+  return CutIntegers(column, &data_, &range_);
 }
 
 absl::Status IntColumnWriter::AppendValid(const arrow::ArrayData& data,

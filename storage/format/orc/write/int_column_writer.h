@@ -31,6 +31,7 @@ class IntColumnWriter final : public OneStreamWriter<IntEncoder> {
   void AppendArithmetic(int64_t first, int64_t step, int64_t count);
 
   proto::ColumnEncoding Encoding() const override { return Direct(EncodingKind::kDirectV2); }
+  std::unique_ptr<ValueCutter> NewCutter(const StoredColumn& column) override;
 
  protected:
   absl::Status AppendValid(const arrow::ArrayData& data, int64_t from, int64_t count) override;

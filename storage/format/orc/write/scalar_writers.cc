@@ -3,10 +3,12 @@
 #include <algorithm>
 #include <cmath>
 #include <cstring>
+#include <functional>
 #include <limits>
 
 #include <arrow/util/bitmap_ops.h>
 
+#include "storage/format/orc/cut/value_cutter.h"
 #include "storage/format/orc/write/int_column_writer.h"
 
 namespace skep::orc {
@@ -65,20 +67,16 @@ class FloatingWriter final : public OneStreamWriter<OutStream> {
     EnableBloom();
   }
   proto::ColumnEncoding Encoding() const override { return Direct(EncodingKind::kDirect); }
+  std::unique_ptr<ValueCutter> NewCutter(const StoredColumn& column) override {
+    return CutFloats(column, &data_, std::bind_front(&FloatingWriter::Note, this));
+  }
 
  protected:
   absl::Status AppendValid(const arrow::ArrayData& data, int64_t from, int64_t count) override {
     const T* const values = data.GetValues<T>(1) + from;
     const auto size = static_cast<size_t>(count);
     data_.Append(values, size * sizeof(T));  // IEEE 754, little-endian, as in memory
-    T low = static_cast<T>(minimum_), high = static_cast<T>(maximum_);
-    for (size_t i = 0; i < size; ++i) {
-      low = values[i] < low ? values[i] : low;
-      high = values[i] > high ? values[i] : high;
-      sum_ += static_cast<double>(values[i]);
-    }
-    minimum_ = static_cast<double>(low);
-    maximum_ = static_cast<double>(high);
+    Note(reinterpret_cast<const uint8_t*>(values), size);
     if (bloom_ != nullptr) {
       for (size_t i = 0; i < size; ++i) bloom_->AddDouble(static_cast<double>(values[i]));
     }
@@ -100,6 +98,22 @@ class FloatingWriter final : public OneStreamWriter<OutStream> {
   }
 
  private:
+  // The values need not be aligned.
+  void Note(const uint8_t* values, size_t count) {
+    T low = static_cast<T>(minimum_), high = static_cast<T>(maximum_);
+    double sum = sum_;
+    for (size_t i = 0; i < count; ++i) {
+      T value = 0;
+      std::memcpy(&value, values + i * sizeof(T), sizeof(T));
+      low = value < low ? value : low;
+      high = value > high ? value : high;
+      sum += static_cast<double>(value);
+    }
+    minimum_ = static_cast<double>(low);
+    maximum_ = static_cast<double>(high);
+    sum_ = sum;
+  }
+
   double minimum_ = std::numeric_limits<double>::infinity();
   double maximum_ = -std::numeric_limits<double>::infinity();
   double sum_ = 0;

@@ -1,5 +1,7 @@
 #include "storage/format/orc/write/text_range.h"
 
+#include <algorithm>
+#include <array>
 #include <utility>
 
 #include "storage/base/utf8.h"
@@ -73,6 +75,27 @@ void SetTextBounds(std::string_view minimum,
   const std::string_view low = LowerTextBound(minimum);
   out->set_minimum(low.data(), low.size());
   if (low.size() < minimum.size()) out->set_lower_bound(low.data(), low.size());
+}
+
+void TextRange::Add(const char* bytes, const int32_t* offsets, int64_t count) {
+  constexpr int32_t kWidth = sizeof(Prefix);
+  static constexpr auto kMasks = [] {
+    std::array<Prefix, kWidth + 1> masks{};
+    for (int32_t i = 1; i <= kWidth; ++i) masks[i] = ~Prefix{0} << 8 * (kWidth - i);
+    return masks;
+  }();
+  const int64_t total = total_ + offsets[count] - offsets[0];
+  const int32_t last_load = offsets[count] - kWidth;
+  for (int64_t i = 0; i < count; ++i) {
+    const int32_t length = offsets[i + 1] - offsets[i];
+    if (offsets[i] <= last_load) {
+      const Prefix prefix =
+          PrefixOf({bytes + offsets[i], kWidth}) & kMasks[std::min(length, kWidth)];
+      if (prefix > low_prefix_ && prefix < high_prefix_) continue;
+    }
+    Add(length == 0 ? std::string_view() : std::string_view(bytes + offsets[i], length));
+  }
+  total_ = total;
 }
 
 void TextRange::Take(proto::ColumnStatistics* out) {

@@ -38,6 +38,10 @@ class TextRange {
       SetHigh(text, prefix);
     any_ = true;
   }
+  // Adjacent texts, as in an Arrow array.
+  void Add(const char* bytes, const int32_t* offsets, int64_t count);
+  // A text that has been added before.
+  void AddRepeat(size_t length) { total_ += static_cast<int64_t>(length); }
   void Take(proto::ColumnStatistics* out);  // starts anew
 
  private:

@@ -4,8 +4,10 @@
 #include <array>
 #include <cstdint>
 #include <span>
+#include <utility>
 
 #include "storage/base/status_macros.h"
+#include "storage/format/orc/cut/value_cutter.h"
 #include "storage/format/orc/write/scalar_writers.h"
 #include "storage/format/orc/write/text_dictionary.h"
 #include "storage/format/orc/write/text_range.h"
@@ -25,7 +27,7 @@ constexpr uint64_t kSampleBytes = 2 << 20;  // or fewer, where they are long
 // them all.
 constexpr uint64_t kSureGain = 4 << 20;
 
-class TextWriter final : public ColumnWriter {
+class TextWriter final : public ColumnWriter, private TextSink {
  public:
   TextWriter(const ColumnContext& context, uint32_t column)
       : ColumnWriter(context, column),
@@ -46,19 +48,28 @@ class TextWriter final : public ColumnWriter {
   bool IsFull() const override {
     return dictionary_.bytes().size() > context_.most_dictionary_bytes;
   }
+  std::unique_ptr<ValueCutter> NewCutter(const StoredColumn& column) override {
+    return CutTexts(column, this, &data_, &lengths_, &range_);
+  }
 
  protected:
   absl::Status AppendValid(const arrow::ArrayData& data, int64_t from, int64_t count) override {
     const int32_t* const offsets = data.GetValues<int32_t>(1) + from;
     const char* const bytes =
         offsets[count] == offsets[0] ? "" : reinterpret_cast<const char*>(data.buffers[2]->data());
+    return AppendTexts(bytes, offsets, count);
+  }
+
+  bool is_direct() const override { return direct_; }
+
+  absl::Status AppendTexts(const char* bytes, const int32_t* offsets, int64_t count) override {
     const auto text = [&](int64_t i) {
       return offsets[i + 1] == offsets[i]
                  ? std::string_view()
                  : std::string_view(bytes + offsets[i],
                                     static_cast<size_t>(offsets[i + 1] - offsets[i]));
     };
-    for (int64_t i = 0; i < count; ++i) range_.Add(text(i));
+    range_.Add(bytes, offsets, count);
     if (bloom_ != nullptr) {
       for (int64_t i = 0; i < count; ++i) bloom_->AddBytes(text(i));
     }
@@ -84,6 +95,28 @@ class TextWriter final : public ColumnWriter {
     if (at == count) return absl::OkStatus();
     data_.Append(bytes + offsets[at], static_cast<size_t>(offsets[count] - offsets[at]));
     AddLengths(count - at, [&](int64_t i) { return offsets[at + i + 1] - offsets[at + i]; });
+    return absl::OkStatus();
+  }
+
+  absl::Status AppendEntries(std::span<Entry> entries, std::span<const int64_t> indexes) override {
+    for (const int64_t index : indexes) {
+      Entry& entry = entries[index];
+      const size_t length = entry.text.size();
+      if (std::exchange(entry.row_group, groups_started_) == groups_started_) {
+        range_.AddRepeat(length);
+      } else {
+        range_.Add(entry.text);
+        if (!direct_) entry.number = dictionary_.Add(entry.text, TextDictionary::Hash(entry.text));
+      }
+      if (direct_) {
+        data_.Append(entry.text);
+        lengths_.Add(&length, 1);
+        continue;
+      }
+      indexes_.push_back(entry.number);
+      spelt_out_ += length;
+      if (indexes_.size() == next_look_ || IsFull()) SKEP_RETURN_IF_ERROR(Look());
+    }
     return absl::OkStatus();
   }
 
@@ -135,6 +168,7 @@ class TextWriter final : public ColumnWriter {
   enum class Outlook { kMoreFollows, kNothingFollows };
 
   void StartOfGroup() override {
+    ++groups_started_;
     if (!direct_) group_starts_.push_back(indexes_.size());
   }
 
@@ -281,6 +315,7 @@ class TextWriter final : public ColumnWriter {
   bool direct_ = false;
   bool was_direct_ = false;  // in the stripe before
   size_t entries_ = 0, rows_in_stripe_ = 0;
+  uint64_t groups_started_ = 0;  // in all stripes
   TextRange range_;
 };
 

@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "storage/base/status_macros.h"
+#include "storage/format/orc/cut/value_cutter.h"
 #include "storage/format/orc/encoding/time_code.h"
 #include "storage/format/orc/write/int_column_writer.h"
 #include "storage/format/orc/write/scalar_writers.h"
@@ -15,7 +16,6 @@ namespace skep::orc {
 
 namespace {
 
-constexpr int64_t kUtcBase = 1420070400;  // 2015-01-01 00:00:00 UTC
 constexpr uint32_t kMilli = 1'000'000;
 constexpr int64_t kMicrosPerMilli = 1000;
 
@@ -36,6 +36,9 @@ class TimestampWriter final
   proto::ColumnEncoding Encoding() const override {
     proto::ColumnEncoding encoding = Direct(EncodingKind::kDirectV2);
     return encoding;
+  }
+  std::unique_ptr<ValueCutter> NewCutter(const StoredColumn& column) override {
+    return CutTimestamps(column, &data_, &secondary_, [this](WallTime time) { Note(time); });
   }
 
  protected:
@@ -75,6 +78,11 @@ class TimestampWriter final
   static constexpr int64_t kPart = 512;
   static constexpr WallTime kHighest{std::numeric_limits<int64_t>::max(), 999};
   static constexpr WallTime kLowest{std::numeric_limits<int64_t>::min(), 0};
+
+  void Note(WallTime time) {
+    minimum_ = std::min(minimum_, time);
+    maximum_ = std::max(maximum_, time);
+  }
 
   // Returns false unless all are whole microseconds from 1970 on, which need no further check.
   bool ConvertUsual(const int64_t* us, const int16_t* sub, size_t count) {
@@ -121,8 +129,7 @@ class TimestampWriter final
     }
     stored_seconds_[slot] = floor + (cut ? 1 : 0) - kUtcBase;
     stored_nanos_[slot] = static_cast<int64_t>(NanosCode(nanos));
-    minimum_ = std::min(minimum_, time);
-    maximum_ = std::max(maximum_, time);
+    Note(time);
     if (bloom_ != nullptr) bloom_->AddInteger(MilliOf(time));
     return absl::OkStatus();
   }

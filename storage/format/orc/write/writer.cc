@@ -21,6 +21,11 @@ class FileWriter : public Interface {
   absl::Status Append(const Batch& batch) final {
     return Guard([&] { return content_.Append(batch); });
   }
+  absl::Status AppendStored(const Batch& events,
+                            const StoredRows& source,
+                            std::vector<RowRange> rows) final {
+    return Guard([&] { return content_.AppendStored(events, source, std::move(rows)); });
+  }
   absl::Status EndStripe() final {
     return Guard([&] { return content_.EndStripe(); });
   }
@@ -167,6 +172,11 @@ class StripeEncoder final : public EventWriter {
   }
 
   absl::Status Append(const Batch& batch) override { return content_.Append(batch); }
+  absl::Status AppendStored(const Batch& events,
+                            const StoredRows& source,
+                            std::vector<RowRange> rows) override {
+    return content_.AppendStored(events, source, std::move(rows));
+  }
   absl::StatusOr<FileSummary> Close() override {
     SKEP_RETURN_IF_ERROR(content_.EndStripe());
     return content_.summary();

@@ -66,11 +66,26 @@ struct FileSummary {
 struct EncodedStripe;
 using StripeSink = std::function<absl::Status(std::shared_ptr<const EncodedStripe>)>;
 
+// Rows that are still encoded in their file.
+struct StoredRows {
+  std::shared_ptr<Reader> file;
+  int64_t end = 0;         // no row from this position on will be asked for
+  int64_t batch_rows = 0;  // to decode at once, at most
+};
+
+// Whether a writer with these columns and this codec can take StoredRows from the file.
+bool CanAppendStored(const Tail& tail, const std::vector<Column>& columns, Compression codec);
+
 // The part of AcidWriter that a stripe encoder has too.
 class EventWriter {
  public:
   virtual ~EventWriter() = default;
   virtual absl::Status Append(const Batch& batch) = 0;
+  // Like Append, but the values of the events are `rows` of `source`, and most are not encoded
+  // again. The ranges must not be empty, and must ascend, also from call to call for one source.
+  virtual absl::Status AppendStored(const Batch& events,
+                                    const StoredRows& source,
+                                    std::vector<RowRange> rows) = 0;
   virtual absl::StatusOr<FileSummary> Close() = 0;
 };
 
