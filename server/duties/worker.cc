@@ -108,12 +108,13 @@ absl::Status Worker::Progress(const CompactionBytes& bytes) {
   return watch_->Beat(bytes);
 }
 
-absl::Status Worker::VerifyFiles(const state::ClaimedCompaction& claimed) {
+absl::Status Worker::VerifyFiles(fs::FileSystem& fs, const state::ClaimedCompaction& claimed) {
+  damaged_ = false;
   if (!claimed.files) return absl::OkStatus();
   const TableRow& table = claimed.table;
   const std::string dir = PartitionDirectory(table.location, claimed.row.partition);
   SKEP_ASSIGN_OR_RETURN(const std::vector<table::FileProblem> problems,
-                        table::FindFileProblems(fs_,
+                        table::FindFileProblems(fs,
                                                 dir,
                                                 table.kind,
                                                 *claimed.files,
@@ -141,11 +142,11 @@ void Worker::Work(const state::ClaimedCompaction& claimed) {
   compact::CompactionRequest request = JobOf(claimed);
   request.threads = options_.threads;
   request.on_progress = [this](const compact::CompactionProgress& p) { return Progress(p.bytes); };
-  // From its plan on, the job itself notices any change to its inputs.
-  request.at_step = [this, &claimed](std::string_view step) {
-    if (step == compact::kStepPlanned) refusal_ = VerifyFiles(claimed);
-    if (options_.at_step) options_.at_step(step);
+  request.on_planned = [this, &claimed](fs::FileSystem& listed) {
+    // One stale listing is no damage.
+    if (!VerifyFiles(listed, claimed).ok()) refusal_ = VerifyFiles(fs_, claimed);
   };
+  request.at_step = options_.at_step;
   refusal_ = absl::OkStatus();
   damaged_ = false;
   damaged_file_.clear();
@@ -161,7 +162,7 @@ void Worker::Work(const state::ClaimedCompaction& claimed) {
   const absl::StatusOr<compact::CompactionResult> result = options_.merge(fs_, request);
   if (refusal_.ok() && ReasonOf(result.status()) == ErrorReason::kCorruptFile) {
     // The record explains a file that is cut short better than its format can.
-    if (const absl::Status verified = VerifyFiles(claimed); damaged_) refusal_ = verified;
+    if (const absl::Status verified = VerifyFiles(fs_, claimed); damaged_) refusal_ = verified;
     if (!damaged_) BlameContents(claimed, result.status());
   }
   if (!refusal_.ok()) return GiveUp(CompactionState::kFailed, MessageOf(refusal_));

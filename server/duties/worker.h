@@ -62,7 +62,7 @@ class Worker {
   void Pass(Pacer::Finished finished);
   void Work(const state::ClaimedCompaction& claimed);
   absl::Status Progress(const CompactionBytes& bytes);
-  absl::Status VerifyFiles(const state::ClaimedCompaction& claimed);
+  absl::Status VerifyFiles(fs::FileSystem& fs, const state::ClaimedCompaction& claimed);
   void BlameContents(const state::ClaimedCompaction& claimed, const absl::Status& error);
   void Conclude(const absl::StatusOr<compact::CompactionResult>& result,
                 const compact::CompactionRequest& request);

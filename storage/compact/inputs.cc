@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iterator>
 #include <mutex>
+#include <unordered_map>
 #include <utility>
 
 #include <fmt/format.h>
@@ -29,21 +30,34 @@ size_t EstimateTailBytes(const orc::Tail& tail) {
   return tail.types.size() * (1280 + 64 * tail.stripes.size());
 }
 
-// Lists each directory once and repeats that answer. Thread-safe.
+// Asks about each path once and repeats that answer. Thread-safe.
 class FrozenListings final : public fs::ForwardingFileSystem {
  public:
   using ForwardingFileSystem::ForwardingFileSystem;
 
   absl::StatusOr<std::vector<fs::DirEntry>> List(const std::string& dir) override {
-    const std::lock_guard lock(mutex_);
-    const auto [entry, is_new] = listings_.try_emplace(dir);
-    if (is_new) entry->second = ForwardingFileSystem::List(dir);
-    return entry->second;
+    return Once(listings_, dir, [&] { return ForwardingFileSystem::List(dir); });
+  }
+  absl::StatusOr<fs::FileInfo> Stat(const std::string& path) override {
+    return Once(infos_, path, [&] { return ForwardingFileSystem::Stat(path); });
   }
 
  private:
+  template <class T, class Ask>
+  absl::StatusOr<T> Once(std::unordered_map<std::string, T>& answers,
+                         const std::string& path,
+                         const Ask& ask) {
+    std::unique_lock lock(mutex_);
+    if (const auto known = answers.find(path); known != answers.end()) return known->second;
+    lock.unlock();
+    SKEP_ASSIGN_OR_RETURN(T answer, ask());
+    lock.lock();
+    return answers.try_emplace(path, std::move(answer)).first->second;
+  }
+
   std::mutex mutex_;
-  std::map<std::string, absl::StatusOr<std::vector<fs::DirEntry>>> listings_;
+  std::unordered_map<std::string, std::vector<fs::DirEntry>> listings_;
+  std::unordered_map<std::string, fs::FileInfo> infos_;
 };
 
 // One part per task. Originals stay together because their row ids run on from file to file.
@@ -83,11 +97,12 @@ class InputCollector {
       : fs_(fs),
         dir_(dir),
         options_(options),
-        inputs_{.format = OutputFormatChooser(options.time_defaults)} {}
+        inputs_{.format = OutputFormatChooser(options.time_defaults),
+                .listed = std::make_unique<FrozenListings>(fs)} {}
 
   // Runs on any thread.
   absl::Status Collect(const acid::Selection& selection, const Task& task) {
-    FrozenListings frozen(fs_);
+    fs::FileSystem& frozen = *inputs_.listed;
     SKEP_RETURN_IF_ERROR(
         CheckInputNames(frozen, dir_, InputNames(selection), TableKind::kFullAcid));
     // Sizes are taken before the files are opened, so CheckInputsUnchanged sees any later growth.

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <string>
 
 #include <absl/status/statusor.h>
@@ -20,6 +21,7 @@ struct Inputs {
   // From the same directory listings as `buckets`: it cannot name a file that they overlooked.
   table::Manifest manifest;
   OutputFormatChooser format;
+  std::unique_ptr<fs::FileSystem> listed;  // repeats those listings
 };
 
 // Does not use `options.orc`. Errors: those of CheckInputNames, table::CollectSources,

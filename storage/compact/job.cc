@@ -144,6 +144,8 @@ class Job {
 
   absl::StatusOr<CompactionResult> Run() {
     SKEP_RETURN_IF_ERROR(PlanWork());
+    if (request_.on_planned) request_.on_planned(inputs_ ? *inputs_->listed : fs_);
+    if (inputs_) inputs_->listed.reset();
     Step(kStepPlanned);
     // An earlier attempt may have renamed its output and then failed to sync. The cleaner must not
     // remove the inputs while a power cut could still undo that rename.

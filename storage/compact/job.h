@@ -80,6 +80,9 @@ struct CompactionRequest {
   // Called on the calling thread, often, in every phase; the totals are zero while planning. An
   // error (cancelled, claim lost) ends the compaction with it.
   std::function<absl::Status(const CompactionProgress&)> on_progress;
+  // Called with a filesystem that shows the inputs as they were listed for the plan. From then on,
+  // the job itself notices any change to them.
+  std::function<void(fs::FileSystem&)> on_planned;
   // Called with one of kStep…; for tests that kill or fail here.
   std::function<void(std::string_view)> at_step;
 

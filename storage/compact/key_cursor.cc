@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "storage/base/status_macros.h"
+#include "storage/format/orc/acid/implied_keys.h"
 
 namespace skep::compact {
 namespace {
@@ -15,6 +16,17 @@ uint64_t MixKeyBits(uint64_t x) {
   x = (x ^ (x >> 30)) * 0xbf58476d1ce4e5b9;
   x = (x ^ (x >> 27)) * 0x94d049bb133111eb;
   return x ^ (x >> 31);
+}
+
+// The rows of a file of one stripe, if its tail proves them and they belong in the file. Most small
+// deltas then need not be opened.
+std::optional<orc::AcidRun> KeysInTail(const table::SourceFile& file) {
+  if (file.tail == nullptr || file.tail->stripes.size() != 1 || file.synthetic) return std::nullopt;
+  if (!file.dir || file.dir->kind != acid::DirKind::kDelta) return std::nullopt;
+  const std::optional<orc::AcidRun> run = orc::ImpliedKeys(*file.tail, 0);
+  if (!run) return std::nullopt;
+  const auto property = acid::DecodeBucket(run->bucket);
+  return property.ok() && property->bucket == file.bucket ? run : std::nullopt;
 }
 
 }  // namespace
@@ -47,13 +59,18 @@ absl::StatusOr<KeyCursor> KeyCursor::Open(fs::FileSystem& fs,
                                           std::optional<orc::RowRange> rows,
                                           orc::KeySource source) {
   KeyCursor cursor;
-  const orc::ReadOptions keys_only{.columns = std::vector<std::string>(),
-                                   .rows = rows,
-                                   .batch_rows = 32768,
-                                   .acid_runs = true,
-                                   .keys = source};
-  SKEP_ASSIGN_OR_RETURN(cursor.reader_,
-                        table::OpenSource(fs, file, {.tail = file.tail}, keys_only));
+  if (const auto known = KeysInTail(file);
+      known && !rows && source == orc::KeySource::kStatistics) {
+    cursor.batch_ = std::make_unique<orc::Batch>(orc::Batch{.runs = {*known}});
+  } else {
+    const orc::ReadOptions keys_only{.columns = std::vector<std::string>(),
+                                     .rows = rows,
+                                     .batch_rows = 32768,
+                                     .acid_runs = true,
+                                     .keys = source};
+    SKEP_ASSIGN_OR_RETURN(cursor.reader_,
+                          table::OpenSource(fs, file, {.tail = file.tail}, keys_only));
+  }
   if (table::RowsNeedCheck(file, write_ids)) cursor.write_ids_ = &write_ids;
   cursor.poll_ = std::move(poll);
   SKEP_RETURN_IF_ERROR(cursor.Next());
@@ -62,7 +79,10 @@ absl::StatusOr<KeyCursor> KeyCursor::Open(fs::FileSystem& fs,
 
 absl::Status KeyCursor::Next() {
   while (batch_ == nullptr || next_run_ == batch_->runs.size()) {
-    SKEP_ASSIGN_OR_RETURN(batch_, reader_->Next());
+    batch_.reset();
+    if (reader_ != nullptr) {
+      SKEP_ASSIGN_OR_RETURN(batch_, reader_->Next());
+    }
     if (batch_ == nullptr) return absl::OkStatus();
     next_run_ = 0;
     SKEP_RETURN_IF_ERROR(poll_());

@@ -6,7 +6,6 @@
 #include "storage/acid/names.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
-#include "storage/fs/location.h"
 #include "storage/model/errors.h"
 #include "storage/model/names.h"
 
@@ -25,7 +24,7 @@ absl::Status AddInputFiles(fs::FileSystem& fs,
                            Manifest* manifest) {
   const std::string path = fs::JoinPath(dir, relative);
   // On S3 it takes three requests to learn that a path is a directory, and one to list it.
-  const bool list_first = fs::IsObjectStore(path) && acid::IsAcidDirName(fs::BaseName(path));
+  const bool list_first = acid::IsAcidDirName(fs::BaseName(path));
   auto entries = list_first ? fs.List(path) : absl::NotFoundError("");
   if (absl::IsNotFound(entries.status())) {
     SKEP_ASSIGN_OR_RETURN(const fs::FileInfo info, fs.Stat(path));

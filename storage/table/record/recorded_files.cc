@@ -10,6 +10,7 @@
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/table/file_facts.h"
+#include "storage/table/for_each.h"
 #include "storage/table/record/input_fingerprint.h"
 #include "storage/table/record/manifest.h"
 #include "storage/table/record/rebalance_check.h"
@@ -361,10 +362,13 @@ absl::StatusOr<FileSizes> ListDataFiles(fs::FileSystem& fs,
       files.emplace(file.relative_path, file.size);
     }
   }
-  for (const acid::AcidDir* chosen : ChosenDirectories(selection)) {
-    SKEP_ASSIGN_OR_RETURN(FileSizes more, ListDataFiles(fs, dir, chosen->name, kind));
-    files.merge(more);
-  }
+  const std::vector<const acid::AcidDir*> chosen = ChosenDirectories(selection);
+  std::vector<FileSizes> listed(chosen.size());
+  SKEP_RETURN_IF_ERROR(ForEachRequest(dir, chosen.size(), [&](size_t i) -> absl::Status {
+    SKEP_ASSIGN_OR_RETURN(listed[i], ListDataFiles(fs, dir, chosen[i]->name, kind));
+    return absl::OkStatus();
+  }));
+  for (FileSizes& more : listed) files.merge(more);
   return files;
 }
 
