@@ -66,6 +66,7 @@ void RemoteQueue::Claim(const state::ClaimCompaction& command, Claimed done) {
   v1::ClaimCompactionRequest request;
   request.set_worker(command.worker);
   request.set_pool(command.pool);
+  request.set_sorts(command.sorts);
   v1::ClaimCompactionResponse response;
   const absl::Status status =
       CallServer(*connection_, "WorkerService/ClaimCompaction", request, &response);

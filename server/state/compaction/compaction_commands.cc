@@ -324,6 +324,13 @@ absl::StatusOr<std::optional<ClaimedCompaction>> State::Claim(const ClaimCompact
       continue;
     }
     CompactionRow row = *s.queue.Find(id);
+    if (!command.sorts && row.properties.contains(std::string(kRebalanceOrderProperty))) {
+      row.error = fmt::format(
+          "the worker {} is too old to sort rows; upgrade it, or ask again in another pool",
+          Printable(worker));
+      s.FinishRow(std::move(row), CompactionState::kRefused, now, unit);
+      return std::nullopt;
+    }
     const TableRow* table = s.registry.Find(row.table);
     const LockTarget target = WorkerLock(*table, row);
     TxnFacts txn;

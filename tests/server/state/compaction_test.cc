@@ -126,6 +126,26 @@ TEST(Enqueue, NamesTheEntryThatIsThere) {
   EXPECT_EQ(server.stored().compactions.size(), 1u);
 }
 
+TEST(Claim, RefusesAnOrderThatTheWorkerWouldIgnore) {
+  Server server;
+  server.MakeTable("a");
+  const std::string column = Server::TableOf("a").schema.columns.front().name;
+  EnqueueCompaction command;
+  command.table = T("a");
+  command.type = CompactionType::kRebalance;
+  command.properties = {{"skep.rebalance.order.by", column}};
+  for (const bool sorts : {false, true}) {
+    ASSERT_THAT(server.Do([&](State& s, Now now, Unit& u) { return s.Enqueue(command, now, u); }),
+                IsOk());
+    const auto claim =
+        server.Do([&](State& s, Now now, Unit& u) { return s.Claim({"w", "", sorts}, now, u); });
+    EXPECT_EQ(claim.value().has_value(), sorts);
+  }
+  const CompactionRow refused = server.stored().compactions.at(CompactionId(1));
+  EXPECT_EQ(refused.state, S::kRefused);
+  EXPECT_THAT(refused.error, HasSubstr("the worker w is too old to sort rows"));
+}
+
 TEST(Enqueue, RefusesWhatCannotBeCompacted) {
   Server server;
   server.MakeTable("a");
